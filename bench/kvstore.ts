@@ -16,10 +16,11 @@
  */
 import { type ChildProcess, execFile, execFileSync, spawn } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { connect, createServer, type Socket } from "node:net";
+import { connect, type Socket } from "node:net";
 import { arch, cpus, release, tmpdir, totalmem } from "node:os";
 import { dirname, join } from "node:path";
 import { parseArgs, promisify } from "node:util";
+import { eventually, freePort } from "@coracle/testing";
 import { askOnce } from "../systems/kvstore/dist/index.js";
 import { type MemberProcess, ProcessGroup } from "../systems/kvstore/dist/testing/process-group.js";
 import { hasBullMq, runJobs } from "./parts/bullmq.js";
@@ -54,23 +55,6 @@ interface System {
   stop(): Promise<void>;
 }
 
-const freePort = (): Promise<number> =>
-  new Promise((resolve) => {
-    const server = createServer().listen(0, HOST, () => {
-      const { port } = server.address() as { port: number };
-      server.close(() => resolve(port));
-    });
-  });
-
-/** Resolves once the condition holds. Fails after half a minute. */
-async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
-  for (let i = 0; i < 600; i++) {
-    if (await holds().catch(() => false)) return;
-    await sleep(50);
-  }
-  throw new RangeError(`gave up waiting: ${what}`);
-}
-
 const ask = (port: number, ...words: string[]) => askOnce({ host: HOST, port, timeoutMs: 30_000 }, ...words);
 
 async function startRedis(): Promise<System> {
@@ -92,7 +76,7 @@ async function startRedis(): Promise<System> {
     const words = ["--port", String(port), "--bind", HOST, "--dir", folder, ...settings, ...role];
     return spawn("redis-server", words, { stdio: "ignore" });
   });
-  await until("Redis' replicas", async () => String(await ask(ports[0] as number, "WAIT", "2", "100")) === "2");
+  await eventually(async () => String(await ask(ports[0] as number, "WAIT", "2", "100")) === "2", Boolean);
   return {
     name: "Redis",
     port: ports[0] as number,
@@ -113,11 +97,11 @@ async function startKvstore(mode: "sync" | "async", members = 3): Promise<System
   const group = new ProcessGroup({ dir: join(dir, `${mode}-${members}`), leaseMs: 15_000, flags });
   for (let i = 0; i < members; i++) await group.start(`kvstore-${i}`);
   let primary: MemberProcess | undefined;
-  await until("kvstore in sync", async () => {
+  await eventually(async () => {
     primary = await group.holder();
     const status = JSON.parse(String(await ask(primary?.port ?? 0, "STATUS")));
     return status.role === "primary" && status.inSync.length === members;
-  });
+  }, Boolean);
   const first = primary as MemberProcess;
   return {
     name: `kvstore ${mode}`,
@@ -348,7 +332,7 @@ async function measureSize(keys: number): Promise<string[]> {
     again = await group.start("kvstore-0");
   });
   const restarted = memoryOf(again?.pid ?? 0);
-  await until("the data again", async () => Number(await ask(again?.port ?? 0, "DBSIZE")) === keys);
+  await eventually(async () => Number(await ask(again?.port ?? 0, "DBSIZE")) === keys, Boolean);
   await system.stop();
   rmSync(join(dir, "sync-1"), { recursive: true });
   const rate = Math.round(keys / (loadMs / 1000)).toLocaleString("en");

@@ -7,11 +7,11 @@
  */
 import { type ChildProcess, fork } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
+import { freePort } from "@coracle/testing";
 import { nodeIdOf, watchValidators } from "../packages/bft/dist/index.js";
 import { addressOfKey, fromHex, signTransaction, toHex } from "../packages/evm/dist/index.js";
 import { Random } from "../packages/sim/dist/index.js";
@@ -89,14 +89,6 @@ async function serve(index: number, dir: string, ports: readonly number[]): Prom
   process.on("SIGINT", () => {});
   await bft.start();
   tell();
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const { port } = server.address() as { port: number };
-  await new Promise((resolve) => server.close(resolve));
-  return port;
 }
 
 const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));

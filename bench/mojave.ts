@@ -9,11 +9,11 @@
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
-import { createServer } from "node:net";
 import { loadavg, tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
+import { freePort } from "@coracle/testing";
 import { type DevelopmentAccount, randomAccounts, toHex } from "../packages/evm/dist/index.js";
 import { cpuMicros, ended, residentMb } from "./parts/cluster.js";
 import { ask } from "./parts/ethereum.js";
@@ -111,14 +111,6 @@ async function rollup(cluster: number, count: number): Promise<Site> {
   for (const { address } of payers) kubectl("exec", leader, "--", "mojave-sequencer", "pay", toHex(address), "100");
   const ip = kubectl("get", "pod", leader, "-o", "jsonpath={.status.podIP}");
   return { url: `http://${ip}:18545`, pids: processesBelow(cluster).filter(runsSequencer), payers };
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const { port } = server.address() as { port: number };
-  await new Promise((resolve) => server.close(resolve));
-  return port;
 }
 
 async function startAnvil(): Promise<{ readonly process: ChildProcess; readonly site: Site }> {

@@ -8,11 +8,11 @@
  */
 import { type ChildProcess, fork } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
+import { freePort } from "@coracle/testing";
 import { type Entry, openRaft, type StateMachine } from "../packages/raft/dist/index.js";
 
 interface Report {
@@ -94,14 +94,6 @@ const ask = <R>(child: ChildProcess, kind: string, ...args: number[]): Promise<R
   new Promise((resolve) => {
     child.once("message", (answer) => resolve(answer as R));
     child.send({ kind, args });
-  });
-
-const freePort = (): Promise<number> =>
-  new Promise((resolve) => {
-    const server = createServer().listen(0, "127.0.0.1", () => {
-      const { port } = server.address() as { port: number };
-      server.close(() => resolve(port));
-    });
   });
 
 async function main(): Promise<void> {

@@ -6,8 +6,9 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { freePort } from "@coracle/testing";
 import { callRpc } from "../../systems/blockchain/dist/cli/rpc-client.js";
-import { freePort, until } from "./ours.ts";
+import { until } from "./ours.ts";
 
 /** The path of its `bitcoind`. Undefined if there is none. */
 export function findCore(): string | undefined {

@@ -2,9 +2,9 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { createServer } from "node:net";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { freePort, until as waitUntil } from "@coracle/testing";
 import { openChain } from "../../systems/blockchain/dist/chain/open-chain.js";
 import { callRpc, readCookie } from "../../systems/blockchain/dist/cli/rpc-client.js";
 import { regtest } from "../../systems/blockchain/dist/consensus/params.js";
@@ -14,21 +14,8 @@ import { decodeBlock } from "../../systems/blockchain/dist/primitives/block.js";
 
 const PROGRAM = fileURLToPath(new URL("../../systems/blockchain/bin/blockchain.js", import.meta.url));
 
-export async function freePort(): Promise<number> {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address() as { readonly port: number };
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}
-
-export async function until(isTrue: () => boolean | Promise<boolean>, what: string, boundMs = 300_000): Promise<void> {
-  const end = Date.now() + boundMs;
-  while (!(await isTrue())) {
-    if (Date.now() > end) throw new TypeError(`${what} did not come true`);
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
-}
+/** Syncing a long chain takes minutes. */
+export const until = (condition: () => unknown, what: string): Promise<void> => waitUntil(condition, what, 300_000);
 
 /** Fills the chain database of a node whose folder is `dir`. */
 export async function fillFolder(dir: string, blocks: readonly Buffer[]): Promise<void> {

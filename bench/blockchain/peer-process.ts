@@ -1,10 +1,9 @@
 /**
  * Runs bcoin's chain, and its whole node if it must talk to peers. Messages from the parent process tell it what to do.
  */
-import { once } from "node:events";
 import Module, { createRequire } from "node:module";
-import { createServer } from "node:net";
 import { join } from "node:path";
+import { freePort } from "@coracle/testing";
 import type { Answer, Question } from "./peer.ts";
 
 const folder = process.argv[2] as string;
@@ -40,14 +39,6 @@ const bcoin = createRequire(join(folder, "package.json"))(folder) as {
 bcoin.set("regtest");
 
 let node: PeerNode;
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address() as { port: number };
-  server.close();
-  return port;
-}
 
 async function open({ threads, port, coinCacheBytes = 0 }: Extract<Question, { kind: "open" }>): Promise<void> {
   node = new bcoin.FullNode({

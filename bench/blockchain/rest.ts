@@ -10,9 +10,10 @@ import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { freePort } from "@coracle/testing";
 import { type Row, table } from "../parts/report.ts";
 import { measure, percent, Rounds } from "./measure.ts";
-import { freePort, OurNode, until } from "./ours.ts";
+import { OurNode, until } from "./ours.ts";
 import { cpuOfTree } from "./peer.ts";
 
 const PATH = "/api/v1/blockchain";

@@ -7,11 +7,12 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { freePort } from "@coracle/testing";
 import { table } from "../parts/report.ts";
 import { CoreNode, findCore, MISSING_CORE } from "./core.ts";
 import { KINDS, makeChain } from "./fixture.ts";
 import { mib, times } from "./measure.ts";
-import { fillFolder, freePort, OurNode, until } from "./ours.ts";
+import { fillFolder, OurNode, until } from "./ours.ts";
 import { cpuOfTree, findPeer, MISSING_PEER, Peer } from "./peer.ts";
 
 const BLOCKS = 10_000;

@@ -1,9 +1,9 @@
 /** A chain of mezo validators on this machine, each as a process, and accounts that can pay. */
 import { type ChildProcess, type SpawnOptions, spawn } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
-import { createServer, type Server } from "node:net";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { freePorts } from "@coracle/testing";
 import type { DevelopmentAccount } from "../../packages/evm/dist/index.js";
 import { withAccount } from "../../systems/mezo/dist/genesis/change.js";
 import { createTestnet } from "../../systems/mezo/dist/genesis/testnet.js";
@@ -88,20 +88,4 @@ async function hasBlock(url: string): Promise<void> {
     await new Promise((resolve) => setTimeout(resolve, 100));
   }
   throw new RangeError(`${url} had no block within three minutes`);
-}
-
-/** Keep all ports open until the last one is found, so that none is found twice. */
-async function freePorts(count: number): Promise<number[]> {
-  const servers = await Promise.all(
-    Array.from(
-      { length: count },
-      () =>
-        new Promise<Server>((resolve) => {
-          const server = createServer().listen(0, HOST, () => resolve(server));
-        }),
-    ),
-  );
-  const ports = servers.map((server) => (server.address() as { port: number }).port);
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
-  return ports;
 }

@@ -2,7 +2,8 @@
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { freePort, ProcessGroup } from "../../systems/whitewater/dist/testing/process-group.js";
+import { eventually, freePort } from "@coracle/testing";
+import { ProcessGroup } from "../../systems/whitewater/dist/testing/process-group.js";
 import { Caller, PUT, putOf } from "./load.js";
 
 export interface System {
@@ -19,15 +20,6 @@ export interface System {
 const HOST = "127.0.0.1";
 export const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-/** Resolves once the condition holds. Fails after a minute. */
-export async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
-  for (let i = 0; i < 600; i++) {
-    if (await holds().catch(() => false)) return;
-    await sleep(100);
-  }
-  throw new RangeError(`gave up waiting: ${what}`);
-}
-
 async function serves(port: number): Promise<boolean> {
   const caller = await Caller.open(port, PUT);
   const timer = setTimeout(() => caller.close(), 1000);
@@ -38,7 +30,7 @@ async function serves(port: number): Promise<boolean> {
 }
 
 async function allServe(ports: readonly number[]): Promise<void> {
-  for (const port of ports) await until(`the member at ${port}`, () => serves(port));
+  for (const port of ports) await eventually(() => serves(port), Boolean);
 }
 
 export async function startWhitewater(

@@ -5,10 +5,9 @@ import { mkdtemp, realpath, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { promisify } from "node:util";
+import { program, root } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
 import { parseAllDocuments } from "yaml";
-import { program } from "../testing/programs.ts";
-import { root } from "../testing/sources.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: objects of many kinds, looked at here and there
 type Manifest = any;

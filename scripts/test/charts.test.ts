@@ -4,11 +4,10 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { program, root } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { parseAllDocuments } from "yaml";
 import { readManifests } from "../../packages/cli/src/manifests.ts";
-import { program } from "../testing/programs.ts";
-import { root } from "../testing/sources.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: objects of many kinds, looked at here and there
 type Manifest = any;

@@ -2,8 +2,8 @@ import { execFile } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { root } from "@coracle/testing";
 import { expect, it } from "vitest";
-import { root } from "../testing/sources.ts";
 
 const commands = readdirSync(join(root, "systems")).flatMap((system) => {
   const { bin = {} } = JSON.parse(readFileSync(join(root, "systems", system, "package.json"), "utf8"));

@@ -1,8 +1,8 @@
 /** Checks that everything exists that the documents show and link to. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
+import { root } from "@coracle/testing";
 import { expect, it } from "vitest";
-import { root } from "../testing/sources.ts";
 
 const skipped = new Set(["node_modules", "dist", ".git"]);
 

@@ -1,7 +1,7 @@
 import { join } from "node:path";
+import { root } from "@coracle/testing";
 import { expect, it } from "vitest";
 import { createSorter, testsByKind } from "../testing/kinds.ts";
-import { root } from "../testing/sources.ts";
 
 it.each([
   ["packages/bft/test/core.test.ts", "unit"],

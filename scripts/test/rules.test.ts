@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { importsOf, readSources, root, type SourceFile } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
-import { importsOf, readSources, root, type SourceFile } from "../testing/sources.ts";
 
 const sources = readSources();
 
@@ -13,6 +13,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   "packages/wire": [],
   "packages/kube": [],
   "packages/sim": [],
+  "packages/testing": [],
   "packages/pod": ["kube"],
   "packages/lease-log": ["wal", "wire"],
   "packages/raft": ["wal", "wire"],
@@ -69,7 +70,8 @@ describe("imports", () => {
 
   it("are declared by the package that uses them", () => {
     const wrong = sources.flatMap((file) => {
-      const { dependencies = {} } = JSON.parse(readFileSync(join(root, file.home, "package.json"), "utf8"));
+      const manifest = JSON.parse(readFileSync(join(root, file.home, "package.json"), "utf8"));
+      const dependencies = manifest[file.home === "packages/testing" ? "devDependencies" : "dependencies"] ?? {};
       return importsOf(file)
         .filter((name) => !/^(\.|node:|kubernetes-types\/)/.test(name))
         .map((name) =>

@@ -1,9 +1,9 @@
 /** The counter on a Kubernetes of its own: its leader is killed and cut off under load, and no acknowledged increment is lost. */
 import { readFile } from "node:fs/promises";
 import { type Cluster, startCluster } from "@coracle/cluster";
+import { compileExample } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { parseAllDocuments } from "yaml";
-import { compileExample } from "../../../scripts/testing/example.ts";
 
 let cluster: Cluster;
 let url: string;

@@ -1,6 +1,6 @@
 /** Tests single decisions of the core. `simulation.test.ts` tests whole courses of events. */
+import { loadBroken } from "@coracle/testing/broken";
 import { describe, expect, it } from "vitest";
-import { loadBroken } from "../../../scripts/testing/broken.ts";
 import { Core } from "../src/core/core.ts";
 import { createBlock, extensionText, hashHeader, proposalText, voteText } from "../src/core/texts.ts";
 import type { Batch, ChainState, CoreConfig, Input, Message, Restored, Vote } from "../src/core/types.ts";

@@ -2,8 +2,8 @@
  * Tests the core with dishonest validators and with faults drawn from seeds. To run more seeds, beginning at
  * `SIM_FROM`: `SIM_SEEDS=5000 npx vitest run packages/bft/test/simulation.test.ts`. `SIM_SEED=17` replays one.
  */
+import { type Change, loadBroken } from "@coracle/testing/broken";
 import { describe, expect, it } from "vitest";
-import { type Change, loadBroken } from "../../../scripts/testing/broken.ts";
 import { type RunResult, run } from "./sim/world.ts";
 
 const change = (file: string, from: string, to: string): Change => ({ file: `src/core/${file}`, from, to });

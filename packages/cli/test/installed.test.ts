@@ -14,8 +14,8 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { root } from "@coracle/testing";
 import { afterAll, describe, expect, it } from "vitest";
-import { root } from "../../../scripts/testing/sources.ts";
 
 const run = promisify(execFile);
 /** The path has a space, as those of users may have. */

@@ -3,8 +3,8 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { createServer } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { program } from "@coracle/testing";
 import { afterAll, expect, it } from "vitest";
-import { program } from "../../../scripts/testing/programs.ts";
 import { fixedCredentials } from "../src/config/credentials.ts";
 import { createTransport } from "../src/transport.ts";
 

@@ -1,3 +1,4 @@
+import { ManualClock } from "@coracle/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 import type { Feed } from "../src/core/types.ts";
 import { EntryCache } from "../src/driver/cache.ts";
@@ -9,36 +10,13 @@ import type { ReplicationMode } from "../src/types.ts";
 
 const EPOCH = 3;
 
-class SteppedClock implements LogClock {
-  #now = 0;
-  #due: { readonly at: number; readonly task: () => void }[] = [];
-
-  now = (): number => this.#now;
-  every = (): (() => void) => () => {};
-  after = (ms: number, task: () => void): (() => void) => {
-    const timer = { at: this.#now + ms, task };
-    this.#due.push(timer);
-    return () => {
-      this.#due = this.#due.filter((other) => other !== timer);
-    };
-  };
-
-  step(ms: number): void {
-    this.#now += ms;
-    for (const timer of this.#due.filter(({ at }) => at <= this.#now)) {
-      this.#due = this.#due.filter((other) => other !== timer);
-      timer.task();
-    }
-  }
-}
-
-let clock: SteppedClock;
+let clock: ManualClock & LogClock;
 let leadingEpoch: number | undefined;
 let sent: string[];
 let fed: Fed[];
 
 beforeEach(() => {
-  clock = new SteppedClock();
+  clock = Object.assign(new ManualClock(0), { every: () => () => {} });
   leadingEpoch = EPOCH;
   sent = [];
   fed = [];
@@ -93,12 +71,12 @@ describe("entries for replicas", () => {
     feeder.feed([feed("b", 0, 1), feed("c", 0, 1)]);
     expect(sent).toEqual(["b after 0: 1", "c after 0: 1"]);
     feeder.feed([feed("b", 1, 2)]);
-    clock.step(DEFAULT_TIMING.asyncSendMs / 2);
+    clock.advance(DEFAULT_TIMING.asyncSendMs / 2);
     feeder.feed([feed("c", 1, 3)]);
     expect(sent).toHaveLength(2);
-    clock.step(DEFAULT_TIMING.asyncSendMs / 2);
+    clock.advance(DEFAULT_TIMING.asyncSendMs / 2);
     expect(sent.slice(2)).toEqual(["b after 1: 1", "c after 1: 2"]);
-    clock.step(DEFAULT_TIMING.asyncSendMs);
+    clock.advance(DEFAULT_TIMING.asyncSendMs);
     feeder.feed([feed("b", 2, 3)]);
     expect(sent.slice(4)).toEqual(["b after 2: 1"]);
   });
@@ -108,7 +86,7 @@ describe("entries for replicas", () => {
     feeder.feed([feed("b", 0, 1)]);
     feeder.feed([feed("b", 1, 2)]);
     leadingEpoch = undefined;
-    clock.step(DEFAULT_TIMING.asyncSendMs);
+    clock.advance(DEFAULT_TIMING.asyncSendMs);
     expect(sent).toHaveLength(1);
     expect(fed.at(-1)).toMatchObject({ to: "b", through: 1, isSent: false });
   });
@@ -118,7 +96,7 @@ describe("entries for replicas", () => {
     feeder.feed([feed("b", 0, 1)]);
     feeder.feed([feed("b", 1, 2)]);
     feeder.stop();
-    clock.step(DEFAULT_TIMING.asyncSendMs);
+    clock.advance(DEFAULT_TIMING.asyncSendMs);
     expect(sent).toHaveLength(1);
     expect(fed).toHaveLength(1);
   });

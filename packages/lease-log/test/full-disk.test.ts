@@ -2,9 +2,10 @@
  * Tests a replica whose disk is full. Commits do not wait for it long, and it returns with a copy of the state once
  * that fits.
  */
+import { until } from "@coracle/testing";
 import { afterEach, describe, expect, it } from "vitest";
 import { Stepper, setOf } from "./support/core.ts";
-import { Group, until } from "./support/group.ts";
+import { Group } from "./support/group.ts";
 
 /** Node `a` follows `b`, which has committed 20 entries. Node `a` has the first 10 of them. */
 function behind({ members = ["b", "c"], isFull = true } = {}) {

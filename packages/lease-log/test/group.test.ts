@@ -1,5 +1,6 @@
+import { until } from "@coracle/testing";
 import { afterEach, describe, expect, it } from "vitest";
-import { bytes, Group, until } from "./support/group.ts";
+import { bytes, Group } from "./support/group.ts";
 import { ListMachine } from "./support/machine.ts";
 
 let group: Group;

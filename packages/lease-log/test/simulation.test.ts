@@ -2,8 +2,8 @@
  * Tests the core with faults drawn from seeds. To run more seeds, beginning at `SIM_FROM`: `SIM_SEEDS=50000 npx vitest
  * run packages/lease-log/test/simulation.test.ts`. `SIM_SEED=17` replays one.
  */
+import { type Change, loadBroken } from "@coracle/testing/broken";
 import { describe, expect, it } from "vitest";
-import { type Change, loadBroken } from "../../../scripts/testing/broken.ts";
 import { DISPUTED, FAST, KINDS, MIXED, problemsOf, STUTTERING } from "./sim/kinds.ts";
 import { type RunOptions, run, SHORT } from "./sim/world.ts";
 

@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Cluster, startCluster } from "@coracle/cluster";
 import { connectKube, type KubeClient, resources } from "@coracle/kube";
+import { until } from "@coracle/testing";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { kubeLease } from "../src/election/access.ts";
@@ -13,7 +14,6 @@ import { createElection } from "../src/election/election.ts";
 import { incarnationAnnotation } from "../src/election/lease.ts";
 import type { Election } from "../src/election/types.ts";
 import { keepRoleLabel } from "../src/role-label.ts";
-import { until } from "./capture.ts";
 
 let cluster: Cluster;
 let dir: string;
@@ -63,10 +63,10 @@ describe("the client", () => {
     const reader = (async () => {
       for await (const event of watch) events.push(event.type);
     })();
-    await until("the list", () => events.length === 1);
+    await until(() => events.length === 1, "the list");
     await kube.create(resources.configMaps, { metadata: { name: "b" } });
     await kube.delete(resources.configMaps, "b");
-    await until("both events", () => events.length === 3);
+    await until(() => events.length === 3, "both events");
     watch.stop();
     await reader;
     expect(events).toEqual(["replaced", "added", "deleted"]);
@@ -81,24 +81,24 @@ describe("an election", () => {
   test("is won, annotated, handed over on purpose and by stopping, each time with a later epoch", async () => {
     const [a, b, c] = ["pod-0", "pod-1", "pod-2"].map((name) => contend("one", name)) as [Election, Election, Election];
     await a.start();
-    await until("the first leader", () => leads(a));
+    await until(() => leads(a), "the first leader");
     await b.start();
     await c.start();
-    await until("followers that see it", () => b.observed?.holder === "pod-0" && c.observed?.holder === "pod-0");
+    await until(() => b.observed?.holder === "pod-0" && c.observed?.holder === "pod-0", "followers that see it");
 
     const written = await a.annotate(() => ({ "in-sync": "pod-0,pod-1" }));
     expect(written.annotations).toMatchObject({ "in-sync": "pod-0,pod-1", [incarnationAnnotation]: "pod-0" });
-    await until("the annotation at a follower", () => b.observed?.annotations["in-sync"] === "pod-0,pod-1");
+    await until(() => b.observed?.annotations["in-sync"] === "pod-0,pod-1", "the annotation at a follower");
 
     const first = a.term;
     await a.stepDown("switchover", "pod-2");
     expect(first?.signal.aborted).toBe(true);
-    await until("the favourite to lead", () => leads(c));
+    await until(() => leads(c), "the favourite to lead");
     expect(leads(b)).toBe(false);
     expect(c.observed).toMatchObject({ holder: "pod-2", epoch: 2, annotations: { "in-sync": "pod-0,pod-1" } });
 
     await c.stop();
-    await until("the next leader", () => leads(a) || leads(b));
+    await until(() => leads(a) || leads(b), "the next leader");
     expect((a.term ?? b.term)?.epoch).toBe(3);
     await Promise.all([a.stop(), b.stop()]);
     const { spec } = await kube.get(resources.leases, "one", { namespace: "default" });
@@ -109,11 +109,11 @@ describe("an election", () => {
   test("of a restarted container that released takes a new epoch", async () => {
     const before = contend("two", "pod-0", "first");
     await before.start();
-    await until("the first term", () => leads(before));
+    await until(() => leads(before), "the first term");
     await before.stop();
     const after = contend("two", "pod-0", "second");
     await after.start();
-    await until("the second term", () => leads(after));
+    await until(() => leads(after), "the second term");
     expect(after.term?.epoch).toBe(2);
     await after.stop();
   });

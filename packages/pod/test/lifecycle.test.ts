@@ -1,8 +1,9 @@
 import { EventEmitter } from "node:events";
+import { until } from "@coracle/testing";
 import { expect, test } from "vitest";
 import { runPod } from "../src/lifecycle/run-pod.ts";
 import type { Phase, PodProcess, RunPodOptions } from "../src/lifecycle/types.ts";
-import { captureLog, until } from "./capture.ts";
+import { captureLog } from "./capture.ts";
 
 class FakeProcess extends EventEmitter implements PodProcess {
   readonly codes: number[] = [];
@@ -90,7 +91,7 @@ test.each([
   const { process, run, messages } = setup([]);
   const pod = await run();
   pod.supervise("writer", task);
-  await until("exit", () => process.codes.length > 0);
+  await until(() => process.codes.length > 0, "exit");
   expect(process.codes).toEqual([1]);
   expect(messages()).toContain("a task failed, so the pod stops");
 });

@@ -1,8 +1,8 @@
 import { type KubeClient, KubeError } from "@coracle/kube";
+import { until } from "@coracle/testing";
 import { expect, test } from "vitest";
 import type { ElectionListener, Term } from "../src/election/types.ts";
 import { keepRoleLabel } from "../src/role-label.ts";
-import { until } from "./capture.ts";
 
 function setup(failures = 0) {
   const written: unknown[] = [];
@@ -30,12 +30,12 @@ function setup(failures = 0) {
 
 test("clears a stale label, sets it with a term, removes it with its end", async () => {
   const { keeper, lead, labels, written } = setup();
-  await until("cleared", () => labels().length === 1);
+  await until(() => labels().length === 1, "cleared");
   lead(true);
-  await until("set", () => labels().length === 2);
+  await until(() => labels().length === 2, "set");
   lead(true);
   lead(false);
-  await until("removed", () => labels().length === 3);
+  await until(() => labels().length === 3, "removed");
   expect(labels()).toEqual([null, "master", null]);
   expect(written[1]).toEqual(["pod-0", { metadata: { labels: { role: "master" } } }]);
   await keeper.stop();
@@ -45,7 +45,7 @@ test("clears a stale label, sets it with a term, removes it with its end", async
 test("tries again, and writes only the latest wish", async () => {
   const { keeper, lead, labels } = setup(2);
   lead(true);
-  await until("set", () => labels().includes("master"));
+  await until(() => labels().includes("master"), "set");
   expect(labels()).toEqual(["master"]);
   await keeper.stop();
   expect(labels()).toEqual(["master", null]);
@@ -73,7 +73,7 @@ test("takes the word from a pod that leads no more, and leaves it to one that ha
   const kube = { patch, list } as unknown as KubeClient;
   const options = { kube, identity: { name: "pod-0", namespace: "blue" }, election, word: "master" };
   const keeper = keepRoleLabel({ ...options, followerWord: "replica", among: "app=x" });
-  await until("both written", () => written.length === 2);
+  await until(() => written.length === 2, "both written");
   expect(asked).toEqual(["app=x,role=master"]);
   expect(written[1]).toEqual(["pod-1", { metadata: { resourceVersion: "pod-1's", labels: { role: "replica" } } }]);
   await keeper.stop();

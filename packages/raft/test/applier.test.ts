@@ -1,11 +1,11 @@
 /** Tests what the applier gives to a state machine: one thing at a time, however long each takes. */
+import { until } from "@coracle/testing";
 import { expect, it } from "vitest";
 import type { Core } from "../src/core/core.ts";
 import type { LogEntry } from "../src/core/types.ts";
 import { Applier } from "../src/driver/applier.ts";
 import type { StateMachine } from "../src/index.ts";
 import { entry, membershipOf } from "./support/cores.ts";
-import { until } from "./support/group.ts";
 import { ListMachine } from "./support/machine.ts";
 
 /** A state machine that only answers when a test tells it to. */

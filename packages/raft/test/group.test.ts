@@ -5,10 +5,11 @@ import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Duplex, pipeline, Transform } from "node:stream";
+import { until } from "@coracle/testing";
 import type { WirePeer } from "@coracle/wire";
 import { afterEach, describe, expect, it } from "vitest";
 import type { Raft } from "../src/index.ts";
-import { bytes, Group, idOf, until } from "./support/group.ts";
+import { bytes, Group, idOf } from "./support/group.ts";
 
 let group: Group | undefined;
 

@@ -2,8 +2,8 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { program } from "@coracle/testing";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../scripts/testing/programs.ts";
 import { createEndpoint, type WireEndpoint, type WireHandlers, type WireTls } from "../src/index.ts";
 
 const hasOpenssl = program("openssl") !== undefined;

@@ -2,8 +2,8 @@
  * Commands of operators and tools. The answers must equal those of a real Redis, except for what is specific to each
  * server.
  */
+import { program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../scripts/testing/programs.ts";
 import { ask, told, type Words, wordsOf } from "./support/beside.ts";
 import { type RedisServer, startRedis } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";

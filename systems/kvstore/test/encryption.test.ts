@@ -1,7 +1,7 @@
 /** Nobody can read the traffic between members, unless a setting turns encryption off. */
 import { connect } from "node:net";
+import { startRelay } from "@coracle/testing";
 import { afterEach, expect, it } from "vitest";
-import { startRelay } from "../../../scripts/testing/relay.ts";
 import { Group } from "./support/group.ts";
 
 const closers: (() => Promise<unknown>)[] = [];

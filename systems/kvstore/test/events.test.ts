@@ -1,7 +1,7 @@
 /** Keyspace events must equal those of a real Redis: the same names, for the same keys, in the same order. */
+import { program } from "@coracle/testing";
 import { Redis } from "ioredis";
 import { expect, it } from "vitest";
-import { program } from "../../../scripts/testing/programs.ts";
 import { startRedis } from "./support/redis-server.ts";
 import { startSolo } from "./support/solo-server.ts";
 

@@ -2,8 +2,8 @@
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
+import { program } from "@coracle/testing";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { program } from "../../../scripts/testing/programs.ts";
 import { backup } from "../src/cli/backup.ts";
 import { restore } from "../src/cli/restore.ts";
 import { rdbItems } from "../src/rdb/reader.ts";

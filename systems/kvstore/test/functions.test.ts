@@ -2,8 +2,8 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../scripts/testing/programs.ts";
 import { backup } from "../src/cli/backup.ts";
 import { restore } from "../src/cli/restore.ts";
 import { payloadOfLibraries } from "../src/rdb/libraries.ts";

@@ -3,8 +3,8 @@
  * the text.
  */
 import { Random } from "@coracle/sim";
+import { program } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
-import { program } from "../../../scripts/testing/programs.ts";
 import { Client } from "../src/cli/client.ts";
 import { compileGlob } from "../src/server/commands/glob.ts";
 import { startRedis } from "./support/redis-server.ts";

@@ -1,7 +1,7 @@
 /** MONITOR shows what a real Redis shows. */
+import { program } from "@coracle/testing";
 import { Redis } from "ioredis";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../scripts/testing/programs.ts";
 import { withoutSecrets } from "../src/server/activity/secrets.ts";
 import { ask, wordsOf } from "./support/beside.ts";
 import { Line } from "./support/line.ts";

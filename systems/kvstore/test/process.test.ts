@@ -3,8 +3,8 @@ import { spawnSync } from "node:child_process";
 import { mkdir, mkdtemp, readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { openToOthers } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { openToOthers } from "../../../scripts/testing/modes.ts";
 import { askOnce, Client } from "../src/cli/client.ts";
 import { cleanEnv, PROGRAM, type ServerProcess, startProcess } from "./support/server-process.ts";
 

@@ -1,7 +1,7 @@
 /** Random conversations must get the same answers from kvstore and from a real Redis, error texts included. */
 import { Random } from "@coracle/sim";
+import { program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../scripts/testing/programs.ts";
 import { differences } from "./support/alike.ts";
 import { framesIn } from "./support/frames.ts";
 import { conversation, type Words } from "./support/random-commands.ts";

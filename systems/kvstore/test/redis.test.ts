@@ -1,7 +1,7 @@
 /** The same commands to kvstore and to a real Redis must get the same answers, byte for byte. */
+import { program } from "@coracle/testing";
 import { Redis } from "ioredis";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../scripts/testing/programs.ts";
 import { resp, talk } from "./support/raw.ts";
 import { type RedisServer, startRedis } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";

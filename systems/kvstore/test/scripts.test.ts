@@ -1,7 +1,7 @@
 /** Scripts are compared with a real Redis: the language, the conversions and the errors. */
 import { createHash } from "node:crypto";
+import { program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../scripts/testing/programs.ts";
 import { changesToLoad } from "../src/server/scripts/loaded.ts";
 import { NOTE_EDITS, noteArguments, readNote, readNotes } from "../src/store/notes.ts";
 import { flat, framesIn } from "./support/frames.ts";

@@ -1,6 +1,6 @@
 /** Streams and their groups are compared with a real Redis. */
+import { program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../scripts/testing/programs.ts";
 import { ask, told, type Words, wordsOf } from "./support/beside.ts";
 import { type RedisServer, startRedis } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";

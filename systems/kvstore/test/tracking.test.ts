@@ -1,8 +1,8 @@
 /** Clients that cache what they read are told when it changes. Also pauses, and answers that are turned off. */
 import { once } from "node:events";
 import { connect } from "node:net";
+import { program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../scripts/testing/programs.ts";
 import { Line } from "./support/line.ts";
 import { resp, talk } from "./support/raw.ts";
 import { type RedisServer, startRedis } from "./support/redis-server.ts";

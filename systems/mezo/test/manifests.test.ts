@@ -6,9 +6,9 @@ import { execFile } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { program } from "@coracle/testing";
 import { beforeAll, describe, expect, it } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
-import { program } from "../../../scripts/testing/programs.ts";
 import { manifestOf } from "../src/made-objects.ts";
 
 const at = (path) => fileURLToPath(new URL(`../${path}`, import.meta.url));

@@ -3,9 +3,9 @@ import { execFile } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { program } from "@coracle/testing";
 import { expect, it } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
-import { program } from "../../../scripts/testing/programs.ts";
 import { makeObjects } from "../src/made-objects.ts";
 
 const folder = fileURLToPath(new URL("../k8s/", import.meta.url));

@@ -2,8 +2,8 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { type Relay, startRelay } from "@coracle/testing";
 import { expect, it } from "vitest";
-import { type Relay, startRelay } from "../../../scripts/testing/relay.ts";
 import { ask } from "../src/cli/client.ts";
 import { ProcessGroup } from "../src/testing/process-group.ts";
 

@@ -1,8 +1,8 @@
 /** Which address a pod reports for itself, and where it looks for the others. */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
+import { ownProgram } from "@coracle/testing";
 import { expect, it } from "vitest";
-import { ownProgram } from "../../../scripts/testing/programs.ts";
 import { selfOf } from "../src/node/identity.ts";
 
 const env = { NAMESPACE: "blue" };

@@ -1,7 +1,7 @@
 /** The dashboard's page in a real browser, without a cluster. */
+import { program } from "@coracle/testing";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
 import { podRow, startFake } from "./fake.ts";
 
 const executablePath = program("chromium");

@@ -3,12 +3,11 @@
  */
 import { cp } from "node:fs/promises";
 import { join } from "node:path";
+import { poll, program, root } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
-import { root } from "../../../../scripts/testing/sources.ts";
 import { mineLess } from "./blockchain-miners.ts";
 import { editor, guide } from "./guide.ts";
-import { forgetfulDns, type Installation, install, until } from "./installation.ts";
+import { forgetfulDns, type Installation, install } from "./installation.ts";
 
 const kubectl = program("kubectl");
 const redis = program("redis-server");
@@ -113,7 +112,7 @@ describe.runIf(required)("the guide's commands", () => {
 
   it("a container that was killed has its last words in --previous, and comes back under the same name", async () => {
     await coracle.ok("coracle fault add kill namespace=blockchain pods=miner-1");
-    await until(
+    await poll(
       () => coracle.ok("kubectl get pods -n blockchain miner-1 --no-headers"),
       (line) => /1\/1 +Running +1/.test(line),
       60_000,
@@ -180,9 +179,9 @@ describe.runIf(required)("the guide's commands", () => {
       return /^ratelimit-mode: (\w+)/im.exec(stdout)?.[1];
     };
     await coracle.ok("kubectl scale deployment redis -n blockchain --replicas=0");
-    await until(mode, (now) => now === "local", 60_000);
+    await poll(mode, (now) => now === "local", 60_000);
     await coracle.ok("kubectl scale deployment redis -n blockchain --replicas=1");
-    await until(mode, (now) => now === "shared", 60_000);
+    await poll(mode, (now) => now === "shared", 60_000);
   });
 
   it("wallets: one that is made at any webserver is there at all of them", async () => {
@@ -262,7 +261,7 @@ describe.runIf(required)("the guide's commands", () => {
       line: "kubectl scale statefulset miner -n blockchain --replicas=3",
       shows: [/statefulset.apps\/miner scaled/],
     });
-    await until(
+    await poll(
       async () => [await readyPods("webserver"), await readyPods("miner")],
       ([webservers, miners]) => webservers === 5 && miners === 3,
       180_000,
@@ -270,7 +269,7 @@ describe.runIf(required)("the guide's commands", () => {
     const tipOf = async (pod: string): Promise<{ height: number; peers: number }> =>
       JSON.parse(await coracle.ok(`kubectl exec -n blockchain ${pod} -- blockchain status --json`));
     const { height } = await tipOf("miner-0");
-    await until(
+    await poll(
       () => tipOf("webserver-4"),
       (tip) => tip.height >= height && tip.peers > 0,
       60_000,

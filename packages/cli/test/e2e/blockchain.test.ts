@@ -6,13 +6,12 @@ import { cp, mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { ScenarioReport } from "@coracle/drill";
 import { createClient, fromKubeconfig, resources } from "@coracle/kube";
+import { poll, program, root } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
-import { root } from "../../../../scripts/testing/sources.ts";
 import type { Summary } from "../../src/summary.ts";
 import { mineLess } from "./blockchain-miners.ts";
 import { typeHints, typeHintsByContext } from "./hints.ts";
-import { forgetfulDns, type Installation, install, type Outcome, until } from "./installation.ts";
+import { forgetfulDns, type Installation, install, type Outcome } from "./installation.ts";
 
 /** Only an upper limit, since the machine may be busy. */
 const PATIENCE_MS = 300_000;
@@ -94,7 +93,7 @@ describe("coracle status blockchain", () => {
         const { details } = pods.find((pod) => pod.name === name) ?? {};
         return Number(details?.height) > 0 && Number(details?.peers) >= 2 && details?.tip !== undefined;
       });
-    const { pods } = await until(status, isWhole, 60_000);
+    const { pods } = await poll(status, isWhole, 60_000);
     const miners = pods.filter(({ role }) => role === "miner");
     expect(miners.map(({ details }) => details?.mining)).toEqual([true, true]);
     const text = await coracle.ok("coracle status blockchain", { env });
@@ -128,9 +127,9 @@ describe.runIf(program("kubectl"))("what is shown to the user", () => {
     "reaches the system as it stands",
     async () => {
       expect(await typeHints(coracle, "blockchain")).toMatch(/^height +\d[\s\S]*"success":true/m);
-      await until(status, ({ pods }) => pods.every(({ role, ready }) => role === "redis" || ready), 60_000);
+      await poll(status, ({ pods }) => pods.every(({ role, ready }) => role === "redis" || ready), 60_000);
       expect(await typeHintsByContext(coracle, "blockchain")).toMatch(/^height +\d+[\s\S]*Forwarding from/m);
-      await until(status, ({ pods }) => pods.every(({ role, ready }) => role === "redis" || ready), 60_000);
+      await poll(status, ({ pods }) => pods.every(({ role, ready }) => role === "redis" || ready), 60_000);
     },
     PATIENCE_MS,
   );

@@ -1,8 +1,8 @@
 /** Tests the dashboard on a real cluster: what it shows, and that its buttons do what they say. */
+import { poll, program } from "@coracle/testing";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
-import { type Installation, install, until } from "./installation.ts";
+import { type Installation, install } from "./installation.ts";
 
 const executablePath = program("chromium");
 const patience = { timeout: 120_000 };
@@ -37,7 +37,7 @@ const holder = (): Promise<string> =>
 
 /** Resolves with the leader once the crown and the Lease agree. */
 async function leader(): Promise<string> {
-  const [names] = await until(
+  const [names] = await poll(
     async () => [await crowned(), await holder()] as const,
     ([shown, held]) => shown.length === 1 && shown[0] === held,
   );

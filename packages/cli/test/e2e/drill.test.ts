@@ -6,11 +6,10 @@ import { cp, mkdtemp, open, readdir, readFile, rm, writeFile } from "node:fs/pro
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { DrillReport } from "@coracle/drill";
+import { poll, program, root } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
-import { root } from "../../../../scripts/testing/sources.ts";
 import type { Summary } from "../../src/summary.ts";
-import { type Installation, install, until } from "./installation.ts";
+import { type Installation, install } from "./installation.ts";
 import { lost, startWriter } from "./writer.ts";
 
 /**
@@ -49,7 +48,7 @@ afterAll(async () => {
 const status = async (): Promise<Summary> => JSON.parse(await coracle.ok("coracle status kvstore --json"));
 const leader = ({ pods }: Summary) => pods.find(({ role }) => role === "master");
 const settled = (): Promise<Summary> =>
-  until(status, (now) => now.ready === now.pods.length && leader(now) !== undefined, 60_000);
+  poll(status, (now) => now.ready === now.pods.length && leader(now) !== undefined, 60_000);
 const address = async (): Promise<string> => leader(await settled())?.address ?? "";
 
 /** Longer than the Lease lasts, so that a leader that doesn't notice its loss would still serve. */
@@ -118,12 +117,12 @@ describe("coracle drill kvstore", () => {
     const before = Number(await ask("DBSIZE"));
     const line = "coracle drill kvstore --fault restart --ops insert=1 --seed 3 --clients 4 --json";
     const drilling = coracle.sh(`${line} --out ${work}/reports`, { timeoutMs: 120_000 });
-    await until(
+    await poll(
       async () => Number(await ask("DBSIZE")),
       (count) => count > before + 20,
       60_000,
     );
-    await until(
+    await poll(
       () => ask("FLUSHDB"),
       (answer) => answer === "OK",
     );

@@ -3,11 +3,11 @@ import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { join } from "node:path";
+import { poll, program } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
 import type { Finding } from "../../src/doctor/types.ts";
 import type { Summary } from "../../src/summary.ts";
-import { type Installation, install, until } from "./installation.ts";
+import { type Installation, install } from "./installation.ts";
 
 const kubectl = program("kubectl");
 
@@ -32,7 +32,7 @@ it("is looked at before anything is applied: a quota would keep the pods out", a
     'apiVersion: v1\nkind: ResourceQuota\nmetadata: {name: none, namespace: kvstore}\nspec: {hard: {pods: "0"}}\n',
   );
   await coracle.ok(`coracle up ${quota}`);
-  await until(look, ([first = ""]) => /statefulset\/kvstore are refused in kvstore: .*exceeded quota/.test(first));
+  await poll(look, ([first = ""]) => /statefulset\/kvstore are refused in kvstore: .*exceeded quota/.test(first));
   await coracle.ok(`coracle down ${quota}`);
 });
 

@@ -2,8 +2,9 @@
  * Tests the commands for faults and nodes as seen from a shell. The effects of each fault are tested in
  * packages/cluster.
  */
+import { poll } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { type Installation, install, until } from "./installation.ts";
+import { type Installation, install } from "./installation.ts";
 
 let coracle: Installation;
 beforeAll(async () => {
@@ -44,7 +45,7 @@ it("stops and starts nodes", async () => {
     ["node-2", true],
   ]);
   await coracle.ok("coracle node start node-2");
-  await until(nodes, (all) => all.every(({ isStopped }) => !isStopped));
+  await poll(nodes, (all) => all.every(({ isStopped }) => !isStopped));
 });
 
 it("ends all faults with the cluster", async () => {

@@ -1,7 +1,7 @@
 /** Installs, changes and removes a release of kvstore's chart on the embedded cluster, with the real helm. */
 import { join } from "node:path";
+import { program } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
 import { type Installation, install } from "./installation.ts";
 
 const helm = program("helm");

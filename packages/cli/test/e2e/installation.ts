@@ -4,7 +4,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
-import { root } from "../../../../scripts/testing/sources.ts";
+import { root } from "@coracle/testing";
 
 export interface Outcome {
   readonly code: number | null;
@@ -106,20 +106,4 @@ function shell(
       resolve({ code, ...parts });
     });
   });
-}
-
-/**
- * Asks repeatedly until the answer satisfies the condition. Rejects with the last answer after `timeoutMs`. Questions
- * become rarer over time, and the pauses are as long as the answers take, since each question may start processes.
- */
-export async function until<T>(ask: () => Promise<T>, isGood: (answer: T) => boolean, timeoutMs = 120_000): Promise<T> {
-  const deadline = performance.now() + timeoutMs;
-  for (let pauseMs = 50; ; pauseMs = Math.min(pauseMs * 1.5, 1000)) {
-    const asked = performance.now();
-    const answer = await ask();
-    if (isGood(answer)) return answer;
-    if (performance.now() > deadline)
-      throw new TypeError(`not within ${timeoutMs} ms; last: ${JSON.stringify(answer)}`);
-    await new Promise((resolve) => setTimeout(resolve, Math.max(pauseMs, performance.now() - asked)));
-  }
 }

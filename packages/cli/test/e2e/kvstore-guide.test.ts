@@ -1,10 +1,9 @@
 /** Runs the commands of the kvstore deployment guide with the real kubectl, word for word and in the guide's order. */
 import { join } from "node:path";
+import { poll, program, root } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
-import { root } from "../../../../scripts/testing/sources.ts";
 import { editor, guide } from "./guide.ts";
-import { type Installation, install, until } from "./installation.ts";
+import { type Installation, install } from "./installation.ts";
 
 const kubectl = program("kubectl");
 
@@ -24,11 +23,11 @@ const { check, rows } = guide(
 
 const allReady = async (replicas: number): Promise<void> => {
   await coracle.ok(`kubectl rollout status statefulset -n kvstore kvstore --timeout=60s`);
-  await until(
+  await poll(
     () => coracle.ok("kubectl get pods -n kvstore -l app=kvstore --no-headers"),
     (text) => (text.match(/1\/1 +Running/g) ?? []).length === replicas,
   );
-  await until(
+  await poll(
     () => coracle.ok("kubectl get pods -n kvstore -l role=master -o name"),
     (text) => text.trim() !== "",
   );
@@ -137,7 +136,7 @@ describe.runIf(kubectl)("the guide's commands", () => {
       line: "kubectl delete pod -n kvstore kvstore-0 kvstore-1 kvstore-2",
       shows: [/pod "kvstore-2" deleted/],
     });
-    await until(
+    await poll(
       () => coracle.ok("kubectl get pods -n kvstore -l role=master -o name"),
       (text) => text.trim() === "pod/kvstore-1",
       60_000,

@@ -1,7 +1,7 @@
 /** A node is lost together with kvstore's primary. Kubernetes leaves the labels of its pod as they are. */
+import { poll, program } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
-import { type Installation, install, until } from "./installation.ts";
+import { type Installation, install } from "./installation.ts";
 
 let coracle: Installation;
 beforeAll(async () => {
@@ -17,7 +17,7 @@ it.runIf(program("kubectl"))("the new primary takes the Service over before Kube
   const old = await masters();
   const host = await get("svc kvstore-master -o jsonpath='{.status.loadBalancer.ingress[0].ip}'");
   await coracle.ok(`coracle node stop ${await get(`${old} -o jsonpath='{.spec.nodeName}'`)}`);
-  const now = await until(masters, (names) => names !== "" && !names.includes(old), 30_000);
+  const now = await poll(masters, (names) => names !== "" && !names.includes(old), 30_000);
   expect(now.split("\n")).toHaveLength(1);
   for (let i = 0; i < 5; i++) expect(await coracle.ok(`kvstore --host ${host} put key${i} value`)).toMatch(/OK/);
 });

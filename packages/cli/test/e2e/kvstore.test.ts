@@ -2,11 +2,11 @@
  * Tests the project's main purpose as a user would: start kvstore, use it, kill its leader, and find all data again.
  */
 import { readdir, readFile } from "node:fs/promises";
+import { poll, program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
 import type { Summary } from "../../src/summary.ts";
 import { type TakenPort, takePort, typeHints, typeHintsByContext } from "./hints.ts";
-import { type Installation, install, until } from "./installation.ts";
+import { type Installation, install } from "./installation.ts";
 import { lost, startWriter } from "./writer.ts";
 
 const kubectl = program("kubectl");
@@ -78,9 +78,9 @@ describe.runIf(kubectl)("what is shown to the user", () => {
   it("reaches the system as it stands, whoever has its port on 127.0.0.1", async () => {
     expect(await typeHints(coracle, "kvstore")).toMatch(/^OK$/m);
     expect((await coracle.ok(`kvstore --host ${await balancer()} read hello`)).trim()).toBe("world");
-    await until(status, ({ ready }) => ready === 3);
+    await poll(status, ({ ready }) => ready === 3);
     expect(await typeHintsByContext(coracle, "kvstore")).toMatch(/^OK$/m);
-    await until(status, ({ ready, pods }) => ready === 3 && pods.some(({ role }) => role === "master"));
+    await poll(status, ({ ready, pods }) => ready === 3 && pods.some(({ role }) => role === "master"));
     expect(taken.strayed()).toBe(0);
   });
 
@@ -111,7 +111,7 @@ describe.runIf(kubectl)("failover", () => {
     await strike(old);
     await writer.more(200);
     await writer.stop();
-    const after = await until(status, (now) => now.ready === 3 && leader(now) !== undefined, 60_000);
+    const after = await poll(status, (now) => now.ready === 3 && leader(now) !== undefined, 60_000);
     expect(after.pods.filter(({ role }) => role === "master")).toHaveLength(1);
     expect(await lost(host, 5555, writer.acknowledged)).toEqual([]);
   });

@@ -4,9 +4,8 @@
  */
 import { cp, mkdir, readFile, realpath, symlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { program, root } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
-import { root } from "../../../../scripts/testing/sources.ts";
 import { forgetfulDns, type Installation, install } from "./installation.ts";
 import { quicken } from "./mezo-testnet.ts";
 

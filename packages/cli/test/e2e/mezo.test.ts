@@ -5,8 +5,8 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fromHex, signTransaction, toHex } from "@coracle/evm";
+import { libraries, program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { libraries, program } from "../../../../scripts/testing/programs.ts";
 import { type Account, accountFromMnemonic } from "../../../../systems/mezo/src/keys/account.ts";
 import { makeObjects } from "../../../../systems/mezo/src/made-objects.ts";
 import type { Summary } from "../../src/summary.ts";

@@ -2,9 +2,8 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { peerAt } from "@coracle/evm/drill";
+import { program, root } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
-import { root } from "../../../../scripts/testing/sources.ts";
 import { forgetfulDns, type Installation, install } from "./installation.ts";
 
 const required = program("kubectl") && program("openssl");

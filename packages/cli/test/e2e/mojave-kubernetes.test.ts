@@ -1,10 +1,9 @@
 /** Runs the commands of Mojave's Kubernetes guide with the real kubectl, word for word and in the guide's order. */
 import { join } from "node:path";
+import { poll, program, root } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
-import { root } from "../../../../scripts/testing/sources.ts";
 import { guide } from "./guide.ts";
-import { forgetfulDns, type Installation, install, until } from "./installation.ts";
+import { forgetfulDns, type Installation, install } from "./installation.ts";
 
 const kubectl = program("kubectl");
 const STARTED_MS = 300_000;
@@ -56,7 +55,7 @@ describe.runIf(kubectl)("the guide's commands", () => {
       kubectl delete pod "$LEADER_POD" -n 1sixtech`);
     const [leader = ""] = POD.exec(before) ?? [];
     expect(before).toContain(`pod "${leader}" deleted`);
-    const after = await until(
+    const after = await poll(
       () =>
         type(`
           NEW_LEADER_POD=$(kubectl get lease sequencer-leader -n 1sixtech -o jsonpath='{.spec.holderIdentity}')

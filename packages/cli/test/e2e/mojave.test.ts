@@ -1,7 +1,7 @@
 /** Tests `coracle up mojave`, and that the rollup continues without its leader. */
 import type { ScenarioReport } from "@coracle/drill";
+import { program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
 import type { Summary } from "../../src/summary.ts";
 import { typeHints } from "./hints.ts";
 import { forgetfulDns, type Installation, install } from "./installation.ts";

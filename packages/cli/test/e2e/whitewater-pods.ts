@@ -3,8 +3,9 @@
  */
 import { join } from "node:path";
 import { createClient, fromKubeconfig, type KubeClient, resources } from "@coracle/kube";
+import { poll } from "@coracle/testing";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { type Installation, until } from "./installation.ts";
+import type { Installation } from "./installation.ts";
 
 export interface ShownMember {
   readonly id: string;
@@ -46,7 +47,7 @@ export class WhitewaterPods {
       (status?.conditions ?? []).some(({ type, status: is }) => type === "Ready" && is === "True");
     const ask = async () =>
       (await this.list()).map((pod) => `${pod.metadata?.name}${isReady(pod) ? "" : " (not ready)"}`);
-    return until(ask, (shown) => shown.join() === namesOf(ordinals), PATIENCE_MS);
+    return poll(ask, (shown) => shown.join() === namesOf(ordinals), PATIENCE_MS);
   }
 
   /** The members according to the first pod. Empty if it does not answer. */
@@ -63,7 +64,7 @@ export class WhitewaterPods {
         .map(({ name }) => name)
         .sort()
         .join() === namesOf(ordinals);
-    return until(() => this.members(), isSo, PATIENCE_MS);
+    return poll(() => this.members(), isSo, PATIENCE_MS);
   }
 
   async put(key: string, value: string, ordinal = 0): Promise<void> {

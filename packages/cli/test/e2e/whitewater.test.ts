@@ -4,12 +4,11 @@
  */
 import { join } from "node:path";
 import type { DrillReport } from "@coracle/drill";
+import { poll, program, root } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
-import { root } from "../../../../scripts/testing/sources.ts";
 import type { Summary } from "../../src/summary.ts";
 import { typeHints, typeHintsByContext } from "./hints.ts";
-import { type Installation, install, until } from "./installation.ts";
+import { type Installation, install } from "./installation.ts";
 import { startRetryingWriter } from "./retrying-writer.ts";
 import { WhitewaterPods } from "./whitewater-pods.ts";
 
@@ -62,7 +61,7 @@ describe.runIf(kubectl)("discovery by DNS", () => {
     expect(roles).toEqual(["follower", "follower", "follower", "follower", "leader"]);
     await pods.voting(0, 1, 2, 3, 4);
     // If it asked DNS before the service's records existed, it hears of them only after half a minute.
-    const log = await until(
+    const log = await poll(
       () => coracle.ok("kubectl logs whitewater-4"),
       (text) => /^Peers: /m.test(text),
       60_000,
@@ -86,7 +85,7 @@ describe.runIf(kubectl)("discovery by DNS", () => {
 
   it("finds everything again after all pods were deleted at once, at new addresses that DNS tells half a minute late", async () => {
     const targets = [0, 1, 2, 3, 4].map((n) => `8090 whitewater-${n}.whitewater-headless.default.svc.cluster.local`);
-    await until(
+    await poll(
       () => coracle.sh(`kubectl exec whitewater-0 -- nslookup -type=SRV ${SRV}`),
       // Until DNS forgets that there was no such name, nslookup fails.
       ({ code, output }) => code === 0 && targets.every((target) => output.includes(target)),
@@ -114,7 +113,7 @@ describe.runIf(kubectl)("discovery by DNS", () => {
     try {
       await scale(7);
       await pods.ready(0, 1, 2, 3, 4, 5, 6);
-      const all = await until(
+      const all = await poll(
         () => pods.members(),
         ({ length }) => length === 7,
         120_000,
@@ -124,7 +123,7 @@ describe.runIf(kubectl)("discovery by DNS", () => {
       expect(await pods.get("kept", 6)).toBe("here");
       // The leader is removed too.
       if ((await leader()) !== "whitewater-4")
-        await until(
+        await poll(
           () => coracle.sh("kubectl exec whitewater-0 -- whitewater move-leader whitewater-4"),
           ({ code }) => code === 0,
           60_000,
@@ -132,7 +131,7 @@ describe.runIf(kubectl)("discovery by DNS", () => {
       await scale(3);
       await pods.ready(0, 1, 2);
       const written = writer.count();
-      await until(
+      await poll(
         async () => writer.count(),
         (count) => count > written + 50,
         60_000,

@@ -3,8 +3,8 @@ import { execFile } from "node:child_process";
 import { chmod, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
 import { kubeconfig } from "../../src/apiserver/kubeconfig.ts";
 import { type Fixture, startFixture } from "./fixture.ts";
 

@@ -1,18 +1,9 @@
 /** What a stopped API server leaves behind: nothing. */
 import { once } from "node:events";
 import { connect, createServer } from "node:net";
+import { freePort } from "@coracle/testing";
 import { expect, it } from "vitest";
 import { startFixture } from "./fixture.ts";
-
-/** A port that was free a moment ago. The server takes its second port only by number. */
-async function freePort() {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address();
-  server.close();
-  await once(server, "close");
-  return port;
-}
 
 it("ends connections that never began to speak, on both of its ports, and frees the ports", async () => {
   const secondPort = await freePort();

@@ -1,9 +1,9 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
+import { ManualClock } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Client, clientOf, watchLines } from "./client.ts";
 import { type Fixture, startFixture } from "./fixture.ts";
-import { ManualClock } from "./manual-clock.ts";
 
 let fixture: Fixture;
 let call: Client;

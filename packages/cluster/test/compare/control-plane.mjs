@@ -1,24 +1,11 @@
 /** Starts Kubernetes' own control plane on loopback, without any kubelet. */
 import { execFileSync, spawn } from "node:child_process";
 import { writeFileSync } from "node:fs";
-import { createServer } from "node:net";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { freePorts } from "@coracle/testing";
 
 const host = "127.0.0.1";
-
-/** Ports that are free now. All are held until the last one is known, so that none is named twice. */
-async function freePorts(count) {
-  const servers = await Promise.all(
-    Array.from({ length: count }, () => {
-      const server = createServer();
-      return new Promise((resolve) => server.listen(0, host, () => resolve(server)));
-    }),
-  );
-  const ports = servers.map((server) => server.address().port);
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
-  return ports;
-}
 
 const kubeconfig = (server) => `apiVersion: v1
 kind: Config

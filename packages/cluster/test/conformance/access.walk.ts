@@ -1,10 +1,11 @@
 /** Service accounts, certificates and reviews. */
 import { createPublicKey, type JsonWebKey, verify } from "node:crypto";
+import { eventually } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { update, walkKind } from "./lifecycle.ts";
 import { podSpec, script } from "./objects.ts";
-import { call, gone, hasContainers, must, namespace, unique, until, useServer, watch } from "./server.ts";
+import { call, gone, hasContainers, must, namespace, unique, useServer, watch } from "./server.ts";
 
 useServer();
 
@@ -15,7 +16,7 @@ const tokenFolder = "/var/run/secrets/kubernetes.io/serviceaccount";
 async function output(space: string, spec: ApiObject): Promise<string> {
   const path = `${core(space, "pods")}/${unique("reader")}`;
   await must("POST", core(space, "pods"), { metadata: { name: path.split("/").at(-1) }, spec });
-  const { status } = await until(
+  const { status } = await eventually(
     () => must("GET", path),
     (pod) => ["Succeeded", "Failed"].includes(pod.status.phase),
   );
@@ -97,11 +98,11 @@ describe("service accounts", () => {
     const path = `${core(await namespace(), "configmaps")}/kube-root-ca.crt`;
     const right = ({ body }: { readonly body: ApiObject }) =>
       body.data?.["ca.crt"]?.includes("BEGIN CERTIFICATE") === true;
-    await until(() => call("GET", path), right);
+    await eventually(() => call("GET", path), right);
     await must("DELETE", path);
-    await until(() => call("GET", path), right);
+    await eventually(() => call("GET", path), right);
     await must("PATCH", path, { data: { "ca.crt": "" } });
-    await until(() => call("GET", path), right);
+    await eventually(() => call("GET", path), right);
   });
   it("ServiceAccount lifecycle test", async () => {
     const space = await namespace();
@@ -146,7 +147,7 @@ describe("service accounts", () => {
     const roleRef = { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: "view" };
     const subjects = [{ kind: "ServiceAccount", name: "default", namespace: space }];
     await must("POST", rbac, { metadata: { name: "view" }, roleRef, subjects });
-    await until(mayList, (may) => may);
+    await eventually(mayList, (may) => may);
     expect(await reviews()).toEqual([true, true]);
   });
 });

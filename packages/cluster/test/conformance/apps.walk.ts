@@ -1,4 +1,5 @@
 /** Deployments, ReplicaSets, ReplicationControllers and disruption budgets. */
+import { eventually } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { walkKind, walkStatus } from "./lifecycle.ts";
@@ -13,7 +14,7 @@ import {
   running,
   workload,
 } from "./objects.ts";
-import { call, gone, hasContainers, must, namespace, unique, until, useServer, watch } from "./server.ts";
+import { call, gone, hasContainers, must, namespace, unique, useServer, watch } from "./server.ts";
 
 useServer();
 
@@ -40,7 +41,7 @@ async function walkScale(path: string): Promise<void> {
   expect((await must("PUT", `${path}/scale`, { ...scale, spec: { replicas: 2 } })).spec.replicas).toBe(2);
   expect((await must("GET", path)).spec.replicas).toBe(2);
   expect((await must("PATCH", `${path}/scale`, { spec: { replicas: 3 } })).spec.replicas).toBe(3);
-  await until(
+  await eventually(
     () => must("GET", `${path}/scale`),
     ({ status }) => status.replicas === 3,
   );
@@ -50,7 +51,7 @@ describe("Deployments", () => {
   const sets = async (space: string): Promise<readonly ApiObject[]> =>
     (await must("GET", apps(space, "replicasets"))).items;
   const complete = (path: string) =>
-    until(
+    eventually(
       () => must("GET", path),
       ({ status, spec, metadata }) =>
         status?.observedGeneration === metadata?.generation &&
@@ -81,7 +82,7 @@ describe("Deployments", () => {
     await following.next("ADDED");
     await change(path, other);
     await complete(path);
-    await until(
+    await eventually(
       async () => following.events,
       (events) => events.filter(({ type }) => type === "ADDED").length === 2,
     );
@@ -104,7 +105,7 @@ describe("Deployments", () => {
     await before(space, name);
     await must("POST", apps(space, "deployments"), workload(name, 1, { revisionHistoryLimit: 0 }, other));
     await complete(`${apps(space, "deployments")}/${name}`);
-    await until(
+    await eventually(
       () => sets(space),
       ({ length }) => length === 1,
     );
@@ -116,9 +117,9 @@ describe("Deployments", () => {
     await complete(path);
     const sizes = async () => (await sets(space)).map((set) => set.spec.replicas as number).sort((a, b) => b - a);
     await change(path, missing);
-    await until(sizes, (found) => found.join() === "8,5");
+    await eventually(sizes, (found) => found.join() === "8,5");
     await must("PATCH", path, { spec: { replicas: 30 } });
-    await until(sizes, (found) => found.join() === "20,13");
+    await eventually(sizes, (found) => found.join() === "20,13");
   });
   it("Deployment Rollover", async () => {
     const [space, name] = [await namespace(), unique("d")];
@@ -129,7 +130,7 @@ describe("Deployments", () => {
       path,
       workload(name, 1, { strategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } } }, missing),
     );
-    await until(
+    await eventually(
       () => sets(space),
       ({ length }) => length === 2,
     );
@@ -165,7 +166,7 @@ describe.each([
     const [pod] = await podsOf(space, name);
     const path = `${core(space, "pods")}/${pod?.metadata?.name}`;
     await must("PATCH", path, { metadata: { labels: { app: "released" } } });
-    await until(
+    await eventually(
       () => must("GET", path),
       ({ metadata }) => metadata?.ownerReferences === undefined,
     );
@@ -176,7 +177,7 @@ describe.each([
     const [space, name] = [await namespace(), unique("s")];
     await must("POST", core(space, "pods"), { metadata: { name, labels: { app: name } }, spec: podSpec() });
     await must("POST", root(space, plural), make(name, 1));
-    const adopted = await until(
+    const adopted = await eventually(
       () => podsOf(space, name),
       ([pod]) => pod?.metadata?.ownerReferences?.[0]?.name === name,
     );
@@ -195,7 +196,7 @@ describe.each([
     const { space, name } = await create(2, pod);
     for (const { metadata } of await podsOf(space, name)) {
       const path = `${core(space, "pods")}/${metadata?.name}:9376/proxy/`;
-      await until(
+      await eventually(
         () => call("GET", path),
         ({ text }) => text === metadata?.name,
       );
@@ -217,19 +218,19 @@ describe.each([
     const [space, name] = [await namespace(), unique("s")];
     const quota = `${core(space, "resourcequotas")}/two`;
     await must("POST", core(space, "resourcequotas"), { metadata: { name: "two" }, spec: { hard: { pods: "2" } } });
-    await until(
+    await eventually(
       () => must("GET", quota),
       ({ status }) => status?.used?.pods === "0",
     );
     const path = `${root(space, plural)}/${name}`;
     await must("POST", root(space, plural), make(name, 3));
-    const failed = await until(
+    const failed = await eventually(
       () => must("GET", path),
       (set) => isTrue(set, "ReplicaFailure"),
     );
     expect(condition(failed, "ReplicaFailure")?.reason).toBe("FailedCreate");
     await must("PATCH", path, { spec: { replicas: 2 } });
-    await until(
+    await eventually(
       () => must("GET", path),
       (set) => condition(set, "ReplicaFailure") === undefined,
     );
@@ -247,7 +248,7 @@ describe("PodDisruptionBudgets", () => {
     const path = `${budgets(space)}/${name}`;
     await must("POST", budgets(space), budget(name, minAvailable));
     await started(apps(space, "replicasets"), workload(name, replicas), replicas);
-    await until(
+    await eventually(
       () => must("GET", path),
       ({ status }) => status?.currentHealthy === replicas,
     );
@@ -293,7 +294,7 @@ describe("PodDisruptionBudgets", () => {
     expect((await evict()).status).toBe(429);
     expect(isRunning(await must("GET", victim))).toBe(true);
     await must("PATCH", path, { spec: { minAvailable: 1 } });
-    await until(
+    await eventually(
       async () => (await evict()).status,
       (status) => status === 201,
     );

@@ -1,8 +1,9 @@
 /** What containers get from the kubelet: their command, variables, user and files, and how their ends are told. */
+import { eventually } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { isRunning, podSpec, script } from "./objects.ts";
-import { call, hasContainers, must, namespace, until, useServer } from "./server.ts";
+import { call, hasContainers, must, namespace, useServer } from "./server.ts";
 
 useServer("auto");
 
@@ -18,7 +19,7 @@ const resources = { requests: { cpu: "250m", memory: "32Mi" }, limits: { cpu: "1
 async function ended(spec: ApiObject, space?: string) {
   const pods = `/api/v1/namespaces/${space ?? (await namespace())}/pods`;
   await must("POST", pods, { metadata: { name: "walked" }, spec });
-  const pod = await until(
+  const pod = await eventually(
     () => must("GET", `${pods}/walked`),
     ({ status }) => ["Succeeded", "Failed"].includes(status?.phase),
     30_000,
@@ -214,7 +215,7 @@ describe.skipIf(!hasContainers)("Ends of containers", () => {
     const { pod, path } = await ended(main({ command: ["false"] }));
     expect(stateOf(pod).terminated).toMatchObject({ reason: "Error", exitCode: 1 });
     await must("DELETE", path);
-    await until(
+    await eventually(
       () => call("GET", path),
       ({ status }) => status === 404,
     );
@@ -232,7 +233,7 @@ describe.skipIf(!hasContainers)("Ends of containers", () => {
     const volumes = [{ name: "v", emptyDir: {} }];
     const container = { command: ["sh", "-c", text], volumeMounts: [{ name: "v", mountPath: "/v" }] };
     await must("POST", path, { metadata: { name: "walked" }, spec: main(container, { restartPolicy, volumes }) });
-    await until(
+    await eventually(
       () => must("GET", `${path}/walked`),
       ({ status }) => status?.phase === phase && status.containerStatuses[0].restartCount === restarts,
     );
@@ -248,7 +249,7 @@ describe.skipIf(!hasContainers)("InitContainer", () => {
       metadata: { name: "walked" },
       spec: main({ command }, { restartPolicy, initContainers }),
     });
-    return (fits: (pod: ApiObject) => boolean) => until(() => must("GET", `${path}/walked`), fits, 30_000);
+    return (fits: (pod: ApiObject) => boolean) => eventually(() => must("GET", `${path}/walked`), fits, 30_000);
   };
 
   it("init-container-starts-app-restartnever-pod", async () => {

@@ -1,9 +1,10 @@
 /** Custom resources: definitions, defaults, schemas in OpenAPI, field validation. */
+import { eventually } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { useHooks } from "./hook-server.ts";
 import { update, walkStatus } from "./lifecycle.ts";
-import { call, gone, must, namespace, unique, until, useServer, watch } from "./server.ts";
+import { call, gone, must, namespace, unique, useServer, watch } from "./server.ts";
 
 useServer();
 const client = useHooks();
@@ -46,7 +47,7 @@ async function define(
   });
   const isEstablished = ({ status }: ApiObject) =>
     status?.conditions?.some(({ type, status: is }: ApiObject) => type === "Established" && is === "True");
-  await until(() => must("GET", `${root}/${name}`), isEstablished);
+  await eventually(() => must("GET", `${root}/${name}`), isEstablished);
   const at = (space: string, version = Object.keys(versions)[0]) =>
     `/apis/${group}/${version}/namespaces/${space}/${plural}`;
   return { name, group, kind, plural, at };
@@ -71,7 +72,7 @@ describe("definitions", () => {
     const query = `?labelSelector=walk%3D${labels.walk}`;
     expect((await must("GET", `${root}${query}`)).items).toHaveLength(5);
     await must("DELETE", `${root}${query}`);
-    await until(
+    await eventually(
       () => must("GET", `${root}${query}`),
       ({ items }) => items.length === 0,
     );
@@ -109,7 +110,7 @@ describe("definitions", () => {
       items
         .find(({ metadata }: ApiObject) => metadata?.name === group)
         ?.versions.some(({ resources }: ApiObject) => resources.some(({ resource }: ApiObject) => resource === plural));
-    await until(() => must("GET", "/apis", undefined, { headers: { accept } }), isListed);
+    await eventually(() => must("GET", "/apis", undefined, { headers: { accept } }), isListed);
   });
   it("Custom Resource Definition, defaulting", async () => {
     const property = (defaults: ApiObject) => ({
@@ -124,13 +125,13 @@ describe("definitions", () => {
         spec.versions[0].schema.openAPIV3Schema = schema;
       });
     await schemaTo(property({ a: { type: "string", default: "A" } }));
-    await until(
+    await eventually(
       () => must("GET", `${path}/x`),
       ({ a }) => a === "A",
     );
     expect((await must("POST", path, objectOf(made, "y"))).a).toBe("A");
     await schemaTo(property({ b: { type: "string", default: "B" } }));
-    const y = await until(
+    const y = await eventually(
       () => must("GET", `${path}/y`),
       ({ b }) => b === "B",
     );
@@ -155,7 +156,7 @@ describe("OpenAPI", () => {
     );
   };
   const isPublished = (made: Made, version = "v1") =>
-    until(
+    eventually(
       () => published(made, version),
       (found) => found !== undefined,
     );
@@ -182,7 +183,7 @@ describe("OpenAPI", () => {
       spec.versions[1].name = "v4";
     });
     await isPublished(made, "v4");
-    await until(
+    await eventually(
       () => published(made, "v3"),
       (found) => found === undefined,
     );
@@ -193,7 +194,7 @@ describe("OpenAPI", () => {
     await update(`${root}/${made.name}`, ({ spec }) => {
       spec.versions[1].served = false;
     });
-    await until(
+    await eventually(
       () => published(made, "v6"),
       (found) => found === undefined,
     );
@@ -309,7 +310,7 @@ describe("versions", () => {
     const [made, space] = [await converting([{ jsonPath: ".host" }]), await namespace()];
     const path = made.at(space, "v2");
     const query = "fieldSelector=host%3Dwanted";
-    await until(
+    await eventually(
       () => call("GET", `${path}?${query}`),
       ({ status }) => status === 200,
     );

@@ -1,9 +1,10 @@
 /** The garbage collector and resource quotas. */
+import { eventually } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { update, walkKind } from "./lifecycle.ts";
 import { namesOf, podSpec, podsOf, replicationController, running, workload } from "./objects.ts";
-import { call, gone, must, namespace, unique, until, useServer } from "./server.ts";
+import { call, gone, must, namespace, unique, useServer } from "./server.ts";
 
 useServer();
 
@@ -28,7 +29,7 @@ describe("garbage collector", () => {
   it("Garbage Collector, delete deployment,  propagation policy background", async () => {
     const { space, name, path } = await owner("deployments", 2);
     await remove(path, "Background");
-    await until(
+    await eventually(
       async () => [...(await sets(space)), ...(await podsOf(space, name))],
       ({ length }) => length === 0,
     );
@@ -45,7 +46,7 @@ describe("garbage collector", () => {
   it("Garbage Collector, delete replication controller, propagation policy background", async () => {
     const { space, name, path } = await owner("replicationcontrollers", 2);
     await remove(path, "Background");
-    await until(
+    await eventually(
       () => podsOf(space, name),
       ({ length }) => length === 0,
     );
@@ -56,7 +57,7 @@ describe("garbage collector", () => {
     const pod = `/api/v1/namespaces/${space}/pods/${first}`;
     await must("PATCH", pod, { metadata: { finalizers: ["walk.example.com/hold"] } });
     await remove(path, "Foreground");
-    await until(
+    await eventually(
       () => podsOf(space, name),
       ({ length }) => length === 1,
     );
@@ -99,7 +100,7 @@ describe("garbage collector", () => {
       await must("PATCH", `${path}/${metadata?.name}`, { metadata: { ownerReferences: [reference] } });
     }
     await remove(`${path}/pod1`, "Background");
-    await until(
+    await eventually(
       async () => (await must("GET", path)).items,
       ({ length }) => length === 0,
     );
@@ -115,7 +116,7 @@ describe("quotas", () => {
     const path = `${collection}/${name}`;
     await must("POST", collection, { metadata: { name }, spec: { hard, ...spec } });
     const uses = (used: ApiObject) =>
-      until(
+      eventually(
         () => must("GET", path),
         ({ status }) => Object.entries(used).every(([resource, amount]) => status?.used?.[resource] === amount),
       );
@@ -145,7 +146,7 @@ describe("quotas", () => {
     const { space, path, uses } = await limited({ [resource]: "9" });
     const before = Number(
       (
-        await until(
+        await eventually(
           () => must("GET", path),
           ({ status }) => status?.used !== undefined,
         )
@@ -234,7 +235,7 @@ describe("quotas", () => {
     const hard = { cpu: "500m", memory: "500Mi" };
     const { path } = await limited(hard);
     const shown = (wanted: ApiObject) =>
-      until(
+      eventually(
         () => must("GET", `${path}/status`),
         ({ status }) => status?.hard?.cpu === wanted.cpu && status.hard.memory === wanted.memory,
       );

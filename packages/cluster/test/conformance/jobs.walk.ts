@@ -2,11 +2,12 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { eventually } from "@coracle/testing";
 import { afterAll, describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { walkKind, walkStatus } from "./lifecycle.ts";
 import { condition, isRunning, isTrue, script } from "./objects.ts";
-import { gone, hasContainers, must, namespace, unique, until, useServer } from "./server.ts";
+import { gone, hasContainers, must, namespace, unique, useServer } from "./server.ts";
 
 useServer();
 
@@ -27,13 +28,13 @@ describe.skipIf(!hasContainers)("Jobs", () => {
     return { space, name, path: `${batch(space)}/${name}` };
   };
   const ends = (path: string, type: "Complete" | "Failed") =>
-    until(
+    eventually(
       () => must("GET", path),
       (object) => isTrue(object, type),
       60_000,
     );
   const active = (space: string, name: string, count: number) =>
-    until(
+    eventually(
       () => podsOf(space, name),
       (pods) => pods.filter(isRunning).length === count,
     );
@@ -51,13 +52,13 @@ describe.skipIf(!hasContainers)("Jobs", () => {
     const [first] = await active(space, name, 2);
     const path = `${core(space, "pods")}/${first?.metadata?.name}`;
     const { metadata } = await must("PATCH", path, { metadata: { ownerReferences: null } });
-    await until(
+    await eventually(
       () => must("GET", path),
       (pod) => pod.metadata?.ownerReferences?.[0]?.name === name,
     );
     const labels = Object.fromEntries(Object.keys(metadata?.labels ?? {}).map((label) => [label, null]));
     await must("PATCH", path, { metadata: { labels } });
-    await until(
+    await eventually(
       () => must("GET", path),
       (pod) => pod.metadata?.ownerReferences === undefined,
     );
@@ -198,7 +199,7 @@ describe.concurrent("CronJobs", { timeout: 200_000 }, () => {
 
   it("CronJob AllowConcurrent", async () => {
     const { space } = await create({ concurrencyPolicy: "Allow" });
-    await until(
+    await eventually(
       () => jobs(space),
       ({ length }) => length >= 2,
       2.5 * minute,
@@ -211,7 +212,7 @@ describe.concurrent("CronJobs", { timeout: 200_000 }, () => {
   });
   it("CronJob ForbidConcurrent", async () => {
     const { space, path } = await create({ concurrencyPolicy: "Forbid" });
-    await until(
+    await eventually(
       () => jobs(space),
       ({ length }) => length === 1,
       1.5 * minute,
@@ -222,12 +223,12 @@ describe.concurrent("CronJobs", { timeout: 200_000 }, () => {
   });
   it("CronJob ReplaceConcurrent", async () => {
     const { space } = await create({ concurrencyPolicy: "Replace" });
-    const [first] = await until(
+    const [first] = await eventually(
       () => jobs(space),
       ({ length }) => length === 1,
       1.5 * minute,
     );
-    await until(
+    await eventually(
       () => jobs(space),
       (all) => all.length === 1 && all[0]?.metadata?.uid !== first?.metadata?.uid,
       1.5 * minute,

@@ -1,9 +1,10 @@
 /** Kinds of which the list asks that they can be written and read in all ways. */
+import { eventually } from "@coracle/testing";
 import { expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { type Kind, walkKind } from "./lifecycle.ts";
 import { podSpec } from "./objects.ts";
-import { call, must, namespace, unique, until, useServer } from "./server.ts";
+import { call, must, namespace, unique, useServer } from "./server.ts";
 
 useServer();
 
@@ -323,7 +324,7 @@ it.each(["nonexistent", "deleted"])("Pod with the %s RuntimeClass is rejected.",
     await must("DELETE", `${classes}/${name}`);
   }
   const pod = { metadata: { name: "p" }, spec: podSpec({}, { runtimeClassName: name }) };
-  await until(
+  await eventually(
     async () => (await call("POST", `/api/v1/namespaces/${space}/pods`, pod)).status,
     (status) => status === 403,
   );
@@ -340,7 +341,7 @@ it("RuntimeClass Overhead field must be respected.", async () => {
   const spec = podSpec({}, { runtimeClassName: name });
   const pod = await must("POST", `/api/v1/namespaces/${space}/pods`, { metadata: { name: "p" }, spec });
   expect(pod.spec.overhead).toEqual(podFixed);
-  await until(
+  await eventually(
     () => must("GET", `/api/v1/namespaces/${space}/pods/p`),
     (each) => each.spec.nodeName !== undefined,
   );

@@ -4,10 +4,10 @@ import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { eventually, program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
 import { podSpec, replicationController, running } from "./objects.ts";
-import { hasContainers, kubeconfig, namespace, unique, until, useServer } from "./server.ts";
+import { hasContainers, kubeconfig, namespace, unique, useServer } from "./server.ts";
 
 useServer("auto");
 
@@ -145,7 +145,7 @@ describe.skipIf(!hasContainers || !program("kubectl"))("Kubectl", () => {
     const space = await namespace();
     const command = ["sh", "-c", "for i in 1 2 3 4 5; do echo line $i; done; sleep 1000"];
     await run(space, ["run", "talks", "--image=busybox:1.36", "--", ...command]);
-    await until(
+    await eventually(
       () => run(space, ["logs", "talks"], [0, 1]),
       (text) => text.includes("line 5"),
     );
@@ -155,7 +155,7 @@ describe.skipIf(!hasContainers || !program("kubectl"))("Kubectl", () => {
       /^\d{4}-\d\d-\d\dT[\d:.]+Z line 5\n$/,
     );
     expect((await run(space, ["logs", "talks", "--since=24h"])).split("\n")).toHaveLength(6);
-    await until(
+    await eventually(
       () => run(space, ["logs", "talks", "--since=1s"]),
       (text) => text === "",
     );

@@ -1,7 +1,8 @@
 /** What most texts of the list ask of a kind: it is in discovery, and its objects can be written and read in all ways. */
+import { eventually } from "@coracle/testing";
 import { expect } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
-import { call, gone, must, namespace, unique, until, watch } from "./server.ts";
+import { call, gone, must, namespace, unique, watch } from "./server.ts";
 
 export interface Kind {
   /** Such as `apps/v1`, or `v1`. */
@@ -67,7 +68,7 @@ export async function walkKind(kind: Kind): Promise<void> {
   await following.next("DELETED", ({ metadata }) => metadata?.name === first);
   following.stop();
   await must("DELETE", `${path}?labelSelector=walk%3D${label}`);
-  await until(listed, (items) => items.length === 0);
+  await eventually(listed, (items) => items.length === 0);
 }
 
 /** Reads the object, changes it and writes it back. Tries again if somebody else was faster. */
@@ -77,7 +78,7 @@ export async function update(path: string, change: (object: ApiObject) => void, 
     change(object);
     return call("PUT", `${path}${subresource}`, object);
   };
-  const { status, body } = await until(write, (answer) => answer.status !== 409);
+  const { status, body } = await eventually(write, (answer) => answer.status !== 409);
   expect(status, body.message).toBe(200);
   return body;
 }

@@ -1,9 +1,10 @@
 /** API machinery: discovery, lists, watches, namespaces, quotas, garbage collection. */
+import { eventually } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { update, walkKind } from "./lifecycle.ts";
 import { podSpec, workload } from "./objects.ts";
-import { call, gone, must, namespace, until, useServer, watch } from "./server.ts";
+import { call, gone, must, namespace, useServer, watch } from "./server.ts";
 
 useServer();
 
@@ -214,7 +215,7 @@ describe("lists and watches", () => {
     await map(path, "last");
     const seen = await Promise.all(
       others.map(async (each) => {
-        await until(
+        await eventually(
           async () => each.events.length,
           (length) => each.events[length - 1]?.object.metadata?.name === "last",
         );
@@ -299,7 +300,7 @@ describe("namespaces", () => {
   it("namespace-deletion-removes-pods", async () => {
     const name = await namespace();
     await must("POST", `${root}/${name}/pods`, { metadata: { name: "p" }, spec: podSpec() });
-    await until(
+    await eventually(
       () => must("GET", `${root}/${name}/pods/p`),
       ({ status }) => status.phase === "Running",
     );
@@ -313,12 +314,12 @@ describe("namespaces", () => {
     const finalizers = ["e2e.example.com/finalizer"];
     await must("POST", `${root}/${name}/pods`, { metadata: { name: "p", finalizers }, spec: podSpec() });
     await must("POST", `${root}/${name}/configmaps`, { metadata: { name: "c" } });
-    await until(
+    await eventually(
       () => must("GET", `${root}/${name}/pods/p`),
       ({ status }) => status.phase === "Running",
     );
     await must("DELETE", `${root}/${name}`);
-    const blocked = await until(
+    const blocked = await eventually(
       () => must("GET", `${root}/${name}`),
       ({ status }) =>
         status.conditions?.some(

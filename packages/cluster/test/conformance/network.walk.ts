@@ -1,8 +1,9 @@
 /** DNS, and how pods reach each other and Services. */
+import { eventually } from "@coracle/testing";
 import { describe, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { isRunning, podSpec, script } from "./objects.ts";
-import { call, hasContainers, must, namespace, until, useServer } from "./server.ts";
+import { call, hasContainers, must, namespace, useServer } from "./server.ts";
 
 useServer("auto");
 
@@ -11,7 +12,7 @@ const agnhost = (...args: string[]) => podSpec({ image: "registry.k8s.io/e2e-tes
 
 async function run(space: string, name: string, spec: ApiObject, labels: ApiObject = {}): Promise<ApiObject> {
   await must("POST", core(space, "pods"), { metadata: { name, labels }, spec });
-  return await until(() => must("GET", `${core(space, "pods")}/${name}`), isRunning);
+  return await eventually(() => must("GET", `${core(space, "pods")}/${name}`), isRunning);
 }
 
 /** Runs a script in a pod until its output fits. */
@@ -19,7 +20,7 @@ async function asks(space: string, text: string, expected: RegExp, spec: ApiObje
   const name = `client-${count++}`;
   const loop = `while :; do ${text}; echo .; sleep 0.3; done 2>&1`;
   await run(space, name, script(loop, { terminationGracePeriodSeconds: 0, ...spec }));
-  await until(
+  await eventually(
     () => call("GET", `${core(space, "pods")}/${name}/log`),
     (answer) => expected.test(answer.text),
   );

@@ -1,6 +1,7 @@
 /** Objects that several areas of the walk create. */
+import { eventually } from "@coracle/testing";
 import type { ApiObject } from "../../src/machinery/types.ts";
-import { must, until } from "./server.ts";
+import { must } from "./server.ts";
 
 /** A pod that runs until it is deleted, and then ends at once. */
 export const podSpec = (container: ApiObject = {}, spec: ApiObject = {}): ApiObject => ({
@@ -39,7 +40,7 @@ export const isRunning = ({ status, metadata }: ApiObject): boolean =>
 
 /** Waits until exactly `count` pods of a `workload` run, and returns them. */
 export const running = (space: string, app: string, count: number): Promise<readonly ApiObject[]> =>
-  until(
+  eventually(
     () => podsOf(space, app),
     (pods) => pods.length === count && pods.every(isRunning),
     60_000,

@@ -1,9 +1,10 @@
 /** The scheduler, priorities and limit ranges. */
+import { eventually } from "@coracle/testing";
 import { afterAll, describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { update, walkKind } from "./lifecycle.ts";
 import { condition, isRunning, isTrue, podSpec, podsOf, running, workload } from "./objects.ts";
-import { call, gone, must, namespace, unique, until, useServer, watch } from "./server.ts";
+import { call, gone, must, namespace, unique, useServer, watch } from "./server.ts";
 
 useServer();
 
@@ -14,9 +15,9 @@ const create = async (space: string, spec: ApiObject, name = unique("p"), metada
   await must("POST", core(space, "pods"), { metadata: { name, ...metadata }, spec });
   return `${core(space, "pods")}/${name}`;
 };
-const runs = (path: string) => until(() => must("GET", path), isRunning);
+const runs = (path: string) => eventually(() => must("GET", path), isRunning);
 const waits = async (path: string) => {
-  const pod = await until(
+  const pod = await eventually(
     () => must("GET", path),
     (each) => condition(each, "PodScheduled")?.status === "False",
   );
@@ -71,7 +72,7 @@ describe("preemption", () => {
   it("offers a resource, and has priorities", async () => {
     for (const { metadata } of await nodes())
       await must("PATCH", `/api/v1/nodes/${metadata?.name}/status`, { status: { capacity: { [resource]: "5" } } });
-    await until(nodes, (all) => all.every(({ status }) => status.allocatable[resource] === "5"));
+    await eventually(nodes, (all) => all.every(({ status }) => status.allocatable[resource] === "5"));
     for (const [name, value] of Object.entries({ low: 1, medium: 100, high: 1000 })) {
       levels[name] = unique(name);
       await must("POST", "/apis/scheduling.k8s.io/v1/priorityclasses", { metadata: { name: levels[name] }, value });
@@ -122,7 +123,7 @@ describe("preemption", () => {
     const victim = await create(space, using(5, levels.low, { nodeSelector }), "victim", { finalizers });
     await runs(victim);
     await create(space, using(5, levels.high, { nodeSelector }), "preemptor");
-    const preempted = await until(
+    const preempted = await eventually(
       () => must("GET", victim),
       (pod) => isTrue(pod, "DisruptionTarget"),
     );
@@ -146,7 +147,7 @@ describe("preemption", () => {
     await running(space, "second", 1);
     await set("third", 1, 3, levels.high);
     await running(space, "third", 1);
-    const left = await until(
+    const left = await eventually(
       () => podsOf(space, "first"),
       (pods) => pods.filter(isRunning).length < 2,
     );
@@ -202,7 +203,7 @@ describe("limit ranges", () => {
       expect((await call("POST", core(space, "pods"), { metadata: { name: unique("p") }, spec })).status).toBe(403);
     }
     await update(`${path}/limits`, ({ spec }) => Object.assign(spec.limits[0].min, { cpu: "9m" }));
-    await until(
+    await eventually(
       () =>
         call("POST", core(space, "pods"), {
           metadata: { name: unique("p") },

@@ -7,6 +7,7 @@ import { existsSync, readFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { Agent, request } from "node:https";
 import { fromKubeconfig, type KubeConnection } from "@coracle/kube";
+import { eventually } from "@coracle/testing";
 import { afterAll, beforeAll, expect } from "vitest";
 import { startCluster } from "../../src/index.ts";
 import type { ApiObject } from "../../src/machinery/types.ts";
@@ -114,32 +115,15 @@ export const unique = (prefix: string): string => `${prefix}-${process.pid.toStr
 export async function namespace(labels: Record<string, string> = {}): Promise<string> {
   const name = unique("walk");
   await must("POST", "/api/v1/namespaces", { metadata: { name, labels } });
-  await until(
+  await eventually(
     () => call("GET", `/api/v1/namespaces/${name}/serviceaccounts/default`),
     ({ status }) => status === 200,
   );
   return name;
 }
 
-/** Asks until the answer is right, and returns it. `expect.poll` would fail in tests that run at the same time. */
-export async function until<T>(ask: () => Promise<T>, isRight: (value: T) => boolean, timeoutMs = 20_000): Promise<T> {
-  const end = Date.now() + timeoutMs;
-  for (;;) {
-    let last: unknown;
-    try {
-      const value = await ask();
-      if (isRight(value)) return value;
-      last = JSON.stringify(value).slice(-900);
-    } catch (error) {
-      last = error;
-    }
-    if (Date.now() > end) throw new Error(`still wrong after ${timeoutMs} ms: ${last}`, { cause: last });
-    await new Promise((resolve) => setTimeout(resolve, 40));
-  }
-}
-
 export const gone = (path: string): Promise<Answer> =>
-  until(
+  eventually(
     () => call("GET", path),
     ({ status }) => status === 404,
   );

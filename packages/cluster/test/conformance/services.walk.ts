@@ -1,9 +1,10 @@
 /** Services and their endpoints, the proxies, and what the API says about pods. */
+import { eventually } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { update, walkStatus } from "./lifecycle.ts";
 import { isRunning, podSpec } from "./objects.ts";
-import { call, gone, hasContainers, must, namespace, unique, until, useServer, watch } from "./server.ts";
+import { call, gone, hasContainers, must, namespace, unique, useServer, watch } from "./server.ts";
 
 useServer();
 
@@ -55,7 +56,7 @@ describe("Services", () => {
   it("Service, endpoints", async () => {
     const { space, name } = await create({ selector: { app: "walked" }, ports: [{ port: 80 }] });
     const shows = (text: string) =>
-      until(
+      eventually(
         () => endpoints(space, name),
         (answer) => answer.status === 200 && places(answer) === text,
       );
@@ -76,7 +77,7 @@ describe("Services", () => {
     ];
     const { space, name } = await create({ selector: { app: "walked" }, ports });
     const shows = (text: string) =>
-      until(
+      eventually(
         () => endpoints(space, name),
         (answer) => answer.status === 200 && places(answer) === text,
       );
@@ -94,20 +95,20 @@ describe("Services", () => {
       const { space, name, path } = await create({ selector: { app: "walked" }, ports: [{ port: 80 }] });
       const count = title.includes("empty") ? 0 : 1;
       if (count > 0) await pod(space, "pod1", [{ containerPort: 80 }]);
-      await until(
+      await eventually(
         () => slices(space, name),
         ([slice]) => slice !== undefined && (slice.endpoints ?? []).length === count,
       );
-      await until(
+      await eventually(
         () => endpoints(space, name),
         ({ status }) => status === 200,
       );
       await must("DELETE", path);
-      await until(
+      await eventually(
         () => slices(space, name),
         ({ length }) => length === 0,
       );
-      await until(
+      await eventually(
         () => endpoints(space, name),
         ({ status }) => status === 404,
       );
@@ -118,7 +119,7 @@ describe("Services", () => {
     const subsets = (ip: string) => [{ addresses: [{ ip }], ports: [{ port: 80 }] }];
     await must("POST", core(space, "endpoints"), { metadata: { name }, subsets: subsets("10.1.2.3") });
     const mirrors = (ip: string | undefined) =>
-      until(
+      eventually(
         () => slices(space, name),
         (all) => all[0]?.endpoints[0].addresses[0] === ip,
       );
@@ -165,7 +166,7 @@ describe("Services", () => {
         `${core(space, "services")}/http:${name}:80/proxy`,
       ];
       for (const root of roots) {
-        await until(
+        await eventually(
           () => call("GET", `${root}/hostname`),
           ({ text }) => text === "server",
         );
@@ -186,7 +187,7 @@ describe("Pods", () => {
     await must("POST", path, { metadata: { name: "walked", labels: { walk: "yes" } }, spec: podSpec(container, spec) });
     return `${path}/walked`;
   };
-  const runs = (path: string) => until(() => must("GET", path), isRunning);
+  const runs = (path: string) => eventually(() => must("GET", path), isRunning);
 
   it("Pods, lifecycle", async () => {
     const path = await create();
@@ -208,7 +209,7 @@ describe("Pods", () => {
     const path = await create();
     await runs(path);
     await update(path, ({ spec }) => Object.assign(spec, { activeDeadlineSeconds: 1 }));
-    const { status } = await until(
+    const { status } = await eventually(
       () => must("GET", path),
       (pod) => pod.status.phase === "Failed",
     );
@@ -233,7 +234,7 @@ describe("Pods", () => {
     await must("PATCH", path, { metadata: { labels: { a: "b" } } });
     expect((await must("GET", path)).metadata).toMatchObject({ generation: 1 });
     await must("PATCH", path, { spec: { activeDeadlineSeconds: 5000 } });
-    await until(
+    await eventually(
       () => must("GET", path),
       ({ metadata, status }) => metadata?.generation === 2 && status.observedGeneration === 2,
     );
@@ -247,7 +248,7 @@ describe("Pods", () => {
     const path = await create({}, { activeDeadlineSeconds: 10_000 });
     for (let index = 1; index < 500; index++)
       await must("PATCH", path, { spec: { activeDeadlineSeconds: 10_000 - index } });
-    await until(
+    await eventually(
       () => must("GET", path),
       ({ metadata, status }) => metadata?.generation === 500 && status.observedGeneration === 500,
     );
@@ -260,7 +261,7 @@ describe("Pods", () => {
     const resources = { requests: { cpu: "15m", memory: "20Mi" }, limits: { cpu: "30m", memory: "40Mi" } };
     const resize = ({ spec }: ApiObject) => Object.assign(spec.containers[0], { resources });
     await update(path, resize, "/resize");
-    const resized = await until(
+    const resized = await eventually(
       () => must("GET", path),
       ({ status }) => status.containerStatuses[0].resources?.limits?.cpu === "30m",
     );
@@ -280,7 +281,7 @@ describe("Pods", () => {
         },
         "/ephemeralcontainers",
       );
-    await until(
+    await eventually(
       () => must("GET", path),
       ({ status }) =>
         (status.ephemeralContainerStatuses ?? []).filter((each: ApiObject) => each.state.running).length === 2,

@@ -1,9 +1,10 @@
 /** StatefulSets, DaemonSets and their revisions. */
+import { eventually } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { update, walkKind, walkStatus } from "./lifecycle.ts";
 import { isRunning, namesOf, podSpec, podsOf, running, workload } from "./objects.ts";
-import { call, gone, hasContainers, must, namespace, unique, until, useServer, watch } from "./server.ts";
+import { call, gone, hasContainers, must, namespace, unique, useServer, watch } from "./server.ts";
 
 useServer();
 
@@ -49,38 +50,38 @@ describe("StatefulSets", () => {
     const following = await watch(`/api/v1/namespaces/${space}/pods`);
     for (const index of [0, 1, 2]) {
       const pod = `${name}-${index}`;
-      await until(
+      await eventually(
         () => call("GET", podPath(space, pod)),
         ({ body }) => isRunning(body),
       );
       expect(await podsOf(space, name)).toHaveLength(index + 1);
       await setHealth(space, pod, true);
     }
-    await until(
+    await eventually(
       () => must("GET", path),
       ({ status }) => status.readyReplicas === 3,
     );
     for (const index of [0, 1, 2]) await setHealth(space, `${name}-${index}`, false);
-    await until(
+    await eventually(
       () => must("GET", path),
       ({ status }) => !status.readyReplicas,
     );
     await must("PATCH", path, { spec: { replicas: 0 } });
-    await until(
+    await eventually(
       () => must("GET", path),
       ({ status, metadata }) => status.observedGeneration === metadata?.generation,
     );
     expect(await podsOf(space, name)).toHaveLength(3);
     // Then the last pod is the only unhealthy one, which may go first.
     for (const index of [0, 1]) await setHealth(space, `${name}-${index}`, true);
-    await until(
+    await eventually(
       () => podsOf(space, name),
       ({ length }) => length === 0,
     );
     const order = (type: string) =>
       following.events.filter((event) => event.type === type).map(({ object }) => object.metadata?.name);
     const names = [0, 1, 2].map((index) => `${name}-${index}`);
-    await until(
+    await eventually(
       async () => order("DELETED").length,
       (length) => length === 3,
     );
@@ -95,7 +96,7 @@ describe("StatefulSets", () => {
     await running(space, name, 4);
     expect((await must("GET", path)).status.readyReplicas ?? 0).toBe(0);
     await must("PATCH", path, { spec: { replicas: 0 } });
-    await until(
+    await eventually(
       () => podsOf(space, name),
       ({ length }) => length === 0,
     );
@@ -107,7 +108,7 @@ describe("StatefulSets", () => {
     const pod = podSpec({ ports }, { nodeName: node.metadata.name });
     const pods = `/api/v1/namespaces/${space}/pods`;
     await must("POST", pods, { metadata: { name: "blocker" }, spec: pod });
-    await until(() => must("GET", `${pods}/blocker`), isRunning);
+    await eventually(() => must("GET", `${pods}/blocker`), isRunning);
     await must("POST", apps(space, "statefulsets"), workload(name, 1, { serviceName: name }, pod));
     const path = podPath(space, `${name}-0`);
     const uids = new Set<string>();
@@ -116,9 +117,9 @@ describe("StatefulSets", () => {
       if (status === 200) uids.add(body.metadata?.uid ?? "");
       return uids.size;
     };
-    await until(recreated, (size) => size > 1, 60_000);
+    await eventually(recreated, (size) => size > 1, 60_000);
     await must("DELETE", `${pods}/blocker`);
-    await until(
+    await eventually(
       () => call("GET", path),
       ({ body }) => isRunning(body),
       60_000,
@@ -144,12 +145,12 @@ describe("StatefulSets", () => {
   it("StatefulSet, Rolling Update with Partition", async () => {
     const { space, name, path } = await create(3, { updateStrategy: { rollingUpdate: { partition: 3 } } });
     await running(space, name, 3);
-    await until(
+    await eventually(
       () => must("GET", path),
       ({ status }) => status.readyReplicas === 3,
     );
     await change(path, version("2"));
-    await until(
+    await eventually(
       () => revisions(path),
       ([current, updated]) => current !== updated,
     );
@@ -157,7 +158,7 @@ describe("StatefulSets", () => {
     const setPartition = (partition: number) =>
       must("PATCH", path, { spec: { updateStrategy: { rollingUpdate: { partition } } } });
     await setPartition(2);
-    await until(
+    await eventually(
       () => versions(space, name),
       (found) => found === "112",
     );
@@ -169,12 +170,12 @@ describe("StatefulSets", () => {
       [0, "222"],
     ] as const) {
       await setPartition(partition);
-      await until(
+      await eventually(
         () => versions(space, name),
         (found) => found === wanted,
       );
     }
-    await until(
+    await eventually(
       () => revisions(path),
       ([current, updated]) => current === updated,
     );
@@ -182,19 +183,19 @@ describe("StatefulSets", () => {
   it("StatefulSet, Rolling Update", async () => {
     const { space, name, path } = await create(3);
     await running(space, name, 3);
-    const [first] = await until(
+    const [first] = await eventually(
       () => revisions(path),
       ([current, updated]) => current !== undefined && current === updated,
     );
     const following = await watch(`/api/v1/namespaces/${space}/pods`);
     const rollTo = async (value: string) => {
       await change(path, version(value));
-      await until(
+      await eventually(
         () => versions(space, name),
         (found) => found === value.repeat(3),
         60_000,
       );
-      return await until(
+      return await eventually(
         () => revisions(path),
         ([current, updated]) => current === updated && current !== undefined,
       );
@@ -233,7 +234,7 @@ describe("DaemonSets", () => {
     const { space, name } = await create();
     const [{ metadata } = {}] = await everywhere(space, name);
     await must("DELETE", podPath(space, metadata?.name ?? ""));
-    await until(
+    await eventually(
       () => podsOf(space, name),
       (pods) => !namesOf(pods).includes(metadata?.name ?? ""),
     );
@@ -250,7 +251,7 @@ describe("DaemonSets", () => {
   it("DaemonSet-NodeSelection", async () => {
     const color = unique("color");
     const { space, name, path } = await create(version("1", { nodeSelector: { color } }));
-    await until(
+    await eventually(
       () => must("GET", path),
       ({ status }) => status?.observedGeneration === 1,
     );
@@ -261,7 +262,7 @@ describe("DaemonSets", () => {
     await label(color);
     await running(space, name, 1);
     await label("green");
-    await until(
+    await eventually(
       () => podsOf(space, name),
       ({ length }) => length === 0,
     );
@@ -275,7 +276,7 @@ describe("DaemonSets", () => {
     const { space, name, path } = await create();
     await everywhere(space, name);
     await change(path, version("2"));
-    await until(
+    await eventually(
       () => podsOf(space, name),
       (pods) => pods.length > 0 && pods.every((pod) => versionOf(pod) === "2"),
     );
@@ -285,7 +286,7 @@ describe("DaemonSets", () => {
     const { space, name, path } = await create();
     const before = await everywhere(space, name);
     await change(path, podSpec({ image: "registry.invalid/foo:404" }));
-    const mixed = await until(
+    const mixed = await eventually(
       () => podsOf(space, name),
       (pods) => pods.length === before.length && pods.some((pod) => pod.spec.containers[0].image.includes("404")),
     );
@@ -321,7 +322,7 @@ describe("DaemonSets", () => {
     const collection = apps(space, "controllerrevisions");
     const list = async (): Promise<readonly ApiObject[]> =>
       (await must("GET", `${collection}?labelSelector=app%3D${name}`)).items;
-    const [first] = await until(list, ({ length }) => length === 1);
+    const [first] = await eventually(list, ({ length }) => length === 1);
     const initial = `${collection}/${first?.metadata?.name}`;
     const patched = await must("PATCH", initial, { metadata: { labels: { patched: "yes" } } });
     expect(patched.metadata?.labels).toMatchObject({ patched: "yes" });
@@ -330,16 +331,16 @@ describe("DaemonSets", () => {
     await must("POST", collection, second);
     expect(await list()).toHaveLength(2);
     await must("DELETE", initial);
-    await until(list, ({ length }) => length === 1);
+    await eventually(list, ({ length }) => length === 1);
     const updated = await update(`${collection}/${second.metadata.name}`, ({ metadata }) => {
       Object.assign(metadata?.labels ?? {}, { updated: "yes" });
     });
     expect(updated.metadata?.labels).toMatchObject({ updated: "yes" });
     await change(path, version("2"));
-    await until(list, ({ length }) => length === 2);
+    await eventually(list, ({ length }) => length === 2);
     await everywhere(space, name);
     await must("DELETE", `${collection}?labelSelector=updated%3Dyes`);
-    const [last] = await until(list, ({ length }) => length === 1);
+    const [last] = await eventually(list, ({ length }) => length === 1);
     expect(last?.revision).toBe(3);
   });
 });

@@ -1,8 +1,9 @@
 /** What containers see of their volumes, and how changes reach them. */
+import { eventually } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { isRunning, podSpec, script } from "./objects.ts";
-import { call, hasContainers, must, namespace, until, useServer } from "./server.ts";
+import { call, hasContainers, must, namespace, useServer } from "./server.ts";
 
 useServer("auto");
 
@@ -21,7 +22,7 @@ async function outputOf(space: string, spec: ApiObject, name = "walked"): Promis
     metadata: { name, labels: { a: "one" }, annotations: { b: "two" } },
     spec,
   });
-  await until(
+  await eventually(
     () => must("GET", path),
     ({ status }) => ["Succeeded", "Failed"].includes(status?.phase),
   );
@@ -36,9 +37,9 @@ async function printing(space: string, volume: ApiObject, text: string, mount: A
     metadata: { name: "walked", labels: { a: "one" }, annotations: { b: "two" } },
     spec,
   });
-  await until(() => must("GET", path), isRunning);
+  await eventually(() => must("GET", path), isRunning);
   return (line: string) =>
-    until(
+    eventually(
       () => call("GET", `${path}/log?tailLines=3`),
       (answer) => answer.text.split("\n").includes(line),
       70_000,
@@ -229,7 +230,7 @@ describe.skipIf(!hasContainers)("Other volumes", () => {
     await must("POST", spaceOf(space, "pods"), { metadata: { name: "walked" }, spec });
     const state = ({ status }: ApiObject) =>
       status?.containerStatuses?.find(({ name }: ApiObject) => name === "main")?.state ?? {};
-    await until(
+    await eventually(
       () => must("GET", `${spaceOf(space, "pods")}/walked`),
       (pod) => (runs ? state(pod).running : state(pod).waiting?.reason === "CreateContainerConfigError"),
     );

@@ -1,11 +1,12 @@
 /** Admission: webhooks and policies. */
 import { once } from "node:events";
+import { eventually } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { useHooks } from "./hook-server.ts";
 import { update } from "./lifecycle.ts";
 import { podSpec, workload } from "./objects.ts";
-import { call, must, namespace, open, unique, until, useServer } from "./server.ts";
+import { call, must, namespace, open, unique, useServer } from "./server.ts";
 
 useServer();
 const client = useHooks();
@@ -51,7 +52,7 @@ describe("mutating webhooks", () => {
     const hooks = ["/start", "/second"].map((path) => ({ rules: [rule("configmaps")], clientConfig: client(path) }));
     await register("mutating", space, hooks);
     const data = { ...start, "mutation-stage-1": "yes", "mutation-stage-2": "yes" };
-    await until(
+    await eventually(
       () => must("POST", maps(space), mapWith(start)),
       (map) => JSON.stringify(map.data) === JSON.stringify(data),
     );
@@ -61,26 +62,26 @@ describe("mutating webhooks", () => {
     await register("mutating", space, [{ rules: [rule("pods")], clientConfig: client("/init-container") }]);
     const make = () =>
       must("POST", `/api/v1/namespaces/${space}/pods`, { metadata: { name: unique("p") }, spec: podSpec() });
-    const { spec } = await until(make, (pod) => pod.spec.initContainers?.length === 1);
+    const { spec } = await eventually(make, (pod) => pod.spec.initContainers?.length === 1);
     expect(spec.initContainers[0].terminationMessagePolicy).toBe("File");
   });
   it("Admission webhook, update mutating webhook", async () => {
     const space = await namespace();
     const path = await register("mutating", space, [{ rules: [rule("configmaps")], clientConfig: client("/start") }]);
-    await until(
+    await eventually(
       () => changed(space),
       (value) => value === "yes",
     );
     await update(path, ({ webhooks }) => {
       webhooks[0].rules[0].operations = ["UPDATE"];
     });
-    await until(
+    await eventually(
       () => changed(space),
       (value) => value === undefined,
     );
     const patch = [{ op: "replace", path: "/webhooks/0/rules/0/operations", value: ["CREATE"] }];
     await must("PATCH", path, patch, { headers: { "content-type": "application/json-patch+json" } });
-    await until(
+    await eventually(
       () => changed(space),
       (value) => value === "yes",
     );
@@ -92,12 +93,12 @@ describe("mutating webhooks", () => {
       await register("mutating", space, [{ rules: [rule("configmaps")], clientConfig: client("/start") }], labels);
     const query = `${root}/mutatingwebhookconfigurations?labelSelector=walk%3D${labels.walk}`;
     expect((await must("GET", query)).items).toHaveLength(10);
-    await until(
+    await eventually(
       () => changed(space),
       (value) => value === "yes",
     );
     await must("DELETE", query);
-    await until(
+    await eventually(
       () => changed(space),
       (value) => value === undefined,
     );
@@ -119,7 +120,7 @@ describe("mutating webhooks", () => {
     await register("mutating", space, [
       { rules: [rule("configmaps")], clientConfig: client("/start"), matchConditions },
     ]);
-    await until(
+    await eventually(
       () => changed(space),
       (value) => value === "yes",
     );
@@ -153,7 +154,7 @@ describe("validating webhooks", () => {
     const rules = [rule("configmaps", ["CREATE", "UPDATE"])];
     await register("validating", space, [{ rules, clientConfig: client("/deny-marked") }]);
     const wrong = { "webhook-e2e-test": "webhook-disallow" };
-    await until(
+    await eventually(
       () => denied(maps(space), mapWith(wrong)),
       (status) => status === 403,
     );
@@ -169,7 +170,7 @@ describe("validating webhooks", () => {
     await register("validating", space, [
       { rules: [rule("configmaps")], clientConfig: { url }, failurePolicy: "Fail" },
     ]);
-    await until(
+    await eventually(
       () => denied(maps(space), mapWith({})),
       (status) => status === 500,
     );
@@ -192,7 +193,7 @@ describe("validating webhooks", () => {
     await register("validating", space, [{ rules: [rule("pods/attach", ["CONNECT"])], clientConfig: client("/deny") }]);
     const path = `/api/v1/namespaces/${space}/pods`;
     await must("POST", path, { metadata: { name: "p" }, spec: podSpec() });
-    await until(
+    await eventually(
       () => must("GET", `${path}/p`),
       ({ status }) => status.phase === "Running",
     );
@@ -217,14 +218,14 @@ describe("validating webhooks", () => {
     const space = await namespace();
     const path = await register("validating", space, [{ rules: [rule("configmaps")], clientConfig: client("/deny") }]);
     const status = () => denied(maps(space), mapWith({}));
-    await until(status, (code) => code === 403);
+    await eventually(status, (code) => code === 403);
     await update(path, ({ webhooks }) => {
       webhooks[0].rules[0].operations = ["UPDATE"];
     });
-    await until(status, (code) => code === 201);
+    await eventually(status, (code) => code === 201);
     const patch = [{ op: "replace", path: "/webhooks/0/rules/0/operations", value: ["CREATE"] }];
     await must("PATCH", path, patch, { headers: { "content-type": "application/json-patch+json" } });
-    await until(status, (code) => code === 403);
+    await eventually(status, (code) => code === 403);
   });
   it("Admission webhook, list validating webhooks", async () => {
     const space = await namespace();
@@ -233,12 +234,12 @@ describe("validating webhooks", () => {
       await register("validating", space, [{ rules: [rule("configmaps")], clientConfig: client("/deny") }], labels);
     const query = `${root}/validatingwebhookconfigurations?labelSelector=walk%3D${labels.walk}`;
     expect((await must("GET", query)).items).toHaveLength(10);
-    await until(
+    await eventually(
       () => denied(maps(space), mapWith({})),
       (code) => code === 403,
     );
     await must("DELETE", query);
-    await until(
+    await eventually(
       () => denied(maps(space), mapWith({})),
       (code) => code === 201,
     );
@@ -284,7 +285,7 @@ describe("custom resources", () => {
     const hook = await register("validating", space, [{ rules, clientConfig: client("/deny-marked") }]);
     const wrong = { "webhook-e2e-test": "webhook-disallow" };
     const path = objects(plural, space);
-    await until(
+    await eventually(
       async () => (await call("POST", path, objectOf(plural, wrong))).status,
       (status) => status === 403,
     );
@@ -322,7 +323,7 @@ describe("custom resources", () => {
     const hooks = ["/start", "/second"].map((path) => ({ rules, clientConfig: client(path) }));
     await register("mutating", space, hooks);
     const make = () => call("POST", objects(plural, space), objectOf(plural, start));
-    await until(make, ({ body }) => JSON.stringify(body.data) === JSON.stringify(data));
+    await eventually(make, ({ body }) => JSON.stringify(body.data) === JSON.stringify(data));
   });
   it("Admission webhook, deny custom resource definition", async () => {
     const rules = [rule("customresourcedefinitions", ["CREATE"], "apiextensions.k8s.io")];
@@ -331,7 +332,7 @@ describe("custom resources", () => {
       { rules, clientConfig: client("/deny"), objectSelector, namespaceSelector: {} },
     ]);
     const make = () => definition(unique("d").replace(/-/g, ""), open_, objectSelector.matchLabels);
-    await until(
+    await eventually(
       async () => (await call("POST", crds, make())).status,
       (status) => status === 403,
     );
@@ -370,12 +371,12 @@ describe("policies", () => {
     const space = await namespace();
     const policy = { failurePolicy: "Fail", matchConstraints: matching(space), validations, variables };
     const path = await bind("validatingadmission", policy, { validationActions: ["Deny"] });
-    const checked = await until(
+    const checked = await eventually(
       () => must("GET", path),
       ({ status }) => status?.typeChecking !== undefined,
     );
     expect(checked.status.typeChecking.expressionWarnings ?? []).toEqual([]);
-    await until(
+    await eventually(
       async () => (await deploy(space, 1)).status,
       (status) => status === 422,
     );
@@ -392,7 +393,7 @@ describe("policies", () => {
     const space = await namespace();
     const mutations = [{ patchType: "ApplyConfiguration", applyConfiguration: { expression } }];
     await bind("mutatingadmission", { matchConstraints: matching(space), mutations, reinvocationPolicy: "Never" }, {});
-    await until(
+    await eventually(
       () => deploy(space, 1),
       ({ body }) => isRight(body),
     );

@@ -1,9 +1,9 @@
+import { ManualClock } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
 import { backOffMs, WorkQueue } from "../../src/controllers/harness/queue.ts";
-import { SteppedClock } from "./support/stepped-clock.ts";
 
 function openQueue(process: (key: string) => Promise<number | undefined>, concurrency = 4) {
-  const clock = new SteppedClock();
+  const clock = new ManualClock();
   const failures: [string, number][] = [];
   const onFailure = (key: string, _: unknown, retryInMs: number) => void failures.push([key, retryInMs]);
   return { clock, failures, queue: new WorkQueue({ clock, process, concurrency, onFailure }) };

@@ -140,15 +140,3 @@ export function until(cluster: Cluster, resource: string, holds: () => boolean):
     look();
   });
 }
-
-/**
- * Asks repeatedly until the answer is as wanted, limited only by the test's own timeout. Pods notice a fault shortly
- * after its file changes.
- */
-export async function eventually<T>(ask: () => Promise<T>, isWanted: (answer: T) => boolean): Promise<T> {
-  for (;;) {
-    const answer = await ask();
-    if (isWanted(answer)) return answer;
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
-}

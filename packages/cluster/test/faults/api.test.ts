@@ -1,7 +1,8 @@
 /** Tests what faults of the API do to clients in pods, and that they affect no other clients. */
+import { poll } from "@coracle/testing";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Cluster } from "../../src/index.ts";
-import { type Agent, eventually, openCluster, startAgent } from "./agent.ts";
+import { type Agent, openCluster, startAgent } from "./agent.ts";
 
 let cluster: Cluster;
 let first: Agent;
@@ -73,7 +74,7 @@ test("calls that hang are cut when the fault is cleared", async () => {
     return hanging;
   };
   // A call that only arrives after the fault was cleared is served. In that case, try again.
-  await eventually(attempt, (code) => code === "ECONNRESET");
+  await poll(attempt, (code) => code === "ECONNRESET");
 });
 
 test("api-lose-answer performs the call and cuts the connection", async () => {
@@ -117,7 +118,7 @@ test("faults aimed at everybody spare discovery and the faults themselves", asyn
   expect(await statusOf(first)).toBe(503);
   expect(await statusOf(first, `api("GET", "/apis")`)).toBe(200);
   expect(await statusOf(first, `api("DELETE", "/apis/faults.coracle.dev/v1/faults/${id}")`)).toBe(200);
-  await eventually(
+  await poll(
     () => statusOf(first),
     (status) => status === 200,
   );

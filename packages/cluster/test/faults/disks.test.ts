@@ -2,10 +2,11 @@
  * Tests how programs in pods experience full, slow and broken disks. Runs at both isolation levels, because paths
  * differ between them.
  */
+import { poll } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { Cluster } from "../../src/index.ts";
 import { isolationLevels } from "../kubelet/cluster-fixture.ts";
-import { type Agent, eventually, openCluster, startAgent } from "./agent.ts";
+import { type Agent, openCluster, startAgent } from "./agent.ts";
 
 describe.each(isolationLevels)("with isolation %s", (isolation) => {
   let cluster: Cluster;
@@ -37,7 +38,7 @@ describe.each(isolationLevels)("with isolation %s", (isolation) => {
     for (const form of Object.values(writes)) expect(await first.codeOf(write(form, "DATA"))).toBeUndefined();
     await first.run(`require("fs").writeFileSync(process.env.DATA + "/old", "kept")`);
     const { id } = await cluster.faults.add({ kind: "volume-full", pods: ["first"], volume: "data" });
-    await eventually(
+    await poll(
       () => first.codeOf(write(writes.sync as string, "DATA")),
       (code) => code === "ENOSPC",
     );
@@ -47,7 +48,7 @@ describe.each(isolationLevels)("with isolation %s", (isolation) => {
     }
     expect(await first.run(`return require("fs").readFileSync(process.env.DATA + "/old", "utf8")`)).toBe("kept");
     await cluster.faults.clear(id);
-    await eventually(
+    await poll(
       () => first.codeOf(write(writes.sync as string, "DATA")),
       (code) => code === undefined,
     );
@@ -55,7 +56,7 @@ describe.each(isolationLevels)("with isolation %s", (isolation) => {
 
   test("volume-full without a volume is for all of them, not for what the program prints", async () => {
     const { id } = await cluster.faults.add({ kind: "volume-full", pods: ["first"] });
-    await eventually(
+    await poll(
       () => first.codeOf(write(writes.sync as string, "OTHER")),
       (code) => code === "ENOSPC",
     );
@@ -73,7 +74,7 @@ describe.each(isolationLevels)("with isolation %s", (isolation) => {
 
   test("fsync-error lets syncs fail and writes succeed", async () => {
     const { id } = await cluster.faults.add({ kind: "fsync-error", pods: ["second"], volume: "data" });
-    await eventually(
+    await poll(
       () => second.codeOf(write(syncs.sync as string, "DATA")),
       (code) => code === "EIO",
     );
@@ -89,7 +90,7 @@ describe.each(isolationLevels)("with isolation %s", (isolation) => {
     const { id } = await cluster.faults.add({ kind: "fsync-delay", pods: ["second"], volume: "data", delayMs: 200 });
     for (const form of Object.values(syncs)) {
       const timed = `const began = performance.now(); ${write(form, "DATA")}; return performance.now() - began`;
-      await eventually(
+      await poll(
         () => second.run(timed) as Promise<number>,
         (tookMs) => tookMs >= 199,
       );

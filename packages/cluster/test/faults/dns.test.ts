@@ -1,7 +1,8 @@
 /** Tests what faults of DNS do to the selected pods, and that they affect no others. */
+import { poll } from "@coracle/testing";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Cluster } from "../../src/index.ts";
-import { type Agent, eventually, openCluster, startAgent } from "./agent.ts";
+import { type Agent, openCluster, startAgent } from "./agent.ts";
 
 let cluster: Cluster;
 let first: Agent;
@@ -64,7 +65,7 @@ test("dns-stale answers with what was true before, until it is cleared", async (
 test("dns-stale catches up after its age", async () => {
   const { id } = await cluster.faults.add({ kind: "dns-stale", ageMs: 100 });
   await createService("later");
-  await eventually(
+  await poll(
     () => ask(first, "later"),
     (answer) => answer === addressOf("later"),
   );

@@ -7,19 +7,19 @@ import { type FaultInjection, openFaultInjection } from "../../src/faults/inject
 import { type Fault, faultApiVersion, faultResource, type Machines } from "../../src/faults/types.ts";
 import type { ApiRegistry } from "../../src/machinery/api-registry.ts";
 import { openRegistry } from "../../src/machinery/open-registry.ts";
-import { manualClock, plan } from "../machinery/support.ts";
+import { fixedClock, plan } from "../machinery/support.ts";
 
 let dir: string;
 let registry: ApiRegistry;
-let time: ReturnType<typeof manualClock>;
+let time: ReturnType<typeof fixedClock>;
 let injection: FaultInjection;
 let done: string[];
 
 beforeEach(async () => {
   dir = await mkdtemp(join(tmpdir(), "faults-"));
-  time = manualClock();
-  registry = await openRegistry({ plan, clock: time.clock });
-  injection = openFaultInjection({ registry, clock: time.clock, plan, dir });
+  time = fixedClock();
+  registry = await openRegistry({ plan, clock: time });
+  injection = openFaultInjection({ registry, clock: time, plan, dir });
   done = [];
   await registry.create("pods", {
     metadata: { name: "a", namespace: "default" },

@@ -4,14 +4,14 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { poll, program } from "@coracle/testing";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
 import type { Cluster } from "../../src/index.ts";
 import { identityOf, isAlive } from "../../src/kubelet/process/identity.ts";
 import { processesOf, statOf } from "../../src/kubelet/process/proc.ts";
 import type { Stored } from "../../src/machinery/types.ts";
-import { agentContainer, agentOf, eventually, isReady, openCluster, until } from "./agent.ts";
+import { agentContainer, agentOf, isReady, openCluster, until } from "./agent.ts";
 
 const kubectlPath = program("kubectl");
 const names = ["node-1", "node-2", "node-3"];
@@ -125,7 +125,7 @@ test("a stopped node's processes have ended, also one whose memory takes the ker
   await deploy("large", 1, { containers: [{ name: "large", image: "node", command: ["node", "-e", fill] }] });
   const pod = pods()[0] as Stored<Pod>;
   const memory = async () => Math.max(...processesIn(pod).map((pid) => statOf(pid)?.residentBytes ?? 0));
-  await eventually(memory, (bytes) => bytes > 400e6);
+  await poll(memory, (bytes) => bytes > 400e6);
   const identities = processesIn(pod).map(identityOf);
   await cluster.nodes.stop(nodeOf(pod));
   expect(identities.filter(isAlive)).toEqual([]);

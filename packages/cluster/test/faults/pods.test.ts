@@ -1,8 +1,9 @@
 /** Tests what faults of pods do to the programs in them. */
+import { poll } from "@coracle/testing";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Cluster } from "../../src/index.ts";
 import { processesOf, statOf } from "../../src/kubelet/process/proc.ts";
-import { type Agent, eventually, openCluster, startAgent, until } from "./agent.ts";
+import { type Agent, openCluster, startAgent, until } from "./agent.ts";
 
 let cluster: Cluster;
 let first: Agent;
@@ -63,14 +64,14 @@ test("a partition is a NetworkPolicy that cuts pods off, and goes with the fault
   expect(await dial(first, second)).toBe("connected");
   const { id } = await cluster.faults.add({ kind: "partition", pods: ["first"], from: ["second"] });
   expect(cluster.registry.list("networkpolicies.networking.k8s.io")).toHaveLength(1);
-  await eventually(
+  await poll(
     () => dial(first, second),
     (answer) => answer === "lost",
   );
   await cluster.faults.clear(id);
   expect(cluster.registry.list("networkpolicies.networking.k8s.io")).toEqual([]);
   expect(Object.keys(first.pod().metadata.labels ?? {})).toEqual(["app", "name"]);
-  await eventually(
+  await poll(
     () => dial(first, second),
     (answer) => answer === "connected",
   );
@@ -79,7 +80,7 @@ test("a partition is a NetworkPolicy that cuts pods off, and goes with the fault
 test("a one-way partition leaves the other way open", async () => {
   await first.run(`require("net").createServer((socket) => socket.on("error", () => {})).listen(7000)`);
   const { id } = await cluster.faults.add({ kind: "partition", selector: "name=first", direction: "in" });
-  await eventually(
+  await poll(
     () => dial(second, first),
     (answer) => answer === "lost",
   );
@@ -101,10 +102,10 @@ test("network-delay keeps what is received back, in order", async () => {
     })`) as Promise<{ text: string; firstMs: number }>;
   const words = Array.from({ length: 50 }, (_, word) => `${word} `).join("");
   const { id } = await cluster.faults.add({ kind: "network-delay", pods: ["first"], from: ["second"], delayMs: 300 });
-  const late = await eventually(exchange, ({ firstMs }) => firstMs >= 299);
+  const late = await poll(exchange, ({ firstMs }) => firstMs >= 299);
   expect(late.text).toBe(words);
   await cluster.faults.clear(id);
-  await eventually(exchange, ({ firstMs }) => firstMs < 299);
+  await poll(exchange, ({ firstMs }) => firstMs < 299);
 });
 
 test("clock-skew moves Date, also one that the program has kept, and leaves monotonic time alone", async () => {
@@ -114,7 +115,7 @@ test("clock-skew moves Date, also one that the program has kept, and leaves mono
              passed: performance.now() - started, isDate: require("fs").statSync("/").mtime instanceof Date,
              given: new Date(5).getTime() }`;
   const { id } = await cluster.faults.add({ kind: "clock-skew", pods: ["first"], offsetMs: hourMs });
-  const seen = (await eventually(
+  const seen = (await poll(
     () => first.run(times),
     (answer) => (answer as { now: number }).now > Date.now() + hourMs / 2,
   )) as Record<string, number>;
@@ -123,7 +124,7 @@ test("clock-skew moves Date, also one that the program has kept, and leaves mono
   expect(seen.passed).toBeLessThan(hourMs);
   expect(seen).toMatchObject({ isDate: true, given: 5 });
   await cluster.faults.clear(id);
-  await eventually(
+  await poll(
     () => first.run("return Date.now()"),
     (now) => (now as number) < Date.now() + hourMs / 2,
   );
@@ -131,7 +132,7 @@ test("clock-skew moves Date, also one that the program has kept, and leaves mono
 
 test("clock-skew by a rate lets time run faster", async () => {
   const { id } = await cluster.faults.add({ kind: "clock-skew", pods: ["second"], rate: 1000 });
-  await eventually(
+  await poll(
     () => second.run("return Date.now()"),
     (now) => (now as number) > Date.now() + 60_000,
   );

@@ -5,8 +5,8 @@
 import { execFile, execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { program } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
 
 const script = fileURLToPath(new URL("./exec-lines.mjs", import.meta.url));
 const kubectl = program("kubectl");

@@ -1,9 +1,9 @@
 /** Tests the servers behind well-known images, at both isolation levels. */
 import { request } from "node:http";
 import { createServer } from "node:net";
+import { program } from "@coracle/testing";
 import type { Pod, PodSpec } from "kubernetes-types/core/v1.js";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
 import { addressPlan } from "../../src/network/addresses.ts";
 import { preloadEnvironment } from "../../src/network/preload/environment.ts";
 import { type Fixture, isolationLevels, isReady, openFixture, testNetwork } from "../kubelet/cluster-fixture.ts";

@@ -8,8 +8,8 @@ import { execFile } from "node:child_process";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
 import { startCluster } from "../../src/cluster.ts";
 
 /** The command after `kubectl`, its output (undefined accepts anything), and its exit code (default: 0). */

@@ -4,7 +4,7 @@ import { openModels } from "../../src/apiserver/discovery/models.ts";
 import { schemasOfModels } from "../../src/machinery/fields/models.ts";
 import { openRegistry } from "../../src/machinery/open-registry.ts";
 import type { ApiObject } from "../../src/machinery/types.ts";
-import { descriptor, manualClock, plan } from "./support.ts";
+import { descriptor, fixedClock, plan } from "./support.ts";
 
 const container = (extra: ApiObject): ApiObject => ({ containers: [{ name: "a", image: "a", ...extra }] });
 
@@ -38,7 +38,7 @@ const cases: readonly (readonly [what: string, spec: unknown, answer: string])[]
 ];
 
 it.each(cases)("server-side apply refuses %s", async (_, spec, answer) => {
-  const registry = await openRegistry({ plan, clock: manualClock().clock, schemas: schemasOfModels(openModels()) });
+  const registry = await openRegistry({ plan, clock: fixedClock(), schemas: schemasOfModels(openModels()) });
   const config = { apiVersion: "v1", kind: "Pod", metadata: { name: "x" }, spec };
   const options = { fieldManager: "alice", fieldValidation: "Ignore" } as const;
   const refusal = await registry.patch(descriptor(registry, "pods"), "default", "x", "apply", config, options).then(
@@ -51,7 +51,7 @@ it.each(cases)("server-side apply refuses %s", async (_, spec, answer) => {
 });
 
 it("an item without its key is refused by name", async () => {
-  const registry = await openRegistry({ plan, clock: manualClock().clock, schemas: schemasOfModels(openModels()) });
+  const registry = await openRegistry({ plan, clock: fixedClock(), schemas: schemasOfModels(openModels()) });
   const config = { apiVersion: "v1", kind: "Pod", metadata: { name: "x" }, spec: { containers: [{ image: "a" }] } };
   await expect(
     registry.patch(descriptor(registry, "pods"), "default", "x", "apply", config, { fieldManager: "alice" }),

@@ -9,7 +9,7 @@ import type { ConfigMap } from "kubernetes-types/core/v1.js";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { ApiRegistry } from "../../src/machinery/api-registry.ts";
 import { openRegistry } from "../../src/machinery/open-registry.ts";
-import { configMap, descriptor, manualClock, plan } from "./support.ts";
+import { configMap, descriptor, fixedClock, plan } from "./support.ts";
 
 let dir: string;
 const opened: ApiRegistry[] = [];
@@ -24,7 +24,7 @@ afterEach(async () => {
 });
 
 async function open(snapshotBytes = 16 << 20): Promise<ApiRegistry> {
-  const registry = await openRegistry({ dir, plan, clock: manualClock().clock, snapshotBytes });
+  const registry = await openRegistry({ dir, plan, clock: fixedClock(), snapshotBytes });
   opened.push(registry);
   return registry;
 }

@@ -6,10 +6,10 @@ import { schemasOfModels } from "../../src/machinery/fields/models.ts";
 import { schemaOfOpenApi } from "../../src/machinery/fields/openapi.ts";
 import { openRegistry } from "../../src/machinery/open-registry.ts";
 import type { ApiObject } from "../../src/machinery/types.ts";
-import { descriptor, manualClock, plan } from "./support.ts";
+import { descriptor, fixedClock, plan } from "./support.ts";
 
 const schemas = schemasOfModels(openModels());
-const open = () => openRegistry({ plan, clock: manualClock().clock, schemas });
+const open = () => openRegistry({ plan, clock: fixedClock(), schemas });
 
 async function post(
   spec: ApiObject,

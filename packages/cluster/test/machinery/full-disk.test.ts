@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import type { ApiRegistry } from "../../src/machinery/api-registry.ts";
 import { openRegistry } from "../../src/machinery/open-registry.ts";
-import { configMap, manualClock, plan, pod } from "./support.ts";
+import { configMap, fixedClock, plan, pod } from "./support.ts";
 
 let disk: string;
 let isMounted = false;
@@ -26,7 +26,7 @@ afterEach(async () => {
 });
 
 const open = async (): Promise<ApiRegistry> => {
-  registry = await openRegistry({ dir: join(disk, "state"), plan, clock: manualClock().clock, lookMs: 50 });
+  registry = await openRegistry({ dir: join(disk, "state"), plan, clock: fixedClock(), lookMs: 50 });
   return registry;
 };
 /** Room for the next snapshot is reserved soon after a change. */

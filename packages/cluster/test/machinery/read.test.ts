@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import type { ApiRegistry, PageOptions, WatchMessage, WatchOptions } from "../../src/machinery/api-registry.ts";
 import { openRegistry } from "../../src/machinery/open-registry.ts";
-import { configMap, descriptor, manualClock, openTestRegistry, plan, pod } from "./support.ts";
+import { configMap, descriptor, fixedClock, openTestRegistry, plan, pod } from "./support.ts";
 
 let registry: ApiRegistry;
 beforeEach(async () => {
@@ -47,7 +47,7 @@ describe("a page", () => {
   });
 
   it("expires when the history no longer reaches back", async () => {
-    registry = await openRegistry({ plan, clock: manualClock().clock, historyLimit: 2 });
+    registry = await openRegistry({ plan, clock: fixedClock(), historyLimit: 2 });
     await createAll("a", "b", "c");
     const { continueToken = "" } = registry.page(descriptor(registry, "configmaps"), { limit: 1 });
     await createAll("d", "e", "f", "g", "h");
@@ -111,7 +111,7 @@ describe("a watch", () => {
   });
 
   it("expires when the history no longer reaches back", async () => {
-    registry = await openRegistry({ plan, clock: manualClock().clock, historyLimit: 2 });
+    registry = await openRegistry({ plan, clock: fixedClock(), historyLimit: 2 });
     const { resourceVersion } = registry;
     await createAll("a", "b", "c", "d", "e");
     expect(() => watch({ resourceVersion })).toThrow(expect.objectContaining({ reason: "Expired", code: 410 }));
@@ -124,13 +124,13 @@ describe("a watch", () => {
   });
 
   it("sends bookmarks while it is quiet, until it is stopped", async () => {
-    const { clock, advance } = manualClock();
+    const clock = fixedClock();
     registry = await openRegistry({ plan, clock });
     const { seen, stop } = watch({ allowBookmarks: true });
-    advance(60_000);
-    advance(60_000);
+    clock.advance(60_000);
+    clock.advance(60_000);
     stop();
-    advance(60_000);
+    clock.advance(60_000);
     expect(seen).toEqual([`BOOKMARK ${registry.resourceVersion}`, `BOOKMARK ${registry.resourceVersion}`]);
   });
 

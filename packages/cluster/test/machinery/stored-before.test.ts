@@ -3,13 +3,13 @@ import { beforeEach, describe, expect, it } from "vitest";
 import { StorageRegistry } from "../../src/machinery/registry.ts";
 import { Storage } from "../../src/machinery/storage/storage.ts";
 import type { ApiObject } from "../../src/machinery/types.ts";
-import { manualClock, plan } from "./support.ts";
+import { fixedClock, plan } from "./support.ts";
 
 let storage: Storage;
 let registry: StorageRegistry;
 beforeEach(async () => {
   storage = new Storage({ historyLimit: 10 });
-  registry = new StorageRegistry({ storage, plan, clock: manualClock().clock });
+  registry = new StorageRegistry({ storage, plan, clock: fixedClock() });
   await registry.create("namespaces", { metadata: { name: "default" } });
   await registry.create("serviceaccounts", { metadata: { name: "default", namespace: "default" } });
 });

@@ -1,9 +1,9 @@
+import { ManualClock } from "@coracle/testing";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { ApiRegistry } from "../../src/machinery/api-registry.ts";
 import { openRegistry } from "../../src/machinery/open-registry.ts";
 import { builtInRows } from "../../src/machinery/resources/built-in.ts";
 import type { ResourceRow } from "../../src/machinery/resources/row.ts";
-import type { Clock } from "../../src/machinery/types.ts";
 import type { AddressPlan, AddressRange } from "../../src/network/types.ts";
 
 const range = (third: number): AddressRange => ({
@@ -24,26 +24,9 @@ export const plan: AddressPlan = {
   loadBalancers: range(240),
 };
 
-/** A clock that stands still until `advance`. */
-export function manualClock(start = Date.UTC(2026, 0, 2, 3, 4, 5)) {
-  let now = start;
-  const timers = new Set<{ at: number; callback: () => void }>();
-  const clock: Clock = {
-    now: () => now,
-    after(ms, callback) {
-      const timer = { at: now + ms, callback };
-      timers.add(timer);
-      return () => timers.delete(timer);
-    },
-  };
-  const advance = (ms: number) => {
-    now += ms;
-    for (const timer of [...timers]) if (timer.at <= now && timers.delete(timer)) timer.callback();
-  };
-  return { clock, advance };
-}
+export const fixedClock = () => new ManualClock(Date.UTC(2026, 0, 2, 3, 4, 5));
 
-export const openTestRegistry = (): Promise<ApiRegistry> => openRegistry({ plan, clock: manualClock().clock });
+export const openTestRegistry = (): Promise<ApiRegistry> => openRegistry({ plan, clock: fixedClock() });
 
 export const descriptor = (registry: ApiRegistry, key: string) => {
   const found = registry.descriptors().find(({ group, plural }) => (group ? `${plural}.${group}` : plural) === key);

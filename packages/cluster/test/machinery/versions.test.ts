@@ -8,7 +8,7 @@ import type { ApiRegistry, WatchMessage } from "../../src/machinery/api-registry
 import { openRegistry } from "../../src/machinery/open-registry.ts";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { whenConverted } from "../../src/machinery/versions/unconverted.ts";
-import { manualClock, plan } from "./support.ts";
+import { fixedClock, plan } from "./support.ts";
 
 const definitions = "customresourcedefinitions.apiextensions.k8s.io";
 const key = "boats.sea.example";
@@ -32,9 +32,9 @@ const definition = (conversion?: ApiObject) => ({
 let registry: ApiRegistry;
 let advance: (ms: number) => void;
 beforeEach(async () => {
-  const time = manualClock();
+  const time = fixedClock();
   advance = time.advance;
-  registry = await openRegistry({ plan, clock: time.clock });
+  registry = await openRegistry({ plan, clock: time });
 });
 afterEach(() => registry.close());
 

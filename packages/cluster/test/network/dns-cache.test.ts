@@ -1,10 +1,10 @@
 /** Tests DNS with the delays of other clusters: endpoints appear late, and answers are cached for all clients. */
+import { ManualClock } from "@coracle/testing";
 import { expect, test } from "vitest";
 import { AnswerCache } from "../../src/network/dns/cache.ts";
 import { followCluster } from "../../src/network/dns/cluster-zone.ts";
 import { lateChanges } from "../../src/network/dns/late-changes.ts";
 import { rcodes, resolve } from "../../src/network/dns/resolve.ts";
-import { ManualClock } from "../apiserver/manual-clock.ts";
 import { FakeRegistry } from "./fake-registry.ts";
 import { service, slice } from "./objects.ts";
 

@@ -1,8 +1,8 @@
 /** Tests the Kubernetes DNS specification (1.1.0) with dig, an independent resolver. */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
+import { program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
 import { addressPlan } from "../../src/network/addresses.ts";
 import { claimNetwork, type NetworkClaim } from "../../src/network/claim.ts";
 import { startDns } from "../../src/network/dns/server.ts";

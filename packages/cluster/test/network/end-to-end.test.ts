@@ -6,11 +6,11 @@ import { type IncomingMessage, request } from "node:http";
 import { get } from "node:https";
 import { createInterface } from "node:readline";
 import { json } from "node:stream/consumers";
+import { eventually } from "@coracle/testing";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type Cluster, startCluster } from "../../src/cluster.ts";
 import { isolationLevels } from "../kubelet/cluster-fixture.ts";
-import { eventually } from "./eventually.ts";
 
 /** Keeps one connection to the server, prints what happens to it, and reconnects when it ends. */
 const dialer = `

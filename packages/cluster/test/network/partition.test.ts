@@ -3,6 +3,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { eventually } from "@coracle/testing";
 import type { NetworkPolicy } from "kubernetes-types/networking/v1.js";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { addressPlan } from "../../src/network/addresses.ts";
@@ -10,7 +11,6 @@ import { claimNetwork, type NetworkClaim } from "../../src/network/claim.ts";
 import { type NetworkPolicies, startNetworkPolicies } from "../../src/network/policy/network-policies.ts";
 import { preloadEnvironment } from "../../src/network/preload/environment.ts";
 import type { AddressPlan } from "../../src/network/types.ts";
-import { eventually } from "./eventually.ts";
 import { FakeRegistry } from "./fake-registry.ts";
 
 const registry = new FakeRegistry();

@@ -2,12 +2,12 @@ import { createSocket, type Socket as UdpSocket } from "node:dgram";
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { buffer, text } from "node:stream/consumers";
+import { eventually } from "@coracle/testing";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { addressPlan } from "../../src/network/addresses.ts";
 import { claimNetwork, type NetworkClaim } from "../../src/network/claim.ts";
 import { startServiceProxy } from "../../src/network/proxy/service-proxy.ts";
 import type { AddressPlan } from "../../src/network/types.ts";
-import { eventually } from "./eventually.ts";
 import { FakeRegistry } from "./fake-registry.ts";
 import { type EndpointSpec, service, slice } from "./objects.ts";
 

@@ -5,8 +5,8 @@ import { type AddressInfo, connect, createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buffer, text } from "node:stream/consumers";
+import { program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
 import { startKubectlServer } from "./kubectl-server.ts";
 
 const hasKubectl = program("kubectl") !== undefined;

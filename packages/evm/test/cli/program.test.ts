@@ -3,8 +3,8 @@ import { once } from "node:events";
 import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { ownProgram } from "@coracle/testing";
 import { expect, it } from "vitest";
-import { ownProgram } from "../../../../scripts/testing/programs.ts";
 
 const program = ownProgram("packages/evm/bin/evm.js");
 

@@ -5,11 +5,11 @@ import { cp, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { ownProgram } from "../../../../scripts/testing/programs.ts";
+import { ownProgram } from "@coracle/testing";
 
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 const evm = ownProgram("packages/evm/bin/evm.js");
-export const solc = here("../../../../scripts/testing/solc.mjs");
+export const solc = here("solc.mjs");
 
 export interface DevelopmentChain {
   readonly url: string;

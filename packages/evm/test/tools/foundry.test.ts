@@ -1,8 +1,8 @@
 /** Tests Foundry's cast and forge with the commands that their users type. */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
+import { program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
 import { copyProject, type DevelopmentChain, solc, startChain } from "./chain.ts";
 
 const [cast, forge] = ["cast", "forge"].map(program);

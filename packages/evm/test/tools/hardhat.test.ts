@@ -3,8 +3,8 @@ import { execFile } from "node:child_process";
 import { symlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
+import { program } from "@coracle/testing";
 import { expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
 import { copyProject, startChain } from "./chain.ts";
 
 const hardhat = program("hardhat");

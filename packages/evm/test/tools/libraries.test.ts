@@ -6,8 +6,8 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { libraries } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import { libraries } from "../../../../scripts/testing/programs.ts";
 import { type DevelopmentChain, solc, startChain } from "./chain.ts";
 import { type Feed, feeds } from "./feeds.ts";
 

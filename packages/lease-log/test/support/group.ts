@@ -2,6 +2,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { until } from "@coracle/testing";
 import {
   type OpenReplicatedLog,
   openReplicatedLog,
@@ -141,15 +142,6 @@ export class Group {
     for (const member of this.members.values()) member.arbiter.kill();
     await Promise.all([...this.members.values()].map((member) => member.log.stop()));
     await rm(this.dir, { recursive: true, force: true });
-  }
-}
-
-/** Waits for a condition, looking often; fails after `boundMs`. */
-export async function until(condition: () => boolean, what: string, boundMs = 15_000): Promise<void> {
-  const end = performance.now() + boundMs;
-  while (!condition()) {
-    if (performance.now() > end) throw new RangeError(`waited in vain for ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 5));
   }
 }
 

@@ -1,6 +1,6 @@
+import { until } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { Peer } from "../../src/discovery/types.ts";
-import { until } from "../capture.ts";
 import { type Rig, rigs } from "./rigs.ts";
 
 describe.each(Object.entries(rigs))("discovery by %s", (_, open) => {
@@ -15,10 +15,10 @@ describe.each(Object.entries(rigs))("discovery by %s", (_, open) => {
 
   /** Lets time pass until `condition` holds. */
   const pass = (what: string, condition: () => unknown) =>
-    until(what, () => {
+    until(() => {
       rig.clock.advance(1_000);
       return condition();
-    });
+    }, what);
 
   test("yields complete sets, ordered by id, the current one first", async () => {
     const sets = rig.discovery[Symbol.asyncIterator]();

@@ -4,11 +4,12 @@ import type { ServerResponse } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createClient } from "@coracle/kube";
+import type { ManualClock } from "@coracle/testing";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { fakeApi, json, status } from "../../../kube/test/fake-api.ts";
 import { discover } from "../../src/discovery/discover.ts";
 import type { Discovery } from "../../src/discovery/types.ts";
-import { type ManualClock, manualClock } from "../manual-clock.ts";
+import { manualClock } from "../manual-clock.ts";
 
 /** Names of pods, each at port 8090. */
 type Names = readonly string[];

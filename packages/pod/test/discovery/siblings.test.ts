@@ -5,10 +5,10 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { until } from "@coracle/testing";
 import { expect, test } from "vitest";
 import { discover } from "../../src/discovery/discover.ts";
 import { PodError } from "../../src/errors.ts";
-import { until } from "../capture.ts";
 import { manualClock } from "../manual-clock.ts";
 
 const zone = "ring.blue.svc.cluster.local";
@@ -47,12 +47,12 @@ const byDns = { SERVICE_NAME: "ring", SERVICE_PORT_NAME: "raft" };
 test("the records are denied for long, and a pod is found by its name all the same", async () => {
   const { clock, resolver, asked, publish } = dns();
   const discovery = discover({ env: { ...env("pod-1", "10.0.0.2"), ...byDns }, port: 8090, clock, resolver });
-  await until("the first denial", () => asked.length > 0);
+  await until(() => asked.length > 0, "the first denial");
   publish("pod-0", "10.0.0.1");
-  await until("somebody", () => {
+  await until(() => {
     clock.advance(100);
     return discovery.peers().length > 0;
-  });
+  }, "somebody");
   expect(discovery.peers()).toEqual([{ id: "pod-0", host: `pod-0.${zone}`, port: 8090 }]);
   // The pod asks for this name only once DNS may know it, and asks for no other pod's name.
   expect(clock.now()).toBeGreaterThanOrEqual(2000);
@@ -64,10 +64,10 @@ test("who waits for a pod that is slow finds the next one, and asks for no name 
   const { clock, resolver, asked, publish } = dns();
   const discovery = discover({ env: { ...env("pod-2", "10.0.0.3"), ...byDns }, port: 8090, clock, resolver });
   publish("pod-1", "10.0.0.2");
-  await until("somebody", () => {
+  await until(() => {
     clock.advance(100);
     return discovery.peers().length > 0;
-  });
+  }, "somebody");
   expect(discovery.peers().map(({ id }) => id)).toEqual(["pod-1"]);
   expect(asked.filter((name) => name.startsWith("pod-"))).toEqual([`pod-0.${zone}`, `pod-1.${zone}`]);
   await discovery.stop();
@@ -81,10 +81,10 @@ test("a file that names nobody: the Service's domain is learned from the pod's o
   publish("pod-1", "10.0.0.2");
   const file = { PEERS_FILE: join(dir, "peers.json") };
   const discovery = discover({ env: { ...env("pod-0", "10.0.0.1"), ...file }, port: 8090, clock, resolver });
-  await until("somebody", () => {
+  await until(() => {
     clock.advance(100);
     return discovery.peers().length > 0;
-  });
+  }, "somebody");
   expect(discovery.peers()).toEqual([{ id: "pod-1", host: `pod-1.${zone}`, port: 8090 }]);
   await discovery.stop();
   await rm(dir, { recursive: true });

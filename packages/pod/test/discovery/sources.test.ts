@@ -1,7 +1,7 @@
+import { until } from "@coracle/testing";
 import { describe, expect, test } from "vitest";
 import { discover } from "../../src/discovery/discover.ts";
 import { parsePeers } from "../../src/discovery/file.ts";
-import { until } from "../capture.ts";
 import { manualClock } from "../manual-clock.ts";
 
 describe("a peers file", () => {
@@ -39,13 +39,13 @@ test("an empty DNS answer evicts nobody", async () => {
     ttlSeconds: async () => 1,
   };
   const discovery = discover({ env: { SERVICE_NAME: "s", SERVICE_PORT_NAME: "p" }, clock, resolver });
-  await until("the first set", () => discovery.peers().length === 1);
+  await until(() => discovery.peers().length === 1, "the first set");
   records = [];
   const before = asked;
-  await until("more answers", () => {
+  await until(() => {
     clock.advance(1_000);
     return asked > before + 2;
-  });
+  }, "more answers");
   expect(discovery.peers()).toHaveLength(1);
   await discovery.stop();
 });

@@ -1,8 +1,8 @@
 /** A group of real members in this process: loopback sockets, files in a temporary folder. */
 import { mkdtemp, rm } from "node:fs/promises";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { freePort, until } from "@coracle/testing";
 import { type OpenRaft, openRaft, type RaftOptions } from "../../src/index.ts";
 import { ListMachine } from "./machine.ts";
 
@@ -114,38 +114,4 @@ export class Group {
     await Promise.all(this.all.map(({ raft }) => raft.abandon()));
     await rm(this.dir, { recursive: true, force: true });
   }
-}
-
-/** Waits for a condition, looking often; fails after `boundMs`. */
-export async function until(
-  condition: () => boolean,
-  what: string,
-  boundMs = 20_000,
-  pause: () => Promise<unknown> = () => new Promise((resolve) => setTimeout(resolve, 5)),
-): Promise<void> {
-  const end = performance.now() + boundMs;
-  while (!condition()) {
-    if (performance.now() > end) throw new RangeError(`waited in vain for ${what}`);
-    await pause();
-  }
-}
-
-/**
- * Returns a port that nobody listens on. It is below those that the kernel gives to outgoing connections (32768 and
- * above on Linux, 49152 elsewhere). Otherwise, a connection of another program could take the port before its user
- * listens, or while its user is down for a moment.
- */
-async function freePort(): Promise<number> {
-  for (;;) {
-    const port = 20_000 + Math.floor(Math.random() * 12_000);
-    if (await isFree(port)) return port;
-  }
-}
-
-function isFree(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const server = createServer();
-    server.once("error", () => resolve(false));
-    server.listen(port, "127.0.0.1", () => server.close(() => resolve(true)));
-  });
 }

@@ -3,8 +3,8 @@ import { once } from "node:events";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { ownProgram } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { ownProgram } from "../../../../scripts/testing/programs.ts";
 
 const PROGRAM = ownProgram("systems/blockchain/bin/bitcoind.js");
 

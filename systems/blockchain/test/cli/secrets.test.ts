@@ -4,8 +4,8 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
+import { ownProgram } from "@coracle/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { ownProgram } from "../../../../scripts/testing/programs.ts";
 import { parametersOf } from "../../src/cli/secret-parameters.ts";
 import { standardInput } from "../../src/cli/standard-input.ts";
 

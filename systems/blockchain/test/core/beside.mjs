@@ -2,11 +2,10 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
+import { freePort, until as waitUntil } from "@coracle/testing";
 
 const OURS = fileURLToPath(new URL("../../bin/bitcoind.js", import.meta.url));
 const [theirs, blocks = "2000"] = process.argv.slice(2);
@@ -143,20 +142,10 @@ async function open(datadir, program, isEncrypted) {
   return node;
 }
 
-async function freePort() {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address();
-  server.close();
-  await once(server, "close");
-  return port;
-}
-
-async function until(isTrue, what) {
-  for (const end = Date.now() + 300_000; Date.now() < end; await pause(200)) if (await isTrue()) return;
-  throw new Error(`waited in vain for ${what}`);
-}
-
 function say(what, result) {
   process.stdout.write(`${what}: ${result}\n`);
+}
+
+function until(condition, what) {
+  return waitUntil(condition, what, 300_000);
 }

@@ -3,6 +3,7 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { loadConfig, podIdentity, silentLogger } from "@coracle/pod";
+import { until } from "@coracle/testing";
 import { HDKey } from "@scure/bip32";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { addressOfScript } from "../../src/address/address.ts";
@@ -61,14 +62,6 @@ async function open(more: readonly string[] = [], dir?: string): Promise<Running
   const opened = { ...node, dir: home, call };
   running.push(opened);
   return opened;
-}
-
-async function until(isTrue: () => boolean, what: string): Promise<void> {
-  const end = Date.now() + 60_000;
-  while (!isTrue()) {
-    if (Date.now() > end) throw new Error(`${what} did not come true`);
-    await new Promise((resolve) => setTimeout(resolve, 10));
-  }
 }
 
 describe("a node", { timeout: 120_000 }, () => {

@@ -1,6 +1,6 @@
 /** Bitcoin's own protocol with bcoin, an independent implementation: blocks and payments in both directions. */
+import { program, until } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
 import { decodeBase58check } from "../../src/address/base58check.ts";
 import { pubKeyHashScript } from "../../src/address/scripts.ts";
 import { createVerifier } from "../../src/consensus/verifier.ts";
@@ -35,14 +35,6 @@ async function openNode(): Promise<TestNode & { mempool: Awaited<ReturnType<type
     },
   });
   return { ...node, mempool: mempool! };
-}
-
-async function until(isTrue: () => boolean | Promise<boolean>, what: string): Promise<void> {
-  const end = Date.now() + BOUND_MS;
-  while (!(await isTrue())) {
-    if (Date.now() > end) throw new Error(`${what} did not come true`);
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
 }
 
 const tipOf = (node: TestNode): string => hashText(node.chain.tip.hash);

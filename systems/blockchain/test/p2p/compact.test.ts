@@ -2,6 +2,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { until } from "@coracle/testing";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { regtest } from "../../src/consensus/params.ts";
@@ -16,7 +17,7 @@ import { siphash48 } from "../../src/primitives/siphash.ts";
 import { type Transaction, txid, wtxid } from "../../src/primitives/transaction.ts";
 import { extend, makeBlock, makeLine, OPEN_SCRIPT } from "./support/blocks.ts";
 import { anyScripts } from "./support/mempool.ts";
-import { agree, type TestNode, TestNodes, until } from "./support/node.ts";
+import { agree, type TestNode, TestNodes } from "./support/node.ts";
 import { RawPeer } from "./support/raw-peer.ts";
 
 let nodes: TestNodes;

@@ -7,6 +7,7 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLogger } from "@coracle/pod";
+import { until } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { regtest } from "../../src/consensus/params.ts";
 import { readBans } from "../../src/node/ban-file.ts";
@@ -16,7 +17,7 @@ import { encodePayload } from "../../src/p2p/wire/messages.ts";
 import { INVENTORY } from "../../src/p2p/wire/types.ts";
 import { Random } from "../chain/support/random.ts";
 import { extend, makeBlock, makeLine, parentOf } from "./support/blocks.ts";
-import { agree, PORT, settle, type TestNode, TestNodes, until } from "./support/node.ts";
+import { agree, PORT, settle, type TestNode, TestNodes } from "./support/node.ts";
 import { RawPeer } from "./support/raw-peer.ts";
 
 let nodes: TestNodes;

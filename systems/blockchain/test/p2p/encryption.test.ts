@@ -1,5 +1,6 @@
 /** Nodes encrypt their connections (BIP 324), and speak v1 with those that can't. */
 import { randomBytes } from "node:crypto";
+import { until } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { Transport, Wiring } from "../../src/p2p/net/transport.ts";
 import type { PeerInfo } from "../../src/p2p/types.ts";
@@ -7,7 +8,7 @@ import type { RpcContext } from "../../src/rpc/context.ts";
 import { createInvoke } from "../../src/rpc/invoke.ts";
 import { networkMethods } from "../../src/rpc/methods/network.ts";
 import { extend, makeBlock } from "./support/blocks.ts";
-import { agree, emptyMempool, PORT, type TestNode, TestNodes, until } from "./support/node.ts";
+import { agree, emptyMempool, PORT, type TestNode, TestNodes } from "./support/node.ts";
 import { RawPeer } from "./support/raw-peer.ts";
 
 let nodes: TestNodes;

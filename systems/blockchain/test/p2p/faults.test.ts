@@ -2,11 +2,12 @@
  * Nodes are stopped, restored from snapshots and cut off at random while they mine and download. Afterwards all must
  * agree and be ready.
  */
+import { until } from "@coracle/testing";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { readiness } from "../../src/node/health.ts";
 import { Random } from "../chain/support/random.ts";
 import { extend } from "./support/blocks.ts";
-import { settle, type TestNode, TestNodes, until } from "./support/node.ts";
+import { settle, type TestNode, TestNodes } from "./support/node.ts";
 
 const HOSTS = ["10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.4"];
 /**

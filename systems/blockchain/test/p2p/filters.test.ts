@@ -1,11 +1,12 @@
 /** Light clients that fetch block filters (BIP 157). */
+import { until } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { Chain } from "../../src/chain/types.ts";
 import { filterHash, filterHeader } from "../../src/indexes/basic-filter.ts";
 import { SERVICES } from "../../src/p2p/wire/types.ts";
 import { zeroHash } from "../../src/primitives/hash.ts";
 import { extend, makeLine } from "./support/blocks.ts";
-import { TestNodes, until } from "./support/node.ts";
+import { TestNodes } from "./support/node.ts";
 import { RawPeer } from "./support/raw-peer.ts";
 
 const BASIC = 0;

@@ -6,6 +6,7 @@ import { randomBytes } from "node:crypto";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { until } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import type { NodeChain } from "../../src/chain/chain.ts";
 import { regtest } from "../../src/consensus/params.ts";
@@ -18,7 +19,7 @@ import type { BlockHeader } from "../../src/primitives/block.ts";
 import { type Transaction, txid } from "../../src/primitives/transaction.ts";
 import { extend, makeBlock, makeLine, OPEN_SCRIPT, type Parent } from "./support/blocks.ts";
 import { anyScripts } from "./support/mempool.ts";
-import { agree, emptyMempool, PORT, type TestNode, TestNodes, until } from "./support/node.ts";
+import { agree, emptyMempool, PORT, type TestNode, TestNodes } from "./support/node.ts";
 import { RawPeer } from "./support/raw-peer.ts";
 
 let nodes: TestNodes;

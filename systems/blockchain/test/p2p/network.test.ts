@@ -1,7 +1,8 @@
+import { until } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { blockHash } from "../../src/primitives/block.ts";
 import { extend, makeBlock, makeLine } from "./support/blocks.ts";
-import { agree, PORT, TestNodes, until } from "./support/node.ts";
+import { agree, PORT, TestNodes } from "./support/node.ts";
 import { RawPeer } from "./support/raw-peer.ts";
 
 let nodes: TestNodes;

@@ -1,4 +1,5 @@
 /** A node that is interrupted while it downloads the chain must download the rest, and not be ready before that. */
+import { until } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { openDatabase } from "../../src/chain/store/database.ts";
 import type { Chain } from "../../src/chain/types.ts";
@@ -8,7 +9,7 @@ import { blockHash } from "../../src/primitives/block.ts";
 import { FaultyDatabase } from "../chain/support/faulty-database.ts";
 import { TestClock } from "../chain/support/node.ts";
 import { extend, makeLine, parentOf } from "./support/blocks.ts";
-import { agree, PORT, type TestNode, type TestNodeOptions, TestNodes, until } from "./support/node.ts";
+import { agree, PORT, type TestNode, type TestNodeOptions, TestNodes } from "./support/node.ts";
 import { RawPeer } from "./support/raw-peer.ts";
 
 const LENGTH = 60;
@@ -151,15 +152,15 @@ describe("the chain is fetched", () => {
 
   it("as far as the clock allows, and on when the clock is right", async () => {
     const ahead = new TestClock();
-    ahead.ms += 10_000_000;
+    ahead.jump(10_000_000);
     const source = await nodes.add([], { chainOptions: { clock: ahead } });
     const old = await extend(source.chain, 20);
-    await add(source.chain, makeLine({ ...old, hash: old.hash, height: 20, time: ahead.ms / 1000 }, 5));
+    await add(source.chain, makeLine({ ...old, hash: old.hash, height: 20, time: ahead.now() / 1000 }, 5));
     expect(source.chain.tip.height).toBe(25);
     const clock = new TestClock();
     const fresh = await nodes.add([source.host], { chainOptions: { clock }, timing: { headers: REFRESHED_SOON } });
     await until(() => fresh.chain.tip.height === 20, "the blocks that are not from the future");
-    clock.ms = ahead.ms;
+    clock.jump(ahead.now() - clock.now());
     await until(() => agree([source, fresh]), "the others");
   });
 

@@ -50,7 +50,7 @@ it("imports what another node saved", { timeout: 60_000 }, async () => {
   const { filename } = await from.call("savemempool");
   expect(filename).toBe(join(from.node.dir, "pool", "mempool.dat"));
 
-  to.node.clock.ms = from.node.clock.ms;
+  to.node.clock.jump(from.node.clock.now() - to.node.clock.now());
   for (let height = 1; height <= from.node.chain.tip.height; height++)
     await to.call("submitblock", await from.call("getblock", await from.call("getblockhash", height), 0));
   expect(await to.call("importmempool", filename)).toEqual({});

@@ -1,8 +1,8 @@
 import { connect } from "node:net";
+import { until } from "@coracle/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { blockView, fakeBackend, id } from "./support/fake-backend.ts";
 import { startWeb, type TestServer, walletKey } from "./support/server.ts";
-import { until } from "./support/until.ts";
 
 interface Listener {
   readonly status: number;

@@ -1,9 +1,9 @@
 /** The web pages in a real browser, on real nodes. */
+import { until } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
 import { executablePath, newAddress, newWallet, open, provideBrowser, signIn } from "./support/browser.ts";
 import { ask, startNode } from "./support/nodes.ts";
 import { adminKey } from "./support/server.ts";
-import { until } from "./support/until.ts";
 
 provideBrowser();
 

@@ -1,11 +1,10 @@
 /** Rate limits that several webservers share through a real Redis, which fails and recovers. */
+import { program, until } from "@coracle/testing";
 import { Redis } from "ioredis";
 import { Registry } from "prom-client";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
 import { startRedis } from "./support/redis.ts";
 import { adminKey, startWeb, type TestServer } from "./support/server.ts";
-import { until } from "./support/until.ts";
 
 const redisServer = program("redis-server");
 

@@ -1,9 +1,9 @@
 /** Pages of other sites, in a real browser too, must not be able to use a node that the browser can reach. */
 import { once } from "node:events";
 import { createServer, request } from "node:http";
+import { program } from "@coracle/testing";
 import { type Browser, chromium } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
 import { fakeBackend, someAddress } from "./support/fake-backend.ts";
 import { adminKey, startWeb } from "./support/server.ts";
 

@@ -1,7 +1,7 @@
 /** Notifications, as a client with the real ZeroMQ library gets them. */
 import { silentLogger } from "@coracle/pod";
+import { libraries } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { libraries } from "../../../../scripts/testing/programs.ts";
 import { encodeBlock } from "../../src/primitives/block.ts";
 import { hashText } from "../../src/primitives/hash.ts";
 import { encodeTransaction, txid } from "../../src/primitives/transaction.ts";

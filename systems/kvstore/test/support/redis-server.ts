@@ -1,9 +1,9 @@
 /** Runs a real Redis on a free loopback port. It saves nothing to disk. */
 import { spawn } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { freePort } from "@coracle/testing";
 
 export interface RedisServer extends AsyncDisposable {
   readonly port: number;
@@ -26,13 +26,4 @@ export async function startRedis(...flags: string[]): Promise<RedisServer> {
     await rm(dir, { recursive: true });
   };
   return { port, [Symbol.asyncDispose]: stop };
-}
-
-function freePort(): Promise<number> {
-  return new Promise((resolve) => {
-    const probe = createServer().listen(0, "127.0.0.1", () => {
-      const { port } = probe.address() as { port: number };
-      probe.close(() => resolve(port));
-    });
-  });
 }

@@ -1,6 +1,6 @@
 /** Runs `kvstore server` as a process of its own, on a temporary folder. Needs the compiled program. */
 import { type ChildProcess, spawn } from "node:child_process";
-import { ownProgram } from "../../../../scripts/testing/programs.ts";
+import { ownProgram } from "@coracle/testing";
 
 export const PROGRAM = ownProgram("systems/kvstore/bin/kvstore.js");
 

@@ -1,8 +1,8 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { text } from "node:stream/consumers";
+import { ownProgram } from "@coracle/testing";
 import { afterAll, expect, it } from "vitest";
-import { ownProgram } from "../../../../scripts/testing/programs.ts";
 import { deployBridge } from "../../src/bridge/deploy.ts";
 import { connectEthereum } from "../../src/bridge/ethereum-node.ts";
 import { runProgram } from "../../src/cli/program.ts";

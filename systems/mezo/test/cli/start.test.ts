@@ -5,8 +5,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { ownProgram } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { ownProgram } from "../../../../scripts/testing/programs.ts";
 import { createTestnet } from "../../src/genesis/testnet.ts";
 
 const program = ownProgram("systems/mezo/bin/mezod.js");

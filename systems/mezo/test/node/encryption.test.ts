@@ -1,6 +1,6 @@
 /** Nobody can read the traffic between validators, unless a setting turns encryption off. */
+import { startRelay } from "@coracle/testing";
 import { afterEach, expect, it } from "vitest";
-import { startRelay } from "../../../../scripts/testing/relay.ts";
 import { genesisOf, members, Network, SOON } from "./network.ts";
 
 const closers = [];

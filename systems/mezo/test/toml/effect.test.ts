@@ -1,6 +1,6 @@
 /** Every setting must be read by a part of the node, or be listed as one without effect. */
+import { readSources } from "@coracle/testing";
 import { expect, it } from "vitest";
-import { readSources } from "../../../../scripts/testing/sources.ts";
 import { allRows } from "../../src/toml/keys.ts";
 
 const text = readSources()

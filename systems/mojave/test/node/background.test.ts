@@ -3,8 +3,8 @@ import { once } from "node:events";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { ownProgram } from "@coracle/testing";
 import { afterAll, expect, it } from "vitest";
-import { ownProgram } from "../../../../scripts/testing/programs.ts";
 
 const program = ownProgram("systems/mojave/bin/mojave-node.js");
 const dir = mkdtempSync(join(tmpdir(), "mojave-background-"));

@@ -10,8 +10,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { randomAccounts, toHex } from "@coracle/evm";
+import { libraries, ownProgram } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { libraries, ownProgram } from "../../../../scripts/testing/programs.ts";
 import { type FeedServer, serveFeed } from "../../src/feed/serve.ts";
 import { payer, type TestSource, testGenesis, testSource } from "../../src/testing/source.ts";
 

@@ -1,6 +1,6 @@
 /** Nobody can read the traffic between sequencers, unless a setting turns encryption off. */
+import { startRelay } from "@coracle/testing";
 import { afterEach, expect, it } from "vitest";
-import { startRelay } from "../../../../scripts/testing/relay.ts";
 import { TestSequencers } from "../../src/testing/sequencers.ts";
 import { payee, payer, payment } from "../support/payments.ts";
 

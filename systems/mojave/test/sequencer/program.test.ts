@@ -3,8 +3,8 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { ownProgram } from "@coracle/testing";
 import { afterAll, expect, it, vi } from "vitest";
-import { ownProgram } from "../../../../scripts/testing/programs.ts";
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
 

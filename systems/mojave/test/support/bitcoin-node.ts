@@ -2,11 +2,10 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { ownProgram } from "../../../../scripts/testing/programs.ts";
+import { freePort, ownProgram } from "@coracle/testing";
 import { bitcoinAddress } from "../../src/bitcoin/access.ts";
 import { connectBitcoin } from "../../src/bitcoin/client.ts";
 import { rpcOf } from "../../src/bitcoin/rpc.ts";
@@ -14,15 +13,6 @@ import { rpcOf } from "../../src/bitcoin/rpc.ts";
 const PROGRAM = ownProgram("systems/blockchain/bin/blockchain.js");
 /** Nobody has the key of this address. */
 export const NOBODY = "bcrt1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqdku202";
-
-async function freePort() {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address();
-  server.close();
-  await once(server, "close");
-  return port;
-}
 
 export async function startBitcoin() {
   const dir = await mkdtemp(join(tmpdir(), "mojave-bitcoin-"));

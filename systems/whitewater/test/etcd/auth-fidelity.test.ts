@@ -1,8 +1,8 @@
 /** Users with different rights send the same requests to a real etcd and to us. Answers and codes must be the same. */
 import { spawn } from "node:child_process";
+import { program } from "@coracle/testing";
 import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
 import { startEtcd } from "./real-etcd.ts";
 import { type Outcome, RawClient, type RunningServer, startServer } from "./testing.ts";
 

@@ -2,9 +2,9 @@
  * Sends the same requests in the same order to a real etcd and to us. All fields of the answers must be equal, except
  * those that tell which server answered.
  */
+import { program } from "@coracle/testing";
 import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
 import { startEtcd } from "./real-etcd.ts";
 import { type Outcome, RawClient, type RunningServer, startServer } from "./testing.ts";
 

@@ -1,9 +1,9 @@
 /** etcd's JSON gateway and pages. If a real etcd is installed, it must give the same answers to the same requests. */
 import { connect as connectHttp2 } from "node:http2";
 import { connect } from "node:net";
+import { program } from "@coracle/testing";
 import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
 import { gatewayPaths } from "../../src/etcd/gateway/paths.ts";
 import { startEtcd } from "./real-etcd.ts";
 import { type RunningServer, startServer } from "./testing.ts";

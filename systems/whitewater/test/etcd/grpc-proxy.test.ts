@@ -1,9 +1,8 @@
 /** etcd's own proxy in front of a member. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { freePort, program } from "@coracle/testing";
 import { expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
-import { freePort } from "../../src/testing/process-group.ts";
 import { RawClient, startServer } from "./testing.ts";
 
 const etcd = program("etcd");

@@ -4,7 +4,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { freePort } from "../../src/testing/process-group.ts";
+import { freePort } from "@coracle/testing";
 import { RawClient } from "./testing.ts";
 
 export interface RealEtcd {

@@ -1,7 +1,7 @@
 /** Sends the same watches and changes to a real etcd and to us. Each watch must be told the same, in the same order. */
+import { program, until } from "@coracle/testing";
 import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
 import { startEtcd } from "./real-etcd.ts";
 import { type Outcome, RawClient, type RunningServer, startServer } from "./testing.ts";
 
@@ -193,8 +193,6 @@ describe.skipIf(etcd === undefined)("watches beside a real etcd", () => {
     await alike(streams);
   }
 });
-
-const until = (isTrue: () => boolean): Promise<void> => expect.poll(isTrue, { timeout: 5000, interval: 5 }).toBe(true);
 
 function request({ back, rangeEnd, ...rest }: Create, revision: number): object & { startRevision?: number } {
   return {

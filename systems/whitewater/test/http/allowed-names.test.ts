@@ -4,8 +4,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createSecureContext, TLSSocket } from "node:tls";
+import { program } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
 import { allowedNames, isAllowed } from "../../src/http/allowed-names.ts";
 import { makeCertificates, makeOther } from "../certificates.ts";
 

@@ -6,9 +6,9 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { createServer, request } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { program } from "@coracle/testing";
 import { chromium } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
 import { ask } from "../../src/cli/client.ts";
 import { type MemberProcess, ProcessGroup } from "../../src/testing/process-group.ts";
 

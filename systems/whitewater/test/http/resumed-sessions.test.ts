@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { connect } from "node:tls";
+import { program } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { program } from "../../../../scripts/testing/programs.ts";
 import { serveHttp } from "../../src/http/server.ts";
 import { makeCertificates } from "../certificates.ts";
 

@@ -1,6 +1,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { ManualClock } from "@coracle/testing";
 import { onTestFinished } from "vitest";
 import { type ControllerSettings, resolveOptions } from "../../../src/controllers/options.ts";
 import { type RunningControllers, startControllers } from "../../../src/controllers/start.ts";
@@ -10,11 +11,10 @@ import { openRegistry } from "../../../src/machinery/open-registry.ts";
 import type { ApiObject, Stored } from "../../../src/machinery/types.ts";
 import { addressPlan } from "../../../src/network/addresses.ts";
 import { FakeKubelet, nodeObject } from "./fake-kubelet.ts";
-import { SteppedClock } from "./stepped-clock.ts";
 
 export interface World {
   readonly registry: ApiRegistry;
-  readonly clock: SteppedClock;
+  readonly clock: ManualClock;
   readonly kubelet: FakeKubelet;
   readonly controllers: RunningControllers;
   readonly volumesDir: string;
@@ -41,7 +41,7 @@ const maxRounds = 1000;
 
 /** A cluster in memory: the registry, the controllers, a fake kubelet and a stepped clock. It ends with the test. */
 export async function openWorld({ nodes = ["node-1"], ...settings }: WorldOptions = {}): Promise<World> {
-  const clock = new SteppedClock();
+  const clock = new ManualClock();
   const volumesDir = await mkdtemp(join(tmpdir(), "coracle-volumes-"));
   const registry = await openRegistry({ plan: addressPlan(10, { dnsPort: 5353 }), clock });
   const failures: string[] = [];

@@ -2,6 +2,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { ManualClock } from "@coracle/testing";
 import type { NodeChain } from "../../../src/chain/chain.ts";
 import { openChain } from "../../../src/chain/open-chain.ts";
 import type { ChainOptions } from "../../../src/chain/options.ts";
@@ -53,25 +54,10 @@ export const spend = (from: readonly Spend[], to: readonly Payment[], lockTime =
 /** The n-th output of a transaction, ready to be spent. */
 export const outputOf = (tx: Transaction, index: number, owner: number): Spend => ({ hash: txid(tx), index, owner });
 
-/** A clock that only tests move. */
-export class TestClock {
-  ms = 1_700_000_000_000;
-  readonly #timers = new Set<{ readonly at: number; readonly callback: () => void }>();
-
-  wallMs = (): number => this.ms;
-  now = (): number => this.ms;
-  after = (ms: number, callback: () => void): (() => void) => {
-    const timer = { at: this.ms + ms, callback };
-    this.#timers.add(timer);
-    return () => void this.#timers.delete(timer);
-  };
-
-  advance(ms: number): void {
-    this.ms += ms;
-    for (const timer of [...this.#timers]) {
-      if (timer.at > this.ms || !this.#timers.delete(timer)) continue;
-      timer.callback();
-    }
+/** A clock that only tests move. It begins after the time of the first block. */
+export class TestClock extends ManualClock {
+  constructor() {
+    super(1_700_000_000_000);
   }
 }
 

@@ -3,9 +3,9 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { realpathSync } from "node:fs";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { freePort } from "@coracle/testing";
 
 /**
  * `--ignore-scripts` doesn't build bcoin's native parts. In memory it needs none of them, but it tries to load this
@@ -14,14 +14,6 @@ import { dirname, join } from "node:path";
 const PRELOAD = `const Module = require("node:module");
 const load = Module._load;
 Module._load = function (request, ...rest) { return request === "leveldown" ? class {} : load.call(this, request, ...rest); };`;
-
-export async function freePort(): Promise<number> {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const address = server.address();
-  await new Promise((resolve) => server.close(resolve));
-  return typeof address === "object" && address !== null ? address.port : 0;
-}
 
 export class Bcoin {
   readonly port: number;

@@ -3,6 +3,7 @@ import { cp, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLogger } from "@coracle/pod";
+import { until } from "@coracle/testing";
 import { openChain } from "../../../src/chain/open-chain.ts";
 import type { ChainOptions } from "../../../src/chain/options.ts";
 import type { Chain } from "../../../src/chain/types.ts";
@@ -121,15 +122,6 @@ export class TestNodes {
     for (const node of this.nodes) await node.stop();
     await this.#verifier.close();
     for (const dir of this.#dirs) await rm(dir, { recursive: true, force: true });
-  }
-}
-
-/** Polls until the condition holds. The time limit only keeps a failing test from hanging. */
-export async function until(isTrue: () => boolean, what = "the condition", boundMs = 30_000): Promise<void> {
-  const end = Date.now() + boundMs;
-  while (!isTrue()) {
-    if (Date.now() > end) throw new Error(`${what} did not come true`);
-    await new Promise((resolve) => setTimeout(resolve, 5));
   }
 }
 

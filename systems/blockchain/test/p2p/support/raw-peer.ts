@@ -1,4 +1,5 @@
 /** A peer that sends whatever a test tells it to. */
+import { until } from "@coracle/testing";
 import { regtest } from "../../../src/consensus/params.ts";
 import type { Transport } from "../../../src/p2p/net/transport.ts";
 import { EncryptedChannel } from "../../../src/p2p/v2/encrypted-channel.ts";
@@ -6,7 +7,7 @@ import { type Channel, PlainChannel, type Protocol } from "../../../src/p2p/wire
 import { decodeMessage, encodePayload } from "../../../src/p2p/wire/messages.ts";
 import type { Command, Message, MessageOf, VersionBody } from "../../../src/p2p/wire/types.ts";
 import type { MemoryNet } from "./memory-net.ts";
-import { PORT, until } from "./node.ts";
+import { PORT } from "./node.ts";
 
 const address = { host: "0.0.0.0", port: 0, services: 9n };
 

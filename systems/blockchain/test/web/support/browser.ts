@@ -1,9 +1,9 @@
 /** A browser for tests of the web pages, and what people do on every page. */
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
+import { program } from "@coracle/testing";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { afterAll, beforeAll, expect, onTestFinished } from "vitest";
-import { program } from "../../../../../scripts/testing/programs.ts";
 import type { NodeProcess } from "./nodes.ts";
 import { walletKey } from "./server.ts";
 

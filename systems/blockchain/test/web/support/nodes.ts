@@ -2,13 +2,11 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { freePort, ownProgram, until } from "@coracle/testing";
 import { onTestFinished } from "vitest";
-import { ownProgram } from "../../../../../scripts/testing/programs.ts";
 import { adminKey, walletKey } from "./server.ts";
-import { until } from "./until.ts";
 
 const program = ownProgram("systems/blockchain/bin/blockchain.js");
 
@@ -85,15 +83,6 @@ function linesOf(child: ChildProcess): Line[] {
     lines.push(...parts.filter((part) => part.startsWith("{")).map((part) => JSON.parse(part) as Line));
   });
   return lines;
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address() as { port: number };
-  server.close();
-  await once(server, "close");
-  return port;
 }
 
 /** Resolves with the answer's `data`. Throws if the request was refused. */

@@ -1,11 +1,11 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
-import { connect, createServer } from "node:net";
+import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { freePort, until } from "@coracle/testing";
 import { onTestFinished } from "vitest";
-import { until } from "./until.ts";
 
 export interface RedisServer {
   readonly port: number;
@@ -48,15 +48,6 @@ export async function startRedis(binary: string): Promise<RedisServer> {
       await start();
     },
   };
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address() as { port: number };
-  server.close();
-  await once(server, "close");
-  return port;
 }
 
 const accepts = (port: number): Promise<boolean> =>

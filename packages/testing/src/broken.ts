@@ -7,9 +7,10 @@ import { rm } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { rolldown } from "rolldown";
+import { root } from "./sources.ts";
 
 /** Here the packages that a module imports can be found. */
-const CACHE = fileURLToPath(new URL("../../node_modules/.cache/coracle", import.meta.url));
+const CACHE = join(root, "node_modules/.cache/coracle");
 
 /** Replaces `from` by `to` in a source file. `from` must occur exactly once. */
 export interface Change {
@@ -39,7 +40,7 @@ export async function loadBroken<Module>(url: URL, changes: readonly Change[]): 
   const file = join(CACHE, `${randomUUID()}.mjs`);
   try {
     await bundle.write({ file, codeSplitting: false });
-    for (const change of left) throw new Error(`${relative(home, input)} does not load ${change.file}.`);
+    for (const change of left) throw new TypeError(`${relative(home, input)} does not load ${change.file}.`);
     return (await import(pathToFileURL(file).href)) as Module;
   } finally {
     await bundle.close();
@@ -49,6 +50,6 @@ export async function loadBroken<Module>(url: URL, changes: readonly Change[]): 
 
 function changed(text: string, { file, from, to }: Change): string {
   const parts = text.split(from);
-  if (parts.length !== 2) throw new Error(`${file} has ${parts.length - 1} places with: ${from}`);
+  if (parts.length !== 2) throw new TypeError(`${file} has ${parts.length - 1} places with: ${from}`);
   return parts.join(to);
 }

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 
-export const root = fileURLToPath(new URL("../..", import.meta.url)).replace(/\/$/, "");
+export const root = fileURLToPath(new URL("../../..", import.meta.url)).replace(/\/$/, "");
 
 export interface SourceFile {
   /** Relative to the checkout, such as `packages/wal/src/wal.ts`. */

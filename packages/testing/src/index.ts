@@ -1,0 +1,16 @@
+/**
+ * What the tests and benchmarks of this repository share. It is not published.
+ *
+ * ```ts
+ * const port = await freePort();
+ * await until(() => answers(port), "the server");
+ * ```
+ */
+export { ManualClock } from "./clock.ts";
+export { compileExample } from "./example.ts";
+export { openToOthers } from "./modes.ts";
+export { freePort, freePorts } from "./ports.ts";
+export { libraries, ownProgram, program } from "./programs.ts";
+export { type Relay, startRelay } from "./relay.ts";
+export { importsOf, readSources, root, type SourceFile } from "./sources.ts";
+export { eventually, poll, until } from "./wait.ts";
