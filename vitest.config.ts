@@ -1,70 +1,60 @@
 import { defineConfig } from "vitest/config";
-import { compiledSources } from "./scripts/testing/compiled.ts";
-import { testsByKind } from "./scripts/testing/kinds.ts";
-import { SecondTries } from "./scripts/testing/second-tries.ts";
+import { compiledSources } from "./packages/testing/vitest/compiled.ts";
 
-const endToEnd = "packages/cli/test/e2e/**/*.test.ts";
+const FOLDERS = "{packages/*/test,systems/*/test,scripts/test,docs/examples}";
+const END_TO_END = "packages/cli/test/e2e/**/*.test.ts";
+const SIMULATIONS = `${FOLDERS}/**/{,*.}simulation.test.ts`;
+const named = (kind: string): string => `${FOLDERS}/**/*.${kind}.test.ts`;
 
-export default defineConfig(({ mode }) => {
-  const { unit, system } = testsByKind();
-  const plugins = mode === "compiled" ? [compiledSources()] : [];
-  const common = {
-    pool: "forks" as const,
-    // Bounds, not expectations: the machine may be busy, and a poll ends as soon as it is satisfied.
-    testTimeout: 60_000,
-    hookTimeout: 60_000,
-    expect: { poll: { timeout: 30_000 } },
-    // Compiled already: other packages than the test's own.
-    server: { deps: { external: [/\/(?:packages|systems)\/[^/]+\/dist\//] } },
-  };
-  /** One process runs many files, one after the other. */
-  const sharing = { isolate: false, setupFiles: ["scripts/testing/fresh.ts"] };
-  return {
-    test: {
-      globalSetup: ["scripts/testing/leaks.ts"],
-      maxWorkers: 2,
-      reporters: ["default", new SecondTries()],
-      // They run in the order of their names: what takes long comes first, so that nobody waits for it in the end.
-      projects: [
-        {
-          plugins,
-          // Many programs on a busy machine: one more try is better than one more run. Its outcome is told.
-          test: {
-            ...common,
-            name: "end-to-end",
-            include: [endToEnd],
-            retry: process.env.CI ? 1 : 0,
-            testTimeout: 400_000,
-            hookTimeout: 400_000,
-          },
-        },
-        {
-          plugins,
-          test: {
-            ...common,
-            name: "alone",
-            include: [
-              "packages/*/test/**/*.test.ts",
-              "systems/*/test/**/*.test.ts",
-              "scripts/test/**/*.test.ts",
-              "docs/examples/**/*.test.ts",
-              // Published vectors, too large to keep here, and a walk that takes minutes: run where they are named.
-              ...(process.env.ETHEREUM_TESTS ? ["packages/evm/test/**/*.vectors.ts"] : []),
-              ...(process.env.CONFORMANCE ? ["packages/cluster/test/conformance/*.walk.ts"] : []),
-              ...(process.env.BITCOIN_VECTORS ? ["systems/blockchain/test/**/*.vectors.ts"] : []),
-            ],
-            exclude: ["**/node_modules/**", endToEnd, ...unit, ...system],
-          },
-        },
-        {
-          plugins,
-          test: { ...common, ...sharing, name: "system", include: system, exclude: [endToEnd] },
-        },
-        {
-          plugins,
-          test: { ...common, ...sharing, name: "unit", include: unit },
-        },
-      ],
-    },
-  };
-});
+/** Published vectors, too large to keep here, and a walk that takes minutes. They run where their variable is set. */
+const onRequest = Object.entries({
+  BITCOIN_VECTORS: "systems/blockchain/test/**/*.vectors.ts",
+  ETHEREUM_TESTS: "packages/evm/test/**/*.vectors.ts",
+  CONFORMANCE: "packages/cluster/test/conformance/*.walk.ts",
+}).flatMap(([variable, files]) => (process.env[variable] ? [files] : []));
+
+/** Tests that only compute go first, so that none of them runs beside a test that depends on real time. */
+const computes = { sequence: { groupOrder: 0 } };
+const waits = { sequence: { groupOrder: 1 } };
+/** One process runs many files in turn, which saves half a second of CPU time for each. */
+const sharesProcess = { isolate: false };
+const takesMinutes = { testTimeout: 400_000, hookTimeout: 400_000 };
+
+/** A test's kind is in its file name; CONTRIBUTING.md explains them. */
+const kinds = {
+  "quick:unit": {
+    ...computes,
+    ...sharesProcess,
+    include: [`${FOLDERS}/**/*.test.ts`],
+    exclude: [END_TO_END, SIMULATIONS, ...["system", "isolated", "smoke", "long"].map(named)],
+  },
+  "quick:simulation": { ...computes, include: [SIMULATIONS] },
+  "quick:smoke": { ...waits, ...takesMinutes, include: [named("smoke")] },
+  "quick:system": { ...waits, ...sharesProcess, include: [named("system")] },
+  "quick:isolated": { ...waits, include: [named("isolated")] },
+  "long:all-seeds": { ...computes, include: [SIMULATIONS], env: { ALL_SEEDS: "1" } },
+  "long:end-to-end": { ...waits, ...takesMinutes, include: [END_TO_END] },
+  "long:rest": { ...waits, include: [named("long"), ...onRequest] },
+};
+
+export default defineConfig(({ mode }) => ({
+  test: {
+    globalSetup: ["packages/testing/vitest/announce.ts", "packages/testing/vitest/leaks.ts"],
+    maxWorkers: 2,
+    projects: Object.entries(kinds).map(([name, kind]) => ({
+      plugins: mode === "compiled" ? [compiledSources()] : [],
+      test: {
+        name,
+        pool: "forks" as const,
+        setupFiles: ["packages/testing/vitest/each-file.ts"],
+        // Bounds, not expectations: the machine may be busy, and a poll ends as soon as it is satisfied.
+        testTimeout: 60_000,
+        hookTimeout: 60_000,
+        expect: { poll: { timeout: 30_000 } },
+        // Compiled already: other packages than the test's own.
+        server: { deps: { external: [/\/(?:packages|systems)\/[^/]+\/dist\//] } },
+        ...kind,
+      },
+    })),
+  },
+}));

@@ -2,6 +2,7 @@
  * Tests the core with dishonest validators and with faults drawn from seeds. To run more seeds, beginning at
  * `SIM_FROM`: `SIM_SEEDS=5000 npx vitest run packages/bft/test/simulation.test.ts`. `SIM_SEED=17` replays one.
  */
+import { seedCount } from "@coracle/testing";
 import { type Change, loadBroken } from "@coracle/testing/broken";
 import { describe, expect, it } from "vitest";
 import { type RunResult, run } from "./sim/world.ts";
@@ -18,7 +19,7 @@ const { Core: liar } = await loadBroken<typeof import("../src/core/core.ts")>(
   [FORGETS_LOCK, TRUSTS_DISK, change("signer.ts", "if (order <= 0) {", "if (false) {")],
 );
 
-const COUNT = Number(process.env.SIM_SEEDS ?? 1500);
+const COUNT = seedCount(1500);
 const FROM = Number(process.env.SIM_FROM ?? 1);
 const ONLY = process.env.SIM_SEED;
 const seeds = ONLY === undefined ? Array.from({ length: COUNT }, (_, i) => FROM + i) : [Number(ONLY)];

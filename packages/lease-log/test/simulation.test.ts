@@ -2,14 +2,16 @@
  * Tests the core with faults drawn from seeds. To run more seeds, beginning at `SIM_FROM`: `SIM_SEEDS=50000 npx vitest
  * run packages/lease-log/test/simulation.test.ts`. `SIM_SEED=17` replays one.
  */
+import { seedCount } from "@coracle/testing";
 import { type Change, loadBroken } from "@coracle/testing/broken";
 import { describe, expect, it } from "vitest";
 import { DISPUTED, FAST, KINDS, MIXED, problemsOf, STUTTERING } from "./sim/kinds.ts";
 import { type RunOptions, run, SHORT } from "./sim/world.ts";
 
-const COUNT = Number(process.env.SIM_SEEDS ?? 2000);
+const COUNT = seedCount(2000);
 const FROM = Number(process.env.SIM_FROM ?? 1);
 const ONLY = process.env.SIM_SEED;
+const FAILED_SEEDS = [4_000_291, 30_002_345];
 
 describe("the promises hold under faults", () => {
   it.each(KINDS)("$name", { timeout: 3_600_000 }, (kind) => {
@@ -26,6 +28,10 @@ describe("the promises hold under faults", () => {
     if (ONLY !== undefined) return;
     for (const key of Object.keys(sum) as (keyof typeof sum)[])
       expect(sum[key] / count, key).toBeGreaterThanOrEqual(does[key]);
+  });
+
+  it.each(FAILED_SEEDS)("seed %i, which once failed", (seed) => {
+    for (const kind of KINDS) expect(problemsOf(kind, run({ seed, ...kind.options })), kind.name).toEqual([]);
   });
 
   it("a run is the same each time", () => {

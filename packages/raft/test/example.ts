@@ -1,4 +1,4 @@
-/** The example in the package's README. It is compiled here, and `readme.test.ts` checks that both are the same. */
+/** The example in the package's README. It is compiled here, and `readme.system.test.ts` checks that both are the same. */
 
 import { openRaft, type StateMachine } from "../src/index.ts";
 

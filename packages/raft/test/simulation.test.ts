@@ -2,11 +2,12 @@
  * Tests the core with faults drawn from seeds. To run more seeds, beginning at `SIM_FROM`: `SIM_SEEDS=5000 npx vitest
  * run packages/raft/test/simulation.test.ts`. `SIM_SEED=17` replays one.
  */
+import { seedCount } from "@coracle/testing";
 import { type Change, loadBroken } from "@coracle/testing/broken";
 import { describe, expect, it } from "vitest";
 import { type RunResult, run } from "./sim/world.ts";
 
-const COUNT = Number(process.env.SIM_SEEDS ?? 1000);
+const COUNT = seedCount(1000);
 const FROM = Number(process.env.SIM_FROM ?? 1);
 const ONLY = process.env.SIM_SEED;
 const seeds = ONLY === undefined ? Array.from({ length: COUNT }, (_, i) => FROM + i) : [Number(ONLY)];

@@ -81,7 +81,7 @@ describe("a block", () => {
           if (!(error instanceof EvmError)) throw error;
         }
       }),
-      { seed: 4, numRuns: 500 },
+      { numRuns: 500 },
     );
   });
 });

@@ -16,7 +16,7 @@ it("gives the same by its native binding and by WebAssembly", () => {
       const [found, ...same] = curves.map((curve) => curve.recover(hash, any, parity));
       for (const other of same) expect(other).toEqual(found);
     }),
-    { seed: 5, numRuns: 50 },
+    { numRuns: 50 },
   );
 });
 

@@ -104,6 +104,6 @@ it.each(forks)("random contracts come out as with ethereumjs: %s", async (fork, 
       const codes = { "5e": "", c0de: first, beef: second, cafe: third };
       expect(ours(fork, codes, limit)).toEqual(await theirs(hardfork, codes, limit));
     }),
-    { numRuns: Number(process.env.RACE_RUNS ?? 40), seed: Number(process.env.RACE_SEED ?? 7) },
+    { numRuns: Number(process.env.RACE_RUNS ?? 40) },
   );
 });

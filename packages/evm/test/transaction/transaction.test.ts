@@ -85,7 +85,7 @@ describe("any transaction", () => {
         const names = ["type", "chainId", "nonce", "gasLimit", "to", "value", "data", "maxFeePerGas", "accessList"];
         for (const name of names) expect(back[name]).toEqual(given[name]);
       }),
-      { seed: 1, numRuns: 30 },
+      { numRuns: 30 },
     );
   });
 
@@ -98,13 +98,13 @@ describe("any transaction", () => {
         bytes[at % bytes.length] ^= by;
         expect(outcome(bytes)).toBe("fine");
       }),
-      { seed: 2, numRuns: 2000 },
+      { numRuns: 2000 },
     );
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         expect(outcome(bytes)).toBe("fine");
       }),
-      { seed: 3, numRuns: 500 },
+      { numRuns: 500 },
     );
   });
 

@@ -1,3 +1,4 @@
+import { seedCount } from "@coracle/testing";
 import { expect, test } from "vitest";
 import { type Decide, decide } from "../../src/election/decide.ts";
 import { isHeldBy } from "../../src/election/lease.ts";
@@ -5,7 +6,7 @@ import { type Outcome, simulate, Violation } from "./simulation.ts";
 
 /** `ELECTION_SEED=n` replays one run, `ELECTION_SEEDS=n` chooses how many there are. */
 const replayed = process.env.ELECTION_SEED;
-const count = Number(process.env.ELECTION_SEEDS ?? 500);
+const count = Number(process.env.ELECTION_SEEDS ?? seedCount(500));
 const seeds = replayed === undefined ? Array.from({ length: count }, (_, index) => index + 1) : [Number(replayed)];
 
 test("never are two terms valid at once, epochs grow, promises hold, and after the faults somebody leads", async () => {

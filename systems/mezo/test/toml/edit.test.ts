@@ -56,7 +56,7 @@ describe("a changed value", () => {
       fc.property(fc.constantFrom(...keys), awkward, ([name, key], value) => {
         expect(flatKeys(withValue(fileText(name), key, value, name), name).get(key)).toBe(value);
       }),
-      { numRuns: 20, seed: 1 },
+      { numRuns: 20 },
     );
   });
 });

@@ -3,11 +3,13 @@
  * what it likes. Each batch must be committed once, in order. `SETTLEMENT_SEEDS=1000` runs more seeds, and
  * `SETTLEMENT_SEED=7,12` only these.
  */
+
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { addressOfKey } from "@coracle/evm";
 import { Random } from "@coracle/sim";
+import { seedCount } from "@coracle/testing";
 import { afterAll, describe, expect, it } from "vitest";
 import { BitcoinError } from "../../src/bitcoin/errors.ts";
 import { recordNames } from "../../src/records/names.ts";
@@ -21,7 +23,7 @@ import { proven } from "../support/batches.ts";
 
 const SEEDS = process.env.SETTLEMENT_SEED
   ? process.env.SETTLEMENT_SEED.split(",").map(Number)
-  : Array.from({ length: Number(process.env.SETTLEMENT_SEEDS ?? 8) }, (_, seed) => seed);
+  : Array.from({ length: Number(process.env.SETTLEMENT_SEEDS ?? seedCount(8)) }, (_, seed) => seed);
 const BATCHES = 5;
 const OPTIONS = { confirmations: 2, mostFeeRate: 1000, fromHeight: 0 };
 

@@ -2,7 +2,9 @@
  * Thousands of first boots, each with other faults. One StatefulSet must never become two clusters, and must be one
  * cluster when all pods are up.
  */
+
 import { Random } from "@coracle/sim";
+import { seedCount } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
 import { nextStep } from "../../src/membership/formation.ts";
 import type { Pod, WorldOptions } from "./world.ts";
@@ -82,7 +84,7 @@ const describeWorld = (world: World): string =>
     pods: world.pods.map(({ name, record, isTakingPart, waits }) => ({ name, record, isTakingPart, waits })),
   });
 
-const SEEDS = Number(process.env.SEEDS ?? 1500);
+const SEEDS = Number(process.env.SEEDS ?? seedCount(1500));
 const FIRST = Number(process.env.SEED ?? 1);
 
 describe("first boot under faults", () => {

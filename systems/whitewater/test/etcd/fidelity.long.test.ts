@@ -120,7 +120,7 @@ interface Ops {
 /**
  * Whether a transaction would pass etcd's checks and then end its process. That happens if a put keeps the value or
  * lease of a key that was just deleted by a deletion to the last key, which those checks overlook. We refuse such
- * transactions (`limits.test.ts`). `from` holds the first keys of the deletions so far. Both branches count as
+ * transactions (`limits.system.test.ts`). `from` holds the first keys of the deletions so far. Both branches count as
  * performed, one after the other.
  */
 function crashesEtcd({ success = [], failure = [] }: Partial<NonNullable<Ops["requestTxn"]>>): boolean {

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { expect, it } from "vitest";
-import { leftovers } from "../testing/leaks.ts";
+import { leftovers } from "../vitest/leaks.ts";
 
 it("all tests have a temporary folder of their run's own", () => {
   expect(basename(tmpdir())).toMatch(/^coracle-run-/);

@@ -130,7 +130,7 @@ describe("the handshake", () => {
         };
         expect(() => shake(knows(OLD), knows(OLD), tampered)).toThrow();
       }),
-      { seed: 7, numRuns: 500 },
+      { numRuns: 500 },
     );
   });
 

@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { Random } from "@coracle/sim";
+import { testSeed } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { toHex } from "../../src/bytes/hex.ts";
 import { toWord } from "../../src/bytes/integers.ts";
@@ -117,7 +118,7 @@ it.each([
 });
 
 it.each(["prague", "shanghai"])("random blocks of a small state: %s", async (fork) => {
-  const random = new Random(Number(process.env.RACE_SEED ?? 3));
+  const random = new Random(testSeed);
   const own = await startChain(fork);
   const [slots, ends] = [programs.slots, programs.ends].map((runtime) =>
     own.send({ to: undefined, value: 0n, data: deploying(runtime) }),

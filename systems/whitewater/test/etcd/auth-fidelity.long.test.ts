@@ -156,9 +156,7 @@ describe.skipIf(etcd === undefined || etcdctl === undefined)("users and roles be
           if (path === "Auth/AuthDisable") tokens.clear();
         }
       }),
-      // The default runs are always the same, because etcd 3.4 may differ from 3.5 in some corner. More runs may find
-      // that.
-      { ...(runs === undefined ? { numRuns: 6, seed: 1 } : { numRuns: Number(runs) }), endOnFailure: true },
+      { numRuns: Number(runs ?? 6), endOnFailure: true },
     );
   }, 120_000);
 

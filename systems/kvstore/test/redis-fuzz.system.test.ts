@@ -1,6 +1,6 @@
 /** Random conversations must get the same answers from kvstore and from a real Redis, error texts included. */
 import { Random } from "@coracle/sim";
-import { program } from "@coracle/testing";
+import { program, testSeed } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { differences } from "./support/alike.ts";
 import { framesIn } from "./support/frames.ts";
@@ -11,10 +11,10 @@ import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
 /**
  * For more conversations, other ones, or those about one type (random-types.ts), set the variables of this example:
- * REDIS_FUZZ_RUNS=10000 REDIS_FUZZ_SEED=7 REDIS_FUZZ_TYPE=lists npx vitest run systems/kvstore/test/redis-fuzz.test.ts
+ * REDIS_FUZZ_RUNS=10000 REDIS_FUZZ_SEED=7 REDIS_FUZZ_TYPE=lists npx vitest run systems/kvstore/test/redis-fuzz.system.test.ts
  */
 const RUNS = Number(process.env.REDIS_FUZZ_RUNS ?? 40);
-const SEED = Number(process.env.REDIS_FUZZ_SEED ?? 1);
+const SEED = Number(process.env.REDIS_FUZZ_SEED ?? testSeed);
 const LENGTH = 60;
 
 describe.skipIf(!program("redis-server"))("beside a real Redis", () => {

@@ -32,6 +32,6 @@ it.each<ForkName>(["berlin", "osaka"])("translated contracts do what interpreted
       race(codes, data, least + ((spent - least) * BigInt(part)) / 1000n);
       race(codes, data, spent > least ? spent - 1n : least);
     }),
-    { numRuns: Number(process.env.RACE_RUNS ?? 40), seed: Number(process.env.RACE_SEED ?? 11) },
+    { numRuns: Number(process.env.RACE_RUNS ?? 40) },
   );
 });
