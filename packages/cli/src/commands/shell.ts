@@ -18,13 +18,7 @@ export async function env({ home, output }: CommandContext, _: readonly string[]
   const standIns = as === undefined ? [] : standInFolders(String(as));
   // The systems' own commands. The first folder has the variants that find the running system.
   const commands = ["packages/cli/shell", "bin"].map((path) => join(programsRoot, path));
-  const folders = [
-    ...standIns,
-    workspaceRoot,
-    ...commands,
-    join(workspaceRoot, "node_modules/.bin"),
-    programFolder(home.dir),
-  ].filter(existsSync);
+  const folders = [...standIns, workspaceRoot, ...commands, programFolder(home.dir)].filter(existsSync);
   const advice = kubectlAdvice(home.dir);
   // Print this to stderr, since a shell evaluates the standard output.
   if (advice) process.stderr.write(`${advice}\n`);
