@@ -2,7 +2,7 @@
  * Follows `config.yaml` while the cluster runs. Changed images apply at once; other changes wait for the next start,
  * and `coracle cluster status` says so.
  */
-import { watch } from "node:fs";
+import { unwatchFile, watch, watchFile } from "node:fs";
 import { basename, dirname } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { Cluster, ClusterOptions } from "@coracle/cluster";
@@ -10,6 +10,7 @@ import { readClusterConfig } from "./cluster-config.ts";
 
 /** Editors write a file in several steps. */
 const settleMs = 200;
+const pollMs = 500;
 
 /**
  * `note` gets what the user should know about the file, or undefined if everything in it applies. Returns the stop
@@ -23,22 +24,28 @@ export function watchSettings(
 ): () => void {
   let timer: NodeJS.Timeout | undefined;
   const apply = async () => note(await applied(path, first, cluster));
-  const changed = (_: string, name: string | null): void => {
-    if (name !== null && name !== basename(path)) return;
+  const unwatch = watchOrPoll(path, () => {
     clearTimeout(timer);
     timer = setTimeout(() => void apply(), settleMs).unref();
+  });
+  return () => {
+    clearTimeout(timer);
+    unwatch();
   };
+}
+
+/** Linux limits how many files a user's programs can watch. Beyond that limit, this polls. */
+function watchOrPoll(path: string, changed: () => void): () => void {
   try {
-    const watcher = watch(dirname(path), { persistent: false }, changed);
+    const watcher = watch(dirname(path), { persistent: false }, (_event, name) => {
+      if (name === null || name === basename(path)) changed();
+    });
     watcher.on("error", () => watcher.close()); // the folder is gone
-    return () => {
-      clearTimeout(timer);
-      watcher.close();
-    };
-  } catch (error) {
-    // Linux limits how many folders and files a user's programs can watch. The cluster runs without this, too.
-    note(`changes apply after the next start, because the file can't be watched: ${(error as Error).message}`);
-    return () => undefined;
+    return () => watcher.close();
+  } catch {
+    watchFile(path, { persistent: false, interval: pollMs }, changed);
+    changed(); // polling only reports what happens after its first look
+    return () => unwatchFile(path, changed);
   }
 }
 

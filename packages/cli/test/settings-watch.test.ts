@@ -1,6 +1,6 @@
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { watchSettings } from "../src/settings-watch.ts";
 
@@ -26,9 +26,16 @@ it("applies changed images at once, and says what has to wait or is wrong", asyn
   expect(mapped.at(-1)).toEqual({});
 });
 
-it("says so if the folder can't be watched, and lets the cluster run", () => {
-  const notes: (string | undefined)[] = [];
-  const stop = watchSettings("/nowhere/config.yaml", {}, { mapImages: () => undefined }, (note) => notes.push(note));
-  stop();
-  expect(notes).toEqual([expect.stringMatching(/^changes apply after the next start, .*ENOENT/)]);
+it("polls if the folder can't be watched", async () => {
+  const parent = await mkdtemp(join(tmpdir(), "coracle-settings-"));
+  const path = join(parent, "later", "config.yaml");
+  const mapped: unknown[] = [];
+  const stop = watchSettings(path, {}, { mapImages: (images) => mapped.push(images) }, () => undefined);
+  onTestFinished(async () => {
+    stop();
+    await rm(parent, { recursive: true });
+  });
+  await mkdir(dirname(path));
+  await writeFile(path, "images: { tool: { command: [sh] } }\n");
+  await expect.poll(() => mapped.at(-1)).toEqual({ tool: { command: ["sh"] } });
 });

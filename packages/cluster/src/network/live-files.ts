@@ -23,10 +23,10 @@ export class LiveFiles {
   }
 
   #write(file: string, text: string): void {
-    this.#written.set(file, text);
     // Written elsewhere and renamed, so that no pod ever reads an incomplete file.
     writeFileSync(`${file}.new`, text, { mode: 0o644 });
     renameSync(`${file}.new`, file);
+    this.#written.set(file, text);
   }
 
   #remove(file: string): void {

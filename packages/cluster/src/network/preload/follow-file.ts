@@ -7,25 +7,55 @@ export interface FollowedFile<T> {
   onChange(listener: () => void): void;
 }
 
+const pollMs = 50;
+
 /** Reads the file now and whenever it changes. `absent` is the value while there is no file. */
 export function followFile<T>(file: string, absent: T): FollowedFile<T> {
   const listeners = new Set<() => void>();
-  let value = read(file, absent);
-  const reload = (_event: string, name: string | null): void => {
-    if (name !== null && name !== basename(file)) return;
-    value = read(file, absent);
+  let text: string | undefined;
+  let value = absent;
+  const reload = (): void => {
+    const latest = read(file);
+    if (latest === text) return;
+    text = latest;
+    value = parse(text, absent);
     for (const listener of listeners) listener();
   };
-  // Watch the folder, because the file is replaced by renaming. The watcher must not keep the process alive.
-  watch(dirname(file), { persistent: false }, reload).on("error", () => {});
+  // Watch first, so that no change is missed.
+  watchOrPoll(file, reload);
+  reload();
   return { current: () => value, onChange: (listener) => void listeners.add(listener) };
 }
 
-function read<T>(file: string, absent: T): T {
+/**
+ * Calls `check` whenever the file may have changed, without keeping the process alive. Linux limits how many of a
+ * user's processes can watch files, often to 128, and editors use many of them. Beyond that limit, this polls.
+ */
+function watchOrPoll(file: string, check: () => void): void {
+  const poll = (): void => void setInterval(check, pollMs).unref();
   try {
-    return JSON.parse(readFileSync(file, "utf8")) as T;
+    // Watch the folder, because the file is replaced by renaming.
+    watch(dirname(file), { persistent: false }, (_event, name) => {
+      if (name === null || name === basename(file)) check();
+    }).once("error", poll);
   } catch {
-    // There is no file. It can't be incomplete, since it is replaced atomically.
+    poll();
+  }
+}
+
+/** Undefined if there is no file. It can't be incomplete, since it is replaced atomically. */
+function read(file: string): string | undefined {
+  try {
+    return readFileSync(file, "utf8");
+  } catch {
+    return undefined;
+  }
+}
+
+function parse<T>(text: string | undefined, absent: T): T {
+  try {
+    return text === undefined ? absent : (JSON.parse(text) as T);
+  } catch {
     return absent;
   }
 }

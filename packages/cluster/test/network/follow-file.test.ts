@@ -1,0 +1,39 @@
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { LiveFiles } from "../../src/network/live-files.ts";
+import { followFile } from "../../src/network/preload/follow-file.ts";
+
+function missingFolder(): string {
+  const parent = mkdtempSync(join(tmpdir(), "coracle-follow-"));
+  onTestFinished(() => rmSync(parent, { recursive: true }));
+  return join(parent, "live");
+}
+
+it("polls a file that can't be watched, and reports only changes", () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const dir = missingFolder();
+  const file = join(dir, "faults.json");
+  const followed = followFile(file, "absent");
+  const seen: string[] = [];
+  followed.onChange(() => seen.push(followed.current()));
+  mkdirSync(dir);
+  writeFileSync(file, '"present"');
+  vi.advanceTimersByTime(1000);
+  rmSync(file);
+  vi.advanceTimersByTime(1000);
+  expect(seen).toEqual(["present", "absent"]);
+});
+
+it("writes a file again whose last write failed", () => {
+  const dir = missingFolder();
+  const files = new LiveFiles(dir);
+  const texts = new Map([[join(dir, "policy.json"), "1"]]);
+  rmSync(dir, { recursive: true });
+  expect(() => files.replaceAll(texts)).toThrow(/ENOENT/);
+  mkdirSync(dir);
+  files.replaceAll(texts);
+  expect(readFileSync(join(dir, "policy.json"), "utf8")).toBe("1");
+});
