@@ -21,6 +21,11 @@ async function run(home: Home, options: StartOptions): Promise<void> {
     dir: home.clusterDir,
     workspace: programsRoot,
   });
+  // The cluster logs the errors of its parts. This process is ours, so any that it misses are logged too: ending here
+  // would take the API, DNS and all Services from the pods.
+  process.on("uncaughtException", (error) =>
+    console.error("coracle: unexpected error; the cluster keeps running:", error),
+  );
   const door = new Door();
   const record = await announce(home, cluster, await door.open());
   const unwatch = watchSettings(home.configFile, settings, cluster, (note) => {

@@ -1,4 +1,5 @@
 /** Assembles the cluster. The parts start in an order in which each can use those before it. */
+
 import { join } from "node:path";
 import { openTokens } from "./apiserver/auth/tokens.ts";
 import { openModels } from "./apiserver/discovery/models.ts";
@@ -9,9 +10,11 @@ import { startControllers } from "./controllers/start.ts";
 import type { Faults } from "./faults/faults.ts";
 import { type FaultInjection, openFaultInjection } from "./faults/injection.ts";
 import { type Nodes, openNodes } from "./faults/nodes.ts";
+import { hostRegistry } from "./host-registry.ts";
 import { createKubelet, type LocalKubelet } from "./kubelet/kubelet.ts";
 import type { KubeletOptions } from "./kubelet/options.ts";
 import type { ApiRegistry } from "./machinery/api-registry.ts";
+import { reportError } from "./machinery/background.ts";
 import { systemClock } from "./machinery/clock.ts";
 import { createEventRecorder, type EventRecorder } from "./machinery/events.ts";
 import { schemasOfModels } from "./machinery/fields/models.ts";
@@ -25,6 +28,7 @@ import { preloadEnvironment } from "./network/preload/environment.ts";
 import { startServiceProxy } from "./network/proxy/service-proxy.ts";
 import type { AddressPlan } from "./network/types.ts";
 import { type ClusterOptions, checkImages, type ResolvedOptions, resolveOptions } from "./options.ts";
+import { startReaper } from "./reaper/start.ts";
 import { claimClusterNetwork, openStateDir } from "./state-dir.ts";
 import { loadPodStream } from "./streams/load.ts";
 import { type UndoStack, undoStack } from "./undo-stack.ts";
@@ -93,10 +97,14 @@ interface Base {
 
 async function openBase({ dir: wantedDir, net }: ResolvedOptions, undo: UndoStack): Promise<Base> {
   const clock = systemClock;
+  // The reaper is dismissed last, so that it also finishes a stop that is interrupted.
+  let dismissReaper: (() => Promise<void>) | undefined;
+  undo.push(() => dismissReaper?.());
   const dir = await openStateDir(wantedDir);
   undo.push(() => dir.release());
   const claim = await claimClusterNetwork(dir, net);
   undo.push(() => claim.release());
+  if (!dir.isKept) dismissReaper = await startReaper(dir.path, claim.lock);
   const plan = addressPlan(claim.net, { dnsPort: claim.dnsPort });
   const pki = await openPki({ ...(dir.isKept && { dir: join(dir.path, "pki") }), addresses: [plan.apiServer] });
   const schemas = schemasOfModels(openModels());
@@ -165,7 +173,7 @@ async function assemble(options: ResolvedOptions, undo: UndoStack): Promise<Clus
       checkImages(extra);
       images.extra = extra;
     },
-    registry,
+    registry: hostRegistry(registry),
     stop: () => undo.run(),
   };
 }
@@ -215,7 +223,19 @@ async function startNetwork(options: ResolvedOptions, base: Base, injection: Fau
   const { dnsCacheSeconds: cacheSeconds, loopbackLoadBalancers } = options;
   const dns = await startDns({ registry, plan, intercept: injection.dns, cacheSeconds, endpointDelayMs });
   undo.push(() => dns.stop());
-  const proxy = await startServiceProxy({ registry, plan, loopbackLoadBalancer: loopbackLoadBalancers, recordEvent });
+  // A failure of the proxy's thread fails the start. Later it is only logged, since the API and the pods still work.
+  let failure: Error | undefined;
+  const onFailure = (error: Error): void => {
+    failure = error;
+    reportError(error);
+  };
+  const proxy = await startServiceProxy({
+    registry,
+    plan,
+    loopbackLoadBalancer: loopbackLoadBalancers,
+    recordEvent,
+    onFailure,
+  });
   undo.push(() => proxy.stop());
   const ingress = await startIngress({
     registry,
@@ -226,4 +246,5 @@ async function startNetwork(options: ResolvedOptions, base: Base, injection: Fau
     recordEvent,
   });
   undo.push(() => ingress.stop());
+  if (failure) throw failure;
 }

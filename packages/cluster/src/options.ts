@@ -5,7 +5,8 @@ import type { Program } from "./kubelet/images/types.ts";
 
 export interface ClusterOptions {
   /**
-   * The folder for the cluster's state, volumes and logs. If absent, a temporary folder is used, which `stop` removes.
+   * The folder for the cluster's state, volumes and logs. If absent, a temporary folder is used. It is removed, and
+   * the pods are ended, by `stop` or when this process ends. With a given folder, pods outlive a killed process.
    */
   readonly dir?: string;
   /** The number of virtual nodes, 1 to 100; default 1. */

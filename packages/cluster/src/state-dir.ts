@@ -1,10 +1,12 @@
 /** The cluster's folder. A given folder is kept between runs; a temporary one is removed with the cluster. */
-import { chmod, mkdir, mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
+
+import { chmod, mkdir, mkdtemp, readFile, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { lockFolder } from "@coracle/wal";
 import { ClusterError } from "./errors.ts";
 import { claimNetwork, type NetworkClaim } from "./network/claim.ts";
+import { removeFolder } from "./reaper/remove-folder.ts";
 
 export interface StateDir {
   readonly path: string;
@@ -21,11 +23,7 @@ export interface StateDir {
 export async function openStateDir(given: string | undefined): Promise<StateDir> {
   if (given === undefined) {
     const path = await mkdtemp(join(tmpdir(), "coracle-"));
-    return {
-      path,
-      isKept: false,
-      release: () => rm(path, { recursive: true, force: true, maxRetries: 5, retryDelay: 50 }),
-    };
+    return { path, isKept: false, release: () => removeFolder(path) };
   }
   const path = resolve(given);
   await mkdir(path, { recursive: true, mode: 0o700 });

@@ -1,4 +1,5 @@
 /** The Kubernetes API over HTTPS, for `kubectl` and client libraries. */
+
 import { setMaxListeners } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer, type Server } from "node:https";
@@ -6,6 +7,7 @@ import { type AddressInfo, createServer as createNetServer, type Server as NetSe
 import type { Duplex } from "node:stream";
 import type { Kubelet } from "../kubelet/types.ts";
 import type { ApiRegistry } from "../machinery/api-registry.ts";
+import { inBackground, reportError } from "../machinery/background.ts";
 import { systemClock } from "../machinery/clock.ts";
 import { StatusError } from "../machinery/errors.ts";
 import type { Clock } from "../machinery/types.ts";
@@ -104,7 +106,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
   const clients = { ca: pki.caPem, requestCert: true, rejectUnauthorized: false }; // others use a token
   const server = createServer({ cert: pki.certificatePem, key: pki.keyPem, ...clients, ...serverOptions(limits) });
   server.maxConnections = limits.connections;
-  server.on("request", (request, response) => void serve(context, request, response));
+  server.on("request", (request, response) => inBackground(() => serve(context, request, response)));
   server.on("upgrade", (request, socket, head) => serveUpgrade(context, request, socket, head));
   // The server itself closes neither connections that switched to another protocol, nor silent ones.
   const upgraded = new Set<Duplex>();
@@ -164,7 +166,7 @@ function listen(server: Server, host: string, port: number): Promise<number> {
   return new Promise((resolve, reject) => {
     server.once("error", reject);
     server.listen(port, host, () => {
-      server.off("error", reject);
+      server.off("error", reject).on("error", reportError);
       server.on("clientError", refuseConnection);
       resolve((server.address() as AddressInfo).port);
     });
@@ -176,7 +178,7 @@ function listenToo(server: Server, host: string, port: number): Promise<NetServe
   const second = createNetServer((socket) => server.emit("connection", socket));
   second.maxConnections = server.maxConnections;
   return new Promise((resolve) => {
-    second.once("error", () => resolve(undefined));
+    second.on("error", () => resolve(undefined));
     second.listen({ host, port, exclusive: true }, () => resolve(second));
   });
 }

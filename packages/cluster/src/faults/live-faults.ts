@@ -1,6 +1,8 @@
 /** Passes faults to running pods. Each pod has a small file, which its preload follows. */
+
 import { join } from "node:path";
 import type { Pod } from "kubernetes-types/core/v1.js";
+import { inNextTurn } from "../machinery/background.ts";
 import type { Registry, Stored } from "../machinery/types.ts";
 import { LiveFiles } from "../network/live-files.ts";
 import { joined, type PodFaults } from "./pod-faults.ts";
@@ -21,7 +23,7 @@ export class LiveFaults {
     this.#dir = dir;
     this.#files = new LiveFiles(dir);
     this.#unsubscribe = registry.subscribe("pods", () => {
-      if (this.#rules.size > 0) this.#scheduled ??= setImmediate(() => this.#refresh());
+      if (this.#rules.size > 0) this.#scheduled ??= inNextTurn(() => this.#refresh());
     });
   }
 

@@ -44,7 +44,7 @@ function repeat(clock: Clock, everyMs: number, round: () => Promise<void>): () =
   let cancel: () => void;
   let isOver = false;
   const again = (): void => {
-    cancel = clock.after(everyMs, () => void round().finally(() => isOver || again()));
+    cancel = clock.after(everyMs, () => round().finally(() => isOver || again()));
   };
   again();
   return () => {

@@ -34,7 +34,7 @@ export async function startNodes(options: NodeOptions, timing: Timing): Promise<
   const renew = async (): Promise<void> => {
     const heard = nodes.filter((name) => !silent.has(name));
     await Promise.all(heard.map((name) => renewLease(options, name).catch(() => undefined)));
-    if (!isStopped) cancel = clock.after(timing.nodeLeaseMs, () => void renew());
+    if (!isStopped) cancel = clock.after(timing.nodeLeaseMs, renew);
   };
   await renew();
   const unsubscribe = options.registry.subscribe("nodes", ({ type, object }) => {

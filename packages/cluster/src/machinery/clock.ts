@@ -1,9 +1,10 @@
+import { inBackground } from "./background.ts";
 import type { Clock } from "./types.ts";
 
 export const systemClock: Clock = {
   now: () => Date.now(),
   after(ms, callback) {
-    const timer = setTimeout(callback, ms);
+    const timer = setTimeout(inBackground, ms, callback);
     timer.unref();
     return () => clearTimeout(timer);
   },

@@ -18,6 +18,8 @@ export interface NetworkClaim {
   readonly net: number;
   /** 53 if this process may bind it, otherwise 5353. */
   readonly dnsPort: number;
+  /** The socket that holds the claim. The claim lasts while any process has this socket open. */
+  readonly lock: Server;
   /** Releases the network. Idempotent. */
   release(): Promise<void>;
 }
@@ -31,7 +33,7 @@ export async function claimNetwork(options: { readonly preferred?: number } = {}
   for (let offset = 0; offset < networks; offset++) {
     const net = 1 + ((first - 1 + offset) % networks);
     const lock = await tryLock(net);
-    if (lock) return { net, dnsPort: await dnsPortOf(net), release: () => close(lock) };
+    if (lock) return { net, dnsPort: await dnsPortOf(net), lock, release: () => close(lock) };
   }
   throw new NetworkError(
     "NoNetworkFree",

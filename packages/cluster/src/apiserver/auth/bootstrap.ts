@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ClusterRole, PolicyRule } from "kubernetes-types/rbac/v1.js";
+import { inNextTurn } from "../../machinery/background.ts";
 import { isStatus } from "../../machinery/errors.ts";
 import { matchesSelector, selectorOf } from "../../machinery/selectors.ts";
 import type { Registry, Stored } from "../../machinery/types.ts";
@@ -61,7 +62,7 @@ export function aggregateClusterRoles(registry: Registry): () => void {
   const stop = registry.subscribe(roles, () => {
     if (isPending) return;
     isPending = true;
-    setImmediate(() => void pass());
+    inNextTurn(pass);
   });
   return () => {
     isStopped = true;

@@ -1,4 +1,5 @@
 import type { ApiRegistry, ResourceDescriptor } from "../../machinery/api-registry.ts";
+import { inBackground } from "../../machinery/background.ts";
 import type { ApiObject, Change } from "../../machinery/types.ts";
 
 export const resourceName = ({ group, plural }: Pick<ResourceDescriptor, "group" | "plural">) =>
@@ -26,7 +27,7 @@ export function subscribeAll(
         resource,
         registry.subscribe<string>(resource, (change) => {
           listener(descriptor, change);
-          if (resource === definitions) queueMicrotask(subscribeNew);
+          if (resource === definitions) queueMicrotask(() => inBackground(subscribeNew));
         }),
       );
     }

@@ -1,7 +1,9 @@
 /** Determines once which isolation this machine supports. */
+
 import { spawn } from "node:child_process";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
+import type { Writable } from "node:stream";
 import { ContainerError } from "../errors.ts";
 import type { IsolationLevel } from "../options.ts";
 import { namespaceIsolation } from "./namespaces.ts";
@@ -60,6 +62,7 @@ async function tryOut(isolation: Isolation, dir: string): Promise<string> {
       stdio: ["ignore", "ignore", "pipe", "pipe", "ignore"],
       timeout: trialLimitMs,
     });
+    (child.stdio[3] as Writable | undefined)?.on("error", () => undefined).write("\n"); // lets the program start
     let said = "";
     for (const stream of [child.stderr, child.stdio[3]]) stream?.on("data", (chunk: Buffer) => (said += chunk));
     child.on("error", ({ message }) => resolve(message));

@@ -4,8 +4,11 @@
  * process can learn its exit code otherwise. As the first process of a PID namespace, it also reaps orphans, and passes
  * on the signal of `kill 1` to the program.
  *
- * Protocol. Descriptor 3 receives `ok` just before the program starts, or an error message. Descriptor 4 receives the
- * exit code as a decimal number. If the shim gets a TERM signal, it sends TERM to the whole process group once; so the
+ * Protocol. Descriptor 3 receives `ok` or an error message. The kubelet records the shim's pid and answers `ok` with an
+ * empty line. Only then does the program start, so none runs that the next cluster could not find. Descriptor 4 receives
+ * the exit code as a decimal number.
+ *
+ * If the shim gets a TERM signal, it sends TERM to the whole process group once; so the
  * kubelet signals only the shim. The exit code is the program's, or 128+n if signal n ended it.
  *
  * A signal interrupts `wait`, which can happen only once with TERM. The second `wait` then returns the program's exit
@@ -25,6 +28,7 @@ pid=
 told=
 trap '[ "$pid" ] || { echo 143 >&4; exit 143; }; trap "" TERM; told=1; kill -TERM 0' TERM
 echo ok >&3
+read -r pid <&3 || exit 128
 exec 3>&-
 if [ "$mode" = tty ]; then
   pid=0

@@ -1,4 +1,5 @@
 /** The log of one run of one container: the file to which the program writes directly, and the times of its lines. */
+
 import {
   closeSync,
   copyFileSync,
@@ -10,6 +11,7 @@ import {
   watch,
   writeFileSync,
 } from "node:fs";
+import { inBackground } from "../../machinery/background.ts";
 import type { Clock } from "../../machinery/types.ts";
 import { LogTimes } from "./log-times.ts";
 
@@ -50,8 +52,8 @@ export class ContainerLog {
   open(): void {
     closeSync(openSync(this.path, "a"));
     try {
-      this.#watcher = watch(this.path, { persistent: false }, () => this.#noticed());
-      this.#watcher.on("error", () => undefined);
+      this.#watcher = watch(this.path, { persistent: false }, () => inBackground(() => this.#noticed()));
+      this.#watcher.once("error", () => this.#poll());
     } catch {
       this.#poll();
     }

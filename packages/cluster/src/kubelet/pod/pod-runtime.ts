@@ -1,7 +1,9 @@
 /** Carries out the actions of one pod on its folder, address, volumes and containers. Makes no decisions. */
+
 import { randomBytes } from "node:crypto";
 import { chmod, chown, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import type { Container, Pod } from "kubernetes-types/core/v1.js";
+import { inBackground } from "../../machinery/background.ts";
 import { ContainerError } from "../errors.ts";
 import { type Host, volumeSources } from "../host.ts";
 import type { Launch } from "../isolation/types.ts";
@@ -114,8 +116,7 @@ export class PodRuntime {
     if (spec.command.length === 0) throw new ContainerError("CreateContainerError", "no command specified");
     const containerID = `${runtimeName}://${id}`;
     const record = { container: name, containerID, attempt, startedAt: options.clock.now(), spec };
-    // Write the record before the process exists. If the cluster is killed in between, the process can still be found
-    // by the mark in its environment.
+    // Write the record before the process exists. If the cluster is killed in between, the next one knows of this run.
     await writeRecord(folder.record, { ...record, identity: { pid: 0, startTicks: "" } });
     const plain = await isolation.launch(spec, folder.path);
     const launch = spec.hasTty ? ptyLaunch(plain) : plain;
@@ -132,23 +133,23 @@ export class PodRuntime {
       hasStdin: container.stdin ?? false,
       limitMs: timing.startLimitMs,
       clock: options.clock,
+      record: (identity) => writeRecord(folder.record, { ...record, identity }),
     });
     if (!result.ok)
       throw new StartError(
         containerID,
         `failed to create containerd task: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: error during container init: ${result.message}: unknown`,
       );
-    return await this.#take(result.process, folder.record, record);
+    return await this.#take(result.process, record);
   }
 
   /**
-   * Records which container the process belongs to. If this fails, for example on a full disk, the process is ended,
+   * Opens the log of the process and keeps track of it. If this fails, for example on a full disk, the process is ended,
    * since nobody else would do that later.
    */
-  async #take(process: ContainerProcess, path: string, record: Omit<RunRecord, "identity">): Promise<RunningContainer> {
+  async #take(process: ContainerProcess, record: Omit<RunRecord, "identity">): Promise<RunningContainer> {
     const { container, containerID, spec, attempt } = record;
     try {
-      await writeRecord(path, { ...record, identity: process.identity });
       const log = this.#openLog(container, attempt);
       return this.#hold(new RunningContainer(container, containerID, spec, process, log, this.#host.options.clock));
     } catch (error) {
@@ -205,7 +206,7 @@ export class PodRuntime {
     const log = new ContainerLog(this.folder.container(name).log(attempt), this.#host.options.clock);
     log.open();
     const [current, ...older] = this.#logs.get(name) ?? [];
-    for (const each of older) void removeLog(each.path);
+    for (const each of older) inBackground(() => removeLog(each.path));
     this.#logs.set(name, current ? [log, current] : [log]);
     return log;
   }

@@ -1,6 +1,8 @@
 /** Runs one pod: turns events into facts and facts into state, and carries out the actions that `decide` returns. */
+
 import { isDeepStrictEqual } from "node:util";
 import type { Pod } from "kubernetes-types/core/v1.js";
+import { inBackground, reportError } from "../../machinery/background.ts";
 import { isStatus } from "../../machinery/errors.ts";
 import type { Refusal } from "../admission.ts";
 import { ContainerError, messageOf } from "../errors.ts";
@@ -174,7 +176,7 @@ export class PodWorker {
 
   #perform(action: Action): void {
     const perform = this.#effects[action.type] as (action: Action) => Promise<void> | void;
-    void perform(action);
+    inBackground(() => perform(action));
   }
 
   readonly #effects: {
@@ -257,13 +259,14 @@ export class PodWorker {
   /** Reports when the container ends. */
   #watch(running: RunningContainer): void {
     const { name } = running;
-    void running.ended.then(({ exitCode, reason }) => {
+    const reported = running.ended.then(({ exitCode, reason }) => {
       const { terminationMessagePolicy } = containerNamed(this.#pod, name);
       const usesLog = exitCode !== 0 && terminationMessagePolicy === "FallbackToLogsOnError";
       const path = this.runtime.folder.container(name).terminationMessage;
       const message = terminationMessage(path, usesLog ? running.log.path : undefined);
       this.#happened({ type: "exited", name, exitCode, ...(reason && { reason }), ...(message && { message }) });
     });
+    reported.catch(reportError);
   }
 
   async #stop(name: string, graceMs: number): Promise<void> {
@@ -301,7 +304,7 @@ export class PodWorker {
       await registry.delete("pods", namespace, name, { gracePeriodSeconds: 0, preconditions: { uid } });
     } catch (error) {
       if (isStatus(error, "NotFound") || isStatus(error, "Conflict")) return;
-      clock.after(removeRetryMs, () => void this.#removeObject());
+      clock.after(removeRetryMs, () => this.#removeObject());
     }
   }
 

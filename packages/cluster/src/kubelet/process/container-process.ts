@@ -6,7 +6,7 @@
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, openSync, readFileSync } from "node:fs";
-import type { Readable, Writable } from "node:stream";
+import type { Duplex, Readable, Writable } from "node:stream";
 import type { Clock } from "../../machinery/types.ts";
 import type { Launch } from "../isolation/types.ts";
 import { identityOf, isAlive, type ProcessIdentity, signalGroup } from "./identity.ts";
@@ -41,6 +41,8 @@ export interface SpawnOptions {
   /** How long the shim may take to start the program. */
   readonly limitMs: number;
   readonly clock: Clock;
+  /** Awaited before the program starts. If it rejects, the program is not started. */
+  readonly record?: (identity: ProcessIdentity) => Promise<void>;
 }
 
 export type StartResult =
@@ -62,10 +64,12 @@ export async function spawnContainer(launch: Launch, options: SpawnOptions): Pro
   }
 }
 
-async function handshake(child: ChildProcess, { containerID, clock, limitMs }: SpawnOptions): Promise<StartResult> {
+async function handshake(child: ChildProcess, options: SpawnOptions): Promise<StartResult> {
+  const { containerID, clock, limitMs, record } = options;
   const exit = exitOf(child);
   const cancel = clock.after(limitMs, () => child.pid !== undefined && signal(-child.pid, "SIGKILL"));
-  const said = await readAll(child.stdio[3] as Readable, child);
+  const channel = child.stdio[3] as Duplex;
+  const said = await readAll(channel, child);
   cancel();
   if (child.pid === undefined || !isGo(said)) {
     if (child.pid !== undefined) await exit.then(() => sweep(containerID));
@@ -73,6 +77,15 @@ async function handshake(child: ChildProcess, { containerID, clock, limitMs }: S
   }
   child.stdin?.on("error", () => undefined);
   const held = hold(containerID, identityOf(child.pid), exit, clock);
+  try {
+    await record?.(held.identity);
+  } catch (error) {
+    held.kill();
+    await held.exit;
+    throw error;
+  } finally {
+    channel.write("\n", () => channel.destroy());
+  }
   return { ok: true, process: { ...held, ...(child.stdin && { stdin: child.stdin }) } };
 }
 
@@ -88,8 +101,9 @@ function readAll(stream: Readable, child: ChildProcess): Promise<string> {
     // runs.
     stream.on("data", (chunk: string) => {
       text = (text + chunk).slice(-maxHandshakeBytes);
-      if (isGo(text)) stream.destroy();
+      if (isGo(text)) resolve(text);
     });
+    stream.on("error", () => undefined);
     stream.on("close", () => resolve(text));
     child.on("error", ({ message }) => resolve(message));
   });

@@ -84,6 +84,7 @@ async function answer(
   asked: string,
 ): Promise<number> {
   let isUnanswered = false;
+  let rcode = "NXDOMAIN";
   for (const name of names) {
     try {
       for (const line of await question(resolver, name)) say(line);
@@ -92,12 +93,13 @@ async function answer(
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
       isUnanswered ||= code === "ETIMEOUT" || code === "ECONNREFUSED";
+      if (code === "ESERVFAIL") rcode = "SERVFAIL";
     }
   }
   complain(
     isUnanswered
       ? ";; connection timed out; no servers could be reached\n"
-      : `** server can't find ${asked}: NXDOMAIN\n`,
+      : `** server can't find ${asked}: ${rcode}\n`,
   );
   return 1;
 }

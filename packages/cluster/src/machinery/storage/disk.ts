@@ -7,9 +7,11 @@
  * and a new snapshot is written over the one before the last. So both still work on a disk that others have filled. The
  * log reserves its room first: nothing can continue without it.
  */
+
 import { mkdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { openWal, reserveRoomFor, type Wal } from "@coracle/wal";
+import { inBackground } from "../background.ts";
 import { StatusError } from "../errors.ts";
 import { decodeRecord, encodeRecord, unreadable } from "./codec.ts";
 import { DiskRoom } from "./disk-room.ts";
@@ -66,7 +68,7 @@ export class DiskJournal implements Journal {
   private constructor(wal: Wal, room: DiskRoom, { dir, snapshotBytes, lookMs }: DiskOptions) {
     this.#wal = wal;
     this.#room = room;
-    this.#watch = setInterval(() => void this.#look(), lookMs).unref();
+    this.#watch = setInterval(() => inBackground(() => this.#look()), lookMs).unref();
     this.#path = join(dir, "snapshot");
     this.#minBytes = snapshotBytes;
   }

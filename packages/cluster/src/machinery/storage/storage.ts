@@ -14,6 +14,7 @@
  *
  * Without a journal, a change commits within the call.
  */
+import { reportError } from "../background.ts";
 import { deepFreeze } from "../json.ts";
 import type { ApiObject, Stored } from "../types.ts";
 import { Collection } from "./collection.ts";
@@ -254,16 +255,12 @@ export class Storage {
   }
 }
 
-/**
- * An exception in a listener must not fail the write or stop other listeners, so it is thrown as an uncaught exception.
- */
+/** An exception in a listener must not fail the write or stop other listeners. */
 function tell(listener: ChangeListener, change: ObjectChange): void {
   try {
     listener(change);
   } catch (error) {
-    queueMicrotask(() => {
-      throw error;
-    });
+    reportError(error);
   }
 }
 

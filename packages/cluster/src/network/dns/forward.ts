@@ -91,7 +91,8 @@ export class Forwarder {
         finish(answer);
       });
       // A connected socket only accepts answers from this server, and reports at once if nobody listens there.
-      socket.connect(port, address, () => socket.send(ours));
+      // Without a route to the server, the callback gets the error instead of the socket's listeners.
+      socket.connect(port, address, (error?: Error) => (error || done ? finish() : socket.send(ours)));
     });
   }
 

@@ -1,4 +1,5 @@
 import { type Answer, decode, encode, type Question } from "dns-packet";
+import { reportError } from "../../machinery/background.ts";
 import type { AnswerCache } from "./cache.ts";
 import type { Forwarder } from "./forward.ts";
 import { maxTcpBytes, type Query, readQuery, writeRefusal, writeResponse } from "./message.ts";
@@ -8,7 +9,7 @@ import type { Zone } from "./zone.ts";
 export type Transport = "udp" | "tcp";
 
 /**
- * Takes an encoded query and returns the encoded answer, or undefined if there should be none. Never rejects. `asker`
+ * Takes an encoded query and returns the encoded answer, or undefined if there should be none. `asker`
  * is the client's address.
  */
 export type Responder = (bytes: Buffer, transport: Transport, asker: string) => Promise<Buffer | undefined>;
@@ -24,6 +25,19 @@ export type DnsIntercept = (
   query: DnsQuery,
   answer: (zone?: Zone) => Promise<Buffer | undefined>,
 ) => Promise<Buffer | undefined>;
+
+/** A responder that never rejects: if `respond` fails, it logs the error and answers SERVFAIL. */
+export const withServFail =
+  (respond: Responder): Responder =>
+  async (bytes, transport, asker) => {
+    try {
+      return await respond(bytes, transport, asker);
+    } catch (error) {
+      reportError(error);
+      const query = readQuery(bytes);
+      return query && writeRefusal(query, rcodes.servFail);
+    }
+  };
 
 /** A responder that passes all valid queries to `intercept`. Answers from another zone are not cached. */
 export function createInterceptedResponder(

@@ -1,6 +1,7 @@
 import { createSocket, type Socket as UdpSocket } from "node:dgram";
 import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";
+import { reportError } from "../../machinery/background.ts";
 import { systemClock } from "../../machinery/clock.ts";
 import type { Clock, Registry } from "../../machinery/types.ts";
 import { NetworkError } from "../errors.ts";
@@ -10,7 +11,13 @@ import { followCluster } from "./cluster-zone.ts";
 import { Forwarder, hostResolvers, type Upstream } from "./forward.ts";
 import { lateChanges } from "./late-changes.ts";
 import { reverseDomainOf } from "./resolve.ts";
-import { createInterceptedResponder, createResponder, type DnsIntercept, type Responder } from "./responder.ts";
+import {
+  createInterceptedResponder,
+  createResponder,
+  type DnsIntercept,
+  type Responder,
+  withServFail,
+} from "./responder.ts";
 import { serveConnection } from "./tcp.ts";
 
 const maxConnections = 256;
@@ -45,9 +52,11 @@ export async function startDns(options: DnsOptions): Promise<{ stop(): Promise<v
   const cache = cacheSeconds > 0 ? new AnswerCache(cacheSeconds, clock) : undefined;
   const authority = { zone, domain: plan.domain, reverseDomain: reverseDomainOf(plan.dns) };
   const { intercept } = options;
-  const respond = intercept
-    ? createInterceptedResponder(authority, forwarder, intercept, cache)
-    : createResponder(authority, forwarder, cache);
+  const respond = withServFail(
+    intercept
+      ? createInterceptedResponder(authority, forwarder, intercept, cache)
+      : createResponder(authority, forwarder, cache),
+  );
   const connections = new Set<Socket>();
   const udp = udpServer(respond);
   const tcp = tcpServer(respond, connections);
@@ -70,6 +79,7 @@ export async function startDns(options: DnsOptions): Promise<{ stop(): Promise<v
     await stop();
     throw new NetworkError("CannotListen", `cluster DNS cannot listen on ${plan.dns}:${plan.dnsPort}`, error);
   }
+  for (const server of [udp, tcp]) server.on("error", reportError);
   return { stop };
 }
 

@@ -2,9 +2,11 @@
  * The Ingress controller: watches the objects, configures the gateway in the proxy's thread, and writes the statuses of
  * Ingresses.
  */
+
 import { isDeepStrictEqual } from "node:util";
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
 import type { Ingress, IngressClass } from "kubernetes-types/networking/v1.js";
+import { inNextTurn } from "../../machinery/background.ts";
 import type { EventRecorder } from "../../machinery/events.ts";
 import type { Change, Registry, Stored } from "../../machinery/types.ts";
 import type { DataPathThread } from "../proxy/data-path-thread.ts";
@@ -177,7 +179,7 @@ class IngressController {
   }
 
   #touch(): void {
-    this.#scheduled ??= setImmediate(() => void this.refresh());
+    this.#scheduled ??= inNextTurn(() => this.refresh());
   }
 }
 

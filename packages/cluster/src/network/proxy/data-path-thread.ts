@@ -1,5 +1,4 @@
 /** The interface between the cluster's thread and the thread of the data path. */
-import { once } from "node:events";
 import { Worker } from "node:worker_threads";
 import { compiledFile } from "../compiled.ts";
 import { NetworkError } from "../errors.ts";
@@ -25,6 +24,8 @@ export interface DataPathThreadOptions {
   onFailure(error: NetworkError): void;
 }
 
+const advice = "Services and Ingress do not work until the cluster is started again";
+
 export function startDataPathThread({ onRefused, onFailure }: DataPathThreadOptions): DataPathThread {
   const worker = new Worker(compiledFile(import.meta.url, "./worker.ts"), { name: "service-proxy" });
   const say = (message: ToWorker): void => worker.postMessage(message);
@@ -42,11 +43,14 @@ export function startDataPathThread({ onRefused, onFailure }: DataPathThreadOpti
     else if (message.type === "site") hearSite(message.report);
     else finish(message.sequence);
   });
-  worker.on("error", (error) => onFailure(new NetworkError("WorkerEnded", "the service proxy failed", error)));
+  worker.on("error", (error) =>
+    onFailure(new NetworkError("WorkerEnded", `the service proxy failed; ${advice}`, error)),
+  );
   worker.once("exit", (code) => {
     finish(Number.POSITIVE_INFINITY);
-    if (!isStopping && code === 0) onFailure(new NetworkError("WorkerEnded", "the service proxy ended"));
+    if (!isStopping && code === 0) onFailure(new NetworkError("WorkerEnded", `the service proxy ended; ${advice}`));
   });
+  const ended = new Promise((resolve) => worker.once("exit", resolve));
   const applied = (number: number): Promise<void> =>
     number <= done ? Promise.resolve() : new Promise((resolve) => void waiting.set(number, resolve));
   return {
@@ -62,7 +66,6 @@ export function startDataPathThread({ onRefused, onFailure }: DataPathThreadOpti
     async stop() {
       if (isStopping) return;
       isStopping = true;
-      const ended = once(worker, "exit");
       say({ type: "stop" });
       await ended;
     },

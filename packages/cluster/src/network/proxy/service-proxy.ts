@@ -1,3 +1,4 @@
+import { reportError } from "../../machinery/background.ts";
 import type { EventRecorder } from "../../machinery/events.ts";
 import type { Registry } from "../../machinery/types.ts";
 import type { NetworkError } from "../errors.ts";
@@ -14,9 +15,7 @@ export interface ServiceProxyOptions {
   readonly loopbackLoadBalancer: boolean;
   /** Records events about ports that are in use. If absent, they are not reported. */
   readonly recordEvent?: EventRecorder;
-  /**
-   * Called if the worker thread ends unexpectedly. No Service of the cluster works then. By default, throws the error.
-   */
+  /** Called if the worker thread ends unexpectedly. No Service works then. By default, logs the error. */
   readonly onFailure?: (error: NetworkError) => void;
 }
 
@@ -28,7 +27,7 @@ export interface ServiceProxy {
 
 /** Does the work of kube-proxy and of a load balancer. Resolves when every present Service is served. */
 export async function startServiceProxy(options: ServiceProxyOptions): Promise<ServiceProxy> {
-  const { registry, plan, onFailure = raise } = options;
+  const { registry, plan, onFailure = reportError } = options;
   const report = reporter(options);
   const thread = startDataPathThread({ onFailure, onRefused: (refusal) => reportRefusal(refusal, report) });
   const balancers = new LoadBalancers(registry, plan.loadBalancers, report);
@@ -49,10 +48,6 @@ export async function startServiceProxy(options: ServiceProxyOptions): Promise<S
       return stopped;
     },
   };
-}
-
-function raise(error: NetworkError): void {
-  throw error;
 }
 
 function reportRefusal({ id, at, code }: Extract<FromWorker, { type: "refused" }>, report: ReportProblem): void {

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Node, Pod, Service } from "kubernetes-types/core/v1.js";
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
+import { inNextTurn } from "../../machinery/background.ts";
 import type { Change, Registry } from "../../machinery/types.ts";
 import { isLoopback } from "../addresses.ts";
 import { SliceIndex } from "../slices.ts";
@@ -102,7 +103,7 @@ export class TableKeeper {
     this.#dirty.add(key);
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    setImmediate(() => this.flush());
+    inNextTurn(() => this.flush());
   }
 }
 

@@ -100,7 +100,8 @@ function openFlow(endpoint: Address, client: string, reply: (bytes: Buffer) => v
   upstream.on("message", reply);
   upstream.on("error", close);
   upstream.bind({ address: isLoopback(client) ? client : "0.0.0.0", port: 0, exclusive: true }, () =>
-    upstream.connect(endpoint.port, endpoint.address, () => {
+    upstream.connect(endpoint.port, endpoint.address, (error?: Error) => {
+      if (error) return close();
       for (const bytes of waiting ?? []) upstream.send(bytes, () => {});
       waiting = undefined;
     }),

@@ -2,13 +2,17 @@
  * The entry point of the proxy's worker thread. With a thread of its own, load on the data path does not delay the API,
  * and vice versa.
  */
+
 import { parentPort } from "node:worker_threads";
+import { reportError } from "../../machinery/background.ts";
 import { Gateway } from "../ingress/gateway/gateway.ts";
 import { DataPath } from "./data-path.ts";
 import type { FromWorker, ToWorker } from "./messages.ts";
 
 const port = parentPort;
 if (port) {
+  // This handler sees only the errors of this thread. One failed connection must not end all Services.
+  process.on("uncaughtException", reportError);
   const say = (message: FromWorker): void => port.postMessage(message);
   const path = new DataPath(say);
   const gateway = new Gateway((report) => say({ type: "site", report }));
@@ -20,8 +24,8 @@ if (port) {
       // thread alive forever.
       process.exit(0);
     }
-    if (message.type === "ingress") await gateway.apply(message.table);
-    else await path.apply(message.rows, message.removed);
+    if (message.type === "ingress") await gateway.apply(message.table).catch(reportError);
+    else await path.apply(message.rows, message.removed).catch(reportError);
     say({ type: "applied", sequence: message.sequence });
   });
 }
