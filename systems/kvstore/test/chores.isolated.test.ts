@@ -5,7 +5,7 @@ import { reapExpired } from "../src/node/chores.ts";
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-it("expired keys are removed one step after another, and nobody asks the store once it may be closed", async () => {
+it("expired keys are removed in steps without a pause, and nobody asks the store once it may be closed", async () => {
   let [isClosed, removals] = [false, 0];
   let finish = () => {};
   const nextReap = () => (isClosed ? expect.fail("the store is closed") : 0);
@@ -16,11 +16,16 @@ it("expired keys are removed one step after another, and nobody asks the store o
     });
   };
   const log = { propose, status: () => ({ role: "primary" }) };
-  const stop = reapExpired({ nextReap }, log, silentLogger, () => false);
+  const stop = reapExpired(
+    { nextReap, fill: 0, maxOperations: Number.POSITIVE_INFINITY },
+    log,
+    silentLogger,
+    () => false,
+  );
   await vi.advanceTimersByTimeAsync(5000);
   expect(removals).toBe(1);
   finish();
-  await vi.advanceTimersByTimeAsync(300);
+  await vi.advanceTimersByTimeAsync(1);
   expect(removals).toBe(2);
   stop();
   isClosed = true;

@@ -12,6 +12,12 @@ const REAP_MS = 250;
 const IDLE_REAP_MS = 1000;
 /** The most keys that one log entry removes. */
 const REAP_LIMIT = 1000;
+/**
+ * The same once a key is `LATE_MS` overdue. This is more than an entry of clients' writes holds, and the two take turns,
+ * so the removals keep up with any writer.
+ */
+const LATE_REAP_LIMIT = 5000;
+const LATE_MS = 1000;
 
 /**
  * Checks the disk regularly, and once before this resolves. Logs when writes begin to be refused, and when they are
@@ -47,30 +53,41 @@ export async function keepDiskChecked(disk: DiskGuard, logger: Logger): Promise<
 
 /**
  * Frees the room of expired keys, which are invisible as soon as they expire. The removals go through the log, so that
- * all replicas agree. While `isHolding` returns true, nothing is removed.
+ * all replicas agree. One entry follows the other at once until none is left. While `isHolding` returns true, nothing is removed.
  */
 export function reapExpired(
-  store: Pick<Store, "nextReap">,
+  store: Pick<Store, "nextReap" | "fill" | "maxOperations">,
   log: Pick<ReplicatedLog, "propose" | "status">,
   logger: Logger,
   isHolding: () => boolean,
 ): () => void {
   let isStopped = false;
   let timer: NodeJS.Timeout | undefined;
-  const later = (): void => {
+  let startedAt = 0;
+  const later = (hasReaped: boolean): void => {
     // The store may be closed by now.
     if (isStopped) return;
-    const isIdle = store.nextReap() === undefined || log.status().role !== "primary";
-    timer = setTimeout(() => void reap().finally(later), isIdle ? IDLE_REAP_MS : REAP_MS).unref();
+    const due = log.status().role === "primary" ? store.nextReap() : undefined;
+    const hasMore = hasReaped && store.fill < 1 && due !== undefined && due <= startedAt;
+    const delayMs = hasMore ? 0 : due === undefined ? IDLE_REAP_MS : REAP_MS;
+    timer = setTimeout(() => void reap().then(later), delayMs).unref();
   };
-  const reap = async (): Promise<void> => {
+  /** Resolves with whether an entry was applied. */
+  const reap = async (): Promise<boolean> => {
     const due = store.nextReap();
-    if (isHolding() || due === undefined || due > Date.now() || log.status().role !== "primary") return;
-    await log.propose(encodeEntry(Date.now(), [operation("reap", String(REAP_LIMIT))])).catch((error: unknown) => {
+    startedAt = Date.now();
+    if (isHolding() || due === undefined || due > startedAt || log.status().role !== "primary") return false;
+    // A disk that is nearly full takes only small entries.
+    const isLate = due < startedAt - LATE_MS && store.maxOperations >= LATE_REAP_LIMIT;
+    try {
+      await log.propose(encodeEntry(startedAt, [operation("reap", String(isLate ? LATE_REAP_LIMIT : REAP_LIMIT))]));
+      return true;
+    } catch (error) {
       logger.debug("expired keys stay for now", { reason: messageOf(error) });
-    });
+      return false;
+    }
   };
-  later();
+  later(false);
   return () => {
     isStopped = true;
     clearTimeout(timer);

@@ -30,8 +30,11 @@ export interface Beneath {
   peek(key: Uint8Array): Presence;
   /** Rows in key order, or in reverse. */
   rows(query: RangeQuery): Iterable<Row>;
-  /** Keys that expire before `time`, the earliest first, and those with equal expiry in key order. */
-  expiringBefore(time: number): Iterable<Expiring>;
+  /**
+   * Keys that expire before `time`, the earliest first, and those with equal expiry in key order. Those up to `after`
+   * are left out.
+   */
+  expiringBefore(time: number, after?: Expiring): Iterable<Expiring>;
 }
 
 export class Layer implements Beneath {
@@ -84,11 +87,23 @@ export class Layer implements Beneath {
     for (; change; change = changes.next().value) if (isRow(change)) yield change;
   }
 
-  *expiringBefore(time: number): Generator<Expiring> {
-    const changed = this.overlay.expiringBefore(time);
+  /**
+   * The keys that were just reaped come first beneath, until they are removed from the tree. So the overlay remembers
+   * how far it hides them: passing them again for each entry would take longer than reaping.
+   */
+  *expiringBefore(time: number, after?: Expiring): Generator<Expiring> {
+    const { overlay } = this;
+    const changed = overlay.expiringBefore(time);
     let next = changed.next().value;
-    for (const row of this.overlay.hidesBeneath ? [] : this.#beneath.expiringBefore(time)) {
-      if (this.overlay.placeOf(row.key, hashOf(row.key)) >= 0) continue;
+    while (after && next && !isBefore(after, next)) next = changed.next().value;
+    const hidden = overlay.hiddenUntil;
+    let isGapless = !after || (hidden !== undefined && !isBefore(hidden, after));
+    for (const row of overlay.hidesBeneath ? [] : this.#beneath.expiringBefore(time, isGapless ? hidden : after)) {
+      if (overlay.placeOf(row.key, hashOf(row.key)) >= 0) {
+        if (isGapless) overlay.hiddenUntil = row;
+        continue;
+      }
+      isGapless = false;
       for (; next && isBefore(next, row); next = changed.next().value) yield next;
       yield row;
     }

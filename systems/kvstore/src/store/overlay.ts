@@ -16,6 +16,8 @@ const CHANGE_BYTES = 120;
 const FEW = 8;
 
 export class Overlay {
+  /** In the order of expiry, every key beneath up to this one has a change here. */
+  hiddenUntil: Expiring | undefined;
   #rows = new RowLog();
   /** What was beneath changed keys, as far as it was looked up, by the key as text. */
   #before = new Map<string, Presence>();

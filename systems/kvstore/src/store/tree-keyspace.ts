@@ -95,10 +95,11 @@ export class TreeKeyspace implements Beneath {
       for (const key of table ? [...table.getKeys({ start: EMPTY, limit })] : []) table?.removeSync(key);
   }
 
-  /** Keys that expire before `time`, the earliest first, and those with equal expiry in key order. */
-  *expiringBefore(time: number): Generator<Expiring> {
+  *expiringBefore(time: number, after?: Expiring): Generator<Expiring> {
     if (this.#expiring === 0 || !this.#content.expiries) return;
-    const until = { end: indexKey(time), includeEnd: false };
+    if (after && after.expiresAt >= time) return;
+    const from = after && { start: indexKey(after.expiresAt, after.key), afterStart: true };
+    const until = { ...from, end: indexKey(time), includeEnd: false };
     for (const { key } of rowsOf(this.#content.expiries, until, this.#tree.view))
       yield { key: key.subarray(TIME_BYTES), expiresAt: key.readUIntBE(0, TIME_BYTES) };
   }
