@@ -3,17 +3,20 @@
  * only once. So pipelined writes share a log entry and pipelined reads share a barrier, while every command still sees
  * the effects of those before it.
  *
- * Bounds: while a row is being executed, no more data is read from the socket than it already holds. While the client
- * does not accept its replies, no more requests are executed. So a client that only sends, or never reads, blocks only
- * itself and takes at most a few megabytes here.
+ * Bounds: while a row is being executed, only a little more is read from the socket. While the client does not accept
+ * its replies, no more requests are executed. So a client that only sends, or never reads, blocks only itself and takes
+ * at most a few megabytes here.
+ *
+ * The end of a connection comes behind its data, and only a socket that is read shows it. So the socket of a client
+ * that waits for a key is always read: otherwise a job would go to a client that has left.
  */
 import type { Socket } from "node:net";
 import { KvStoreError } from "../errors.ts";
 import { Push, type Reply, ReplyError, Several } from "../reply.ts";
 import { writePlain, writeReply } from "../resp/encode.ts";
-import { type RequestLimits, STRANGER_LIMITS } from "../resp/limits.ts";
+import { ARGUMENT_BYTES, type RequestLimits, STRANGER_LIMITS } from "../resp/limits.ts";
 import { Output } from "../resp/output.ts";
-import { RequestParser } from "../resp/parser.ts";
+import { type Request, RequestParser } from "../resp/parser.ts";
 import { isLeftUnanswered } from "./access.ts";
 import { type Call, callOf } from "./calls.ts";
 import { drained } from "./drained.ts";
@@ -38,6 +41,15 @@ const MAX_PUSHED_BYTES = 32 * 1024 * 1024;
  */
 const FAREWELL_MS = 100;
 
+/** How much is read ahead while a row is being executed. */
+const READ_AHEAD_BYTES = 16 * 1024;
+
+/**
+ * Without a reason, Node makes an error with a stack trace for each piece that a destroyed socket has not sent. That
+ * takes seconds for some dozens of stalled subscribers.
+ */
+const DROPPED = new KvStoreError("closed", "The server has dropped the connection.");
+
 interface Row {
   kind: Call["kind"];
   readonly calls: Call[];
@@ -54,6 +66,9 @@ export class Connection {
    * its replies grew too large. The next one comes last.
    */
   #left: Call[] = [];
+  /** Chunks that arrived while a row was being executed, and the memory that they take. */
+  readonly #ahead: Buffer[] = [];
+  #aheadBytes = 0;
   #isRunning = false;
   #isRetiring = false;
   #isSending = false;
@@ -69,8 +84,21 @@ export class Connection {
     this.#limits = limits;
     this.#parser = new RequestParser(limits);
     socket.on("data", (chunk) => this.#receive(chunk));
-    // A client that waits for a key would otherwise never be answered, and its connection would stay open.
-    socket.on("end", () => (session.server.waiters.isWaiting(session) ? this.destroy() : this.retire()));
+    socket.on("end", () => (this.#isHeld ? this.destroy() : this.retire()));
+  }
+
+  get hasLeft(): boolean {
+    return this.#socket.readableEnded || this.#socket.destroyed;
+  }
+
+  keepReading(): void {
+    this.#socket.resume();
+  }
+
+  /** Whether the client waits for others, which may take any time. */
+  get #isHeld(): boolean {
+    const { waiters, pause } = this.session.server;
+    return waiters.isWaiting(this.session) || pause.isWaiting(this.session);
   }
 
   /**
@@ -95,17 +123,17 @@ export class Connection {
   push(reply: Reply): void {
     if (this.#socket.destroyed) return;
     writeReply(this.#output, reply, this.session.respVersion);
-    if (this.unsentBytes > MAX_PUSHED_BYTES) this.#socket.destroy();
+    if (this.unsentBytes > MAX_PUSHED_BYTES) this.destroy();
     else this.#sendSoon();
   }
 
   get pendingBytes(): number {
-    return this.#parser.pendingBytes;
+    return this.#parser.pendingBytes + this.#aheadBytes;
   }
 
   /** Memory that is held until the client sends more. */
   get heldBytes(): number {
-    return this.#parser.pendingBytes + this.session.transaction.sizeBytes;
+    return this.pendingBytes + this.session.transaction.sizeBytes;
   }
 
   get unsentBytes(): number {
@@ -113,17 +141,29 @@ export class Connection {
   }
 
   destroy(): void {
-    this.#socket.destroy();
+    this.#socket.destroy(DROPPED);
   }
 
   #receive(chunk: Buffer): void {
     this.session.server.stats.bytesIn += chunk.length;
-    this.#parser.push(chunk);
-    if (this.#isRunning) this.#socket.pause();
-    else this.#run();
+    if (this.#isRunning) this.#readAhead(chunk);
+    else {
+      this.#parser.push(chunk);
+      this.#run();
+    }
     const cutOff = this.session.server.intake.review(this);
     if (cutOff)
       this.session.server.logger.warn("requests took too much memory: disconnected the client that used the most");
+  }
+
+  #readAhead(chunk: Buffer): void {
+    this.#ahead.push(chunk);
+    this.#aheadBytes += chunk.length + ARGUMENT_BYTES;
+    if (this.pendingBytes < READ_AHEAD_BYTES) return;
+    if (!this.#isHeld) this.#socket.pause();
+    else if (this.#aheadBytes <= this.#limits.maxRequestBytes) return;
+    else if (this.session.server.waiters.isWaiting(this.session)) this.destroy();
+    else this.#socket.pause();
   }
 
   /** Executes rows until one has to wait; `#execute` and `#follow` then continue later. */
@@ -253,7 +293,7 @@ export class Connection {
     if (call || this.#broken || this.session.isEnding) return call;
     try {
       this.#parser.limits = this.session.isAuthenticated ? this.#limits : STRANGER_LIMITS;
-      for (let request = this.#parser.next(); request; request = this.#parser.next()) {
+      for (let request = this.#nextRequest(); request; request = this.#nextRequest()) {
         const found = callOf(request, this.session);
         if (found) return found;
       }
@@ -262,6 +302,16 @@ export class Connection {
       this.#broken = error;
     }
     return undefined;
+  }
+
+  #nextRequest(): Request | undefined {
+    for (;;) {
+      const request = this.#parser.next();
+      const chunk = request ? undefined : this.#ahead.shift();
+      if (!chunk) return request;
+      this.#aheadBytes -= chunk.length + ARGUMENT_BYTES;
+      this.#parser.push(chunk);
+    }
   }
 
   #sendSoon(): void {

@@ -25,6 +25,7 @@ import type { Session } from "./session.ts";
 import type { Tracking } from "./tracking.ts";
 import type { Tuning } from "./tuning.ts";
 import type { Waiters } from "./waiters.ts";
+import type { Watchers } from "./watchers.ts";
 
 export interface ServerStats {
   connections: number;
@@ -42,6 +43,10 @@ export interface ClientConnection {
   readonly pendingBytes: number;
   /** Bytes of replies that the client has not accepted yet. */
   readonly unsentBytes: number;
+  /** Whether the client has ended its side of the connection, or was disconnected. */
+  readonly hasLeft: boolean;
+  /** Call this when the client begins to wait for others, so that it is noticed if it leaves meanwhile. */
+  keepReading(): void;
   /** Disconnects the client at once. */
   destroy(): void;
 }
@@ -55,6 +60,7 @@ export interface ServerContext {
   readonly scripts: ScriptCache;
   readonly channels: Channels;
   readonly waiters: Waiters;
+  readonly watchers: Watchers;
   readonly events: KeyEvents;
   readonly tuning: Tuning;
   readonly activity: Activity;

@@ -9,7 +9,7 @@ export class Pause {
   #paused: Paused | undefined;
   #endsAt = 0;
   #timer: NodeJS.Timeout | undefined;
-  #waiting: (() => void)[] = [];
+  #waiting = new Map<Session, () => void>();
 
   get isOn(): boolean {
     return this.#paused !== undefined;
@@ -17,7 +17,7 @@ export class Pause {
 
   /** How many clients wait for the end of the pause. */
   get count(): number {
-    return this.#waiting.length;
+    return this.#waiting.size;
   }
 
   /** A shorter pause does not end a longer one, and a pause of writes does not end a pause of everything. */
@@ -34,8 +34,8 @@ export class Pause {
     this.#paused = undefined;
     this.#endsAt = 0;
     const waiting = this.#waiting;
-    this.#waiting = [];
-    for (const goOn of waiting) goOn();
+    this.#waiting = new Map();
+    for (const goOn of waiting.values()) goOn();
   }
 
   holds(session: Session, calls: readonly Call[]): boolean {
@@ -49,7 +49,16 @@ export class Pause {
   }
 
   /** Calls `goOn` once the pause is over. */
-  wait(goOn: () => void): void {
-    this.#waiting.push(goOn);
+  wait(session: Session, goOn: () => void): void {
+    this.#waiting.set(session, goOn);
+  }
+
+  isWaiting(session: Session): boolean {
+    return this.#waiting.has(session);
+  }
+
+  /** Call this when the client has disconnected. */
+  forget(session: Session): void {
+    this.#waiting.delete(session);
   }
 }

@@ -21,11 +21,13 @@ const MAX_ROUNDS = 1;
 /** The most bytes of operations that may wait for a round. Further ones are refused. */
 const MAX_WAITING_BYTES = 128 * 1024 * 1024;
 
-/** Receives the outcome of its operations: their answers, which begin at `first` in `replies`, or the log's error. */
+/** Receives the outcome of its operations: `count` answers from `first` on in `replies`, or the log's error. */
 export interface Proposal {
   /** Who proposed the operations, so that others can be told whose change it was. */
   readonly author?: object;
-  acknowledged(replies: readonly Reply[], first: number): void;
+  /** Asked when the operations' turn has come, after all writes before them. If it returns true, none of them runs. */
+  readonly isCalledOff?: (() => boolean) | undefined;
+  acknowledged(replies: readonly Reply[], first: number, count: number): void;
   failed(error: unknown): void;
 }
 
@@ -249,9 +251,14 @@ export class Proposer {
     );
   }
 
-  /** Whether the proposal must run on scratch data first: it is a plan, or somebody waits for what it writes. */
-  readonly #isPlanned = ({ operations }: Waiting): boolean =>
-    typeof operations === "function" || this.#followers?.concerns(operations) === true;
+  /**
+   * Whether the proposal must run on scratch data first: it is a plan, it depends on the writes before it, or somebody
+   * waits for what it writes.
+   */
+  readonly #isPlanned = ({ operations, proposal }: Waiting): boolean =>
+    typeof operations === "function" ||
+    proposal.isCalledOff !== undefined ||
+    this.#followers?.concerns(operations) === true;
 
   /**
    * Runs the round on scratch data, where each plan sees the changes before it. Since no other round is under way,
@@ -296,8 +303,9 @@ export class Proposer {
   /** Makes the changes to `space` and adds the proposal to the round. Returns false if the plan failed. */
   #run({ operations, proposal }: Waiting, space: Keyspace, now: number, planned: Planned[]): boolean {
     if (typeof operations !== "function") {
-      for (const operation of operations) runOperation(space, operation as DecodedOperation, this.#query);
-      planned.push({ operations, proposal });
+      const wanted = proposal.isCalledOff?.() ? [] : operations;
+      for (const operation of wanted) runOperation(space, operation as DecodedOperation, this.#query);
+      planned.push({ operations: wanted, proposal });
       return true;
     }
     try {
@@ -318,7 +326,7 @@ export class Proposer {
     const writers = this.#writers;
     let first = 0;
     for (const { operations, proposal } of round) {
-      proposal.acknowledged(replies, first);
+      proposal.acknowledged(replies, first, operations.length);
       first += operations.length;
     }
     this.#endRound(writers);

@@ -32,6 +32,7 @@ import { onSharedBuffer } from "./shared-buffer.ts";
 import { Tracking } from "./tracking.ts";
 import { Tuning } from "./tuning.ts";
 import { Waiters } from "./waiters.ts";
+import { Watchers } from "./watchers.ts";
 
 export interface ServerOptions {
   readonly backend: Backend;
@@ -124,7 +125,15 @@ function contextOf(options: ServerOptions, connections: ReadonlyMap<Session, Con
   const channels = new Channels();
   const events = new KeyEvents(channels);
   const waiters = new Waiters();
-  const proposer = new Proposer(backend.log, backend.store, query, waiters);
+  const watchers = new Watchers();
+  const proposer = new Proposer(backend.log, backend.store, query, {
+    concerns: (operations) => waiters.concerns(operations),
+    touched: (key, isGone) => {
+      if (key) watchers.changed(key);
+      waiters.touched(key, isGone);
+    },
+    follow: (space, now, round) => waiters.follow(space, now, round),
+  });
   backend.store.onChange = (key, stored, doing, isNew) => {
     const isReaped = doing?.code === OPERATIONS.reap.code;
     // Waiting clients learn of other clients' writes earlier, while the round is planned.
@@ -134,6 +143,7 @@ function contextOf(options: ServerOptions, connections: ReadonlyMap<Session, Con
       return;
     }
     if (isReaped) stats.expiredKeys++;
+    else watchers.changed(key);
     if (tracking.isOn) tracking.changed(key, isReaped ? undefined : proposer.authorAt(backend.store.place));
     if (events.isOn) events.tell(key, stored, doing, isNew);
   };
@@ -149,6 +159,7 @@ function contextOf(options: ServerOptions, connections: ReadonlyMap<Session, Con
     channels,
     events,
     waiters,
+    watchers,
     tuning,
     tracking,
     activity: new Activity(tuning),
@@ -205,6 +216,9 @@ function accept(
     context.channels.forget(session);
     context.monitors.remove(session);
     context.waiters.end(session, null);
+    context.pause.forget(session);
+    // An EXEC that is under way must still learn of changes; it ends the watching itself.
+    if (!session.transaction.isExecuting) session.transaction.unwatch();
     if (session.client.tracking) context.tracking.stop(session);
     if (session.replacement !== undefined) void dropReplacement(context, session.replacement);
   });
@@ -213,7 +227,7 @@ function accept(
   // or while they are subscribed or waiting for a key.
   socket.setTimeout(idleTimeoutMs, () => {
     const isListening = isSubscribed(session) || context.monitors.has(session);
-    if (session.replacement === undefined && !isListening && !context.waiters.isWaiting(session)) socket.destroy();
+    if (session.replacement === undefined && !isListening && !context.waiters.isWaiting(session)) connection.destroy();
   });
 }
 

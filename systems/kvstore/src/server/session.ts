@@ -18,7 +18,7 @@ export class Session {
   readonly localAddress: string;
   readonly server: ServerContext;
   readonly connectedAt = Date.now();
-  readonly transaction = new Transaction();
+  readonly transaction: Transaction;
   readonly client = new ClientState();
   name = "";
   library = "";
@@ -46,6 +46,7 @@ export class Session {
     this.address = address;
     this.localAddress = localAddress;
     this.server = server;
+    this.transaction = new Transaction(server.watchers);
     this.isAuthenticated = server.passwords().length === 0;
   }
 
@@ -58,6 +59,11 @@ export class Session {
     return this.isEnding || this.server.connectionOf(this) === undefined;
   }
 
+  /** Whether the client may be gone. It may also have closed only its own side, and still read its replies. */
+  get hasLeft(): boolean {
+    return this.server.connectionOf(this)?.hasLeft ?? true;
+  }
+
   /**
    * Executes consecutive calls of one kind, which may include replies that are already known. `answer` is called
    * exactly once, with the replies in order. It is called before this returns, unless something has to be waited for.
@@ -67,7 +73,8 @@ export class Session {
     const { pause, activity, tracking, monitors } = this.server;
     if (pause.isOn && pause.holds(this, calls)) {
       // Do nothing for a client that has disconnected meanwhile.
-      pause.wait(() => {
+      this.server.connectionOf(this)?.keepReading();
+      pause.wait(this, () => {
         if (!this.isClosed) this.execute(kind, calls, answer);
       });
       return;
@@ -174,18 +181,19 @@ export class Session {
 
   /**
    * Logs one operation and returns the reply. It is an error if the log did not acknowledge the operation. Never
-   * rejects.
+   * rejects. The reply is null if `isCalledOff` returns true when the operation's turn has come.
    */
-  async commit(operation: Operation): Promise<Reply> {
-    return (await this.commitAll([operation]))[0] ?? null;
+  async commit(operation: Operation, isCalledOff?: () => boolean): Promise<Reply> {
+    return (await this.commitAll([operation], isCalledOff))[0] ?? null;
   }
 
   /** Like `commit`, for several operations in one log entry. */
-  commitAll(operations: readonly Operation[]): Promise<readonly Reply[]> {
+  commitAll(operations: readonly Operation[], isCalledOff?: () => boolean): Promise<readonly Reply[]> {
     return new Promise((resolve) => {
       this.server.proposer.propose(operations, {
         author: this,
-        acknowledged: (replies, first) => resolve(replies.slice(first, first + operations.length)),
+        isCalledOff,
+        acknowledged: (replies, first, count) => resolve(replies.slice(first, first + count)),
         failed: (error) => resolve(operations.map(() => failureReply(this.server.backend, error))),
       });
     });

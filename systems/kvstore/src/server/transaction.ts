@@ -1,6 +1,7 @@
 /** The MULTI and WATCH state of a session. */
 import { ARGUMENT_BYTES } from "../resp/limits.ts";
 import type { Command } from "./command.ts";
+import type { Watch, Watchers } from "./watchers.ts";
 
 export interface Queued {
   readonly command: Command;
@@ -16,11 +17,25 @@ const MAX_WATCHED = 65_536;
 const kept = (arg: Buffer): Buffer => (arg.length * 2 < arg.buffer.byteLength ? Buffer.from(arg) : arg);
 
 export class Transaction {
+  /** Whether EXEC is under way. */
+  isExecuting = false;
   #isOpen = false;
   #isSpoilt = false;
   #queued: Queued[] = [];
   #sizeBytes = 0;
   #watched = new Map<string, readonly [key: Buffer, digest: Buffer]>();
+  #watchedBytes = 0;
+  readonly #watch: Watch = { hasChanged: false };
+  readonly #watchers: Watchers;
+
+  constructor(watchers: Watchers) {
+    this.#watchers = watchers;
+  }
+
+  /** Whether a write has changed a watched key, even if the key has its old value again. */
+  get hasChanged(): boolean {
+    return this.#watch.hasChanged;
+  }
 
   /** Whether MULTI was called, but not yet EXEC or DISCARD. */
   get isOpen(): boolean {
@@ -36,7 +51,10 @@ export class Transaction {
     return this.#queued;
   }
 
-  /** The watched keys, each with the digest of its value at WATCH. EXEC fails if one has changed. */
+  /**
+   * The watched keys, each with the digest of its value at WATCH. The digests show the changes that name no key: expiry,
+   * FLUSHALL and restores.
+   */
   get watched(): readonly (readonly [Buffer, Buffer])[] {
     return [...this.#watched.values()];
   }
@@ -54,7 +72,7 @@ export class Transaction {
 
   /** The approximate memory that queued commands and watched keys take. */
   get sizeBytes(): number {
-    return this.#sizeBytes + this.#watched.size * 2 * ARGUMENT_BYTES;
+    return this.#sizeBytes + this.#watchedBytes;
   }
 
   spoil(): void {
@@ -71,18 +89,28 @@ export class Transaction {
     if (this.#watched.has(id)) return true;
     if (this.#watched.size >= MAX_WATCHED) return false;
     this.#watched.set(id, [kept(key), digest]);
+    this.#watchedBytes += 2 * key.length + 4 * ARGUMENT_BYTES;
+    this.#watchers.add(id, this.#watch);
     return true;
   }
 
   unwatch(): void {
+    this.#watchers.remove(this.#watched.keys(), this.#watch);
     this.#watched.clear();
+    this.#watchedBytes = 0;
+    this.#watch.hasChanged = false;
   }
 
   end(): void {
+    this.close();
+    this.unwatch();
+  }
+
+  /** Ends MULTI. The keys stay watched. */
+  close(): void {
     this.#isOpen = false;
     this.#isSpoilt = false;
     this.#queued = [];
     this.#sizeBytes = 0;
-    this.unwatch();
   }
 }

@@ -1,7 +1,7 @@
 /**
  * Clients that wait for a key to have something (BLPOP and related commands). They are served in the same round in
  * which it is written, in the order in which they came. So they have it as soon as the writer has its reply. A client
- * whose time is over never takes anything.
+ * whose time is over, or that has left, never takes anything.
  */
 import { type Reply, ReplyError } from "../reply.ts";
 import type { Operation } from "../store/entry.ts";
@@ -78,6 +78,7 @@ export class Waiters implements Followers {
       const state = { attempt: undefined, hasTaken: false, ending: undefined, isDone: false };
       const waiter: Waiter = { call, ids, done, ...state };
       this.#bySession.set(call.session, waiter);
+      call.session.server.connectionOf(call.session)?.keepReading();
       for (const id of ids) {
         const waiting = this.#byKey.get(id);
         if (waiting) waiting.add(waiter);
@@ -135,7 +136,7 @@ export class Waiters implements Followers {
               (reply) => this.#finish(waiter, reply),
             ),
           });
-        else if (!waiter.hasTaken) unlucky.add(rivals);
+        else if (mayTake(waiter)) unlucky.add(rivals);
       }
     }
     return true;
@@ -172,7 +173,7 @@ export class Waiters implements Followers {
   }
 
   #look(waiter: Waiter, moment: Moment): Outcome | undefined {
-    if (waiter.isDone || waiter.hasTaken) return undefined;
+    if (!mayTake(waiter)) return undefined;
     const outcome = waiter.call.look(moment);
     waiter.hasTaken = outcome !== undefined;
     return outcome;
@@ -210,7 +211,7 @@ export class Waiters implements Followers {
       else if (isBusy) {
         this.#lookAt(id);
         return;
-      } else unlucky.add(rivals);
+      } else if (mayTake(waiter)) unlucky.add(rivals);
     }
   }
 
@@ -231,6 +232,9 @@ export class Waiters implements Followers {
     waiter.done(reply);
   }
 }
+
+const mayTake = ({ isDone, hasTaken, ending, call }: Waiter): boolean =>
+  !isDone && !hasTaken && ending === undefined && !call.session.hasLeft;
 
 const NOTHING: Outcome = { reply: null, operations: [] };
 

@@ -211,13 +211,14 @@ function command(random: Random, theme: Readonly<Record<string, string>>): Words
   return words;
 }
 
-/**
- * Watches a key, and changes it in between or not. kvstore compares values, so the change must not restore the old one.
- * Therefore it makes the value longer.
- */
+/** Watches a key, and changes it in between or not. Some changes are undone. */
 function watching(random: Random): Words[] {
   const key = random.pick(["a", "b", "c"]);
-  const change = random.chance(0.5) ? [["append", key, "more"]] : [];
+  const undone = [
+    ["rename", key, "own:aside"],
+    ["rename", "own:aside", key],
+  ];
+  const change = random.pick([[], [], [["append", key, "more"]], undone]);
   return [["discard"], ["watch", key, "n"], ...change, ["multi"], ["get", key], ["set", key, "new"], ["exec"]];
 }
 

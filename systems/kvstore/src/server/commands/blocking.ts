@@ -52,7 +52,7 @@ export function blocking({ read, ...row }: BlockingRow): SessionCommand {
       const wanted = read(args);
       if (wanted instanceof ReplyError) return wanted;
       const first = await runPlanned((_, __, moment) => once(wanted, session, moment), session, args);
-      if (first !== wanted.nothing || wanted.timeoutMs < 0 || session.isClosed) return first;
+      if (first !== wanted.nothing || wanted.timeoutMs < 0 || session.hasLeft) return first;
       const look = (moment: Moment): Outcome | undefined => {
         const outcome = once(wanted, session, moment, true);
         return outcome.reply === wanted.nothing ? undefined : outcome;

@@ -48,6 +48,8 @@ async function watch(session: Session, keys: Args): Promise<Reply> {
   if (session.transaction.isOpen) return new ReplyError("ERR WATCH inside MULTI is not allowed");
   const refusal = await admitRead(session);
   if (refusal) return refusal;
+  // Nobody would remove the keys of a client that has disconnected meanwhile.
+  if (session.isClosed) return OK;
   const space = session.server.backend.store.reader();
   for (const key of keys) {
     // A key this long cannot exist, so it never changes.
@@ -65,8 +67,20 @@ async function exec(session: Session): Promise<Reply> {
   const { transaction } = session;
   if (!transaction.isOpen) return new ReplyError("ERR EXEC without MULTI");
   const { isSpoilt, queued, watched } = transaction;
-  transaction.end();
-  if (isSpoilt) return new ReplyError("EXECABORT Transaction discarded because of previous errors.");
+  transaction.close();
+  transaction.isExecuting = true;
+  try {
+    return isSpoilt ? SPOILT : await runQueued(session, queued, watched);
+  } finally {
+    // Not earlier: the writes of others may still come before this transaction.
+    transaction.unwatch();
+    transaction.isExecuting = false;
+  }
+}
+
+const SPOILT = new ReplyError("EXECABORT Transaction discarded because of previous errors.");
+
+function runQueued(session: Session, queued: readonly Queued[], watched: Watched): Reply | Promise<Reply> {
   const isDenied = ({ command, args }: Queued): boolean =>
     session.server.users.denial(session, command, args, "multi") !== undefined;
   if (session.client.user !== DEFAULT_USER && queued.some(isDenied)) return NOT_ALLOWED_NOW;
@@ -96,7 +110,7 @@ const isPlanned = (command: Command): boolean => command.kind === "session" && c
 const planAll =
   (queued: readonly Queued[], watched: Watched): PlanCommand =>
   (session, _, moment) => {
-    if (haveChanged(watched, moment)) return asOutcome(NO_LIST);
+    if (haveChanged(session, watched, moment)) return asOutcome(NO_LIST);
     return together(queued.map((item) => runOne(session, item, moment)));
   };
 
@@ -104,7 +118,7 @@ const planAll =
 const planAllLong =
   (queued: readonly Queued[], watched: Watched): LongPlanCommand =>
   async (session, _, moment) => {
-    if (haveChanged(watched, moment)) return asOutcome(NO_LIST);
+    if (haveChanged(session, watched, moment)) return asOutcome(NO_LIST);
     const outcomes: Outcome[] = [];
     for (const item of queued) {
       const { command, args } = item;
@@ -114,8 +128,8 @@ const planAllLong =
     return together(outcomes);
   };
 
-const haveChanged = (watched: Watched, { space }: Moment): boolean =>
-  watched.some(([key, digest]) => !digestOf(space.get(key)).equals(digest));
+const haveChanged = ({ transaction }: Session, watched: Watched, { space }: Moment): boolean =>
+  transaction.hasChanged || watched.some(([key, digest]) => !digestOf(space.get(key)).equals(digest));
 
 function runOne(session: Session, { command, args }: Queued, moment: Moment): Outcome {
   if (command.kind === "read") return asOutcome(answerRead(command, moment.space, args, session.server.cursors));
@@ -153,7 +167,8 @@ async function commit(session: Session, queued: readonly Queued[], watched: Watc
   const now = Date.now();
   const planned = queued.map((item) => plan(session, item, now));
   const operations = planned.filter((item): item is Operation => isOperation(item));
-  const outcome = await session.commit(transactionOf(watched, operations));
+  const isCalledOff = watched.length > 0 ? () => session.transaction.hasChanged : undefined;
+  const outcome = await session.commit(transactionOf(watched, operations), isCalledOff);
   if (outcome === null) return NO_LIST;
   if (!Array.isArray(outcome)) return outcome;
   const results = outcome.values();

@@ -1,0 +1,39 @@
+/** WATCH notices every write to its keys, even one that is undone before EXEC. */
+import { describe, expect, it } from "vitest";
+import { Client } from "../src/cli/client.ts";
+import { ask } from "./support/beside.ts";
+import { startSolo } from "./support/solo-server.ts";
+
+const SET = ["set", "k", "changing"];
+const DEL = ["del", "k"];
+const open = (port: number) => Client.open({ host: "127.0.0.1", port, timeoutMs: 60_000 });
+
+describe.each([
+  ["writes", ["set", "k", "old"]],
+  ["has a script", ["eval", "redis.call('set', 'k', 'old')", "0"]],
+])("a transaction that %s", (_, command) => {
+  it("is called off by a change that was undone, and the next one runs", async () => {
+    await using solo = await startSolo();
+    await using reader = await open(solo.server.port);
+    await reader.ask("watch", "k");
+    await ask(solo.server.port, SET, DEL);
+    expect((await reader.askAll([["multi"], command, ["exec"], ["exists", "k"]])).slice(2)).toEqual([null, 0]);
+    expect((await reader.askAll([["watch", "k"], ["multi"], command, ["exec"], ["exists", "k"]])).at(-1)).toBe(1);
+  });
+
+  it("is called off by such a change in its own log entry", async () => {
+    await using solo = await startSolo();
+    const { port } = solo.server;
+    await using reader = await open(port);
+    await reader.askAll([["watch", "k"], ["multi"], command]);
+    const paused = async () => /blocked_clients:(\d+)/.exec(String(await ask(port, ["info", "clients"])))?.[1];
+    await ask(port, ["client", "pause", "1000000", "write"]);
+    const writer = ask(port, SET, DEL);
+    await expect.poll(paused).toBe("1");
+    const outcome = reader.ask("exec");
+    await expect.poll(paused).toBe("2");
+    await ask(port, ["client", "unpause"]);
+    expect([await outcome, await writer, await reader.ask("exists", "k")]).toEqual([null, ["+OK", ":1"], 0]);
+    expect(solo.log.entries).toBe(1);
+  });
+});
