@@ -1,5 +1,6 @@
 /** Connects to the cluster that a command is about: the embedded one, or a context of the user's own kubeconfig. */
 import { existsSync } from "node:fs";
+import { joinNetwork } from "@coracle/cluster/ports";
 import { createClient, fromKubeconfig, type KubeClient, type KubeConnection } from "@coracle/kube";
 import type { KubeConfig } from "@kubernetes/client-node";
 import { runningDaemon } from "./daemon-record.ts";
@@ -9,10 +10,17 @@ import { coracleHome, type Home } from "./home.ts";
 
 const userAgent = "coracle";
 
-/** Connects to the embedded cluster. Rejects with CliError if it is not running. */
+let leaveNetwork: (() => void) | undefined;
+
+/**
+ * Connects to the embedded cluster. From then on, this process reaches its pods and Services at their addresses on any
+ * machine. Rejects with CliError if it is not running.
+ */
 export async function connectEmbedded(home: Home): Promise<KubeClient> {
   if (!(await runningDaemon(home)))
     throw new CliError("No cluster runs here. Start one: coracle cluster start (or: coracle up kvstore).");
+  leaveNetwork?.();
+  leaveNetwork = joinNetwork(home.clusterDir);
   return createClient(await fromKubeconfig([home.kubeconfig]), { userAgent });
 }
 

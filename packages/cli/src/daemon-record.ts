@@ -11,6 +11,8 @@ export interface DaemonRecord {
   readonly startedAt: string;
   readonly nodes: readonly string[];
   readonly isolation: string;
+  /** Only set if the cluster's addresses are names for ports of 127.0.0.1. */
+  readonly isSingleAddress?: true;
   /** The address of the dashboard, with its key. Absent in records of earlier versions. */
   readonly dashboard?: string;
   /** What the user should know about a change of `config.yaml` since the start. */

@@ -53,6 +53,7 @@ async function announce(home: Home, cluster: Cluster, dashboard: string): Promis
     startedAt: new Date().toISOString(),
     nodes: cluster.nodes.names,
     isolation: cluster.isolation,
+    ...(cluster.isSingleAddress && { isSingleAddress: true }),
     dashboard,
   };
   await replaceFile(home.daemonFile, JSON.stringify(record));

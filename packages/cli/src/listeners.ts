@@ -1,9 +1,27 @@
 /** Finds out whether a program listens on an address of this machine. */
 import { readFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
+import { isTranslated, reach } from "@coracle/cluster/ports";
 
 const openingMs = 1_000;
 const pollMs = 50;
+
+export interface HostPort {
+  readonly host: string;
+  readonly port: number;
+}
+
+/**
+ * Where the user's programs reach a port of the embedded cluster, after `connectEmbedded`. Undefined if nothing listens
+ * there. Waits up to a second, since the port may just be opening.
+ */
+export async function openAddress(host: string, port: number): Promise<HostPort | undefined> {
+  if (!isTranslated(host)) return (await isListening(host, port)) ? { host, port } : undefined;
+  for (const deadline = performance.now() + openingMs; ; await delay(pollMs)) {
+    const actual = reach(host, port);
+    if (actual || performance.now() > deadline) return actual;
+  }
+}
 
 /**
  * Whether a program listens on exactly this IPv4 address. Programs that listen on all addresses (`0.0.0.0`) don't

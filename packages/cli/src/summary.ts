@@ -2,6 +2,7 @@
  * The summary of a system, shown after `up` and by `status`: its pods with their roles, addresses to connect to, and
  * commands to try next.
  */
+import { isTranslated, reach } from "@coracle/cluster/ports";
 import { isPodReady, type KubeObject, type Resource, resources } from "@coracle/kube";
 import type { Pod, Service } from "kubernetes-types/core/v1.js";
 import type { Ingress } from "kubernetes-types/networking/v1.js";
@@ -10,7 +11,7 @@ import { type Deployment, ofKind } from "./deployment.ts";
 import { cellsOf, type Details, type DetailsRule, detailsOf } from "./details.ts";
 import { table } from "./format-table.ts";
 import { aligned, coracleCommand, kubectlCommand, type Place } from "./hints.ts";
-import { isListening } from "./listeners.ts";
+import { openAddress } from "./listeners.ts";
 import { isLeader, type Roles, rolesOf } from "./roles.ts";
 import { missingParts, podsOf } from "./wait.ts";
 
@@ -22,6 +23,11 @@ export interface PodLine {
   readonly role: string;
   readonly restarts: number;
   readonly address: string;
+  /**
+   * Only set if `address` is a name for ports of 127.0.0.1: where the user's programs reach the pod's first port, as
+   * `host:port`. Empty if nothing listens.
+   */
+  readonly reachedAt?: string;
   readonly node: string;
   /** The output of the system's own command about this pod. */
   readonly details?: Details;
@@ -31,6 +37,8 @@ export interface AddressLine {
   readonly service: string;
   readonly host: string;
   readonly port: number;
+  /** The Service's own port. Only set if it is reached at another one. */
+  readonly servicePort?: number;
 }
 
 export interface Summary {
@@ -62,7 +70,7 @@ export async function summarize(
   const { tryNext, tryElsewhere } = deployment.system;
   // The hints for a prepared shell require the embedded cluster. If they contain an address, the cluster must also have
   // been able to open it.
-  const isReachable = addresses.length > 0 || !tryNext.some((line) => line.includes("{host}"));
+  const isReachable = addresses.length > 0 || !tryNext.some((line) => /\{(host|url)\}/.test(line));
   const hints = pods.length === 0 ? [] : place.context === undefined && isReachable ? tryNext : tryElsewhere;
   return {
     system: deployment.system.name,
@@ -86,14 +94,21 @@ export function podLine(roles: Roles, details: ReadonlyMap<string, Details>, pod
     role: roles.get(pod.metadata?.name ?? "") ?? "",
     restarts: Math.max(0, ...(pod.status?.containerStatuses ?? []).map(({ restartCount }) => restartCount)),
     address: pod.status?.podIP ?? "",
+    ...(isTranslated(pod.status?.podIP ?? "") && { reachedAt: firstOpenPort(pod) }),
     node: pod.spec?.nodeName ?? "",
     ...(own && { details: own }),
   };
 }
 
+function firstOpenPort({ spec, status }: Pod): string {
+  const ports = (spec?.containers ?? []).flatMap((container) => container.ports ?? []);
+  const [first] = ports.flatMap(({ containerPort }) => reach(status?.podIP ?? "", containerPort) ?? []);
+  return first ? `${first.host}:${first.port}` : "";
+}
+
 /**
- * The addresses of load balancers. 127.0.0.1 is never used, since another program or cluster may listen there. With
- * `onThisMachine`, addresses that the cluster could not open are omitted.
+ * The addresses of load balancers. Their usual ports on 127.0.0.1 are never used, since another program or cluster may
+ * listen there. With `onThisMachine`, addresses that the cluster could not open are omitted.
  */
 async function serviceAddresses(deployment: Deployment, onThisMachine: boolean): Promise<AddressLine[]> {
   const balancers = ofKind(deployment, "Service").filter(
@@ -105,9 +120,12 @@ async function serviceAddresses(deployment: Deployment, onThisMachine: boolean):
     ),
   );
   const lines = [...(await ingressAddresses(deployment)), ...services.flatMap(addressesOf)];
-  if (!onThisMachine) return lines;
-  const isOpen = await Promise.all(lines.map(({ host, port }) => isListening(host, port)));
-  return lines.filter((_, position) => isOpen[position]);
+  const open = lines.map(async (line): Promise<AddressLine[]> => {
+    const isName = isTranslated(line.host);
+    const actual = onThisMachine || isName ? await openAddress(line.host, line.port) : line;
+    return actual ? [{ ...line, ...actual, ...(isName && { servicePort: line.port }) }] : [];
+  });
+  return (await Promise.all(open)).flat();
 }
 
 /** Ingresses are listed first, because people open them in a browser. */
@@ -147,8 +165,12 @@ function fillIn(line: string, { deployment, pods, addresses, place }: Known): st
     namespace: deployment.namespaces[0] ?? "default",
     host: addresses[0]?.host ?? "",
     port: String(addresses[0]?.port ?? ""),
+    url: addresses[0] ? new URL(`http://${addresses[0].host}:${addresses[0].port}`).origin : "",
   };
-  return line.replace(/\{(coracle|kubectl|leader|namespace|host|port)\}/g, (_, key: string) => values[key] as string);
+  return line.replace(
+    /\{(coracle|kubectl|leader|namespace|host|port|url)\}/g,
+    (_, key: string) => values[key] as string,
+  );
 }
 
 export function summaryText(summary: Summary): string {
@@ -163,7 +185,7 @@ export function summaryText(summary: Summary): string {
     ...(withRole ? [pod.role] : []),
     ...(details ? cellsOf(details, pod.details) : []),
     String(pod.restarts),
-    pod.address,
+    pod.reachedAt ?? pod.address,
     pod.node,
   ]);
   const connect = connectLines(summary.addresses);
@@ -177,10 +199,11 @@ export function summaryText(summary: Summary): string {
   ].join("\n");
 }
 
-/** One line for each Service, with its address, ports and name. */
+/** One line for each Service, with its address, ports and name. Ports that stand for others get a line each. */
 function connectLines(addresses: readonly AddressLine[]): string[] {
   const found = new Map<string, { readonly service: string; readonly host: string; readonly ports: number[] }>();
-  for (const { service, host, port } of addresses) {
+  for (const { service: name, host, port, servicePort } of addresses) {
+    const service = servicePort === undefined ? name : `${name}, port ${servicePort}`;
     const known = found.get(`${service} ${host}`);
     if (known) known.ports.push(port);
     else found.set(`${service} ${host}`, { service, host, ports: [port] });

@@ -114,6 +114,8 @@ const machine: MachineFacts = {
   freeBytes: 2 ** 34,
   freeMemoryBytes: 2 ** 32,
   hasLoopbackRange: true,
+  hasLoopback: true,
+  hasProc: true,
   hasNamespaces: true,
   takenPorts: [],
 };
@@ -124,6 +126,9 @@ it.each<[Partial<MachineFacts>, RegExp]>([
   [{ freeBytes: 2 ** 27 }, /128 MiB are free for \/h/],
   [{ freeMemoryBytes: 2 ** 28 }, /256 MiB of memory/],
   [{ hasLoopbackRange: false }, /127\.10\.0\.1/],
+  [{ hasLoopbackRange: false, hasNamespaces: false }, /names for its ports/],
+  [{ hasLoopback: false, hasLoopbackRange: false }, /can't listen on 127\.0\.0\.1/],
+  [{ hasProc: false }, /no \/proc/],
   [{ hasNamespaces: false }, /namespaces/],
   [{ takenPorts: [5555] }, /127\.0\.0\.1:5555/],
 ])("a machine with %j", (change, what) => {

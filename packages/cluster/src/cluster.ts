@@ -24,11 +24,15 @@ import { addressPlan } from "./network/addresses.ts";
 import { startDns } from "./network/dns/server.ts";
 import { startIngress } from "./network/ingress/ingress.ts";
 import { startNetworkPolicies } from "./network/policy/network-policies.ts";
+import { isSingleAddress } from "./network/ports/detect.ts";
+import { keepPortMap } from "./network/ports/keeper.ts";
 import { preloadEnvironment } from "./network/preload/environment.ts";
 import { startServiceProxy } from "./network/proxy/service-proxy.ts";
 import type { AddressPlan } from "./network/types.ts";
 import { type ClusterOptions, checkImages, type ResolvedOptions, resolveOptions } from "./options.ts";
+import { reach } from "./ports.ts";
 import { startReaper } from "./reaper/start.ts";
+import { preparePortMap, refuseNamespaces } from "./single-address.ts";
 import { claimClusterNetwork, openStateDir } from "./state-dir.ts";
 import { loadPodStream } from "./streams/load.ts";
 import { type UndoStack, undoStack } from "./undo-stack.ts";
@@ -46,7 +50,7 @@ const endpointDelayMs = 1000;
 
 /** A running cluster. */
 export interface Cluster {
-  /** In the form `https://127.x.0.1:6443`. */
+  /** In the form `https://127.x.0.1:6443`; with a single address, `https://127.0.0.1:PORT`. */
   readonly url: string;
   /** The text of a kubeconfig with an administrator's context named `coracle`. */
   readonly kubeconfig: string;
@@ -58,6 +62,16 @@ export interface Cluster {
   readonly faults: Faults;
   /** The isolation that is in use. */
   readonly isolation: "namespaces" | "plain";
+  /**
+   * Whether the addresses of pods and Services are names for ports of 127.0.0.1, as on macOS. Pods and the thread that
+   * started the cluster can use them like addresses. Other programs need `reach`.
+   */
+  readonly isSingleAddress: boolean;
+  /**
+   * Where any program of this machine reaches a TCP port of a pod, a Service or an Ingress. That is the same address,
+   * unless `isSingleAddress`. Then it is undefined while nothing listens there.
+   */
+  reach(host: string, port: number): { readonly host: string; readonly port: number } | undefined;
   /** Replaces the programs that `images` maps. Containers that start from now on use them. */
   mapImages(images: NonNullable<ClusterOptions["images"]>): void;
   /** Access to the cluster's objects from this process. */
@@ -95,21 +109,25 @@ interface Base {
   readonly recordEvent: EventRecorder;
 }
 
-async function openBase({ dir: wantedDir, net }: ResolvedOptions, undo: UndoStack): Promise<Base> {
+async function openBase({ dir: wantedDir, net, isolation }: ResolvedOptions, undo: UndoStack): Promise<Base> {
   const clock = systemClock;
   // The reaper is dismissed last, so that it also finishes a stop that is interrupted.
   let dismissReaper: (() => Promise<void>) | undefined;
   undo.push(() => dismissReaper?.());
+  const isSingle = await isSingleAddress();
+  if (isSingle) refuseNamespaces(isolation);
   const dir = await openStateDir(wantedDir);
   undo.push(() => dir.release());
-  const claim = await claimClusterNetwork(dir, net);
+  const claim = await claimClusterNetwork(dir, net, isSingle);
   undo.push(() => claim.release());
   if (!dir.isKept) dismissReaper = await startReaper(dir.path, claim.lock);
-  const plan = addressPlan(claim.net, { dnsPort: claim.dnsPort });
+  const ports = await preparePortMap(dir.path, claim.net, isSingle);
+  const plan: AddressPlan = { ...addressPlan(claim.net, { dnsPort: claim.dnsPort }), ...(ports && { ports }) };
   const pki = await openPki({ ...(dir.isKept && { dir: join(dir.path, "pki") }), addresses: [plan.apiServer] });
   const schemas = schemasOfModels(openModels());
   const registry = await openRegistry({ ...(dir.isKept && { dir: join(dir.path, "state") }), plan, clock, schemas });
   undo.push(() => registry.close());
+  if (ports) undo.push(await keepPortMap(ports, plan, registry));
   return { dir: dir.path, clock, plan, pki, registry, recordEvent: createEventRecorder({ registry, clock }) };
 }
 
@@ -161,14 +179,18 @@ async function assemble(options: ResolvedOptions, undo: UndoStack): Promise<Clus
   // Faults must be cleared before anything else ends: paused pods can't end, and clients of an API that hangs would
   // wait.
   undo.push(() => injection.stop());
+  const { host, port } = reach(apiServer.host, apiServer.port) ?? apiServer;
+  const url = `https://${host}:${port}`;
   return {
-    url: api.url,
-    kubeconfig: kubeconfig({ url: api.url, caPem: pki.caPem, token: pki.adminToken }),
+    url,
+    kubeconfig: kubeconfig({ url, caPem: pki.caPem, token: pki.adminToken }),
     caPem: pki.caPem,
     adminToken: pki.adminToken,
     nodes: openNodes(nodeNames(options), faults),
     faults,
     isolation: kubelet.isolation,
+    isSingleAddress: plan.ports !== undefined,
+    reach,
     mapImages(extra) {
       checkImages(extra);
       images.extra = extra;
@@ -199,7 +221,7 @@ function openKubelet(options: ResolvedOptions, base: Base, parts: KubeletParts, 
     clock,
     dir,
     nodes: nodeNames(options),
-    isolation: options.isolation,
+    isolation: plan.ports ? "plain" : options.isolation,
     caPem: pki.caPem,
     recordEvent,
     preload: {

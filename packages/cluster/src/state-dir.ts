@@ -49,11 +49,14 @@ async function closeToOthers(path: string): Promise<void> {
  * contain addresses. A new cluster gets a free one.
  * @throws ClusterError `network-taken`
  */
-export async function claimClusterNetwork(dir: StateDir, wanted: number | undefined): Promise<NetworkClaim> {
+export async function claimClusterNetwork(
+  dir: StateDir,
+  wanted: number | undefined,
+  isSingleAddress = false,
+): Promise<NetworkClaim> {
   const file = join(dir.path, "network.json");
   const stored = await storedNetwork(file);
-  const preferred = stored ?? wanted;
-  const claim = await claimNetwork(preferred === undefined ? {} : { preferred });
+  const claim = await claimNetwork({ preferred: stored ?? wanted, isSingleAddress });
   if (stored !== undefined && claim.net !== stored) {
     await claim.release();
     throw new ClusterError(

@@ -66,6 +66,7 @@ function statusText(report: Report): string {
     `Nodes      ${nodes.join(", ")}`,
     `Pods       ${pods}`,
     `Isolation  ${isolation}`,
+    ...(report.isSingleAddress ? ["Addresses  names for ports of 127.0.0.1"] : []),
     `State      ${home}`,
     ...(dashboard === undefined ? [] : [`Dashboard  ${dashboard}`]),
     ...(settings === undefined ? [] : [`Settings   ${settings}`]),

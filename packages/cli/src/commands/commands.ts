@@ -265,6 +265,13 @@ export const commands: readonly CommandRow[] = [
     run: async (call) => (await import("./shell.ts")).kubeconfig(call),
   },
   {
+    usage: "address <host:port>",
+    summary: "print where programs of this machine reach a port of a pod or a Service",
+    examples: ["curl http://$(coracle address 127.10.128.2:80)"],
+    json: true,
+    run: async (call, args) => (await import("./address.ts")).address(call, args),
+  },
+  {
     usage: "env",
     summary: "print the settings that a shell needs for kubectl and the systems' own commands",
     options: [

@@ -22,11 +22,11 @@ export async function doctor(
   const systems = await Promise.all(
     (name === undefined ? await systemNames() : [name]).map((each) => findSystem(each)),
   );
-  const isRunning = context === undefined && (await runningDaemon(home)) !== undefined;
+  const running = context === undefined ? await runningDaemon(home) : undefined;
   const findings: Finding[] = [];
   if (context === undefined)
-    findings.push(...judge(machineRules, await lookAtMachine(home, isRunning ? [] : await shownPorts(systems))));
-  if (context !== undefined || isRunning) {
+    findings.push(...judge(machineRules, await lookAtMachine(home, running ? [] : await shownPorts(systems), running)));
+  if (context !== undefined || running) {
     const kube = await connect(home, context);
     try {
       findings.push(...judge(clusterRules, await lookAtCluster(kube, systems, kubectlCommand({ home, context }))));

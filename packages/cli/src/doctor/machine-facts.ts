@@ -4,18 +4,29 @@ import { statfs } from "node:fs/promises";
 import { createServer } from "node:net";
 import { dirname } from "node:path";
 import { promisify } from "node:util";
+import { hasProc, isSingleAddress } from "@coracle/cluster/ports";
+import type { DaemonRecord } from "../daemon-record.ts";
+import { CliError } from "../errors.ts";
 import type { Home } from "../home.ts";
 import type { MachineFacts } from "./types.ts";
 
 const run = promisify(execFile);
 const PROGRAM_MS = 10_000;
 
-/** `shownPorts` are the ports on 127.0.0.1 on which the systems' load balancers also listen. */
-export async function lookAtMachine({ dir }: Home, shownPorts: readonly number[]): Promise<MachineFacts> {
-  const [kubectl, freeBytes, hasLoopbackRange, hasNamespaces, taken] = await Promise.all([
+/**
+ * `shownPorts` are the ports on 127.0.0.1 on which the systems' load balancers also listen. `running` is the record of
+ * the cluster, if one runs: it has decided about its addresses already.
+ */
+export async function lookAtMachine(
+  { dir }: Home,
+  shownPorts: readonly number[],
+  running?: DaemonRecord,
+): Promise<MachineFacts> {
+  const [kubectl, freeBytes, isSingle, hasLoopback, hasNamespaces, taken] = await Promise.all([
     said("kubectl", "version", "--client"),
     freeBytesOf(dir),
-    canListen("127.10.0.1", 0),
+    running ? running.isSingleAddress : isSingleAddress().catch(refuse),
+    canListen("127.0.0.1", 0),
     said("unshare", "--user", "--map-root-user", "--mount", "true").then((text) => text !== undefined),
     Promise.all(shownPorts.map(async (port) => ((await canListen("127.0.0.1", port)) ? [] : [port]))),
   ]);
@@ -26,10 +37,16 @@ export async function lookAtMachine({ dir }: Home, shownPorts: readonly number[]
     home: dir,
     freeBytes,
     freeMemoryBytes: process.availableMemory(),
-    hasLoopbackRange,
+    hasLoopbackRange: !isSingle,
+    hasLoopback,
+    hasProc,
     hasNamespaces,
-    takenPorts: taken.flat(),
+    takenPorts: hasLoopback ? taken.flat() : [],
   };
+}
+
+function refuse(cause: Error): never {
+  throw new CliError(cause.message, { cause });
 }
 
 const said = (program: string, ...args: readonly string[]): Promise<string | undefined> =>

@@ -54,22 +54,44 @@ export const machineRules: Readonly<Record<string, Rule<MachineFacts>>> = {
           },
         ]
       : [],
-  addresses: ({ hasLoopbackRange, platform }) =>
-    hasLoopbackRange
+  loopback: ({ hasLoopback, platform }) =>
+    hasLoopback
       ? []
       : [
           {
             level: "fault",
-            what: "programs can't listen on addresses such as 127.10.0.1",
-            means: "the embedded cluster gives each pod an address of its own there",
-            fix:
-              platform === "darwin"
-                ? "sudo ifconfig lo0 alias 127.10.0.1, and so on for each address"
-                : "ip address add 127.0.0.1/8 dev lo",
+            what: "programs can't listen on 127.0.0.1",
+            means: "the embedded cluster can't start",
+            fix: platform === "darwin" ? "sudo ifconfig lo0 127.0.0.1 up" : "sudo ip link set lo up",
           },
         ],
-  namespaces: ({ hasNamespaces, platform }) =>
-    hasNamespaces || platform !== "linux"
+  addresses: ({ hasLoopbackRange, hasLoopback }) =>
+    hasLoopbackRange || !hasLoopback
+      ? []
+      : [
+          {
+            level: "warning",
+            what: "the cluster has only 127.0.0.1, so addresses such as 127.10.0.1 are names for its ports",
+            means:
+              "all systems work. Programs that are not Node.js can't use these names, NetworkPolicies and partitions don't hold them back, and DNS faults can't be aimed at single pods",
+            fix: "use the addresses that coracle status shows; for others: coracle address HOST:PORT, in pods coracle-port",
+          },
+        ],
+  proc: ({ hasProc }) =>
+    hasProc
+      ? []
+      : [
+          {
+            level: "warning",
+            what: "this machine has no /proc",
+            means:
+              "all systems work. The CPU and memory of pods are not measured (kubectl top, autoscalers, OOMKilled), processes that leave their container's process group are not paused or ended with it, and disk faults of a single volume miss files that are open",
+            fix: "try these on Linux",
+          },
+        ],
+  // With a single address, the cluster uses no namespaces anyway.
+  namespaces: ({ hasNamespaces, hasLoopbackRange, platform }) =>
+    hasNamespaces || !hasLoopbackRange || platform !== "linux"
       ? []
       : [
           {
@@ -79,11 +101,11 @@ export const machineRules: Readonly<Record<string, Rule<MachineFacts>>> = {
             fix: "sudo sysctl -w kernel.unprivileged_userns_clone=1 user.max_user_namespaces=10000",
           },
         ],
-  ports: ({ takenPorts }) =>
+  ports: ({ takenPorts, platform }) =>
     takenPorts.map((port) => ({
       level: "warning" as const,
       what: `127.0.0.1:${port} is taken by another program`,
       means: "the system that has this port is reached at its own address only, which coracle status shows",
-      fix: `find the program: ss -ltnp 'sport = :${port}'`,
+      fix: `find the program: ${platform === "linux" ? `ss -ltnp 'sport = :${port}'` : `lsof -nP -iTCP:${port} -sTCP:LISTEN`}`,
     })),
 };

@@ -71,8 +71,11 @@ export interface MachineFacts {
   readonly home: string;
   readonly freeBytes: number;
   readonly freeMemoryBytes: number;
-  /** Whether programs can listen on addresses such as 127.10.0.1. */
+  /** Whether the cluster gives pods addresses such as 127.10.16.1, and not only names for ports of 127.0.0.1. */
   readonly hasLoopbackRange: boolean;
+  /** Whether programs can listen on 127.0.0.1. */
+  readonly hasLoopback: boolean;
+  readonly hasProc: boolean;
   readonly hasNamespaces: boolean;
   /** Ports on 127.0.0.1 that the systems would use, but that other programs already use. */
   readonly takenPorts: readonly number[];

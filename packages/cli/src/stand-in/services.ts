@@ -1,4 +1,5 @@
 /** The addresses at which this machine reaches a Service, for `minikube service`. */
+import { isTranslated, reach } from "@coracle/cluster/ports";
 import { isKubeError, type KubeClient, resource, resources } from "@coracle/kube";
 import type { Node } from "kubernetes-types/core/v1.js";
 import { CliError } from "../errors.ts";
@@ -13,7 +14,8 @@ export async function nodeAddress(kube: KubeClient, name?: string): Promise<stri
   const node = name === undefined ? items[0] : items.find(({ metadata }) => metadata?.name === name);
   const address = node?.status?.addresses?.find(({ type }) => type === "InternalIP")?.address;
   if (address === undefined) throw new CliError(`there is no node ${name ?? ""}`);
-  return address;
+  // Node ports are also served on 127.0.0.1.
+  return isTranslated(address) ? "127.0.0.1" : address;
 }
 
 export async function urlsOf(kube: KubeClient, namespace: string, name: string, scheme: string): Promise<string[]> {
@@ -26,8 +28,16 @@ export async function urlsOf(kube: KubeClient, namespace: string, name: string, 
   const node = ports.some(({ nodePort }) => nodePort) ? await nodeAddress(kube) : undefined;
   // The addresses of Services are this machine's own, so Services without node ports can be reached, too.
   const hosts = ports.flatMap(({ nodePort, port }) =>
-    nodePort ? [`${node}:${nodePort}`] : clusterIP && clusterIP !== "None" ? [`${clusterIP}:${port}`] : [],
+    nodePort
+      ? [{ host: node ?? "", port: nodePort }]
+      : clusterIP && clusterIP !== "None"
+        ? [{ host: clusterIP, port }]
+        : [],
   );
   if (hosts.length === 0) throw new CliError(`Service ${namespace}/${name} has no address of its own`);
-  return hosts.map((host) => `${scheme}://${host}`);
+  return hosts.map(({ host, port }) => {
+    const actual = reach(host, port);
+    if (!actual) throw new CliError(`Service ${namespace}/${name} has no ready pod for port ${port}`);
+    return `${scheme}://${actual.host}:${actual.port}`;
+  });
 }

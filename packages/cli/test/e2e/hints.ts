@@ -33,7 +33,10 @@ const plain = { PATH: process.env.PATH ?? "", KUBECONFIG: "", CORACLE_HOME: "" }
 export async function typeHints({ home, sh }: Installation, system: string): Promise<string> {
   const status = `CORACLE_HOME='${home}' ./coracle status ${system} --json`;
   const { tryNext, addresses }: Summary = JSON.parse((await sh(status, { env: plain })).stdout);
-  expect(addresses.map(({ host }) => host)).not.toContain("127.0.0.1");
+  // Only ports that the system has chosen are shown on 127.0.0.1.
+  expect(
+    addresses.filter(({ host, port, servicePort = port }) => host === "127.0.0.1" && port === servicePort),
+  ).toEqual([]);
   const { code, output } = await sh(`set -e\n${tryNext.join("\n")}`, { env: plain });
   expect([code, output]).toEqual([0, output]);
   return output;

@@ -4,6 +4,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
+import { joinNetwork } from "@coracle/cluster/ports";
 import { root } from "@coracle/testing";
 
 export interface Outcome {
@@ -32,6 +33,11 @@ export interface Installation {
   sh(line: string, options?: ShellOptions): Promise<Outcome>;
   /** Like `sh`, but rejects unless the exit code is 0. Resolves with stdout. */
   ok(line: string, options?: ShellOptions): Promise<string>;
+  /**
+   * Where other programs, such as redis-cli, reach a port of a pod or a Service. The test's own sockets can use the
+   * cluster's addresses as they are, on any machine.
+   */
+  reach(host: string, port: number): Promise<{ readonly host: string; readonly port: number }>;
   /** Stops the cluster and removes everything that it wrote. */
   remove(): Promise<void>;
 }
@@ -51,29 +57,39 @@ export const forgetfulDns = "dnsCacheSeconds: 0\n";
  */
 const net = 100 + 10 * Number(process.env.VITEST_POOL_ID ?? 0);
 
-/** `settings` is added to the cluster's config.yaml. */
-export async function install(settings = ""): Promise<Installation> {
+/** `settings` is added to the cluster's config.yaml, and `variables` to the environment of every command. */
+export async function install(settings = "", variables: Readonly<Record<string, string>> = {}): Promise<Installation> {
   await promisify(execFile)(process.execPath, [join(root, "scripts/prepare.mjs")]);
   const home = await mkdtemp(join(tmpdir(), "coracle-home-"));
   await writeFile(join(home, "config.yaml"), `net: ${net}\n${settings}`);
   const env = {
     ...process.env,
+    ...variables,
     CORACLE_HOME: home,
     KUBECONFIG: join(home, "kubeconfig"),
     PATH: [commands, process.env.PATH].join(delimiter),
   };
-  const sh = (line: string, options: ShellOptions = {}): Promise<Outcome> =>
-    shell(line, { ...options, env: { ...env, ...options.env } });
+  let leaveNetwork: (() => void) | undefined;
+  const sh = async (line: string, options: ShellOptions = {}): Promise<Outcome> => {
+    const outcome = await shell(line, { ...options, env: { ...env, ...options.env } });
+    // Any command may have started the cluster.
+    leaveNetwork?.();
+    leaveNetwork = joinNetwork(join(home, "cluster"));
+    return outcome;
+  };
+  const ok = async (line: string, options?: ShellOptions): Promise<string> => {
+    const { code, stdout, output } = await sh(line, options);
+    if (code !== 0) throw new TypeError(`${line}\nended with ${code}:\n${output}`);
+    return stdout;
+  };
   return {
     home,
     sh,
-    async ok(line, options) {
-      const { code, stdout, output } = await sh(line, options);
-      if (code !== 0) throw new TypeError(`${line}\nended with ${code}:\n${output}`);
-      return stdout;
-    },
+    ok,
+    reach: async (host, port) => JSON.parse(await ok(`coracle address ${host}:${port} --json`)),
     async remove() {
       await sh("coracle cluster delete --yes");
+      leaveNetwork?.();
       await rm(home, { recursive: true, force: true });
     },
   };

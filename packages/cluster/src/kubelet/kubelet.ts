@@ -28,7 +28,7 @@ import type { RunningContainer } from "./pod/running-container.ts";
 import { containersOf } from "./pod/state.ts";
 import { spawnExec } from "./process/exec.ts";
 import { freeze, thaw } from "./process/freeze.ts";
-import { bareID } from "./process/proc.ts";
+import { bareID, hasProc } from "./process/proc.ts";
 import type { ContainerUsage, ExecOptions, ExecSession, Kubelet, LogOptions, PodRef } from "./types.ts";
 import { UsageMeter } from "./usage.ts";
 
@@ -248,10 +248,11 @@ class PodRunner implements LocalKubelet {
   }
 
   async exec(pod: PodRef, options: ExecOptions, signal: AbortSignal): Promise<ExecSession> {
-    const { name } = this.#running(pod, options.container);
+    const { name, process } = this.#running(pod, options.container);
     const launch = await this.#worker(pod).runtime.enter(name, options.command);
     if (launch === undefined) throw new ContainerNotRunningError(name);
-    return spawnExec(launch, options, signal);
+    // Without /proc, the end of a container can't find the processes outside of its group.
+    return spawnExec(launch, options, hasProc ? signal : AbortSignal.any([signal, process.ended]));
   }
 
   async attach(pod: PodRef, options: Omit<ExecOptions, "command">, signal: AbortSignal): Promise<ExecSession> {
@@ -276,7 +277,7 @@ class PodRunner implements LocalKubelet {
 
   async usage(pod: PodRef): Promise<readonly ContainerUsage[] | undefined> {
     const worker = this.#find(pod);
-    if (worker === undefined || worker.runtime.containers.size === 0) return undefined;
+    if (!hasProc || worker === undefined || worker.runtime.containers.size === 0) return undefined;
     return this.#meter.measure(worker.runtime.containers.values());
   }
 

@@ -1,12 +1,14 @@
 /**
  * Claims a network 127.<net>.0.0/16 for a cluster. The claim is a listening socket. So it needs no file, works across
- * users and processes, and the kernel releases it however the process ends.
+ * users and processes, and the kernel releases it however the process ends. On a machine that doesn't have these
+ * addresses, they are only names that mean something within one cluster. Then they must only differ within a process.
  */
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { createServer, type Server } from "node:net";
 import { addressPlan } from "./addresses.ts";
 import { NetworkError, systemCode } from "./errors.ts";
+import { isTranslated } from "./ports/translate.ts";
 
 /** A port on the API server's address, different from the API's own. Nothing is served there. */
 const lockPort = 6440;
@@ -24,16 +26,25 @@ export interface NetworkClaim {
   release(): Promise<void>;
 }
 
+export interface ClaimOptions {
+  readonly preferred?: number | undefined;
+  /** Whether the addresses will be names for ports of 127.0.0.1. */
+  readonly isSingleAddress?: boolean;
+}
+
+/** The networks of this thread's clusters. */
+const claimed = new Set<number>();
+
 /**
  * Claims a network that no other cluster on this machine uses: `preferred` (default 10), or the next free one.
  * @throws NetworkError NoNetworkFree
  */
-export async function claimNetwork(options: { readonly preferred?: number } = {}): Promise<NetworkClaim> {
+export async function claimNetwork(options: ClaimOptions = {}): Promise<NetworkClaim> {
   const first = options.preferred ?? defaultNetwork;
   for (let offset = 0; offset < networks; offset++) {
     const net = 1 + ((first - 1 + offset) % networks);
-    const lock = await tryLock(net);
-    if (lock) return { net, dnsPort: await dnsPortOf(net), lock, release: () => close(lock) };
+    const claim = await tryClaim(net, options.isSingleAddress ?? false);
+    if (claim) return claim;
   }
   throw new NetworkError(
     "NoNetworkFree",
@@ -41,26 +52,29 @@ export async function claimNetwork(options: { readonly preferred?: number } = {}
   );
 }
 
-/** The listening socket that holds the claim. Undefined if another cluster has this network. */
-async function tryLock(net: number): Promise<Server | undefined> {
+/** Undefined if another cluster has this network. */
+async function tryClaim(net: number, isSingleAddress: boolean): Promise<NetworkClaim | undefined> {
   const { apiServer } = addressPlan(net);
+  if (claimed.has(net) || isTranslated(apiServer)) return undefined;
+  claimed.add(net);
   const lock = createServer((socket) => socket.destroy()).unref();
   try {
-    lock.listen({ host: apiServer, port: lockPort, exclusive: true });
-    await once(lock, "listening");
-    return lock;
+    await once(lock.listen({ host: apiServer, port: lockPort, exclusive: true }), "listening");
   } catch (error) {
-    if (systemCode(error) === "EADDRINUSE") return undefined;
-    throw cannotUse(apiServer, error);
+    if (!isSingleAddress || systemCode(error) !== "EADDRNOTAVAIL") {
+      claimed.delete(net);
+      if (systemCode(error) === "EADDRINUSE") return undefined;
+      const advice = "check that this process may listen on loopback";
+      throw new NetworkError("NoNetworkFree", `cannot listen on ${apiServer}: ${advice}`, error);
+    }
   }
-}
-
-function cannotUse(address: string, cause: unknown): NetworkError {
-  const advice =
-    systemCode(cause) === "EADDRNOTAVAIL"
-      ? "this system gives out loopback addresses one by one; add them as aliases of lo0 (ifconfig lo0 alias)"
-      : "check that this process may listen on loopback";
-  return new NetworkError("NoNetworkFree", `cannot listen on ${address}: ${advice}`, cause);
+  let released: Promise<void> | undefined;
+  return {
+    net,
+    lock,
+    dnsPort: isSingleAddress ? 53 : await dnsPortOf(net),
+    release: () => (released ??= close(lock).then(() => void claimed.delete(net))),
+  };
 }
 
 /** Ports below 1024 may require a privilege. The only reliable test is to bind one. */

@@ -1,3 +1,5 @@
+import type { PortMapLocation } from "./ports/port-map.ts";
+
 /**
  * The addresses of one cluster. Each cluster owns a network 127.<net>.0.0/16, so several clusters can run on one
  * machine. It contains: 127.<net>.0.1 API server, 127.<net>.0.10 DNS, 127.<net>.1.0/24 nodes,
@@ -6,6 +8,8 @@
  * .0 or .255 are not used.
  */
 export interface AddressPlan {
+  /** Only set if the addresses are names for ports of 127.0.0.1: where the map from names to ports is. */
+  readonly ports?: PortMapLocation;
   readonly apiServer: string;
   readonly dns: string;
   /** The UDP and TCP port of the DNS server: 53 if it is available, otherwise 5353. */

@@ -14,7 +14,8 @@ const script = 'read -r line || exec "$@"';
 
 /**
  * Starts the reaper of the cluster in `dir`, and returns the function that dismisses it. The reaper shares `lock`, the
- * claim of the cluster's network. So no other cluster gets these addresses while the pods still listen on them.
+ * claim of the cluster's network. So no other cluster gets these addresses while the pods still listen on them. A
+ * machine that does not have these addresses has no such claim.
  */
 export async function startReaper(dir: string, lock: Server): Promise<() => Promise<void>> {
   const command = [process.execPath, compiledPath(import.meta.url, "./reap.ts"), dir];
@@ -23,7 +24,7 @@ export async function startReaper(dir: string, lock: Server): Promise<() => Prom
     // Without the host program's NODE_OPTIONS, which may load its test tools or wait for a debugger.
     env: { PATH: process.env.PATH },
     detached: true,
-    stdio: ["pipe", "ignore", "ignore", descriptorOf(lock)],
+    stdio: ["pipe", "ignore", "ignore", lock.listening ? descriptorOf(lock) : "ignore"],
   });
   const exited = new Promise((resolve) => child.once("exit", resolve));
   await once(child, "spawn");

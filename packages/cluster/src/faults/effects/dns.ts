@@ -6,6 +6,7 @@ import { writeRefusal } from "../../network/dns/message.ts";
 import { canonical, rcodes } from "../../network/dns/resolve.ts";
 import type { DnsQuery } from "../../network/dns/responder.ts";
 import type { DnsRule } from "../dns-faults.ts";
+import { FaultError } from "../errors.ts";
 import { texts } from "../parameter.ts";
 import { isAimedAtPods, type PodTarget, podParameters, podsOf } from "../targets.ts";
 import type { FaultWorld, Injected } from "../types.ts";
@@ -36,6 +37,7 @@ export const refuseNames = (
 
 /** Answers from a zone that learns of every change `ageMs` late. This simulates a cache with that time to live. */
 export function staleAnswers(target: DnsTarget & { readonly ageMs: number }, world: FaultWorld): Injected {
+  requireAskers(target, world);
   const delayed = lateChanges(world.registry, world.clock, target.ageMs);
   const { zone, stop } = followCluster(delayed, world.plan);
   const injected = meet(target, world, (_, answer) => answer(zone));
@@ -80,7 +82,16 @@ function withId(reply: Buffer, id: number): Buffer {
   return copy;
 }
 
+function requireAskers(target: DnsTarget, { plan }: FaultWorld): void {
+  if (plan.ports === undefined || !isAimedAtPods(target)) return;
+  throw new FaultError(
+    "refused",
+    "With 127.0.0.1 as the only loopback address, DNS can't tell which pod asks. Name no pods; names can be chosen.",
+  );
+}
+
 function meet(target: DnsTarget, world: FaultWorld, strike: DnsRule["strike"]): Injected & { undo(): void } {
+  requireAskers(target, world);
   const isAsker = ({ asker }: DnsQuery): boolean =>
     !isAimedAtPods(target) || podsOf(world.registry, target).some(({ status }) => status?.podIP === asker);
   const undo = world.dns.add({ meets: (query) => isAsker(query) && isAbout(query, target.names), strike });

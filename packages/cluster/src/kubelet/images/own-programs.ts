@@ -12,6 +12,7 @@ import { findProgram } from "./find-program.ts";
  */
 const nodePrograms = [
   "agnhost",
+  "coracle-port",
   "echoserver",
   "http-echo",
   "httpd",
@@ -36,6 +37,27 @@ const addressed: Readonly<Record<string, string>> = {
   "redis-cli": 'case " $* " in *" -h "*|*" -u "*|*" -s "*) ;; *) set -- -h "$CORACLE_POD_IP" "$@";; esac',
 };
 
+/** The same where the cluster's addresses are names for ports of 127.0.0.1. */
+const translated: Readonly<Record<string, string>> = {
+  "redis-server": `port=6379 before=
+[ -f "$1" ] && port=$(awk 'BEGIN { port = 6379 } $1 == "port" { port = $2 } END { print port }' "$1")
+for word do [ "$before" = --port ] && port=$word; before=$word; done
+[ "$port" = 0 ] || port=$(coracle-port listen "$port" $$) || exit
+set -- "$@" --bind 127.0.0.1 --port "\${port#*:}" --protected-mode no`,
+  "redis-cli": `case " $* " in *" -u "*|*" -s "*|" --version "|" --help ") ;; *)
+host=$CORACLE_POD_IP port=6379 before=
+for word do
+  shift
+  case $before:$word in -h:*) host=$word;; -p:*) port=$word;; *:-h|*:-p) ;; *) set -- "$@" "$word";; esac
+  before=$word
+done
+at=$(coracle-port find "$host" "$port") || exit
+set -- -h "\${at%:*}" -p "\${at#*:}" "$@";; esac`,
+  kubectl: `if [ "\${KUBECONFIG#"\${CORACLE_PORTS%/live/ports}/pods/"}" != "$KUBECONFIG" ]; then
+at=$(coracle-port find "$KUBERNETES_SERVICE_HOST" "$KUBERNETES_SERVICE_PORT") || exit
+set -- --server "https://$at" "$@"; fi`,
+};
+
 /** Creates the programs in `folder` and returns it. */
 export function linkOwnPrograms(folder: string, hostPath: string): string {
   mkdirSync(folder, { recursive: true });
@@ -45,10 +67,10 @@ export function linkOwnPrograms(folder: string, hostPath: string): string {
   if (!findProgram("stress", hostPath)) writeScript(join(folder, "stress"), runOurs("stress"));
   const curl = findProgram("curl", hostPath);
   if (curl) writeScript(join(folder, "curl"), `${realCurl}=${quote(curl)} ${runOurs("curl")}`);
-  for (const [name, preparation] of Object.entries(addressed)) {
+  for (const [name, translation] of Object.entries(translated)) {
     const program = findProgram(name, hostPath);
-    if (program)
-      writeScript(join(folder, name), `[ "$CORACLE_POD_IP" ] && { ${preparation}\n}\nexec ${quote(program)} "$@"`);
+    const preparation = `if [ "$CORACLE_PORTS" ]; then\n${translation}\nelif [ "$CORACLE_POD_IP" ]; then\n${addressed[name] ?? ":"}\nfi`;
+    if (program) writeScript(join(folder, name), `${preparation}\nexec ${quote(program)} "$@"`);
   }
   // Without a UTS namespace, the real `hostname` would print the machine's name.
   const hostname = findProgram("hostname", hostPath) ?? "false";

@@ -23,6 +23,8 @@ export interface Exit {
 export interface ContainerProcess {
   readonly identity: ProcessIdentity;
   readonly exit: Promise<Exit>;
+  /** Aborts when the first process has ended. */
+  readonly ended: AbortSignal;
   /**
    * Only for containers with `stdin`. Absent after an adoption, since the pipe was lost with the cluster that held it.
    */
@@ -153,9 +155,12 @@ function hold(containerID: string, identity: ProcessIdentity, exit: Promise<Exit
   const below = isUnshare(identity.pid) ? treeOf(identity.pid)[1] : undefined;
   const first = below && identityOf(below.pid);
   const kill = (): void => signalGroup(identity, "SIGKILL");
+  const ending = new AbortController();
   return {
     identity,
+    ended: ending.signal,
     exit: exit.then(async (how) => {
+      ending.abort();
       kill();
       // unshare(1) can end before the namespace does. Wait for the namespace too, since ports and files must be free
       // when the exit is reported.

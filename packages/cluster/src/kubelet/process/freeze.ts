@@ -1,5 +1,5 @@
 /** Pauses and resumes all processes of a container. */
-import { processesOf, signal, statOf, treeOf } from "./proc.ts";
+import { hasProc, processesOf, signal, statOf, treeOf } from "./proc.ts";
 
 /**
  * Processes can fork while they are being paused, so they are searched again until no new ones are found, but at most
@@ -9,9 +9,10 @@ const maxLooks = 20;
 
 /**
  * Sends SIGSTOP to the process, to all its descendants, and to processes of the container that are no longer
- * descendants.
+ * descendants. Without /proc, only its process group can be found.
  */
 export function freeze(containerID: string, root: number): void {
+  if (!hasProc) return void signal(-root, "SIGSTOP");
   const stopped = new Set<number>();
   for (let look = 0; look < maxLooks; look++) {
     const moving = membersOf(containerID, root).filter((pid) => !stopped.has(pid));
@@ -25,6 +26,7 @@ export function freeze(containerID: string, root: number): void {
 
 /** Sends SIGCONT to the paused processes. */
 export function thaw(containerID: string, root: number): void {
+  if (!hasProc) signal(-root, "SIGCONT");
   for (const pid of membersOf(containerID, root)) if (statOf(pid)?.state === "T") signal(pid, "SIGCONT");
 }
 

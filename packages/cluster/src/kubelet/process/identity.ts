@@ -3,8 +3,8 @@
  * the kernel keeps, is compared.
  */
 import { execFileSync } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
-import { signal, statOf } from "./proc.ts";
+import { readFileSync } from "node:fs";
+import { hasProc, signal, statOf } from "./proc.ts";
 
 export interface ProcessIdentity {
   readonly pid: number;
@@ -17,7 +17,6 @@ export interface ProcessIdentity {
   readonly boot?: string;
 }
 
-const hasProc = existsSync("/proc/self/stat");
 const boot = hasProc ? bootID() : undefined;
 
 export function identityOf(pid: number): ProcessIdentity {
@@ -62,7 +61,7 @@ function bootID(): string | undefined {
 export function startDate(pid: number): string {
   const env = { PATH: process.env.PATH ?? "/usr/bin:/bin", LC_ALL: "C", TZ: "UTC0" };
   try {
-    return execFileSync("ps", ["-o", "lstart=", "-p", String(pid)], { env, encoding: "utf8" }).trim();
+    return execFileSync("ps", ["-o", "lstart=", "-p", String(pid)], { env, encoding: "utf8", stdio: "pipe" }).trim();
   } catch {
     return "";
   }

@@ -4,6 +4,8 @@
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 
+export const hasProc = existsSync(`/proc/${process.pid}/stat`);
+
 export interface ProcessStat {
   readonly pid: number;
   readonly parent: number;

@@ -6,6 +6,8 @@
 import { spawn } from "node:child_process";
 import dns from "node:dns";
 import { constants } from "node:os";
+import { localhost, PortMap } from "../../network/ports/port-map.ts";
+import { readSettings } from "../../network/preload/settings.ts";
 import { complain, type OwnProgram, realCurl } from "./types.ts";
 
 export const curl: OwnProgram = {
@@ -16,7 +18,8 @@ export const curl: OwnProgram = {
       return 127;
     }
     const more = await Promise.all(hostsOf(args).map(directions));
-    const podIp = process.env.CORACLE_POD_IP;
+    const { ports, podIp } = readSettings(process.env) ?? {};
+    if (ports) return await become(real, [...more.flatMap((each) => translated(new PortMap(ports), each)), ...args]);
     const isLocal = more.some((each) => each.startsWith("127.", each.lastIndexOf("::") + 2));
     const source = podIp !== undefined && isLocal ? ["--interface", podIp] : [];
     return await become(real, [...source, ...more.filter(Boolean).flatMap((each) => ["--connect-to", each]), ...args]);
@@ -57,6 +60,17 @@ async function directions(host: string): Promise<string> {
   } catch {
     return "";
   }
+}
+
+/**
+ * The options for a value of `directions` if addresses are names for ports of 127.0.0.1. The first option that matches
+ * counts, and the last one leads to port 0, which refuses every connection.
+ */
+function translated(map: PortMap, direction: string): string[] {
+  const [host = "", , address = ""] = direction.split(":");
+  if (!map.contains(address)) return direction ? ["--connect-to", direction] : [];
+  const open = map.namesAt("tcp", address).map((name) => `${name.port}:${localhost}:${map.portOf("tcp", name)}`);
+  return [...open, `:${localhost}:0`].flatMap((each) => ["--connect-to", `${host}:${each}`]);
 }
 
 function become(file: string, args: readonly string[]): Promise<number> {

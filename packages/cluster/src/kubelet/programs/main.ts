@@ -6,6 +6,7 @@ import { complain, type OwnProgram, UsageError } from "./types.ts";
 
 const programs: Readonly<Record<string, () => Promise<OwnProgram>>> = {
   agnhost: async () => (await import("./agnhost.ts")).agnhost,
+  "coracle-port": async () => (await import("./port.ts")).coraclePort,
   curl: async () => (await import("./curl.ts")).curl,
   echoserver: async () => (await import("./echo-servers.ts")).echoServer,
   "http-echo": async () => (await import("./echo-servers.ts")).httpEcho,

@@ -1,4 +1,5 @@
 /** Tracks the open TCP connections of this process, so that they can be closed when a new policy forbids them. */
+import { constants } from "node:os";
 import { SystemError } from "../errors.ts";
 import type { Flow } from "../policy/decide.ts";
 import type { PolicyGuard } from "./guard.ts";
@@ -62,4 +63,4 @@ export function ownerOf(handle: object | undefined): Owner | undefined {
 }
 
 /** The error that a program sees if the network loses its connection. */
-const connectionReset = (): SystemError => new SystemError("read", "ECONNRESET", -104);
+const connectionReset = (): SystemError => new SystemError("read", "ECONNRESET", -constants.errno.ECONNRESET);

@@ -10,7 +10,7 @@ import { compiledPath } from "../compiled.ts";
 import type { AddressPlan } from "../types.ts";
 
 export interface PodNetworkOptions {
-  readonly plan: Pick<AddressPlan, "dns" | "dnsPort" | "domain">;
+  readonly plan: Pick<AddressPlan, "dns" | "dnsPort" | "domain" | "ports">;
   readonly podIp: string;
   /** Only its namespace, host name, hostAliases and dnsConfig.searches are used. */
   readonly pod: Pod;
@@ -43,6 +43,7 @@ export function preloadEnvironment(options: PodNetworkOptions): Record<string, s
     CORACLE_HOSTS: JSON.stringify(hosts),
     ...(policyFile !== undefined && { CORACLE_NETWORK_POLICY: policyFile }),
     ...(faultsFile !== undefined && { CORACLE_FAULTS: faultsFile }),
+    ...(plan.ports && { CORACLE_PORTS: plan.ports.dir }),
   };
 }
 
@@ -56,6 +57,7 @@ function preloadFile(): string {
   const folders = [
     dirname(modules),
     join(dirname(modules), "../policy"),
+    join(dirname(modules), "../ports"),
     join(dirname(modules), "../../faults/preload"),
   ];
   const newest = Math.max(...folders.filter(existsSync).flatMap(filesOf).map(changedAt));

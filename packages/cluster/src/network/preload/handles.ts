@@ -7,7 +7,10 @@
  * families. Wrapping `net.connect` and `Server.listen` was rejected, because localAddress would have to be chosen
  * before the name is resolved.
  */
+import dgram from "node:dgram";
+import net from "node:net";
 import { NetworkError } from "../errors.ts";
+import type { Address } from "../proxy/messages.ts";
 
 /** The methods of a handle that take an address. All return 0 or a negative libuv error. */
 export interface Handle {
@@ -15,6 +18,33 @@ export interface Handle {
   bind6(address: string, port: number, flags?: number): number;
   connect(...args: unknown[]): number;
   connect6(...args: unknown[]): number;
+  getsockname(into: object): number;
+  getpeername(into: object): number;
+  close(...args: unknown[]): unknown;
+}
+
+export interface TcpHandle extends Handle {
+  listen(backlog: number): number;
+  /** Closes the connection with RST. */
+  reset(...args: unknown[]): unknown;
+  onconnection(status: number, client?: TcpHandle): void;
+}
+
+export interface ConnectRequest {
+  oncomplete(status: number, handle: unknown, request: ConnectRequest, readable: boolean, writable: boolean): void;
+}
+
+/**
+ * `send` takes (request, buffers, count, port, address, hasCallback). On a connected socket, it takes (request,
+ * buffers, count, hasCallback).
+ */
+export interface UdpHandle extends Handle {
+  send(...args: unknown[]): number;
+  send6(...args: unknown[]): number;
+  disconnect(): number;
+  recvStart(): number;
+  /** A negative size is an error. */
+  onmessage: (size: number, handle: UdpHandle, bytes?: Buffer, sender?: Address) => void;
 }
 
 const unspecified = new Set(["", "0.0.0.0", "::"]);
@@ -49,7 +79,33 @@ export function patchBind(prototype: Handle, podIp: string): WeakSet<Handle> {
   return bound;
 }
 
-export function checkedPrototype(handle: unknown, methods: readonly string[]): object {
+/** What a handle returns if a datagram was sent immediately: its size plus one. */
+export function lost([, buffers]: readonly unknown[]): number {
+  const parts = Array.isArray(buffers) ? buffers : [];
+  return parts.reduce((sum: number, part: { length: number }) => sum + part.length, 1);
+}
+
+const addressMethods = ["bind", "bind6", "connect", "connect6", "getsockname", "getpeername", "close"];
+
+export function tcpPrototype(): TcpHandle {
+  const create: unknown = "_createServerHandle" in net ? net._createServerHandle : undefined;
+  const handle: unknown = typeof create === "function" ? create("127.0.0.1", 0, 4) : undefined;
+  const prototype = checkedPrototype(handle, [...addressMethods, "listen", "reset"]);
+  (handle as TcpHandle).close();
+  return prototype as TcpHandle;
+}
+
+export function udpPrototype(): UdpHandle {
+  const socket = dgram.createSocket("udp4");
+  const key = Object.getOwnPropertySymbols(socket).find(({ description }) => description === "state symbol");
+  const state: unknown = key && Reflect.get(socket, key);
+  const handle: unknown = typeof state === "object" && state !== null && "handle" in state ? state.handle : undefined;
+  const prototype = checkedPrototype(handle, [...addressMethods, "send", "send6", "disconnect", "recvStart"]);
+  socket.close();
+  return prototype as UdpHandle;
+}
+
+function checkedPrototype(handle: unknown, methods: readonly string[]): object {
   const prototype: unknown = typeof handle === "object" && handle !== null ? Object.getPrototypeOf(handle) : undefined;
   if (
     typeof prototype === "object" &&

@@ -3,6 +3,7 @@
  * Resolvers.
  */
 import dns from "node:dns";
+import { localhost, PortMap } from "../ports/port-map.ts";
 import { createLookup, type Lookup, type LookupAddress, type LookupOptions } from "./lookup.ts";
 import type { Settings } from "./settings.ts";
 
@@ -58,17 +59,30 @@ interface ServerSettings {
 
 /**
  * A Resolver class that asks the cluster's DNS server. It sends from the pod's address, so that the server knows which
- * pod asks.
+ * pod asks. That is not possible if the address is a name, since resolvers have sockets that the preload can't reach.
  */
-function podResolver<C extends new (...args: never[]) => ServerSettings>(Base: C, { dns: server, podIp }: Settings): C {
+function podResolver<C extends new (...args: never[]) => ServerSettings>(Base: C, settings: Settings): C {
+  const { dns: server, podIp, ports } = settings;
   return new Proxy(Base, {
     construct(target, args, newTarget) {
       const resolver: ServerSettings = Reflect.construct(target, args, newTarget);
+      if (ports) translateServers(resolver, new PortMap(ports));
+      else resolver.setLocalAddress(podIp);
       resolver.setServers([server]);
-      resolver.setLocalAddress(podIp);
       return resolver;
     },
   });
+}
+
+/** A server that is not listening is expected at its former port, since a resolver is only told its servers once. */
+function translateServers(resolver: ServerSettings, map: PortMap): void {
+  const { setServers } = resolver;
+  const actual = (server: string): string => {
+    const [address = "", port = "53"] = server.split(":");
+    const listener = map.contains(address) ? map.listener("udp", { address, port: Number(port) }) : undefined;
+    return listener ? `${localhost}:${listener.port}` : server;
+  };
+  resolver.setServers = (servers) => setServers.call(resolver, servers.map(actual));
 }
 
 function forwarding(resolver: () => dns.Resolver | dns.promises.Resolver): Record<string, unknown> {

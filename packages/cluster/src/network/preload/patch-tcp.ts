@@ -1,24 +1,12 @@
 /** TCP in pods; see handles.ts. */
-import net from "node:net";
+import { constants } from "node:os";
 import type { Flow } from "../policy/decide.ts";
 import { Connections, ownerOf } from "./connections.ts";
 import type { PolicyGuard } from "./guard.ts";
-import { checkedPrototype, type Handle, ownTarget, patchBind } from "./handles.ts";
-
-interface TcpHandle extends Handle {
-  listen(backlog: number): number;
-  getpeername(into: object): number;
-  getsockname(into: object): number;
-  close(): void;
-  onconnection(status: number, client?: TcpHandle): void;
-}
-
-interface ConnectRequest {
-  oncomplete(status: number, handle: unknown, request: ConnectRequest, readable: boolean, writable: boolean): void;
-}
+import { type ConnectRequest, type Handle, ownTarget, patchBind, type TcpHandle, tcpPrototype } from "./handles.ts";
 
 /** libuv's error code for a timeout. */
-const timedOut = -110;
+const timedOut = -constants.errno.ETIMEDOUT;
 
 export function patchTcp(podIp: string, guard: PolicyGuard): void {
   const prototype = tcpPrototype();
@@ -84,25 +72,4 @@ function drop(handle: Handle, request: ConnectRequest): number {
     if (isOver) request.oncomplete(timedOut, handle, request, true, true);
   }, checkMs);
   return 0;
-}
-
-function tcpPrototype(): TcpHandle {
-  const create: unknown = "_createServerHandle" in net ? net._createServerHandle : undefined;
-  const handle: unknown = typeof create === "function" ? create("127.0.0.1", 0, 4) : undefined;
-  const prototype = checkedPrototype(handle, [
-    "bind",
-    "bind6",
-    "connect",
-    "connect6",
-    "listen",
-    "getpeername",
-    "getsockname",
-  ]);
-  closeHandle(handle);
-  return prototype as TcpHandle;
-}
-
-function closeHandle(handle: unknown): void {
-  if (typeof handle === "object" && handle !== null && "close" in handle && typeof handle.close === "function")
-    handle.close();
 }

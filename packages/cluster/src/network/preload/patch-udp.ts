@@ -1,32 +1,13 @@
 /** UDP in pods; see handles.ts. */
-import dgram from "node:dgram";
+import type { Address } from "../proxy/messages.ts";
 import { Conversations } from "./conversations.ts";
 import type { PolicyGuard } from "./guard.ts";
-import { checkedPrototype, type Handle, ownAddress, ownTarget, patchBind } from "./handles.ts";
-
-interface Sender {
-  readonly address: string;
-  readonly port: number;
-}
-
-type OnMessage = (size: number, handle: UdpHandle, bytes: Buffer | undefined, sender: Sender | undefined) => void;
-
-/**
- * `send` takes (request, buffers, count, port, address, hasCallback). On a connected socket, it takes (request,
- * buffers, count, hasCallback).
- */
-interface UdpHandle extends Handle {
-  send(...args: unknown[]): number;
-  send6(...args: unknown[]): number;
-  recvStart(): number;
-  getsockname(into: object): number;
-  onmessage: OnMessage;
-}
+import { lost, ownAddress, ownTarget, patchBind, type UdpHandle, udpPrototype } from "./handles.ts";
 
 export function patchUdp(podIp: string, guard: PolicyGuard): void {
   const prototype = udpPrototype();
   const conversations = new Conversations(guard);
-  const connected = new WeakMap<UdpHandle, Sender>();
+  const connected = new WeakMap<UdpHandle, Address>();
   patchBind(prototype, podIp);
   const { connect, connect6, send, send6, recvStart } = prototype;
   const isSent = (handle: UdpHandle, args: readonly unknown[]): boolean => {
@@ -63,25 +44,8 @@ export function patchUdp(podIp: string, guard: PolicyGuard): void {
   });
 }
 
-/** What a handle returns if a datagram was sent immediately: its size plus one. */
-function lost([, buffers]: readonly unknown[]): number {
-  const parts = Array.isArray(buffers) ? buffers : [];
-  return parts.reduce((sum: number, part: { length: number }) => sum + part.length, 1);
-}
-
 function withTarget(args: unknown[], podIp: string): unknown[] {
   const address = args[4];
   const own = typeof address === "string" ? ownAddress(address, podIp) : undefined;
   return own ? args.with(4, own) : args;
-}
-
-function udpPrototype(): UdpHandle {
-  const socket = dgram.createSocket("udp4");
-  const key = Object.getOwnPropertySymbols(socket).find(({ description }) => description === "state symbol");
-  const state: unknown = key && Reflect.get(socket, key);
-  const handle: unknown = typeof state === "object" && state !== null && "handle" in state ? state.handle : undefined;
-  const methods = ["bind", "bind6", "connect", "connect6", "send", "send6", "recvStart", "getsockname"];
-  const prototype = checkedPrototype(handle, methods);
-  socket.close();
-  return prototype as UdpHandle;
 }

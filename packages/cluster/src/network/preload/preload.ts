@@ -5,6 +5,7 @@
  */
 import { syncBuiltinESMExports } from "node:module";
 import { installFaults } from "../../faults/preload/install.ts";
+import { translate } from "../ports/translate.ts";
 import { followPolicy } from "./guard.ts";
 import { patchDns } from "./patch-dns.ts";
 import { patchTcp } from "./patch-tcp.ts";
@@ -13,6 +14,7 @@ import { readSettings } from "./settings.ts";
 
 const settings = readSettings(process.env);
 if (settings) {
+  if (settings.ports) translate(settings.ports);
   patchDns(settings);
   const guard = followPolicy(settings.policyFile, settings.podIp);
   patchTcp(settings.podIp, guard);

@@ -2,6 +2,7 @@
  * Reads the preload's environment variables. Has no imports, since every module makes the start of every Node.js
  * process in a pod slower.
  */
+import type { PortMapLocation } from "../ports/port-map.ts";
 
 export interface Settings {
   readonly podIp: string;
@@ -13,6 +14,8 @@ export interface Settings {
   readonly hosts: ReadonlyMap<string, string>;
   readonly policyFile: string | undefined;
   readonly faultsFile: string | undefined;
+  /** Only set if the cluster's addresses are names for ports of 127.0.0.1. */
+  readonly ports: PortMapLocation | undefined;
 }
 
 /** Undefined outside of a pod. The preload then changes nothing. */
@@ -27,6 +30,7 @@ export function readSettings(env: Readonly<Record<string, string | undefined>>):
     hosts: readHosts(env.CORACLE_HOSTS),
     policyFile: env.CORACLE_NETWORK_POLICY || undefined,
     faultsFile: env.CORACLE_FAULTS || undefined,
+    ports: env.CORACLE_PORTS ? { dir: env.CORACLE_PORTS, net: Number(dns.split(".")[1]) } : undefined,
   };
 }
 

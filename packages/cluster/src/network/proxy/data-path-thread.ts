@@ -3,6 +3,7 @@ import { Worker } from "node:worker_threads";
 import { compiledFile } from "../compiled.ts";
 import { NetworkError } from "../errors.ts";
 import type { IngressTable, SiteReport } from "../ingress/types.ts";
+import type { PortMapLocation } from "../ports/port-map.ts";
 import type { FromWorker, ProxyRow, ToWorker } from "./messages.ts";
 
 export interface DataPathThread {
@@ -19,6 +20,7 @@ export interface DataPathThread {
 }
 
 export interface DataPathThreadOptions {
+  readonly ports?: PortMapLocation | undefined;
   onRefused(refusal: Extract<FromWorker, { type: "refused" }>): void;
   /** Called if the thread ends unexpectedly. */
   onFailure(error: NetworkError): void;
@@ -26,8 +28,8 @@ export interface DataPathThreadOptions {
 
 const advice = "Services and Ingress do not work until the cluster is started again";
 
-export function startDataPathThread({ onRefused, onFailure }: DataPathThreadOptions): DataPathThread {
-  const worker = new Worker(compiledFile(import.meta.url, "./worker.ts"), { name: "service-proxy" });
+export function startDataPathThread({ ports, onRefused, onFailure }: DataPathThreadOptions): DataPathThread {
+  const worker = new Worker(compiledFile(import.meta.url, "./worker.ts"), { name: "service-proxy", workerData: ports });
   const say = (message: ToWorker): void => worker.postMessage(message);
   const waiting = new Map<number, () => void>();
   let hearSite = (_report: SiteReport): void => {};

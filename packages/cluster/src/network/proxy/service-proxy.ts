@@ -10,7 +10,7 @@ import { TableKeeper } from "./table-keeper.ts";
 
 export interface ServiceProxyOptions {
   readonly registry: Pick<Registry, "get" | "modify" | "subscribe">;
-  readonly plan: Pick<AddressPlan, "loadBalancers">;
+  readonly plan: Pick<AddressPlan, "loadBalancers" | "ports">;
   /** Whether LoadBalancer Services are also served on 127.0.0.1 with their own port, if that is free. */
   readonly loopbackLoadBalancer: boolean;
   /** Records events about ports that are in use. If absent, they are not reported. */
@@ -29,7 +29,11 @@ export interface ServiceProxy {
 export async function startServiceProxy(options: ServiceProxyOptions): Promise<ServiceProxy> {
   const { registry, plan, onFailure = reportError } = options;
   const report = reporter(options);
-  const thread = startDataPathThread({ onFailure, onRefused: (refusal) => reportRefusal(refusal, report) });
+  const thread = startDataPathThread({
+    ports: plan.ports,
+    onFailure,
+    onRefused: (refusal) => reportRefusal(refusal, report),
+  });
   const balancers = new LoadBalancers(registry, plan.loadBalancers, report);
   const keeper = new TableKeeper(options.loopbackLoadBalancer, thread.change);
   const unfollow = keeper.follow(registry, (change) => balancers.observe(change));

@@ -3,9 +3,11 @@
  * and vice versa.
  */
 
-import { parentPort } from "node:worker_threads";
+import { parentPort, workerData } from "node:worker_threads";
 import { reportError } from "../../machinery/background.ts";
 import { Gateway } from "../ingress/gateway/gateway.ts";
+import type { PortMapLocation } from "../ports/port-map.ts";
+import { translate } from "../ports/translate.ts";
 import { DataPath } from "./data-path.ts";
 import type { FromWorker, ToWorker } from "./messages.ts";
 
@@ -13,6 +15,7 @@ const port = parentPort;
 if (port) {
   // This handler sees only the errors of this thread. One failed connection must not end all Services.
   process.on("uncaughtException", reportError);
+  if (workerData) translate(workerData as PortMapLocation);
   const say = (message: FromWorker): void => port.postMessage(message);
   const path = new DataPath(say);
   const gateway = new Gateway((report) => say({ type: "site", report }));

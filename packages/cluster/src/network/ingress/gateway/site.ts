@@ -1,6 +1,7 @@
 /** One address for Ingresses, with its listeners, routes and certificates. */
 import { createServer, type Server, type ServerOptions } from "node:http";
 import { createServer as createSecureServer, Server as SecureServer } from "node:https";
+import { actualAddress } from "../../ports/translate.ts";
 import type { IngressSite } from "../types.ts";
 import { forward } from "./forward.ts";
 import { type Gate, route } from "./gate.ts";
@@ -66,7 +67,8 @@ export class Site {
       if (isOpen && this.#isClosed) server.close();
       if (!isOpen || this.#isClosed) continue;
       this.#servers.push(server);
-      return `${scheme}://${host}${port === ports[scheme][0] ? "" : `:${port}`}`;
+      const actual = actualAddress({ address: host, port }) ?? { address: host, port };
+      return `${scheme}://${actual.address}${actual.port === ports[scheme][0] ? "" : `:${actual.port}`}`;
     }
     return undefined;
   }

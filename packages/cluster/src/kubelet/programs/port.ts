@@ -1,0 +1,56 @@
+/**
+ * `coracle-port`, for programs that are not Node.js. Where the cluster's addresses are names for ports of 127.0.0.1,
+ * nothing translates their sockets, so they must be given the actual address. Elsewhere the address stays the same.
+ */
+import dns from "node:dns";
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
+import { localhost, PortMap } from "../../network/ports/port-map.ts";
+import { readSettings } from "../../network/preload/settings.ts";
+import type { Address } from "../../network/proxy/messages.ts";
+import { type OwnProgram, say, UsageError } from "./types.ts";
+
+const usage = "usage: coracle-port listen PORT PID, or coracle-port find HOST PORT. Both print ADDRESS:PORT";
+
+export const coraclePort: OwnProgram = {
+  async run([verb, first = "", second = "", ...rest]) {
+    const settings = readSettings(process.env);
+    if (!settings) throw new UsageError("this only works in a pod");
+    if (rest.length > 0 || (verb !== "listen" && verb !== "find")) throw new UsageError(usage);
+    const map = settings.ports && new PortMap(settings.ports);
+    const { address, port } =
+      verb === "listen"
+        ? await reserve(map, { address: settings.podIp, port: whole(first, 65_535) }, whole(second, 2 ** 31))
+        : await find(map, first === localhost ? settings.podIp : first, whole(second, 65_535));
+    say(`${address}:${port}`);
+    return 0;
+  },
+};
+
+function whole(text: string, max: number): number {
+  if (!/^[1-9]\d*$/.test(text) || Number(text) > max) throw new UsageError(usage);
+  return Number(text);
+}
+
+/** The name leads to the returned address for as long as the process `pid` runs. */
+async function reserve(map: PortMap | undefined, name: Address, pid: number): Promise<Address> {
+  if (!map) return name;
+  if (map.listener("tcp", name)?.isOpen) throw new UsageError(`port ${name.port} of this pod is in use`);
+  // If the system chooses the port, a name has the same one as its socket.
+  const probe = createServer().listen(0);
+  await once(probe, "listening");
+  const { port } = probe.address() as AddressInfo;
+  probe.close();
+  map.open("tcp", name, port, pid);
+  return { address: localhost, port };
+}
+
+async function find(map: PortMap | undefined, host: string, port: number): Promise<Address> {
+  const { address } = await dns.promises.lookup(host, { family: 4 }).catch(() => {
+    throw new UsageError(`${host} is not known`);
+  });
+  if (!map?.contains(address)) return { address, port };
+  const actual = map.portOf("tcp", { address, port });
+  if (actual === undefined) throw new UsageError(`nothing listens at ${host}:${port}`);
+  return { address: localhost, port: actual };
+}

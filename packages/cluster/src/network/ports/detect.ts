@@ -1,0 +1,36 @@
+/** Decides whether a cluster gets loopback addresses of its own, or names for ports of 127.0.0.1. */
+import { once } from "node:events";
+import { createServer } from "node:net";
+import { NetworkError, systemCode } from "../errors.ts";
+
+export const singleAddressVariable = "CORACLE_SINGLE_ADDRESS";
+
+/** No cluster has this address. So nobody has added it as an alias, and it is never a name. */
+const anyLoopbackAddress = "127.255.77.1";
+
+/**
+ * Whether 127.0.0.1 is the only loopback address of this machine, or the environment asks to act as if it were.
+ * @throws NetworkError InvalidNetwork for an unknown value of the variable
+ */
+export async function isSingleAddress(env: NodeJS.ProcessEnv = process.env): Promise<boolean> {
+  const value = env[singleAddressVariable] ?? "";
+  if (value === "1") return true;
+  if (value !== "" && value !== "0")
+    throw new NetworkError(
+      "InvalidNetwork",
+      `${singleAddressVariable} is "${value}". Set it to 1 to use only 127.0.0.1, or unset it.`,
+    );
+  return !(await hasLoopbackRange());
+}
+
+async function hasLoopbackRange(): Promise<boolean> {
+  const probe = createServer();
+  try {
+    await once(probe.listen({ host: anyLoopbackAddress, port: 0, exclusive: true }), "listening");
+    return true;
+  } catch (error) {
+    return systemCode(error) !== "EADDRNOTAVAIL";
+  } finally {
+    probe.close();
+  }
+}

@@ -1,0 +1,33 @@
+/** The cluster's side of its port map: it uses the map, and removes what ended processes leave in it. */
+import type { Registry } from "../../machinery/types.ts";
+import type { AddressPlan } from "../types.ts";
+import { freePort } from "./free-port.ts";
+import { PortMap, type PortMapLocation } from "./port-map.ts";
+import { translate } from "./translate.ts";
+
+const sweepMs = 10_000;
+
+/**
+ * Translates the sockets of this thread from now on. The links of an earlier run are kept: its pods may still be
+ * running, and the API and the Services get their former ports again. Returns the function that ends this.
+ */
+export async function keepPortMap(
+  location: PortMapLocation,
+  plan: Pick<AddressPlan, "dns" | "dnsPort" | "pods">,
+  registry: Pick<Registry, "list">,
+): Promise<() => void> {
+  const map = new PortMap(location);
+  // Resolvers use one port for UDP and TCP.
+  const dns = { address: plan.dns, port: plan.dnsPort };
+  const dnsPort = await freePort(map.listener("udp", dns)?.port);
+  for (const protocol of ["udp", "tcp"] as const) map.prefer(protocol, dns, dnsPort);
+  const sweeping = setInterval(() => {
+    const ofPods = new Set(registry.list("pods").map(({ status }) => status?.podIP));
+    map.sweep((address) => ofPods.has(address) || !plan.pods.contains(address));
+  }, sweepMs).unref();
+  const leave = translate(location);
+  return () => {
+    clearInterval(sweeping);
+    leave();
+  };
+}

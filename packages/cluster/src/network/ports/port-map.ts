@@ -1,0 +1,181 @@
+/**
+ * Where 127.0.0.1 is the only loopback address, the addresses of a cluster are names for ports of 127.0.0.1. This map
+ * says which port each name stands for. All processes of the cluster share it.
+ *
+ * It is a folder of symbolic links, whose targets are values and not paths. A link is written and read with one system
+ * call each, and is never incomplete. So a socket's `listen` and `connect`, which can't wait for anything, can use it,
+ * and no process has a copy that could be out of date.
+ *
+ *     tcp-127.10.16.1:5555  ->  41234 812              process 812 listens on 127.0.0.1:41234 under that name
+ *     tcp-127.10.128.7:80   ->  41240 0                nobody listens now; this port is tried first the next time
+ *     from-tcp-50001-41234  ->  127.10.16.2:50001 815  the name of the client that connects from port 50001 to 41234
+ *     from-udp-50002        ->  127.10.16.2:53 815     the name of the sender of datagrams from port 50002
+ *
+ * A process that is killed leaves its links behind, so a link only counts while its process runs.
+ */
+import fs from "node:fs";
+import { systemCode } from "../errors.ts";
+import type { Address } from "../proxy/messages.ts";
+
+// Copied before the preload wraps them: a pod whose disk fails on purpose must keep its network.
+const { readdirSync, readlinkSync, renameSync, symlinkSync, unlinkSync } = fs;
+
+export const localhost = "127.0.0.1";
+
+/** The map of the cluster in `clusterDir`. The folder only exists if the cluster's addresses are names. */
+export const portsFolder = (clusterDir: string): string => `${clusterDir}/live/ports`;
+
+export type Protocol = "tcp" | "udp";
+
+/** What a process needs to open the map. */
+export interface PortMapLocation {
+  readonly dir: string;
+  /** The names are the addresses of 127.<net>.0.0/16. */
+  readonly net: number;
+}
+
+export interface Listener {
+  /** The port of 127.0.0.1. */
+  readonly port: number;
+  /** False if it only was the port of an earlier listener. */
+  readonly isOpen: boolean;
+}
+
+/** The ports of 127.0.0.1 that identify a sender: of a TCP connection both, of a UDP socket its own. */
+export type Source = `tcp-${number}-${number}` | `udp-${number}`;
+
+const nobody = 0;
+
+export class PortMap {
+  readonly location: PortMapLocation;
+  readonly #prefix: string;
+
+  constructor(location: PortMapLocation) {
+    this.location = location;
+    this.#prefix = `127.${location.net}.`;
+  }
+
+  contains(address: string): boolean {
+    return address.startsWith(this.#prefix);
+  }
+
+  listener(protocol: Protocol, name: Address): Listener | undefined {
+    const link = this.#read(keyOf(protocol, name));
+    return link && { port: Number(link.value), isOpen: isRunning(link.pid) };
+  }
+
+  /**
+   * The port of 127.0.0.1 to which traffic for `name` goes. Undefined if nobody listens. Every node is this machine, so
+   * a node's address also leads to the machine's own programs.
+   */
+  portOf(protocol: Protocol, name: Address): number | undefined {
+    const listener = this.listener(protocol, name);
+    if (listener?.isOpen) return listener.port;
+    return name.address.startsWith(`${this.#prefix}1.`) ? name.port : undefined;
+  }
+
+  /** All names of `address` that have a listener. */
+  namesAt(protocol: Protocol, address: string): Address[] {
+    return this.#keys()
+      .filter((key) => key.startsWith(`${protocol}-${address}:`))
+      .map((key) => parseAddress(key.slice(protocol.length + 1)))
+      .filter((name) => this.listener(protocol, name)?.isOpen);
+  }
+
+  open(protocol: Protocol, name: Address, port: number, pid = process.pid): void {
+    this.#write(keyOf(protocol, name), port, pid);
+  }
+
+  /** Makes `port` the first choice of the next listener. */
+  prefer(protocol: Protocol, name: Address, port: number): void {
+    this.#write(keyOf(protocol, name), port, nobody);
+  }
+
+  /** Never throws. The port is remembered, unless the system also chose the port of the name. */
+  close(protocol: Protocol, name: Address, port: number): void {
+    if (this.listener(protocol, name)?.port !== port) return;
+    try {
+      if (name.port === port) this.#remove(keyOf(protocol, name));
+      else this.prefer(protocol, name, port);
+    } catch {
+      // The disk is full, or the cluster's folder is gone. Removing needs no space.
+      this.#remove(keyOf(protocol, name));
+    }
+  }
+
+  /** Undefined for programs outside of the cluster. */
+  sender(source: Source): Address | undefined {
+    const link = this.#read(`from-${source}`);
+    return link && isRunning(link.pid) ? parseAddress(link.value) : undefined;
+  }
+
+  addSender(source: Source, { address, port }: Address): void {
+    this.#write(`from-${source}`, `${address}:${port}`, process.pid);
+  }
+
+  removeSender(source: Source): void {
+    this.#remove(`from-${source}`);
+  }
+
+  /** Removes what ended processes have left, except the ports of the addresses that may get a listener again. */
+  sweep(isInUse: (address: string) => boolean): void {
+    for (const key of this.#keys()) {
+      const address = /^(?:tcp|udp)-([\d.]+):\d+$/.exec(key)?.[1];
+      if (address !== undefined && isInUse(address)) continue;
+      if (!isRunning(this.#read(key)?.pid ?? process.pid)) this.#remove(key);
+    }
+  }
+
+  #keys(): string[] {
+    try {
+      return readdirSync(this.location.dir);
+    } catch {
+      return [];
+    }
+  }
+
+  #read(key: string): { readonly value: string; readonly pid: number } | undefined {
+    try {
+      const [value = "", pid] = readlinkSync(`${this.location.dir}/${key}`).split(" ");
+      return { value, pid: Number(pid) };
+    } catch {
+      return undefined;
+    }
+  }
+
+  #write(key: string, value: string | number, pid: number): void {
+    const path = `${this.location.dir}/${key}`;
+    try {
+      symlinkSync(`${value} ${pid}`, path);
+    } catch (error) {
+      if (systemCode(error) !== "EEXIST") throw error;
+      const fresh = `${path}.${Math.random().toString(36).slice(2)}`;
+      symlinkSync(`${value} ${pid}`, fresh);
+      renameSync(fresh, path);
+    }
+  }
+
+  #remove(key: string): void {
+    try {
+      unlinkSync(`${this.location.dir}/${key}`);
+    } catch {
+      // It is gone already.
+    }
+  }
+}
+
+const keyOf = (protocol: Protocol, { address, port }: Address): string => `${protocol}-${address}:${port}`;
+
+function parseAddress(text: string): Address {
+  const [address = "", port] = text.split(":");
+  return { address, port: Number(port) };
+}
+
+/** All processes of a cluster belong to one user. So a process that may not be signalled has only reused the pid. */
+function isRunning(pid: number): boolean {
+  try {
+    return pid > nobody && process.kill(pid, 0);
+  } catch {
+    return false;
+  }
+}

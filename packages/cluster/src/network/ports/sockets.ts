@@ -1,0 +1,57 @@
+/** What the translations of TCP and UDP have in common. */
+import { constants } from "node:os";
+import type { Address } from "../proxy/messages.ts";
+import type { Listener, PortMap } from "./port-map.ts";
+
+/** The map that contains an address. Undefined for addresses that are not names. */
+export type FindMap = (address: string) => PortMap | undefined;
+
+/** A socket that was bound to a name. */
+export interface Binding {
+  readonly map: PortMap;
+  readonly name: Address;
+  /** Its port of 127.0.0.1. */
+  readonly port: number;
+}
+
+/** Handles report errors as libuv does. The numbers differ between systems. */
+export const addressInUse = -constants.errno.EADDRINUSE;
+export const connectionRefused = -constants.errno.ECONNREFUSED;
+
+/**
+ * The port to bind for a name: the one that it had before, so that addresses which users have copied stay valid, or
+ * else 0, which lets the system choose. Undefined if the name is taken. The port itself is asked first, since a thread
+ * that was terminated leaves its listeners in the map.
+ */
+export function portToBind(former: Listener | undefined, isFree: (port: number) => boolean): number | undefined {
+  if (former === undefined) return 0;
+  if (isFree(former.port)) return former.port;
+  return former.isOpen ? undefined : 0;
+}
+
+/** Changes the map, and returns 0 or an error as a handle does. */
+export function statusOf(change: () => void): number {
+  try {
+    change();
+    return 0;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).errno ?? -constants.errno.EIO;
+  }
+}
+
+/** Calls `getsockname` or `getpeername`. The port is 0 if that fails. */
+export function ask<H>(handle: H, method: (this: H, into: object) => number): Address {
+  const found = { address: "", port: 0 };
+  method.call(handle, found);
+  return found;
+}
+
+/** Returns a `getsockname` or `getpeername` that answers with the name, for handles that have one. */
+export function answering<H>(method: (this: H, into: object) => number, nameOf: (handle: H) => Address | undefined) {
+  return function (this: H, into: object): number {
+    const status = method.call(this, into);
+    const name = nameOf(this);
+    if (status === 0 && name) Object.assign(into, { address: name.address, port: name.port });
+    return status;
+  };
+}

@@ -1,0 +1,95 @@
+/** TCP sockets that use names; see translate.ts. */
+import { type ConnectRequest, type TcpHandle, tcpPrototype } from "../preload/handles.ts";
+import type { Address } from "../proxy/messages.ts";
+import { localhost, type Source } from "./port-map.ts";
+import {
+  addressInUse,
+  answering,
+  ask,
+  type Binding,
+  connectionRefused,
+  type FindMap,
+  portToBind,
+  statusOf,
+} from "./sockets.ts";
+
+export function translateTcp(findMap: FindMap): void {
+  const prototype = tcpPrototype();
+  const { bind, listen, connect, close, reset, getsockname, getpeername } = prototype;
+  const bindings = new WeakMap<TcpHandle, Binding>();
+  const peers = new WeakMap<TcpHandle, Address>();
+  const withdrawals = new WeakMap<TcpHandle, () => void>();
+
+  /** libuv reports a port that is in use only when the socket listens. */
+  function isFree(port: number): boolean {
+    const probe: TcpHandle = Reflect.construct(prototype.constructor, [serverHandle]);
+    const status = bind.call(probe, localhost, port) || listen.call(probe, 1);
+    close.call(probe);
+    return status === 0;
+  }
+
+  function nameAccepted(client: TcpHandle, server: Binding): void {
+    bindings.set(client, server);
+    const sender = server.map.sender(`tcp-${ask(client, getpeername).port}-${server.port}`);
+    if (sender) peers.set(client, sender);
+  }
+
+  /** Tells the server who is connecting. This must come first, since the server may accept the connection at once. */
+  function announce(handle: TcpHandle, { map, name, port }: Binding, serverPort: number): number {
+    const source: Source = `tcp-${port}-${serverPort}`;
+    withdrawals.set(handle, () => map.removeSender(source));
+    return statusOf(() => map.addSender(source, name));
+  }
+
+  const withdrawing = (end: (...args: unknown[]) => unknown) =>
+    function (this: TcpHandle, ...args: unknown[]): unknown {
+      withdrawals.get(this)?.();
+      withdrawals.delete(this);
+      return end.apply(this, args);
+    };
+
+  Object.assign(prototype, {
+    bind(this: TcpHandle, address: string, port: number, flags?: number): number {
+      const map = findMap(address);
+      if (!map) return bind.call(this, address, port, flags);
+      const wanted = port === 0 ? 0 : portToBind(map.listener("tcp", { address, port }), isFree);
+      if (wanted === undefined) return addressInUse;
+      const status = bind.call(this, localhost, wanted, flags);
+      const actual = wanted || ask(this, getsockname).port;
+      if (status === 0) bindings.set(this, { map, name: { address, port: port || actual }, port: actual });
+      return status;
+    },
+    listen(this: TcpHandle, backlog: number): number {
+      const binding = bindings.get(this);
+      const status = listen.call(this, backlog);
+      if (!binding || status !== 0) return status;
+      const { map, name, port } = binding;
+      const accept = this.onconnection;
+      this.onconnection = function (this: TcpHandle, outcome: number, client?: TcpHandle): void {
+        if (client) nameAccepted(client, binding);
+        accept.call(this, outcome, client);
+      };
+      withdrawals.set(this, () => map.close("tcp", name, port));
+      return statusOf(() => map.open("tcp", name, port));
+    },
+    connect(this: TcpHandle, request: ConnectRequest, address: string, port: number): number {
+      const map = findMap(address);
+      if (!map) return connect.call(this, request, address, port);
+      const serverPort = map.portOf("tcp", { address, port });
+      if (serverPort === undefined) {
+        setImmediate(() => request.oncomplete(connectionRefused, this, request, true, true));
+        return 0;
+      }
+      peers.set(this, { address, port });
+      const binding = bindings.get(this);
+      return (binding && announce(this, binding, serverPort)) || connect.call(this, request, localhost, serverPort);
+    },
+    close: withdrawing(close),
+    reset: withdrawing(reset),
+    getsockname: answering(getsockname, (handle: TcpHandle) => bindings.get(handle)?.name),
+    getpeername: answering(getpeername, (handle: TcpHandle) => peers.get(handle)),
+  });
+}
+
+/** The argument of a TCP handle's constructor. */
+const serverHandle = 1;

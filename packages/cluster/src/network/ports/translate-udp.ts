@@ -1,0 +1,125 @@
+/** UDP sockets that use names; see translate.ts. */
+import { lost, type UdpHandle, udpPrototype } from "../preload/handles.ts";
+import type { Address } from "../proxy/messages.ts";
+import { localhost, type PortMap } from "./port-map.ts";
+import {
+  addressInUse,
+  answering,
+  ask,
+  type Binding,
+  connectionRefused,
+  type FindMap,
+  portToBind,
+  statusOf,
+} from "./sockets.ts";
+
+/** What is known of a socket that was bound to a name or has sent to one. */
+interface State {
+  readonly map: PortMap;
+  binding?: Binding;
+  /** The socket itself is never connected, because its peer may get its port later, or get another one. */
+  peer?: Address | undefined;
+  /**
+   * The ports of senders without a name. To a pod they are at 127.0.0.1, which means the pod itself. So its answers to
+   * them are addressed to the pod.
+   */
+  readonly outsiders: Set<number>;
+}
+
+export function translateUdp(findMap: FindMap): void {
+  const prototype = udpPrototype();
+  const { bind, connect, disconnect, send, recvStart, close, getsockname, getpeername } = prototype;
+  const states = new WeakMap<UdpHandle, State>();
+
+  function stateOf(handle: UdpHandle, map: PortMap): State {
+    const state = states.get(handle) ?? { map, outsiders: new Set() };
+    states.set(handle, state);
+    return state;
+  }
+
+  function isFree(port: number): boolean {
+    const probe: UdpHandle = Reflect.construct(prototype.constructor, []);
+    const status = bind.call(probe, localhost, port, 0);
+    close.call(probe);
+    return status === 0;
+  }
+
+  Object.assign(prototype, {
+    bind(this: UdpHandle, address: string, port: number, flags?: number): number {
+      const map = findMap(address);
+      if (!map) return bind.call(this, address, port, flags);
+      const wanted = port === 0 ? 0 : portToBind(map.listener("udp", { address, port }), isFree);
+      if (wanted === undefined) return addressInUse;
+      // Without flags: with `reuseAddr`, the system could choose a port that another name has.
+      const status = bind.call(this, localhost, wanted, 0);
+      if (status !== 0) return status;
+      const actual = ask(this, getsockname).port;
+      const name = { address, port: port || actual };
+      stateOf(this, map).binding = { map, name, port: actual };
+      return statusOf(() => {
+        map.addSender(`udp-${actual}`, name);
+        map.open("udp", name, actual);
+      });
+    },
+    connect(this: UdpHandle, address: string, port: number): number {
+      const map = findMap(address);
+      if (!map) return connect.call(this, address, port);
+      stateOf(this, map).peer = { address, port };
+      return 0;
+    },
+    disconnect(this: UdpHandle): number {
+      const state = states.get(this);
+      if (!state?.peer) return disconnect.call(this);
+      state.peer = undefined;
+      return 0;
+    },
+    send(this: UdpHandle, ...args: unknown[]): number {
+      const [request, buffers, count, port, address] = args;
+      const target = typeof address === "string" ? { address, port: Number(port) } : states.get(this)?.peer;
+      const map = target && findMap(target.address);
+      if (!target || !map) return send.apply(this, args);
+      const state = stateOf(this, map);
+      const actual = portFor(state, target);
+      if (actual !== undefined) return send.call(this, request, buffers, count, actual, localhost, args.at(-1));
+      // This is how a connected socket learns that nobody listens.
+      if (state.peer) setImmediate(() => states.has(this) && this.onmessage(connectionRefused, this));
+      return lost(args);
+    },
+    recvStart(this: UdpHandle): number {
+      const deliver = this.onmessage;
+      this.onmessage = (size, handle, bytes, sender) => {
+        const state = states.get(handle);
+        if (!state || !sender) return deliver(size, handle, bytes, sender);
+        if (state.peer && sender.port !== portFor(state, state.peer)) return;
+        deliver(size, handle, bytes, { ...sender, ...(state.peer ?? nameOfSender(state, sender)) });
+      };
+      return recvStart.call(this);
+    },
+    close(this: UdpHandle, ...args: unknown[]): unknown {
+      const binding = states.get(this)?.binding;
+      states.delete(this);
+      binding?.map.close("udp", binding.name, binding.port);
+      binding?.map.removeSender(`udp-${binding.port}`);
+      return close.apply(this, args);
+    },
+    getsockname: answering(getsockname, (handle: UdpHandle) => states.get(handle)?.binding?.name),
+    getpeername(this: UdpHandle, into: object): number {
+      const peer = states.get(this)?.peer;
+      if (!peer) return getpeername.call(this, into);
+      Object.assign(into, { ...peer, family: "IPv4" });
+      return 0;
+    },
+  });
+}
+
+function portFor({ map, binding, outsiders }: State, target: Address): number | undefined {
+  const isAnswer = target.address === binding?.name.address && outsiders.has(target.port);
+  return map.portOf("udp", target) ?? (isAnswer ? target.port : undefined);
+}
+
+function nameOfSender({ map, outsiders }: State, sender: Address): Address | undefined {
+  if (sender.address !== localhost) return undefined;
+  const name = map.sender(`udp-${sender.port}`);
+  if (!name) outsiders.add(sender.port);
+  return name;
+}

@@ -1,0 +1,43 @@
+/**
+ * Lets the sockets of this thread use the names of a port map as if they were addresses: they can listen on them and
+ * connect to them, and they see them as their own address and their peer's. Other addresses are not affected.
+ *
+ * Like the rest of the preload, this changes the handles under `net` and `dgram`. It is the lowest layer. So everything
+ * above it, from NetworkPolicy to the service proxy, is the same as on a machine that has the addresses.
+ */
+import type { Address } from "../proxy/messages.ts";
+import { localhost, PortMap, type PortMapLocation, type Protocol } from "./port-map.ts";
+import type { FindMap } from "./sockets.ts";
+import { translateTcp } from "./translate-tcp.ts";
+import { translateUdp } from "./translate-udp.ts";
+
+const maps = new Set<PortMap>();
+let isInstalled = false;
+
+/** If two maps have the same network, the later one counts. */
+const findMap: FindMap = (address) => [...maps].findLast((map) => map.contains(address));
+
+/** Returns the function that ends the translation for new sockets. */
+export function translate(location: PortMapLocation): () => void {
+  if (!isInstalled) {
+    translateTcp(findMap);
+    translateUdp(findMap);
+    isInstalled = true;
+  }
+  const map = new PortMap(location);
+  maps.add(map);
+  return () => void maps.delete(map);
+}
+
+export const isTranslated = (address: string): boolean => findMap(address) !== undefined;
+
+/**
+ * The address to give to a program whose sockets are not translated. That is `target` itself, unless it is a name.
+ * Undefined for a name without a listener.
+ */
+export function actualAddress(target: Address, protocol: Protocol = "tcp"): Address | undefined {
+  const map = findMap(target.address);
+  if (!map) return target;
+  const port = map.portOf(protocol, target);
+  return port === undefined ? undefined : { address: localhost, port };
+}

@@ -1,0 +1,29 @@
+/** For other processes that use the addresses of a cluster, on machines where these are names for ports of 127.0.0.1. */
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { portsFolder } from "./network/ports/port-map.ts";
+import { actualAddress, translate } from "./network/ports/translate.ts";
+
+export { hasProc } from "./kubelet/process/proc.ts";
+export { isSingleAddress, singleAddressVariable } from "./network/ports/detect.ts";
+export { isTranslated } from "./network/ports/translate.ts";
+
+/**
+ * Lets this thread's sockets reach the pods and Services of the cluster in `dir`, the folder that was passed to
+ * `startCluster`. Returns the function that ends this. Does nothing and returns undefined if the cluster has real
+ * addresses, or was never started.
+ */
+export function joinNetwork(dir: string): (() => void) | undefined {
+  if (!existsSync(portsFolder(dir))) return undefined;
+  const { net } = JSON.parse(readFileSync(join(dir, "network.json"), "utf8")) as { net: number };
+  return translate({ dir: portsFolder(dir), net });
+}
+
+/**
+ * Where programs whose sockets are not translated reach a TCP port: the same address, unless it is a name of a network
+ * that this thread has joined. Undefined for a name without a listener.
+ */
+export function reach(host: string, port: number): { readonly host: string; readonly port: number } | undefined {
+  const actual = actualAddress({ address: host, port });
+  return actual && { host: actual.address, port: actual.port };
+}
