@@ -20,7 +20,7 @@ export interface NetworkClaim {
   readonly net: number;
   /** 53 if this process may bind it, otherwise 5353. */
   readonly dnsPort: number;
-  /** The socket that holds the claim. The claim lasts while any process has this socket open. */
+  /** The socket that holds the claim. The claim lasts while any process has this socket open. It does not listen if the machine lacks the address. */
   readonly lock: Server;
   /** Releases the network. Idempotent. */
   release(): Promise<void>;

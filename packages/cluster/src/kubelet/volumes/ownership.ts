@@ -28,7 +28,10 @@ export async function giveToGroup(
 
 async function give(path: string, group: number, mask: number): Promise<void> {
   const info = await lstat(path);
-  await lchown(path, info.uid, group);
+  await lchown(path, info.uid, group).catch((error: NodeJS.ErrnoException) => {
+    // The root of a user namespace only has the groups that are mapped there.
+    if (error.code !== "EINVAL") throw error;
+  });
   if (info.isDirectory()) await chmod(path, (info.mode & 0o777) | mask | 0o110 | setgid);
   else if (info.isFile()) await chmod(path, (info.mode & 0o777) | mask);
 }
