@@ -4,6 +4,8 @@ on:
   push:
     branches: [main]
   pull_request:
+  # A release waits for these jobs.
+  workflow_call:
 
 permissions: {}
 
@@ -12,6 +14,38 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
+  # The README's commands, with nothing installed for them but Node.js and npm.
+  quick:
+    name: npm test, Node.js ${{ matrix.node }}, ${{ matrix.os }}
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    permissions:
+      contents: read
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-24.04]
+        node: [20, 22, 24, 26]
+        include:
+          - { os: macos-15, node: 26 }
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with:
+          node-version: ${{ matrix.node }}
+          package-manager-cache: false
+      - name: Start kvstore, write and read
+        run: |
+          trap './coracle cluster delete --yes' EXIT
+          ./coracle up kvstore
+          eval "$(./coracle env)"
+          kvstore put hello world
+          kvstore read hello | grep world
+      - run: npm test
+        if: ${{ !cancelled() }}
+
   test:
     name: Node.js ${{ matrix.node }}
     runs-on: ubuntu-24.04

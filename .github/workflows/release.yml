@@ -1,5 +1,12 @@
 # A tag such as v0.1.0 publishes images and charts in this repository's registry on ghcr.io, and packages on npm.
-# npm trusts this workflow (https://docs.npmjs.com/trusted-publishers): no token is stored anywhere.
+# Nothing is published unless all tests pass. npm's provenance needs a public repository.
+#
+# npm can trust this workflow (https://docs.npmjs.com/trusted-publishers), but only for packages that exist. So the first
+# release of a package needs the secret NPM_TOKEN in the environment `release`. After it, name release.yml as the trusted
+# publisher of each package, and delete the secret.
+#
+# The account must own the scope @coracle. npm already has a package named `coracle`: unless the account owns that too,
+# set the variable NPM_NAME to the name under which the command is published.
 name: Release
 
 on:
@@ -33,8 +40,14 @@ jobs:
           echo "version=$version" >>"$GITHUB_OUTPUT"
           echo "registry=ghcr.io/${GITHUB_REPOSITORY,,}" >>"$GITHUB_OUTPUT"
 
-  images:
+  tests:
     needs: check
+    permissions:
+      contents: read
+    uses: ./.github/workflows/ci.yml
+
+  images:
+    needs: [check, tests]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     environment: release
@@ -83,6 +96,7 @@ jobs:
         with:
           node-version: 26
           package-manager-cache: false
+      - run: npm run build
       - name: Log in
         run: echo "$TOKEN" | helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin
         env:
@@ -93,8 +107,9 @@ jobs:
           for chart in charts/*/; do helm package "$chart" --destination packed; done
           for chart in packed/*.tgz; do helm push "$chart" "oci://$REGISTRY/charts"; done
 
+  # Last, because a version on npm can never be replaced.
   packages:
-    needs: check
+    needs: charts
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     environment: release
@@ -112,4 +127,7 @@ jobs:
           registry-url: https://registry.npmjs.org
           package-manager-cache: false
       - run: npm run build
-      - run: npm publish --workspaces --include-workspace-root --access public --provenance
+      - run: node scripts/publish.mjs --provenance
+        env:
+          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
+          NPM_NAME: ${{ vars.NPM_NAME }}

@@ -1,0 +1,47 @@
+/** Decides which packages a release publishes, in which order, and with which manifests. */
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+
+/**
+ * The packages of the checkout in `root` that are not private, each after those that it needs, and the reasons why they
+ * can't be published. `url` is the address of the repository. npm refuses a package with provenance unless its manifest
+ * names the repository in which it was built. `rootName`, if given, replaces the name of the root's package.
+ */
+export function releasePlan(root, url, rootName) {
+  const all = workspacesOf(root);
+  const byName = new Map(all.map((each) => [each.manifest.name, each]));
+  const needs = ({ manifest }) => Object.keys(manifest.dependencies ?? {}).flatMap((name) => byName.get(name) ?? []);
+  const withNeeds = (each) => [...needs(each).flatMap(withNeeds), each];
+  const published = all.filter(({ manifest }) => !manifest.private);
+  const { version } = all.at(-1).manifest;
+  const problems = published.flatMap((each) => {
+    const { name, version: own } = each.manifest;
+    const hidden = needs(each).filter(({ manifest }) => manifest.private);
+    return [
+      ...(own === version ? [] : [`${name} has the version ${own}, but the release has ${version}.`]),
+      ...hidden.map(({ manifest }) => `${name} depends on ${manifest.name}, which is private.`),
+    ];
+  });
+  const packages = [...new Set(published.flatMap(withNeeds))].map(({ folder, manifest }) => ({
+    folder,
+    manifest: {
+      ...manifest,
+      ...(rootName && !folder && { name: rootName }),
+      repository: { type: "git", url: `git+${url}.git`, ...(folder && { directory: folder }) },
+    },
+    // `npm install` must not pick a version such as 1.0.0-rc.1.
+    tag: version.includes("-") ? "next" : "latest",
+  }));
+  return { packages, problems };
+}
+
+/** The root's own package comes last. */
+function workspacesOf(root) {
+  const folders = ["packages", "systems"].flatMap((kind) =>
+    readdirSync(join(root, kind)).map((name) => `${kind}/${name}`),
+  );
+  return [...folders, ""].flatMap((folder) => {
+    const file = join(root, folder, "package.json");
+    return existsSync(file) ? [{ folder, manifest: JSON.parse(readFileSync(file, "utf8")) }] : [];
+  });
+}
