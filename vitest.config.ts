@@ -22,17 +22,16 @@ const takesMinutes = { testTimeout: 400_000, hookTimeout: 400_000 };
 
 /** A test's kind is in its file name; CONTRIBUTING.md explains them. */
 const kinds = {
+  simulation: { ...computes, include: [SIMULATIONS] },
   "quick:unit": {
     ...computes,
     ...sharesProcess,
     include: [`${FOLDERS}/**/*.test.ts`],
     exclude: [END_TO_END, SIMULATIONS, ...["system", "isolated", "smoke", "long"].map(named)],
   },
-  "quick:simulation": { ...computes, include: [SIMULATIONS] },
   "quick:smoke": { ...waits, ...takesMinutes, include: [named("smoke")] },
   "quick:system": { ...waits, ...sharesProcess, include: [named("system")] },
   "quick:isolated": { ...waits, include: [named("isolated")] },
-  "long:all-seeds": { ...computes, include: [SIMULATIONS], env: { ALL_SEEDS: "1" } },
   "long:end-to-end": { ...waits, ...takesMinutes, include: [END_TO_END] },
   "long:rest": { ...waits, include: [named("long"), ...onRequest] },
 };

@@ -2,7 +2,7 @@
  * Tests the core with faults drawn from seeds. To run more seeds, beginning at `SIM_FROM`: `SIM_SEEDS=50000 npx vitest
  * run packages/lease-log/test/simulation.test.ts`. `SIM_SEED=17` replays one.
  */
-import { seedCount } from "@coracle/testing";
+import { isQuickRun, seedCount } from "@coracle/testing";
 import { type Change, loadBroken } from "@coracle/testing/broken";
 import { describe, expect, it } from "vitest";
 import { DISPUTED, FAST, KINDS, MIXED, problemsOf, STUTTERING } from "./sim/kinds.ts";
@@ -25,7 +25,8 @@ describe("the promises hold under faults", () => {
       expect(problemsOf(kind, result), shown).toEqual([]);
       for (const key of Object.keys(sum) as (keyof typeof sum)[]) sum[key] += result[key];
     }
-    if (ONLY !== undefined) return;
+    // Averages of a few runs say little.
+    if (ONLY !== undefined || isQuickRun) return;
     for (const key of Object.keys(sum) as (keyof typeof sum)[])
       expect(sum[key] / count, key).toBeGreaterThanOrEqual(does[key]);
   });
@@ -43,7 +44,7 @@ const change = (file: string, from: string, to: string): Change => ({ file: `src
 const load = (changes: readonly Change[]) =>
   loadBroken<{ run: typeof run }>(new URL("./sim/world.ts", import.meta.url), changes);
 
-describe("the simulation finds a core that is broken on purpose", () => {
+describe.skipIf(isQuickRun)("the simulation finds a core that is broken on purpose", () => {
   // Few seeds show some of the faults, so such a row says at which one to begin.
   it.each<[string, Change[], number?]>([
     ["commits without waiting for the others", [change("leader.ts", 'node.config.mode === "sync"', "false")]],

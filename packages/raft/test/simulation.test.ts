@@ -2,7 +2,7 @@
  * Tests the core with faults drawn from seeds. To run more seeds, beginning at `SIM_FROM`: `SIM_SEEDS=5000 npx vitest
  * run packages/raft/test/simulation.test.ts`. `SIM_SEED=17` replays one.
  */
-import { seedCount } from "@coracle/testing";
+import { isQuickRun, seedCount } from "@coracle/testing";
 import { type Change, loadBroken } from "@coracle/testing/broken";
 import { describe, expect, it } from "vitest";
 import { type RunResult, run } from "./sim/world.ts";
@@ -41,7 +41,7 @@ describe("the promises hold under faults", () => {
 
 const change = (file: string, from: string, to: string): Change => ({ file: `src/core/${file}`, from, to });
 
-describe("the simulation finds a core that is broken on purpose", () => {
+describe.skipIf(isQuickRun)("the simulation finds a core that is broken on purpose", () => {
   // Each fault has a seed to begin at, because some only show in rare courses of events, which take long to find.
   it.each<[string, number, Change[]]>([
     [

@@ -12,6 +12,6 @@ export { openToOthers } from "./modes.ts";
 export { freePort, freePorts } from "./ports.ts";
 export { libraries, ownProgram, program } from "./programs.ts";
 export { type Relay, startRelay } from "./relay.ts";
-export { seedCount, testSeed } from "./seeds.ts";
+export { isQuickRun, seedCount, testSeed } from "./seeds.ts";
 export { importsOf, readSources, root, type SourceFile } from "./sources.ts";
 export { eventually, poll, until } from "./wait.ts";

@@ -3,9 +3,11 @@
 /** The seed of all property checks. `TEST_SEED=n` chooses another. */
 export const testSeed = Number(process.env.TEST_SEED ?? 1);
 
-/** The quick run simulates this share of the seeds. */
+/** Whether this is `npm test`, in which simulations run few seeds and leave out what only tests the simulator. */
+export const isQuickRun = Boolean(process.env.QUICK_RUN);
+
 const QUICK_SHARE = 1 / 5;
 
-/** How many seeds a simulation runs: `all` of them in the long run, the first fifth in the quick one, or `SIM_SEEDS`. */
+/** How many seeds a simulation runs: `all`, the first fifth of them in the quick run, or `SIM_SEEDS`. */
 export const seedCount = (all: number): number =>
-  Number(process.env.SIM_SEEDS ?? Math.ceil(process.env.ALL_SEEDS ? all : all * QUICK_SHARE));
+  Number(process.env.SIM_SEEDS ?? Math.ceil(isQuickRun ? all * QUICK_SHARE : all));

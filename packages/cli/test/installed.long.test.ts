@@ -21,7 +21,7 @@ const run = promisify(execFile);
 /** The path has a space, as those of users may have. */
 const dir = mkdtempSync(join(tmpdir(), "coracle installed-"));
 const project = join(dir, "my project");
-const names = readdirSync(join(root, "packages")).filter((name) => name !== "cli");
+const names = readdirSync(join(root, "packages")).filter((name) => !["cli", "testing"].includes(name));
 const npm = [
   "--prefer-offline",
   "--no-audit",
