@@ -75,6 +75,8 @@ function coreConfig({ id, timing, limits, random }: Settings): CoreConfig {
     maxUncommittedBytes,
     maxReads,
     promoteLagEntries,
+    catchUpEntries,
+    catchUpBytes,
     maxMembers,
   } = limits;
   return {
@@ -88,6 +90,8 @@ function coreConfig({ id, timing, limits, random }: Settings): CoreConfig {
     maxUncommittedBytes,
     maxReads,
     promoteLagEntries,
+    catchUpEntries,
+    catchUpBytes,
     maxMembers,
   };
 }

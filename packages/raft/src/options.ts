@@ -70,6 +70,13 @@ export interface RaftLimits {
    * 10 000.
    */
   readonly retainEntries: number;
+  /**
+   * How many more entries a leader keeps for a member that is being sent a snapshot or reads the log from behind, default
+   * 1 000 000, and how many bytes of them, default 512 MiB. They stay in memory. A member that falls behind further gets
+   * another snapshot.
+   */
+  readonly catchUpEntries: number;
+  readonly catchUpBytes: number;
   readonly segmentBytes: number;
   /** A learner may be promoted if it lacks at most this many entries; default 1000. */
   readonly promoteLagEntries: number;
@@ -128,6 +135,8 @@ const DEFAULT_LIMITS: RaftLimits = {
   snapshotBytes: 32 << 20,
   snapshotEntries: 100_000,
   retainEntries: 10_000,
+  catchUpEntries: 1_000_000,
+  catchUpBytes: 512 << 20,
   segmentBytes: 16 << 20,
   promoteLagEntries: 1000,
   maxMembers: 32,

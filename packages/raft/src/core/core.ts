@@ -8,10 +8,12 @@
  *
  * Where to read on: `election.ts` decides who leads, `leader.ts` when an entry is committed, `replication.ts` how other
  * members' logs are made equal to the leader's, `follower.ts` what a follower accepts, `reads.ts` when a read is
- * linearizable, `change.ts` how the membership changes, and `transfer.ts` how a leader leaves.
+ * linearizable, `change.ts` how the membership changes, `transfer.ts` how a leader leaves, and `compaction.ts` which
+ * entries may be dropped.
  */
 import type { RaftStatus } from "../types.ts";
 import { onChange } from "./change.ts";
+import { compact } from "./compaction.ts";
 import {
   becomeFollower,
   campaign,
@@ -186,7 +188,7 @@ const INPUTS: Handlers<Input, []> = {
   },
   "snapshot-sent": (step, { to, index, isTaken }) =>
     ifLeading(step, (leading) => onSnapshotSent(step, leading, to, index, isTaken)),
-  compact: (step, { index }) => step.node.log.compactTo(Math.min(index, step.node.handed)),
+  compact: (step, { index }) => compact(step.node, index),
 };
 
 const MESSAGES: Handlers<Message, [from: string]> = {

@@ -82,6 +82,14 @@ export class RaftLog {
     return this.#entries.slice(start, stop);
   }
 
+  /** Size of the entries after `from`, which is not before the base, up to `to`. */
+  bytesBetween(from: number, to: number): number {
+    let bytes = 0;
+    for (let at = from - this.#base.index; at < to - this.#base.index; at++)
+      bytes += sizeOf(this.#entries[at] as LogEntry);
+    return bytes;
+  }
+
   append(entries: readonly LogEntry[]): void {
     for (const entry of entries) {
       assert(entry.index === this.last + 1 && entry.term >= this.lastTerm, "entries follow each other in the log");

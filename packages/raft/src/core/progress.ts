@@ -29,6 +29,8 @@ export class Progress {
   isDown = false;
   /** The last round of heartbeats that the member answered. */
   round = 0;
+  /** In `snapshot`: the log's base when the transfer began. The snapshot is not older. */
+  snapshotFrom = 0;
   #flights: Flight[] = [];
   #flightBytes = 0;
 
@@ -88,8 +90,9 @@ export class Progress {
     this.#flightBytes = 0;
   }
 
-  beginSnapshot(): void {
+  beginSnapshot(base: number): void {
     this.probe();
+    this.snapshotFrom = base;
     this.state = "snapshot";
   }
 }

@@ -53,7 +53,7 @@ function sendAppend(step: Step, to: string, peer: Progress, prevTerm: number, is
 
 function beginSnapshot(step: Step, id: string, peer: Progress): void {
   if (!isHeard(step.node, peer)) return;
-  peer.beginSnapshot();
+  peer.beginSnapshot(step.node.log.base.index);
   step.out.snapshots.push(id);
 }
 

@@ -66,6 +66,9 @@ export interface CoreConfig {
   readonly maxReads: number;
   /** A learner that lacks at most this many entries counts as caught up. */
   readonly promoteLagEntries: number;
+  /** How many entries, and how many bytes of them, a leader keeps beyond `compact` for a member that catches up. */
+  readonly catchUpEntries: number;
+  readonly catchUpBytes: number;
   readonly maxMembers: number;
 }
 
@@ -110,7 +113,7 @@ export type Input =
   | { readonly type: "snapshot"; readonly from: string; readonly term: number; readonly meta: SnapshotMeta }
   /** How the sending of a snapshot ended. */
   | { readonly type: "snapshot-sent"; readonly to: string; readonly index: number; readonly isTaken: boolean }
-  /** The state up to `index` is durable in a snapshot, so entries up to there may be dropped. */
+  /** The state up to `index` is durable in a snapshot, so entries up to there may be dropped (`compaction.ts`). */
   | { readonly type: "compact"; readonly index: number };
 
 export interface Refusal {

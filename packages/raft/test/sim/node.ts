@@ -41,6 +41,8 @@ export interface World {
   /** A snapshot is taken after `snapshotEntries` applied entries, and `retainEntries` of them remain in the log. */
   readonly snapshotEntries: number;
   readonly retainEntries: number;
+  /** Called for each snapshot that is sent. Returns how long that takes. */
+  transferMs(): number;
   node(id: string): SimNode | undefined;
   stepped(node: SimNode): void;
   /** The write that an entry contains. */
@@ -322,7 +324,7 @@ export class SimNode {
   #sendSnapshot(to: string): void {
     const state = this.disk.snapshot.value;
     const { term } = this.core;
-    const { scheduler, network, random } = this.#world;
+    const { scheduler, network } = this.#world;
     let isOver = false;
     const finish = (isTaken: boolean) => {
       if (isOver) return;
@@ -330,7 +332,7 @@ export class SimNode {
       this.#awake(() => this.submit({ type: "snapshot-sent", to, index: state.meta.index, isTaken }));
     };
     scheduler.after(2000, () => finish(false));
-    scheduler.after(random.between(5, 300), () =>
+    scheduler.after(this.#world.transferMs(), () =>
       network.send(this.id, to, () =>
         this.#world.node(to)?.offered(this.id, term, state, () => network.send(to, this.id, () => finish(true))),
       ),

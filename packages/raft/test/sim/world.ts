@@ -21,6 +21,21 @@ import { MemberDisk, SimNode, type World } from "./node.ts";
 export interface RunOptions {
   readonly seed: number;
   readonly faultyMs?: number;
+  /** What a leader keeps for a member that catches up. Default: no entries, and any number of bytes. */
+  readonly catchUpEntries?: number;
+  readonly catchUpBytes?: number;
+  /** Default: 15 or 400. */
+  readonly snapshotEntries?: number;
+  /** How long it takes to send a snapshot. Default: up to 300 ms. */
+  readonly transferMs?: number;
+}
+
+export interface ReturnResult {
+  readonly snapshotsSent: number;
+  /** Entries that the member lacks at the end, while clients still write. */
+  readonly lag: number;
+  readonly longestLog: number;
+  readonly problems: readonly string[];
 }
 
 export interface RunResult {
@@ -47,6 +62,11 @@ export function run(options: RunOptions): RunResult {
   return new Run(options).result();
 }
 
+/** A run with one fault: a follower is away until the log has moved on, and returns while clients go on writing. */
+export function runReturn(options: RunOptions): ReturnResult {
+  return new Run(options).returnResult();
+}
+
 class Run implements World, Faulty {
   readonly scheduler = new Scheduler();
   readonly random: Random;
@@ -68,11 +88,15 @@ class Run implements World, Faulty {
   readonly #clients: RegisterClients<SimNode>;
   readonly #faults: Faults;
   #memberships = 0;
+  #snapshotsSent = 0;
+  #longestLog = 0;
+  /** A member that clients don't ask, so that they go on writing while it lags. */
+  #avoided: string | undefined;
 
   constructor(options: RunOptions) {
     this.#options = options;
     this.random = new Random(options.seed);
-    this.snapshotEntries = this.random.chance(0.5) ? 15 : 400;
+    this.snapshotEntries = options.snapshotEntries ?? (this.random.chance(0.5) ? 15 : 400);
     this.retainEntries = this.random.pick([0, 5, 30]);
     this.network = new Network(this.scheduler, this.random.fork(), ORDINARY_NETWORK);
     this.#clients = new RegisterClients(this.scheduler, this.random.fork(), this.#service(), CLIENTS);
@@ -105,9 +129,28 @@ class Run implements World, Faulty {
     };
   }
 
+  returnResult(): ReturnResult {
+    this.#clients.start(4);
+    this.scheduler.runUntil(1500);
+    const away = [...this.#nodes.values()].find(({ core }) => !core.isLeading)?.id as string;
+    this.crash(away);
+    this.#avoided = away;
+    this.scheduler.runUntil(5000);
+    this.boot(away);
+    this.scheduler.runUntil(12_000);
+    const newest = Math.max(...[...this.#nodes.values()].map(({ applied }) => applied));
+    const lag = newest - (this.node(away)?.applied ?? 0);
+    return { snapshotsSent: this.#snapshotsSent, lag, longestLog: this.#longestLog, problems: this.#problems };
+  }
+
+  transferMs(): number {
+    this.#snapshotsSent++;
+    return this.#options.transferMs ?? this.random.between(5, 300);
+  }
+
   #service(): RegisterService<SimNode> {
     return {
-      targets: () => [...this.#nodes.values()],
+      targets: () => [...this.#nodes.values()].filter(({ id }) => id !== this.#avoided),
       write: (node, write, answer) => node.propose(write, answer),
       read: (node, key, answer) => node.read(key, answer),
     };
@@ -170,6 +213,8 @@ class Run implements World, Faulty {
       maxUncommittedBytes: 6000,
       maxReads: 50,
       promoteLagEntries: 10,
+      catchUpEntries: this.#options.catchUpEntries ?? 0,
+      catchUpBytes: this.#options.catchUpBytes ?? Infinity,
       maxMembers: 7,
     };
   }
@@ -177,6 +222,7 @@ class Run implements World, Faulty {
   /** Checks election safety, leader completeness, and that all members commit the same history (figure 3). */
   stepped(node: SimNode): void {
     const { core } = node;
+    this.#longestLog = Math.max(this.#longestLog, core.last - core.base.index);
     const before = this.#commitOf.get(node) ?? core.base.index;
     for (let index = Math.max(before, core.base.index) + 1; index <= core.commit; index++)
       this.#onCommitted(node, index, core.termAt(index) as number);

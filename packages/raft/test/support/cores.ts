@@ -51,6 +51,8 @@ export class Cores {
       maxUncommittedBytes: 2000,
       maxReads: 3,
       promoteLagEntries: 2,
+      catchUpEntries: 0,
+      catchUpBytes: 0,
       maxMembers: 7,
       ...this.#config,
     };
