@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { openWal, type Wal } from "@coracle/wal";
 import type { Block, ChainState, Commit } from "../core/types.ts";
 import { pack, unpack } from "./codec.ts";
+import { Joiners } from "./joiners.ts";
 
 export interface StoredBlock {
   readonly block: Block;
@@ -19,6 +20,8 @@ const RECENT_BLOCKS = 100;
 export class BlockStore {
   readonly #wal: Wal;
   readonly #retained: number;
+  /** The blocks that joining nodes still need are kept beyond `retained`. */
+  readonly joiners = new Joiners();
 
   private constructor(wal: Wal, retained: number) {
     this.#wal = wal;
@@ -26,8 +29,8 @@ export class BlockStore {
   }
 
   /** `retained` is the minimum number of blocks to keep. Older ones are deleted in whole files. */
-  static async open(dir: string, firstHeight: number, retained: number): Promise<BlockStore> {
-    const wal = await openWal({ dir: join(dir, "blocks") });
+  static async open(dir: string, firstHeight: number, retained: number, segmentBytes?: number): Promise<BlockStore> {
+    const wal = await openWal({ dir: join(dir, "blocks"), ...(segmentBytes && { segmentBytes }) });
     if (wal.lastIndex === 0 && firstHeight !== 1) await wal.reset(firstHeight);
     return new BlockStore(wal, retained);
   }
@@ -44,7 +47,8 @@ export class BlockStore {
   /** The block is durable when this resolves. */
   async append(stored: StoredBlock): Promise<void> {
     const height = await this.#wal.append([pack(stored)]);
-    if (height - this.#wal.firstIndex > 2 * this.#retained) await this.#wal.dropBefore(height - this.#retained);
+    if (height - this.#wal.firstIndex > 2 * this.#retained)
+      await this.#wal.dropBefore(this.joiners.firstKept(height - this.#retained));
   }
 
   /** Makes this the first block of an empty store. */

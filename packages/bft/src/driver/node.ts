@@ -307,6 +307,7 @@ export class BftNode implements Bft {
   }
 
   async #serve(to: string, from: number): Promise<void> {
+    this.#parts.store.joiners.asked(to, from);
     for (const { block, commit } of await this.#parts.store.read(from, SERVED_BYTES))
       if (!this.#peers.send(to, { type: "decided", block, commit })) return;
   }

@@ -147,6 +147,9 @@ export class SnapshotSource {
   async #send(to: string): Promise<void> {
     const snapshot = await this.#application.snapshots?.latest();
     if (!snapshot) throw new BftError("invalid", "there is no snapshot here yet");
-    await this.#stream(to, await this.#proof(Number(snapshot.height) + 1), snapshot.chunks);
+    const height = Number(snapshot.height);
+    await this.#store.joiners.sending(to, height, async () =>
+      this.#stream(to, await this.#proof(height + 1), snapshot.chunks),
+    );
   }
 }
