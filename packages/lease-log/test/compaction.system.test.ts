@@ -46,6 +46,29 @@ it("on a disk that is short of room keeps the newest entry only, for which it ma
   expect(compaction.isDue).toBe(false);
 });
 
+it("keeps the log for a replica's snapshot although another transfer of the same index has ended", async () => {
+  const dropped: number[] = [];
+  let index = 5;
+  const storage = {
+    bytesAfter: () => 0,
+    indexOfLast: () => index,
+    dropBefore: async (before: number) => void dropped.push(before),
+    roll: async () => {},
+    firstIndex: 1,
+    sizeBytes: 0,
+  };
+  const stateMachine = { applied: () => ({ epoch: 1, index }), flush: async () => {} };
+  const settings = { stateMachine, limits: { retainBytes: 0 }, isShort: () => false, clock: systemClock };
+  const compaction = new Compaction({ base: { epoch: 0, index: 0 } }, storage, settings, async () => undefined);
+  const unpins = [compaction.pin(), compaction.pin()];
+  index = 9;
+  for (const unpin of unpins) {
+    unpin();
+    await compaction.run();
+  }
+  expect(dropped).toEqual([5, 9]);
+});
+
 describe("while the state is replaced", () => {
   it("no flush begins; once that has ended, or failed, one may", async () => {
     const { compaction, flushes } = compactionOf();

@@ -31,7 +31,7 @@ export class Compaction {
   readonly #storage: Shortened;
   readonly #settings: CompactionSettings;
   readonly #propose: (nothing: Uint8Array) => Promise<unknown>;
-  readonly #pins = new Set<number>();
+  readonly #pins = new Set<{ readonly index: number }>();
   #flushedIndex = 0;
   #leftBytes = 0;
   #ranAt = -Infinity;
@@ -68,9 +68,10 @@ export class Compaction {
    * snapshot needs the log after it.
    */
   pin(): () => void {
-    const index = this.#settings.stateMachine.applied().index;
-    this.#pins.add(index);
-    return () => this.#pins.delete(index);
+    // An object, because two replicas may be sent a snapshot of the same index.
+    const pin = { index: this.#settings.stateMachine.applied().index };
+    this.#pins.add(pin);
+    return () => this.#pins.delete(pin);
   }
 
   /**
@@ -108,7 +109,7 @@ export class Compaction {
     await stateMachine.flush();
     this.#flushedIndex = applied;
     const kept = isShort() ? applied : this.#storage.indexOfLast(limits.retainBytes);
-    const before = Math.min(applied, kept, ...this.#pins);
+    const before = Math.min(applied, kept, ...Array.from(this.#pins, ({ index }) => index));
     if (before <= this.#core.base.index) return undefined;
     await this.#storage.dropBefore(before);
     return this.#storage.firstIndex > this.#core.base.index ? this.#storage.firstIndex : undefined;
