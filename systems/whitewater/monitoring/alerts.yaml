@@ -42,6 +42,12 @@ groups:
         annotations:
           summary: The store has used 80 % of its quota; at 100 % writes are refused.
           action: "Delete keys and compact (etcdctl compact), or raise QUOTA_MIB together with the memory limit."
+      - alert: WhitewaterMemory
+        expr: max(whitewater_store_memory_ratio) > 0.8
+        labels: { severity: warning }
+        annotations:
+          summary: The store has used 80 % of the memory that it may have; at 100 % writes are refused.
+          action: "Delete keys and compact (etcdctl compact), or raise the memory limit."
       - alert: WhitewaterAlarm
         expr: max(whitewater_alarms) > 0
         labels: { severity: critical }

@@ -65,7 +65,9 @@ function common(variant: Variant): Manifest[] {
       const pod = object.spec.template.spec;
       const [container] = pod.containers;
       container.env = container.env.filter(({ name }: Manifest) =>
-        ["DATA_DIR", "QUOTA_MIB", "RENDEZVOUS", "MEMBERS_SECRET", "MEMBERS_SECRET_FILE"].includes(name),
+        ["DATA_DIR", "QUOTA_MIB", "MEMORY_LIMIT_MIB", "RENDEZVOUS", "MEMBERS_SECRET", "MEMBERS_SECRET_FILE"].includes(
+          name,
+        ),
       );
       container.volumeMounts = container.volumeMounts.filter(({ name }: Manifest) => name !== "config");
       pod.volumes = pod.volumes.filter(({ name }: Manifest) => name !== "config");

@@ -69,6 +69,11 @@ spec:
               value: /data
             - name: QUOTA_MIB
               value: "512"
+            - name: MEMORY_LIMIT_MIB
+              valueFrom:
+                resourceFieldRef:
+                  resource: limits.memory
+                  divisor: 1Mi
             - name: RENDEZVOUS
               value: "$(WHITEWATER_MEMBERS_SERVICE_HOST):$(WHITEWATER_MEMBERS_SERVICE_PORT)"
             # Members prove to each other that they know this Secret. They read the file while the Kubernetes API is

@@ -9,13 +9,18 @@ import type { Draft, Message } from "../proto/message.ts";
 import { encodeCommand, wrapCommand } from "../store/commands.ts";
 import { largestTtl } from "../store/leases.ts";
 import { Refused } from "../store/refused.ts";
+import { byKey, sorted } from "../store/sort.ts";
+import { inTurns } from "../store/steps.ts";
 import type { Store } from "../store/types.ts";
 import { backupOf } from "./backup.ts";
 import { checkDelete, checkPut, checkRange, checkTxn, isReadOnly, isSerializable, mostTxnOps } from "./checks.ts";
+import { COST_OF_LEASE, costOfDeletion, costOfPut, costOfRevocation, costOfTxn } from "./cost.ts";
+import { type MemoryLimits, memoryLimits } from "./memory.ts";
 import { ALARMS, Proposer } from "./proposer.ts";
 import { refuse } from "./refusals.ts";
 import { Renewals } from "./renewals.ts";
 import { createReplacements } from "./replacements.ts";
+import { Space } from "./space.ts";
 import type { Header, Kv } from "./types.ts";
 import { Upkeep } from "./upkeep.ts";
 import { WatchHub } from "./watch/hub.ts";
@@ -29,6 +34,10 @@ export interface KvOptions {
   readonly maxTxnOps?: number;
   /** Default 2 GiB; 0 means no limit. */
   readonly quotaBytes?: number;
+  /** Default: what follows from this process's limits. */
+  readonly memory?: MemoryLimits;
+  /** Called with the reason when this member raises the alarm NOSPACE. */
+  readonly onFull?: (reason: string) => void;
   /** Compacts history that is older. Default 0: only what clients ask for. */
   readonly keptHistoryMs?: number;
   /** The shortest TTL of a lease, in seconds. Default 2 s. */
@@ -37,9 +46,13 @@ export interface KvOptions {
   readonly nowMs?: () => number;
 }
 
+/** Every write looks at all alarms, and clients may raise them for members that don't exist. */
+const MAX_ALARMS = 256;
+
 interface Parts {
   readonly store: Store;
   readonly proposer: Proposer;
+  readonly space: Space;
 }
 
 export function createKv(options: KvOptions): Kv {
@@ -47,25 +60,36 @@ export function createKv(options: KvOptions): Kv {
   const { maxRequestBytes = 1.5 * 1024 * 1024, maxTxnOps = mostTxnOps, quotaBytes = 2 * 1024 ** 3 } = options;
   const { minLeaseTtl = 2, keptHistoryMs = 0, nowMs = () => performance.now() } = options;
   const hub = new WatchHub(store);
-  const proposer = new Proposer({ raft, store, maxRequestBytes, quotaBytes });
-  const replacements = createReplacements({ store, proposer, maxRequestBytes, quotaBytes, nowMs });
-  const upkeep = new Upkeep({ store, proposer, hub, replacements, keptHistoryMs, nowMs });
-  const parts = { store, proposer };
+  const proposer = new Proposer({ raft, maxRequestBytes });
+  const { memory = memoryLimits(), onFull = () => {} } = options;
+  const space = new Space({ store, proposer, quotaBytes, memory, onFull });
+  const replacements = createReplacements({ store, proposer, space, maxRequestBytes, quotaBytes, nowMs });
+  const upkeep = new Upkeep({ store, proposer, space, hub, replacements, keptHistoryMs, nowMs });
+  const parts = { store, proposer, space };
   return {
-    ...rangesOf(parts, quotaBytes > 0, maxTxnOps),
+    ...rangesOf(parts, maxTxnOps),
     ...leasesOf(parts, upkeep, minLeaseTtl),
     compact: (revision, signal) => proposer.propose("compact", { revision }, { signal }),
     checkWatch: () => undefined,
     watch: (watched, sink) => hub.watch(watched, sink),
     alarms: () => store.alarms(),
-    setAlarm: async (alarm, isActive, signal) =>
-      proposer.propose("alarm", { action: isActive ? ALARMS.activate : ALARMS.deactivate, ...alarm }, { signal }),
+    async setAlarm(alarm, isActive, signal) {
+      if (isActive && store.alarms().length >= MAX_ALARMS) throw refuse("too-many-requests");
+      return proposer.propose(
+        "alarm",
+        { action: isActive ? ALARMS.activate : ALARMS.deactivate, ...alarm },
+        { signal },
+      );
+    },
     hash: (revision) =>
       reading(async () => {
         const { revision: current, compactRevision } = store;
         return { hash: await store.hash(revision), revision: current, compactRevision };
       }),
-    snapshot: (format = "etcd") => backupOf(store, format),
+    snapshot(format = "etcd") {
+      if (store.isLoading) throw refuse("loading");
+      return backupOf(store, format);
+    },
     replacements,
     status: () => ({
       revision: store.revision,
@@ -75,7 +99,9 @@ export function createKv(options: KvOptions): Kv {
       watchers: hub.size,
       sizeBytes: store.sizeBytes,
       quotaBytes,
+      memoryShare: space.memoryShare,
     }),
+    settled: () => store.settled(),
     stop() {
       upkeep.stop();
       hub.stop();
@@ -85,8 +111,7 @@ export function createKv(options: KvOptions): Kv {
 
 /** Reads and writes of keys. */
 function rangesOf(
-  { store, proposer }: Parts,
-  hasQuota: boolean,
+  { store, proposer, space }: Parts,
   maxTxnOps: number,
 ): Pick<Kv, "range" | "rangePart" | "put" | "deleteRange" | "txn"> {
   return {
@@ -104,13 +129,13 @@ function rangesOf(
     async put(draft, signal, encoded, by) {
       const request = complete(putRequest, draft, encoded);
       checkPut(request);
-      if (hasQuota) await proposer.checkQuota(request.key.length + request.value.length);
-      return proposer.propose("put", request, { signal, by }, encoded);
+      return space.admit(costOfPut(store, request), () => proposer.propose("put", request, { signal, by }, encoded));
     },
     async deleteRange(draft, signal, encoded, by) {
       const request = complete(deleteRangeRequest, draft, encoded);
       checkDelete(request);
-      return proposer.propose("deleteRange", request, { signal, by }, encoded);
+      const cost = costOfDeletion(request);
+      return space.admit(cost, () => proposer.propose("deleteRange", request, { signal, by }, encoded));
     },
     async txn(draft, signal, encoded, by) {
       const request = complete(txnRequest, draft, encoded);
@@ -120,14 +145,13 @@ function rangesOf(
         return reading(() => store.readTxn(request));
       }
       const command = encoded === undefined ? encodeCommand("txn", request) : wrapCommand("txn", encoded);
-      await proposer.checkQuota(command.length);
-      return proposer.submit<"txn">(command, { signal, by });
+      return space.admit(costOfTxn(store, request), () => proposer.submit<"txn">(command, { signal, by }));
     },
   };
 }
 
 function leasesOf(
-  { store, proposer }: Parts,
+  { store, proposer, space }: Parts,
   { clock }: Upkeep,
   minLeaseTtl: number,
 ): Pick<Kv, "leaseGrant" | "leaseRevoke" | "leaseKeepAlive" | "leaseTimeToLive" | "leases"> {
@@ -138,11 +162,11 @@ function leasesOf(
       // Check this before the request is encoded: the protocol's largest numbers are rounded up here, and would be
       // negative when read from the log.
       if (ttl > largestTtl) throw refuse("lease-ttl-too-large");
-      await proposer.checkQuota(64);
       const request = { id: id === 0n ? freshId() : id, ttl: Math.max(ttl, minLeaseTtl) };
-      return proposer.propose("leaseGrant", request, { signal, by });
+      return space.admit(COST_OF_LEASE, () => proposer.propose("leaseGrant", request, { signal, by }));
     },
-    leaseRevoke: (id, signal, by) => proposer.propose("leaseRevoke", { id }, { signal, by }),
+    leaseRevoke: (id, signal, by) =>
+      space.admit(costOfRevocation(store, id), () => proposer.propose("leaseRevoke", { id }, { signal, by })),
     async leaseKeepAlive(id) {
       if (store.lease(id) === undefined) await proposer.barrier();
       const ttl = await renewals.add(id);
@@ -153,7 +177,7 @@ function leasesOf(
       if (withKeys) await store.whole();
       const lease = store.lease(id);
       if (lease === undefined) return { header: header(), id, ttl: -1, grantedTtl: 0, keys: [] };
-      const keys = withKeys ? [...lease.keys].sort((a, b) => (a < b ? -1 : 1)) : [];
+      const keys = withKeys ? await inTurns(sorted([...lease.keys], byKey)) : [];
       return { header: header(), id, ttl: clock.remaining(id), grantedTtl: lease.ttl, keys };
     },
     async leases(signal) {

@@ -19,6 +19,8 @@ export interface LeaseClockOptions {
   /** Changes with each election; undefined while there is no leader. */
   readonly reign: () => string | undefined;
   readonly find: (id: bigint) => Lease | undefined;
+  /** For how many deleted keys there is memory. A lease with more keys waits until there is. */
+  readonly maxKeys: () => number;
   readonly expire: (leases: readonly { readonly id: bigint; readonly renewals: number }[]) => Promise<unknown>;
 }
 
@@ -100,10 +102,13 @@ export class LeaseClock {
 
   private overdue(now: number): { id: bigint; renewals: number }[] {
     const over: { id: bigint; renewals: number }[] = [];
+    let keysLeft = this.options.maxKeys();
     for (const [id, deadline] of this.deadlines) {
       if (deadline > now) continue;
       const lease = this.options.find(id);
-      if (lease !== undefined) over.push({ id, renewals: lease.renewals });
+      if (lease === undefined || lease.keys.size > keysLeft) continue;
+      keysLeft -= lease.keys.size;
+      over.push({ id, renewals: lease.renewals });
       if (over.length >= mostAtOnce) break;
     }
     return over;

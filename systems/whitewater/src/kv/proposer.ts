@@ -6,16 +6,12 @@ import type { Draft } from "../proto/message.ts";
 import type { Results } from "../store/apply.ts";
 import { type CommandName, encodeCommand, type Request, wrapCommand } from "../store/commands.ts";
 import { Refused } from "../store/refused.ts";
-import type { Store } from "../store/types.ts";
 import { failureOf } from "./failure.ts";
 import { refuse } from "./refusals.ts";
 
 export interface ProposerOptions {
   readonly raft: Pick<Raft, "propose" | "readBarrier" | "status">;
-  readonly store: Pick<Store, "sizeBytes" | "alarms">;
   readonly maxRequestBytes: number;
-  /** 0 means no limit. */
-  readonly quotaBytes: number;
 }
 
 /** The parts of an `alarm` command, with etcd's numbers. */
@@ -34,6 +30,10 @@ export class Proposer {
 
   constructor(options: ProposerOptions) {
     this.#options = options;
+  }
+
+  get memberId(): bigint {
+    return BigInt(`0x${this.#options.raft.status().id}`);
   }
 
   get isLeader(): boolean {
@@ -70,20 +70,6 @@ export class Proposer {
   /** Resolves once this member has applied everything that was acknowledged before the call. */
   barrier(signal?: AbortSignal): Promise<void> {
     return this.#options.raft.readBarrier(signal).catch(rethrow);
-  }
-
-  /**
-   * Refuses writes beyond the quota. The first one also sets the alarm that stops all writes. Only an operator can
-   * clear it, after making room.
-   */
-  async checkQuota(sizeBytes: number): Promise<void> {
-    const { store, quotaBytes, raft } = this.#options;
-    if (quotaBytes === 0 || store.sizeBytes + sizeBytes <= quotaBytes) return;
-    const memberId = BigInt(`0x${raft.status().id}`);
-    const { noSpace, activate } = ALARMS;
-    if (!store.alarms().some(({ alarm }) => alarm === noSpace))
-      await this.propose("alarm", { action: activate, memberId, alarm: noSpace });
-    throw refuse("no-space");
   }
 }
 

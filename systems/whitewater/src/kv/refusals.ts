@@ -64,6 +64,11 @@ export const refusals = {
     grpc.exhausted,
     "whitewater: too much is kept for this client; read the answers that wait, then ask again",
   ],
+  "deletion-too-large": [
+    grpc.exhausted,
+    "whitewater: memory is too short to record so many deletions, so nothing was deleted; compact first, or delete fewer keys at once",
+  ],
+  loading: [grpc.unavailable, "whitewater: this member is loading a snapshot; ask another one, or again later"],
   "too-many-requests": [grpc.exhausted, "etcdserver: too many requests"],
   "replacement-gone": [
     grpc.notFound,

@@ -8,11 +8,13 @@ import { type Part, rows } from "../store/replacement.ts";
 import type { Store } from "../store/types.ts";
 import type { Proposer } from "./proposer.ts";
 import { refuse } from "./refusals.ts";
+import type { Space } from "./space.ts";
 import type { Replacements } from "./types.ts";
 
 export interface ReplacementOptions {
   readonly store: Pick<Store, "replacement">;
   readonly proposer: Proposer;
+  readonly space: Pick<Space, "checkReplacement">;
   readonly maxRequestBytes: number;
   /** 0 means no limit. */
   readonly quotaBytes: number;
@@ -25,7 +27,7 @@ const silenceMs = 60_000;
 const spareBytes = 1024;
 
 export function createReplacements(options: ReplacementOptions): Replacements & { tick(): void } {
-  const { store, proposer, maxRequestBytes, quotaBytes, nowMs } = options;
+  const { store, proposer, space, maxRequestBytes, quotaBytes, nowMs } = options;
   const partBytes = maxRequestBytes + spareBytes;
   let seen = "";
   let seenMs = 0;
@@ -33,6 +35,7 @@ export function createReplacements(options: ReplacementOptions): Replacements & 
   function check({ body }: Part): void {
     if (body.length > partBytes) throw refuse("request-too-large");
     if (rows.decode(body).rows.some(({ key }) => key === "")) throw refuse("empty-key");
+    space.checkReplacement();
     if (quotaBytes === 0 || (store.replacement?.keys.sizeBytes ?? 0) + body.length <= quotaBytes) return;
     throw new WhitewaterError("no-space", `The copy is larger than the quota of ${quotaBytes} bytes (QUOTA_MIB).`);
   }

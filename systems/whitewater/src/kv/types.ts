@@ -119,6 +119,8 @@ export interface KvStatus {
   /** Bytes that count towards the quota: keys, values, and 64 bytes for each revision kept. */
   readonly sizeBytes: number;
   readonly quotaBytes: number;
+  /** How much the store takes of the memory that it may have. At 1, writes are refused as at the quota. */
+  readonly memoryShare: number;
 }
 
 /**
@@ -198,6 +200,8 @@ export interface Kv {
    */
   snapshot(format?: BackupFormat): Backup;
   readonly replacements: Replacements & { /** Call `tick` a few times a second. */ tick(): void };
+  /** Resolves once the memory of compacted revisions is free. */
+  settled(): Promise<void>;
   status(): KvStatus;
   /** Stops the leases' clocks and all watches. Idempotent. */
   stop(): void;

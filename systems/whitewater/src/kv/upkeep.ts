@@ -3,12 +3,14 @@ import type { Store } from "../store/types.ts";
 import { LeaseClock } from "./lease-clock.ts";
 import type { Proposer } from "./proposer.ts";
 import { Retention } from "./retention.ts";
+import type { Space } from "./space.ts";
 import type { Replacements } from "./types.ts";
 import type { WatchHub } from "./watch/hub.ts";
 
 export interface UpkeepOptions {
   readonly store: Store;
   readonly proposer: Proposer;
+  readonly space: Space;
   readonly hub: WatchHub;
   readonly replacements: Replacements & { tick(): void };
   /** 0 keeps all history. */
@@ -26,20 +28,27 @@ export class Upkeep {
   readonly #unsubscribe: () => void;
 
   constructor(options: UpkeepOptions) {
-    const { store, proposer, hub, replacements, keptHistoryMs, nowMs } = options;
+    const { store, proposer, space, hub, replacements, keptHistoryMs, nowMs } = options;
     this.#options = options;
     this.clock = new LeaseClock({
       nowMs,
       isLeader: () => proposer.isLeader,
       reign: () => proposer.reign,
       find: (id) => store.lease(id),
+      maxKeys: () => space.deletableKeys,
       expire: (leases) => proposer.propose("leaseExpire", { leases }),
     });
     this.clock.reset(store.leases());
     this.#retention = keptHistoryMs > 0 ? new Retention(keptHistoryMs) : undefined;
     this.#unsubscribe = store.subscribe({
-      changed: (versions) => hub.changed(versions),
-      granted: (lease) => this.clock.restart(lease),
+      changed: (versions) => {
+        if (versions.at(-1)?.isTombstone === false) space.grew();
+        hub.changed(versions);
+      },
+      granted: (lease) => {
+        space.grew();
+        this.clock.restart(lease);
+      },
       renewed: (lease) => this.clock.restart(lease),
       removed: (id) => this.clock.forget(id),
       restored: () => {
@@ -49,6 +58,7 @@ export class Upkeep {
     });
     this.#timer = setInterval(() => {
       this.clock.tick();
+      space.tick();
       replacements.tick();
       this.#compactOutdated();
     }, TICK_MS).unref();

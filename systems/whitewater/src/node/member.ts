@@ -12,6 +12,7 @@ import type { RunningMember } from "../http/context.ts";
 import { dialRaft } from "../http/dial.ts";
 import { followTls, readTls, type TlsFiles } from "../http/tls.ts";
 import { createKv } from "../kv/kv.ts";
+import { fitsBesideFullStore, memoryLimits, processMemory } from "../kv/memory.ts";
 import { refuse } from "../kv/refusals.ts";
 import type { Kv } from "../kv/types.ts";
 import { hasSeat } from "../membership/acceptor.ts";
@@ -76,11 +77,13 @@ export const raftDir = (dataDir: string): string => join(dataDir, "raft");
 
 export async function startMember(options: MemberOptions): Promise<WhitewaterMember> {
   const { settings, clientTls, admission, discovery, wanted, disk, logger } = options;
-  const store = createStore();
+  const memory = memoryLimits(processMemory(mibToBytes(settings.memoryLimitMib)));
+  const store = createStore({ fitsTwice: (footprint) => fitsBesideFullStore(footprint, memory) });
   let ownPort = settings.etcdPort;
-  const raft: Raft = await openRaft(
-    raftOptions(options, store, { raft: () => raft, keeper: () => keeper, etcdPort: () => ownPort }),
-  );
+  const raft: Raft = await openRaft({
+    ...raftOptions(options, store, { raft: () => raft, keeper: () => keeper, etcdPort: () => ownPort }),
+    limits: memory.log,
+  });
   const keeper = new Keeper({
     raft,
     discovery,
@@ -96,6 +99,8 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
     raft: disk.guarded(raft),
     store,
     quotaBytes: mibToBytes(settings.quotaMib),
+    memory,
+    onFull: (reason) => logger.error("raises the alarm NOSPACE: delete keys, compact, then disarm it", { reason }),
     keptHistoryMs: settings.autoCompactionRetention,
     maxRequestBytes: settings.maxRequestKib * 1024,
   });
@@ -117,6 +122,8 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
     host: listenHost(options.host),
     port: settings.etcdPort,
     maxRequestBytes: settings.maxRequestKib * 1024,
+    maxWatches: memory.maxWatches,
+    limits: { maxKeptBytes: memory.clientBytes },
     progressIntervalMs: progressInterval(settings.watchProgressNotifyInterval),
     clientUrls: ({ id, address }) => [
       `${clientTls ? "https" : "http"}://${hostOf(address)}:${ports.of(id) ?? ownPort}`,

@@ -46,6 +46,11 @@ const GAUGES: readonly GaugeRow[] = [
   ["whitewater_keys", "Keys stored", ({ kv }) => kv.status().keys],
   ["whitewater_store_bytes", "Size of the store, as the quota counts it", ({ kv }) => kv.status().sizeBytes],
   ["whitewater_store_quota_bytes", "The quota; 0 for none", ({ kv }) => kv.status().quotaBytes],
+  [
+    "whitewater_store_memory_ratio",
+    "How much the store takes of the memory that it may have; writes are refused at 1",
+    ({ kv }) => kv.status().memoryShare,
+  ],
   ["whitewater_leases", "Leases", ({ kv }) => kv.status().leases],
   ["whitewater_watchers", "Watches", ({ kv }) => kv.status().watchers],
   ["whitewater_alarms", "Alarms that are active", ({ kv }) => kv.alarms().length],

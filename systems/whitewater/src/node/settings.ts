@@ -81,10 +81,16 @@ export const SETTINGS = {
   maxRequestKib: setting.integer({ help: "maximum size of a request", default: 1536, min: 1, max: 15_360 }),
   requestTimeout: setting.durationMs({ help: "how long an HTTP request may take", default: 10_000, isTimer: true }),
   quotaMib: setting.integer({
-    help: "refuse writes once the store has this size; 0 means no limit",
+    help: "refuse writes once the store has this size, or earlier if memory runs short; 0 leaves only that limit",
     default: 2048,
     min: 0,
     max: 65_536,
+  }),
+  memoryLimitMib: setting.integer({
+    help: "memory that this member may use; the limits of store, log and answers follow from it. 0 means the container's limit, or else the machine's memory",
+    default: 0,
+    min: 0,
+    max: 100_000_000,
   }),
   autoCompactionRetention: setting.durationMs({
     help: "remove revisions older than this, such as 1h; 0s removes only those that clients compact",

@@ -7,12 +7,12 @@ import { WhitewaterError } from "../errors.ts";
 import type { Alarm, DeleteRangeResult, Header, PutResult, TxnResult } from "../kv/types.ts";
 import type { Message } from "../proto/message.ts";
 import { type CommandName, commands, type Request } from "./commands.ts";
-import type { Piece } from "./keyspace.ts";
 import { type Lease, largestTtl } from "./leases.ts";
 import { Refused } from "./refused.ts";
 import * as replacement from "./replacement.ts";
+import { byKey, sorted } from "./sort.ts";
 import { alarmKey, corrupt, hasAlarm, noSpace, type State } from "./state.ts";
-import { type Steps, stepKeys } from "./steps.ts";
+import type { Steps } from "./steps.ts";
 import { checkPut, deleteRange, put, txn } from "./writes.ts";
 
 /** Receives events about leases, so that clocks can follow them. */
@@ -132,9 +132,11 @@ const harmless: ReadonlySet<string> = new Set(["leaseRenew", "alarm", ...Object.
  */
 function* revoke(state: State, leases: readonly Lease[], events: LeaseEvents): Steps<Header> {
   for (const lease of leases) {
-    for (const { found, scanned } of keysOf(state, lease)) {
-      for (const version of found) if (version.lease === lease.id) state.keys.remove(version);
-      yield scanned;
+    const keys = yield* sorted([...lease.keys], byKey);
+    for (const key of keys) {
+      const version = state.keys.get(key, state.keys.openRevision);
+      if (version !== undefined) state.keys.remove(version);
+      yield 1;
     }
   }
   for (const { id } of leases) {
@@ -143,19 +145,6 @@ function* revoke(state: State, leases: readonly Lease[], events: LeaseEvents): S
   }
   return { revision: state.keys.openRevision };
 }
-
-/**
- * Yields the lease's keys in order. If there are many, looking at all keys is cheaper than sorting the lease's own,
- * because all keys are already in order. It can also be done piece by piece.
- */
-function keysOf({ keys }: State, lease: Lease): Iterable<Piece> {
-  const at = keys.openRevision;
-  if (lease.keys.size > stepKeys) return keys.pieces("", "\0", at);
-  const found = [...lease.keys].sort(byBytes).flatMap((key) => keys.get(key, at) ?? []);
-  return [{ found, scanned: found.length }];
-}
-
-const byBytes = (a: string, b: string): number => (a < b ? -1 : 1);
 
 function hasPut({ success, failure }: Request<"txn">): boolean {
   return [...success, ...failure].some(

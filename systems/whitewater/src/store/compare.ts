@@ -1,6 +1,7 @@
 /** A transaction's conditions. */
 import { type Compare, compareResults, compareTargets } from "../proto/kv.ts";
 import type { Keyspace } from "./keyspace.ts";
+import { bytesPerKey, type Steps } from "./steps.ts";
 import type { KeyVersion } from "./version.ts";
 
 type Side = KeyVersion | undefined;
@@ -26,17 +27,21 @@ const results: Readonly<Record<(typeof compareResults)[number], (order: number) 
  * Whether the condition holds. In a range, every key must satisfy it. An empty range counts as one key with only zeros,
  * but has no value to compare.
  */
-export function holds(keys: Keyspace, asked: Compare): boolean {
+export function* holds(keys: Keyspace, asked: Compare, revision: number): Steps<boolean> {
+  if (asked.rangeEnd === "") return holdsFor(keys.get(asked.key, revision), asked);
+  let isAny = false;
+  for (const { found, scanned } of keys.pieces(asked.key, asked.rangeEnd, revision)) {
+    isAny ||= found.length > 0;
+    const isAll = found.every((version) => holdsFor(version, asked));
+    yield 1 + scanned + (found.length * asked.value.length) / bytesPerKey;
+    if (!isAll) return false;
+  }
+  return isAny || holdsFor(undefined, asked);
+}
+
+function holdsFor(side: Side, asked: Compare): boolean {
   const target = compareTargets[asked.target];
   const result = compareResults[asked.result];
   if (target === undefined || result === undefined) return true;
-  const satisfies = (side: Side): boolean => results[result](targets[target](side, asked));
-  let isAny = false;
-  let isAll = true;
-  keys.walk(asked.key, asked.rangeEnd, keys.revision, (version) => {
-    isAny = true;
-    isAll = satisfies(version);
-    return isAll;
-  });
-  return isAny ? isAll : target !== "value" && satisfies(undefined);
+  return (side !== undefined || target !== "value") && results[result](targets[target](side, asked));
 }

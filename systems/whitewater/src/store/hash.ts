@@ -6,7 +6,6 @@ import { crc32c } from "@node-rs/crc32";
 import { buckets, encodeRevision, encodeRow } from "../etcd-file/schema.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { bytesPerKey, type Steps, stepKeys } from "./steps.ts";
-import type { KeyVersion } from "./version.ts";
 
 export function* hashOf(keyspace: Keyspace, revision: number): Steps<number> {
   const { compactRevision } = keyspace;
@@ -21,10 +20,11 @@ export function* hashOf(keyspace: Keyspace, revision: number): Steps<number> {
     for (const version of block) {
       const { modRevision, sub, isTombstone } = version;
       if (modRevision > revision) return sum;
-      if (modRevision <= compactRevision && !isAliveAt(version, until)) continue;
-      const key = encodeRevision({ revision: modRevision, sub, isTombstone });
-      sum = crc32c(encodeRow(version), crc32c(key, sum));
-      done += 1 + version.length / bytesPerKey;
+      if (modRevision > compactRevision || version.isAliveAt(until)) {
+        const key = encodeRevision({ revision: modRevision, sub, isTombstone });
+        sum = crc32c(encodeRow(version), crc32c(key, sum));
+      }
+      done += 1 + version.sizeBytes / bytesPerKey;
       if (done < stepKeys) continue;
       yield done;
       done = 0;
@@ -40,7 +40,3 @@ function* hasKeys(keyspace: Keyspace, revision: number): Steps<boolean> {
   }
   return false;
 }
-
-/** Whether the key still has this version at `revision`, which is not before it. */
-const isAliveAt = ({ isTombstone, next }: KeyVersion, revision: number): boolean =>
-  !isTombstone && (next === undefined || next.modRevision > revision);

@@ -3,19 +3,22 @@
  * grow at the end. When old revisions are freed, blocks are replaced instead of changed, so that readers are not
  * disturbed.
  */
-import type { Steps } from "./steps.ts";
+import { largestShared } from "./slabs.ts";
+import { bytesPerKey, type Steps } from "./steps.ts";
 import type { KeyVersion } from "./version.ts";
 
 const blockLength = 1024;
 /** Bytes that are read at once for a watch that catches up. */
 const mostBytes = 4 * 1024 * 1024;
-/** If a block keeps less than this share of its revisions, their values are moved together. */
-const sparse = 3 / 4;
+/** A block's values are moved together once the gaps between them exceed this share of their size. */
+const MAX_GAPS = 1 / 8;
 
 export type Block = readonly KeyVersion[];
 
 export class History {
   private blocks: KeyVersion[][] = [];
+  /** Bytes of slabs that freed revisions have left between a block's values. */
+  private readonly gaps = new WeakMap<Block, number>();
 
   push(version: KeyVersion): void {
     const last = this.blocks.at(-1);
@@ -64,13 +67,20 @@ export class History {
     for (let at = 0; at < this.blocks.length; at++) {
       const block = this.blocks[at]!;
       if (block[0]!.modRevision > compactRevision) return;
-      const kept = block.filter((version) => !version.isDeadAt(compactRevision));
-      if (kept.length < block.length) {
-        for (const version of block) if (version.isDeadAt(compactRevision)) dropped(version);
-        if (kept.length < block.length * sparse) for (const version of kept) moved(version);
-        at = this.replace(at, kept);
+      for (const version of block) if (version.modRevision <= compactRevision) version.previous = undefined;
+      const dead = block.filter((version) => version.isDeadAt(compactRevision));
+      if (dead.length === 0) {
+        yield block.length;
+        continue;
       }
-      yield block.length;
+      for (const version of dead) dropped(version);
+      const kept = block.filter((version) => !version.isDeadAt(compactRevision));
+      const gaps = (this.gaps.get(block) ?? 0) + slabBytesOf(dead);
+      const keptBytes = slabBytesOf(kept);
+      const isSparse = gaps > keptBytes * MAX_GAPS;
+      if (isSparse) for (const version of kept) if (version.length <= largestShared) moved(version);
+      at = this.replace(at, kept, isSparse ? 0 : gaps);
+      yield block.length + keptBytes / bytesPerKey;
     }
   }
 
@@ -78,13 +88,18 @@ export class History {
    * Merges the remaining revisions into the block before, if both fit into one. Returns the position of the last block
    * that is done.
    */
-  private replace(at: number, kept: KeyVersion[]): number {
+  private replace(at: number, kept: KeyVersion[], gaps: number): number {
     const before = this.blocks[at - 1];
     if (kept.length > 0 && (before === undefined || before.length + kept.length > blockLength)) {
       this.blocks[at] = kept;
+      this.gaps.set(kept, gaps);
       return at;
     }
-    if (kept.length > 0 && before !== undefined) this.blocks[at - 1] = [...before, ...kept];
+    if (kept.length > 0 && before !== undefined) {
+      const merged = [...before, ...kept];
+      this.blocks[at - 1] = merged;
+      this.gaps.set(merged, gaps + (this.gaps.get(before) ?? 0));
+    }
     this.blocks.splice(at, 1);
     return at - 1;
   }
@@ -103,3 +118,6 @@ export class History {
     return Math.max(0, low - 1);
   }
 }
+
+const slabBytesOf = (versions: Block): number =>
+  versions.reduce((sum, { length }) => sum + (length > largestShared ? 0 : length), 0);

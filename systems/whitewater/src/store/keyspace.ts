@@ -1,10 +1,13 @@
 /** The versioned keys, which etcd calls MVCC, without time, disk or network. */
+import { noBytes } from "../proto/fields.ts";
 import type { KeyValue } from "../proto/kv.ts";
+import { BUCKET_BYTES, buffersOfValue, type Footprint, heapOfKey, heapOfVersion } from "./footprint.ts";
 import { History } from "./history.ts";
+import { KeyIndex } from "./key-index.ts";
 import { OrderedKeys } from "./ordered.ts";
 import { Slabs } from "./slabs.ts";
 import { type Steps, stepKeys } from "./steps.ts";
-import { type KeyEntry, KeyVersion } from "./version.ts";
+import { KeyVersion } from "./version.ts";
 
 /** As in etcd, an empty store is at revision 1, and the compact revision is -1 until the first compaction. */
 export const firstRevision = 1;
@@ -16,15 +19,21 @@ export interface Piece {
   readonly scanned: number;
 }
 
-export class Keyspace {
+export class Keyspace implements Footprint {
   revision = firstRevision;
   compactRevision = neverCompacted;
   /** Number of keys that exist now. */
   liveKeys = 0;
+  /** Number of deletions in the history. */
+  tombstones = 0;
   sizeBytes = 0;
+  heapBytes = 0;
+  bufferBytes = 0;
+  /** Everything that `reclaim` has taken off the two figures above. */
+  readonly freed = { heapBytes: 0, bufferBytes: 0 };
   readonly history = new History();
-  private readonly ordered = new OrderedKeys();
-  private readonly byKey = new Map<string, KeyEntry>();
+  private readonly index = new KeyIndex();
+  private readonly ordered = new OrderedKeys(this.index);
   private readonly slabs = new Slabs();
   private changes: KeyVersion[] = [];
 
@@ -35,26 +44,12 @@ export class Keyspace {
 
   /** The key's state at `revision`, which must not be before the compacted one. Undefined if the key does not exist. */
   get(key: string, revision: number): KeyVersion | undefined {
-    const entry = this.byKey.get(key);
-    return entry === undefined ? undefined : visibleAt(entry, revision);
-  }
-
-  /** Calls `visit` for each key of the range that exists at `revision`, in order, until it returns false. */
-  walk(key: string, rangeEnd: string, revision: number, visit: (version: KeyVersion) => boolean): void {
-    if (rangeEnd === "") {
-      const version = this.get(key, revision);
-      if (version !== undefined) visit(version);
-      return;
-    }
-    this.ordered.walk(key, rangeEnd === "\0" ? undefined : rangeEnd, (entry) => {
-      const version = visibleAt(entry, revision);
-      return version === undefined || visit(version);
-    });
+    return visibleAt(this.index.get(key), revision);
   }
 
   /**
-   * Like `walk`, but piece by piece. Between two pieces, keys may be added and removed, and history may be freed up to
-   * `revision`.
+   * Yields the keys from `key` up to `rangeEnd` that exist at `revision`, in order. Between two pieces, keys may be added
+   * and removed, and history may be freed up to `revision`.
    */
   *pieces(key: string, rangeEnd: string, revision: number): Generator<Piece, void, void> {
     const end = rangeEnd === "\0" ? undefined : rangeEnd;
@@ -62,13 +57,13 @@ export class Keyspace {
       const found: KeyVersion[] = [];
       let scanned = 0;
       let next: string | undefined;
-      this.ordered.walk(from, end, (entry) => {
+      this.ordered.walk(from, end, (newest) => {
         if (scanned === stepKeys) {
-          next = entry.key;
+          next = newest.key;
           return false;
         }
         scanned++;
-        const version = visibleAt(entry, revision);
+        const version = visibleAt(newest, revision);
         if (version !== undefined) found.push(version);
         return true;
       });
@@ -79,20 +74,24 @@ export class Keyspace {
 
   put(key: string, value: Uint8Array, lease: bigint): KeyVersion {
     const revision = this.revision + 1;
-    const before = this.get(key, revision);
-    const { length: sub } = this.changes;
+    const slot = this.index.slotOf(key);
+    const newest = this.index.at(slot);
+    const before = newest?.isTombstone === false ? newest : undefined;
     const created = before?.createRevision ?? revision;
-    const version = new KeyVersion(key, created, revision, sub, (before?.version ?? 0) + 1, lease, this.slabs.empty);
+    const count = (before?.version ?? 0) + 1;
+    // All revisions of a key share one string.
+    const version = new KeyVersion(newest?.key ?? key, created, revision, this.changes.length, count, lease, noBytes);
     this.slabs.place(version, value);
-    if (before === undefined) this.liveKeys++;
-    return this.add(version);
+    this.changes.push(version);
+    return this.link(slot, version);
   }
 
   /** `version` must be the key's present state. */
   remove(version: KeyVersion): KeyVersion {
-    const { length: sub } = this.changes;
-    this.liveKeys--;
-    return this.add(new KeyVersion(version.key, 0, this.revision + 1, sub, 0, 0n, this.slabs.empty));
+    const { key } = version;
+    const tombstone = new KeyVersion(key, 0, this.revision + 1, this.changes.length, 0, 0n, noBytes);
+    this.changes.push(tombstone);
+    return this.link(this.index.slotOf(key), tombstone);
   }
 
   /**
@@ -122,13 +121,13 @@ export class Keyspace {
   }
 
   /** Loads one revision of a snapshot. They must come in order. */
-  load(from: KeyValue & { readonly sub: number }): void {
-    const { key, createRevision, modRevision, sub, version, lease } = from;
-    const loaded = new KeyVersion(key, createRevision, modRevision, sub, version, lease, this.slabs.empty);
+  load(from: KeyValue & { readonly sub: number }): KeyVersion {
+    const { createRevision, modRevision, sub, version, lease } = from;
+    const slot = this.index.slotOf(from.key);
+    const key = this.index.at(slot)?.key ?? from.key;
+    const loaded = new KeyVersion(key, createRevision, modRevision, sub, version, lease, noBytes);
     this.slabs.place(loaded, from.value);
-    const wasLive = this.byKey.get(key)?.last.isTombstone === false;
-    if (wasLive !== !loaded.isTombstone) this.liveKeys += wasLive ? -1 : 1;
-    this.link(loaded);
+    return this.link(slot, loaded);
   }
 
   /**
@@ -142,40 +141,45 @@ export class Keyspace {
     );
   }
 
-  private add(version: KeyVersion): KeyVersion {
-    this.changes.push(version);
-    return this.link(version);
-  }
-
-  private link(version: KeyVersion): KeyVersion {
-    const entry = this.byKey.get(version.key);
-    if (entry === undefined) {
-      const made = { key: version.key, last: version };
-      this.byKey.set(version.key, made);
-      this.ordered.insert(made);
-    } else {
-      version.previous = entry.last;
-      entry.last.next = version;
-      entry.last = version;
-    }
+  private link(slot: number, version: KeyVersion): KeyVersion {
+    const previous = this.index.at(slot);
+    this.index.set(slot, version);
+    if (previous === undefined) this.ordered.insert(slot);
+    else previous.supersededAt = version.modRevision;
+    version.previous = previous;
+    this.liveKeys += Number(!version.isTombstone) - Number(previous?.isTombstone === false);
+    this.tombstones += Number(version.isTombstone);
     this.sizeBytes += version.sizeBytes;
+    this.heapBytes += heapOf(version, previous === undefined);
+    this.bufferBytes += buffersOf(version, previous === undefined);
     this.history.push(version);
     return version;
   }
 
   private drop(version: KeyVersion): void {
+    const isLast = version.supersededAt === 0;
+    const heapBytes = heapOf(version, isLast);
+    const bufferBytes = buffersOf(version, isLast);
+    this.tombstones -= Number(version.isTombstone);
     this.sizeBytes -= version.sizeBytes;
-    if (version.next !== undefined) {
-      version.next.previous = undefined;
-      return;
-    }
-    this.byKey.delete(version.key);
+    this.heapBytes -= heapBytes;
+    this.bufferBytes -= bufferBytes;
+    this.freed.heapBytes += heapBytes;
+    this.freed.bufferBytes += bufferBytes;
+    if (!isLast) return;
     this.ordered.remove(version.key);
+    this.index.remove(version.key);
   }
 }
 
-function visibleAt(entry: KeyEntry, revision: number): KeyVersion | undefined {
-  let version: KeyVersion | undefined = entry.last;
+const heapOf = ({ key, length, lease }: KeyVersion, withKey: boolean): number =>
+  heapOfVersion(length, lease) + (withKey ? heapOfKey(key) : 0);
+
+const buffersOf = ({ length }: KeyVersion, withKey: boolean): number =>
+  buffersOfValue(length) + (withKey ? BUCKET_BYTES : 0);
+
+function visibleAt(newest: KeyVersion | undefined, revision: number): KeyVersion | undefined {
+  let version = newest;
   while (version !== undefined && version.modRevision > revision) version = version.previous;
   return version === undefined || version.isTombstone ? undefined : version;
 }

@@ -4,6 +4,7 @@ import { noBytes } from "../proto/fields.ts";
 import { type KeyValue, type RangeRequest, sortTargets } from "../proto/kv.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { Refused } from "./refused.ts";
+import { sorted } from "./sort.ts";
 import { type Steps, stepKeys } from "./steps.ts";
 import { type KeyVersion, rowOf } from "./version.ts";
 
@@ -20,16 +21,18 @@ export function* range(
   const revision = request.revision > 0 ? request.revision : current;
   const header = { revision: current };
   const wanted = collector(request);
-  if (request.rangeEnd === "") keyspace.walk(request.key, "", revision, wanted.visit);
-  else
+  if (request.rangeEnd === "") {
+    const version = keyspace.get(request.key, revision);
+    if (version !== undefined) wanted.visit(version);
+  } else
     for (const { found, scanned } of keyspace.pieces(request.key, request.rangeEnd, revision)) {
       for (const version of found) wanted.visit(version);
       yield scanned;
     }
   if (request.countOnly) return { header, kvs: [], more: false, count: wanted.count() };
-  const sorted = inOrder(wanted.found, request);
-  const more = request.limit > 0 && sorted.length > request.limit;
-  const kept = more ? sorted.slice(0, request.limit) : sorted;
+  const found = isKeyOrder(request) ? wanted.found : yield* inOrder(wanted.found, request);
+  const more = request.limit > 0 && found.length > request.limit;
+  const kept = more ? found.slice(0, request.limit) : found;
   checkSize(kept, request.keysOnly, mostBytes);
   return { header, kvs: yield* rows(kept, request.keysOnly), more, count: wanted.count() };
 }
@@ -91,10 +94,9 @@ function collector(request: RangeRequest) {
   // the keys within the limit are sorted.
   const isWholeNeeded = (request.sortOrder !== 0 && !isKeyOrder(request)) || hasFilter(request);
   const most = request.limit > 0 && !isWholeNeeded ? request.limit + 1 : Number.POSITIVE_INFINITY;
-  const visit = (version: KeyVersion): boolean => {
+  const visit = (version: KeyVersion): void => {
     count++;
     if (!request.countOnly && found.length < most && passes(version, request)) found.push(version);
-    return true;
   };
   return { visit, found, count: () => count };
 }
@@ -121,14 +123,13 @@ const orders: Readonly<Record<(typeof sortTargets)[number], Order>> = {
   version: (a, b) => a.version - b.version,
   create: (a, b) => a.createRevision - b.createRevision,
   mod: (a, b) => a.modRevision - b.modRevision,
-  value: (a, b) => a.value.compare(b.value),
+  value: (a, b) => a.slab.compare(b.slab, b.start, b.start + b.length, a.start, a.start + a.length),
 };
 
 /** As in etcd, a sort target other than the key sorts even if no order is requested. Equal values stay in key order. */
-function inOrder(found: KeyVersion[], request: RangeRequest): KeyVersion[] {
-  if (isKeyOrder(request)) return found;
+function inOrder(found: KeyVersion[], request: RangeRequest): Steps<KeyVersion[]> {
   const order = orders[sortTargets[request.sortTarget] ?? "key"];
-  return found.sort(request.sortOrder === descending ? (a, b) => order(b, a) : order);
+  return sorted(found, request.sortOrder === descending ? (a, b) => order(b, a) : order);
 }
 
 const withoutValue = ({ key, createRevision, modRevision, version, lease }: KeyValue): KeyValue => ({

@@ -12,6 +12,10 @@ export class Reclaimer {
     this.#state = state;
   }
 
+  get isRunning(): boolean {
+    return this.#isRunning;
+  }
+
   start(): void {
     this.#isWanted = true;
     if (this.#isRunning) return;

@@ -6,20 +6,16 @@ import type { KeyVersion } from "./version.ts";
 
 const slabBytes = 64 * 1024;
 /** A longer value gets memory of its own. */
-const largestShared = 8 * 1024;
+export const largestShared = 8 * 1024;
 
 export class Slabs {
   private slab: Buffer = Buffer.allocUnsafeSlow(slabBytes);
   private used = 0;
 
-  /** The slab for versions without a value. */
-  get empty(): Buffer {
-    return this.slab;
-  }
-
   /** Copies `value` into a slab, and notes its place in `version`. */
   place(version: KeyVersion, value: Uint8Array): void {
     const { length } = value;
+    if (length === 0) return;
     if (length > largestShared) {
       version.slab = Buffer.allocUnsafeSlow(length);
       version.start = 0;

@@ -10,7 +10,7 @@ import { type Frame, frame, framesOf, lengthOf, magic, magicWithAccounts } from 
 import type { Block } from "./history.ts";
 import { Keyspace } from "./keyspace.ts";
 import { fill, type Replaced, type Replacement } from "./replacement.ts";
-import { alarmKey, emptyState, type State } from "./state.ts";
+import { alarmKey, attached, emptyState, type State } from "./state.ts";
 import type { Steps } from "./steps.ts";
 import type { KeyVersion } from "./version.ts";
 
@@ -150,10 +150,7 @@ function load({ keys, leases, alarms }: State, part: Frame): void {
   }
   for (const { id, ttl, renewals } of part.leases) leases.grant(id, ttl, renewals);
   for (const alarm of part.alarms) alarms.set(alarmKey(alarm), alarm);
-  for (const row of part.versions) {
-    leases.move(row.key, keys.get(row.key, row.modRevision)?.lease ?? 0n, row.lease);
-    keys.load(row);
-  }
+  for (const row of part.versions) attached({ leases }, keys.load(row));
 }
 
 function* loadReplacement(state: State, part: Frame): Steps<void> {

@@ -1,6 +1,7 @@
 /** The whole replicated state: keys, leases, alarms and users. Only the functions in `apply` may change it. */
 import { Accounts } from "../auth/accounts.ts";
 import type { Alarm } from "../kv/types.ts";
+import { type Footprint, LEASE_BYTES } from "./footprint.ts";
 import { Keyspace } from "./keyspace.ts";
 import { Leases } from "./leases.ts";
 import type { Replaced, Replacement } from "./replacement.ts";
@@ -39,10 +40,20 @@ export function hasAlarm(state: State, kind: number): boolean {
 
 /** Puts a key within the open transaction. */
 export function putKey(state: State, key: string, value: Uint8Array, lease: bigint): KeyVersion {
-  const before = state.keys.get(key, state.keys.openRevision);
-  state.leases.move(key, before?.lease ?? 0n, lease);
-  return state.keys.put(key, value, lease);
+  return attached(state, state.keys.put(key, value, lease));
 }
+
+/** Moves the key of a new revision to that revision's lease. */
+export function attached({ leases }: Pick<State, "leases">, version: KeyVersion): KeyVersion {
+  leases.move(version.key, version.previous?.lease ?? 0n, version.lease);
+  return version;
+}
+
+/** The memory that keys and leases take, without a replacement that is being collected. */
+export const footprintOf = ({ keys, leases }: State): Footprint => ({
+  heapBytes: keys.heapBytes + leases.size * LEASE_BYTES,
+  bufferBytes: keys.bufferBytes,
+});
 
 /** Deletes a key within the open transaction. */
 export function removeKey(state: State, version: KeyVersion): void {

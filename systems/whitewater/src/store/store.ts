@@ -4,15 +4,16 @@ import type { AccountEvents } from "../auth/changes.ts";
 import type { Alarm, RangeResult, TxnResult } from "../kv/types.ts";
 import type { RangeRequest, TxnRequest } from "../proto/kv.ts";
 import { type Events, isSteps, perform } from "./apply.ts";
+import { type Footprint, NO_FOOTPRINT, plus } from "./footprint.ts";
 import { hashOf } from "./hash.ts";
-import type { Keyspace } from "./keyspace.ts";
+import { Keyspace } from "./keyspace.ts";
 import type { Lease } from "./leases.ts";
 import { checkRevision, range, rangePart } from "./range.ts";
 import { Reclaimer } from "./reclaimer.ts";
 import { Refused } from "./refused.ts";
 import { type Captured, capture, read, write } from "./snapshot.ts";
-import { emptyState, type State } from "./state.ts";
-import { inTurns, type Steps } from "./steps.ts";
+import { emptyState, footprintOf, type State } from "./state.ts";
+import { bytesPerKey, inTurns, type Steps, stepKeys } from "./steps.ts";
 import type { Store, StoreListener } from "./types.ts";
 import type { KeyVersion } from "./version.ts";
 import { txn } from "./writes.ts";
@@ -20,6 +21,11 @@ import { txn } from "./writes.ts";
 export interface StoreOptions {
   /** Called with the index once commands up to it have been applied or restored; for metrics. */
   readonly onApplied?: (index: number) => void;
+  /**
+   * Whether memory is enough for this state and a snapshot that replaces it. If not, the keys are freed first, and reads
+   * wait for the snapshot. Default: it is.
+   */
+  readonly fitsTwice?: (footprint: Footprint) => boolean;
 }
 
 /** Most bytes of keys and values in the answer to one range read. */
@@ -43,6 +49,10 @@ class ReplicatedStore implements Store {
   #state: State = emptyState();
   #applied = 0;
   #applying: Promise<unknown> | undefined;
+  /** Set while a snapshot is loaded for which the keys had to make room. */
+  #loading: Promise<unknown> | undefined;
+  /** The memory of keyspaces that were replaced, with all that was freed in them. */
+  #replaced = NO_FOOTPRINT;
 
   constructor(options: StoreOptions) {
     this.#options = options;
@@ -60,8 +70,33 @@ class ReplicatedStore implements Store {
     return this.#state.keys.liveKeys;
   }
 
+  get tombstones(): number {
+    return this.#state.keys.tombstones;
+  }
+
   get sizeBytes(): number {
     return this.#state.keys.sizeBytes;
+  }
+
+  get footprint(): Footprint {
+    return footprintOf(this.#state);
+  }
+
+  get freed(): Footprint {
+    return plus(this.#replaced, this.#state.keys.freed);
+  }
+
+  get isReclaiming(): boolean {
+    return this.#reclaimer.isRunning;
+  }
+
+  get isLoading(): boolean {
+    return this.#loading !== undefined;
+  }
+
+  valueBytesOf(key: string): number {
+    const { keys } = this.#state;
+    return keys.get(key, keys.revision)?.length ?? 0;
   }
 
   get leaseCount(): number {
@@ -87,11 +122,16 @@ class ReplicatedStore implements Store {
   }
 
   snapshot(): ReturnType<Store["snapshot"]> {
-    return { index: this.#applied, chunks: write(this.#applied, capture(this.#state)) };
+    return { index: this.#applied, chunks: write(this.#applied, capture(this.#loaded)) };
   }
 
   async restore(index: number, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    ({ state: this.#state } = await read(chunks));
+    const loading = read(chunks);
+    if (this.#options.fitsTwice?.(this.footprint) === false) this.#makeRoomFor(loading);
+    const { state } = await loading;
+    this.#retire(this.#state.keys);
+    this.#state = state;
+    this.#loading = undefined;
     this.#applied = index;
     this.#tell((listener) => listener.restored());
     // Snapshots don't contain tokens, so clients must sign in again, as when a member of etcd restarts.
@@ -105,7 +145,7 @@ class ReplicatedStore implements Store {
   }
 
   capture(): Captured {
-    return capture({ ...this.#state, replacement: undefined });
+    return capture({ ...this.#loaded, replacement: undefined });
   }
 
   range(request: RangeRequest): RangeResult | Promise<RangeResult> {
@@ -117,7 +157,7 @@ class ReplicatedStore implements Store {
   }
 
   readTxn(request: TxnRequest): TxnResult | Promise<TxnResult> {
-    return this.#read(({ revision }) => txn(this.#state, request, revision));
+    return this.#read(({ revision }) => txn({ ...this.#state }, request, revision));
   }
 
   history(revision: number, limit: number): ReturnType<Store["history"]> {
@@ -138,7 +178,7 @@ class ReplicatedStore implements Store {
   }
 
   hash(revision: number): number | Promise<number> {
-    const { keys } = this.#state;
+    const { keys } = this.#loaded;
     checkRevision(keys, revision, keys.revision);
     if (revision < 0) throw new Refused("compacted");
     return inTurns(hashOf(keys, revision === 0 ? keys.revision : revision));
@@ -146,6 +186,7 @@ class ReplicatedStore implements Store {
 
   async whole(): Promise<void> {
     await this.#applying;
+    await this.#loading;
   }
 
   settled(): Promise<void> {
@@ -160,6 +201,25 @@ class ReplicatedStore implements Store {
   followAccounts(follower: AccountEvents): () => void {
     this.#followers.add(follower);
     return () => this.#followers.delete(follower);
+  }
+
+  /** Throws Refused while the keys are not there. */
+  get #loaded(): State {
+    if (this.isLoading) throw new Refused("loading");
+    return this.#state;
+  }
+
+  /** Keeps the revisions, because answers report them. */
+  #makeRoomFor(loading: Promise<unknown>): void {
+    const { keys } = this.#state;
+    const empty = Object.assign(new Keyspace(), { revision: keys.revision, compactRevision: keys.compactRevision });
+    this.#retire(keys);
+    this.#state = { ...this.#state, keys: empty, replacement: undefined };
+    this.#loading = loading;
+  }
+
+  #retire(keys: Keyspace): void {
+    this.#replaced = plus(this.#replaced, plus(keys, keys.freed));
   }
 
   #tell(say: (listener: StoreListener) => void): void {
@@ -180,22 +240,37 @@ class ReplicatedStore implements Store {
     };
     const { keys } = this.#state;
     const before = keys.compactRevision;
+    let copied = 0;
     for (const { index, command } of entries) {
       const outcome = command.length === 0 ? undefined : perform(this.#state, command, this.#events);
       // Tell listeners of every visible revision before other work gets a turn.
       if (isSteps(outcome)) tellChanged();
       results.push(isSteps(outcome) ? yield* outcome : outcome);
-      for (const version of this.#state.keys.commit()) changed.push(version);
+      const committed = this.#state.keys.commit();
+      if (committed.length <= stepKeys) changed.push(...committed);
+      else {
+        tellChanged();
+        this.#tell((listener) => listener.changed(committed));
+      }
       this.#applied = index;
+      copied += command.length / bytesPerKey;
+      if (copied < stepKeys) continue;
+      tellChanged();
+      yield copied;
+      copied = 0;
     }
     tellChanged();
-    if (this.#state.keys !== keys) this.#tell((listener) => listener.restored());
+    if (this.#state.keys !== keys) {
+      this.#retire(keys);
+      this.#tell((listener) => listener.restored());
+    }
     if (this.#state.keys.compactRevision !== before) this.#reclaimer.start();
     this.#options.onApplied?.(this.#applied);
     return results;
   }
 
   #read<T>(read: (keys: Keyspace) => Steps<T>): T | Promise<T> {
+    if (this.#loading !== undefined) return this.#loading.then(() => this.#read(read));
     return inTurns(this.#reading(read), "read");
   }
 
@@ -204,7 +279,7 @@ class ReplicatedStore implements Store {
    */
   *#reading<T>(read: (keys: Keyspace) => Steps<T>): Steps<T> {
     for (;;) {
-      const { keys } = this.#state;
+      const { keys } = this.#loaded;
       const { compactRevision } = keys;
       const steps = read(keys);
       for (let step = steps.next(); ; step = steps.next()) {

@@ -5,6 +5,7 @@ import type { AccountEvents } from "../auth/changes.ts";
 import type { Alarm, RangeResult, TxnResult } from "../kv/types.ts";
 import type { RangeRequest, TxnRequest } from "../proto/kv.ts";
 import type { LeaseEvents } from "./apply.ts";
+import type { Footprint } from "./footprint.ts";
 import type { Lease } from "./leases.ts";
 import type { Replacement } from "./replacement.ts";
 import type { Captured } from "./snapshot.ts";
@@ -26,7 +27,19 @@ export interface Store extends StateMachine {
   /** -1 if the store was never compacted. */
   readonly compactRevision: number;
   readonly liveKeys: number;
+  /** Number of deletions in the history. */
+  readonly tombstones: number;
   readonly sizeBytes: number;
+  /** The memory that keys and leases take, without `replacement`. */
+  readonly footprint: Footprint;
+  /** All memory that was ever given up. Whoever still refers to old revisions may keep some of it in use. */
+  readonly freed: Footprint;
+  /** Whether `settled` would wait. */
+  readonly isReclaiming: boolean;
+  /** Whether the keys were freed to make room for a snapshot. Reads wait meanwhile, and there is no `history`. */
+  readonly isLoading: boolean;
+  /** Length of the key's present value; 0 if there is no such key. */
+  valueBytesOf(key: string): number;
   /** The replacement for all keys that is being collected. */
   readonly replacement: Replacement | undefined;
   /** A snapshot of only what readers can see. */

@@ -1,18 +1,12 @@
 /**
- * One revision of one key, and the key's entry in the index. The revisions of a key are linked, so no search is needed
- * to follow its history.
+ * One revision of one key. It is linked to the one before, so no search is needed to follow a key's history. Every field
+ * takes eight bytes for each revision kept (`footprint.ts`).
  */
 import type { KeyValue } from "../proto/kv.ts";
 
-/** A key with at least one revision that has not been freed. */
-export interface KeyEntry {
-  readonly key: string;
-  last: KeyVersion;
-}
-
 /**
- * Invariants: once readers can see a revision, only the place of its value and its links may change;
- * `previous.modRevision < modRevision < next.modRevision`; `next` stays forever, and `previous` is removed once that
+ * Invariants: once readers can see a revision, only the place of its value, `previous` and `supersededAt` may change;
+ * `previous.modRevision <= modRevision`; `supersededAt` is set once; `previous` is removed once the history up to this
  * revision is freed.
  */
 export class KeyVersion implements KeyValue {
@@ -23,14 +17,16 @@ export class KeyVersion implements KeyValue {
   readonly sub: number;
   readonly version: number;
   readonly lease: bigint;
-  /** Whether this is a deletion: version 0, no value. */
-  readonly isTombstone: boolean;
   /** Where the value is stored, so that a small value needs no buffer object of its own. */
   slab: Buffer;
   start: number;
   length: number;
   previous: KeyVersion | undefined;
-  next: KeyVersion | undefined;
+  /**
+   * The revision of the key's next change; 0 if there is none. Not a link, or a slow reader of this revision would keep
+   * all later ones in memory.
+   */
+  supersededAt: number;
 
   constructor(
     key: string,
@@ -47,12 +43,16 @@ export class KeyVersion implements KeyValue {
     this.sub = sub;
     this.version = version;
     this.lease = lease;
-    this.isTombstone = version === 0;
     this.slab = slab;
     this.start = 0;
     this.length = 0;
     this.previous = undefined;
-    this.next = undefined;
+    this.supersededAt = 0;
+  }
+
+  /** Whether this is a deletion: version 0, no value. */
+  get isTombstone(): boolean {
+    return this.version === 0;
   }
 
   get value(): Buffer {
@@ -63,6 +63,12 @@ export class KeyVersion implements KeyValue {
   moveTo(revision: number): void {
     this.createRevision = revision;
     this.modRevision = revision;
+    if (this.supersededAt !== 0) this.supersededAt = revision;
+  }
+
+  /** Whether the key still has this version at `revision`, which is not before it. */
+  isAliveAt(revision: number): boolean {
+    return !this.isTombstone && (this.supersededAt === 0 || this.supersededAt > revision);
   }
 
   /**
@@ -70,8 +76,7 @@ export class KeyVersion implements KeyValue {
    * change at `compactRevision` itself is still part of the history.
    */
   isDeadAt(compactRevision: number): boolean {
-    if (this.modRevision >= compactRevision) return false;
-    return this.isTombstone || (this.next !== undefined && this.next.modRevision <= compactRevision);
+    return this.modRevision < compactRevision && !this.isAliveAt(compactRevision);
   }
 
   /** Bytes that count towards the quota. */

@@ -5,10 +5,11 @@
 import type { DeleteRangeResult, KeyValue, OpResult, PutResult, TxnResult } from "../kv/types.ts";
 import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from "../proto/kv.ts";
 import { holds } from "./compare.ts";
+import type { Keyspace } from "./keyspace.ts";
 import { checkRevision, range } from "./range.ts";
 import { Refused } from "./refused.ts";
 import { putKey, removeKey, type State } from "./state.ts";
-import type { Steps } from "./steps.ts";
+import { bytesPerKey, type Steps, stepKeys } from "./steps.ts";
 import { type KeyVersion, rowOf } from "./version.ts";
 
 export function checkPut(state: State, request: PutRequest): void {
@@ -39,13 +40,15 @@ export function* deleteRange(state: State, { key, rangeEnd, prevKv }: DeleteRang
   const { keys } = state;
   const prevKvs: KeyValue[] = [];
   let deleted = 0;
-  const remove = (version: KeyVersion): boolean => {
+  const remove = (version: KeyVersion): void => {
     removeKey(state, version);
     if (prevKv) prevKvs.push(rowOf(version));
-    return ++deleted > 0;
+    deleted++;
   };
-  if (rangeEnd === "") keys.walk(key, "", keys.openRevision, remove);
-  else
+  if (rangeEnd === "") {
+    const version = keys.get(key, keys.openRevision);
+    if (version !== undefined) remove(version);
+  } else
     for (const { found, scanned } of keys.pieces(key, rangeEnd, keys.openRevision)) {
       for (const version of found) remove(version);
       yield scanned;
@@ -59,7 +62,7 @@ type Path = ReadonlyMap<TxnRequest, boolean>;
 /** For a transaction that only reads, `at` is the revision to read. Others see what they have changed so far. */
 export function* txn(state: State, request: TxnRequest, at?: number): Steps<TxnResult> {
   const path = new Map<TxnRequest, boolean>();
-  decide(state, request, path);
+  yield* decide(state.keys, request, at ?? state.keys.revision, path);
   check(state, request, path);
   return yield* execute({ state, path, now: () => at ?? state.keys.openRevision }, request);
 }
@@ -67,12 +70,13 @@ export function* txn(state: State, request: TxnRequest, at?: number): Steps<TxnR
 const branch = (request: TxnRequest, path: Path): readonly RequestOp[] =>
   path.get(request) === true ? request.success : request.failure;
 
-function decide(state: State, request: TxnRequest, path: Map<TxnRequest, boolean>): void {
-  path.set(
-    request,
-    request.compare.every((compare) => holds(state.keys, compare)),
-  );
-  for (const { requestTxn } of branch(request, path)) if (requestTxn !== undefined) decide(state, requestTxn, path);
+function* decide(keys: Keyspace, request: TxnRequest, at: number, path: Map<TxnRequest, boolean>): Steps<void> {
+  let isTrue = true;
+  for (const compare of request.compare) isTrue &&= yield* holds(keys, compare, at);
+  path.set(request, isTrue);
+  if (request.compare.length > 1) yield request.compare.length;
+  for (const { requestTxn } of branch(request, path))
+    if (requestTxn !== undefined) yield* decide(keys, requestTxn, at, path);
 }
 
 /** The operations that will be performed, with those of nested transactions in their place. */
@@ -88,13 +92,14 @@ function* taken(request: TxnRequest, path: Path): Generator<RequestOp> {
  * lease; outside of one, the lease comes first.
  */
 function check(state: State, request: TxnRequest, path: Path): void {
-  const deletions: DeleteRangeRequest[] = [];
-  for (const { requestPut, requestDeleteRange } of taken(request, path)) {
-    if (requestDeleteRange !== undefined) deletions.push(requestDeleteRange);
+  let deletedFrom: string | undefined;
+  for (const { requestPut, requestDeleteRange: deletion } of taken(request, path)) {
+    if (deletion?.rangeEnd === "\0" && (deletedFrom === undefined || deletion.key < deletedFrom))
+      deletedFrom = deletion.key;
     if (requestPut === undefined) continue;
     checkPrevious(state, requestPut);
     checkLease(state, requestPut);
-    checkLeft(requestPut, deletions);
+    checkLeft(requestPut, deletedFrom);
   }
   for (const { requestRange } of taken(request, path))
     if (requestRange !== undefined) checkRevision(state.keys, requestRange.revision, state.keys.revision);
@@ -104,10 +109,9 @@ function check(state: State, request: TxnRequest, path: Path): void {
  * Refuses a put that keeps its old value or lease if the same transaction deletes the key before. Only a deletion to
  * the last key can do that (`checkTxn` refuses all others). etcd notices it halfway, and its process ends.
  */
-function checkLeft({ key, ignoreValue, ignoreLease }: PutRequest, deletions: readonly DeleteRangeRequest[]): void {
+function checkLeft({ key, ignoreValue, ignoreLease }: PutRequest, deletedFrom: string | undefined): void {
   if (!ignoreValue && !ignoreLease) return;
-  if (deletions.some((deletion) => deletion.rangeEnd === "\0" && key >= deletion.key))
-    throw new Refused("key-not-found");
+  if (deletedFrom !== undefined && key >= deletedFrom) throw new Refused("key-not-found");
 }
 
 interface Execution {
@@ -120,9 +124,21 @@ interface Execution {
 function* execute(execution: Execution, request: TxnRequest): Steps<TxnResult> {
   const { path, now } = execution;
   const responses: OpResult[] = [];
-  for (const op of branch(request, path)) responses.push(yield* perform(execution, op));
+  let done = 0;
+  for (const op of branch(request, path)) {
+    responses.push(yield* perform(execution, op));
+    done += 1 + copiedBytes(execution.state, op) / bytesPerKey;
+    if (done < stepKeys) continue;
+    yield done;
+    done = 0;
+  }
+  yield done;
   return { header: { revision: now() }, succeeded: path.get(request) === true, responses };
 }
+
+/** A put that keeps its value is short, but copies that value all the same. */
+const copiedBytes = ({ keys }: State, { requestPut }: RequestOp): number =>
+  requestPut?.ignoreValue === true ? (keys.get(requestPut.key, keys.openRevision)?.length ?? 0) : 0;
 
 function* perform(execution: Execution, op: RequestOp): Steps<OpResult> {
   const { state, now } = execution;

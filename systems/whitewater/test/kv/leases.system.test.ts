@@ -11,6 +11,7 @@ function clocked() {
   const world = { nowMs: 0, isLeader: true, reign: "a 1" as string | undefined };
   const expired: { id: bigint; renewals: number }[][] = [];
   const clock = new LeaseClock({
+    maxKeys: () => 1000,
     nowMs: () => world.nowMs,
     isLeader: () => world.isLeader,
     reign: () => world.reign,

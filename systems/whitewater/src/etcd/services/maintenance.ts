@@ -19,8 +19,11 @@ export function maintenanceMethods(context: EtcdContext): readonly (readonly [st
     ],
     [
       "/etcdserverpb.Maintenance/Defragment",
-      // There is nothing to defragment: memory of compacted revisions is freed all the time.
-      unary(messages.defragmentRequest, messages.defragmentResponse, async () => ({ header: header() })),
+      // The memory of compacted revisions is freed without being asked for, so this only waits until that is done.
+      unary(messages.defragmentRequest, messages.defragmentResponse, async () => {
+        await kv.settled();
+        return { header: header() };
+      }),
     ],
     [
       "/etcdserverpb.Maintenance/Hash",

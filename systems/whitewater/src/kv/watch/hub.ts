@@ -13,8 +13,10 @@ import { Change, Watching } from "./watching.ts";
 /** How many changes are read for one watch before the next one gets its turn. */
 const historyPerStep = 1000;
 
+type Watched = Pick<Store, "revision" | "compactRevision" | "history" | "isLoading">;
+
 export class WatchHub {
-  readonly #store: Pick<Store, "revision" | "compactRevision" | "history">;
+  readonly #store: Watched;
   readonly #all = new Set<Watching>();
   readonly #current = new WatchesByKey();
   readonly #behind = new Set<Watching>();
@@ -22,7 +24,7 @@ export class WatchHub {
   /** Changes that some watches have not been told of yet. */
   readonly #untold: (readonly KeyVersion[])[] = [];
 
-  constructor(store: Pick<Store, "revision" | "compactRevision" | "history">) {
+  constructor(store: Watched) {
     this.#store = store;
   }
 
@@ -91,8 +93,10 @@ export class WatchHub {
 
   /** Does one step for each watch that is behind, again and again until none is. */
   *#catchUp(): Steps<void> {
-    while (this.#behind.size > 0)
-      for (const watching of [...this.#behind]) if (watching.state === "behind") yield this.#step(watching);
+    // While the store loads a snapshot, watches stay behind. `restored` goes on with them.
+    while (this.#behind.size > 0 && !this.#store.isLoading)
+      for (const watching of [...this.#behind])
+        if (watching.state === "behind" && !this.#store.isLoading) yield this.#step(watching);
     this.#isCatchingUp = false;
   }
 

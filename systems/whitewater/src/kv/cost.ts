@@ -1,0 +1,61 @@
+/** The most that a write can add to the store, known before it goes into the log. */
+import type { DeleteRangeRequest, PutRequest, TxnRequest } from "../proto/kv.ts";
+import {
+  BUCKET_BYTES,
+  buffersOfValue,
+  type Footprint,
+  heapOfKey,
+  heapOfVersion,
+  LEASE_BYTES,
+} from "../store/footprint.ts";
+import type { Store } from "../store/types.ts";
+
+export type KeyRange = Pick<DeleteRangeRequest, "key" | "rangeEnd">;
+
+/** The footprint is that of what the write adds, without its deletions. */
+export interface Cost extends Footprint {
+  /** Bytes that count towards the quota. */
+  sizeBytes: number;
+  heapBytes: number;
+  bufferBytes: number;
+  /** Keys that it deletes, besides those in `deletedRanges`. */
+  deletedKeys: number;
+  readonly deletedRanges: KeyRange[];
+}
+
+type Lookup = Pick<Store, "valueBytesOf" | "lease">;
+
+const noCost = (): Cost => ({ sizeBytes: 0, heapBytes: 0, bufferBytes: 0, deletedKeys: 0, deletedRanges: [] });
+
+export const COST_OF_LEASE: Cost = { ...noCost(), sizeBytes: 64, heapBytes: LEASE_BYTES };
+
+/** Counts the key as a new one. */
+export function costOfPut(store: Lookup, { key, value, lease, ignoreValue }: PutRequest, cost = noCost()): Cost {
+  const valueBytes = ignoreValue ? store.valueBytesOf(key) : value.length;
+  cost.sizeBytes += key.length + valueBytes;
+  cost.heapBytes += heapOfKey(key) + heapOfVersion(valueBytes, lease);
+  cost.bufferBytes += BUCKET_BYTES + buffersOfValue(valueBytes);
+  return cost;
+}
+
+export function costOfDeletion(range: KeyRange, cost = noCost()): Cost {
+  if (range.rangeEnd === "") cost.deletedKeys++;
+  else cost.deletedRanges.push(range);
+  return cost;
+}
+
+export const costOfRevocation = (store: Lookup, id: bigint): Cost => ({
+  ...noCost(),
+  deletedKeys: store.lease(id)?.keys.size ?? 0,
+});
+
+/** Counts both branches, because only the log decides between them. */
+export function costOfTxn(store: Lookup, { success, failure }: TxnRequest, cost = noCost()): Cost {
+  for (const ops of [success, failure])
+    for (const { requestPut, requestDeleteRange, requestTxn } of ops) {
+      if (requestPut !== undefined) costOfPut(store, requestPut, cost);
+      if (requestDeleteRange !== undefined) costOfDeletion(requestDeleteRange, cost);
+      if (requestTxn !== undefined) costOfTxn(store, requestTxn, cost);
+    }
+  return cost;
+}

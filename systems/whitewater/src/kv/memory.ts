@@ -1,0 +1,80 @@
+/**
+ * How a member divides its memory. Two things can run out: the JavaScript heap, which small keys fill, and the memory
+ * of the container, which values fill.
+ */
+import { totalmem } from "node:os";
+import { getHeapStatistics } from "node:v8";
+import type { RaftLimits } from "@coracle/raft";
+import type { Footprint } from "../store/footprint.ts";
+
+export interface Memory {
+  readonly heapBytes: number;
+  /** Heap and buffers together. */
+  readonly totalBytes: number;
+}
+
+export interface MemoryLimits {
+  /** Writes are refused once the store takes this much. */
+  readonly store: Memory;
+  /**
+   * What it may take for a while: with the records of deleted keys until they are compacted, with a copy that is being
+   * restored, and with old revisions that a client still reads.
+   */
+  readonly peak: Memory;
+  /** Heap that the writes on their way from this member to the log may add. */
+  readonly pendingHeapBytes: number;
+  readonly log: Partial<RaftLimits>;
+  /** For incomplete requests and unread answers. */
+  readonly clientBytes: number;
+  readonly maxWatches: number;
+}
+
+const MIB = 1024 * 1024;
+/** Heap that a member with an empty store takes. */
+const PROGRAM_BYTES = 24 * MIB;
+
+/** `limitBytes` is the container's limit; 0 asks the operating system. */
+export function processMemory(limitBytes = 0): Memory {
+  const totalBytes = limitBytes || Math.min(process.constrainedMemory() || Number.POSITIVE_INFINITY, totalmem());
+  return { heapBytes: oldSpaceBytes(), totalBytes };
+}
+
+/** V8 reports only the sum of both generations. Unless a flag says otherwise, the young one is a small part of it. */
+function oldSpaceBytes(): number {
+  const flags = [process.env.NODE_OPTIONS ?? "", ...process.execArgv].join(" ");
+  const mib = Number([...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1]);
+  const { heap_size_limit: bothBytes } = getHeapStatistics();
+  return Math.min(bothBytes, mib > 0 ? mib * MIB : bothBytes * 0.9);
+}
+
+/**
+ * A deletion takes at most 0.8 times the heap of the key that it deletes, so even a full store can delete all its keys
+ * at once within `peak`. What `peak` leaves is for the log, clients, and garbage.
+ */
+export function memoryLimits({ heapBytes, totalBytes }: Memory = processMemory()): MemoryLimits {
+  const heap = Math.max(Math.min(heapBytes, totalBytes / 2) - PROGRAM_BYTES, PROGRAM_BYTES);
+  const upTo = (max: number, share: number): number => Math.floor(Math.min(max, share));
+  return {
+    store: { heapBytes: 0.44 * heap, totalBytes: 0.4 * totalBytes },
+    peak: { heapBytes: 0.8 * heap, totalBytes: 0.6 * totalBytes },
+    pendingHeapBytes: 0.05 * heap,
+    log: {
+      snapshotBytes: upTo(32 * MIB, totalBytes / 64),
+      snapshotEntries: upTo(100_000, heap / 8192),
+      catchUpBytes: Math.floor(totalBytes / 5),
+      catchUpEntries: Math.floor(heap / 1024),
+      maxPendingBytes: upTo(128 * MIB, totalBytes / 16),
+      maxUncommittedBytes: upTo(128 * MIB, totalBytes / 16),
+    },
+    clientBytes: upTo(512 * MIB, totalBytes / 4),
+    maxWatches: upTo(100_000, heap / 8192),
+  };
+}
+
+/** Above 1 if `footprint` does not fit. */
+export const shareOf = ({ heapBytes, bufferBytes }: Footprint, limit: Memory): number =>
+  Math.max(heapBytes / limit.heapBytes, (heapBytes + bufferBytes) / limit.totalBytes);
+
+/** Whether `footprint` and a store as large as the limits allow fit at the same time. */
+export const fitsBesideFullStore = ({ heapBytes, bufferBytes }: Footprint, { store, peak }: MemoryLimits): boolean =>
+  heapBytes + store.heapBytes <= peak.heapBytes && heapBytes + bufferBytes + store.totalBytes <= peak.totalBytes;

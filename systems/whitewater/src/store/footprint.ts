@@ -1,0 +1,46 @@
+/**
+ * What the store's parts take in memory. The figures are those of V8 on 64 bits, and a test compares them with a real
+ * heap. They are counted instead of measured, because a measurement includes garbage, and so says little.
+ */
+import { largestShared } from "./slabs.ts";
+
+export interface Footprint {
+  /** Bytes of the JavaScript heap. */
+  readonly heapBytes: number;
+  /** Bytes outside of it. */
+  readonly bufferBytes: number;
+}
+
+/** A `KeyVersion`, and its place in the history. A deletion takes no more than this. */
+export const VERSION_BYTES = 124;
+/** A key's string without its characters, its slot, and its place in the order. */
+const KEY_BYTES = 44;
+/** The buckets of a key in the index, right after that has grown. */
+export const BUCKET_BYTES = 32;
+/** A lease's id in a revision, and the key's place in that lease. */
+const ATTACHMENT_BYTES = 64;
+/** The objects of a value that has a buffer of its own. */
+const BUFFER_BYTES = 256;
+/** A lease, its deadline, and its copy while a snapshot is written. */
+export const LEASE_BYTES = 640;
+
+export const heapOfKey = (key: string): number => KEY_BYTES + key.length;
+
+export const heapOfVersion = (valueBytes: number, lease: bigint): number =>
+  VERSION_BYTES + (valueBytes > largestShared ? BUFFER_BYTES : 0) + (lease === 0n ? 0 : ATTACHMENT_BYTES);
+
+/** Includes the unused end of a slab, which is half a value on average. */
+export const buffersOfValue = (valueBytes: number): number =>
+  valueBytes > largestShared ? valueBytes : valueBytes + ((valueBytes * valueBytes) >>> 17);
+
+export const NO_FOOTPRINT: Footprint = { heapBytes: 0, bufferBytes: 0 };
+
+export const plus = (a: Footprint, b: Footprint): Footprint => ({
+  heapBytes: a.heapBytes + b.heapBytes,
+  bufferBytes: a.bufferBytes + b.bufferBytes,
+});
+
+export const minus = (a: Footprint, b: Footprint): Footprint => ({
+  heapBytes: a.heapBytes - b.heapBytes,
+  bufferBytes: a.bufferBytes - b.bufferBytes,
+});

@@ -1,0 +1,116 @@
+/**
+ * Finds the newest revision of a key. Each key has a slot, a small number that stays the same for as long as the key
+ * has a revision.
+ *
+ * This is a hash table with linear probing, outside the JavaScript heap. A `Map` with an object for each key takes a
+ * third of the store's heap, can't hold more than 2^24 keys, and reads every key again when it grows, which at millions
+ * of keys takes longer than an election timeout.
+ */
+import { randomInt } from "node:crypto";
+import type { KeyVersion } from "./version.ts";
+
+/** Slots are kept in pages, so that no long array is ever copied. */
+const PAGE_BITS = 12;
+const PAGE_MASK = (1 << PAGE_BITS) - 1;
+const FIRST_BUCKETS = 64;
+const EMPTY = 0;
+
+export class KeyIndex {
+  /** Random, so that no set of keys collides on every member. Nothing that is stored or sent depends on it. */
+  readonly #seed = randomInt(2 ** 30);
+  readonly #pages: (KeyVersion | undefined)[][] = [];
+  readonly #freeSlots: number[] = [];
+  #slots = 0;
+  /** Two numbers for each bucket: the slot plus one, and the key's hash. At most half of the buckets are used. */
+  #buckets = new Int32Array(2 * FIRST_BUCKETS);
+
+  get(key: string): KeyVersion | undefined {
+    const held = this.#buckets[this.#find(key, this.#hash(key))]!;
+    return held === EMPTY ? undefined : this.at(held - 1);
+  }
+
+  /** Undefined only for a slot that `slotOf` has just made. */
+  at(slot: number): KeyVersion | undefined {
+    return this.#pages[slot >>> PAGE_BITS]![slot & PAGE_MASK];
+  }
+
+  set(slot: number, version: KeyVersion | undefined): void {
+    this.#pages[slot >>> PAGE_BITS]![slot & PAGE_MASK] = version;
+  }
+
+  /** The key's slot. If it has none, it gets one, which the caller must `set` before any other call. */
+  slotOf(key: string): number {
+    const hash = this.#hash(key);
+    const at = this.#find(key, hash);
+    if (this.#buckets[at] !== EMPTY) return this.#buckets[at]! - 1;
+    const slot = this.#freeSlots.pop() ?? this.#newSlot();
+    this.#buckets[at] = slot + 1;
+    this.#buckets[at + 1] = hash;
+    if (this.#slots * 4 > this.#buckets.length) this.#grow();
+    return slot;
+  }
+
+  /** Removes a key that exists. Later keys of its probe sequence move up, so that no marker stays behind. */
+  remove(key: string): void {
+    const buckets = this.#buckets;
+    const mask = buckets.length - 1;
+    let gap = this.#find(key, this.#hash(key));
+    this.set(buckets[gap]! - 1, undefined);
+    this.#freeSlots.push(buckets[gap]! - 1);
+    for (let at = (gap + 2) & mask; buckets[at] !== EMPTY; at = (at + 2) & mask) {
+      const home = (buckets[at + 1]! << 1) & mask;
+      if (((at - home) & mask) < ((at - gap) & mask)) continue;
+      buckets[gap] = buckets[at]!;
+      buckets[gap + 1] = buckets[at + 1]!;
+      gap = at;
+    }
+    buckets[gap] = EMPTY;
+  }
+
+  /** The position of the key's bucket, or of the empty one that it would get. */
+  #find(key: string, hash: number): number {
+    const buckets = this.#buckets;
+    const mask = buckets.length - 1;
+    for (let at = (hash << 1) & mask; ; at = (at + 2) & mask) {
+      const held = buckets[at]!;
+      if (held === EMPTY || (buckets[at + 1] === hash && this.at(held - 1)!.key === key)) return at;
+    }
+  }
+
+  #newSlot(): number {
+    if ((this.#slots & PAGE_MASK) === 0) this.#pages.push(new Array(PAGE_MASK + 1).fill(undefined));
+    return this.#slots++;
+  }
+
+  #grow(): void {
+    const old = this.#buckets;
+    const buckets = new Int32Array(2 * old.length);
+    const mask = buckets.length - 1;
+    for (let from = 0; from < old.length; from += 2) {
+      if (old[from] === EMPTY) continue;
+      let at = (old[from + 1]! << 1) & mask;
+      while (buckets[at] !== EMPTY) at = (at + 2) & mask;
+      buckets[at] = old[from]!;
+      buckets[at + 1] = old[from + 1]!;
+    }
+    this.#buckets = buckets;
+  }
+
+  /** Mixes in three characters at a time, with the multipliers of MurmurHash3's finalizer. */
+  #hash(key: string): number {
+    let hash = this.#seed ^ key.length;
+    let at = 0;
+    for (; at + 2 < key.length; at += 3) {
+      const word = key.charCodeAt(at) | (key.charCodeAt(at + 1) << 8) | (key.charCodeAt(at + 2) << 16);
+      hash = mix(hash ^ word);
+    }
+    for (; at < key.length; at++) hash = mix(hash ^ key.charCodeAt(at));
+    hash = Math.imul(hash, 0xc2b2ae35);
+    return hash ^ (hash >>> 16);
+  }
+}
+
+function mix(value: number): number {
+  const product = Math.imul(value, 0x85ebca6b);
+  return product ^ (product >>> 15);
+}

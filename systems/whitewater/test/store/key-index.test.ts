@@ -1,0 +1,28 @@
+import { Random } from "@coracle/sim";
+import { expect, it } from "vitest";
+import { KeyIndex } from "../../src/store/key-index.ts";
+import { sorted } from "../../src/store/sort.ts";
+import { inTurns } from "../../src/store/steps.ts";
+import type { KeyVersion } from "../../src/store/version.ts";
+
+it("the index finds what a Map finds, while keys come and go", () => {
+  const random = new Random(1);
+  const index = new KeyIndex();
+  const twin = new Map<string, KeyVersion>();
+  let wrong = 0;
+  for (let step = 0; step < 200_000; step++) {
+    const key = `k${Math.floor(random.next() * 10_000)}`;
+    if (index.get(key) !== twin.get(key)) wrong++;
+    if (random.chance(0.6)) {
+      twin.set(key, { key } as KeyVersion);
+      index.set(index.slotOf(key), twin.get(key));
+    } else if (twin.delete(key)) index.remove(key);
+  }
+  expect(wrong).toBe(0);
+});
+
+it.each([0, 256, 257, 5000])("sorting %i items in steps gives what sorting at once gives", async (length) => {
+  const items = Array.from({ length }, (_, at) => ({ at, rank: (at * 7919) % 50 }));
+  const order = (a: { rank: number }, b: { rank: number }): number => a.rank - b.rank;
+  expect(await inTurns(sorted([...items], order))).toEqual(items.toSorted(order));
+});
