@@ -4,8 +4,9 @@ import type { LogEntry, SnapshotMeta } from "../core/types.ts";
 import type { Entry, StateMachine } from "../types.ts";
 import { commandOf } from "./proposals.ts";
 
-/** Entries applied per turn of the event loop. */
+/** Entries applied per turn of the event loop, and their bytes. Their results are all in memory at once. */
 const TURN_ENTRIES = 2048;
+const TURN_BYTES = 1 << 20;
 
 export interface ApplierHooks {
   applied(entries: readonly LogEntry[], results: readonly unknown[]): void;
@@ -113,7 +114,7 @@ export class Applier {
     const to = Math.min(this.#target, this.#applied + TURN_ENTRIES);
     // The log already begins after the entries needed here: the snapshot that it begins with is about to be restored.
     if (from > to || from <= this.#core.base.index) return undefined;
-    const entries = upToMembership(this.#core.entries(from, to));
+    const entries = upToMembership(this.#core.entries(from, to, TURN_BYTES));
     const results = this.#stateMachine.apply(entries.map(toEntry));
     if (results instanceof Promise) return results.then((settled) => this.#done(entries, settled));
     this.#done(entries, results);

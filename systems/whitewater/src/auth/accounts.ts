@@ -8,6 +8,10 @@ import { Rights } from "./rights.ts";
 /** The same as in an etcd in which nothing was ever changed. */
 const firstRevision = 1;
 
+/** Counted for each user, role and grant besides its text. */
+const ITEM_BYTES = 128;
+export const MAX_ACCOUNTS_BYTES = 16 * 1024 * 1024;
+
 export class Accounts {
   isEnabled = false;
   /**
@@ -27,6 +31,19 @@ export class Accounts {
   get rights(): Rights {
     this.known ??= new Rights(this);
     return this.known;
+  }
+
+  /** About how much memory they take. */
+  get sizeBytes(): number {
+    let bytes = 0;
+    for (const { name, roles } of this.users.values())
+      bytes += roles.reduce((sum, role) => sum + ITEM_BYTES + role.length, ITEM_BYTES + name.length);
+    for (const { name, keyPermission } of this.roles.values())
+      bytes += keyPermission.reduce(
+        (sum, { key, rangeEnd }) => sum + ITEM_BYTES + key.length + rangeEnd.length,
+        ITEM_BYTES + name.length,
+      );
+    return bytes;
   }
 
   /** Call this after each change. */

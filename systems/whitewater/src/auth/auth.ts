@@ -14,6 +14,7 @@ import type { Kv } from "../kv/types.ts";
 import { encodeCommand } from "../store/commands.ts";
 import { Refused } from "../store/refused.ts";
 import type { Store } from "../store/types.ts";
+import { MAX_ACCOUNTS_BYTES } from "./accounts.ts";
 import { Administration, type AdministrationOptions } from "./administration.ts";
 import type { Caller } from "./caller.ts";
 import { callerKv } from "./caller-kv.ts";
@@ -68,6 +69,7 @@ export interface Auth {
 }
 
 const needs = { open: undefined, content: undefined, user: somebody, root: onlyRoot } as const;
+const ADDITIONS: ReadonlySet<string> = new Set(["userAdd", "userGrantRole", "roleAdd", "roleGrantPermission"]);
 const mostVisits = 10_000;
 const defaultTtlMs = 300_000;
 const defaultCost = 10;
@@ -79,6 +81,7 @@ export function createAuth(options: AuthOptions): Auth {
 
   const change: AdministrationOptions["change"] = async (name, request, guard, signal) => {
     if (store.accounts.isUntouched) await checkMembers(signal);
+    if (ADDITIONS.has(name) && store.accounts.sizeBytes > MAX_ACCOUNTS_BYTES) throw refuse("accounts-too-large");
     const { signer } = guard;
     const command = encodeCommand(name, request);
     const result = await raft.propose(signer ? signCommand(command, signer) : command, signal).catch(fail);

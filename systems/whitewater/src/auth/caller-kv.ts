@@ -23,7 +23,10 @@ const sound = <T>(check: (request: T) => void, need: Need<T>): Need<T> =>
 const ranges = sound(checkRange, rangeNeeds);
 const puts = sound(checkPut, putNeeds);
 const deletions = sound(checkDelete, deleteNeeds);
-const txns = sound<TxnRequest>((request) => checkTxn(request, mostTxnOps), txnNeeds);
+const txns: Need<TxnRequest> = function* (access, leases, request) {
+  yield* checkTxn(request, mostTxnOps);
+  yield* txnNeeds(access, leases, request);
+};
 
 export function callerKv(kv: Kv, guard: Guard, watches: GuardedWatches): Kv {
   const { store } = guard;
@@ -89,7 +92,10 @@ export function callerKv(kv: Kv, guard: Guard, watches: GuardedWatches): Kv {
     leases(signal) {
       const all: Need<undefined> = function* (access, leases) {
         access.known();
-        for (const { id } of store.leases()) yield* leaseNeeds("read")(access, leases, { id });
+        for (const { id } of store.leases()) {
+          yield* leaseNeeds("read")(access, leases, { id });
+          yield 1;
+        }
       };
       return read(all, undefined, () => kv.leases(signal), signal);
     },

@@ -63,4 +63,5 @@ export const leaseNeeds = (kind: "read" | "write"): Need<{ readonly id: bigint }
       access[kind](key);
       if (++looked % stepKeys === 0) yield stepKeys;
     }
+    yield looked % stepKeys;
   };

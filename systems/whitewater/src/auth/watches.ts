@@ -17,6 +17,7 @@ export class GuardedWatches {
   add(options: WatchOptions, sink: WatchSink, guard: Guard, watch: Kv["watch"]): Watcher {
     const watcher = watch(options, {
       events: (events, revision) => sink.events(events, revision),
+      manyEvents: sink.manyEvents,
       compacted: (revision) => {
         this.#all.delete(guarded);
         sink.compacted(revision);

@@ -6,6 +6,8 @@ import { boltFile, type Item, type Nested, pair } from "../bolt/write.ts";
 import { alarmMember } from "../proto/maintenance.ts";
 import type { Draft, Message } from "../proto/message.ts";
 import { aliveIn, type Captured } from "../store/snapshot.ts";
+import { sorted } from "../store/sort.ts";
+import { inTurns } from "../store/steps.ts";
 import type { KeyVersion } from "../store/version.ts";
 import { buckets, encodeRevision, encodeRow, leaseValue, names } from "./schema.ts";
 
@@ -17,7 +19,8 @@ const pagesPerTurn = 64;
 export async function* etcdFile(captured: Captured): AsyncGenerator<Uint8Array, void, void> {
   let chunk: Buffer[] = [];
   let [size, pages] = [0, 0];
-  for (const page of boltFile(() => content(captured))) {
+  const ordered = { ...captured, leases: await inTurns(sorted([...captured.leases], byId)) };
+  for (const page of boltFile(() => content(ordered))) {
     if (page.length > 0) chunk.push(page);
     size += page.length;
     if (++pages < pagesPerTurn && size < chunkBytes) continue;
@@ -32,7 +35,7 @@ export async function* etcdFile(captured: Captured): AsyncGenerator<Uint8Array, 
 function content(captured: Captured): readonly Item[] {
   const filled = [
     bucket(buckets.key, () => revisions(captured)),
-    bucket(buckets.lease, () => leases(captured)),
+    bucket(buckets.lease, () => leases(captured.leases)),
     bucket(buckets.meta, () => meta(captured)),
     bucket(buckets.alarm, () => alarms(captured)),
     bucket(buckets.auth, () => auth(captured)),
@@ -83,14 +86,17 @@ function digits(value: number): number {
   return count;
 }
 
-function leases({ leases: all }: Captured): Item[] {
-  const items = all.map(({ id, ttl }) => {
+function* leases(ordered: Captured["leases"]): Generator<Item, void, void> {
+  for (const { id, ttl } of ordered) {
     const key = Buffer.alloc(8);
     key.writeBigInt64BE(id);
-    return pair(key, leaseValue.encode({ id, ttl }));
-  });
-  return inOrder(items);
+    yield pair(key, leaseValue.encode({ id, ttl }));
+  }
 }
+
+/** The order of the ids' bytes, in which negative ids come last. */
+const byId = ({ id: a }: { readonly id: bigint }, { id: b }: { readonly id: bigint }): number =>
+  (a < 0n === b < 0n ? a < b : b < 0n) ? -1 : 1;
 
 /** Each key is a whole alarm, and there are no values. */
 const alarms = ({ alarms: all }: Captured): Item[] =>

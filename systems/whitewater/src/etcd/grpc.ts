@@ -1,17 +1,29 @@
 /** Handles gRPC calls: finds the method, decodes the request, and sends the answer or the error. */
 import { type Caller, type Client, tokenIn } from "../auth/caller.ts";
 import { WhitewaterError } from "../errors.ts";
+import { MAX_NESTED_OPS } from "../kv/checks.ts";
 import { grpc, isRefusal, refusals } from "../kv/refusals.ts";
 import type { Draft, Message } from "../proto/message.ts";
 import { Held } from "./held.ts";
 import type { Call, CallHandler } from "./http2/call.ts";
-import type { Parts } from "./parts.ts";
+import { Long } from "./long.ts";
 import type { Tally } from "./tally.ts";
 
 /** What a method needs of its call, which may arrive in gRPC's frames or as JSON through the gateway. */
 export type ServerCall = Pick<
   Call,
-  "path" | "headers" | "isClosed" | "outcome" | "handler" | "work" | "worked" | "reserve" | "send" | "respond" | "end"
+  | "path"
+  | "headers"
+  | "isClosed"
+  | "outcome"
+  | "handler"
+  | "work"
+  | "worked"
+  | "reserve"
+  | "send"
+  | "sendLong"
+  | "respond"
+  | "end"
 >;
 
 interface Typed {
@@ -21,17 +33,13 @@ interface Typed {
 
 /** The client that waits for an answer. */
 export interface Asking {
-  /**
-   * Call this with the size of the answer before memory is used for it. Throws if the client has left too much unread.
-   */
-  reserve(bytes: number): void;
   /** Aborts when the client no longer waits. */
   signal(): AbortSignal;
 }
 
-/** A method with one request and one answer, which may consist of parts. */
+/** A method with one request and one answer. */
 export interface Unary extends Typed {
-  run(body: Buffer, asking: Asking): Promise<Parts>;
+  run(body: Buffer, asking: Asking): Promise<Buffer | Long>;
 }
 
 /** A method with a stream on at least one side. */
@@ -52,8 +60,22 @@ export const unary = <Q, A>(
 ): Unary => ({
   request: request as Message<unknown>,
   answer: answer as Message<unknown>,
-  run: async (body, asking) => [answer.encode(await run(request.decode(body), body, asking))],
+  run: async (body, asking) => answer.encode(await run(request.decode(body), body, asking)),
 });
+
+/** Like `unary`, for a method that encodes its answer itself, because that may be long. */
+export const unaryLong = <Q, A>(
+  request: Message<Q>,
+  answer: Message<A>,
+  run: (request: Q, encoded: Buffer) => Promise<Buffer | Long>,
+): Unary => ({
+  request: request as Message<unknown>,
+  answer: answer as Message<unknown>,
+  run: async (body) => run(request.decode(body, MAX_MESSAGES), body),
+});
+
+/** Messages within one request: more than the largest transaction has, and few enough to be decoded at once. */
+export const MAX_MESSAGES = 4 * MAX_NESTED_OPS;
 
 export const streaming = <Q, A>(request: Message<Q>, answer: Message<A>, open: Streaming["open"]): Streaming => ({
   request: request as Message<unknown>,
@@ -70,7 +92,7 @@ export interface Status {
  * Returns gRPC's status for an error. For errors that are not ours it says only that something failed, because their
  * text may contain what the client must not see.
  */
-function statusOf(error: unknown): Status {
+export function statusOf(error: unknown): Status {
   if (!(error instanceof WhitewaterError)) return { code: grpc.internal, message: "whitewater: internal error" };
   const code = isRefusal(error.code) ? refusals[error.code][0] : grpc.unknown;
   return { code, message: error.message };
@@ -137,12 +159,17 @@ function hold(
   );
 }
 
+/** Shorter requests are covered by the price of their call. */
+const COUNTED_REQUEST_BYTES = 2048;
+
 /** One call of a unary method. */
 class Answering implements CallHandler, Asking {
   private readonly call: ServerCall;
   private readonly method: Unary;
   private readonly onFault: (error: unknown) => void;
   private body: Buffer | undefined;
+  /** Set while a long answer is sent, for which memory stays reserved. */
+  private isSending = false;
   /** Created only if needed: most methods don't wait for anything that could be aborted. */
   private over: AbortController | undefined;
 
@@ -164,10 +191,8 @@ class Answering implements CallHandler, Asking {
 
   closed(): void {
     this.over?.abort();
-  }
-
-  reserve(bytes: number): void {
-    this.call.reserve(bytes);
+    if (this.isSending) this.call.worked();
+    this.isSending = false;
   }
 
   signal(): AbortSignal {
@@ -179,16 +204,34 @@ class Answering implements CallHandler, Asking {
   private answer(body: Buffer): void {
     const { call } = this;
     call.work();
-    this.method.run(body, this).then(
-      (parts) => {
-        call.worked();
-        call.respond(...parts);
-      },
-      (error: unknown) => {
-        call.worked();
-        refuseCall(call, error, this.onFault);
-      },
-    );
+    const refuse = (error: unknown): void => {
+      call.worked();
+      refuseCall(call, error, this.onFault);
+    };
+    try {
+      // A request stays in memory for as long as it waits, which for a lock has no limit.
+      if (body.length > COUNTED_REQUEST_BYTES) call.reserve(body.length);
+    } catch (error) {
+      refuse(error);
+      return;
+    }
+    this.method.run(body, this).then((answer) => {
+      if (answer instanceof Long && !call.isClosed) return this.sendLong(answer, refuse);
+      call.worked();
+      if (!(answer instanceof Long)) call.respond(answer);
+    }, refuse);
+  }
+
+  private sendLong(answer: Long, refuse: (error: unknown) => void): void {
+    try {
+      this.call.reserve(answer.keptBytes);
+    } catch (error) {
+      refuse(error);
+      return;
+    }
+    this.isSending = true;
+    this.call.sendLong(answer);
+    this.call.end(grpc.ok, "");
   }
 }
 

@@ -1,9 +1,13 @@
 /** Keys over HTTP. */
 import { WhitewaterError } from "../errors.ts";
+import { whileHeld } from "../kv/holds.ts";
 import { bytesOfKey, keyOf, prefixEnd } from "../kv/keys.ts";
-import type { Compare, KeyValue, Kv } from "../kv/types.ts";
+import { rowsOf } from "../kv/rows.ts";
+import type { Compare, KeyValue, Kv, RangeResult } from "../kv/types.ts";
+import { nextTurn } from "../store/steps.ts";
 import { type Answer, json } from "./answer.ts";
 import { badRequest, type Call, flag, keyInPath, onlyKnown, wholeNumber } from "./call.ts";
+import { grouped } from "./pieces.ts";
 
 const RANGE = ["prefix", "end", "encoding"] as const;
 const GET = [...RANGE, "limit", "revision", "keys", "count", "stale", "raw", "redirect"] as const;
@@ -60,14 +64,34 @@ export async function getKey(kv: Kv, call: Call): Promise<Answer> {
     },
     signal,
   );
-  const { kvs, more, count, header } = result;
+  const { kvs, header } = result;
   if (isMany || flag(query, "count"))
-    return json({ revision: header.revision, count, more, kvs: kvs.map((each) => shown(each, encodingOf(call))) });
+    return {
+      status: 200,
+      headers: { "content-type": "application/json" },
+      stream: whileHeld(kv.hold, listed(result, encodingOf(call))),
+    };
   const [found] = kvs;
   if (!found) throw new WhitewaterError("not-found", `There is no key ${printable(key)}.`);
   if (flag(query, "raw"))
     return { status: 200, headers: { "x-whitewater-revision": String(found.modRevision) }, body: found.value };
   return json({ revision: header.revision, ...shown(found, encodingOf(call)) });
+}
+
+async function* listed(result: RangeResult, encoding: Encoding): AsyncGenerator<Uint8Array, void, void> {
+  const { header, count, more } = result;
+  let text = JSON.stringify({ revision: header.revision, count, more, kvs: [] }).slice(0, -2);
+  let comma = "";
+  for (const group of grouped(rowsOf(result), (row) => row)) {
+    if (comma !== "") {
+      yield Buffer.from(text);
+      text = "";
+      await nextTurn();
+    }
+    text += comma + JSON.stringify(group.map((row) => shown(row, encoding))).slice(1, -1);
+    comma = ",";
+  }
+  yield Buffer.from(`${text}]}\n`);
 }
 
 export async function putKey(kv: Kv, call: Call): Promise<Answer> {

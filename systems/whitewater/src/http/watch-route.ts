@@ -1,16 +1,20 @@
 /** Streams changes as they happen, one JSON object per line, for as long as the client listens. */
 
 import { keyOf, prefixEnd } from "../kv/keys.ts";
+import { refusals } from "../kv/refusals.ts";
 import type { Kv, WatchEvent, Watcher } from "../kv/types.ts";
+import type { List } from "../proto/pieces.ts";
+import { nextTurn } from "../store/steps.ts";
 import { type Answer, failure } from "./answer.ts";
 import { type Call, flag, keyInPath, onlyKnown, wholeNumber } from "./call.ts";
 import { shown } from "./kv-routes.ts";
+import { grouped } from "./pieces.ts";
 
 /**
  * How many batches may wait for a slow client. The store keeps later ones in its history until the client has caught
  * up.
  */
-const MAX_WAITING = 64;
+const MAX_WAITING = 8;
 
 export function watchKey(kv: Kv, call: Call): Answer {
   onlyKnown(call.query, ["prefix", "revision", "encoding"]);
@@ -36,26 +40,32 @@ async function* lines(
   line: (event: WatchEvent) => object,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
-  const waiting: Buffer[] = [];
+  /** For each batch, the objects of its lines, in groups that are made when they are sent. */
+  const waiting: Iterator<readonly object[], void>[] = [];
+  let release: (() => void) | undefined;
   let isOver = false;
   let wake = (): void => undefined;
-  const push = (objects: readonly object[]): void => {
-    waiting.push(Buffer.from(objects.map((object) => `${JSON.stringify(object)}\n`).join("")));
+  const finish = (last: object): void => {
+    isOver = true;
+    waiting.push([[last]].values());
     wake();
   };
+  const drop = (): void => {
+    watcher.cancel();
+    waiting.length = 0;
+    finish({ type: "refused", message: refusals["answer-dropped"][1] });
+  };
+  const push = (events: List<WatchEvent>): boolean => {
+    release ??= kv.hold(drop);
+    waiting.push(objectsOf(events, line));
+    wake();
+    return waiting.length < MAX_WAITING;
+  };
   const watcher: Watcher = kv.watch(options, {
-    events: (events) => {
-      push(events.map(line));
-      return waiting.length < MAX_WAITING;
-    },
-    compacted: (revision) => {
-      isOver = true;
-      push([{ type: "compacted", revision }]);
-    },
-    refused: ({ message }) => {
-      isOver = true;
-      push([{ type: "refused", message }]);
-    },
+    events: push,
+    manyEvents: push,
+    compacted: (revision) => finish({ type: "compacted", revision }),
+    refused: ({ message }) => finish({ type: "refused", message }),
   });
   const end = (): void => {
     isOver = true;
@@ -64,16 +74,26 @@ async function* lines(
   signal.addEventListener("abort", end, { once: true });
   try {
     while (!signal.aborted) {
-      const next = waiting.shift();
-      if (next) yield next;
-      else if (isOver) return;
+      const next = waiting[0]?.next();
+      if (next?.done === true) waiting.shift();
+      else if (next !== undefined) {
+        yield Buffer.from(next.value.map((object) => `${JSON.stringify(object)}\n`).join(""));
+        await nextTurn();
+      } else if (isOver) return;
       else {
+        release?.();
+        release = undefined;
         watcher.resume();
         if (waiting.length === 0) await new Promise<void>((resolve) => (wake = resolve));
       }
     }
   } finally {
     watcher.cancel();
+    release?.();
     signal.removeEventListener("abort", end);
   }
+}
+
+function* objectsOf(events: List<WatchEvent>, line: (event: WatchEvent) => object): Generator<object[], void, void> {
+  for (const group of grouped(events, ({ kv }) => kv)) yield group.map(line);
 }

@@ -7,6 +7,7 @@ import {
   sortTargets,
   type TxnRequest,
 } from "../proto/kv.ts";
+import type { Steps } from "../store/steps.ts";
 import { refuse } from "./refusals.ts";
 
 export function checkRange(request: RangeRequest): void {
@@ -27,26 +28,34 @@ export function checkDelete(request: { readonly key: string }): void {
 /** Operations allowed in a transaction; the same as etcd's default. */
 export const mostTxnOps = 128;
 
-export function checkTxn(request: TxnRequest, maxOps: number): void {
-  checkOps(request, maxOps);
-  writesOf(request.success);
-  writesOf(request.failure);
+/** Conditions and operations of a transaction and all that it contains. Each takes memory on every member. */
+export const MAX_NESTED_OPS = 16_384;
+
+export function* checkTxn(request: TxnRequest, maxOps: number): Steps<void> {
+  if (checkOps(request, maxOps) > Math.max(MAX_NESTED_OPS, 3 * maxOps)) throw refuse("too-many-ops");
+  for (const ops of [request.success, request.failure])
+    if (ops.length > 1 || ops[0]?.requestTxn !== undefined) yield* writesOf(ops);
 }
 
-function checkOps({ compare, success, failure }: TxnRequest, maxOps: number): void {
+/** Returns the number of conditions and operations, including nested ones. */
+function checkOps({ compare, success, failure }: TxnRequest, maxOps: number): number {
   const most = Math.max(compare.length, success.length, failure.length);
   if (most > maxOps) throw refuse("too-many-ops");
   for (const { key } of compare) if (key === "") throw refuse("empty-key");
-  for (const op of [...success, ...failure]) checkOp(op, maxOps - most);
+  return [...success, ...failure].reduce((count, op) => count + checkOp(op, maxOps - most), compare.length);
 }
 
-function checkOp({ requestRange, requestPut, requestDeleteRange, requestTxn }: RequestOp, maxOps: number): void {
+function checkOp({ requestRange, requestPut, requestDeleteRange, requestTxn }: RequestOp, maxOps: number): number {
   if (requestRange !== undefined) checkRange(requestRange);
   else if (requestPut !== undefined) checkPut(requestPut);
   else if (requestDeleteRange !== undefined) checkDelete(requestDeleteRange);
-  else if (requestTxn !== undefined) checkOps(requestTxn, maxOps);
+  else if (requestTxn !== undefined) return 1 + checkOps(requestTxn, maxOps);
   else throw refuse("key-not-found");
+  return 1;
 }
+
+/** So many comparisons of keys take about as long as reading one from the store. */
+const COMPARISONS_PER_KEY = 32;
 
 interface Range {
   readonly key: string;
@@ -70,13 +79,16 @@ const covers = ({ key, rangeEnd }: Range, put: string): boolean =>
  * executed, so its two branches may overlap. As in etcd, a nested deletion is only compared with the puts that follow
  * it.
  */
-function writesOf(ops: readonly RequestOp[]): Writes {
+function* writesOf(ops: readonly RequestOp[]): Steps<Writes> {
   const puts = new Set<string>();
   const deletions: Range[] = ops.flatMap(({ requestDeleteRange }) => requestDeleteRange ?? []);
   for (const { requestTxn } of ops) {
     if (requestTxn === undefined) continue;
-    const nested = branchesOf(requestTxn);
-    for (const put of nested.puts) addPut(put, puts, deletions);
+    const nested = yield* branchesOf(requestTxn);
+    for (const put of nested.puts) {
+      addPut(put, puts, deletions);
+      yield 1 + deletions.length / COMPARISONS_PER_KEY;
+    }
     deletions.push(...nested.deletions);
   }
   for (const { requestPut } of ops) if (requestPut !== undefined) addPut(requestPut.key, puts, deletions);
@@ -88,9 +100,9 @@ function addPut(put: string, puts: Set<string>, deletions: readonly Range[]): vo
   puts.add(put);
 }
 
-function branchesOf({ success, failure }: TxnRequest): Writes {
-  const one = writesOf(success);
-  const other = writesOf(failure);
+function* branchesOf({ success, failure }: TxnRequest): Steps<Writes> {
+  const one = yield* writesOf(success);
+  const other = yield* writesOf(failure);
   return {
     puts: new Set([...one.puts, ...other.puts]),
     deletions: [...one.deletions, ...other.deletions],

@@ -21,11 +21,13 @@ export interface Cost extends Footprint {
   /** Keys that it deletes, besides those in `deletedRanges`. */
   deletedKeys: number;
   readonly deletedRanges: KeyRange[];
+  /** Operations of a transaction, each of which has its own result. */
+  ops: number;
 }
 
 type Lookup = Pick<Store, "valueBytesOf" | "lease">;
 
-const noCost = (): Cost => ({ sizeBytes: 0, heapBytes: 0, bufferBytes: 0, deletedKeys: 0, deletedRanges: [] });
+const noCost = (): Cost => ({ sizeBytes: 0, heapBytes: 0, bufferBytes: 0, deletedKeys: 0, deletedRanges: [], ops: 0 });
 
 export const COST_OF_LEASE: Cost = { ...noCost(), sizeBytes: 64, heapBytes: LEASE_BYTES };
 
@@ -53,6 +55,7 @@ export const costOfRevocation = (store: Lookup, id: bigint): Cost => ({
 export function costOfTxn(store: Lookup, { success, failure }: TxnRequest, cost = noCost()): Cost {
   for (const ops of [success, failure])
     for (const { requestPut, requestDeleteRange, requestTxn } of ops) {
+      cost.ops++;
       if (requestPut !== undefined) costOfPut(store, requestPut, cost);
       if (requestDeleteRange !== undefined) costOfDeletion(requestDeleteRange, cost);
       if (requestTxn !== undefined) costOfTxn(store, requestTxn, cost);

@@ -15,6 +15,7 @@ import type { Store } from "../store/types.ts";
 import { backupOf } from "./backup.ts";
 import { checkDelete, checkPut, checkRange, checkTxn, isReadOnly, isSerializable, mostTxnOps } from "./checks.ts";
 import { COST_OF_LEASE, costOfDeletion, costOfPut, costOfRevocation, costOfTxn } from "./cost.ts";
+import { Holds, whileHeld } from "./holds.ts";
 import { type MemoryLimits, memoryLimits } from "./memory.ts";
 import { ALARMS, Proposer } from "./proposer.ts";
 import { refuse } from "./refusals.ts";
@@ -63,8 +64,9 @@ export function createKv(options: KvOptions): Kv {
   const proposer = new Proposer({ raft, maxRequestBytes });
   const { memory = memoryLimits(), onFull = () => {} } = options;
   const space = new Space({ store, proposer, quotaBytes, memory, onFull });
+  const holds = new Holds(store, memory.peak);
   const replacements = createReplacements({ store, proposer, space, maxRequestBytes, quotaBytes, nowMs });
-  const upkeep = new Upkeep({ store, proposer, space, hub, replacements, keptHistoryMs, nowMs });
+  const upkeep = new Upkeep({ store, proposer, space, holds, hub, replacements, keptHistoryMs, nowMs });
   const parts = { store, proposer, space };
   return {
     ...rangesOf(parts, maxTxnOps),
@@ -88,7 +90,8 @@ export function createKv(options: KvOptions): Kv {
       }),
     snapshot(format = "etcd") {
       if (store.isLoading) throw refuse("loading");
-      return backupOf(store, format);
+      const backup = backupOf(store, format);
+      return { ...backup, chunks: whileHeld(holds.add, backup.chunks) };
     },
     replacements,
     status: () => ({
@@ -97,10 +100,12 @@ export function createKv(options: KvOptions): Kv {
       keys: store.liveKeys,
       leases: store.leaseCount,
       watchers: hub.size,
+      watchedBytes: hub.keyBytes,
       sizeBytes: store.sizeBytes,
       quotaBytes,
       memoryShare: space.memoryShare,
     }),
+    hold: holds.add,
     settled: () => store.settled(),
     stop() {
       upkeep.stop();
@@ -139,7 +144,8 @@ function rangesOf(
     },
     async txn(draft, signal, encoded, by) {
       const request = complete(txnRequest, draft, encoded);
-      checkTxn(request, maxTxnOps);
+      const checking = inTurns(checkTxn(request, maxTxnOps));
+      if (checking instanceof Promise) await checking;
       if (isReadOnly(request)) {
         if (!isSerializable(request)) await proposer.barrier(signal);
         return reading(() => store.readTxn(request));

@@ -24,6 +24,13 @@ export interface LeaseClockOptions {
   readonly expire: (leases: readonly { readonly id: bigint; readonly renewals: number }[]) => Promise<unknown>;
 }
 
+/** Changed in place, because looking up each of very many leases after an election would cause the next one. */
+interface Deadline {
+  readonly id: bigint;
+  readonly ttlMs: number;
+  atMs: number;
+}
+
 const mostAtOnce = 1000;
 const longestDetourMs = 60_000;
 /**
@@ -33,7 +40,7 @@ const longestDetourMs = 60_000;
 const spareMs = 3000;
 
 export class LeaseClock {
-  private readonly deadlines = new Map<bigint, number>();
+  private readonly deadlines = new Map<bigint, Deadline>();
   private readonly options: LeaseClockOptions;
   private leaderSeenMs: number;
   private reign: string | undefined;
@@ -46,7 +53,7 @@ export class LeaseClock {
   }
 
   restart({ id, ttl }: Lease): void {
-    this.deadlines.set(id, this.options.nowMs() + ttl * 1000);
+    this.deadlines.set(id, { id, ttlMs: ttl * 1000, atMs: this.options.nowMs() + ttl * 1000 });
   }
 
   forget(id: bigint): void {
@@ -61,7 +68,7 @@ export class LeaseClock {
 
   /** Remaining whole seconds; 0 if the lease has expired and is about to be revoked. */
   remaining(id: bigint): number {
-    const deadline = this.deadlines.get(id) ?? 0;
+    const deadline = this.deadlines.get(id)?.atMs ?? 0;
     return Math.max(0, Math.floor((deadline - this.options.nowMs()) / 1000));
   }
 
@@ -90,21 +97,19 @@ export class LeaseClock {
     const lost = now - this.leaderSeenMs;
     this.leaderSeenMs = now;
     if (lost < 1000) return;
-    for (const [id, deadline] of this.deadlines) this.deadlines.set(id, deadline + lost);
+    for (const deadline of this.deadlines.values()) deadline.atMs += lost;
   }
 
   private grantAnew(now: number): void {
-    for (const [id, deadline] of this.deadlines) {
-      const ttlMs = 1000 * (this.options.find(id)?.ttl ?? 0);
-      this.deadlines.set(id, Math.max(deadline, now + Math.min(ttlMs, longestDetourMs) + spareMs));
-    }
+    for (const deadline of this.deadlines.values())
+      deadline.atMs = Math.max(deadline.atMs, now + Math.min(deadline.ttlMs, longestDetourMs) + spareMs);
   }
 
   private overdue(now: number): { id: bigint; renewals: number }[] {
     const over: { id: bigint; renewals: number }[] = [];
     let keysLeft = this.options.maxKeys();
-    for (const [id, deadline] of this.deadlines) {
-      if (deadline > now) continue;
+    for (const { id, atMs } of this.deadlines.values()) {
+      if (atMs > now) continue;
       const lease = this.options.find(id);
       if (lease === undefined || lease.keys.size > keysLeft) continue;
       keysLeft -= lease.keys.size;

@@ -55,11 +55,17 @@ export const refusals = {
     "etcdserver: can only promote a learner member which is in sync with leader",
   ],
   "request-too-large": [grpc.invalid, "etcdserver: request is too large"],
-  // etcd does not limit answers, so it has no message for this.
-  "answer-too-large": [
-    grpc.exhausted,
-    "whitewater: the answer is larger than 64 MiB; ask for less at once, with a limit",
+  // etcd runs out of memory in the next cases, so it has no messages for them.
+  "answer-too-large": [grpc.exhausted, "whitewater: the answer is too large; ask for less at once, with a limit"],
+  "answer-left-out": [
+    grpc.unknown,
+    "whitewater: the transaction was carried out, but its answer is too large; don't repeat it, and read the keys with a limit",
   ],
+  "answer-dropped": [
+    grpc.aborted,
+    "whitewater: the answer was read too slowly, and the store needs its memory; what the request has changed stays changed",
+  ],
+  "accounts-too-large": [grpc.exhausted, "whitewater: users and roles take 16 MiB already; delete some first"],
   "answers-unread": [
     grpc.exhausted,
     "whitewater: too much is kept for this client; read the answers that wait, then ask again",

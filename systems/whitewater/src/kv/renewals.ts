@@ -12,7 +12,8 @@ interface Batch {
 
 export class Renewals {
   private readonly renew: Renew;
-  private next: Batch | undefined;
+  /** Batches that have not started. Only the last one may have room. */
+  private readonly waiting: Batch[] = [];
   private isBusy = false;
 
   constructor(renew: Renew) {
@@ -21,8 +22,8 @@ export class Renewals {
 
   /** Resolves with the lease's TTL; 0 if there is no such lease. */
   async add(id: bigint): Promise<number> {
-    if (this.next === undefined || this.next.ids.size >= mostAtOnce) this.next = this.batch();
-    const { ids, result } = this.next;
+    if ((this.waiting.at(-1)?.ids.size ?? mostAtOnce) >= mostAtOnce) this.waiting.push(this.batch());
+    const { ids, result } = this.waiting.at(-1)!;
     ids.add(id);
     if (!this.isBusy) this.run();
     return (await result).get(id) ?? 0;
@@ -38,7 +39,7 @@ export class Renewals {
   }
 
   private run(): void {
-    const batch = this.next;
+    const [batch] = this.waiting;
     if (batch === undefined) return;
     this.isBusy = true;
     const done = (): void => {
@@ -47,7 +48,7 @@ export class Renewals {
     };
     batch.result.then(done, done);
     setImmediate(() => {
-      if (this.next === batch) this.next = undefined;
+      this.waiting.shift();
       batch.start();
     });
   }

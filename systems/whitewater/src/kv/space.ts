@@ -32,7 +32,7 @@ const COUNT = { ...rangeRequest.decode(new Uint8Array()), countOnly: true };
 export class Space {
   readonly #options: SpaceOptions;
   /** What this member has admitted, and not yet applied. */
-  readonly #pending = { sizeBytes: 0, heapBytes: 0, bufferBytes: 0, deletedKeys: 0 };
+  readonly #pending = { sizeBytes: 0, heapBytes: 0, bufferBytes: 0, deletedKeys: 0, ops: 0 };
   #hasGrown = false;
   #raising: Promise<unknown> | undefined;
 
@@ -60,8 +60,8 @@ export class Space {
     let { deletedKeys } = cost;
     if (cost.deletedRanges.length > 0) deletedKeys += await this.#keysIn(cost);
     if (deletedKeys > 0 && deletedKeys > this.deletableKeys) await this.#refuseIfStillTooMany(deletedKeys);
-    const { heapBytes } = this.#pending;
-    if (cost.heapBytes > 0 && heapBytes > 0 && heapBytes + cost.heapBytes > this.#options.memory.pendingHeapBytes)
+    const [before, more] = [heapUnderWay(this.#pending), heapUnderWay(cost)];
+    if (before > 0 && more > 0 && before + more > this.#options.memory.pendingHeapBytes)
       throw refuse("too-many-requests");
     // Deletions that are on their way can't delete more keys than there are, however much they overlap.
     deletedKeys = Math.max(0, Math.min(deletedKeys, this.#options.store.liveKeys - this.#pending.deletedKeys));
@@ -108,11 +108,12 @@ export class Space {
     this.#raiseBy(raise).catch(() => this.grew());
   }
 
-  #count({ sizeBytes, heapBytes, bufferBytes }: Cost, deletedKeys: number, sign: 1 | -1): void {
+  #count({ sizeBytes, heapBytes, bufferBytes, ops }: Cost, deletedKeys: number, sign: 1 | -1): void {
     const pending = this.#pending;
     pending.sizeBytes += sign * sizeBytes;
     pending.heapBytes += sign * heapBytes;
     pending.bufferBytes += sign * bufferBytes;
+    pending.ops += sign * ops;
     pending.deletedKeys += sign * deletedKeys;
   }
 
@@ -200,5 +201,9 @@ export class Space {
     return proposer.propose("alarm", { action: ALARMS.activate, memberId: proposer.memberId, alarm: ALARMS.noSpace });
   }
 }
+
+/** An operation as an object, and its result. */
+const OP_BYTES = 256;
+const heapUnderWay = ({ heapBytes, ops }: Pick<Cost, "heapBytes" | "ops">): number => heapBytes + ops * OP_BYTES;
 
 const mib = (bytes: number): number => Math.round(bytes / 1024 / 1024);

@@ -11,6 +11,7 @@ import type {
   TxnRequest,
 } from "../proto/kv.ts";
 import type { Draft } from "../proto/message.ts";
+import type { List } from "../proto/pieces.ts";
 import type { Finish, Part, Replaced } from "../store/replacement.ts";
 import type { Backup, BackupFormat } from "./backup.ts";
 
@@ -28,6 +29,8 @@ export interface RangeResult {
   readonly more: boolean;
   /** Number of keys in the range, whatever the limit. */
   readonly count: number;
+  /** Set if only keys were asked for, but `kvs` are too many to be copied without their values. See `rowsOf`. */
+  readonly hidesValues?: boolean;
 }
 
 export interface PutResult {
@@ -97,6 +100,8 @@ export interface WatchSink {
    * happened meanwhile is read from the store's history.
    */
   events(events: readonly WatchEvent[], revision: number): boolean;
+  /** Like `events`, for one revision with very many changes. Without this method, they are collected for `events`. */
+  readonly manyEvents?: ((events: List<WatchEvent>, revision: number) => boolean) | undefined;
   /** The watch has ended, because the history before `compactRevision` is gone and events would be missing. */
   compacted(compactRevision: number): void;
   /** The watch has ended, because the caller lost the right to read the range. */
@@ -116,6 +121,8 @@ export interface KvStatus {
   readonly keys: number;
   readonly leases: number;
   readonly watchers: number;
+  /** Length of the keys that all watches name. */
+  readonly watchedBytes: number;
   /** Bytes that count towards the quota: keys, values, and 64 bytes for each revision kept. */
   readonly sizeBytes: number;
   readonly quotaBytes: number;
@@ -200,6 +207,11 @@ export interface Kv {
    */
   snapshot(format?: BackupFormat): Backup;
   readonly replacements: Replacements & { /** Call `tick` a few times a second. */ tick(): void };
+  /**
+   * Call this while you keep a long answer for a client, and the returned function when you are done. If `drop` is called
+   * before, the store needs the memory of old revisions, and you must let go of the answer.
+   */
+  readonly hold: (drop: () => void) => () => void;
   /** Resolves once the memory of compacted revisions is free. */
   settled(): Promise<void>;
   status(): KvStatus;

@@ -1,5 +1,6 @@
 /** What a member does without being asked: it expires leases, compacts old history, and gives up abandoned restores. */
 import type { Store } from "../store/types.ts";
+import type { Holds } from "./holds.ts";
 import { LeaseClock } from "./lease-clock.ts";
 import type { Proposer } from "./proposer.ts";
 import { Retention } from "./retention.ts";
@@ -11,6 +12,7 @@ export interface UpkeepOptions {
   readonly store: Store;
   readonly proposer: Proposer;
   readonly space: Space;
+  readonly holds: Holds;
   readonly hub: WatchHub;
   readonly replacements: Replacements & { tick(): void };
   /** 0 keeps all history. */
@@ -28,7 +30,7 @@ export class Upkeep {
   readonly #unsubscribe: () => void;
 
   constructor(options: UpkeepOptions) {
-    const { store, proposer, space, hub, replacements, keptHistoryMs, nowMs } = options;
+    const { store, proposer, space, holds, hub, replacements, keptHistoryMs, nowMs } = options;
     this.#options = options;
     this.clock = new LeaseClock({
       nowMs,
@@ -59,6 +61,7 @@ export class Upkeep {
     this.#timer = setInterval(() => {
       this.clock.tick();
       space.tick();
+      holds.tick();
       replacements.tick();
       this.#compactOutdated();
     }, TICK_MS).unref();

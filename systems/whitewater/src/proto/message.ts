@@ -20,8 +20,8 @@ type Shape<T> = { readonly [K in keyof T]-?: Field<T[K]> };
 
 export interface Message<T> {
   readonly name: string;
-  /** Throws WhitewaterError `malformed`. */
-  decode(input: Uint8Array): T;
+  /** Throws WhitewaterError `malformed`, or `too-many-ops` if it contains more than `maxMessages` messages. */
+  decode(input: Uint8Array, maxMessages?: number): T;
   encode(draft: Draft<T>): Buffer;
   /** Fields by their number, for the reader and the writer. */
   readonly rows: readonly (Row | undefined)[];
@@ -58,8 +58,8 @@ export function message<T>(name: string, shape: Shape<T>): Message<T> {
       for (const list of lists) made[list] = [];
       return made;
     },
-    decode(input) {
-      const reader = new Reader(input);
+    decode(input, maxMessages) {
+      const reader = new Reader(input, maxMessages);
       return reader.message(declared, reader.end, 0) as T;
     },
     encode(draft) {

@@ -1,5 +1,6 @@
 /** Reads messages from untrusted bytes. Every length is checked against the available bytes before it is used. */
 import { WhitewaterError } from "../errors.ts";
+import { refuse } from "../kv/refusals.ts";
 import type { Message, Row } from "./message.ts";
 
 /** How deep messages may be nested. etcd's own limit is Go's default of 10,000, which no request needs. */
@@ -14,14 +15,17 @@ export class Reader {
   readonly end: number;
   private at = 0;
   private readonly input: Buffer;
+  private messagesLeft: number;
 
-  constructor(input: Uint8Array) {
+  constructor(input: Uint8Array, maxMessages = input.length + 1) {
+    this.messagesLeft = maxMessages;
     this.input = Buffer.isBuffer(input) ? input : Buffer.from(input.buffer, input.byteOffset, input.byteLength);
     this.end = this.input.length;
   }
 
   message(type: Message<unknown>, end: number, depth: number): Record<string, unknown> {
     if (depth > deepest) throw malformed("nested too deep");
+    if (--this.messagesLeft < 0) throw refuse("too-many-ops");
     const made = type.make();
     while (this.at < end) {
       const tag = this.varint(end);

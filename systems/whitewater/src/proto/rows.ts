@@ -11,7 +11,7 @@ const tags = { key: 0x0a, createRevision: 0x10, modRevision: 0x18, version: 0x20
 
 /** `field` is the list's number in its message, and less than 16. */
 export function encodeRows(field: number, rows: readonly KeyValue[]): Buffer {
-  const sizes = rows.map(sizeOf);
+  const sizes = rows.map(sizeOfRow);
   let total = 0;
   for (const size of sizes) total += 1 + varintSize(size) + size;
   const target = Buffer.allocUnsafe(total);
@@ -24,7 +24,8 @@ export function encodeRows(field: number, rows: readonly KeyValue[]): Buffer {
   return target;
 }
 
-function sizeOf({ key, createRevision, modRevision, version, value, lease }: KeyValue): number {
+/** Its length as a message, without the tag and the length that stand before it. */
+export function sizeOfRow({ key, createRevision, modRevision, version, value, lease }: KeyValue): number {
   const numbers = numberSize(createRevision) + numberSize(modRevision) + numberSize(version);
   const leaseSize = lease === 0n ? 0 : 1 + digitsOf(lease).length;
   return numbers + bytesSize(key.length) + bytesSize(value.length) + leaseSize;
@@ -56,7 +57,7 @@ function writeRow(target: Buffer, start: number, row: KeyValue): number {
 const numberSize = (value: number): number => (value === 0 ? 0 : 1 + varintSize(value));
 const bytesSize = (length: number): number => (length === 0 ? 0 : 1 + varintSize(length) + length);
 
-function varintSize(value: number): number {
+export function varintSize(value: number): number {
   let size = 1;
   for (let rest = value; rest >= 128; rest = Math.floor(rest / 128)) size++;
   return size;
@@ -68,7 +69,7 @@ function writeNumber(target: Buffer, at: number, tag: number, value: number): nu
   return writeVarint(target, at + 1, value);
 }
 
-function writeVarint(target: Buffer, start: number, value: number): number {
+export function writeVarint(target: Buffer, start: number, value: number): number {
   let at = start;
   let rest = value;
   for (; rest >= 128; rest = Math.floor(rest / 128)) target[at++] = (rest % 128) | 128;

@@ -6,6 +6,7 @@ import { accountCommands, openSigned } from "../auth/commands.ts";
 import { WhitewaterError } from "../errors.ts";
 import type { Alarm, DeleteRangeResult, Header, PutResult, TxnResult } from "../kv/types.ts";
 import type { Message } from "../proto/message.ts";
+import type { RowAllowance } from "./allowance.ts";
 import { type CommandName, commands, type Request } from "./commands.ts";
 import { type Lease, largestTtl } from "./leases.ts";
 import { Refused } from "./refused.ts";
@@ -46,7 +47,12 @@ export interface Results extends AccountResults {
 }
 
 type Performers = {
-  readonly [N in CommandName]: (state: State, request: Request<N>, events: Events) => Results[N] | Steps<Results[N]>;
+  readonly [N in CommandName]: (
+    state: State,
+    request: Request<N>,
+    events: Events,
+    allowance: RowAllowance,
+  ) => Results[N] | Steps<Results[N]>;
 };
 
 const activate = 1;
@@ -59,9 +65,9 @@ const performers: Performers = {
     return put(state, request);
   },
   deleteRange,
-  txn(state, request) {
+  txn(state, request, _, allowance) {
     if (hasAlarm(state, noSpace) && hasPut(request)) throw new Refused("no-space");
-    return txn(state, request);
+    return txn(state, request, allowance);
   },
   compact(state, { revision }) {
     if (revision <= state.keys.compactRevision) throw new Refused("compacted");
@@ -157,7 +163,7 @@ for (const [name, [number, type]] of Object.entries(commands))
   byNumber[number] = [name as CommandName, type as Message<unknown>];
 
 /** Returns the result, or `Steps` that lead to it. Neither throws: a malformed command is refused like any other. */
-export function perform(state: State, command: Uint8Array, events: Events): unknown {
+export function perform(state: State, command: Uint8Array, events: Events, allowance: RowAllowance): unknown {
   try {
     const signed = openSigned(command);
     const body = signed?.command ?? command;
@@ -166,9 +172,10 @@ export function perform(state: State, command: Uint8Array, events: Events): unkn
     const [name, type] = known;
     if (hasAlarm(state, corrupt) && !harmless.has(name)) return new Refused("corrupt");
     const request = type.decode(body.subarray(1));
-    const run = performers[name] as (state: State, request: unknown, events: Events) => unknown;
+    const performer = performers[name] as (...all: [State, unknown, Events, RowAllowance]) => unknown;
+    const run = (): unknown => performer(state, request, events, allowance);
     const first = state.accounts.isEnabled ? admission(state, signed, name, request) : undefined;
-    const outcome = first ? after(first, () => run(state, request, events)) : run(state, request, events);
+    const outcome = first ? after(first, run) : run();
     return isSteps(outcome) ? unlessRefused(outcome) : outcome;
   } catch (error) {
     return refusalOf(error);

@@ -15,6 +15,14 @@ const MAX_GAPS = 1 / 8;
 
 export type Block = readonly KeyVersion[];
 
+export interface Changes {
+  readonly found: readonly KeyVersion[];
+  /** Whether there are no more. */
+  readonly isWhole: boolean;
+  /** If the next revision has too many changes for `found`: its number, and the blocks that hold them. */
+  readonly large?: { readonly revision: number; readonly blocks: readonly Block[] };
+}
+
 export class History {
   private blocks: KeyVersion[][] = [];
   /** Bytes of slabs that freed revisions have left between a block's values. */
@@ -37,9 +45,9 @@ export class History {
 
   /**
    * Returns revisions from `revision` to `last`: at most `limit` of them or 4 MiB, but always whole revisions.
-   * `isWhole` says whether that is all of them.
+   * Stops before a revision with more than `maxOfRevision` changes.
    */
-  from(revision: number, last: number, limit: number): { found: KeyVersion[]; isWhole: boolean } {
+  from(revision: number, last: number, limit: number, maxOfRevision = Number.POSITIVE_INFINITY): Changes {
     const found: KeyVersion[] = [];
     let size = 0;
     for (let at = this.blockOf(revision); at < this.blocks.length; at++) {
@@ -48,11 +56,18 @@ export class History {
         if (version.modRevision > last) return { found, isWhole: true };
         const isFull = found.length >= limit || size > mostBytes;
         if (isFull && found.at(-1)!.modRevision !== version.modRevision) return { found, isWhole: false };
+        if (version.sub >= maxOfRevision) return this.before(version.modRevision, found);
         found.push(version);
         size += version.sizeBytes;
       }
     }
     return { found, isWhole: true };
+  }
+
+  private before(revision: number, found: readonly KeyVersion[]): Changes {
+    const blocks = this.blocks.slice(this.blockOf(revision), this.blockOf(revision + 1) + 1);
+    const earlier = found.filter(({ modRevision }) => modRevision < revision);
+    return { found: earlier, isWhole: false, large: { revision, blocks } };
   }
 
   /**

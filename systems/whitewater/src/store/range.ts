@@ -10,13 +10,8 @@ import { type KeyVersion, rowOf } from "./version.ts";
 
 const descending = 2;
 
-/** `current` is the present revision. `mostBytes` limits the keys and values in the answer. Throws Refused. */
-export function* range(
-  keyspace: Keyspace,
-  request: RangeRequest,
-  current: number,
-  mostBytes = Number.POSITIVE_INFINITY,
-): Steps<RangeResult> {
+/** `current` is the present revision. Throws Refused. */
+export function* range(keyspace: Keyspace, request: RangeRequest, current: number): Steps<RangeResult> {
   checkRevision(keyspace, request.revision, current);
   const revision = request.revision > 0 ? request.revision : current;
   const header = { revision: current };
@@ -33,8 +28,10 @@ export function* range(
   const found = isKeyOrder(request) ? wanted.found : yield* inOrder(wanted.found, request);
   const more = request.limit > 0 && found.length > request.limit;
   const kept = more ? found.slice(0, request.limit) : found;
-  checkSize(kept, request.keysOnly, mostBytes);
-  return { header, kvs: yield* rows(kept, request.keysOnly), more, count: wanted.count() };
+  const count = wanted.count();
+  if (kept.length <= stepKeys) return { header, kvs: kept.map(request.keysOnly ? withoutValue : rowOf), more, count };
+  // A copy of each row would take more memory than the store needs for it.
+  return { header, kvs: kept, more, count, hidesValues: request.keysOnly };
 }
 
 /** About the size of one part. Only a single larger value makes a larger one. */
@@ -71,13 +68,6 @@ function* rows(versions: readonly KeyVersion[], isWithoutValues: boolean): Steps
     if (made.length % stepKeys === 0) yield stepKeys;
   }
   return made;
-}
-
-/** Limits the size of an answer, because it is one message, and stays in memory until its reader has taken it. */
-function checkSize(kept: readonly KeyVersion[], isWithoutValues: boolean, mostBytes: number): void {
-  let bytes = 0;
-  for (const { key, length } of kept) bytes += key.length + (isWithoutValues ? 0 : length);
-  if (bytes > mostBytes) throw new Refused("answer-too-large");
 }
 
 export function checkRevision(keyspace: Keyspace, revision: number, current: number): void {
@@ -132,7 +122,7 @@ function inOrder(found: KeyVersion[], request: RangeRequest): Steps<KeyVersion[]
   return sorted(found, request.sortOrder === descending ? (a, b) => order(b, a) : order);
 }
 
-const withoutValue = ({ key, createRevision, modRevision, version, lease }: KeyValue): KeyValue => ({
+export const withoutValue = ({ key, createRevision, modRevision, version, lease }: KeyValue): KeyValue => ({
   key,
   createRevision,
   modRevision,

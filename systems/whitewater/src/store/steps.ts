@@ -41,6 +41,15 @@ export function inTurns<T>(steps: Steps<T>, kind: keyof typeof queues = "other")
   });
 }
 
+/** Resolves in a later turn, shared with all other long work. For work that can't be written as `Steps`. */
+export async function nextTurn(): Promise<void> {
+  await inTurns(
+    (function* () {
+      yield firstKeys;
+    })(),
+  );
+}
+
 function advance<T>(steps: Steps<T>, mostKeys: number): IteratorResult<number, T> {
   let keys = 0;
   for (;;) {

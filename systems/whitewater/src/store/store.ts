@@ -3,6 +3,7 @@ import type { Entry } from "@coracle/raft";
 import type { AccountEvents } from "../auth/changes.ts";
 import type { Alarm, RangeResult, TxnResult } from "../kv/types.ts";
 import type { RangeRequest, TxnRequest } from "../proto/kv.ts";
+import { RowAllowance } from "./allowance.ts";
 import { type Events, isSteps, perform } from "./apply.ts";
 import { type Footprint, NO_FOOTPRINT, plus } from "./footprint.ts";
 import { hashOf } from "./hash.ts";
@@ -13,7 +14,7 @@ import { Reclaimer } from "./reclaimer.ts";
 import { Refused } from "./refused.ts";
 import { type Captured, capture, read, write } from "./snapshot.ts";
 import { emptyState, footprintOf, type State } from "./state.ts";
-import { bytesPerKey, inTurns, type Steps, stepKeys } from "./steps.ts";
+import { inTurns, type Steps, stepKeys } from "./steps.ts";
 import type { Store, StoreListener } from "./types.ts";
 import type { KeyVersion } from "./version.ts";
 import { txn } from "./writes.ts";
@@ -27,9 +28,6 @@ export interface StoreOptions {
    */
   readonly fitsTwice?: (footprint: Footprint) => boolean;
 }
-
-/** Most bytes of keys and values in the answer to one range read. */
-const mostAnswerBytes = 64 * 1024 * 1024;
 
 export const createStore = (options: StoreOptions = {}): Store => new ReplicatedStore(options);
 
@@ -149,7 +147,7 @@ class ReplicatedStore implements Store {
   }
 
   range(request: RangeRequest): RangeResult | Promise<RangeResult> {
-    return this.#read((keys) => range(keys, request, keys.revision, mostAnswerBytes));
+    return this.#read((keys) => range(keys, request, keys.revision));
   }
 
   rangePart(request: RangeRequest): RangeResult | Promise<RangeResult> {
@@ -157,12 +155,14 @@ class ReplicatedStore implements Store {
   }
 
   readTxn(request: TxnRequest): TxnResult | Promise<TxnResult> {
-    return this.#read(({ revision }) => txn({ ...this.#state }, request, revision));
+    return this.#read(({ revision, liveKeys }) =>
+      txn({ ...this.#state }, request, new RowAllowance(liveKeys), revision),
+    );
   }
 
-  history(revision: number, limit: number): ReturnType<Store["history"]> {
+  history(revision: number, limit: number, maxOfRevision?: number): ReturnType<Store["history"]> {
     const { keys } = this.#state;
-    return keys.history.from(revision, keys.revision, limit);
+    return keys.history.from(revision, keys.revision, limit, maxOfRevision);
   }
 
   lease(id: bigint): Lease | undefined {
@@ -240,9 +240,9 @@ class ReplicatedStore implements Store {
     };
     const { keys } = this.#state;
     const before = keys.compactRevision;
-    let copied = 0;
+    const allowance = new RowAllowance(keys.liveKeys);
     for (const { index, command } of entries) {
-      const outcome = command.length === 0 ? undefined : perform(this.#state, command, this.#events);
+      const outcome = command.length === 0 ? undefined : perform(this.#state, command, this.#events, allowance);
       // Tell listeners of every visible revision before other work gets a turn.
       if (isSteps(outcome)) tellChanged();
       results.push(isSteps(outcome) ? yield* outcome : outcome);
@@ -253,11 +253,6 @@ class ReplicatedStore implements Store {
         this.#tell((listener) => listener.changed(committed));
       }
       this.#applied = index;
-      copied += command.length / bytesPerKey;
-      if (copied < stepKeys) continue;
-      tellChanged();
-      yield copied;
-      copied = 0;
     }
     tellChanged();
     if (this.#state.keys !== keys) {

@@ -6,6 +6,7 @@ import type { Alarm, RangeResult, TxnResult } from "../kv/types.ts";
 import type { RangeRequest, TxnRequest } from "../proto/kv.ts";
 import type { LeaseEvents } from "./apply.ts";
 import type { Footprint } from "./footprint.ts";
+import type { Changes } from "./history.ts";
 import type { Lease } from "./leases.ts";
 import type { Replacement } from "./replacement.ts";
 import type { Captured } from "./snapshot.ts";
@@ -51,11 +52,8 @@ export interface Store extends StateMachine {
   rangePart(request: RangeRequest): RangeResult | Promise<RangeResult>;
   /** Runs a transaction that only reads. */
   readTxn(request: TxnRequest): TxnResult | Promise<TxnResult>;
-  /**
-   * Changes from `revision` on: about `limit` of them or 4 MiB, up to the end of a revision. `isWhole` says whether
-   * that is all of them.
-   */
-  history(revision: number, limit: number): { readonly found: readonly KeyVersion[]; readonly isWhole: boolean };
+  /** See `History.from`. */
+  history(revision: number, limit: number, maxOfRevision?: number): Changes;
   lease(id: bigint): Lease | undefined;
   leases(): Iterable<Lease>;
   readonly leaseCount: number;

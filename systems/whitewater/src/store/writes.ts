@@ -4,6 +4,7 @@
  */
 import type { DeleteRangeResult, KeyValue, OpResult, PutResult, TxnResult } from "../kv/types.ts";
 import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from "../proto/kv.ts";
+import type { RowAllowance } from "./allowance.ts";
 import { holds } from "./compare.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { checkRevision, range } from "./range.ts";
@@ -42,7 +43,7 @@ export function* deleteRange(state: State, { key, rangeEnd, prevKv }: DeleteRang
   let deleted = 0;
   const remove = (version: KeyVersion): void => {
     removeKey(state, version);
-    if (prevKv) prevKvs.push(rowOf(version));
+    if (prevKv) prevKvs.push(deleted < stepKeys ? rowOf(version) : version);
     deleted++;
   };
   if (rangeEnd === "") {
@@ -59,12 +60,18 @@ export function* deleteRange(state: State, { key, rangeEnd, prevKv }: DeleteRang
 /** The branch that each transaction takes, including nested ones. All of them are decided before anything changes. */
 type Path = ReadonlyMap<TxnRequest, boolean>;
 
-/** For a transaction that only reads, `at` is the revision to read. Others see what they have changed so far. */
-export function* txn(state: State, request: TxnRequest, at?: number): Steps<TxnResult> {
+/**
+ * For a transaction that only reads, `at` is the revision to read. Others see what they have changed so far. They make
+ * all their changes even if their answer exceeds the allowance.
+ */
+export function* txn(state: State, request: TxnRequest, allowance: RowAllowance, at?: number): Steps<TxnResult> {
   const path = new Map<TxnRequest, boolean>();
   yield* decide(state.keys, request, at ?? state.keys.revision, path);
   check(state, request, path);
-  return yield* execute({ state, path, now: () => at ?? state.keys.openRevision }, request);
+  const execution = { state, path, allowance, now: () => at ?? state.keys.openRevision, isTooLarge: false };
+  const result = yield* execute(execution, request);
+  if (execution.isTooLarge) throw new Refused(at === undefined ? "answer-left-out" : "answer-too-large");
+  return result;
 }
 
 const branch = (request: TxnRequest, path: Path): readonly RequestOp[] =>
@@ -119,6 +126,8 @@ interface Execution {
   readonly path: Path;
   /** The revision for reads. */
   readonly now: () => number;
+  readonly allowance: RowAllowance;
+  isTooLarge: boolean;
 }
 
 function* execute(execution: Execution, request: TxnRequest): Steps<TxnResult> {
@@ -148,6 +157,8 @@ function* perform(execution: Execution, op: RequestOp): Steps<OpResult> {
   // As in etcd, only the outermost transaction's answer contains the revision.
   if (op.requestTxn !== undefined)
     return { responseTxn: { ...(yield* execute(execution, op.requestTxn)), header: { revision: 0 } } };
-  if (op.requestRange === undefined) return {};
-  return { responseRange: yield* range(state.keys, op.requestRange, now()) };
+  if (op.requestRange === undefined || execution.isTooLarge) return {};
+  const responseRange = yield* range(state.keys, op.requestRange, now());
+  execution.isTooLarge = !execution.allowance.take(responseRange.kvs);
+  return { responseRange };
 }

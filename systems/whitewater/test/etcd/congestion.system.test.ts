@@ -37,7 +37,7 @@ function connected(count: number, isRead = true) {
 
 it("sends all of a long answer to a client that says nothing more", async () => {
   const { calls, sentBytes } = connected(1);
-  calls[0]?.respond(...Array.from({ length: 5 }, () => Buffer.alloc(mebibyte)));
+  calls[0]?.respond(Buffer.alloc(5 * mebibyte));
   await expect.poll(sentBytes).toBe(5 * mebibyte + 5);
 });
 
@@ -54,7 +54,7 @@ it("resumes a watch that had to wait for another call's answer", async () => {
 
 it("serves on when a client that reads nothing widens its window", () => {
   const { calls, socket } = connected(2, false);
-  for (const call of calls) call.respond(...Array.from({ length: 5 }, () => Buffer.alloc(mebibyte)));
+  for (const call of calls) call.respond(Buffer.alloc(5 * mebibyte));
   socket.emit("data", frame(8, 0, 0, Buffer.from([0, 0, 0, 1])));
   expect(calls.map(({ isClosed }) => isClosed)).toEqual([false, false]);
 });

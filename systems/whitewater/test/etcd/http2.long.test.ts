@@ -199,10 +199,10 @@ describe("large answers", () => {
 
   it("of a watch are cut into fragments where that is asked for", () => {
     const events = Array.from({ length: 10 }, (_, at) => ({ kv: { key: `${at}`, value: Buffer.alloc(400) } }));
-    const parts = fragmentsOf(events, 1200);
+    const parts = Array.from(fragmentsOf(events, 1200), (part) => part?.events ?? []);
     expect(parts.map((part) => part.length)).toEqual([2, 2, 2, 2, 2]);
     expect(parts.flat()).toEqual(events);
-    expect(fragmentsOf([{ kv: { key: "", value: Buffer.alloc(9999) } }], 1200).length).toBe(1);
+    expect([...fragmentsOf([{ kv: { key: "", value: Buffer.alloc(9999) } }], 1200)].length).toBe(1);
   });
 });
 

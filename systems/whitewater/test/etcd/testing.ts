@@ -27,7 +27,7 @@ type Overrides = Partial<
     "maxRequestBytes" | "maxWatches" | "limits" | "progressIntervalMs" | "tls" | "guard" | "namesClients"
   >
 > &
-  Partial<Pick<KvOptions, "quotaBytes" | "nowMs">> &
+  Partial<Pick<KvOptions, "quotaBytes" | "memory" | "nowMs">> &
   Partial<Pick<AuthOptions, "tokens" | "tokenTtlMs" | "checkMembers" | "wait">>;
 
 export async function startServer(overrides: Overrides = {}): Promise<RunningServer> {

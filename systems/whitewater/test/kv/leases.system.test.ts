@@ -160,6 +160,12 @@ describe("renewals", () => {
     expect(batches).toEqual([[1n], [2n, 3n]]);
   });
 
+  it("that are more than one proposal holds are all answered", async () => {
+    const renewals = new Renewals(async (ids) => new Map(ids.map((id) => [id, 5])));
+    const ttls = await Promise.all(Array.from({ length: 9000 }, (_, at) => renewals.add(BigInt(at))));
+    expect(new Set(ttls)).toEqual(new Set([5]));
+  });
+
   it("that fail reject those that asked, and the next go on", async () => {
     let fails = true;
     const renewals = new Renewals(async (ids) => {

@@ -2,7 +2,8 @@
 import { grpc } from "../../kv/refusals.ts";
 import { toJson } from "../../proto/json.ts";
 import type { Message } from "../../proto/message.ts";
-import { type Steps, stepKeys } from "../../store/steps.ts";
+import { jsonPieces, PAUSE, type Pieces } from "../../proto/pieces.ts";
+import type { Long } from "../long.ts";
 
 /** The HTTP status for each gRPC status. All others become 500. */
 const httpStatus: Readonly<Record<number, number>> = {
@@ -31,26 +32,18 @@ export const refusalText = (code: number, message: string): string => JSON.strin
 export const brokenText = (code: number, message: string): string =>
   JSON.stringify({ error: { grpc_code: code, http_code: statusFor(code), message, code } });
 
-/**
- * Makes the JSON of a message that comes in parts, as `encodeParts` makes them. Each part has some rows of one list,
- * and the last one also has everything else. Long messages take more than one turn of the event loop.
- */
-export function* textOf(type: Message<unknown>, parts: readonly Buffer[]): Steps<string> {
-  const read = (part: Buffer) => toJson(type, type.decode(part) as Readonly<Record<string, unknown>>);
-  if (parts.length === 1) return JSON.stringify(read(parts[0]!));
-  const rows: string[] = [];
-  let list = "";
-  let rest: Record<string, unknown> = {};
-  for (const part of parts) {
-    rest = read(part);
-    for (const [name, value] of Object.entries(rest)) {
-      if (!Array.isArray(value)) continue;
-      list = name;
-      rows.push(JSON.stringify(value).slice(1, -1));
-      delete rest[name];
+export const textOf = (type: Message<unknown>, message: Buffer): string =>
+  JSON.stringify(toJson(type, type.decode(message) as Readonly<Record<string, unknown>>));
+
+/** The messages of a stream are lines, each an object with the field `result`. */
+export function* piecesOf({ type, messages }: Long, isStream: boolean): Pieces {
+  for (const draft of messages) {
+    if (draft === undefined) {
+      yield PAUSE;
+      continue;
     }
-    yield stepKeys;
+    if (isStream) yield Buffer.from('{"result":');
+    yield* jsonPieces(type, draft);
+    if (isStream) yield Buffer.from("}\n");
   }
-  const others = JSON.stringify(rest).slice(1, -1);
-  return `{${others}${others === "" ? "" : ","}${JSON.stringify(list)}:[${rows.join(",")}]}`;
 }

@@ -24,6 +24,8 @@ export interface Exchange {
   worked(): void;
   /** Throws WhitewaterError `answers-unread` if too much is already kept for this client. */
   reserve(bytes: number): void;
+  /** Reports that this many more bytes wait for the client, or fewer if negative. */
+  keep(bytes: number): void;
   /** Call this once, before anything is written. */
   begin(status: number, headers: HttpHeaders): void;
   /** Returns false if the data was queued but no more should be written until `drained`. */

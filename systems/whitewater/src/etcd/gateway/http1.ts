@@ -138,6 +138,10 @@ class Http1Exchange implements Exchange {
     this.visitor.account.keep(bytes);
   }
 
+  keep(bytes: number): void {
+    this.visitor.account.keep(bytes);
+  }
+
   worked(): void {
     this.visitor.account.keep(-this.reservedBytes);
     this.reservedBytes = 0;

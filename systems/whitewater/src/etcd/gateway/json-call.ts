@@ -3,11 +3,11 @@
  */
 import { grpc, refusals } from "../../kv/refusals.ts";
 import { fromJson } from "../../proto/json.ts";
-import { inTurns, type Steps } from "../../store/steps.ts";
 import { type Method, refuseCall, type ServerCall } from "../grpc.ts";
 import type { CallHandler } from "../http2/call.ts";
-import { totalOf } from "../http2/stream.ts";
-import { brokenText, refusalText, statusFor, textOf } from "./answers.ts";
+import type { Long } from "../long.ts";
+import { Spool } from "../spool.ts";
+import { brokenText, piecesOf, refusalText, statusFor, textOf } from "./answers.ts";
 import type { Exchange, ExchangeHandler } from "./exchange.ts";
 import { JsonValues } from "./values.ts";
 
@@ -31,8 +31,8 @@ export class JsonCall implements ServerCall, ExchangeHandler {
   private hasAsked = false;
   private hasBegun = false;
   private isOver = false;
-  /** Set while an answer takes more than one turn of the event loop. Later answers wait for it. */
-  private before: Promise<void> | undefined;
+  /** Made with the first long answer. */
+  private spool: Spool | undefined;
 
   /** `path` is the method's path in gRPC. */
   constructor(
@@ -90,11 +90,13 @@ export class JsonCall implements ServerCall, ExchangeHandler {
 
   closed(): void {
     this.isOver = true;
+    this.spool?.close();
     this.handler?.closed();
   }
 
   drained(): void {
-    if (this.before === undefined) this.handler?.drained?.();
+    if (this.spool === undefined) this.handler?.drained?.();
+    else this.spool.drained();
   }
 
   work(): void {
@@ -106,50 +108,61 @@ export class JsonCall implements ServerCall, ExchangeHandler {
   }
 
   reserve(bytes: number): void {
-    this.exchange.reserve(growth * bytes);
+    this.exchange.reserve(bytes);
   }
 
   /** Sends one of several answers, as a line. */
   send(...parts: readonly Buffer[]): boolean {
     if (this.isClosed) return true;
-    this.begin(200);
-    let [hasRoom, isLater] = [false, false];
-    const isDone = this.inOrder(textOf(this.method.answer, parts), (text) => {
-      hasRoom = this.exchange.write(Buffer.from(`{"result":${text}}\n`));
-      if (isLater && hasRoom) this.drained();
-    });
-    isLater = true;
-    return isDone && hasRoom;
+    const line = Buffer.from(`{"result":${textOf(this.method.answer, Buffer.concat(parts))}}\n`);
+    return this.spool?.isBusy === true ? this.spool.addBytes([line]) : this.write(line);
   }
 
-  respond(...parts: readonly Buffer[]): void {
+  sendLong(long: Long): boolean {
+    if (this.isClosed) return true;
+    this.spool ??= new Spool({
+      write: (bytes) => this.write(bytes),
+      keep: (bytes) => this.exchange.keep(bytes),
+      drained: () => this.handler?.drained?.(),
+      fail: (error) => refuseCall(this, error, this.onFault),
+    });
+    return this.spool.add(piecesOf(long, !this.isUnary), long.hold);
+  }
+
+  respond(message: Buffer): void {
     if (this.isClosed) return;
     try {
       this.exchange.work();
-      this.exchange.reserve(growth * totalOf(parts));
+      this.exchange.reserve(growth * message.length);
     } catch {
       this.exchange.worked();
       this.end(...refusals["answers-unread"]);
       return;
     }
-    this.inOrder(textOf(this.method.answer, parts), (text) => {
-      this.exchange.worked();
-      this.outcome = grpc.ok;
-      this.finish(200, text);
-    });
+    this.exchange.worked();
+    this.outcome = grpc.ok;
+    this.finish(200, textOf(this.method.answer, message));
   }
 
   end(code: number, message: string): void {
+    if (this.spool?.isBusy === true) this.spool.after(() => this.endNow(code, message));
+    else this.endNow(code, message);
+  }
+
+  private endNow(code: number, message: string): void {
     if (this.isClosed) return;
-    this.inOrder(nothing(), () => {
-      this.outcome = code;
-      if (!this.hasBegun && code !== grpc.ok) this.finish(statusFor(code), refusalText(code, message));
-      else {
-        this.begin(200);
-        this.isOver = true;
-        this.exchange.end(code === grpc.ok ? undefined : Buffer.from(`${brokenText(code, message)}\n`));
-      }
-    });
+    this.outcome = code;
+    if (!this.hasBegun && code !== grpc.ok) this.finish(statusFor(code), refusalText(code, message));
+    else {
+      this.begin(200);
+      this.isOver = true;
+      this.exchange.end(code === grpc.ok ? undefined : Buffer.from(`${brokenText(code, message)}\n`));
+    }
+  }
+
+  private write(bytes: Buffer): boolean {
+    this.begin(200);
+    return this.exchange.write(bytes);
   }
 
   private begin(status: number): void {
@@ -164,24 +177,4 @@ export class JsonCall implements ServerCall, ExchangeHandler {
     this.exchange.begin(status, { ...type, "content-length": String(body.length) });
     this.exchange.end(body);
   }
-
-  /** Calls `use` at once if possible, and otherwise after everything before it. Returns whether it was called. */
-  private inOrder(steps: Steps<string>, use: (text: string) => void): boolean {
-    const text = inTurns(steps);
-    if (this.before === undefined && !(text instanceof Promise)) {
-      use(text);
-      return true;
-    }
-    const turn = Promise.all([text, this.before]).then(([whole]) => {
-      if (this.before === turn) this.before = undefined;
-      use(whole);
-    });
-    this.before = turn;
-    return false;
-  }
-}
-
-// biome-ignore lint/correctness/useYield: an answer of no steps.
-function* nothing(): Steps<string> {
-  return "";
 }

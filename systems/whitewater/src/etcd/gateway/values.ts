@@ -3,6 +3,8 @@
  * JSON.parse would round, so long ones are turned into strings first.
  */
 import { WhitewaterError } from "../../errors.ts";
+import { refuse } from "../../kv/refusals.ts";
+import { MAX_MESSAGES } from "../grpc.ts";
 import { Gathered } from "../http2/gathered.ts";
 
 /** How deep values may be nested. Every request that is accepted is less deep. */
@@ -26,6 +28,8 @@ export class JsonValues {
   private readonly maxBytes: number;
   private readonly gathered = new Gathered();
   private depth = 0;
+  /** Objects and lists in the current value. */
+  private opened = 0;
   private isText = false;
   private isEscaped = false;
   /** Where the current number began; undefined outside of numbers. */
@@ -83,10 +87,15 @@ export class JsonValues {
     }
     this.readNumber(byte, place);
     if (byte === quote) this.isText = true;
-    else if (opens.has(byte)) this.depth++;
+    else if (opens.has(byte)) this.open();
     else if (closes.has(byte)) return --this.depth === 0;
     if (this.depth > deepest) throw badJson("it is nested too deep");
     return false;
+  }
+
+  private open(): void {
+    this.opened = this.depth++ === 0 ? 1 : this.opened + 1;
+    if (this.opened > MAX_MESSAGES) throw refuse("too-many-ops");
   }
 
   private readNumber(byte: number, place: number): void {

@@ -1,5 +1,9 @@
 /** One gRPC call on a connection: messages in both directions, and a status at the end. */
-import { refusals } from "../../kv/refusals.ts";
+import { refusals, refuse } from "../../kv/refusals.ts";
+import { measure, PAUSE, type Pieces } from "../../proto/pieces.ts";
+import { statusOf } from "../grpc.ts";
+import type { Long } from "../long.ts";
+import { Spool } from "../spool.ts";
 import { flag, frameType, headBytes, writeHead } from "./frames.ts";
 import { Gathered } from "./gathered.ts";
 import { opening, trailers } from "./replies.ts";
@@ -10,12 +14,16 @@ export interface CallHandler extends StreamHandler {
 }
 
 const prefixBytes = 5;
+/** The longest message that gRPC's clients accept. */
+const MAX_ANSWER_BYTES = 2 ** 31 - 1;
 
 export class Call extends Stream<CallHandler> {
   /** Bytes of a message that is not complete yet. */
   private readonly gathered = new Gathered();
   /** Bytes needed before anything can be decoded: a prefix, or the message that it announced. */
   private needed = prefixBytes;
+  /** Made with the first long message. */
+  private spool: Spool | undefined;
 
   get path(): string {
     return this.headers.get(":path") ?? "";
@@ -68,24 +76,50 @@ export class Call extends Stream<CallHandler> {
   }
 
   /**
-   * Sends a message, in parts if it is long. Returns false if it was queued but no more should be sent until `drained`.
+   * Sends a message, which may consist of parts. Returns false if it was queued but no more should be sent until `drained`.
    */
   send(...parts: readonly Buffer[]): boolean {
     if (this.isClosed || this.last !== undefined) return true;
-    if (!this.hasOpened) this.carrier.write(opening(this.id));
-    this.hasOpened = true;
+    if (this.spool?.isBusy === true) return this.spool.addBytes([prefixOf(totalOf(parts)), ...parts]);
+    this.open();
     const size = prefixBytes + totalOf(parts);
     if (this.canSendNow(size)) this.sendNow(framed(this.id, parts, size), size);
-    else for (const part of [prefixOf(parts), ...parts]) this.enqueue(part);
+    else for (const part of [prefixOf(totalOf(parts)), ...parts]) this.enqueue(part);
     return this.hasRoom();
   }
 
+  /** Like `send`. */
+  sendLong(long: Long): boolean {
+    if (this.isClosed || this.last !== undefined) return true;
+    this.spool ??= new Spool({
+      write: (bytes) => {
+        this.open();
+        this.enqueue(bytes);
+        return this.hasRoom();
+      },
+      keep: (bytes) => this.keep(bytes),
+      drained: () => super.drained(),
+      fail: (error) => this.end(statusOf(error).code, statusOf(error).message),
+    });
+    return this.spool.add(piecesOf(long), long.hold);
+  }
+
+  private open(): void {
+    if (!this.hasOpened) this.carrier.write(opening(this.id));
+    this.hasOpened = true;
+  }
+
+  protected override drained(): void {
+    if (this.spool === undefined) super.drained();
+    else this.spool.drained();
+  }
+
   /** Sends the only answer of a unary call, in one piece if the windows allow it. */
-  respond(message: Buffer, ...rest: readonly Buffer[]): void {
+  respond(message: Buffer): void {
     if (this.isClosed) return;
     const size = message.length + prefixBytes;
-    if (rest.length > 0 || this.hasOpened || !this.canSendNow(size)) {
-      this.respondInParts(message, ...rest);
+    if (this.hasOpened || !this.canSendNow(size)) {
+      this.respondInParts(message);
       return;
     }
     this.outcome = 0;
@@ -93,16 +127,21 @@ export class Call extends Stream<CallHandler> {
     this.close();
   }
 
-  private respondInParts(...parts: readonly Buffer[]): void {
-    if (!this.carrier.hasRoomFor(totalOf(parts))) {
+  private respondInParts(message: Buffer): void {
+    if (!this.carrier.hasRoomFor(message.length)) {
       this.refuseMore();
       return;
     }
-    this.send(...parts);
+    this.send(message);
     this.end(0, "");
   }
 
   end(status: number, message: string): void {
+    if (this.spool?.isBusy === true) this.spool.after(() => this.endNow(status, message));
+    else this.endNow(status, message);
+  }
+
+  private endNow(status: number, message: string): void {
     if (this.isClosed || this.last !== undefined) return;
     this.outcome = status;
     this.last = trailers(this.id, status, message, !this.hasOpened);
@@ -113,6 +152,7 @@ export class Call extends Stream<CallHandler> {
   protected override release(): void {
     this.carrier.keep(-this.gathered.sizeBytes);
     this.gathered.take();
+    this.spool?.close();
     super.release();
   }
 
@@ -136,9 +176,22 @@ function framed(stream: number, parts: readonly Buffer[], size: number): Buffer 
   return made;
 }
 
-function prefixOf(parts: readonly Buffer[]): Buffer {
+function* piecesOf({ type, messages }: Long): Pieces {
+  for (const draft of messages) {
+    if (draft === undefined) {
+      yield PAUSE;
+      continue;
+    }
+    const measured = yield* measure(type, draft);
+    if (measured.sizeBytes > MAX_ANSWER_BYTES) throw refuse("answer-too-large");
+    yield prefixOf(measured.sizeBytes);
+    yield* measured.pieces();
+  }
+}
+
+function prefixOf(length: number): Buffer {
   const prefix = Buffer.alloc(prefixBytes);
-  prefix.writeUInt32BE(totalOf(parts), 1);
+  prefix.writeUInt32BE(length, 1);
   return prefix;
 }
 

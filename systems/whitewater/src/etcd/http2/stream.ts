@@ -103,6 +103,11 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
     this.carrier.keep(bytes);
   }
 
+  /** Reports that this many more bytes wait for the client elsewhere, or fewer if negative. */
+  keep(bytes: number): void {
+    this.carrier.keep(bytes);
+  }
+
   worked(): void {
     this.isWorking = false;
     this.carrier.keep(-this.reservedBytes);
@@ -140,6 +145,10 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
   private notifyDrained(): void {
     if (!this.wantsDrain || this.queue.length > 0 || this.carrier.isCongested) return;
     this.wantsDrain = false;
+    this.drained();
+  }
+
+  protected drained(): void {
     this.handler?.drained?.();
   }
 

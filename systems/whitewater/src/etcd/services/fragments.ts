@@ -1,4 +1,7 @@
 /** Splits the events of one answer into parts that are small enough for the client. A single event is never split. */
+import type { List } from "../../proto/pieces.ts";
+import { stepKeys } from "../../store/steps.ts";
+
 interface Sized {
   readonly kv?: { readonly key?: string; readonly value?: Uint8Array } | undefined;
   readonly prevKv?: { readonly key?: string; readonly value?: Uint8Array } | undefined;
@@ -10,17 +13,20 @@ const overheadBytes = 128;
 export const sizeOfEvent = ({ kv, prevKv }: Sized): number =>
   [kv, prevKv].reduce((sum, one) => sum + (one?.key?.length ?? 0) + (one?.value?.length ?? 0), overheadBytes);
 
-export function fragmentsOf<T extends Sized>(events: readonly T[], maxBytes: number): T[][] {
-  const parts: T[][] = [[]];
-  let size = 0;
+/** `fragment` says that another part follows. */
+export function* fragmentsOf<T extends Sized>(events: List<T>, maxBytes: number) {
+  let part: T[] = [];
+  let [size, seen] = [0, 0];
   for (const event of events) {
+    if (++seen % stepKeys === 0) yield undefined;
+    if (event === undefined) continue;
     const more = sizeOfEvent(event);
-    if (size + more > maxBytes && parts.at(-1)!.length > 0) {
-      parts.push([]);
-      size = 0;
+    if (size + more > maxBytes && part.length > 0) {
+      yield { events: part, fragment: true };
+      [part, size] = [[], 0];
     }
-    parts.at(-1)!.push(event);
+    part.push(event);
     size += more;
   }
-  return parts;
+  yield { events: part, fragment: false };
 }

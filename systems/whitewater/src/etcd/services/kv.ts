@@ -4,7 +4,6 @@ import {
   compactionResponse,
   deleteRangeRequest,
   deleteRangeResponse,
-  type KeyValue,
   putRequest,
   putResponse,
   rangeRequest,
@@ -12,31 +11,19 @@ import {
   txnRequest,
   txnResponse,
 } from "../../proto/kv.ts";
-import { encodeRows } from "../../proto/rows.ts";
-import { inTurns } from "../../store/steps.ts";
 import type { EtcdContext } from "../context.ts";
-import { type Method, unary } from "../grpc.ts";
-import { encodeParts, sizeOfKeyValue, sizeOfRows } from "../parts.ts";
+import { type Method, unary, unaryLong } from "../grpc.ts";
+import { deletionAnswer, rangeAnswer, txnAnswer } from "./answers.ts";
 import { rangeStream } from "./range-stream.ts";
-
-/** The list of a RangeResponse. */
-const encodeKvs = (kvs: readonly KeyValue[]): Buffer => encodeRows(2, kvs);
 
 export const kvMethods = (context: EtcdContext): readonly (readonly [string, Method])[] => {
   const { kv, header } = context;
   return [
     [
       "/etcdserverpb.KV/Range",
-      {
-        request: rangeRequest,
-        answer: rangeResponse,
-        async run(body, asking) {
-          const { kvs, more, count, header: at } = await kv.range(rangeRequest.decode(body), undefined, body);
-          asking.reserve(sizeOfRows(kvs));
-          const head = { header: header(at.revision), more, count };
-          return inTurns(encodeParts(rangeResponse, head, "kvs", kvs, sizeOfKeyValue, encodeKvs));
-        },
-      },
+      unaryLong(rangeRequest, rangeResponse, async (request, encoded) =>
+        rangeAnswer(context, await kv.range(request, undefined, encoded)),
+      ),
     ],
     ["/etcdserverpb.KV/RangeStream", rangeStream(context)],
     [
@@ -48,23 +35,15 @@ export const kvMethods = (context: EtcdContext): readonly (readonly [string, Met
     ],
     [
       "/etcdserverpb.KV/DeleteRange",
-      {
-        request: deleteRangeRequest,
-        answer: deleteRangeResponse,
-        async run(body) {
-          const request = deleteRangeRequest.decode(body);
-          const { deleted, prevKvs, header: at } = await kv.deleteRange(request, undefined, body);
-          const head = { header: header(at.revision), deleted };
-          return inTurns(encodeParts(deleteRangeResponse, head, "prevKvs", prevKvs, sizeOfKeyValue));
-        },
-      },
+      unaryLong(deleteRangeRequest, deleteRangeResponse, async (request, encoded) =>
+        deletionAnswer(context, await kv.deleteRange(request, undefined, encoded)),
+      ),
     ],
     [
       "/etcdserverpb.KV/Txn",
-      unary(txnRequest, txnResponse, async (request, encoded) => {
-        const { succeeded, responses, header: at } = await kv.txn(request, undefined, encoded);
-        return { header: header(at.revision), succeeded, responses };
-      }),
+      unaryLong(txnRequest, txnResponse, async (request, encoded) =>
+        txnAnswer(context, await kv.txn(request, undefined, encoded)),
+      ),
     ],
     [
       "/etcdserverpb.KV/Compact",

@@ -13,8 +13,10 @@ import {
   leaseTimeToLiveRequest,
   leaseTimeToLiveResponse,
 } from "../../proto/lease.ts";
+import { mapped } from "../../proto/pieces.ts";
 import type { EtcdContext } from "../context.ts";
-import { type Method, refuseCall, type Streaming, streaming, unary } from "../grpc.ts";
+import { type Method, refuseCall, type Streaming, streaming, unary, unaryLong } from "../grpc.ts";
+import { Long } from "../long.ts";
 import { guarded } from "./leader-guard.ts";
 
 /** How many renewals of one stream may wait for the log. A client sends one per lease every few seconds. */
@@ -40,16 +42,19 @@ export function leaseMethods(context: EtcdContext): readonly (readonly [string, 
     ["/etcdserverpb.Lease/LeaseKeepAlive", guarded(context, keepAlive(context))],
     [
       "/etcdserverpb.Lease/LeaseTimeToLive",
-      unary(leaseTimeToLiveRequest, leaseTimeToLiveResponse, async ({ id, keys: withKeys }) => {
+      unaryLong(leaseTimeToLiveRequest, leaseTimeToLiveResponse, async ({ id, keys: withKeys }) => {
         const { ttl, grantedTtl, keys, header: at } = await kv.leaseTimeToLive(id, withKeys);
-        return { header: header(at.revision), id, ttl, grantedTtl, keys };
+        const draft = { header: header(at.revision), id, ttl, grantedTtl, keys };
+        if (!withKeys) return leaseTimeToLiveResponse.encode(draft);
+        return Long.of(leaseTimeToLiveResponse, [draft], kv, keys.length);
       }),
     ],
     [
       "/etcdserverpb.Lease/LeaseLeases",
-      unary(leaseLeasesRequest, leaseLeasesResponse, async () => {
+      unaryLong(leaseLeasesRequest, leaseLeasesResponse, async () => {
         const { ids, header: at } = await kv.leases();
-        return { header: header(at.revision), leases: ids.map((id) => ({ id })) };
+        const draft = { header: header(at.revision), leases: mapped(ids, (id) => ({ id })) };
+        return Long.of(leaseLeasesResponse, [draft], kv, ids.length);
       }),
     ],
   ];

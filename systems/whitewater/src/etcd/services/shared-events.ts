@@ -4,10 +4,8 @@
  */
 import type { WatchEvent } from "../../kv/types.ts";
 import { watchResponse } from "../../proto/watch.ts";
+import { SHORT_BYTES, SHORT_ROWS } from "../long.ts";
 import { sizeOfEvent } from "./fragments.ts";
-
-/** Longer events are encoded in parts, and each watch has its own. */
-const mostBytes = 8 * 1024;
 
 export type EventDraft = NonNullable<Parameters<typeof watchResponse.encode>[0]["events"]>[number];
 
@@ -18,7 +16,7 @@ export class SharedEvents {
 
   /** `fragmentBytes` is the size above which an answer may have to be split. */
   constructor(fragmentBytes: number) {
-    this.#mostBytes = Math.min(mostBytes, fragmentBytes);
+    this.#mostBytes = Math.min(SHORT_BYTES, fragmentBytes);
   }
 
   /** Returns an answer that has only the events. Undefined if they are long. */
@@ -31,6 +29,7 @@ export class SharedEvents {
   }
 
   #isShort(events: readonly WatchEvent[]): boolean {
+    if (events.length > SHORT_ROWS) return false;
     let bytes = 0;
     for (const event of events) {
       bytes += sizeOfEvent(event);

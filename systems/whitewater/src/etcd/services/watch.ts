@@ -2,21 +2,23 @@
 import { WhitewaterError } from "../../errors.ts";
 import { grpc } from "../../kv/refusals.ts";
 import type { WatchEvent, Watcher } from "../../kv/types.ts";
+import { type List, mapped } from "../../proto/pieces.ts";
 import { watchRequest, watchResponse } from "../../proto/watch.ts";
-import { inTurns, type Steps } from "../../store/steps.ts";
 import type { EtcdContext } from "../context.ts";
 import { type Method, reasonOf, type ServerCall, streaming } from "../grpc.ts";
 import type { CallHandler } from "../http2/call.ts";
-import { encodeParts, type Parts } from "../parts.ts";
-import { fragmentsOf, sizeOfEvent } from "./fragments.ts";
+import { Long } from "../long.ts";
+import { fragmentsOf } from "./fragments.ts";
 import { guarded } from "./leader-guard.ts";
-import { type EventDraft, eventDraft, SharedEvents } from "./shared-events.ts";
+import { eventDraft, SharedEvents } from "./shared-events.ts";
 
 type Response = Parameters<typeof watchResponse.encode>[0];
 type Create = NonNullable<ReturnType<typeof watchRequest.decode>["createRequest"]>;
 
 /** The id in answers that are about no watch, or about all. */
 const noWatch = -1n;
+/** About the memory that a watch takes. So many bytes of keys count as another watch. */
+const WATCH_BYTES = 2560;
 const progressRetryMs = 50;
 const filter = { noPut: 0, noDelete: 1 } as const;
 
@@ -26,8 +28,6 @@ interface Open {
   readonly wantsProgress: boolean;
   /** Whether events were sent since progress was last reported. */
   hasSent: boolean;
-  /** Whether events are being encoded that take more than one turn of the event loop. Later ones wait for them. */
-  isEncoding: boolean;
 }
 
 class WatchStream implements CallHandler {
@@ -63,7 +63,7 @@ class WatchStream implements CallHandler {
   ended(): void {}
 
   drained(): void {
-    for (const { watcher, isEncoding } of this.watches.values()) if (!isEncoding) watcher.resume();
+    for (const { watcher } of this.watches.values()) watcher.resume();
   }
 
   closed(): void {
@@ -96,7 +96,8 @@ class WatchStream implements CallHandler {
     if (isEmpty(request)) return "mvcc: watcher range is empty";
     if (request.watchId !== 0n && this.isTaken(request.watchId))
       return "mvcc: duplicate watch ID provided on the WatchStream";
-    const count = this.context.kv.status().watchers + this.compacted.size;
+    const { watchers, watchedBytes } = this.context.kv.status();
+    const count = watchers + this.compacted.size + Math.floor(watchedBytes / WATCH_BYTES);
     return count >= this.context.maxWatches ? "etcdserver: too many requests" : undefined;
   }
 
@@ -124,6 +125,7 @@ class WatchStream implements CallHandler {
     };
     const watcher = this.context.kv.watch(options, {
       events: (events, revision) => this.events(watchId, events, revision),
+      manyEvents: (events, revision) => this.manyEvents(watchId, events, revision),
       compacted: (compactRevision) => {
         this.watches.delete(watchId);
         this.compacted.add(watchId);
@@ -139,33 +141,31 @@ class WatchStream implements CallHandler {
       isFragmented: request.fragment,
       wantsProgress: request.progressNotify,
       hasSent: false,
-      isEncoding: false,
     };
   }
 
   private events(watchId: bigint, events: readonly WatchEvent[], revision: number): boolean {
+    const encoded = this.shared.encode(events);
+    if (encoded === undefined) return this.manyEvents(watchId, events, revision);
+    return this.call.send(encoded, watchResponse.encode(this.headOf(watchId, revision)));
+  }
+
+  private manyEvents(watchId: bigint, events: List<WatchEvent>, revision: number): boolean {
+    const { kv, maxRequestBytes } = this.context;
+    const head = this.headOf(watchId, revision);
+    const drafts = mapped(events, eventDraft);
+    const messages =
+      this.watches.get(watchId)?.isFragmented === true
+        ? mapped(fragmentsOf(drafts, maxRequestBytes), (fragment) => ({ ...head, ...fragment }))
+        : [{ ...head, events: drafts }];
+    return this.call.sendLong(Long.of(watchResponse, messages, kv, 0));
+  }
+
+  /** Also notes that events are sent. */
+  private headOf(watchId: bigint, revision: number) {
     const open = this.watches.get(watchId);
     if (open !== undefined) open.hasSent = true;
-    const head = { header: this.context.header(revision), watchId };
-    const encoded = this.shared.encode(events);
-    if (encoded !== undefined) return this.call.send(encoded, watchResponse.encode(head));
-    const maxBytes = open?.isFragmented === true ? this.context.maxRequestBytes : Number.POSITIVE_INFINITY;
-    const messages = inTurns(encodeEvents(head, events.map(eventDraft), maxBytes));
-    if (!(messages instanceof Promise)) return this.sendAll(messages);
-    if (open !== undefined) {
-      open.isEncoding = true;
-      void messages.then((encoded) => this.encoded(watchId, open, encoded));
-    }
-    return false;
-  }
-
-  private encoded(watchId: bigint, open: Open, messages: readonly Parts[]): void {
-    open.isEncoding = false;
-    if (this.watches.get(watchId) === open && this.sendAll(messages)) open.watcher.resume();
-  }
-
-  private sendAll(messages: readonly Parts[]): boolean {
-    return messages.map((parts) => this.call.send(...parts)).every(Boolean);
+    return { header: this.context.header(revision), watchId };
   }
 
   private cancel(watchId: bigint): void {
@@ -201,17 +201,6 @@ class WatchStream implements CallHandler {
     while (this.isTaken(this.nextId)) this.nextId++;
     return this.nextId++;
   }
-}
-
-/** Encodes one message, or several fragments of at most `maxBytes`. */
-function* encodeEvents(head: Response, drafts: readonly EventDraft[], maxBytes: number): Steps<Parts[]> {
-  const fragments = fragmentsOf(drafts, maxBytes);
-  const messages: Parts[] = [];
-  for (const [at, events] of fragments.entries()) {
-    const whole = { ...head, fragment: at < fragments.length - 1 };
-    messages.push(yield* encodeParts(watchResponse, whole, "events", events, sizeOfEvent));
-  }
-  return messages;
 }
 
 /** An empty key stands for the smallest one. */

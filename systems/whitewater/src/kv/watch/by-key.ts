@@ -32,13 +32,15 @@ export class WatchesByKey {
     else if (leave(this.prefixes, watching)) this.forget(watching.key.length);
   }
 
-  visit(key: string, found: (watching: Watching) => void): void {
+  /** Returns how many prefixes and ranges it had to try. */
+  visit(key: string, found: (watching: Watching) => void): number {
     for (const watching of this.single.get(key) ?? []) found(watching);
     for (const length of this.lengths.keys()) {
       if (length > key.length) continue;
       for (const watching of this.prefixes.get(key.slice(0, length)) ?? []) found(watching);
     }
     for (const watching of this.others) if (watching.covers(key)) found(watching);
+    return this.lengths.size + this.others.size;
   }
 
   private forget(length: number): void {

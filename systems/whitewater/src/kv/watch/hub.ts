@@ -3,15 +3,22 @@
  * the past, or whose reader was slow, read the store's history in limited steps until they are up to date. Nothing is
  * queued for a slow reader: the history is the queue.
  */
-import { inTurns, type Steps, stepKeys } from "../../store/steps.ts";
+import type { List } from "../../proto/pieces.ts";
+import type { Changes } from "../../store/history.ts";
+import { bytesPerKey, inTurns, type Steps, stepKeys } from "../../store/steps.ts";
 import type { Store } from "../../store/types.ts";
 import type { KeyVersion } from "../../store/version.ts";
 import type { WatchEvent, Watcher, WatchOptions, WatchSink } from "../types.ts";
 import { WatchesByKey } from "./by-key.ts";
+import { LARGE_CHANGES, LargeRevision } from "./large-revision.ts";
 import { Change, Watching } from "./watching.ts";
 
 /** How many changes are read for one watch before the next one gets its turn. */
 const historyPerStep = 1000;
+/** Events that are collected for all watches from one batch of changes. Further watches read it from the history. */
+const MAX_COLLECTED = 1_000_000;
+/** So many ranges are tried in the time that one key takes. */
+const TRIES_PER_KEY = 32;
 
 type Watched = Pick<Store, "revision" | "compactRevision" | "history" | "isLoading">;
 
@@ -21,6 +28,8 @@ export class WatchHub {
   readonly #current = new WatchesByKey();
   readonly #behind = new Set<Watching>();
   #isCatchingUp = false;
+  #large: WeakRef<LargeRevision> | undefined;
+  #keyBytes = 0;
   /** Changes that some watches have not been told of yet. */
   readonly #untold: (readonly KeyVersion[])[] = [];
 
@@ -32,11 +41,16 @@ export class WatchHub {
     return this.#all.size;
   }
 
+  get keyBytes(): number {
+    return this.#keyBytes;
+  }
+
   watch(options: WatchOptions, sink: WatchSink): Watcher {
     const { startRevision = 0 } = options;
     const { revision } = this.#store;
     const watching = new Watching(options, startRevision > 0 ? startRevision : revision + 1, sink);
     this.#all.add(watching);
+    this.#keyBytes += keyBytesOf(watching);
     if (watching.next <= revision) this.#fallBehind(watching);
     else this.#keepUp(watching);
     return {
@@ -67,7 +81,7 @@ export class WatchHub {
     if (watching.state === "current") this.#current.remove(watching);
     watching.state = "ended";
     this.#behind.delete(watching);
-    this.#all.delete(watching);
+    if (this.#all.delete(watching)) this.#keyBytes -= keyBytesOf(watching);
   }
 
   #keepUp(watching: Watching): void {
@@ -85,7 +99,11 @@ export class WatchHub {
   }
 
   #send(watching: Watching, events: readonly WatchEvent[]): void {
-    if (events.length === 0 || watching.sink.events(events, this.#store.revision) || watching.state === "ended") return;
+    if (events.length > 0 && !watching.sink.events(events, this.#store.revision)) this.#pause(watching);
+  }
+
+  #pause(watching: Watching): void {
+    if (watching.state === "ended") return;
     if (watching.state === "current") this.#current.remove(watching);
     this.#behind.delete(watching);
     watching.state = "paused";
@@ -96,19 +114,19 @@ export class WatchHub {
     // While the store loads a snapshot, watches stay behind. `restored` goes on with them.
     while (this.#behind.size > 0 && !this.#store.isLoading)
       for (const watching of [...this.#behind])
-        if (watching.state === "behind" && !this.#store.isLoading) yield this.#step(watching);
+        if (watching.state === "behind" && !this.#store.isLoading) yield* this.#step(watching);
     this.#isCatchingUp = false;
   }
 
-  /** Returns the number of changes that it checked. */
-  #step(watching: Watching): number {
+  *#step(watching: Watching): Steps<void> {
     const { compactRevision, revision } = this.#store;
     if (watching.next < compactRevision) {
       this.#end(watching);
       watching.sink.compacted(compactRevision);
-      return 1;
+      return yield 1;
     }
-    const { found, isWhole } = this.#store.history(watching.next, historyPerStep);
+    const { found, isWhole, large } = this.#store.history(watching.next, historyPerStep, LARGE_CHANGES);
+    if (large !== undefined && found.length === 0) return yield* this.#sendLarge(watching, large);
     const events = eventsFor(watching, found, compactRevision);
     const last = isWhole ? revision : found.at(-1)!.modRevision;
     watching.next = Math.max(watching.next, last + 1);
@@ -117,7 +135,22 @@ export class WatchHub {
       this.#keepUp(watching);
     }
     this.#send(watching, events);
-    return 1 + found.length;
+    yield 1 + found.length + bytesOf(events) / bytesPerKey;
+  }
+
+  /** The watch stays behind, and goes on after that revision. */
+  *#sendLarge(watching: Watching, { revision, blocks }: NonNullable<Changes["large"]>): Steps<void> {
+    const known = this.#large?.deref();
+    const large = known?.revision === revision ? known : yield* LargeRevision.of(revision, blocks);
+    this.#large = new WeakRef(large);
+    const { sink } = watching;
+    const events = large.eventsFor(watching, this.#store.compactRevision);
+    // A sink that takes them as they are needs to know only that there is one.
+    const first = yield* firstOf(events, sink.manyEvents === undefined ? Number.POSITIVE_INFINITY : 1);
+    if (watching.state !== "behind" || watching.next < this.#store.compactRevision) return;
+    watching.next = revision + 1;
+    if (sink.manyEvents === undefined || first.length === 0) this.#send(watching, first);
+    else if (!sink.manyEvents(events, this.#store.revision)) this.#pause(watching);
   }
 
   /**
@@ -134,16 +167,23 @@ export class WatchHub {
   *#tell(versions: readonly KeyVersion[]): Steps<void> {
     const touched = new Set<Watching>();
     let done = 0;
+    let room = versions.length > LARGE_CHANGES ? 0 : MAX_COLLECTED;
     for (const version of versions) {
-      done++;
-      const change = new Change(version, this.#store.compactRevision);
-      this.#current.visit(version.key, (watching) => {
+      const change = new Change(version, version.previous, this.#store.compactRevision);
+      const tries = this.#current.visit(version.key, (watching) => {
         done++;
-        const event = watching.eventOf(change);
+        const event = version.modRevision < watching.next ? undefined : watching.eventOf(change);
         if (event === undefined) return;
-        watching.collected.push(event);
-        touched.add(watching);
+        if (room-- > 0) {
+          watching.collected.push(event);
+          touched.add(watching);
+        } else {
+          watching.collected = [];
+          watching.next = Math.max(watching.next, versions[0]!.modRevision);
+          this.#fallBehind(watching);
+        }
       });
+      done += 1 + tries / TRIES_PER_KEY;
       if (done < stepKeys) continue;
       yield done;
       done = 0;
@@ -156,7 +196,8 @@ export class WatchHub {
         watching.next = next;
         this.#send(watching, events);
       }
-      if (++done < stepKeys) continue;
+      done += Math.max(1, events.length) + bytesOf(events) / bytesPerKey;
+      if (done < stepKeys) continue;
       yield done;
       done = 0;
     }
@@ -167,8 +208,26 @@ function eventsFor(watching: Watching, versions: readonly KeyVersion[], compactR
   const events: WatchEvent[] = [];
   for (const version of versions) {
     if (!watching.covers(version.key) || version.isDeadAt(compactRevision)) continue;
-    const event = watching.eventOf(new Change(version, compactRevision));
+    const event = watching.eventOf(new Change(version, version.previous, compactRevision));
     if (event !== undefined) events.push(event);
   }
   return events;
 }
+
+function* firstOf(events: List<WatchEvent>, count: number): Steps<WatchEvent[]> {
+  const first: WatchEvent[] = [];
+  let seen = 0;
+  for (const event of events) {
+    if (event !== undefined && first.push(event) >= count) break;
+    if (++seen % stepKeys === 0) yield stepKeys;
+  }
+  return first;
+}
+
+function bytesOf(events: readonly WatchEvent[]): number {
+  let bytes = 0;
+  for (const { kv } of events) bytes += kv.key.length + kv.value.length;
+  return bytes;
+}
+
+const keyBytesOf = ({ key, end = "" }: Watching): number => key.length + end.length;

@@ -34,10 +34,9 @@ export class Watching {
     return key >= this.key && (this.end === undefined || key < this.end);
   }
 
-  /** Returns the event for a change, if this watch wants it. */
+  /** Returns the event for a change, if this watch wants that kind. */
   eventOf(change: Change): WatchEvent | undefined {
     const { version } = change;
-    if (version.modRevision < this.next) return undefined;
     if (version.isTombstone ? this.options.noDelete === true : this.options.noPut === true) return undefined;
     return this.options.prevKv === true ? change.eventWithPrevious() : change.event();
   }
@@ -46,12 +45,14 @@ export class Watching {
 /** A change, and what watches are told of it: all of them the same, so the event is made once. */
 export class Change {
   readonly version: KeyVersion;
+  readonly #previous: KeyVersion | undefined;
   readonly #compactRevision: number;
   #event: WatchEvent | undefined;
   #eventWithPrevious: WatchEvent | undefined;
 
-  constructor(version: KeyVersion, compactRevision: number) {
+  constructor(version: KeyVersion, previous: KeyVersion | undefined, compactRevision: number) {
     this.version = version;
+    this.#previous = previous;
     this.#compactRevision = compactRevision;
   }
 
@@ -62,8 +63,8 @@ export class Change {
 
   /** Values from before the compacted revision count as unknown, and are left out even if the store still has them. */
   eventWithPrevious(): WatchEvent {
-    const { previous, modRevision } = this.version;
-    if (modRevision - 1 < this.#compactRevision) return this.event();
+    const previous = this.#previous;
+    if (this.version.modRevision - 1 < this.#compactRevision) return this.event();
     this.#eventWithPrevious ??= {
       ...this.event(),
       prevKv: previous?.isTombstone === false ? rowOf(previous) : undefined,

@@ -1,0 +1,68 @@
+/** Encodes answers that contain keys: short ones at once, long ones as they are sent. */
+import { rowsOf } from "../../kv/rows.ts";
+import type { DeleteRangeResult, KeyValue, OpResult, RangeResult, TxnResult } from "../../kv/types.ts";
+import { deleteRangeResponse, type ResponseOp, rangeResponse, txnResponse } from "../../proto/kv.ts";
+import type { LongDraft } from "../../proto/pieces.ts";
+import type { EtcdContext } from "../context.ts";
+import { Long, SHORT_BYTES, SHORT_ROWS } from "../long.ts";
+
+type Context = Pick<EtcdContext, "kv" | "header">;
+
+export function rangeAnswer({ kv, header }: Context, result: RangeResult): Buffer | Long {
+  const { kvs, more, count } = result;
+  const head = { header: header(result.header.revision), more, count };
+  const size = new Size().addRange(result);
+  if (!size.isLong) return rangeResponse.encode({ ...head, kvs });
+  return Long.of(rangeResponse, [{ ...head, kvs: rowsOf(result) }], kv, size.rows);
+}
+
+export function deletionAnswer({ kv, header }: Context, { header: at, deleted, prevKvs }: DeleteRangeResult) {
+  const draft = { header: header(at.revision), deleted, prevKvs };
+  const size = new Size().add(prevKvs);
+  return size.isLong ? Long.of(deleteRangeResponse, [draft], kv, size.rows) : deleteRangeResponse.encode(draft);
+}
+
+export function txnAnswer({ kv, header }: Context, { header: at, succeeded, responses }: TxnResult): Buffer | Long {
+  const head = { header: header(at.revision), succeeded };
+  const size = new Size().addOps(responses);
+  if (!size.isLong) return txnResponse.encode({ ...head, responses });
+  return Long.of(txnResponse, [{ ...head, responses: responses.map(longOp) }], kv, size.rows);
+}
+
+function longOp(op: OpResult): LongDraft<ResponseOp> {
+  const { responseRange: range, responseTxn: txn } = op;
+  if (range !== undefined) return { responseRange: { ...range, kvs: rowsOf(range) } };
+  return txn === undefined ? op : { responseTxn: { ...txn, responses: txn.responses.map(longOp) } };
+}
+
+/** Adds up an answer's rows, and their bytes until it is known to be long. */
+class Size {
+  rows = 0;
+  #bytes = 0;
+
+  get isLong(): boolean {
+    return this.rows > SHORT_ROWS || this.#bytes > SHORT_BYTES;
+  }
+
+  add(rows: readonly KeyValue[]): this {
+    this.rows += rows.length;
+    if (!this.isLong) for (const { key, value } of rows) this.#bytes += key.length + value.length;
+    return this;
+  }
+
+  addRange({ kvs, hidesValues }: RangeResult): this {
+    if (hidesValues === true) this.#bytes = Number.POSITIVE_INFINITY;
+    return this.add(kvs);
+  }
+
+  addOps(ops: readonly OpResult[]): this {
+    this.rows += ops.length;
+    for (const { responseRange, responsePut, responseDeleteRange, responseTxn } of ops) {
+      if (responseRange !== undefined) this.addRange(responseRange);
+      if (responsePut?.prevKv !== undefined) this.add([responsePut.prevKv]);
+      if (responseDeleteRange !== undefined) this.add(responseDeleteRange.prevKvs);
+      if (responseTxn !== undefined) this.addOps(responseTxn.responses);
+    }
+    return this;
+  }
+}

@@ -1,0 +1,29 @@
+/**
+ * Bounds the rows that transactions collect for their answers. One transaction may ask for all keys thousands of times,
+ * and every member performs it. Answers are not part of the state, so leaving one out changes nothing in the store.
+ */
+import type { KeyValue } from "../proto/kv.ts";
+import { stepKeys } from "./steps.ts";
+
+/** The rows of a short list are copies, those of a long one references. */
+const COPY_BYTES = 200;
+const REFERENCE_BYTES = 12;
+const LEAST_BYTES = 16 * 1024 * 1024;
+
+export class RowAllowance {
+  #leftBytes: number;
+
+  /** Enough to read all keys twice. */
+  constructor(keys: number) {
+    this.#leftBytes = LEAST_BYTES + 2 * keys * REFERENCE_BYTES;
+  }
+
+  /** Whether the rows may be kept. A single one always may. */
+  take({ length }: readonly KeyValue[]): boolean {
+    if (length <= 1) return true;
+    const bytes = length * (length > stepKeys ? REFERENCE_BYTES : COPY_BYTES);
+    if (bytes > this.#leftBytes) return false;
+    this.#leftBytes -= bytes;
+    return true;
+  }
+}
