@@ -182,6 +182,7 @@ it("much smaller than the others': its member comes back by itself once the data
     const tooSmall = () => lines.filter((line) => line.includes("too small for the primary's data")).length;
     // As long as the primary's log has what the member lacks, the member waits for room to append that.
     const busy = async () => {
+      expect(group.members, `a member has ended: ${lines.at(-1)}`).toHaveLength(3);
       await client.ask("SET", "key:0", "v".repeat(100_000));
       return tooSmall();
     };
