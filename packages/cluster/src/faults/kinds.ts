@@ -193,7 +193,7 @@ export const faultTable = {
   }),
   "fsync-delay": row({
     aim: "pods",
-    summary: "make fsync and fdatasync take longer",
+    summary: "make fsync, fdatasync and writes with O_DSYNC take longer",
     means: `${viaPreload}. node:fs is wrapped`,
     undone: fileGone,
     parameters: { ...onVolume, delayMs: delay("the additional time in milliseconds") },
@@ -201,7 +201,7 @@ export const faultTable = {
   }),
   "fsync-error": row({
     aim: "pods",
-    summary: "make fsync and fdatasync fail",
+    summary: "make fsync, fdatasync and writes with O_DSYNC fail",
     means: `${viaPreload}. node:fs is wrapped`,
     undone: fileGone,
     parameters: { ...onVolume, code: choice("the error (default EIO)", live.diskCodes) },

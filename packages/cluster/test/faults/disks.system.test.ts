@@ -70,6 +70,11 @@ describe.each(isolationLevels)("with isolation %s", (isolation) => {
     try { await new Promise((resolve, reject) => kept.fdatasync(fd, (error) => (error ? reject(error) : resolve()))) }
     finally { fs.closeSync(fd) }`,
     handle: `const handle = await fs.promises.open(file, "a"); try { await handle.datasync() } finally { await handle.close() }`,
+    "flush, synchronous": `fs.writeFileSync(file, "x", { flush: true })`,
+    "O_DSYNC by descriptor": `const fd = fs.openSync(file, fs.constants.O_WRONLY | fs.constants.O_DSYNC);
+    try { fs.writeSync(fd, "x") } finally { fs.closeSync(fd) }`,
+    "O_SYNC by handle": `const handle = await fs.promises.open(file, "as"); try { await handle.write("x") } finally { await handle.close() }`,
+    "O_SYNC by stream": `await require("stream/promises").pipeline(["x"], fs.createWriteStream(file, { flags: "as" }))`,
   };
 
   test("fsync-error lets syncs fail and writes succeed", async () => {

@@ -67,7 +67,7 @@ const ROWS = {
   "disk-full": { on: "leader", summary: "no room on the leader's disk", spec: { kind: "volume-full" } },
   "disk-slow": {
     on: "leader",
-    summary: "each fsync of the leader takes 300 ms longer",
+    summary: "each sync of the leader's log takes 300 ms longer",
     spec: { kind: "fsync-delay", delayMs: 300 },
   },
 } satisfies Readonly<Record<string, Row>>;

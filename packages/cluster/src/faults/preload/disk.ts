@@ -1,15 +1,13 @@
 /**
- * Simulates a disk that is full, slow or broken. Wraps the functions of `node:fs` that use disk space or make data
- * durable, in all three forms: callback, synchronous and promise. The system tells which file belongs to a descriptor,
- * so nothing has to be recorded while there is no fault.
+ * Simulates a disk that is full, slow or broken. Wraps the functions of `node:fs` that use disk space, report it, or
+ * make data durable, in all three forms: callback, synchronous and promise.
  */
 import fs from "node:fs";
-import { constants } from "node:os";
-import { resolve } from "node:path";
+import { constants, devNull } from "node:os";
 import { SystemError } from "../../network/errors.ts";
 import { type DiskFault, diskVerdict } from "../pod-faults.ts";
-
-type Method = (this: unknown, ...args: unknown[]) => unknown;
+import { type OpenFiles, trackOpenFiles } from "./open-files.ts";
+import { type Method, wrap } from "./wrap.ts";
 
 interface Operation {
   readonly name: string;
@@ -31,31 +29,32 @@ const operations: readonly Operation[] = [
   { name: "fdatasync", on: "sync", ofHandle: "datasync" },
 ];
 
-export function wrapDisk(faults: () => readonly DiskFault[] | undefined): void {
-  const meet = verdicts(faults);
+type Faults = () => readonly DiskFault[] | undefined;
+
+export function wrapDisk(faults: Faults): void {
+  // The class FileHandle is not exported, so its prototype is taken from the first handle that is opened.
+  let hasWrappedHandles = false;
+  const files = trackOpenFiles((handle) => {
+    if (!hasWrappedHandles) wrapHandle(Object.getPrototypeOf(handle), meet);
+    hasWrappedHandles = true;
+  });
+  const meet = verdicts(faults, files);
   for (const operation of operations) {
     const { name, at = 0 } = operation;
     wrap(fs, name, (original) => withCallback(original, (args) => meet(operation, args[at])));
     wrap(fs, `${name}Sync`, (original) => synchronous(original, (args) => meet(operation, args[at])));
     wrap(fs.promises, name, (original) => withPromise(original, (_, args) => meet(operation, args[at])));
   }
-  wrapHandles(meet);
-}
-
-/** The class FileHandle is not exported, so its prototype is taken from the first handle that is opened. */
-function wrapHandles(meet: Meet): void {
-  let isWrapped = false;
-  wrap(
-    fs.promises,
-    "open",
-    (open) =>
-      async function (this: unknown, ...args: unknown[]) {
-        const handle = await open.apply(this, args);
-        if (!isWrapped) wrapHandle(Object.getPrototypeOf(handle), meet);
-        isWrapped = true;
-        return handle;
-      },
-  );
+  // With the option `flush`, these sync a handle of their own, which may be the program's first.
+  for (const name of ["writeFile", "appendFile"])
+    wrap(fs.promises, name, (original) => async (...args) => {
+      if (!hasWrappedHandles && faults() !== undefined) await (await fs.promises.open(devNull)).close();
+      return original(...args);
+    });
+  wrapFreeSpace((path) => {
+    const present = faults();
+    return present !== undefined && diskVerdict(present, "write", files.pathOf(path)).code === "ENOSPC";
+  });
 }
 
 function wrapHandle(prototype: object, meet: Meet): void {
@@ -68,13 +67,32 @@ function wrapHandle(prototype: object, meet: Meet): void {
   }
 }
 
-function wrap(owner: object, name: string, change: (original: Method) => Method): void {
-  const original: unknown = Reflect.get(owner, name);
-  if (typeof original !== "function") return;
-  const changed = change(original as Method);
-  // Keep the function's symbols: `promisify` uses them to return both results of fs.write.
-  Object.defineProperties(changed, Object.getOwnPropertyDescriptors(original));
-  Reflect.set(owner, name, changed);
+/** A full volume shows no free blocks. This is how programs learn of it whose add-ons write the files. */
+function wrapFreeSpace(isFull: (path: unknown) => boolean): void {
+  const shown = (path: unknown, stats: unknown): unknown => {
+    if (!stats || !isFull(path)) return stats;
+    const none = typeof (stats as { bfree: unknown }).bfree === "bigint" ? 0n : 0;
+    return Object.assign(stats, { bfree: none, bavail: none });
+  };
+  wrap(
+    fs,
+    "statfsSync",
+    (statfs) =>
+      (...args) =>
+        shown(args[0], statfs(...args)),
+  );
+  wrap(
+    fs.promises,
+    "statfs",
+    (statfs) =>
+      async (...args) =>
+        shown(args[0], await statfs(...args)),
+  );
+  wrap(fs, "statfs", (statfs) => (...args) => {
+    const callback = args.at(-1);
+    if (typeof callback !== "function") return statfs(...args);
+    return statfs(...args.slice(0, -1), (error: unknown, stats: unknown) => callback(error, shown(args[0], stats)));
+  });
 }
 
 interface Verdict {
@@ -87,29 +105,18 @@ const [STDOUT, STDERR] = [1, 2];
 
 type Meet = (operation: Operation, place: unknown) => Verdict | undefined;
 
-function verdicts(faults: () => readonly DiskFault[] | undefined): Meet {
+function verdicts(faults: Faults, files: OpenFiles): Meet {
   return ({ name, on }, place) => {
     const present = faults();
     if (present === undefined || place === STDOUT || place === STDERR) return undefined;
-    const { delayMs, code } = diskVerdict(present, on, pathOf(place));
+    const path = files.pathOf(place);
+    const own = diskVerdict(present, on, path);
+    const sync = on === "write" && files.syncsOnWrite(place) ? diskVerdict(present, "sync", path) : undefined;
+    const delayMs = own.delayMs + (sync?.delayMs ?? 0);
+    const code = own.code ?? sync?.code;
     if (delayMs === 0 && code === undefined) return undefined;
     return { delayMs, error: code === undefined ? undefined : systemError(name, code) };
   };
-}
-
-/**
- * The path of a file or descriptor. Without /proc, the path of a descriptor is unknown, and faults of a single volume
- * don't affect it.
- */
-function pathOf(place: unknown): string | undefined {
-  if (typeof place === "string" || place instanceof URL || place instanceof Uint8Array)
-    return resolve(place instanceof URL ? place.pathname : Buffer.from(place as string).toString());
-  const fd = typeof place === "object" && place !== null && "fd" in place ? place.fd : place;
-  try {
-    return fs.readlinkSync(`/proc/self/fd/${fd}`);
-  } catch {
-    return undefined;
-  }
 }
 
 function systemError(syscall: string, code: string): SystemError {
