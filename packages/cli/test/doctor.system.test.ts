@@ -32,6 +32,7 @@ const node = {
   isReady: true,
   isOpen: true,
   architecture: "amd64",
+  images: ["docker.io/library/whitewater:1", "docker.io/coracle/kvstore:0.1.0"],
   free: { cpu: 4000, memoryBytes: 8 * 2 ** 30 },
 };
 const isDefault = { "storageclass.kubernetes.io/is-default-class": "true" };
@@ -57,6 +58,30 @@ it("says nothing of a cluster that has all, and nothing of what it may not read"
   const unread = { storageClasses: undefined, nodes: undefined, controllers: undefined, hasLoadBalancer: undefined };
   expect(judge(clusterRules, { ...good, ...unread, ingressClasses: undefined, dnsEndpoints: undefined })).toEqual([]);
 });
+
+const running = (image: string, imagePullPolicy?: string) => {
+  const template = { spec: { containers: [{ image, imagePullPolicy }] } };
+  return [{ ...system, items: [item("CronJob", { jobTemplate: { spec: { template } } })] }];
+};
+
+it.each(["coracle/mezo:0.1.0", "blockchain-node:latest", "docker.io/starkgiwook/mojave-sequencer:latest"])(
+  "warns that %s would come from Docker Hub",
+  (image) => {
+    const systems = running(image);
+    const warning = { level: "warning", means: expect.stringContaining("Docker Hub") };
+    expect(judge(clusterRules, { ...good, systems })).toMatchObject([
+      { ...warning, what: `node n does not list the image ${image.replace("docker.io/", "")}` },
+    ]);
+    expect(judge(clusterRules, { ...good, systems, nodes: undefined })).toMatchObject([warning]);
+    expect(judge(clusterRules, { ...good, systems, isEmbedded: true })).toEqual([]);
+    expect(judge(clusterRules, { ...good, systems: running(image, "Never") })).toEqual([]);
+  },
+);
+
+it.each(["whitewater:1", "coracle/kvstore:0.1.0", "registry.example/coracle/mezo:0.1.0", "redis:7-alpine"])(
+  "says nothing of %s, which the nodes have or which comes from its owner",
+  (image) => expect(judge(clusterRules, { ...good, systems: running(image) })).toEqual([]),
+);
 
 const refused = (message: string) => [
   { ...system, refusals: [{ workload: "statefulset/db", namespace: "db", message }] },

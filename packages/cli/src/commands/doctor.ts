@@ -1,9 +1,11 @@
 /** Reports what will not work here before anything is applied, and what to change. */
+
 import type { Service } from "kubernetes-types/core/v1.js";
 import { connect } from "../connect.ts";
 import { runningDaemon } from "../daemon-record.ts";
 import { lookAtCluster } from "../doctor/cluster-facts.ts";
 import { clusterRules } from "../doctor/cluster-rules.ts";
+import { findingsText } from "../doctor/findings-text.ts";
 import { lookAtMachine } from "../doctor/machine-facts.ts";
 import { machineRules } from "../doctor/machine-rules.ts";
 import type { Finding, Rule } from "../doctor/types.ts";
@@ -54,9 +56,5 @@ async function shownPorts(systems: readonly System[]): Promise<readonly number[]
 
 function told(place: string, findings: readonly Finding[]): string {
   if (findings.length === 0) return `Nothing on ${place} keeps the systems from working.`;
-  const lines = findings.map(
-    ({ level, what, means, fix }) =>
-      `${level === "fault" ? "FAULT  " : "warning"}  ${what}\n         ${means}\n         > ${fix}`,
-  );
-  return lines.join("\n\n");
+  return findingsText(findings);
 }

@@ -3,6 +3,8 @@ import { applyAll } from "../apply.ts";
 import { connect, officialConfig } from "../connect.ts";
 import { ensureDaemon } from "../daemon-control.ts";
 import { type Deployment, planDeployment } from "../deployment.ts";
+import { lookAtImages } from "../doctor/cluster-facts.ts";
+import { findingsText } from "../doctor/findings-text.ts";
 import { createMissing } from "../made-objects.ts";
 import { numberOption } from "../options.ts";
 import { runSteps, type Step } from "../progress.ts";
@@ -27,24 +29,23 @@ export async function up(
   let deployment: Deployment | undefined;
   let page: string | undefined;
   const startedAt = performance.now();
-  const steps: Step[] = [
-    {
-      title: context === undefined ? "Cluster on this machine" : `Cluster of context ${context}`,
-      run: async (report) => {
-        if (context === undefined) {
-          const { url, started, dashboard } = await ensureDaemon(home);
-          page = dashboard;
-          report(started ? `started at ${url}` : `runs at ${url}`);
-        }
-        kube = await connect(home, context);
-      },
+  const connecting: Step = {
+    title: context === undefined ? "Cluster on this machine" : `Cluster of context ${context}`,
+    run: async (report) => {
+      if (context === undefined) {
+        const { url, started, dashboard } = await ensureDaemon(home);
+        page = dashboard;
+        report(started ? `started at ${url}` : `runs at ${url}`);
+      }
+      kube = await connect(home, context);
     },
+  };
+  const steps: Step[] = [
     {
       title: `Apply ${system.name}`,
       run: async (report) => {
-        deployment = await planDeployment(kube as KubeClient, system);
         await createMissing(kube as KubeClient, system, { home, context }, report);
-        await applyAll(deployment, report);
+        await applyAll(deployment as Deployment, report);
       },
     },
     {
@@ -53,8 +54,12 @@ export async function up(
     },
   ];
   try {
+    await runSteps([connecting]);
+    deployment = await planDeployment(kube as KubeClient, system);
+    const warnings = context === undefined ? [] : await lookAtImages(deployment);
+    if (warnings.length > 0) process.stderr.write(`${findingsText(warnings)}\n`);
     await runSteps(steps);
-    const summary = await summarize(deployment as Deployment, { home, context }, () => officialConfig(home, context));
+    const summary = await summarize(deployment, { home, context }, () => officialConfig(home, context));
     const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
     // Pods of manifests that belong to no system are shown by namespace.
     const view = system.bin === undefined ? `${summary.namespaces[0] ?? "default"}/` : system.name;

@@ -1,16 +1,20 @@
 /** Collects facts about a cluster without changing it. Reviews of permissions and dry runs leave no objects behind. */
+
 import { isKubeError, type KubeClient, type KubeObject, resource, resources } from "@coracle/kube";
 import type { Node, Pod, Service } from "kubernetes-types/core/v1.js";
-import { planDeployment } from "../deployment.ts";
+import { type Deployment, planDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
 import type { System } from "../systems.ts";
+import { publicImages } from "./public-images.ts";
 import { quantity } from "./quantity.ts";
 import { missingRights } from "./rights.ts";
 import { lookAtSystem } from "./system-facts.ts";
-import type { ClusterFacts, NodeFacts } from "./types.ts";
+import type { ClusterFacts, Finding, NodeFacts } from "./types.ts";
 import { requestedBy } from "./workload-rules.ts";
 
 const EVERYWHERE = { namespace: "*" };
+/** Only the embedded cluster serves this. */
+const EMBEDDED_API = "/apis/faults.coracle.dev/v1";
 const kinds = {
   nodes: resource<Node>("v1", "nodes", { namespaced: false }),
   storageClasses: resource("storage.k8s.io/v1", "storageclasses", { namespaced: false }),
@@ -28,16 +32,11 @@ export async function lookAtCluster(
 ): Promise<ClusterFacts> {
   const list = async <T extends KubeObject>(kind: Parameters<typeof kube.list<T>>[0]) =>
     (await ifAllowed(kube.list(kind, EVERYWHERE)))?.items;
-  const isServed = (path: string): Promise<boolean> =>
-    kube.raw({ method: "GET", path }).then(
-      () => true,
-      () => false,
-    );
   const [version, isEmbedded, hasMetrics, storageClasses, ingressClasses, nodes, pods, services, daemons, deploys] =
     await Promise.all([
       kube.raw<{ readonly major: string; readonly minor: string }>({ method: "GET", path: "/version" }),
-      isServed("/apis/faults.coracle.dev/v1"),
-      isServed("/apis/metrics.k8s.io/v1beta1"),
+      isServed(kube, EMBEDDED_API),
+      isServed(kube, "/apis/metrics.k8s.io/v1beta1"),
       list(kinds.storageClasses),
       list(kinds.ingressClasses),
       list(kinds.nodes),
@@ -66,6 +65,19 @@ export async function lookAtCluster(
   };
 }
 
+/** The warnings about images alone, for `coracle up`. The embedded cluster pulls no images. */
+export async function lookAtImages({ kube, items }: Deployment): Promise<readonly Finding[]> {
+  if (await isServed(kube, EMBEDDED_API)) return [];
+  const nodes = (await ifAllowed(kube.list(kinds.nodes)))?.items.map((node) => nodeFacts(node, []));
+  return publicImages(items, nodes);
+}
+
+const isServed = (kube: KubeClient, path: string): Promise<boolean> =>
+  kube.raw({ method: "GET", path }).then(
+    () => true,
+    () => false,
+  );
+
 /** Undefined if the user may not read this. */
 const ifAllowed = <T>(answer: Promise<T>): Promise<T | undefined> =>
   answer.catch((error: unknown) => {
@@ -89,6 +101,7 @@ function nodeFacts({ metadata, spec, status }: Node, pods: readonly Pod[]): Node
   const taken = requestedBy(own.flatMap((pod) => pod.spec?.containers ?? []));
   return {
     name: metadata?.name ?? "",
+    images: (status?.images ?? []).flatMap(({ names = [] }) => names),
     isReady: status?.conditions?.some(({ type, status: is }) => type === "Ready" && is === "True") ?? false,
     isOpen: !spec?.unschedulable && !spec?.taints?.some(({ effect }) => effect !== "PreferNoSchedule"),
     architecture: status?.nodeInfo?.architecture ?? "",

@@ -2,11 +2,13 @@
  * Finds what a cluster lacks for the systems that should run on it. Each row checks one thing. If the user may not read
  * the necessary facts, it reports nothing.
  */
+
 import type { KubeObject } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Service } from "kubernetes-types/core/v1.js";
 import type { Ingress, NetworkPolicy } from "kubernetes-types/networking/v1.js";
 import type { Item } from "../deployment.ts";
+import { publicImages } from "./public-images.ts";
 import type { ClusterFacts, Finding, Rule, SystemFacts } from "./types.ts";
 import { workloadRules } from "./workload-rules.ts";
 
@@ -161,6 +163,13 @@ export const clusterRules: Readonly<Record<string, Rule<ClusterFacts>>> = {
         means: `images are for ${ARCHITECTURES.join(" and ")}: pods that come there don't start`,
         fix: "build the images for it, or keep the pods away by a nodeSelector",
       })),
+  images: ({ isEmbedded, systems, nodes }) =>
+    isEmbedded
+      ? []
+      : publicImages(
+          systems.flatMap(({ items }) => items),
+          nodes,
+        ),
   ...workloadRules,
 };
 

@@ -19,6 +19,8 @@ export interface NodeFacts {
   readonly isReady: boolean;
   readonly isOpen: boolean;
   readonly architecture: string;
+  /** A kubelet lists only its 50 largest images. */
+  readonly images: readonly string[];
   /** The resources that no pod has requested yet. */
   readonly free: Room;
 }
