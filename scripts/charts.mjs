@@ -82,7 +82,7 @@ function valuesText(values) {
     services: "How each is reached: ClusterIP, NodePort or LoadBalancer.",
     config: "Settings; the manifests in systems/*/k8s explain them.",
     secrets:
-      "Passwords. Better than here: `kubectl create secret` with the same name and keys before the installation.",
+      "Passwords; an empty one changes nothing. Better than here: `kubectl create secret` with the same name and keys before the installation.",
   };
   return Object.entries(values)
     .map(([key, value]) => `${notes[key] ? `# ${notes[key]}\n` : ""}${stringify({ [key]: value }, helmsYaml)}`)

@@ -1,4 +1,5 @@
 /** Turns a system's objects into the parts of a Helm chart. One table for all systems lists what users can change. */
+import { secretsOf } from "./secrets.mjs";
 import { Template, valueAt } from "./template.mjs";
 
 const podOf = ({ spec }) => (spec?.jobTemplate?.spec ?? spec)?.template?.spec;
@@ -76,11 +77,6 @@ const rows = {
     put(values, "config", object.metadata.name, object.data);
     template.set(object, "data", `include "strings" ${valueAt("config", object.metadata.name)}`);
   },
-  Secret({ template, object, values }) {
-    if (object.stringData === undefined) return;
-    put(values, "secrets", object.metadata.name, object.stringData);
-    template.set(object, "stringData", `include "strings" ${valueAt("secrets", object.metadata.name)}`);
-  },
 };
 
 const put = (values, section, name, value) => {
@@ -109,7 +105,7 @@ export function chartOf(objects, ours) {
     .map(({ spec }) => spec.scaleTargetRef.name);
   const files = {};
   // Helm creates the namespace itself (--create-namespace).
-  for (const given of objects.filter(({ kind }) => kind !== "Namespace")) {
+  for (const given of objects.filter(({ kind }) => kind !== "Namespace" && kind !== "Secret")) {
     const template = new Template(given);
     const { object } = template;
     const context = { template, object, values, isScaled: scaled.includes(object.metadata.name) };
@@ -120,9 +116,9 @@ export function chartOf(objects, ours) {
     for (const subject of object.subjects ?? []) template.set(subject, "namespace", "toJson .Release.Namespace");
     files[`${object.kind}-${object.metadata.name}.yaml`.toLowerCase()] = template.text();
   }
-  for (const [name, keys] of wantedSecrets(objects)) {
-    put(values, "secrets", name, Object.fromEntries(keys.map((key) => [key, ""])));
-    files[`secret-${name}.yaml`] = secretTemplate(name);
+  for (const { name, keys, text } of secretsOf(objects, objects.map(podOf).filter(Boolean))) {
+    if (keys.length > 0) put(values, "secrets", name, Object.fromEntries(keys.map((key) => [key, ""])));
+    files[`secret-${name}.yaml`] = text;
   }
   files["_helpers.tpl"] = helpers;
   return { files, values };
@@ -138,33 +134,6 @@ function nameImages({ template, object, values }, ours) {
     template.set(container, "image", command ? `include "image" (list . "${command}" ${own})` : `toJson ${own}`);
   }
 }
-
-/**
- * Secrets that pods refer to and that are not among the manifests. The chart only creates one if its values are given;
- * otherwise the user may have created it.
- */
-function wantedSecrets(objects) {
-  const known = objects.filter(({ kind }) => kind === "Secret").map(({ metadata }) => metadata.name);
-  const found = new Map();
-  const pods = objects.map(podOf).filter(Boolean);
-  for (const { env = [] } of pods.flatMap(({ initContainers = [], containers }) => [...initContainers, ...containers]))
-    for (const { valueFrom } of env) {
-      const { name, key } = valueFrom?.secretKeyRef ?? {};
-      if (name && !known.includes(name)) found.set(name, [...new Set([...(found.get(name) ?? []), key])]);
-    }
-  return found;
-}
-
-const secretTemplate = (name) => `{{- $values := ${valueAt("secrets", name)} }}
-{{- if join "" (values $values) }}
-apiVersion: v1
-kind: Secret
-metadata:
-  name: ${name}
-  namespace: {{ toJson .Release.Namespace }}
-stringData: {{ include "strings" $values }}
-{{- end }}
-`;
 
 const helpers = `{{- /* Kubernetes takes strings alone here, and --set makes numbers. */ -}}
 {{- define "strings" -}}

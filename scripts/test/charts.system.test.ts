@@ -38,9 +38,11 @@ describe.runIf(helm)("the chart of", () => {
     const manifests = (await readManifests(join(root, "systems", system, "k8s", variant))) as Manifest[];
     const wanted = manifests.filter(({ kind }) => kind !== "Namespace");
     for (const object of wanted) {
-      // There are two differences: the chart keeps data when a release is deleted, and it states the default type of
+      // There are two differences: the chart keeps data and secrets when a release is deleted, and it states the default type of
       // Services.
-      if (object.kind === "PersistentVolumeClaim") object.metadata.annotations = { "helm.sh/resource-policy": "keep" };
+      if (["PersistentVolumeClaim", "Secret"].includes(object.kind))
+        object.metadata.annotations = { "helm.sh/resource-policy": "keep" };
+      if (object.stringData === null) delete object.stringData;
       if (object.kind === "Service" && object.spec.clusterIP !== "None") object.spec.type ??= "ClusterIP";
     }
     expect(byName(await rendered(system, wanted[0].metadata.namespace))).toEqual(byName(wanted));

@@ -77,12 +77,12 @@ it.runIf(isGnu)("has names, settings and layers where container runtimes look fo
 it("knows the program behind every name in the manifests", async () => {
   const found = (await images()).map(({ system, command, names }) => [system, command, ...names].join(" "));
   expect(found).toEqual([
-    "mojave mojave-node 1sixtech/mojave-node:latest",
-    "mojave mojave-prover 1sixtech/mojave-prover:latest",
     "blockchain blockchain blockchain-node:latest coracle/blockchain:0.1.0",
     "kvstore kvstore coracle/kvstore:0.1.0",
     "mezo mezod coracle/mezo:0.1.0",
-    "mojave mojave-sequencer starkgiwook/mojave-sequencer:latest",
+    "mojave mojave-node coracle/mojave-node:0.1.0",
+    "mojave mojave-prover coracle/mojave-prover:0.1.0",
+    "mojave mojave-sequencer coracle/mojave-sequencer:0.1.0",
     "whitewater whitewater whitewater:1",
   ]);
 });

@@ -1,6 +1,5 @@
-# The first webserver adds a random BITCOIN_API_ADMIN_KEY and BITCOIN_API_WALLET_KEY, which all webservers then use.
-# Applying this file again does not change them. To use your own keys, write them below, apply the file, and restart the
-# webservers. If you have a secret store, leave this file out and create the Secret there.
+# This file sets no value, so applying it again changes none. Set values below or with `kubectl patch`, and restart
+# the pods. If you have a secret store, leave this file out and create the Secret there.
 apiVersion: v1
 kind: Secret
 metadata:
@@ -11,7 +10,7 @@ metadata:
     component: secrets
 type: Opaque
 stringData:
-  # The address that receives mined coins. If empty, each miner creates one in its own wallet at its first start.
-  MINER_ADDRESS: ""
-  # Encrypts the wallet files. Running nodes use it to open them. If empty, only file permissions protect the wallets.
-  WALLET_PASSPHRASE: ""
+  # BITCOIN_API_ADMIN_KEY, BITCOIN_API_WALLET_KEY: by default the first webserver adds random ones, which all then use.
+  # MINER_ADDRESS: receives mined coins. By default each miner creates an address in its own wallet at its first start.
+  # WALLET_PASSPHRASE: encrypts the wallet files, and running nodes open them with it. Without it, only file permissions
+  # protect the wallets.

@@ -94,10 +94,7 @@ describe("the manifests", () => {
   });
 
   it("publish no keys: a webserver puts them into the Secret, which later applies must not name", () => {
-    expect(Object.keys(find("Secret", "blockchain-secrets").stringData)).toEqual([
-      "MINER_ADDRESS",
-      "WALLET_PASSPHRASE",
-    ]);
+    expect(find("Secret", "blockchain-secrets").stringData).toBeNull();
     expect(find("Role", "webserver").rules).toEqual([
       { apiGroups: [""], resources: ["secrets"], resourceNames: ["blockchain-secrets"], verbs: ["get", "update"] },
     ]);

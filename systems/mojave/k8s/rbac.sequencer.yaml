@@ -45,3 +45,13 @@ subjects:
   - kind: ServiceAccount
     name: sequencer-sa
     namespace: 1sixtech
+---
+# Sequencers recognize each other by this Secret. The first one fills in a random `secret`. Applying this file again
+# does not change it.
+apiVersion: v1
+kind: Secret
+metadata:
+  name: sequencer-members
+  namespace: 1sixtech
+  labels: { app: mojave-sequencer }
+type: Opaque

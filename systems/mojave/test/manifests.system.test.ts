@@ -43,7 +43,7 @@ it("has the files and objects that people know", () => {
   expect([replicas, container.name, container.image]).toEqual([
     2,
     "mojave-sequencer",
-    "starkgiwook/mojave-sequencer:latest",
+    "coracle/mojave-sequencer:0.1.0",
   ]);
   expect(volumeClaimTemplates[0].metadata).toEqual({ name: "sequencer-datadir", labels: { app: "mojave-sequencer" } });
   expect(volumeClaimTemplates[0].spec.resources.requests.storage).toBe("20Gi");
@@ -60,10 +60,9 @@ it("gets from `coracle up` the password that it asks for", async () => {
 
 it("keeps everything in one namespace, and no key in a file", () => {
   for (const { kind, metadata } of all) if (kind !== "Namespace") expect(metadata.namespace).toBe("1sixtech");
-  for (const { data, stringData = {} } of all.filter(({ kind }) => kind === "Secret")) {
-    expect(data).toBeUndefined();
-    expect(Object.values(stringData).join("")).toBe("");
-  }
+  // Not even an empty value, which would replace the operator's.
+  for (const { data, stringData } of all.filter(({ kind }) => kind === "Secret"))
+    expect(data ?? stringData).toBeUndefined();
 });
 
 it("leads each Service to a port that its pods have", () => {
@@ -101,7 +100,9 @@ it("needs no more than the strictest standard for pods allows, and a token only 
 it("lists the whole rollup, with the node that keeps its data", () => {
   const { resources } = parse(readFileSync(`${folder}Kustomization`, "utf8"));
   const files = [...filesIn(""), ...filesIn("complete").map((name) => `complete/${name}`)];
-  expect([...resources].sort()).toEqual(files.filter((name) => name !== "deploy.node.yaml").sort());
+  // Applying the Secret could remove a key that the operator has put there with `kubectl apply`.
+  const leftOut = ["deploy.node.yaml", "secret.sequencer.yaml"];
+  expect([...resources].sort()).toEqual(files.filter((name) => !leftOut.includes(name)).sort());
 });
 
 it.runIf(kubectl)("renders by kubectl kustomize", async () => {

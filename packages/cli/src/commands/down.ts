@@ -14,9 +14,9 @@ import type { CommandContext, OptionValues } from "./types.ts";
 
 /**
  * Kinds that hold data. They are kept unless the user asks to delete the data too. Namespaces are kept because they
- * contain the claims.
+ * contain the claims, and Secrets because they may have the only key to the data.
  */
-const holdsData = new Set(["Namespace", "PersistentVolume", "PersistentVolumeClaim"]);
+const holdsData = new Set(["Namespace", "PersistentVolume", "PersistentVolumeClaim", "Secret"]);
 
 const claimType = { apiVersion: "v1", kind: "PersistentVolumeClaim" } as const;
 const claims = resource<PersistentVolumeClaim>("v1", "persistentvolumeclaims");
@@ -47,7 +47,7 @@ export async function down(
     output.result({ system: deployment.system.name, deleted: doomed.map(itemName), dataDeleted: deletesData }, () =>
       deletesData
         ? `${name} and its data are gone.`
-        : `${name} is down; its claims and their data are kept (--delete-data removes them).`,
+        : `${name} is down; its Secrets, its claims and their data are kept (--delete-data removes them).`,
     );
   } finally {
     kube.close();

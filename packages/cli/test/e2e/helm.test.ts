@@ -12,7 +12,7 @@ beforeAll(async () => {
   if (!hasPrograms) return;
   coracle = await install();
   await coracle.ok("coracle cluster start", { timeoutMs: 300_000 });
-  await coracle.ok(`node scripts/charts.mjs kvstore --out ${join(coracle.home, "charts")}`);
+  await coracle.ok(`node scripts/charts.mjs kvstore blockchain --out ${join(coracle.home, "charts")}`);
 });
 afterAll(() => coracle?.remove());
 
@@ -39,6 +39,32 @@ it.runIf(hasPrograms)("helm install, upgrade, rollback and uninstall keep what w
   expect(await kvstore("read hello")).toContain("world");
 
   await coracle.ok("helm uninstall kvstore -n shop --wait");
-  expect(await coracle.ok("kubectl get statefulsets,services,secrets -n shop -o name")).toBe("");
+  expect(await coracle.ok("kubectl get statefulsets,services -n shop -o name")).toBe("");
+  expect(await coracle.ok(secret)).toBe(shared);
   expect(await coracle.ok("kubectl get pvc -n shop -o name")).toContain("persistentvolumeclaim/data-kvstore-0");
+});
+
+/** Only the Secret matters here, so no pod is scheduled. */
+const blockchain = (verb: string, namespace: string, options = "") =>
+  coracle.ok(
+    `helm ${verb} blockchain ${join(coracle.home, "charts", "blockchain")} -n ${namespace} --set nodeSelector.no=where ${options}`,
+  );
+const passphrase = (namespace: string) =>
+  coracle.ok(
+    `kubectl get secret blockchain-secrets -n ${namespace} -o jsonpath='{.data.WALLET_PASSPHRASE}' | base64 --decode`,
+  );
+
+it.runIf(hasPrograms)("a chart uses a Secret that the user has created", async () => {
+  await coracle.ok("kubectl create namespace own");
+  await coracle.ok("kubectl create secret generic blockchain-secrets -n own --from-literal=WALLET_PASSPHRASE=mine");
+  await blockchain("install", "own");
+  await blockchain("upgrade", "own");
+  await coracle.ok("helm uninstall blockchain -n own");
+  expect(await passphrase("own")).toBe("mine");
+});
+
+it.runIf(hasPrograms)("a secret value stays if a later upgrade does not give it", async () => {
+  await blockchain("install", "given", "--create-namespace --set secrets.blockchain-secrets.WALLET_PASSPHRASE=given");
+  await blockchain("upgrade", "given");
+  expect(await passphrase("given")).toBe("given");
 });

@@ -37,7 +37,7 @@ spec:
                   matchLabels: { app: mojave-node }
       containers:
         - name: mojave-node
-          image: 1sixtech/mojave-node:latest
+          image: coracle/mojave-node:0.1.0
           imagePullPolicy: IfNotPresent
           args:
             - --datadir=/data/mojave/node
