@@ -16,9 +16,25 @@ export async function start(
   _: readonly string[],
   options: OptionValues,
 ): Promise<void> {
-  const nodes = numberOption("--nodes", options.nodes, { min: 1, max: 100, otherwise: 1 });
+  const nodes =
+    options.nodes === undefined
+      ? undefined
+      : numberOption("--nodes", options.nodes, { min: 1, max: 100, otherwise: 1 });
   const isolation = options.isolation as string | undefined;
-  const { started, ...record } = await ensureDaemon(home, { nodes, ...(isolation !== undefined && { isolation }) });
+  const { started, ...record } = await ensureDaemon(home, {
+    ...(nodes !== undefined && { nodes }),
+    ...(isolation !== undefined && { isolation }),
+  });
+  const differences = [
+    ...(nodes === undefined || nodes === record.nodes.length ? [] : [`--nodes ${record.nodes.length}`]),
+    ...(isolation === undefined || ["auto", record.isolation].includes(isolation)
+      ? []
+      : [`--isolation ${record.isolation}`]),
+  ];
+  if (differences.length > 0)
+    throw new CliError(
+      `The cluster runs already, with ${differences.join(" ")}. Nothing was changed. Stop it first, which keeps its objects and volumes: ${coracleCommand(home)} cluster stop`,
+    );
   output.result({ ...record, started }, () =>
     started
       ? `The cluster runs at ${record.url}.\nUse it: eval "$(${coracleCommand(home)} env)"`

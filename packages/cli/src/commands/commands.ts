@@ -164,7 +164,7 @@ export const commands: readonly CommandRow[] = [
     usage: "cluster start",
     summary: "start the embedded cluster",
     options: [
-      { flags: "--nodes <count>", description: "how many virtual nodes (default 1)" },
+      { flags: "--nodes <count>", description: "how many virtual nodes (default: as in config.yaml, or 1)" },
       { flags: "--isolation <level>", description: "namespaces, plain or auto (default auto)" },
     ],
     examples: ["coracle cluster start", "coracle cluster start --nodes 3"],
