@@ -1,5 +1,8 @@
 /** Applies the objects of a deployment with server-side apply, one after the other. */
+
+import { setTimeout as delay } from "node:timers/promises";
 import { isKubeError } from "@coracle/kube";
+import { definedResource } from "./definitions.ts";
 import { type Deployment, type Item, itemName } from "./deployment.ts";
 import { CliError } from "./errors.ts";
 import type { Manifest } from "./manifests.ts";
@@ -14,7 +17,7 @@ export async function applyAll(deployment: Deployment, report: (name: string) =>
   await dryRun(deployment);
   for (const [position, item] of deployment.items.entries()) {
     report(itemName(item));
-    await apply(deployment, item, false).catch((cause) => {
+    await applyWhenServed(deployment, item).catch((cause) => {
       throw new CliError(
         `${itemName(item)} was refused: ${(cause as Error).message}\n${applied(deployment, position, cause)}`,
         { cause },
@@ -24,20 +27,42 @@ export async function applyAll(deployment: Deployment, report: (name: string) =>
 }
 
 /**
- * Lets the server check every object whose namespace already exists. So most mistakes are found before anything
+ * Lets the server check every object whose namespace and kind don't depend on the others. So most mistakes are found before anything
  * changes.
  */
 async function dryRun(deployment: Deployment): Promise<void> {
   const created = new Set(
     deployment.items.filter(({ object }) => object.kind === "Namespace").map(({ object }) => object.metadata.name),
   );
-  const checkable = deployment.items.filter(({ namespace }) => !created.has(namespace));
+  const checkable = deployment.items.filter((item) => !created.has(item.namespace) && !isDefinedHere(deployment, item));
   for (const item of checkable)
     await apply(deployment, item, true).catch((cause) => {
       throw new CliError(`${itemName(item)} would be refused: ${(cause as Error).message}\nNothing was applied.`, {
         cause,
       });
     });
+}
+
+const isDefinedHere = ({ items }: Deployment, { object }: Item): boolean =>
+  definedResource(
+    items.map((item) => item.object),
+    object,
+  ) !== undefined;
+
+/** A server needs a moment until it serves a kind that was just defined. */
+const serveWithinMs = 30_000;
+const retryMs = 100;
+
+async function applyWhenServed(deployment: Deployment, item: Item): Promise<void> {
+  const deadline = performance.now() + (isDefinedHere(deployment, item) ? serveWithinMs : 0);
+  for (;;) {
+    try {
+      return await apply(deployment, item, false);
+    } catch (error) {
+      if (!isKubeError(error, "not-found") || performance.now() >= deadline) throw error;
+      await delay(retryMs);
+    }
+  }
 }
 
 async function apply({ kube }: Deployment, { object, resource, namespace }: Item, dry: boolean): Promise<void> {

@@ -4,6 +4,7 @@
  */
 
 import type { KubeClient, Resource } from "@coracle/kube";
+import { definedResource } from "./definitions.ts";
 import { type Manifest, readManifests } from "./manifests.ts";
 import { inApplyOrder } from "./order.ts";
 import { resourceFinder } from "./resources.ts";
@@ -36,7 +37,11 @@ export async function planDeployment(
 ): Promise<Deployment> {
   const find = resourceFinder(kube);
   const objects = inApplyOrder([...(await readManifests(system.manifests)), ...others]);
-  const items = await Promise.all(objects.map(async (object) => item(object, await find(object), kube.namespace)));
+  const items = await Promise.all(
+    objects.map(async (object) =>
+      item(object, definedResource(objects, object) ?? (await find(object)), kube.namespace),
+    ),
+  );
   return { system, kube, items, namespaces: [...new Set(items.map(({ namespace }) => namespace))].filter(Boolean) };
 }
 

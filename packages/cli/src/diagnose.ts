@@ -1,7 +1,10 @@
 /** Shows why a deployment does not start: the events and the last log lines of pods that are not ready. */
-import { isPodReady, resources } from "@coracle/kube";
+
+import { resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { Deployment } from "./deployment.ts";
+import { podsOfJobs } from "./jobs.ts";
+import { podPending } from "./readiness.ts";
 import { podsOf } from "./wait.ts";
 
 const eventsPerPod = 5;
@@ -9,12 +12,18 @@ const logLines = 8;
 const podsShown = 3;
 
 export async function diagnose(deployment: Deployment): Promise<string> {
-  const pods = (await podsOf(deployment)).filter((pod) => !isPodReady(pod));
+  const all = [...(await podsOf(deployment)), ...(await podsOfJobs(deployment))];
+  const pods = all.filter((pod) => podPending(pod) !== undefined);
   if (pods.length === 0) return "No pod is unready. Look at: kubectl get events -A --sort-by=.lastTimestamp";
   const shown = await Promise.all(pods.slice(0, podsShown).map((pod) => diagnosePod(deployment, pod)));
   const more = pods.length > podsShown ? [`...and ${pods.length - podsShown} more pods that are not ready`] : [];
-  return [...shown, ...more].join("\n");
+  const advice = shown.some((text) => /address (already )?in use/i.test(text)) ? [addressAdvice] : [];
+  return [...shown, ...more, ...advice].join("\n");
 }
+
+const addressAdvice =
+  "On the embedded cluster, a program that is not Node.js takes its port for all pods if it listens on 0.0.0.0. " +
+  "Let it listen on its pod's address: a variable from the field status.podIP.";
 
 async function diagnosePod(deployment: Deployment, pod: Pod): Promise<string> {
   const { name = "", namespace = "" } = pod.metadata ?? {};

@@ -70,13 +70,23 @@ const octal: ScalarTag = {
   resolve: (text) => Number.parseInt(text, 8),
 };
 
+/** It also reads YAML 1.1's words for true and false. Dates stay text, so the whole schema of 1.1 would not do. */
+const boolean: ScalarTag = {
+  default: true,
+  tag: "tag:yaml.org,2002:bool",
+  test: /^(?:[yYnN]|[Yy]es|YES|[Nn]o|NO|[Oo]n|ON|[Oo]ff|OFF)$/,
+  resolve: (text) => /^(y|on)/i.test(text),
+};
+
 async function readObjects(file: string): Promise<Manifest[]> {
   const text = await readText(file);
-  return parseAllDocuments(text, { customTags: (tags) => [octal, ...tags] }).flatMap((document) => {
-    const [error] = document.errors;
-    if (error) throw new CliError(`${file}: ${error.message}\nNothing was applied.`);
-    return flatten(document.toJS()).map((object) => checked(file, object));
-  });
+  return parseAllDocuments(text, { merge: true, customTags: (tags) => [octal, boolean, ...tags] }).flatMap(
+    (document) => {
+      const [error] = document.errors;
+      if (error) throw new CliError(`${file}: ${error.message}\nNothing was applied.`);
+      return flatten(document.toJS()).map((object) => checked(file, object));
+    },
+  );
 }
 
 function flatten(object: unknown): unknown[] {

@@ -1,6 +1,7 @@
 /** Determines what a deployment still waits for, from the objects that the API returns. Pure. */
+import { isPodReady } from "@coracle/kube";
 import type { DaemonSet, Deployment as Deploy, StatefulSet } from "kubernetes-types/apps/v1.js";
-import type { Pod, Service } from "kubernetes-types/core/v1.js";
+import type { ContainerStatus, Pod, Service } from "kubernetes-types/core/v1.js";
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
 
 /** What the workload is still waiting for. Undefined if it is ready. */
@@ -20,6 +21,10 @@ export function workloadPending(object: StatefulSet | Deploy | DaemonSet): strin
 function wantedReplicas(object: StatefulSet | Deploy | DaemonSet, status: Record<string, number | undefined>): number {
   return object.kind === "DaemonSet" ? (status.desiredNumberScheduled ?? 1) : ((object as Deploy).spec?.replicas ?? 1);
 }
+
+/** What a pod that belongs to no workload is still waiting for. Undefined if it is ready or has succeeded. */
+export const podPending = (pod: Pod): string | undefined =>
+  isPodReady(pod) || pod.status?.phase === "Succeeded" ? undefined : `pod/${pod.metadata?.name} to be ready`;
 
 /**
  * What the Service is still waiting for: at least one ready endpoint. Undefined if it has one, or if it selects no
@@ -61,6 +66,9 @@ const patienceRestarts = 3;
 
 /** Why waiting for this pod is pointless. Undefined if it may still start. */
 export function podHopeless(pod: Pod): string | undefined {
+  // A controller would replace it.
+  if (pod.status?.phase === "Failed" && !pod.metadata?.ownerReferences?.length)
+    return `pod ${pod.metadata?.name} has failed`;
   const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
   for (const { name, state, restartCount } of statuses) {
     const { reason = "", message } = state?.waiting ?? {};
@@ -70,13 +78,19 @@ export function podHopeless(pod: Pod): string | undefined {
   return undefined;
 }
 
-/**
- * Identifies each container without a readiness probe, together with its state. The text changes whenever the container
- * starts, ends or restarts.
- */
-export function unprobed({ metadata, spec, status }: Pod): string[] {
-  const probed = new Set(spec?.containers.filter((each) => each.readinessProbe).map(({ name }) => name));
-  return (status?.containerStatuses ?? [])
-    .filter(({ name }) => !probed.has(name))
-    .map(({ name, restartCount, state = {} }) => [metadata?.uid, name, restartCount, ...Object.keys(state)].join("/"));
+/** Identifies each container, together with its state. The text changes whenever it starts, ends or restarts. */
+export const containerStates = (pod: Pod): string[] => statesOf(pod, pod.status?.containerStatuses);
+
+/** The same for the containers without a readiness probe. */
+export function unprobed(pod: Pod): string[] {
+  const probed = new Set(pod.spec?.containers.filter((each) => each.readinessProbe).map(({ name }) => name));
+  return statesOf(
+    pod,
+    pod.status?.containerStatuses?.filter(({ name }) => !probed.has(name)),
+  );
 }
+
+const statesOf = ({ metadata }: Pod, statuses: readonly ContainerStatus[] = []): string[] =>
+  statuses.map(({ name, restartCount, state = {} }) =>
+    [metadata?.uid, name, restartCount, ...Object.keys(state)].join("/"),
+  );

@@ -7,13 +7,24 @@ import type { Pod, Service } from "kubernetes-types/core/v1.js";
 import { type Deployment, type Item, ofKind } from "./deployment.ts";
 import { diagnose } from "./diagnose.ts";
 import { CliError } from "./errors.ts";
-import { optionalNote, podHopeless, servicePending, unprobed, workloadPending } from "./readiness.ts";
+import { followJobs, podsOfJobs } from "./jobs.ts";
+import {
+  containerStates,
+  optionalNote,
+  podHopeless,
+  podPending,
+  servicePending,
+  unprobed,
+  workloadPending,
+} from "./readiness.ts";
 
 /** The pauses between checks. They get longer, since each check asks for every workload. */
 const pauses = { firstMs: 100, growth: 1.15, longestMs: 500 };
 /**
  * How long a container without a readiness probe must run until it counts as ready. Kubernetes considers it ready as
- * soon as it starts, even if it ends immediately afterwards.
+ * soon as it starts, even if it ends immediately afterwards. In a user's own manifests this holds for all containers: on
+ * the embedded cluster, a program that is not Node.js can listen on every pod's address, and pass the probes of replicas
+ * that are about to crash.
  */
 const settleMs = 1_000;
 /** How long to wait for optional parts once everything else is serving. This is enough for a small program to start. */
@@ -56,17 +67,23 @@ async function waitFor(
 ): Promise<void> {
   let last: string | undefined;
   let settling = { containers: "", since: 0 };
+  const jobsNow = followJobs(deployment, report);
+  const mustSettle = deployment.system.bin === undefined ? containerStates : unprobed;
   for (let pauseMs = pauses.firstMs; ; pauseMs = Math.min(pauseMs * pauses.growth, pauses.longestMs)) {
-    const unready = await firstPending(deployment);
+    const jobs = await jobsNow();
+    if (jobs.failure) return giveUp(jobs.failure);
+    const unready = (await firstPending(deployment)) ?? jobs.pending;
     const pods = await podsOf(deployment);
-    const containers = pods.flatMap(unprobed).join();
+    const containers = pods.flatMap(mustSettle).join();
     if (containers !== settling.containers) settling = { containers, since: performance.now() };
     const isSettled = containers === "" || performance.now() - settling.since >= settleMs;
-    const pending = unready ?? (isSettled ? undefined : "containers without a readiness probe to stay up for a second");
+    const pending = unready ?? (isSettled ? undefined : "containers to stay up for a second");
     if (pending === undefined) return;
     if (pending !== last) report(pending);
     last = pending;
-    const reason = stuck(pods) ?? (performance.now() > deadline ? `still waiting for ${pending}` : undefined);
+    const reason =
+      stuck([...pods, ...(await podsOfJobs(deployment))]) ??
+      (performance.now() > deadline ? `still waiting for ${pending}` : undefined);
     if (reason) return giveUp(reason);
     await delay(pauseMs);
   }
@@ -87,6 +104,10 @@ export async function missingParts(deployment: Deployment): Promise<string[]> {
 async function firstPending(deployment: Deployment): Promise<string | undefined> {
   for (const item of ofKind(deployment, "StatefulSet", "Deployment", "DaemonSet")) {
     const pending = workloadPending(await current<StatefulSet>(deployment, item));
+    if (pending) return pending;
+  }
+  for (const item of ofKind(deployment, "Pod")) {
+    const pending = podPending(await current<Pod>(deployment, item));
     if (pending) return pending;
   }
   for (const item of ofKind(deployment, "Service")) {
@@ -116,7 +137,7 @@ function stuck(pods: readonly Pod[]): string | undefined {
   return undefined;
 }
 
-/** The pods that the deployment's workloads select, sorted by name. */
+/** The pods that the deployment names or that its workloads select, sorted by name. */
 export async function podsOf(deployment: Deployment): Promise<Pod[]> {
   const workloads = ofKind(deployment, "StatefulSet", "Deployment", "DaemonSet");
   const lists = await Promise.all(
@@ -129,7 +150,12 @@ export async function podsOf(deployment: Deployment): Promise<Pod[]> {
       }),
     ),
   );
-  return lists.flatMap(({ items }) => [...items]).sort(byName);
+  const named = await Promise.all(
+    ofKind(deployment, "Pod").map(({ object, namespace }) =>
+      deployment.kube.list(resources.pods, { namespace, fieldSelector: `metadata.name=${object.metadata.name}` }),
+    ),
+  );
+  return [...lists, ...named].flatMap(({ items }) => [...items]).sort(byName);
 }
 
 const byName = (a: Pod, b: Pod): number =>

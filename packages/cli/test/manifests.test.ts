@@ -28,6 +28,14 @@ describe("readManifests", () => {
     expect(await names(join(dir, "b.yml"))).toEqual(["third"]);
   });
 
+  it("reads merge keys and the words for true and false as kubectl does", async () => {
+    const rest = `base: &base {a: no, b: On, c: "no", d: 2024-01-02, e: nothing}\nspec: {<<: *base, b: off, f: Y}\n`;
+    await writeFile(join(dir, "a.yaml"), object("Pod", "first") + rest);
+    expect(await readManifests(dir)).toMatchObject([
+      { base: { b: true }, spec: { a: false, b: false, c: "no", d: "2024-01-02", e: "nothing", f: true } },
+    ]);
+  });
+
   it("follows the resources of a kustomization and refuses what it does not understand", async () => {
     await mkdir(join(dir, "base"));
     await writeFile(join(dir, "base", "x.yaml"), object("Pod", "based"));

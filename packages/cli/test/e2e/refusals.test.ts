@@ -85,12 +85,56 @@ describe("coracle up", () => {
   });
 });
 
+describe("coracle up, with Jobs and single pods", () => {
+  const podSpec = (script: string) =>
+    `{restartPolicy: Never, containers: [{name: main, image: busybox, command: [sh, -c, "${script}"]}]}`;
+  const job = (name: string, script: string) =>
+    `apiVersion: batch/v1\nkind: Job\nmetadata: {name: ${name}}\nspec: {backoffLimit: 0, template: {spec: ${podSpec(script)}}}\n`;
+  const pod = (name: string, script: string) =>
+    `apiVersion: v1\nkind: Pod\nmetadata: {name: ${name}}\nspec: ${podSpec(script)}\n`;
+
+  it.each([
+    ["job", job("migrate", "echo no table; exit 1"), /not up: job\/migrate has failed: [\s\S]*main +no table/],
+    ["pod", pod("lone", "echo no file; exit 1"), /not up: pod lone has failed[\s\S]*main +no file/],
+  ])("names a %s that fails, with its log", async (name, text, message) => {
+    const { code, stderr } = await up(name, text);
+    expect(stderr).toMatch(message);
+    expect(code).toBe(1);
+  });
+
+  it("waits until they have succeeded or are ready", async () => {
+    expect(await up("good", [job("seed", "true"), pod("stays", "exec sleep 1000")].join("---\n"))).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining("job/seed"),
+      stdout: expect.stringContaining("1/1 pods ready"),
+    });
+  });
+});
+
+it("coracle up applies a definition together with objects of its kind", async () => {
+  const text = `apiVersion: library.example/v1
+kind: Shelf
+metadata: {name: poetry}
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: shelves.library.example}
+spec:
+  group: library.example
+  scope: Namespaced
+  names: {plural: shelves, kind: Shelf}
+  versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]
+`;
+  expect(await up("shelves", text)).toMatchObject({ code: 0, stderr: expect.stringContaining("shelf/poetry") });
+});
+
 describe("the command line", () => {
   it.each([
     ["coracle up no-such-system", 1, /no system and no path named no-such-system\. Systems: .*kvstore/],
     ["coracle up kvstore --context nowhere", 1, /kubeconfig has no context nowhere/],
     ["coracle up kvstore --timeout soon", 2, /--timeout takes a whole number from 1 to 86400, not soon/],
     ["coracle upp", 1, /unknown command 'upp'[\s\S]*Did you mean up\?/],
+    ["coracle cluster start --nodes 3", 1, /runs already, with --nodes 1\. Nothing was changed.*cluster stop/],
     ["coracle cluster delete", 2, /Nothing was deleted/],
   ])("%s", async (line, code, message) => {
     const outcome = await coracle.sh(line);

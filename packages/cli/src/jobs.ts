@@ -1,0 +1,50 @@
+/** Follows the Jobs of a deployment, which must have succeeded before it is up. */
+import { isKubeError, resources } from "@coracle/kube";
+import type { Job } from "kubernetes-types/batch/v1.js";
+import type { Pod } from "kubernetes-types/core/v1.js";
+import { type Deployment, type Item, itemName, ofKind } from "./deployment.ts";
+
+export interface JobsState {
+  /** A Job that is still running. */
+  readonly pending?: string;
+  /** A Job that has failed, with the reason. */
+  readonly failure?: string;
+}
+
+/**
+ * Returns a function that looks at the Jobs. It remembers those that have succeeded, since `ttlSecondsAfterFinished` may
+ * delete them. If one is gone before its result was seen, `report` is told.
+ */
+export function followJobs(deployment: Deployment, report: (text: string) => void): () => Promise<JobsState> {
+  const open = new Set(ofKind(deployment, "Job"));
+  return async () => {
+    for (const item of open) {
+      const job = await read(deployment, item);
+      const failed = job && conditionOf(job, "Failed");
+      if (failed) return { failure: `${itemName(item)} has failed: ${failed.message ?? failed.reason}` };
+      if (!job) report(`${itemName(item)} was deleted before its result could be read`);
+      if (!job || job.spec?.suspend || conditionOf(job, "Complete")) open.delete(item);
+    }
+    const [running] = open;
+    return running ? { pending: `${itemName(running)} to complete` } : {};
+  };
+}
+
+const conditionOf = ({ status }: Job, type: string) =>
+  status?.conditions?.find((each) => each.type === type && each.status === "True");
+
+const read = ({ kube }: Deployment, { object, resource, namespace }: Item): Promise<Job | undefined> =>
+  kube.get(resource, object.metadata.name, { namespace }).then(
+    (job) => job as Job,
+    (error: unknown) => {
+      if (isKubeError(error, "not-found")) return undefined;
+      throw error;
+    },
+  );
+
+export async function podsOfJobs(deployment: Deployment): Promise<Pod[]> {
+  const lists = ofKind(deployment, "Job").map(({ object, namespace }) =>
+    deployment.kube.list(resources.pods, { namespace, labelSelector: `job-name=${object.metadata.name}` }),
+  );
+  return (await Promise.all(lists)).flatMap(({ items }) => [...items]);
+}
