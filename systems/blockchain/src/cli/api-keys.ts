@@ -2,7 +2,7 @@
  * `api-keys`: creates the keys of the web API where they are missing. In Kubernetes, all webservers of a namespace
  * share one pair of keys, kept in a Secret.
  */
-import { createClient, inCluster, isInCluster, type KubeClient } from "@coracle/kube";
+import { connectKube, isInCluster, type KubeClient } from "@coracle/kube";
 import { keptSecret, PodError } from "@coracle/pod";
 import { messageOf } from "../errors.ts";
 import { isPublished } from "../web/access.ts";
@@ -24,7 +24,7 @@ export async function prepareApiKeys({ secret, env, say, ...options }: ApiKeysOp
   });
   if (chosen.admin && chosen.wallet) return say("The environment has both keys.");
   const path = keysPath(env.WALLET_FILE || "wallets/wallets.dat");
-  const { connect = async () => createClient(await inCluster(env)) } = options;
+  const { connect = () => connectKube({ env }) } = options;
   if (secret !== undefined && isInCluster(env)) return copyKeys(await connect(), secret, path, say);
   await keepKeys(path, chosen);
   say(`The keys are in ${path}, which only its owner can read.`);
