@@ -78,6 +78,8 @@ spec:
             - --p2p.port=30305
             - --prover.address=http://mojave-prover:3900
           env:
+            # For commands such as: kubectl exec mojave-sequencer-deployment-0 -- mojave-sequencer status
+            - { name: ETHREX_DATADIR, value: /data/mojave/sequencer }
             - name: POD_NAME
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }

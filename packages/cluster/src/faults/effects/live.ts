@@ -48,8 +48,11 @@ function foldersOf(pod: Stored<Pod>, volume: string, machines: Machines): string
   const paths = containers
     .flatMap(({ volumeMounts = [] }) => volumeMounts.filter(({ name }) => name === volume))
     .map(({ mountPath }) => mountPath.replace(/\/$/, ""));
-  const behind = machines.mountsOf(refOf(pod)).filter(({ mountPath }) => paths.includes(mountPath.replace(/\/$/, "")));
-  return [...new Set([...paths, ...behind.map(({ hostPath }) => hostPath)])];
+  // A volume can also be reached through the folder above it.
+  const behind = machines.mountsOf(refOf(pod)).flatMap(({ mountPath, hostPath }) =>
+    paths.filter((path) => `${path}/`.startsWith(`${mountPath}/`)).map((path) => hostPath + path.slice(mountPath.length)),
+  );
+  return [...new Set([...paths, ...behind])];
 }
 
 interface NetworkTarget extends PodTarget {

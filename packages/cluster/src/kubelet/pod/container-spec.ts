@@ -10,6 +10,7 @@ import { ContainerError } from "../errors.ts";
 import { environmentSources, type Host } from "../host.ts";
 import { commandLine, resolveImage } from "../images/resolve.ts";
 import type { Program } from "../images/types.ts";
+import { linkParents } from "../isolation/parents.ts";
 import type { ContainerSpec, Mount } from "../isolation/types.ts";
 import { heapOption, memoryLimitOf } from "../limits.ts";
 import { containerMark } from "../process/proc.ts";
@@ -63,12 +64,13 @@ export async function containerSpec(container: Container, context: SpecContext):
   if (heap) env.NODE_OPTIONS = [env.NODE_OPTIONS, heap].filter(Boolean).join(" ");
   const mounts = await withOwnDirs(await containerMounts(container, volumes, env), program, context);
   Object.assign(env, await accountVariables(mounts, env, context));
+  const parents = host.isolation.level === "plain" ? await linkParents(mounts, (top) => context.folder.own(top)) : [];
   const spec: ContainerSpec = {
     hostname: hostnameOf(pod),
     command: commandLine(container, program).map((word) => expand(word, env)),
     env,
     workingDir: container.workingDir || program.workingDir || "/",
-    mounts: [...mounts, ...(await ownMounts(container, mounts, context)), ...liveMount(host)],
+    mounts: [...parents, ...mounts, ...(await ownMounts(container, mounts, context)), ...liveMount(host)],
     hostDirs: await existing([...(program.hostDirs ?? []), ...ownCode]),
     isRootReadOnly: container.securityContext?.readOnlyRootFilesystem ?? false,
     hasTty: container.tty ?? false,

@@ -1,0 +1,34 @@
+/** Folders above a container's mounts, where it has no private root. */
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, it } from "vitest";
+import { linkParents } from "../../src/kubelet/isolation/parents.ts";
+import { mapPaths } from "../../src/kubelet/isolation/plain.ts";
+
+let dir: string;
+beforeEach(() => {
+  dir = mkdtempSync(join(tmpdir(), "parents-"));
+});
+afterEach(() => rmSync(dir, { recursive: true }));
+
+function mount(mountPath: string, volume: string) {
+  const hostPath = join(dir, volume);
+  mkdirSync(hostPath);
+  writeFileSync(join(hostPath, "name"), volume);
+  return { mountPath, hostPath, isReadOnly: false, isFile: false };
+}
+
+const own = (path: string): string => join(dir, "own", path);
+
+it("lead to the volumes, also after a restart of the container", async () => {
+  const mounts = [mount("/coracle-app/home/config", "config"), mount("/coracle-app/home/data", "data")];
+  await linkParents(mounts, own);
+  const home = mapPaths("/coracle-app/home", [...(await linkParents(mounts, own)), ...mounts]);
+  expect(["config", "data"].map((name) => readFileSync(join(home, name, "name"), "utf8"))).toEqual(["config", "data"]);
+});
+
+it("never hide a folder of the machine or another volume", async () => {
+  const mounts = [mount("/usr/coracle-app", "a"), mount("/coracle-app", "b"), mount("/coracle-app/x/y", "c")];
+  expect(await linkParents(mounts, own)).toEqual([]);
+});
