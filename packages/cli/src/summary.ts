@@ -199,14 +199,16 @@ export function summaryText(summary: Summary): string {
   ].join("\n");
 }
 
-/** One line for each Service, with its address, ports and name. Ports that stand for others get a line each. */
+/** One line for each Service, with its address, ports and name, and its own ports if they are reached at others. */
 function connectLines(addresses: readonly AddressLine[]): string[] {
-  const found = new Map<string, { readonly service: string; readonly host: string; readonly ports: number[] }>();
-  for (const { service: name, host, port, servicePort } of addresses) {
-    const service = servicePort === undefined ? name : `${name}, port ${servicePort}`;
-    const known = found.get(`${service} ${host}`);
-    if (known) known.ports.push(port);
-    else found.set(`${service} ${host}`, { service, host, ports: [port] });
+  const found = new Map<string, [AddressLine, ...AddressLine[]]>();
+  for (const line of addresses) {
+    const key = `${line.service} ${line.host}`;
+    found.set(key, [...(found.get(key) ?? []), line]);
   }
-  return [...found.values()].map(({ service, host, ports }) => `  ${host}:${ports.join(", ")}  (${service})`);
+  return [...found.values()].map((lines) => {
+    const [{ service, host }] = lines;
+    const own = lines.flatMap(({ servicePort }) => servicePort ?? []).join(", ");
+    return `  ${host}:${lines.map(({ port }) => port).join(", ")}  (${service}${own && `:${own}`})`;
+  });
 }

@@ -85,7 +85,7 @@ export const machineRules: Readonly<Record<string, Rule<MachineFacts>>> = {
             level: "warning",
             what: "this machine has no /proc",
             means:
-              "all systems work. The CPU and memory of pods are not measured (kubectl top, autoscalers, OOMKilled), processes that leave their container's process group are not paused or ended with it, and disk faults of a single volume miss files that are open",
+              "all systems work. The CPU and memory of pods are not measured (kubectl top, autoscalers, OOMKilled), processes that leave their container's process group are not paused or ended with it, and disk faults can't be aimed at single volumes",
             fix: "try these on Linux",
           },
         ],

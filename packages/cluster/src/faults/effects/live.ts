@@ -2,7 +2,9 @@
  * Faults inside pods. Node.js programs cause them themselves: their preload follows a file that describes the faults.
  */
 import type { Pod } from "kubernetes-types/core/v1.js";
+import { hasProc } from "../../kubelet/process/proc.ts";
 import type { Registry, Stored } from "../../machinery/types.ts";
+import { FaultError } from "../errors.ts";
 import type { DiskFault, PodFaults } from "../pod-faults.ts";
 import { isAimedAtPods, labelOf, namespaceOf, type PodTarget, podFilter, podsOf, refOf } from "../targets.ts";
 import type { FaultWorld, Injected, Machines } from "../types.ts";
@@ -33,6 +35,8 @@ export const failSync = (
 ) => disturbDisk(target, world, { on: "sync", code });
 
 function disturbDisk({ volume, ...target }: VolumeTarget, world: FaultWorld, fault: DiskFault): Injected {
+  if (volume !== undefined && !hasProc)
+    throw new FaultError("refused", "Without /proc, the volume of an open file is unknown. Name no volume.");
   return tell(target, world, (pod) => {
     const folders = volume === undefined ? undefined : foldersOf(pod, volume, world.machines);
     return { disk: [{ ...fault, ...(folders && { folders }) }] };
@@ -49,9 +53,13 @@ function foldersOf(pod: Stored<Pod>, volume: string, machines: Machines): string
     .flatMap(({ volumeMounts = [] }) => volumeMounts.filter(({ name }) => name === volume))
     .map(({ mountPath }) => mountPath.replace(/\/$/, ""));
   // A volume can also be reached through the folder above it.
-  const behind = machines.mountsOf(refOf(pod)).flatMap(({ mountPath, hostPath }) =>
-    paths.filter((path) => `${path}/`.startsWith(`${mountPath}/`)).map((path) => hostPath + path.slice(mountPath.length)),
-  );
+  const behind = machines
+    .mountsOf(refOf(pod))
+    .flatMap(({ mountPath, hostPath }) =>
+      paths
+        .filter((path) => `${path}/`.startsWith(`${mountPath}/`))
+        .map((path) => hostPath + path.slice(mountPath.length)),
+    );
   return [...new Set([...paths, ...behind])];
 }
 
