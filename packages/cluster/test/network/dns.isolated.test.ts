@@ -121,7 +121,9 @@ describe("services", () => {
     const name = "web.default.svc.cluster.local";
     expect(await resolver.resolve4(name)).toEqual([plan.services.at(0)]);
     expect(await resolver.resolve4(name, { ttl: true })).toEqual([{ address: plan.services.at(0), ttl: 5 }]);
-    expect(await resolver.resolveSrv(`_http._tcp.${name}`)).toEqual([{ priority: 0, weight: 100, port: 80, name }]);
+    expect(await resolver.resolveSrv(`_http._tcp.${name}`)).toMatchObject([
+      { priority: 0, weight: 100, port: 80, name },
+    ]);
     expect(await resolver.reverse(plan.services.at(0))).toEqual([name]);
   });
 

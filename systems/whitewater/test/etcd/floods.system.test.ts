@@ -3,7 +3,7 @@
  * busy they are, so they must not be refused.
  */
 import { connect } from "node:net";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { Allowance } from "../../src/etcd/http2/allowance.ts";
 import { Account, Budget } from "../../src/etcd/http2/budget.ts";
 import { Crowd, makeRoom } from "../../src/etcd/http2/crowd.ts";
@@ -151,7 +151,7 @@ it("when there are too many connections, the oldest without a call goes", () => 
 });
 
 describe("a real client", () => {
-  const once = (): Promise<void> =>
+  const once = (client: RawClient): Promise<void> =>
     new Promise((resolve, reject) => {
       const stream = client.stream("Lease/LeaseKeepAlive");
       stream.on("data", () => {
@@ -164,7 +164,12 @@ describe("a real client", () => {
 
   it("renews leases once each, ending the stream each time, as often as it likes", async () => {
     await client.answer("Lease/LeaseGrant", { ID: "7", TTL: "1000" });
-    for (let round = 0; round < 12; round++) await Promise.all(Array.from({ length: 100 }, once));
+    // The HTTP/2 client of newer Node.js hangs up by itself after 1,000 frames for streams that it has cancelled, with
+    // etcd too. So each connection stays below that.
+    for (const own of [new RawClient(server.port), new RawClient(server.port)]) {
+      onTestFinished(() => own.close());
+      for (let round = 0; round < 9; round++) await Promise.all(Array.from({ length: 100 }, () => once(own)));
+    }
   }, 60_000);
 
   it("has a thousand streams, all of which are told", async () => {
