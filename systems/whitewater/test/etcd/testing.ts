@@ -115,6 +115,8 @@ export class RawClient {
     this.client = new Client(`127.0.0.1:${port}`, secured, {
       "grpc.max_receive_message_length": -1,
       "grpc.max_send_message_length": -1,
+      // Otherwise all clients of one server share a connection.
+      "grpc.use_local_subchannel_pool": 1,
     });
   }
 
