@@ -124,7 +124,7 @@ describe.runIf(required)("the guide's commands", () => {
   });
 
   rows("secrets", [
-    { line: "kubectl get secret blockchain-secrets -n blockchain", shows: [/blockchain-secrets +Opaque +4/] },
+    { line: "kubectl get secret blockchain-secrets -n blockchain", shows: [/blockchain-secrets +Opaque +2/] },
     {
       line: "kubectl get secret blockchain-secrets -n blockchain -o jsonpath='{.data.BITCOIN_API_ADMIN_KEY}' | base64 --decode; echo",
       shows: [/^[0-9a-f]{32}$/m],
