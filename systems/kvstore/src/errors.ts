@@ -27,6 +27,8 @@ export type KvStoreErrorCode =
   | "wrong-type"
   /** A command's arguments are invalid, or ask for too much at once; nothing was done. */
   | "bad-arguments"
+  /** A command needs more memory or work than one may have; nothing was done. */
+  | "too-large"
   /** A script was ended before it was done; nothing that it did is kept. */
   | "ended"
   /** A script takes long, and the command did not wait for its end; nothing was done. */

@@ -13,6 +13,7 @@ export type Reply =
   | Push
   | Several
   | Report
+  | Encoded
   | number
   | bigint
   | string
@@ -48,6 +49,15 @@ export class Report {
 
   constructor(text: string) {
     this.text = text;
+  }
+}
+
+/** A reply that another thread has already encoded for its client. */
+export class Encoded {
+  readonly bytes: Uint8Array;
+
+  constructor(bytes: Uint8Array) {
+    this.bytes = bytes;
   }
 }
 

@@ -20,7 +20,9 @@ export class Arguments {
   }
 
   text(position: number): string {
-    return toText(this.at(position)) ?? this.#wrong(position, "string");
+    const text = toText(this.at(position)) ?? this.#wrong(position, "string");
+    this.machine.sees(text.length);
+    return text;
   }
 
   number(position: number, otherwise?: number): number {

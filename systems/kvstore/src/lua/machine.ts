@@ -1,4 +1,5 @@
-/** The state that all functions of a run share: the present line, and the time that is left. */
+/** The state that all functions of a run share: the present line, and the time and memory that are left. */
+import { getHeapStatistics } from "node:v8";
 import { JSON_DEFAULTS, type JsonSettings } from "./libraries/json-settings.ts";
 import { LuaError, type Value } from "./values.ts";
 
@@ -11,7 +12,25 @@ const FREE_MS = 1;
 /** The longest string that a script may build. */
 const MAX_TEXT = 64 * 1024 * 1024;
 
-/** The script took too long. The script itself cannot catch this error. */
+/** How much a run may allocate on the thread that serves clients, where a full heap would end the process. */
+const SERVING_BYTES = 64 * 1024 * 1024;
+/** How much the steps between two checks may allocate, if each copies the longest string so far. */
+const UNCHECKED_BYTES = 32 * 1024 * 1024;
+
+/** What a run may allocate on this thread. */
+let maxRunBytes = SERVING_BYTES;
+
+/** For a thread that does nothing but run a program. */
+export function allowMemory(bytes: number): void {
+  maxRunBytes = bytes;
+}
+
+function usedBytes(): number {
+  const { used_heap_size, external_memory } = getHeapStatistics();
+  return used_heap_size + external_memory;
+}
+
+/** The script needs more time or memory than its thread gives it. The script itself cannot catch this error. */
 export class OutOfTime extends Error {
   override readonly name = "OutOfTime";
 }
@@ -36,6 +55,10 @@ export class Machine {
   /** The processor time when the measurement began. */
   #usage: NodeJS.CpuUsage | undefined;
   #steps = STEPS;
+  /** The steps between two checks. */
+  #interval = STEPS;
+  /** The memory in use at the first check. */
+  #firstBytes: number | undefined;
   #depth = 0;
 
   constructor(name: string) {
@@ -48,6 +71,8 @@ export class Machine {
     this.#usage = undefined;
     this.#deadline = performance.now() + FREE_MS;
     this.#steps = STEPS;
+    this.#interval = STEPS;
+    this.#firstBytes = undefined;
     this.#depth = 0;
     this.random = Math.floor(Math.random() * 2 ** 32);
     this.json = JSON_DEFAULTS;
@@ -65,8 +90,25 @@ export class Machine {
   /** Call this wherever a program could run for ever. */
   step(): void {
     if (--this.#steps > 0) return;
-    this.#steps = STEPS;
+    this.#steps = this.#interval;
+    this.expect(0);
     this.look();
+  }
+
+  /** Call this for a string that the program works on. The longer its strings, the more often it is checked. */
+  sees(length: number): void {
+    if (length * STEPS < UNCHECKED_BYTES) return;
+    this.#interval = Math.min(this.#interval, Math.ceil(UNCHECKED_BYTES / length));
+    this.#steps = Math.min(this.#steps, this.#interval);
+    this.step();
+  }
+
+  /** Throws OutOfTime if the run has no memory for so many more bytes. Garbage counts until it is collected. */
+  expect(bytes: number): void {
+    const used = usedBytes();
+    this.#firstBytes ??= used;
+    if (used + bytes - this.#firstBytes > maxRunBytes)
+      throw new OutOfTime(`it needs more than ${Math.round(maxRunBytes / 2 ** 20)} MiB of memory (MAX_COMMAND_MIB)`);
   }
 
   /** Throws OutOfTime if the time is over. */
@@ -108,5 +150,6 @@ export class Machine {
   /** Throws if a string would become too long. */
   room(length: number): void {
     if (length > MAX_TEXT) throw this.error("not enough memory");
+    this.sees(length);
   }
 }

@@ -17,6 +17,7 @@ import { queriesWith } from "../server/commands/commands.ts";
 import { ScanCursors } from "../server/cursors.ts";
 import { type Passwords, passwordsFrom, passwordsIn } from "../server/passwords.ts";
 import { type KvServer, startServer } from "../server/server.ts";
+import { workLimitsOf } from "../server/work-limits.ts";
 import { createDiskGuard, type DiskGuard } from "../store/disk-guard.ts";
 import { openStore, type Store } from "../store/store.ts";
 import { COMMANDS_VERSION } from "../store/versions.ts";
@@ -66,10 +67,12 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
   const { id, settings, host, arbiter, peers, logger } = options;
   const limits = limitsOf(settings);
   const cursors = new ScanCursors();
+  const workLimits = workLimitsOf(settings.maxCommandMib);
+  const query = queriesWith(cursors, workLimits);
   await privateFolder(settings.dataDir);
   const reserveBytes = mibToBytes(settings.diskReserveMib);
   const disk = createDiskGuard(settings.dataDir, reserveBytes, () => ({ ...store.use, logBytes: log.sizeBytes }));
-  const store = await openStore({ dir: join(settings.dataDir, "state"), query: queriesWith(cursors), disk });
+  const store = await openStore({ dir: join(settings.dataDir, "state"), query, disk });
   const closers: (() => Promise<void> | void)[] = [() => store.close()];
   let log: OpenReplicatedLog;
   /** Whether clients take this member for the primary. When it stops being the primary, it ends their connections. */
@@ -119,6 +122,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
         clientAddress: options.clientAddress,
       },
       cursors,
+      workLimits,
       logger,
       host,
       port: settings.port,

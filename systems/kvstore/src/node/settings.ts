@@ -68,6 +68,12 @@ export const SETTINGS = {
     max: 86_400,
   }),
   maxValueMib: setting.integer({ help: "maximum size of a value", default: 15, min: 1, max: 60 }),
+  maxCommandMib: setting.integer({
+    help: "memory that one command may use; 0 means a quarter of the container's memory, and at most 1024",
+    default: 0,
+    min: 0,
+    max: 4096,
+  }),
   diskReserveMib: setting.integer({
     help: "refuse writes while less disk space is free",
     default: 64,

@@ -1,5 +1,6 @@
 /** Reads the items of Redis' packed collections: listpacks, the older ziplists and zipmaps, and sets of integers. */
 import { KvStoreError } from "../errors.ts";
+import { hold, OBJECT_BYTES } from "../store/meter.ts";
 
 const bad = (): KvStoreError => new KvStoreError("bad-snapshot", "A packed list in the dump is damaged.");
 
@@ -41,6 +42,7 @@ export function listpackItems(bytes: Buffer): Buffer[] {
     const start = cursor.at;
     const tag = cursor.byte();
     if (tag === END) return items;
+    hold(OBJECT_BYTES);
     items.push(listpackItem(cursor, tag));
     cursor.take(backLength(cursor.at - start));
   }
@@ -74,6 +76,7 @@ export function ziplistItems(bytes: Buffer): Buffer[] {
     const before = cursor.byte();
     if (before === END) return items;
     if (before === LONG_BEFORE) cursor.take(4);
+    hold(OBJECT_BYTES);
     items.push(ziplistItem(cursor, cursor.byte()));
   }
 }
@@ -96,6 +99,7 @@ export function zipmapItems(bytes: Buffer): Buffer[] {
   for (;;) {
     const first = cursor.byte();
     if (first === END) return items;
+    hold(2 * OBJECT_BYTES);
     items.push(cursor.take(length(first)));
     const size = length(cursor.byte());
     const unused = cursor.byte();
@@ -109,6 +113,7 @@ export function intsetItems(bytes: Buffer): Buffer[] {
   const size = cursor.take(4).readUInt32LE();
   const count = cursor.take(4).readUInt32LE();
   if (![2, 4, 8].includes(size) || count * size > bytes.length) throw bad();
+  hold(count * OBJECT_BYTES);
   return Array.from({ length: count }, () => cursor.signed(size));
 }
 

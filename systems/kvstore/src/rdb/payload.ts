@@ -2,6 +2,7 @@
  * A single value in the format of DUMP and RESTORE: the value as in a dump file, then the file's version (16 bit) and a
  * checksum.
  */
+import { hold, OBJECT_BYTES, spend } from "../store/meter.ts";
 import { Crc64 } from "./crc64.ts";
 import { badDump, type Parser } from "./reader.ts";
 import type { RdbValue } from "./types.ts";
@@ -12,8 +13,19 @@ const FOOTER_BYTES = 10;
 /** The newest version that can be read. */
 const MAX_VERSION = 12;
 
-export const payloadOf = (value: RdbValue): Buffer =>
-  sealedPayload(Buffer.concat([...typedValue(value)]), DUMP_VERSION);
+/** The checksum is slow: this many bytes take a step of the meter. */
+const STEP_BYTES = 128;
+
+export function payloadOf(value: RdbValue): Buffer {
+  const pieces: Uint8Array[] = [];
+  for (const piece of typedValue(value)) {
+    spend(0.25 + piece.length / STEP_BYTES);
+    // The piece, and the copies in which the pieces are joined and sealed.
+    hold(OBJECT_BYTES / 2 + 3 * piece.length);
+    pieces.push(piece);
+  }
+  return sealedPayload(Buffer.concat(pieces), DUMP_VERSION);
+}
 
 export function sealedPayload(content: Buffer, version: number): Buffer {
   const footer = Buffer.alloc(2);

@@ -3,6 +3,7 @@
  * continues when it receives them. So it is written as if all data were there, but holds only one key in memory.
  */
 import { KvStoreError } from "../errors.ts";
+import { hold, OBJECT_BYTES } from "../store/meter.ts";
 import { Crc64 } from "./crc64.ts";
 import { decompress } from "./lzf.ts";
 import type { RdbKey, RdbLibrary } from "./types.ts";
@@ -54,8 +55,10 @@ export function* readString(): Parser<Buffer> {
   const { value, isEncoding } = yield* lengthOrEncoding();
   if (!isEncoding) {
     if (value > MAX_STRING) throw badDump(`it has a string of ${value} bytes`);
+    hold(OBJECT_BYTES + value);
     return Buffer.from(yield value);
   }
+  hold(OBJECT_BYTES);
   if (value === 0) return Buffer.from(String((yield 1).readInt8()));
   if (value === 1) return Buffer.from(String((yield 2).readInt16LE()));
   if (value === 2) return Buffer.from(String((yield 4).readInt32LE()));
@@ -63,6 +66,7 @@ export function* readString(): Parser<Buffer> {
   const compressed = yield* readLength();
   const length = yield* readLength();
   if (compressed > MAX_STRING || length > MAX_STRING) throw badDump("it has a string that is too long");
+  hold(length);
   return decompress(yield compressed, length);
 }
 

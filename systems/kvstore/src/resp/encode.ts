@@ -1,6 +1,7 @@
 /** Encodes replies as RESP2, RESP3 or plain lines of text. */
 import {
   Decimal,
+  Encoded,
   NO_LIST,
   Push,
   type Reply,
@@ -28,13 +29,16 @@ export function writeReply(out: Output, reply: Reply, version: RespVersion): voi
   else if (reply instanceof ReplyError) writeLine(out, `-${reply.message}`);
   else if (reply instanceof Report) writeReport(out, reply, version);
   else if (reply instanceof ReplyMap) writeMap(out, reply, version);
-  else if (reply instanceof ReplyPairs) writeList(out, version === 3 ? reply.pairs : reply.pairs.flat(), version);
+  else if (reply instanceof ReplyPairs)
+    if (version === 3) writeList(out, reply.pairs, 3);
+    else writeMap(out, reply, 2);
   else if (reply instanceof ReplyByKey)
     if (version === 3) writeMap(out, reply, 3);
     else writeList(out, reply.pairs, 2);
   else if (reply instanceof ReplySet) writeList(out, reply.items, version, version === 3 ? "~" : "*");
   else if (reply instanceof Decimal) writeDecimal(out, reply, version);
   else if (reply instanceof Push) writeList(out, reply.items, version, version === 3 ? ">" : "*");
+  else if (reply instanceof Encoded) out.bytes(reply.bytes);
   else if (reply instanceof Several) for (const one of reply.replies) writeReply(out, one, version);
   else writeList(out, reply, version);
 }
@@ -64,7 +68,15 @@ function writeLine(out: Output, line: string): void {
 
 function writeMap(out: Output, { pairs }: Pick<ReplyMap, "pairs">, version: RespVersion): void {
   out.ascii(version === 3 ? `%${pairs.length}\r\n` : `*${pairs.length * 2}\r\n`);
-  for (const reply of pairs.flat()) writeReply(out, reply, version);
+  writePairs(out, pairs, version);
+}
+
+/** Without a flat copy, which would take much time and memory for a large reply. */
+function writePairs(out: Output, pairs: ReplyMap["pairs"], version: RespVersion): void {
+  for (const [first, second] of pairs) {
+    writeReply(out, first, version);
+    writeReply(out, second, version);
+  }
 }
 
 function writeList(out: Output, list: readonly Reply[], version: RespVersion, mark = "*"): void {
@@ -77,7 +89,7 @@ function writeList(out: Output, list: readonly Reply[], version: RespVersion, ma
  * NOT_FOUND if they are 0.
  */
 export function writePlain(out: Output, reply: Reply): void {
-  out.bytes(Buffer.from(`${plain(reply)}\n`, "latin1"));
+  out.bytes(reply instanceof Encoded ? reply.bytes : Buffer.from(`${plain(reply)}\n`, "latin1"));
 }
 
 function plain(reply: Reply): string {
@@ -90,6 +102,7 @@ function plain(reply: Reply): string {
   if (reply instanceof ReplySet || reply instanceof Push) return reply.items.map(plain).join("||");
   if (reply instanceof Several) return reply.replies.map(plain).join("\n");
   if (reply instanceof Report || reply instanceof Decimal) return escaped(reply.text);
+  if (reply instanceof Encoded) return latin1(reply.bytes);
   if (typeof reply === "string") return escaped(reply);
   return reply instanceof Uint8Array ? escaped(latin1(reply)) : reply.map(plain).join("||");
 }

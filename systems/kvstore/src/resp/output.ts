@@ -5,7 +5,7 @@ const PAGE_BYTES = 16 * 1024;
 /** Up to this length, a loop is faster than a call into native code. */
 const SHORT = 24;
 /** From this size on, a copy costs more than writing the piece separately. */
-const LARGE_BYTES = 4 * 1024;
+export const LARGE_BYTES = 4 * 1024;
 
 export class Output {
   #pieces: Uint8Array[] = [];

@@ -116,7 +116,7 @@ function elsewhere(backend: Backend, primary: string | undefined): ReplyError {
 /** The error for a client whose command the log refused or lost. */
 export function failureReply(backend: Backend, error: unknown): ReplyError {
   if (error instanceof KvStoreError && error.code === "disk-full") return new ReplyError(`MISCONF ${error.message}`);
-  if (error instanceof KvStoreError && (error.code === "ended" || error.code === "busy"))
+  if (error instanceof KvStoreError && ["ended", "busy", "too-large"].includes(error.code))
     return new ReplyError(error.message);
   if (!(error instanceof LeaseLogError)) return new ReplyError(`ERR internal error: ${messageOf(error)}`);
   switch (error.code) {

@@ -92,6 +92,6 @@ export const isSubscribed = (session: Session): boolean => countOf(session) + se
 function send(sessions: ReadonlySet<Session> | undefined, items: readonly Reply[]): number {
   if (!sessions) return 0;
   const message = new Push(items);
-  for (const session of sessions) session.push(message);
+  for (const session of sessions) session.push(message, sessions.size);
   return sessions.size;
 }

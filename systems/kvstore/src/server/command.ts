@@ -1,7 +1,8 @@
 /** The rows of the command table. */
-import type { Reply, ReplyError } from "../reply.ts";
+import { type Reply, ReplyError } from "../reply.ts";
 import type { Operation } from "../store/entry.ts";
 import type { Keyspace, ReadableKeyspace } from "../store/keyspace.ts";
+import { isTooLarge, Meter, metered, stepsSoFar, type WorkLimits } from "../store/meter.ts";
 import { refusalOf } from "../store/operations.ts";
 import type { ScanCursors } from "./cursors.ts";
 import type { Notes } from "./notes.ts";
@@ -109,6 +110,26 @@ export function answerRead(command: ReadCommand, space: ReadableKeyspace, args: 
   } catch (error) {
     const refusal = refusalOf(error);
     if (refusal) return refusal;
+    throw error;
+  }
+}
+
+/**
+ * Like `answerRead`, for a read that can't go to another thread, such as one in a transaction. Returns an error if it
+ * exceeds the limits. The steps that its transaction has taken count too.
+ */
+export function answerInPlace(
+  command: ReadCommand,
+  space: ReadableKeyspace,
+  args: Args,
+  { cursors, workLimits }: { readonly cursors: ScanCursors; readonly workLimits: WorkLimits },
+): Reply {
+  const meter = new Meter(workLimits);
+  meter.steps = stepsSoFar();
+  try {
+    return metered(meter, () => answerRead(command, space, args, cursors));
+  } catch (error) {
+    if (isTooLarge(error)) return new ReplyError(error.message);
     throw error;
   }
 }

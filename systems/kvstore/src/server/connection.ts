@@ -15,11 +15,12 @@ import { KvStoreError } from "../errors.ts";
 import { Push, type Reply, ReplyError, Several } from "../reply.ts";
 import { writePlain, writeReply } from "../resp/encode.ts";
 import { ARGUMENT_BYTES, type RequestLimits, STRANGER_LIMITS } from "../resp/limits.ts";
-import { Output } from "../resp/output.ts";
+import { LARGE_BYTES, Output } from "../resp/output.ts";
 import { type Request, RequestParser } from "../resp/parser.ts";
 import { isLeftUnanswered } from "./access.ts";
 import { type Call, callOf } from "./calls.ts";
 import { drained } from "./drained.ts";
+import { BEHIND_BYTES } from "./outflow.ts";
 import type { Session } from "./session.ts";
 import { streamSnapshot } from "./stream.ts";
 
@@ -27,7 +28,7 @@ import { streamSnapshot } from "./stream.ts";
 const MAX_ROW = 1024;
 /** The most scripts in one row. Their replies may be large, and more would not fit into one log entry anyway. */
 const MAX_SCRIPTS = 32;
-/** Replies are sent once they reach this size, even if more could be computed. */
+/** With more unsent replies than this, the client's further requests wait. */
 const OUTPUT_BYTES = 1024 * 1024;
 /** The same limit for clients that have not logged in. */
 const STRANGER_OUTPUT_BYTES = 16 * 1024;
@@ -40,6 +41,9 @@ const MAX_PUSHED_BYTES = 32 * 1024 * 1024;
  * the last reply, so that it arrives.
  */
 const FAREWELL_MS = 100;
+
+/** After this time, the further requests of a client wait until others have had their turn. */
+const TURN_MS = 10;
 
 /** How much is read ahead while a row is being executed. */
 const READ_AHEAD_BYTES = 16 * 1024;
@@ -69,6 +73,8 @@ export class Connection {
   /** Chunks that arrived while a row was being executed, and the memory that they take. */
   readonly #ahead: Buffer[] = [];
   #aheadBytes = 0;
+  /** How many clients share the memory of the last message. */
+  #sharers = 1;
   #isRunning = false;
   #isRetiring = false;
   #isSending = false;
@@ -84,6 +90,7 @@ export class Connection {
     this.#limits = limits;
     this.#parser = new RequestParser(limits);
     socket.on("data", (chunk) => this.#receive(chunk));
+    socket.on("drain", () => session.server.outflow.review(this));
     socket.on("end", () => (this.#isHeld ? this.destroy() : this.retire()));
   }
 
@@ -120,11 +127,19 @@ export class Connection {
     this.#farewell ??= setTimeout(() => this.retire(), FAREWELL_MS).unref();
   }
 
-  push(reply: Reply): void {
+  push(reply: Reply, sharers = 1): void {
     if (this.#socket.destroyed) return;
+    const before = this.#output.sizeBytes;
     writeReply(this.#output, reply, this.session.respVersion);
+    this.#sharers = this.#output.sizeBytes - before > LARGE_BYTES ? sharers : 1;
     if (this.unsentBytes > MAX_PUSHED_BYTES) this.destroy();
+    else if (this.#output.sizeBytes >= BEHIND_BYTES) this.#send();
     else this.#sendSoon();
+  }
+
+  /** A large message is in memory once for all subscribers. The unsent messages are taken to be like the last one. */
+  get outflowBytes(): number {
+    return this.#socket.destroyed ? 0 : Math.ceil(this.unsentBytes / this.#sharers);
   }
 
   get pendingBytes(): number {
@@ -170,7 +185,16 @@ export class Connection {
   #run(): void {
     this.#isRunning = true;
     try {
-      for (let row = this.#collect(); row; row = this.#collect()) if (!this.#execute(row) || !this.#follow()) return;
+      let turnEndsAt: number | undefined;
+      for (let row = this.#collect(); row; row = this.#collect()) {
+        if (!this.#execute(row) || !this.#follow()) return;
+        if (this.#left.length === 0 && this.pendingBytes === 0) continue;
+        turnEndsAt ??= performance.now() + TURN_MS;
+        if (performance.now() < turnEndsAt) continue;
+        this.#sendSoon();
+        setImmediate(() => this.#run());
+        return;
+      }
       this.#pause();
     } catch (error) {
       this.session.server.logger.warn("connection dropped", { client: this.session.address, error });
@@ -214,9 +238,10 @@ export class Connection {
       void this.#leaveRequests();
       return false;
     }
-    const room = this.session.isAuthenticated ? OUTPUT_BYTES : STRANGER_OUTPUT_BYTES;
-    if (this.#output.sizeBytes < room) return true;
+    if (this.unsentBytes < BEHIND_BYTES) return true;
+    this.#sharers = 1;
     this.#send();
+    const room = this.session.isAuthenticated ? OUTPUT_BYTES : STRANGER_OUTPUT_BYTES;
     if (this.#socket.writableLength <= room) return true;
     void drained(this.#socket).then(() => this.#run());
     return false;
@@ -335,6 +360,7 @@ export class Connection {
       for (const piece of pieces) this.#socket.write(piece);
       this.#socket.uncork();
     }
+    this.session.server.outflow.review(this);
   }
 }
 

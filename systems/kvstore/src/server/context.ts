@@ -1,6 +1,7 @@
 /** What all sessions of a server share. */
 import type { Logger } from "@coracle/pod";
 import type { Reply } from "../reply.ts";
+import type { WorkLimits } from "../store/meter.ts";
 import type { Query } from "../store/operations.ts";
 import type { Users } from "./acl/users.ts";
 import type { Activity } from "./activity/activity.ts";
@@ -15,9 +16,11 @@ import type { Intake } from "./intake.ts";
 import type { Lookups } from "./lookups.ts";
 import type { Monitors } from "./monitors.ts";
 import type { Notes } from "./notes.ts";
+import type { Outflow } from "./outflow.ts";
 import type { Passwords } from "./passwords.ts";
 import type { Pause } from "./pause.ts";
 import type { Proposer } from "./proposer.ts";
+import type { LongReads } from "./reads/long-reads.ts";
 import type { ScriptCache } from "./scripts/cache.ts";
 import type { Libraries } from "./scripts/libraries.ts";
 import type { LongScript } from "./scripts/long-script.ts";
@@ -38,7 +41,7 @@ export interface ServerStats {
 
 export interface ClientConnection {
   /** Sends a message that the client has not asked for. Disconnects a client that does not read its messages. */
-  push(reply: Reply): void;
+  push(reply: Reply, sharers?: number): void;
   /** Bytes received of a request that is not complete yet. */
   readonly pendingBytes: number;
   /** Bytes of replies that the client has not accepted yet. */
@@ -56,6 +59,9 @@ export interface ServerContext {
   readonly proposer: Proposer;
   readonly flusher: Flusher;
   readonly intake: Intake;
+  readonly outflow: Outflow;
+  readonly workLimits: WorkLimits;
+  readonly longReads: LongReads;
   readonly cursors: ScanCursors;
   readonly scripts: ScriptCache;
   readonly channels: Channels;

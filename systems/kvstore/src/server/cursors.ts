@@ -1,25 +1,114 @@
 /**
- * The cursors of SCAN. Clients expect numbers, while the walk needs the last key; this maps one to the other. Old
- * cursors are forgotten. A walk with a forgotten cursor, or with one from another server, starts again from the
- * beginning. So it may repeat keys, but it never skips one.
+ * The cursors of SCAN. A walk in key order needs its position, which may be as long as a key. But clients read a cursor
+ * as a number, some as a double (node-redis 4), so it has 53 bits. Therefore a cursor is a fingerprint of its position:
+ *
+ *     length (11 bits) | checksum of all but the last three bytes (10 bits) | checksum (32 bits)
+ *
+ * The position is the shortest prefix of the next key that is greater than the last one. So any member finds it again
+ * among the prefixes of its own keys, and the first checksum saves looking at most of them. Recent positions are cached,
+ * which only saves that search.
+ *
+ * If the cache does not have the position and no key begins with it any more, the walk starts again. It then repeats
+ * keys, as Redis allows, and skips none.
  */
-const MAX_CURSORS = 4096;
+import { MAX_KEY_BYTES, type ReadableKeyspace, type Row } from "../store/keyspace.ts";
+import { passing } from "../store/meter.ts";
+import { checksum } from "../store/seal.ts";
 
+const TAIL_BYTES = 3;
+const STEM_CHECKSUMS = 2 ** 10;
+const CHECKSUMS = 2 ** 32;
+const CACHE_BYTES = 4 * 1024 * 1024;
+/** The memory of a cached position beside its bytes. */
+const ENTRY_BYTES = 128;
+/** After this many keys with the same prefix, a search jumps behind them instead of reading on. */
+const JUMP_AFTER = 8;
+const NOTHING = Buffer.alloc(0);
+
+/** Positions are Latin-1 strings of bytes. */
 export class ScanCursors {
-  readonly #keys = new Map<string, Buffer>();
-  #last = 0;
+  /** The position that was kept last. */
+  newest: string | undefined;
+  /** By cursor, the least recently kept first. */
+  readonly #positions = new Map<string, string>();
+  #sizeBytes = 0;
 
-  /** Returns a cursor for continuing after `key`. */
-  keep(key: Buffer): string {
-    const cursor = String(++this.#last);
-    this.#keys.set(cursor, Buffer.from(key));
-    const oldest = this.#keys.keys().next().value;
-    if (this.#keys.size > MAX_CURSORS && oldest !== undefined) this.#keys.delete(oldest);
+  /** Returns the cursor for continuing at this position. */
+  keep(position: string): string {
+    const cursor = cursorOf(Buffer.from(position, "latin1"));
+    this.#forget(cursor);
+    this.#positions.set(cursor, position);
+    this.#sizeBytes += ENTRY_BYTES + position.length;
+    this.newest = position;
+    while (this.#sizeBytes > CACHE_BYTES) this.#forget(this.#positions.keys().next().value as string);
     return cursor;
   }
 
-  /** The key after which to continue; undefined to start from the beginning. */
-  find(cursor: string): Buffer | undefined {
-    return this.#keys.get(cursor);
+  /** The cursor's position, if it is cached. */
+  known(cursor: string): string | undefined {
+    return this.#positions.get(cursor);
+  }
+
+  /** Where the walk continues. */
+  find(space: ReadableKeyspace, cursor: string): Buffer {
+    const known = this.known(cursor);
+    return known === undefined ? (search(space, Number(cursor)) ?? NOTHING) : Buffer.from(known, "latin1");
+  }
+
+  #forget(cursor: string): void {
+    const position = this.#positions.get(cursor);
+    if (position !== undefined) this.#sizeBytes -= ENTRY_BYTES + position.length;
+    this.#positions.delete(cursor);
+  }
+}
+
+/** The position between two neighbouring keys. */
+export function positionBetween(last: Buffer, next: Buffer): string {
+  let same = 0;
+  while (same < last.length && last[same] === next[same]) same++;
+  return next.toString("latin1", 0, same + 1);
+}
+
+const stemLengthOf = (length: number): number => Math.max(0, length - TAIL_BYTES);
+const stemChecksum = (stem: Buffer): number => checksum(stem, NOTHING) % STEM_CHECKSUMS;
+
+function cursorOf(position: Buffer): string {
+  const ofStem = stemChecksum(position.subarray(0, stemLengthOf(position.length)));
+  return String((position.length * STEM_CHECKSUMS + ofStem) * CHECKSUMS + checksum(position, NOTHING));
+}
+
+/** The first position with this fingerprint, so that a second one with the same could only cause repeats. */
+function search(space: ReadableKeyspace, cursor: number): Buffer | undefined {
+  const length = Math.floor(cursor / CHECKSUMS / STEM_CHECKSUMS);
+  const ofStem = Math.floor(cursor / CHECKSUMS) % STEM_CHECKSUMS;
+  if (length < 1 || length > MAX_KEY_BYTES) return undefined;
+  for (const stem of prefixes(space, NOTHING, stemLengthOf(length))) {
+    if (stemChecksum(stem) !== ofStem) continue;
+    for (const prefix of prefixes(space, stem, length))
+      if (checksum(prefix, NOTHING) === cursor % CHECKSUMS) return prefix;
+  }
+  return undefined;
+}
+
+const startsWith = (key: Buffer, prefix: Buffer): boolean => prefix.equals(key.subarray(0, prefix.length));
+
+/** The different prefixes of this length among the keys that begin with `stem`, in order. */
+function* prefixes(space: ReadableKeyspace, stem: Buffer, length: number): Generator<Buffer> {
+  let last: Buffer | undefined;
+  for (let start: Buffer | undefined = stem; start; ) {
+    const rows: Iterable<Row> = passing(space.range({ start, keysOnly: true }));
+    let repeats = 0;
+    start = undefined;
+    for (const { key } of rows) {
+      if (!startsWith(key, stem)) return;
+      if (key.length < length) continue;
+      if (!last || !startsWith(key, last)) {
+        [last, repeats] = [key.subarray(0, length), 0];
+        yield last;
+      } else if (++repeats >= JUMP_AFTER) {
+        start = Buffer.concat([last, Buffer.alloc(MAX_KEY_BYTES + 1 - length, 0xff)]);
+        break;
+      }
+    }
   }
 }

@@ -10,6 +10,8 @@ import type { Session } from "./session.ts";
 type Done = (replies: readonly Reply[]) => void;
 
 export class Monitors {
+  /** Writes that did not fit into their entry are executed again. */
+  readonly #shown = new WeakSet<Call>();
   readonly #sessions = new Set<Session>();
 
   get isOn(): boolean {
@@ -54,7 +56,8 @@ export class Monitors {
   #tellAll(session: Session, calls: readonly Call[]): void {
     for (const call of calls) {
       // The commands of a transaction are shown when it is executed.
-      if (call.kind === "reply" || call.kind === "queue") continue;
+      if (call.kind === "reply" || call.kind === "queue" || this.#shown.has(call)) continue;
+      this.#shown.add(call);
       if (call.command.name === "exec")
         for (const { command, args } of session.transaction.queued)
           this.tell(session.address, command, command.name, args);

@@ -16,7 +16,7 @@ import {
   type SessionCommand,
   type WriteCommand,
 } from "./command.ts";
-import type { LongPlan, Plan, Proposal } from "./proposer.ts";
+import type { LongPlan, Plan, Proposal } from "./proposal.ts";
 import type { Session } from "./session.ts";
 
 /** Why no plan can run here. Too few replicas only stop plans that write, and whether one does is not known before. */

@@ -5,13 +5,16 @@
  */
 import { LeaseLogError, type ReplicatedLog } from "@coracle/lease-log";
 import type { Reply } from "../reply.ts";
-import { type DecodedOperation, encodeEntry, type Operation, operationSize } from "../store/entry.ts";
-import type { Keyspace } from "../store/keyspace.ts";
-import { type Query, runOperation } from "../store/operations.ts";
+import { encodeEntry, type Operation, operationSize } from "../store/entry.ts";
+import { Estimate } from "../store/estimate.ts";
+import type { WorkLimits } from "../store/meter.ts";
+import type { Query } from "../store/operations.ts";
 import type { Store } from "../store/store.ts";
+import { ENTRY_SHARE, Trial } from "../store/trial.ts";
 import { Gathering } from "./gathering.ts";
+import { MAX_ENTRY_BYTES, planRound } from "./planning.ts";
+import type { Followers, LongPlan, LongWaiting, Plan, Planned, Proposal, Waiting } from "./proposal.ts";
 
-const MAX_ENTRY_BYTES = 256 * 1024;
 const MAX_ENTRY_OPERATIONS = 4096;
 /** Up to this fill of the store's buffer, rounds follow each other without a pause. */
 const EASY_FILL = 0.5;
@@ -21,70 +24,20 @@ const MAX_ROUNDS = 1;
 /** The most bytes of operations that may wait for a round. Further ones are refused. */
 const MAX_WAITING_BYTES = 128 * 1024 * 1024;
 
-/** Receives the outcome of its operations: `count` answers from `first` on in `replies`, or the log's error. */
-export interface Proposal {
-  /** Who proposed the operations, so that others can be told whose change it was. */
-  readonly author?: object;
-  /** Asked when the operations' turn has come, after all writes before them. If it returns true, none of them runs. */
-  readonly isCalledOff?: (() => boolean) | undefined;
-  acknowledged(replies: readonly Reply[], first: number, count: number): void;
-  failed(error: unknown): void;
-}
-
-/**
- * Decides what to write when its turn has come. `space` is the data as it will be then. The plan must make its changes
- * to `space` too, and return operations that make the same ones.
- */
-export type Plan = (space: Keyspace, now: number) => readonly Operation[];
-
-/** A plan that takes long. Other work runs meanwhile, but no other round, so `space` stays valid. */
-export type LongPlan = (space: Keyspace, now: number) => Promise<readonly Operation[]>;
-
-interface Waiting {
-  readonly operations: readonly Operation[] | Plan;
-  readonly sizeBytes: number;
-  readonly proposal: Proposal;
-}
-
-interface LongWaiting {
-  readonly plan: LongPlan;
-  readonly proposal: Proposal;
-}
-
-export interface Planned {
-  readonly operations: readonly Operation[];
-  readonly proposal: Proposal;
-}
-
-/** Clients that wait for the writes of others, and are served in the same round. */
-export interface Followers {
-  /** Whether somebody may be waiting for a key that these operations write. */
-  concerns(operations: readonly Operation[]): boolean;
-  /** Called for each key that changes while a round is planned; without a key, all have changed. */
-  touched(key: Uint8Array | undefined, isGone: boolean): void;
-  /**
-   * Serves the waiting clients from the present data and adds their operations to the round. Returns false if `space`
-   * can no longer be used.
-   */
-  follow(space: Keyspace, now: number, round: Planned[]): boolean;
-}
-
 /**
  * The assumed size of what a plan will write, for filling a round. Most scripts write less. A round ends early if its
  * plans have written more.
  */
 const PLAN_BYTES = 1024;
-/**
- * Once the plans of a round have taken this long, the others wait for the next round, because no client is served
- * meanwhile.
- */
-const PLANNING_MS = 20;
+
+type ProposerStore = Pick<Store, "fill" | "maxOperations" | "reader" | "scratch" | "stagedScratch">;
 
 export class Proposer {
   readonly #log: Pick<ReplicatedLog, "propose" | "readBarrier">;
   readonly #now: () => number;
-  readonly #store: Pick<Store, "fill" | "maxOperations" | "scratch">;
+  readonly #store: ProposerStore;
   readonly #query: Query;
+  readonly #limits: WorkLimits;
   readonly #followers: Followers | undefined;
   #waiting: Waiting[] = [];
   #waitingBytes = 0;
@@ -100,14 +53,16 @@ export class Proposer {
 
   constructor(
     log: Pick<ReplicatedLog, "propose" | "readBarrier">,
-    store: Pick<Store, "fill" | "maxOperations" | "scratch">,
+    store: ProposerStore,
     query: Query,
+    limits: WorkLimits,
     followers?: Followers,
     now: () => number = Date.now,
   ) {
     this.#log = log;
     this.#store = store;
     this.#query = query;
+    this.#limits = limits;
     this.#followers = followers;
     this.#now = now;
   }
@@ -195,11 +150,13 @@ export class Proposer {
     this.#long = undefined;
     this.#rounds++;
     const now = this.#now();
-    const space = this.#scratch(now);
+    const trial = this.#trial(now);
+    const { space } = trial;
     plan(space, now).then(
       (operations) => {
         const round: Planned[] = [{ operations, proposal }];
-        this.#followers?.follow(space, now, round);
+        trial.begin();
+        if (this.#followers?.follow(space, now, round) === false) this.#followers.followLater();
         this.#commit(round, now);
       },
       (error: unknown) => this.#failed([{ operations: [], proposal }], error),
@@ -228,8 +185,9 @@ export class Proposer {
   }
 
   #sendRound(waiting: readonly Waiting[]): void {
+    const last = this.#isCheap(waiting) ? waiting.findLastIndex(this.#isPlanned) : waiting.length - 1;
     const now = this.#now();
-    const round = waiting.some(this.#isPlanned) ? this.#plan(waiting, now) : (waiting as readonly Planned[]);
+    const round = last < 0 ? (waiting as readonly Planned[]) : this.#plan(waiting, last, now);
     this.#rounds++;
     this.#commit(round, now);
   }
@@ -260,61 +218,28 @@ export class Proposer {
     proposal.isCalledOff !== undefined ||
     this.#followers?.concerns(operations) === true;
 
-  /**
-   * Runs the round on scratch data, where each plan sees the changes before it. Since no other round is under way,
-   * nothing can change the data in between.
-   */
-  #plan(waiting: readonly Waiting[], now: number): readonly Planned[] {
-    const space = this.#scratch(now);
-    const followers = this.#followers;
-    const last = waiting.findLastIndex(this.#isPlanned);
-    const deadline = performance.now() + PLANNING_MS;
-    const planned: Planned[] = [];
-    let [count, sizeBytes] = [0, 0];
-    for (const [index, item] of waiting.entries()) {
-      const isPlan = typeof item.operations === "function";
-      if (!isPlan && index > last) {
-        planned.push(item as Planned);
-        continue;
-      }
-      const first = planned.length;
-      // A plan that failed may have left changes in `space` that will never be made.
-      const isSpoilt = !this.#run(item, space, now, planned) || followers?.follow(space, now, planned) === false;
-      // Plans may write much more than was assumed, and the log refuses entries that are too large.
-      for (const { operations } of planned.slice(first)) {
-        count += operations.length;
-        for (const operation of operations) sizeBytes += operationSize(operation);
-      }
-      const isFull = sizeBytes >= MAX_ENTRY_BYTES || count >= this.#maxOperations;
-      if (!isSpoilt && !isFull && (!isPlan || performance.now() < deadline)) continue;
-      this.#putBack(waiting.slice(index + 1));
-      break;
+  /** Whether the operations are known to be cheap together. Nobody knows that of a plan. */
+  #isCheap(waiting: readonly Waiting[]): boolean {
+    const estimate = new Estimate(this.#store.reader(), this.#limits.maxBytes * ENTRY_SHARE);
+    for (const { operations } of waiting) {
+      if (typeof operations === "function") return false;
+      for (const operation of operations) if (!estimate.add(operation)) return false;
     }
-    return planned;
+    return true;
   }
 
-  #scratch(now: number): Keyspace {
-    const space = this.#store.scratch(now);
-    const followers = this.#followers;
-    if (followers) space.onChange = (key, stored) => followers.touched(key, stored === undefined);
-    return space;
+  #plan(waiting: readonly Waiting[], last: number, now: number): readonly Planned[] {
+    const planning = { trial: this.#trial(now), followers: this.#followers, now, maxOperations: this.#maxOperations };
+    const { round, rest } = planRound(waiting, last, planning);
+    if (rest.length > 0) this.#putBack(rest);
+    return round;
   }
 
-  /** Makes the changes to `space` and adds the proposal to the round. Returns false if the plan failed. */
-  #run({ operations, proposal }: Waiting, space: Keyspace, now: number, planned: Planned[]): boolean {
-    if (typeof operations !== "function") {
-      const wanted = proposal.isCalledOff?.() ? [] : operations;
-      for (const operation of wanted) runOperation(space, operation as DecodedOperation, this.#query);
-      planned.push({ operations: wanted, proposal });
-      return true;
-    }
-    try {
-      planned.push({ operations: operations(space, now), proposal });
-      return true;
-    } catch (error) {
-      proposal.failed(error);
-      return false;
-    }
+  #trial(now: number): Trial {
+    const trial = new Trial(this.#store, this.#query, this.#limits, now);
+    const followers = this.#followers;
+    if (followers) trial.space.onChange = (key, stored) => followers.touched(key, stored === undefined);
+    return trial;
   }
 
   #putBack(waiting: readonly Waiting[]): void {

@@ -4,6 +4,7 @@ import { createServer, type Server, type Socket } from "node:net";
 import { LeaseLogError } from "@coracle/lease-log";
 import { ReplyError } from "../reply.ts";
 import { DEFAULT_REQUEST_LIMITS, type RequestLimits } from "../resp/limits.ts";
+import type { WorkLimits } from "../store/meter.ts";
 import { OPERATIONS } from "../store/operations.ts";
 import { Users } from "./acl/users.ts";
 import { Activity } from "./activity/activity.ts";
@@ -21,9 +22,11 @@ import { defaultIntakeBytes, Intake } from "./intake.ts";
 import { Lookups } from "./lookups.ts";
 import { Monitors } from "./monitors.ts";
 import { Notes } from "./notes.ts";
+import { Outflow } from "./outflow.ts";
 import { type Passwords, passwordsIn } from "./passwords.ts";
 import { Pause } from "./pause.ts";
 import { Proposer } from "./proposer.ts";
+import { LongReads } from "./reads/long-reads.ts";
 import { ScriptCache } from "./scripts/cache.ts";
 import { Libraries } from "./scripts/libraries.ts";
 import { LongScript } from "./scripts/long-script.ts";
@@ -33,6 +36,7 @@ import { Tracking } from "./tracking.ts";
 import { Tuning } from "./tuning.ts";
 import { Waiters } from "./waiters.ts";
 import { Watchers } from "./watchers.ts";
+import { workLimitsOf } from "./work-limits.ts";
 
 export interface ServerOptions {
   readonly backend: Backend;
@@ -46,6 +50,8 @@ export interface ServerOptions {
   /** Clients that are silent for this long are disconnected. Default: 0, which never disconnects them. */
   readonly idleTimeoutMs?: number;
   readonly limits?: RequestLimits;
+  /** What one command may cost. Default: it follows from the memory that the process may use. */
+  readonly workLimits?: WorkLimits;
   readonly password?: string | undefined;
   /** Returns the passwords that are valid now. Replaces `password`. */
   readonly passwords?: Passwords | undefined;
@@ -109,7 +115,7 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
     retireClients,
     stop: (drainMs = DEFAULT_DRAIN_MS) => {
       context.growth.stop();
-      stopped ??= stop(server, connections, retireClients, drainMs);
+      stopped ??= stop(server, connections, retireClients, drainMs).then(() => context.longReads.stop());
       return stopped;
     },
   };
@@ -117,7 +123,8 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
 
 function contextOf(options: ServerOptions, connections: ReadonlyMap<Session, Connection>): ServerContext {
   const { backend, logger } = options;
-  const query = queriesWith(options.cursors);
+  const { workLimits = workLimitsOf() } = options;
+  const query = queriesWith(options.cursors, workLimits);
   const passwords = options.passwords ?? (() => passwordsIn(options.password ?? ""));
   const tuning = new Tuning();
   const tracking = new Tracking(tuning);
@@ -126,13 +133,14 @@ function contextOf(options: ServerOptions, connections: ReadonlyMap<Session, Con
   const events = new KeyEvents(channels);
   const waiters = new Waiters();
   const watchers = new Watchers();
-  const proposer = new Proposer(backend.log, backend.store, query, {
+  const proposer = new Proposer(backend.log, backend.store, query, workLimits, {
     concerns: (operations) => waiters.concerns(operations),
     touched: (key, isGone) => {
       if (key) watchers.changed(key);
       waiters.touched(key, isGone);
     },
     follow: (space, now, round) => waiters.follow(space, now, round),
+    followLater: () => waiters.followLater(),
   });
   backend.store.onChange = (key, stored, doing, isNew) => {
     const isReaped = doing?.code === OPERATIONS.reap.code;
@@ -154,6 +162,11 @@ function contextOf(options: ServerOptions, connections: ReadonlyMap<Session, Con
     proposer,
     flusher: new Flusher(),
     intake: new Intake(options.maxIntakeBytes ?? defaultIntakeBytes()),
+    outflow: new Outflow(workLimits.maxBytes / 2, () =>
+      logger.warn("unread replies took too much memory: disconnected the client that was behind longest"),
+    ),
+    workLimits,
+    longReads: new LongReads(backend.store, options.cursors, workLimits),
     cursors: options.cursors,
     scripts: new ScriptCache(),
     channels,
@@ -212,6 +225,7 @@ function accept(
   socket.on("close", () => {
     clearTimeout(deadline);
     context.intake.forget(connection);
+    context.outflow.forget(connection);
     connections.delete(session);
     context.channels.forget(session);
     context.monitors.remove(session);

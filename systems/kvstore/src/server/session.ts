@@ -1,13 +1,14 @@
 /** A client's session: its settings and transaction. Executes the client's commands in order. */
 import { KvStoreError } from "../errors.ts";
-import { QUEUED, type Reply, ReplyError, replyBytes } from "../reply.ts";
+import { QUEUED, type Reply, ReplyError } from "../reply.ts";
 import type { RespVersion } from "../resp/encode.ts";
 import type { Operation } from "../store/entry.ts";
-import { admitRead, canReadNow, failureReply, refuseForOlder, refuseWrite } from "./access.ts";
+import { failureReply, refuseForOlder, refuseWrite } from "./access.ts";
 import type { Call } from "./calls.ts";
 import { ClientState } from "./client-state.ts";
-import { answerRead, type ReadCommand, type WriteCommand } from "./command.ts";
+import { answerInPlace, type ReadCommand, type WriteCommand } from "./command.ts";
 import type { ServerContext } from "./context.ts";
+import { answerReads, replyOf } from "./reads/reads.ts";
 import { Transaction } from "./transaction.ts";
 
 export class Session {
@@ -50,9 +51,9 @@ export class Session {
     this.isAuthenticated = server.passwords().length === 0;
   }
 
-  /** Sends a message that the client has not asked for. */
-  push(reply: Reply): void {
-    this.server.connectionOf(this)?.push(reply);
+  /** Sends a message that the client has not asked for. `sharers` is how many clients get the same one. */
+  push(reply: Reply, sharers?: number): void {
+    this.server.connectionOf(this)?.push(reply, sharers);
   }
 
   get isClosed(): boolean {
@@ -67,7 +68,7 @@ export class Session {
   /**
    * Executes consecutive calls of one kind, which may include replies that are already known. `answer` is called
    * exactly once, with the replies in order. It is called before this returns, unless something has to be waited for.
-   * If the replies to reads grow large, only the first ones are returned, and the rest must be executed again.
+   * If the calls cost much, only the first ones are returned, and the rest must be executed again.
    */
   execute(kind: Call["kind"], calls: readonly Call[], answer: Done): void {
     const { pause, activity, tracking, monitors } = this.server;
@@ -83,19 +84,14 @@ export class Session {
     this.server.stats.commands += calls.length;
     const told = monitors.isOn ? monitors.watch(this, kind, calls, answer) : answer;
     const done = tracking.before(this, calls, activity.timed(this, kind, calls, told));
+    const failed = (error: unknown): void => done(this.#unexpected(calls, error));
     try {
       if (kind === "write") this.#write(calls, done);
-      else if (kind === "read" && canReadNow(this.server.backend)) done(this.#readAll(calls));
-      else this.#executeSlowly(kind, calls).then(done, (error: unknown) => done(this.#unexpected(calls, error)));
+      else if (kind === "read") answerReads(this, calls, done, failed);
+      else Promise.all(calls.map((call) => this.#answer(call))).then(done, failed);
     } catch (error) {
-      done(this.#unexpected(calls, error));
+      failed(error);
     }
-  }
-
-  async #executeSlowly(kind: Call["kind"], calls: readonly Call[]): Promise<readonly Reply[]> {
-    if (kind !== "read") return Promise.all(calls.map((call) => this.#answer(call)));
-    const refusal = await admitRead(this);
-    return refusal ? calls.map((call) => (call.kind === "reply" ? call.reply : refusal)) : this.#readAll(calls);
   }
 
   #unexpected(calls: readonly Call[], error: unknown): readonly Reply[] {
@@ -118,24 +114,9 @@ export class Session {
     return QUEUED;
   }
 
-  #readAll(calls: readonly Call[]): readonly Reply[] {
-    const { cursors, lookups, tracking } = this.server;
-    const space = lookups.reader();
-    const replies: Reply[] = [];
-    let size = 0;
-    for (const call of calls) {
-      const reply = call.kind === "read" ? answerRead(call.command, space, call.args, cursors) : replyOf(call);
-      replies.push(reply);
-      size += replyBytes(reply);
-      if (size > PART_BYTES) break;
-    }
-    if (this.client.tracking) tracking.readAll(this, calls.slice(0, replies.length));
-    return replies;
-  }
-
   runRead(command: ReadCommand, args: readonly Buffer[]): Reply {
     if (this.client.tracking) this.server.tracking.read(this, command, args);
-    return answerRead(command, this.server.lookups.reader(), args, this.server.cursors);
+    return answerInPlace(command, this.server.lookups.reader(), args, this.server);
   }
 
   #write(calls: readonly Call[], done: Done): void {
@@ -154,9 +135,16 @@ export class Session {
     }
     this.server.proposer.propose(operations, {
       author: this,
-      acknowledged: (replies, first) => {
+      isDivisible: true,
+      acknowledged: (replies, first, count) => {
+        const answers: Reply[] = [];
         let next = first;
-        done(calls.map((call, i) => (known[i] === undefined ? answerOf(call, replies[next++] ?? null) : known[i])));
+        for (let i = 0; i < calls.length; i++) {
+          const answer = known[i];
+          if (answer === undefined && next === first + count) break;
+          answers.push(answer === undefined ? answerOf(calls[i] as Call, replies[next++] ?? null) : answer);
+        }
+        done(answers);
       },
       failed: (error) => {
         const reply = failureReply(this.server.backend, error);
@@ -200,12 +188,7 @@ export class Session {
   }
 }
 
-/** Once the replies to a row of reads reach this size, the remaining reads wait. */
-const PART_BYTES = 1024 * 1024;
-
 type Done = (replies: readonly Reply[]) => void;
-
-const replyOf = (call: Call): Reply => (call.kind === "reply" ? call.reply : new ReplyError("ERR mixed calls"));
 
 const isOperation = (planned: Operation | Reply): planned is Operation =>
   typeof planned === "object" && planned !== null && "code" in planned;

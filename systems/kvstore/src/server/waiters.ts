@@ -9,7 +9,7 @@ import type { Keyspace } from "../store/keyspace.ts";
 import { OPERATIONS } from "../store/operations.ts";
 import type { Moment, Outcome } from "./command.ts";
 import { proposalOf, runPlanned } from "./planned.ts";
-import type { Followers, Planned } from "./proposer.ts";
+import type { Followers, Planned } from "./proposal.ts";
 import type { Session } from "./session.ts";
 
 export interface WaitingCall {
@@ -140,6 +140,11 @@ export class Waiters implements Followers {
       }
     }
     return true;
+  }
+
+  followLater(): void {
+    for (const id of this.#touched) this.#lookAt(id);
+    this.#touched.clear();
   }
 
   /**

@@ -3,11 +3,15 @@ import { type Reply, SYNTAX_ERROR } from "../reply.ts";
 import { type Args, at, keyword, refusal } from "./collections/arguments.ts";
 import type { Edit } from "./collections/edits.ts";
 import type { Keyspace, ReadableKeyspace } from "./keyspace.ts";
+import { spend } from "./meter.ts";
 import { parseInteger } from "./numbers.ts";
 import { expiryIn, storedValue, valueIn } from "./value.ts";
 
 /** The size limit of a string, in bits. */
 const MAX_BITS = 64n * 1024n * 1024n * 8n;
+/** The work for the meter: bytes that BITOP joins in one step, and steps for one field of BITFIELD. */
+const JOINED_PER_STEP = 256;
+const FIELD_STEPS = 4;
 const NOTHING = Buffer.alloc(0);
 
 const stringAt = (space: ReadableKeyspace, key: Buffer): Buffer => {
@@ -28,7 +32,8 @@ const combine: Edit = (space, [word, target, ...keys]) => {
   if (!join && name !== "NOT") throw refusal(SYNTAX_ERROR);
   if (!join && keys.length !== 1) throw refusal("BITOP NOT must be called with a single source key.");
   const [first = NOTHING, ...others] = keys.map((key) => stringAt(space, key));
-  const result = Buffer.alloc(Math.max(first.length, ...others.map(({ length }) => length)));
+  const result = Buffer.alloc(others.reduce((longest, { length }) => Math.max(longest, length), first.length));
+  spend((result.length * keys.length) / JOINED_PER_STEP);
   result.set(first);
   if (!join) for (let i = 0; i < result.length; i++) result[i] = ~(result[i] as number);
   else
@@ -129,7 +134,8 @@ function changeFields(space: Keyspace, [key, ...words]: Args): Reply {
   const old = space.get(key as Buffer);
   const before = old ? valueIn(old) : NOTHING;
   const ends = fields.map(({ name, offset, bits }) => (name === "GET" ? 0 : (offset + bits + 7) >> 3));
-  const value = Buffer.alloc(Math.max(before.length, ...ends));
+  const value = Buffer.alloc(ends.reduce((last, end) => Math.max(last, end), before.length));
+  spend(FIELD_STEPS * fields.length);
   value.set(before);
   const replies = fields.map((field): Reply => {
     const current = read(value, field);

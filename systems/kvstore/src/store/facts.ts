@@ -3,6 +3,7 @@
  * live, and whether a snapshot is being copied in.
  */
 import type { Position } from "@coracle/lease-log";
+import type { Progress } from "./applier.ts";
 import { corrupt } from "./datafile.ts";
 import type { ReplacementState } from "./replacement.ts";
 import type { Place, ReadableTable, Tree } from "./tree.ts";
@@ -12,16 +13,18 @@ type Facts = Tree["facts"];
 const APPLIED = Buffer.from("applied");
 const TIME = Buffer.from("time");
 const RESTORING = Buffer.from("restoring");
+const PROGRESS = Buffer.from("progress");
 const REPLACEMENT = Buffer.from("replacement");
 
 /**
  * The format of the rows, with one number for each place that may be live. It is stored with the position, so all data
  * has it. Programs that only know the first place refuse data whose second place is live. Programs that only know
- * strings refuse data with collections.
+ * strings refuse data with collections. Programs that only know whole entries refuse data with a part of one.
  */
 const FORMATS = [2, 3] as const;
 const COLLECTION_FORMATS = [4, 5] as const;
-const KNOWN: readonly number[] = [...FORMATS, ...COLLECTION_FORMATS];
+const PARTIAL_FORMATS = [6, 7] as const;
+const KNOWN: readonly number[] = [...FORMATS, ...COLLECTION_FORMATS, ...PARTIAL_FORMATS];
 const POSITION_BYTES = 13;
 
 /** Throws `damaged` when the data was written in another format. */
@@ -38,12 +41,27 @@ export const readHasCollections = (facts: ReadableTable): boolean => formatIn(fa
 
 const formatIn = (facts: ReadableTable): number => facts.getBinary(APPLIED)?.[12] ?? FORMATS[0];
 
-export function writePosition(facts: Facts, { epoch, index }: Position, live: Place, hasCollections: boolean): void {
+/** `progress` is given if the data has a part of the entry after the position too. */
+export function writePosition(
+  facts: Facts,
+  { epoch, index }: Position,
+  live: Place,
+  hasCollections: boolean,
+  progress?: Progress,
+): void {
   const bytes = Buffer.allocUnsafe(POSITION_BYTES);
   bytes.writeUIntBE(epoch, 0, 6);
   bytes.writeUIntBE(index, 6, 6);
-  bytes[12] = (hasCollections ? COLLECTION_FORMATS : FORMATS)[live];
+  bytes[12] = (progress ? PARTIAL_FORMATS : hasCollections ? COLLECTION_FORMATS : FORMATS)[live];
   facts.putSync(APPLIED, bytes);
+  if (progress) facts.putSync(PROGRESS, Buffer.from(JSON.stringify(progress)));
+  else facts.removeSync(PROGRESS);
+}
+
+/** Undefined if the data is the state after a whole entry. */
+export function readProgress(facts: ReadableTable): Progress | undefined {
+  const bytes = facts.getBinary(PROGRESS);
+  return bytes && (JSON.parse(bytes.toString()) as Progress);
 }
 
 export function readReplacement(facts: ReadableTable): ReplacementState {

@@ -1,5 +1,6 @@
 /** The data as operations and read commands see it at one moment: ordered keys and their stored values. */
 
+import type { Reply } from "../reply.ts";
 import type { Span } from "./bytes.ts";
 import type { DecodedOperation } from "./entry.ts";
 
@@ -68,7 +69,19 @@ export interface ReadableKeyspace {
   readonly parts: ReadableParts;
 }
 
+/** Runs the operations on a keyspace. It sees those inside a transaction one by one, and not the transaction itself. */
+export interface Runner {
+  /** `perform` does what the operation says. */
+  run(operation: DecodedOperation, perform: (operation: DecodedOperation) => Reply): Reply;
+  /**
+   * An operation calls this between its steps, as long as running it again from its start would still have the same
+   * result. What it has changed so far may then be written to the disk. No walk may be under way.
+   */
+  checkpoint?(): void;
+}
+
 export interface Keyspace extends ReadableKeyspace {
+  readonly runner: Runner | undefined;
   doing: Doing | undefined;
   readonly parts: Parts;
   /** `before` is the key's present value, if known, which saves reading it again. */

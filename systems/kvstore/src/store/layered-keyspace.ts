@@ -5,8 +5,9 @@
 import { KvStoreError } from "../errors.ts";
 import { spreadIdIn } from "./collections/head.ts";
 import { dispose, hasDisposed, reapDisposed } from "./collections/spread.ts";
-import { type Doing, type Keyspace, MAX_KEY_BYTES, type RangeQuery, type Row } from "./keyspace.ts";
-import type { LayeredRows } from "./layered-rows.ts";
+import { type Doing, type Keyspace, MAX_KEY_BYTES, type RangeQuery, type Row, type Runner } from "./keyspace.ts";
+import { heldBy, type LayeredRows, ROW_STEPS } from "./layered-rows.ts";
+import { held, spend } from "./meter.ts";
 import { isCollection, isExpired, MAX_TIME_MS } from "./value.ts";
 
 /**
@@ -23,6 +24,7 @@ export type ChangeListener = (
 export class LayeredKeyspace implements Keyspace {
   now = 0;
   doing: Doing | undefined;
+  runner: Runner | undefined;
   /** Called for each key that changes, as it happens. */
   onChange: ChangeListener | undefined;
   /** Whether to tell `onChange` which keys are new. This costs a lookup for each change. */
@@ -48,17 +50,30 @@ export class LayeredKeyspace implements Keyspace {
     return this.#rows.layer.expiring;
   }
 
+  /** The memory that the changes of the newest layer take. */
+  get changedBytes(): number {
+    return this.#rows.layer.overlay.sizeBytes + this.parts.layer.overlay.sizeBytes;
+  }
+
   get(key: Uint8Array): Buffer | undefined {
     if (key.length > MAX_KEY_BYTES) return undefined;
     const stored = this.#rows.get(key);
-    return stored && !isExpired(stored, this.now) ? stored : undefined;
+    if (!this.#isVisible(stored)) return undefined;
+    held(stored.length);
+    return stored;
+  }
+
+  #isVisible(stored: Buffer | undefined): stored is Buffer {
+    return stored !== undefined && !isExpired(stored, this.now);
   }
 
   *range({ limit, ...span }: RangeQuery): Generator<Row> {
     let left = limit ?? Number.POSITIVE_INFINITY;
     if (left <= 0) return;
-    for (const row of this.#rows.range(span)) {
+    for (const row of this.#rows.layer.rows(span)) {
+      spend(ROW_STEPS, row.stored.length);
       if (isExpired(row.stored, this.now)) continue;
+      held(heldBy(row));
       yield row;
       if (--left <= 0) return;
     }
@@ -70,9 +85,10 @@ export class LayeredKeyspace implements Keyspace {
   }
 
   remove(key: Uint8Array): boolean {
-    const wasThere = this.get(key) !== undefined;
-    if (key.length <= MAX_KEY_BYTES) this.#replace(key, undefined);
-    return wasThere;
+    if (key.length > MAX_KEY_BYTES) return false;
+    const before = this.#rows.get(key);
+    this.#replace(key, undefined, before);
+    return this.#isVisible(before);
   }
 
   move(from: Uint8Array, to: Uint8Array): void {
@@ -163,16 +179,17 @@ export class LayeredKeyspace implements Keyspace {
    * parts, the old value need not be read.
    */
   #replace(key: Uint8Array, stored: Buffer | undefined, before?: Buffer): void {
+    const isOldNeeded = !this.parts.isUnused || (stored ? this.tellsNew : this.onChange !== undefined);
+    const old = before ?? (isOldNeeded ? this.#rows.get(key) : undefined);
     if (!this.parts.isUnused) {
-      const old = before ?? this.#rows.get(key);
       const id = old && spreadIdIn(old);
       if (id !== undefined && !(stored && spreadIdIn(stored) === id)) {
         dispose(this.parts, id);
         this.#mayHaveDisposed = true;
       }
     }
-    const isRemoval = this.onChange !== undefined && !stored && this.get(key) !== undefined;
-    const isNew = this.tellsNew && stored !== undefined && this.get(key) === undefined;
+    const isRemoval = !stored && this.#isVisible(old);
+    const isNew = this.tellsNew && stored !== undefined && !this.#isVisible(old);
     if (stored && isCollection(stored)) this.hasCollections = true;
     if (stored) this.#rows.put(key, stored);
     else this.#rows.remove(key);

@@ -3,6 +3,7 @@ import { type Span, spanOf } from "./bytes.ts";
 import { hashOf } from "./key-hash.ts";
 import type { Parts, RangeQuery, Row } from "./keyspace.ts";
 import { Layer } from "./layer.ts";
+import { hold, OBJECT_BYTES, spend } from "./meter.ts";
 import { Overlay } from "./overlay.ts";
 import type { TreeKeyspace } from "./tree-keyspace.ts";
 
@@ -11,6 +12,11 @@ type Beneath = Pick<TreeKeyspace, "forgetAll" | "size">;
 /** The tag that precedes the string in a part's row. */
 const TAG_BYTES = 1;
 const NOTHING = Buffer.alloc(0);
+
+/** What a walk spends on each row. */
+export const ROW_STEPS = 3;
+
+export const heldBy = ({ key, stored }: Row): number => OBJECT_BYTES + key.length + stored.length;
 
 export class LayeredRows implements Parts {
   #layer: Layer;
@@ -33,13 +39,17 @@ export class LayeredRows implements Parts {
   }
 
   get(key: Uint8Array): Buffer | undefined {
-    return this.#layer.get(key);
+    const stored = this.#layer.get(key);
+    spend(1, stored?.length);
+    return stored;
   }
 
   *range({ limit = Number.POSITIVE_INFINITY, ...span }: RangeQuery): Generator<Row> {
     let left = limit;
     if (left <= 0) return;
     for (const row of this.#layer.rows(span)) {
+      spend(ROW_STEPS, row.stored.length);
+      hold(heldBy(row));
       yield row;
       if (--left <= 0) return;
     }
@@ -51,7 +61,10 @@ export class LayeredRows implements Parts {
   }
 
   value(key: Uint8Array): Buffer | undefined {
-    return this.#layer.get(key, hashOf(key), TAG_BYTES);
+    const value = this.#layer.get(key, hashOf(key), TAG_BYTES);
+    spend(1, value?.length);
+    if (value) hold(value.length);
+    return value;
   }
 
   roomFor(key: Uint8Array, length: number): Buffer {
@@ -60,7 +73,9 @@ export class LayeredRows implements Parts {
   }
 
   find(key: Uint8Array): Span | undefined {
-    return this.#layer.find(key, hashOf(key), TAG_BYTES);
+    const span = this.#layer.find(key, hashOf(key), TAG_BYTES);
+    spend(0.25, span && span.end - span.start);
+    return span;
   }
 
   own(key: Uint8Array): Span | undefined {

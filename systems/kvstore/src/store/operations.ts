@@ -19,6 +19,7 @@ import { EDITS } from "./collections/edits.ts";
 import { digestOf } from "./digest.ts";
 import { type DecodedOperation, decodeOperation, encodeOperation, type Operation } from "./entry.ts";
 import type { Keyspace, ReadableKeyspace } from "./keyspace.ts";
+import { briefly } from "./meter.ts";
 import { addFloats, parseInteger } from "./numbers.ts";
 import { expiryIn, isCollection, storedValue, valueIn, withExpiry } from "./value.ts";
 
@@ -65,7 +66,7 @@ function putIf(space: Keyspace, args: Args): Reply {
 
 /** Stores all of the keys or none: answers 1 if none of them existed before. */
 function putAllIfAbsent(space: Keyspace, args: Args): Reply {
-  for (let i = 0; i < args.length; i += 2) if (space.get(arg(args, i))) return 0;
+  for (let i = 0; i < args.length; i += 2) if (briefly(() => space.get(arg(args, i)) !== undefined)) return 0;
   put(space, args);
   return 1;
 }
@@ -213,10 +214,16 @@ function transaction(space: Keyspace, args: Args, query: Query): Reply {
   const [guards, ...operations] = args.map(decodeOperation);
   for (let i = 0; i + 1 < (guards?.args.length ?? 0); i += 2) {
     const [key, digest] = [arg(guards?.args ?? [], i), arg(guards?.args ?? [], i + 1)];
-    if (!digestOf(space.get(key)).equals(digest)) return null;
+    if (!briefly(() => digestOf(space.get(key))).equals(digest)) return null;
   }
   return runAll(space, operations, query);
 }
+
+/** The transaction without its guards. */
+export const unguarded = ({ code, args }: DecodedOperation): DecodedOperation => ({
+  code,
+  args: [encodeOperation({ code: 0, args: [] }), ...args.slice(1)],
+});
 
 /**
  * Runs all writes. Queries are answered only until the answers together are too large. The limit is the same on every
@@ -292,6 +299,11 @@ export const transactionOf = (
  * operation, its data would silently differ from that of members that know it.
  */
 export function runOperation(space: Keyspace, operation: DecodedOperation, query: Query): Reply {
+  if (!space.runner || operation.code === OPERATIONS.transaction.code) return perform(space, operation, query);
+  return space.runner.run(operation, (same) => perform(space, same, query));
+}
+
+function perform(space: Keyspace, operation: DecodedOperation, query: Query): Reply {
   const { code, args } = operation;
   space.doing = operation;
   const run = BY_CODE.get(code);

@@ -6,6 +6,7 @@ import { Due } from "./due.ts";
 import { hashOf } from "./key-hash.ts";
 import type { RangeQuery } from "./keyspace.ts";
 import type { Expiring, Presence } from "./layer.ts";
+import { hold, OBJECT_BYTES, spend } from "./meter.ts";
 import { type RowCopy, RowLog, type SetRow } from "./row-log.ts";
 import { SortedIds } from "./sorted-ids.ts";
 import { expiryIn } from "./value.ts";
@@ -95,6 +96,7 @@ export class Overlay {
   }
 
   set(key: Uint8Array, stored: Uint8Array | undefined, hash = hashOf(key)): void {
+    chargeChange(key.length + (stored?.length ?? 0));
     const expiredAt = this.#expiring > 0 ? expiryOf(this.#storedOf(key, hash)) : undefined;
     if (expiredAt !== undefined) this.#expiring--;
     const { count } = this.#rows;
@@ -112,6 +114,7 @@ export class Overlay {
    * value must be such a string too.
    */
   room(key: Uint8Array, length: number, hash: number): Buffer {
+    chargeChange(key.length + length);
     const { count } = this.#rows;
     const room = this.#rows.room(key, length, hash);
     this.#noteNew(key, count);
@@ -120,6 +123,7 @@ export class Overlay {
 
   /** Like `room`, for a string that `splice` will change often. */
   elastic(key: Uint8Array, length: number, hash: number): Buffer {
+    chargeChange(key.length + length);
     const { count } = this.#rows;
     const room = this.#rows.elastic(key, length, hash);
     this.#noteNew(key, count);
@@ -193,6 +197,12 @@ export class Overlay {
     this.#unsorted = [];
     return this.#sorted;
   }
+}
+
+/** A change is in memory twice: here, and in the copy for the thread that writes to the tree. */
+function chargeChange(bytes: number): void {
+  spend(1, bytes);
+  hold(OBJECT_BYTES + 2 * bytes);
 }
 
 const expiryOf = (stored: Uint8Array | undefined): number | undefined => stored && expiryIn(stored as Buffer);

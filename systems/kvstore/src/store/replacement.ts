@@ -78,6 +78,8 @@ export const REPLACEMENT_OPERATIONS = {
 
 const BY_CODE = new Map<number, Run>(Object.values(REPLACEMENT_OPERATIONS).map(({ code, run }) => [code, run]));
 
+export const isReplacementOperation = ({ code }: Operation): boolean => BY_CODE.has(code);
+
 export const replacementOperation = (
   name: keyof typeof REPLACEMENT_OPERATIONS,
   id: string,

@@ -3,12 +3,13 @@ import { mkdir } from "node:fs/promises";
 import type { Entry, Position, StateMachine } from "@coracle/lease-log";
 import { lockFolder, WalError } from "@coracle/wal";
 import { KvStoreError } from "../errors.ts";
-import { type Reply, ReplyError } from "../reply.ts";
+import { type Reply, ReplyError, replyBytes } from "../reply.ts";
+import { Applier, type Progress } from "./applier.ts";
 import { checkDataFile, markBoot } from "./datafile.ts";
 import type { DiskGuard, DiskUse } from "./disk-guard.ts";
 import { watchStart } from "./early-ends.ts";
-import { decodeEntry } from "./entry.ts";
-import { readHasCollections, readPosition, readReplacement, readTime } from "./facts.ts";
+import { type DecodedOperation, decodeEntry } from "./entry.ts";
+import { markRestoring, readHasCollections, readPosition, readProgress, readReplacement, readTime } from "./facts.ts";
 import type { Keyspace, ReadableKeyspace } from "./keyspace.ts";
 import { Layer } from "./layer.ts";
 import { type ChangeListener, LayeredKeyspace } from "./layered-keyspace.ts";
@@ -18,38 +19,50 @@ import { Overlay } from "./overlay.ts";
 import type { FileUse } from "./pages.ts";
 import { otherPlace, Replacement, type Staged } from "./replacement.ts";
 import { finishCutOffRestore, restoreTree } from "./restore.ts";
-import { encodeSnapshot, type SnapshotContent } from "./snapshot.ts";
 import { openTree, type Place, partsOf, type Slots, type Tree } from "./tree.ts";
+import { copyOf } from "./tree-copy.ts";
 import { renew, type Spaces, spacesOf, type TreeKeyspace } from "./tree-keyspace.ts";
 import { TreeWriter } from "./tree-writer.ts";
-import { type Layers, WriteBehind } from "./write-behind.ts";
+import { type Layers, type State, WriteBehind } from "./write-behind.ts";
 
 const ORIGIN: Position = { epoch: 0, index: 0 };
 
 /** How long an applied change may stay in memory before it is written to the tree. */
 const WRITE_DELAY_MS = 500;
 
+/** More than write-behind.ts lets gather between entries, so that only a large entry is written in parts. */
+const SPILL_BYTES = 96 * 1024 * 1024;
+
+/** How much of the answers to earlier entries one call of `apply` keeps. */
+const KEPT_REPLY_BYTES = 32 * 1024 * 1024;
+/** The answers to an entry that removes expired keys are smaller, and displace none. */
+const SMALL_REPLY_BYTES = 1024;
+
 /** The data, for trying changes on it. */
-export type Scratch = Keyspace & Pick<LayeredKeyspace, "onChange">;
+export type Scratch = Omit<Keyspace, "runner"> & Pick<LayeredKeyspace, "onChange" | "runner" | "changedBytes">;
 
 /**
  * Applied entries are first held in memory. They are written to the tree soon after, or by `flush`. `applied()`
  * includes what is in memory. After a crash it is what the tree holds, and the log replays the rest.
  */
 export interface Store extends StateMachine {
-  /** Returns the answers to the operations of each entry, in order. */
+  /** The folder of the data. */
+  readonly dir: string;
+  /** Returns the answers to the operations of each entry, in order. Of several very large ones, only the last is kept. */
   apply(entries: readonly Entry[]): readonly (readonly Reply[])[];
   /** The data for reads. Valid until the next await. */
   reader(): ReadableKeyspace;
   /** The data for trying changes that are not kept. Valid until the next await. `now` is the time of the next entry. */
   scratch(now: number): Scratch;
+  /** The same for the new content of a replacement. */
+  stagedScratch(): Scratch;
   /** Called for each key that changes while entries are applied. */
   onChange: ChangeListener | undefined;
   /** Whether to tell `onChange` which keys are new. */
   tellsNew: boolean;
   /** While an entry is applied: the index of the operation under way. */
   readonly place: number;
-  /** Whether a snapshot is being copied in. Reads would see only half of it. */
+  /** Whether a snapshot is being copied in, or a crash has left a part of an entry. Reads would see only half of it. */
   readonly isRestoring: boolean;
   /** The time of the newest applied entry. Later entries never get an earlier time. */
   readonly timeMs: number;
@@ -87,6 +100,8 @@ export interface StoreOptions {
   readonly query?: Query;
   /** How long a change may stay in memory only; default 500 ms. */
   readonly writeDelayMs?: number;
+  /** With this many bytes of changes in memory, an entry is written in parts; default 96 MiB. */
+  readonly spillBytes?: number;
   /** What the disk allows. Default: no limits. */
   readonly disk?: Pick<DiskGuard, "maxChanges" | "maxChangeBytes" | "isWaiting">;
 }
@@ -127,7 +142,7 @@ export async function openStore(options: StoreOptions): Promise<Store> {
 }
 
 class TreeStore implements Store {
-  readonly #dir: string;
+  readonly dir: string;
   readonly #tree: Tree;
   readonly #spaces: Spaces;
   readonly #space: LayeredKeyspace;
@@ -140,8 +155,10 @@ class TreeStore implements Store {
   readonly #now: () => number;
   readonly #query: Query;
   readonly #disk: Pick<DiskGuard, "maxChanges" | "maxChangeBytes" | "isWaiting">;
+  readonly #applier: Applier;
   #applied: Position;
-  #place = 0;
+  /** How much of the entry after `#applied` the tree had when it was opened. */
+  #resumed: Progress | undefined;
   #timeMs: number;
   #isRestoring = false;
   #isClosed = false;
@@ -149,9 +166,16 @@ class TreeStore implements Store {
   constructor(
     tree: Tree,
     unlock: () => Promise<void>,
-    { dir, now = Date.now, query = NO_QUERIES, writeDelayMs = WRITE_DELAY_MS, disk = ROOMY }: StoreOptions,
+    {
+      dir,
+      now = Date.now,
+      query = NO_QUERIES,
+      writeDelayMs = WRITE_DELAY_MS,
+      spillBytes = SPILL_BYTES,
+      disk = ROOMY,
+    }: StoreOptions,
   ) {
-    this.#dir = dir;
+    this.dir = dir;
     this.#tree = tree;
     this.#query = query;
     this.#disk = disk;
@@ -174,10 +198,16 @@ class TreeStore implements Store {
     this.#behind = new WriteBehind(slots, this.#writer, state, pace);
     this.#applied = readPosition(tree.facts, dir);
     this.#timeMs = readTime(tree.facts);
+    this.#resumed = readProgress(tree.facts);
+    this.#applier = new Applier({
+      isFull: () => this.#space.changedBytes >= spillBytes,
+      spill: (progress) => this.#behind.spill({ ...this.#state, progress }),
+    });
+    this.#space.runner = this.#applier;
   }
 
   get isRestoring(): boolean {
-    return this.#isRestoring;
+    return this.#isRestoring || this.#resumed !== undefined;
   }
 
   get timeMs(): number {
@@ -215,6 +245,10 @@ class TreeStore implements Store {
     return scratch;
   }
 
+  stagedScratch(): Scratch {
+    return this.#next.scratch();
+  }
+
   get onChange(): ChangeListener | undefined {
     return this.#space.onChange;
   }
@@ -232,7 +266,7 @@ class TreeStore implements Store {
   }
 
   get place(): number {
-    return this.#place;
+    return this.#applier.place;
   }
 
   get problem(): KvStoreError | undefined {
@@ -260,38 +294,52 @@ class TreeStore implements Store {
   }
 
   apply(entries: readonly Entry[]): readonly (readonly Reply[])[] {
-    const last = entries.at(-1);
-    if (!last) return [];
+    if (entries.length === 0) return [];
     try {
       // After a failed restore, the disk may even have been too full to empty the tree.
       if (this.#applied === ORIGIN) finishCutOffRestore(this.#tree, this.#spaces);
-      const replies = entries.map((entry) => this.#applyEntry(entry));
-      this.#applied = { epoch: last.epoch, index: last.index };
-      this.#behind.advance({
-        position: this.#applied,
-        timeMs: this.#timeMs,
-        replacement: this.#replacement.state,
-        hasCollections: this.#space.hasCollections || this.#next.hasCollections,
-      });
-      return replies;
+      return entries.length === 1 ? entries.map(this.#applyEntry) : keepingLast(entries, this.#applyEntry);
     } catch (error) {
       this.#behind.abandon();
       throw error;
     }
   }
 
+  readonly #applyEntry = (entry: Entry): readonly Reply[] => {
+    if (this.#resumed && (this.#resumed.epoch !== entry.epoch || this.#resumed.index !== entry.index)) this.#giveUp();
+    const replies = this.#run(entry);
+    this.#resumed = undefined;
+    this.#applied = { epoch: entry.epoch, index: entry.index };
+    this.#behind.advance(this.#state);
+    return replies;
+  };
+
   /** Time never runs backwards from one entry to the next, even if the clocks of successive primaries differ. */
-  #applyEntry({ epoch, command }: Entry): readonly Reply[] {
-    this.#replacement.enter(epoch);
-    if (command.length === 0) return [];
-    const entry = decodedOrError(command);
-    if (entry instanceof ReplyError) return [entry];
-    this.#timeMs = Math.max(this.#timeMs, entry.timeMs);
+  #run(entry: Entry): readonly Reply[] {
+    this.#replacement.enter(entry.epoch);
+    if (entry.command.length === 0) return [];
+    const decoded = decodedOrError(entry.command);
+    if (decoded instanceof ReplyError) return [decoded];
+    this.#timeMs = Math.max(this.#timeMs, decoded.timeMs);
     this.#space.now = this.#timeMs;
-    return entry.operations.map((operation, place) => {
-      this.#place = place;
-      return this.#replacement.run(operation) ?? runOperation(this.#space, operation, this.#query);
-    });
+    return this.#applier.apply(entry, decoded.operations, this.#resumed, this.#runOperation);
+  }
+
+  readonly #runOperation = (operation: DecodedOperation): Reply =>
+    this.#replacement.run(operation) ?? runOperation(this.#space, operation, this.#query);
+
+  get #state(): Omit<State, "step"> {
+    const hasCollections = this.#space.hasCollections || this.#next.hasCollections;
+    return { position: this.#applied, timeMs: this.#timeMs, replacement: this.#replacement.state, hasCollections };
+  }
+
+  /** In async mode, a primary may die in an entry that no other member has. The part of it can't be undone. */
+  #giveUp(): never {
+    this.#tree.transact(() => markRestoring(this.#tree.facts));
+    throw new KvStoreError(
+      "failed",
+      "The data has a part of a write that was lost in a failover. Restart this member: it then copies the data again.",
+    );
   }
 
   snapshot(): ReturnType<StateMachine["snapshot"]> {
@@ -303,22 +351,13 @@ class TreeStore implements Store {
   }
 
   async #copy(isForMember: boolean): ReturnType<StateMachine["snapshot"]> {
-    await this.#behind.drain();
-    const frozen = this.#tree.freeze();
-    const at = readPosition(frozen.facts, this.#dir);
-    const replacement = readReplacement(frozen.facts);
-    const { live } = replacement;
-    const header = { ...at, timeMs: readTime(frozen.facts) };
-    const contentOf = (place: Place): SnapshotContent => ({
-      rows: frozen.rows(place),
-      parts: frozen.rows(partsOf(place)),
-    });
-    const isTold = isForMember && (replacement.staged !== undefined || replacement.replaced.length > 0);
-    const frames = isTold
-      ? encodeSnapshot({ ...header, replacement }, contentOf(live), replacement.staged && contentOf(otherPlace(live)))
-      : encodeSnapshot(header, contentOf(live));
+    if (this.#resumed)
+      throw new KvStoreError("failed", "The data is not complete until the log is replayed; try again.");
+    // A large entry may have been applied meanwhile.
+    do await this.#behind.drain();
+    while (readProgress(this.#tree.facts));
     const { sizeBytes, reusableBytes } = this.#spaces[0].use;
-    return { at, chunks: releasing(frames, frozen.release), sizeBytes: sizeBytes - reusableBytes };
+    return { ...copyOf(this.#tree, this.dir, isForMember), sizeBytes: sizeBytes - reusableBytes };
   }
 
   async restore(at: Position, chunks: AsyncIterable<Uint8Array>): Promise<void> {
@@ -326,7 +365,8 @@ class TreeStore implements Store {
     try {
       await this.#behind.discard();
       this.#applied = ORIGIN;
-      this.#timeMs = await restoreTree(this.#tree, this.#spaces, at, chunks, this.#dir);
+      this.#resumed = undefined;
+      this.#timeMs = await restoreTree(this.#tree, this.#spaces, at, chunks, this.dir);
       this.#applied = at;
     } finally {
       const state = readReplacement(this.#tree.facts);
@@ -377,23 +417,22 @@ function decodedOrError(command: Uint8Array): ReturnType<typeof decodeEntry> | R
   }
 }
 
-/** Lets other work run between frames. Calls `release` once, even if the reader stops before the first frame. */
-function releasing(frames: Iterator<Buffer>, release: () => void): AsyncIterable<Uint8Array> {
-  let isReleased = false;
-  const end = (): void => {
-    if (!isReleased) release();
-    isReleased = true;
-  };
-  const next = async (): Promise<IteratorResult<Uint8Array>> => {
-    await new Promise((resolve) => setImmediate(resolve));
-    if (isReleased) return { done: true, value: undefined };
-    const result = frames.next();
-    if (result.done) end();
-    return result;
-  };
-  const finish = async (): Promise<IteratorResult<Uint8Array>> => {
-    end();
-    return { done: true, value: undefined };
-  };
-  return { [Symbol.asyncIterator]: () => ({ next, return: finish }) };
+/**
+ * A member that catches up applies thousands of entries at once, and their answers may be as large as the data. Only the
+ * newest entry of clients can have anybody waiting, since the primary sends one at a time.
+ */
+function keepingLast(entries: readonly Entry[], apply: (entry: Entry) => readonly Reply[]): (readonly Reply[])[] {
+  const answers: (readonly Reply[])[] = [];
+  let [keptFrom, keptBytes] = [0, 0];
+  for (const entry of entries) {
+    const replies = apply(entry);
+    const sizeBytes = replyBytes(replies);
+    if (sizeBytes > SMALL_REPLY_BYTES && keptBytes + sizeBytes > KEPT_REPLY_BYTES) {
+      answers.fill([], keptFrom);
+      [keptFrom, keptBytes] = [answers.length, 0];
+    }
+    answers.push(replies);
+    keptBytes += sizeBytes;
+  }
+  return answers;
 }

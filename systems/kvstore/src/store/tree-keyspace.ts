@@ -3,6 +3,7 @@ import type { Span } from "./bytes.ts";
 import { hashOf } from "./key-hash.ts";
 import type { RangeQuery, Row } from "./keyspace.ts";
 import type { Beneath, Expiring, Presence } from "./layer.ts";
+import { spend } from "./meter.ts";
 import type { Overlay } from "./overlay.ts";
 import type { FileUse } from "./pages.ts";
 import { RowCache } from "./row-cache.ts";
@@ -10,6 +11,8 @@ import { type Content, rowsOf, type Slot, type Slots, type Tree } from "./tree.t
 import { expiryIn } from "./value.ts";
 
 const TIME_BYTES = 6;
+/** What a row costs more if it is not cached. */
+const READ_STEPS = 2;
 /** Enough for some 600,000 short rows. */
 const CACHE_BYTES = 32 * 1024 * 1024;
 
@@ -22,7 +25,10 @@ export class TreeKeyspace implements Beneath {
    * too.
    */
   readonly #cache = new RowCache(CACHE_BYTES);
-  readonly #read = (key: Uint8Array): Buffer | undefined => this.#content.get(key);
+  readonly #read = (key: Uint8Array): Buffer | undefined => {
+    spend(READ_STEPS);
+    return this.#content.get(key);
+  };
   /** How many rows the index of expiries has. While there are none, a write need not read the row that it replaces. */
   #expiring: number;
   /** How many rows the table has, as of the last `renew`. */

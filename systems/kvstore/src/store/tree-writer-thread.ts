@@ -53,9 +53,9 @@ function sweep({ sweeps }: Sweep): void {
   spaces[partsOf(sweeps)].sweep(SWEEP_ROWS);
 }
 
-function commit({ changes, position, timeMs, replacement, hasCollections }: Commit): void {
+function commit({ changes, position, timeMs, replacement, hasCollections, progress }: Commit): void {
   for (const [slot, space] of spaces.entries()) change(space, changes[slot] as SlotChanges);
-  writePosition(tree.facts, position, replacement.live, hasCollections);
+  writePosition(tree.facts, position, replacement.live, hasCollections, progress);
   writeTime(tree.facts, timeMs);
   writeReplacement(tree.facts, replacement);
 }

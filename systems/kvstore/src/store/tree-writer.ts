@@ -7,6 +7,7 @@ import { fileURLToPath } from "node:url";
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from "node:worker_threads";
 import type { Position } from "@coracle/lease-log";
 import { KvStoreError, type KvStoreErrorCode } from "../errors.ts";
+import type { Progress } from "./applier.ts";
 import type { ReplacementState } from "./replacement.ts";
 import type { RowCopy } from "./row-log.ts";
 import type { Place } from "./tree.ts";
@@ -33,6 +34,7 @@ export interface Commit {
   readonly timeMs: number;
   readonly replacement: ReplacementState;
   readonly hasCollections: boolean;
+  readonly progress?: Progress | undefined;
 }
 
 /** Removes some rows of the place that is not live. */

@@ -78,6 +78,8 @@ export interface Tree {
    * this thread writes.
    */
   renew(): void;
+  /** Gives up the view of `renew`, which keeps old pages from being reused. */
+  release(): void;
   /** A view that stays the same while writes go on. Release it soon: it keeps old pages from being reused. */
   freeze(): { readonly facts: ReadableTable; rows(slot: Slot): Iterable<Row>; release(): void };
   /**
@@ -143,6 +145,11 @@ export function openTree(dir: string): Tree {
       return view?.transaction;
     },
     renew,
+    release: () => {
+      view?.transaction.done();
+      view = undefined;
+      env.resetReadTxn();
+    },
     transact: (change) => {
       try {
         return facts.transactionSync(change, (NO_SYNC_FLUSH | ABORTABLE) as never);

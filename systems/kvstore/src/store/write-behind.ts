@@ -2,8 +2,8 @@
  * Writes applied changes from memory to the tree, in generations: a separate thread writes one generation while the
  * next one gathers. Writing a page costs the same for one change as for many. The more changes a generation holds, the
  * more of them share a page, which decides what a change to a random key costs. A generation's position, time and
- * changes go in one transaction, so the tree always holds the state at exactly one entry. After a crash the log replays
- * the rest, since every entry was durable before it was applied.
+ * changes go in one transaction, so the tree holds the state at exactly one entry, or says how far it has the next one
+ * (applier.ts). After a crash the log replays the rest, since every entry was durable before it was applied.
  *
  * Bounds:
  * - A generation is written `delayMs` after its first change, or as soon as it reaches `WRITE_COUNT` or `WRITE_BYTES`,
@@ -22,6 +22,7 @@
  */
 import type { Position } from "@coracle/lease-log";
 import type { KvStoreError } from "../errors.ts";
+import type { Progress } from "./applier.ts";
 import type { DiskGuard } from "./disk-guard.ts";
 import type { Layer } from "./layer.ts";
 import { Overlay } from "./overlay.ts";
@@ -40,11 +41,13 @@ const RETRY_MS = 250;
 /** The pause between two sweeps, which leaves most of the disk's time to others. */
 const SWEEP_MS = 50;
 
-interface State {
+export interface State {
   readonly position: Position;
   readonly timeMs: number;
   readonly replacement: ReplacementState;
   readonly hasCollections: boolean;
+  /** Given if the changes include a part of the entry after `position`. */
+  readonly progress?: Progress | undefined;
   /** The number of the `advance` call with this state. */
   readonly step: number;
 }
@@ -128,6 +131,16 @@ export class WriteBehind {
     this.#schedule();
   }
 
+  /** Writes all changes, and blocks until they are in the tree. Throws the disk's error. */
+  spill(state: Omit<State, "step">): void {
+    this.#top = { ...state, step: ++this.#step };
+    while (this.#writtenStep < this.#step) {
+      if (!this.#writer.isBusy) this.#begin();
+      this.#writer.finish();
+      if (this.#problem) throw this.#problem;
+    }
+  }
+
   /**
    * Resolves once everything applied before the call is in the tree. Rejects with `disk-full`, `damaged` or `failed`,
    * and then keeps the changes in memory.
@@ -184,12 +197,12 @@ export class WriteBehind {
     this.#cancel();
     if (!this.#middle || (this.#top && this.#slots.every(isNeedless))) this.#shift();
     if (!this.#middle) return;
-    const { position, timeMs, replacement, hasCollections } = this.#middle;
+    const { position, timeMs, replacement, hasCollections, progress } = this.#middle;
     const changes = this.#slots.map(({ middle: { overlay } }) => ({
       rows: overlay.copy(),
       clears: overlay.hidesBeneath,
     }));
-    this.#writer.write({ changes, position, timeMs, replacement, hasCollections }, (failure) =>
+    this.#writer.write({ changes, position, timeMs, replacement, hasCollections, progress }, (failure) =>
       this.#finished(failure),
     );
   }

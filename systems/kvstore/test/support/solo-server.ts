@@ -7,6 +7,7 @@ import type { Backend } from "../../src/server/backend.ts";
 import { queriesWith } from "../../src/server/commands/commands.ts";
 import { ScanCursors } from "../../src/server/cursors.ts";
 import { type KvServer, type ServerOptions, startServer } from "../../src/server/server.ts";
+import { workLimitsOf } from "../../src/server/work-limits.ts";
 import { openStore, type Store } from "../../src/store/store.ts";
 import { type SoloLog, soloLog } from "./solo-log.ts";
 
@@ -23,7 +24,7 @@ export async function startSolo(
 ): Promise<SoloServer> {
   const dir = await mkdtemp(join(tmpdir(), "kvstore-server-"));
   const cursors = new ScanCursors();
-  const store = await openStore({ dir, query: queriesWith(cursors) });
+  const store = await openStore({ dir, query: queriesWith(cursors, options.workLimits ?? workLimitsOf()) });
   const log = soloLog(store);
   const server = await startServer({
     backend: {

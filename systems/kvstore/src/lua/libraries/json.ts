@@ -72,8 +72,13 @@ function listLength(args: Arguments, table: LuaTable): number {
 }
 
 /** The text may contain any bytes. As in cjson, escaped characters are converted to UTF-8. */
+/** Parsing can't be stopped, and may take this much memory for each byte of a text that is not short. */
+const PARSED_BYTES = 16;
+const SHORT_TEXT = 64 * 1024;
+
 function decode(args: Arguments): Value {
   const text = args.text(1);
+  if (text.length > SHORT_TEXT) args.machine.expect(text.length * PARSED_BYTES);
   try {
     return fromJson(args, JSON.parse(text.includes("\\u") ? unescaped(text) : text), 1);
   } catch (error) {

@@ -80,6 +80,18 @@ function substitution(args: Arguments, by: Value): (match: Match, old: string) =
     });
 }
 
+const LETTERS = 26;
+
+/** Adds `by` to the letters from `first` on. A regular expression would take tens of bytes for each match. */
+function shifted(text: string, first: number, by: number): string {
+  const bytes = Buffer.from(text, "latin1");
+  for (let i = 0; i < bytes.length; i++) {
+    const byte = bytes[i] as number;
+    if (byte >= first && byte < first + LETTERS) bytes[i] = byte + by;
+  }
+  return bytes.toString("latin1");
+}
+
 /** How compiled code begins. Redis refuses to load it, so the rest does not matter. */
 const COMPILED = "\x1bLua";
 
@@ -93,14 +105,14 @@ export const STRING_LIBRARY: Library = {
     const text = args.text(1);
     return [text.slice(...span(args, text.length, 2, [1, -1]))];
   },
-  upper: (args) => [args.text(1).replace(/[a-z]+/g, (letters) => letters.toUpperCase())],
-  lower: (args) => [args.text(1).replace(/[A-Z]+/g, (letters) => letters.toLowerCase())],
+  upper: (args) => [shifted(args.text(1), 0x61, -0x20)],
+  lower: (args) => [shifted(args.text(1), 0x41, 0x20)],
   rep: (args) => {
     const [text, count] = [args.text(1), Math.max(0, args.integer(2))];
     args.machine.room(text.length * count);
     return [text === "" ? "" : text.repeat(count)];
   },
-  reverse: (args) => [[...args.text(1)].reverse().join("")],
+  reverse: (args) => [Buffer.from(args.text(1), "latin1").reverse().toString("latin1")],
   byte: (args) => {
     const text = args.text(1);
     const first = args.integer(2, 1);

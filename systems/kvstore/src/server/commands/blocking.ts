@@ -5,6 +5,7 @@
 import { itemsOf, NO_LIST, type Reply, ReplyError } from "../../reply.ts";
 import { type Kind, typeOf } from "../../store/collections/head.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
+import { Meter, metered } from "../../store/meter.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { refusalOf } from "../../store/operations.ts";
 import { type Args, at, type Command, type Moment, type Outcome, type SessionCommand } from "../command.ts";
@@ -34,7 +35,8 @@ export interface BlockingRow extends Omit<SessionCommand, "kind" | "run" | "plan
 export function blocking({ read, ...row }: BlockingRow): SessionCommand {
   const once = (wanted: Wanted, session: Session, moment: Moment, isWaiting = false): Outcome => {
     try {
-      return wanted.take(session, moment, isWaiting) ?? { reply: wanted.nothing, operations: [] };
+      const taken = metered(new Meter(session.server.workLimits), () => wanted.take(session, moment, isWaiting));
+      return taken ?? { reply: wanted.nothing, operations: [] };
     } catch (error) {
       const refusal = refusalOf(error);
       if (refusal) return { reply: refusal, operations: [] };

@@ -1,8 +1,9 @@
 /** Every command, by name. */
 import { ReplyError } from "../../reply.ts";
+import type { WorkLimits } from "../../store/meter.ts";
 import type { Query } from "../../store/operations.ts";
 import { isIn } from "../acl/categories.ts";
-import { answerRead, type Command } from "../command.ts";
+import { answerInPlace, type Command } from "../command.ts";
 import type { ScanCursors } from "../cursors.ts";
 import { ABSENT_COMMANDS } from "./absent.ts";
 import { ACL_COMMAND } from "./acl.ts";
@@ -74,10 +75,10 @@ export const findCommand = (name: string): Command | undefined => BY_NAME.get(na
 
 /** Answers the read commands inside transactions. */
 export const queriesWith =
-  (cursors: ScanCursors): Query =>
+  (cursors: ScanCursors, workLimits: WorkLimits): Query =>
   (space, name, args) => {
     const command = findCommand(name);
     return command?.kind === "read"
-      ? answerRead(command, space, args, cursors)
+      ? answerInPlace(command, space, args, { cursors, workLimits })
       : new ReplyError(`ERR '${name}' can't be part of a transaction here`);
   };

@@ -7,6 +7,7 @@ import type { RdbKey } from "../../rdb/types.ts";
 import { OK, ReplyError } from "../../reply.ts";
 import { count, readOptions } from "../../store/collections/arguments.ts";
 import type { Operation } from "../../store/entry.ts";
+import { Meter, metered } from "../../store/meter.ts";
 import { refusalOf } from "../../store/operations.ts";
 import type { Args, Command, Moment, Outcome, PlanCommand, ReadCommand } from "../command.ts";
 import { runPlanned, writeNow } from "../planned.ts";
@@ -72,7 +73,7 @@ function readOrRefuse(args: Args, moment: Moment): RdbKey | ReplyError {
 
 export function dumpCommands(find: (name: string) => Command | undefined): readonly Command[] {
   const plan: PlanCommand = (session, args, moment): Outcome => {
-    const wanted = readOrRefuse(args, moment);
+    const wanted = metered(new Meter(session.server.workLimits), () => readOrRefuse(args, moment));
     if (wanted instanceof ReplyError) return { reply: wanted, operations: [] };
     const operations: Operation[] = [];
     for (const [name, ...rest] of [["DEL", wanted.key], ...commandsFor(wanted)]) {

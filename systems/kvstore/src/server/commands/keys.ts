@@ -1,4 +1,5 @@
 /** Commands for keys of any type, and those that list keys. */
+import { isAscii } from "node:buffer";
 import {
   MAX_REPLY_BYTES,
   NO_SUCH_DB,
@@ -11,16 +12,19 @@ import {
   TOO_LARGE_A_REPLY,
 } from "../../reply.ts";
 import { typeOf } from "../../store/collections/head.ts";
+import { MAX_PAGE_BYTES } from "../../store/collections/members.ts";
 import type { Operation } from "../../store/entry.ts";
-import type { ReadableKeyspace, Row } from "../../store/keyspace.ts";
+import type { RangeQuery, ReadableKeyspace, Row } from "../../store/keyspace.ts";
+import { briefly, hold, OBJECT_BYTES, passing } from "../../store/meter.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { operation, operationOn } from "../../store/operations.ts";
 import { type Args, at, type Command, keyword, type WriteCommand } from "../command.ts";
-import type { ScanCursors } from "../cursors.ts";
+import { positionBetween, type ScanCursors } from "../cursors.ts";
 import { compileGlob, type Glob } from "./glob.ts";
 import { BAD_CURSOR, isCursor, scanOptions } from "./scan-options.ts";
 
-const existing = (space: ReadableKeyspace, keys: Args): number => keys.filter((key) => space.get(key)).length;
+const existing = (space: ReadableKeyspace, keys: Args): number =>
+  keys.filter((key) => briefly(() => space.get(key) !== undefined)).length;
 
 const latin1 = (key: Buffer): string => key.toString("latin1");
 
@@ -34,13 +38,17 @@ function* candidates(space: ReadableKeyspace, glob: Glob): Generator<Row> {
 
 function listKeys(space: ReadableKeyspace, args: Args): Reply {
   const glob = compileGlob(latin1(at(args, 0)));
-  const keys: Buffer[] = [];
+  const keys: (Buffer | string)[] = [];
   let size = 0;
-  for (const { key } of candidates(space, glob)) {
-    if (!glob.matches(latin1(key))) continue;
+  for (const { key } of passing(candidates(space, glob))) {
+    const text = latin1(key);
+    if (!glob.matches(text)) continue;
     size += replyBytes(key);
     if (size > MAX_REPLY_BYTES) return TOO_LARGE_A_REPLY;
-    keys.push(key);
+    // A string takes a quarter of a buffer's memory, but is sent as UTF-8.
+    const isText = isAscii(key);
+    hold(key.length + (isText ? OBJECT_BYTES / 4 : OBJECT_BYTES));
+    keys.push(isText ? text : Buffer.from(text, "latin1"));
   }
   return keys;
 }
@@ -52,21 +60,20 @@ const NEIGHBOURS = 32;
  * Starts at random bytes between the first and the last key. Any key may be returned, but not all are equally likely.
  */
 function anyKey(space: ReadableKeyspace): Reply {
-  const [[first], [last]] = [[...space.range({ limit: 1 })], [...space.range({ limit: 1, isReverse: true })]];
+  const keysOf = (query: RangeQuery): Buffer[] => Array.from(passing(space.range(query)), ({ key }) => key);
+  const [[first], [last]] = [keysOf({ limit: 1 }), keysOf({ limit: 1, isReverse: true })];
   if (!first || !last) return null;
   let same = 0;
-  while (same < first.key.length && first.key[same] === last.key[same]) same++;
-  const [low, high] = [first.key[same] ?? 0, last.key[same] ?? 0];
+  while (same < first.length && first[same] === last[same]) same++;
+  const [low, high] = [first[same] ?? 0, last[same] ?? 0];
   const random = (below: number): number => Math.floor(Math.random() * below);
   const start = Buffer.concat([
-    last.key.subarray(0, same),
+    last.subarray(0, same),
     Buffer.of(low + random(high - low + 1), random(256), random(256)),
   ]);
-  const found = [...space.range({ start, limit: NEIGHBOURS }), ...space.range({ limit: NEIGHBOURS })].slice(
-    0,
-    NEIGHBOURS,
-  );
-  return found[random(found.length)]?.key ?? first.key;
+  const behind = keysOf({ start, limit: NEIGHBOURS });
+  const found = [...behind, ...keysOf({ limit: NEIGHBOURS - behind.length })];
+  return found[random(found.length)] ?? first;
 }
 
 function scan(space: ReadableKeyspace, args: Args, cursors: ScanCursors): Reply {
@@ -74,14 +81,18 @@ function scan(space: ReadableKeyspace, args: Args, cursors: ScanCursors): Reply 
   if (!isCursor(cursor)) return BAD_CURSOR;
   const options = scanOptions(args.slice(1));
   if (options instanceof ReplyError) return options;
-  const after = cursors.find(cursor);
-  const rows = [...space.range({ ...(after && { start: after, afterStart: true }), limit: options.count })];
-  const last = rows.at(-1);
-  const next = last && rows.length === options.count ? cursors.keep(last.key) : "0";
-  const { match, type } = options;
-  const isWanted = ({ key, stored }: Row): boolean =>
-    (match?.matches(latin1(key)) ?? true) && (type === undefined || typeOf(stored) === type);
-  return [next, rows.filter(isWanted).map(({ key }) => key)];
+  const { match, type, count } = options;
+  const keys: Buffer[] = [];
+  let [seen, seenBytes] = [0, 0];
+  let last: Buffer | undefined;
+  for (const { key, stored } of passing(space.range({ start: cursors.find(space, cursor) }))) {
+    if (last && (seen >= count || seenBytes >= MAX_PAGE_BYTES)) return [cursors.keep(positionBetween(last, key)), keys];
+    if ((match?.matches(latin1(key)) ?? true) && (type === undefined || typeOf(stored) === type)) keys.push(key);
+    seen++;
+    seenBytes += key.length + stored.length;
+    last = key;
+  }
+  return ["0", keys];
 }
 
 const write = (row: Omit<WriteCommand, "kind">): WriteCommand => ({ ...row, kind: "write" });

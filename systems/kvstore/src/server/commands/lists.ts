@@ -6,6 +6,7 @@ import { readList } from "../../store/collections/list.ts";
 import { upTo } from "../../store/collections/lists.ts";
 import { readSortedBy } from "../../store/collections/sort.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
+import { passing } from "../../store/meter.ts";
 import { type Args, at, type Command, keysCounted, type ReadCommand } from "../command.ts";
 import { edit, keysWith, unless } from "./edits.ts";
 
@@ -48,7 +49,7 @@ function placeOf(space: ReadableKeyspace, [key, item, ...words]: Args): Reply {
   const places: number[] = [];
   let skipped = Math.abs(rank) - 1;
   let place = isReverse ? list.size - 1 : 0;
-  for (const other of upTo(length || list.size, list.from(place, isReverse))) {
+  for (const other of upTo(length || list.size, passing(list.from(place, isReverse)))) {
     if (other.equals(item as Buffer) && skipped-- <= 0) places.push(place);
     if (places.length >= (most === undefined ? 1 : most || Number.POSITIVE_INFINITY)) break;
     place += isReverse ? -1 : 1;

@@ -5,6 +5,7 @@
 import { NOT_AN_INTEGER, type Reply, ReplyError, SYNTAX_ERROR, wrongArity } from "../../reply.ts";
 import type { Operation } from "../../store/entry.ts";
 import { MAX_KEY_BYTES, type RangeQuery, type ReadableKeyspace } from "../../store/keyspace.ts";
+import { hold, OBJECT_BYTES, passing } from "../../store/meter.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { operation, operationOn } from "../../store/operations.ts";
 import { isCollection, storedValue, valueIn } from "../../store/value.ts";
@@ -59,8 +60,9 @@ function readRange(space: ReadableKeyspace, args: Args): Reply {
   if (query instanceof ReplyError) return query;
   const pairs: Buffer[] = [];
   let size = 0;
-  for (const { key, stored } of space.range(query)) {
+  for (const { key, stored } of passing(space.range(query))) {
     if (isCollection(stored)) continue;
+    hold(OBJECT_BYTES + key.length + stored.length);
     size += key.length + stored.length;
     if (size > MAX_RANGE_BYTES)
       return new ReplyError("ERR range too large: page through it with LIMIT n and AFTER key");

@@ -7,6 +7,7 @@ import { formatScore, scoreIn } from "../../store/collections/scores.ts";
 import { nameIn, readSorted, type Scored, scoredIn } from "../../store/collections/sorted.ts";
 import { type Combination, combined, inOrder } from "../../store/collections/sorted-algebra.ts";
 import { scoreReply } from "../../store/collections/sorted-edits.ts";
+import { passing } from "../../store/meter.ts";
 import { type Args, at, type Command, keysCounted, type ReadCommand } from "../command.ts";
 import { edit } from "./edits.ts";
 import { randomOf, readerOf, scanOf } from "./members.ts";
@@ -123,7 +124,7 @@ export const SORTED_SET_COMMANDS: readonly Command[] = [
       const form = { name: "zintercard", combination: "inter", isCounted: true } as const;
       const { members, limit } = combined(space, args, form);
       let common = 0;
-      for (const _ of members) if (++common === limit) break;
+      for (const _ of passing(members)) if (++common === limit) break;
       return common;
     },
   },

@@ -6,12 +6,13 @@ import { MAX_REPLY_BYTES, NO_LIST, OK, type Reply, ReplyError, replyBytes, TOO_L
 import { digestOf } from "../../store/digest.ts";
 import type { Operation } from "../../store/entry.ts";
 import { MAX_KEY_BYTES } from "../../store/keyspace.ts";
+import { Meter, metered } from "../../store/meter.ts";
 import { operationOn, transactionOf } from "../../store/operations.ts";
 import { admitRead } from "../access.ts";
 import { DEFAULT_USER } from "../client-state.ts";
 import {
   type Args,
-  answerRead,
+  answerInPlace,
   asOutcome,
   type Command,
   type LongPlanCommand,
@@ -42,6 +43,8 @@ function discard({ transaction }: Session): Reply {
   return OK;
 }
 
+/** How many bytes of a value are read and digested in one step of the meter. */
+const DIGESTED_PER_STEP = 256;
 const TOO_MANY_WATCHED = new ReplyError("ERR too many keys are watched: UNWATCH first, or watch fewer");
 
 async function watch(session: Session, keys: Args): Promise<Reply> {
@@ -51,10 +54,14 @@ async function watch(session: Session, keys: Args): Promise<Reply> {
   // Nobody would remove the keys of a client that has disconnected meanwhile.
   if (session.isClosed) return OK;
   const space = session.server.backend.store.reader();
+  const meter = new Meter(session.server.workLimits);
   for (const key of keys) {
     // A key this long cannot exist, so it never changes.
     if (key.length > MAX_KEY_BYTES) continue;
-    if (!session.transaction.watch(key, digestOf(space.get(key)))) return TOO_MANY_WATCHED;
+    const stored = space.get(key);
+    meter.steps += (stored?.length ?? 0) / DIGESTED_PER_STEP;
+    if (meter.steps > meter.limits.maxSteps || !session.transaction.watch(key, digestOf(stored)))
+      return TOO_MANY_WATCHED;
   }
   return OK;
 }
@@ -111,7 +118,8 @@ const planAll =
   (queued: readonly Queued[], watched: Watched): PlanCommand =>
   (session, _, moment) => {
     if (haveChanged(session, watched, moment)) return asOutcome(NO_LIST);
-    return together(queued.map((item) => runOne(session, item, moment)));
+    const room = new ReplyRoom(session);
+    return together(queued.map((item) => runOne(session, item, moment, room)));
   };
 
 /** Does the same, for scripts that take long. */
@@ -120,10 +128,13 @@ const planAllLong =
   async (session, _, moment) => {
     if (haveChanged(session, watched, moment)) return asOutcome(NO_LIST);
     const outcomes: Outcome[] = [];
+    const room = new ReplyRoom(session);
     for (const item of queued) {
       const { command, args } = item;
       const planLong = command.kind === "session" ? command.planLong : undefined;
-      outcomes.push(planLong ? await planLong(session, args, moment) : runOne(session, item, moment));
+      outcomes.push(
+        planLong ? room.fitted(await planLong(session, args, moment)) : runOne(session, item, moment, room),
+      );
     }
     return together(outcomes);
   };
@@ -131,10 +142,35 @@ const planAllLong =
 const haveChanged = ({ transaction }: Session, watched: Watched, { space }: Moment): boolean =>
   transaction.hasChanged || watched.some(([key, digest]) => !digestOf(space.get(key)).equals(digest));
 
-function runOne(session: Session, { command, args }: Queued, moment: Moment): Outcome {
-  if (command.kind === "read") return asOutcome(answerRead(command, moment.space, args, session.server.cursors));
+function runOne(session: Session, { command, args }: Queued, moment: Moment, room: ReplyRoom): Outcome {
+  if (command.kind === "read")
+    return asOutcome(room.read(() => answerInPlace(command, moment.space, args, session.server)));
   if (command.kind === "write") return writeNow(session, command, args, moment);
-  return runBeside(session, command, args, moment);
+  return room.fitted(runBeside(session, command, args, moment));
+}
+
+/** Bounds the work and the replies of all reads of a transaction together. */
+class ReplyRoom {
+  readonly #meter: Meter;
+  #sizeBytes = 0;
+
+  constructor({ server }: Session) {
+    this.#meter = new Meter(server.workLimits);
+  }
+
+  read(run: () => Reply): Reply {
+    return this.#sizeBytes > MAX_REPLY_BYTES ? TOO_LARGE_A_REPLY : this.#counted(metered(this.#meter, run));
+  }
+
+  /** The outcome of a script, which runs even if there is no room for its reply. */
+  fitted(outcome: Outcome): Outcome {
+    return { ...outcome, reply: this.#sizeBytes > MAX_REPLY_BYTES ? TOO_LARGE_A_REPLY : this.#counted(outcome.reply) };
+  }
+
+  #counted(reply: Reply): Reply {
+    this.#sizeBytes += replyBytes(reply);
+    return reply;
+  }
 }
 
 const together = (outcomes: readonly Outcome[]): Outcome => ({
@@ -147,14 +183,11 @@ const together = (outcomes: readonly Outcome[]): Outcome => ({
 async function readAll(session: Session, queued: readonly Queued[]): Promise<Reply> {
   const refusal = await admitRead(session);
   if (refusal) return refusal;
-  let size = 0;
+  const room = new ReplyRoom(session);
   const replies = queued.map(({ command, args }) => {
     if (command.kind === "session") return command.run(session, args);
     if (command.kind === "write") return null;
-    if (size > MAX_REPLY_BYTES) return TOO_LARGE_A_REPLY;
-    const reply = session.runRead(command, args);
-    size += replyBytes(reply);
-    return reply;
+    return room.read(() => session.runRead(command, args));
   });
   return Promise.all(replies);
 }

@@ -6,8 +6,9 @@ import { KvStoreError } from "../../errors.ts";
 import type { Value } from "../../lua/values.ts";
 import { type Reply, ReplyError } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
+import { ARGUMENT_BYTES } from "../../resp/limits.ts";
 import { type Operation, operationSize } from "../../store/entry.ts";
-import { type Args, answerRead, type Command, type Moment, type Outcome, type WriteCommand } from "../command.ts";
+import { type Args, answerInPlace, type Command, type Moment, type Outcome, type WriteCommand } from "../command.ts";
 import { mayWrite } from "../effects.ts";
 import { runBeside, writeNow } from "../planned.ts";
 import type { Session } from "../session.ts";
@@ -83,10 +84,15 @@ export class Calls implements Outside {
     if (this.#isReadonly && mayWrite(this.#session, command, args)) return READONLY;
     if (command.kind === "read") {
       this.hasRead = true;
-      return answerRead(command, this.#moment.space, args, this.#session.server.cursors);
+      return answerInPlace(command, this.#moment.space, args, this.#session.server);
     }
-    if (command.kind === "session") return this.#note(runBeside(this.#session, command, args, this.#moment));
-    if (this.#writtenBytes > MAX_WRITTEN_BYTES) return TOO_MUCH;
+    if (this.#writtenBytes > MAX_WRITTEN_BYTES && mayWrite(this.#session, command, args)) return TOO_MUCH;
+    if (command.kind === "session") {
+      const outcome = runBeside(this.#session, command, args, this.#moment);
+      // A message stays in memory until the script's writes are safe.
+      if (outcome.afterwards) for (const arg of args) this.#writtenBytes += arg.length + ARGUMENT_BYTES;
+      return this.#note(outcome);
+    }
     const outcome = writeNow(this.#session, command, args, this.#moment);
     if (outcome.reply instanceof ReplyError && this.operations.length > 0) this.#endIfRefused(command, args);
     return this.#note(outcome);

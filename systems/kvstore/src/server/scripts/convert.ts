@@ -4,6 +4,7 @@ import { LuaTable } from "../../lua/table.ts";
 import { toText, type Value } from "../../lua/values.ts";
 import {
   Decimal,
+  Encoded,
   itemsOf,
   MAX_REPLY_BYTES,
   NO_LIST,
@@ -33,6 +34,7 @@ export function toLua(reply: Reply, version: RespVersion): Value {
   if (typeof reply === "bigint") return Number(reply);
   if (typeof reply === "string") return latin1(Buffer.from(reply));
   if (reply instanceof Uint8Array) return latin1(reply);
+  if (reply instanceof Encoded) return latin1(reply.bytes);
   if (reply instanceof Status) return LuaTable.from({ ok: reply.text });
   if (reply instanceof ReplyError) return LuaTable.from({ err: latin1(Buffer.from(reply.message)) });
   if (reply instanceof Report) return latin1(Buffer.from(reply.text));

@@ -4,6 +4,7 @@ import { type Arguments, type Library, tableOf } from "../../lua/arguments.ts";
 import type { Machine } from "../../lua/machine.ts";
 import { LuaTable } from "../../lua/table.ts";
 import { LuaError, toText, type Value } from "../../lua/values.ts";
+import { MAX_REPLY_BYTES } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
 import { formatScore } from "../../store/collections/scores.ts";
 import { VERSION } from "../version.ts";
@@ -40,7 +41,9 @@ export interface Outside {
 export function redisLibrary(machine: Machine, outside: () => Outside): LuaTable {
   const call = (args: Arguments): Value => {
     machine.look();
-    return outside().call(wordsIn(args));
+    const value = outside().call(wordsIn(args));
+    machine.sees(sizeOf(value));
+    return value;
   };
   const library: Library = {
     call: (args) => {
@@ -111,3 +114,14 @@ function withCode(text: string): string {
   const trimmed = text.replace(/^-/, "");
   return trimmed.includes(" ") ? trimmed : `ERR ${trimmed}`;
 }
+
+/** The size of a reply, roughly. */
+function sizeOf(value: Value): number {
+  if (typeof value === "string") return value.length;
+  if (!(value instanceof LuaTable)) return 0;
+  // The replies of RESP3 have their content under a name.
+  if (value.length === 0) return value.get("map") || value.get("set") ? MAX_REPLY_BYTES : 0;
+  return value.items.reduce<number>((size, item) => size + ITEM_BYTES + sizeOf(item), 0);
+}
+
+const ITEM_BYTES = 32;

@@ -85,11 +85,11 @@ export class LongScript {
     this.#present = { ...call, startedAt, timer };
   }
 
-  /** Runs the program to its end. Rejects if it was ended before. */
-  async run(job: Job, calls: Calls): Promise<Result> {
+  /** Runs the program to its end. Rejects if it was ended before. `commandBytes` is what a command may use. */
+  async run(job: Job, calls: Calls, commandBytes: number): Promise<Result> {
     const present = this.#present as Present;
     if (present.ending) throw present.ending;
-    present.thread = startThread(job, calls);
+    present.thread = startThread(job, calls, commandBytes);
     const deadline = setTimeout(() => this.stop(ended(`it took ${MAX_MINUTES} minutes`)), MAX_MINUTES * 60_000);
     try {
       return await present.thread.result;

@@ -51,7 +51,8 @@ export function luaCommand(
   const planLong: LongPlanCommand = async (session, args, moment) => {
     const prepared = prepare(session, args, moment);
     if (prepared instanceof ReplyError) return refused(prepared);
-    return done(session, args, prepared, await session.server.longScript.run(jobOf(prepared), prepared.calls));
+    const { longScript, workLimits } = session.server;
+    return done(session, args, prepared, await longScript.run(jobOf(prepared), prepared.calls, workLimits.maxBytes));
   };
   return { ...row, kind: "session", plan, planLong, run: (session, args) => runPlanned(plan, session, args, planLong) };
 }

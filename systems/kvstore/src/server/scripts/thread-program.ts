@@ -1,5 +1,6 @@
 /** The thread in which a Lua program may take long (see thread.ts). */
 import { receiveMessageOnPort, workerData } from "node:worker_threads";
+import { allowMemory } from "../../lua/machine.ts";
 import { madeOf, type Plain, plainOf } from "../../lua/plain.ts";
 import type { Value } from "../../lua/values.ts";
 import { ReplyError } from "../../reply.ts";
@@ -11,7 +12,8 @@ import { Script, shaOf } from "./script.ts";
 import { type Shebang, shebangOf } from "./shebang.ts";
 import { ANSWERED, ASKED, count, type Message, type ThreadData } from "./thread.ts";
 
-const { job, port, counts } = workerData as ThreadData;
+const { job, maxBytes, port, counts } = workerData as ThreadData;
+allowMemory(maxBytes);
 
 function send(message: Message): void {
   port.postMessage(message);

@@ -12,8 +12,10 @@ import type { Outside } from "./library.ts";
 import type { Result } from "./program.ts";
 
 const THREAD = fileURLToPath(new URL("./thread-program.js", import.meta.url)).replace("/src/server/", "/dist/server/");
-/** The most memory that the program may use. */
-const MAX_HEAP_MIB = 512;
+/** The program's memory and the thread's heap, as multiples of what a command may use. Both include garbage. */
+const PROGRAM_SHARE = 1.5;
+const HEAP_SHARE = 2;
+const MIN_PROGRAM_BYTES = 96 * 1024 * 1024;
 /**
  * Most programs call many commands in quick succession. So after an answer, this thread waits for the next question for
  * up to `PAUSE_MS`: going through the event loop would take several times as long. After `TURN_MS` others have their turn.
@@ -33,6 +35,7 @@ export interface Job {
 /** What the thread is started with. */
 export interface ThreadData {
   readonly job: Job;
+  readonly maxBytes: number;
   readonly port: MessagePort;
   /** How many questions were asked, and how many were answered. Each change is notified. */
   readonly counts: Int32Array;
@@ -66,14 +69,15 @@ export interface ProgramThread {
 export const ended = (why: string): KvStoreError =>
   new KvStoreError("ended", `ERR the script was ended, and nothing that it did is kept: ${why}`);
 
-export function startThread(job: Job, outside: Outside): ProgramThread {
+export function startThread(job: Job, outside: Outside, commandBytes: number): ProgramThread {
+  const maxBytes = Math.max(MIN_PROGRAM_BYTES, PROGRAM_SHARE * commandBytes);
   const { port1: port, port2 } = new MessageChannel();
   const counts = new Int32Array(new SharedArrayBuffer(8));
   const worker = new Worker(THREAD, {
-    workerData: { job, port: port2, counts } satisfies ThreadData,
+    workerData: { job, maxBytes, port: port2, counts } satisfies ThreadData,
     transferList: [port2],
     execArgv: [],
-    resourceLimits: { maxOldGenerationSizeMb: MAX_HEAP_MIB },
+    resourceLimits: { maxOldGenerationSizeMb: (maxBytes * HEAP_SHARE) / PROGRAM_SHARE / 2 ** 20 },
   });
   let end: ProgramThread["end"] = () => {};
   const result = new Promise<Result>((resolve, reject) => {

@@ -1,7 +1,9 @@
 /**
- * Limits on what one command may read, write and answer, so that no command blocks all others or uses up the memory.
+ * Limits on how many members one command may touch, and on its reply. They decide what an entry of the log does, so
+ * they must never change. Memory and time are bounded by meter.ts.
  */
 import { MAX_REPLY_BYTES, type Reply, replyBytes, TOO_LARGE_A_REPLY } from "../../reply.ts";
+import { spend } from "../meter.ts";
 import { refusal } from "./arguments.ts";
 
 /** Members that one command may read or write. */
@@ -21,6 +23,7 @@ export function gathered<T>(items: Iterable<T>, show: (item: T) => Reply = (item
   let size = 0;
   for (const item of items) {
     const reply = show(item);
+    spend(0.5);
     size += replyBytes(reply);
     if (size > MAX_REPLY_BYTES) throw refusal(TOO_LARGE_A_REPLY);
     list.push(reply);

@@ -10,6 +10,6 @@ export function copied(space: Keyspace, stored: Buffer): Buffer {
   if (kind === "string") return stored;
   const head = decode(stored);
   if (isPacked(head)) return stored;
-  const copy = { ...head, id: copySpread(space.parts, head.id) };
+  const copy = { ...head, id: copySpread(space.parts, head.id, () => space.runner?.checkpoint?.()) };
   return encode(kind, copy, expiryIn(stored));
 }

@@ -1,5 +1,6 @@
 /** The encoding name that Redis 7.0 would report for a value, and an estimate of its memory. */
 import type { ReadableKeyspace } from "../keyspace.ts";
+import { passing } from "../meter.ts";
 import { parseInteger } from "../numbers.ts";
 import { valueIn } from "../value.ts";
 import { decode, isPacked, typeOf } from "./head.ts";
@@ -45,7 +46,7 @@ export function usageOf(space: ReadableKeyspace, key: Buffer, stored: Buffer, sa
   const head = kind === "string" ? undefined : decode(stored);
   if (kind === "string" || !head || isPacked(head)) return row;
   let [seen, bytes] = [0, 0];
-  for (const size of kind === "list" ? itemSizes(space, key) : memberSizes(space, head.id)) {
+  for (const size of passing(kind === "list" ? itemSizes(space, key) : memberSizes(space, head.id))) {
     bytes += size;
     if (++seen === samples) break;
   }

@@ -21,7 +21,11 @@ const add: Edit = (space, [key, ...words]) => {
 function search(space: Keyspace, args: Args, form: SearchForm, name: string, target?: Buffer): Reply {
   const result = searched(space, args, { form, name, ...(target ? { target } : { mayStore: true }) });
   const key = result.search.target?.key;
-  return key ? storeSorted(space, key, storedScores(result)) : resultReply(result);
+  if (!key) return resultReply(result);
+  // The cells of a search may overlap.
+  const found = storedScores(result);
+  storeSorted(space, key, [...new Map(found.map((one) => [one.name.toString("latin1"), one])).values()]);
+  return found.length;
 }
 
 export const GEO_EDITS = {

@@ -1,6 +1,7 @@
 /** Commands that change lists. */
 import { NO_LIST, OK, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
 import type { Keyspace } from "../keyspace.ts";
+import { passing } from "../meter.ts";
 import {
   type Args,
   at,
@@ -123,7 +124,7 @@ const insert: Edit = (space, args) => {
 function placesOf(list: List, item: Buffer, most: number, isReverse: boolean): number[] {
   const places: number[] = [];
   let place = isReverse ? list.size - 1 : 0;
-  for (const other of list.from(place, isReverse)) {
+  for (const other of passing(list.from(place, isReverse))) {
     if (item.equals(other)) places.push(place);
     if (places.length >= most) break;
     place += isReverse ? -1 : 1;

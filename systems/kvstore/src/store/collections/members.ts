@@ -25,6 +25,9 @@ const CHECKSUMS = 2 ** 32;
 const FAIR = 8;
 const NOTHING = Buffer.alloc(0);
 
+/** A page of a scan ends early once its values have this size. */
+export const MAX_PAGE_BYTES = 8 * 1024 * 1024;
+
 export type Member = readonly [name: Buffer, value: Buffer];
 
 /** Up to which size members are packed, and in which order. A run has names and values in turn. */
@@ -245,11 +248,13 @@ class SpreadMembers implements ReadableMembers {
   /** The cursor is the last checksum plus one. Members with the same checksum are returned together. */
   page(cursor: number, count: number): ReturnType<ReadableMembers["page"]> {
     const members: Member[] = [];
-    let last = -1;
+    let [last, sizeBytes] = [-1, 0];
     for (const part of this.#spread.range(MEMBERS, { start: checksumBytes(cursor) })) {
       const checksum = part.key.readUInt32BE(0);
-      if (members.length >= count && checksum !== last) return { next: last + 1, members };
+      if ((members.length >= count || sizeBytes >= MAX_PAGE_BYTES) && checksum !== last)
+        return { next: last + 1, members };
       members.push(memberOf(part));
+      sizeBytes += part.value.length;
       last = checksum;
     }
     return { next: 0, members };

@@ -3,6 +3,7 @@
  * (sequence.ts) consist of them.
  */
 import { behindVarint, sizedLength, varintAt, writeSized } from "../bytes.ts";
+import { hold, OBJECT_BYTES, spend } from "../meter.ts";
 
 /** The most that one node may hold: small enough to rewrite with every change, large enough to keep the tree flat. */
 const MAX_ENTRIES = 64;
@@ -93,6 +94,8 @@ export function countIn(run: Buffer): number {
 export function itemsIn(run: Buffer): Buffer[] {
   const items: Buffer[] = [];
   for (let at = 0; at < run.length; at = endOf(run, at)) items.push(itemAt(run, at));
+  spend(items.length / 8);
+  hold((items.length * OBJECT_BYTES) / 2);
   return items;
 }
 

@@ -12,6 +12,7 @@
  * never more nodes than items.
  */
 import { type Span, setUint48, spanOf, uint32At, uint48At, viewOf } from "../bytes.ts";
+import { hold, OBJECT_BYTES, spend } from "../meter.ts";
 import { compareAt, compareSpan, endOf, firstPlace, itemAt, startOf, startsIn } from "./runs.ts";
 import type { SpreadReader } from "./spread.ts";
 
@@ -58,7 +59,7 @@ export class SequenceReader {
 
   at(place: number): Buffer {
     const { leaf, first } = this.#leafAt(place);
-    return Buffer.from(itemAt(leaf.bytes, startOf(leaf.bytes, place - first, leaf.start)));
+    return Buffer.from(charged(itemAt(leaf.bytes, startOf(leaf.bytes, place - first, leaf.start))));
   }
 
   /**
@@ -71,9 +72,10 @@ export class SequenceReader {
       const run = Buffer.from(viewOf(leaf));
       if (isReverse) {
         const starts = startsIn(run);
-        for (; next >= first; next--) yield itemAt(run, starts[next - first] as number);
+        for (; next >= first; next--) yield charged(itemAt(run, starts[next - first] as number));
       } else
-        for (let at = startOf(run, next - first); at < run.length; at = endOf(run, at), next++) yield itemAt(run, at);
+        for (let at = startOf(run, next - first); at < run.length; at = endOf(run, at), next++)
+          yield charged(itemAt(run, at));
     }
   }
 
@@ -112,6 +114,12 @@ export class SequenceReader {
   protected inner(id: number): Inner {
     return new Inner(this.leaf(id), this.#spread.find(COUNTS, id) ?? NOTHING);
   }
+}
+
+function charged(item: Buffer): Buffer {
+  spend(0.25);
+  hold(OBJECT_BYTES + item.length);
+  return item;
 }
 
 export interface Child {

@@ -2,6 +2,7 @@
 import { WRONG_TYPE } from "../../errors.ts";
 import type { Reply } from "../../reply.ts";
 import type { ReadableKeyspace } from "../keyspace.ts";
+import { spend } from "../meter.ts";
 import { isCollection, valueIn } from "../value.ts";
 import { type Args, at, integer, readOptions, refusal } from "./arguments.ts";
 import { checkWork, gathered } from "./bounds.ts";
@@ -87,6 +88,7 @@ function ordered(
   members: readonly Buffer[],
   { by, isAlphabetic, isReverse }: Options,
 ): Buffer[] {
+  spend(4 * members.length);
   const weighed = members.map((member): Weighed => {
     const text = by ? lookedUp(space, by, member) : member;
     if (isAlphabetic || !text) return { member, text, number: 0 };

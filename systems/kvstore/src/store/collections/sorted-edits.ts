@@ -118,7 +118,7 @@ const popFirst: Edit = (space, args) => {
   return NO_LIST;
 };
 
-/** Replaces whatever is at `key` by the members. */
+/** Replaces whatever is at `key` by the members, whose names must differ. */
 export function storeSorted(space: Keyspace, key: Buffer, members: readonly Scored[]): Reply {
   space.remove(key);
   const set = new SortedSet(space, key);

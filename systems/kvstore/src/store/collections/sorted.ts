@@ -4,11 +4,12 @@
  * set.
  */
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
+import { spend } from "../meter.ts";
 import { headAt, isPacked } from "./head.ts";
 import type { ReadableItems } from "./list.ts";
 import { type Member, Members, type PackingLimits, pairsIn } from "./members.ts";
 import { compareAt, countIn, endOf, itemAt, startOf } from "./runs.ts";
-import { SCORE_BYTES, scoreBytes, scoreIn, writeScore } from "./scores.ts";
+import { SCORE_BYTES, scoreIn, writeScore } from "./scores.ts";
 import { Sequence } from "./sequence.ts";
 import { rootBytes, rootIn, SequenceReader } from "./sequence-reader.ts";
 import { SpreadReader } from "./spread.ts";
@@ -118,10 +119,17 @@ export class SortedSet {
     } else this.#arrange();
   }
 
-  /** Fills a set that has no members yet. */
+  /** Fills a set that has no members yet. No name may occur twice. */
   fill(members: readonly Scored[]): void {
-    for (const { name, score } of members) this.#members.set(name, scoreBytes(score));
-    this.#arrange();
+    const items = members.map(({ name, score }) => {
+      const item = itemOf(name, score);
+      this.#members.set(name, item.subarray(0, SCORE_BYTES), true);
+      return { item, score };
+    });
+    // Comparing the scores first saves most calls into native code.
+    items.sort((a, b) => a.score - b.score || Buffer.compare(a.item, b.item));
+    spend(2 * items.length);
+    this.#arrange(items.map(({ item }) => item));
   }
 
   delete(name: Buffer): boolean {
@@ -152,10 +160,10 @@ export class SortedSet {
   }
 
   /** Builds the sequence when the set has just outgrown its row. */
-  #arrange(): void {
+  #arrange(items?: readonly Buffer[]): void {
     const { spread } = this.#members;
     if (!spread) return;
     this.#sequence = new Sequence(spread, undefined, 0, true);
-    this.#sequence.insert(0, [...this.#members.all()].map(joined).sort(Buffer.compare));
+    this.#sequence.insert(0, items ?? [...this.#members.all()].map(joined).sort(Buffer.compare));
   }
 }

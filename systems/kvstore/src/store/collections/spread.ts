@@ -8,7 +8,8 @@
  * `reapDisposed` removes step by step.
  */
 import { type Span, setUint48, uint48At } from "../bytes.ts";
-import type { Parts, RangeQuery, ReadableParts } from "../keyspace.ts";
+import type { Parts, RangeQuery, ReadableParts, Row } from "../keyspace.ts";
+import { OBJECT_BYTES, passing } from "../meter.ts";
 import { valueIn } from "../value.ts";
 
 const ID_BYTES = 6;
@@ -113,22 +114,45 @@ export class Spread extends SpreadReader {
 
 /** Assigns an id for a new collection. */
 export function newSpread(parts: Parts): Spread {
-  const notes = new Spread(parts, 0);
-  const last = notes.get(LAST_ID, EMPTY);
-  const id = (last ? uint48At(last, 0) : 0) + 1;
-  notes.put(LAST_ID, EMPTY, idBytes(id));
+  const id = nextId(parts);
+  new Spread(parts, 0).put(LAST_ID, EMPTY, idBytes(id));
   return new Spread(parts, id);
 }
 
-/** Copies all parts under a new id. The cost grows with their number. */
-export function copySpread(parts: Parts, id: number): number {
-  const copy = newSpread(parts);
-  const rows = [...parts.range({ start: idBytes(id), end: idBytes(id + 1), includeEnd: false })];
-  for (const { key, stored } of rows) {
-    const value = valueIn(stored);
-    parts.roomFor(Buffer.concat([idBytes(copy.id), key.subarray(ID_BYTES)]), value.length).set(value);
+function nextId(parts: Parts): number {
+  const last = new SpreadReader(parts, 0).get(LAST_ID, EMPTY);
+  return (last ? uint48At(last, 0) : 0) + 1;
+}
+
+/** How much of a collection is read before it is written. */
+const PIECE_BYTES = 1024 * 1024;
+
+/**
+ * Copies all parts under a new id, and calls `checkpoint` after each piece. The id is assigned last. So until then the
+ * copies belong to nobody, and a second attempt writes the same rows.
+ */
+export function copySpread(parts: Parts, id: number, checkpoint: () => void): number {
+  const prefix = idBytes(nextId(parts));
+  for (let piece = pieceOf(parts, id); piece.length > 0; piece = pieceOf(parts, id, piece.at(-1)?.key)) {
+    for (const { key, stored } of piece) {
+      const value = valueIn(stored);
+      parts.roomFor(Buffer.concat([prefix, key.subarray(ID_BYTES)]), value.length).set(value);
+    }
+    checkpoint();
   }
-  return copy.id;
+  return newSpread(parts).id;
+}
+
+function pieceOf(parts: Parts, id: number, after?: Buffer): readonly Row[] {
+  const span = { start: after ?? idBytes(id), afterStart: true, end: idBytes(id + 1), includeEnd: false };
+  const piece: Row[] = [];
+  let sizeBytes = 0;
+  for (const row of passing(parts.range(span))) {
+    piece.push(row);
+    sizeBytes += OBJECT_BYTES + row.key.length + row.stored.length;
+    if (sizeBytes >= PIECE_BYTES) break;
+  }
+  return piece;
 }
 
 /** Marks the parts as unused, so that they are removed later. */

@@ -1,0 +1,102 @@
+/**
+ * Runs a round on scratch data before it becomes an entry. There each plan sees the changes before it, waiting clients
+ * are served, and commands that cost too much are refused. Since no other round is under way, nothing can change the data
+ * in between.
+ */
+import { ReplyError } from "../reply.ts";
+import { type Operation, operationSize } from "../store/entry.ts";
+import { isTooLarge } from "../store/meter.ts";
+import type { Trial } from "../store/trial.ts";
+import type { Followers, Plan, Planned, Proposal, Waiting } from "./proposal.ts";
+
+export const MAX_ENTRY_BYTES = 256 * 1024;
+/**
+ * Once the plans of a round have taken this long, the others wait for the next round, because no client is served
+ * meanwhile.
+ */
+const PLANNING_MS = 20;
+
+export interface Planning {
+  readonly trial: Trial;
+  readonly followers: Followers | undefined;
+  /** The time of the entry. */
+  readonly now: number;
+  readonly maxOperations: number;
+}
+
+/**
+ * Runs the proposals up to the place `last`; those behind it join the round as they are. Returns the round, and the
+ * proposals that must wait for the next one.
+ */
+export function planRound(
+  waiting: readonly Waiting[],
+  last: number,
+  { trial, followers, now, maxOperations }: Planning,
+): { readonly round: readonly Planned[]; readonly rest: readonly Waiting[] } {
+  const deadline = performance.now() + PLANNING_MS;
+  const round: Planned[] = [];
+  let [count, sizeBytes] = [0, 0];
+  for (const [index, item] of waiting.entries()) {
+    const { operations, proposal } = item;
+    const isPlan = typeof operations === "function";
+    if (!isPlan && index > last) {
+      round.push(item as Planned);
+      continue;
+    }
+    const first = round.length;
+    trial.begin();
+    const isSound = isPlan
+      ? runPlan(trial, operations, proposal, now, round)
+      : attempt(trial, operations, proposal, round);
+    trial.begin();
+    const isSpoilt = !isSound || followers?.follow(trial.space, now, round) === false;
+    if (isSpoilt) followers?.followLater();
+    // Plans may write much more than was assumed, and the log refuses entries that are too large.
+    for (const planned of round.slice(first)) {
+      count += planned.operations.length;
+      for (const operation of planned.operations) sizeBytes += operationSize(operation);
+    }
+    const isFull = sizeBytes >= MAX_ENTRY_BYTES || count >= maxOperations || trial.isFull;
+    if (isSpoilt || isFull || (isPlan && performance.now() >= deadline))
+      return { round, rest: waiting.slice(index + 1) };
+  }
+  return { round, rest: [] };
+}
+
+/** Returns false if the plan failed, which may have left changes in the scratch data that will never be made. */
+function runPlan(trial: Trial, plan: Plan, proposal: Proposal, now: number, round: Planned[]): boolean {
+  try {
+    round.push({ operations: plan(trial.space, now), proposal });
+    return true;
+  } catch (error) {
+    proposal.failed(error);
+    return false;
+  }
+}
+
+/**
+ * Adds the operations to the round, or as many as fit if they are divisible. Returns false if the scratch data is no
+ * longer what the round leads to. An operation that throws for any reason stays out of the log, where it would end every
+ * member.
+ */
+function attempt(trial: Trial, operations: readonly Operation[], proposal: Proposal, round: Planned[]): boolean {
+  const { isDivisible = false } = proposal;
+  const taken: Operation[] = [];
+  let isSound = true;
+  try {
+    for (const operation of proposal.isCalledOff?.() ? [] : operations) {
+      if (isDivisible && taken.length > 0 && trial.isFull) break;
+      if (isDivisible) trial.begin();
+      isSound = trial.attempt(operation) && isSound;
+      taken.push(operation);
+    }
+  } catch (error) {
+    // Behind others, the operation is proposed again, and is refused when it is the first.
+    if (isDivisible && taken.length > 0) round.push({ operations: taken, proposal });
+    else if (isDivisible && isTooLarge(error)) proposal.acknowledged([new ReplyError(error.message)], 0, 1);
+    else proposal.failed(error);
+    return false;
+  }
+  round.push({ operations: taken, proposal });
+  return isSound;
+}

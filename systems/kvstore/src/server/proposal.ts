@@ -1,0 +1,59 @@
+/** What clients hand to the proposer (proposer.ts). */
+import type { Reply } from "../reply.ts";
+import type { Operation } from "../store/entry.ts";
+import type { Keyspace } from "../store/keyspace.ts";
+
+/** Receives the outcome of its operations: `count` answers from `first` on in `replies`, or the log's error. */
+export interface Proposal {
+  /** Who proposed the operations, so that others can be told whose change it was. */
+  readonly author?: object;
+  /**
+   * Whether the operations are separate commands. Then only the first ones may be acknowledged, and the others must be
+   * proposed again.
+   */
+  readonly isDivisible?: boolean;
+  /** Asked when the operations' turn has come, after all writes before them. If it returns true, none of them runs. */
+  readonly isCalledOff?: (() => boolean) | undefined;
+  acknowledged(replies: readonly Reply[], first: number, count: number): void;
+  failed(error: unknown): void;
+}
+
+/**
+ * Decides what to write when its turn has come. `space` is the data as it will be then. The plan must make its changes
+ * to `space` too, and return operations that make the same ones.
+ */
+export type Plan = (space: Keyspace, now: number) => readonly Operation[];
+
+/** A plan that takes long. Other work runs meanwhile, but no other round, so `space` stays valid. */
+export type LongPlan = (space: Keyspace, now: number) => Promise<readonly Operation[]>;
+
+export interface Waiting {
+  readonly operations: readonly Operation[] | Plan;
+  readonly sizeBytes: number;
+  readonly proposal: Proposal;
+}
+
+export interface LongWaiting {
+  readonly plan: LongPlan;
+  readonly proposal: Proposal;
+}
+
+export interface Planned {
+  readonly operations: readonly Operation[];
+  readonly proposal: Proposal;
+}
+
+/** Clients that wait for the writes of others, and are served in the same round. */
+export interface Followers {
+  /** Whether somebody may be waiting for a key that these operations write. */
+  concerns(operations: readonly Operation[]): boolean;
+  /** Called for each key that changes while a round is planned; without a key, all have changed. */
+  touched(key: Uint8Array | undefined, isGone: boolean): void;
+  /**
+   * Serves the waiting clients from the present data and adds their operations to the round. Returns false if `space`
+   * can no longer be used.
+   */
+  follow(space: Keyspace, now: number, round: Planned[]): boolean;
+  /** Call this if `follow` is not possible: the clients are then served in rounds of their own. */
+  followLater(): void;
+}

@@ -1,0 +1,154 @@
+/**
+ * Reads that take long, such as KEYS or all of a large hash. Each has first run on the serving thread for a moment
+ * (reads.ts). Then it runs again in a thread of its own, while other clients read and write.
+ *
+ * That thread sees only the tree. So the changes in memory are written first, and the read has the data of one moment
+ * between its request and its reply. One read runs at a time, which bounds their memory.
+ */
+import { fileURLToPath } from "node:url";
+import { Worker } from "node:worker_threads";
+import { KvStoreError, type KvStoreErrorCode, messageOf } from "../../errors.ts";
+import { Encoded, type Reply, ReplyError } from "../../reply.ts";
+import type { RespVersion } from "../../resp/encode.ts";
+import { encodeOperation } from "../../store/entry.ts";
+import type { WorkLimits } from "../../store/meter.ts";
+import type { Store } from "../../store/store.ts";
+import type { Args } from "../command.ts";
+import type { ScanCursors } from "../cursors.ts";
+
+const THREAD = fileURLToPath(new URL("./long-read-thread.js", import.meta.url)).replace(
+  "/src/server/",
+  "/dist/server/",
+);
+/** Nobody but other long reads waits for the thread, so a read may take some minutes there. */
+const MAX_STEPS = 250_000_000;
+/** The thread ends when it has been idle for this long. */
+const IDLE_MS = 10_000;
+/** It ends at once after a read that took this much memory, since an idle thread collects no garbage. */
+const MUCH_BYTES = 32 * 1024 * 1024;
+const MIN_HEAP_MIB = 128;
+
+export interface LongRead {
+  readonly name: string;
+  readonly args: Args;
+  /** How the reply is encoded. */
+  readonly encoding: RespVersion | "plain";
+  /** For SCAN: where its cursor leads, if this server knows. */
+  readonly position: string | undefined;
+}
+
+export interface Job extends Omit<LongRead, "args"> {
+  /** The arguments as those of an operation. One buffer is copied to the thread much faster than many. */
+  readonly args: Uint8Array;
+  /** The entry that the data must include. */
+  readonly index: number;
+  readonly now: number;
+}
+
+export interface Answer {
+  /** The encoded reply, or the message of an error reply. Undefined if the tree was not ready. */
+  readonly reply?: Uint8Array | string | undefined;
+  readonly failure?: { readonly code: KvStoreErrorCode; readonly message: string };
+  /** For SCAN: where the cursor of the reply leads. */
+  readonly position?: string | undefined;
+  readonly heldBytes: number;
+}
+
+export interface ThreadData {
+  readonly dir: string;
+  readonly limits: WorkLimits;
+}
+
+type ReadStore = Pick<Store, "dir" | "flush" | "applied" | "isRestoring" | "reader">;
+
+export class LongReads {
+  readonly #store: ReadStore;
+  readonly #cursors: ScanCursors;
+  readonly #limits: Pick<WorkLimits, "maxBytes">;
+  #worker: Worker | undefined;
+  #idle: NodeJS.Timeout | undefined;
+  /** Settles when all turns so far are over. */
+  #last: Promise<unknown> = Promise.resolve();
+  #isStopped = false;
+
+  constructor(store: ReadStore, cursors: ScanCursors, limits: Pick<WorkLimits, "maxBytes">) {
+    this.#store = store;
+    this.#cursors = cursors;
+    this.#limits = limits;
+  }
+
+  /** Calls `turn` when those before it are over. */
+  inTurn<T>(turn: () => Promise<T>): Promise<T> {
+    const result = this.#last.then(turn);
+    this.#last = result.catch(() => {});
+    return result;
+  }
+
+  /** Call this in a turn. Resolves with undefined if the tree can't have the data now, as on a full disk. */
+  async run(read: LongRead): Promise<Reply | undefined> {
+    const store = this.#store;
+    const args = encodeOperation({ code: 0, args: read.args });
+    // The tree is only not ready if a large entry was applied meanwhile, which the next flush completes.
+    while (!this.#isStopped && !store.isRestoring) {
+      const { index } = store.applied();
+      const isFlushed = await store.flush().then(
+        () => true,
+        () => false,
+      );
+      if (!isFlushed || this.#isStopped) break;
+      const { reply, failure, position, heldBytes } = await this.#ask({
+        ...read,
+        args,
+        index,
+        now: store.reader().now,
+      });
+      if (heldBytes > MUCH_BYTES) await this.#end();
+      if (failure) throw new KvStoreError(failure.code, failure.message);
+      if (position !== undefined) this.#cursors.keep(position);
+      if (reply !== undefined) return typeof reply === "string" ? new ReplyError(reply) : new Encoded(reply);
+      if (store.applied().index === index) break;
+    }
+    return undefined;
+  }
+
+  /** Ends the thread, and with it a read that is under way. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await this.#end();
+  }
+
+  #ask(job: Job): Promise<Answer> {
+    clearTimeout(this.#idle);
+    this.#worker ??= this.#start();
+    const worker = this.#worker;
+    return new Promise((resolve) => {
+      const done = (answer: Answer): void => {
+        worker.off("message", done).off("error", failed).off("exit", ended);
+        this.#idle = setTimeout(() => void this.#end(), IDLE_MS).unref();
+        resolve(answer);
+      };
+      const failed = (error: unknown): void =>
+        done({ reply: `ERR the read was ended: ${messageOf(error)}`, heldBytes: Number.POSITIVE_INFINITY });
+      const ended = (): void => failed("its thread has stopped");
+      worker.on("message", done).on("error", failed).on("exit", ended);
+      worker.postMessage(job);
+    });
+  }
+
+  #start(): Worker {
+    const maxOldGenerationSizeMb = Math.max(MIN_HEAP_MIB, (2 * this.#limits.maxBytes) / 2 ** 20);
+    const workerData: ThreadData = { dir: this.#store.dir, limits: { ...this.#limits, maxSteps: MAX_STEPS } };
+    const worker = new Worker(THREAD, { workerData, execArgv: [], resourceLimits: { maxOldGenerationSizeMb } });
+    const forget = (): void => {
+      if (this.#worker === worker) this.#worker = undefined;
+    };
+    return worker.on("error", forget).on("exit", forget);
+  }
+
+  async #end(): Promise<void> {
+    const worker = this.#worker;
+    this.#worker = undefined;
+    clearTimeout(this.#idle);
+    await worker?.terminate();
+  }
+}

@@ -1,0 +1,25 @@
+/** What one command may cost. The other limits on memory are shares of this one. */
+import { totalmem } from "node:os";
+import { getHeapStatistics } from "node:v8";
+import type { WorkLimits } from "../store/meter.ts";
+
+const MIB = 1024 * 1024;
+/** Some seconds, well within the time after which a member counts as hanging. */
+const MAX_STEPS = 4_000_000;
+/** With more memory, a command would only reach the limit of steps. */
+const MAX_DEFAULT_BYTES = 1024 * MIB;
+const UNIT_BYTES = 32 * MIB;
+
+/** A quarter of the memory, in round figures. */
+export const commandBytesFor = (memoryBytes: number): number =>
+  Math.min(MAX_DEFAULT_BYTES, Math.max(1, Math.floor(memoryBytes / 4 / UNIT_BYTES)) * UNIT_BYTES);
+
+/** The container's limit, or the machine's memory. Node's heap is half of that, unless somebody has made it smaller. */
+const memoryBytes = (): number =>
+  Math.min(process.constrainedMemory() || totalmem(), totalmem(), 2 * getHeapStatistics().heap_size_limit);
+
+/** With 0, the limit follows from the memory that the process may use. */
+export const workLimitsOf = (maxCommandMib = 0): WorkLimits => ({
+  maxBytes: maxCommandMib * MIB || commandBytesFor(memoryBytes()),
+  maxSteps: MAX_STEPS,
+});

@@ -1,0 +1,77 @@
+/**
+ * Runs the operations of an entry in bounded memory. The primary keeps its entries small (trial.ts), but the log may have
+ * larger ones, from an earlier version or from a primary with more memory. Such an entry must not end the member, which
+ * would meet it again at every start.
+ *
+ * So once the changes in memory grow too large, they are spilled to the tree in the middle of the entry, together with
+ * how far it has got. After a crash, the entry is resumed from there. It stays atomic for clients: nothing else runs
+ * while it is applied, and a store that opens with a part of an entry answers no reads until it has the rest.
+ */
+import type { Position } from "@coracle/lease-log";
+import type { Reply } from "../reply.ts";
+import type { DecodedOperation } from "./entry.ts";
+import type { Runner } from "./keyspace.ts";
+import { OPERATIONS, unguarded } from "./operations.ts";
+
+/** How much of the entry at this position is done. */
+export interface Progress extends Position {
+  /** The operations of the entry before this place are done. */
+  readonly place: number;
+  /** So are this many operations inside the transaction at that place. */
+  readonly done: number;
+}
+
+export interface Spilling {
+  /** Whether the changes in memory must be written before more are made. */
+  isFull(): boolean;
+  spill(progress: Progress): void;
+}
+
+export class Applier implements Runner {
+  /** The place of the operation under way. */
+  place = 0;
+  readonly #spilling: Spilling;
+  #entry: Position = { epoch: 0, index: 0 };
+  #done = 0;
+  /** How many operations at this place were done before a crash. */
+  #skipped = 0;
+
+  constructor(spilling: Spilling) {
+    this.#spilling = spilling;
+  }
+
+  /** Calls `run` for each operation that `resumed` does not count as done. The answers of the others are null. */
+  apply(
+    entry: Position,
+    operations: readonly DecodedOperation[],
+    resumed: Progress | undefined,
+    run: (operation: DecodedOperation) => Reply,
+  ): readonly Reply[] {
+    this.#entry = entry;
+    return operations.map((operation, place) => {
+      if (resumed && place < resumed.place) return null;
+      this.place = place;
+      this.#done = 0;
+      this.#skipped = place === resumed?.place ? resumed.done : 0;
+      // The guards held, but the transaction itself may have changed their keys since.
+      const isBegun = this.#skipped > 0 && operation.code === OPERATIONS.transaction.code;
+      return run(isBegun ? unguarded(operation) : operation);
+    });
+  }
+
+  run(operation: DecodedOperation, perform: (operation: DecodedOperation) => Reply): Reply {
+    let reply: Reply = null;
+    if (this.#done >= this.#skipped) {
+      this.checkpoint();
+      reply = perform(operation);
+    }
+    this.#done++;
+    return reply;
+  }
+
+  checkpoint(): void {
+    if (!this.#spilling.isFull()) return;
+    const { epoch, index } = this.#entry;
+    this.#spilling.spill({ epoch, index, place: this.place, done: this.#done });
+  }
+}

@@ -1,0 +1,158 @@
+/**
+ * Tells without running them that operations are cheap. Most are, and a trial of each (trial.ts) would double their cost
+ * on the primary. An operation that has no row here gets a trial, so a new one is bounded from the start.
+ */
+import { KvStoreError } from "../errors.ts";
+import { readList } from "./collections/list.ts";
+import { trimmingIn } from "./collections/streams/options.ts";
+import { readStream } from "./collections/streams/stream.ts";
+import { type DecodedOperation, decodeOperation, type Operation } from "./entry.ts";
+import type { ReadableKeyspace } from "./keyspace.ts";
+import { OBJECT_BYTES } from "./meter.ts";
+import { OPERATIONS, type OperationName } from "./operations.ts";
+import { REPLACEMENT_OPERATIONS } from "./replacement.ts";
+
+/**
+ * What bounds an operation's cost:
+ * - `request`: its own arguments; it touches a few rows for each of them.
+ * - `value`: the string at its key, which is looked up first.
+ * - `items`: the items that it takes from a list, which are looked at first.
+ * - `trimming`: how many entries a stream has too many.
+ * - `trial`: nothing but the limits of its trial.
+ */
+export type Bound = "request" | "value" | "items" | "trimming" | "trial";
+
+const OF_OPERATIONS: Readonly<Record<Exclude<OperationName, "edit" | "query" | "transaction">, Bound>> = {
+  ...{ put: "request", remove: "request", clear: "request", reap: "request" },
+  ...{ putIf: "value", increment: "value", incrementFloat: "value", append: "value", overwrite: "value" },
+  ...{ expireAt: "value", persist: "value", take: "value", setBit: "value" },
+  ...{ putAllIfAbsent: "trial", rename: "trial", copy: "trial" },
+};
+
+const OF_EDITS: ReadonlyMap<string, Bound> = new Map([
+  ...`hset hmset hsetnx hdel hincrby hincrbyfloat sadd srem smove lpush rpush lpushx rpushx zadd zincrby zrem geoadd
+    xack xdel xsetid note clear-keys`
+    .split(/\s+/)
+    .map((name) => [name, "request"] as const),
+  ["pfadd", "value"],
+  ["lpop", "items"],
+  ["rpop", "items"],
+  ["xadd", "trimming"],
+]);
+
+const BY_CODE: (Bound | undefined)[] = [];
+for (const [name, bound] of Object.entries(OF_OPERATIONS)) BY_CODE[OPERATIONS[name as OperationName].code] = bound;
+for (const { code } of Object.values(REPLACEMENT_OPERATIONS)) BY_CODE[code] = "request";
+
+/** A change of a collection with more arguments takes long by their number alone. */
+const MAX_EDIT_ARGUMENTS = 65_536;
+/** What an operation is taken to cost at least. It makes a transaction of very many operations costly. */
+const OPERATION_BYTES = 2048;
+
+const text = (arg: Buffer | undefined): string => arg?.toString("latin1") ?? "";
+
+/** For a transaction, ask for each of its operations. */
+export function boundOf({ code, args }: DecodedOperation): Bound {
+  if (code === OPERATIONS.query.code) return text(args[0]) === "get" ? "value" : "trial";
+  if (code !== OPERATIONS.edit.code) return BY_CODE[code] ?? "trial";
+  return args.length > MAX_EDIT_ARGUMENTS ? "trial" : (OF_EDITS.get(text(args[0])) ?? "trial");
+}
+
+/** The cost of the operations of one entry, which may depend on each other. */
+export class Estimate {
+  readonly #space: ReadableKeyspace;
+  #leftBytes: number;
+  /** No string that the operations so far have made is longer, unless it was so before. */
+  #madeBytes = 0;
+  /** The items that are left to take, by the end of a list. */
+  #items: Map<string, Iterator<Buffer>> | undefined;
+  /** How many entries of each stream may be trimmed. */
+  #trimmed: Map<string, number> | undefined;
+
+  constructor(space: ReadableKeyspace, maxBytes: number) {
+    this.#space = space;
+    this.#leftBytes = maxBytes;
+  }
+
+  /** Returns whether all operations so far are known to be cheap together. */
+  add(operation: Operation): boolean {
+    try {
+      this.#add(operation as DecodedOperation);
+    } catch (error) {
+      // The trial finds out what a wrong type or argument leads to.
+      if (!(error instanceof KvStoreError)) throw error;
+      this.#leftBytes = -1;
+    }
+    return this.#leftBytes >= 0;
+  }
+
+  #add(operation: DecodedOperation): void {
+    const { code, args } = operation;
+    if (this.#leftBytes < 0) return;
+    if (code === OPERATIONS.transaction.code) for (const inner of args.slice(1)) this.#add(decodeOperation(inner));
+    else if (code === REPLACEMENT_OPERATIONS.perform.code) this.#addStaged(args.slice(2).map(decodeOperation));
+    else this.#leftBytes -= OPERATION_BYTES + this.#bytesOf(operation);
+  }
+
+  #addStaged(operations: readonly DecodedOperation[]): void {
+    if (operations.some((operation) => boundOf(operation) !== "request")) this.#leftBytes = -1;
+  }
+
+  #bytesOf(operation: DecodedOperation): number {
+    const { code, args } = operation;
+    switch (boundOf(operation)) {
+      case "request":
+        if (code === OPERATIONS.put.code) for (const arg of args) this.#made(arg.length);
+        return 0;
+      case "value":
+        return this.#ofValue(operation);
+      case "items":
+        return this.#ofItems(text(args[0]) === "rpop", args[1] as Buffer, args[2] ? Number(text(args[2])) : 1);
+      case "trimming":
+        return this.#ofTrimming(args[1] as Buffer, args.slice(2));
+      case "trial":
+        return Number.POSITIVE_INFINITY;
+    }
+  }
+
+  #made(length: number): void {
+    this.#madeBytes = Math.max(this.#madeBytes, length);
+  }
+
+  #ofValue({ code, args }: DecodedOperation): number {
+    const isNamed = code === OPERATIONS.edit.code || code === OPERATIONS.query.code;
+    if (code === OPERATIONS.putIf.code) this.#made(args[1]?.length ?? 0);
+    if (code === OPERATIONS.append.code) this.#madeBytes += args[1]?.length ?? 0;
+    if (code === OPERATIONS.setBit.code) this.#made(Number(text(args[1])) / 8);
+    if (code === OPERATIONS.overwrite.code) this.#made(Number(text(args[1])) + (args[2]?.length ?? 0));
+    return this.#madeBytes + (this.#space.get(args[isNamed ? 1 : 0] as Buffer)?.length ?? 0);
+  }
+
+  #ofItems(isReverse: boolean, key: Buffer, count: number): number {
+    const id = `${isReverse ? "r" : "l"}${text(key)}`;
+    this.#items ??= new Map();
+    let items = this.#items.get(id);
+    if (!items) {
+      const list = readList(this.#space, key);
+      items = list.from(isReverse ? list.size - 1 : 0, isReverse)[Symbol.iterator]();
+      this.#items.set(id, items);
+    }
+    let bytes = 0;
+    for (let taken = 0; taken < count && bytes <= this.#leftBytes; taken++) {
+      const next = items.next();
+      if (next.done) break;
+      bytes += OBJECT_BYTES + next.value.length;
+    }
+    return bytes;
+  }
+
+  #ofTrimming(key: Buffer, words: readonly Buffer[]): number {
+    const { trimming } = trimmingIn(words, true);
+    if (!trimming) return 0;
+    this.#trimmed ??= new Map();
+    const surplus = (readStream(this.#space, key)?.size ?? 0) - (trimming.length ?? 0);
+    const before = this.#trimmed.get(text(key)) ?? 0;
+    this.#trimmed.set(text(key), Math.max(before, surplus));
+    return 2 * OBJECT_BYTES * Math.max(0, surplus - before);
+  }
+}

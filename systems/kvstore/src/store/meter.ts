@@ -1,0 +1,102 @@
+/**
+ * Measures the memory and the work of a command, and stops it at a limit. Every row that is read or written is charged
+ * where it passes, so a new command is bounded without doing anything.
+ *
+ * The figures are estimates, and differ between members: a row costs more if it is not cached. So they must never decide
+ * what an entry of the log does. They stop reads, and the primary's trial of a write (trial.ts).
+ *
+ * Commands run one at a time and without an await, so the meter in use is a variable of this module. Passing it along
+ * would change every function that touches data.
+ */
+import { KvStoreError } from "../errors.ts";
+
+export interface WorkLimits {
+  /** The memory for what a command has read and written, until it ends. */
+  readonly maxBytes: number;
+  /** A step takes about a microsecond: a lookup in memory, or a copy of 1 KiB. */
+  readonly maxSteps: number;
+}
+
+export const NO_LIMITS: WorkLimits = { maxBytes: Number.POSITIVE_INFINITY, maxSteps: Number.POSITIVE_INFINITY };
+
+/** The memory that a row or an item takes as an object, beside its bytes. */
+export const OBJECT_BYTES = 200;
+const STEP_BYTES = 1024;
+
+export class Meter {
+  readonly limits: WorkLimits;
+  bytes = 0;
+  steps = 0;
+
+  constructor(limits: WorkLimits) {
+    this.limits = limits;
+  }
+
+  /** Throws `too-large` if a limit is exceeded. */
+  check(): void {
+    if (this.bytes > this.limits.maxBytes)
+      throw tooLarge(`${Math.round(this.limits.maxBytes / 2 ** 20)} MiB of memory (MAX_COMMAND_MIB)`);
+    if (this.steps > this.limits.maxSteps) throw tooLarge(`${this.limits.maxSteps} steps of work in one piece`);
+  }
+}
+
+const tooLarge = (limit: string): KvStoreError =>
+  new KvStoreError("too-large", `ERR the command needs more than ${limit}; nothing was changed. Do it in parts`);
+
+export const isTooLarge = (error: unknown): error is KvStoreError =>
+  error instanceof KvStoreError && error.code === "too-large";
+
+const UNMETERED = new Meter(NO_LIMITS);
+let current = UNMETERED;
+
+/** The steps of the meter in use, if there is one. */
+export const stepsSoFar = (): number => current.steps;
+
+/** Charges what `run` does to the meter. Its steps count for an enclosing meter too; its memory is free afterwards. */
+export function metered<T>(meter: Meter, run: () => T): T {
+  const [outer, before] = [current, meter.steps];
+  current = meter;
+  try {
+    return run();
+  } finally {
+    current = outer;
+    if (outer !== UNMETERED) outer.steps += meter.steps - before;
+  }
+}
+
+/** Charges work, and the time for copying `bytes`. */
+export function spend(steps: number, bytes = 0): void {
+  if (current === UNMETERED) return;
+  current.steps += steps + bytes / STEP_BYTES;
+  current.check();
+}
+
+/** Charges memory that stays in use until the command ends. Call this before a large allocation. */
+export function hold(bytes: number): void {
+  if (current === UNMETERED) return;
+  current.bytes += bytes;
+  current.check();
+}
+
+/** Like `hold`, for what is in memory already. Only the next charge throws, so any single value can be read. */
+export function held(bytes: number): void {
+  if (current !== UNMETERED) current.bytes += bytes;
+}
+
+/** The same items, for a walk that does not keep them: they cost steps, but no memory. */
+export function* passing<T>(items: Iterable<T>): Generator<T> {
+  let before = current.bytes;
+  for (const item of items) {
+    current.bytes = before;
+    yield item;
+    before = current.bytes;
+  }
+}
+
+/** The same for one result that keeps nothing of what `run` has read. */
+export function briefly<T>(run: () => T): T {
+  const before = current.bytes;
+  const result = run();
+  current.bytes = before;
+  return result;
+}

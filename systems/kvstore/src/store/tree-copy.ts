@@ -1,0 +1,49 @@
+/** Reads the tree as a snapshot, while writes go on. */
+import type { Position } from "@coracle/lease-log";
+import { readPosition, readReplacement, readTime } from "./facts.ts";
+import { otherPlace } from "./replacement.ts";
+import { encodeSnapshot, type SnapshotContent } from "./snapshot.ts";
+import { type Place, partsOf, type Tree } from "./tree.ts";
+
+/** A copy for a member includes a replacement that is under way. Read the chunks to their end, or stop their iterator. */
+export function copyOf(
+  tree: Tree,
+  dir: string,
+  isForMember: boolean,
+): { readonly at: Position; readonly chunks: AsyncIterable<Uint8Array> } {
+  const frozen = tree.freeze();
+  const at = readPosition(frozen.facts, dir);
+  const replacement = readReplacement(frozen.facts);
+  const { live } = replacement;
+  const header = { ...at, timeMs: readTime(frozen.facts) };
+  const contentOf = (place: Place): SnapshotContent => ({
+    rows: frozen.rows(place),
+    parts: frozen.rows(partsOf(place)),
+  });
+  const isTold = isForMember && (replacement.staged !== undefined || replacement.replaced.length > 0);
+  const frames = isTold
+    ? encodeSnapshot({ ...header, replacement }, contentOf(live), replacement.staged && contentOf(otherPlace(live)))
+    : encodeSnapshot(header, contentOf(live));
+  return { at, chunks: releasing(frames, frozen.release) };
+}
+
+/** Lets other work run between frames. Calls `release` once, even if the reader stops before the first frame. */
+function releasing(frames: Iterator<Buffer>, release: () => void): AsyncIterable<Uint8Array> {
+  let isReleased = false;
+  const end = (): void => {
+    if (!isReleased) release();
+    isReleased = true;
+  };
+  const next = async (): Promise<IteratorResult<Uint8Array>> => {
+    await new Promise((resolve) => setImmediate(resolve));
+    if (isReleased) return { done: true, value: undefined };
+    const result = frames.next();
+    if (result.done) end();
+    return result;
+  };
+  const finish = async (): Promise<IteratorResult<Uint8Array>> => {
+    end();
+    return { done: true, value: undefined };
+  };
+  return { [Symbol.asyncIterator]: () => ({ next, return: finish }) };
+}

@@ -1,0 +1,92 @@
+/**
+ * Admits writes by their cost. Every member applies an entry, so one that needs too much would end them all. Therefore the
+ * primary first runs the operations on scratch data, under a meter, and refuses a command that exceeds a limit. The log
+ * never has it. So the limits are not part of any format, and members with other limits or versions still agree.
+ *
+ * A command is an operation, a transaction or a script. Its changes and its answers add up, as they do when its entry is
+ * applied. What an operation has read is free again when the next one begins.
+ */
+import { itemsOf, type Reply, replyBytes } from "../reply.ts";
+import { type DecodedOperation, decodeOperation, type Operation } from "./entry.ts";
+import { boundOf } from "./estimate.ts";
+import type { Runner } from "./keyspace.ts";
+import { Meter, metered, NO_LIMITS, OBJECT_BYTES, type WorkLimits } from "./meter.ts";
+import { type Query, runOperation } from "./operations.ts";
+import { isReplacementOperation, REPLACEMENT_OPERATIONS } from "./replacement.ts";
+import type { Scratch, Store } from "./store.ts";
+
+/** An entry takes no further command once it has this share of one command's memory, or this many steps. */
+export const ENTRY_SHARE = 1 / 16;
+const ENTRY_STEPS = 50_000;
+
+export class Trial implements Runner {
+  /** The data after the operations so far. It can't be used any more once one of them has thrown. */
+  readonly space: Scratch;
+  readonly #store: Pick<Store, "stagedScratch">;
+  readonly #limits: WorkLimits;
+  readonly #query: Query;
+  #staged: Scratch | undefined;
+  #replyBytes = 0;
+  #steps = 0;
+  /** What the commands before the present one have cost. */
+  #before = { bytes: 0, steps: 0 };
+
+  /** `now` is the time of the entry. */
+  constructor(store: Pick<Store, "scratch" | "stagedScratch">, query: Query, limits: WorkLimits, now: number) {
+    this.space = store.scratch(now);
+    this.space.runner = this;
+    this.#store = store;
+    this.#query = query;
+    this.#limits = limits;
+  }
+
+  /** Whether the entry should end here. */
+  get isFull(): boolean {
+    return this.#bytes > this.#limits.maxBytes * ENTRY_SHARE || this.#steps > ENTRY_STEPS;
+  }
+
+  /** Call this before each command. */
+  begin(): void {
+    this.#before = { bytes: this.#bytes, steps: this.#steps };
+  }
+
+  /**
+   * Throws `too-large` if the command exceeds a limit. Returns whether `space` shows the data after the operation, which
+   * it does not for the steps of a replacement.
+   */
+  attempt(operation: Operation): boolean {
+    const decoded = operation as DecodedOperation;
+    if (!isReplacementOperation(decoded)) {
+      runOperation(this.space, decoded, this.#query);
+      return true;
+    }
+    if (decoded.code !== REPLACEMENT_OPERATIONS.perform.code) return false;
+    this.#staged ??= Object.assign(this.#store.stagedScratch(), { runner: this });
+    for (const inner of decoded.args.slice(2)) runOperation(this.#staged, decodeOperation(inner), this.#query);
+    return false;
+  }
+
+  run(operation: DecodedOperation, perform: (operation: DecodedOperation) => Reply): Reply {
+    const limited = this.#meterSoFar();
+    limited.check();
+    // Elsewhere such an operation needs no trial, so it is not refused for its own cost here either.
+    const meter = boundOf(operation) === "request" ? new Meter(NO_LIMITS) : limited;
+    const { steps } = meter;
+    const reply = metered(meter, () => perform(operation));
+    this.#steps += meter.steps - steps;
+    this.#replyBytes += replyBytes(reply) + (itemsOf(reply).length * OBJECT_BYTES) / 2;
+    return reply;
+  }
+
+  #meterSoFar(): Meter {
+    const meter = new Meter(this.#limits);
+    meter.bytes = Math.max(0, this.#bytes - this.#before.bytes);
+    meter.steps = this.#steps - this.#before.steps;
+    return meter;
+  }
+
+  /** Changes count twice, as in overlay.ts. */
+  get #bytes(): number {
+    return 2 * (this.space.changedBytes + (this.#staged?.changedBytes ?? 0)) + this.#replyBytes;
+  }
+}

@@ -1,0 +1,44 @@
+/** Output that clients have not read takes bounded memory. */
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { Outflow } from "../src/server/outflow.ts";
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+const MB = 1_000_000;
+
+function behind(outflow: Outflow, outflowBytes: number) {
+  const receiver = { outflowBytes, destroy: vi.fn() };
+  outflow.review(receiver);
+  return receiver;
+}
+
+it("reads wait until a client has taken its reply, and nobody is disconnected", async () => {
+  const outflow = new Outflow(10 * MB, () => expect.fail("dropped"));
+  const reader = behind(outflow, 15 * MB);
+  const woken = vi.fn();
+  for (let i = 0; i < 2; i++) void outflow.room().then(woken);
+  await vi.advanceTimersByTimeAsync(4000);
+  expect(woken).not.toHaveBeenCalled();
+  reader.outflowBytes = 0;
+  outflow.review(reader);
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect(woken).toHaveBeenCalledTimes(2);
+});
+
+it("stalled clients are disconnected only while their memory is needed", async () => {
+  const outflow = new Outflow(10 * MB, () => {});
+  const first = behind(outflow, 6 * MB);
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect(first.destroy).not.toHaveBeenCalled();
+  const second = behind(outflow, 6 * MB);
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect([first, second].map(({ destroy }) => destroy.mock.calls.length)).toEqual([1, 0]);
+  expect(outflow.isFull).toBe(false);
+});
+
+it("at twice the limit, the clients that are behind longest go at once", () => {
+  const outflow = new Outflow(10 * MB, () => {});
+  const all = Array.from({ length: 5 }, () => behind(outflow, 6 * MB));
+  expect(all.map(({ destroy }) => destroy.mock.calls.length)).toEqual([1, 1, 0, 0, 0]);
+});

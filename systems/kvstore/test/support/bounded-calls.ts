@@ -1,0 +1,81 @@
+/**
+ * The costliest call of each command on the data of bounds.long.test.ts, by what bounds it. There `list`, `hash`,
+ * `set`, `zset`, `geo` and `stream` are far larger than a command may be, and so is `big`, a string.
+ */
+
+const lines = (text: string): readonly string[] => text.split(/\s*[|\n]\s*/).filter(Boolean);
+
+/** Reads that run in another thread if they take long, and are refused if they keep too much. */
+export const REFUSED_READS = lines(`
+  mget big big | lcs big big | dump list | readrange a z
+  hgetall hash | hkeys hash | hvals hash | hscan hash 0 count 10000 | hrandfield hash 3000
+  smembers set | sinter set set | sunion set | sdiff set none | sscan set 0 count 10000 | srandmember set 3000
+  xrange stream - + | xrevrange stream + - | xinfo stream stream full count 0 | xpending stream group - + 10000
+  sort_ro list alpha | lrange list 0 -1
+  zrange zset 0 -1 | zrevrange zset 0 -1 | zrangebyscore zset -inf +inf | zrevrangebyscore zset +inf -inf
+  zrangebylex zset - + | zrevrangebylex zset + - | zunion 1 zset | zinter 2 zset zset | zdiff 1 zset
+  zscan zset 0 count 10000 | zrandmember zset 3000
+  georadius_ro geo 0 0 9 km | georadiusbymember_ro geo small 9 km | geosearch geo fromlonlat 0 0 byradius 9 km`);
+
+/** Reads that walk over everything in another thread, and keep little. */
+export const WALKING_READS = lines(`
+  keys *none | scan 0 match none count 10000 | exists big big | touch big big | randomkey | memory usage list samples 0
+  lpos list none | sintercard 2 set set | zintercard 2 zset zset`);
+
+/** Reads whose cost follows from their request, or from one string. */
+export const SMALL_READS = lines(`
+  get big | read big | strlen big | getrange big 0 1 | substr big 0 1 | getbit big 0 | bitcount big | bitpos big 1
+  bitfield_ro big get u8 0 | pfcount none | type big | ttl big | pttl big | expiretime big | pexpiretime big
+  object encoding big
+  dbsize | hget hash small | hmget hash small small | hexists hash small | hstrlen hash small | hlen hash
+  sismember set small | smismember set small | scard set | xlen stream | llen list | lindex list 2000
+  zcount zset -inf +inf | zlexcount zset - + | zrank zset small | zrevrank zset small | zscore zset small
+  zmscore zset small | zcard zset | geopos geo small | geohash geo small | geodist geo small small`);
+
+/** Writes that the primary tries first, and refuses. */
+export const REFUSED_WRITES = lines(`
+  set big x get | setnx big x | getset big x | getdel big | getex big ex 100000 | msetnx big x big y | incr big | decr big
+  incrby big 1 | decrby big 1 | incrbyfloat big 1 | append big x | setrange new 10000000 x | setbit new 100000000 1
+  bitop not new big | bitfield new set u8 100000000 1 | pfadd big x | pfmerge new big
+  expire big 100000 | pexpire big 100000000 | expireat big 99999999999 | pexpireat big 99999999999000 | persist big
+  rename big new | renamenx big new | copy list new | spop set 3000
+  sinterstore new set set | sunionstore new set | sdiffstore new set none
+  xadd stream maxlen 0 * a b | xtrim stream maxlen 0 | xautoclaim stream group other 0 0 count 10000
+  xgroup destroy stream group | xreadgroup group group reader streams stream 0 | xread streams stream 0
+  lpop list 3000 | rpop list 3000 | lmpop 1 list left count 3000 | blmpop 1 1 list left count 3000
+  linsert list before none x | lrem list 0 none | ltrim list 0 0 | sort list alpha store new
+  lmove huge new left left | rpoplpush huge new | blmove huge new left left 1 | brpoplpush huge new 1 | lset huge 0 x
+  blpop huge 1 | brpop huge 1
+  zremrangebyrank zset 0 -1 | zremrangebyscore zset -inf +inf | zremrangebylex zset - + | zpopmin zset 3000
+  zpopmax zset 3000 | zmpop 1 zset min count 3000 | bzmpop 1 1 zset min count 3000
+  zunionstore new 1 zset | zinterstore new 2 zset zset | zdiffstore new 1 zset | zrangestore new zset 0 -1
+  georadius geo 0 0 9 km store new | georadiusbymember geo small 9 km store new
+  geosearchstore new geo fromlonlat 0 0 byradius 9 km
+  eval "redis.pcall('copy','list','new')" 0 | fcall copy 0`);
+
+/** Writes whose cost follows from their request. Removed collections are reaped in steps. In this order. */
+export const SMALL_WRITES = lines(`
+  put a x | setex a 100000 x | psetex a 100000000 x | mset a x b y | batchput a x b y
+  hset hash a 1 | hmset hash a 1 | hsetnx hash b 1 | hincrby hash a 1 | hincrbyfloat hash a 1 | hdel hash a
+  sadd set a | smove set other a | srem set a | lpush list a | rpush list a | lpushx list a | rpushx list a
+  zadd zset 0 a | zincrby zset 1 a | zrem zset a | bzpopmin zset 1 | bzpopmax zset 1 | geoadd geo 1 1 a
+  xclaim stream group other 0 1-1 | xack stream group 1-1 | xdel stream 1-1 | xsetid stream 99999-0
+  del list | unlink hash | delete set | flushdb | flushall`);
+
+/** Commands that have a bound of their own. */
+export const BOUNDED_OTHERWISE: Readonly<Record<string, readonly string[]>> = {
+  "a trial of all their writes together": ["exec", "restore", "replacement", "evalsha"],
+  "the memory of a script, and the meter of each read": ["eval_ro", "evalsha_ro", "fcall_ro"],
+  "the size of a transaction": ["multi", "discard", "watch", "unwatch"],
+  "the memory for unread output": ["publish", "spublish", "monitor"],
+  "a stream that waits for its reader": ["snapshot"],
+  "the size of all stored code": ["script", "function"],
+};
+
+/** Commands that touch no keys. They cost what their request does, or walk over the clients, users or settings. */
+export const WITHOUT_KEYS = `
+  subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe pubsub ping echo select auth hello client reset
+  quit info lastsave role wait failover time status config slowlog latency acl cluster asking readonly readwrite module
+  move swapdb command`
+  .trim()
+  .split(/\s+/);
