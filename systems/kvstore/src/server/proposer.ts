@@ -7,6 +7,7 @@ import { LeaseLogError, type ReplicatedLog } from "@coracle/lease-log";
 import type { Reply } from "../reply.ts";
 import { encodeEntry, type Operation, operationSize } from "../store/entry.ts";
 import { Estimate } from "../store/estimate.ts";
+import { dropped } from "../store/garbage.ts";
 import type { WorkLimits } from "../store/meter.ts";
 import type { Query } from "../store/operations.ts";
 import type { Store } from "../store/store.ts";
@@ -187,7 +188,8 @@ export class Proposer {
   #sendRound(waiting: readonly Waiting[]): void {
     const last = this.#isCheap(waiting) ? waiting.findLastIndex(this.#isPlanned) : waiting.length - 1;
     const now = this.#now();
-    const round = last < 0 ? (waiting as readonly Planned[]) : this.#plan(waiting, last, now);
+    const [round, peakBytes] = last < 0 ? [waiting as readonly Planned[], 0] : this.#plan(waiting, last, now);
+    dropped(peakBytes);
     this.#rounds++;
     this.#commit(round, now);
   }
@@ -228,11 +230,11 @@ export class Proposer {
     return true;
   }
 
-  #plan(waiting: readonly Waiting[], last: number, now: number): readonly Planned[] {
+  #plan(waiting: readonly Waiting[], last: number, now: number): [round: readonly Planned[], peakBytes: number] {
     const planning = { trial: this.#trial(now), followers: this.#followers, now, maxOperations: this.#maxOperations };
     const { round, rest } = planRound(waiting, last, planning);
     if (rest.length > 0) this.#putBack(rest);
-    return round;
+    return [round, planning.trial.peakBytes];
   }
 
   #trial(now: number): Trial {

@@ -21,7 +21,7 @@ import { type DecodedOperation, decodeOperation, encodeOperation, type Operation
 import type { Keyspace, ReadableKeyspace } from "./keyspace.ts";
 import { briefly } from "./meter.ts";
 import { addFloats, parseInteger } from "./numbers.ts";
-import { expiryIn, isCollection, storedValue, valueIn, withExpiry } from "./value.ts";
+import { expiryIn, isCollection, storedPadded, storedValue, valueIn, withExpiry } from "./value.ts";
 
 type Args = readonly Buffer[];
 type Run = (space: Keyspace, args: Args, query: Query) => Reply;
@@ -38,7 +38,7 @@ const text = (args: Args, index: number): string => arg(args, index).toString("l
 
 /** Replaces the value and keeps the expiry. */
 function replaceValue(space: Keyspace, key: Buffer, old: Buffer | undefined, value: Uint8Array): void {
-  space.put(key, storedValue(value, old && expiryIn(old)));
+  space.put(key, storedValue(value, old && expiryIn(old)), old);
 }
 
 function put(space: Keyspace, args: Args): Reply {
@@ -97,7 +97,9 @@ function append(space: Keyspace, args: Args): Reply {
   const before = old ? valueIn(old) : EMPTY;
   const length = before.length + arg(args, 1).length;
   if (length > MAX_VALUE_BYTES) return TOO_LONG;
-  replaceValue(space, arg(args, 0), old, Buffer.concat([before, arg(args, 1)], length));
+  const stored = storedPadded(before, length, old && expiryIn(old));
+  stored.set(arg(args, 1), stored.length - arg(args, 1).length);
+  space.put(arg(args, 0), stored, old);
   return length;
 }
 
@@ -110,10 +112,9 @@ function overwrite(space: Keyspace, args: Args): Reply {
   if (patch.length === 0) return before.length;
   const length = Math.max(before.length, offset + patch.length);
   if (length > MAX_VALUE_BYTES) return TOO_LONG;
-  const value = Buffer.alloc(length);
-  value.set(before);
-  value.set(patch, offset);
-  replaceValue(space, arg(args, 0), old, value);
+  const stored = storedPadded(before, length, old && expiryIn(old));
+  valueIn(stored).set(patch, offset);
+  space.put(arg(args, 0), stored, old);
   return length;
 }
 
@@ -184,12 +185,12 @@ function setBit(space: Keyspace, args: Args): Reply {
   const [offset, bit] = [Number(text(args, 1)), Number(text(args, 2))];
   const [byte, shift] = [Math.floor(offset / 8), 7 - (offset % 8)];
   if (byte >= MAX_VALUE_BYTES) return TOO_LONG;
-  const value = Buffer.alloc(Math.max(before.length, byte + 1));
-  value.set(before);
+  const stored = storedPadded(before, Math.max(before.length, byte + 1), old && expiryIn(old));
+  const value = valueIn(stored);
   const was = value[byte] ?? 0;
   value[byte] = (was & ~(1 << shift)) | (bit << shift);
   const isSame = old !== undefined && value.length === before.length && value[byte] === was;
-  if (!isSame) replaceValue(space, arg(args, 0), old, value);
+  if (!isSame) space.put(arg(args, 0), stored, old);
   return (was >> shift) & 1;
 }
 

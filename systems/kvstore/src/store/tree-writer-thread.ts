@@ -7,6 +7,7 @@ import type { MessagePort } from "node:worker_threads";
 import { workerData } from "node:worker_threads";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { writePosition, writeReplacement, writeTime } from "./facts.ts";
+import { dropped } from "./garbage.ts";
 import { newestRows } from "./row-log.ts";
 import { openTree, partsOf } from "./tree.ts";
 import { spacesOf, type TreeKeyspace } from "./tree-keyspace.ts";
@@ -26,7 +27,12 @@ const spaces = spacesOf(tree);
 port.on("message", (task: Task) => {
   if (task === "close") void tree.close().then(() => port.close());
   else answer(attempt(() => ("sweeps" in task ? sweep(task) : commit(task))));
+  // Only once this function has returned is the task garbage.
+  if (task !== "close" && "changes" in task) setImmediate(dropped, sizeOf(task));
 });
+
+const sizeOf = ({ changes }: Commit): number =>
+  changes.flatMap(({ rows }) => rows.parts).reduce((size, { length }) => size + length, 0);
 
 function answer(result: Answer): void {
   port.postMessage(result);

@@ -22,6 +22,8 @@ const ENTRY_STEPS = 50_000;
 export class Trial implements Runner {
   /** The data after the operations so far. It can't be used any more once one of them has thrown. */
   readonly space: Scratch;
+  /** The most memory that a command has taken. */
+  peakBytes = 0;
   readonly #store: Pick<Store, "stagedScratch">;
   readonly #limits: WorkLimits;
   readonly #query: Query;
@@ -72,10 +74,14 @@ export class Trial implements Runner {
     // Elsewhere such an operation needs no trial, so it is not refused for its own cost here either.
     const meter = boundOf(operation) === "request" ? new Meter(NO_LIMITS) : limited;
     const { steps } = meter;
-    const reply = metered(meter, () => perform(operation));
-    this.#steps += meter.steps - steps;
-    this.#replyBytes += replyBytes(reply) + (itemsOf(reply).length * OBJECT_BYTES) / 2;
-    return reply;
+    try {
+      const reply = metered(meter, () => perform(operation));
+      this.#replyBytes += replyBytes(reply) + (itemsOf(reply).length * OBJECT_BYTES) / 2;
+      return reply;
+    } finally {
+      this.#steps += meter.steps - steps;
+      this.peakBytes = Math.max(this.peakBytes, meter.bytes);
+    }
   }
 
   #meterSoFar(): Meter {

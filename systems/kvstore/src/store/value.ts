@@ -18,6 +18,14 @@ export const MAX_TIME_MS = 2 ** 48 - 1;
 /** `expiresAt` is in milliseconds since 1970; undefined for never. */
 export const storedValue = (value: Uint8Array, expiresAt?: number): Buffer => tagged(LASTING, value, expiresAt);
 
+/** The stored form of a string of this length, which begins with `start`, and is followed by zeros. */
+export function storedPadded(start: Uint8Array, length: number, expiresAt?: number): Buffer {
+  const stored = roomFor(LASTING, length, expiresAt);
+  const at = stored.length - length;
+  stored.set(start, at);
+  return stored.fill(0, at + start.length);
+}
+
 /** The tag of a string that never expires. Nothing else precedes the string. */
 export const LASTING = 0;
 

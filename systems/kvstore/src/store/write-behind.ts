@@ -24,6 +24,7 @@ import type { Position } from "@coracle/lease-log";
 import type { KvStoreError } from "../errors.ts";
 import type { Progress } from "./applier.ts";
 import type { DiskGuard } from "./disk-guard.ts";
+import { dropped } from "./garbage.ts";
 import type { Layer } from "./layer.ts";
 import { Overlay } from "./overlay.ts";
 import { otherPlace, type ReplacementState } from "./replacement.ts";
@@ -219,6 +220,7 @@ export class WriteBehind {
 
   #finished(failure: KvStoreError | undefined): void {
     this.#problem = failure;
+    const { sizeBytes } = sizeOf(this.#slots.map(({ middle }) => middle));
     if (failure) this.#retryAt = performance.now() + RETRY_MS;
     else {
       this.#writtenStep = this.#middle?.step ?? this.#writtenStep;
@@ -229,6 +231,7 @@ export class WriteBehind {
         middle.overlay = new Overlay();
       }
       this.#renew();
+      dropped(sizeBytes);
     }
     this.#goOn();
   }

@@ -12,9 +12,7 @@ import type { Outside } from "./library.ts";
 import type { Result } from "./program.ts";
 
 const THREAD = fileURLToPath(new URL("./thread-program.js", import.meta.url)).replace("/src/server/", "/dist/server/");
-/** The program's memory and the thread's heap, as multiples of what a command may use. Both include garbage. */
-const PROGRAM_SHARE = 1.5;
-const HEAP_SHARE = 2;
+/** The least memory for a program, which includes its garbage. The thread's heap has twice as much. */
 const MIN_PROGRAM_BYTES = 96 * 1024 * 1024;
 /**
  * Most programs call many commands in quick succession. So after an answer, this thread waits for the next question for
@@ -70,14 +68,14 @@ export const ended = (why: string): KvStoreError =>
   new KvStoreError("ended", `ERR the script was ended, and nothing that it did is kept: ${why}`);
 
 export function startThread(job: Job, outside: Outside, commandBytes: number): ProgramThread {
-  const maxBytes = Math.max(MIN_PROGRAM_BYTES, PROGRAM_SHARE * commandBytes);
+  const maxBytes = Math.max(MIN_PROGRAM_BYTES, commandBytes);
   const { port1: port, port2 } = new MessageChannel();
   const counts = new Int32Array(new SharedArrayBuffer(8));
   const worker = new Worker(THREAD, {
     workerData: { job, maxBytes, port: port2, counts } satisfies ThreadData,
     transferList: [port2],
     execArgv: [],
-    resourceLimits: { maxOldGenerationSizeMb: (maxBytes * HEAP_SHARE) / PROGRAM_SHARE / 2 ** 20 },
+    resourceLimits: { maxOldGenerationSizeMb: (2 * maxBytes) / 2 ** 20 },
   });
   let end: ProgramThread["end"] = () => {};
   const result = new Promise<Result>((resolve, reject) => {
