@@ -7,6 +7,7 @@
  * ```
  */
 export { ManualClock } from "./clock.ts";
+export { type HeldWrites, holdWrites } from "./disk.ts";
 export { compileExample } from "./example.ts";
 export { openToOthers } from "./modes.ts";
 export { freePort, freePorts } from "./ports.ts";

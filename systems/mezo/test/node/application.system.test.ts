@@ -1,6 +1,6 @@
 import { decodeBlock, encodeBlock, toHex } from "@coracle/evm";
 import { hex } from "@scure/base";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
 import { encodeExtension } from "../../src/bridge/extension.ts";
 import { EvmApplication } from "../../src/node/application.ts";
 import { bridgeAfter, surplusOf } from "../../src/node/minting.ts";
@@ -100,4 +100,14 @@ it("coins out of nothing are found", async () => {
   expect(surplusOf(state, { changed: [thief], state: { reader } as never, burnt: 0n })).toBe(7n);
   expect(surplusOf(state, { changed: [thief], state: { reader: state } as never, burnt: 3n })).toBe(3n);
   expect(bridgeAfter(state).minted.number).toBe(10n);
+});
+
+it("a block gets no vote if a fault of the engine makes coins in it", async () => {
+  const payload = await applicationOf().prepareProposal(contextOf());
+  const candidate = chain.node.chain.check(decodeBlock(payload));
+  // The engine reports burnt fees, but no balance has shrunk by them.
+  const check = vi.spyOn(chain.node.chain, "check").mockReturnValue({ ...candidate, burnt: candidate.burnt + 3n });
+  onTestFinished(() => check.mockRestore());
+  const verdict = await applicationOf().processProposal(payload, contextOf());
+  expect(verdict).toEqual({ accept: false, reason: "it makes 3 abtc out of nothing" });
 });
