@@ -69,6 +69,20 @@ describe("writes", () => {
     expect(solo.log.entries - before).toBe(20);
   });
 
+  it("remove and replace long strings without reading them, and keep the expiries right", async () => {
+    await using solo = await startSolo({ workLimits: { ...workLimits, maxSteps: 1000 } });
+    const keys = many(10, (i) => `long:${i}`);
+    await ask(solo.server.port, ...keys.map((key) => ["set", key, "x".repeat(2 * MIB), "ex", "100000"]));
+    await solo.store.flush();
+    const [first = "", ...others] = keys;
+    const removals = others.slice(1).map((key) => ["del", key]);
+    // The read gives the transaction a trial, in which the steps of the removals count.
+    const replies = await ask(solo.server.port, ["multi"], ...removals, ["set", first, "v"], ["dbsize"], ["exec"]);
+    expect(replies.at(-1)).toMatch(/(:1, ){8}\+OK, :2/);
+    await solo.store.flush();
+    expect([solo.store.written.size, solo.store.written.expiring]).toEqual([2, 1]);
+  });
+
   it("serve a waiting client even if the write behind them is refused", async () => {
     await using solo = await startSolo({ workLimits });
     const { port } = solo.server;

@@ -26,6 +26,8 @@ export interface Beneath {
   get(key: Uint8Array, hash?: number, skipped?: number): Buffer | undefined;
   /** Where the value that `get` would return is. */
   find(key: Uint8Array, hash: number, skipped: number): Span | undefined;
+  /** Like `get`, but a long string may be cut behind its expiry. It costs the same for any value. */
+  outline(key: Uint8Array, hash: number): Buffer | undefined;
   /** Tells what `get` would find, but does not cache the row. */
   peek(key: Uint8Array): Presence;
   /** Rows in key order, or in reverse. */
@@ -64,6 +66,12 @@ export class Layer implements Beneath {
     const place = this.overlay.placeOf(key, hash);
     if (place >= 0) return this.overlay.spanAt(place, skipped);
     return this.overlay.hidesBeneath ? undefined : this.#beneath.find(key, hash, skipped);
+  }
+
+  outline(key: Uint8Array, hash: number): Buffer | undefined {
+    const place = this.overlay.placeOf(key, hash);
+    if (place >= 0) return this.overlay.storedAt(place);
+    return this.overlay.hidesBeneath ? undefined : this.#beneath.outline(key, hash);
   }
 
   peek(key: Uint8Array): Presence {

@@ -86,7 +86,7 @@ export class LayeredKeyspace implements Keyspace {
 
   remove(key: Uint8Array): boolean {
     if (key.length > MAX_KEY_BYTES) return false;
-    const before = this.#rows.get(key);
+    const before = this.#rows.outline(key);
     this.#replace(key, undefined, before);
     return this.#isVisible(before);
   }
@@ -180,7 +180,7 @@ export class LayeredKeyspace implements Keyspace {
    */
   #replace(key: Uint8Array, stored: Buffer | undefined, before?: Buffer): void {
     const isOldNeeded = !this.parts.isUnused || (stored ? this.tellsNew : this.onChange !== undefined);
-    const old = before ?? (isOldNeeded ? this.#rows.get(key) : undefined);
+    const old = before ?? (isOldNeeded ? this.#rows.outline(key) : undefined);
     if (!this.parts.isUnused) {
       const id = old && spreadIdIn(old);
       if (id !== undefined && !(stored && spreadIdIn(stored) === id)) {

@@ -44,6 +44,12 @@ export class LayeredRows implements Parts {
     return stored;
   }
 
+  /** Enough of the row for replacing or removing it: see `Beneath.outline`. */
+  outline(key: Uint8Array): Buffer | undefined {
+    spend(2);
+    return this.#layer.outline(key, hashOf(key));
+  }
+
   *range({ limit = Number.POSITIVE_INFINITY, ...span }: RangeQuery): Generator<Row> {
     let left = limit;
     if (left <= 0) return;

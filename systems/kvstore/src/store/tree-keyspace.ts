@@ -63,8 +63,12 @@ export class TreeKeyspace implements Beneath {
     return this.#cache.find(key, this.#read, hash, skipped);
   }
 
+  outline(key: Uint8Array, hash: number): Buffer | undefined {
+    return this.#cache.get(key, NOT_READ, hash) ?? this.#content.outline(key);
+  }
+
   peek(key: Uint8Array): Presence {
-    const stored = this.#content.get(key);
+    const stored = this.#content.outline(key);
     return stored ? { expiresAt: expiryIn(stored) } : "absent";
   }
 
@@ -141,7 +145,7 @@ export class TreeKeyspace implements Beneath {
 
   #unindex(key: Uint8Array): void {
     if (this.#expiring === 0) return;
-    const old = this.#content.get(key);
+    const old = this.#content.outline(key);
     const expiresAt = old && expiryIn(old);
     if (expiresAt === undefined) return;
     this.#content.expiries?.removeSync(indexKey(expiresAt, key));
@@ -165,6 +169,7 @@ export function renew([first, ...others]: Spaces): void {
 }
 
 const EMPTY = Buffer.alloc(0);
+const NOT_READ = (): undefined => undefined;
 
 const countOf = (table: Content["expiries"]): number =>
   table ? (table.getStats() as { entryCount: number }).entryCount : 0;

@@ -14,6 +14,7 @@ import { asDiskError, HARDLY_ANY_BYTES, isNearlyFull } from "./disk.ts";
 import { MAX_KEY_BYTES, type RangeQuery, type Row } from "./keyspace.ts";
 import { type FileUse, useOf } from "./pages.ts";
 import { sealed, unsealed } from "./seal.ts";
+import { isCollection, OUTLINE_BYTES } from "./value.ts";
 
 type Table = Database<Buffer, Buffer>;
 export interface ReadableTable {
@@ -36,6 +37,9 @@ const ABORTABLE = 1;
 /** Every key is stored with this byte in front, because Redis allows empty keys and LMDB does not. */
 const KEY_PREFIX = 1;
 
+/** From this length on, `outline` cuts a string. */
+const LONG_BYTES = 64 * 1024;
+
 const keyEncoder = {
   writeKey(key: Uint8Array, target: Uint8Array, start: number): number {
     target[start] = KEY_PREFIX;
@@ -56,6 +60,8 @@ export interface Content {
   /** Absent in tables whose rows never expire. */
   readonly expiries?: Table | undefined;
   get(key: Uint8Array): Buffer | undefined;
+  /** Like `get`, but of a long string only the tag and the expiry, unchecked. The rest is not even read. */
+  outline(key: Uint8Array): Buffer | undefined;
   rows(query: RangeQuery, transaction?: ReadTransaction): Iterable<Row>;
   put(key: Uint8Array, stored: Uint8Array): void;
 }
@@ -119,6 +125,14 @@ export function openTree(dir: string): Tree {
     get: (key) => {
       const row = read(data, key, view);
       return row && opened(key, row);
+    },
+    outline: (key) => {
+      // These bytes belong to LMDB, and are valid until its next call.
+      const bytes = (data.getBinaryFast as unknown as Read).call(data, key, view);
+      if (!bytes) return undefined;
+      const isCut = bytes.length > LONG_BYTES && !isCollection(bytes);
+      const row = Buffer.from(bytes.subarray(0, isCut ? OUTLINE_BYTES : bytes.length));
+      return isCut ? row : opened(key, row);
     },
     *rows(query, transaction = view?.transaction) {
       if (query.keysOnly) for (const key of keysOf(data, query, transaction)) yield { key, stored: NOTHING };

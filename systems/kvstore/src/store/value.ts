@@ -12,6 +12,9 @@ const EXPIRES = 1;
 const IS_COLLECTION = 2;
 const EXPIRY_BYTES = 6;
 
+/** The most bytes before the value itself. */
+export const OUTLINE_BYTES = 1 + EXPIRY_BYTES;
+
 /** The latest expiry that 48 bits can hold (the year 10889). */
 export const MAX_TIME_MS = 2 ** 48 - 1;
 
