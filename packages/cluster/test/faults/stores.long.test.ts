@@ -73,6 +73,7 @@ async function withFault<T>(fault: FaultSpec, way: Way, check: (write: string) =
   } finally {
     await cluster.faults.clear(id);
     await poll(isDisturbed, (is) => !is);
+    await agent.run("await kept.store?.close()");
   }
 }
 
