@@ -6,12 +6,20 @@ import { createServer, type Server, Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { createServer as createTlsServer, TLSSocket, type Server as TlsServer } from "node:tls";
 import { AcceptedSockets } from "./accepted.ts";
+import { BUSY_SUFFIX, BusySignal } from "./busy-signal.ts";
 import { acceptChannel, type Channel } from "./channel.ts";
 import type { Connection } from "./connection.ts";
 import { Dialer } from "./dialer.ts";
 import { WireError } from "./errors.ts";
 import { isPeerId } from "./hello.ts";
-import { DEFAULT_LIMITS, speaksTls, type WireLimits, type WireOptions, type WirePeer } from "./options.ts";
+import {
+  DEFAULT_LIMITS,
+  speaksTls,
+  type WireHandlers,
+  type WireLimits,
+  type WireOptions,
+  type WirePeer,
+} from "./options.ts";
 import { runSession, type SessionContext } from "./session.ts";
 import { readTls, tlsVersion } from "./tls.ts";
 import { sendAtEndOfTurn } from "./turn.ts";
@@ -30,6 +38,11 @@ export interface WireEndpoint {
    * from it.
    */
   accept(socket: Duplex, head?: Uint8Array): void;
+  /**
+   * With the option `busy`: announces that this will be called again within `withinMs`, usually from a timer. If it is
+   * not, the event loop counts as busy.
+   */
+  expectTurn(withinMs: number): void;
   isConnected(peer: string): boolean;
   /**
    * Sends a one-way message; messages arrive in order. Returns false if there is no connection or its buffer is full;
@@ -49,6 +62,9 @@ export interface RequestOptions {
 
 const REFUSALS_MS = 60_000;
 
+/** Whether this is not a peer, but the thread that says when one is busy. */
+const isBusySignal = (id: string): boolean => id.endsWith(BUSY_SUFFIX);
+
 export function createEndpoint(options: WireOptions): WireEndpoint {
   if (!isPeerId(options.id)) throw new WireError("protocol", `"${options.id}" is not a name for a peer`);
   return new Endpoint(options);
@@ -64,6 +80,9 @@ class Endpoint implements WireEndpoint {
    */
   readonly #connections = new Map<string, Connection[]>();
   readonly #accepted: AcceptedSockets;
+  readonly #busySignal: BusySignal | undefined;
+  /** When each connected peer last said that it is busy. */
+  readonly #busyAt = new Map<string, number>();
   #toldOfRefusalAt = Number.NEGATIVE_INFINITY;
   #server: Server | TlsServer | undefined;
   #tlsTimer: NodeJS.Timeout | undefined;
@@ -73,6 +92,7 @@ class Endpoint implements WireEndpoint {
     this.#options = options;
     this.#limits = { ...DEFAULT_LIMITS, ...options.limits };
     this.#accepted = new AcceptedSockets(this.#limits);
+    this.#busySignal = options.busy && new BusySignal(options, options.busy);
   }
 
   get port(): number {
@@ -104,6 +124,7 @@ class Endpoint implements WireEndpoint {
     this.#accepted.destroy();
     const server = this.#server;
     if (server?.listening) await new Promise<void>((resolve) => server.close(() => resolve()));
+    await this.#busySignal?.stop();
   }
 
   setPeers(peers: readonly WirePeer[]): void {
@@ -119,6 +140,11 @@ class Endpoint implements WireEndpoint {
       if (dialer) dialer.move(peer);
       else this.#dialers.set(id, new Dialer(peer, this.#context(true, id), this.#options));
     }
+    this.#busySignal?.setPeers([...wanted.values()]);
+  }
+
+  expectTurn(withinMs: number): void {
+    this.#busySignal?.expectTurn(withinMs);
   }
 
   accept(socket: Duplex, head?: Uint8Array): void {
@@ -195,12 +221,15 @@ class Endpoint implements WireEndpoint {
   }
 
   #context(isDialled: boolean, dialledPeer?: string): SessionContext {
-    const { protocol, cluster, id, handlers, flush, proof } = this.#options;
+    const { protocol, cluster, id, handlers, flush, proof, busy } = this.#options;
     return {
       own: { protocol, cluster, id },
       limits: this.#limits,
       proof,
-      handlers,
+      handlersOf: (peer) => (isBusySignal(peer) ? this.#busyHandlers : handlers),
+      // Bounded, because a peer that is often busy may also have a connection that is dead.
+      aliveAt: (peer, heardAt) =>
+        Math.max(heardAt, Math.min(this.#busyAt.get(peer) ?? 0, heardAt + (busy?.maxMs ?? 0))),
       flushLater: flush === "turn" ? sendAtEndOfTurn : process.nextTick,
       opened: (connection, isProven) => {
         this.#opened(connection, isDialled);
@@ -210,7 +239,17 @@ class Endpoint implements WireEndpoint {
     };
   }
 
+  readonly #busyHandlers: WireHandlers = {
+    request: async (from) => {
+      const peer = from.slice(0, -BUSY_SUFFIX.length);
+      if (this.isConnected(peer)) this.#busyAt.set(peer, performance.now());
+      this.#options.handlers.busy?.(peer);
+      return new Uint8Array(0);
+    },
+  };
+
   #opened(connection: Connection, isDialled: boolean): void {
+    if (isBusySignal(connection.peer)) return;
     const open = this.#connections.get(connection.peer) ?? [];
     if (isDialled) open.unshift(connection);
     else open.push(connection);
@@ -230,11 +269,12 @@ class Endpoint implements WireEndpoint {
 
   #closed(reason: Error, connection: Connection | undefined, dialledPeer: string | undefined): void {
     const peer = connection?.peer ?? dialledPeer;
-    if (this.#isStopped || peer === undefined) return;
+    if (this.#isStopped || peer === undefined || isBusySignal(peer)) return;
     const open = (this.#connections.get(peer) ?? []).filter((other) => other !== connection);
     if (open.length > 0) this.#connections.set(peer, open);
     else {
       this.#connections.delete(peer);
+      this.#busyAt.delete(peer);
       this.#options.handlers.down?.(peer, reason);
     }
   }

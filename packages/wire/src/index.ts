@@ -13,6 +13,15 @@
 
 export { createEndpoint, type RequestOptions, type WireEndpoint } from "./endpoint.ts";
 export { WireError, type WireErrorCode } from "./errors.ts";
-export type { WireHandlers, WireIdentity, WireLimits, WireOptions, WirePeer, WireProof, WireTls } from "./options.ts";
+export type {
+  WireBusy,
+  WireHandlers,
+  WireIdentity,
+  WireLimits,
+  WireOptions,
+  WirePeer,
+  WireProof,
+  WireTls,
+} from "./options.ts";
 export { isSeal, parseSecrets, readSecrets, sealAs } from "./proof.ts";
 export { sendAtEndOfTurn, workAtEndOfTurn } from "./turn.ts";

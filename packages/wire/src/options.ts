@@ -51,6 +51,17 @@ export interface WireIdentity {
   isSignedBy(peer: string, said: Uint8Array, signature: Uint8Array): boolean;
 }
 
+/**
+ * Lets peers tell a busy process from a dead one. While the event loop is later than `WireEndpoint.expectTurn`
+ * announced, a thread of its own tells the peers so. Those that have this option too keep their connections open.
+ */
+export interface WireBusy {
+  /** The loop counts as busy once it is this late, and peers are told this often. */
+  readonly everyMs: number;
+  /** A loop that is later than this hangs, and peers are told no more. */
+  readonly maxMs: number;
+}
+
 export interface WireLimits {
   /** Longest frame that may be sent or received; default 32 MiB. A longer one closes the connection. */
   readonly maxFrameBytes: number;
@@ -113,6 +124,10 @@ export interface WireHandlers {
   up?(peer: string): void;
   /** The last connection to this peer ended, or an attempt to make one failed. */
   down?(peer: string, reason: Error): void;
+  /** The peer's process runs, but its event loop is blocked; see `WireBusy`. Called again and again while that lasts. */
+  busy?(peer: string): void;
+  /** The thread that tells peers when this process is busy has failed. They then take a busy process for a dead one. */
+  busyFailed?(error: Error): void;
   /** Called, for the log, when an incoming connection was refused. At most once a minute, whatever strangers do. */
   refused?(address: string | undefined, reason: Error): void;
 }
@@ -147,6 +162,8 @@ export interface WireOptions {
    */
   readonly tls?: WireTls | false | undefined;
   readonly proof?: WireProof | WireIdentity | undefined;
+  /** Not together with `connect` or a `WireIdentity`. Default: peers are not told. */
+  readonly busy?: WireBusy | undefined;
   readonly handlers: WireHandlers;
   readonly limits?: Partial<WireLimits> | undefined;
   /**

@@ -15,8 +15,10 @@ export interface SessionContext {
   readonly own: Hello;
   readonly limits: WireLimits;
   readonly proof: WireProof | WireIdentity | undefined;
-  readonly handlers: WireHandlers;
   readonly flushLater: (flush: () => void) => void;
+  handlersOf(peer: string): WireHandlers;
+  /** When a peer that was last heard at `heardAt` was last known to be alive: it may have said that it is busy. */
+  aliveAt(peer: string, heardAt: number): number;
   opened(connection: Connection, isProven: boolean): void;
   /** Called once per socket. `connection` is given if the handshake had succeeded. */
   closed(reason: Error, connection: Connection | undefined): void;
@@ -55,7 +57,7 @@ export function runSession(channel: Channel, context: SessionContext, expected: 
     if (answer) say(answer.type, answer.payload);
     if (!peer) return;
     isProven = peer.isProven;
-    connection = new Connection(peer.id, socket, context.handlers, limits, context.flushLater);
+    connection = new Connection(peer.id, socket, context.handlersOf(peer.id), limits, context.flushLater);
     clearTimeout(deadline);
     context.opened(connection, isProven);
   };
@@ -89,14 +91,20 @@ export function runSession(channel: Channel, context: SessionContext, expected: 
   );
   // Only received data counts. Our own pings into a dead connection are no sign of life. If data has just come, the next
   // ping is early enough.
+  const attendMs = Math.ceil(limits.idleMs / 3);
+  let attendedAt = heardAt;
   const attend = () => {
-    const silentMs = performance.now() - heardAt;
+    const now = performance.now();
+    // While this process was busy, it neither sent pings nor read what came. That time is not the peer's silence.
+    heardAt = Math.min(now, heardAt + Math.max(0, now - attendedAt - attendMs));
+    attendedAt = now;
+    const silentMs = now - (connection ? context.aliveAt(connection.peer, heardAt) : heardAt);
     if (connection && !isProven && isRequired(proof)) finish(withoutProof(connection.peer));
     else if (silentMs < limits.idleMs / 6) return;
     else if (silentMs < limits.idleMs) connection?.ping();
     else finish(new WireError("timeout", `silent for ${limits.idleMs} ms`));
   };
-  const pinger = setInterval(attend, Math.ceil(limits.idleMs / 3));
+  const pinger = setInterval(attend, attendMs);
   pinger.unref();
   if (socket instanceof Socket) socket.setNoDelay(true);
   socket.on("data", onData);

@@ -1,0 +1,100 @@
+/**
+ * Tells peers that this process is busy, not dead, while long work blocks its event loop.
+ *
+ * The loop notes in shared memory when it will turn next. A thread of its own sleeps until then, and only if the loop
+ * is late does it connect to the peers and say so (`busy-thread.ts`). It connects like any peer, to the same port and
+ * with the same proof, so whatever stops or cuts off the process silences the thread too, and an idle process sends
+ * nothing more than without it.
+ */
+import { Worker } from "node:worker_threads";
+import { WireError } from "./errors.ts";
+import type { WireBusy, WireOptions, WirePeer } from "./options.ts";
+
+const THREAD = new URL(new URL("./busy-thread.js", import.meta.url).href.replace(/\/src\/(?=[^/]+$)/, "/dist/"));
+/** Secrets come from a function, which another thread can't call. So it is told of changes this often. */
+const REFRESH_MS = 2000;
+
+/** The thread's own id is the endpoint's with this at its end. No pod's name has a slash. */
+export const BUSY_SUFFIX = "/busy";
+
+/** Monotonic milliseconds that are the same in all threads. */
+export const sharedNow = (): bigint => process.hrtime.bigint() / 1_000_000n;
+
+export interface BusyThreadData extends Pick<WireOptions, "protocol" | "cluster" | "id" | "tls"> {
+  readonly busy: WireBusy;
+  readonly hasProof: boolean;
+  /** One element: when the event loop is to turn next, by `sharedNow`. */
+  readonly dueAt: BigInt64Array;
+}
+
+/** What changes while the thread runs. */
+export interface BusyThreadUpdate {
+  readonly peers: readonly WirePeer[];
+  readonly secrets: readonly string[];
+  readonly isRequired: boolean;
+}
+
+export class BusySignal {
+  readonly #options: WireOptions;
+  readonly #data: BusyThreadData;
+  #worker: Worker | undefined;
+  #peers: readonly WirePeer[] = [];
+  #told = "";
+  #toldAt = 0n;
+
+  /** Throws WireError `protocol` for options that the thread can't follow. */
+  constructor(options: WireOptions, busy: WireBusy) {
+    const { protocol, cluster, id, tls, proof, connect } = options;
+    if (connect || (proof && "sign" in proof))
+      throw new WireError("protocol", "`busy` works neither with `connect` nor with a proof by signatures");
+    this.#options = options;
+    const dueAt = new BigInt64Array(new SharedArrayBuffer(8));
+    this.#data = { protocol, cluster, id, tls, busy, hasProof: proof !== undefined, dueAt };
+  }
+
+  /** The first peer starts the thread, so a process that runs alone does not pay for it. */
+  setPeers(peers: readonly WirePeer[]): void {
+    this.#peers = peers.map(({ id, host, port }) => ({ id, host, port }));
+    if (peers.length > 0) this.#worker ??= this.#start();
+    this.#update();
+  }
+
+  expectTurn(withinMs: number): void {
+    const now = sharedNow();
+    Atomics.store(this.#data.dueAt, 0, now + BigInt(Math.ceil(withinMs)));
+    if (now - this.#toldAt >= REFRESH_MS) this.#update();
+  }
+
+  async stop(): Promise<void> {
+    await this.#worker?.terminate();
+  }
+
+  #start(): Worker {
+    const resourceLimits = { maxYoungGenerationSizeMb: 1 };
+    const worker = new Worker(THREAD, { workerData: this.#data, execArgv: [], resourceLimits, name: "busy signal" });
+    worker.on("error", (error) => this.#options.handlers.busyFailed?.(error));
+    worker.unref();
+    return worker;
+  }
+
+  #update(): void {
+    this.#toldAt = sharedNow();
+    const proof = this.#proof();
+    if (!this.#worker || !proof) return;
+    const update: BusyThreadUpdate = { peers: this.#peers, ...proof };
+    const text = JSON.stringify(update);
+    if (text !== this.#told) this.#worker.postMessage(update);
+    this.#told = text;
+  }
+
+  /** Undefined if the secrets can't be read now. The thread then keeps those that it has. */
+  #proof(): Omit<BusyThreadUpdate, "peers"> | undefined {
+    const { proof } = this.#options;
+    if (!proof || "sign" in proof) return { secrets: [], isRequired: false };
+    try {
+      return { secrets: proof.secrets(), isRequired: proof.isRequired?.() ?? true };
+    } catch {
+      return undefined;
+    }
+  }
+}

@@ -1,0 +1,51 @@
+/** The thread of `busy-signal.ts`. */
+import { parentPort, workerData } from "node:worker_threads";
+import { BUSY_SUFFIX, type BusyThreadData, type BusyThreadUpdate, sharedNow } from "./busy-signal.ts";
+import { createEndpoint } from "./endpoint.ts";
+
+/** Connections stay open for this long after the last signal, because long work often comes in series. */
+const LINGER_MS = 5000;
+const NOTHING = new Uint8Array(0);
+
+const { protocol, cluster, id, tls, busy, hasProof, dueAt } = workerData as BusyThreadData;
+let known: BusyThreadUpdate = { peers: [], secrets: [], isRequired: true };
+let signalledAt = Number.NEGATIVE_INFINITY;
+
+const endpoint = createEndpoint({
+  protocol,
+  cluster,
+  id: id + BUSY_SUFFIX,
+  listen: false,
+  tls,
+  proof: hasProof ? { secrets: () => known.secrets, isRequired: () => known.isRequired } : undefined,
+  // A peer that is busy itself accepts no connection, and must hear of this one soon after it is done.
+  limits: { handshakeMs: busy.maxMs, retryMinMs: busy.everyMs, retryMaxMs: busy.everyMs },
+  handlers: { up: (peer) => void (isBusy() && signal(peer)) },
+});
+
+const lateMs = (): number => Number(sharedNow() - Atomics.load(dueAt, 0));
+
+function isBusy(): boolean {
+  const ms = lateMs();
+  return ms >= busy.everyMs && ms < busy.maxMs;
+}
+
+/** A request, because earlier versions refuse one that they don't know, but close the connection on such a message. */
+function signal(peer: string): void {
+  endpoint.request(peer, "busy", NOTHING, { timeoutMs: busy.maxMs }).catch(() => {});
+}
+
+function look(): void {
+  if (isBusy()) {
+    signalledAt = performance.now();
+    endpoint.setPeers(known.peers);
+    for (const peer of known.peers) signal(peer.id);
+  } else if (performance.now() - signalledAt > LINGER_MS) endpoint.setPeers([]);
+  const untilLateMs = busy.everyMs - lateMs();
+  setTimeout(look, untilLateMs > 0 ? untilLateMs : busy.everyMs);
+}
+
+parentPort?.on("message", (update: BusyThreadUpdate) => {
+  known = update;
+});
+look();

@@ -1,0 +1,90 @@
+/** A peer whose event loop is blocked. It runs in a thread, which blocks until the test lets it go on. */
+import { once } from "node:events";
+import { Worker } from "node:worker_threads";
+import { afterEach, expect, it } from "vitest";
+import { createEndpoint, type WireOptions } from "../src/index.ts";
+
+const PEER = `
+const { parentPort, workerData: { wire, options, port, gate } } = require("node:worker_threads");
+import(wire).then(({ createEndpoint }) => {
+  let secret = "old";
+  const up = () => parentPort.postMessage("up");
+  const endpoint = createEndpoint({ ...options, proof: { secrets: () => [secret] }, handlers: { up } });
+  setInterval(() => endpoint.expectTurn(10), 10);
+  const peers = [{ id: "b", host: "127.0.0.1", port }];
+  endpoint.setPeers(peers);
+  parentPort.on("message", (next) => {
+    secret = next;
+    endpoint.setPeers(peers);
+    Atomics.wait(gate, 0, 0);
+    endpoint.send("b", Buffer.from("done"));
+  });
+});`;
+
+const COMMON = { protocol: "test/1", cluster: "blue", busy: { everyMs: 20, maxMs: 50_000 } };
+const stops: (() => Promise<unknown>)[] = [];
+afterEach(() => Promise.all(stops.splice(0).map((stop) => stop())));
+
+/** Starts `b` here and `a` in a thread. `seen` is what happens at `b`. */
+async function pair(limits: WireOptions["limits"] = {}) {
+  const seen: string[] = [];
+  const secrets = ["old"];
+  const b = createEndpoint({
+    ...COMMON,
+    id: "b",
+    host: "127.0.0.1",
+    proof: { secrets: () => secrets },
+    limits,
+    handlers: {
+      up: (peer) => seen.push(`up ${peer}`),
+      down: (peer) => seen.push(`down ${peer}`),
+      busy: (peer) => seen.push(`busy ${peer}`),
+      message: (peer, text) => seen.push(`${text} ${peer}`),
+      refused: () => seen.push("refused"),
+    },
+  });
+  await b.start();
+  const gate = new Int32Array(new SharedArrayBuffer(4));
+  const wire = new URL("../dist/index.js", import.meta.url).href;
+  const options = { ...COMMON, id: "a", listen: false, limits };
+  const a = new Worker(PEER, { eval: true, workerData: { wire, options, port: b.port, gate } });
+  stops.push(
+    () => a.terminate(),
+    () => b.stop(),
+  );
+  await once(a, "message");
+  const goOn = () => {
+    Atomics.store(gate, 0, 1);
+    Atomics.notify(gate, 0);
+  };
+  return { seen, secrets, block: (secret = "old") => a.postMessage(secret), goOn };
+}
+
+it("says that it is busy, and keeps its connection for longer than a silent peer would", async () => {
+  const { seen, block, goOn } = await pair({ idleMs: 1500 });
+  block();
+  // They come at least 20 ms apart.
+  await expect.poll(() => seen.filter((event) => event === "busy a").length).toBeGreaterThan(110);
+  goOn();
+  await expect.poll(() => seen).toContain("done a");
+  expect(seen.filter((event) => event !== "busy a")).toEqual(["up a", "done a"]);
+});
+
+it("proves itself with the secret that is valid now", async () => {
+  const { seen, secrets, block } = await pair();
+  secrets.splice(0, 1, "new");
+  block("new");
+  await expect.poll(() => seen).toContain("busy a");
+});
+
+it("is refused with another secret", async () => {
+  const { seen, block } = await pair();
+  block("wrong");
+  await expect.poll(() => seen).toContain("refused");
+  expect(seen).not.toContain("busy a");
+});
+
+it("can't be combined with connections that a function makes", () => {
+  const connect = () => Promise.reject(new RangeError("not called"));
+  expect(() => createEndpoint({ ...COMMON, id: "a", connect, handlers: {} })).toThrow(/`busy` works neither/);
+});
