@@ -50,6 +50,11 @@ export interface LogTiming {
    * 5 s.
    */
   readonly slowReplicaMs: number;
+  /**
+   * How long a member may be busy, with its event loop blocked, before it is replaced or removed from the set. Also how
+   * long a primary's disk may write nothing before the primary hands over. Default 10 s.
+   */
+  readonly maxBusyMs: number;
   /** How long a first boot waits for peers that do not answer before it starts an empty cluster; default 3 s. */
   readonly bootstrapWaitMs: number;
   /** How long a switchover may pause writes; default 2 s. */
@@ -157,6 +162,7 @@ export const DEFAULT_TIMING: LogTiming = {
   replicaTimeoutMs: 2000,
   downTimeoutMs: 250,
   slowReplicaMs: 5000,
+  maxBusyMs: 10_000,
   bootstrapWaitMs: 3000,
   switchoverMs: 2000,
   asyncSendMs: 10,

@@ -3,6 +3,8 @@ import { describe, expect, it } from "vitest";
 import { systemClock } from "../src/driver/clock.ts";
 import { Compaction } from "../src/driver/compaction.ts";
 
+const CORE = { base: { epoch: 0, index: 0 }, neededAfter: Infinity };
+
 /** A compaction whose flushes end when the test decides. */
 function compactionOf() {
   const flushes: { resolve: () => void; reject: (error: unknown) => void }[] = [];
@@ -19,7 +21,7 @@ function compactionOf() {
     flush: () => new Promise<void>((resolve, reject) => flushes.push({ resolve, reject })),
   };
   const settings = { stateMachine: machine, limits: { retainBytes: 0 }, isShort: () => false, clock: systemClock };
-  const compaction = new Compaction({ base: { epoch: 0, index: 0 } }, storage, settings, async () => undefined);
+  const compaction = new Compaction(CORE, storage, settings, async () => undefined);
   return { compaction, flushes };
 }
 
@@ -36,7 +38,7 @@ it("on a disk that is short of room keeps the newest entry only, for which it ma
   };
   const stateMachine = { applied: () => ({ epoch: 1, index: last }), flush: async () => void calls.push("flush") };
   const settings = { stateMachine, limits: { retainBytes: 2 ** 30 }, isShort: () => true, clock: systemClock };
-  const compaction = new Compaction({ base: { epoch: 0, index: 0 } }, storage, settings, async ({ length }) => {
+  const compaction = new Compaction(CORE, storage, settings, async ({ length }) => {
     calls.push(`propose ${length} bytes`);
     last++;
   });
@@ -59,7 +61,7 @@ it("keeps the log for a replica's snapshot although another transfer of the same
   };
   const stateMachine = { applied: () => ({ epoch: 1, index }), flush: async () => {} };
   const settings = { stateMachine, limits: { retainBytes: 0 }, isShort: () => false, clock: systemClock };
-  const compaction = new Compaction({ base: { epoch: 0, index: 0 } }, storage, settings, async () => undefined);
+  const compaction = new Compaction(CORE, storage, settings, async () => undefined);
   const unpins = [compaction.pin(), compaction.pin()];
   index = 9;
   for (const unpin of unpins) {
@@ -67,6 +69,23 @@ it("keeps the log for a replica's snapshot although another transfer of the same
     await compaction.run();
   }
   expect(dropped).toEqual([5, 9]);
+});
+
+it("keeps what a replica needs to catch up, although it is more than the log retains", async () => {
+  const dropped: number[] = [];
+  const storage = {
+    bytesAfter: () => 0,
+    indexOfLast: () => 90,
+    dropBefore: async (index: number) => void dropped.push(index),
+    roll: async () => {},
+    firstIndex: 1,
+    sizeBytes: 0,
+  };
+  const stateMachine = { applied: () => ({ epoch: 1, index: 100 }), flush: async () => {} };
+  const settings = { stateMachine, limits: { retainBytes: 1 }, isShort: () => false, clock: systemClock };
+  for (const neededAfter of [20, Infinity])
+    await new Compaction({ ...CORE, neededAfter }, storage, settings, async () => undefined).run();
+  expect(dropped).toEqual([20, 90]);
 });
 
 describe("while the state is replaced", () => {

@@ -249,7 +249,7 @@ describe("a replica", () => {
     const probes = () =>
       node.ack("b", 5, 11, { session: 0 }).sends.filter(({ message }) => message.type === "probe").length;
     expect(probes()).toBe(0);
-    node.now += DEFAULT_TIMING.replicaTimeoutMs + 1;
+    pass(node, DEFAULT_TIMING.replicaTimeoutMs + 1);
     expect(probes()).toBe(1);
   });
 
@@ -257,6 +257,39 @@ describe("a replica", () => {
     const node = new Stepper();
     node.lead(5, ["a", "b"]);
     expect(node.state("b", 5, 12, { applied: 11 })).toMatchObject({ feeds: [], snapshots: [{ to: "b" }] });
+  });
+});
+
+describe("the log after a snapshot", () => {
+  /** `b` has taken a snapshot of entry 11, and 100 entries were written meanwhile. */
+  function copied(isTaken = true): Stepper {
+    const node = new Stepper();
+    node.lead(5, ["a"]);
+    node.step({ type: "durable", index: 11 });
+    expect(node.state("b", 5, 12, { applied: 12 }).snapshots).toHaveLength(1);
+    node.step({ type: "propose", count: 100 });
+    node.step({ type: "durable", index: 111 });
+    expect(node.core.neededAfter).toBe(11);
+    node.step({ type: "snapshot-sent", to: "b", session: 1, isTaken });
+    return node;
+  }
+
+  it("is kept until the replica has caught up", () => {
+    const node = copied();
+    expect(node.core.neededAfter).toBe(11);
+    node.connect("b", 5);
+    node.ack("b", 5, 60);
+    expect(node.core.neededAfter).toBe(60);
+    node.ack("b", 5, 111);
+    expect(node.core.neededAfter).toBe(Infinity);
+  });
+
+  it("is not kept for a replica that falls twice as far behind, or did not take the snapshot", () => {
+    const node = copied();
+    node.step({ type: "propose", count: 100 });
+    expect(node.core.neededAfter).toBe(11);
+    node.step({ type: "propose", count: 1 });
+    expect([node.core.neededAfter, copied(false).core.neededAfter]).toEqual([Infinity, Infinity]);
   });
 });
 

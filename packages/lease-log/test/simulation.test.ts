@@ -5,7 +5,9 @@
 import { isQuickRun, seedCount } from "@coracle/testing";
 import { type Change, loadBroken } from "@coracle/testing/broken";
 import { describe, expect, it } from "vitest";
-import { DISPUTED, FAST, KINDS, MIXED, problemsOf, STUTTERING } from "./sim/kinds.ts";
+
+import { DISPUTED, FAST, KINDS, LONG_WORK, MIXED, problemsOf, STUTTERING } from "./sim/kinds.ts";
+
 import { type RunOptions, run, SHORT } from "./sim/world.ts";
 
 const COUNT = seedCount(2000);
@@ -97,6 +99,29 @@ describe.skipIf(isQuickRun)("the simulation finds a core that is broken on purpo
     const failovers = (simulate: typeof run) =>
       Array.from({ length: 8 }, (_, i) => simulate({ seed: 1 + i, ...STUTTERING }).failovers).reduce((a, b) => a + b);
     expect(failovers(run)).toBeLessThan(failovers(impatient.run) / 2);
+  });
+
+  it.each<[string, Change]>([
+    ["takes a busy primary for a dead one", change("busy.ts", "now - following.busyAt <", "Infinity <")],
+    ["takes a busy replica for a dead one", change("busy.ts", "Math.max(heardAt, busyAt)", "heardAt")],
+    [
+      "takes the Lease that a busy primary did not renew",
+      change("candidacy.ts", "isHeldByBusy(node, observed, now))", "false)"),
+    ],
+    ["blames replicas for the time that it was busy itself", change("busy.ts", "lostMs > 0", "false")],
+    [
+      "waits longer for a dead primary that was busy before",
+      change("follower.ts", "aliveAt(node.following)", "node.following.heardAt"),
+    ],
+    ["gives up fast failover after a replica was busy", change("lapses.ts", "now - lastAt < BURST_MS", "false")],
+    ["goes on leading with a disk that hangs", change("leader.ts", "if (successor)", "if (false)")],
+    ["waits for ever for a replica whose disk hangs", change("in-sync.ts", "!holdsUpWrites(step, replica)", "true")],
+  ])("long work: %s", { timeout: 120_000 }, async (_, brokenBy) => {
+    const broken = await load([brokenBy]);
+    const found = Array.from({ length: 300 }, (_, i) => 1 + i).find(
+      (seed) => broken.run({ ...LONG_WORK, seed }).problems.length > 0,
+    );
+    expect(found, "a seed that breaks a promise").toBeDefined();
   });
 
   /**

@@ -177,12 +177,13 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 3
             terminationGracePeriodSeconds: 5
+          # Long work may keep a member from answering for ten seconds, so each probe waits at least that long in all.
           readinessProbe:
             httpGet:
               path: /healthz/ready
               port: health
             periodSeconds: 2
-            timeoutSeconds: 3
+            timeoutSeconds: 5
             failureThreshold: 2
           resources:
             requests:

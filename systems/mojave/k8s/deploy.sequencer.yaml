@@ -116,11 +116,11 @@ spec:
             - { name: p2p-udp, containerPort: 30305, protocol: UDP }
             - { name: replication, containerPort: 30306 }
             - { name: health, containerPort: 9595 }
-          # A standby counts as live and ready too.
+          # A standby counts as live and ready too. Long work may keep a sequencer from answering for ten seconds.
           readinessProbe:
             httpGet: { path: /healthz/ready, port: health }
             periodSeconds: 1
-            timeoutSeconds: 3
+            timeoutSeconds: 4
             failureThreshold: 3
           livenessProbe:
             httpGet: { path: /healthz/live, port: health }

@@ -3,6 +3,7 @@
  * and the record can't drift apart.
  */
 import type { ArbiterRecord, Candidacy } from "../types.ts";
+import { isHeldByBusy } from "./busy.ts";
 import { comparePositions } from "./log-shape.ts";
 import type { InSyncSet, Report } from "./messages.ts";
 import type { Node } from "./node.ts";
@@ -18,6 +19,8 @@ const REPORT_MS = 2000;
  * Peers that are up answer within moments, so if only their answer is missing, the election may ask again this soon.
  */
 const ANSWER_MS = 100;
+/** How soon to ask again while the primary is busy. */
+const BUSY_MS = 500;
 
 /**
  * Longer than members that are up need to answer. A primary that was heard within RECENT_MS has itself named this node;
@@ -45,6 +48,7 @@ function answerFor(node: Node, observed: ArbiterRecord | undefined, now: number)
   const isOld = isPutBack(node, observed);
   const promisedMs = boundMs(node, observed, now);
   if (promisedMs > 0) return { abstain: "this replica promised the primary to wait", retryMs: promisedMs };
+  if (!isOld && isHeldByBusy(node, observed, now)) return { abstain: "the primary may only be busy", retryMs: BUSY_MS };
   const unready = unfit(node);
   if (unready !== undefined) return { abstain: unready };
   const record = readRecord(observed, node.config.annotation);

@@ -7,9 +7,11 @@
  *
  * Where to read on: `candidacy.ts` decides who may take the Lease, `in-sync.ts` how the in-sync set changes,
  * `leader.ts` when an entry is committed, `follower.ts` what a replica accepts, `replicas.ts` how the primary brings a
- * replica up to date, and `promises.ts` when reads are answered and when the Lease may be taken early.
+ * replica up to date, `promises.ts` when reads are answered and when the Lease may be taken early, and `busy.ts` how
+ * long a busy member is waited for.
  */
 import type { ArbiterRecord, Candidacy, LogStatus, Position } from "../types.ts";
+import { noteAwake, onBusy } from "./busy.ts";
 import { decideCandidacy, isOwnStart, noteReport } from "./candidacy.ts";
 import { acknowledge, advance, onAppend, onHeartbeat, onProbe, onSnapshotOffered } from "./follower.ts";
 import { noticeOverwritten, onRecorded, reviewInSync } from "./in-sync.ts";
@@ -30,10 +32,10 @@ import {
 import { LogIndex } from "./log-shape.ts";
 import type { Ack, Message, Refuse } from "./messages.ts";
 import { type Leading, type Node, Out, type Step } from "./node.ts";
-import { isBound, isPrimarySilent, isUndisputed, mayTakeEarly, noteAwake } from "./promises.ts";
+import { isBound, isPrimarySilent, isUndisputed, mayTakeEarly } from "./promises.ts";
 import { learnFromReport, markOnDisk, observeLease, rememberLease } from "./put-back.ts";
 import { readRecord } from "./record.ts";
-import { feed, onAck, onFed, onPeerDown, onPeerUp, onSnapshotSent, onState } from "./replicas.ts";
+import { feed, neededAfter, onAck, onFed, onPeerDown, onPeerUp, onSnapshotSent, onState } from "./replicas.ts";
 import { askOthers, reportOf, tellEnd } from "./reports.ts";
 import { punctualMs, restMs } from "./rest.ts";
 import { type RoleStatus, roleOf, statusOf } from "./status.ts";
@@ -192,6 +194,11 @@ export class Core {
     return this.#node.log.base;
   }
 
+  /** The index after which replicas that catch up from a snapshot need the log; Infinity if there are none. */
+  get neededAfter(): number {
+    return neededAfter(this.#node);
+  }
+
   /** How long the next tick may wait if no other input than messages comes; 0 if ticks must come as often as they can. */
   restMs(at: Instant): number {
     return restMs(this.#node, at);
@@ -229,6 +236,7 @@ const INPUTS: Handlers<Input, []> = {
   },
   "peer-up": (step, { id }) => onPeerUp(step, id),
   "peer-down": (step, { id }) => onPeerDown(step, id),
+  busy: (step, { id }) => onBusy(step, id),
   "snapshot-sent": (step, { to, session, isTaken }) => onSnapshotSent(step, to, session, isTaken),
   "snapshot-offered": (step, { from, epoch }) => onSnapshotOffered(step, from, epoch),
   installed: (step, { at }) => onInstalled(step, at),

@@ -1,5 +1,6 @@
 /** The replica's side: follows a primary's epoch, takes its entries, and acknowledges what is durable. */
 import { assert } from "../errors.ts";
+import { aliveAt } from "./busy.ts";
 import { resign } from "./leader.ts";
 import type { Append, EpochCount, Heartbeat, Probe } from "./messages.ts";
 import { applyCommitted, type Following, type Node, noteMeta, type Step, setMeta } from "./node.ts";
@@ -50,6 +51,7 @@ function follow(leader: string, epoch: number, now: number): Following {
     matched: 0,
     commit: 0,
     heardAt: now,
+    busyAt: -Infinity,
     completeAt: undefined,
     inSync: undefined,
     namedAt: -Infinity,
@@ -99,7 +101,8 @@ function sendState(step: Step, following: Following): void {
 /** Returns the primary that this message comes from if this node follows it; otherwise tells the sender why not. */
 function followed({ node, out, at }: Step, from: string, epoch: number): Following | undefined {
   if (node.following?.epoch === epoch && node.following.leader === from) {
-    noteSilence(node, node.following.heardAt, at.now);
+    // A silence that the primary has explained says nothing about the next, so it does not slow a later failover.
+    noteSilence(node, aliveAt(node.following), at.now);
     node.following.heardAt = at.now;
     return node.following;
   }

@@ -6,6 +6,7 @@
  * or its outcome is unknown, commits wait for the members of both sets. So the record always names only replicas that
  * hold every commit.
  */
+import { aliveAt } from "./busy.ts";
 import { lapsesOften } from "./lapses.ts";
 import type { InSyncSet } from "./messages.ts";
 import { type Leading, noteMeta, type Replica, type Step } from "./node.ts";
@@ -117,13 +118,19 @@ function mayStay(step: Step, leading: Leading, member: string): boolean {
   if (node.config.mode === "async")
     return !isKnown(replica, at.now, timing.replicaTimeoutMs) || isWithinLag(step, replica);
   if (replica.isLeaving || replica.state === "snapshot") return false;
-  const silentMs = at.now - replica.heardAt;
+  const silentMs = at.now - aliveAt(replica);
   const isDown = replica.downSince !== undefined && at.now - replica.downSince >= timing.downTimeoutMs;
   if (isDown || silentMs >= silenceMs(step, leading, replica)) return false;
-  const isHoldingUp =
-    replica.match < node.commit || (replica.behindSince !== undefined && replica.match < node.durable);
-  const patienceMs = replica.isFull ? fullDiskMs(timing) : timing.slowReplicaMs;
-  return !isHoldingUp || at.now - Math.max(replica.progressAt, leading.since) < patienceMs;
+  return !holdsUpWrites(step, replica);
+}
+
+/** Whether writes have waited too long for a replica that is alive, but makes no progress. */
+function holdsUpWrites({ node, at }: Step, { behindSince, advancedAt, match, busyAt, isFull }: Replica): boolean {
+  if (behindSince === undefined || match >= node.durable) return false;
+  const { timing } = node.config;
+  const since = Math.max(behindSince, advancedAt);
+  const slowMs = busyAt >= since ? Math.max(timing.slowReplicaMs, timing.maxBusyMs) : timing.slowReplicaMs;
+  return at.now - since >= (isFull ? fullDiskMs(timing) : slowMs);
 }
 
 /**
@@ -133,7 +140,7 @@ function mayStay(step: Step, leading: Leading, member: string): boolean {
  */
 function silenceMs({ node, at }: Step, leading: Leading, silent: Replica): number {
   const { fastFailover, timing } = node.config;
-  const isHeard = ({ id, heardAt }: Replica) => id !== silent.id && at.now - heardAt < HEARD * timing.heartbeatMs;
+  const isHeard = (other: Replica) => other !== silent && at.now - aliveAt(other) < HEARD * timing.heartbeatMs;
   const hearsAnother = [...leading.replicas.values()].some(
     (other) => leading.awaited.includes(other.id) && isHeard(other),
   );
@@ -230,7 +237,7 @@ function blockedReason({ node, at }: Step, leading: Leading): string | undefined
   if (mode === "async") return undefined;
   const responding = leading.recorded.members.filter((member) => {
     const replica = leading.replicas.get(member);
-    return member === id || (replica !== undefined && at.now - replica.heardAt < timing.replicaTimeoutMs);
+    return member === id || (replica !== undefined && at.now - aliveAt(replica) < timing.replicaTimeoutMs);
   });
   if (responding.length >= minInSync) return undefined;
   return `${responding.length} of ${minInSync} in-sync replicas respond (${describe(leading.recorded)})`;

@@ -7,13 +7,17 @@ import type { Replica } from "./node.ts";
 
 const WINDOW_MS = 30_000;
 const MANY = 10;
+/** A replica that was busy answers all the heartbeats that have waited, with promises that are over. That is one lapse. */
+const BURST_MS = 250;
 
-export const NO_LAPSES = { count: 0, since: Number.NEGATIVE_INFINITY };
+export const NO_LAPSES = { count: 0, since: Number.NEGATIVE_INFINITY, lastAt: Number.NEGATIVE_INFINITY };
 
 /** Call this when a promise arrives after the previous one has run out. */
 export function noteLapse(replica: Replica, now: number): void {
-  const { count, since } = replica.lapses;
-  replica.lapses = now - since > WINDOW_MS ? { count: 1, since: now } : { count: count + 1, since };
+  const { count, since, lastAt } = replica.lapses;
+  if (now - lastAt < BURST_MS) return;
+  const counted = now - since > WINDOW_MS ? { count: 1, since: now } : { count: count + 1, since };
+  replica.lapses = { ...counted, lastAt: now };
 }
 
 export const lapsesOften = ({ lapses }: Pick<Replica, "lapses">, now: number): boolean =>

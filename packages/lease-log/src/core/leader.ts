@@ -27,6 +27,7 @@ export function becomeLeader(step: Step, epoch: number): void {
     step,
     isOwnStart(node, record) ? { epochSeen: epoch } : { epochSeen: epoch, isComplete: true, inSync: recorded },
   );
+  node.progressAt = at.now;
   node.log.append(epoch, 1);
   out.append = { epoch, opens: true, skip: 0, count: 1 };
   const leading: Leading = {
@@ -175,6 +176,7 @@ export function propose(step: Step, count: number): void {
     out.lost = "not the primary";
     return;
   }
+  if (node.durable === node.log.last) node.progressAt = step.at.now;
   node.log.append(leading.epoch, count);
   out.append = { epoch: leading.epoch, opens: false, skip: 0, count };
   for (const replica of leading.replicas.values()) {
@@ -226,4 +228,19 @@ export function tickLeader(step: Step, leading: Leading): void {
     out.handoverFailed = `${leading.handover.to} did not catch up in time`;
     leading.handover = undefined;
   }
+  if (node.leading === leading) yieldIfDiskHangs(step, leading);
+}
+
+/**
+ * Heartbeats go on while a disk hangs, so nobody would replace this primary. It hands over to the in-sync replica that
+ * has written the most of what this disk has not.
+ */
+function yieldIfDiskHangs(step: Step, { recorded, replicas }: Leading): void {
+  const { node, at } = step;
+  const { maxBusyMs } = node.config.timing;
+  if (node.durable === node.log.last || at.now - node.progressAt < maxBusyMs || at.termLeftMs <= 0) return;
+  const [successor] = [...replicas.values()]
+    .filter(({ id, state, match }) => recorded.members.includes(id) && state === "streaming" && match > node.durable)
+    .sort((a, b) => b.match - a.match);
+  if (successor) resign(step, `the disk has written nothing for ${maxBusyMs} ms`, successor.id);
 }

@@ -25,6 +25,8 @@ export interface Replica {
   inFlight: { readonly through: number; readonly sizeBytes: number }[];
   inFlightBytes: number;
   heardAt: number;
+  /** When it last said that it is busy: see `busy.ts`. */
+  busyAt: number;
   progressAt: number;
   /**
    * The highest match of any session in this term, and when it was reached. A new session starts at 0 again, and
@@ -41,6 +43,11 @@ export interface Replica {
   isComplete: boolean;
   /** No snapshot is sent before `at`. The pause grows with each snapshot that was not taken. */
   snapshotPause: { readonly ms: number; readonly at: number };
+  /**
+   * While it catches up after a snapshot: it needs the entries after `after`, and they are kept while it lacks no more
+   * than `maxLag` of them. See `neededAfter`.
+   */
+  catchUp: { after: number; maxLag: number } | undefined;
   /** 0 until the replica reports one. */
   commandsVersion: number;
   echo: number;
@@ -52,8 +59,8 @@ export interface Replica {
   confirmedSince: number;
   /** See `StateMessage`. */
   keepsPromises: boolean;
-  /** How often its promise ran out before the next one came, and since when that is counted. */
-  lapses: { readonly count: number; readonly since: number };
+  /** How often its promise ran out before the next one came, since when that is counted, and the last time. */
+  lapses: { readonly count: number; readonly since: number; readonly lastAt: number };
 }
 
 export interface Leading {
@@ -100,6 +107,8 @@ export interface Following {
   matched: number;
   commit: number;
   heardAt: number;
+  /** When it last said that it is busy: see `busy.ts`. */
+  busyAt: number;
   /** This disk is complete once everything up to here is durable; undefined until a heartbeat says it. */
   completeAt: number | undefined;
   /** The last in-sync set that the primary sent. */
@@ -151,7 +160,7 @@ export interface Node {
   isFull: boolean;
   /**
    * Last time that more of the log became durable, that the disk became full or got room again, or that this disk first
-   * lacked something committed.
+   * lacked something committed (on a primary: something proposed).
    */
   progressAt: number;
   /**

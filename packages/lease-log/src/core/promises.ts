@@ -25,6 +25,7 @@
  *    turns this off for the group.
  */
 import type { ArbiterRecord } from "../types.ts";
+import { isPrimaryBusy } from "./busy.ts";
 import { lapsesOften } from "./lapses.ts";
 import type { Heartbeat } from "./messages.ts";
 import type { Leading, Node, Replica, Step } from "./node.ts";
@@ -128,17 +129,12 @@ export function mayTakeEarly(node: Node, observed: ArbiterRecord, now: number): 
 export function isPrimarySilent(node: Node, now: number): boolean {
   const { config, following, promise } = node;
   if (following?.epoch === node.endedEpoch) return true;
-  if (!config.fastFailover || !following) return false;
+  if (!config.fastFailover || !following || isPrimaryBusy(node, now)) return false;
   const { heartbeatMs } = config.timing;
   const overdueMs = now - promise.until;
   const silentMs = now - Math.max(following.heardAt, listensSince(node, now));
   if (overdueMs < 0 || silentMs < patienceMs(node, now)) return false;
   return overdueMs >= HOLD_BACK * heartbeatMs || !isHeardByOthers(node, following.epoch, now);
-}
-
-/** Runs before each step. A long gap since the last tick means that this process got no CPU time. */
-export function noteAwake({ node, at }: Step): void {
-  if (at.now - node.tickedAt > HEARD * node.config.timing.heartbeatMs) node.awakeSince = at.now;
 }
 
 function isPromised(node: Node, observed: ArbiterRecord): boolean {

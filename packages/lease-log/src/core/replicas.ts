@@ -1,7 +1,7 @@
 /** The primary's view of each replica: sessions, sending, acknowledgements. */
 import { NO_LAPSES, noteLapse } from "./lapses.ts";
 import type { Ack, StateMessage } from "./messages.ts";
-import { type Leading, positionAt, type Replica, type Step } from "./node.ts";
+import { type Leading, type Node, positionAt, type Replica, type Step } from "./node.ts";
 import { askFor } from "./promises.ts";
 import { calmMs } from "./rest.ts";
 
@@ -31,6 +31,7 @@ export function newReplica(id: string, now: number): Replica {
     inFlight: [],
     inFlightBytes: 0,
     heardAt: now,
+    busyAt: -Infinity,
     progressAt: now,
     furthest: 0,
     advancedAt: now,
@@ -41,6 +42,7 @@ export function newReplica(id: string, now: number): Replica {
     isForeign: false,
     isComplete: false,
     snapshotPause: NO_PAUSE,
+    catchUp: undefined,
     commandsVersion: 0,
     echo: 0,
     toldCommit: 0,
@@ -104,6 +106,7 @@ export function onState(step: Step, leading: Leading, replica: Replica, state: S
   if (busy >= MAX_SNAPSHOTS || at.now < replica.snapshotPause.at) return;
   replica.state = "snapshot";
   replica.match = 0;
+  replica.catchUp = { after: node.applied, maxLag: Infinity };
   out.snapshots.push({ to: replica.id, session: replica.session, epoch: leading.epoch });
 }
 
@@ -178,8 +181,11 @@ export function onAck(step: Step, leading: Leading, replica: Replica, ack: Ack):
   while (replica.inFlight[0] && replica.inFlight[0].through <= replica.match) {
     replica.inFlightBytes -= replica.inFlight.shift()?.sizeBytes ?? 0;
   }
-  if (replica.match >= node.log.last) replica.behindSince = undefined;
-  else replica.behindSince ??= at.now;
+  if (replica.match >= node.log.last) {
+    replica.behindSince = undefined;
+    replica.catchUp = undefined;
+  } else replica.behindSince ??= at.now;
+  if (replica.catchUp) replica.catchUp.after = Math.max(replica.catchUp.after, replica.match);
   return hasProgress;
 }
 
@@ -188,7 +194,8 @@ export function tend(step: Step, leading: Leading, replica: Replica): void {
   const { node, at } = step;
   const { timing } = node.config;
   const { heartbeatMs } = timing;
-  const isStuck = replica.inFlight.length > 0 && at.now - replica.progressAt > RESEND_MS;
+  // A busy replica has lost nothing, and will answer what it was sent.
+  const isStuck = replica.inFlight.length > 0 && at.now - Math.max(replica.progressAt, replica.busyAt) > RESEND_MS;
   if (replica.state === "streaming" && isStuck) replica.state = "probing";
   const pauseMs = replica.isForeign ? heartbeatMs * 20 : heartbeatMs;
   if (replica.state === "probing" && at.now - replica.probedAt >= pauseMs) probe(step, leading, replica);
@@ -241,4 +248,18 @@ export function onSnapshotSent({ node, at }: Step, to: string, session: number, 
   if (replica?.state !== "snapshot" || replica.session !== session) return;
   replica.state = "probing";
   replica.snapshotPause = pauseAfter(replica.snapshotPause.ms, isTaken, at.now);
+  const after = replica.catchUp?.after ?? node.applied;
+  replica.catchUp = isTaken ? { after, maxLag: 2 * (node.log.last - after) } : undefined;
+}
+
+/**
+ * The index after which the log must be kept for replicas that take or have just taken a snapshot; Infinity if there
+ * are none. More may be written during a snapshot than the log retains, and without those entries the replica would get
+ * snapshot after snapshot. One that falls twice as far behind as it began will not catch up, so the log stays bounded.
+ */
+export function neededAfter({ leading, log }: Node): number {
+  let lowest = Infinity;
+  for (const { catchUp } of leading?.replicas.values() ?? [])
+    if (catchUp && log.last - catchUp.after <= catchUp.maxLag) lowest = Math.min(lowest, catchUp.after);
+  return lowest;
 }

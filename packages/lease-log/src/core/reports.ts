@@ -1,4 +1,5 @@
 /** What members tell each other besides the primary's messages: how far each has got, and whom it hears. */
+import { aliveAt } from "./busy.ts";
 import type { Message } from "./messages.ts";
 import type { Step } from "./node.ts";
 
@@ -20,7 +21,7 @@ export function reportOf({ node, at }: Step): Message {
     inSync,
     last: node.log.lastPosition,
     isLeading: node.leading !== undefined || node.isWaitingToLead,
-    ...(following?.epoch === epochSeen && { heardMs: at.now - following.heardAt }),
+    ...(following?.epoch === epochSeen && { heardMs: at.now - aliveAt(following) }),
     lease,
     ...(endedEpoch > 0 && { endedEpoch }),
   };

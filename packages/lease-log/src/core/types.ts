@@ -37,6 +37,7 @@ export interface CoreTiming {
   readonly replicaTimeoutMs: number;
   readonly downTimeoutMs: number;
   readonly slowReplicaMs: number;
+  readonly maxBusyMs: number;
   readonly bootstrapWaitMs: number;
   readonly switchoverMs: number;
 }
@@ -97,6 +98,8 @@ export type Input =
   | { readonly type: "peers"; readonly ids: readonly string[] }
   | { readonly type: "peer-up"; readonly id: string }
   | { readonly type: "peer-down"; readonly id: string }
+  /** That member's process runs, but long work blocks its event loop. */
+  | { readonly type: "busy"; readonly id: string }
   | { readonly type: "snapshot-sent"; readonly to: string; readonly session: number; readonly isTaken: boolean }
   /** A primary offers its state. The batch sets `install` if the replica is to take it. */
   | { readonly type: "snapshot-offered"; readonly from: string; readonly epoch: number }

@@ -11,6 +11,8 @@ interface BeatHooks {
   tick(): void;
   /** Asked after each tick: how long the next one may wait. */
   restMs(): number;
+  /** Told how long it is until the next tick. */
+  waits?(ms: number): void;
 }
 
 export class Beat {
@@ -45,6 +47,7 @@ export class Beat {
     this.#cancel?.();
     if (this.#isStopped) return;
     this.#isResting = waitMs > this.#tickMs;
+    this.#hooks.waits?.(waitMs);
     this.#cancel = this.#clock.after(waitMs, () => this.#run());
   }
 

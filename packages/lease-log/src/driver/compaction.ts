@@ -1,6 +1,6 @@
 /**
- * Drops log entries that are in the flushed state. A tail is kept for replicas that were away, except on a disk that is
- * short of room.
+ * Drops log entries that are in the flushed state. A tail is kept for replicas that were away or are catching up,
+ * except on a disk that is short of room.
  */
 import type { Core } from "../core/core.ts";
 import type { LogLimits } from "../options.ts";
@@ -19,6 +19,7 @@ const SHORT_LOG_MS = 1000;
 const NOTHING = new Uint8Array(0);
 
 type Shortened = Pick<Storage, "bytesAfter" | "indexOfLast" | "dropBefore" | "firstIndex" | "sizeBytes" | "roll">;
+type Needs = Pick<Core, "base" | "neededAfter">;
 type Flushed = Pick<StateMachine, "applied" | "flush">;
 
 type CompactionSettings = Pick<Settings, "isShort" | "clock"> & {
@@ -27,7 +28,7 @@ type CompactionSettings = Pick<Settings, "isShort" | "clock"> & {
 };
 
 export class Compaction {
-  readonly #core: Pick<Core, "base">;
+  readonly #core: Needs;
   readonly #storage: Shortened;
   readonly #settings: CompactionSettings;
   readonly #propose: (nothing: Uint8Array) => Promise<unknown>;
@@ -40,7 +41,7 @@ export class Compaction {
 
   /** `propose` is called with an empty entry if the log needs one more entry before it can be cut. */
   constructor(
-    core: Pick<Core, "base">,
+    core: Needs,
     storage: Shortened,
     settings: CompactionSettings,
     propose: (nothing: Uint8Array) => Promise<unknown>,
@@ -108,7 +109,7 @@ export class Compaction {
     const applied = stateMachine.applied().index;
     await stateMachine.flush();
     this.#flushedIndex = applied;
-    const kept = isShort() ? applied : this.#storage.indexOfLast(limits.retainBytes);
+    const kept = isShort() ? applied : Math.min(this.#storage.indexOfLast(limits.retainBytes), this.#core.neededAfter);
     const before = Math.min(applied, kept, ...Array.from(this.#pins, ({ index }) => index));
     if (before <= this.#core.base.index) return undefined;
     await this.#storage.dropBefore(before);

@@ -13,7 +13,8 @@ import { Feeder } from "./feeder.ts";
 import { Handover } from "./handover.ts";
 import { LeaseWatch } from "./lease-watch.ts";
 import { letLeaseGo } from "./letting-go.ts";
-import { MetaWriter, writeFailure } from "./meta-writer.ts";
+import { MetaWriter } from "./meta-writer.ts";
+import { persistTo } from "./persist.ts";
 import { Proposals } from "./proposals.ts";
 import { writeRecord } from "./record-writer.ts";
 import { type RoleState, Roles } from "./roles.ts";
@@ -73,10 +74,14 @@ export class LogDriver implements OpenReplicatedLog {
     });
     this.#feeder = new Feeder(core, storage, this.#endpoint, settings, submit);
     const lease = new LeaseWatch(settings.arbiter, settings.clock, submit, core);
-    this.#beat = new Beat(settings, { tick: () => this.#onTick(lease), restMs: () => core.restMs(this.#instant()) });
+    this.#beat = new Beat(settings, {
+      tick: () => this.#onTick(lease),
+      restMs: () => core.restMs(this.#instant()),
+      waits: (ms) => this.#endpoint.expectTurn(ms),
+    });
     this.#stepper = new Stepper(core, {
       instant: () => this.#instant(),
-      persist: (batch) => this.#persist(batch),
+      persist: persistTo(this.#meta, storage, settings.logger, (error) => this.#fail(error)),
       perform: (input, batch, payload) => this.#perform(input, batch, payload),
       drop: (payload) => this.#refuseAll(payload),
       fail: (error) => this.#fail(error),
@@ -292,18 +297,6 @@ export class LogDriver implements OpenReplicatedLog {
 
   #letGo(reason: string, to?: string): Promise<void> {
     return letLeaseGo(this.#settings, this.#core, (input) => this.#stepper.submit(input), reason, to);
-  }
-
-  #persist({ meta, note, truncateAfter }: Batch): Promise<void> | undefined {
-    if (note) void this.#meta.write(note).catch((error: unknown) => this.#fail(writeFailure(error)));
-    return meta || truncateAfter !== undefined ? this.#persistNow(meta, truncateAfter) : undefined;
-  }
-
-  async #persistNow(meta: Meta | undefined, truncateAfter: number | undefined): Promise<void> {
-    if (meta) await this.#meta.write(meta);
-    if (truncateAfter === undefined) return;
-    this.#settings.logger.info({ after: truncateAfter }, "removing entries that the primary doesn't have");
-    await this.#storage.truncateAfter(truncateAfter);
   }
 
   #perform(input: Input, batch: Batch, payload: Payload): void {

@@ -11,7 +11,7 @@ type Submit = (input: Input, payload?: Payload) => void;
 type TakeStream = (from: string, header: Buffer, chunks: AsyncIterable<Buffer>) => Promise<void>;
 
 export function createTransport(settings: Settings, submit: Submit, stream: TakeStream): WireEndpoint {
-  const { id, cluster, listen, host, port, tls, proof, random, limits, logger } = settings;
+  const { id, cluster, listen, host, port, tls, proof, random, limits, timing, logger } = settings;
   return createEndpoint({
     protocol: "lease-log/1",
     cluster,
@@ -22,6 +22,7 @@ export function createTransport(settings: Settings, submit: Submit, stream: Take
     tls,
     proof,
     random,
+    busy: { everyMs: timing.heartbeatMs, maxMs: timing.maxBusyMs },
     limits: { maxFrameBytes: limits.maxCommandBytes + limits.batchBytes + 4096, ...settings.wire },
     handlers: {
       stream,
@@ -31,6 +32,9 @@ export function createTransport(settings: Settings, submit: Submit, stream: Take
         logger.debug({ peer, reason: reason.message }, "no connection to a peer");
         submit({ type: "peer-down", id: peer });
       },
+      busy: (peer) => submit({ type: "busy", id: peer }),
+      busyFailed: (error) =>
+        logger.warn({ error: error.message }, "peers are no longer told when this member is busy, and may replace it"),
       refused: (address, reason) =>
         logger.warn({ address, reason: reason.message }, "refused a connection to the port of members"),
     },

@@ -38,6 +38,8 @@ export interface FaultSource {
   readonly log: readonly string[];
   /** Whether a disk was emptied. If it was the last one that the record trusts, the group rightly stops. */
   readonly hasWiped: boolean;
+  /** Where the group did not react to a fault as promised. */
+  readonly problems?: readonly string[];
   start(): void;
   heal(): void;
 }
@@ -183,6 +185,17 @@ export class Faults implements FaultSource {
     this.#later(minMs, maxMs, () => node?.wake());
   }
 
+  protected block(node: SimNode | undefined, minMs: number, maxMs: number): void {
+    node?.block();
+    this.#later(minMs, maxMs, () => node?.wake());
+  }
+
+  /** Says that the node is busy, whatever it does, even after a crash. */
+  protected signalFalsely(node: SimNode | undefined, times: number): void {
+    node?.signalBusy();
+    if (times > 0) this.#later(50, 200, () => this.signalFalsely(node, times - 1));
+  }
+
   /** Restarts the node before those that count on it know that it was away. */
   protected restart(id: string): void {
     if (!this.#group.node(id)) return;
@@ -317,5 +330,18 @@ export class Stalls extends Faults {
       ["restart", ({ id }) => this.restart(id)],
     ];
     return [...super.table, ...rows, ...rows, ...rows, ...rows];
+  }
+}
+
+/** The same faults, and equally often members that are busy, hang, or only say that they are busy. */
+export class BusyMembers extends Stalls {
+  protected override get table(): Table {
+    const rows: Table = [
+      ["busy", ({ node }) => this.block(node, 300, 5000)],
+      ["the primary is busy", ({ primary }) => this.block(primary, 300, 5000)],
+      ["hang", ({ node }) => this.block(node, 9000, 14_000)],
+      ["false signals", ({ node }) => this.signalFalsely(node, 40)],
+    ];
+    return [...super.table, ...Array.from({ length: 8 }, () => rows).flat()];
   }
 }

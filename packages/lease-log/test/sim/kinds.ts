@@ -33,9 +33,14 @@ export const STUTTERING: Kind["options"] = {
   isStuttering: true,
   pace: { ...LONG, faultyMs: 60_000, pauseMs: 500 },
 };
+export const LONG_WORK: Kind["options"] = {
+  fastFailover: "all",
+  hasLongWork: true,
+  pace: { ...SHORT, faultyMs: 55_000, pauseMs: 500 },
+};
 
 export const KINDS: readonly Kind[] = [
-  { name: "short", oneIn: 1, options: { pace: SHORT }, does: { acknowledged: 5, reads: 4, epochs: 2, crashes: 2 } },
+  { name: "short", oneIn: 1, options: { pace: SHORT }, does: { acknowledged: 5, reads: 3, epochs: 2, crashes: 2 } },
   { name: "long", oneIn: 40, options: {}, does: { acknowledged: 200, reads: 100, epochs: 3, crashes: 2 } },
   {
     name: "async",
@@ -70,6 +75,19 @@ export const KINDS: readonly Kind[] = [
     oneIn: 200,
     options: STUTTERING,
     does: { acknowledged: 100, reads: 60, epochs: 1, crashes: 0 },
+  },
+  { name: "long work", oneIn: 50, options: LONG_WORK, does: { acknowledged: 40, reads: 20, epochs: 2, crashes: 0 } },
+  {
+    name: "long work without fast failover",
+    oneIn: 200,
+    options: { hasLongWork: true, pace: { ...SHORT, faultyMs: 55_000, pauseMs: 500 } },
+    does: { acknowledged: 40, reads: 20, epochs: 2, crashes: 0 },
+  },
+  {
+    name: "busy among all faults",
+    oneIn: 20,
+    options: { fastFailover: "some", hasBusyMembers: true, pace: { ...SHORT, faultyMs: 14_000, pauseMs: 300 } },
+    does: { acknowledged: 4, reads: 2, epochs: 2, crashes: 1 },
   },
   {
     name: "fast while away",

@@ -82,7 +82,10 @@ export class SimNode {
   abstains: string | undefined;
   /** Increased while the disk is slow. */
   diskDelay = 1;
+  /** The share of writes that take up to 800 ms. */
+  diskStalls = 0.01;
   #isFull = false;
+  #isDiskHung = false;
   #waitingForRoom: (() => void)[] = [];
   readonly #world: World;
   readonly #config: CoreConfig;
@@ -101,6 +104,7 @@ export class SimNode {
   #isInstalling = false;
   #isDead = false;
   #isAsleep = false;
+  #endSignals = (): void => {};
   #backlog: (() => void)[] = [];
   readonly #waiting = new Map<number, { readonly epoch: number; readonly answer: Answer }>();
 
@@ -154,10 +158,38 @@ export class SimNode {
 
   /** Pauses the node like SIGSTOP. Everything that happens to it waits. */
   sleep(): void {
+    this.#endSignals();
     this.#isAsleep = true;
   }
 
+  /**
+   * Blocks the node's event loop until `wake`. Its other thread tells the peers so, as `@coracle/wire` does: once a tick
+   * is overdue and a connection is made, and for `maxBusyMs`.
+   */
+  block(): void {
+    if (this.#isAsleep) return;
+    this.#isAsleep = true;
+    const { heartbeatMs, maxBusyMs } = this.#config.timing;
+    const until = this.clock.now() + maxBusyMs;
+    const signal = () => {
+      if (this.#isDead || this.clock.now() >= until) return;
+      this.signalBusy();
+      this.#endSignals = this.clock.after(heartbeatMs, signal);
+    };
+    this.#endSignals = this.clock.after(heartbeatMs * this.#world.random.between(1, 3.5), signal);
+  }
+
+  signalBusy(): void {
+    for (const to of this.#world.ids.filter((id) => id !== this.id))
+      this.#world.network.send(this.id, to, () => this.#world.node(to)?.hearBusy(this.id));
+  }
+
+  hearBusy(id: string): void {
+    this.#awake(() => this.submit({ type: "busy", id }));
+  }
+
   wake(): void {
+    this.#endSignals();
     this.#isAsleep = false;
     for (const task of this.#backlog.splice(0)) this.#awake(task);
   }
@@ -192,6 +224,12 @@ export class SimNode {
     this.#isFull = isFull;
     this.#awake(() => this.submit({ type: "room", isFull }));
     for (const write of this.#waitingForRoom.splice(0)) write();
+  }
+
+  /** While the disk hangs, the log writes nothing, and no error tells of it. */
+  setDiskHung(isHung: boolean): void {
+    this.#isDiskHung = isHung;
+    if (!isHung) for (const write of this.#waitingForRoom.splice(0)) write();
   }
 
   handOver(to: string): void {
@@ -283,7 +321,7 @@ export class SimNode {
         if (cuts === this.#cuts) log.synced(through);
         this.submit(durableIn(log));
       });
-    if (this.#isFull) this.#waitingForRoom.push(write);
+    if (this.#isFull || this.#isDiskHung) this.#waitingForRoom.push(write);
     else write();
   }
 
@@ -403,7 +441,7 @@ export class SimNode {
 
   #afterSync(task: () => void): void {
     const { random } = this.#world;
-    const ms = random.chance(0.01) ? random.between(50, 800) : random.between(0.1, 8) * this.diskDelay;
+    const ms = random.chance(this.diskStalls) ? random.between(50, 800) : random.between(0.1, 8) * this.diskDelay;
     this.clock.after(ms, () => this.#awake(task));
   }
 

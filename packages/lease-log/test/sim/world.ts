@@ -22,6 +22,7 @@ import { Disputes } from "./disputes.ts";
 import type { LeaseValue } from "./elector.ts";
 import { Failovers } from "./failovers.ts";
 import {
+  BusyMembers,
   type FaultPace,
   type FaultSource,
   Faults,
@@ -32,6 +33,7 @@ import {
   Stalls,
 } from "./faults.ts";
 import { holds } from "./invariants.ts";
+import { LongWork } from "./long-work.ts";
 import { NodeDisk, SimNode, type World } from "./node.ts";
 import { Returns } from "./returns.ts";
 import { Stutters } from "./stutters.ts";
@@ -56,6 +58,10 @@ export interface RunOptions {
   readonly isBusy?: boolean;
   /** Members get no processor time now and then. Nothing else happens. */
   readonly isStuttering?: boolean;
+  /** Members are busy for long, and in the end one is lost or hangs. Nothing else happens. */
+  readonly hasLongWork?: boolean;
+  /** Members are also busy, hang, or only say that they are busy. */
+  readonly hasBusyMembers?: boolean;
   /** Disks also become full. */
   readonly hasFullDisks?: boolean;
 }
@@ -133,6 +139,8 @@ function faultsOf({
   isBusy,
   isStuttering,
   hasFullDisks,
+  hasLongWork,
+  hasBusyMembers,
   fastFailover,
 }: RunOptions): FaultKind {
   if (isApiAway) return ApiAway;
@@ -140,6 +148,8 @@ function faultsOf({
   if (isFailingOver) return Failovers;
   if (isBusy) return Returns;
   if (isStuttering) return Stutters;
+  if (hasLongWork) return LongWork;
+  if (hasBusyMembers) return BusyMembers;
   if (hasFullDisks) return FullDisks;
   return fastFailover ? Stalls : Faults;
 }
@@ -230,7 +240,7 @@ class Run implements World, Group {
       failovers: this.#failovers,
       unledMs: this.#unledMs,
       faults: this.#faults.log,
-      problems: this.#problems,
+      problems: [...this.#problems, ...(this.#faults.problems ?? [])],
     };
   }
 
@@ -405,6 +415,7 @@ class Run implements World, Group {
         replicaTimeoutMs: 1200,
         downTimeoutMs: 300,
         slowReplicaMs: 2500,
+        maxBusyMs: 10_000,
         bootstrapWaitMs: this.#pace.bootstrapWaitMs,
         switchoverMs: 1500,
       },

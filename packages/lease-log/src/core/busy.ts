@@ -1,0 +1,73 @@
+/**
+ * Members that are busy, not dead.
+ *
+ * While long work blocks a member's event loop, a thread of its own says so to the others (the input `busy`). They then
+ * wait longer before they replace it or remove it from the record, but no longer than `maxBusyMs` after they last heard
+ * from its event loop. A member that is killed, paused or cut off is silent on both threads, and is not waited for.
+ *
+ * Safety does not rest on any of this. The signal gives no promise, extends no term and acknowledges no entry: it only
+ * puts off steps that are safe at any time. So a signal that is lost, late or false costs time, never data.
+ */
+import type { ArbiterRecord } from "../types.ts";
+import type { Leading, Node, Step } from "./node.ts";
+import { HEARD, listensSince } from "./patience.ts";
+
+/** In heartbeats: how long one signal keeps replicas from taking the Lease. As long as a promise lasts. */
+const SIGNAL = 10;
+
+interface Heard {
+  readonly heardAt: number;
+  readonly busyAt: number;
+}
+
+/** When a member was last known to be alive. */
+export const aliveAt = ({ heardAt, busyAt }: Heard): number => Math.max(heardAt, busyAt);
+
+export function onBusy({ node, at }: Step, from: string): void {
+  const member = node.following?.leader === from ? node.following : node.leading?.replicas.get(from);
+  if (member && at.now - member.heardAt < node.config.timing.maxBusyMs) member.busyAt = at.now;
+}
+
+/** Whether the primary that this node follows has just said that it is busy. */
+export function isPrimaryBusy({ following, config, endedEpoch }: Node, now: number): boolean {
+  if (!following || following.epoch === endedEpoch) return false;
+  return now - following.busyAt < SIGNAL * config.timing.heartbeatMs;
+}
+
+/**
+ * Whether this may be a busy primary's Lease. A short one may have ended, because a busy primary does not renew it. A
+ * node that was busy too has not read the signals yet, and listens first.
+ */
+export function isHeldByBusy(node: Node, observed: ArbiterRecord | undefined, now: number): boolean {
+  const { following, config, endedEpoch } = node;
+  if (!following || following.epoch === endedEpoch || observed?.holder !== following.leader) return false;
+  const { heartbeatMs, maxBusyMs } = config.timing;
+  const hasJustWoken = now - listensSince(node, now) < HEARD * heartbeatMs;
+  return isPrimaryBusy(node, now) || (hasJustWoken && now - following.heardAt < maxBusyMs);
+}
+
+/**
+ * Runs before each step. A long gap since the last tick means that this process was busy or got no CPU time. It has
+ * read nothing meanwhile, so a primary does not hold that time against its replicas or its disk.
+ */
+export function noteAwake({ node, at }: Step): void {
+  const { heartbeatMs } = node.config.timing;
+  if (at.now - node.tickedAt <= HEARD * heartbeatMs) return;
+  // A little of each gap counts, so that a primary that is always busy still removes a dead replica.
+  const lostMs = at.now - Math.max(node.tickedAt, node.awakeSince) - heartbeatMs / 2;
+  node.awakeSince = at.now;
+  if (node.leading && lostMs > 0) putOffTimeouts(node, node.leading, lostMs, at.now);
+}
+
+/** Promises and the term are not touched: they end by the clock, whatever this process did meanwhile. */
+function putOffTimeouts(node: Node, { replicas }: Leading, lostMs: number, now: number): void {
+  const later = (time: number): number => Math.min(now, time + lostMs);
+  node.progressAt = later(node.progressAt);
+  for (const replica of replicas.values()) {
+    replica.heardAt = later(replica.heardAt);
+    replica.busyAt = later(replica.busyAt);
+    replica.probedAt = later(replica.probedAt);
+    replica.progressAt = later(replica.progressAt);
+    replica.advancedAt = later(Math.max(replica.advancedAt, replica.behindSince ?? -Infinity));
+  }
+}
