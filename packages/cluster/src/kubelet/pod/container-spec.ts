@@ -64,7 +64,8 @@ export async function containerSpec(container: Container, context: SpecContext):
   if (heap) env.NODE_OPTIONS = [env.NODE_OPTIONS, heap].filter(Boolean).join(" ");
   const mounts = await withOwnDirs(await containerMounts(container, volumes, env), program, context);
   Object.assign(env, await accountVariables(mounts, env, context));
-  const parents = host.isolation.level === "plain" ? await linkParents(mounts, (top) => context.folder.own(top)) : [];
+  const parents =
+    host.isolation.level === "plain" ? await linkParents(mounts, (top) => context.folder.parent(top)) : [];
   const spec: ContainerSpec = {
     hostname: hostnameOf(pod),
     command: commandLine(container, program).map((word) => expand(word, env)),

@@ -63,6 +63,11 @@ export class ContainerFolder {
     return join(this.path, "own", mountPath);
   }
 
+  /** The location of a folder above mounts, with links to them. It is made anew at each start, so it lies apart. */
+  parent(path: string): string {
+    return join(this.path, "parents", path);
+  }
+
   get terminationMessage(): string {
     return join(this.path, "termination-log");
   }
