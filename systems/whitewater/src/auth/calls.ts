@@ -1,5 +1,5 @@
 /**
- * The permission that each call of etcd's API needs, as in etcd 3.5. Calls that are not in this table don't exist for
+ * The permission that each call of etcd's API needs, as in etcd 3.5.28 and later. Calls that are not in this table don't exist for
  * anyone.
  */
 

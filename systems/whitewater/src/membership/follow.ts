@@ -39,6 +39,15 @@ export function nextAction(view: FollowView): Action | undefined {
   return replaceLostDisk(view) ?? removeScaledAway(view) ?? moveAddress(view) ?? promote(view) ?? admit(view);
 }
 
+/** Whether all members are there, and nobody waits for a seat or a vote. */
+export const isWhole = (view: FollowView): boolean =>
+  view.seatRequests.length === 0 &&
+  view.members.every(
+    (member) =>
+      member.id === view.self ||
+      (view.isActive(member.id) && (isVoter(member) || ordinal(view, member) >= view.maxVoters)),
+  );
+
 const isVoter = ({ isLearner }: Member): boolean => !isLearner;
 
 /** Whether, without this member, a majority of the remaining voters is there now. */

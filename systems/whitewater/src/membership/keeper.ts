@@ -3,7 +3,7 @@
 import type { Discovery, Logger } from "@coracle/pod";
 import type { Member, MemberChange, Raft, RaftStatus } from "@coracle/raft";
 import { messageOf, systemCode } from "../errors.ts";
-import { type Action, type FollowView, nextAction, trackAbsence } from "./follow.ts";
+import { type Action, type FollowView, isWhole, nextAction, trackAbsence } from "./follow.ts";
 import type { Seat } from "./types.ts";
 import type { Wanted } from "./wanted.ts";
 
@@ -16,6 +16,11 @@ export interface KeeperOptions {
   readonly graceMs: number;
   readonly maxVoters: number;
   readonly ordinalOf: (name: string) => number | undefined;
+  /**
+   * Whether a pod that discovery lists counts as being there even while it is silent. Default: all do. A file that was
+   * written when this pod started goes on listing pods that were scaled away since.
+   */
+  readonly trustsListing?: ((name: string) => boolean) | undefined;
   readonly logger: Logger;
   /** Monotonic milliseconds. */
   readonly now: () => number;
@@ -67,6 +72,11 @@ export class Keeper {
     return this.#stepping;
   }
 
+  /** For the leader: whether every pod that was replaced is back, and votes if it is to. */
+  isWhole(): boolean {
+    return isWhole(this.#view(this.#options.raft.status()));
+  }
+
   async #step(): Promise<void> {
     const status = this.#options.raft.status();
     const view = this.#view(status);
@@ -114,7 +124,9 @@ export class Keeper {
   #absence({ members, role }: RaftStatus, discovery: KeeperOptions["discovery"]) {
     if (role !== "leader" || discovery.staleMs() > FRESH_MS) return new Map<string, number>();
     const known = discovery.source === "file" ? members.filter(({ id }) => this.#isHeard(id)) : [];
-    const shown = new Set([...discovery.peers(), ...known.map(({ name }) => ({ id: name }))].map(({ id }) => id));
+    const { trustsListing = () => true } = this.#options;
+    const listed = discovery.peers().map(({ id }) => id);
+    const shown = new Set([...listed.filter((name) => trustsListing(name)), ...known.map(({ name }) => name)]);
     return trackAbsence(this.#absentSince, members, shown, this.#options.now());
   }
 

@@ -1,4 +1,4 @@
-/** If a pod is stopped because it is scaled away, it leaves the cluster first. */
+/** What a pod waits for before it stops: its removal if it is scaled away, and the other pods if nobody else does. */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Logger } from "@coracle/pod";
 import type { Raft } from "@coracle/raft";
@@ -34,4 +34,33 @@ export async function leaveIfScaledAway(
     return role !== "removed" && members.some((each) => each.id === id);
   };
   while (isMember() && performance.now() < giveUpAt && !hurry.aborted) await delay(POLL_MS);
+}
+
+/** Leaves enough of the default grace period to stop cleanly. */
+const OTHERS_MS = 18_000;
+/** Without a leader for this long, the others are stopping too. */
+const LEADERLESS_MS = 3000;
+
+export interface Waiting {
+  /** Undefined if no leader answers. */
+  readonly isWhole: () => Promise<boolean | undefined>;
+  readonly nowMs: () => number;
+  readonly pause: () => Promise<void>;
+}
+
+/**
+ * Resolves once the pods that were replaced before this one are members again, or when the time is over.
+ *
+ * Without a readiness probe, a rolling restart stops the next pod as soon as the last one runs. If pods have no claims
+ * either, all disks would be gone before any new pod has the data, and the new pods would form an empty cluster.
+ */
+export async function waitForOthers({ isWhole, nowMs, pause }: Waiting, logger: Logger, hurry: AbortSignal) {
+  const startMs = nowMs();
+  for (let ledMs = startMs; !hurry.aborted && nowMs() - startMs < OTHERS_MS; await pause()) {
+    const answer = await isWhole();
+    if (answer === true) return;
+    if (answer === false) ledMs = nowMs();
+    else if (nowMs() - ledMs >= LEADERLESS_MS) return;
+  }
+  logger.warn("stops although another member is missing; give the pods a readiness probe, so that restarts wait");
 }

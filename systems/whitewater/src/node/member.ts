@@ -60,6 +60,8 @@ export interface MemberOptions {
 
 export interface WhitewaterMember extends RunningMember, ClusterView {
   readonly etcdPort: number;
+  /** Whether the leader sees all members in their places; undefined if no leader answers. */
+  isWhole(): Promise<boolean | undefined>;
   /** If this member leads, hands leadership over; then closes everything. */
   stop(): Promise<void>;
 }
@@ -70,6 +72,7 @@ const NO_PROOF: RaftOptions["proof"] = { secrets: () => [], isRequired: () => fa
 const GRANT_MS = 400;
 /** Its name between members, which earlier versions use too. */
 const SEAT_REQUEST = "wish";
+const IS_WHOLE = "is-whole";
 /** How long etcd's clients use other members at most while this one catches up. */
 const CATCH_UP_MS = 60_000;
 
@@ -91,6 +94,11 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
     graceMs: settings.removeAfter,
     maxVoters: settings.maxVoters,
     ordinalOf: options.placeOf,
+    // In a pod, the file is as old as the pod. The first members stay all the same: a failure is likelier for them.
+    trustsListing:
+      discovery.source === "file" && options.self.inKubernetes
+        ? (name) => (options.placeOf(name) ?? 0) < settings.initialClusterSize
+        : undefined,
     logger,
     now: () => performance.now(),
   });
@@ -146,6 +154,7 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
     auth,
     etcdPort: etcd.port,
     hasLeader: () => raft.status().leader !== undefined,
+    isWhole: () => askIfWhole(raft, keeper),
     verdictOn: (id) => verdictOn(raft, id),
     requestSeat: (seat) => forwardSeatRequest(raft, keeper, seat, logger),
     stop: async () => {
@@ -178,6 +187,7 @@ const raftOptions = (options: MemberOptions, store: Store, { raft, keeper, etcdP
     onRequest: async (_from, method, payload) => {
       if (isKnowledge(method)) return Buffer.from(knowledge[method]);
       if (method === ETCD_PORT) return Buffer.from(String(etcdPort()));
+      if (method === IS_WHOLE) return Buffer.from(keeper().isWhole() ? "yes" : "no");
       if (method === SEAT_REQUEST) await granted(keeper(), parseSeat(JSON.parse(Buffer.from(payload).toString())));
       return new Uint8Array();
     },
@@ -210,6 +220,17 @@ async function stopServing(etcd: EtcdServer, auth: Auth, kv: Kv, raft: Raft): Pr
   await auth.stop();
   kv.stop();
   await raft.stop();
+}
+
+/** A leader of an earlier version answers with nothing, which counts as yes. */
+async function askIfWhole(raft: Raft, keeper: Keeper): Promise<boolean | undefined> {
+  const { role, leader } = raft.status();
+  if (role === "leader") return keeper.isWhole();
+  if (leader === undefined) return undefined;
+  return raft.request(leader, IS_WHOLE, new Uint8Array(), AbortSignal.timeout(1000)).then(
+    (answer) => Buffer.from(answer).toString() !== "no",
+    () => undefined,
+  );
 }
 
 /** Passes a request for a seat to the leader, which decides. If it gets lost, the pod repeats it. */

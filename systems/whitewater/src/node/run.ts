@@ -31,7 +31,7 @@ import { clientTls } from "./client-tls.ts";
 import { createDiskGuard } from "./disk-guard.ts";
 import { liveness, readiness } from "./health.ts";
 import { clusterIdOf, hostsOf, ordinalIn, podsFrom, type Self, selfOf } from "./identity.ts";
-import { leaveIfScaledAway } from "./leaving.ts";
+import { leaveIfScaledAway, waitForOthers } from "./leaving.ts";
 import { type MemberOptions, raftDir, startMember, type WhitewaterMember } from "./member.ts";
 import { membersSecret } from "./members-secret.ts";
 import { registerMetrics } from "./metrics.ts";
@@ -43,6 +43,8 @@ const NOBODY: Pick<Discovery, "peers" | "staleMs" | "source"> = { peers: () => [
 
 /** How often a member without a leader asks whether it has been removed. */
 const LEADERLESS_MS = 1000;
+/** A pod whose readiness nobody has asked for in this time has no probe. */
+const PROBED_MS = 120_000;
 
 export async function runServer(argv: readonly string[]): Promise<PodRuntime> {
   const settings = loadConfig(SETTINGS, { argv });
@@ -71,6 +73,7 @@ class Server {
   #member: WhitewaterMember | undefined;
   #waitsFor = "starts";
   #wanted: Wanted = unknownWanted;
+  #probedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(settings: ServerSettings, self: Self, logger: Logger) {
     this.#settings = settings;
@@ -123,11 +126,13 @@ class Server {
     const standing = await Standing.open({ dir: dataDir, name: self.name, address: self.address, size, locations });
     const admission = await this.#admission(kube);
     const disk = createDiskGuard(dataDir, mibToBytes(diskReserveMib), logger);
-    const member = (): WhitewaterMember | undefined => this.#member;
     health.ready(
       "member",
       readiness({
-        member,
+        member: () => {
+          this.#probedAtMs = performance.now();
+          return this.#member;
+        },
         waitsFor: () => this.#waitsFor,
         maxLagEntries: readyLagEntries,
         isVoter: () => this.#isVoter(),
@@ -313,6 +318,9 @@ class Server {
     const member = this.#member;
     if (!member) return;
     await leaveIfScaledAway(member.raft, () => this.#placeOf(this.#self.name), this.#wanted, this.#logger, hurry);
+    const nowMs = (): number => performance.now();
+    if (this.#self.inKubernetes && nowMs() - this.#probedAtMs > PROBED_MS && member.raft.status().role !== "removed")
+      await waitForOthers({ isWhole: member.isWhole, nowMs, pause: () => delay(100) }, this.#logger, hurry);
     await member.stop();
   }
 }

@@ -2,15 +2,18 @@
 import { createLogger } from "@coracle/pod";
 import { type Member, type MemberChange, RaftError, type RaftStatus } from "@coracle/raft";
 import { expect, it } from "vitest";
-import { Keeper } from "../../src/membership/keeper.ts";
+import { Keeper, type KeeperOptions } from "../../src/membership/keeper.ts";
+import { unknownWanted } from "../../src/membership/wanted.ts";
+import { waitForOthers } from "../../src/node/leaving.ts";
 
 const seat = (n: number, disk = `d${n}`) => ({ id: disk, name: `w-${n}`, address: `w-${n}:8090` });
 
 /** A leader `w-0` whose log refuses ids that were removed, as Raft does. */
-function leader() {
+function leader(options: Partial<KeeperOptions> = {}) {
   let members: readonly Member[] = [0, 1, 2].map((n) => ({ ...seat(n), isLearner: false }));
   let replicas = 4;
   const removed = new Set<string>();
+  const silent = new Set<string>();
   const changeMembers = async (change: MemberChange): Promise<void> => {
     if (change.kind === "add-learner" && removed.has(change.member.id))
       throw new RaftError("invalid", `${change.member.id} was removed`);
@@ -34,7 +37,7 @@ function leader() {
     appliedIndex: 1,
     members,
     committed: { members, removed: [...removed] },
-    progress: members.map(({ id }) => ({ id, state: "replicate" as const, matchIndex: 1, isActive: true })),
+    progress: members.map(({ id }) => ({ id, state: "replicate" as const, matchIndex: 1, isActive: !silent.has(id) })),
     logBytes: 0,
     snapshotIndex: 0,
   });
@@ -47,12 +50,13 @@ function leader() {
     ordinalOf: (name) => Number(name.slice(2)),
     logger: createLogger({ write: () => undefined }),
     now: () => 0,
+    ...options,
   });
   const names = (): string[] => members.map(({ id, isLearner }) => (isLearner ? `${id}?` : id));
   const scale = (to: number): void => {
     replicas = to;
   };
-  return { keeper, names, scale };
+  return { keeper, names, scale, silent };
 }
 
 it("grants a seat request within the call that made it", async () => {
@@ -84,4 +88,45 @@ it("tries a seat request that was refused after the others", async () => {
   await keeper.requestSeat(seat(4));
   await keeper.step();
   expect(names()).toEqual(["d0", "d1", "d2", "d4?"]);
+});
+
+it("removes a silent pod that only an old file lists, but none of the first members", async () => {
+  let nowMs = 0;
+  const peers = [0, 1, 2, 3].map((n) => ({ id: `w-${n}` })) as never;
+  const { keeper, names, silent } = leader({
+    discovery: { peers: () => peers, staleMs: () => 0, source: "file" },
+    wanted: unknownWanted,
+    trustsListing: (name) => name < "w-3",
+    now: () => nowMs,
+  });
+  await keeper.requestSeat(seat(3));
+  for (const id of ["d3", "d2"]) {
+    silent.add(id);
+    await keeper.step();
+    nowMs += 60_000;
+    await keeper.step();
+    expect(names()).toEqual(["d0", "d1", "d2"]);
+  }
+});
+
+it("a pod that stops waits until the one that was replaced before it votes again", async () => {
+  const { keeper, names, silent } = leader();
+  silent.add("d2");
+  const steps = [() => keeper.requestSeat(seat(2, "new")), () => keeper.step(), () => keeper.step()];
+  const waiting = { isWhole: async () => keeper.isWhole(), nowMs: () => 0, pause: () => steps.shift()!() };
+  await waitForOthers(waiting, createLogger({ write: () => undefined }), new AbortController().signal);
+  expect(names()).toEqual(["d0", "d1", "new"]);
+});
+
+it.each([
+  [false, 18_000],
+  [undefined, 3000],
+])("a pod that stops and is told %s gives up after %i ms", async (answer, limitMs) => {
+  let nowMs = 0;
+  const pause = async (): Promise<void> => {
+    nowMs += 100;
+  };
+  const waiting = { isWhole: async () => answer, nowMs: () => nowMs, pause };
+  await waitForOthers(waiting, createLogger({ write: () => undefined }), new AbortController().signal);
+  expect(nowMs).toBe(limitMs);
 });
