@@ -53,7 +53,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: An alarm is active, so writes are refused.
-          action: "etcdctl alarm list; make room, then etcdctl alarm disarm."
+          action: "etcdctl alarm list; that member's log names the limit. Make room, then etcdctl alarm disarm."
       - alert: WhitewaterDiskFilling
         expr: min by (instance) (whitewater_disk_free_bytes) < 268435456
         for: 1m

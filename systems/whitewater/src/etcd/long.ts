@@ -26,7 +26,7 @@ export class Long {
 }
 
 /** Up to these sizes, an answer is encoded at once. */
-export const SHORT_ROWS = 256;
+export const SHORT_ROWS = 1024;
 export const SHORT_BYTES = 2 * 1024 * 1024;
 /** A row is only a reference. It counts as more, because references are in the heap, which is scarcer than buffers. */
 const ROW_BYTES = 32;

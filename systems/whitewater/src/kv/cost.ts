@@ -1,5 +1,5 @@
 /** The most that a write can add to the store, known before it goes into the log. */
-import type { DeleteRangeRequest, PutRequest, TxnRequest } from "../proto/kv.ts";
+import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from "../proto/kv.ts";
 import {
   BUCKET_BYTES,
   buffersOfValue,
@@ -61,4 +61,19 @@ export function costOfTxn(store: Lookup, { success, failure }: TxnRequest, cost 
       if (requestTxn !== undefined) costOfTxn(store, requestTxn, cost);
     }
   return cost;
+}
+
+/** Keys that a transaction may look at, beyond all keys twice. Later writes wait for it on every member. */
+const MAX_SCANNED_KEYS = 32_000_000;
+
+export function scansTooMuch(store: Pick<Store, "span">, request: TxnRequest): boolean {
+  const scanned = scannedBy(store, request);
+  return scanned > MAX_SCANNED_KEYS && scanned > MAX_SCANNED_KEYS + 2 * store.span("", "\0");
+}
+
+function scannedBy(store: Pick<Store, "span">, { compare, success, failure }: TxnRequest): number {
+  const spanOf = (range: KeyRange | undefined): number => (range?.rangeEnd ? store.span(range.key, range.rangeEnd) : 0);
+  const add = (sum: number, { requestRange, requestDeleteRange, requestTxn }: RequestOp): number =>
+    sum + spanOf(requestRange) + spanOf(requestDeleteRange) + (requestTxn ? scannedBy(store, requestTxn) : 0);
+  return compare.reduce((sum, each) => sum + spanOf(each), Math.max(success.reduce(add, 0), failure.reduce(add, 0)));
 }

@@ -14,7 +14,7 @@ import { inTurns } from "../store/steps.ts";
 import type { Store } from "../store/types.ts";
 import { backupOf } from "./backup.ts";
 import { checkDelete, checkPut, checkRange, checkTxn, isReadOnly, isSerializable, mostTxnOps } from "./checks.ts";
-import { COST_OF_LEASE, costOfDeletion, costOfPut, costOfRevocation, costOfTxn } from "./cost.ts";
+import { COST_OF_LEASE, costOfDeletion, costOfPut, costOfRevocation, costOfTxn, scansTooMuch } from "./cost.ts";
 import { Holds, whileHeld } from "./holds.ts";
 import { type MemoryLimits, memoryLimits } from "./memory.ts";
 import { ALARMS, Proposer } from "./proposer.ts";
@@ -146,6 +146,7 @@ function rangesOf(
       const request = complete(txnRequest, draft, encoded);
       const checking = inTurns(checkTxn(request, maxTxnOps));
       if (checking instanceof Promise) await checking;
+      if (scansTooMuch(store, request)) throw refuse("txn-too-wide");
       if (isReadOnly(request)) {
         if (!isSerializable(request)) await proposer.barrier(signal);
         return reading(() => store.readTxn(request));

@@ -65,6 +65,10 @@ export const refusals = {
     grpc.aborted,
     "whitewater: the answer was read too slowly, and the store needs its memory; what the request has changed stays changed",
   ],
+  "txn-too-wide": [
+    grpc.exhausted,
+    "whitewater: the ranges of this transaction span too many keys in all, so nothing was done; narrow them, or split it",
+  ],
   "accounts-too-large": [grpc.exhausted, "whitewater: users and roles take 16 MiB already; delete some first"],
   "answers-unread": [
     grpc.exhausted,

@@ -60,11 +60,13 @@ export class Space {
     let { deletedKeys } = cost;
     if (cost.deletedRanges.length > 0) deletedKeys += await this.#keysIn(cost);
     if (deletedKeys > 0 && deletedKeys > this.deletableKeys) await this.#refuseIfStillTooMany(deletedKeys);
-    const [before, more] = [heapUnderWay(this.#pending), heapUnderWay(cost)];
+    const before = heapUnderWay(this.#pending);
+    const more = heapUnderWay(cost);
     if (before > 0 && more > 0 && before + more > this.#options.memory.pendingHeapBytes)
       throw refuse("too-many-requests");
     // Deletions that are on their way can't delete more keys than there are, however much they overlap.
-    deletedKeys = Math.max(0, Math.min(deletedKeys, this.#options.store.liveKeys - this.#pending.deletedKeys));
+    if (deletedKeys > 0)
+      deletedKeys = Math.max(0, Math.min(deletedKeys, this.#options.store.liveKeys - this.#pending.deletedKeys));
     this.#count(cost, deletedKeys, 1);
     try {
       return await write();

@@ -25,11 +25,15 @@ export function encodeRows(field: number, rows: readonly KeyValue[]): Buffer {
 }
 
 /** Its length as a message, without the tag and the length that stand before it. */
-export function sizeOfRow({ key, createRevision, modRevision, version, value, lease }: KeyValue): number {
+export function sizeOfRow(row: KeyValue): number {
+  const { key, createRevision, modRevision, version, lease } = row;
   const numbers = numberSize(createRevision) + numberSize(modRevision) + numberSize(version);
   const leaseSize = lease === 0n ? 0 : 1 + digitsOf(lease).length;
-  return numbers + bytesSize(key.length) + bytesSize(value.length) + leaseSize;
+  return numbers + bytesSize(key.length) + bytesSize(valueBytesOf(row)) + leaseSize;
 }
+
+/** The store's own rows make a buffer each time that their value is read, but know its length. */
+export const valueBytesOf = (row: KeyValue & { readonly length?: number }): number => row.length ?? row.value.length;
 
 function writeRow(target: Buffer, start: number, row: KeyValue): number {
   const { key, value, lease } = row;

@@ -173,9 +173,10 @@ export function perform(state: State, command: Uint8Array, events: Events, allow
     if (hasAlarm(state, corrupt) && !harmless.has(name)) return new Refused("corrupt");
     const request = type.decode(body.subarray(1));
     const performer = performers[name] as (...all: [State, unknown, Events, RowAllowance]) => unknown;
-    const run = (): unknown => performer(state, request, events, allowance);
     const first = state.accounts.isEnabled ? admission(state, signed, name, request) : undefined;
-    const outcome = first ? after(first, run) : run();
+    const outcome = first
+      ? after(first, () => performer(state, request, events, allowance))
+      : performer(state, request, events, allowance);
     return isSteps(outcome) ? unlessRefused(outcome) : outcome;
   } catch (error) {
     return refusalOf(error);

@@ -72,6 +72,11 @@ export class Keyspace implements Footprint {
     }
   }
 
+  /** An upper bound for the keys that `pieces` would look at. */
+  span(key: string, rangeEnd: string): number {
+    return this.ordered.span(key, rangeEnd === "\0" ? undefined : rangeEnd);
+  }
+
   put(key: string, value: Uint8Array, lease: bigint): KeyVersion {
     const revision = this.revision + 1;
     const slot = this.index.slotOf(key);

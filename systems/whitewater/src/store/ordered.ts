@@ -10,6 +10,8 @@ const runLength = 512;
 
 export class OrderedKeys {
   private readonly runs: number[][] = [];
+  /** For each run but the first, a key that is above all keys of the run before, and not above any of its own. */
+  private readonly starts: string[] = [];
   private readonly index: Pick<KeyIndex, "at">;
 
   constructor(index: Pick<KeyIndex, "at">) {
@@ -19,7 +21,7 @@ export class OrderedKeys {
   /** The slot's key must not be here yet. */
   insert(slot: number): void {
     const key = this.keyOf(slot);
-    const at = Math.max(0, this.runOf(key));
+    const at = this.runOf(key);
     const run = this.runs[at];
     if (run === undefined) {
       this.runs.push([slot]);
@@ -34,7 +36,9 @@ export class OrderedKeys {
     const at = this.runOf(key);
     const run = this.runs[at]!;
     run.splice(this.firstAtLeast(run, key), 1);
-    if (run.length === 0) this.runs.splice(at, 1);
+    if (run.length > 0) return;
+    this.runs.splice(at, 1);
+    this.starts.splice(Math.max(0, at - 1), 1);
   }
 
   /**
@@ -42,7 +46,7 @@ export class OrderedKeys {
    * order, until it returns false.
    */
   walk(from: string, end: string | undefined, visit: (newest: KeyVersion) => boolean): void {
-    let at = Math.max(0, this.runOf(from));
+    let at = this.runOf(from);
     let place = this.firstAtLeast(this.runs[at] ?? [], from);
     for (; at < this.runs.length; at++, place = 0) {
       const run = this.runs[at]!;
@@ -54,20 +58,26 @@ export class OrderedKeys {
     }
   }
 
+  /** An upper bound for the keys that `walk` would visit, found without visiting them. */
+  span(from: string, end: string | undefined): number {
+    const last = end === undefined ? this.runs.length - 1 : this.runOf(end);
+    return Math.max(0, last - this.runOf(from) + 1) * runLength;
+  }
+
   private keyOf(slot: number): string {
     return this.index.at(slot)!.key;
   }
 
-  /** The last run that begins at or before `key`; -1 if all begin after it. */
+  /** The run to which `key` belongs. */
   private runOf(key: string): number {
     let low = 0;
-    let high = this.runs.length;
+    let high = this.starts.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (this.keyOf(this.runs[middle]![0]!) <= key) low = middle + 1;
+      if (this.starts[middle]! <= key) low = middle + 1;
       else high = middle;
     }
-    return low - 1;
+    return low;
   }
 
   private firstAtLeast(run: readonly number[], key: string): number {
@@ -84,6 +94,8 @@ export class OrderedKeys {
   /** If keys arrive in order, a full run stays full. Otherwise it is split in half. */
   private split(at: number, run: number[]): void {
     const isLast = at === this.runs.length - 1;
-    this.runs.splice(at + 1, 0, run.splice(isLast ? runLength - 1 : runLength >>> 1));
+    const upper = run.splice(isLast ? runLength - 1 : runLength >>> 1);
+    this.runs.splice(at + 1, 0, upper);
+    this.starts.splice(at, 0, this.keyOf(upper[0]!));
   }
 }

@@ -92,6 +92,10 @@ class ReplicatedStore implements Store {
     return this.#loading !== undefined;
   }
 
+  span(key: string, rangeEnd: string): number {
+    return this.#state.keys.span(key, rangeEnd);
+  }
+
   valueBytesOf(key: string): number {
     const { keys } = this.#state;
     return keys.get(key, keys.revision)?.length ?? 0;
@@ -247,7 +251,7 @@ class ReplicatedStore implements Store {
       if (isSteps(outcome)) tellChanged();
       results.push(isSteps(outcome) ? yield* outcome : outcome);
       const committed = this.#state.keys.commit();
-      if (committed.length <= stepKeys) changed.push(...committed);
+      if (committed.length <= stepKeys) for (const version of committed) changed.push(version);
       else {
         tellChanged();
         this.#tell((listener) => listener.changed(committed));

@@ -75,6 +75,12 @@ it("a transaction with too many operations in all is refused", async () => {
   expect(await client.call("KV/Txn", { success })).toMatchObject({ message: expect.stringContaining("too many") });
 });
 
+it("users and roles are limited in size", async () => {
+  const add = (at: number) => client.call("Auth/RoleAdd", { name: String(at).padEnd(1_400_000, "r") });
+  for (let at = 0; at < 12; at++) expect(await add(at)).toHaveProperty("ok");
+  expect(await add(12)).toMatchObject({ message: expect.stringContaining("users and roles take 16 MiB") });
+});
+
 it("a client that does not read loses its answer once the store needs the memory, and so does a backup", async () => {
   const socket = connect(server.port, "127.0.0.1");
   onTestFinished(() => void socket.destroy());

@@ -106,3 +106,20 @@ it("a store frees its keys for a snapshot that would not fit beside them, and re
   await restoring;
   expect((await reading).count).toBe(10);
 });
+
+it("a transaction that would walk all keys thousands of times is refused, and as many narrow ranges are not", async () => {
+  const { kv, fill } = open({ memory: manifests });
+  await fill(12_000);
+  const counting = (range: object) => {
+    const success = Array(60).fill({ requestRange: { ...range, countOnly: true } });
+    return kv.txn({ success: Array(60).fill({ requestTxn: { success } }) });
+  };
+  await expect(counting(everything)).rejects.toMatchObject({ code: "txn-too-wide" });
+  expect((await counting({ key: keyAt(1), rangeEnd: keyAt(3) })).responses).toHaveLength(60);
+});
+
+it("alarms for members that don't exist are limited", async () => {
+  const { kv } = open();
+  for (let id = 1n; id <= 256n; id++) await kv.setAlarm({ memberId: id, alarm: 1 }, true);
+  await expect(kv.setAlarm({ memberId: 999n, alarm: 1 }, true)).rejects.toMatchObject({ code: "too-many-requests" });
+});

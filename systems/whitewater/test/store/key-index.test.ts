@@ -1,6 +1,7 @@
 import { Random } from "@coracle/sim";
 import { expect, it } from "vitest";
 import { KeyIndex } from "../../src/store/key-index.ts";
+import { OrderedKeys } from "../../src/store/ordered.ts";
 import { sorted } from "../../src/store/sort.ts";
 import { inTurns } from "../../src/store/steps.ts";
 import type { KeyVersion } from "../../src/store/version.ts";
@@ -19,6 +20,39 @@ it("the index finds what a Map finds, while keys come and go", () => {
     } else if (twin.delete(key)) index.remove(key);
   }
   expect(wrong).toBe(0);
+});
+
+it("the keys stay in order while whole runs of them come and go", () => {
+  const random = new Random(2);
+  const index = new KeyIndex();
+  const ordered = new OrderedKeys(index);
+  const twin = new Set<string>();
+  for (let round = 0; round < 60; round++) {
+    const from = Math.floor(random.next() * 5) * 1000;
+    const isAdding = random.chance(0.55);
+    for (let at = 0; at < 2000; at++) {
+      const key = `k${10_000 + from + ((at * 7) % 2000)}`;
+      if (isAdding && !twin.has(key)) {
+        const slot = index.slotOf(key);
+        index.set(slot, { key } as KeyVersion);
+        ordered.insert(slot);
+        twin.add(key);
+      } else if (!isAdding && twin.delete(key)) {
+        ordered.remove(key);
+        index.remove(key);
+      }
+    }
+    const [start, end] = [`k${10_000 + (round % 2) * 1500}`, "k15500"];
+    const walked: string[] = [];
+    ordered.walk(start, end, ({ key }) => walked.push(key) > 0);
+    expect(walked.join()).toBe(
+      [...twin]
+        .filter((key) => key >= start && key < end)
+        .sort()
+        .join(),
+    );
+    expect(ordered.span(start, end)).toBeGreaterThanOrEqual(walked.length);
+  }
 });
 
 it.each([0, 256, 257, 5000])("sorting %i items in steps gives what sorting at once gives", async (length) => {

@@ -3,17 +3,23 @@ import { rowsOf } from "../../kv/rows.ts";
 import type { DeleteRangeResult, KeyValue, OpResult, RangeResult, TxnResult } from "../../kv/types.ts";
 import { deleteRangeResponse, type ResponseOp, rangeResponse, txnResponse } from "../../proto/kv.ts";
 import type { LongDraft } from "../../proto/pieces.ts";
+import { encodeRows, valueBytesOf } from "../../proto/rows.ts";
 import type { EtcdContext } from "../context.ts";
 import { Long, SHORT_BYTES, SHORT_ROWS } from "../long.ts";
 
 type Context = Pick<EtcdContext, "kv" | "header">;
 
+/** For more rows, `encodeRows` is faster, although its result is copied once more. */
+const FEW_ROWS = 8;
+const KVS_FIELD = 2;
+
 export function rangeAnswer({ kv, header }: Context, result: RangeResult): Buffer | Long {
   const { kvs, more, count } = result;
   const head = { header: header(result.header.revision), more, count };
   const size = new Size().addRange(result);
-  if (!size.isLong) return rangeResponse.encode({ ...head, kvs });
-  return Long.of(rangeResponse, [{ ...head, kvs: rowsOf(result) }], kv, size.rows);
+  if (size.isLong) return Long.of(rangeResponse, [{ ...head, kvs: rowsOf(result) }], kv, size.rows);
+  if (kvs.length <= FEW_ROWS) return rangeResponse.encode({ ...head, kvs });
+  return Buffer.concat([rangeResponse.encode(head), encodeRows(KVS_FIELD, kvs)]);
 }
 
 export function deletionAnswer({ kv, header }: Context, { header: at, deleted, prevKvs }: DeleteRangeResult) {
@@ -46,7 +52,7 @@ class Size {
 
   add(rows: readonly KeyValue[]): this {
     this.rows += rows.length;
-    if (!this.isLong) for (const { key, value } of rows) this.#bytes += key.length + value.length;
+    if (!this.isLong) for (const row of rows) this.#bytes += row.key.length + valueBytesOf(row);
     return this;
   }
 
