@@ -83,11 +83,14 @@ export type {
 } from "./rpc/backend.ts";
 export { invalidParameters, RpcError } from "./rpc/errors.ts";
 export { tellingLag } from "./rpc/events/lag.ts";
-export type { RpcLimits } from "./rpc/limits.ts";
-export { type RpcServer, type ServeOptions, serveHere } from "./rpc/serve.ts";
+export { type RpcLimits, threadLimits } from "./rpc/limits.ts";
+export { namespaces as rpcNamespaces } from "./rpc/methods/method.ts";
+export { type PortOptions, type RpcServer, type ServeOptions, serveHere } from "./rpc/serve.ts";
 export { type MethodHandler, type MethodServerOptions, serveMethods } from "./rpc/serve-methods.ts";
 export type { AccessOptions, RequestGuard } from "./rpc/server/access.ts";
+export { Backlog } from "./rpc/server/backlog.ts";
 export type { Listener } from "./rpc/server/listen.ts";
+export { Workload } from "./rpc/server/workload.ts";
 export type { MethodCalls } from "./rpc/tally.ts";
 export { serveRpc, type ThreadOptions } from "./rpc/thread.ts";
 export type { Draft } from "./state/draft.ts";

@@ -62,8 +62,14 @@ export async function createBackend(data: unknown): Promise<Backend> {
     store.refresh();
     states.refresh();
   };
+  const service = connectNode(port, offer, refresh);
+  // A further thread needs new heads only to let go of old pages.
+  const subscribe: NodeService["subscribe"] = (listener) =>
+    service.subscribe((event) => event.type === "head" && listener(event));
   return {
-    ...connectNode(port, offer, refresh),
+    ...service,
+    source: backendSource({ ...service, subscribe }, { dir, config, ...(machine && { machine }) }),
+    refresh,
     chain: new StoredChain(store, states, ForkSchedule.from(config)),
     machine: { precompiles, ...own?.machine },
     ...(own?.methods && { methods: own.methods }),

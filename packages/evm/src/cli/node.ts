@@ -155,9 +155,14 @@ function openFolder(wanted: string | undefined): Folder {
 function readPorts(values: Values): Parts["listen"] {
   const host = values.text("host") ?? (process.env.KUBERNETES_SERVICE_HOST ? "0.0.0.0" : "127.0.0.1");
   const ws = values.number("ws-port", ports);
+  const api = (name: "http-api" | "ws-api") =>
+    values
+      .text(name)
+      ?.split(",")
+      .map((each) => each.trim());
   return {
-    http: { host, port: values.number("http-port", ports) ?? 8545 },
-    ws: ws === undefined ? undefined : { host, port: ws },
+    http: { host, port: values.number("http-port", ports) ?? 8545, api: api("http-api") },
+    ws: ws === undefined ? undefined : { host, port: ws, api: api("ws-api") },
   };
 }
 

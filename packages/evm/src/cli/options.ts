@@ -16,6 +16,8 @@ const nodeOptions = {
   host: { value: "ADDRESS", about: "listen here; default: 127.0.0.1, in Kubernetes all addresses" },
   "http-port": { value: "PORT", about: "JSON-RPC over HTTP and WebSocket; default: 8545; 0: any free port" },
   "ws-port": { value: "PORT", about: "a second port, for those who want WebSocket apart" },
+  "http-api": { value: "NAMES", about: "the namespaces of the first port, such as eth,net,web3; default: all" },
+  "ws-api": { value: "NAMES", about: "the namespaces of the second port; default: all" },
   "allow-host": { value: "NAME", about: "answer to this host name too; *: to any" },
   "allow-origin": { value: "ORIGIN", about: "let web pages of this origin in; *: of any" },
   "chain-id": { value: "ID", about: "with --dev; default: 31337" },

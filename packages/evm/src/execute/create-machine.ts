@@ -125,8 +125,8 @@ class WasmMachine implements Machine {
     }
   }
 
-  systemCall(to: Address, data: Bytes): TransactionResult {
-    return this.#attempt({}, () => {
+  systemCall(to: Address, data: Bytes, options: Pick<TransactOptions, "shouldAbort"> = {}): TransactionResult {
+    return this.#attempt(options, () => {
       const core = this.#core;
       core.setEnvironment(0x32, toInteger(SYSTEM_ADDRESS));
       core.setEnvironment(0x3a, 0n);

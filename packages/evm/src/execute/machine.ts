@@ -104,7 +104,7 @@ export interface Machine extends Pick<MachineOptions, "startCalls"> {
    * Makes a system call (EIP-4788, 2935, 7002, 7251), with 30 million gas and without fees. Does nothing if there is no
    * code at the address.
    */
-  systemCall(to: Address, data: Bytes): TransactionResult;
+  systemCall(to: Address, data: Bytes, options?: Pick<TransactOptions, "shouldAbort">): TransactionResult;
   account(address: Address): Account | undefined;
   /** Adds a withdrawal or a block reward. Creates the account if necessary. Adding 0 touches the account. */
   addBalance(address: Address, amount: bigint): void;

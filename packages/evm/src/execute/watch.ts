@@ -2,6 +2,7 @@ import type { Core } from "../core/core.ts";
 import type { CoreHost } from "../core/imports.ts";
 import { reasons } from "../core/reasons.ts";
 import type { Address, Bytes } from "../types.ts";
+import { ExecutionAborted } from "./errors.ts";
 import type { CallKind, Step, Tracer } from "./tracer.ts";
 
 const kinds: Readonly<Record<number, CallKind>> = {
@@ -14,6 +15,8 @@ const kinds: Readonly<Record<number, CallKind>> = {
   255: "SELFDESTRUCT",
 };
 
+const STEPS_BETWEEN_CHECKS = 1_024;
+
 /** Translates the callbacks of the EVM in WebAssembly into calls of a tracer. */
 export class Watch implements Omit<CoreHost, "precompile"> {
   core!: Core;
@@ -24,6 +27,7 @@ export class Watch implements Omit<CoreHost, "precompile"> {
    * yet.
    */
   readonly #frames: { gas: bigint; before: bigint | undefined }[] = [];
+  #steps = 0;
 
   begin(tracer: Tracer | undefined, shouldAbort: (() => boolean) | undefined): void {
     this.tracer = tracer;
@@ -63,6 +67,9 @@ export class Watch implements Omit<CoreHost, "precompile"> {
   };
 
   readonly step: CoreHost["step"] = (pc, opcode, depth, gas, sp, frame) => {
+    // The machine asks after a million gas, which takes a tracer a hundred times as long as it takes the machine.
+    if (++this.#steps % STEPS_BETWEEN_CHECKS === 0 && this.shouldAbort?.())
+      throw new ExecutionAborted("The execution took too long and was ended; nothing changed");
     this.#settle(gas);
     const open = this.#frames.at(-1);
     if (open) open.before = gas;

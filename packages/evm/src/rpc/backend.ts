@@ -32,6 +32,10 @@ export interface Backend {
   readonly network?: NetworkAccess;
   /** Methods that only this chain has and that this thread can answer alone. */
   readonly methods?: OwnMethods;
+  /** How a further thread reads the same chain. Without it, long queries run on this thread and delay other clients. */
+  readonly source?: BackendSource;
+  /** Makes everything visible that the chain's thread has stored so far. */
+  readonly refresh?: () => void;
 }
 
 export interface NetworkAccess {

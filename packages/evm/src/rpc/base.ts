@@ -44,7 +44,7 @@ async function pendingBase(context: Context): Promise<KnownBase> {
   const { block } = await context.backend.pool.pendingBlock();
   const parent = baseAt(context, { hash: block.header.parentHash, requireCanonical: false });
   const { machine } = context.caller;
-  replay({ chain: context.chain, machine }, parent.state, block);
+  replay({ chain: context.chain, machine, deadline: context.caller.deadline() }, parent.state, block);
   const draft = context.chain.draft(parent.hash, machine.changes());
   return { hash: parent.hash, header: block.header, state: draft.reader, parent: draft };
 }

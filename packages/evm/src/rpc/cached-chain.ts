@@ -1,10 +1,18 @@
 import { toHex } from "../bytes/hex.ts";
 import type { Hash } from "../types.ts";
-import type { ChainReader } from "./backend.ts";
+import type { Block, ChainReader, Receipt } from "./backend.ts";
 
 const keptHeaders = 1_024;
 /** For whole blocks and for receipts. Most clients want the newest block, and all subscribers want the same one. */
 const keptBlocks = 32;
+/** For whole blocks, and again for receipts. */
+const MAX_BYTES = 64 << 20;
+
+/** Estimates of the memory that decoded objects take. */
+const blockBytes = ({ transactions }: Block): number =>
+  transactions.reduce((sum, { encoded }) => sum + 1_500 + encoded.length, 0);
+const receiptsBytes = (receipts: readonly Receipt[]): number =>
+  receipts.reduce((sum, { logs }) => logs.reduce((all, { data }) => all + 600 + data.length, sum + 600), 0);
 
 /**
  * Returns a chain that caches decoded blocks, so that clients that request the same block share the work. Cached data
@@ -17,8 +25,8 @@ export function cacheBlocks(chain: ChainReader): ChainReader {
     heads: () => chain.heads(),
     hashAt: (number) => chain.hashAt(number),
     header: remember((hash) => chain.header(hash), keptHeaders),
-    block: remember((hash) => chain.block(hash), keptBlocks),
-    receipts: remember((hash) => chain.receipts(hash), keptBlocks),
+    block: remember((hash) => chain.block(hash), keptBlocks, blockBytes),
+    receipts: remember((hash) => chain.receipts(hash), keptBlocks, receiptsBytes),
     state: (hash) => chain.state(hash),
     draft: (parent, changes) => chain.draft(parent, changes),
     prove: (hash, address, keys) => chain.prove(hash, address, keys),
@@ -27,17 +35,34 @@ export function cacheBlocks(chain: ChainReader): ChainReader {
 }
 
 /**
- * Caches results, and forgets the least recently used. Missing blocks are not cached, because they may arrive later.
+ * Caches results, and forgets the least recently used while there are more than `size` or they take more than
+ * `MAX_BYTES`. The last one always stays. Missing blocks are not cached, because they may arrive later.
  */
-function remember<T>(read: (hash: Hash) => T | undefined, size: number): (hash: Hash) => T | undefined {
-  const kept = new Map<string, T>();
+function remember<T>(
+  read: (hash: Hash) => T | undefined,
+  size: number,
+  bytesOf: (value: T) => number = () => 0,
+): (hash: Hash) => T | undefined {
+  const kept = new Map<string, { readonly value: T; readonly bytes: number }>();
+  let total = 0;
   return (hash) => {
     const name = toHex(hash);
-    const found = kept.get(name) ?? read(hash);
-    if (found === undefined) return undefined;
-    kept.delete(name);
-    kept.set(name, found);
-    if (kept.size > size) kept.delete(kept.keys().next().value as string);
-    return found;
+    const known = kept.get(name);
+    if (known) {
+      kept.delete(name);
+      kept.set(name, known);
+      return known.value;
+    }
+    const value = read(hash);
+    if (value === undefined) return undefined;
+    const bytes = bytesOf(value);
+    total += bytes;
+    for (const [oldest, entry] of kept) {
+      if (kept.size < size && total <= MAX_BYTES) break;
+      kept.delete(oldest);
+      total -= entry.bytes;
+    }
+    kept.set(name, { value, bytes });
+    return value;
   };
 }

@@ -11,6 +11,9 @@ export class RpcError extends Error {
   }
 }
 
+/** A query needs more time or memory than it may have. It has changed nothing, so it can be tried with higher limits. */
+export class OverLimit extends RpcError {}
+
 /**
  * Codes of JSON-RPC 2.0, of Ethereum's clients (3, 4, -32000 to -32005), of `eth_simulateV1` (-38010 to -38026), and of
  * EIP-4444.
@@ -24,6 +27,8 @@ export const codes = {
   /** EIP-1474 uses the same code for this. */
   unavailable: -32002,
   responseTooLarge: -32003,
+  /** EIP-1474's "limit exceeded". Clients try again later. */
+  busy: -32005,
   vmError: -32015,
   invalidRequest: -32600,
   methodNotFound: -32601,
@@ -46,6 +51,7 @@ export const codes = {
 export const failed = (message: string): RpcError => new RpcError(codes.failed, message);
 /** The client asked for blocks that this node never had or no longer has. */
 export const pruned = (): RpcError => new RpcError(codes.prunedHistory, "pruned history unavailable");
+export const busy = (reason: string): RpcError => new RpcError(codes.busy, `${reason}: try again later`);
 export const invalidParameters = (message: string): RpcError => new RpcError(codes.invalidParameters, message);
 
 interface ErrorBody {

@@ -1,7 +1,9 @@
 import { blobBaseFee, nextBaseFee, nextExcessBlobGas } from "../block/fees.ts";
 import { toQuantity } from "../bytes/hex.ts";
+import type { Hash } from "../types.ts";
 import type { Block, ChainReader, Header, PoolAccess, Receipt } from "./backend.ts";
 import { type BlockNumber, isPending, latest, requireHeader } from "./block-id.ts";
+import type { Deadline } from "./call/deadline.ts";
 import { failed } from "./errors.ts";
 import type { Json } from "./format/header.ts";
 import { effectiveGasPrice } from "./format/transaction.ts";
@@ -34,12 +36,24 @@ export function suggestTip(chain: ChainReader): bigint {
   const tips: bigint[] = [];
   for (let number = head.number; number > 0n && number > head.number - sampledBlocks; number--) {
     const hash = chain.hashAt(number);
-    const block = hash && chain.block(hash);
-    if (block) tips.push(...tipsOf(block).slice(0, samplesOfBlock));
+    if (hash) tips.push(...samplesOf(chain, hash));
   }
   if (tips.length === 0) return defaultTip;
   const tip = tips.sort(ascending)[Math.floor((tips.length - 1) * percentile)]!;
   return tip < highestTip ? tip : highestTip;
+}
+
+/** Kept as long as the header is cached, because wallets ask before each payment, and full blocks are slow to decode. */
+const samples = new WeakMap<Header, readonly bigint[]>();
+
+function samplesOf(chain: ChainReader, hash: Hash): readonly bigint[] {
+  const header = chain.header(hash);
+  const known = header && samples.get(header);
+  if (known) return known;
+  const block = chain.block(hash);
+  const found = block ? tipsOf(block).slice(0, samplesOfBlock) : [];
+  if (header && block) samples.set(header, found);
+  return found;
 }
 
 /** Returns the tips of a block in ascending order, without transactions that paid (almost) none. */
@@ -68,13 +82,14 @@ export interface FeeHistoryRequest {
   readonly percentiles: readonly number[];
   /** The maximum number of blocks. */
   readonly cap: number;
+  readonly deadline: Deadline;
 }
 
 /** Answers `eth_feeHistory`. The list of base fees has one more entry than there are blocks, for the next block. */
 export async function feeHistory(
   chain: ChainReader,
   pool: Pick<PoolAccess, "pendingBlock">,
-  { count, newest, percentiles, cap }: FeeHistoryRequest,
+  { count, newest, percentiles, cap, deadline }: FeeHistoryRequest,
 ): Promise<Json> {
   requirePercentiles(percentiles);
   if (count < 1n) return { oldestBlock: "0x0", gasUsedRatio: null };
@@ -86,6 +101,7 @@ export async function feeHistory(
   const blocks = [count, BigInt(cap), last + 1n].reduce((a, b) => (a < b ? a : b));
   const oldest = last + 1n - blocks;
   const rows = Array.from({ length: Number(blocks) }, (_, i) => {
+    if (deadline.shouldAbort()) throw deadline.error();
     const number = oldest + BigInt(i);
     const isStored = pending === undefined || number < last;
     const found = isStored ? storedBlock(chain, number) : { header: pending.block.header, body: () => pending };

@@ -7,6 +7,10 @@ export interface RpcLimits {
   readonly gasCap: bigint;
   /** How long one request may execute contracts. 0 means no limit. */
   readonly evmTimeoutMs: number;
+  /** How long a request for traces may take, whatever `timeout` the client gives for each transaction. */
+  readonly traceTimeoutMs: number;
+  /** The maximum size of an answer that grows with the chain's data: a trace, a simulation, logs, receipts, the pool. */
+  readonly maxAnswerBytes: number;
   /** The highest fee, in ether, of a transaction that is sent through this node. 0 means no limit. */
   readonly txFeeCap: number;
   /** The maximum number of filters at the same time. */
@@ -50,9 +54,17 @@ export interface RpcLimits {
   readonly pingIntervalMs: number;
 }
 
+const MIB = 1 << 20;
+/** The container's limit. Node.js reports a missing one as undefined, 0 or a huge number. */
+const memoryBytes = process.constrainedMemory() || Number.POSITIVE_INFINITY;
+/** The defaults are made for 2 GiB. In a smaller container they shrink with it, down to a quarter. */
+const scaled = (bytes: number): number => Math.floor(bytes * Math.max(Math.min(memoryBytes / (2048 * MIB), 1), 1 / 4));
+
 const defaultLimits: RpcLimits = {
   gasCap: 25_000_000n,
   evmTimeoutMs: 5_000,
+  traceTimeoutMs: 120_000,
+  maxAnswerBytes: scaled(64 * MIB),
   txFeeCap: 1,
   filterCap: 200,
   logFilterAddressCap: 0,
@@ -67,12 +79,21 @@ const defaultLimits: RpcLimits = {
   allowUnprotectedTxs: false,
   batchRequestLimit: 1_000,
   batchResponseMaxSize: 25_000_000,
-  maxBodyBytes: 5 * 1024 * 1024,
+  maxBodyBytes: 5 * MIB,
   subscriptionCap: 100,
-  maxUnreadBytes: 64 * 1024 * 1024,
-  backlogBytes: 512 * 1024 * 1024,
+  maxUnreadBytes: 64 * MIB,
+  backlogBytes: scaled(256 * MIB),
   pingIntervalMs: 30_000,
 };
+
+/**
+ * Worker's `resourceLimits` for a thread that answers clients. An answer exists up to three times while it is put
+ * together, and V8 ends the whole process if a large string overshoots the limit. So this is far above the budgets; it
+ * ends a thread that has found a way around them.
+ */
+export const threadLimits = ({ maxAnswerBytes }: Pick<RpcLimits, "maxAnswerBytes"> = defaultLimits) => ({
+  maxOldGenerationSizeMb: Math.max(Math.ceil((8 * maxAnswerBytes) / MIB), scaled(512), 256),
+});
 
 /** Returns the limits, with defaults for those that are missing or undefined. */
 export function resolveLimits(given: Partial<RpcLimits> = {}): RpcLimits {

@@ -1,22 +1,26 @@
 import type { Backend } from "./backend.ts";
-import { cacheBlocks } from "./cached-chain.ts";
-import { Caller } from "./call/caller.ts";
-import { Filters } from "./events/filters.ts";
-import { Subscriptions } from "./events/subscriptions.ts";
+import { openContext } from "./context.ts";
 import { type RpcLimits, resolveLimits } from "./limits.ts";
-import { callMethod, slowMethods } from "./methods/methods.ts";
+import type { Context } from "./methods/method.ts";
+import { callMethod, isServed, queryMethods } from "./methods/methods.ts";
+import { Queries } from "./queries/queries.ts";
 import { type AccessOptions, createAccess } from "./server/access.ts";
 import { Backlog } from "./server/backlog.ts";
-import { createDispatch } from "./server/dispatch.ts";
+import { createDispatch, type Handler } from "./server/dispatch.ts";
 import { type ListenOptions, listen } from "./server/listen.ts";
 import type { Client } from "./server/websocket.ts";
+import { Workload } from "./server/workload.ts";
 import { Tally } from "./tally.ts";
-import { Turns } from "./turns.ts";
+
+export interface PortOptions extends ListenOptions {
+  /** The namespaces of this port. Default: those of the server. */
+  readonly api?: readonly string[] | undefined;
+}
 
 export interface ServeOptions {
   /** Both ports support HTTP and WebSocket. The second is for users who want to separate them. */
-  readonly http?: ListenOptions | undefined;
-  readonly ws?: ListenOptions | undefined;
+  readonly http?: PortOptions | undefined;
+  readonly ws?: PortOptions | undefined;
   /** The available namespaces, such as `eth`. Default: all. */
   readonly api?: readonly string[] | undefined;
   readonly limits?: Partial<RpcLimits> | undefined;
@@ -40,50 +44,51 @@ export interface Address {
 /** Serves JSON-RPC on this thread. Use `serveRpc` if clients must not delay the program's blocks. */
 export async function serveHere(backend: Backend, options: ServeOptions, tally = new Tally()): Promise<RpcServer> {
   const limits = resolveLimits(options.limits);
-  const chain = cacheBlocks(backend.chain);
-  const caller = new Caller({ chain, machine: backend.machine }, limits);
-  const filters = new Filters({ chain, subscribe: backend.subscribe.bind(backend), limits });
-  const subscriptions = new Subscriptions(backend, limits);
-  const api = options.api && new Set(options.api);
-  const shared = { backend, chain, limits, caller, filters, subscriptions };
-  const overHttp = { ...shared, client: undefined };
-  const turns = new Turns();
-  const dispatch = createDispatch<Client>((name, params, client, isGone) => {
-    const context = client ? { ...shared, client } : overHttp;
-    const run = () => callMethod(context, api, name, params);
-    return tally.count(name, () => (slowMethods.has(name) ? turns.take(run, isGone) : run()));
-  }, limits);
+  const shared = openContext(backend, limits);
+  const queries = new Queries(shared);
   const newest = followHeight(backend);
   const serving = {
-    dispatch,
     limits,
     access: createAccess(options.access),
     backlog: new Backlog(limits.backlogBytes),
     height: newest.height,
   };
-  const open = (where: ListenOptions | undefined) => where && listen(where, serving);
-  const close = () => {
-    newest.close();
-    subscriptions.close();
-    filters.close();
+  const workload = new Workload(limits.backlogBytes / 2);
+  const open = (port: PortOptions | undefined) => {
+    if (!port) return undefined;
+    const names = port.api ?? options.api;
+    const handle = handlerOf({ ...shared, api: names && new Set(names) }, queries, tally);
+    return listen(port, { ...serving, dispatch: createDispatch(handle, limits, { workload }) });
   };
-  const http = await open(options.http)?.catch((error) => {
-    close();
+  const close = async () => {
+    newest.close();
+    shared.subscriptions.close();
+    shared.filters.close();
+    await queries.close();
+  };
+  const http = await open(options.http)?.catch(async (error) => {
+    await close();
     throw error;
   });
   const ws = await open(options.ws)?.catch(async (error) => {
-    close();
-    await http?.close();
+    await Promise.all([close(), http?.close()]);
     throw error;
   });
-  return {
-    http,
-    ws,
-    stop: async () => {
-      close();
-      await Promise.all([http?.close(), ws?.close()]);
-    },
-  };
+  return { http, ws, stop: async () => void (await Promise.all([close(), http?.close(), ws?.close()])) };
+}
+
+function handlerOf(shared: Context, queries: Queries, tally: Tally): Handler<Client> {
+  const { api, backend } = shared;
+  const overHttp: Context = { ...shared, query: (name, params) => queries.answer(name, params) };
+  // A chain's own method may replace a query, and may then change something.
+  const own = new Set([...Object.keys(backend.methods ?? {}), ...(backend.extension?.methods ?? [])]);
+  const served = new Set([...queryMethods].filter((name) => isServed(api, name) && !own.has(name)));
+  return (name, params, client, isGone) =>
+    tally.count(name, () =>
+      served.has(name)
+        ? queries.answer(name, params, isGone)
+        : callMethod(client ? { ...overHttp, client } : overHttp, api, name, params),
+    );
 }
 
 /** Caches the height, so that it is read once per block and not for each answer. */

@@ -1,6 +1,7 @@
 import { Worker } from "node:worker_threads";
 import type { BackendSource } from "./backend.ts";
 import { failed } from "./errors.ts";
+import { resolveLimits, threadLimits } from "./limits.ts";
 import type { Address, RpcServer, ServeOptions } from "./serve.ts";
 import type { MethodCalls } from "./tally.ts";
 
@@ -110,7 +111,8 @@ class RpcThread {
     const { data, transfer = [], close } = connect();
     const signMs = watch.patienceMs / signsMissed;
     const workerData: ThreadData = { module, data, options, restartDelayMs, signMs };
-    const worker = new Worker(threadUrl, { workerData, transferList: [...transfer] });
+    const resourceLimits = threadLimits(resolveLimits(options.limits));
+    const worker = new Worker(threadUrl, { workerData, transferList: [...transfer], resourceLimits });
     this.#worker = worker;
     let error: Error | undefined;
     worker.on("error", (reason: Error) => {

@@ -1,6 +1,7 @@
 import { toHex, toQuantity } from "../bytes/hex.ts";
 import { toWord } from "../bytes/integers.ts";
 import type { FrameEnd, FrameStart, Step } from "../execute/tracer.ts";
+import { type Budget, logBytes } from "../rpc/budget.ts";
 import { reverted, revertReason } from "../rpc/call/revert.ts";
 import type { Log, TransactionResult } from "../types.ts";
 import { opcodes } from "./opcodes.ts";
@@ -16,12 +17,19 @@ interface Frame {
   readonly logIndex: number;
 }
 
+/** About as many characters as a call has in JSON beside its input and output. */
+const FRAME_BYTES = 200;
+/** JSON writes a control character in a reason as six. */
+const ESCAPE_BYTES = 6;
+const LOG_GAS_PER_BYTE = 8;
+
 /** Records the tree of calls. `onlyTopCall` records only the outermost call, and `withLog` includes logs. */
-export const callTracer: TracerFactory = (transaction, config) =>
-  new CallTracer(transaction, config.onlyTopCall === true, config.withLog === true);
+export const callTracer: TracerFactory = (transaction, config, budget) =>
+  new CallTracer(transaction, budget, config.onlyTopCall === true, config.withLog === true);
 
 class CallTracer implements Recorder {
   readonly #transaction: Traced;
+  readonly #budget: Budget;
   readonly #isTopOnly: boolean;
   readonly #open: Frame[] = [];
   #root: Frame | undefined;
@@ -29,8 +37,9 @@ class CallTracer implements Recorder {
   /** Set only if logs are wanted, because observing every instruction is expensive. */
   readonly step?: (step: Step) => void;
 
-  constructor(transaction: Traced, isTopOnly: boolean, withLog: boolean) {
+  constructor(transaction: Traced, budget: Budget, isTopOnly: boolean, withLog: boolean) {
     this.#transaction = transaction;
+    this.#budget = budget;
     this.#isTopOnly = isTopOnly;
     this.#logIndex = transaction.firstLogIndex;
     if (withLog) this.step = (step) => this.#takeLog(step);
@@ -42,11 +51,14 @@ class CallTracer implements Recorder {
     if (!parent) this.#root = frame;
     else if (!this.#isTopOnly) parent.calls.push(frame);
     this.#open.push(frame);
+    this.#spend(frame, FRAME_BYTES + 2 * start.input.length);
   }
 
   exit(end: FrameEnd): void {
     const frame = this.#open.pop();
     if (!frame) return;
+    const reason = end.error === reverted ? revertReason(end.output) : undefined;
+    this.#spend(frame, 2 * end.output.length + ESCAPE_BYTES * (reason?.length ?? 0));
     frame.end = end;
     if (end.error !== undefined) this.#logIndex = frame.logIndex;
   }
@@ -65,7 +77,12 @@ class CallTracer implements Recorder {
     const frame = this.#open.at(-1);
     const log = logOf(step);
     if (!frame || !log) return;
+    this.#spend(frame, logBytes(log));
     frame.logs.push({ log, index: this.#logIndex++, position: frame.calls.length });
+  }
+
+  #spend(frame: Frame, bytes: number): void {
+    if (!this.#isTopOnly || frame === this.#root) this.#budget.spend(bytes);
   }
 }
 
@@ -76,8 +93,8 @@ export function logOf(step: Step): Log | undefined {
   const count = opcode - opcodes.log0;
   if (stackSize < count + 2) return undefined;
   const [offset, size] = [Number(step.stack(0)), Number(step.stack(1))];
-  // Nobody could pay for more, so this instruction will fail.
-  if (size > 1 << 25) return undefined;
+  // The instruction will fail, so its size is only a claim.
+  if (size > 1 << 25 || size * LOG_GAS_PER_BYTE > step.gas) return undefined;
   // Memory grows only when the instruction runs, so bytes beyond its current end are 0.
   const data = new Uint8Array(size);
   if (size > 0 && offset < step.memorySize) data.set(step.memory().subarray(offset, offset + size));

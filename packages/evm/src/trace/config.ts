@@ -2,9 +2,8 @@ import { blockOverrides, stateOverrides } from "../rpc/call/overrides.ts";
 import { failed } from "../rpc/errors.ts";
 import { anything, boolean, record, text, uint64 } from "../rpc/parameters.ts";
 
-/** A trace may take longer than a call, but there is still a limit. */
+/** For each transaction. `RpcLimits.traceTimeoutMs` limits the whole request. */
 const defaultTimeoutMs = 5_000;
-const longestTimeoutMs = 5 * 60_000;
 
 /**
  * The last parameter of `debug_trace*`. The options of the default tracer are on the same level as the general ones.
@@ -32,7 +31,7 @@ export function timeoutOf({ timeout }: TraceConfig): number {
   if (timeout === undefined) return defaultTimeoutMs;
   const [, count, unit] = /^(\d+(?:\.\d+)?)(ms|s|m)$/.exec(timeout) ?? [];
   if (count === undefined || unit === undefined) throw failed(`time: invalid duration ${JSON.stringify(timeout)}`);
-  return Math.min(Number(count) * units[unit]!, longestTimeoutMs);
+  return Number(count) * units[unit]!;
 }
 
 /** Returns the options for the tracer itself. */

@@ -3,6 +3,7 @@ import { toHex, toQuantity } from "../bytes/hex.ts";
 import { padStart, toWord } from "../bytes/integers.ts";
 import { EMPTY_CODE_HASH } from "../bytes/keccak.ts";
 import type { FrameStart, Step } from "../execute/tracer.ts";
+import type { Budget } from "../rpc/budget.ts";
 import { failed } from "../rpc/errors.ts";
 import type { Address, Hash, StateReader } from "../types.ts";
 import { opcodes } from "./opcodes.ts";
@@ -29,7 +30,7 @@ interface Shown {
 }
 
 /** Returns the state that a transaction needs to run. With `diffMode`, returns what it changed, before and after. */
-export const prestateTracer: TracerFactory = (transaction, config) => {
+export const prestateTracer: TracerFactory = (transaction, config, budget) => {
   const options = {
     diffMode: config.diffMode === true,
     disableCode: config.disableCode === true,
@@ -37,7 +38,7 @@ export const prestateTracer: TracerFactory = (transaction, config) => {
     includeEmpty: config.includeEmpty === true,
   };
   if (options.diffMode && options.includeEmpty) throw failed("cannot use diffMode with includeEmpty");
-  return new PrestateTracer(transaction, options);
+  return new PrestateTracer(transaction, options, budget);
 };
 
 /** The opcodes that access an account, and the stack position of its address, counted from the top. */
@@ -49,13 +50,19 @@ const lookedAt: ReadonlyMap<number, number> = new Map([
   [opcodes.selfdestruct, 0],
 ]);
 
+/** About as many characters as an account without its code, and a slot, have in JSON. */
+const ACCOUNT_BYTES = 180;
+const SLOT_BYTES = 140;
+
 class PrestateTracer implements Recorder {
   readonly #transaction: Traced;
   readonly #options: Options;
+  readonly #budget: Budget;
   readonly #before: StateReader;
   readonly #touched = new Map<string, Touched>();
 
-  constructor(transaction: Traced, options: Options) {
+  constructor(transaction: Traced, options: Options, budget: Budget) {
+    this.#budget = budget;
     this.#transaction = transaction;
     this.#options = options;
     this.#before = transaction.before();
@@ -101,14 +108,14 @@ class PrestateTracer implements Recorder {
   #show(state: StateReader, { address, slots }: Touched): Shown {
     const { balance = 0n, nonce = 0n, codeHash = EMPTY_CODE_HASH } = state.account(address) ?? {};
     const hasCode = !areEqual(codeHash, EMPTY_CODE_HASH);
+    const code = hasCode && !this.#options.disableCode ? state.code(codeHash) : undefined;
+    this.#budget.spend(ACCOUNT_BYTES + slots.size * SLOT_BYTES + 2 * (code?.length ?? 0));
     const storage = [...slots].map(([name, key]) => [name, wordOf(state, address, key)] as const);
     return {
       balance: toQuantity(balance),
       ...(nonce > 0n && { nonce: Number(nonce) }),
-      ...(hasCode && {
-        codeHash: toHex(codeHash),
-        ...(!this.#options.disableCode && { code: toHex(state.code(codeHash)) }),
-      }),
+      ...(hasCode && { codeHash: toHex(codeHash) }),
+      ...(code && { code: toHex(code) }),
       ...(storage.length > 0 && { storage: Object.fromEntries(storage) }),
     };
   }

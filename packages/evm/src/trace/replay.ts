@@ -1,7 +1,8 @@
 import { startBlock } from "../block/system.ts";
-import { InvalidTransaction } from "../execute/errors.ts";
+import { ExecutionAborted, InvalidTransaction } from "../execute/errors.ts";
 import type { Machine, TransactOptions } from "../execute/machine.ts";
 import type { Block, ChainReader } from "../rpc/backend.ts";
+import type { Deadline } from "../rpc/call/deadline.ts";
 import { environmentOf } from "../rpc/call/environment.ts";
 import { failed } from "../rpc/errors.ts";
 import type { Transaction } from "../transaction/transaction.ts";
@@ -11,6 +12,8 @@ import type { StateReader, TransactionResult } from "../types.ts";
 export interface Replayer {
   readonly chain: ChainReader;
   readonly machine: Machine;
+  /** For all transactions together. */
+  readonly deadline?: Deadline;
 }
 
 /** Starts a block on its parent's state and makes the calls before the first transaction. */
@@ -24,10 +27,17 @@ export function begin({ chain, machine }: Replayer, parent: StateReader, { heade
  * Executes a transaction of an existing block again. It was valid before, so a refusal means a defect in this program
  * or its store.
  */
-export function again({ machine }: Replayer, transaction: Transaction, options?: TransactOptions): TransactionResult {
+export function again(
+  { machine, deadline }: Replayer,
+  transaction: Transaction,
+  options: TransactOptions = {},
+): TransactionResult {
+  if (deadline?.shouldAbort()) throw deadline.error();
+  const shouldAbort = () => deadline?.shouldAbort() === true || options.shouldAbort?.() === true;
   try {
-    return machine.transact(transaction, options);
+    return machine.transact(transaction, { ...options, shouldAbort });
   } catch (error) {
+    if (error instanceof ExecutionAborted && deadline?.shouldAbort()) throw deadline.error();
     throw error instanceof InvalidTransaction ? failed(`tracing failed: ${error.message}`) : error;
   }
 }

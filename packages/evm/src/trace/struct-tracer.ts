@@ -1,16 +1,10 @@
 import { toHex } from "../bytes/hex.ts";
 import { toWord } from "../bytes/integers.ts";
 import type { FrameEnd, Step } from "../execute/tracer.ts";
-import { codes, RpcError } from "../rpc/errors.ts";
+import type { Budget } from "../rpc/budget.ts";
 import type { TransactionResult } from "../types.ts";
 import { opcodeName, opcodes } from "./opcodes.ts";
 import type { Recorder, TracerFactory } from "./tracers.ts";
-
-/**
- * The maximum number of characters in a trace. A longer one would not fit into an answer, but would fill the memory
- * first.
- */
-const maxSize = 200_000_000;
 
 interface Entry {
   readonly pc: number;
@@ -36,8 +30,8 @@ interface Options {
 }
 
 /** Records every instruction. This is the default tracer of `debug_traceTransaction`. */
-export const structTracer: TracerFactory = (_, config) =>
-  new StructTracer({
+export const structTracer: TracerFactory = (_, config, budget) =>
+  new StructTracer(budget, {
     disableStack: config.disableStack === true,
     disableStorage: config.disableStorage === true,
     enableMemory: config.enableMemory === true,
@@ -46,6 +40,7 @@ export const structTracer: TracerFactory = (_, config) =>
   });
 
 class StructTracer implements Recorder {
+  readonly #budget: Budget;
   readonly #options: Options;
   readonly #entries: string[] = [];
   #size = 0;
@@ -56,7 +51,8 @@ class StructTracer implements Recorder {
   /** The slots that each contract was seen to read or write. */
   readonly #storage = new Map<string, Record<string, string>>();
 
-  constructor(options: Options) {
+  constructor(budget: Budget, options: Options) {
+    this.#budget = budget;
     this.#options = options;
   }
 
@@ -125,8 +121,7 @@ class StructTracer implements Recorder {
     this.#last = undefined;
     this.#load = undefined;
     this.#size += text.length;
-    if (this.#size > maxSize)
-      throw new RpcError(codes.responseTooLarge, "trace too large: set disableStack or a limit, or name a tracer");
+    this.#budget.spend(text.length + 1);
     this.#entries.push(text);
   }
 }

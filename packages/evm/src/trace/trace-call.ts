@@ -6,10 +6,11 @@ import { layerOverrides } from "../rpc/call/layer-overrides.ts";
 import type { Context } from "../rpc/methods/method.ts";
 import { fieldsOf, unsignedTransaction } from "../rpc/simulate/transaction.ts";
 import type { TraceConfig } from "./config.ts";
-import { traceOne } from "./trace.ts";
+import { beginTracing, traceOne } from "./trace.ts";
 
 /** Answers `debug_traceCall`: traces a call and returns JSON text. */
-export function traceCall({ chain, caller }: Context, base: Base, given: CallArguments, config: TraceConfig): string {
+export function traceCall(context: Context, base: Base, given: CallArguments, config: TraceConfig): string {
+  const { chain, caller } = context;
   requireChain(given, chain.chainId);
   const { stateOverrides: overrides = [] } = config;
   const environment = overrideEnvironment(environmentOf(chain, base.header), config.blockOverrides);
@@ -32,7 +33,7 @@ export function traceCall({ chain, caller }: Context, base: Base, given: CallArg
     machine.begin(block, rules, state);
     const scene = { rules, coinbase: block.coinbase, state, firstLogIndex: 0 };
     const unchecked = { code: true, nonce: true, fee: true };
-    return traceOne({ chain, machine }, transaction, scene, config, unchecked).text;
+    return traceOne(beginTracing(context), transaction, scene, config, unchecked).text;
   } finally {
     precompiles.move([], rules);
   }

@@ -2,14 +2,28 @@ import { createdAddress } from "../crypto/address.ts";
 import { ExecutionAborted } from "../execute/errors.ts";
 import type { TransactOptions } from "../execute/machine.ts";
 import type { Block } from "../rpc/backend.ts";
+import { Budget } from "../rpc/budget.ts";
 import { deadlineIn } from "../rpc/call/deadline.ts";
 import { layer } from "../rpc/call/layer.ts";
 import { failed } from "../rpc/errors.ts";
+import type { Context } from "../rpc/methods/method.ts";
 import type { Transaction } from "../transaction/transaction.ts";
 import type { Address, ForkRules, StateReader, TransactionResult } from "../types.ts";
 import { type TraceConfig, timeoutOf, tracerConfigOf } from "./config.ts";
 import { again, begin, type Replayer } from "./replay.ts";
 import { type Traced, type TracerFactory, tracerFactory } from "./tracers.ts";
+
+/** What the traces of one request share. */
+export interface Tracing extends Replayer {
+  readonly budget: Budget;
+}
+
+export const beginTracing = ({ chain, caller, limits }: Pick<Context, "chain" | "caller" | "limits">): Tracing => ({
+  chain,
+  machine: caller.machine,
+  deadline: deadlineIn(limits.traceTimeoutMs),
+  budget: new Budget(limits, "trace one transaction at a time, with onlyTopCall, disableStack or a limit"),
+});
 
 /** The context in which a transaction is traced. */
 export interface Scene {
@@ -22,7 +36,7 @@ export interface Scene {
 
 /** Traces one transaction on the machine's current state. Returns the trace as JSON text. */
 export function traceOne(
-  replayer: Replayer,
+  replayer: Tracing,
   transaction: Transaction,
   scene: Scene,
   config: TraceConfig,
@@ -40,7 +54,7 @@ export function traceOne(
 
 /** Traces all transactions of a block, or only the one at `index`. */
 export function* traceBlock(
-  replayer: Replayer,
+  replayer: Tracing,
   parent: StateReader,
   block: Block,
   config: TraceConfig,
@@ -64,7 +78,7 @@ export function* traceBlock(
 }
 
 function makeRecorder(
-  { machine }: Replayer,
+  { machine, budget }: Tracing,
   transaction: Transaction,
   { rules, coinbase, state, firstLogIndex }: Scene,
   config: TraceConfig,
@@ -84,5 +98,5 @@ function makeRecorder(
     before: present,
     after: present,
   };
-  return factory(traced, tracerConfigOf(config));
+  return factory(traced, tracerConfigOf(config), budget);
 }

@@ -1,4 +1,5 @@
 import type { Tracer } from "../execute/tracer.ts";
+import type { Budget } from "../rpc/budget.ts";
 import { failed } from "../rpc/errors.ts";
 import type { Address, ForkRules, StateReader, TransactionResult } from "../types.ts";
 import { callTracer } from "./call-tracer.ts";
@@ -30,7 +31,12 @@ export interface Recorder extends Tracer {
   result(outcome: TransactionResult): string;
 }
 
-export type TracerFactory = (transaction: Traced, config: Readonly<Record<string, unknown>>) => Recorder;
+/** A recorder spends from `budget` whatever it keeps, before it keeps it. */
+export type TracerFactory = (
+  transaction: Traced,
+  config: Readonly<Record<string, unknown>>,
+  budget: Budget,
+) => Recorder;
 
 const factories: Readonly<Record<string, TracerFactory>> = {
   callTracer,

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { RpcError } from "../../src/rpc/errors.ts";
 import { createDispatch } from "../../src/rpc/server/dispatch.ts";
+import { Workload } from "../../src/rpc/server/workload.ts";
 
 const limits = { batchRequestLimit: 3, batchResponseMaxSize: 200, httpTimeoutMs: 30_000 };
 let time = 0;
@@ -9,7 +10,7 @@ const handle = (method, params) => {
   if (method === "fail") throw new RpcError(3, "execution reverted", "0x01");
   return method === "nothing" ? undefined : (params ?? method);
 };
-const dispatch = createDispatch(handle, limits, () => time);
+const dispatch = createDispatch(handle, limits, { now: () => time });
 const ask = async (body) => {
   const text = await dispatch(Buffer.from(typeof body === "string" ? body : JSON.stringify(body)));
   return text === undefined ? undefined : JSON.parse(text);
@@ -43,6 +44,38 @@ describe("requests", () => {
     expect((await ask(nested(2_000_000))).error.code).toBe(-32700);
     const text = `\\"${"[".repeat(1_000)}`;
     expect((await ask(request("a", 1, [text]))).result).toEqual([text]);
+  });
+});
+
+describe("large requests", () => {
+  it("may have half a million values", async () => {
+    expect((await ask(request("nothing", 1, Array(499_000).fill(0)))).result).toBeNull();
+    expect((await ask(request("nothing", 1, Array(500_001).fill(0)))).error.message).toContain("500000 values");
+  });
+
+  it("wait for the next turn of the event loop once much was answered in this one", async () => {
+    const large = createDispatch(() => "x".repeat(9 << 20), limits);
+    const answers = [1, 2, 3].map((id) => large(Buffer.from(JSON.stringify(request("read", id)))));
+    expect(answers.map((answer) => typeof answer)).toEqual(["string", "string", "object"]);
+    expect(await answers[2]).toHaveLength((answers[0] as string).length);
+  });
+
+  it("share a limited memory, which small ones do not need", async () => {
+    const finish: (() => void)[] = [];
+    const handle = (method) => (method === "wait" ? new Promise<void>((end) => finish.push(end)) : "x".repeat(40_000));
+    const roomy = { ...limits, batchRequestLimit: 10, batchResponseMaxSize: 1e6 };
+    const shared = createDispatch(handle, roomy, { workload: new Workload(150_000) });
+    const codesOf = async (body) =>
+      [JSON.parse((await shared(Buffer.from(JSON.stringify(body))))!)].flat().map(({ error }) => error?.code);
+    const large = ["x".repeat(100_000)];
+    const batch = [1, 2, 3].map((id) => request("read", id));
+    const first = codesOf(request("wait", 1, large));
+    expect(await codesOf(request("read", 1, large))).toEqual([-32005]);
+    expect(await codesOf(batch)).toEqual([undefined, undefined, -32005]);
+    expect(await codesOf(request("read"))).toEqual([undefined]);
+    finish[0]!();
+    await first;
+    expect(await codesOf(batch)).toEqual([undefined, undefined, undefined]);
   });
 });
 

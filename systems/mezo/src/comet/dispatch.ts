@@ -1,4 +1,6 @@
 /** Converts requests to answers, for JSON-RPC and URLs, with CometBFT's error codes. */
+import { setImmediate as turn } from "node:timers/promises";
+import { Workload } from "@coracle/evm";
 import { messageOf } from "../errors.ts";
 import { JsonText } from "./answers/json-text.ts";
 import type { Caller, Environment } from "./environment.ts";
@@ -28,6 +30,9 @@ const parseError = (data: string): RpcError => ({ code: -32700, message: "Parse 
 /** The maximum size of all answers to one batch. */
 const LONGEST_BATCH = 64 << 20;
 
+/** The same for all batches that are being answered. */
+const ALL_BATCHES_BYTES = 128 << 20;
+
 /** The id in answers to URL requests, which have none of their own. */
 const URL_ID = -1;
 
@@ -46,6 +51,7 @@ export type CallerFor = (id: Id) => Caller;
 export class Dispatch {
   readonly #environment: Environment;
   readonly #mostInBatch: number;
+  readonly #workload = new Workload(ALL_BATCHES_BYTES);
 
   /** `mostInBatch` is the maximum number of requests in a batch. 0 means no limit. */
   constructor(environment: Environment, mostInBatch: number) {
@@ -76,14 +82,23 @@ export class Dispatch {
           invalidRequest(`batch request exceeds maximum (${this.#mostInBatch}) allowed number of requests`),
         ),
       };
+    const share = this.#workload.open();
+    return this.#batch(value, share.add, callerFor).finally(share.close);
+  }
+
+  async #batch(
+    items: readonly unknown[],
+    hasRoomFor: (bytes: number) => boolean,
+    callerFor?: CallerFor,
+  ): Promise<Reply> {
     const texts: string[] = [];
     let length = 0;
-    for (const item of value) {
+    for (const item of items) {
       const { text } = await this.#one(item, callerFor);
       if (text === undefined) continue;
       texts.push(text);
       length += text.length;
-      if (length > LONGEST_BATCH)
+      if (length > LONGEST_BATCH || !hasRoomFor(text.length))
         return { status: 200, text: errorText(invalidRequest("the answers would be too long: ask for less at once")) };
     }
     if (texts.length === 0) return { status: 200, text: undefined };
@@ -112,9 +127,11 @@ export class Dispatch {
     } catch (error) {
       return refusal(-32602, "Invalid params", error);
     }
+    while (this.#workload.isCongested) await turn();
     try {
       const result = await route.answer(this.#environment, values, caller);
       const text = result instanceof JsonText ? result.text : JSON.stringify(result ?? null);
+      this.#workload.answered(text.length);
       return { text: resultText(id, text), isFinal: route.isFinal?.(values) ?? false, isRefused: false };
     } catch (error) {
       return refusal(-32603, "Internal error", error);

@@ -5,6 +5,7 @@ import type { BlockIndex } from "./block-index.ts";
 import type { Blocks } from "./blocks.ts";
 import type { Feed } from "./feed.ts";
 import type { GenesisDocument } from "./genesis-document.ts";
+import type { Searches } from "./searches.ts";
 import type { Subscriber, Subscriptions } from "./subscriptions.ts";
 
 /** The version of CometBFT that mezod uses. Clients derive the format of answers from it. */
@@ -38,6 +39,7 @@ export interface Environment {
   readonly index: BlockIndex;
   readonly feed: Feed;
   readonly genesis: GenesisDocument;
+  readonly searches: Searches;
   readonly subscriptions: Subscriptions;
 }
 

@@ -60,8 +60,12 @@ export const ROUTES: Readonly<Record<string, Route>> = {
   unconfirmed_txs: route({ limit: integer }, transactions.unconfirmed),
   num_unconfirmed_txs: route({}, transactions.countUnconfirmed),
   tx: route({ ...hash, prove: flag }, transactions.transaction, final),
-  tx_search: route({ query: text, prove: flag, ...search }, searchTransactions),
-  block_search: route({ query: text, ...search }, searchBlocks),
+  tx_search: route({ query: text, prove: flag, ...search }, (environment, values) =>
+    environment.searches.run((pause) => searchTransactions(environment, values, pause)),
+  ),
+  block_search: route({ query: text, ...search }, (environment, values) =>
+    environment.searches.run((pause) => searchBlocks(environment, values, pause)),
+  ),
 
   subscribe: route(
     { query: text },

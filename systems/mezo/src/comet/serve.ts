@@ -6,6 +6,7 @@ import { Dispatch } from "./dispatch.ts";
 import type { Environment, NodeFacts } from "./environment.ts";
 import { Feed } from "./feed.ts";
 import { GenesisDocument } from "./genesis-document.ts";
+import { Searches } from "./searches.ts";
 import { type CometServer, listen, type ServerOptions } from "./server.ts";
 import { consensusBehind } from "./source.ts";
 import { type SubscriptionLimits, Subscriptions } from "./subscriptions.ts";
@@ -33,7 +34,17 @@ export async function serveHere(
   const subscriptions = new Subscriptions(blocks, facts.chainId, limits);
   feed.subscribe((news) => subscriptions.publish(news));
   const genesis = new GenesisDocument(facts.genesisFile);
-  const environment: Environment = { facts, blocks, chain, pool, index, feed, genesis, subscriptions };
+  const environment: Environment = {
+    facts,
+    blocks,
+    chain,
+    pool,
+    index,
+    feed,
+    genesis,
+    searches: new Searches(),
+    subscriptions,
+  };
   const listener = await listen(new Dispatch(environment, maxBatch), server, (client) =>
     subscriptions.removeAll(client),
   );

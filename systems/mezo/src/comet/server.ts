@@ -4,6 +4,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import type { Duplex } from "node:stream";
+import { Backlog } from "@coracle/evm";
 import { type RequestGuard, requestGuard } from "@coracle/pod";
 import { WebSocketServer } from "ws";
 import type { Dispatch, Reply } from "./dispatch.ts";
@@ -34,6 +35,9 @@ export interface CometServer {
   close(): Promise<void>;
 }
 
+/** How many bytes of requests and unread answers all clients may hold. Beyond that, the slowest are disconnected. */
+const BACKLOG_BYTES = 128 << 20;
+
 /** Rejects with Node.js's error if the port is in use. Calls `left` for each WebSocket that has closed. */
 export async function listen(
   dispatch: Dispatch,
@@ -43,7 +47,8 @@ export async function listen(
   const { host, port, tls, maxHeaderBytes, maxConnections, timeoutMs } = options;
   const guard = requestGuard({ hosts: options.hosts, origins: options.corsOrigins });
   const http = { maxHeaderSize: maxHeaderBytes, requestTimeout: timeoutMs, headersTimeout: timeoutMs };
-  const answerer = new Answerer(dispatch, options, guard);
+  const backlog = new Backlog(BACKLOG_BYTES);
+  const answerer = new Answerer(dispatch, options, guard, backlog);
   const listener = (request: IncomingMessage, response: ServerResponse): void =>
     // The client has disconnected, so nobody can receive an error.
     void answerer.answer(request, response).catch(() => response.destroy());
@@ -62,7 +67,10 @@ export async function listen(
     socket.on("error", () => socket.destroy());
     const refused = pathOf(request) === "/websocket" ? guard(request) : { status: 404, message: "try /websocket" };
     if (refused) socket.end(`HTTP/1.1 ${refused.status} Refused\r\nconnection: close\r\n\r\n${refused.message}\n`);
-    else sockets.handleUpgrade(request, socket, head, (opened) => serveSocket(opened, dispatch, options, left));
+    else
+      sockets.handleUpgrade(request, socket, head, (opened) =>
+        serveSocket(opened, dispatch, { ...options, backlog }, left),
+      );
   });
   await new Promise<void>((resolve, reject) => {
     server.once("error", reject);
@@ -94,8 +102,10 @@ class Answerer {
   readonly #dispatch: Dispatch;
   readonly #options: ServerOptions;
   readonly #guard: RequestGuard;
+  readonly #backlog: Backlog;
 
-  constructor(dispatch: Dispatch, options: ServerOptions, guard: RequestGuard) {
+  constructor(dispatch: Dispatch, options: ServerOptions, guard: RequestGuard, backlog: Backlog) {
+    this.#backlog = backlog;
     this.#dispatch = dispatch;
     this.#options = options;
     this.#guard = guard;
@@ -108,7 +118,7 @@ class Answerer {
     if (request.method === "OPTIONS") return void response.writeHead(204, cors).end();
     const url = urlOf(request);
     if (!url) return this.#end(response, { status: 400, text: "that is not a URL" }, cors);
-    const body = await this.#body(request);
+    const body = await this.#body(request, response);
     if (body === undefined) {
       // Close the connection, because the rest of an unread body would be read as the next request.
       const text = `a request may have ${this.#options.maxBodyBytes} bytes`;
@@ -124,6 +134,11 @@ class Answerer {
   }
 
   #end(response: ServerResponse, { status, text = "", isFinal }: Reply, headers: Record<string, string>): void {
+    if (response.destroyed) return;
+    response.once(
+      "close",
+      this.#backlog.add(text.length, () => response.destroy()),
+    );
     response.writeHead(status, {
       ...headers,
       "content-type": text.startsWith("{") || text.startsWith("[") ? "application/json" : "text/plain; charset=utf-8",
@@ -134,13 +149,18 @@ class Answerer {
   }
 
   /** Returns undefined if the body is too long. */
-  async #body(request: IncomingMessage): Promise<string | undefined> {
+  async #body(request: IncomingMessage, response: ServerResponse): Promise<string | undefined> {
     const chunks: Uint8Array[] = [];
+    const counted: (() => void)[] = [];
+    response.once("close", () => {
+      for (const forget of counted) forget();
+    });
     let length = 0;
     for await (const chunk of request as AsyncIterable<Uint8Array>) {
       length += chunk.length;
       if (length > this.#options.maxBodyBytes) return undefined;
       chunks.push(chunk);
+      if (!response.destroyed) counted.push(this.#backlog.add(chunk.length, () => response.destroy()));
     }
     return Buffer.concat(chunks).toString("utf8");
   }

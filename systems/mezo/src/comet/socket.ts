@@ -1,4 +1,5 @@
 /** Serves one WebSocket: answers requests in order, and sends events of its subscriptions in between. */
+import type { Backlog } from "@coracle/evm";
 import type { WebSocket } from "ws";
 import { type Dispatch, resultText } from "./dispatch.ts";
 
@@ -20,18 +21,21 @@ const MOST_BYTES = 64 << 20;
 export function serveSocket(
   socket: WebSocket,
   dispatch: Dispatch,
-  limits: SocketLimits,
+  { backlog, ...limits }: SocketLimits & { readonly backlog: Backlog },
   left: (client: object) => void,
 ): void {
-  const requests: string[] = [];
+  const requests: { readonly body: string; readonly forget: () => void }[] = [];
+  const count = (text: string) => backlog.add(text.length, () => socket.terminate());
   let unsent = 0;
   let isBusy = false;
   const send = (text: string): Promise<void> =>
     new Promise((resolve) => {
       unsent++;
+      const forget = count(text);
       socket.once("close", resolve);
       socket.send(text, () => {
         unsent--;
+        forget();
         socket.off("close", resolve);
         resolve();
       });
@@ -54,9 +58,9 @@ export function serveSocket(
   const work = async (): Promise<void> => {
     if (isBusy) return;
     isBusy = true;
-    for (let body = requests.shift(); body !== undefined; body = requests.shift()) {
+    for (let next = requests.shift(); next !== undefined; next = requests.shift()) {
       if (requests.length < limits.waitingAnswers && socket.isPaused) socket.resume();
-      const { text } = await dispatch.byBody(body, callerFor);
+      const { text } = await dispatch.byBody(next.body, callerFor).finally(next.forget);
       if (socket.readyState !== socket.OPEN) break;
       // Wait until the answer was sent, so that no more are produced for a client that does not read.
       if (text !== undefined) await send(text);
@@ -64,7 +68,8 @@ export function serveSocket(
     isBusy = false;
   };
   socket.on("message", (data) => {
-    requests.push(String(data));
+    const body = String(data);
+    requests.push({ body, forget: count(body) });
     // Stop reading, so that TCP slows the client down.
     if (requests.length >= limits.waitingAnswers) socket.pause();
     void work();
@@ -74,6 +79,7 @@ export function serveSocket(
   const stopPinging = keepAlive(socket);
   socket.once("close", () => {
     stopPinging();
+    for (const { forget } of requests.splice(0)) forget();
     left(socket);
   });
 }

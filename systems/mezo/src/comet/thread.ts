@@ -3,7 +3,7 @@
  * can't delay the health checks of load balancers.
  */
 import { Worker } from "node:worker_threads";
-import { backendSource, type NodeService } from "@coracle/evm";
+import { backendSource, type NodeService, threadLimits } from "@coracle/evm";
 import { MezoError } from "../errors.ts";
 import type { CometOptions } from "./serve.ts";
 import { type Consensus, extensionOf } from "./source.ts";
@@ -83,7 +83,11 @@ class CometWorker {
 
   constructor({ module, connect }: ReturnType<typeof backendSource>, options: CometOptions) {
     const { data, transfer = [], close } = connect();
-    const worker = new Worker(threadUrl, { workerData: { module, data, options }, transferList: [...transfer] });
+    const worker = new Worker(threadUrl, {
+      workerData: { module, data, options },
+      transferList: [...transfer],
+      resourceLimits: threadLimits(),
+    });
     this.#worker = worker;
     let reason = "the thread ended";
     this.started = new Promise((resolve, reject) => {

@@ -100,10 +100,15 @@ const tlsOf = (certFile: string, keyFile: string) => (certFile && keyFile ? { ce
 
 export const ethereumRpc = (settings: Settings): Omit<ThreadOptions, "backend"> => ({
   http: { ...listenerOf(settings["json-rpc.address"]), tls: ethereumTls(settings) },
-  ws: { ...listenerOf(settings["json-rpc.ws-address"]), tls: ethereumTls(settings) },
+  ws: {
+    ...listenerOf(settings["json-rpc.ws-address"]),
+    tls: ethereumTls(settings),
+    api: settings["json-rpc.ws-api"].length > 0 ? settings["json-rpc.ws-api"] : undefined,
+  },
   api: settings["json-rpc.api"],
   ...(isInCluster() && { access: { hosts: ["*"], origins: ["*"] } }),
   limits: {
+    ...(settings["json-rpc.max-answer-bytes"] > 0 && { maxAnswerBytes: settings["json-rpc.max-answer-bytes"] }),
     gasCap: BigInt(settings["json-rpc.gas-cap"]),
     evmTimeoutMs: settings["json-rpc.evm-timeout"],
     txFeeCap: settings["json-rpc.txfee-cap"],

@@ -74,6 +74,11 @@ export const APP_KEYS = {
     "eth,net,web3",
     "Groups of methods that are served: eth, net, web3, debug, txpool, miner, personal, mezo.",
   ),
+  "json-rpc.ws-api": commaList("", "Groups of methods that are served at ws-address; empty means those of api."),
+  "json-rpc.max-answer-bytes": integer(
+    0,
+    "Size of a trace, a simulation or a list of logs or receipts; 0 means 64 MiB, or less with under 2 GiB of memory.",
+  ),
   "json-rpc.gas-cap": integer(25_000_000, "Gas that eth_call and eth_estimateGas may use; 0 means no limit."),
   "json-rpc.evm-timeout": duration("5s", "Time that eth_call may take; 0 means no limit."),
   "json-rpc.txfee-cap": decimal(

@@ -1,5 +1,6 @@
 /** Tests a client that does not read. */
 import { EventEmitter } from "node:events";
+import { Backlog } from "@coracle/evm";
 import { expect, it } from "vitest";
 import { serveSocket } from "../../src/comet/socket.ts";
 
@@ -26,13 +27,16 @@ class Stuck extends EventEmitter {
   resume() {
     this.isPaused = false;
   }
+  terminate() {
+    this.close();
+  }
   close() {
     this.isClosed = true;
     this.emit("close");
   }
 }
 
-function serve(closesSlow) {
+function serve(closesSlow, backlog = new Backlog(1 << 20)) {
   const socket = new Stuck();
   const asked = [];
   const left = [];
@@ -42,7 +46,7 @@ function serve(closesSlow) {
       return { status: 200, text: JSON.stringify({ id: body }) };
     },
   };
-  const limits = { waitingEvents: 3, waitingAnswers: 2, closesSlow };
+  const limits = { waitingEvents: 3, waitingAnswers: 2, closesSlow, backlog };
   serveSocket(socket as never, dispatch as never, limits, (client) => left.push(client));
   return { socket, asked, left };
 }
@@ -66,4 +70,17 @@ it.each([false, true])("loses its subscriptions, and its connection if that is c
   expect([left.length > 0, socket.isClosed]).toEqual([true, closesSlow]);
   expect(socket.unread.at(-1).text).toMatchObject({ id: "a", error: { data: expect.stringContaining("slow client") } });
   socket.close();
+});
+
+it("is disconnected when all clients together hold too much, and then holds nothing", async () => {
+  const backlog = new Backlog(150);
+  const [first, second] = [serve(false, backlog), serve(false, backlog)];
+  first.socket.emit("message", "a".repeat(60));
+  await expect.poll(() => first.socket.unread.length).toBe(1);
+  first.socket.emit("message", "b".repeat(60));
+  second.socket.emit("message", "c".repeat(60));
+  expect([first.socket.isClosed, second.socket.isClosed]).toEqual([true, false]);
+  await expect.poll(() => second.socket.unread.length).toBe(1);
+  second.socket.read();
+  expect(backlog.bytes).toBe(0);
 });

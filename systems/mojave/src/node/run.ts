@@ -10,6 +10,7 @@ import {
   runPod,
   serveHealth,
 } from "@coracle/pod";
+import { rpcLimits } from "../cli/rpc-options.ts";
 import { MojaveError } from "../errors.ts";
 import { type FeedServer, serveFeed } from "../feed/serve.ts";
 import { readNetwork } from "../network/network.ts";
@@ -48,14 +49,16 @@ export async function runNode(settings: NodeSettings, notes: readonly string[]):
   let feed: FeedServer | undefined;
   const startRpc = async () => {
     rpc = await serveRpc({
-      http: { host: settings["http.addr"] ?? host, port: settings["http.port"] },
-      // A second port with the same functions, which requires a token.
+      http: { host: settings["http.addr"] ?? host, port: settings["http.port"], api: settings["http.api"] },
+      // A second port, which requires a token.
       ws: {
         host: settings["authrpc.addr"],
         port: settings["authrpc.port"],
+        api: settings["authrpc.api"],
         jwtSecret: await jwtSecret(dir, settings["authrpc.jwtsecret"]),
       },
       ...(inKubernetes && { access: { hosts: ["*"], origins: ["*"] } }),
+      limits: rpcLimits(settings),
       backend: backendSource(node.service, { dir: chainDirIn(dir), config: network.genesis.config }),
       onCalls: registerCalls([health.metrics]),
       onExit: (error) => logger.warn("restarting the thread of JSON-RPC, which has ended", { error }),

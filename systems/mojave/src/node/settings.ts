@@ -2,11 +2,12 @@
 
 import { defaultDir } from "../cli/data-dir.ts";
 import { boolean, host, type OptionRow, port } from "../cli/options.ts";
+import { namespaces, RPC_OPTIONS, type RpcSettings } from "../cli/rpc-options.ts";
 
 const DEVP2P = "blocks come over the feed, not over Ethereum's network";
 
 /** The result of commander's `opts()`. */
-export interface NodeSettings {
+export interface NodeSettings extends RpcSettings {
   readonly datadir: string;
   readonly network: string;
   readonly bootnodes: readonly string[];
@@ -15,6 +16,7 @@ export interface NodeSettings {
   readonly "http.port": number;
   readonly "authrpc.addr": string;
   readonly "authrpc.port": number;
+  readonly "authrpc.api"?: readonly string[];
   readonly "authrpc.jwtsecret": string;
   readonly "p2p.enabled": boolean;
   readonly "p2p.addr"?: string;
@@ -57,6 +59,7 @@ export const NODE_OPTIONS: readonly OptionRow[] = [
     default: 8545,
     parse: port,
   },
+  ...RPC_OPTIONS,
   {
     flags: "--authrpc.addr <address>",
     help: "address of the JSON-RPC that requires a token",
@@ -64,6 +67,7 @@ export const NODE_OPTIONS: readonly OptionRow[] = [
     parse: host,
   },
   { flags: "--authrpc.port <port>", help: "its port", default: 8551, parse: port },
+  { flags: "--authrpc.api <names>", help: "its namespaces (default: all)", parse: namespaces },
   {
     flags: "--authrpc.jwtsecret <file>",
     help: "file in the data folder with the secret that signs tokens; created if it is missing",

@@ -15,7 +15,7 @@ type Method = (queue: Queue, parameter: unknown, prover: ProverKey) => unknown;
 
 const MOST_NUMBER_DIGITS = 15;
 
-const methods: Readonly<Record<string, Method>> = {
+export const methods: Readonly<Record<string, Method>> = {
   moj_sendProofInput(queue, parameter) {
     const { batchNumber, witness } = (parameter ?? {}) as Partial<ProofInput>;
     const isNumber = typeof batchNumber === "string" && /^0x[0-9a-f]+$/i.test(batchNumber);

@@ -1,6 +1,7 @@
 /** The interfaces that every sequencer serves, whether it leads or not: JSON-RPC, and blocks for nodes. */
 import { backendSource, type RpcServer, serveRpc } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
+import { rpcLimits } from "../cli/rpc-options.ts";
 import { type FeedServer, serveFeed } from "../feed/serve.ts";
 import type { Network } from "../network/network.ts";
 import { chainDirIn, type Sequencer } from "./open.ts";
@@ -47,6 +48,9 @@ export function interfacesOf(options: InterfaceOptions): Interfaces {
 const serveJsonRpc = ({ sequencer, settings, network, host, isOpen, logger }: InterfaceOptions): Promise<RpcServer> =>
   serveRpc({
     http: { host: settings["http.addr"] ?? host, port: settings["http.port"] },
+    // Sequencers send each other transactions through this port.
+    api: settings["http.api"] && [...settings["http.api"], "moj"],
+    limits: rpcLimits(settings),
     ...(isOpen && { access: { hosts: ["*"], origins: ["*"] } }),
     backend: backendSource(sequencer.service, {
       dir: chainDirIn(settings.datadir),

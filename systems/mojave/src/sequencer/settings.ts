@@ -3,6 +3,7 @@
 import { BITCOIN_OPTIONS, type BitcoinSettings } from "../bitcoin/access.ts";
 import { defaultDir } from "../cli/data-dir.ts";
 import { boolean, host, integer, type OptionRow, port } from "../cli/options.ts";
+import { RPC_OPTIONS, type RpcSettings } from "../cli/rpc-options.ts";
 import { SETTLEMENT_OPTIONS, type SettlementSettings } from "../settlement/settings.ts";
 
 const HOUR_MS = 3_600_000;
@@ -11,7 +12,7 @@ const LEAST_BLOCK_MS = 1000;
 const DEVP2P = "blocks travel from sequencers and nodes over the feed, not over Ethereum's network";
 
 /** The result of commander's `opts()`. */
-export interface SequencerSettings extends BitcoinSettings, SettlementSettings {
+export interface SequencerSettings extends BitcoinSettings, RpcSettings, SettlementSettings {
   readonly datadir: string;
   readonly network: string;
   readonly block_time: number;
@@ -84,6 +85,7 @@ export const SEQUENCER_OPTIONS: readonly OptionRow[] = [
     parse: host,
   },
   { flags: "--http.port <port>", env: "ETHREX_HTTP_PORT", help: "port of JSON-RPC", default: 18_545, parse: port },
+  ...RPC_OPTIONS,
   { flags: "--p2p.addr <address>", help: "address where nodes get blocks (default: see below)", parse: host },
   { flags: "--p2p.port <port>", help: "port where nodes get blocks", default: 30_305, parse: port },
   {

@@ -73,11 +73,14 @@ export class Caller {
     const rules = this.#chain.forks.rulesOf({ difficulty, number: block.number, timestamp: block.timestamp });
     const message = { ...payloadOf(given), from: given.from ?? zeroAddress, gasPrice };
     const changed = { overrides: accountOverrides(overrides), shouldAbort: deadline.shouldAbort };
+    // Estimates run a call many times, and each run may end before the machine looks at the clock.
+    let runs = 0;
     return {
       block,
       rules,
       message,
       run: (gasLimit, changes, tracer = settings.tracer) => {
+        if (runs++ > 0 && deadline.shouldAbort()) throw deadline.error();
         this.precompiles.move(overrides, rules);
         try {
           this.machine.beginCalls(block, rules, base.state);

@@ -1,9 +1,10 @@
 import { randomBytes } from "node:crypto";
 import { toHex } from "../../bytes/hex.ts";
 import type { Backend, ChainEvent } from "../backend.ts";
-import { failed, invalidParameters } from "../errors.ts";
+import { Budget } from "../budget.ts";
+import { busy, failed, invalidParameters, OverLimit } from "../errors.ts";
 import type { RpcLimits } from "../limits.ts";
-import { type LogQuery, type LogTest, logTest } from "./log-filter.ts";
+import { countValues, type LogQuery, type LogTest, logTest, MAX_WATCHED_VALUES } from "./log-filter.ts";
 import { News } from "./news.ts";
 import { logsOfBlock } from "./search.ts";
 
@@ -14,6 +15,8 @@ const lifetimeMs = 5 * 60_000;
  * owner must read the chain again.
  */
 const newsCapacity = 100_000;
+/** A poll reads no further block after this time. */
+const POLL_MS = 100;
 
 export type FilterKind =
   | { readonly type: "blocks" }
@@ -30,7 +33,7 @@ interface Filter {
 }
 
 export type FiltersOptions = Pick<Backend, "chain" | "subscribe"> & {
-  readonly limits: Pick<RpcLimits, "filterCap" | "logsCap">;
+  readonly limits: Pick<RpcLimits, "filterCap" | "logsCap" | "maxAnswerBytes">;
   readonly now?: () => number;
 };
 
@@ -53,6 +56,9 @@ export class Filters {
     this.#dropUnused();
     const { filterCap } = this.#options.limits;
     if (this.#filters.size >= filterCap) throw failed(`error creating filter: max limit of ${filterCap} reached`);
+    const kinds = [kind, ...Array.from(this.#filters.values(), (filter) => filter.kind)];
+    if (kinds.reduce((sum, each) => sum + (each.type === "logs" ? countValues(each.query) : 0), 0) > MAX_WATCHED_VALUES)
+      throw busy(`all filters together may name ${MAX_WATCHED_VALUES} addresses and topics`);
     const id = newId();
     const test = kind.type === "logs" ? logTest(kind.query) : undefined;
     this.#filters.set(id, { kind, test, position: this.#newsFor(kind).end, usedAt: this.#now() });
@@ -80,12 +86,20 @@ export class Filters {
       return items.filter(({ isRemoved }) => !isRemoved).map(({ hash }) => toHex(hash));
     }
     const { chain, limits } = this.#options;
+    const budget = new Budget(limits, "the filter has ended; make one that names addresses and topics");
+    const end = this.#now() + POLL_MS;
     const logs: unknown[] = [];
+    // What does not fit into this answer is returned by the next call.
     for (const { hash, isRemoved } of items) {
-      // What does not fit into this answer is returned by the next call.
-      if (logs.length >= limits.logsCap) break;
-      for (const log of logsOfBlock(chain, hash, test, isRemoved)) logs.push(log);
+      try {
+        for (const log of [...logsOfBlock(chain, hash, test, { isRemoved, budget })]) logs.push(log);
+      } catch (error) {
+        if (error instanceof OverLimit && logs.length > 0) break;
+        this.#filters.delete(id);
+        throw error;
+      }
       filter.position++;
+      if (logs.length >= limits.logsCap || this.#now() > end) break;
     }
     return logs;
   }

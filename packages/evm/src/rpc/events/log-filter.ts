@@ -1,4 +1,4 @@
-import { toHex } from "../../bytes/hex.ts";
+import { toHex, toQuantity } from "../../bytes/hex.ts";
 import { keccak256 } from "../../bytes/keccak.ts";
 import type { Address, Bytes, Hash, Log } from "../../types.ts";
 import { type BlockNumber, blockNumber } from "../block-id.ts";
@@ -22,6 +22,27 @@ export interface LogQuery extends LogFilter {
 
 /** The maximum number of addresses, and of topics per position. Geth's default. */
 const maxAlternatives = 1_000;
+
+/**
+ * The maximum number of addresses and topics in all filters together, and again in all subscriptions. Each takes some
+ * hundred bytes for as long as its filter exists.
+ */
+export const MAX_WATCHED_VALUES = 100_000;
+
+export const countValues = ({ addresses, topics }: LogFilter): number =>
+  topics.reduce((sum, entry) => sum + entry.length, addresses.length);
+
+/** Returns a query as a client would write it. */
+export function formatQuery({ blockHash, fromBlock, toBlock, addresses, topics }: LogQuery): unknown {
+  const format = (id: BlockNumber | undefined) => id && ("tag" in id ? id.tag : toQuantity(id.number));
+  return {
+    blockHash: blockHash && toHex(blockHash),
+    fromBlock: format(fromBlock),
+    toBlock: format(toBlock),
+    address: addresses.map(toHex),
+    topics: topics.map((entry) => entry.map(toHex)),
+  };
+}
 
 export const logQuery: Parameter<LogQuery> = {
   read: (value) => {

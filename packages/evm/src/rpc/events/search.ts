@@ -3,20 +3,26 @@ import { areEqual } from "../../bytes/bytes.ts";
 import type { Hash } from "../../types.ts";
 import type { ChainReader, Header } from "../backend.ts";
 import { type BlockNumber, latest, oldestNumber, requireHeader } from "../block-id.ts";
-import { codes, failed, invalidParameters, pruned, RpcError } from "../errors.ts";
+import { Budget, logBytes } from "../budget.ts";
+import { codes, failed, invalidParameters, OverLimit, pruned } from "../errors.ts";
 import type { Json } from "../format/header.ts";
 import { formatLog } from "../format/receipt.ts";
 import type { RpcLimits } from "../limits.ts";
 import { type LogQuery, type LogTest, logTest } from "./log-filter.ts";
 
-type Limits = Pick<RpcLimits, "logsCap" | "blockRangeCap" | "evmTimeoutMs">;
+type Limits = Pick<RpcLimits, "logsCap" | "blockRangeCap" | "evmTimeoutMs" | "maxAnswerBytes">;
 
 /** A search yields to other clients after this many blocks or this much time. */
 const blocksInTurn = 500n;
 const turnMs = 20;
 
 /** Returns the matching logs of a block as JSON objects. `isRemoved`: the block is no longer on the chain. */
-export function* logsOfBlock(chain: ChainReader, hash: Hash, test: LogTest, isRemoved = false): Generator<Json> {
+export function* logsOfBlock(
+  chain: ChainReader,
+  hash: Hash,
+  test: LogTest,
+  { isRemoved = false, budget }: { readonly isRemoved?: boolean; readonly budget?: Budget } = {},
+): Generator<Json> {
   const header = chain.header(hash);
   if (!header || !test.mayHave(header.logsBloom)) return;
   const block = chain.block(hash);
@@ -28,9 +34,11 @@ export function* logsOfBlock(chain: ChainReader, hash: Hash, test: LogTest, isRe
     logIndex += logs.length;
     if (logs.length === 0 || !test.mayHave(logsBloom)) continue;
     const transactionHash = block.transactions[transactionIndex]!.hash;
-    for (const [index, log] of logs.entries())
-      if (test.isWanted(log))
-        yield formatLog(log, { header, hash, transactionHash, transactionIndex, logIndex: first + index }, isRemoved);
+    for (const [index, log] of logs.entries()) {
+      if (!test.isWanted(log)) continue;
+      budget?.spend(logBytes(log));
+      yield formatLog(log, { header, hash, transactionHash, transactionIndex, logIndex: first + index }, isRemoved);
+    }
   }
 }
 
@@ -51,9 +59,10 @@ async function searchOnce(
   end: number,
 ): Promise<readonly Json[] | undefined> {
   const test = logTest(query);
+  const budget = new Budget(limits, "search fewer blocks, or name addresses and topics");
   if (query.blockHash) {
     if (!chain.header(query.blockHash)) throw failed("unknown block");
-    return [...logsOfBlock(chain, query.blockHash, test)];
+    return [...logsOfBlock(chain, query.blockHash, test, { budget })];
   }
   const { first, last } = rangeOf(chain, query, limits.blockRangeCap);
   const found: Json[] = [];
@@ -61,14 +70,14 @@ async function searchOnce(
   for (let number = first; number <= last; number++) {
     const hash = chain.hashAt(number);
     if (!hash || !chain.header(hash)) break;
-    for (const log of logsOfBlock(chain, hash, test)) {
+    for (const log of logsOfBlock(chain, hash, test, { budget })) {
       if (found.length === limits.logsCap)
         throw invalidParameters(`query returned more than ${limits.logsCap} results`);
       found.push(log);
     }
     const now = performance.now();
     if (number % blocksInTurn !== 0n && now < turnEnd) continue;
-    if (now > end) throw new RpcError(codes.timeout, "request timed out: search fewer blocks at once");
+    if (now > end) throw new OverLimit(codes.timeout, "request timed out: search fewer blocks at once");
     await turn();
     turnEnd = performance.now() + turnMs;
     const present = chain.hashAt(number);

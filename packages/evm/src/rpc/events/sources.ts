@@ -2,27 +2,28 @@ import { toHex } from "../../bytes/hex.ts";
 import type { Backend, ChainEvent, ChainReader } from "../backend.ts";
 import { formatHeader } from "../format/header.ts";
 import { formatTransaction } from "../format/transaction.ts";
-import { type LogFilter, logTest } from "./log-filter.ts";
+import { countValues, type LogFilter, logTest } from "./log-filter.ts";
 import { logsOfBlock } from "./search.ts";
 
 /** Converts events into the results that a subscription sends. */
 export interface Source {
   /** Sources with the same key produce the same results, which are therefore computed only once for all subscribers. */
   readonly key: string;
-  readonly read: (event: ChainEvent) => readonly unknown[] | Promise<readonly unknown[]>;
+  /** How many addresses and topics it compares. */
+  readonly values?: number;
+  readonly read: (event: ChainEvent) => Iterable<unknown> | Promise<Iterable<unknown>>;
 }
 
 function logsSource(chain: ChainReader, { addresses, topics }: LogFilter): Source {
   const test = logTest({ addresses, topics });
   return {
     key: `logs ${JSON.stringify([addresses.map(toHex), topics.map((entry) => entry.map(toHex))])}`,
-    read: (event) =>
-      event.type !== "head"
-        ? []
-        : [
-            ...event.disconnected.flatMap((hash) => [...logsOfBlock(chain, hash, test, true)]),
-            ...event.connected.flatMap((hash) => [...logsOfBlock(chain, hash, test)]),
-          ],
+    values: countValues({ addresses, topics }),
+    *read(event) {
+      if (event.type !== "head") return;
+      for (const hash of event.disconnected) yield* logsOfBlock(chain, hash, test, { isRemoved: true });
+      for (const hash of event.connected) yield* logsOfBlock(chain, hash, test);
+    },
   };
 }
 

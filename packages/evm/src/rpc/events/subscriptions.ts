@@ -1,9 +1,10 @@
 import { setImmediate as turn } from "node:timers/promises";
 import type { Backend, ChainEvent } from "../backend.ts";
-import { failed } from "../errors.ts";
+import { busy, failed } from "../errors.ts";
 import type { RpcLimits } from "../limits.ts";
 import type { Client } from "../server/websocket.ts";
 import { newId } from "./filters.ts";
+import { MAX_WATCHED_VALUES } from "./log-filter.ts";
 import type { Source } from "./sources.ts";
 
 /**
@@ -11,6 +12,9 @@ import type { Source } from "./sources.ts";
  * are then disconnected instead of missing some.
  */
 const maxWaitingEvents = 1_000;
+
+/** Each source reads every block, so it counts like ten values even if it names none. */
+const weightOf = ({ values = 0 }: Source): number => Math.max(values, 10);
 
 interface Member {
   readonly client: Client;
@@ -21,6 +25,7 @@ interface Member {
 /** A source with all its subscribers. */
 class Feed {
   readonly members = new Map<string, Member>();
+  readonly weight: number;
   readonly #source: Source;
   readonly #unsubscribe: () => void;
   /** Processes events one after the other, so that results stay in order even if some must be loaded. */
@@ -29,6 +34,7 @@ class Feed {
   #done = 0;
 
   constructor(source: Source, subscribe: Backend["subscribe"]) {
+    this.weight = weightOf(source);
     this.#source = source;
     this.#unsubscribe = subscribe((event) => this.#take(event));
   }
@@ -60,9 +66,14 @@ class Feed {
       .then(async () => {
         // Yield, so that other requests are answered even if there are many sources.
         await turn();
-        const texts = (await this.#source.read(event)).map((result) => JSON.stringify(result));
-        for (const [id, { client, from }] of this.members)
-          if (number >= from) for (const text of texts) if (!client.send(notification(id, text))) break;
+        const results = await this.#source.read(event);
+        const readers = new Map([...this.members].filter(([, { from }]) => number >= from));
+        // One result at a time, because the logs of a block may be larger than anybody reads.
+        for (const result of results) {
+          const text = JSON.stringify(result);
+          for (const [id, { client }] of readers) if (!client.send(notification(id, text))) readers.delete(id);
+          if (readers.size === 0) break;
+        }
       })
       // Disconnect the subscribers, because they could not notice a missing event.
       .catch(() => this.#dismiss("an event could not be read: connect again"))
@@ -79,6 +90,7 @@ export class Subscriptions {
   readonly #feeds = new Map<string, Feed>();
   /** For each client, the keys of its subscriptions by id. */
   readonly #clients = new Map<Client, Map<string, string>>();
+  #values = 0;
 
   constructor(backend: Pick<Backend, "subscribe">, limits: Pick<RpcLimits, "subscriptionCap">) {
     this.#backend = backend;
@@ -88,7 +100,7 @@ export class Subscriptions {
   add(client: Client, source: Source): string {
     const own = this.#of(client);
     if (own.size >= this.#cap) throw failed(`too many subscriptions: at most ${this.#cap} on one connection`);
-    const feed = this.#feeds.get(source.key) ?? new Feed(source, (listener) => this.#backend.subscribe(listener));
+    const feed = this.#feeds.get(source.key) ?? this.#open(source);
     this.#feeds.set(source.key, feed);
     const id = newId();
     feed.add(id, client);
@@ -105,6 +117,7 @@ export class Subscriptions {
     feed?.members.delete(id);
     if (feed?.members.size === 0) {
       feed.close();
+      this.#values -= feed.weight;
       this.#feeds.delete(key);
     }
     return true;
@@ -121,6 +134,13 @@ export class Subscriptions {
     this.#clients.set(client, own);
     client.onClose(() => this.#drop(client));
     return own;
+  }
+
+  #open(source: Source): Feed {
+    if (this.#values + weightOf(source) > MAX_WATCHED_VALUES)
+      throw busy(`all subscriptions together may name ${MAX_WATCHED_VALUES} addresses and topics`);
+    this.#values += weightOf(source);
+    return new Feed(source, (listener) => this.#backend.subscribe(listener));
   }
 
   #drop(client: Client): void {

@@ -16,7 +16,7 @@ import { formatHeader } from "../format/header.ts";
 import { formatReceipt } from "../format/receipt.ts";
 import { formatTransaction } from "../format/transaction.ts";
 import { boolean, hash, optional, type Parameter, uint64 } from "../parameters.ts";
-import { receiptPlace } from "../receipts.ts";
+import { receiptPlace, requireRoomFor } from "../receipts.ts";
 import { type Context, type Methods, method } from "./method.ts";
 
 /** Accepts only a hash, like geth's methods of these names. */
@@ -94,6 +94,7 @@ export const blockMethods: Methods = {
   eth_getBlockReceipts: method([blockId], async (context, id) => {
     const found = isPending(id) ? await context.backend.pool.pendingBlock() : undefined;
     if (found) {
+      requireRoomFor(found.receipts, context.limits);
       const place = receiptPlace(context.chain, found.block, hashHeader(found.block.header), found.receipts);
       return found.receipts.map((_, index) => formatReceipt(place, index));
     }
@@ -101,6 +102,7 @@ export const blockMethods: Methods = {
     if (!block) return null;
     const receipts = context.chain.receipts(block.hash);
     if (!receipts) throw failed("receipts of this block are not available");
+    requireRoomFor(receipts, context.limits);
     const place = receiptPlace(context.chain, block.value, block.hash, receipts);
     return receipts.map((_, index) => formatReceipt(place, index));
   }),

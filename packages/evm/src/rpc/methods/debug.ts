@@ -4,20 +4,18 @@ import { encodeReceipt } from "../../block/receipt.ts";
 import { toHex } from "../../bytes/hex.ts";
 import { type TraceConfig, traceConfig } from "../../trace/config.ts";
 import { again, begin } from "../../trace/replay.ts";
-import { traceBlock } from "../../trace/trace.ts";
+import { beginTracing, traceBlock } from "../../trace/trace.ts";
 import { traceCall } from "../../trace/trace-call.ts";
 import type { Hash } from "../../types.ts";
 import type { Block } from "../backend.ts";
 import { baseAt, baseOrPending } from "../base.ts";
 import { type BlockId, blockId, blockNumber, findWholeBlock, type Located } from "../block-id.ts";
+import { Budget } from "../budget.ts";
 import { callArguments } from "../call/arguments.ts";
-import { codes, failed, RpcError } from "../errors.ts";
+import { failed } from "../errors.ts";
 import { hash, optional, uint64OrNumber } from "../parameters.ts";
 import { RawJson } from "../raw-json.ts";
 import { type Context, type Methods, method } from "./method.ts";
-
-/** The maximum number of characters in an answer. V8's limit for strings is about twice as high. */
-const longestAnswer = 250_000_000;
 
 function requireBlock({ chain }: Context, id: BlockId): Located<Block> {
   const found = findWholeBlock(chain, id);
@@ -26,40 +24,28 @@ function requireBlock({ chain }: Context, id: BlockId): Located<Block> {
   throw failed(`block ${name} not found`);
 }
 
-const replayerOf = ({ chain, caller }: Context) => ({ chain, machine: caller.machine });
-
 function parentState(context: Context, { value }: Located<Block>) {
   if (value.header.number === 0n) throw failed("genesis is not traceable");
   return baseAt(context, { hash: value.header.parentHash, requireCanonical: false }).state;
 }
 
-const traceWholeBlock = (context: Context, found: Located<Block>, config: TraceConfig = {}): RawJson => {
-  const traces: string[] = [];
-  let size = 0;
-  for (const { transaction, text } of traceBlock(
-    replayerOf(context),
-    parentState(context, found),
-    found.value,
-    config,
-  )) {
-    size += text.length;
-    if (size > longestAnswer)
-      throw new RpcError(codes.responseTooLarge, "response too large: trace one transaction at a time");
-    traces.push(`{"txHash":"${toHex(transaction.hash)}","result":${text}}`);
-  }
+function traceWholeBlock(context: Context, found: Located<Block>, config: TraceConfig = {}): RawJson {
+  const traces = Array.from(
+    traceBlock(beginTracing(context), parentState(context, found), found.value, config),
+    ({ transaction, text }) => `{"txHash":"${toHex(transaction.hash)}","result":${text}}`,
+  );
   return new RawJson(`[${traces.join(",")}]`);
-};
+}
 
 /** Returns the state's root after each transaction of a block. */
 function intermediateRoots(context: Context, wanted: Hash): readonly string[] {
   const found = requireBlock(context, { hash: wanted, requireCanonical: false });
-  const replayer = replayerOf(context);
-  const { error, shouldAbort } = context.caller.deadline();
+  const { chain, caller } = context;
+  const replayer = { chain, machine: caller.machine, deadline: caller.deadline() };
   begin(replayer, parentState(context, found), found.value);
   return found.value.transactions.map((transaction) => {
-    if (shouldAbort()) throw error();
     again(replayer, transaction);
-    return toHex(context.chain.draft(found.value.header.parentHash, replayer.machine.changes()).root);
+    return toHex(chain.draft(found.value.header.parentHash, replayer.machine.changes()).root);
   });
 }
 
@@ -73,9 +59,14 @@ export const debugMethods: Methods = {
   /** Older names of the two methods above, which mezod still supports. */
   debug_getBlockRlp: method([uint64OrNumber], (context, number) => rawBlock(context, { number })),
   debug_getHeaderRlp: method([uint64OrNumber], (context, number) => rawHeader(context, { number })),
-  debug_getRawReceipts: method([blockId], (context, id) =>
-    (context.chain.receipts(requireBlock(context, id).hash) ?? []).map((receipt) => toHex(encodeReceipt(receipt))),
-  ),
+  debug_getRawReceipts: method([blockId], (context, id) => {
+    const budget = new Budget(context.limits, "ask for the logs with eth_getLogs");
+    return (context.chain.receipts(requireBlock(context, id).hash) ?? []).map((receipt) => {
+      const encoded = encodeReceipt(receipt);
+      budget.spend(2 * encoded.length);
+      return toHex(encoded);
+    });
+  }),
   debug_getRawTransaction: method([hash], async ({ chain, backend }, wanted) => {
     const position = chain.position(wanted);
     const mined = position && chain.block(position.block)?.transactions[position.index];
@@ -87,7 +78,7 @@ export const debugMethods: Methods = {
     if (!position) throw failed("transaction not found");
     const found = requireBlock(context, { hash: position.block, requireCanonical: false });
     const parent = parentState(context, found);
-    const [trace] = traceBlock(replayerOf(context), parent, found.value, config ?? {}, position.index);
+    const [trace] = traceBlock(beginTracing(context), parent, found.value, config ?? {}, position.index);
     return new RawJson(trace!.text);
   }),
   debug_traceBlockByNumber: method([blockNumber, optional(traceConfig)], (context, id, config) =>

@@ -26,7 +26,13 @@ export const feeMethods: Methods = {
   eth_blobBaseFee: method([], ({ chain }) => toQuantity(blobBaseFeeAfter(chain, requireHeader(chain, latest).value))),
   eth_feeHistory: method(
     [uint64OrNumber, blockNumber, optional(list(percent))],
-    ({ chain, backend, limits }, blocks, newest, percentiles = []) =>
-      feeHistory(chain, backend.pool, { count: blocks, newest, percentiles, cap: limits.feeHistoryCap }),
+    ({ chain, backend, limits, caller }, blocks, newest, percentiles = []) =>
+      feeHistory(chain, backend.pool, {
+        count: blocks,
+        newest,
+        percentiles,
+        cap: limits.feeHistoryCap,
+        deadline: caller.deadline(),
+      }),
   ),
 };

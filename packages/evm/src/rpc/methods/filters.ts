@@ -1,6 +1,6 @@
 import { codes, failed, invalidParameters, RpcError } from "../errors.ts";
 import { requireFuture } from "../events/filters.ts";
-import { type LogQuery, logQuery } from "../events/log-filter.ts";
+import { formatQuery, type LogQuery, logQuery } from "../events/log-filter.ts";
 import { searchLogs } from "../events/search.ts";
 import { type Source, sources } from "../events/sources.ts";
 import type { RpcLimits } from "../limits.ts";
@@ -42,7 +42,9 @@ export const filterMethods: Methods = {
   eth_newBlockFilter: method([], ({ filters }) => filters.add({ type: "blocks" })),
   eth_newPendingTransactionFilter: method([optional(boolean)], ({ filters }) => filters.add({ type: "pending" })),
   eth_getFilterChanges: method([text], ({ filters }, id) => filters.changes(id)),
-  eth_getFilterLogs: method([text], ({ filters, chain, limits }, id) => searchLogs(chain, filters.query(id), limits)),
+  eth_getFilterLogs: method([text], ({ filters, chain, limits, query }, id) =>
+    query ? query("eth_getLogs", [formatQuery(filters.query(id))]) : searchLogs(chain, filters.query(id), limits),
+  ),
   eth_uninstallFilter: method([text], ({ filters }, id) => filters.remove(id)),
   eth_subscribe: method([text, optional(anything)], (context, kind, options) => {
     const client = clientOf(context);

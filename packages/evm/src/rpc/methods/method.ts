@@ -16,7 +16,14 @@ export interface Context {
   readonly subscriptions: Subscriptions;
   /** Undefined over HTTP, where the server can't send anything unasked. */
   readonly client: Client | undefined;
+  /** The namespaces of the client's port. Undefined if it has all. */
+  readonly api?: ReadonlySet<string> | undefined;
+  /** Answers a query, on the query thread if it is long. The result is only for sending. */
+  readonly query?: (method: string, params: unknown) => unknown;
 }
+
+/** The namespaces of the standard methods. */
+export const namespaces: readonly string[] = ["debug", "eth", "miner", "net", "personal", "rpc", "txpool", "web3"];
 
 /** An entry of a method table. It checks its parameters before it runs. */
 export type Method = (context: Context, params: unknown) => unknown;

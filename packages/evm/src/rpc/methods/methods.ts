@@ -14,7 +14,7 @@ import { stateMethods } from "./state.ts";
 import { transactionMethods } from "./transactions.ts";
 
 /** All methods except those that a chain adds. */
-const methods: Methods = {
+export const methods: Methods = {
   ...nodeMethods,
   ...blockMethods,
   ...transactionMethods,
@@ -35,14 +35,23 @@ export function callMethod(
   name: string,
   params: unknown,
 ): unknown {
-  const isServed = api === undefined || api.has(name.slice(0, name.indexOf("_")));
-  const found = isServed ? tableOf(context.backend).get(name) : undefined;
+  const found = isServed(api, name) ? tableOf(context.backend).get(name) : undefined;
   if (!found) throw new RpcError(codes.methodNotFound, `the method ${shorten(name)} does not exist/is not available`);
   return found(context, params);
 }
 
-/** Methods that execute contracts or encode whole blocks. */
-export const slowMethods: ReadonlySet<string> = new Set(Object.keys({ ...executionMethods, ...debugMethods }));
+export const isServed = (api: ReadonlySet<string> | undefined, name: string): boolean =>
+  api === undefined || api.has(name.slice(0, name.indexOf("_")));
+
+/**
+ * Methods that may be slow or large. They change nothing and know no client, so any thread can answer them, also a
+ * second time. Each ends with `OverLimit` at the limits of its context.
+ */
+export const queryMethods: ReadonlySet<string> = new Set([
+  ...Object.keys({ ...executionMethods, ...debugMethods }),
+  ...["eth_getLogs", "eth_getBlockReceipts", "eth_getProof", "eth_feeHistory", "eth_fillTransaction"],
+  ...["txpool_content", "txpool_contentFrom", "txpool_inspect", "eth_getPendingTransactions"],
+]);
 
 const tables = new WeakMap<Backend, ReadonlyMap<string, Method>>();
 

@@ -4,7 +4,7 @@ import { version } from "../../version.ts";
 import { latest, oldestNumber, requireHeader } from "../block-id.ts";
 import { forkConfig } from "../fork-config.ts";
 import { bytes } from "../parameters.ts";
-import { type Context, type Methods, method } from "./method.ts";
+import { type Context, type Methods, method, namespaces } from "./method.ts";
 
 /**
  * Describes what this node can answer. Once stored, blocks, transactions and receipts are kept forever, but states only
@@ -62,7 +62,7 @@ export const nodeMethods: Methods = {
     () => `coracle/v${version}/${process.platform}-${process.arch}/node${process.versions.node}`,
   ),
   web3_sha3: method([bytes], (_, data) => toHex(keccak256(data))),
-  rpc_modules: method([], () =>
-    Object.fromEntries("debug eth miner net personal rpc txpool web3".split(" ").map((name) => [name, "1.0"])),
+  rpc_modules: method([], ({ api }) =>
+    Object.fromEntries(namespaces.filter((name) => api?.has(name) ?? true).map((name) => [name, "1.0"])),
   ),
 };

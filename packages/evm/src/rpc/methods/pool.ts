@@ -1,9 +1,11 @@
 import { toQuantity } from "../../bytes/hex.ts";
 import { toChecksumAddress } from "../../crypto/address.ts";
 import type { Transaction } from "../../transaction/transaction.ts";
+import type { Address } from "../../types.ts";
+import { Budget } from "../budget.ts";
 import { formatTransaction } from "../format/transaction.ts";
 import { address } from "../parameters.ts";
-import { type Methods, method } from "./method.ts";
+import { type Context, type Methods, method } from "./method.ts";
 
 type Format = (transaction: Transaction) => unknown;
 
@@ -26,22 +28,42 @@ const summary: Format = ({ to, value, gasLimit, maxFeePerGas }) =>
 
 const full: Format = (transaction) => formatTransaction(transaction);
 
+/** About as many characters as a transaction has in JSON beside its data, and as its summary has. */
+const TRANSACTION_BYTES = 600;
+const SUMMARY_BYTES = 150;
+
+const fullBytes = ({ encoded }: Transaction): number => TRANSACTION_BYTES + 2 * encoded.length;
+
+/** Returns all waiting transactions, or those of one sender. Throws `OverLimit` if they don't fit into an answer. */
+export async function contentOf({ backend: { pool }, limits }: Context, sender?: Address, bytesOf = fullBytes) {
+  const advice = "ask for one sender with txpool_contentFrom, or for summaries with txpool_inspect";
+  if (!sender) {
+    // Count first, so that the chain's thread does not copy a large pool for nothing.
+    const { pending, queued } = await pool.status();
+    new Budget(limits, advice).spend((pending + queued) * TRANSACTION_BYTES);
+  }
+  const content = await pool.content(sender);
+  const budget = new Budget(limits, advice);
+  for (const transaction of [...content.pending, ...content.queued]) budget.spend(bytesOf(transaction));
+  return content;
+}
+
 /** Methods for waiting transactions. */
 export const poolMethods: Methods = {
   txpool_status: method([], async ({ backend }) => {
     const { pending, queued } = await backend.pool.status();
     return { pending: toQuantity(pending), queued: toQuantity(queued) };
   }),
-  txpool_content: method([], async ({ backend }) => {
-    const { pending, queued } = await backend.pool.content();
+  txpool_content: method([], async (context) => {
+    const { pending, queued } = await contentOf(context);
     return { pending: bySender(pending, full), queued: bySender(queued, full) };
   }),
-  txpool_contentFrom: method([address], async ({ backend }, sender) => {
-    const { pending, queued } = await backend.pool.content(sender);
+  txpool_contentFrom: method([address], async (context, sender) => {
+    const { pending, queued } = await contentOf(context, sender);
     return { pending: byNonce(pending, full), queued: byNonce(queued, full) };
   }),
-  txpool_inspect: method([], async ({ backend }) => {
-    const { pending, queued } = await backend.pool.content();
+  txpool_inspect: method([], async (context) => {
+    const { pending, queued } = await contentOf(context, undefined, () => SUMMARY_BYTES);
     return { pending: bySender(pending, summary), queued: bySender(queued, summary) };
   }),
 };

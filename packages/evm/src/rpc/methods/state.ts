@@ -4,12 +4,15 @@ import { EMPTY_CODE_HASH } from "../../bytes/keccak.ts";
 import type { Address, Hash, StateReader } from "../../types.ts";
 import { baseAt, baseOrPending, withBase } from "../base.ts";
 import { blockId, isPending, latest } from "../block-id.ts";
+import { Budget } from "../budget.ts";
 import { codes, failed, invalidParameters, RpcError } from "../errors.ts";
 import { address, dictionary, hash, list, optional, readStorageKey, text } from "../parameters.ts";
 import { type Methods, method } from "./method.ts";
 
 /** Geth's limit. */
 const maxStorageSlots = 1_024;
+/** The proof of a slot in a trie of eight full levels, in JSON. */
+const PROOF_BYTES = 8_192;
 
 const wordAt = (state: StateReader, account: Address, key: Hash): string =>
   toHex(padStart(state.storage(account, key) ?? new Uint8Array(0), 32));
@@ -42,6 +45,7 @@ export const stateMethods: Methods = {
     const { proofKeysCap } = context.limits;
     if (proofKeysCap > 0 && names.length > proofKeysCap)
       throw invalidParameters(`too many storage keys requested (max ${proofKeysCap}, got ${names.length})`);
+    new Budget(context.limits, "ask for fewer keys").spend(names.length * PROOF_BYTES);
     const keys = names.map(readStorageKey);
     const { hash: block, state } = baseAt(context, id);
     const proof = context.chain.prove(

@@ -10,9 +10,10 @@ import type { Json } from "../format/header.ts";
 import { formatReceipt } from "../format/receipt.ts";
 import { formatTransaction } from "../format/transaction.ts";
 import { bytes, hash, optional, uint64OrNumber } from "../parameters.ts";
-import { receiptPlace } from "../receipts.ts";
+import { receiptPlace, requireRoomFor } from "../receipts.ts";
 import { requireAffordable } from "../transaction-fee.ts";
 import { type Context, type Methods, method } from "./method.ts";
+import { contentOf } from "./pool.ts";
 
 /** Returns a transaction of the canonical chain and its block. */
 function placed({ chain }: Context, transactionHash: Hash) {
@@ -27,6 +28,7 @@ function receiptOf(context: Context, wanted: Hash) {
   if (!found) return null;
   const receipts = context.chain.receipts(found.block);
   if (!receipts) throw failed("receipts of this block are not available");
+  requireRoomFor(receipts.slice(found.index, found.index + 1), context.limits);
   return formatReceipt(receiptPlace(context.chain, found.value, found.block, receipts), found.index);
 }
 
@@ -70,10 +72,14 @@ async function sendAndWait(context: Context, raw: Bytes, wantedMs = 0n): Promise
       unsubscribe();
     };
     const look = () => {
-      const receipt = receiptOf(context, hash);
-      if (!receipt) return;
+      try {
+        const receipt = receiptOf(context, hash);
+        if (!receipt) return;
+        resolve(receipt);
+      } catch (error) {
+        reject(error);
+      }
       end();
-      resolve(receipt);
     };
     const timer = setTimeout(() => {
       end();
@@ -110,12 +116,13 @@ export const transactionMethods: Methods = {
   eth_sendRawTransaction: method([bytes], async (context, raw) => toHex(await send(context, raw))),
   eth_sendRawTransactionSync: method([bytes, optional(uint64OrNumber)], sendAndWait),
   /** Mezod has this method. It returns the pending transactions of all accounts. */
-  eth_getPendingTransactions: method([], async ({ backend }) =>
-    (await backend.pool.content()).pending.map((transaction) => formatTransaction(transaction)),
+  eth_getPendingTransactions: method([], async (context) =>
+    (await contentOf(context)).pending.map((transaction) => formatTransaction(transaction)),
   ),
-  eth_pendingTransactions: method([], async ({ backend }) => {
-    const own = new Set((await backend.signer?.accounts())?.map(toHex));
-    const { pending } = await backend.pool.content();
+  eth_pendingTransactions: method([], async (context) => {
+    const own = new Set((await context.backend.signer?.accounts())?.map(toHex));
+    if (own.size === 0) return [];
+    const { pending } = await contentOf(context);
     return pending.filter(({ sender }) => own.has(toHex(sender))).map((transaction) => formatTransaction(transaction));
   }),
 };

@@ -1,8 +1,9 @@
 import { setImmediate as turn } from "node:timers/promises";
-import { codes, errorBody, RpcError } from "../errors.ts";
+import { busy, codes, errorBody, RpcError } from "../errors.ts";
 import type { RpcLimits } from "../limits.ts";
 import { RawJson } from "../raw-json.ts";
-import { answerText, errorText, parseMessage, type RequestId, readRequest } from "./message.ts";
+import { answerText, errorText, measureMessage, parseMessage, type RequestId, readRequest } from "./message.ts";
+import { type Share, Workload } from "./workload.ts";
 
 /**
  * Answers a method. `client` is the owner of new subscriptions. It is undefined over HTTP. `isGone` tells whether the
@@ -23,17 +24,24 @@ export type Dispatch<C> = (
   isGone?: () => boolean,
 ) => string | undefined | Promise<string | undefined>;
 
+export interface DispatchOptions {
+  /** Shared by all ports of a server. */
+  readonly workload?: Workload;
+  readonly now?: () => number;
+}
+
 export function createDispatch<C>(
   handle: Handler<C>,
   limits: DispatchLimits,
-  now: () => number = () => performance.now(),
+  { workload = new Workload(128 << 20), now = () => performance.now() }: DispatchOptions = {},
 ): Dispatch<C> {
   const answerOne = (value: unknown, client: C | undefined, isGone: () => boolean): ReturnType<Dispatch<C>> => {
     const request = readRequest(value);
     if (request === undefined) return errorText(idOf(value), errorBody(invalidRequest("invalid request")));
     const { id, method, params } = request;
     const succeed = (result: unknown) => {
-      const text = stringify(result);
+      const text = resultText(result);
+      workload.answered(text.length);
       return id === undefined ? undefined : answerText(id, text);
     };
     const fail = (error: unknown) => (id === undefined ? undefined : errorText(id, errorBody(error)));
@@ -45,17 +53,19 @@ export function createDispatch<C>(
     }
   };
 
-  const answerBatch = async (batch: readonly unknown[], client: C | undefined, isGone: () => boolean) => {
+  const answerBatch = async (batch: readonly unknown[], share: Share, client: C | undefined, isGone: () => boolean) => {
     if (batch.length === 0) return errorText(null, errorBody(invalidRequest("empty batch")));
-    if (batch.length > limits.batchRequestLimit) return batchTooLarge(batch);
-    const end = now() + limits.httpTimeoutMs;
+    if (batch.length > limits.batchRequestLimit) return refuseBatch(batch, invalidRequest("batch too large"));
+    const end = now() + (limits.httpTimeoutMs || Number.POSITIVE_INFINITY);
     const answers: string[] = [];
     let size = 0;
+    let hasRoom = true;
     for (let i = 0; i < batch.length; ) {
       // Yield to clients that have sent requests in the meantime.
       if (i > 0) await turn();
       if (isGone()) return undefined;
       if (now() > end) return join([...answers, ...unanswered(batch.slice(i), timedOut)]);
+      if (!hasRoom) return join([...answers, ...unanswered(batch.slice(i), overloaded)]);
       const together = batch.slice(i, i + countTogether(batch, i));
       for (const answer of await Promise.all(together.map((value) => answerOne(value, client, isGone)))) {
         i++;
@@ -63,20 +73,34 @@ export function createDispatch<C>(
         size += answer.length;
         if (size > limits.batchResponseMaxSize) return join([...answers, ...unanswered(batch.slice(i - 1), tooLarge)]);
         answers.push(answer);
+        hasRoom = share.add(answer.length);
       }
     }
     return answers.length === 0 ? undefined : join(answers);
   };
 
   const refuse = (error: unknown) => errorText(null, errorBody(error));
-  return (body, client, isGone = () => false) => {
+  const answerBody = (body: Uint8Array, share: Share, client: C | undefined, isGone: () => boolean) => {
     try {
+      const hasRoom = share.add(measureMessage(body));
       const value = parseMessage(body);
-      return Array.isArray(value) ? answerBatch(value, client, isGone).catch(refuse) : answerOne(value, client, isGone);
+      if (!Array.isArray(value))
+        return hasRoom ? answerOne(value, client, isGone) : errorText(idOf(value), errorBody(overloaded));
+      return hasRoom ? answerBatch(value, share, client, isGone).catch(refuse) : refuseBatch(value, overloaded);
     } catch (error) {
       return refuse(error);
     }
   };
+
+  const dispatch: Dispatch<C> = (body, client, isGone = () => false) => {
+    if (workload.isCongested) return turn().then(() => (isGone() ? undefined : dispatch(body, client, isGone)));
+    const share = workload.open();
+    const answer = answerBody(body, share, client, isGone);
+    if (answer instanceof Promise) return answer.finally(share.close);
+    share.close();
+    return answer;
+  };
+  return dispatch;
 }
 
 /**
@@ -93,10 +117,11 @@ const mostTogether = 100;
 
 const join = (answers: readonly string[]): string => `[${answers.join(",")}]`;
 const tooLarge = new RpcError(codes.responseTooLarge, "response too large");
+const overloaded = busy("too many large requests are being answered");
 const timedOut = new RpcError(codes.timeout, "request timed out");
 
 /** An undefined result becomes null in JSON. */
-function stringify(result: unknown): string {
+export function resultText(result: unknown): string {
   if (result instanceof RawJson) return result.text;
   try {
     return JSON.stringify(result ?? null);
@@ -114,9 +139,9 @@ const idOf = (value: unknown): RequestId => {
 };
 
 /** Clients match answers by id, so the error carries the first id in the batch. */
-function batchTooLarge(batch: readonly unknown[]): string {
+function refuseBatch(batch: readonly unknown[], reason: RpcError): string {
   const id = batch.map(idOf).find((entry) => entry !== null) ?? null;
-  return `[${errorText(id, errorBody(invalidRequest("batch too large")))}]`;
+  return `[${errorText(id, errorBody(reason))}]`;
 }
 
 const unanswered = (rest: readonly unknown[], reason: RpcError): string[] =>

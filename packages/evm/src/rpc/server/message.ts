@@ -3,25 +3,20 @@ import { codes, type errorBody, RpcError } from "../errors.ts";
 /** How deep arrays and objects in a request may be nested. Ethereum's own methods need 8 levels. */
 const maxDepth = 100;
 
-const [quote, backslash, openBracket, closeBracket, openBrace, closeBrace] = Buffer.from('"\\[]{}');
+/** Far more than the largest batch of real requests has. `{},` takes three bytes as text and twenty times that parsed. */
+const MAX_VALUES = 500_000;
+const VALUE_BYTES = 64;
+
+const [quote, backslash, comma, openBracket, closeBracket, openBrace, closeBrace] = Buffer.from('"\\,[]{}');
 
 /**
- * Parses a request's JSON. Refuses deep nesting before parsing. Otherwise a few megabytes of brackets would overflow
- * the stack of any function that walks the value later. Throws JSON-RPC's parse error.
+ * Estimates the memory that a request takes once it is parsed. Throws JSON-RPC's parse error if it has too many values,
+ * or is nested so deeply that it would overflow the stack of any function that walks it.
  */
-export function parseMessage(body: Uint8Array): unknown {
+export function measureMessage(body: Uint8Array): number {
   // Each level takes two brackets, so short requests need no check.
-  if (body.length > 2 * maxDepth && isTooDeep(body))
-    throw new RpcError(codes.parse, `parse error: nested more than ${maxDepth} deep`);
-  try {
-    return JSON.parse(Buffer.from(body.buffer, body.byteOffset, body.byteLength).toString("utf8"));
-  } catch (error) {
-    throw new RpcError(codes.parse, `parse error: ${(error as Error).message}`);
-  }
-}
-
-function isTooDeep(body: Uint8Array): boolean {
-  let depth = 0;
+  if (body.length <= 2 * maxDepth) return body.length;
+  let [depth, values] = [0, 0];
   let isInString = false;
   for (let i = 0; i < body.length; i++) {
     const byte = body[i];
@@ -29,11 +24,23 @@ function isTooDeep(body: Uint8Array): boolean {
       if (byte === backslash) i++;
       else if (byte === quote) isInString = false;
     } else if (byte === quote) isInString = true;
+    else if (byte === comma) values++;
     else if (byte === openBracket || byte === openBrace) {
-      if (++depth > maxDepth) return true;
+      values++;
+      if (++depth > maxDepth) throw new RpcError(codes.parse, `parse error: nested more than ${maxDepth} deep`);
     } else if (byte === closeBracket || byte === closeBrace) depth--;
   }
-  return false;
+  if (values > MAX_VALUES) throw new RpcError(codes.parse, `parse error: more than ${MAX_VALUES} values`);
+  return body.length + values * VALUE_BYTES;
+}
+
+/** Parses a request that `measureMessage` has accepted. Throws JSON-RPC's parse error. */
+export function parseMessage(body: Uint8Array): unknown {
+  try {
+    return JSON.parse(Buffer.from(body.buffer, body.byteOffset, body.byteLength).toString("utf8"));
+  } catch (error) {
+    throw new RpcError(codes.parse, `parse error: ${(error as Error).message}`);
+  }
 }
 
 export type RequestId = string | number | null;

@@ -6,8 +6,9 @@ import { collectRequests, payWithdrawals, requestsHashOf, startBlock } from "../
 import { ExecutionAborted, InvalidTransaction } from "../../execute/errors.ts";
 import type { ChainRules } from "../../forks/rules.ts";
 import type { Transaction } from "../../transaction/transaction.ts";
-import type { Address, BlockContext, Hash, StateChanges, TransactionResult } from "../../types.ts";
+import type { Address, BlockContext, Bytes, Hash, StateChanges, TransactionResult } from "../../types.ts";
 import type { Block, Header, Receipt } from "../backend.ts";
+import { type Budget, logBytes } from "../budget.ts";
 import { type CallArguments, zeroAddress } from "../call/arguments.ts";
 import type { Caller } from "../call/caller.ts";
 import type { Deadline } from "../call/deadline.ts";
@@ -27,6 +28,7 @@ export interface Settings {
   readonly isValidated: boolean;
   readonly withTransfers: boolean;
   readonly deadline: Deadline;
+  readonly budget: Budget;
   /**
    * The gas that the request may still use. There is no value for "no limit", so callers without a limit set a very
    * high one.
@@ -57,7 +59,7 @@ export function executeBlock(
   rootOf: (changes: StateChanges) => Hash,
 ): Executed {
   const { machine } = settings.caller;
-  startBlock(machine, header, rules);
+  startBlock(systemOf(settings), header, rules);
   const logs = new SimulatedLogs(settings.withTransfers);
   const [transactions, calls, receipts]: [Transaction[], SimulatedCall[], Receipt[]] = [[], [], []];
   let gasUsed = 0n;
@@ -67,7 +69,9 @@ export function executeBlock(
     gasUsed += result.gasUsed;
     settings.gasBudget -= result.gasUsed;
     transactions.push(transaction);
-    calls.push({ result, logs: logs.take(), isCapped });
+    const call = { result, logs: logs.take(), isCapped };
+    settings.budget.spend(callBytes(call));
+    calls.push(call);
     receipts.push(receiptOf(transaction, result, gasUsed));
   }
   const withdrawals = rules.isShanghai ? (blockOverrides?.withdrawals ?? []).map(toWithdrawal) : undefined;
@@ -89,11 +93,31 @@ export function executeBlock(
   return { block: { header: finished, transactions, ommers: [], ...(withdrawals && { withdrawals }) }, calls };
 }
 
-const requestsOf = ({ caller, depositContract }: Settings, receipts: readonly Receipt[]) =>
+/** The machine for system calls. Overrides may have replaced their contracts, so they too end at the deadline. */
+const systemOf = ({ caller: { machine }, deadline }: Settings) => ({
+  startCalls: machine.startCalls ?? [],
+  account: (address: Address) => machine.account(address),
+  systemCall: (to: Address, data: Bytes) => inTime(deadline, () => machine.systemCall(to, data, deadline)),
+});
+
+function inTime(deadline: Deadline, execute: () => TransactionResult): TransactionResult {
+  if (deadline.shouldAbort()) throw deadline.error();
+  try {
+    return execute();
+  } catch (error) {
+    throw error instanceof ExecutionAborted ? deadline.error() : error;
+  }
+}
+
+/** The output of a failed call appears as data and again as a reason, in which JSON writes a byte as up to six. */
+const callBytes = ({ result: { output, error }, logs }: SimulatedCall): number =>
+  logs.reduce((sum, { log }) => sum + logBytes(log), (error === undefined ? 2 : 8) * output.length);
+
+const requestsOf = (settings: Settings, receipts: readonly Receipt[]) =>
   collectRequests(
-    caller.machine,
+    systemOf(settings),
     receipts.flatMap(({ logs }) => logs),
-    depositContract,
+    settings.depositContract,
   );
 
 /** Converts a call into a transaction. By default it may use all gas that is left in the block and for the request. */
@@ -117,9 +141,9 @@ function transact(settings: Settings, transaction: Transaction, tracer: Simulate
   const { caller, deadline, isValidated } = settings;
   const unchecked = { code: true, nonce: !isValidated, fee: !isValidated };
   try {
-    return caller.machine.transact(transaction, { tracer, unchecked, shouldAbort: deadline.shouldAbort });
+    const { shouldAbort } = deadline;
+    return inTime(deadline, () => caller.machine.transact(transaction, { tracer, unchecked, shouldAbort }));
   } catch (error) {
-    if (error instanceof ExecutionAborted) throw deadline.error();
     throw error instanceof InvalidTransaction ? refusal(error, transaction.gasLimit) : error;
   }
 }

@@ -2,6 +2,7 @@ import { hashHeader } from "../../block/header.ts";
 import { fromHex, toHex, toQuantity } from "../../bytes/hex.ts";
 import type { Header } from "../backend.ts";
 import type { KnownBase } from "../base.ts";
+import { Budget } from "../budget.ts";
 import { environmentOf, overrideEnvironment } from "../call/environment.ts";
 import { changesOf } from "../call/layer-overrides.ts";
 import { revertError, reverted } from "../call/revert.ts";
@@ -24,6 +25,7 @@ export function simulate(context: Context, base: KnownBase, wanted: Simulation):
     isValidated: wanted.validation === true,
     withTransfers: wanted.traceTransfers === true,
     deadline: caller.deadline(),
+    budget: new Budget(context.limits, "simulate fewer calls at once"),
     gasBudget: caller.capGas(undefined),
   };
   const simulated = new Map<string, Header>();

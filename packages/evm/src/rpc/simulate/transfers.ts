@@ -37,7 +37,8 @@ export class SimulatedLogs implements Tracer {
 
   exit({ error }: FrameEnd): void {
     const logs = this.#open.pop() ?? [];
-    if (error === undefined) (this.#open.at(-1) ?? this.#closed).push(...logs);
+    const kept = this.#open.at(-1) ?? this.#closed;
+    if (error === undefined) for (const log of logs) kept.push(log);
   }
 
   step(step: Step): void {

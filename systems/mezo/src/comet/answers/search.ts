@@ -8,6 +8,7 @@ import type { Place } from "../block-index.ts";
 import type { Environment } from "../environment.ts";
 import { blockEvents, type Executed, eventsOf, hashOf, transactionJson } from "../format/transaction.ts";
 import { isMatch, parseQuery, type Query, rangeOf, tagsOf } from "../query.ts";
+import type { Pause } from "../searches.ts";
 import { wholeBlock } from "./blocks.ts";
 import { inOrder, type Paging, pageOf, withinBounds } from "./paging.ts";
 import { placeOf, requireIndex, requireNoProof } from "./transactions.ts";
@@ -15,8 +16,6 @@ import { placeOf, requireIndex, requireNoProof } from "./transactions.ts";
 const MOST_BLOCKS = 10_000;
 const MOST_FOUND = 100_000;
 const HASHES = ["tx.hash", "ethereum_tx.ethereumTxHash"];
-/** The number of blocks after which a search yields to other callers. */
-const TURN = 50;
 
 interface Search extends Paging {
   readonly query?: string;
@@ -26,6 +25,7 @@ interface Search extends Paging {
 export async function searchTransactions(
   environment: Environment,
   { query: text = "", prove, order_by, ...paging }: Search & { readonly prove?: boolean },
+  pause: Pause,
 ) {
   requireIndex(environment);
   requireNoProof(prove);
@@ -43,14 +43,16 @@ export async function searchTransactions(
   };
   const found = named
     ? named.filter(({ height, index }) => matches(environment.blocks.executed(height), index))
-    : await scan(environment, query, "tx.height", (executed) =>
+    : await scan(environment, query, "tx.height", pause, (executed) =>
         executed.block.transactions.flatMap((_, index) =>
           matches(executed, index) ? [{ height: Number(executed.block.header.number), index }] : [],
         ),
       );
   const txs = await withinBounds(pageOf(inOrder(found, order_by, "asc"), paging), async ({ height, index }) => {
+    await pause();
     const item = transactionJson(environment.blocks.executed(height), index);
-    return { item, bytes: item.tx.length };
+    // Its events can be a thousand times as large as the transaction.
+    return { item, bytes: JSON.stringify(item).length };
   });
   return { txs, total_count: String(found.length) };
 }
@@ -70,16 +72,20 @@ function namedPlace(environment: Environment, query: Query): readonly Place[] | 
 const placeOfHash = (environment: Environment, hash: string): Place | undefined =>
   /^(0x)?[0-9a-f]{64}$/i.test(hash) ? placeOf(environment, fromHex(`0x${hash.replace(/^0x/i, "")}`)) : undefined;
 
-export async function searchBlocks(environment: Environment, { query: text = "", order_by, ...paging }: Search) {
+export async function searchBlocks(
+  environment: Environment,
+  { query: text = "", order_by, ...paging }: Search,
+  pause: Pause,
+) {
   requireIndex(environment);
   const query = parseQuery(text);
-  const found = await scan(environment, query, "block.height", (executed) => {
+  const found = await scan(environment, query, "block.height", pause, (executed) => {
     const height = Number(executed.block.header.number);
     const tags = tagsOf(blockEvents(executed), { "block.height": String(height) });
     return isMatch(query, tags) ? [height] : [];
   });
   const blocks = await withinBounds(pageOf(inOrder(found, order_by, "desc"), paging), (height) =>
-    wholeBlock(environment, height),
+    pause().then(() => wholeBlock(environment, height)),
   );
   return { blocks, total_count: String(found.length) };
 }
@@ -89,6 +95,7 @@ async function scan<T>(
   { blocks }: Environment,
   query: Query,
   tag: string,
+  pause: Pause,
   find: (executed: Executed) => readonly T[],
 ): Promise<readonly T[]> {
   const { height, firstHeight } = await blocks.status();
@@ -100,7 +107,7 @@ async function scan<T>(
     );
   const found: T[] = [];
   for (let at = first; at <= last; at++) {
-    if (at % TURN === 0) await new Promise((resolve) => setImmediate(resolve));
+    await pause();
     found.push(...find(blocks.executed(at)));
     if (found.length > MOST_FOUND) throw new MezoError("usage", `more than ${MOST_FOUND} match: search fewer heights`);
   }

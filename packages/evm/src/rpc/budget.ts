@@ -1,0 +1,36 @@
+import type { Log } from "../types.ts";
+import { codes, OverLimit } from "./errors.ts";
+
+/** About as many characters as a log has in JSON beside its topics and data. */
+const LOG_FIELDS_BYTES = 350;
+const TOPIC_BYTES = 70;
+
+/** About as many bytes as the log takes in an answer. */
+export const logBytes = ({ topics, data }: Log): number =>
+  LOG_FIELDS_BYTES + topics.length * TOPIC_BYTES + 2 * data.length;
+
+/**
+ * Counts the bytes of an answer while it is gathered, so that a query ends before it has taken the memory. Gas is no
+ * such bound: a contract can pass the same megabyte to a call for 125 gas, and a trace shows it each time.
+ */
+export class Budget {
+  readonly #maxBytes: number;
+  readonly #advice: string;
+  #bytes = 0;
+
+  /** `advice` tells the client how to ask for less. */
+  constructor({ maxAnswerBytes }: { readonly maxAnswerBytes: number }, advice: string) {
+    this.#maxBytes = maxAnswerBytes;
+    this.#advice = advice;
+  }
+
+  /** Throws `OverLimit` if these bytes no longer fit. */
+  spend(bytes: number): void {
+    this.#bytes += bytes;
+    if (this.#bytes > this.#maxBytes)
+      throw new OverLimit(
+        codes.responseTooLarge,
+        `response too large: more than ${this.#maxBytes} bytes; ${this.#advice}`,
+      );
+  }
+}

@@ -1,0 +1,100 @@
+/**
+ * Walks the routes of CometBFT's RPC and mezo's own methods of JSON-RPC. Each needs a row here that says what bounds its
+ * bytes and its time, and a request for as much as possible.
+ */
+import { afterAll, expect, it, vi } from "vitest";
+import { Blocks } from "../../src/comet/blocks.ts";
+import { sha256 } from "../../src/comet/format/encodings.ts";
+import { ROUTES } from "../../src/comet/routes.ts";
+import { Searches } from "../../src/comet/searches.ts";
+import { startChain, transfer } from "./chain.ts";
+
+const chain = await startChain({ node: { timing: { pauseMs: 1, tickMs: 5 }, halt: { height: 30 } } });
+afterAll(() => chain.stop());
+const raw = transfer(0);
+await chain.service.pool.add(raw);
+await vi.waitUntil(() => chain.bft.status().height >= 30, { timeout: 30_000 });
+
+const MANY = "1000000000";
+const base64 = (bytes: Uint8Array) => Buffer.from(bytes).toString("base64");
+const [tx, hash] = [base64(raw), sha256(raw)];
+
+/** For each route: its parameters, and how many blocks it may decode, however many there are. */
+const BLOCKS: Readonly<Record<string, readonly [object, number]>> = {
+  // These grow only with the peers and the validators, or with the genesis, which comes in chunks of 16 MiB.
+  ...Object.fromEntries(
+    `health status net_info genesis genesis_chunked consensus_params abci_info abci_query header commit consensus_state
+    dump_consensus_state num_unconfirmed_txs`
+      .split(/\s+/)
+      .map((name) => [name, [{}, 0]]),
+  ),
+  header_by_hash: [{ hash: Buffer.from(hash).toString("hex") }, 0],
+  // Pages have at most 100 entries.
+  validators: [{ per_page: MANY }, 0],
+  unconfirmed_txs: [{ limit: MANY }, 0],
+  // `rpc.max_body_bytes` bounds the transaction, and `rpc.timeout_broadcast_tx_commit` the wait.
+  broadcast_tx_sync: [{ tx }, 0],
+  broadcast_tx_async: [{ tx }, 0],
+  broadcast_tx_commit: [{ tx }, 0],
+  block: [{}, 1],
+  block_by_hash: [{ hash: base64(hash) }, 1],
+  block_results: [{}, 1],
+  tx: [{ hash: base64(hash) }, 1],
+  blockchain: [{ minHeight: "1", maxHeight: MANY }, 20],
+};
+
+/** They run one at a time, yield, and end at a deadline. */
+const SEARCHES = { tx_search: { query: "tx.height>0" }, block_search: { query: "block.height>0" } };
+
+/** Clients and their subscriptions are counted; routes.system.test.ts tries that. */
+const SUBSCRIPTIONS = ["subscribe", "unsubscribe", "unsubscribe_all"];
+
+async function ask(method: string, params: object) {
+  const body = JSON.stringify({ jsonrpc: "2.0", id: 1, method, params });
+  return (await fetch(chain.url, { method: "POST", body })).json();
+}
+
+// The index reads blocks too. It follows the halted chain at least up to the block before the last.
+const { block_id } = (await ask("block", { height: "29" })).result;
+await vi.waitUntil(async () => (await ask("header_by_hash", { hash: block_id.hash })).result.header, 20_000);
+
+it("every route has a bound", () => {
+  expect([...Object.keys({ ...BLOCKS, ...SEARCHES }), ...SUBSCRIPTIONS].sort()).toEqual(Object.keys(ROUTES).sort());
+});
+
+it.each(Object.entries(BLOCKS))("%s reads a bounded number of blocks", async (name, [params, maxBlocks]) => {
+  using executed = vi.spyOn(Blocks.prototype, "executed");
+  const { result } = await ask(name, params);
+  expect(JSON.stringify(result).length).toBeLessThan(16_000 + 2_000 * maxBlocks);
+  expect(executed.mock.calls.length).toBeLessThanOrEqual(maxBlocks);
+});
+
+it.each(Object.entries(SEARCHES))("%s ends at its deadline", async (name, params) => {
+  let time = 0;
+  const slow = new Searches(() => (time += 500));
+  const { run } = Searches.prototype;
+  using _ = vi.spyOn(Searches.prototype, "run").mockImplementation((search) => run.call(slow, search));
+  expect((await ask(name, params)).error.data).toBe("the search took more than 10 s: search fewer heights");
+});
+
+it("searches run one at a time, and a hundred may wait", async () => {
+  const searches = new Searches(() => 0);
+  const steps: string[] = [];
+  const search = (name: string) =>
+    searches.run(async () => {
+      steps.push(`${name} begins`);
+      await new Promise(setImmediate);
+      steps.push(`${name} ends`);
+    });
+  const waiting = Array.from({ length: 100 }, (_, index) => search(`${index}`));
+  await expect(search("more")).rejects.toThrow("try again later");
+  await Promise.all(waiting);
+  expect(steps.slice(0, 3)).toEqual(["0 begins", "0 ends", "1 begins"]);
+});
+
+it("mezo's own methods of JSON-RPC have a fixed size, or list only withdrawals that exist", async () => {
+  const { methods, call } = chain.service.extension!;
+  expect(methods).toEqual(["mezo_bridgeStatus", "mezo_assetsUnlockedEvents"]);
+  expect(JSON.stringify(await call("mezo_bridgeStatus", [])).length).toBeLessThan(1_000);
+  expect(await call("mezo_assetsUnlockedEvents", ["0x1", `0x${"f".repeat(30)}`])).toEqual([]);
+});
