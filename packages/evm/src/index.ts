@@ -61,6 +61,8 @@ export type {
 export type { CallKind, FrameEnd, FrameStart, Step, Tracer } from "./execute/tracer.ts";
 export { type BlobParameters, type ChainRules, type ForkName, forkNames } from "./forks/rules.ts";
 export { ForkSchedule, type GenesisConfig } from "./forks/schedule.ts";
+export { WRITE_BEHIND_OPTIONS, WriteBehind } from "./lmdb/write-behind.ts";
+export { WriteQueue } from "./lmdb/write-queue.ts";
 export { PoolError, type PoolReason } from "./pool/errors.ts";
 export type { PoolLimits } from "./pool/limits.ts";
 export { type Added, Pool } from "./pool/pool.ts";

@@ -86,6 +86,8 @@ spec:
             - name: POD_NAMESPACE
               valueFrom:
                 fieldRef: { fieldPath: metadata.namespace }
+            # The blocks of 58 days, which take half of the volume while the rollup is idle.
+            - { name: MIN_RETAIN_BLOCKS, value: "5000000" }
             - name: POD_UID
               valueFrom:
                 fieldRef: { fieldPath: metadata.uid }

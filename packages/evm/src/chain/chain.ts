@@ -14,6 +14,7 @@ import type { Witness } from "../witness/witness.ts";
 import { type ExecutedBlock, packBlock } from "./codec.ts";
 import type { Executor } from "./executor.ts";
 import type { ExportedState } from "./genesis.ts";
+import { prune } from "./prune.ts";
 import { StoredChain } from "./reader.ts";
 import { restoreChain } from "./restore.ts";
 import type { ChainStore, ChainWriter, ChangedState } from "./store.ts";
@@ -46,6 +47,8 @@ export interface ChainParts {
   readonly executor: Executor;
   /** How many blocks behind the newest one count as final. If undefined, `finalize` sets the final block. */
   readonly finalityDistance: bigint | undefined;
+  /** See `ChainOptions.keepFrom`. */
+  readonly keepFrom?: ((head: bigint) => bigint) | undefined;
 }
 
 /**
@@ -58,6 +61,7 @@ export class Chain {
   readonly forks: ForkSchedule;
   readonly #parts: ChainParts;
   readonly #listeners = new Set<(event: HeadEvent) => void>();
+  readonly #genesis: bigint;
   #headHash: Hash;
   #head: Header;
 
@@ -66,6 +70,7 @@ export class Chain {
     this.#parts = parts;
     this.forks = parts.forks;
     this.reader = new StoredChain(parts.store, parts.states, parts.forks);
+    this.#genesis = (this.reader.header(this.genesisHash) as Header).number;
     this.#headHash = this.reader.heads().latest;
     this.#head = this.reader.header(this.#headHash) as Header;
   }
@@ -157,10 +162,13 @@ export class Chain {
     const { block, state, changed } = candidate;
     const { number } = block.header;
     if (!areEqual(block.header.parentHash, this.#headHash)) throw this.#notNext(block.header, packed.hash);
+    const wanted = this.#parts.keepFrom?.(number);
     // Store the state before the block. A state without its block is found and undone at the next start, but a block
     // without its state would have to be executed again.
     this.#parts.states.keep(state, { number: this.#nextStateNumber(number), hash: packed.hash });
     this.#parts.store.write((writer) => {
+      if (wanted !== undefined)
+        prune(this.reader, writer, { genesis: this.#genesis, keepFrom: wanted < number ? wanted : number - 1n });
       writer.block(packed);
       writer.canonical(number, packed.hash);
       writer.mark("latest", packed.hash);
@@ -275,6 +283,11 @@ export class Chain {
   async flush(): Promise<void> {
     await this.#parts.states.flush();
     await this.#parts.store.flush();
+  }
+
+  /** Resolves when other threads can read everything that was added. Undefined if they already can. */
+  settled(): Promise<void> | undefined {
+    return this.#parts.store.queue?.settled();
   }
 
   async close(): Promise<void> {

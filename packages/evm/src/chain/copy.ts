@@ -3,6 +3,7 @@
  *
  *     ["coracle chain", version]
  *     [block, receipts]    newest first: each block names the hash of the next one in the stream
+ *     [[header]]           likewise, for the blocks of which a pruned chain has only the headers
  *     [chunk]              the state after the newest block, see ../state/snapshot.ts
  *     []                   the end, for receivers whose pipe stays open
  *
@@ -32,7 +33,7 @@ export interface ChainCopy {
   /** The newest block in the copy. */
   readonly newest: BlockId;
   items(options?: CopyOptions): Generator<Bytes>;
-  /** Until it is closed, the state's file grows, because it can't reuse space that becomes free. */
+  /** Until it is closed, the chain's files grow, because they can't reuse space that becomes free. */
   close(): Promise<void>;
 }
 
@@ -41,7 +42,7 @@ export interface ChainCopy {
  * `corrupt` if no block has its state.
  */
 export function openCopy(dir: string): ChainCopy {
-  const store = new ChainStore(join(dir, "blocks"), { isReadOnly: true });
+  const store = new ChainStore(join(dir, "blocks"), { isReadOnly: true, isTold: true });
   const states = openStateStore({ dir: join(dir, "state"), readOnly: true, isFrozen: true });
   // A block's state is stored a moment before the block, so take the newest state whose block exists.
   const head = states.kept.findLast(({ block }) => store.has(block.hash));
@@ -67,8 +68,8 @@ function* copyOf(
       store.read("receipts", hash),
       store.read("header", hash),
     ];
-    if (!block || !receipts || !header) break;
-    yield encodeRlp([block, receipts]);
+    if (!header) break;
+    yield encodeRlp(block && receipts ? [block, receipts] : [[header]]);
     const { number, parentHash } = decodeHeader(header);
     // Every node can create the first block from the genesis file.
     if (number <= 1n) break;

@@ -20,7 +20,10 @@ import {
 import type { StoredBlock } from "./store.ts";
 
 /** The parts of the backend that only the chain's thread can provide. */
-export type NodeService = Pick<Backend, "pool" | "signer" | "extension" | "subscribe" | "network">;
+export type NodeService = Pick<Backend, "pool" | "signer" | "extension" | "subscribe" | "network"> & {
+  /** Like `Chain.settled`. Answers and events wait for it, because their receiver reads the files. */
+  readonly settled?: () => Promise<void> | undefined;
+};
 
 /**
  * What is sent for each transaction is sent as text, because an array takes several times as long: it gets memory of
@@ -73,7 +76,7 @@ type Reply =
 
 /** Answers calls from the port until the returned function is called. */
 export function serveNode(service: NodeService, port: MessagePort): () => void {
-  const reply = bundled<Reply>(port);
+  const reply = afterWrites(service, bundled<Reply>(port));
   const answer = async ({ id, call, values }: Request) => {
     try {
       const run = calls[call] as (service: NodeService, ...values: readonly unknown[]) => unknown;
@@ -92,6 +95,25 @@ export function serveNode(service: NodeService, port: MessagePort): () => void {
   return () => {
     unsubscribe();
     port.close();
+  };
+}
+
+/** Returns a function that posts items in order, each once the files have what the chain had at that moment. */
+function afterWrites<T>({ settled }: NodeService, post: (item: T) => void): (item: T) => void {
+  const held: T[] = [];
+  const release = async (first: Promise<void>) => {
+    for (let written: Promise<void> | undefined = first; held.length > 0; written = settled?.()) {
+      const count = held.length;
+      await written;
+      for (const item of held.splice(0, count)) post(item);
+    }
+  };
+  return (item) => {
+    if (held.length > 0) return void held.push(item);
+    const written = settled?.();
+    if (!written) return post(item);
+    held.push(item);
+    void release(written);
   };
 }
 

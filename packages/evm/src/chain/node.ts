@@ -78,6 +78,7 @@ export class ChainNode {
         content: (address) => this.#share.run(() => pool.content(address)),
         pendingBlock: () => this.#pendingBlock(),
       },
+      settled: () => this.chain.settled(),
       subscribe: (listener) => {
         this.#listeners.add(listener);
         return () => this.#listeners.delete(listener);
@@ -87,13 +88,15 @@ export class ChainNode {
 
   /**
    * Decodes a signed transaction and adds it to the pool. Throws a `PoolError` with geth's text. Only callers that have
-   * checked the signature and the blobs may give `sender`.
+   * checked the signature and the blobs may give `sender`. `maxGas` is a cap that the chain's rules lack.
    */
-  submit(raw: Bytes, sender?: Address): Hash {
+  submit(raw: Bytes, sender?: Address, { maxGas }: { readonly maxGas?: bigint | undefined } = {}): Hash {
     const transaction = decodeTransaction(raw, sender);
     const { rules } = this.#poolHead;
     if (transaction.type === 0 && transaction.chainId === undefined && !this.#limits.allowUnprotected)
       throw new PoolError("NOT_PROTECTED");
+    if (maxGas !== undefined && transaction.gasLimit > maxGas)
+      throw new PoolError("GAS_LIMIT_TOO_HIGH", `cap ${maxGas}, tx ${transaction.gasLimit}`);
     if (transaction.type === 3) requireBlobs(transaction, this.#poolHead.maxBlobs);
     try {
       checkTransaction(transaction, rules);

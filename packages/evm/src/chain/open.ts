@@ -5,6 +5,7 @@ import { areEqual } from "../bytes/bytes.ts";
 import { toHex } from "../bytes/hex.ts";
 import { EvmError } from "../errors.ts";
 import { ForkSchedule } from "../forks/schedule.ts";
+import type { WriteQueue } from "../lmdb/write-queue.ts";
 import { loadFastCurves } from "../precompiles/fast.ts";
 import { openStateStore, type StateStore } from "../state/store.ts";
 import type { Hash } from "../types.ts";
@@ -26,6 +27,16 @@ export interface ChainOptions extends ExecutorOptions {
   readonly isTemporary?: boolean;
   /** How many blocks behind the newest one count as final. If left out, `finalize` sets the final block. */
   readonly finalityDistance?: bigint;
+  /**
+   * Returns the height of the oldest block to keep, given that of the newest. Older ones are deleted little by little as
+   * blocks are added, except for the last two. Default: all are kept.
+   */
+  readonly keepFrom?: ((head: bigint) => bigint) | undefined;
+  /**
+   * If given, this thread never waits for the disk: blocks and states reach their files through the queue. Other threads
+   * see a block once `Chain.settled` has resolved.
+   */
+  readonly queue?: WriteQueue | undefined;
 }
 
 /**
@@ -34,12 +45,12 @@ export interface ChainOptions extends ExecutorOptions {
  * lost.
  */
 export async function openChain(options: ChainOptions): Promise<Chain> {
-  const { dir, genesis, history = 128, isTemporary = false, finalityDistance } = options;
+  const { dir, genesis, history = 128, isTemporary = false, finalityDistance, keepFrom, queue } = options;
   const forks = ForkSchedule.from(genesis.config);
   await loadFastCurves();
   mkdirSync(dir, { recursive: true, mode: 0o700 });
-  const store = new ChainStore(join(dir, "blocks"), { isTemporary });
-  const states = openStateStore({ dir: join(dir, "state"), history, isTemporary });
+  const store = new ChainStore(join(dir, "blocks"), { isTemporary, queue });
+  const states = openStateStore({ dir: join(dir, "state"), history, isTemporary, queue });
   try {
     if (store.mark("restoring")) {
       // A restore was interrupted, so delete everything it has written.
@@ -49,7 +60,8 @@ export async function openChain(options: ChainOptions): Promise<Chain> {
     begin(store, states, genesis);
     const executor = new Executor(forks, options);
     repair(store, states, forks, executor);
-    return new Chain({ store, states, forks, executor, finalityDistance });
+    await queue?.flush();
+    return new Chain({ store, states, forks, executor, finalityDistance, keepFrom });
   } catch (error) {
     await Promise.all([store.close(), states.close()]);
     throw error;

@@ -2,7 +2,7 @@
  * Fills a chain from a copy of another one (copy.ts). Nothing in the copy is trusted: each item is checked by hashes
  * that lead back to the newest block.
  */
-import { type Block, decodeBlock } from "../block/block.ts";
+import { decodeBlock } from "../block/block.ts";
 import { decodeHeader, type Header, hashHeader } from "../block/header.ts";
 import { bodyRootsOf, requireSame } from "../block/process.ts";
 import { receiptsRootOf } from "../block/receipt.ts";
@@ -43,7 +43,11 @@ export async function restoreChain(
   beginAnew(store);
   await store.flush();
   const restoring = new Restoring(store, states, expected);
-  for await (const item of rlpItems(chunks)) if (!restoring.take(item)) break;
+  for await (const item of rlpItems(chunks)) {
+    if (!restoring.take(item)) break;
+    // The disk sets the pace, or the whole copy would wait in memory.
+    await store.queue?.settled();
+  }
   const { hash, oldest } = restoring.finish();
   await states.flush();
   store.write((writer) => {
@@ -81,6 +85,7 @@ class Restoring {
   readonly #first: bigint;
   #hasBegun = false;
   #isOver = false;
+  #isPruned = false;
   /** The required hash of the next block in the stream. */
   #next: Hash | undefined;
   #head: { readonly hash: Hash; readonly header: Header } | undefined;
@@ -100,7 +105,9 @@ class Restoring {
     const parts = asRlpList(decodeRlp(item));
     if (parts.length === 0) this.#isOver = true;
     else if (!this.#hasBegun) this.#begin(parts);
-    else if (parts.length === 2 && !this.#state) this.#takeBlock(asRlpBytes(parts[0]), asRlpBytes(parts[1]));
+    else if (parts.length === 1 && Array.isArray(parts[0])) this.#takeHeader(asRlpBytes(parts[0][0]));
+    else if (parts.length === 2 && !this.#state && !this.#isPruned)
+      this.#takeBlock(asRlpBytes(parts[0]), asRlpBytes(parts[1]));
     else if (parts.length === 1) this.#stateAfterHead().add(asRlpBytes(parts[0]));
     else throw new EvmError("malformed", "This copy of a chain has an item that does not belong there.");
     return !this.#isOver;
@@ -118,11 +125,10 @@ class Restoring {
     const block = decodeBlock(encoded);
     const { header } = block;
     const hash = hashHeader(header);
-    if (this.#next && !areEqual(hash, this.#next))
-      throw new EvmError("malformed", `Block ${toHex(this.#next)} must follow in this copy, not ${toHex(hash)}.`);
+    this.#requireNext(hash);
     const receipts = unpackReceipts(packedReceipts);
     requireSame(header, { ...bodyRootsOf(block), receiptsRoot: receiptsRootOf(receipts) });
-    this.#requireGenesis(block, hash);
+    this.#requireGenesis(header, hash);
     this.#head ??= { hash, header };
     this.#oldest = { hash, header };
     this.#next = header.parentHash;
@@ -130,11 +136,30 @@ class Restoring {
     if (this.#waiting.length >= BLOCKS_AT_ONCE) this.#write();
   }
 
+  #takeHeader(encoded: Bytes): void {
+    if (!this.#head) throw new EvmError("malformed", "This copy of a chain has no block.");
+    const header = decodeHeader(encoded);
+    const hash = hashHeader(header);
+    this.#requireNext(hash);
+    this.#requireGenesis(header, hash);
+    this.#isPruned = true;
+    this.#next = header.parentHash;
+    this.#store.write((writer) => {
+      writer.part("header", hash, encoded);
+      writer.canonical(header.number, hash);
+    });
+  }
+
+  #requireNext(hash: Hash): void {
+    if (this.#next && !areEqual(hash, this.#next))
+      throw new EvmError("malformed", `Block ${toHex(this.#next)} must follow in this copy, not ${toHex(hash)}.`);
+  }
+
   /**
    * Checks that the copy descends from this chain's genesis block. A copy that begins later can't be checked this way;
    * there the caller has to know the expected hash.
    */
-  #requireGenesis({ header }: Block, hash: Hash): void {
+  #requireGenesis(header: Header, hash: Hash): void {
     const genesis = this.#store.mark("genesis") as Hash;
     const after = header.number - this.#first;
     const root = after === 0n ? hash : after === 1n ? header.parentHash : genesis;

@@ -3,6 +3,8 @@ import { decodeHeader } from "../block/header.ts";
 import { concat } from "../bytes/bytes.ts";
 import { toHex } from "../bytes/hex.ts";
 import { staged } from "../bytes/staged.ts";
+import { WRITE_BEHIND_OPTIONS, WriteBehind } from "../lmdb/write-behind.ts";
+import type { WriteQueue } from "../lmdb/write-queue.ts";
 import type { Bytes, Hash } from "../types.ts";
 
 /** A block as it is stored. Parts that are read separately are stored separately. */
@@ -33,7 +35,8 @@ export interface ChangedState {
 }
 
 /**
- * LMDB's flags. The first undoes the writes of a failed transaction; the second returns before pages are on the disk.
+ * LMDB's flags. The first undoes the writes of a failed transaction. With the second, other threads see a commit while
+ * this one still waits for the disk.
  */
 const ABORTABLE = 1;
 const NO_SYNC_FLUSH = 0x10000;
@@ -58,6 +61,8 @@ export interface StoreOptions {
   readonly isTold?: boolean;
   /** Lets the operating system decide when to write, for chains that need not survive. */
   readonly isTemporary?: boolean;
+  /** If given, writes return at once, and reach the file and other threads through this queue. */
+  readonly queue?: WriteQueue | undefined;
 }
 
 /**
@@ -77,13 +82,24 @@ export class ChainStore {
    */
   readonly #known = new Map<string, Hash | undefined>();
 
+  readonly queue: WriteQueue | undefined;
+  readonly #behind: WriteBehind | undefined;
   readonly #isTold: boolean;
   #view: View | undefined;
 
-  constructor(dir: string, { isReadOnly = false, isTold = false, isTemporary = false }: StoreOptions = {}) {
+  constructor(dir: string, { isReadOnly = false, isTold = false, isTemporary = false, queue }: StoreOptions = {}) {
     this.#isTold = isTold;
     const encoding = { encoding: "binary", keyEncoding: "binary" } as const;
-    this.#root = open({ path: dir, maxDbs: 12, readOnly: isReadOnly, noSync: isTemporary, ...encoding });
+    this.#root = open({
+      path: dir,
+      maxDbs: 12,
+      readOnly: isReadOnly,
+      noSync: isTemporary,
+      ...encoding,
+      ...WRITE_BEHIND_OPTIONS,
+    });
+    this.queue = queue;
+    this.#behind = queue && new WriteBehind(this.#root, { queue, dir, isTemporary });
     const table = (name: string): Table => this.#root.openDB<Buffer, Bytes>({ name, ...encoding });
     this.#parts = Object.fromEntries(parts.map((part) => [part, table(part)])) as Record<BlockPart, Table>;
     this.#canonical = table("canonical");
@@ -97,7 +113,7 @@ export class ChainStore {
   }
 
   has(hash: Hash): boolean {
-    return this.#isTold ? this.read("header", hash) !== undefined : this.#parts.header.doesExist(hash);
+    return this.read("header", hash) !== undefined;
   }
 
   hashAt(number: bigint): Hash | undefined {
@@ -117,6 +133,8 @@ export class ChainStore {
   }
 
   #get(table: Table, name: Bytes): Buffer | undefined {
+    const changed = this.#behind?.find(table, name);
+    if (changed) return changed.value && Buffer.from(changed.value);
     if (this.#isTold) this.#view ??= { transaction: this.#root.useReadTransaction() };
     return (table.getBinary as unknown as Read).call(table, name, this.#view);
   }
@@ -146,26 +164,31 @@ export class ChainStore {
 
   /** Performs all writes of `action`, or none if it throws. `flush` waits until they are on the disk. */
   write(action: (writer: ChainWriter) => void): void {
+    const behind = this.#behind;
     const put = (table: Table, name: Bytes, value: Bytes | undefined) => {
-      if (value) table.putSync(name, staged(value));
+      if (behind) behind.put(table, name, value);
+      else if (value) table.putSync(name, staged(value));
       else table.removeSync(name);
     };
     this.#known.clear();
-    this.#root.transactionSync(() => {
+    const change = () => {
       action({
         block: (block) => {
           for (const part of parts) put(this.#parts[part], block.hash, block[part]);
         },
+        part: (part, hash, value) => put(this.#parts[part], hash, value),
         canonical: (number, hash) => put(this.#canonical, heightKey(number), hash),
         position: (transaction, place) => put(this.#positions, transaction, place && encodePosition(place)),
         mark: (name, hash) => put(this.#marks, Buffer.from(name), hash),
         changedState: (hash, state) => put(this.#changed, hash, state && concat(state.id, state.root)),
         clear: () => {
           const tables = [...Object.values(this.#parts), this.#canonical, this.#positions, this.#marks, this.#changed];
-          for (const table of tables) table.clearSync();
+          for (const table of tables) behind ? behind.clear(table) : table.clearSync();
         },
       });
-    }, ABORTABLE | NO_SYNC_FLUSH);
+    };
+    if (behind) behind.transact(change);
+    else this.#root.transactionSync(change, ABORTABLE | NO_SYNC_FLUSH);
     this.#known.clear();
   }
 
@@ -177,10 +200,11 @@ export class ChainStore {
   }
 
   async flush(): Promise<void> {
-    await this.#root.flushed;
+    await (this.queue?.flush() ?? this.#root.flushed);
   }
 
   async close(): Promise<void> {
+    await this.queue?.settled();
     this.#release();
     await this.#root.close();
   }
@@ -194,6 +218,7 @@ export class ChainStore {
 /** Passing undefined removes the entry. */
 export interface ChainWriter {
   block(block: StoredBlock): void;
+  part(part: BlockPart, hash: Hash, value: Bytes | undefined): void;
   canonical(number: bigint, hash: Hash | undefined): void;
   position(transaction: Hash, position: Position | undefined): void;
   mark(name: Mark, hash: Hash | undefined): void;

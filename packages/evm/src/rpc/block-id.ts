@@ -52,7 +52,7 @@ export function oldestNumber(chain: ChainReader): bigint {
   return (oldest && chain.header(oldest)?.number) ?? 0n;
 }
 
-/** Throws geth's error if the block is missing because this node joined the chain later. */
+/** Throws geth's error if the block is missing because this node has pruned it, or joined the chain later. */
 function hashAt(chain: ChainReader, number: bigint): Hash | undefined {
   const hash = chain.hashAt(number);
   if (hash === undefined && number < oldestNumber(chain)) throw pruned();
@@ -87,6 +87,7 @@ export function findHeader(chain: ChainReader, id: BlockId): Located<Header> | u
 export function findWholeBlock(chain: ChainReader, id: BlockId): Located<Block> | undefined {
   const found = findBlock(chain, id);
   const value = found && chain.block(found);
+  if (found && !value && chain.header(found)) throw pruned();
   return value && { hash: found, value };
 }
 

@@ -2,9 +2,9 @@ import { blobBaseFee, nextBaseFee, nextExcessBlobGas } from "../block/fees.ts";
 import { toQuantity } from "../bytes/hex.ts";
 import type { Hash } from "../types.ts";
 import type { Block, ChainReader, Header, PoolAccess, Receipt } from "./backend.ts";
-import { type BlockNumber, isPending, latest, requireHeader } from "./block-id.ts";
+import { type BlockNumber, isPending, latest, oldestNumber, requireHeader } from "./block-id.ts";
 import type { Deadline } from "./call/deadline.ts";
-import { failed } from "./errors.ts";
+import { failed, pruned } from "./errors.ts";
 import type { Json } from "./format/header.ts";
 import { effectiveGasPrice } from "./format/transaction.ts";
 
@@ -98,7 +98,8 @@ export async function feeHistory(
     throw failed(`request beyond head block: requested ${newest.number}, head ${head}`);
   const pending = isPending(newest) ? await pool.pendingBlock() : undefined;
   const last = pending?.block.header.number ?? requireHeader(chain, newest).value.number;
-  const blocks = [count, BigInt(cap), last + 1n].reduce((a, b) => (a < b ? a : b));
+  const blocks = [count, BigInt(cap), last + 1n - oldestNumber(chain)].reduce((a, b) => (a < b ? a : b));
+  if (last < oldestNumber(chain)) throw pruned();
   const oldest = last + 1n - blocks;
   const rows = Array.from({ length: Number(blocks) }, (_, i) => {
     if (deadline.shouldAbort()) throw deadline.error();

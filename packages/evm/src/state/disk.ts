@@ -7,6 +7,8 @@ import { type Database, open, type RootDatabase } from "lmdb";
 import { areEqual, EMPTY } from "../bytes/bytes.ts";
 import { staged } from "../bytes/staged.ts";
 import { EvmError } from "../errors.ts";
+import { WRITE_BEHIND_OPTIONS, WriteBehind } from "../lmdb/write-behind.ts";
+import type { WriteQueue } from "../lmdb/write-queue.ts";
 import type { Bytes } from "../types.ts";
 import { findRow, packRows, pieceOf, unpackRows } from "./history.ts";
 import { readRowKey, writeRowKey } from "./keys.ts";
@@ -16,7 +18,7 @@ import { decodeVersions, encodeVersions } from "./version-codec.ts";
 import type { Backend, Version, Writer } from "./versions.ts";
 
 type ReadTransaction = ReturnType<RootDatabase["useReadTransaction"]>;
-type Table = Database<Bytes, string> | Database<Bytes, Buffer>;
+type Table = Database<Bytes, string | Buffer>;
 interface View {
   readonly transaction: ReadTransaction;
   versions?: readonly Version[];
@@ -25,13 +27,16 @@ interface View {
 type Read = (this: Table, key: string | Buffer, view?: View) => Buffer | undefined;
 
 /**
- * LMDB's flags. The first returns before pages are on the disk; the second undoes the writes of a failed transaction.
+ * LMDB's flags. With the first, other threads see a commit while this one still waits for the disk; the second undoes the
+ * writes of a failed transaction.
  */
 const NO_SYNC_FLUSH = 0x10000;
 const ABORTABLE = 1;
 
 const SHARED_OPTIONS = { encoding: "binary", cache: false } as const;
-const ROWS = { ...SHARED_OPTIONS, keyEncoder: { writeKey: writeRowKey, readKey: readRowKey } } as const;
+/** To clear a table in the background, lmdb passes an empty buffer as the key. */
+const writeKey: typeof writeRowKey = (key, target, start) => (key.length === 0 ? start : writeRowKey(key, target, start));
+const ROWS = { ...SHARED_OPTIONS, keyEncoder: { writeKey, readKey: readRowKey } } as const;
 const HISTORY = { ...SHARED_OPTIONS, keyEncoding: "binary" } as const;
 const VERSIONS_KEY: RowKey = "w";
 /** The number of rows per generation of the cache, which takes about 10 MB. */
@@ -47,11 +52,13 @@ export interface DiskOptions {
   readonly isTemporary: boolean;
   readonly isFrozen: boolean;
   readonly isTold: boolean;
+  readonly queue: WriteQueue | undefined;
 }
 
-export function openDisk({ dir, readOnly, isTemporary, isFrozen, isTold }: DiskOptions): Backend {
+export function openDisk({ dir, readOnly, isTemporary, isFrozen, isTold, queue }: DiskOptions): Backend {
   const env = open<Bytes, RowKey>({
     ...ROWS,
+    ...WRITE_BEHIND_OPTIONS,
     path: dir,
     noSubdir: false,
     maxDbs: 4,
@@ -68,6 +75,7 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, isTold }: DiskO
     view?.transaction.done();
     view = undefined;
   };
+  const behind = queue && new WriteBehind(env, { queue, dir, isTemporary, onWritten: release });
   const current = (): View => {
     if (!view) {
       env.resetReadTxn();
@@ -77,6 +85,8 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, isTold }: DiskO
     return view;
   };
   const read = (table: Table, key: string | Buffer): Bytes | undefined => {
+    const changed = behind?.find(table, key);
+    if (changed) return changed.value;
     const row = (table.getBinary as unknown as Read).call(table, key, current());
     return row && new Uint8Array(row.buffer, row.byteOffset, row.length);
   };
@@ -92,25 +102,33 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, isTold }: DiskO
     return known.versions;
   };
 
+  const write = (table: Table, key: string | Buffer, row: Bytes | undefined): void => {
+    if (behind) behind.put(table, key, row);
+    else void (row ? table.putSync(key, staged(row)) : table.removeSync(key));
+  };
+  const replacedBy = (sequence: number) => {
+    const stored = history.getRange(rangeOf(sequence));
+    return Array.from(behind?.range(history, stored, (key) => key.readUIntBE(0, 6) === sequence) ?? stored);
+  };
+
   const writer: Writer = {
     get,
     put: (key, row) => {
       if (!isCode(key)) cache.set(key, row);
-      void (row ? rows.putSync(key, staged(row)) : rows.removeSync(key));
+      write(rows, key, row);
     },
     putReplaced: (sequence, all) => {
-      for (const [piece, packed] of packRows(all)) history.putSync(historyKey(sequence, piece), staged(packed));
+      for (const [piece, packed] of packRows(all)) write(history, historyKey(sequence, piece), packed);
     },
-    allReplaced: (sequence) =>
-      Array.from(history.getRange(rangeOf(sequence))).flatMap(({ value }) => [...unpackRows(value)]),
+    allReplaced: (sequence) => replacedBy(sequence).flatMap(({ value }) => [...unpackRows(value)]),
     forgetReplaced: (sequence) => {
-      for (const key of Array.from(history.getKeys(rangeOf(sequence)))) history.removeSync(key);
+      const keys = behind ? replacedBy(sequence).map(({ key }) => key) : Array.from(history.getKeys(rangeOf(sequence)));
+      for (const key of keys) write(history, key, undefined);
     },
-    setVersions: (versions) => void rows.putSync(VERSIONS_KEY, encodeVersions(versions)),
+    setVersions: (versions) => write(rows, VERSIONS_KEY, encodeVersions(versions)),
     clear: () => {
       cache.clear();
-      rows.clearSync();
-      history.clearSync();
+      for (const table of [rows, history]) behind ? behind.clear(table) : table.clearSync();
     },
   };
 
@@ -119,7 +137,7 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, isTold }: DiskO
     if (readOnly)
       throw new EvmError("unsupported", `${dir} was opened for reading only. Commit where it is opened without.`);
     try {
-      return env.transactionSync(change, (NO_SYNC_FLUSH | ABORTABLE) as never);
+      return behind ? behind.transact(change) : env.transactionSync(change, (NO_SYNC_FLUSH | ABORTABLE) as never);
     } catch (error) {
       // The cache may contain rows that were rolled back.
       cache.clear();
@@ -143,8 +161,9 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, isTold }: DiskO
     transact: (change) => batch(() => change(writer)),
     batch,
     refresh: release,
-    flush: async () => void (await env.flushed),
+    flush: async () => void (await (queue?.flush() ?? env.flushed)),
     close: async () => {
+      await queue?.settled();
       release();
       await env.close();
     },

@@ -1,6 +1,7 @@
 import { areEqual } from "../bytes/bytes.ts";
 import { toHex } from "../bytes/hex.ts";
 import { EvmError } from "../errors.ts";
+import type { WriteQueue } from "../lmdb/write-queue.ts";
 import { EMPTY_ROOT } from "../trie/node.ts";
 import type { Address, Bytes, Hash, StateChanges, StateReader } from "../types.ts";
 import { applyChanges } from "./changes.ts";
@@ -35,6 +36,8 @@ export interface StateStoreOptions {
    * Default: 128.
    */
   readonly history?: number;
+  /** If given, commits return at once, and reach the file and other threads through this queue. */
+  readonly queue?: WriteQueue | undefined;
 }
 
 const NOTHING: View = { get: () => undefined };
@@ -47,7 +50,8 @@ export interface KeptState {
 
 export function openStateStore(options: StateStoreOptions = {}): StateStore {
   const { dir, readOnly = false, isTemporary = false, isFrozen = false, isTold = false, history = 128 } = options;
-  const backend = dir === undefined ? openMemory() : openDisk({ dir, readOnly, isTemporary, isFrozen, isTold });
+  const backend =
+    dir === undefined ? openMemory() : openDisk({ dir, readOnly, isTemporary, isFrozen, isTold, queue: options.queue });
   return new StateStore(backend, history);
 }
 

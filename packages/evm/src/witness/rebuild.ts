@@ -1,12 +1,19 @@
 /** Restores states that are no longer kept, using only the blocks. */
-import type { Block } from "../block/block.ts";
-import { areEqual } from "../bytes/bytes.ts";
+import { createReadStream } from "node:fs";
+import { decodeBlock } from "../block/block.ts";
+import { hashHeader } from "../block/header.ts";
+import { areEqual, EMPTY } from "../bytes/bytes.ts";
+import { COPY_NAME } from "../chain/copy.ts";
 import { Executor } from "../chain/executor.ts";
 import { firstState } from "../chain/first-state.ts";
 import type { Genesis } from "../chain/genesis.ts";
+import { rlpItems } from "../chain/import.ts";
 import type { StoredChain } from "../chain/reader.ts";
 import { EvmError } from "../errors.ts";
+import { asRlpBytes, asRlpList, decodeRlp } from "../rlp/decode.ts";
+import type { Restore } from "../state/restore.ts";
 import { openStateStore, type StateStore } from "../state/store.ts";
+import type { BlockId } from "../state/versions.ts";
 import type { Hash } from "../types.ts";
 
 export interface RebuildOptions {
@@ -16,7 +23,37 @@ export interface RebuildOptions {
    */
   readonly dir: string;
   readonly genesis: Genesis;
+  /** A file of `writeCopy` with an earlier state, for a chain whose first blocks are pruned. */
+  readonly checkpoint?: string | undefined;
 }
+
+/**
+ * Puts the checkpoint's state into the folder, unless that has a state between the checkpoint and this height. The chain
+ * confirms the checkpoint's block, and that block its state.
+ */
+export async function beginAtCheckpoint(chain: StoredChain, height: bigint, { dir, checkpoint }: RebuildOptions) {
+  if (checkpoint === undefined) return;
+  const states = openStateStore({ dir, isTemporary: true, history: 1 });
+  try {
+    let restore: Restore | undefined;
+    for await (const item of rlpItems(createReadStream(checkpoint))) {
+      const [first, second] = asRlpList(decodeRlp(item));
+      if (first && !second) restore?.add(asRlpBytes(first));
+      if (!second || restore || areEqual(asRlpBytes(first), COPY_NAME)) continue;
+      const { header } = decodeBlock(asRlpBytes(first));
+      const block = { number: header.number, hash: hashHeader(header) };
+      const last = states.head?.block;
+      if (last && last.number >= block.number && last.number <= height && isOnChain(chain, last)) return;
+      if (block.number > height || !isOnChain(chain, block)) return;
+      restore = states.restore(header.stateRoot, block);
+    }
+  } finally {
+    await states.close();
+  }
+}
+
+const isOnChain = (chain: StoredChain, { number, hash }: BlockId): boolean =>
+  areEqual(chain.hashAt(number) ?? EMPTY, hash);
 
 /**
  * Returns a store with the state after the block at this height. Executes all blocks again that this store has not
@@ -35,14 +72,15 @@ export function rebuildState(
     return hash;
   };
   let last = states.head?.block;
-  if (!last || last.number > height || !areEqual(last.hash, hashAt(last.number))) {
+  if (!last || last.number > height || !isOnChain(chain, last)) {
     states.clear();
     last = { number: 0n, hash: hashAt(0n) };
     firstState(genesis, states).keep(states, last);
   }
   for (let number = last.number + 1n; number <= height; number++) {
     const hash = hashAt(number);
-    const block = chain.block(hash) as Block;
+    const block = chain.block(hash);
+    if (!block) throw new EvmError("unknown-state", `Block ${number} was pruned, so later states can't be rebuilt.`);
     const root = chain.stateRoot(block.header.parentHash) as Hash;
     const { state } = executor.check(block, { root, states, chain });
     states.keep(state, { number, hash });

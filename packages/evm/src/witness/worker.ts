@@ -1,6 +1,6 @@
 /**
- * The thread that `witnessOf` starts. It never yields to the event loop while it reads, so everything it reads is from
- * the same moment of the chain.
+ * The thread that `witnessOf` starts. It never yields to the event loop while it reads the chain's states, so all of
+ * them are from the same moment.
  */
 import { join } from "node:path";
 import { parentPort, workerData } from "node:worker_threads";
@@ -11,7 +11,7 @@ import { ForkSchedule } from "../forks/schedule.ts";
 import { loadFastCurves } from "../precompiles/fast.ts";
 import { openStateStore, type StateStore } from "../state/store.ts";
 import { makeWitness } from "./make.ts";
-import { rebuildState } from "./rebuild.ts";
+import { beginAtCheckpoint, rebuildState } from "./rebuild.ts";
 import type { WitnessAnswer, WorkerOptions } from "./thread.ts";
 import { encodeWitness } from "./witness.ts";
 
@@ -19,7 +19,7 @@ const MOST_BYTES = 256 * 1024 * 1024;
 
 const { dir, config, maxBytes = MOST_BYTES, rebuild, stop, ...range } = workerData as WorkerOptions;
 
-function answer(): WitnessAnswer {
+async function answer(): Promise<WitnessAnswer> {
   const forks = ForkSchedule.from(config);
   const states = openStateStore({ dir: join(dir, "state"), readOnly: true });
   const chain = new StoredChain(new ChainStore(join(dir, "blocks"), { isReadOnly: true }), states, forks);
@@ -32,6 +32,7 @@ function answer(): WitnessAnswer {
     if (code !== "unknown-state" || !rebuild || !chain.hashAt(range.last)) return { code, message };
   }
   try {
+    await beginAtCheckpoint(chain, range.first - 1n, rebuild);
     const isStopped = () => Atomics.load(stop, 0) === 1;
     return { witness: make(rebuildState(chain, range.first - 1n, { ...rebuild, isStopped })) };
   } catch (error) {
@@ -41,4 +42,4 @@ function answer(): WitnessAnswer {
 }
 
 await loadFastCurves();
-parentPort?.postMessage(answer());
+parentPort?.postMessage(await answer());

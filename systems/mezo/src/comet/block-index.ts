@@ -14,6 +14,8 @@ const PLACE_BYTES = 12;
 
 export class BlockIndex {
   readonly #root: RootDatabase<Buffer, Buffer>;
+  /** Where the last sweep ended. */
+  #swept: Buffer | undefined;
 
   constructor(dir: string) {
     this.#root = open({ path: dir, encoding: "binary", keyEncoding: "binary" });
@@ -39,6 +41,15 @@ export class BlockIndex {
     put(blockHash, 0);
     for (const [index, hash] of transactions.entries()) put(hash, index);
     await this.#root.put(LAST, placeBytes({ height, index: 0 }));
+  }
+
+  /** Looks at the next entries, round and round, and removes those below this height with the next `add`. */
+  sweep(firstHeight: number, count: number): void {
+    const entries = Array.from(this.#root.getRange({ ...(this.#swept && { start: this.#swept }), limit: count }));
+    const last = entries.length === count ? entries.at(-1) : undefined;
+    this.#swept = last && Buffer.from(last.key);
+    for (const { key, value } of entries)
+      if (!LAST.equals(key) && value.readBigUInt64BE(0) < firstHeight) void this.#root.remove(key);
   }
 
   close(): Promise<void> {

@@ -56,11 +56,17 @@ export class Blocks {
     return block;
   }
 
+  /** Whether the chain still has the block's transactions. */
+  isKept(height: number): boolean {
+    const { oldest } = this.#chain.heads();
+    return height >= ((oldest && this.#chain.header(oldest)?.number) ?? 0n);
+  }
+
   /** Throws MezoError `missing` if this node does not have the block. */
   executed(height: number): Executed {
     const hash = this.#chain.hashAt(BigInt(height));
     const [block, receipts] = hash ? [this.#chain.block(hash), this.#chain.receipts(hash)] : [];
     if (hash && block && receipts) return { hash, block, receipts };
-    throw new MezoError("missing", `block ${height} is not available`);
+    throw new MezoError("missing", `block ${height} is not available${this.isKept(height) ? "" : ": it was pruned"}`);
   }
 }

@@ -50,15 +50,17 @@ export class Feed {
       this.#isBehind = false;
       const { height, firstHeight } = await this.#blocks.ask(({ status }) => status());
       for (let next = Math.max(this.#index.last + 1, firstHeight); next <= height && !this.#isStopped; next++)
-        await this.#take(next);
+        await this.#take(next, firstHeight);
     }
   }
 
-  async #take(height: number): Promise<void> {
+  async #take(height: number, firstHeight: number): Promise<void> {
     const decided = await this.#blocks.decided(height);
     // The block has already been deleted, as old blocks are.
-    if (!decided) return;
+    if (!decided || !this.#blocks.isKept(height)) return;
     const hashes = this.#blocks.executed(height).block.transactions.map(hashOf);
+    // Twice as many as are added, so that the index shrinks.
+    if (firstHeight > 1) this.#index.sweep(firstHeight, 2 * (hashes.length + 8));
     await this.#index.add(height, decided.commit.hash, this.#isIndexed ? hashes : []);
     for (const listener of this.#listeners) await listener({ height, hashes });
   }

@@ -93,7 +93,7 @@ export class Subscriptions {
 
   async *#eventsOf(height: number): AsyncGenerator<Published> {
     const decided = await this.#blocks.decided(height);
-    if (!decided) return;
+    if (!decided || !this.#blocks.isKept(height)) return;
     const executed = this.#blocks.executed(height);
     const { transactions } = executed.block;
     const events = blockEvents(executed);

@@ -25,9 +25,12 @@ export function progressOf(mezo: Pick<MezoNode, "bft">): SyncProgress | undefine
 export const consensusOf = ({ bft, node }: Pick<MezoNode, "bft" | "node">): Consensus => ({
   status: async () => {
     const { height, firstHeight, peerHeights } = bft.status();
+    // Consensus deletes whole files, so it keeps blocks a while longer than the chain keeps their transactions.
+    const { reader } = node.chain;
+    const { oldest } = reader.heads();
     return {
       height,
-      firstHeight,
+      firstHeight: Math.max(firstHeight, Number((oldest && reader.header(oldest)?.number) ?? 0)),
       isCatchingUp: lagOf(standingOf({ bft }), Date.now()) !== undefined,
       validators: bft.chain.validators,
       peers: [...peerHeights].map(([id, height]) => ({ id, height })),

@@ -77,7 +77,9 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
   const { snapshots = { interval: 0, keepRecent: 0 }, bridge: ethereum, ...consensus } = rest;
   const history = keptStates === undefined ? {} : { history: keptStates };
   const chainDir = `${dir}/evm`;
-  const chain = await openChain({ dir: chainDir, ...chainOptions(genesis), ...history });
+  const retained = options.limits?.retainedBlocks ?? Number.MAX_SAFE_INTEGER;
+  const keepFrom = retained < Number.MAX_SAFE_INTEGER ? (head: bigint) => head - BigInt(retained) + 1n : undefined;
+  const chain = await openChain({ dir: chainDir, ...chainOptions(genesis), ...history, keepFrom });
   const { height: firstHeight, appHash = chain.genesisHash, revision, validators } = beginningOf(genesis);
   const files = new SnapshotFiles({ ...snapshots, dir: `${dir}/snapshots`, chainDir, chain, logger: options.logger });
   try {

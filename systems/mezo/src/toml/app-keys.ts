@@ -16,7 +16,10 @@ export const APP_KEYS = {
   "pruning-interval": unused(text("0", "Each block lets go of one old state.")),
   "halt-height": integer(0, "The last block that this node takes part in; it answers reads from then on. 0 is never."),
   "halt-time": integer(0, "The same for the first block at or after this Unix time in seconds; 0 is never."),
-  "min-retain-blocks": integer(0, "Number of recent blocks that are kept; 0 keeps all."),
+  "min-retain-blocks": integer(
+    0,
+    "Number of recent blocks that are kept, with their receipts and indexes; 0 keeps all.",
+  ),
   "inter-block-cache": unused(flag(true, STORE)),
   "index-events": unused(list([], "All events are indexed.")),
   "iavl-cache-size": unused(integer(781_250, STORE)),

@@ -2,7 +2,7 @@
  * Pays withdrawals on Bitcoin, one payout at a time. A payout is recorded before it is sent, so the next leader sends
  * the same bytes.
  */
-import { type Bytes, decodeRlp, encodeRlp, mayContain, toInteger } from "@coracle/evm";
+import { type Bytes, mayContain } from "@coracle/evm";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { networkOf, taprootOf } from "../bitcoin/keys.ts";
 import type { Term } from "../leader/task.ts";
@@ -12,7 +12,8 @@ import { settledHeight } from "../settlement/status.ts";
 import { coverWithdrawals } from "./advances.ts";
 import { coinsIn, freeCredit } from "./coins.ts";
 import { encodeCredit, origins } from "./credits.ts";
-import { decodePayout, encodePayout, type Payout, planPayout, scriptOf } from "./payout.ts";
+import { encodePayout, type Payout, planPayout, scriptOf } from "./payout.ts";
+import { lastPayouts, type Next, nextChange, nextIn } from "./progress.ts";
 import { WITHDRAWALS_ADDRESS, type Withdrawal, withdrawalsIn } from "./withdrawals.ts";
 
 export interface PayerOptions {
@@ -41,15 +42,7 @@ interface Found extends Withdrawal {
   readonly height: bigint;
 }
 
-/** Where to continue the search for withdrawals. */
-interface Next {
-  readonly number: bigint;
-  readonly height: bigint;
-}
-
 const MOST_PAID_AT_ONCE = 100;
-/** How many of the last payouts are checked. Usually only one is open, but Bitcoin may undo the blocks of several. */
-const MOST_OPEN = 16;
 /** The number of the rollup's blocks to search for withdrawals before other work gets a turn. */
 const BLOCKS_AT_ONCE = 10_000n;
 const GWEI_PER_SATOSHI = 10n;
@@ -84,8 +77,7 @@ export class Payer {
   /** Handles one payout at a time, since the next one may need its change. */
   async pay(): Promise<void> {
     const { records } = this.#term;
-    const rows = Array.from(records.list("payout/", { isReversed: true, limit: MOST_OPEN }));
-    const payouts = rows.map(([name, value]) => ({ name, ...decodePayout(value) }));
+    const payouts = lastPayouts(records);
     const [last] = payouts;
     const unspent = new Set(coinsIn(records).map(({ outpoint }) => outpoint));
     const oldest = payouts.findLast(({ spends }) => spends.some((outpoint) => unspent.has(outpoint)));
@@ -248,18 +240,6 @@ export class Payer {
 }
 
 const minOf = (a: bigint, b: bigint): bigint => (a < b ? a : b);
-
-function nextIn(records: Records): Next {
-  const found = records.get(recordNames.nextWithdrawal);
-  if (!found) return { number: 0n, height: 1n };
-  const [number, height] = (decodeRlp(found) as readonly Bytes[]).map(toInteger);
-  return { number: number as bigint, height: height as bigint };
-}
-
-const nextChange = ({ number, height }: Next): RecordChange => [
-  recordNames.nextWithdrawal,
-  encodeRlp([number, height]),
-];
 
 function freePayout(records: Records): string {
   for (const [name] of records.list("payout/", { isReversed: true, limit: 1 }))

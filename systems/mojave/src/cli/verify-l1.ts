@@ -75,7 +75,7 @@ const viewOf = ({ sequencer, provers, commitments, replaced, difference }: Verif
   difference: difference ? { ...difference, batch: Number(difference.batch) } : null,
 });
 
-function textOf({ sequencer, provers, commitments, replaced, difference }: Verification): string {
+function textOf({ sequencer, provers, commitments, replaced, difference, firstHeight }: Verification): string {
   const last = commitments.at(-1);
   if (!last) return `Bitcoin has no commitment of ${toChecksumAddress(sequencer)} yet.`;
   if (!difference)
@@ -84,6 +84,9 @@ function textOf({ sequencer, provers, commitments, replaced, difference }: Verif
       `last transaction     ${last.txid}`,
       `sequencers' account  ${toChecksumAddress(sequencer)}`,
       `provers' accounts    ${provers.map(toChecksumAddress).join(", ")}`,
+      ...(firstHeight > 1n
+        ? [`The node has pruned old blocks, so state roots were compared from block ${firstHeight} on.`]
+        : []),
       ...(replaced.length > 0 ? [rewritten(replaced)] : []),
     ].join("\n");
   const { batch, what, onBitcoin, expected } = difference;
@@ -96,6 +99,8 @@ function rewritten(replaced: readonly Committed[]): string {
 }
 
 const TIMEOUT_MS = 30_000;
+/** A node that prunes deletes further blocks while the oldest are compared. */
+const PRUNING_MARGIN = 1_000n;
 
 export function rollupNode(url: string): RollupNode {
   const ask = async (method: string, params: readonly unknown[]): Promise<unknown> => {
@@ -105,6 +110,10 @@ export function rollupNode(url: string): RollupNode {
   };
   return {
     chainId: async () => BigInt((await ask("eth_chainId", [])) as string),
+    firstHeight: async () => {
+      const oldest = BigInt(((await ask("eth_getBlockByNumber", ["earliest", false])) as { number: string }).number);
+      return oldest > 1n ? oldest + PRUNING_MARGIN : 1n;
+    },
     block: async (number) =>
       ((await ask("eth_getBlockByNumber", [toQuantity(number), false])) as NodeBlock | null) ?? undefined,
   };

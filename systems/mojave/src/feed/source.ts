@@ -28,8 +28,8 @@ export type Submitted =
   | { readonly error: { readonly code: number; readonly message: string } };
 
 /**
- * The height of the oldest block after genesis that this chain has. It is above 1 if the chain began with an incomplete
- * copy.
+ * The height of the oldest block after genesis that this chain has. It is above 1 if the chain was pruned, or began
+ * with a copy of a pruned one.
  */
 export function firstHeight({ reader }: Pick<Chain, "reader">): bigint {
   const { oldest } = reader.heads();

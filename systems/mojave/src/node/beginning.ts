@@ -106,10 +106,12 @@ async function takeSeals({ chain, records, logger }: BeginningOptions, client: F
     while (number <= chain.head.number) {
       const seals = await client.seals(number);
       if (seals.length === 0) throw new MojaveError("missing", "The source does not have it.");
-      for (const seal of seals.slice(0, Number(chain.head.number - number) + 1)) {
+      const changes = seals.slice(0, Number(chain.head.number - number) + 1).map((seal) => {
         if (!isSealed(chain, number, seal, known)) throw new MojaveError("invalid", "It is not the sequencers'.");
-        records.write([[recordNames.seal(number++), seal]]);
-      }
+        return [recordNames.seal(number++), seal] as const;
+      });
+      records.write(changes);
+      await records.flush();
     }
   } catch (error) {
     logger.warn("a seal did not come with the copy", { height: `${number}`, reason: messageOf(error) });

@@ -22,6 +22,7 @@ import { epochOf } from "../leader/epoch.ts";
 import { sealerOf } from "../leader/seal.ts";
 import { recordNames } from "../records/names.ts";
 import type { RecordStore } from "../records/records.ts";
+import { oldSeals } from "../records/seals.ts";
 
 /** A record that only this node has: the account whose blocks it accepts. */
 export const SEALER = "node/sequencers-account";
@@ -93,7 +94,7 @@ export class SealedChain {
       );
     const name = recordNames.seal(number);
     if (!present) this.#execute(number, encoded);
-    if (!this.#records.get(name)) this.#records.write([[name, seal]]);
+    if (!this.#records.get(name)) this.#records.write([...oldSeals(this.#records, this.#chain), [name, seal]]);
     if (!this.sealer) this.#records.write([[SEALER, sealer]]);
   }
 

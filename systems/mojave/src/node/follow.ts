@@ -74,13 +74,17 @@ export class Follower {
   async #take({ height, blocks }: News, from: bigint): Promise<void> {
     // Treat this as an error. Otherwise the source's height would make this node seem behind.
     if (blocks.length === 0 && from <= height)
-      throw new MojaveError("missing", `It has block ${height}, but not block ${from}.`);
+      throw new MojaveError(
+        "missing",
+        `It has block ${height}, but not block ${from}. If all sources have pruned it, empty this node's folder.`,
+      );
     for (const [index, block] of blocks.entries()) {
       this.#options.blocks.add(from + BigInt(index), block);
       // Let JSON-RPC calls and probes run between blocks.
       await new Promise((resolve) => setImmediate(resolve));
     }
-    if (blocks.length > FEW) await this.#options.blocks.flush();
+    // The disk sets the pace, or the blocks would pile up in memory.
+    if (blocks.length > 0) await this.#options.blocks.flush();
   }
 
   /** Logs a failure only when its reason has changed. */

@@ -14,6 +14,7 @@ import {
   PoolError,
   type SyncProgress,
   tellingLag,
+  WriteQueue,
 } from "@coracle/evm";
 import { type Logger, privateFolder } from "@coracle/pod";
 import { MojaveError } from "../errors.ts";
@@ -41,6 +42,8 @@ export interface NodeOptions
   readonly bootnodes: readonly FeedPlace[];
   /** The sequencers' account. Undefined: the account that sealed the first block is remembered. */
   readonly sealer?: Address | undefined;
+  /** How many of the newest blocks to keep. Default: all. */
+  readonly retainedBlocks?: number | undefined;
   readonly logger: Logger;
 }
 
@@ -49,10 +52,18 @@ export const chainDirIn = (dir: string): string => join(dir, "chain");
 
 /** Resolves once the chain is open. Call `run` to follow other nodes. */
 export async function openNode(options: NodeOptions): Promise<MojaveNode> {
-  const { dir, network } = options;
+  const { dir, network, retainedBlocks } = options;
   await privateFolder(dir);
-  const chain = await openChain({ dir: chainDirIn(dir), genesis: network.genesis, finalityDistance: 0n });
-  return new MojaveNode(options, chain, openRecords(join(dir, "records")));
+  const queue = new WriteQueue();
+  const keepFrom = retainedBlocks ? (head: bigint) => head - BigInt(retainedBlocks) + 1n : undefined;
+  const chain = await openChain({
+    dir: chainDirIn(dir),
+    genesis: network.genesis,
+    finalityDistance: 0n,
+    queue,
+    keepFrom,
+  });
+  return new MojaveNode(options, chain, openRecords(join(dir, "records"), { queue }));
 }
 
 export class MojaveNode {

@@ -2,6 +2,7 @@
 
 import { defaultDir } from "../cli/data-dir.ts";
 import { boolean, host, type OptionRow, port } from "../cli/options.ts";
+import { MIN_RETAIN_BLOCKS } from "../cli/retention-option.ts";
 import { namespaces, RPC_OPTIONS, type RpcSettings } from "../cli/rpc-options.ts";
 
 const DEVP2P = "blocks come over the feed, not over Ethereum's network";
@@ -10,6 +11,7 @@ const DEVP2P = "blocks come over the feed, not over Ethereum's network";
 export interface NodeSettings extends RpcSettings {
   readonly datadir: string;
   readonly network: string;
+  readonly minRetainBlocks: number;
   readonly bootnodes: readonly string[];
   readonly "sequencer.address"?: string;
   readonly "http.addr"?: string;
@@ -35,6 +37,7 @@ export const NODE_OPTIONS: readonly OptionRow[] = [
     help: "testnet, or the path of a genesis file",
     default: "testnet",
   },
+  MIN_RETAIN_BLOCKS,
   {
     flags: "--bootnodes <enodes...>",
     env: "ETHREX_BOOTNODES",

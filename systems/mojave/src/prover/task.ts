@@ -1,8 +1,9 @@
 import { join } from "node:path";
-import { type Address, fromHex, witnessOf } from "@coracle/evm";
+import { type Address, type Chain, fromHex, witnessOf } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
 import type { LeaderTask } from "../leader/task.ts";
 import type { Network } from "../network/network.ts";
+import type { Checkpoints } from "../sequencer/checkpoints.ts";
 import { createProofCoordinator } from "./coordinator.ts";
 import { proverToken } from "./token.ts";
 
@@ -12,6 +13,8 @@ export interface ProofTaskOptions {
   /** The sequencer's folder, and the folder of the chain in it. */
   readonly dir: string;
   readonly chainDir: string;
+  readonly chain: Pick<Chain, "settled">;
+  readonly checkpoints: Pick<Checkpoints, "upTo" | "fileOf">;
   readonly network: Pick<Network, "genesis">;
   readonly env?: Readonly<Record<string, string | undefined>>;
 }
@@ -20,15 +23,19 @@ export interface ProofTaskOptions {
  * Creates the proof coordinator with the sequencer's settings. `PROVER_TOKEN` is the token that the provers require.
  * `PROVER_ACCOUNTS` names the accepted provers. Throws `config`.
  */
-export function proofTask({ provers, dir, chainDir, network, env = process.env }: ProofTaskOptions): LeaderTask {
+export function proofTask(options: ProofTaskOptions): LeaderTask {
+  const { provers, dir, chainDir, chain, checkpoints, network, env = process.env } = options;
   const { genesis } = network;
   return createProofCoordinator({
     provers,
     token: proverToken(env),
     accounts: accountsIn(env.PROVER_ACCOUNTS),
     dir: join(dir, "witnesses"),
-    makeWitness: ({ first, last }, signal, mayRebuild) => {
-      const rebuild = mayRebuild ? { dir: join(dir, "rebuilt"), genesis } : undefined;
+    makeWitness: async ({ first, last }, signal, mayRebuild) => {
+      await chain.settled();
+      const base = checkpoints.upTo(first - 1n);
+      const checkpoint = base === undefined ? undefined : checkpoints.fileOf(base);
+      const rebuild = mayRebuild ? { dir: join(dir, "rebuilt"), genesis, checkpoint } : undefined;
       return witnessOf({ dir: chainDir, config: genesis.config, first, last, rebuild }, signal);
     },
   });

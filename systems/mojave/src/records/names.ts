@@ -12,6 +12,8 @@ const numbered =
 export const recordNames = {
   /** The sequencers' private key. The first leader creates it or reads it from its Secret. */
   key: "key",
+  /** The cap on a transaction's gas, recorded with the key. Rollups that began before there was one lack it. */
+  maxTransactionGas: "max-transaction-gas",
   /** Why an operator has paused the sequencer, in UTF-8. Exists only while it is paused. */
   pause: "pause",
   /** The leaders that could not do their work (`leader/fitness.ts`). */

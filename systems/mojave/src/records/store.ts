@@ -1,31 +1,42 @@
-import type { Bytes } from "@coracle/evm";
+import { type Bytes, WRITE_BEHIND_OPTIONS, WriteBehind, WriteQueue } from "@coracle/evm";
 import { open, type RootDatabase } from "lmdb";
+import { MojaveError } from "../errors.ts";
 import type { ListOptions, NamedValue, RecordChange, RecordStore } from "./records.ts";
-
-/** LMDB's flags: undo the writes of a failed transaction, and return before its pages are on disk. */
-const ABORTABLE = 1;
-const NO_SYNC_FLUSH = 0x10000;
 
 /** Sorts after every character that a name can contain. */
 const END = "\uffff";
+const MAX_NAME_LENGTH = 600;
 
-/**
- * Stores the records in this folder and creates it if necessary. Set `isTemporary` if the data may be lost when the
- * machine stops; then nothing waits for the disk.
- */
-export function openRecords(dir: string, { isTemporary = false } = {}): RecordStore {
-  return new LmdbRecords(open<Buffer, string>({ path: dir, encoding: "binary", noSync: isTemporary }));
+export interface RecordOptions {
+  /** Whether the data may be lost when the machine stops. Then nothing waits for the disk. */
+  readonly isTemporary?: boolean;
+  /** The chain's queue, so that records never reach the disk before the blocks that they follow. */
+  readonly queue?: WriteQueue;
+}
+
+/** Stores the records in this folder and creates it if necessary. Writes reach the disk on another thread. */
+export function openRecords(
+  dir: string,
+  { isTemporary = false, queue = new WriteQueue() }: RecordOptions = {},
+): RecordStore {
+  const rows = open<Bytes, string>({ path: dir, encoding: "binary", noSync: isTemporary, ...WRITE_BEHIND_OPTIONS });
+  return new LmdbRecords(rows, new WriteBehind(rows, { queue, dir, isTemporary }), queue);
 }
 
 class LmdbRecords implements RecordStore {
-  readonly #rows: RootDatabase<Buffer, string>;
+  readonly #rows: RootDatabase<Bytes, string>;
+  readonly #behind: WriteBehind;
+  readonly #queue: WriteQueue;
 
-  constructor(rows: RootDatabase<Buffer, string>) {
+  constructor(rows: RootDatabase<Bytes, string>, behind: WriteBehind, queue: WriteQueue) {
     this.#rows = rows;
+    this.#behind = behind;
+    this.#queue = queue;
   }
 
   get(name: string): Bytes | undefined {
-    const found = this.#rows.get(name);
+    const changed = this.#behind.find(this.#rows, name);
+    const found = changed ? changed.value : this.#rows.get(name);
     return found && Uint8Array.from(found);
   }
 
@@ -33,8 +44,10 @@ class LmdbRecords implements RecordStore {
     const [low, high] = [prefix, prefix + END];
     const start = after ?? (isReversed ? high : low);
     const end = isReversed ? low : high;
+    const stored = this.#rows.getRange({ start, end, reverse: isReversed });
+    const isInRange = (name: string) => (isReversed ? name <= start && name > end : name >= start && name < end);
     let left = limit ?? Number.POSITIVE_INFINITY;
-    for (const { key, value } of this.#rows.getRange({ start, end, reverse: isReversed })) {
+    for (const { key, value } of this.#behind.range(this.#rows, stored, isInRange, isReversed)) {
       if (left <= 0) return;
       // LMDB's range includes `after` itself, so skip it.
       if (key === after) continue;
@@ -44,41 +57,44 @@ class LmdbRecords implements RecordStore {
   }
 
   write(changes: readonly RecordChange[]): void {
-    this.#rows.transactionSync(() => {
-      for (const [name, value] of changes) this.#put(name, value);
-    }, ABORTABLE | NO_SYNC_FLUSH);
+    this.#behind.transact(() => this.#put(changes));
   }
 
   replace(values: Iterable<NamedValue>): void {
-    this.#rows.transactionSync(() => {
-      this.#rows.clearSync();
-      for (const [name, value] of values) this.#put(name, value);
-    }, ABORTABLE | NO_SYNC_FLUSH);
+    this.#behind.transact(() => {
+      this.#behind.clear(this.#rows);
+      this.#put(values);
+    });
   }
 
   copy(): Iterable<NamedValue> {
     this.#rows.resetReadTxn();
-    return this.#read(this.#rows.useReadTransaction());
+    const transaction = this.#rows.useReadTransaction();
+    const rows = this.#behind.range(this.#rows, this.#rows.getRange({ transaction }), () => true);
+    return (function* (): Generator<NamedValue> {
+      try {
+        for (const { key, value } of rows) yield [key, Uint8Array.from(value)];
+      } finally {
+        transaction.done();
+      }
+    })();
   }
 
-  *#read(transaction: ReturnType<RootDatabase["useReadTransaction"]>): Generator<NamedValue> {
-    try {
-      for (const { key, value } of this.#rows.getRange({ transaction })) yield [key, Uint8Array.from(value)];
-    } finally {
-      transaction.done();
-    }
-  }
-
-  async flush(): Promise<void> {
-    await this.#rows.flushed;
+  flush(): Promise<void> {
+    return this.#queue.flush();
   }
 
   async close(): Promise<void> {
+    await this.#queue.settled();
     await this.#rows.close();
   }
 
-  #put(name: string, value: Bytes | undefined): void {
-    if (value) this.#rows.putSync(name, Buffer.from(value));
-    else this.#rows.removeSync(name);
+  #put(changes: Iterable<RecordChange>): void {
+    for (const [name, value] of changes) {
+      // LMDB would refuse it only on the way to the disk, and then take no further write.
+      if (name.length === 0 || name.length > MAX_NAME_LENGTH)
+        throw new MojaveError("invalid", `A record's name must have 1 to ${MAX_NAME_LENGTH} characters.`);
+      this.#behind.put(this.#rows, name, value && Buffer.from(value));
+    }
   }
 }

@@ -45,6 +45,8 @@ export async function openMember({ settings, network, host, metrics, logger }: M
   const sequencer = await openSequencer({
     ...around,
     ...{ dir, host, replicationPort, minInSync, fastFailover, network, logger },
+    retainedBlocks: settings.minRetainBlocks,
+    maxTransactionGas: settings.maxTransactionGas,
     peers: known?.directory,
     tls: membersTls ? undefined : false,
     forward: forwardTo(addressOf),

@@ -3,7 +3,15 @@
  * chosen.
  */
 import { join } from "node:path";
-import { type Bytes, type Candidate, ChainNode, type NodeService, openChain, type PoolLimits } from "@coracle/evm";
+import {
+  type Bytes,
+  type Candidate,
+  ChainNode,
+  type NodeService,
+  openChain,
+  type PoolLimits,
+  WriteQueue,
+} from "@coracle/evm";
 import {
   type Arbiter,
   type OpenReplicatedLog,
@@ -21,11 +29,12 @@ import { COMMANDS_VERSION } from "./command.ts";
 import { logSink } from "./log-sink.ts";
 import { submissionMethods } from "./methods.ts";
 import { propose } from "./propose.ts";
+import { Retention } from "./retention.ts";
 import { SequencerState } from "./state.ts";
 import { Submission, type SubmissionOptions } from "./submission.ts";
 
 export interface SequencerOptions
-  extends Pick<SubmissionOptions, "forward" | "patienceMs">,
+  extends Pick<SubmissionOptions, "forward" | "patienceMs" | "maxTransactionGas">,
     Pick<ReplicatedLogOptions, "proof" | "tls" | "timing" | "minInSync" | "fastFailover" | "isFull" | "metrics"> {
   /** The pod's name. */
   readonly id: string;
@@ -38,6 +47,8 @@ export interface SequencerOptions
   readonly peers: PeerDirectory | undefined;
   readonly host: string;
   readonly replicationPort: number;
+  /** How many of the newest blocks to keep at least. Default: all. */
+  readonly retainedBlocks?: number | undefined;
   readonly pool?: Partial<PoolLimits>;
   /** Whether the data may be lost when the machine stops, as in tests. */
   readonly isTemporary?: boolean;
@@ -82,9 +93,21 @@ export async function openSequencer(options: SequencerOptions): Promise<Sequence
   const chainDir = chainDirIn(dir);
   const { genesis } = network;
   const { isTemporary = false } = options;
-  const chain = await openChain({ dir: chainDir, genesis, finalityDistance: 0n, history: KEPT_STATES, isTemporary });
-  const records = openRecords(recordsDirIn(dir), { isTemporary });
+  const queue = new WriteQueue();
+  let retention: Retention | undefined;
+  const keepFrom = options.retainedBlocks ? (head: bigint) => retention?.keepFrom(head) ?? 0n : undefined;
+  const chain = await openChain({
+    dir: chainDir,
+    genesis,
+    finalityDistance: 0n,
+    history: KEPT_STATES,
+    isTemporary,
+    queue,
+    keepFrom,
+  });
+  const records = openRecords(recordsDirIn(dir), { isTemporary, queue });
   const close = async () => {
+    await retention?.stop();
     await records.close();
     await chain.close();
   };
@@ -92,7 +115,9 @@ export async function openSequencer(options: SequencerOptions): Promise<Sequence
     const node = new ChainNode(chain, { limits: options.pool ?? {} });
     let opened: OpenReplicatedLog | undefined;
     const isLeading = () => opened?.status().role === "primary";
-    const state = new SequencerState({ chainDir, node, records, isLeading });
+    const state = new SequencerState({ chainDir, node, records, isLeading, queue });
+    const blocks = BigInt(options.retainedBlocks ?? 0);
+    retention = new Retention({ blocks, chain, records, checkpoints: state.checkpoints, logger });
     const log = await openReplicatedLog({
       id,
       dir: logDirIn(dir),
@@ -116,7 +141,7 @@ export async function openSequencer(options: SequencerOptions): Promise<Sequence
     });
     opened = log;
     await log.start();
-    const submission = new Submission({ node, log, forward: options.forward, patienceMs: options.patienceMs });
+    const submission = new Submission({ ...options, node, log, records });
     return {
       id,
       node,
@@ -133,9 +158,11 @@ export async function openSequencer(options: SequencerOptions): Promise<Sequence
         submit: (raw) => submission.submit(raw),
         subscribe: (listener) => chain.subscribe(listener),
       },
-      addBlock: (candidate, block, seal) => {
+      addBlock: async (candidate, block, seal) => {
         state.expect(candidate);
-        return propose(log, { kind: "block", block, seal });
+        await propose(log, { kind: "block", block, seal });
+        // A slow disk slows the blocks down. Otherwise they would pile up in memory.
+        await chain.settled();
       },
       take: (raw) => submission.take(raw),
       close,

@@ -3,6 +3,7 @@
 import { BITCOIN_OPTIONS, type BitcoinSettings } from "../bitcoin/access.ts";
 import { defaultDir } from "../cli/data-dir.ts";
 import { boolean, host, integer, type OptionRow, port } from "../cli/options.ts";
+import { MIN_RETAIN_BLOCKS } from "../cli/retention-option.ts";
 import { RPC_OPTIONS, type RpcSettings } from "../cli/rpc-options.ts";
 import { SETTLEMENT_OPTIONS, type SettlementSettings } from "../settlement/settings.ts";
 
@@ -17,6 +18,8 @@ export interface SequencerSettings extends BitcoinSettings, RpcSettings, Settlem
   readonly network: string;
   readonly block_time: number;
   readonly batch_time: number;
+  readonly minRetainBlocks: number;
+  readonly maxTransactionGas?: number;
   readonly minInSync: number;
   readonly fastFailover: boolean;
   readonly membersTls: boolean;
@@ -57,6 +60,13 @@ export const SEQUENCER_OPTIONS: readonly OptionRow[] = [
     parse: integer(LEAST_BLOCK_MS, HOUR_MS),
   },
   { flags: "--batch_time <ms>", help: "milliseconds between batches", default: 100_000, parse: integer(1000, HOUR_MS) },
+  MIN_RETAIN_BLOCKS,
+  {
+    flags: "--max-transaction-gas <gas>",
+    env: "MAX_TRANSACTION_GAS",
+    help: "the most gas of a transaction; 0 leaves only the block's limit (default: 16777216, or 0 if the rollup began without a cap)",
+    parse: integer(0, Number.MAX_SAFE_INTEGER),
+  },
   {
     flags: "--min-in-sync <count>",
     env: "MIN_IN_SYNC",

@@ -21,12 +21,15 @@ import {
   openCopy,
   PoolError,
   toHex,
+  type WriteQueue,
 } from "@coracle/evm";
 import type { Entry, Position, StateMachine } from "@coracle/lease-log";
 import { afterCredits, creditsDue } from "../bridge/credits.ts";
 import { MojaveError } from "../errors.ts";
 import { recordNames } from "../records/names.ts";
-import type { RecordChange, RecordStore } from "../records/records.ts";
+import type { NamedValue, RecordChange, RecordStore } from "../records/records.ts";
+import { oldSeals } from "../records/seals.ts";
+import { Checkpoints, isCheckpoint } from "./checkpoints.ts";
 import { type Command, decodeCommand } from "./command.ts";
 import { encodePosition, ORIGIN, ownRows, positionIn } from "./place.ts";
 import { encodeSnapshot, readSnapshot } from "./snapshot.ts";
@@ -43,14 +46,18 @@ export interface StateOptions {
   readonly isLeading?: () => boolean;
   /** How long a standby may apply entries before other work gets a turn. Default: 50 ms. */
   readonly turnMs?: number;
+  /** The queue of the chain and the records. A standby pauses while it is long. */
+  readonly queue?: Pick<WriteQueue, "length">;
 }
 
 const TURN_MS = 50;
+const MAX_UNWRITTEN = 32;
 const DONE: Outcome = {};
 /** How many bytes of a copy to read before other work gets a turn. */
 const TURN_BYTES = 1 << 20;
 
 export class SequencerState implements StateMachine {
+  readonly checkpoints: Checkpoints;
   readonly #options: StateOptions;
   readonly #listeners = new Set<() => void>();
   #applied: Position;
@@ -65,6 +72,7 @@ export class SequencerState implements StateMachine {
 
   constructor(options: StateOptions) {
     this.#options = options;
+    this.checkpoints = new Checkpoints(options.chainDir);
     this.#applied = positionIn(options.records, ownRows.flushed);
     this.#recorded = positionIn(options.records, ownRows.recorded);
     const waiting = options.records.get(ownRows.pool);
@@ -95,14 +103,14 @@ export class SequencerState implements StateMachine {
    * with the next entries, unless they have been applied by then.
    */
   apply(entries: readonly Entry[]): readonly Outcome[] {
-    const { turnMs = TURN_MS, isLeading = () => true } = this.#options;
+    const { turnMs = TURN_MS, isLeading = () => true, queue } = this.#options;
     const end = performance.now() + turnMs;
     const outcomes: Outcome[] = [];
     for (const { epoch, index, command } of entries) {
       const at = { epoch, index };
       outcomes.push(command.length === 0 ? DONE : this.#perform(decodeCommand(command), at));
       this.#applied = at;
-      if (performance.now() >= end && !isLeading()) break;
+      if ((performance.now() >= end || (queue?.length ?? 0) > MAX_UNWRITTEN) && !isLeading()) break;
     }
     this.#rest = entries.slice(outcomes.length);
     if (this.#rest.length > 0) this.#goOn(this.#rest);
@@ -111,11 +119,12 @@ export class SequencerState implements StateMachine {
   }
 
   #goOn(rest: readonly Entry[]): void {
-    setImmediate(() => {
-      const { isLeading = () => true } = this.#options;
+    const { isLeading = () => true, node } = this.#options;
+    const goOn = () => {
       // Stop if newer entries have come. On a leader, the log itself passes the entries.
       if (this.#rest === rest && !isLeading()) this.apply(rest);
-    });
+    };
+    void Promise.resolve(node.chain.settled()).then(() => setImmediate(goOn));
   }
 
   #perform(command: Command, at: Position): Outcome {
@@ -144,7 +153,11 @@ export class SequencerState implements StateMachine {
     const isOwed = isRecorded || areCreditsDue(block, records);
     if (!isOwed) return { refused: `block ${number} pays out other credits than those that are due` };
     if (isNew) chain.add(this.#executed(block, hash));
-    if (!isRecorded) this.#record([...afterCredits(block, records), [recordNames.seal(number), seal]], at);
+    if (!isRecorded)
+      this.#record(
+        [...afterCredits(block, records), ...oldSeals(records, chain), [recordNames.seal(number), seal]],
+        at,
+      );
     return DONE;
   }
 
@@ -180,13 +193,17 @@ export class SequencerState implements StateMachine {
   }
 
   async snapshot() {
-    const { records, chainDir } = this.#options;
+    const { records, chainDir, node } = this.#options;
+    // The copy reads the chain's files, which must have every block that was applied.
+    while (node.chain.settled()) await node.chain.flush();
     if (this.#applied.index < this.#recorded.index)
       throw new MojaveError("refused", "This sequencer is still reading its own log again. Ask in a moment.");
     const at = this.#applied;
     const copy = openCopy(chainDir);
-    const parts = encodeSnapshot({ waiting: this.#waiting, records: records.copy(), chain: copy.items() });
-    return { at, chunks: inTurns(parts, () => copy.close()) };
+    const checkpoints = this.checkpoints.copy();
+    const rows = withCheckpoints(records.copy(), checkpoints.pieces);
+    const parts = encodeSnapshot({ waiting: this.#waiting, records: rows, chain: copy.items() });
+    return { at, chunks: inTurns(parts, () => copy.close().finally(checkpoints.close)) };
   }
 
   async restore(at: Position, chunks: AsyncIterable<Bytes>): Promise<void> {
@@ -197,7 +214,12 @@ export class SequencerState implements StateMachine {
     await records.flush();
     this.#applied = this.#recorded = ORIGIN;
     const snapshot = await readSnapshot(chunks);
-    for await (const rows of snapshot.records()) records.write(rows.filter(([name]) => !isOwn(name)));
+    this.checkpoints.forget();
+    for await (const rows of snapshot.records()) {
+      records.write(rows.filter((row) => !isOwn(row[0]) && !isCheckpoint(row)));
+      for (const piece of rows.filter(isCheckpoint)) await this.checkpoints.take(piece);
+      await records.flush();
+    }
     await node.chain.restore(snapshot.chain());
     await records.flush();
     for (const raw of snapshot.waiting) this.#wait(raw);
@@ -241,6 +263,12 @@ const areCreditsDue = ({ withdrawals = [] }: Block, records: RecordStore): boole
     );
   });
 };
+
+function* withCheckpoints(rows: Iterable<NamedValue>, pieces: Iterable<NamedValue>): Generator<NamedValue> {
+  // An older version stores the pieces that it receives as if they were records.
+  for (const row of rows) if (!isCheckpoint(row)) yield row;
+  yield* pieces;
+}
 
 async function* inTurns(parts: Iterable<Bytes>, close: () => Promise<void>): AsyncGenerator<Bytes> {
   let size = 0;

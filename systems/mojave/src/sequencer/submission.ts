@@ -1,8 +1,20 @@
 /** Brings transactions into the log, whichever sequencer leads. */
-import { type Address, type Bytes, type ChainNode, EvmError, keccak256, PoolError, toHex } from "@coracle/evm";
+import {
+  type Address,
+  type Bytes,
+  type ChainNode,
+  EMPTY,
+  EvmError,
+  keccak256,
+  PoolError,
+  toHex,
+  toInteger,
+} from "@coracle/evm";
 import type { ReplicatedLog } from "@coracle/lease-log";
 import { codeOf, MojaveError, messageOf } from "../errors.ts";
 import type { Submitted } from "../feed/source.ts";
+import { recordNames } from "../records/names.ts";
+import type { Records } from "../records/records.ts";
 import { encodeCommand } from "./command.ts";
 
 /** The sender of each transaction, if it is already known. */
@@ -10,6 +22,9 @@ type Senders = readonly (Address | undefined)[];
 
 export interface SubmissionOptions {
   readonly node: ChainNode;
+  readonly records: Records;
+  /** Replaces the cap on a transaction's gas with which the rollup began. 0 means none. */
+  readonly maxTransactionGas?: number | undefined;
   readonly log: Pick<ReplicatedLog, "propose" | "status" | "refusal">;
   /**
    * Passes transactions to another sequencer, which accepts them only if it leads. Rejects with `not-leader` or
@@ -68,6 +83,12 @@ export class Submission {
     return Promise.all(raw.map((each, index) => this.#takeOne(each, senders[index])));
   }
 
+  /** Only the leader checks it, so sequencers of any version and with any setting apply the same log. */
+  get #maxGas(): bigint | undefined {
+    const { records, maxTransactionGas } = this.#options;
+    return BigInt(maxTransactionGas ?? toInteger(records.get(recordNames.maxTransactionGas) ?? EMPTY)) || undefined;
+  }
+
   async #once(raw: readonly Bytes[], senders: Senders): Promise<readonly Submitted[]> {
     const { log, forward } = this.#options;
     const { role, primary } = log.status();
@@ -87,7 +108,7 @@ export class Submission {
       try {
         // Refuse blobs: this chain has no beacon chain that could store them.
         if (raw[0] === TYPE_BLOB) throw new PoolError("TYPE_NOT_SUPPORTED", "blob transactions are not accepted here");
-        node.submit(raw, sender);
+        node.submit(raw, sender, { maxGas: this.#maxGas });
       } catch (error) {
         if (error instanceof PoolError || error instanceof EvmError)
           return { error: { code: -32000, message: error.message } };

@@ -33,7 +33,14 @@ export function leaderTasks(sources: TaskSources): readonly LeaderTask[] {
     createBlockProducer({ sequencer, blockMs, clock }),
     createBatchProducer({ batchMs }),
     createYielding({ ...sequencer, election, failures, blockMs }),
-    proofTask({ provers, dir, chainDir: chainDirIn(dir), network }),
+    proofTask({
+      provers,
+      dir,
+      chainDir: chainDirIn(dir),
+      chain: sequencer.node.chain,
+      checkpoints: sequencer.state.checkpoints,
+      network,
+    }),
     ...bitcoinTasks(settings, logger),
   ];
 }

@@ -73,6 +73,8 @@ export interface RollupNode {
   chainId(): Promise<bigint>;
   /** Undefined if the node does not have the block yet. */
   block(number: bigint): Promise<NodeBlock | undefined>;
+  /** The height from which on the node will keep its blocks during a verification. Default: 1. */
+  firstHeight?(): Promise<bigint>;
 }
 
 export interface Difference {
@@ -94,6 +96,8 @@ export interface Verification {
    * restored or blocks were rewritten.
    */
   readonly replaced: readonly Committed[];
+  /** Batches that begin below this height were checked only against each other, because the node has pruned them. */
+  readonly firstHeight: bigint;
   /** The first difference, if there is any. */
   readonly difference: Difference | undefined;
 }
@@ -110,15 +114,18 @@ export interface VerifyOptions {
 export async function verifyCommitments(options: VerifyOptions): Promise<Verification> {
   const { bitcoin, node, fromHeight } = options;
   const chainId = await node.chainId();
-  const sequencer = options.sequencer ?? fromHex((await node.block(1n))?.miner ?? toHex(NOBODY));
+  const oldest = async () => (await node.firstHeight?.()) ?? 1n;
+  const sequencer = options.sequencer ?? fromHex((await node.block(await oldest()))?.miner ?? toHex(NOBODY));
   const { commitments, replaced } = standing(await readCommitments(bitcoin, { chainId, sequencer }, fromHeight));
   const provers = new Map(commitments.map(proverIn).map((account) => [toHex(account), account]));
+  const firstHeight = await oldest();
   return {
+    firstHeight,
     sequencer,
     provers: [...provers.values()],
     commitments,
     replaced,
-    difference: await firstDifference(commitments, node),
+    difference: await firstDifference(commitments, node, firstHeight),
   };
 }
 
@@ -147,11 +154,17 @@ function proverIn({ proof, batch, chainId }: Committed): Address {
   }
 }
 
-async function firstDifference(commitments: readonly Committed[], node: RollupNode): Promise<Difference | undefined> {
+async function firstDifference(
+  commitments: readonly Committed[],
+  node: RollupNode,
+  firstHeight: bigint,
+): Promise<Difference | undefined> {
   let before: Committed | undefined;
   for (const commitment of commitments) {
     const { number: batch } = commitment.batch;
-    for (const [what, onBitcoin, expected] of await claims(commitment, before, node))
+    // The last one is always compared. Its hashes lead to all blocks before it.
+    const isPruned = commitment.batch.first < firstHeight && commitment !== commitments.at(-1);
+    for (const [what, onBitcoin, expected] of await claims(commitment, before, isPruned ? undefined : node))
       if (onBitcoin !== expected) return { batch, what, onBitcoin, expected };
     before = commitment;
   }
@@ -164,14 +177,19 @@ type Claim = readonly [what: string, onBitcoin: string, expected: string];
 async function claims(
   { batch }: Committed,
   before: Committed | undefined,
-  node: RollupNode,
+  node: RollupNode | undefined,
 ): Promise<readonly Claim[]> {
   const { first, last, parentHash, hash, stateRoot } = batch;
+  const order: Claim[] = [
+    ["number of the batch", String(batch.number), String((before?.batch.number ?? 0n) + 1n)],
+    ["height of its first block", String(first), String((before?.batch.last ?? 0n) + 1n)],
+  ];
+  if (!node)
+    return [...order, [`parent of block ${first}`, toHex(parentHash), toHex(before?.batch.hash ?? parentHash)]];
   const [start, end] = [await node.block(first), await node.block(last)];
   const missing = (height: bigint) => `the node has no block ${height}`;
   return [
-    ["number of the batch", String(batch.number), String((before?.batch.number ?? 0n) + 1n)],
-    ["height of its first block", String(first), String((before?.batch.last ?? 0n) + 1n)],
+    ...order,
     [`parent of block ${first}`, toHex(parentHash), start?.parentHash ?? missing(first)],
     [`hash of block ${last}`, toHex(hash), end?.hash ?? missing(last)],
     [`state root of block ${last}`, toHex(stateRoot), end?.stateRoot ?? missing(last)],

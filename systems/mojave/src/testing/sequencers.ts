@@ -36,6 +36,8 @@ export interface TestSequencersOptions extends Pick<ReplicatedLogOptions, "proof
   /** Default: 50 ms, to make tests fast. The timestamps of blocks then run ahead of the real time. */
   readonly blockMs?: number;
   readonly minInSync?: number;
+  readonly retainedBlocks?: number;
+  readonly maxTransactionGas?: number;
   /** The leader's tasks besides the block producer. */
   readonly tasks?: (sequencer: Sequencer) => readonly LeaderTask[];
   readonly logger?: Logger;
@@ -100,6 +102,8 @@ export class TestSequencers implements AsyncDisposable {
       proof,
       tls,
       minInSync,
+      retainedBlocks: this.#options.retainedBlocks,
+      maxTransactionGas: this.#options.maxTransactionGas,
       fastFailover: true,
       isTemporary: true,
       forward: async (leader, raw) => {

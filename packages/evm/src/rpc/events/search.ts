@@ -16,7 +16,7 @@ type Limits = Pick<RpcLimits, "logsCap" | "blockRangeCap" | "evmTimeoutMs" | "ma
 const blocksInTurn = 500n;
 const turnMs = 20;
 
-/** Returns the matching logs of a block as JSON objects. `isRemoved`: the block is no longer on the chain. */
+/** Returns the matching logs of a block as JSON objects. `isRemoved`: the block is no longer on the chain. Throws if it was pruned. */
 export function* logsOfBlock(
   chain: ChainReader,
   hash: Hash,
@@ -24,10 +24,10 @@ export function* logsOfBlock(
   { isRemoved = false, budget }: { readonly isRemoved?: boolean; readonly budget?: Budget } = {},
 ): Generator<Json> {
   const header = chain.header(hash);
-  if (!header || !test.mayHave(header.logsBloom)) return;
+  if (header && !test.mayHave(header.logsBloom)) return;
   const block = chain.block(hash);
   const receipts = chain.receipts(hash);
-  if (!block || !receipts) return;
+  if (!header || !block || !receipts) throw pruned();
   let logIndex = 0;
   for (const [transactionIndex, { logs, logsBloom }] of receipts.entries()) {
     const first = logIndex;
@@ -69,6 +69,7 @@ async function searchOnce(
   let turnEnd = performance.now() + turnMs;
   for (let number = first; number <= last; number++) {
     const hash = chain.hashAt(number);
+    if (!hash && number < oldestNumber(chain)) throw pruned();
     if (!hash || !chain.header(hash)) break;
     for (const log of logsOfBlock(chain, hash, test, { budget })) {
       if (found.length === limits.logsCap)

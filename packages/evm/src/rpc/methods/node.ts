@@ -7,8 +7,7 @@ import { bytes } from "../parameters.ts";
 import { type Context, type Methods, method, namespaces } from "./method.ts";
 
 /**
- * Describes what this node can answer. Once stored, blocks, transactions and receipts are kept forever, but states only
- * for a limited time.
+ * Describes what this node can answer. Blocks, transactions and receipts are pruned together, and states earlier.
  */
 function capabilities({ chain }: Context) {
   const { hash, value: header } = requireHeader(chain, latest);

@@ -1,0 +1,46 @@
+/**
+ * Deletes old blocks with their receipts and the places of their transactions. The genesis block stays, and so do the
+ * headers of the 256 blocks before the oldest one: contracts can ask for their hashes.
+ */
+import type { Hash } from "../types.ts";
+import type { StoredChain } from "./reader.ts";
+import type { ChainWriter } from "./store.ts";
+
+const KEPT_HEADERS = 256n;
+/**
+ * What one new block deletes at most, beside one old block of any size. So a chain that begins to prune catches up
+ * without a pause.
+ */
+const MAX_BLOCKS = 32;
+const MAX_TRANSACTIONS = 1_000;
+
+export interface Pruning {
+  /** The height of the genesis block. */
+  readonly genesis: bigint;
+  /** Blocks below this height may go. */
+  readonly keepFrom: bigint;
+}
+
+/** Deletes some of the oldest blocks. */
+export function prune(chain: StoredChain, writer: ChainWriter, { genesis, keepFrom }: Pruning): void {
+  const { oldest } = chain.heads();
+  const known = (oldest && chain.header(oldest)?.number) ?? genesis;
+  const first = known > genesis ? known : genesis + 1n;
+  let [number, transactions] = [first, 0];
+  for (; number < keepFrom && number - first < MAX_BLOCKS && transactions < MAX_TRANSACTIONS; number++) {
+    const hash = chain.hashAt(number) as Hash;
+    for (const transaction of chain.block(hash)?.transactions ?? []) {
+      writer.position(transaction.hash, undefined);
+      transactions++;
+    }
+    for (const part of ["block", "senders", "receipts"] as const) writer.part(part, hash, undefined);
+    if (number - KEPT_HEADERS > genesis) forgetHeader(chain, writer, number - KEPT_HEADERS);
+  }
+  if (number > first) writer.mark("oldest", chain.hashAt(number));
+}
+
+function forgetHeader(chain: StoredChain, writer: ChainWriter, number: bigint): void {
+  const hash = chain.hashAt(number);
+  if (hash) writer.part("header", hash, undefined);
+  writer.canonical(number, undefined);
+}

@@ -1,0 +1,18 @@
+import type { Chain } from "@coracle/evm";
+import { firstHeight } from "../feed/source.ts";
+import { numberOf } from "./names.ts";
+import type { RecordChange, Records } from "./records.ts";
+
+/** More than the blocks that the chain prunes at once. */
+const MAX_AT_ONCE = 64;
+
+/** The changes that remove seals of blocks which the chain has pruned. Each member makes them for itself. */
+export function oldSeals(records: Records, chain: Pick<Chain, "reader">): readonly RecordChange[] {
+  const first = firstHeight(chain);
+  const old: RecordChange[] = [];
+  for (const [name] of first > 1n ? records.list("seal/", { limit: MAX_AT_ONCE }) : []) {
+    if (numberOf(name) >= first) break;
+    old.push([name, undefined]);
+  }
+  return old;
+}

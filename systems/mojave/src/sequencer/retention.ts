@@ -1,0 +1,63 @@
+/** Decides which blocks a sequencer with `--min-retain-blocks` may delete: those that no proof and no payout needs. */
+import type { Chain } from "@coracle/evm";
+import type { Logger } from "@coracle/pod";
+import { batchOf } from "../batch/batch.ts";
+import { lastProven } from "../batch/proof.ts";
+import { firstNeededHeight } from "../bridge/progress.ts";
+import { messageOf } from "../errors.ts";
+import type { Records } from "../records/records.ts";
+import type { Checkpoints } from "./checkpoints.ts";
+
+export interface RetentionOptions {
+  readonly blocks: bigint;
+  readonly chain: Pick<Chain, "state">;
+  readonly records: Records;
+  readonly checkpoints: Checkpoints;
+  readonly logger: Logger;
+}
+
+export class Retention {
+  readonly #options: RetentionOptions;
+  readonly #stopping = new AbortController();
+  #making: Promise<void> | undefined;
+  /** The height at which the last checkpoint was begun, so that one that fails is not tried with every block. */
+  #triedAt = 0n;
+
+  constructor(options: RetentionOptions) {
+    this.#options = options;
+  }
+
+  /** The height of the oldest block to keep when this one is added. */
+  keepFrom(head: bigint): bigint {
+    const { blocks, chain, records, checkpoints } = this.#options;
+    const proven = batchOf(records, lastProven(records))?.last ?? 0n;
+    const base = checkpoints.upTo(proven) ?? 0n;
+    const newest = checkpoints.newest ?? 0n;
+    // While a checkpoint waits for proofs, a later one would be of no use.
+    if (newest === base && head - base >= blocks / 2n && head - this.#triedAt >= blocks / 100n) this.#make(head, base);
+    const wanted = head - blocks + 1n;
+    if (wanted <= 1n) return 0n;
+    return [wanted, base, firstNeededHeight(records, chain.state) ?? head].reduce((a, b) => (a < b ? a : b));
+  }
+
+  async stop(): Promise<void> {
+    this.#stopping.abort();
+    await this.#making;
+  }
+
+  #make(head: bigint, base: bigint): void {
+    const { checkpoints, logger } = this.#options;
+    const { signal } = this.#stopping;
+    if (this.#making || signal.aborted) return;
+    this.#triedAt = head;
+    checkpoints.forget(base);
+    this.#making = checkpoints
+      .make(signal)
+      .catch((error: unknown) => {
+        if (!signal.aborted) logger.warn("no checkpoint was made, so old blocks stay", { reason: messageOf(error) });
+      })
+      .finally(() => {
+        this.#making = undefined;
+      });
+  }
+}
