@@ -57,6 +57,13 @@ groups:
         annotations:
           summary: More than three batches are proven and not on Bitcoin. Blocks go on.
           action: "mojave-sequencer health, in the leader's pod, says why: no coins for the fees, or no Bitcoin node that answers."
+      - alert: MojaveWithdrawalsInTrouble
+        expr: max(mojave_bridge_problem) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Bitcoin refuses a payout, or a withdrawal was returned because the bridge has too few coins.
+          action: "mojave-sequencer bridge, in any sequencer's pod, says which."
       - alert: MojaveDiskFilling
         expr: |
           kubelet_volume_stats_available_bytes{persistentvolumeclaim=~"(sequencer|node)-datadir-.*"}

@@ -180,10 +180,10 @@ export class Chain {
     this.#tell({ type: "head", disconnected: [], connected: [packed.hash], changed });
   }
 
-  /** Marks this block and all earlier ones as final: they will never be undone, and wallets may rely on them. */
-  finalize(hash: Hash): void {
+  /** Marks this block and all earlier ones as final: they will never be undone, and wallets may rely on them. `safe` is a later block that is unlikely to be undone. */
+  finalize(hash: Hash, safe = hash): void {
     this.#parts.store.write((writer) => {
-      writer.mark("safe", hash);
+      writer.mark("safe", safe);
       writer.mark("finalized", hash);
     });
   }

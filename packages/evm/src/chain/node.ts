@@ -88,15 +88,14 @@ export class ChainNode {
 
   /**
    * Decodes a signed transaction and adds it to the pool. Throws a `PoolError` with geth's text. Only callers that have
-   * checked the signature and the blobs may give `sender`. `maxGas` is a cap that the chain's rules lack.
+   * checked the signature and the blobs may give `sender`. `admit` throws to refuse what the chain's rules allow.
    */
-  submit(raw: Bytes, sender?: Address, { maxGas }: { readonly maxGas?: bigint | undefined } = {}): Hash {
+  submit(raw: Bytes, sender?: Address, admit?: (transaction: Transaction) => void): Hash {
     const transaction = decodeTransaction(raw, sender);
     const { rules } = this.#poolHead;
     if (transaction.type === 0 && transaction.chainId === undefined && !this.#limits.allowUnprotected)
       throw new PoolError("NOT_PROTECTED");
-    if (maxGas !== undefined && transaction.gasLimit > maxGas)
-      throw new PoolError("GAS_LIMIT_TOO_HIGH", `cap ${maxGas}, tx ${transaction.gasLimit}`);
+    admit?.(transaction);
     if (transaction.type === 3) requireBlobs(transaction, this.#poolHead.maxBlobs);
     try {
       checkTransaction(transaction, rules);

@@ -78,7 +78,7 @@ export async function replaceByBackup(options: RestoreOptions, chunks: AsyncIter
 async function fill({ dir, id, network }: RestoreOptions, chunks: AsyncIterable<Bytes>): Promise<number> {
   const { head, rest } = await readHead(chunks);
   const chainDir = chainDirIn(dir);
-  const chain = await openChain({ dir: chainDir, genesis: network.genesis, finalityDistance: 0n });
+  const chain = await openChain({ dir: chainDir, genesis: network.genesis });
   const records = openRecords(recordsDirIn(dir));
   try {
     const state = new SequencerState({ chainDir, node: new ChainNode(chain), records });

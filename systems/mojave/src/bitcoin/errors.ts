@@ -6,9 +6,10 @@ import { MojaveError, type MojaveErrorCode } from "../errors.ts";
  * - `busy`: it has too much to do.
  * - `starting`, `syncing`: it will answer later.
  * - `denied`: it refuses our credentials.
+ * - `foreign`: it has another chain than the rollup is on.
  * - `error`: it answered with an error, whose code is `rpcCode`.
  */
-export type BitcoinTrouble = "away" | "busy" | "starting" | "syncing" | "denied" | "error";
+export type BitcoinTrouble = "away" | "busy" | "starting" | "syncing" | "denied" | "foreign" | "error";
 
 const CODES: Readonly<Record<BitcoinTrouble, MojaveErrorCode>> = {
   away: "unreachable",
@@ -16,6 +17,7 @@ const CODES: Readonly<Record<BitcoinTrouble, MojaveErrorCode>> = {
   starting: "unreachable",
   syncing: "unreachable",
   denied: "config",
+  foreign: "config",
   error: "refused",
 };
 

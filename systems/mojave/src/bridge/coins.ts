@@ -10,6 +10,7 @@ import { numberOf, recordNames } from "../records/names.ts";
 import type { RecordChange, Records } from "../records/records.ts";
 import { advancesAfterUndoing, afterSpending } from "./advances.ts";
 import { encodeCredit, nextCredit, origins } from "./credits.ts";
+import { lastPayouts } from "./progress.ts";
 
 export interface Coin {
   /** `ID:INDEX` of the output on Bitcoin. */
@@ -130,12 +131,21 @@ class Reading {
  */
 export const afterUndoing = (records: Records, height: number): readonly RecordChange[] => [
   ...advancesAfterUndoing(records, height),
+  ...payoutsAfterUndoing(records, height),
   ...allCoins(records).flatMap((coin): readonly RecordChange[] => {
     const name = recordNames.coin(coin.outpoint);
     if (coin.height > height) return [[name, undefined]];
     return (coin.spentAt ?? 0) > height ? [[name, encodeCoin({ ...coin, spentAt: undefined })]] : [];
   }),
 ];
+
+/** Marks the payouts that spend an undone coin. They would look complete, since none of their coins may be left. */
+function payoutsAfterUndoing(records: Records, height: number): readonly RecordChange[] {
+  const undone = new Set(allCoins(records).flatMap((coin) => (coin.height > height ? [coin.outpoint] : [])));
+  return lastPayouts(records)
+    .filter(({ spends }) => spends.some((outpoint) => undone.has(outpoint)))
+    .map(({ name }) => [recordNames.undone(name), Uint8Array.of(1)]);
+}
 
 const sumOf = (coins: readonly Pick<Coin, "satoshis">[]): bigint =>
   coins.reduce((sum, { satoshis }) => sum + satoshis, 0n);

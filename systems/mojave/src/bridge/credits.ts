@@ -47,6 +47,12 @@ function decodeCredit(bytes: Bytes): Credit {
   return { origin: toInteger(origin), to, gwei: toInteger(gwei), source: Buffer.from(source).toString() };
 }
 
+/** Test coins are the first credit. */
+export function hasTestCoins(records: Records): boolean {
+  const first = records.get(recordNames.credit(0n));
+  return first !== undefined && decodeCredit(first).origin === origins.beginning;
+}
+
 /** The number of the next credit that a block will pay out. */
 export function nextCredit(records: Records): bigint {
   const found = records.get(recordNames.nextCredit);

@@ -3,14 +3,17 @@
  * the same bytes.
  */
 import { type Bytes, mayContain } from "@coracle/evm";
+import { readTransaction } from "../bitcoin/block.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
-import { networkOf, taprootOf } from "../bitcoin/keys.ts";
+import { decodeTrail } from "../bitcoin/follow.ts";
+import { networkOf } from "../bitcoin/keys.ts";
 import type { Term } from "../leader/task.ts";
 import { numberOf, recordNames } from "../records/names.ts";
 import type { RecordChange, Records } from "../records/records.ts";
+import { DEFAULT_MOST_FEE_RATE } from "../settlement/committer.ts";
 import { settledHeight } from "../settlement/status.ts";
 import { coverWithdrawals } from "./advances.ts";
-import { coinsIn, freeCredit } from "./coins.ts";
+import { type Coin, coinsIn, freeCredit } from "./coins.ts";
 import { encodeCredit, origins } from "./credits.ts";
 import { encodePayout, type Payout, planPayout, scriptOf } from "./payout.ts";
 import { lastPayouts, type Next, nextChange, nextIn } from "./progress.ts";
@@ -23,10 +26,8 @@ export interface PayerOptions {
    * confirmations on Bitcoin.
    */
   readonly settled?: (records: Records) => bigint | undefined;
-  /**
-   * After this many milliseconds, an unconfirmed payout is replaced by one with a higher fee. Default: half an hour.
-   */
-  readonly stuckMs?: number;
+  /** The highest fee rate of a payout, in satoshis per virtual byte. Default: 200. */
+  readonly maxFeeRate?: number;
 }
 
 export interface PayerOwner {
@@ -52,6 +53,10 @@ const WITHIN_BLOCKS = 6;
 const COINS_AT_ONCE = 16;
 /** Nodes accept a replacement only if it pays noticeably more. */
 const FEE_STEP = 1.5;
+const MIN_INCREMENT = 1;
+/** How many blocks must leave a payout out before anything is done about it. */
+const MISSED_BLOCKS = 3;
+const REFUSED = "Bitcoin refuses";
 
 export class Payer {
   readonly #options: PayerOptions;
@@ -60,7 +65,7 @@ export class Payer {
   readonly #chain: string;
   #next: Next | undefined;
   #haveCoinsBeenFree = false;
-  /** The payout that this leader is waiting for, and since when. */
+  /** The payout that this leader is waiting for, and since which height of Bitcoin. */
   #waiting: { readonly name: string; readonly since: number } | undefined;
 
   constructor(options: PayerOptions, { term, key, chain }: PayerOwner) {
@@ -78,47 +83,76 @@ export class Payer {
   async pay(): Promise<void> {
     const { records } = this.#term;
     const payouts = lastPayouts(records);
-    const [last] = payouts;
     const unspent = new Set(coinsIn(records).map(({ outpoint }) => outpoint));
-    const oldest = payouts.findLast(({ spends }) => spends.some((outpoint) => unspent.has(outpoint)));
+    const oldest = payouts.findLast(({ spends, isUndone }) => isUndone || spends.some((coin) => unspent.has(coin)));
+    if (oldest?.isUndone) return this.#seeUndone(oldest.name, oldest);
     // A later payout may spend the change of this one, which would not exist with another fee.
-    if (oldest && oldest !== last) return this.#send(oldest.name, oldest.transaction);
+    if (oldest && oldest !== payouts.find(({ spends }) => spends.length > 0))
+      return void (await this.#send(oldest.name, oldest.transaction));
     if (oldest) return this.#see(oldest.name, oldest);
+    if (this.#problem?.startsWith(REFUSED)) await this.#report(undefined);
     if (!(await this.#areCoinsFree())) return;
-    if (last?.spends.length === 0) return this.#payAgain(last.name, last);
-    await this.#payNext();
+    const unpaid = payouts.findLast(({ spends }) => spends.length === 0);
+    await (unpaid ? this.#payAgain(unpaid.name, unpaid) : this.#payNext());
   }
 
   /** Sends a payout again until it has enough confirmations. */
   async #see(name: string, payout: Payout): Promise<void> {
-    if (this.#waiting?.name !== name) this.#waiting = { name, since: Date.now() };
-    if (Date.now() - this.#waiting.since > (this.#options.stuckMs ?? 30 * 60_000)) return this.#payMore(name, payout);
-    await this.#send(name, payout.transaction);
+    const raised = (await this.#hasMissedBlocks(name)) ? await this.#raise(name, payout) : undefined;
+    await this.#send(name, raised ?? payout.transaction);
   }
 
   /**
-   * Replaces a payout by one with a higher fee. It pays the same withdrawals from the same coins, so only one of the
-   * two can be confirmed.
+   * Whether some blocks have come since this was first asked with this name, and have their confirmations. Counting
+   * begins again afterwards. Time would be no measure: while there are no blocks, no fee is high enough.
    */
-  async #payMore(name: string, payout: Payout): Promise<void> {
-    const { records, logger } = this.#term;
+  async #hasMissedBlocks(name: string): Promise<boolean> {
+    if (this.#waiting?.name !== name) this.#waiting = { name, since: (await this.#options.bitcoin.tip()).height };
+    const [{ height }] = decodeTrail(this.#term.records.get(recordNames.bridgeTrail) as Bytes);
+    if (height < this.#waiting.since + MISSED_BLOCKS) return false;
     this.#waiting = undefined;
+    return true;
+  }
+
+  /**
+   * Records a version of the payout with a higher fee, and returns it. It pays the same withdrawals from the same coins,
+   * so only one of the two can be confirmed. Undefined if the fee can't rise.
+   */
+  async #raise(name: string, payout: Payout): Promise<Bytes | undefined> {
+    const { records, logger } = this.#term;
     const { numbers, height, spends } = payout;
-    const feeRate = Math.max(await this.#options.bitcoin.feeRate(WITHIN_BLOCKS), payout.feeRate * FEE_STEP);
-    const coins = coinsIn(records).filter(({ outpoint }) => spends.includes(outpoint));
-    const settled = this.#settled ?? height;
-    const withdrawals = this.#withdrawals(height, settled, ({ number }) => numbers.includes(number));
+    const feeRate = await this.#feeRate(Math.max(payout.feeRate * FEE_STEP, payout.feeRate + MIN_INCREMENT));
+    if (feeRate < payout.feeRate + MIN_INCREMENT) return undefined;
+    const unspent = coinsIn(records);
+    const coins = spends.flatMap((spent) => unspent.find(({ outpoint }) => outpoint === spent) ?? []);
+    const withdrawals = this.#withdrawals(height, this.#settled ?? height, ({ number }) => numbers.includes(number));
     const planned = this.#plan(withdrawals, coins, feeRate);
-    // The replacement must pay the same withdrawals and spend all the same coins.
-    if (
-      !("transaction" in planned) ||
-      planned.paid.length !== numbers.length ||
-      planned.spends.length !== spends.length
-    )
-      return;
+    if (planned.outcome !== "pays" || planned.paid.length !== numbers.length || planned.spends.length !== spends.length)
+      return undefined;
     logger.info("a payout is not in a block yet: sending it again with a higher fee", { payout: name, feeRate });
     await this.#term.record([[name, encodePayout({ ...payout, transaction: planned.transaction, feeRate })]]);
-    await this.#send(name, planned.transaction);
+    return planned.transaction;
+  }
+
+  /** Bitcoin's estimate or `atLeast`, whichever is higher, but never more than the ceiling. */
+  async #feeRate(atLeast = 0): Promise<number> {
+    const { bitcoin, maxFeeRate = DEFAULT_MOST_FEE_RATE } = this.#options;
+    return Math.min(Math.max(await bitcoin.feeRate(WITHIN_BLOCKS), atLeast), maxFeeRate);
+  }
+
+  /**
+   * Follows a payout that spends a coin which Bitcoin has undone. Usually the coin returns in another block, and the
+   * payout with it. So it is given up only when the coin has been neither in a block nor in the mempool for a while.
+   */
+  async #seeUndone(name: string, payout: Payout): Promise<void> {
+    const { records, record, logger } = this.#term;
+    const known: RecordChange = [recordNames.undone(name), undefined];
+    if (payout.spends.every((outpoint) => records.get(recordNames.coin(outpoint)))) return record([known]);
+    if (!(await this.#send(name, payout.transaction))?.includes("missing")) this.#waiting = undefined;
+    else if (await this.#hasMissedBlocks(recordNames.undone(name))) {
+      logger.error("Bitcoin has undone a coin of the bridge for good: planning its payout again", { payout: name });
+      await record([known, [name, encodePayout({ ...payout, spends: [] })]]);
+    }
   }
 
   async #payNext(): Promise<void> {
@@ -160,51 +194,57 @@ export class Payer {
   async #payNew(due: readonly Found[]): Promise<void> {
     const last = due.at(-1) as Found;
     const next = { number: last.number + 1n, height: last.height };
-    if (await this.#payAll(due, freePayout(this.#term.records), [nextChange(next)])) this.#next = next;
+    const { records } = this.#term;
+    // The records have the progress from here on, or the task ends.
+    this.#next = undefined;
+    await this.#payAll(due, coinsIn(records), freePayout(records), [nextChange(next)]);
   }
 
-  /** Pays the withdrawals of a payout whose coins another transaction has spent. */
-  async #payAgain(name: string, { numbers, height }: Payout): Promise<void> {
+  /** Pays the withdrawals of a payout whose coins another transaction has spent, or Bitcoin has undone. */
+  async #payAgain(name: string, { numbers, height, transaction }: Payout): Promise<void> {
     const due = this.#withdrawals(height, this.#settled ?? height, ({ number }) => numbers.includes(number));
-    if (due.length === numbers.length) await this.#payAll(due, name, [[name, undefined]]);
+    // Begin with the coins that the old version spends, so that only one of the two can ever be confirmed.
+    const old = new Set(readTransaction(transaction).inputs.map(({ txid, index }) => `${txid}:${index}`));
+    const coins = coinsIn(this.#term.records).toSorted(
+      (a, b) => Number(old.has(b.outpoint)) - Number(old.has(a.outpoint)),
+    );
+    if (due.length === numbers.length) await this.#payAll(due, coins, name, [[name, undefined]]);
   }
 
   /**
-   * Pays these withdrawals with a payout of this name, and records the changes with it. Resolves with false if the
-   * bridge has too few coins.
+   * Pays these withdrawals with a payout of this name, and records the changes with it. Those that can't be paid are
+   * returned, so that none waits behind another.
    */
-  async #payAll(all: readonly Found[], name: string, changes: readonly RecordChange[]): Promise<boolean> {
+  async #payAll(
+    all: readonly Found[],
+    coins: readonly Coin[],
+    name: string,
+    changes: readonly RecordChange[],
+  ): Promise<void> {
     const { records, logger } = this.#term;
     const network = networkOf(this.#chain);
     const { covered, changes: used } = coverWithdrawals(records, all, (address) => scriptOf(address, network));
     for (const [{ number }, transaction] of covered)
       logger.info("a withdrawal was paid by an earlier transaction", { number: Number(number), transaction });
     const due = all.filter((withdrawal) => !covered.has(withdrawal));
-    const feeRate = await this.#options.bitcoin.feeRate(WITHIN_BLOCKS);
-    const planned = this.#plan(due, coinsIn(records), feeRate);
-    if (planned.outcome === "lacks") {
-      logger.error("withdrawals can't be paid: the bridge has too few coins on Bitcoin", {
-        satoshis: Number(planned.satoshis),
-        address: taprootOf(this.#key, this.#chain).address,
-      });
-      return false;
-    }
+    const feeRate = await this.#feeRate();
+    const planned = this.#plan(due, coins, feeRate);
     const paid = planned.outcome === "pays" ? planned.paid : [];
     const returned = due.filter((withdrawal) => !paid.includes(withdrawal));
     for (const { number, to } of returned)
       logger.warn("a withdrawal can't be paid: returning its coins", { number: Number(number), to });
-    const recorded = [...changes, ...used, ...this.#credits(returned)];
-    if (planned.outcome === "nobody") {
-      await this.#term.record(recorded);
-      return true;
-    }
+    const [lacking] = planned.lacking;
+    const problem =
+      lacking &&
+      `number ${lacking.number} was returned, because the bridge has fewer coins on Bitcoin than its ${lacking.satoshis} satoshis`;
+    const recorded = [...changes, ...used, ...this.#credits(returned), problemChange(problem)];
+    if (planned.outcome === "nobody") return this.#term.record(recorded);
     const numbers = paid.map(({ number }) => number);
     const { transaction, spends } = planned;
     const payout = { numbers, height: (due[0] as Found).height, transaction, spends, feeRate };
     // Record the payout before sending it, so that the next leader sends the same bytes.
     await this.#term.record([...recorded, [name, encodePayout(payout)]]);
     await this.#send(name, transaction);
-    return true;
   }
 
   #credits(returned: readonly Withdrawal[]): readonly RecordChange[] {
@@ -215,13 +255,28 @@ export class Payer {
     });
   }
 
-  #plan(withdrawals: readonly Withdrawal[], coins: ReturnType<typeof coinsIn>, feeRate: number) {
+  #plan(withdrawals: readonly Withdrawal[], coins: readonly Coin[], feeRate: number) {
     return planPayout({ withdrawals, coins, feeRate, key: this.#key, network: networkOf(this.#chain) });
   }
 
-  async #send(name: string, transaction: Bytes): Promise<void> {
+  /** Resolves with Bitcoin's reason if it refuses. */
+  async #send(name: string, transaction: Bytes): Promise<string | undefined> {
     const refusal = await this.#options.bitcoin.send(transaction);
-    if (refusal) this.#term.logger.warn("Bitcoin refuses a payout", { payout: name, refusal });
+    if (refusal) await this.#report(`${REFUSED} ${name}: ${refusal}`);
+    else if (this.#problem?.startsWith(REFUSED)) await this.#report(undefined);
+    return refusal;
+  }
+
+  get #problem(): string | undefined {
+    const known = this.#term.records.get(recordNames.bridgeProblem);
+    return known && Buffer.from(known).toString();
+  }
+
+  /** Records the problem, so that every sequencer's status shows it. */
+  async #report(problem: string | undefined): Promise<void> {
+    if (problem === this.#problem) return;
+    if (problem) this.#term.logger.warn("Bitcoin refuses a payout", { reason: problem });
+    await this.#term.record([problemChange(problem)]);
   }
 
   /** The first wanted withdrawals in a range of the rollup's blocks: as many as are paid at once. */
@@ -238,6 +293,11 @@ export class Payer {
     return found.slice(0, MOST_PAID_AT_ONCE);
   }
 }
+
+const problemChange = (problem: string | undefined): RecordChange => [
+  recordNames.bridgeProblem,
+  problem === undefined ? undefined : Buffer.from(problem),
+];
 
 const minOf = (a: bigint, b: bigint): bigint => (a < b ? a : b);
 

@@ -14,7 +14,7 @@ export interface Payout {
   readonly transaction: Bytes;
   /**
    * The coins that it spends, as `ID:INDEX`. Once they are spent, the payout is complete. Empty if another transaction
-   * has spent one of them: then it must be planned again.
+   * has spent one of them, or Bitcoin has undone one: then it must be planned again.
    */
   readonly spends: readonly string[];
   /** In satoshis per virtual byte. */
@@ -23,6 +23,7 @@ export interface Payout {
 
 export interface PayoutRequest {
   readonly withdrawals: readonly Withdrawal[];
+  /** In the order in which they are spent. */
   readonly coins: readonly Coin[];
   /** The bridge's private key. */
   readonly key: Bytes;
@@ -30,12 +31,14 @@ export interface PayoutRequest {
   readonly feeRate: number;
 }
 
-export type Plan =
+export type Plan = {
+  /** The withdrawals for which the bridge has too few coins. */
+  readonly lacking: readonly Withdrawal[];
+} & (
   | ({ readonly outcome: "pays"; readonly paid: readonly Withdrawal[] } & Pick<Payout, "transaction" | "spends">)
-  /** No withdrawal has both a valid address and an amount above its share of the fee. */
+  /** No withdrawal has a valid address, an amount above its share of the fee, and coins to pay it. */
   | { readonly outcome: "nobody" }
-  /** The bridge has too few coins. */
-  | { readonly outcome: "lacks"; readonly satoshis: bigint };
+);
 
 interface Target {
   readonly withdrawal: Withdrawal;
@@ -58,22 +61,28 @@ const paymentTo = (key: Bytes, network: typeof NETWORK) => p2tr(pubSchnorr(key),
 export function planPayout(request: PayoutRequest): Plan {
   const { withdrawals, coins, key, network, feeRate } = request;
   const own = paymentTo(key, network);
-  let targets = withdrawals.flatMap((withdrawal) => {
+  const lacking: Withdrawal[] = [];
+  let targets: Target[] = [];
+  let left = sumOf(coins);
+  for (const withdrawal of withdrawals) {
     const script = scriptOf(withdrawal.to, network);
-    return script ? [{ withdrawal, script }] : [];
-  });
+    if (!script) continue;
+    if (withdrawal.satoshis > left) lacking.push(withdrawal);
+    else {
+      targets.push({ withdrawal, script });
+      left -= withdrawal.satoshis;
+    }
+  }
   for (;;) {
     const amount = sumOf(targets.map(({ withdrawal }) => withdrawal));
     const chosen = choose(coins, amount);
     const share = feeShare(chosen.length, [own.script, ...targets.map(({ script }) => script)], feeRate);
     const worthwhile = targets.filter(({ withdrawal }) => withdrawal.satoshis - share >= DUST);
-    if (worthwhile.length === 0) return { outcome: "nobody" };
+    if (worthwhile.length === 0) return { outcome: "nobody", lacking };
     if (worthwhile.length === targets.length) {
-      const missing = amount - sumOf(chosen);
-      if (missing > 0n) return { outcome: "lacks", satoshis: missing };
       const transaction = signed({ targets, chosen, share, own, key });
       const paid = targets.map(({ withdrawal }) => withdrawal);
-      return { outcome: "pays", paid, transaction, spends: chosen.map(({ outpoint }) => outpoint) };
+      return { outcome: "pays", paid, lacking, transaction, spends: chosen.map(({ outpoint }) => outpoint) };
     }
     // Fewer withdrawals share the fee now, so calculate again.
     targets = worthwhile;
@@ -114,7 +123,7 @@ function signed({ targets, chosen, share, own, key }: Parts): Bytes {
 const sumOf = (amounts: readonly { readonly satoshis: bigint }[]): bigint =>
   amounts.reduce((sum, { satoshis }) => sum + satoshis, 0n);
 
-/** The largest coins until they are sufficient, or all of them. */
+/** The first coins until they are sufficient, or all of them. */
 function choose(coins: readonly Coin[], amount: bigint): readonly Coin[] {
   let sum = 0n;
   const enough = coins.findIndex(({ satoshis }) => {

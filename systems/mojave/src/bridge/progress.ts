@@ -35,6 +35,7 @@ export const lastPayouts = (records: Records) =>
   Array.from(records.list("payout/", { isReversed: true, limit: MAX_OPEN }), ([name, value]) => ({
     name,
     ...decodePayout(value),
+    isUndone: records.get(recordNames.undone(name)) !== undefined,
   }));
 
 /**
@@ -45,8 +46,20 @@ export function firstNeededHeight(records: Records, state: StateReader): bigint 
   const next = nextIn(records);
   // The records forget a coin once its spending is final.
   const open = lastPayouts(records).filter(
-    ({ spends }) => spends.length === 0 || spends.some((outpoint) => records.get(recordNames.coin(outpoint))),
+    ({ spends, isUndone }) =>
+      isUndone || spends.length === 0 || spends.some((outpoint) => records.get(recordNames.coin(outpoint))),
   );
   const heights = [...open, ...(withdrawalCount(state) > next.number ? [next] : [])].map(({ height }) => height);
   return heights.length === 0 ? undefined : heights.reduce((a, b) => (a < b ? a : b));
+}
+
+/** The number of withdrawals that are neither paid with enough confirmations nor returned. */
+export function countWaiting(records: Records, state: StateReader, unspent: ReadonlySet<string>): number {
+  const open = lastPayouts(records).filter(
+    ({ spends, isUndone }) => isUndone || spends.length === 0 || spends.some((outpoint) => unspent.has(outpoint)),
+  );
+  return open.reduce(
+    (sum, { numbers }) => sum + numbers.length,
+    Number(withdrawalCount(state) - nextIn(records).number),
+  );
 }

@@ -6,14 +6,16 @@ import { areEqual, type Bytes, EMPTY } from "@coracle/evm";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { decodeTrail, encodeTrail, nextBlocks, startTrail, type Trail } from "../bitcoin/follow.ts";
 import { bitcoinKey, taprootOf } from "../bitcoin/keys.ts";
+import { onSameChain } from "../bitcoin/same-chain.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
 import { recordNames } from "../records/names.ts";
 import type { RecordChange } from "../records/records.ts";
 import { DEFAULT_CONFIRMATIONS } from "../settlement/committer.ts";
 import { afterBlocks, afterUndoing } from "./coins.ts";
+import { type Backing, requireFit } from "./fitness.ts";
 import { Payer, type PayerOptions } from "./payer.ts";
 
-export interface BridgeOptions extends PayerOptions {
+export interface BridgeOptions extends PayerOptions, Backing {
   /** The number of confirmations on Bitcoin after which a payment counts. Default: 6. */
   readonly confirmations?: number;
   /** How often Bitcoin is checked, in milliseconds. Default: 5 seconds. */
@@ -26,8 +28,9 @@ export const createBridge = (options: BridgeOptions): LeaderTask => ({
   isVital: false,
   run: async (term) => {
     const { everyMs = 5_000, confirmations = DEFAULT_CONFIRMATIONS } = options;
-    const bitcoin = options.bitcoin.until(term.signal);
+    const bitcoin = onSameChain(options.bitcoin, term);
     const { chain } = await bitcoin.tip();
+    await requireFit(term, chain, options);
     const key = bitcoinKey(term.key, "deposits");
     const { address: text, script } = taprootOf(key, chain);
     const address = Buffer.from(text);

@@ -83,12 +83,16 @@ const ROWS: readonly Row[] = [
   {
     name: "bridge",
     help: "shows how coins come from Bitcoin and return there",
-    text: ({ address = "no Bitcoin node was reached yet", ...rest }: BridgeStatus) =>
+    text: ({
+      address = "no Bitcoin node was reached yet, or health says why the bridge is off",
+      ...rest
+    }: BridgeStatus) =>
       [
         `deposits      ${address}, with the account as 20 bytes behind OP_RETURN`,
         `withdrawals   withdraw(string address) of ${rest.withdrawals}`,
         `coins         ${rest.satoshis} satoshis on Bitcoin`,
-        `waiting       ${rest.creditsWaiting} credits for a block`,
+        `waiting       ${rest.creditsWaiting} credits for a block, ${rest.withdrawalsWaiting ?? 0} withdrawals for Bitcoin`,
+        ...(rest.problem ? [`problem       ${rest.problem}`] : []),
       ].join("\n"),
   },
   {

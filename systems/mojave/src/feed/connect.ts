@@ -3,10 +3,12 @@ import { randomUUID } from "node:crypto";
 import { type Bytes, EMPTY, fromInteger } from "@coracle/evm";
 import { createEndpoint, type WireEndpoint } from "@coracle/wire";
 import { MojaveError, messageOf } from "../errors.ts";
+import type { Finality } from "../settlement/finality.ts";
 import {
   COPY_MS,
   type CopyHead,
   decodeCopyHead,
+  decodeFinality,
   decodeNews,
   decodeSeals,
   decodeSubmitted,
@@ -42,6 +44,7 @@ export interface FeedClient {
   waiting(from: bigint): Promise<Waiting>;
   /** The seals of the blocks from this height on, as many as fit in one answer. */
   seals(from: bigint): Promise<readonly Bytes[]>;
+  finality(): Promise<Finality>;
   /** Passes a copy of the source's chain to `take`. Resolves or rejects as `take` does. */
   copy(take: TakeCopy): Promise<void>;
   stop(): Promise<void>;
@@ -104,6 +107,7 @@ export function connectFeed({ host, port }: FeedPlace, network: FeedNetwork): Fe
     }
   };
   return {
+    finality: async () => decodeFinality(await ask(methods.finality, new Uint8Array(), PATIENCE_MS)),
     blocks: (from) =>
       paced(async () => {
         const news = decodeNews(await ask(methods.blocks, fromInteger(from), PATIENCE_MS));

@@ -1,6 +1,7 @@
 /** The messages between followers and sources. They are encoded in RLP and sent as requests over `wire`. */
 import { type Bytes, decodeRlp, encodeRlp, type Hash, type Rlp, toHex, toInteger } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
+import type { Finality } from "../settlement/finality.ts";
 import type { Submitted } from "./source.ts";
 import type { Waiting } from "./waiting.ts";
 
@@ -25,6 +26,7 @@ export const networkName = ({ chainId, genesisHash }: FeedNetwork): string =>
  * - `waiting`: transactions that wait for a block, from the number in the last answer on. Answered within 15 seconds.
  * - `copy`: the whole chain, as a stream.
  * - `seals`: the seals of blocks that came with a copy.
+ * - `finality`: how far the blocks are on Bitcoin. Nothing proves the answer; `verify-l1` asks Bitcoin itself.
  */
 export const methods = {
   blocks: "blocks",
@@ -32,6 +34,7 @@ export const methods = {
   waiting: "waiting",
   copy: "copy",
   seals: "seals",
+  finality: "finality",
 } as const;
 
 /** A source answers within this time, even if it has nothing new. After a longer silence it counts as gone. */
@@ -72,6 +75,13 @@ export function decodeNews(payload: Bytes): News {
       return { block: bytesOf(block), seal: bytesOf(seal) };
     }),
   };
+}
+
+export const encodeFinality = ({ safe, finalized }: Finality): Bytes => encodeRlp([safe, finalized]);
+
+export function decodeFinality(payload: Bytes): Finality {
+  const [safe, finalized] = listOf(decoded(payload), 2);
+  return { safe: toInteger(bytesOf(safe)), finalized: toInteger(bytesOf(finalized)) };
 }
 
 /** The newest block of a copy. Hashes lead from it to all others. */

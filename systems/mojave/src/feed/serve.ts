@@ -8,9 +8,11 @@ import { createEndpoint, type WireEndpoint } from "@coracle/wire";
 import { MojaveError } from "../errors.ts";
 import { wait } from "../leader/wait.ts";
 import { recordNames } from "../records/names.ts";
+import { finalityOf } from "../settlement/finality.ts";
 import { Copies, sealsFrom } from "./copies.ts";
 import {
   decodeTransactions,
+  encodeFinality,
   encodeNews,
   encodeSubmitted,
   encodeWaiting,
@@ -111,6 +113,7 @@ class Feed {
       return encodeWaiting(waiting.since(from));
     },
     [methods.submit]: (payload) => this.#submit(decodeTransactions(payload)),
+    [methods.finality]: async () => encodeFinality(finalityOf(this.#source.chain)),
     [methods.seals]: async (payload) => sealsFrom(this.#source, numberIn(payload)),
   };
 

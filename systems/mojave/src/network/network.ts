@@ -2,9 +2,9 @@
  * The chain that a rollup begins with: a genesis file in geth's format, with mojave's own settings in `config.mojave`.
  */
 
-import { developmentGenesis, type Genesis } from "@coracle/evm";
+import { developmentGenesis, type Genesis, type GenesisAllocation, toHex } from "@coracle/evm";
 import { parseJson, readText } from "@coracle/kube/text";
-import { withWithdrawals } from "../bridge/withdrawals.ts";
+import { WITHDRAWALS_ADDRESS, withWithdrawals } from "../bridge/withdrawals.ts";
 import { MojaveError, messageOf } from "../errors.ts";
 
 export interface Network {
@@ -16,6 +16,25 @@ export interface Network {
    */
   readonly testCoins: bigint;
 }
+
+interface OwnConfig {
+  readonly testCoins?: number;
+  /** Adds the contract for withdrawals. It changes the genesis block, so a rollup can't get it later. */
+  readonly withdrawals?: boolean;
+}
+
+const accountsOf = ({ alloc = {} }: Genesis) => alloc as GenesisAllocation;
+
+/** Whether the genesis has coins that no deposit has brought. A state from another chain counts as having some. */
+export const hasGenesisCoins = ({ genesis }: Network): boolean =>
+  genesis.state !== undefined || Object.values(accountsOf(genesis)).some(({ balance = 0 }) => BigInt(balance) > 0n);
+
+export const hasWithdrawals = ({ genesis }: Network): boolean =>
+  genesis.state !== undefined ||
+  Object.entries(accountsOf(genesis)).some(
+    ([address, { code = "0x" }]) =>
+      toHex(WITHDRAWALS_ADDRESS).endsWith(address.toLowerCase().slice(-40)) && code !== "0x",
+  );
 
 const TESTNET_CHAIN_ID = 1729n;
 const GAS_LIMIT = 150_000_000n;
@@ -36,8 +55,9 @@ const testnet = (): Genesis =>
 export async function readNetwork(nameOrFile = "testnet"): Promise<Network> {
   if (nameOrFile === "testnet") return { genesis: testnet(), chainId: TESTNET_CHAIN_ID, testCoins: 1_000_000n };
   try {
-    const genesis = parseJson(await readText(nameOrFile)) as Genesis;
-    const { chainId, mojave } = genesis.config as { chainId: string | number; mojave?: { testCoins?: number } };
+    const given = parseJson(await readText(nameOrFile)) as Genesis;
+    const { chainId, mojave } = given.config as { chainId: string | number; mojave?: OwnConfig };
+    const genesis = mojave?.withdrawals === true ? withWithdrawals(given) : given;
     return { genesis, chainId: BigInt(chainId), testCoins: BigInt(mojave?.testCoins ?? 0) };
   } catch (error) {
     throw new MojaveError(

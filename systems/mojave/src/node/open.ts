@@ -26,6 +26,7 @@ import type { RecordStore } from "../records/records.ts";
 import { openRecords } from "../records/store.ts";
 import { type BeginningOptions, begin } from "./beginning.ts";
 import { SealedChain } from "./blocks.ts";
+import { followFinality } from "./finality.ts";
 import { Follower, type FollowOptions } from "./follow.ts";
 import { Forwarder, type ForwardOptions } from "./forward.ts";
 import { lagOf } from "./lag.ts";
@@ -59,7 +60,6 @@ export async function openNode(options: NodeOptions): Promise<MojaveNode> {
   const chain = await openChain({
     dir: chainDirIn(dir),
     genesis: network.genesis,
-    finalityDistance: 0n,
     queue,
     keepFrom,
   });
@@ -161,7 +161,7 @@ export class MojaveNode {
   async #follow(signal: AbortSignal): Promise<void> {
     const { seals } = await begin({ ...this.#options, chain: this.node.chain, records: this.#records }, signal);
     this.#blocks.resume();
-    await Promise.all([seals, this.#sources.run(signal)]);
+    await Promise.all([seals, this.#sources.run(signal), followFinality(this.node.chain, () => this.sources, signal)]);
     await Promise.all(this.#following);
   }
 

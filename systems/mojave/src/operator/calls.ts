@@ -28,7 +28,7 @@ const PATIENCE_MS = 20_000;
 
 export const calls: Readonly<Record<string, Call>> = {
   status: ({ status }) => status(),
-  bridge: ({ sequencer }) => bridgeStatus(sequencer.records),
+  bridge: ({ sequencer }) => bridgeStatus(sequencer.records, sequencer.node.chain.state),
   members: ({ sequencer: { log, id } }) => {
     const { inSync, replicas, primary, role } = log.status();
     const lagOf = new Map(replicas.map((replica) => [replica.id, replica]));

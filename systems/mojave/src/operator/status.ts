@@ -50,6 +50,7 @@ export function statusOf({ sequencer, failures, sinceBlockMs, blockMs }: StatusS
   const { role, primary, epoch, inSync, blocked } = log.status();
   const pause = records.get(recordNames.pause);
   const unsettled = records.get(recordNames.settlementProblem);
+  const unpaid = records.get(recordNames.bridgeProblem);
   const { head, headHash } = node.chain;
   const ageMs = sinceBlockMs();
   const isLate = !pause && ageMs > BLOCKS_MISSED * blockMs;
@@ -73,6 +74,7 @@ export function statusOf({ sequencer, failures, sinceBlockMs, blockMs }: StatusS
       ...(role !== "primary" || blocked === undefined ? [] : [blocked]),
       ...(isLate ? [`no block for ${secondsOf(ageMs)}`] : []),
       ...(unsettled ? [`commitments wait: ${Buffer.from(unsettled)}`] : []),
+      ...(unpaid ? [`withdrawals: ${Buffer.from(unpaid)}`] : []),
       ...failures().map(({ task, reason }) => `${task}: ${reason}`),
     ],
   };

@@ -22,7 +22,9 @@ export const recordNames = {
   seal: numbered("seal"),
   /** Coins that an account receives from Bitcoin or from the network's beginning (`bridge/credits.ts`). */
   credit: numbered("credit"),
-  /** The address for deposits on Bitcoin, in UTF-8. This record and the next six belong to the bridge. */
+  /** The name and the genesis hash of the rollup's chain of Bitcoin, in UTF-8 (`bitcoin/same-chain.ts`). */
+  bitcoinChain: "bitcoin-chain",
+  /** The address for deposits on Bitcoin, in UTF-8. This record and the next eight belong to the bridge. */
   bridgeAddress: "bridge-address",
   /** How far the bridge has read Bitcoin's blocks (`bitcoin/follow.ts`). */
   bridgeTrail: "bridge-trail",
@@ -32,6 +34,10 @@ export const recordNames = {
   deposit: (id: string) => `deposit/${id}`,
   /** Withdrawals that are paid by one transaction on Bitcoin (`bridge/payout.ts`). Counted from 1. */
   payout: numbered("payout"),
+  /** Exists while a payout, by its record's name, spends a coin that Bitcoin has undone. */
+  undone: (payout: string) => `undone/${payout}`,
+  /** What is wrong with withdrawals, in UTF-8. Exists only while there is such a problem. */
+  bridgeProblem: "bridge-problem",
   /** A payment on Bitcoin that no payout explains, by `ID:INDEX` of its output (`bridge/advances.ts`). */
   advance: (outpoint: string) => `advance/${outpoint}`,
   /** The number of the next withdrawal to pay, and the height from which to search for it. */

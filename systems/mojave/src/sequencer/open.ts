@@ -99,7 +99,6 @@ export async function openSequencer(options: SequencerOptions): Promise<Sequence
   const chain = await openChain({
     dir: chainDir,
     genesis,
-    finalityDistance: 0n,
     history: KEPT_STATES,
     isTemporary,
     queue,

@@ -1,4 +1,5 @@
 /** `mojave-sequencer`: runs a sequencer with all its interfaces. */
+import { existsSync } from "node:fs";
 import {
   createLogger,
   type HealthServer,
@@ -8,11 +9,14 @@ import {
   runPod,
   serveHealth,
 } from "@coracle/pod";
+import { bitcoinAddress } from "../bitcoin/access.ts";
+import { NO_CONTRACT } from "../bridge/fitness.ts";
+import { registerBridgeMetrics } from "../bridge/metrics.ts";
 import { tellStarted } from "../cli/background.ts";
 import { MojaveError } from "../errors.ts";
 import { Beat } from "../leader/beat.ts";
 import { wait } from "../leader/wait.ts";
-import { readNetwork } from "../network/network.ts";
+import { hasWithdrawals, readNetwork } from "../network/network.ts";
 import { serveOperator } from "../operator/serve.ts";
 import { statusOf } from "../operator/status.ts";
 import { registerSettlementMetrics } from "../settlement/metrics.ts";
@@ -21,7 +25,7 @@ import { interfacesOf } from "./interfaces.ts";
 import { followLeadership, type Leadership } from "./leadership.ts";
 import { openMember } from "./member.ts";
 import { registerMetrics } from "./metrics.ts";
-import type { Sequencer } from "./open.ts";
+import { logDirIn, type Sequencer } from "./open.ts";
 import { configuredKey } from "./private-key.ts";
 import type { SequencerSettings } from "./settings.ts";
 import { leaderTasks } from "./tasks.ts";
@@ -37,6 +41,9 @@ export async function runSequencer(settings: SequencerSettings, notes: readonly 
   for (const note of notes) logger.warn(note);
   const key = configuredKey(settings.private_key, process.env);
   const network = await readNetwork(settings.network);
+  // In a cluster, an empty disk may belong to a rollup that exists. There the leader's bridge refuses instead.
+  const isNew = !inKubernetes && !existsSync(logDirIn(settings.datadir));
+  if (isNew && bitcoinAddress(settings) && !hasWithdrawals(network)) throw new MojaveError("config", NO_CONTRACT);
   const host = inKubernetes ? listenHost() : "127.0.0.1";
   const health = await serveHealth({ host: settings["health.addr"] ?? host, port: settings["health.port"] });
   health.hold("starting");
@@ -82,6 +89,7 @@ export async function runSequencer(settings: SequencerSettings, notes: readonly 
 
 function report(health: HealthServer, sequencer: Sequencer, status: () => object, dir: string): void {
   registerSettlementMetrics(health.metrics, sequencer.records);
+  registerBridgeMetrics(health.metrics, sequencer.records, sequencer.node.chain);
   health.ready("role", readiness(sequencer));
   health.live("disk", liveness(dir));
   health.tell("/status", status);

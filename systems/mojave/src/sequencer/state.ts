@@ -29,6 +29,8 @@ import { MojaveError } from "../errors.ts";
 import { recordNames } from "../records/names.ts";
 import type { NamedValue, RecordChange, RecordStore } from "../records/records.ts";
 import { oldSeals } from "../records/seals.ts";
+import { markFinality } from "../settlement/finality.ts";
+import { recordedFinality } from "../settlement/status.ts";
 import { Checkpoints, isCheckpoint } from "./checkpoints.ts";
 import { type Command, decodeCommand } from "./command.ts";
 import { encodePosition, ORIGIN, ownRows, positionIn } from "./place.ts";
@@ -75,6 +77,7 @@ export class SequencerState implements StateMachine {
     this.checkpoints = new Checkpoints(options.chainDir);
     this.#applied = positionIn(options.records, ownRows.flushed);
     this.#recorded = positionIn(options.records, ownRows.recorded);
+    this.#markFinality();
     const waiting = options.records.get(ownRows.pool);
     if (waiting) for (const raw of decodeRlp(waiting) as readonly Bytes[]) this.#wait(Uint8Array.from(raw));
   }
@@ -138,6 +141,11 @@ export class SequencerState implements StateMachine {
     if (at.index <= this.#recorded.index) return;
     this.#options.records.write([...changes, [ownRows.recorded, encodePosition(at)]]);
     this.#recorded = at;
+    if (changes.some(([name]) => name === recordNames.settlement)) this.#markFinality();
+  }
+
+  #markFinality(): void {
+    markFinality(this.#options.node.chain, recordedFinality(this.#options.records));
   }
 
   #addBlock(block: Block, seal: Bytes, at: Position): Outcome {
@@ -221,6 +229,7 @@ export class SequencerState implements StateMachine {
       await records.flush();
     }
     await node.chain.restore(snapshot.chain());
+    this.#markFinality();
     await records.flush();
     for (const raw of snapshot.waiting) this.#wait(raw);
     const position = encodePosition(at);

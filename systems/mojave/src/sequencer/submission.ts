@@ -1,16 +1,20 @@
 /** Brings transactions into the log, whichever sequencer leads. */
 import {
   type Address,
+  areEqual,
   type Bytes,
   type ChainNode,
   EMPTY,
   EvmError,
   keccak256,
   PoolError,
+  type Transaction,
   toHex,
   toInteger,
 } from "@coracle/evm";
 import type { ReplicatedLog } from "@coracle/lease-log";
+import { hasContract } from "../bridge/fitness.ts";
+import { WITHDRAWALS_ADDRESS } from "../bridge/withdrawals.ts";
 import { codeOf, MojaveError, messageOf } from "../errors.ts";
 import type { Submitted } from "../feed/source.ts";
 import { recordNames } from "../records/names.ts";
@@ -83,11 +87,17 @@ export class Submission {
     return Promise.all(raw.map((each, index) => this.#takeOne(each, senders[index])));
   }
 
-  /** Only the leader checks it, so sequencers of any version and with any setting apply the same log. */
-  get #maxGas(): bigint | undefined {
-    const { records, maxTransactionGas } = this.#options;
-    return BigInt(maxTransactionGas ?? toInteger(records.get(recordNames.maxTransactionGas) ?? EMPTY)) || undefined;
-  }
+  /** Only the leader checks this, so sequencers of any version and with any setting apply the same log. */
+  readonly #admit = ({ gasLimit, to, value }: Transaction): void => {
+    const { node, records, maxTransactionGas } = this.#options;
+    const cap = BigInt(maxTransactionGas ?? toInteger(records.get(recordNames.maxTransactionGas) ?? EMPTY));
+    if (cap > 0n && gasLimit > cap) throw new PoolError("GAS_LIMIT_TOO_HIGH", `cap ${cap}, tx ${gasLimit}`);
+    if (to && value > 0n && areEqual(to, WITHDRAWALS_ADDRESS) && !hasContract(node.chain.state))
+      throw new EvmError(
+        "invalid-transaction",
+        "This rollup has no contract for withdrawals: the coins would be lost.",
+      );
+  };
 
   async #once(raw: readonly Bytes[], senders: Senders): Promise<readonly Submitted[]> {
     const { log, forward } = this.#options;
@@ -108,7 +118,7 @@ export class Submission {
       try {
         // Refuse blobs: this chain has no beacon chain that could store them.
         if (raw[0] === TYPE_BLOB) throw new PoolError("TYPE_NOT_SUPPORTED", "blob transactions are not accepted here");
-        node.submit(raw, sender, { maxGas: this.#maxGas });
+        node.submit(raw, sender, this.#admit);
       } catch (error) {
         if (error instanceof PoolError || error instanceof EvmError)
           return { error: { code: -32000, message: error.message } };

@@ -9,7 +9,7 @@ import { createBlockProducer } from "../leader/blocks.ts";
 import { ChainClock } from "../leader/clock.ts";
 import type { LeaderTask } from "../leader/task.ts";
 import { createYielding, type YieldingOptions } from "../leader/yielding.ts";
-import type { Network } from "../network/network.ts";
+import { hasGenesisCoins, type Network } from "../network/network.ts";
 import { proofTask } from "../prover/task.ts";
 import { createCommitter } from "../settlement/committer.ts";
 import { chainDirIn, type Sequencer } from "./open.ts";
@@ -41,12 +41,12 @@ export function leaderTasks(sources: TaskSources): readonly LeaderTask[] {
       checkpoints: sequencer.state.checkpoints,
       network,
     }),
-    ...bitcoinTasks(settings, logger),
+    ...bitcoinTasks(settings, network, logger),
   ];
 }
 
 /** Empty if no Bitcoin node is configured. Proven batches then wait. */
-function bitcoinTasks(settings: SequencerSettings, logger: Logger): readonly LeaderTask[] {
+function bitcoinTasks(settings: SequencerSettings, network: Network, logger: Logger): readonly LeaderTask[] {
   const address = bitcoinAddress(settings);
   if (!address) {
     logger.warn("batches are not committed, and the bridge is off, because BITCOIN_URL is not set");
@@ -57,6 +57,12 @@ function bitcoinTasks(settings: SequencerSettings, logger: Logger): readonly Lea
   return [
     createTestCoins(address),
     createCommitter({ bitcoin, confirmations, mostFeeRate }),
-    createBridge({ bitcoin, confirmations }),
+    createBridge({
+      bitcoin,
+      confirmations,
+      maxFeeRate: mostFeeRate,
+      hasGenesisCoins: hasGenesisCoins(network),
+      allowsUnbacked: settings["bridge.allowUnbacked"],
+    }),
   ];
 }

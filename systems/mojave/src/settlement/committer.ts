@@ -9,6 +9,7 @@ import { pubSchnorr } from "@scure/btc-signer/utils.js";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
 import { bitcoinKey, taprootOf } from "../bitcoin/keys.ts";
+import { onSameChain } from "../bitcoin/same-chain.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
 import { recordNames } from "../records/names.ts";
 import { Settling } from "./settle.ts";
@@ -33,7 +34,7 @@ export interface CommitterOptions {
 }
 
 export const DEFAULT_CONFIRMATIONS = 6;
-const DEFAULT_MOST_FEE_RATE = 200;
+export const DEFAULT_MOST_FEE_RATE = 200;
 const DEFAULT_POLL_MS = 5000;
 
 /** The committer's wallet on a chain of Bitcoin. It is derived from the sequencers' key. */
@@ -49,7 +50,7 @@ export function createCommitter(options: CommitterOptions): LeaderTask {
     name: "committer",
     isVital: false,
     async run(term) {
-      const bitcoin = options.bitcoin.until(term.signal);
+      const bitcoin = onSameChain(options.bitcoin, term);
       let settling: Settling | undefined;
       const round = async (): Promise<string | undefined> => {
         const wallet = settling ? undefined : committerWallet(term.key, (await bitcoin.tip()).chain);

@@ -1,9 +1,10 @@
-import { integer, type OptionRow } from "../cli/options.ts";
+import { boolean, integer, type OptionRow } from "../cli/options.ts";
 
 /** The result of commander's `opts()`. */
 export interface SettlementSettings {
   readonly "bitcoin.confirmations": number;
   readonly "bitcoin.maxFeeRate": number;
+  readonly "bridge.allowUnbacked": boolean;
 }
 
 /**
@@ -21,8 +22,15 @@ export const SETTLEMENT_OPTIONS: readonly OptionRow[] = [
   {
     flags: "--bitcoin.max-fee-rate <satoshis>",
     env: "BITCOIN_MAX_FEE_RATE",
-    help: "the highest fee for commitments, in satoshis per virtual byte; while Bitcoin requires more, they wait",
+    help: "the highest fee for commitments and payouts, in satoshis per virtual byte; while Bitcoin requires more, they wait",
     default: 200,
     parse: integer(1, 500),
+  },
+  {
+    flags: "--bridge.allow-unbacked <boolean>",
+    env: "BRIDGE_ALLOW_UNBACKED",
+    help: "run the bridge on Bitcoin's main network although the rollup has test coins or coins from its genesis",
+    default: false,
+    parse: boolean,
   },
 ];

@@ -4,6 +4,7 @@ import { lastProven } from "../batch/proof.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { committerWallet } from "./committer.ts";
+import type { Finality } from "./finality.ts";
 import { decodeLedger, heightOf, type Ledger } from "./ledger.ts";
 
 export interface SettlementStatus {
@@ -41,6 +42,12 @@ const lastDeep = (ledger: Ledger): bigint =>
 export function settledHeight(records: Records): bigint | undefined {
   const ledger = recordedLedger(records);
   return ledger && batchOf(records, lastDeep(ledger))?.last;
+}
+
+export function recordedFinality(records: Records): Finality {
+  const ledger = recordedLedger(records);
+  const heightAfter = (batch = 0n): bigint => batchOf(records, batch)?.last ?? 0n;
+  return { safe: heightAfter(ledger?.links.at(-1)?.batch), finalized: heightAfter(ledger && lastDeep(ledger)) };
 }
 
 export function settlementStatus(records: Records): SettlementStatus {

@@ -6,13 +6,16 @@ import { describe, expect, test } from "vitest";
 import { bitcoinKey, taprootOf } from "../../src/bitcoin/keys.ts";
 import { creditsDue } from "../../src/bridge/credits.ts";
 import { decodePayout } from "../../src/bridge/payout.ts";
+import { bridgeStatus } from "../../src/bridge/status.ts";
 import { createBridge } from "../../src/bridge/task.ts";
+import { sequencersKey } from "../../src/leader/beginning.ts";
 import { FakeBitcoin } from "../../src/testing/bitcoin.ts";
 import { memoryRecords } from "../../src/testing/records.ts";
 import { testChain, testTerm } from "../../src/testing/term.ts";
 import { withdraw } from "../../src/testing/withdraw.ts";
 
 const CONFIRMATIONS = 3;
+const MAX_FEE_RATE = 6;
 const [payer] = randomAccounts(1);
 const someone = taprootOf(new Uint8Array(32).fill(5), "regtest");
 const account = new Uint8Array(20).fill(9);
@@ -35,7 +38,13 @@ class Site {
     this.term = term;
     this.script = taprootOf(bitcoinKey(term.key, "deposits"), "regtest").script;
     const settled = () => this.node.chain.head.number;
-    const options = { bitcoin: this.bitcoin, confirmations: CONFIRMATIONS, settled, everyMs: 5, stuckMs: 50 };
+    const options = {
+      bitcoin: this.bitcoin,
+      confirmations: CONFIRMATIONS,
+      settled,
+      everyMs: 5,
+      maxFeeRate: MAX_FEE_RATE,
+    };
     this.running = createBridge(options).run(term);
     await this.look();
   }
@@ -75,6 +84,19 @@ class Site {
       { satoshis, script },
       { satoshis: 0n, script: accountScript },
     ]);
+  }
+
+  /** Makes a deposit and waits for its credit. Returns its id. */
+  async credited(satoshis) {
+    const id = this.deposit(satoshis);
+    const before = this.credits.length;
+    this.bitcoin.mine(CONFIRMATIONS);
+    await expect.poll(() => this.credits.length).toBe(before + 1);
+    return id;
+  }
+
+  get status() {
+    return bridgeStatus(this.term.records, this.node.chain.state);
   }
 
   get credits() {
@@ -174,27 +196,106 @@ describe("withdrawals", () => {
     }
   });
 
-  it("wait while the coins do not suffice", async ({ site }) => {
+  it("that the coins do not suffice for are returned, and hold up no other", async ({ site }) => {
+    await site.credited(500_000n);
+    withdraw(site.node, payer, 900_000n, someone.address);
     withdraw(site.node, payer, 300_000n, someone.address);
-    await site.look();
-    expect(site.bitcoin.waiting).toEqual([]);
-    site.deposit(5_000_000n);
-    site.bitcoin.mine(CONFIRMATIONS);
     await expect.poll(() => site.bitcoin.waiting.length).toBe(1);
+    expect(site.credits.slice(1)).toEqual([[toHex(payer.address), 9_000_000n, 2n]]);
+    expect(site.status).toMatchObject({ withdrawalsWaiting: 1, problem: expect.stringContaining("0 was returned") });
+    site.bitcoin.mine(CONFIRMATIONS);
+    expect(site.paid.map((satoshis) => Math.round(satoshis / 10_000))).toEqual([30]);
+    await expect.poll(() => site.status.withdrawalsWaiting).toBe(0);
   });
 
-  it("that are in no block are sent again for more, and paid once", async ({ site }) => {
-    site.deposit(5_000_000n);
-    site.bitcoin.mine(CONFIRMATIONS);
-    await expect.poll(() => site.amounts).toHaveLength(1);
+  it("pay more only after blocks have left them out, never above the ceiling, and are paid once", async ({ site }) => {
+    await site.credited(5_000_000n);
     withdraw(site.node, payer, 400_000n, someone.address);
     await expect.poll(() => site.bitcoin.waiting.length).toBe(1);
-    const [first] = site.bitcoin.waiting;
-    await expect.poll(() => site.bitcoin.waiting).not.toContain(first);
+    const rates = [];
+    for (const blocks of [0, 4, 1, 5, 5, 5]) {
+      await site.look();
+      site.bitcoin.mine(blocks, 0);
+      await site.look();
+      await site.look();
+      rates.push(decodePayout(site.term.records.get("payout/000000000000001")).feeRate);
+    }
+    expect(rates).toEqual([2, 2, 3, 4.5, MAX_FEE_RATE, MAX_FEE_RATE]);
     expect(site.bitcoin.waiting).toHaveLength(1);
     site.bitcoin.mine(CONFIRMATIONS);
     await site.look();
-    expect(site.paid).toHaveLength(1);
+    expect(site.paid).toEqual([400_000 - 155 * MAX_FEE_RATE]);
+  });
+
+  it("begin at the ceiling if Bitcoin's estimate is higher", async ({ site }) => {
+    site.bitcoin.fee = 5_000;
+    await site.credited(5_000_000n);
+    withdraw(site.node, payer, 1_000_000n, someone.address);
+    await expect.poll(() => site.bitcoin.waiting.length).toBe(1);
+    site.bitcoin.mine();
+    expect(site.paid).toEqual([1_000_000 - 155 * MAX_FEE_RATE]);
+  });
+});
+
+describe("after Bitcoin has undone the deposit from which a withdrawal was paid", () => {
+  it.for([
+    ["it is paid from other coins if the deposit is gone", true],
+    ["it is paid only once if the deposit returns", false],
+  ])("%s", async ([, isGone], { site }) => {
+    await site.credited(500_000n);
+    const deposit = await site.credited(900_000n);
+    withdraw(site.node, payer, 200_000n, someone.address);
+    await expect.poll(() => site.bitcoin.waiting.length).toBe(1);
+    site.bitcoin.mine(CONFIRMATIONS);
+    await expect.poll(() => site.status.withdrawalsWaiting).toBe(0);
+    site.bitcoin.reorganise(2 * CONFIRMATIONS, isGone ? [deposit] : [], 0);
+    await expect.poll(() => site.status.withdrawalsWaiting).toBe(1);
+    await site.look();
+    expect(site.status.problem).toEqual(isGone ? expect.stringContaining("Bitcoin refuses") : undefined);
+    // The deposit that returns takes its time.
+    for (let block = 0; block < 18; block++) {
+      site.bitcoin.mine(1, isGone || block > 10 ? 10 : 0);
+      await site.look();
+    }
+    expect(site.paid.map((satoshis) => Math.round(satoshis / 10_000))).toEqual([20]);
+    expect([site.status.withdrawalsWaiting, site.status.problem]).toEqual([0, undefined]);
+  });
+});
+
+describe("the bridge refuses", () => {
+  const named = (chain) =>
+    new (class extends FakeBitcoin {
+      async tip() {
+        return { ...(await super.tip()), chain };
+      }
+    })();
+
+  it.for(["signet", "regtest"])("a node of another chain that calls itself %s", async (chain, { site }) => {
+    const other = named(chain);
+    other.mine(30);
+    other.pay([
+      { satoshis: 50_000n, script: site.script },
+      { satoshis: 0n, script: accountScript },
+    ]);
+    other.mine(10);
+    const before = [...site.term.records.copy()];
+    await expect(createBridge({ bitcoin: other }).run(site.term.next())).rejects.toThrow("this rollup is on regtest");
+    expect([...site.term.records.copy()]).toEqual(before);
+  });
+
+  it.for([
+    ["test coins", { testCoins: 1n }],
+    ["coins from its genesis", { hasGenesisCoins: true }],
+  ])("the main network if the rollup has %s, unless the operator answers for them", async ([, given], { site }) => {
+    const term = testTerm(site.node.chain);
+    await sequencersKey({ ...term, configuredKey: term.key, testCoins: given.testCoins ?? 0n });
+    const options = { bitcoin: named("main"), ...given };
+    await expect(createBridge(options).run(term)).rejects.toThrow("real bitcoin");
+    expect(bridgeStatus(term.records).address).toBeUndefined();
+    const running = createBridge({ ...options, allowsUnbacked: true }).run(term);
+    await expect.poll(() => bridgeStatus(term.records).address).toMatch(/^bc1p/);
+    term.end();
+    await running.catch(() => undefined);
   });
 });
 

@@ -1,0 +1,36 @@
+/** Whether a rollup can have a bridge at all. One that can't gets no address, so that nobody deposits. */
+import { areEqual, EMPTY_CODE_HASH, type StateReader } from "@coracle/evm";
+import { MojaveError } from "../errors.ts";
+import type { Term } from "../leader/task.ts";
+import { recordNames } from "../records/names.ts";
+import { hasTestCoins } from "./credits.ts";
+import { WITHDRAWALS_ADDRESS } from "./withdrawals.ts";
+
+export const NO_CONTRACT =
+  "This rollup's genesis lacks the contract for withdrawals, so deposited coins could never leave it. " +
+  'Begin a rollup whose genesis file has "mojave": { "withdrawals": true } in its config, or leave BITCOIN_URL empty.';
+
+const UNBACKED =
+  "The bridge is off: this rollup has test coins or coins from its genesis, which could be withdrawn as the depositors' real bitcoin. " +
+  "Begin a rollup without them, or set BRIDGE_ALLOW_UNBACKED=true if you answer for them.";
+
+export const hasContract = (state: StateReader): boolean =>
+  !areEqual(state.account(WITHDRAWALS_ADDRESS)?.codeHash ?? EMPTY_CODE_HASH, EMPTY_CODE_HASH);
+
+export interface Backing {
+  /** Whether the genesis gives coins to any account. */
+  readonly hasGenesisCoins?: boolean | undefined;
+  /** Whether the operator answers for coins that no deposit has brought. */
+  readonly allowsUnbacked?: boolean | undefined;
+}
+
+/** Rejects with `config` if the bridge must not run on the chain of Bitcoin that has this name. */
+export async function requireFit({ chain, records, record }: Term, bitcoin: string, backing: Backing): Promise<void> {
+  const hasAddress = records.get(recordNames.bridgeAddress) !== undefined;
+  // Where the address is known already, deposits go on being credited: ignoring them would lose them too.
+  if (!hasContract(chain.state) && !hasAddress) throw new MojaveError("config", NO_CONTRACT);
+  const isUnbacked = backing.hasGenesisCoins || hasTestCoins(records);
+  if (bitcoin !== "main" || !isUnbacked || backing.allowsUnbacked) return;
+  if (hasAddress) await record([[recordNames.bridgeAddress, undefined]]);
+  throw new MojaveError("config", UNBACKED);
+}

@@ -1,0 +1,24 @@
+import type { Chain } from "@coracle/evm";
+import { wait } from "../leader/wait.ts";
+import { markFinality } from "../settlement/finality.ts";
+import type { Source } from "./sources.ts";
+
+const POLL_MS = 2_000;
+
+/** Keeps the tags `safe` and `finalized` as the first source has them that answers, until the signal aborts. */
+export async function followFinality(
+  chain: Chain,
+  sources: () => readonly Source[],
+  signal: AbortSignal,
+): Promise<void> {
+  // A copy of a chain marks its newest block, and so did older versions.
+  markFinality(chain, { safe: 0n, finalized: 0n });
+  while (!signal.aborted) {
+    for (const { client } of sources()) {
+      // A source of an older version refuses. A full disk is reported where blocks are added.
+      const marked = client.finality().then((finality) => markFinality(chain, finality));
+      if (await marked.then(() => true).catch(() => false)) break;
+    }
+    await wait(POLL_MS, signal);
+  }
+}

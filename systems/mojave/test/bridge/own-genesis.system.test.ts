@@ -1,0 +1,41 @@
+/** Rollups with a genesis file of their own, and the contract for withdrawals. */
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { developmentGenesis, signTransaction } from "@coracle/evm";
+import { afterAll, expect, it } from "vitest";
+import { bridgeStatus } from "../../src/bridge/status.ts";
+import { createBridge } from "../../src/bridge/task.ts";
+import { WITHDRAWALS_ADDRESS } from "../../src/bridge/withdrawals.ts";
+import { hasGenesisCoins, hasWithdrawals, readNetwork } from "../../src/network/network.ts";
+import { FakeBitcoin } from "../../src/testing/bitcoin.ts";
+import { TestSequencers } from "../../src/testing/sequencers.ts";
+import { payer } from "../support/payments.ts";
+
+const dir = mkdtempSync(join(tmpdir(), "mojave-genesis-"));
+afterAll(() => rmSync(dir, { recursive: true }));
+
+function network(mojave: object, balance: bigint) {
+  const given = { chainId: 4242n, accounts: [payer], balance, gasLimit: 30_000_000n, timestamp: 0n };
+  const genesis = developmentGenesis({ ...given, fork: "prague" });
+  writeFileSync(join(dir, "genesis.json"), JSON.stringify({ ...genesis, config: { ...genesis.config, mojave } }));
+  return readNetwork(join(dir, "genesis.json"));
+}
+
+it("a genesis file gets the contract if it asks for it", async () => {
+  const [asking, plain] = [await network({ withdrawals: true }, 0n), await network({}, 1n)];
+  expect([asking, plain, await readNetwork()].map(hasWithdrawals)).toEqual([true, false, true]);
+  expect([asking, plain].map(hasGenesisCoins)).toEqual([false, true]);
+});
+
+it("without the contract there is no address for deposits, and a withdrawal is refused before it burns", async () => {
+  const tasks = () => [createBridge({ bitcoin: new FakeBitcoin() })];
+  await using group = await TestSequencers.create({ network: await network({}, 10n ** 18n), tasks });
+  const { leadership, records, service } = await group.start("a");
+  await expect.poll(() => leadership.failures[0]?.reason, { timeout: 60_000 }).toMatch("lacks the contract");
+  expect(bridgeStatus(records).address).toBeUndefined();
+  const fields = { type: 2, chainId: 4242n, nonce: 0n, to: WITHDRAWALS_ADDRESS, value: 10n ** 15n } as const;
+  const fees = { data: new Uint8Array(), gasLimit: 100_000n, maxFeePerGas: 10n ** 10n, maxPriorityFeePerGas: 0n };
+  const { encoded } = signTransaction({ ...fields, ...fees }, payer.privateKey);
+  await expect(service.pool.add(encoded)).rejects.toThrow("the coins would be lost");
+});
