@@ -166,6 +166,10 @@ describe("the committer", { timeout: 120_000 }, () => {
       const nobody = await verifyCommitments({ ...sources, sequencer: new Uint8Array(20) });
       expect(nobody.commitments).toEqual([]);
 
+      const block = (height) => (height < 45n ? Promise.reject(new RangeError("pruned")) : sources.node.block(height));
+      const pruned = await verifyCommitments({ ...sources, node: { ...sources.node, block, firstHeight: async () => 45n } });
+      expect([pruned.commitments.length, pruned.difference]).toEqual([7, undefined]);
+
       served.hashes.set(40n, new Uint8Array(32));
       const { "bitcoin.url": url, "bitcoin.cookie": cookie } = node.settings;
       const argv = ["verify-l1", "--json", "--node", served.url, "--from-height", "100", "--bitcoin.url", url];
@@ -231,7 +235,8 @@ async function serveBlocks(key) {
   };
   const server = createServer(async (request, response) => {
     const { method, params } = JSON.parse(await text(request));
-    const result = method === "eth_chainId" ? "0x6c1" : blockAt(BigInt(params[0]));
+    const block = () => (params[0] === "earliest" ? { number: "0x0" } : blockAt(BigInt(params[0])));
+    const result = method === "eth_chainId" ? "0x6c1" : block();
     response.end(JSON.stringify({ jsonrpc: "2.0", id: 1, result }));
   });
   await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve));
