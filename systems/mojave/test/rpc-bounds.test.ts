@@ -14,7 +14,12 @@ function prover() {
   const queue = new ProofQueue({ capacity: 2, maxBytes: 1_000, limitMs: 1_000, execute, settled: () => undefined });
   const ask = proverMethods(queue, { key: new Uint8Array(32), account: new Uint8Array(20), chainId: 1n });
   const send = (bytes: number) => {
-    const witness = encodeWitness({ blocks: [encodeRlp([[new Uint8Array(bytes)]])], headers: [], nodes: [], codes: [] });
+    const witness = encodeWitness({
+      blocks: [encodeRlp([[new Uint8Array(bytes)]])],
+      headers: [],
+      nodes: [],
+      codes: [],
+    });
     return ask("moj_sendProofInput", [{ batchNumber: "0x1", witness: Buffer.from(witness).toString("base64") }]);
   };
   return { ask, send };

@@ -35,7 +35,8 @@ const ABORTABLE = 1;
 
 const SHARED_OPTIONS = { encoding: "binary", cache: false } as const;
 /** To clear a table in the background, lmdb passes an empty buffer as the key. */
-const writeKey: typeof writeRowKey = (key, target, start) => (key.length === 0 ? start : writeRowKey(key, target, start));
+const writeKey: typeof writeRowKey = (key, target, start) =>
+  key.length === 0 ? start : writeRowKey(key, target, start);
 const ROWS = { ...SHARED_OPTIONS, keyEncoder: { writeKey, readKey: readRowKey } } as const;
 const HISTORY = { ...SHARED_OPTIONS, keyEncoding: "binary" } as const;
 const VERSIONS_KEY: RowKey = "w";

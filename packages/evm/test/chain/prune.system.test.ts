@@ -96,7 +96,9 @@ it("a copy of a pruned chain executes the next block alike, though it reads the 
   const wanted = chain.reader.hashAt(45n)!;
   const { block, changed } = node.build({ timestamp: chain.head.timestamp + 1n });
   other.import(block);
-  expect(changed.flatMap((address) => other.state.storage(address, new Uint8Array(32)) ?? []).map(toInteger)).toContain(toInteger(wanted));
+  expect(changed.flatMap((address) => other.state.storage(address, new Uint8Array(32)) ?? []).map(toInteger)).toContain(
+    toInteger(wanted),
+  );
   await expect(ask(other, "eth_getBlockByNumber", toQuantity(290))).rejects.toMatchObject({ code: 4444 });
   await other.close();
 });

@@ -36,9 +36,9 @@ it("reads and ranges are those of a plain map, whenever the file gets the transa
   let twin = new Map<string, number>();
   let seed = 1;
   const below = (count: number) => {
- seed = (seed * 48_271) % 2_147_483_647;
- return seed % count;
-};
+    seed = (seed * 48_271) % 2_147_483_647;
+    return seed % count;
+  };
   const transact = (depth: number) => {
     const before = new Map(twin);
     try {

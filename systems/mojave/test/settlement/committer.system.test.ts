@@ -167,7 +167,10 @@ describe("the committer", { timeout: 120_000 }, () => {
       expect(nobody.commitments).toEqual([]);
 
       const block = (height) => (height < 45n ? Promise.reject(new RangeError("pruned")) : sources.node.block(height));
-      const pruned = await verifyCommitments({ ...sources, node: { ...sources.node, block, firstHeight: async () => 45n } });
+      const pruned = await verifyCommitments({
+        ...sources,
+        node: { ...sources.node, block, firstHeight: async () => 45n },
+      });
       expect([pruned.commitments.length, pruned.difference]).toEqual([7, undefined]);
 
       served.hashes.set(40n, new Uint8Array(32));
