@@ -23,9 +23,9 @@ export const RPC_OPTIONS: readonly OptionRow[] = [
     parse: namespaces,
   },
   {
-    flags: "--rpc.max-answer-bytes <bytes>",
+    flags: "--rpc.max-answer-bytes <size>",
     env: "RPC_MAX_ANSWER_BYTES",
-    help: "size of a trace, a simulation, or a list of logs or receipts (default: 64 MiB with 2 GiB of memory)",
+    help: "bytes of a trace, a simulation, or a list of logs or receipts (default: 64 MiB with 2 GiB of memory)",
     parse: integer(1 << 20, 500 << 20),
   },
 ];
