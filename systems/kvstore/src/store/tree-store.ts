@@ -1,0 +1,339 @@
+import type { Entry, Position, StateMachine } from "@coracle/lease-log";
+import { KvStoreError } from "../errors.ts";
+import { type Reply, ReplyError, replyBytes } from "../reply.ts";
+import { Applier, type Progress } from "./applier.ts";
+import type { DiskGuard, DiskUse } from "./disk-guard.ts";
+import { type DecodedOperation, decodeEntry } from "./entry.ts";
+import { markRestoring, readHasCollections, readPosition, readProgress, readReplacement, readTime } from "./facts.ts";
+import type { ReadableKeyspace } from "./keyspace.ts";
+import { Layer } from "./layer.ts";
+import { type ChangeListener, LayeredKeyspace } from "./layered-keyspace.ts";
+import { LayeredRows } from "./layered-rows.ts";
+import { type Query, runOperation } from "./operations.ts";
+import { Overlay } from "./overlay.ts";
+import type { FileUse } from "./pages.ts";
+import { otherPlace, Replacement, type Staged } from "./replacement.ts";
+import { finishCutOffRestore, restoreTree } from "./restore.ts";
+import type { Scratch, Store, StoreOptions } from "./store.ts";
+import { type Place, partsOf, type Slots, type Tree } from "./tree.ts";
+import { copyOf } from "./tree-copy.ts";
+import { renew, type Spaces, spacesOf, type TreeKeyspace } from "./tree-keyspace.ts";
+import { TreeWriter } from "./tree-writer.ts";
+import { type Layers, type State, WriteBehind } from "./write-behind.ts";
+
+const ORIGIN: Position = { epoch: 0, index: 0 };
+
+/** How long an applied change may stay in memory before it is written to the tree. */
+const WRITE_DELAY_MS = 500;
+
+/** More than write-behind.ts lets gather between entries, so that only a large entry is written in parts. */
+const SPILL_BYTES = 96 * 1024 * 1024;
+
+/** How much of the answers to earlier entries one call of `apply` keeps. */
+const KEPT_REPLY_BYTES = 32 * 1024 * 1024;
+/** The answers to an entry that removes expired keys are smaller, and displace none. */
+const SMALL_REPLY_BYTES = 1024;
+
+const ROOMY = {
+  maxChanges: Number.POSITIVE_INFINITY,
+  maxChangeBytes: Number.POSITIVE_INFINITY,
+  isWaiting: false,
+};
+
+const NO_QUERIES: Query = (_, name) => new ReplyError(`ERR '${name}' can't be part of a transaction here`);
+
+export class TreeStore implements Store {
+  readonly dir: string;
+  readonly #tree: Tree;
+  readonly #spaces: Spaces;
+  readonly #space: LayeredKeyspace;
+  /** The content that a restore by a client gathers. */
+  readonly #next: LayeredKeyspace;
+  readonly #replacement: Replacement;
+  readonly #writer: TreeWriter;
+  readonly #behind: WriteBehind;
+  readonly #unlock: () => Promise<void>;
+  readonly #now: () => number;
+  readonly #query: Query;
+  readonly #disk: Pick<DiskGuard, "maxChanges" | "maxChangeBytes" | "isWaiting">;
+  readonly #applier: Applier;
+  #applied: Position;
+  /** How much of the entry after `#applied` the tree had when it was opened. */
+  #resumed: Progress | undefined;
+  #timeMs: number;
+  #isRestoring = false;
+  #isClosed = false;
+
+  constructor(
+    tree: Tree,
+    unlock: () => Promise<void>,
+    {
+      dir,
+      now = Date.now,
+      query = NO_QUERIES,
+      writeDelayMs = WRITE_DELAY_MS,
+      spillBytes = SPILL_BYTES,
+      disk = ROOMY,
+    }: StoreOptions,
+  ) {
+    this.dir = dir;
+    this.#tree = tree;
+    this.#query = query;
+    this.#disk = disk;
+    this.#unlock = unlock;
+    this.#now = now;
+    readPosition(tree.facts, dir);
+    this.#spaces = spacesOf(tree);
+    finishCutOffRestore(tree, this.#spaces);
+    renew(this.#spaces);
+    const slots = layersOver(this.#spaces);
+    const keyspace = (place: Place): LayeredKeyspace =>
+      new LayeredKeyspace(rowsOver(slots[place]), rowsOver(slots[partsOf(place)]));
+    const state = readReplacement(tree.facts);
+    this.#space = keyspace(state.live);
+    this.#next = keyspace(otherPlace(state.live));
+    this.#space.hasCollections = readHasCollections(tree.facts);
+    this.#replacement = new Replacement(this.#space, this.#next, state);
+    this.#writer = new TreeWriter(dir);
+    const pace = { delayMs: writeDelayMs, disk };
+    this.#behind = new WriteBehind(slots, this.#writer, state, pace);
+    this.#applied = readPosition(tree.facts, dir);
+    this.#timeMs = readTime(tree.facts);
+    this.#resumed = readProgress(tree.facts);
+    this.#applier = new Applier({
+      isFull: () => this.#space.changedBytes >= spillBytes,
+      spill: (progress) => this.#behind.spill({ ...this.#state, progress }),
+    });
+    this.#space.runner = this.#applier;
+  }
+
+  get isRestoring(): boolean {
+    return this.#isRestoring || this.#resumed !== undefined;
+  }
+
+  get timeMs(): number {
+    return this.#timeMs;
+  }
+
+  get expiring(): number {
+    return this.#space.expiring;
+  }
+
+  nextExpiry(): number | undefined {
+    return this.#space.nextExpiry();
+  }
+
+  expiries(limit: number): readonly number[] {
+    return this.#space.expiries(limit);
+  }
+
+  nextReap(): number | undefined {
+    return this.#space.nextReap();
+  }
+
+  applied(): Position {
+    return this.#applied;
+  }
+
+  reader(): ReadableKeyspace {
+    this.#space.now = Math.max(this.#timeMs, this.#now());
+    return this.#space;
+  }
+
+  scratch(now: number): Scratch {
+    const scratch = this.#space.scratch();
+    scratch.now = Math.max(this.#timeMs, now);
+    return scratch;
+  }
+
+  stagedScratch(): Scratch {
+    return this.#next.scratch();
+  }
+
+  get onChange(): ChangeListener | undefined {
+    return this.#space.onChange;
+  }
+
+  set onChange(listener: ChangeListener | undefined) {
+    this.#space.onChange = listener;
+  }
+
+  get tellsNew(): boolean {
+    return this.#space.tellsNew;
+  }
+
+  set tellsNew(isWanted: boolean) {
+    this.#space.tellsNew = isWanted;
+  }
+
+  get place(): number {
+    return this.#applier.place;
+  }
+
+  get problem(): KvStoreError | undefined {
+    return this.#behind.problem;
+  }
+
+  get written(): { readonly size: number; readonly expiring: number } {
+    return this.#spaces[this.#replacement.state.live];
+  }
+
+  get fill(): number {
+    return this.#disk.isWaiting ? 1 : this.#behind.fill;
+  }
+
+  get maxOperations(): number {
+    return this.#disk.maxChanges / 4;
+  }
+
+  get use(): FileUse & Pick<DiskUse, "pendingBytes"> {
+    return { ...this.#spaces[0].use, pendingBytes: this.#behind.pendingBytes };
+  }
+
+  get staged(): Staged | undefined {
+    return this.#replacement.state.staged;
+  }
+
+  apply(entries: readonly Entry[]): readonly (readonly Reply[])[] {
+    if (entries.length === 0) return [];
+    try {
+      // After a failed restore, the disk may even have been too full to empty the tree.
+      if (this.#applied === ORIGIN) finishCutOffRestore(this.#tree, this.#spaces);
+      return entries.length === 1 ? entries.map(this.#applyEntry) : keepingLast(entries, this.#applyEntry);
+    } catch (error) {
+      this.#behind.abandon();
+      throw error;
+    }
+  }
+
+  readonly #applyEntry = (entry: Entry): readonly Reply[] => {
+    if (this.#resumed && (this.#resumed.epoch !== entry.epoch || this.#resumed.index !== entry.index)) this.#giveUp();
+    const replies = this.#run(entry);
+    this.#resumed = undefined;
+    this.#applied = { epoch: entry.epoch, index: entry.index };
+    this.#behind.advance(this.#state);
+    return replies;
+  };
+
+  /** Time never runs backwards from one entry to the next, even if the clocks of successive primaries differ. */
+  #run(entry: Entry): readonly Reply[] {
+    this.#replacement.enter(entry.epoch);
+    if (entry.command.length === 0) return [];
+    const decoded = decodedOrError(entry.command);
+    if (decoded instanceof ReplyError) return [decoded];
+    this.#timeMs = Math.max(this.#timeMs, decoded.timeMs);
+    this.#space.now = this.#timeMs;
+    return this.#applier.apply(entry, decoded.operations, this.#resumed, this.#runOperation);
+  }
+
+  readonly #runOperation = (operation: DecodedOperation): Reply =>
+    this.#replacement.run(operation) ?? runOperation(this.#space, operation, this.#query);
+
+  get #state(): Omit<State, "step"> {
+    const hasCollections = this.#space.hasCollections || this.#next.hasCollections;
+    return { position: this.#applied, timeMs: this.#timeMs, replacement: this.#replacement.state, hasCollections };
+  }
+
+  /** In async mode, a primary may die in an entry that no other member has. The part of it can't be undone. */
+  #giveUp(): never {
+    this.#tree.transact(() => markRestoring(this.#tree.facts));
+    throw new KvStoreError(
+      "failed",
+      "The data has a part of a write that was lost in a failover. Restart this member: it then copies the data again.",
+    );
+  }
+
+  snapshot(): ReturnType<StateMachine["snapshot"]> {
+    return this.#copy(true);
+  }
+
+  backup(): ReturnType<StateMachine["snapshot"]> {
+    return this.#copy(false);
+  }
+
+  async #copy(isForMember: boolean): ReturnType<StateMachine["snapshot"]> {
+    if (this.#resumed)
+      throw new KvStoreError("failed", "The data is not complete until the log is replayed; try again.");
+    // A large entry may have been applied meanwhile.
+    do await this.#behind.drain();
+    while (readProgress(this.#tree.facts));
+    const { sizeBytes, reusableBytes } = this.#spaces[0].use;
+    return { ...copyOf(this.#tree, this.dir, isForMember), sizeBytes: sizeBytes - reusableBytes };
+  }
+
+  async restore(at: Position, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    this.#isRestoring = true;
+    try {
+      await this.#behind.discard();
+      this.#applied = ORIGIN;
+      this.#resumed = undefined;
+      this.#timeMs = await restoreTree(this.#tree, this.#spaces, at, chunks, this.dir);
+      this.#applied = at;
+    } finally {
+      const state = readReplacement(this.#tree.facts);
+      this.#replacement.restored(state);
+      this.#behind.restored(state);
+      for (const space of [this.#space, this.#next]) space.renew(readHasCollections(this.#tree.facts));
+      this.#isRestoring = false;
+      this.onChange?.(undefined, undefined, undefined, false);
+    }
+  }
+
+  async flush(): Promise<void> {
+    await this.#behind.drain();
+    await this.#tree.flush();
+  }
+
+  async close(): Promise<void> {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    try {
+      // Changes for which the disk has no room are in the log, which replays them after a restart.
+      if (!this.#isRestoring) await this.flush().catch(() => {});
+    } finally {
+      await this.#behind.discard();
+      await this.#writer.close();
+      await this.#tree.close();
+      await this.#unlock();
+    }
+  }
+}
+
+function layersOver([keys, otherKeys, parts, otherParts]: Spaces): Slots<Layers> {
+  const over = (tree: TreeKeyspace): Layers => {
+    const middle = new Layer(new Overlay(), tree);
+    return { tree, middle, top: new Layer(new Overlay(), middle) };
+  };
+  return [over(keys), over(otherKeys), over(parts), over(otherParts)];
+}
+
+const rowsOver = ({ top, tree }: Layers): LayeredRows => new LayeredRows(top, tree);
+
+function decodedOrError(command: Uint8Array): ReturnType<typeof decodeEntry> | ReplyError {
+  try {
+    return decodeEntry(command);
+  } catch (error) {
+    if (error instanceof KvStoreError && error.code === "corrupt") return new ReplyError(`ERR ${error.message}`);
+    throw error;
+  }
+}
+
+/**
+ * A member that catches up applies thousands of entries at once, and their answers may be as large as the data. Only the
+ * newest entry of clients can have anybody waiting, since the primary sends one at a time.
+ */
+function keepingLast(entries: readonly Entry[], apply: (entry: Entry) => readonly Reply[]): (readonly Reply[])[] {
+  const answers: (readonly Reply[])[] = [];
+  let [keptFrom, keptBytes] = [0, 0];
+  for (const entry of entries) {
+    const replies = apply(entry);
+    const sizeBytes = replyBytes(replies);
+    if (sizeBytes > SMALL_REPLY_BYTES && keptBytes + sizeBytes > KEPT_REPLY_BYTES) {
+      answers.fill([], keptFrom);
+      [keptFrom, keptBytes] = [answers.length, 0];
+    }
+    answers.push(replies);
+    keptBytes += sizeBytes;
+  }
+  return answers;
+}
