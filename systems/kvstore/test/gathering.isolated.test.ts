@@ -2,6 +2,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { Gathering } from "../src/server/gathering.ts";
 import { Proposer } from "../src/server/proposer.ts";
 import { decodeEntry } from "../src/store/entry.ts";
+import { NO_LIMITS } from "../src/store/meter.ts";
 import { operation } from "../src/store/operations.ts";
 
 describe("a round of writes", () => {
@@ -62,8 +63,13 @@ describe("the writes of several clients", () => {
         finish = resolve;
       });
     };
-    const store = { fill: 0, maxOperations: 1000, scratch: () => expect.fail("nothing is planned") };
-    const proposer = new Proposer({ propose, readBarrier: async () => {} }, store, () => null);
+    const store = {
+      fill: 0,
+      maxOperations: 1000,
+      reader: () => ({}),
+      scratch: () => expect.fail("nothing is planned"),
+    };
+    const proposer = new Proposer({ propose, readBarrier: async () => {} }, store, () => null, NO_LIMITS);
     const send = (sizeBytes: number) =>
       proposer.propose(write(sizeBytes), { acknowledged: () => {}, failed: expect.fail });
     for (let i = 0; i < 3; i++) send(1);
