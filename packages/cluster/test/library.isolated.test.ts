@@ -185,8 +185,8 @@ describe("a cluster's folder", () => {
 
   it("whose network another cluster has taken says so, and is left as it was", async () => {
     await inFolder(async (dir) => {
-      const { url } = await start();
-      const taken = Number(url.split(".")[1]);
+      const [node] = (await start()).registry.list("nodes");
+      const taken = Number(node?.status?.addresses?.[0]?.address.split(".")[1]);
       mkdirSync(dir);
       writeFileSync(join(dir, "network.json"), JSON.stringify({ net: taken }));
       await expect(start({ dir })).rejects.toMatchObject({

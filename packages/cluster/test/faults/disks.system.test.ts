@@ -5,6 +5,7 @@
 import { poll } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { Cluster } from "../../src/index.ts";
+import { hasProc } from "../../src/kubelet/process/proc.ts";
 import { isolationLevels } from "../kubelet/cluster-fixture.ts";
 import { type Agent, openCluster, startAgent } from "./agent.ts";
 
@@ -34,7 +35,7 @@ describe.each(isolationLevels)("with isolation %s", (isolation) => {
     stream: `await require("stream/promises").pipeline(["x"], fs.createWriteStream(file))`,
   };
 
-  test("volume-full lets every way to write to the volume fail, and only to that volume", async () => {
+  test.runIf(hasProc)("volume-full lets every way to write to the volume fail, and only to that volume", async () => {
     for (const form of Object.values(writes)) expect(await first.codeOf(write(form, "DATA"))).toBeUndefined();
     await first.run(`require("fs").writeFileSync(process.env.DATA + "/old", "kept")`);
     const { id } = await cluster.faults.add({ kind: "volume-full", pods: ["first"], volume: "data" });
@@ -77,7 +78,7 @@ describe.each(isolationLevels)("with isolation %s", (isolation) => {
     "O_SYNC by stream": `await require("stream/promises").pipeline(["x"], fs.createWriteStream(file, { flags: "as" }))`,
   };
 
-  test("fsync-error lets syncs fail and writes succeed", async () => {
+  test.runIf(hasProc)("fsync-error lets syncs fail and writes succeed", async () => {
     const { id } = await cluster.faults.add({ kind: "fsync-error", pods: ["second"], volume: "data" });
     await poll(
       () => second.codeOf(write(syncs.sync as string, "DATA")),
@@ -91,7 +92,7 @@ describe.each(isolationLevels)("with isolation %s", (isolation) => {
     await cluster.faults.clear(id);
   });
 
-  test("fsync-delay lets syncs take longer", async () => {
+  test.runIf(hasProc)("fsync-delay lets syncs take longer", async () => {
     const { id } = await cluster.faults.add({ kind: "fsync-delay", pods: ["second"], volume: "data", delayMs: 200 });
     for (const form of Object.values(syncs)) {
       const timed = `const began = performance.now(); ${write(form, "DATA")}; return performance.now() - began`;

@@ -2,7 +2,11 @@
 import { poll } from "@coracle/testing";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Cluster } from "../../src/index.ts";
+import { isSingleAddress } from "../../src/ports.ts";
 import { type Agent, openCluster, startAgent } from "./agent.ts";
+
+/** With a single loopback address, faults of single pods are refused. */
+const testOnePod = test.skipIf(await isSingleAddress());
 
 let cluster: Cluster;
 let first: Agent;
@@ -27,7 +31,7 @@ const addressOf = (name: string) => cluster.registry.get("services", "default", 
 const ask = (agent: Agent, name: string) =>
   agent.run(`return require("dns").promises.lookup("${name}").then(({ address }) => address, ({ code }) => code)`);
 
-test("dns-error refuses names that one pod asks for", async () => {
+testOnePod("dns-error refuses names that one pod asks for", async () => {
   const { id } = await cluster.faults.add({ kind: "dns-error", pods: ["first"], names: ["web.default"] });
   expect(await ask(first, "web")).toBe("EAI_AGAIN");
   expect(await ask(first, "kubernetes")).toBe(addressOf("kubernetes"));
@@ -42,14 +46,14 @@ test("dns-error may also deny that the name exists", async () => {
   await cluster.faults.clear(id);
 });
 
-test("dns-delay answers late", async () => {
+testOnePod("dns-delay answers late", async () => {
   const { id } = await cluster.faults.add({ kind: "dns-delay", pods: ["first"], delayMs: 200 });
   const took = `const began = performance.now(); await require("dns").promises.lookup("web"); return performance.now() - began`;
   expect(await first.run(took)).toBeGreaterThanOrEqual(199);
   await cluster.faults.clear(id);
 });
 
-test("dns-stale answers with what was true before, until it is cleared", async () => {
+testOnePod("dns-stale answers with what was true before, until it is cleared", async () => {
   const before = addressOf("web");
   const { id } = await cluster.faults.add({ kind: "dns-stale", pods: ["first"], ageMs: 3_600_000 });
   await cluster.registry.delete("services", "default", "web");
@@ -72,7 +76,7 @@ test("dns-stale catches up after its age", async () => {
   await cluster.faults.clear(id);
 });
 
-test("dns-negative-cache goes on denying what was once denied", async () => {
+testOnePod("dns-negative-cache goes on denying what was once denied", async () => {
   const { id } = await cluster.faults.add({ kind: "dns-negative-cache", pods: ["first"], ttlMs: 3_600_000 });
   expect(await ask(first, "missing")).toBe("ENOTFOUND");
   await createService("missing");

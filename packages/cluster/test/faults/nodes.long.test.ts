@@ -9,7 +9,7 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import type { Cluster } from "../../src/index.ts";
 import { identityOf, isAlive } from "../../src/kubelet/process/identity.ts";
-import { processesOf, statOf } from "../../src/kubelet/process/proc.ts";
+import { hasProc, processesOf, statOf } from "../../src/kubelet/process/proc.ts";
 import type { Stored } from "../../src/machinery/types.ts";
 import { agentContainer, agentOf, isReady, openCluster, until } from "./agent.ts";
 
@@ -120,16 +120,19 @@ test("a stopped node loses its processes, is not ready, and its pods are evicted
   expect(pods().map(nodeOf).sort()).toEqual(names);
 });
 
-test("a stopped node's processes have ended, also one whose memory takes the kernel long to free", async () => {
-  const fill = "globalThis.held = Buffer.alloc(400e6, 1); setInterval(() => {}, 1e6)";
-  await deploy("large", 1, { containers: [{ name: "large", image: "node", command: ["node", "-e", fill] }] });
-  const pod = pods()[0] as Stored<Pod>;
-  const memory = async () => Math.max(...processesIn(pod).map((pid) => statOf(pid)?.residentBytes ?? 0));
-  await poll(memory, (bytes) => bytes > 400e6);
-  const identities = processesIn(pod).map(identityOf);
-  await cluster.nodes.stop(nodeOf(pod));
-  expect(identities.filter(isAlive)).toEqual([]);
-});
+test.runIf(hasProc)(
+  "a stopped node's processes have ended, also one whose memory takes the kernel long to free",
+  async () => {
+    const fill = "globalThis.held = Buffer.alloc(400e6, 1); setInterval(() => {}, 1e6)";
+    await deploy("large", 1, { containers: [{ name: "large", image: "node", command: ["node", "-e", fill] }] });
+    const pod = pods()[0] as Stored<Pod>;
+    const memory = async () => Math.max(...processesIn(pod).map((pid) => statOf(pid)?.residentBytes ?? 0));
+    await poll(memory, (bytes) => bytes > 400e6);
+    const identities = processesIn(pod).map(identityOf);
+    await cluster.nodes.stop(nodeOf(pod));
+    expect(identities.filter(isAlive)).toEqual([]);
+  },
+);
 
 test("a node that is back in time starts its pods again", async () => {
   await runStateful();

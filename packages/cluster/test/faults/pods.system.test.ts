@@ -2,7 +2,7 @@
 import { poll } from "@coracle/testing";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Cluster } from "../../src/index.ts";
-import { processesOf, statOf } from "../../src/kubelet/process/proc.ts";
+import { hasProc, processesOf, statOf } from "../../src/kubelet/process/proc.ts";
 import { type Agent, openCluster, startAgent, until } from "./agent.ts";
 
 let cluster: Cluster;
@@ -34,7 +34,7 @@ test("kill ends the programs and the kubelet starts them again", async () => {
   expect(container()?.lastState?.terminated).toMatchObject({ exitCode: 137, reason: "Error" });
 });
 
-test("pause stops every process of a pod until it is cleared", async () => {
+test.runIf(hasProc)("pause stops every process of a pod until it is cleared", async () => {
   const fault = await cluster.faults.add({ kind: "pause", pods: ["first"] });
   expect(new Set(statesOf(first))).toEqual(new Set(["T"]));
   await cluster.faults.clear(fault.id);

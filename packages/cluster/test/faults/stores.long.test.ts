@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { poll, root } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { Cluster, FaultSpec } from "../../src/index.ts";
+import { hasProc } from "../../src/kubelet/process/proc.ts";
 import { type Agent, openCluster, startAgent } from "./agent.ts";
 
 const load = (name: string): string =>
@@ -87,7 +88,7 @@ const isDisturbed = () =>
 const codeOf = (write: string) =>
   agent.run(`try { ${write} } catch (error) { return (error.cause ?? error).code ?? String(error) }`);
 
-describe.each(Object.entries(throughNode))("%s", (_, way) => {
+describe.runIf(hasProc).each(Object.entries(throughNode))("%s", (_, way) => {
   test("fsync-error fails it", async () => expect(await withFault(faults["fsync-error"], way, codeOf)).toBe("EIO"));
 
   test("volume-full fails it", async () => expect(await withFault(faults["volume-full"], way, codeOf)).toBe("ENOSPC"));
@@ -99,12 +100,12 @@ describe.each(Object.entries(throughNode))("%s", (_, way) => {
   });
 });
 
-test.each(Object.entries(throughAddOns))("%s writes by itself, so no fault fails it", async (_, way) => {
+test.runIf(hasProc).each(Object.entries(throughAddOns))("%s writes by itself, so no fault fails it", async (_, way) => {
   for (const fault of [faults["fsync-error"], faults["volume-full"]])
     expect(await withFault(fault, way, codeOf)).toBeUndefined();
 });
 
-test("volume-full shows no free space on that volume", async () => {
+test.runIf(hasProc)("volume-full shows no free space on that volume", async () => {
   const free = (write: string) =>
     agent.run(`${write} return [
       fs.statfsSync(dir).bavail,

@@ -1,4 +1,5 @@
 /** A kubelet with the real registry in memory, and real processes in a temporary folder. */
+
 import { execFileSync } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -11,6 +12,7 @@ import { systemClock } from "../../src/machinery/clock.ts";
 import { openRegistry } from "../../src/machinery/open-registry.ts";
 import type { Registry, Stored } from "../../src/machinery/types.ts";
 import { addressPlan } from "../../src/network/addresses.ts";
+import { isSingleAddress } from "../../src/ports.ts";
 
 export interface Recorded {
   readonly reason: string;
@@ -171,7 +173,8 @@ export async function textOf(stream: AsyncIterable<unknown>): Promise<string> {
 }
 
 /** The isolation levels that this machine can test. */
-export const isolationLevels: readonly IsolationLevel[] = allowsNamespaces() ? ["namespaces", "plain"] : ["plain"];
+export const isolationLevels: readonly IsolationLevel[] =
+  !(await isSingleAddress()) && allowsNamespaces() ? ["namespaces", "plain"] : ["plain"];
 
 function allowsNamespaces(): boolean {
   const user = process.getuid?.() === 0 ? [] : ["--user", "--map-root-user"];

@@ -128,7 +128,7 @@ describe.each(isolationLevels)("isolation %s", (isolation) => {
     });
     const { message = "" } = cluster.registry.list("events").find(({ reason }) => reason === "Sync") ?? {};
     const [url = ""] = /http:[^ ,]+/.exec(message) ?? [];
-    expect(new URL(url).hostname).toBe(address);
+    expect(new URL(url).hostname).toBe(cluster.isSingleAddress ? "127.0.0.1" : address);
     const answer = await eventually(async () => {
       const response = await new Promise<IncomingMessage>((resolve, reject) =>
         request(url, { headers: { host: "web.test" } }, resolve)
