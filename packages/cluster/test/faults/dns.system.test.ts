@@ -42,7 +42,8 @@ testOnePod("dns-error refuses names that one pod asks for", async () => {
 
 test("dns-error may also deny that the name exists", async () => {
   const { id } = await cluster.faults.add({ kind: "dns-error", names: ["svc.cluster.local"], code: "NXDOMAIN" });
-  expect(await ask(second, "web")).toBe("ENOTFOUND");
+  // With the final dot, the machine's resolvers are not asked, which can't be reached offline.
+  expect(await ask(second, "web.default.svc.cluster.local.")).toBe("ENOTFOUND");
   await cluster.faults.clear(id);
 });
 

@@ -2,7 +2,7 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
-import { allProcesses } from "../../src/kubelet/process/proc.ts";
+import { allProcesses, hasProc } from "../../src/kubelet/process/proc.ts";
 import { systemClock } from "../../src/machinery/clock.ts";
 import { type Fixture, isolationLevels, isReady, openFixture, sh } from "./cluster-fixture.ts";
 
@@ -26,7 +26,7 @@ function environmentOf(pid: number): string {
 const marked = (value: string, script: string) => ({ ...sh("main", script), env: [{ name: "TEST_POD", value }] });
 const busy = "while :; do sleep 0.05; done";
 
-describe.each(isolationLevels)("the cluster's end with isolation %s", (isolation) => {
+describe.runIf(hasProc).each(isolationLevels)("the cluster's end with isolation %s", (isolation) => {
   it("reaches a process that could not be written down", async () => {
     const name = `unwritten-${isolation}-${process.pid}`;
     const startLimitMs = 29_999;

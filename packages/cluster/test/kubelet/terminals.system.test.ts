@@ -1,10 +1,11 @@
 /** Tests interactive use: stdin, terminals and attach. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { findProgram } from "../../src/kubelet/images/find-program.ts";
+import { hasProc } from "../../src/kubelet/process/proc.ts";
 import type { ExecSession } from "../../src/kubelet/types.ts";
 import { type Fixture, isolationLevels, isReady, openFixture, phaseIs, sh } from "./cluster-fixture.ts";
 
-const hasScript = findProgram("script", process.env.PATH) !== undefined;
+const hasScript = hasProc && findProgram("script", process.env.PATH) !== undefined;
 if (!hasScript) console.warn("terminal tests are skipped: script(1) of util-linux is not on PATH");
 
 const forever = "trap 'exit 0' TERM; while :; do sleep 0.05; done";

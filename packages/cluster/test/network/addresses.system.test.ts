@@ -1,6 +1,7 @@
-import { expect, test } from "vitest";
+import { expect } from "vitest";
 import { addressPlan } from "../../src/network/addresses.ts";
 import { claimNetwork } from "../../src/network/claim.ts";
+import { test } from "./real-addresses.ts";
 
 test("the plan's ranges do not overlap and know their own", () => {
   const plan = addressPlan(12);

@@ -2,13 +2,14 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { program } from "@coracle/testing";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect } from "vitest";
 import { addressPlan } from "../../src/network/addresses.ts";
 import { claimNetwork, type NetworkClaim } from "../../src/network/claim.ts";
 import { startDns } from "../../src/network/dns/server.ts";
 import type { AddressPlan } from "../../src/network/types.ts";
 import { FakeRegistry } from "./fake-registry.ts";
 import { service, slice } from "./objects.ts";
+import { test } from "./real-addresses.ts";
 
 const dig = program("dig") ?? "";
 const run = promisify(execFile);

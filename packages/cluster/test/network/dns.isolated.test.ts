@@ -3,7 +3,7 @@ import { promises as dns } from "node:dns";
 import { once } from "node:events";
 import { connect, createServer } from "node:net";
 import { decode, encode, type Packet, streamEncode } from "dns-packet";
-import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, vi } from "vitest";
 import { nslookup } from "../../src/kubelet/programs/nslookup.ts";
 import { addressPlan } from "../../src/network/addresses.ts";
 import { claimNetwork, type NetworkClaim } from "../../src/network/claim.ts";
@@ -11,6 +11,7 @@ import { startDns } from "../../src/network/dns/server.ts";
 import type { AddressPlan } from "../../src/network/types.ts";
 import { FakeRegistry } from "./fake-registry.ts";
 import { service, slice } from "./objects.ts";
+import { test } from "./real-addresses.ts";
 
 const registry = new FakeRegistry();
 let claim: NetworkClaim;

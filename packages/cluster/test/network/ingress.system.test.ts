@@ -6,7 +6,7 @@ import { json, text } from "node:stream/consumers";
 import { connect as secureConnect, type TLSSocket } from "node:tls";
 import { eventually } from "@coracle/testing";
 import type { Ingress, IngressSpec } from "kubernetes-types/networking/v1.js";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect } from "vitest";
 import { WebSocket, WebSocketServer } from "ws";
 import { openPki, type Pki } from "../../src/apiserver/pki/pki.ts";
 import { addressPlan } from "../../src/network/addresses.ts";
@@ -17,6 +17,7 @@ import type { AddressPlan } from "../../src/network/types.ts";
 import { FakeRegistry } from "./fake-registry.ts";
 import { type EndpointSpec, service, slice } from "./objects.ts";
 import { oddAnswers, oddRequests } from "./odd-http.ts";
+import { test } from "./real-addresses.ts";
 
 const registry = new FakeRegistry();
 let claim: NetworkClaim;

@@ -5,13 +5,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { eventually } from "@coracle/testing";
 import type { NetworkPolicy } from "kubernetes-types/networking/v1.js";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect } from "vitest";
 import { addressPlan } from "../../src/network/addresses.ts";
 import { claimNetwork, type NetworkClaim } from "../../src/network/claim.ts";
 import { type NetworkPolicies, startNetworkPolicies } from "../../src/network/policy/network-policies.ts";
 import { preloadEnvironment } from "../../src/network/preload/environment.ts";
 import type { AddressPlan } from "../../src/network/types.ts";
 import { FakeRegistry } from "./fake-registry.ts";
+import { test } from "./real-addresses.ts";
 
 const registry = new FakeRegistry();
 let claim: NetworkClaim;

@@ -5,7 +5,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect } from "vitest";
 import { addressPlan } from "../../src/network/addresses.ts";
 import { claimNetwork, type NetworkClaim } from "../../src/network/claim.ts";
 import { startDns } from "../../src/network/dns/server.ts";
@@ -13,6 +13,7 @@ import { preloadEnvironment } from "../../src/network/preload/environment.ts";
 import type { AddressPlan } from "../../src/network/types.ts";
 import { FakeRegistry } from "./fake-registry.ts";
 import { service, slice } from "./objects.ts";
+import { test } from "./real-addresses.ts";
 
 let claim: NetworkClaim;
 let plan: AddressPlan;

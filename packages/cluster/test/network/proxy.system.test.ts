@@ -3,13 +3,14 @@ import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { buffer, text } from "node:stream/consumers";
 import { eventually } from "@coracle/testing";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect } from "vitest";
 import { addressPlan } from "../../src/network/addresses.ts";
 import { claimNetwork, type NetworkClaim } from "../../src/network/claim.ts";
 import { startServiceProxy } from "../../src/network/proxy/service-proxy.ts";
 import type { AddressPlan } from "../../src/network/types.ts";
 import { FakeRegistry } from "./fake-registry.ts";
 import { type EndpointSpec, service, slice } from "./objects.ts";
+import { test } from "./real-addresses.ts";
 
 let claim: NetworkClaim;
 let plan: AddressPlan;
