@@ -66,7 +66,7 @@ describe("the writes of several clients", () => {
     const store = {
       fill: 0,
       maxOperations: 1000,
-      reader: () => ({}),
+      reader: () => ({ get: () => undefined }),
       scratch: () => expect.fail("nothing is planned"),
     };
     const proposer = new Proposer({ propose, readBarrier: async () => {} }, store, () => null, NO_LIMITS);
