@@ -19,7 +19,7 @@ export interface Deadline {
 export function deadline({ what, timeoutMs, signal }: Bound): Deadline {
   const controller = new AbortController();
   const timer = setTimeout(
-    () => controller.abort(new KubeError("timeout", `${what}: no answer within ${timeoutMs} ms`)),
+    () => controller.abort(new KubeError("timeout", `${what}: no answer within ${Math.round(timeoutMs)} ms`)),
     timeoutMs,
   );
   const onAbort = () =>

@@ -1,3 +1,5 @@
+import { connect } from "node:net";
+import { text } from "node:stream/consumers";
 import { LeaseLogError } from "@coracle/lease-log";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { Client } from "../src/cli/client.ts";
@@ -122,6 +124,13 @@ describe("broken input", () => {
     ['SET a "b\r\n', "unbalanced quotes in request"],
   ])("%j ends the connection with the reason, after the answers before it", async (bytes, reason) => {
     expect(await talk(solo.server.port, resp("PING"), bytes)).toBe(`+PONG\r\n-ERR Protocol error: ${reason}\r\n`);
+  });
+
+  it("a client that reads only after it has sent a value above the limit gets the reason", async () => {
+    const socket = connect({ port: solo.server.port, host: "127.0.0.1", allowHalfOpen: true }).pause();
+    const request = resp("SET", "a", "v".repeat(16_000_000));
+    await new Promise((resolve, reject) => socket.once("error", reject).end(request, resolve));
+    expect(await text(socket)).toBe("-ERR Protocol error: invalid bulk length\r\n");
   });
 
   it.each([

@@ -41,7 +41,7 @@ function replicaTable({ replicas, inSync }: MemberStatus): string[] {
     inSync.includes(replica.id) ? "yes" : "no",
     `${replica.lagEntries}`,
     `${replica.lagBytes}`,
-    `${replica.lagMs} ms`,
+    `${Math.round(replica.lagMs)} ms`,
   ]);
   const table = [["REPLICA", "STATE", "IN SYNC", "LAG ENTRIES", "LAG BYTES", "LAG TIME"], ...rows];
   const widths = table[0]?.map((_, column) => Math.max(...table.map((row) => row[column]?.length ?? 0))) ?? [];

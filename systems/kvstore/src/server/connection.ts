@@ -42,6 +42,9 @@ const MAX_PUSHED_BYTES = 32 * 1024 * 1024;
  */
 const FAREWELL_MS = 100;
 
+/** After a protocol error, a client has this long to finish sending its request. Only then will it read the error. */
+const LINGER_MS = 2000;
+
 /** After this time, the further requests of a client wait until others have had their turn. */
 const TURN_MS = 10;
 
@@ -161,6 +164,7 @@ export class Connection {
 
   #receive(chunk: Buffer): void {
     this.session.server.stats.bytesIn += chunk.length;
+    if (this.#broken && this.#socket.writableEnded) return;
     if (this.#isRunning) this.#readAhead(chunk);
     else {
       this.#parser.push(chunk);
@@ -213,8 +217,9 @@ export class Connection {
     if (isLast) this.#send();
     else this.#sendSoon();
     if (this.#socket.destroyed) return;
-    if (isLast) this.#socket.end();
-    else if (this.#socket.isPaused()) this.#socket.resume();
+    if (this.#broken) this.#end(LINGER_MS);
+    else if (isLast) return void this.#socket.end();
+    if (this.#socket.isPaused()) this.#socket.resume();
   }
 
   /** Returns whether the row is already answered. If not, execution continues by itself once it is. */
@@ -285,8 +290,8 @@ export class Connection {
    * Ends the connection even if the client keeps its side open. Closing at once could cost the client the last reply,
    * if it has sent more requests.
    */
-  #end(): void {
-    this.#socket.end(() => setTimeout(() => this.#socket.destroy(), FAREWELL_MS).unref());
+  #end(lingerMs = FAREWELL_MS): void {
+    this.#socket.end(() => setTimeout(() => this.#socket.destroy(), lingerMs).unref());
   }
 
   /**
