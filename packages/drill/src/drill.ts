@@ -43,6 +43,8 @@ const prefixOf = (startedAt: string, seed: number): string => `drill:${Date.pars
  * report.
  */
 export async function runDrill(options: DrillOptions): Promise<DrillReport> {
+  if (options.faults.includes("heavy") && !options.plugin.heavy)
+    throw new DrillError("bad-plan", `There is no fault heavy for ${options.system}: it names no heavy requests.`);
   const startedAt = new Date().toISOString();
   const recorder = new Recorder<unknown, unknown>();
   const members = await followMembers(options.site, options.plugin.port);

@@ -88,8 +88,8 @@ export class FaultRun {
   }
 
   async #one(name: FaultName, report: (line: string) => void): Promise<void> {
-    const strike = this.#strike();
     const before = this.#terms.newest();
+    const strike = this.#strike(before, report);
     const atMs = this.#recorder.now();
     let injection: Injection;
     this.#current = () => this.#reportOf(name, strike, { how: "" }, atMs, before);
@@ -132,7 +132,7 @@ export class FaultRun {
       );
   }
 
-  #strike(): Strike {
+  #strike(before: number, say: Strike["say"]): Strike {
     const { site, plugin, holdMs } = this.#options;
     const name = this.#terms.leader();
     const leader = this.#members.members().find((member) => member.name === name);
@@ -149,10 +149,18 @@ export class FaultRun {
       pod,
       holdMs,
       waitFor: (what, isSo) => this.#waitFor(() => what, isSo),
+      pods: () => this.#members.pods(),
+      newLeaders: () => this.#leadersAfter(before),
+      say,
     };
   }
 
-  #reportOf(fault: FaultName, { leader }: Strike, { how }: Injection, atMs: number, before: number): FaultReport {
+  #leadersAfter(transitions: number): string[] {
+    const term = this.#terms.after(transitions);
+    return term ? [term.holder, ...this.#leadersAfter(term.transitions)] : [];
+  }
+
+  #reportOf(fault: FaultName, { leader }: Strike, injection: Injection, atMs: number, before: number): FaultReport {
     const { failureTimes, writeTimes } = this.#recorder;
     const term = this.#terms.after(before);
     const since = (time: number | undefined): number | undefined => (time === undefined ? undefined : time - atMs);
@@ -161,7 +169,7 @@ export class FaultRun {
     return {
       fault,
       target: leader.name,
-      how,
+      how: injection.how,
       atMs,
       detectedMs: since(failureTimes.find((time) => time >= atMs)),
       electedMs: since(term?.atMs),
@@ -169,6 +177,7 @@ export class FaultRun {
       newLeader: term?.holder,
       downtimeMs: longestGap(writeTimes, atMs, until),
       recoveredMs: until - atMs,
+      ...injection.findings?.(),
     };
   }
 

@@ -20,8 +20,19 @@ export { type FaultName, faultNames, faults } from "./faults/faults.ts";
 export { injectedNames, injectedSpec, injectFault } from "./faults/injected.ts";
 export { isRolledOut } from "./faults/objects.ts";
 export { amongThemselves, cutOff, selects } from "./faults/partition.ts";
+export { type HeavyRequest, type HeavyResult, heavyVerdict } from "./heavy.ts";
 export { pageOf } from "./page.ts";
-export type { Access, DrillClient, DrillPlugin, Leader, Member, Names, OperationKind, Outcome } from "./plugin.ts";
+export type {
+  Access,
+  DrillClient,
+  DrillPlugin,
+  HeavyWork,
+  Leader,
+  Member,
+  Names,
+  OperationKind,
+  Outcome,
+} from "./plugin.ts";
 export type { DrillProgress } from "./progress.ts";
 export { type RegisterInput, type RegisterOutput, registers } from "./register.ts";
 export type { DowntimeReport, DrillReport, FaultReport, SkippedFault } from "./report.ts";

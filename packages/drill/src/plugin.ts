@@ -3,6 +3,7 @@
  * The system's package.json names the module (`coracle.drill`), which exports this as `drill`.
  */
 import type { Model, Random } from "@coracle/sim";
+import type { HeavyRequest } from "./heavy.ts";
 
 /** A member of the system, and the address at which its client port can be reached from here. */
 export interface Member {
@@ -58,6 +59,13 @@ export interface Leader {
   readonly term: number;
 }
 
+export interface HeavyWork {
+  /** Sent in this order. */
+  readonly requests: readonly HeavyRequest[];
+  /** Deletes what they wrote. Also called if one of them failed, when another member may lead. */
+  cleanUp(): Promise<void>;
+}
+
 export interface DrillPlugin<State = unknown, In = unknown, Out = unknown> {
   /** The port of the pods that clients connect to, and the container that listens on it. */
   readonly port: number;
@@ -73,4 +81,9 @@ export interface DrillPlugin<State = unknown, In = unknown, Out = unknown> {
   processId(access: Access, member: Member): Promise<number | undefined>;
   /** Returns why the system is not ready for the next fault; undefined if all `members` hold everything. */
   unsettled(access: Access, members: number): Promise<string | undefined>;
+  /**
+   * The largest and slowest legal requests, for the fault `heavy`, which is refused without this. They write only keys
+   * that begin with `prefix`.
+   */
+  heavy?(access: Access, leader: Member, prefix: string): HeavyWork;
 }

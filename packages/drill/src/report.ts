@@ -4,6 +4,7 @@
  */
 import type { Operation } from "@coracle/sim";
 import type { FaultName } from "./faults/faults.ts";
+import type { HeavyResult } from "./heavy.ts";
 import type { Counts, Slice } from "./recorder.ts";
 
 export interface FaultReport {
@@ -23,6 +24,10 @@ export interface FaultReport {
   readonly downtimeMs: number;
   /** Time from the injection until every member held everything again. */
   readonly recoveredMs: number;
+  /** The requests of the fault `heavy`. */
+  readonly requests?: readonly HeavyResult[];
+  /** Broken promises that hold only under this fault, as sentences. */
+  readonly broken?: readonly string[];
 }
 
 export interface SkippedFault {
@@ -77,6 +82,7 @@ export function brokenPromises(report: Omit<DrillReport, "broken">): string[] {
     ...(unread.length > 0 ? [`${unread.length} keys can't be read back, such as ${unread[0]}.`] : []),
     ...(isLinearizable ? [] : [`The history of ${badHistory[0]?.key} is not linearizable.`]),
     ...electionMissing.map(({ fault, target }) => `After ${fault} of ${target} no write was acknowledged.`),
+    ...faults.flatMap(({ fault, broken = [] }) => broken.map((promise) => `Under ${fault}: ${promise}`)),
     ...(gaveUp === undefined ? [] : [`The drill gave up: ${gaveUp}`]),
     ...(faults.length === 0 && skipped.length > 0 ? ["No fault could be injected, so nothing was shown."] : []),
   ];

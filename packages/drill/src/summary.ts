@@ -9,6 +9,7 @@ export function summaryOf(report: DrillReport): string {
   return [
     columns([["FAULT", "TARGET", "DETECTED", "ELECTED", "FIRST WRITE", "DOWNTIME", "RECOVERED"], ...faults.map(row)]),
     ...skipped.map(({ fault, reason }) => `  ${fault} skipped: ${reason}`),
+    ...faults.flatMap(heavyLines),
     "",
     `Operations     ${acknowledged}, ${operations.refused} refused, ${operations.unknown} without an answer`,
     `Lost           ${lost.length}`,
@@ -28,6 +29,16 @@ const row = (fault: FaultReport): string[] => [
   fault.target,
   ...[fault.detectedMs, fault.electedMs, fault.firstWriteMs, fault.downtimeMs, fault.recoveredMs].map(ms),
 ];
+
+function heavyLines({ requests, downtimeMs }: FaultReport): string[] {
+  if (!requests) return [];
+  const rows = requests.map(({ name, tookMs, problem }) => [name, problem === undefined ? ms(tookMs) : "FAILED"]);
+  return [
+    "",
+    columns([["HEAVY REQUEST", "TOOK"], ...rows]),
+    `The longest silence, without any write: ${ms(downtimeMs)}`,
+  ];
+}
 
 /** The wrong history, one operation per line, in the order of the calls. */
 export function historyLines({ badHistory }: Pick<DrillReport, "badHistory">): string[] {

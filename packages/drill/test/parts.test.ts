@@ -187,6 +187,8 @@ describe("a report", () => {
     expect(brokenPromises({ ...report, unread: ["k2"] })).toEqual([expect.stringContaining("k2")]);
     expect(brokenPromises({ ...report, isLinearizable: false, badHistory })).toEqual([expect.stringContaining("k9")]);
     expect(brokenPromises({ ...report, faults: [], skipped: [{ fault: "pause", reason: "" }] })).toHaveLength(1);
+    const faults = report.faults.map((fault) => ({ ...fault, broken: ["kv-1 restarted."] }));
+    expect(brokenPromises({ ...report, faults })).toEqual(["Under kill: kv-1 restarted."]);
     expect(brokenPromises({ ...report, gaveUp: "Waited in vain." })).toEqual(["The drill gave up: Waited in vain."]);
   });
 

@@ -10,12 +10,14 @@ import {
   registers,
 } from "@coracle/drill";
 import type { LogStatus } from "@coracle/lease-log";
-import { Client, show } from "./cli/client.ts";
+import { Client, following, show, type Target } from "./cli/client.ts";
+import { heavyWork } from "./drill-heavy.ts";
 import { KvStoreError, messageOf } from "./errors.ts";
 import type { Reply } from "./reply.ts";
 
 const PORT = 5555;
 const TIMEOUT_MS = 1000;
+const HEAVY_MS = 120_000;
 const AUTH_SECRET = { name: "kvstore-auth", key: "password" } as const;
 
 /**
@@ -31,6 +33,8 @@ export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = 
   ...registers,
   connect: (access) => new FollowingClient(access),
   processId: async (access, member) => (await statusOf(access, member)).pid,
+  heavy: (access, leader, prefix) =>
+    heavyWork(prefix, async (work) => following({ ...(await targetOf(access, leader)), timeoutMs: HEAVY_MS }, work)),
   async unsettled(access, members) {
     const found = access.members();
     if (found.length < members) return `${members} members to have an address`;
@@ -47,10 +51,12 @@ async function statusOf(access: Access, member: Member): Promise<LogStatus & { r
   return JSON.parse(show(await client.ask("STATUS")));
 }
 
-async function open(access: Access, { host, port }: Member): Promise<Client> {
+const open = async (access: Access, member: Member): Promise<Client> => Client.open(await targetOf(access, member));
+
+async function targetOf(access: Access, { host, port }: Member): Promise<Target> {
   // There may be several passwords, one per line.
   const password = (await access.secret(AUTH_SECRET.name, AUTH_SECRET.key))?.split(/\r?\n/)[0];
-  return Client.open({ host, port, timeoutMs: TIMEOUT_MS, password });
+  return { host, port, timeoutMs: TIMEOUT_MS, password };
 }
 
 /**

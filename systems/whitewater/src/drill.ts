@@ -12,12 +12,14 @@ import {
 } from "@coracle/drill";
 import { isKubeError } from "@coracle/kube";
 import type { RaftStatus } from "@coracle/raft";
-import { askJson, type Target } from "./cli/client.ts";
+import { ask, askJson, type Target } from "./cli/client.ts";
 import { Session } from "./cli/session.ts";
+import { heavyWork } from "./drill-heavy.ts";
 import { messageOf, systemCode, type WhitewaterErrorCode } from "./errors.ts";
 
 const PORT = 8090;
 const TIMEOUT_MS = 1500;
+const HEAVY_MS = 120_000;
 /** Timeout for requests about the members, which are made all the time. */
 const STATUS_MS = 500;
 /** The members' Secret. If it has `user` and `password`, the drill signs in with them. `ca.crt` is the CA for TLS. */
@@ -50,6 +52,8 @@ export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = 
   connect: (access) => new RoamingClient(access),
   processId: async (access, member) => (await statusOf(access, member)).pid,
   unsettled,
+  heavy: (access, leader, prefix) =>
+    heavyWork(prefix, async (asked) => ask(await targetOf(access, leader, HEAVY_MS), asked)),
 };
 
 interface Status {

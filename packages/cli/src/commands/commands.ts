@@ -11,8 +11,8 @@ const variant: CommandOption = {
 };
 
 /** Only the names are listed here. The faults themselves are loaded when a drill runs. */
-const faults = `kill, kill-pod, delete, partition, minority, one-way, pause, restart, scale, resize, outage, wipe; on the embedded cluster also \
-api-away, api-hang, api-conflict, api-gone, api-lost-answer, watch-drop, dns-away, clock-forward, clock-back, disk-full, disk-slow`;
+const faults = `kill, kill-pod, delete, partition, minority, one-way, pause, restart, scale, resize, outage, wipe, heavy; \
+on the embedded cluster also api-away, api-hang, api-conflict, api-gone, api-lost-answer, watch-drop, dns-away, clock-forward, clock-back, disk-full, disk-slow`;
 
 export const commands: readonly CommandRow[] = [
   {

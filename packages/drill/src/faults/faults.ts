@@ -1,4 +1,5 @@
 /** All faults by name. */
+import { heavy } from "./heavy.ts";
 import { injectedFaults } from "./injected.ts";
 import { objectFaults } from "./objects.ts";
 import { partitionFaults } from "./partition.ts";
@@ -9,6 +10,7 @@ export const faults = {
   kill,
   "kill-pod": killPod,
   pause,
+  heavy,
   ...partitionFaults,
   ...objectFaults,
   ...injectedFaults,

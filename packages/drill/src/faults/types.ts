@@ -1,5 +1,6 @@
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { DrillPlugin, Member } from "../plugin.ts";
+import type { FaultReport } from "../report.ts";
 import type { Ground } from "../site.ts";
 
 export interface Strike {
@@ -15,6 +16,12 @@ export interface Strike {
    * long.
    */
   waitFor(what: string, isSo: () => boolean | Promise<boolean>): Promise<void>;
+  /** The members' pods as they are now. */
+  pods(): readonly Pod[];
+  /** Who has led each term that began since the fault did. */
+  newLeaders(): readonly string[];
+  /** Tells the user what happens now. */
+  say(line: string): void;
 }
 
 export interface Injection {
@@ -35,6 +42,8 @@ export interface Injection {
   readonly lasts?: true;
   /** Resolves when the change that makes up the fault is complete. */
   readonly completed?: () => Promise<void>;
+  /** What the fault adds to its report. Asked once the system has settled. */
+  readonly findings?: () => Pick<FaultReport, "requests" | "broken">;
 }
 
 export interface Fault {

@@ -1,0 +1,28 @@
+/** No failure at all, but the system's largest and slowest legal requests. They may cost time, and nothing else. */
+import { randomUUID } from "node:crypto";
+import { DrillError } from "../errors.ts";
+import { failuresOf, type HeavyResult, restartsOf, sendHeavy } from "../heavy.ts";
+import type { Fault } from "./types.ts";
+
+export const heavy: Fault = {
+  endsTerm: false,
+  summary: "the largest and slowest legal requests: no member may restart, and the leader must stay",
+  async inject({ plugin, ground, leader, pods, newLeaders, waitFor, say }) {
+    const work = plugin.heavy?.(ground.access, leader, `drill:heavy:${randomUUID().slice(0, 8)}:`);
+    if (!work) throw new DrillError("impossible", "this system names no heavy requests");
+    const before = pods();
+    let requests: readonly HeavyResult[] = [];
+    return {
+      how: `${work.requests.length} heavy requests to ${leader.name}`,
+      async completed() {
+        requests = await sendHeavy({ waitFor, say }, work.requests);
+      },
+      heal: () => work.cleanUp().catch((error: unknown) => say(`its data was not deleted: ${String(error)}`)),
+      findings() {
+        const other = newLeaders().find((name) => name !== leader.name);
+        const deposed = other === undefined ? [] : [`${other} took the lead from ${leader.name}.`];
+        return { requests, broken: [...failuresOf(requests), ...restartsOf(before, pods()), ...deposed] };
+      },
+    };
+  },
+};
