@@ -7,6 +7,7 @@
  */
 import type { ScenarioPlugin } from "@coracle/drill";
 import { judgePayments } from "./drill/check.ts";
+import { heavy } from "./drill/heavy.ts";
 import { apiAway, clock, diskFull, pause } from "./drill/injected.ts";
 import { type Observation, observe } from "./drill/observation.ts";
 import { crash, crashWriting, deleteOne, killAll, killOne, wipe } from "./drill/pods.ts";
@@ -31,6 +32,7 @@ export const drill: ScenarioPlugin<Observation> = {
     partition: scenario("less than a third cut off: the others go on", minority),
     halves: scenario("the validators split so that neither side has two thirds: nobody decides", halves),
     "too-few": scenario("validators gone until two thirds are missing, then one comes back", tooFew),
+    heavy: scenario("the largest and slowest legal requests: no pod restarts", heavy),
     restart: scenario("every validator restarted, one after the other", restart),
     "sidecar-away": scenario("the Ethereum sidecar gone", sidecarAway),
     "api-away": scenario(`the API server answers 503 to everybody ${HERE}`, apiAway),

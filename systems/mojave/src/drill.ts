@@ -9,6 +9,7 @@
  */
 import type { ScenarioPlugin } from "@coracle/drill";
 import { judgePayments } from "./drill/check.ts";
+import { heavy } from "./drill/heavy.ts";
 import { ofApi, ofLeader, partition, partitionNodes, pause } from "./drill/lasting.ts";
 import { PORTS } from "./drill/members.ts";
 import { type Observation, observe } from "./drill/observation.ts";
@@ -32,6 +33,7 @@ export const drill: ScenarioPlugin<Observation> = {
     partition: scenario("the leader cut off from everybody", partition),
     "partition-node": scenario("the nodes cut off: they catch up", partitionNodes),
     "node-kill": scenario("the nodes killed: wallets find the next ones", killNode),
+    heavy: scenario("the largest and slowest legal requests: no pod restarts, and the leader stays", heavy),
     restart: scenario("every sequencer restarted, one after the other", restart),
     scale: scenario("one sequencer more, and as many as before", scale),
     "prover-away": scenario("no prover", away("mojave-prover")),

@@ -3,5 +3,6 @@
  * blocks that clients see.
  */
 export { Chronicle, type SeenBlock } from "./chronicle.ts";
+export { HeavyCalls } from "./heavy.ts";
 export { type PaymentOptions, Payments } from "./payments.ts";
 export { type ChainPeer, type PeerPlace, peerAt, quantity } from "./peer.ts";

@@ -67,10 +67,10 @@ export class Payments {
   /**
    * Sends each payer this many units. Resolves with the transactions' hashes. They are final once they are in a block.
    */
-  async fund(key: Uint8Array, units: bigint, peer: ChainPeer): Promise<readonly string[]> {
+  async fund(key: Uint8Array, units: bigint, peer: ChainPeer, payers = this.payers): Promise<readonly string[]> {
     const from = toHex(addressOfKey(key));
     const nonce = Number(await peer.ask("eth_getTransactionCount", from, "pending")) || 0;
-    const funded = this.payers.map((address, n) => this.#sign(key, nonce + n, fromHex(address), units));
+    const funded = payers.map((address, n) => this.#sign(key, nonce + n, fromHex(address), units));
     for (const { encoded } of funded) await peer.ask("eth_sendRawTransaction", toHex(encoded));
     return funded.map(({ hash }) => toHex(hash));
   }

@@ -25,17 +25,23 @@ async function ask<T>(
   params: readonly unknown[],
 ): Promise<T | undefined> {
   if (!place) return undefined;
-  try {
-    const response = await fetch(`http://${place.host}:${place.port}`, {
-      method: "POST",
-      headers: { "content-type": "application/json" },
-      body: JSON.stringify({ jsonrpc: "2.0", id: 1, method, params }),
-      signal: AbortSignal.timeout(ANSWER_MS),
-    });
-    return ((await response.json()) as { readonly result?: T }).result;
-  } catch {
-    return undefined;
-  }
+  return (await callAt<T>(place, method, params, ANSWER_MS).catch(() => undefined))?.result;
+}
+
+/** Calls a JSON-RPC method. Rejects if there is no answer; a refusal is an answer. */
+export async function callAt<T>(
+  { host, port }: PeerPlace,
+  method: string,
+  params: readonly unknown[],
+  timeoutMs: number,
+): Promise<{ readonly result?: T; readonly error?: { readonly message: string } }> {
+  const response = await fetch(`http://${host}:${port}`, {
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: JSON.stringify({ jsonrpc: "2.0", id: 1, method, params }),
+    signal: AbortSignal.timeout(timeoutMs),
+  });
+  return (await response.json()) as { readonly result?: T };
 }
 
 export const quantity = (value: number): string => `0x${value.toString(16)}`;

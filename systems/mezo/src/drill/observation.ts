@@ -7,7 +7,7 @@ import { type Validator, Validators } from "./validators.ts";
 
 const TURN_MS = 500;
 /** 10 BTC. */
-const FUNDS = 10n ** 19n;
+export const FUNDS = 10n ** 19n;
 
 export interface Observation {
   readonly chain: Chain;

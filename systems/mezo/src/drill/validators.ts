@@ -6,7 +6,7 @@ import type { ScenarioSite } from "@coracle/drill";
 import { type ChainPeer, type PeerPlace, peerAt } from "@coracle/evm/drill";
 import type { Pod } from "kubernetes-types/core/v1.js";
 
-const RPC_PORT = 8545;
+export const RPC_PORT = 8545;
 const PEER_PORT = 26656;
 export const PORTS = [RPC_PORT, PEER_PORT];
 const CONTAINER = "mezo-node";

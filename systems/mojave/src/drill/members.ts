@@ -8,7 +8,7 @@ import { resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 
 /** By the value of the pods' label `app`. */
-const RPC_PORTS = { "mojave-sequencer": 18_545, "mojave-node": 8545 } as const;
+export const RPC_PORTS = { "mojave-sequencer": 18_545, "mojave-node": 8545 } as const;
 type App = keyof typeof RPC_PORTS;
 export const PORTS = Object.values(RPC_PORTS);
 

@@ -4,7 +4,7 @@ import { Chronicle, Payments, type SeenBlock } from "@coracle/evm/drill";
 import { Members } from "./members.ts";
 
 const TURN_MS = 100;
-const CHAIN_ID = 1729n;
+export const CHAIN_ID = 1729n;
 const COINS = "10";
 
 export interface Observation {
@@ -67,7 +67,7 @@ function oneAtATime(): (name: string, work: () => Promise<void>) => void {
 }
 
 /** Pays the payers from the sequencers' account, which has the first coins of a test network. */
-async function fund(site: ScenarioSite, members: Members, { payers }: Payments): Promise<void> {
+export async function fund(site: ScenarioSite, members: Members, { payers }: Pick<Payments, "payers">): Promise<void> {
   await site.waitFor("somebody to lead", async () => (await members.leader()) !== undefined);
   const leader = await members.leader();
   for (const payer of payers) {
