@@ -40,7 +40,7 @@ export const LONG_WORK: Kind["options"] = {
 };
 
 export const KINDS: readonly Kind[] = [
-  { name: "short", oneIn: 1, options: { pace: SHORT }, does: { acknowledged: 5, reads: 3, epochs: 2, crashes: 2 } },
+  { name: "short", oneIn: 1, options: { pace: SHORT }, does: { acknowledged: 5, reads: 4, epochs: 2, crashes: 2 } },
   { name: "long", oneIn: 40, options: {}, does: { acknowledged: 200, reads: 100, epochs: 3, crashes: 2 } },
   {
     name: "async",
