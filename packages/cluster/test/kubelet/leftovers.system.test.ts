@@ -60,8 +60,11 @@ describe.runIf(hasProc).each(isolationLevels)("the cluster's end with isolation 
     const name = `restless-${isolation}-${process.pid}`;
     fixture = await openFixture(isolation);
     // While a process replaces its program, /proc does not show its environment, and so not whose process it is.
-    const restless = `export AGAIN='exec sh -c "$AGAIN"'; for n in 1 2; do setsid sh -c "$AGAIN" & done`;
-    const fertile = `for n in 1 2 3; do setsid sh -c 'while :; do setsid sleep 1000 & sleep 0.02; done' & done`;
+    // Both kinds end by themselves after some minutes, in case this run is killed.
+    const again = 'export N=$((N + 1)); [ $N -gt 500000 ] || exec sh -c "$AGAIN"';
+    const restless = `export N=0 AGAIN='${again}'; for n in 1 2; do setsid sh -c "$AGAIN" & done`;
+    const forking = "i=0; while [ $((i += 1)) -lt 10000 ]; do setsid sleep 100 & sleep 0.02; done";
+    const fertile = `for n in 1 2 3; do setsid sh -c '${forking}' & done`;
     await fixture.run("pod", { containers: [marked(name, `${restless}; ${fertile}; ${busy}`)] });
     await expect.poll(() => withVariable(name).length).toBeGreaterThan(10);
     await fixture.kubelet.stop(1000);
