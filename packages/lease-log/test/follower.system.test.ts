@@ -200,19 +200,30 @@ describe("a disk that was behind", () => {
 });
 
 describe("failsafe", () => {
+  /** A node without ticks counts as one that was busy, and listens before it takes the Lease. */
+  function stayAwake(node: Stepper, ms: number): void {
+    for (const end = node.now + ms; node.now < end; node.step({ type: "tick" })) node.now += 50;
+  }
+
   it("who confirms does not take the Lease for as long as was asked, unless its holder lets it go", () => {
     const node = new Stepper();
     node.probe("b", 6);
     const batch = node.heartbeat("b", 6, { until: 77 });
     expect(acks(batch)).toMatchObject([{ confirms: 77 }]);
     const held = { ...heldBy("b") };
-    expect(node.core.candidacy(held, node.now + 1999)).toMatchObject({ abstain: expect.stringMatching(/promised/) });
-    expect(node.core.candidacy(held, node.now + 2000)).toEqual({ epochAbove: 6 });
-    expect(node.core.candidacy({ ...held, holder: undefined }, node.now)).toEqual({ epochAbove: 6 });
+    stayAwake(node, 1900);
+    expect(node.core.candidacy(held, node.now + 99)).toMatchObject({ abstain: expect.stringMatching(/promised/) });
+    expect(node.core.candidacy(held, node.now + 100)).toEqual({ epochAbove: 6 });
+
+    const freed = new Stepper();
+    freed.probe("b", 6);
+    freed.heartbeat("b", 6, { until: 77 });
+    expect(freed.core.candidacy({ ...held, holder: undefined }, freed.now)).toEqual({ epochAbove: 6 });
   });
 
   it("who may be taking the Lease itself does not confirm", () => {
     const node = new Stepper();
+    stayAwake(node, 2000);
     node.probe("b", 6);
     expect(node.core.candidacy(heldBy("b"), node.now)).toEqual({ epochAbove: 6 });
     expect(acks(node.heartbeat("b", 6, { until: 77 }))).toMatchObject([{ confirms: 0 }]);
