@@ -6,7 +6,6 @@
  * then. So the changes stay here, and reads look here first.
  */
 import { promisify } from "node:util";
-import type { Database, RootDatabase } from "lmdb";
 import { toText } from "../bytes/text.ts";
 import { EvmError } from "../errors.ts";
 import type { Bytes } from "../types.ts";
@@ -19,7 +18,18 @@ import type { WriteQueue } from "./write-queue.ts";
 export const WRITE_BEHIND_OPTIONS = { eventTurnBatching: false } as const;
 
 type Key = string | Bytes;
-type Table = Pick<Database, "put" | "remove" | "clearAsync">;
+
+/** What is used of lmdb's `Database`. Its own declarations don't compile in a project that checks them. */
+interface Table {
+  put(key: Key, value: Bytes): unknown;
+  remove(key: Key): unknown;
+  clearAsync(): unknown;
+}
+
+interface Root {
+  batch(write: () => void): Promise<unknown>;
+  resetReadTxn(): void;
+}
 
 export interface Change {
   readonly key: Key;
@@ -48,13 +58,13 @@ const REMOVED: Pick<Change, "value"> = { value: undefined };
 const nameOf = (key: Key): string => (typeof key === "string" ? key : toText(key, "latin1"));
 
 export class WriteBehind {
-  readonly #root: RootDatabase;
+  readonly #root: Root;
   readonly #options: WriteBehindOptions;
   /** Oldest first: those that wait for the disk, then the open ones. */
   readonly #transactions: Transaction[] = [];
   #depth = 0;
 
-  constructor(root: RootDatabase, options: WriteBehindOptions) {
+  constructor(root: Root, options: WriteBehindOptions) {
     this.#root = root;
     this.#options = options;
   }
