@@ -25,8 +25,17 @@ export async function privateFolder(path: string, env: Environment = process.env
   const made = await mkdir(path, { recursive: true, mode: env.KUBERNETES_SERVICE_HOST ? 0o770 : 0o700 });
   if (made !== undefined || env.KUBERNETES_SERVICE_HOST) return;
   const full = resolve(path);
-  if (full === homedir() || full === dirname(full)) return;
+  if (full === homeFolder() || full === dirname(full)) return;
   const { mode, uid } = await stat(full);
   const isOwn = uid === process.getuid?.();
   if (isOwn && (mode & stickyBit) === 0 && (mode & 0o077) !== 0) await chmod(full, mode & 0o700);
+}
+
+/** A user that the system does not list has none, unless HOME is set. Some clusters run pods as such users. */
+function homeFolder(): string | undefined {
+  try {
+    return homedir();
+  } catch {
+    return undefined;
+  }
 }
