@@ -1,5 +1,5 @@
 /**
- * The example in the package's README. It is compiled here, and `library.isolated.test.ts` runs it and checks that both are the
+ * The example in the package's README. It is compiled here, and `library.long.test.ts` runs it and checks that both are the
  * same.
  */
 import { writeFile } from "node:fs/promises";
