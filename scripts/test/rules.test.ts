@@ -21,10 +21,11 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   "packages/evm": ["kube"],
   "packages/cluster": ["wal"],
   "packages/drill": ["kube", "sim"],
-  "packages/cli": ["cluster", "drill", "kube"],
+  "packages/bridge": ["sim"],
+  "packages/cli": ["bridge", "cluster", "drill", "kube"],
 };
 /** Systems may only use `drill` in their drill modules, which no program of a pod imports. */
-const allowedToSystems = ["drill", "pod", "kube", "lease-log", "raft", "bft", "evm", "wal", "wire"];
+const allowedToSystems = ["drill", "pod", "kube", "lease-log", "raft", "bft", "evm", "bridge", "wal", "wire"];
 
 /**
  * The code that makes decisions. It receives time, randomness and messages from outside, so that one seeded simulator
@@ -35,6 +36,7 @@ const pureParts = [
   "packages/pod/src/election/decide.ts",
   "packages/raft/src/core/",
   "packages/bft/src/core/",
+  "packages/bridge/src/",
   "packages/cluster/src/kubelet/pod/decide.ts",
 ];
 const impure =

@@ -1,0 +1,121 @@
+/**
+ * Compares what two chains say about a bridge. The audit of a running system and the simulator both use it, so a
+ * bridge is held to the same laws in both.
+ */
+import type { Direction } from "./transfer.ts";
+
+/** One half of a transfer. Its other half has the same `id`. */
+export interface Entry {
+  readonly id: string;
+  readonly to: string;
+  /** In 1e-18 BTC. */
+  readonly amount: bigint;
+}
+
+/** `amount` is what arrived. */
+export interface Payout extends Entry {
+  /** What was taken from the withdrawal for the outer chain's fee. Default: 0. */
+  readonly fee?: bigint;
+}
+
+/**
+ * Both chains at one moment each. Read the inner chain first, and the outer one up to its newest block: then every
+ * credit has its deposit. Add the withdrawals that were made meanwhile, so that every payout has its withdrawal.
+ */
+export interface Books {
+  /** On the outer chain. */
+  readonly deposits: readonly Entry[];
+  /** On the inner chain. */
+  readonly credits: readonly Entry[];
+  /** On the inner chain. */
+  readonly withdrawals: readonly Entry[];
+  /** On the outer chain. */
+  readonly payouts: readonly Payout[];
+  /** Withdrawals that went back to their senders, on the inner chain. `to` is not compared. */
+  readonly returns: readonly Entry[];
+  /** The bridge's coins on the outer chain. */
+  readonly held: bigint;
+  /** All coins on the inner chain. */
+  readonly circulating: bigint;
+  /** Coins that the inner chain has made openly without a deposit, such as those of its genesis. */
+  readonly unbacked: bigint;
+}
+
+export interface Difference {
+  readonly direction: Direction;
+  readonly id: string;
+  /** Words that follow the transfer's name, such as "has ended 2 times". */
+  readonly problem: string;
+}
+
+/** It is plain JSON. Amounts are in 1e-18 BTC, as decimal numbers. */
+export interface AuditReport {
+  /** Whether there is neither a difference nor a shortfall. Transfers may still be under way. */
+  readonly isClean: boolean;
+  readonly deposits: number;
+  readonly withdrawals: number;
+  /** The number of transfers that have not ended. */
+  readonly waiting: number;
+  readonly held: string;
+  readonly circulating: string;
+  readonly unbacked: string;
+  /** The sum of the transfers that have not ended. */
+  readonly owed: string;
+  readonly shortfall: string;
+  readonly differences: readonly Difference[];
+}
+
+/** The second half of a transfer. A return has no recipient to compare. */
+interface End {
+  readonly id: string;
+  readonly to: string | undefined;
+  readonly amount: bigint;
+}
+
+export function audit(books: Books): AuditReport {
+  const { deposits, credits, withdrawals, payouts, returns, held, circulating, unbacked } = books;
+  const inward = compare("deposit", deposits, credits);
+  const outward = compare("withdrawal", withdrawals, [
+    ...payouts.map(({ id, to, amount, fee = 0n }) => ({ id, to, amount: amount + fee })),
+    ...returns.map(({ id, amount }) => ({ id, to: undefined, amount })),
+  ]);
+  const open = [...inward.open, ...outward.open];
+  const owed = open.reduce((sum, { amount }) => sum + amount, 0n);
+  const lacking = circulating + owed - unbacked - held;
+  const differences = [...inward.differences, ...outward.differences];
+  return {
+    isClean: differences.length === 0 && lacking <= 0n,
+    deposits: deposits.length,
+    withdrawals: withdrawals.length,
+    waiting: open.length,
+    held: String(held),
+    circulating: String(circulating),
+    unbacked: String(unbacked),
+    owed: String(owed),
+    shortfall: String(lacking > 0n ? lacking : 0n),
+    differences,
+  };
+}
+
+function compare(direction: Direction, begun: readonly Entry[], ends: readonly End[]) {
+  const differences: Difference[] = [];
+  const byId = new Map<string, Entry>();
+  for (const entry of begun) {
+    if (byId.has(entry.id)) differences.push({ direction, id: entry.id, problem: "has begun more than once" });
+    byId.set(entry.id, entry);
+  }
+  const ended = new Set<string>();
+  for (const end of ends) {
+    const problem = ended.has(end.id) ? "has ended more than once" : mismatch(byId.get(end.id), end);
+    if (problem) differences.push({ direction, id: end.id, problem });
+    ended.add(end.id);
+  }
+  return { differences, open: begun.filter(({ id }) => !ended.has(id)) };
+}
+
+function mismatch(begun: Entry | undefined, end: End): string | undefined {
+  if (!begun) return "has ended, but is not on the chain where it should have begun";
+  if (end.amount !== begun.amount) return `began with ${begun.amount} and ended with ${end.amount} (in 1e-18 BTC)`;
+  if (end.to !== undefined && end.to !== begun.to) return `was for ${begun.to}, and went to ${end.to}`;
+  return undefined;
+}

@@ -1,0 +1,71 @@
+/** Transfers, audits and health, for people. */
+import type { AuditReport } from "./audit.ts";
+import type { BridgeHealth } from "./health.ts";
+import type { Transfer } from "./transfer.ts";
+
+const DECIMALS = 18;
+const MAX_DIFFERENCES_SHOWN = 20;
+
+/** Formats an amount in 1e-18 BTC exactly, such as "0.25 BTC". */
+export function btc(amount: bigint | string): string {
+  const digits = String(amount).padStart(DECIMALS + 1, "0");
+  const fraction = digits.slice(-DECIMALS).replace(/0+$/, "");
+  return `${digits.slice(0, -DECIMALS)}${fraction && `.${fraction}`} BTC`;
+}
+
+/** Users choose the recipient, so it may contain what a terminal would obey. */
+const printable = (text: string): string =>
+  text.replace(/\p{C}/gu, (one) => `\\u{${one.codePointAt(0)?.toString(16)}}`);
+
+const aligned = (rows: readonly (readonly [string, string | undefined])[]): string[] =>
+  rows.flatMap(([name, value]) => (value === undefined ? [] : [`  ${name.padEnd(12)} ${printable(value)}`]));
+
+export const transferText = ({ direction, id, state, amount, to, waitsFor, since, transactions }: Transfer): string =>
+  [
+    `${direction} ${id}: ${state}`,
+    ...aligned([
+      ["amount", btc(amount)],
+      ["to", to],
+      ["since", since],
+      ["waits for", waitsFor],
+      ...Object.entries(transactions ?? {}),
+    ]),
+  ].join("\n");
+
+export function auditText(report: AuditReport): string {
+  const { isClean, deposits, withdrawals, waiting, held, circulating, unbacked, owed, shortfall, differences } = report;
+  const hidden = differences.length - MAX_DIFFERENCES_SHOWN;
+  return [
+    isClean ? "Both chains agree." : "The chains do not agree.",
+    ...aligned([
+      ["deposits", String(deposits)],
+      ["withdrawals", String(withdrawals)],
+      ["under way", `${waiting}, with ${btc(owed)}`],
+      ["held", btc(held)],
+      ["circulating", btc(circulating)],
+      [
+        "unbacked",
+        unbacked === "0" ? undefined : `${btc(unbacked)} were made without a deposit, and nothing covers them`,
+      ],
+      ["shortfall", shortfall === "0" ? undefined : btc(shortfall)],
+    ]),
+    ...differences
+      .slice(0, MAX_DIFFERENCES_SHOWN)
+      .map(({ direction, id, problem }) => printable(`${direction} ${id} ${problem}`)),
+    ...(hidden > 0 ? [`and ${hidden} more, which --json lists`] : []),
+  ].join("\n");
+}
+
+/** One line about the waiting transfers, and one for each thing that is wrong. */
+export function healthLines({ waiting, oldest, shortfall, problems }: BridgeHealth): readonly string[] {
+  const count = ["no transfer waits", "1 transfer waits"][waiting] ?? `${waiting} transfers wait`;
+  return [
+    oldest ? `${count}; the oldest is ${oldestText(oldest)}` : count,
+    ...(shortfall === undefined ? ["its coins have not been checked"] : []),
+    ...(shortfall === undefined || shortfall === "0" ? [] : [`it lacks ${btc(shortfall)}`]),
+    ...problems,
+  ].map(printable);
+}
+
+const oldestText = ({ direction, id, since, waitsFor }: Transfer): string =>
+  `${direction} ${id}${since ? ` of ${since}` : ""}${waitsFor ? `, which waits for ${waitsFor}` : ""}`;
