@@ -4,22 +4,21 @@
  * first needed.
  */
 import { fileURLToPath } from "node:url";
-import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from "node:worker_threads";
+import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
 import type { Position } from "@coracle/lease-log";
 import { KvStoreError, type KvStoreErrorCode } from "../errors.ts";
 import type { Progress } from "./applier.ts";
 import type { ReplacementState } from "./replacement.ts";
 import type { RowCopy } from "./row-log.ts";
 import type { Place } from "./tree.ts";
+import { waitForMessage } from "./wait-for-message.ts";
 
 const THREAD = fileURLToPath(new URL("./tree-writer-thread.js", import.meta.url)).replace(
   "/src/store/",
   "/dist/store/",
 );
-/** How long to wait for the thread before checking again. */
-const LOOK_MS = 1000;
-/** After this many checks without an answer, the disk counts as broken. */
-const MAX_LOOKS = 120;
+/** After this long without an answer, the disk counts as broken. */
+const TIMEOUT_MS = 120_000;
 
 export interface SlotChanges {
   readonly rows: RowCopy;
@@ -62,7 +61,6 @@ export class TreeWriter {
   readonly #dir: string;
   #thread: Thread | undefined;
   #done: Done | undefined;
-  #answers = 0;
 
   constructor(dir: string) {
     this.#dir = dir;
@@ -93,14 +91,9 @@ export class TreeWriter {
   finish(): void {
     const thread = this.#thread;
     if (!thread || !this.#done) return;
-    for (let looks = 0; Atomics.load(thread.answered, 0) === this.#answers; looks++) {
-      if (looks === MAX_LOOKS) {
-        this.#end(broken("it has not answered for two minutes"));
-        return;
-      }
-      Atomics.wait(thread.answered, 0, this.#answers, LOOK_MS);
-    }
-    this.#take((receiveMessageOnPort(thread.port) as { message: Answer }).message);
+    const answer = waitForMessage<Answer>(thread.port, thread.answered, TIMEOUT_MS);
+    if (answer) this.#take(answer);
+    else this.#end(broken("it has not answered for two minutes"));
   }
 
   /** Call this when no write is under way. A later write starts the thread again. */
@@ -118,7 +111,6 @@ export class TreeWriter {
     const answered = new Int32Array(new SharedArrayBuffer(4));
     const workerData = { dir: this.#dir, port: port2, answered };
     const worker = new Worker(THREAD, { workerData, transferList: [port2], execArgv: [] });
-    this.#answers = 0;
     port.on("message", (answer: Answer) => this.#take(answer));
     worker.on("error", (error) => this.#end(broken(error.message)));
     const ended = new Promise<void>((resolve) => {
@@ -132,7 +124,6 @@ export class TreeWriter {
   }
 
   #take({ failure }: Answer): void {
-    this.#answers++;
     this.#end(failure && new KvStoreError(failure.code, failure.message));
   }
 
