@@ -13,8 +13,12 @@ function liveHeap(): number {
   return getHeapStatistics().used_heap_size;
 }
 
+/** Stores are kept. V8 frees the store of an earlier test when it likes, and that would count against the next one. */
+const stores = [];
+
 function open() {
   const store = createStore();
+  stores.push(store);
   const apply = <N extends CommandName>(name: N, request: Parameters<typeof encodeCommand<N>>[1]) =>
     store.apply([{ index: store.applied() + 1, term: 1, command: encodeCommand(name, request) }]);
   return { store, apply };
