@@ -128,6 +128,16 @@ describe("without a record", () => {
     expect(ask(undefined, { reports })).toMatchObject(abstains(why));
   });
 
+  it("a member that is given up may have added another, so everybody must answer first", () => {
+    const without = (ids: string) => ({ holder: undefined, epoch: 0, annotations: { "in-sync-without": ids } });
+    const peers = ["a", "b", "c"];
+    expect(ask(without("b"), { peers })).toMatchObject(abstains(/c, which may have been in sync.*-without=b,c/));
+    const added = { c: report({ inSync: setOf(4, ["b", "c"], 2) }) };
+    expect(ask(without("b"), { peers, reports: added })).toMatchObject(abstains(/last in sync were c/));
+    expect(ask(without("b"), { peers, reports: { c: report({}) } })).toMatchObject({ epochAbove: 4 });
+    expect(ask(without("b,c"), { peers })).toMatchObject({ epochAbove: 4 });
+  });
+
   it("an empty disk that has seen a record of data starts nothing when that record goes", () => {
     const node = new Stepper({ meta: BLANK });
     node.now = DEFAULT_TIMING.bootstrapWaitMs + 1;

@@ -192,19 +192,26 @@ function recovery(node: Node, { observed, why }: Lacking, reports: ReadonlyMap<s
   const known = { ...newest, members: newest.members.filter(counts) };
   if (!known.members.includes(config.id))
     return { abstain: `${why}, and last in sync were ${known.members.join(", ")}` };
+  const remedy = (member: string): string =>
+    `give up what only it may hold: kubectl annotate lease NAME ${givenUpKey}=${[...givenUp, member].join()}`;
+  const waitFor = (member: string, which: string): Candidacy => ({
+    abstain: `${why}, and ${member}, which ${which} in sync, does not answer: start it. If its disk is lost for good, ${remedy(member)}`,
+    retryMs: ANSWER_MS,
+  });
   for (const member of known.members) {
     if (member === config.id) continue;
     const report = reports.get(member);
-    const remedy = `give up what only it may hold: kubectl annotate lease NAME ${givenUpKey}=${[...givenUp, member].join()}`;
-    if (!report)
-      return {
-        abstain: `${why}, and ${member}, which was in sync, does not answer: start it. If its disk is lost for good, ${remedy}`,
-        retryMs: ANSWER_MS,
-      };
+    if (!report) return waitFor(member, "was");
     if (!holdsData(node, report))
-      return { abstain: `${why}, and ${member}, which was in sync, has lost its data: ${remedy}` };
+      return { abstain: `${why}, and ${member}, which was in sync, has lost its data: ${remedy(member)}` };
     if (isFresher(report, node)) return { abstain: `${why}, and ${member} holds more` };
   }
+  // A member that is given up leaves a gap in the chain: it may have added others that this disk never heard of. They
+  // know that themselves, so everybody must have answered.
+  const hasGap = known.members.length < newest.members.length;
+  const others = hasGap ? [...node.peers, ...(readRecord(observed, config.annotation)?.members ?? [])] : [];
+  const silent = others.find((id) => id !== config.id && !givenUp.includes(id) && !reports.has(id));
+  if (silent !== undefined) return waitFor(silent, "may have been");
   return {
     epochAbove: epochAbove(node, reports),
     annotations: {
