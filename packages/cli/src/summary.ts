@@ -2,6 +2,7 @@
  * The summary of a system, shown after `up` and by `status`: its pods with their roles, addresses to connect to, and
  * commands to try next.
  */
+import { type BridgeHealth, healthLines } from "@coracle/bridge";
 import { isTranslated, reach } from "@coracle/cluster/ports";
 import { isPodReady, type KubeObject, type Resource, resources } from "@coracle/kube";
 import type { Pod, Service } from "kubernetes-types/core/v1.js";
@@ -52,6 +53,9 @@ export interface Summary {
   readonly details?: DetailsRule;
   /** Optional parts that are missing, and what this means. */
   readonly missing: readonly string[];
+  /** Whether a pod leads. Only set for systems that need a leader. */
+  readonly hasLeader?: boolean;
+  readonly bridge?: BridgeHealth;
 }
 
 /** `config` is only called for systems whose pods must be asked. */
@@ -67,7 +71,8 @@ export async function summarize(
   const pods = found.map((pod) => podLine(roles, details, pod));
   const isServing = pods.some(({ ready }) => ready);
   const addresses = await serviceAddresses(deployment, isServing && place.context === undefined);
-  const { tryNext, tryElsewhere } = deployment.system;
+  const { tryNext, tryElsewhere, role, switchover } = deployment.system;
+  const bridge = worstBridge(pods);
   // The hints for a prepared shell require the embedded cluster. If they contain an address, the cluster must also have
   // been able to open it.
   const isReachable = addresses.length > 0 || !tryNext.some((line) => /\{(host|url)\}/.test(line));
@@ -81,7 +86,23 @@ export async function summarize(
     tryNext: aligned(hints.map((line) => fillIn(line, { deployment, pods, addresses, place }))),
     missing: await missingParts(deployment),
     ...(rule && { details: rule }),
+    ...(role && switchover && { hasLeader: pods.some((pod) => isLeader(role, pod.role)) }),
+    ...(bridge && { bridge }),
   };
+}
+
+/** Each pod has its own view of the bridge. Good news from one must not hide bad news from another. */
+export function worstBridge(pods: readonly Pick<PodLine, "details">[]): BridgeHealth | undefined {
+  const views = pods.flatMap(({ details }) => (details?.bridge as BridgeHealth | undefined) ?? []);
+  const [busiest] = views.toSorted((a, b) => b.waiting - a.waiting);
+  const shortfalls = views.flatMap(({ shortfall }) => (shortfall === undefined ? [] : BigInt(shortfall)));
+  return (
+    busiest && {
+      ...busiest,
+      ...(shortfalls.length > 0 && { shortfall: String(shortfalls.reduce((a, b) => (a > b ? a : b))) }),
+      problems: [...new Set(views.flatMap(({ problems }) => problems))],
+    }
+  );
 }
 
 export function podLine(roles: Roles, details: ReadonlyMap<string, Details>, pod: Pod): PodLine {
@@ -193,6 +214,10 @@ export function summaryText(summary: Summary): string {
     `${summary.system}: ${summary.ready}/${summary.pods.length} pods ready in namespace ${summary.namespaces.join(", ")}`,
     "",
     table([head, ...rows]),
+    ...(summary.hasLeader === false
+      ? ["", `No pod leads at the moment. If that lasts, see: coracle logs ${summary.system}`]
+      : []),
+    ...(summary.bridge ? ["", "Bridge", ...healthLines(summary.bridge).map((line) => `  ${line}`)] : []),
     ...(summary.missing.length > 0 ? ["", "Without", ...summary.missing.map((line) => `  ${line}`)] : []),
     ...(connect.length > 0 ? ["", "Connect", ...connect] : []),
     ...(summary.tryNext.length > 0 ? ["", "Try next", ...summary.tryNext.map((line) => `  ${line}`)] : []),

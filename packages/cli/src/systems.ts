@@ -42,8 +42,19 @@ export interface System {
    * commands/backup-module.ts.
    */
   readonly backup?: string;
+  readonly bridge?: BridgeRule;
   /** The CronJob whose pods can access the backups, and the arguments with which its program restores one. */
   readonly restore?: { readonly cronJob: string; readonly args: readonly string[] };
+}
+
+/** The commands of a system's bridge. They run in a pod, with ` --json` appended. */
+export interface BridgeRule {
+  /** Default: the pod's first container. */
+  readonly container?: string;
+  /** Prints an `AuditReport`. */
+  readonly audit: readonly string[];
+  /** Takes an id or a transaction's hash, and prints each `Transfer` that matches. */
+  readonly transfer: readonly string[];
 }
 
 const systemsDir = join(workspaceRoot, "systems");
@@ -74,6 +85,7 @@ export async function findSystem(nameOrPath: string, variant?: string): Promise<
     ...(coracle.role && { role: coracle.role }),
     ...(coracle.details && { details: coracle.details }),
     ...(coracle.switchover && { switchover: coracle.switchover }),
+    ...(coracle.bridge && { bridge: coracle.bridge }),
     ...(coracle.restore && { restore: coracle.restore }),
     ...(coracle.makes && { makes: fileOf(coracle.makes) }),
     ...(coracle.backup && { backup: fileOf(coracle.backup) }),

@@ -127,6 +127,22 @@ export const commands: readonly CommandRow[] = [
     run: async (...call) => (await import("./switchover.ts")).switchover(...call),
   },
   {
+    usage: "transfer <system> <id>",
+    summary: "show how far a deposit or withdrawal of a bridge is, by its number or its transaction's hash",
+    options: [context],
+    examples: ["coracle transfer mezo 1", "coracle transfer mojave 0 --json"],
+    json: true,
+    run: async (...call) => (await import("./bridge.ts")).transfer(...call),
+  },
+  {
+    usage: "audit <system>",
+    summary: "compare both chains of a bridge (exit code 1 if they differ, or can't be read)",
+    options: [context],
+    examples: ["coracle audit mezo", "coracle audit mojave --context staging --json"],
+    json: true,
+    run: async (...call) => (await import("./bridge.ts")).audit(...call),
+  },
+  {
     usage: "backup <system>",
     summary: "take a backup now",
     options: [

@@ -1,0 +1,23 @@
+import { expect, it } from "vitest";
+import { summaryText, worstBridge } from "../src/summary.ts";
+
+const EMPTY = { system: "mojave", namespaces: ["x"], ready: 0, pods: [], addresses: [], tryNext: [], missing: [] };
+
+it("warns if no pod leads, and only then", () => {
+  expect(summaryText({ ...EMPTY, hasLeader: false })).toContain("No pod leads");
+  expect(summaryText({ ...EMPTY, hasLeader: true })).not.toContain("No pod leads");
+  expect(summaryText(EMPTY)).not.toContain("No pod leads");
+});
+
+it("shows the worst that any pod knows of the bridge", () => {
+  const views = [
+    { waiting: 0, shortfall: "9", problems: [] },
+    { waiting: 2, problems: ["the sidecar can't pay"] },
+    { waiting: 1, shortfall: "500000000000000000", problems: ["the sidecar can't pay"] },
+  ];
+  const bridge = worstBridge([{}, ...views.map((view) => ({ details: { bridge: view } }))]);
+  expect(summaryText({ ...EMPTY, bridge })).toContain(
+    "Bridge\n  2 transfers wait\n  it lacks 0.5 BTC\n  the sidecar can't pay",
+  );
+  expect(worstBridge([{ details: { height: 1 } }])).toBeUndefined();
+});
