@@ -39,6 +39,8 @@ export interface RestoreOptions {
   /** The name of the sequencer that will use the folder. This is its pod's name. */
   readonly id: string;
   readonly network: Network;
+  /** Called with the hash of the backup's newest block. */
+  readonly filled?: (hash: Bytes) => void;
 }
 
 /**
@@ -75,7 +77,7 @@ export async function replaceByBackup(options: RestoreOptions, chunks: AsyncIter
   return height;
 }
 
-async function fill({ dir, id, network }: RestoreOptions, chunks: AsyncIterable<Bytes>): Promise<number> {
+async function fill({ dir, id, network, filled }: RestoreOptions, chunks: AsyncIterable<Bytes>): Promise<number> {
   const { head, rest } = await readHead(chunks);
   const chainDir = chainDirIn(dir);
   const chain = await openChain({ dir: chainDir, genesis: network.genesis });
@@ -86,6 +88,7 @@ async function fill({ dir, id, network }: RestoreOptions, chunks: AsyncIterable<
     await state.flush();
     // Create the log last: without one, the sequencer ignores everything else in the folder.
     await beginLog({ dir: logDirIn(dir), id, at: head });
+    filled?.(chain.headHash);
     return Number(chain.head.number);
   } finally {
     await records.close();

@@ -1,6 +1,8 @@
 /**
- * Restores a backup and replaces everything. The first sequencer gets the backup and leads. The others and the nodes
- * start with empty disks and copy from it. Blocks that came after the backup are lost.
+ * Restores a backup and replaces everything. Blocks that came after the backup are lost.
+ *
+ * The first sequencer gets the backup, and starts alone. The others and the nodes start with empty disks once it has
+ * the Lease, and copy from it. Any earlier, an empty sequencer that finds no Lease would begin a new rollup.
  */
 import { createReadStream } from "node:fs";
 import { join } from "node:path";
@@ -10,71 +12,108 @@ import { claimOf, volumePodOf } from "@coracle/drill";
 import { isKubeError, type KubeObject, type Resource, resource, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
-import { MojaveError } from "../errors.ts";
-import { type BackupSite, CONTAINER, FILE, LEASE, NODES, SEQUENCERS, until } from "./site.ts";
+import { MojaveError, messageOf } from "../errors.ts";
+import { type LastBlock, untilServed } from "./served.ts";
+import { type BackupSite, CONTAINER, FILE, LEASE, SEQUENCERS, until } from "./site.ts";
+import {
+  ifThere,
+  isInRestore,
+  nameOf,
+  nodeWorkloads,
+  replicasOf,
+  resize,
+  resume,
+  stop,
+  type Workload,
+} from "./workloads.ts";
 
 const claims = resource<PersistentVolumeClaim>("v1", "persistentvolumeclaims");
+const FIRST = `${SEQUENCERS}-0`;
 
 export interface Restored {
   readonly height: number;
   readonly text: string;
 }
 
-/** Changes no data until the whole backup has been checked, so nothing is lost if this rejects before. */
+/** The first sequencer's volume. */
+interface Disk {
+  mayBeReplaced: boolean;
+}
+
+/**
+ * Resolves once every sequencer and node serves the backup's chain. Changes no data until the whole backup has been
+ * checked, so nothing is lost if this rejects before.
+ */
 export async function restore(
   site: BackupSite,
   { folder, only }: { readonly folder: string; readonly only: string | undefined },
 ): Promise<Restored> {
   if (only !== undefined)
     throw new MojaveError("usage", `${only} can copy its data from the others: delete its claim and its pod.`);
-  const sequencers = await setNamed(site, SEQUENCERS);
-  if (!sequencers)
-    throw new MojaveError("missing", `There is no StatefulSet ${SEQUENCERS}. Apply the manifests first.`);
-  const nodes = await setNamed(site, NODES);
-  const sets = [sequencers, ...(nodes ? [nodes] : [])];
+  const set = await site.kube.get(resources.statefulSets, SEQUENCERS, { namespace: site.namespace }).catch(ifThere);
+  if (!set) throw new MojaveError("missing", `There is no StatefulSet ${SEQUENCERS}. Apply the manifests first.`);
+  const sequencers = { kind: resources.statefulSets, object: set } as Workload;
+  if (replicasOf(sequencers) === 0)
+    throw new MojaveError(
+      "refused",
+      `${SEQUENCERS} has 0 replicas, so nobody would serve the backup. Scale it up first.`,
+    );
+  const all = [sequencers, ...(await nodeWorkloads(site))];
+  const resumeAll = () => Promise.all(all.map((workload) => resume(site, workload)));
+  const disk = { mayBeReplaced: isInRestore(sequencers) };
+  let last: LastBlock;
   try {
-    await Promise.all(sets.map((set) => stop(site, set)));
-    const height = await fill(site, sequencers, join(folder, FILE));
-    await Promise.all([remove(site, resources.leases, LEASE), ...sets.map((set) => removeClaims(site, set))]);
-    return { height, text: `The rollup goes on after block ${height}. Blocks that came after the backup are gone.` };
-  } finally {
-    await Promise.all(sets.map((set) => resize(site, set, set.spec?.replicas ?? 1)));
+    await Promise.all(all.map((workload) => stop(site, workload)));
+    last = await fill(site, set, join(folder, FILE), disk);
+    await Promise.all(all.map(({ object }) => removeClaims(site, object as StatefulSet)));
+    await leadAlone(site, sequencers);
+  } catch (cause) {
+    if (disk.mayBeReplaced) throw halfDone(cause);
+    await resumeAll();
+    throw cause;
   }
+  await resumeAll();
+  site.say("waiting for the other sequencers and the nodes");
+  await untilServed(site, all, last);
+  const { height } = last;
+  return { height, text: `The rollup goes on after block ${height}. Blocks that came after the backup are gone.` };
 }
 
-const nameOf = ({ metadata }: KubeObject): string => metadata?.name ?? "";
+const halfDone = (cause: unknown): MojaveError =>
+  new MojaveError(
+    "refused",
+    `${messageOf(cause).replace(/\.?$/, ".")} ${FIRST} may have the backup already, so the other sequencers and the nodes stay stopped. Restore again to finish.`,
+    { cause },
+  );
 
-const ifThere = (error: unknown): undefined => {
-  if (!isKubeError(error, "not-found")) throw error;
-};
-
-const setNamed = ({ kube, namespace }: BackupSite, name: string): Promise<StatefulSet | undefined> =>
-  kube.get(resources.statefulSets, name, { namespace }).catch(ifThere);
-
-const resize = ({ kube, namespace }: BackupSite, set: StatefulSet, replicas: number): Promise<unknown> =>
-  kube.patch(resources.statefulSets, nameOf(set), { spec: { replicas } }, { namespace });
+async function leadAlone(site: BackupSite, sequencers: Workload): Promise<void> {
+  const { kube, namespace } = site;
+  await remove(site, resources.leases, LEASE);
+  await resize(site, sequencers, 1);
+  site.say(`starting ${FIRST}`);
+  await until(`${FIRST} to lead`, async () => {
+    const lease = await kube.get(resources.leases, LEASE, { namespace }).catch(ifThere);
+    return lease?.spec?.holderIdentity === FIRST;
+  });
+}
 
 /** Resolves once the object is gone. */
-async function remove<T extends KubeObject>(site: BackupSite, kind: Resource<T>, name: string): Promise<void> {
+async function remove<T extends KubeObject>(
+  site: BackupSite,
+  kind: Resource<T>,
+  name: string,
+  gracePeriodSeconds?: number,
+): Promise<void> {
   const { kube, namespace } = site;
-  await kube.delete(kind, name, { namespace }).catch(ifThere);
+  await kube
+    .delete(kind, name, { namespace, ...(gracePeriodSeconds !== undefined && { gracePeriodSeconds }) })
+    .catch(ifThere);
   await until(`${name} to be gone`, async () => !(await kube.get(kind, name, { namespace }).catch(ifThere)));
-}
-
-async function stop(site: BackupSite, set: StatefulSet): Promise<void> {
-  const { kube, namespace } = site;
-  await resize(site, set, 0);
-  site.say(`stopping ${nameOf(set)}`);
-  const isOfSet = ({ metadata }: KubeObject): boolean =>
-    metadata?.ownerReferences?.some(({ uid }) => uid === set.metadata?.uid) ?? false;
-  await until(`${nameOf(set)} to stop`, async () => {
-    const { items } = await kube.list(resources.pods, { namespace });
-    return !items.some(isOfSet);
-  });
 }
 
 /** Deletes all volume claims except that of the first sequencer, which has the backup. */
 async function removeClaims(site: BackupSite, set: StatefulSet): Promise<void> {
+  if (!set.spec?.volumeClaimTemplates?.length) return;
   const start = nameOf(claimOf(set)).replace(/\d+$/, "");
   const { items } = await site.kube.list(claims, { namespace: site.namespace });
   const own = items.map(nameOf).filter((name) => name.startsWith(start) && /^\d+$/.test(name.slice(start.length)));
@@ -83,13 +122,15 @@ async function removeClaims(site: BackupSite, set: StatefulSet): Promise<void> {
 }
 
 /** Writes the backup to the first sequencer's volume, using a temporary pod. */
-async function fill(site: BackupSite, set: StatefulSet, file: string): Promise<number> {
+async function fill(site: BackupSite, set: StatefulSet, file: string, disk: Disk): Promise<LastBlock> {
   const { kube, namespace } = site;
   const restorer = volumePodOf(set, "mojave-restore");
   const name = nameOf(restorer);
   await kube.create(claims, claimOf(set), { namespace }).catch((error: unknown) => {
     if (!isKubeError(error, "already-exists") && !isKubeError(error, "conflict")) throw error;
   });
+  // A restore that was broken off may have left its pod.
+  await remove(site, resources.pods, name, 0);
   await kube.create(resources.pods, restorer, { namespace });
   try {
     await until(`${name} to start`, async () => {
@@ -101,12 +142,15 @@ async function fill(site: BackupSite, set: StatefulSet, file: string): Promise<n
     const printed = text(output);
     const command = ["mojave-sequencer", "restore", "--replace", "--id", `${nameOf(set)}-0`];
     const streams = { input: createReadStream(file), output };
+    const { mayBeReplaced } = disk;
+    // If the connection breaks, the command may still succeed.
+    disk.mayBeReplaced = true;
     const { code, said } = await site.pipe({ name, container: CONTAINER }, command, streams);
     output.end();
-    if (code !== 0) throw new MojaveError("invalid", `The backup was not taken: ${said.trim()}`);
-    return (JSON.parse(await printed) as { readonly height: number }).height;
+    if (code === 0) return JSON.parse(await printed) as LastBlock;
+    disk.mayBeReplaced = mayBeReplaced;
+    throw new MojaveError("invalid", `The backup was not taken: ${said.trim()}`);
   } finally {
-    await kube.delete(resources.pods, name, { namespace, gracePeriodSeconds: 0 });
-    await until(`${name} to end`, async () => !(await kube.get(resources.pods, name, { namespace }).catch(ifThere)));
+    await remove(site, resources.pods, name, 0);
   }
 }

@@ -14,7 +14,7 @@ const ABOUT_BACKUP = `Writes all that the rollup has to standard output, while b
 const ABOUT_RESTORE = `Fills an empty data folder with what mojave-sequencer backup wrote, from standard input. With --replace, it takes the
 place of what is there, once all of it is checked. No sequencer may run on the folder.
 
-The sequencer that then starts on it leads, once there is no Lease any more. Others must have empty folders: they copy from it.
+The sequencer that then starts on it leads, once there is no Lease any more. Start the others after that, with empty folders: they copy from it.
 
   mojave-sequencer restore < rollup`;
 
@@ -39,9 +39,13 @@ export function addBackupCommands(root: Command): void {
       const { datadir, network, id, replace } = restore.opts<RestoreSettings>();
       const { replaceByBackup, restoreBackup } = await import("../backup/copy.ts");
       const { readNetwork } = await import("../network/network.ts");
-      const options = { dir: folderOf(root) ?? datadir, id, network: await readNetwork(network) };
+      let hash = "";
+      const filled = (newest: Uint8Array) => {
+        hash = `0x${Buffer.from(newest).toString("hex")}`;
+      };
+      const options = { dir: folderOf(root) ?? datadir, id, network: await readNetwork(network), filled };
       const height = await (replace ? replaceByBackup : restoreBackup)(options, process.stdin);
-      process.stdout.write(`${JSON.stringify({ height })}\n`);
+      process.stdout.write(`${JSON.stringify({ height, hash })}\n`);
       // An open pipe would keep the program from ending.
       process.stdin.destroy();
     });

@@ -1,0 +1,55 @@
+/** Checks that the restored chain is the one that wallets get. */
+import { PassThrough } from "node:stream";
+import { text } from "node:stream/consumers";
+import { isPodReady } from "@coracle/kube";
+import type { Pod } from "kubernetes-types/core/v1.js";
+import { MojaveError } from "../errors.ts";
+import { type BackupSite, until } from "./site.ts";
+import { nameOf, podsOf, replicasOf, type Workload } from "./workloads.ts";
+
+/** The newest block of a backup. */
+export interface LastBlock {
+  readonly height: number;
+  /** Sequencers of version 0.1.0 don't print it. */
+  readonly hash?: string;
+}
+
+/** Prints the hash of a block. Its arguments are the port of JSON-RPC and the height. */
+const ASK = `
+const [port, height] = process.argv.slice(1);
+const params = ["0x" + Number(height).toString(16), false];
+const body = JSON.stringify({ jsonrpc: "2.0", id: 1, method: "eth_getBlockByNumber", params });
+const headers = { "content-type": "application/json" };
+const answer = await fetch("http://127.0.0.1:" + port, { method: "POST", headers, body, signal: AbortSignal.timeout(10_000) });
+console.log((await answer.json()).result?.hash ?? "");`;
+
+/** Resolves once all pods of the workloads are ready and have this block. Rejects if one has another in its place. */
+export async function untilServed(site: BackupSite, workloads: readonly Workload[], last: LastBlock): Promise<void> {
+  const wanted = workloads.reduce((sum, workload) => sum + replicasOf(workload), 0);
+  const serving = new Set<string>();
+  await until(`${wanted} sequencers and nodes to serve block ${last.height}`, async () => {
+    for (const workload of workloads)
+      for (const pod of await podsOf(site, workload))
+        if (!serving.has(nameOf(pod)) && isPodReady(pod) && (await serves(site, pod, last))) serving.add(nameOf(pod));
+    return serving.size >= wanted;
+  });
+}
+
+async function serves(site: BackupSite, pod: Pod, { height, hash }: LastBlock): Promise<boolean> {
+  const [container] = pod.spec?.containers ?? [];
+  const port = container?.ports?.find(({ name }) => name === "http")?.containerPort;
+  if (!container || !port)
+    throw new MojaveError("config", `${nameOf(pod)} has no port named http, so it can't be asked.`);
+  const output = new PassThrough();
+  const printed = text(output);
+  const command = ["node", "--input-type=module", "-e", ASK, String(port), String(height)];
+  const { code } = await site.pipe({ name: nameOf(pod), container: container.name }, command, { output });
+  output.end();
+  const found = (await printed).trim();
+  if (code !== 0 || found === "") return false;
+  if (found === (hash ?? found)) return true;
+  throw new MojaveError(
+    "invalid",
+    `${nameOf(pod)} serves another chain: its block ${height} is ${found}, not ${hash}.`,
+  );
+}

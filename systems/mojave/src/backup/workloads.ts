@@ -1,0 +1,62 @@
+/** Stops and starts the StatefulSets and Deployments whose pods have a copy of the chain. */
+import { isKubeError, type KubeObject, type Resource, resource, resources } from "@coracle/kube";
+import type { Deployment, StatefulSet } from "kubernetes-types/apps/v1.js";
+import type { Pod } from "kubernetes-types/core/v1.js";
+import { type BackupSite, NODES, until } from "./site.ts";
+
+export interface Workload<T extends StatefulSet | Deployment = StatefulSet | Deployment> {
+  readonly kind: Resource<T>;
+  /** As it was before the restore. */
+  readonly object: T;
+}
+
+const deployments = resource<Deployment>("apps/v1", "deployments");
+/** The number of replicas, for as long as a restore has changed it. So one that was broken off can be run again. */
+const REPLICAS = "coracle.dev/replicas-before-restore";
+
+export const nameOf = ({ metadata }: KubeObject): string => metadata?.name ?? "";
+
+export const ifThere = (error: unknown): undefined => {
+  if (!isKubeError(error, "not-found")) throw error;
+};
+
+export const isInRestore = ({ object }: Workload): boolean => object.metadata?.annotations?.[REPLICAS] !== undefined;
+
+export const replicasOf = ({ object }: Workload): number =>
+  Number(object.metadata?.annotations?.[REPLICAS] ?? object.spec?.replicas ?? 1);
+
+/** Every workload whose pods serve wallets through the nodes' Service. */
+export async function nodeWorkloads({ kube, namespace }: BackupSite): Promise<readonly Workload[]> {
+  const found: Workload[] = [];
+  for (const kind of [resources.statefulSets, deployments] as Workload["kind"][])
+    for (const object of (await kube.list(kind, { namespace })).items)
+      if (object.spec?.template.metadata?.labels?.app === NODES) found.push({ kind, object });
+  return found;
+}
+
+function patch({ kube, namespace }: BackupSite, { kind, object }: Workload, replicas: number, before: string | null) {
+  const change = { metadata: { annotations: { [REPLICAS]: before } }, spec: { replicas } };
+  return kube.patch(kind, nameOf(object), change, { namespace });
+}
+
+/** Changes the number of replicas until `resume`. */
+export const resize = (site: BackupSite, workload: Workload, replicas: number): Promise<unknown> =>
+  patch(site, workload, replicas, String(replicasOf(workload)));
+
+export const resume = (site: BackupSite, workload: Workload): Promise<unknown> =>
+  patch(site, workload, replicasOf(workload), null);
+
+/** Both kinds of nodes have the same labels, so either gives the pods of both. */
+export async function podsOf({ kube, namespace }: BackupSite, { object }: Workload): Promise<readonly Pod[]> {
+  const labels = Object.entries(object.spec?.selector.matchLabels ?? {});
+  const labelSelector = labels.map(([name, value]) => `${name}=${value}`).join();
+  const { items } = await kube.list(resources.pods, { namespace, labelSelector });
+  return items.filter(({ metadata }) => metadata?.ownerReferences?.length);
+}
+
+export async function stop(site: BackupSite, workload: Workload): Promise<void> {
+  const name = nameOf(workload.object);
+  await resize(site, workload, 0);
+  site.say(`stopping ${name}`);
+  await until(`${name} to stop`, async () => (await podsOf(site, workload)).length === 0);
+}
