@@ -27,6 +27,13 @@ import { oldSeals } from "../records/seals.ts";
 /** A record that only this node has: the account whose blocks it accepts. */
 export const SEALER = "node/sequencers-account";
 
+/** The sequencers have signed a block that does not fit this node's blocks, as they do after a restore. */
+export class OtherBranch extends MojaveError {
+  constructor(message: string) {
+    super("invalid", message);
+  }
+}
+
 export interface BlockOptions {
   readonly chain: Chain;
   readonly records: RecordStore;
@@ -72,6 +79,11 @@ export class SealedChain {
     return this.#pinned ?? this.#records.get(SEALER);
   }
 
+  /** Whether there is a block at this height, with which `add` would compare another. */
+  has(number: bigint): boolean {
+    return number > 0n && this.#chain.reader.hashAt(number) !== undefined;
+  }
+
   /** Throws `invalid`, with the reason, if the block can't be at this height of this chain. */
   add(number: bigint, { block: encoded, seal }: SealedBlock): void {
     try {
@@ -88,8 +100,7 @@ export class SealedChain {
     const sealer = this.#requireSealer(number, hash, seal);
     const present = this.#chain.reader.hashAt(number);
     if (present && !areEqual(present, hash))
-      throw new MojaveError(
-        "invalid",
+      throw new OtherBranch(
         `The sequencers have signed two blocks ${number}: ${toHex(present)}, which is here, and ${toHex(hash)}.`,
       );
     const name = recordNames.seal(number);
@@ -111,6 +122,8 @@ export class SealedChain {
     const [epoch, last] = [epochOf(block.header), epochOf(this.#chain.head)];
     if (block.header.number !== number)
       throw new MojaveError("invalid", `Expected block ${number}, but received block ${block.header.number}.`);
+    if (number === this.#chain.head.number + 1n && !areEqual(block.header.parentHash, this.#chain.headHash))
+      throw new OtherBranch(`The sequencers' block ${number} has another parent than the newest block here.`);
     if (epoch < last)
       throw new MojaveError(
         "invalid",

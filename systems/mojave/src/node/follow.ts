@@ -11,7 +11,7 @@ import type { SealedChain } from "./blocks.ts";
 import type { Source } from "./sources.ts";
 
 export interface FollowOptions {
-  readonly blocks: Pick<SealedChain, "next" | "add" | "flush">;
+  readonly blocks: Pick<SealedChain, "next" | "has" | "add" | "flush">;
   readonly logger: Logger;
   /** How long to ignore a source that sent something invalid. */
   readonly penaltyMs?: number | undefined;
@@ -65,10 +65,18 @@ export class Follower {
     try {
       const news = await source.client.blocks(from);
       await this.#take(news, from);
+      if (news.blocks.length === 0 && news.height !== source.height) await this.#compare(source, news.height);
       return news;
     } finally {
       if (this.#fetching === source) this.#fetching = undefined;
     }
+  }
+
+  /** A source that has nothing new may be on another branch, so its newest block is compared with the one here. */
+  async #compare({ client }: Source, height: bigint): Promise<void> {
+    const { blocks } = this.#options;
+    const [newest] = blocks.has(height) ? (await client.blocks(height)).blocks : [];
+    if (newest && blocks.has(height)) blocks.add(height, newest);
   }
 
   async #take({ height, blocks }: News, from: bigint): Promise<void> {

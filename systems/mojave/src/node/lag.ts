@@ -13,6 +13,8 @@ export interface Standing {
   readonly silentMs: number;
   /** Whether all sources are down. Then this node is not cut off from them. */
   readonly areSourcesDown: boolean;
+  /** Whether a source has a block of the sequencers that does not fit this node's blocks. */
+  readonly hasOtherBranch?: boolean;
 }
 
 /** Blocks come every second, so one that is this old is late. */
@@ -20,13 +22,20 @@ const LATE_MS = 5000;
 /** A node that is this many blocks behind does not follow the chain, whatever the clocks say. */
 const FAR_BEHIND = 20n;
 const CUT_OFF_MS = 15_000;
+const AFTER_RESTORE = "If a backup was restored, empty this node's folder";
 
 /** Why the node does not follow its chain. Undefined if it does. `now` is in milliseconds since 1970. */
 export function lagOf(standing: Standing, now: number): string | undefined {
-  const { height, time, highest, silentMs, areSourcesDown } = standing;
+  const { height, time, highest, silentMs, areSourcesDown, hasOtherBranch } = standing;
   if (height === 0n) return "there is no block yet";
   const ageMs = now - time;
   const age = `block ${height} is ${Math.round(ageMs / 1000)} s old`;
+  // Of two branches, the one that grows is the rollup.
+  if (hasOtherBranch && (highest === undefined || ageMs > LATE_MS))
+    return `${age}, and the sequencers have signed another branch. ${AFTER_RESTORE}`;
+  // A standby may lack the newest block, and one that lost its disk has none.
+  if (highest && highest < height - 1n && ageMs > LATE_MS)
+    return `${age}, and no source has more than ${highest} blocks. ${AFTER_RESTORE}`;
   const behind = (highest ?? 0n) - height;
   // Being one block behind is normal: it is on its way.
   if (behind >= FAR_BEHIND || (behind > 1n && ageMs > LATE_MS)) return `${age}, and there are ${behind} newer ones`;

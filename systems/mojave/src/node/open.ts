@@ -25,7 +25,7 @@ import type { Network } from "../network/network.ts";
 import type { RecordStore } from "../records/records.ts";
 import { openRecords } from "../records/store.ts";
 import { type BeginningOptions, begin } from "./beginning.ts";
-import { SealedChain } from "./blocks.ts";
+import { OtherBranch, SealedChain } from "./blocks.ts";
 import { followFinality } from "./finality.ts";
 import { Follower, type FollowOptions } from "./follow.ts";
 import { Forwarder, type ForwardOptions } from "./forward.ts";
@@ -116,7 +116,8 @@ export class MojaveNode {
   get lag(): string | undefined {
     const { number: height, timestamp } = this.node.chain.head;
     const { highest } = this;
-    const standing = { height, time: Number(timestamp) * 1000, highest };
+    const hasOtherBranch = this.#sources.all.some(({ failure }) => failure instanceof OtherBranch);
+    const standing = { height, time: Number(timestamp) * 1000, highest, hasOtherBranch };
     const { silentMs } = this.#follower;
     return lagOf({ ...standing, silentMs, areSourcesDown: this.#sources.areDown }, Date.now());
   }

@@ -32,6 +32,9 @@ describe("a node follows its chain", () => {
       "when nobody is left to follow: reads go on",
       { time: 0, highest: undefined, silentMs: 1e9, areSourcesDown: true },
     ],
+    ["if only a standby is left, which lacks the newest block", { highest: 99n, time: 0 }],
+    ["if only a sequencer without a disk is left", { highest: 0n, time: 0 }],
+    ["while it grows, although a source has an abandoned branch", { hasOtherBranch: true }],
     ["for a moment without an answer", { highest: undefined, silentMs: 10_000 }],
   ])("%s", (_, change) => {
     expect(lagOf({ ...standing, ...change }, NOW)).toBeUndefined();
@@ -41,6 +44,8 @@ describe("a node follows its chain", () => {
     ["there is none yet", { height: 0n }, /no block yet/],
     ["others have newer ones", { highest: 102n, time: NOW - 6000 }, /^block 100 is 6 s old, and there are 2 newer/],
     ["it is far behind, whatever clocks say", { highest: 120n, time: NOW + 60_000 }, /20 newer/],
+    ["it is ahead of all sources", { highest: 50n, time: NOW - 6000 }, /no source has more than 50 blocks/],
+    ["its only valid source is stuck on the same branch", { hasOtherBranch: true, time: 0 }, /another branch/],
     ["it is cut off", { highest: undefined, silentMs: 16_000 }, /no source has a valid answer/],
   ])("but not when %s", (_, change, reason) => {
     expect(lagOf({ ...standing, ...change }, NOW)).toMatch(reason);
