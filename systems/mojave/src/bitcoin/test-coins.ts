@@ -1,32 +1,54 @@
 /**
- * Gets the committer's first coins on a test chain from the Bitcoin node's own wallet. They are worth nothing there.
+ * Gets the committer's coins on a test chain from the Bitcoin node's own wallet. They are worth nothing there.
  */
 import type { LeaderTask, Term } from "../leader/task.ts";
+import { wait } from "../leader/wait.ts";
 import { recordNames } from "../records/names.ts";
+import { settlementStatus } from "../settlement/status.ts";
+import { BitcoinError } from "./errors.ts";
 import { bitcoinKey, taprootOf } from "./keys.ts";
 import { type BitcoinAddress, type Call, rpcOf } from "./rpc.ts";
 
 /** Each commitment costs a few thousand satoshis. */
 const COINS = 1;
-const IDLE_MS = 3_600_000;
+const LOOK_MS = 5_000;
+const UNKNOWN_TRANSACTION = -5;
 
 /**
- * Requests the coins once per rollup. A leader that crashes before recording this requests them again, which does no
- * harm.
+ * Requests the coins once for each chain: a node that has lost its disk begins another one. A leader that crashes
+ * before recording this requests them again, which does no harm.
  */
-export const createTestCoins = (address: BitcoinAddress, call: Call = rpcOf(address)): LeaderTask => ({
+export const createTestCoins = (
+  address: BitcoinAddress,
+  call: Call = rpcOf(address),
+  lookMs = LOOK_MS,
+): LeaderTask => ({
   name: "test coins",
   isVital: false,
   run: async (term) => {
-    if (!term.records.get(recordNames.testCoins)) await fund(call, term);
-    while (!term.signal.aborted) await term.news(IDLE_MS);
+    const { chain } = (await call("getblockchaininfo", [], term.signal)) as { readonly chain: string };
+    while (!term.signal.aborted) {
+      if (chain === "regtest" && (await lacksCoins(call, term))) await fund(call, term);
+      await wait(lookMs, term.signal);
+    }
   },
 });
 
+async function lacksCoins(call: Call, { records, signal }: Term): Promise<boolean> {
+  const id = records.get(recordNames.testCoins);
+  if (!id) return true;
+  if (settlementStatus(records).balanceBtc > 0) return false;
+  try {
+    const known = await call("gettransaction", [Buffer.from(id).toString("hex")], signal);
+    return (known as { readonly confirmations: number }).confirmations < 0;
+  } catch (error) {
+    if (error instanceof BitcoinError && error.rpcCode === UNKNOWN_TRANSACTION) return true;
+    throw error;
+  }
+}
+
 async function fund(call: Call, { key, signal, record, logger }: Term): Promise<void> {
-  const { chain } = (await call("getblockchaininfo", [], signal)) as { readonly chain: string };
-  if (chain !== "regtest") return;
-  const { address } = taprootOf(bitcoinKey(key, "commitments"), chain);
+  const { address } = taprootOf(bitcoinKey(key, "commitments"), "regtest");
   const id = (await call("sendtoaddress", [address, COINS], signal)) as string;
   await record([[recordNames.testCoins, Buffer.from(id, "hex")]]);
   logger.info("the committer gets coins for tests", { address, transaction: id });

@@ -37,11 +37,14 @@ function accountIn(text: string | undefined): Address | undefined {
   }
 }
 
-/** If there is a difference, prints it and then rejects with `refused`. */
+/** If there is a difference or no commitment, prints that and then rejects. */
 export const verifyCommand = (): Command =>
   addOptions(new Command("verify-l1").exitOverride(), OPTIONS)
     .description("rebuild the chain of commitments from Bitcoin, and compare it with a node's blocks")
-    .addHelpText("after", "\nExit codes: 0 all agree, 1 there is a difference, 2 wrong usage, 3 nobody answered.")
+    .addHelpText(
+      "after",
+      "\nExit codes: 0 all agree, 1 there is a difference or no commitment, 2 wrong usage, 3 nobody answered.",
+    )
     // The node command has some of the same options and receives them, so read those too.
     .action(async (_: Settings, command: Command) => {
       const settings = command.optsWithGlobals<Settings>();
@@ -61,10 +64,11 @@ export const verifyCommand = (): Command =>
       process.stdout.write(`${settings.json ? JSON.stringify(viewOf(result)) : textOf(result)}\n`);
       if (result.difference)
         throw new MojaveError("refused", "the node's blocks differ from those committed to Bitcoin");
+      if (result.commitments.length === 0) throw new MojaveError("missing", "nothing could be verified");
     });
 
 const viewOf = ({ sequencer, provers, commitments, replaced, difference }: Verification): object => ({
-  agrees: !difference,
+  agrees: !difference && commitments.length > 0,
   sequencer: toChecksumAddress(sequencer),
   provers: provers.map(toChecksumAddress),
   commitments: commitments.length,
@@ -77,7 +81,8 @@ const viewOf = ({ sequencer, provers, commitments, replaced, difference }: Verif
 
 function textOf({ sequencer, provers, commitments, replaced, difference, firstHeight }: Verification): string {
   const last = commitments.at(-1);
-  if (!last) return `Bitcoin has no commitment of ${toChecksumAddress(sequencer)} yet.`;
+  if (!last)
+    return `Bitcoin has no commitment of ${toChecksumAddress(sequencer)}. The first may still be on its way: see mojave-sequencer settlement.`;
   if (!difference)
     return [
       `Bitcoin and the node agree up to block ${last.batch.last}, the last one of batch ${last.batch.number}.`,
@@ -114,6 +119,8 @@ export function rollupNode(url: string): RollupNode {
       const oldest = BigInt(((await ask("eth_getBlockByNumber", ["earliest", false])) as { number: string }).number);
       return oldest > 1n ? oldest + PRUNING_MARGIN : 1n;
     },
+    finalized: async () =>
+      BigInt(((await ask("eth_getBlockByNumber", ["finalized", false])) as { number: string } | null)?.number ?? 0),
     block: async (number) =>
       ((await ask("eth_getBlockByNumber", [toQuantity(number), false])) as NodeBlock | null) ?? undefined,
   };

@@ -40,6 +40,8 @@ export class Settling {
    */
   #first = { id: "", height: 0 };
   #awaySince: number | undefined;
+  /** Whether all blocks since Bitcoin's genesis were replaced: a test chain has begun anew, and no old coin returns. */
+  #isChainNew = false;
   /** The ids of transactions that Bitcoin has accepted since its last block. */
   readonly #accepted = new Set<string>();
   /** Decoded pairs, since decoding one takes a millisecond. */
@@ -84,6 +86,7 @@ export class Settling {
       if (step.blocks.length === 0 && step.undoneAbove === undefined) break;
       if (step.undoneAbove !== undefined)
         this.#term.logger.warn("Bitcoin was reorganised", { from: step.undoneAbove + 1, was: heightOf(ledger) });
+      if (step.undoneAbove !== undefined && step.undoneAbove <= 0) this.#isChainNew = ledger.chain !== "main";
       // Send everything again after each block, because the node may have restarted without its mempool.
       this.#accepted.clear();
       ledger = follow(ledger, step, { wallet: this.#wallet.script, hasBatch: this.#hasBatch });
@@ -127,7 +130,7 @@ export class Settling {
       feeRate: Math.min(mostFeeRate, await this.#bitcoin.feeRate(SOON_BLOCKS)),
       pairOf: this.#pairOf,
       scriptOf: this.#scriptOf,
-      isFundingLost: this.#awaySince !== undefined && height - this.#awaySince >= LOST_BLOCKS,
+      isFundingLost: this.#isChainNew || (this.#awaySince !== undefined && height - this.#awaySince >= LOST_BLOCKS),
     });
     if (isStuck) this.#first = { id: first, height };
     this.#awaySince = decision && "isFundingAway" in decision ? (this.#awaySince ?? height) : undefined;

@@ -75,6 +75,8 @@ export interface RollupNode {
   block(number: bigint): Promise<NodeBlock | undefined>;
   /** The height from which on the node will keep its blocks during a verification. Default: 1. */
   firstHeight?(): Promise<bigint>;
+  /** The height of the last block that the node calls settled on Bitcoin. Default: 0. */
+  finalized?(): Promise<bigint>;
 }
 
 export interface Difference {
@@ -116,6 +118,7 @@ export async function verifyCommitments(options: VerifyOptions): Promise<Verific
   const chainId = await node.chainId();
   const oldest = async () => (await node.firstHeight?.()) ?? 1n;
   const sequencer = options.sequencer ?? fromHex((await node.block(await oldest()))?.miner ?? toHex(NOBODY));
+  const finalized = (await node.finalized?.()) ?? 0n;
   const { commitments, replaced } = standing(await readCommitments(bitcoin, { chainId, sequencer }, fromHeight));
   const provers = new Map(commitments.map(proverIn).map((account) => [toHex(account), account]));
   const firstHeight = await oldest();
@@ -125,8 +128,16 @@ export async function verifyCommitments(options: VerifyOptions): Promise<Verific
     provers: [...provers.values()],
     commitments,
     replaced,
-    difference: await firstDifference(commitments, node, firstHeight),
+    difference: (await firstDifference(commitments, node, firstHeight)) ?? missing(commitments, finalized),
   };
+}
+
+/** The difference if the node calls a block finalized that no commitment covers. */
+function missing(commitments: readonly Committed[], finalized: bigint): Difference | undefined {
+  const { number = 0n, last = 0n } = commitments.at(-1)?.batch ?? {};
+  if (finalized <= last) return undefined;
+  const expected = `${finalized} or later, since the node calls that block finalized`;
+  return { batch: number + 1n, what: "last committed block", onBitcoin: String(last), expected };
 }
 
 /**
@@ -187,11 +198,11 @@ async function claims(
   if (!node)
     return [...order, [`parent of block ${first}`, toHex(parentHash), toHex(before?.batch.hash ?? parentHash)]];
   const [start, end] = [await node.block(first), await node.block(last)];
-  const missing = (height: bigint) => `the node has no block ${height}`;
+  const lacking = (height: bigint) => `the node has no block ${height}`;
   return [
     ...order,
-    [`parent of block ${first}`, toHex(parentHash), start?.parentHash ?? missing(first)],
-    [`hash of block ${last}`, toHex(hash), end?.hash ?? missing(last)],
-    [`state root of block ${last}`, toHex(stateRoot), end?.stateRoot ?? missing(last)],
+    [`parent of block ${first}`, toHex(parentHash), start?.parentHash ?? lacking(first)],
+    [`hash of block ${last}`, toHex(hash), end?.hash ?? lacking(last)],
+    [`state root of block ${last}`, toHex(stateRoot), end?.stateRoot ?? lacking(last)],
   ];
 }

@@ -21,6 +21,7 @@ async function payments(name: string): Promise<readonly unknown[]> {
   const asked: unknown[] = [];
   const call = async (method: string, params: readonly unknown[]) => {
     if (method === "getblockchaininfo") return { chain: name };
+    if (method === "gettransaction") return { confirmations: 0 };
     asked.push([method, ...params]);
     return "ab".repeat(32);
   };

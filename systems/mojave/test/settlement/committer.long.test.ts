@@ -10,6 +10,7 @@ import { promisify } from "node:util";
 import { addressOfKey, toHex } from "@coracle/evm";
 import { ownProgram } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { createTestCoins } from "../../src/bitcoin/test-coins.ts";
 import { rollupNode } from "../../src/cli/verify-l1.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { committerWallet, createCommitter } from "../../src/settlement/committer.ts";
@@ -166,6 +167,9 @@ describe("the committer", { timeout: 120_000 }, () => {
       const nobody = await verifyCommitments({ ...sources, sequencer: new Uint8Array(20) });
       expect(nobody.commitments).toEqual([]);
 
+      const claiming = await verifyCommitments({ ...sources, node: { ...sources.node, finalized: async () => 80n } });
+      expect(claiming.difference).toMatchObject({ batch: 8n, what: "last committed block", onBitcoin: "70" });
+
       const block = (height) => (height < 45n ? Promise.reject(new RangeError("pruned")) : sources.node.block(height));
       const pruned = await verifyCommitments({
         ...sources,
@@ -222,6 +226,31 @@ describe("the committer", { timeout: 120_000 }, () => {
       await served.stop();
     }
   });
+
+  it("commits everything again after its test chain has begun anew, and verify-l1 fails until then", async () => {
+    const [wiped, served] = [await startBitcoin(), await serveBlocks(term.key)];
+    try {
+      await wiped.ask("createwallet", "miner");
+      await wiped.mine(101, await wiped.ask("getnewaddress"));
+      const { "bitcoin.url": url, "bitcoin.cookie": cookie } = wiped.settings;
+      const argv = ["verify-l1", "--json", "--node", served.url, "--bitcoin.url", url, "--bitcoin.cookie", cookie];
+      const { code, stdout } = await execute(process.execPath, [PROGRAM, ...argv]).catch((error) => error);
+      expect([code, JSON.parse(stdout)]).toMatchObject([1, { agrees: false, commitments: 0 }]);
+
+      term = term.next();
+      await term.record([[recordNames.testCoins, new Uint8Array(32).fill(1)]]);
+      const funding = createTestCoins(wiped.address, undefined, 50).run(term);
+      const isCommitted = async () => {
+        if ((await wiped.ask("getrawmempool")).length > 0) await wiped.mine(2);
+        const rollup = { chainId: 1729n, sequencer: addressOfKey(term.key) };
+        return (await readCommitments(wiped.bitcoin, rollup, 100)).length === 8;
+      };
+      await lead(term, isCommitted, { bitcoin: wiped.bitcoin });
+      await funding.catch(() => undefined);
+    } finally {
+      await Promise.all([served.stop(), wiped.stop()]);
+    }
+  });
 });
 
 /** Serves those requests to a node of the rollup that the committer needs. */
@@ -238,7 +267,7 @@ async function serveBlocks(key) {
   };
   const server = createServer(async (request, response) => {
     const { method, params } = JSON.parse(await text(request));
-    const block = () => (params[0] === "earliest" ? { number: "0x0" } : blockAt(BigInt(params[0])));
+    const block = () => (params[0].startsWith("0x") ? blockAt(BigInt(params[0])) : { number: "0x0" });
     const result = method === "eth_chainId" ? "0x6c1" : block();
     response.end(JSON.stringify({ jsonrpc: "2.0", id: 1, result }));
   });
