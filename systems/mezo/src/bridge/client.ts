@@ -7,6 +7,7 @@ import { MezoError } from "../errors.ts";
 import { addressOf } from "../keys/names.ts";
 import type { Payer, Withdrawal } from "./attestation.ts";
 import { METHODS } from "./protocol.ts";
+import { type ReaderClient, readerClient } from "./reader.ts";
 
 export interface Lock {
   readonly sequence: bigint;
@@ -20,7 +21,7 @@ export interface Lock {
  * Each method rejects with MezoError `unreachable` if no answer comes in time, and with `invalid` if the answer does
  * not fit the request.
  */
-export interface SidecarClient {
+export interface SidecarClient extends ReaderClient {
   /**
    * Returns the locks from number `first` on, at most `most`. Empty if there are none yet. If this fails, the chain
    * continues without them.
@@ -59,6 +60,7 @@ export function connectSidecar(address: string, timeoutMs: number): SidecarClien
     return answer as T;
   };
   return {
+    ...readerClient(client, address, timeoutMs),
     async locksFrom(first, most) {
       const request = { sequence_start: String(first), sequence_end: String(first + BigInt(most)) };
       const { events } = await ask<{ readonly events: readonly Told[] }>("AssetsLockedEvents", request);

@@ -13,6 +13,10 @@ export interface LockedEvent {
   readonly amount: bigint;
   /** Number of the Ethereum block that contains it. */
   readonly block: number;
+  /** Hash of its transaction. */
+  readonly transaction?: string;
+  /** The block's time in seconds since 1970. Not all nodes tell it. */
+  readonly time?: number;
 }
 
 /**

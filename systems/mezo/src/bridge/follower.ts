@@ -1,15 +1,17 @@
 /**
- * Reads the bridge's locks from Ethereum. Uses only finalized blocks, so that Ethereum can't undo what validators were
- * told.
+ * Reads the bridge's locks from Ethereum. Validators are told only of those in finalized blocks, which Ethereum can't
+ * undo. The contract's `sequence()` says which locks exist, and logs are read until all of them are found.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Logger } from "@coracle/pod";
 import { codeOf, MezoError, messageOf } from "../errors.ts";
-import { PrecompileClient } from "../precompiles/client.ts";
-import { bitcoinBridge } from "./attestation.ts";
+import { type BlockHead, readHead, readHeld, readSequence } from "./contract-state.ts";
 import type { EthereumNode } from "./ethereum-node.ts";
 import { type LockedEvent, LockedEvents } from "./events.ts";
-import { ASSETS_LOCKED, lockedEvents, quantityOf } from "./logs.ts";
+import { differenceOf, type EthereumIdentity, readChainId, readGenesisHash, readIdentity } from "./identity.ts";
+import { LockSearch } from "./lock-search.ts";
+import { LogRanges } from "./log-ranges.ts";
+import { ASSETS_LOCKED } from "./logs.ts";
 import { NETWORKS, type Network } from "./networks.ts";
 
 export interface FollowerOptions {
@@ -17,38 +19,49 @@ export interface FollowerOptions {
   /** Address of the BitcoinBridge contract. */
   readonly bridge: string;
   readonly network: Network;
-  /** The number of blocks to request at once if the node refuses to answer for all. */
+  /** The number of blocks to request at once if the node refuses to answer for all. Fewer, if it refuses that too. */
   readonly batchSize: number;
-  readonly logger: Logger;
+  readonly logger: Pick<Logger, "info" | "warn">;
   readonly events?: LockedEvents;
+  /** In milliseconds since 1970. Default: `Date.now`. */
+  readonly now?: () => number;
 }
 
-/** The number of Ethereum blocks in about 30 days. Older ones are read only if a validator needs them. */
-const LOOK_BACK = 220_000;
-/**
- * The number of blocks that are read again each time. One address may belong to several nodes, and one that lags behind
- * returns no logs for blocks that it does not have yet.
- */
-const OVERLAP = 64;
-const LONGEST_PAUSE_MS = 60_000;
+/** The contract in a finalized block. */
+export interface FinalState {
+  readonly block: number;
+  /** The number of its newest lock. */
+  readonly sequence: bigint;
+  /** Its tBTC. */
+  readonly held: bigint;
+}
 
-const quantity = (number: number): string => `0x${number.toString(16)}`;
+/** The number of Ethereum blocks in about 30 days. Older ones are read only if somebody needs them. */
+const LOOK_BACK = 220_000;
+const MAX_PAUSE_MS = 60_000;
+/** A step makes at most this many requests for each of its searches, so that none keeps the others waiting. */
+const MAX_REQUESTS = 50;
 
 export class Follower {
   readonly events: LockedEvents;
   readonly #options: FollowerOptions;
-  #isChecked = false;
-  /** The next block to read, and the first one that was read. Undefined before the node's first answer. */
-  #next: number | undefined;
-  #first = 0;
-  #finalized: number | undefined;
+  readonly #ranges: LogRanges;
+  #identity: EthereumIdentity | undefined;
+  #stranger: string | undefined;
+  #final: FinalState | undefined;
+  /** The first final state. Its locks are the older ones, and all after it the newer ones. */
+  #start: FinalState | undefined;
+  #newer: { readonly search: LockSearch; readonly found: LockedEvent[] } | undefined;
+  #older: LockSearch | undefined;
+  #confirming: readonly LockedEvent[] = [];
   #failure: string | undefined = "nothing read yet";
-  /** The lowest number that a validator has asked for and that may be older than all known locks. */
+  /** The lowest number that somebody has asked for and that is older than all known locks. */
   #needed: bigint | undefined;
 
   constructor(options: FollowerOptions) {
     this.#options = options;
     this.events = options.events ?? new LockedEvents();
+    this.#ranges = new LogRanges(options.node, { address: options.bridge, topics: [ASSETS_LOCKED] }, options.batchSize);
   }
 
   /** What is wrong, or undefined if everything works. Events that were read before stay valid. */
@@ -56,9 +69,23 @@ export class Follower {
     return this.#failure;
   }
 
-  /** The number of the last finalized block whose logs were read. */
+  /** The Ethereum of the first contact. Undefined before it, and while the node belongs to another one. */
+  get identity(): EthereumIdentity | undefined {
+    return this.#stranger === undefined ? this.#identity : undefined;
+  }
+
+  get final(): FinalState | undefined {
+    return this.#final;
+  }
+
+  /** The number of the last finalized block that was read. */
   get finalizedBlock(): number | undefined {
-    return this.#finalized;
+    return this.#final?.block;
+  }
+
+  /** The locks in blocks that are not final yet. They may vanish, and their numbers may go to others. */
+  get confirming(): readonly LockedEvent[] {
+    return this.#confirming.filter(({ sequence }) => sequence > (this.#final?.sequence ?? 0n));
   }
 
   /**
@@ -68,16 +95,15 @@ export class Follower {
    * Later failures don't matter, because the events that were read stay valid.
    */
   notReady(first?: bigint): string | undefined {
-    if (this.#finalized === undefined) return this.#failure;
-    const known = this.events.first?.sequence;
-    if (first === undefined || this.#first === 0 || (known !== undefined && first >= known)) return undefined;
+    if (!this.#final) return this.#failure;
+    if (first === undefined || first >= this.#oldest) return undefined;
     if (this.#needed === undefined || first < this.#needed) this.#needed = first;
-    return known === undefined ? undefined : `the locks before number ${known} are still being read`;
+    return `the locks before number ${this.#oldest} are still being read`;
   }
 
   /**
    * Follows Ethereum until `signal` aborts. Rejects only with MezoError `config`, if the node belongs to another
-   * network than the configured one.
+   * network than the configured one from the start.
    */
   async run(signal: AbortSignal): Promise<void> {
     const { network, logger } = this.#options;
@@ -86,131 +112,124 @@ export class Follower {
     while (!signal.aborted) {
       try {
         await this.step(signal);
-        pauseMs = this.#needed === undefined ? pollMs : 0;
+        pauseMs = this.#needed === undefined && !this.#newer ? pollMs : 0;
       } catch (error) {
         if (signal.aborted) return;
         if (codeOf(error) === "config") throw error;
-        pauseMs = Math.min(Math.max(pauseMs * 2, pollMs), LONGEST_PAUSE_MS);
+        pauseMs = Math.min(Math.max(pauseMs * 2, pollMs), 5 * pollMs, MAX_PAUSE_MS);
         logger.warn("Ethereum could not be read; trying again", { reason: messageOf(error), pauseMs });
       }
       await delay(pauseMs, undefined, { signal }).catch(() => undefined);
     }
   }
 
-  /** Reads up to the newest finalized block. After a failure, the next call continues where this one ended. */
+  /** Reads up to the newest finalized block, or a part of the way. The next call continues where this one ended. */
   async step(signal: AbortSignal): Promise<void> {
     try {
-      await this.#check(signal);
-      const finalized = await this.#newestFinalized(signal);
-      if (finalized !== undefined && finalized > (this.#finalized ?? -1)) await this.#readTo(finalized, signal);
-      if (this.#needed !== undefined) await this.#readBackTo(this.#needed, signal);
-      this.#failure = finalized === undefined ? "Ethereum has no finalized block yet" : undefined;
+      const identity = await this.#identify(signal);
+      const head = await readHead(this.#options.node, "finalized", signal);
+      if (head) await this.#readFinal(identity, head.number, signal);
+      await this.#readNewer(signal);
+      await this.#readOlder(signal);
+      // These locks are only shown to people, so a failure must not delay the others.
+      await this.#readConfirming(signal).catch(() => signal.throwIfAborted());
+      this.#failure = head ? this.#staleness(head) : "Ethereum has no finalized block yet";
     } catch (error) {
       this.#failure = messageOf(error);
       throw error;
     }
   }
 
-  async #check(signal: AbortSignal): Promise<void> {
-    if (this.#isChecked) return;
+  /** The number of the oldest lock that is known, or of the first one to come. */
+  get #oldest(): bigint {
+    return this.events.first?.sequence ?? (this.#start?.sequence ?? 0n) + 1n;
+  }
+
+  get #newest(): bigint {
+    return this.events.last?.sequence ?? this.#start?.sequence ?? 0n;
+  }
+
+  /** Asks in every step, because the node behind an address can change without a sign. */
+  async #identify(signal: AbortSignal): Promise<EthereumIdentity> {
     const { node, network, bridge } = this.#options;
-    const { chainId } = NETWORKS[network];
-    const found = quantityOf(await node.request("eth_chainId", [], signal));
-    if (chainId !== undefined && found !== chainId) {
+    const chainId = await readChainId(node, signal);
+    const expected = NETWORKS[network].chainId ?? chainId;
+    if (!this.#identity && chainId !== expected)
       throw new MezoError(
         "config",
-        `The Ethereum node is on chain ${found}, but ${network} is chain ${chainId}. Set the right network.`,
+        `The Ethereum node is on chain ${chainId}, but ${network} is chain ${expected}. Set the right network.`,
       );
-    }
-    const code = await node.request("eth_getCode", [bridge, "latest"], signal);
-    if (typeof code !== "string" || code.length <= 2)
-      throw new MezoError("missing", `There is no contract at ${bridge} on chain ${found}.`);
-    this.#isChecked = true;
+    this.#identity ??= await readIdentity(node, bridge, signal);
+    const first = this.#identity;
+    this.#stranger = differenceOf(first, { ...first, chainId, genesisHash: await readGenesisHash(node, signal) });
+    if (this.#stranger === undefined) return first;
+    throw new MezoError(
+      "invalid",
+      `The Ethereum node has changed to another chain: ${this.#stranger}. Nothing is read until it is back.`,
+    );
   }
 
-  async #newestFinalized(signal: AbortSignal): Promise<number | undefined> {
-    const block = await this.#options.node.request("eth_getBlockByNumber", ["finalized", false], signal);
-    return block === null ? undefined : quantityOf((block as { readonly number?: unknown }).number);
+  async #readFinal(identity: EthereumIdentity, block: number, signal: AbortSignal): Promise<void> {
+    if (block <= (this.#final?.block ?? -1)) return;
+    const { node, bridge } = this.#options;
+    const sequence = await readSequence(node, bridge, block, signal);
+    const before = this.#final?.sequence ?? 0n;
+    if (sequence < before)
+      throw new MezoError("invalid", `The Ethereum node counts ${sequence} final locks, after it counted ${before}.`);
+    this.#final = { block, sequence, held: await readHeld(node, identity, block, signal) };
+    this.#start ??= this.#final;
   }
 
-  async #readTo(finalized: number, signal: AbortSignal): Promise<void> {
-    if (this.#next === undefined) {
-      this.#first = Math.max(0, finalized - LOOK_BACK);
-      this.#next = this.#first;
+  async #readNewer(signal: AbortSignal): Promise<void> {
+    for (let requests = 0; requests < MAX_REQUESTS; requests++) {
+      if (!this.#final || this.#final.sequence <= this.#newest) return;
+      const { sequence, block } = this.#final;
+      this.#newer ??= { search: this.#search(sequence, this.events.last?.block ?? 0, block), found: [] };
+      const { search, found } = this.#newer;
+      for (const event of await search.next(this.#newest + 1n, signal)) found.push(event);
+      if (search.wanted > this.#newest) continue;
+      this.#newer = undefined;
+      const events = this.events.add(found);
+      this.#options.logger.info("locked in the bridge", { events, last: String(this.#newest), block });
     }
-    const { batchSize, logger } = this.#options;
-    if (finalized - this.#next >= batchSize) {
-      const isRead = await this.#read(this.#next, finalized, signal).then(
-        () => true,
-        (error: unknown) => {
-          signal.throwIfAborted();
-          logger.info("reading Ethereum's blocks in parts", { reason: messageOf(error), batchSize });
-          return false;
-        },
-      );
-      if (isRead) this.#next = finalized + 1;
-    }
-    while (this.#next <= finalized) {
-      const to = Math.min(this.#next + batchSize - 1, finalized);
-      await this.#read(this.#next, to, signal);
-      this.#next = to + 1;
-    }
-    this.#finalized = finalized;
-    this.#next = Math.max(this.#first, finalized + 1 - OVERLAP);
   }
 
-  /**
-   * Reads older and older blocks until the lock with this number is known. Stops when new blocks may have come, so that
-   * they are read first; the next step continues here.
-   */
-  async #readBackTo(sequence: bigint, signal: AbortSignal): Promise<void> {
-    const { batchSize, logger, network } = this.#options;
-    const until = Date.now() + NETWORKS[network].pollMs;
-    let first = this.events.first?.sequence ?? (await this.#numberOfNext());
-    while (sequence < first && this.#first > 0) {
-      const to = this.#first - 1;
-      const from = Math.max(0, to + 1 - batchSize);
-      logger.info("reading older locks", { until: String(sequence), from, to });
-      const found = await this.#locksIn(from, to, signal);
-      try {
-        this.events.addOlder(found);
-      } catch (error) {
-        // The missing logs are before the first known event, so read again from its block on.
-        this.#first = (this.events.first?.block ?? to) + 1;
-        throw error;
+  async #readOlder(signal: AbortSignal): Promise<void> {
+    for (let requests = 0; requests < MAX_REQUESTS; requests++) {
+      if (this.#needed !== undefined && this.#needed >= this.#oldest) this.#needed = undefined;
+      if (!this.#start || this.#oldest === 1n) return;
+      // Only a part of the locks is kept, and what was dropped is not read again without need.
+      if (this.#needed === undefined && this.#oldest > this.#start.sequence + 1n) return;
+      if (this.#older?.wanted !== this.#oldest - 1n) {
+        if (this.#older && this.#needed === undefined) return;
+        this.#older = this.#search(this.#oldest - 1n, 0, this.events.first?.block ?? this.#start.block);
       }
-      this.#first = from;
-      first = this.events.first?.sequence ?? first;
-      if (Date.now() > until) return;
+      if (this.#needed === undefined && this.#older.cursor < this.#start.block - LOOK_BACK) return;
+      const found = await this.#older.next(1n, signal);
+      if (found.length > 0) this.events.addOlder(found);
     }
-    this.#needed = undefined;
   }
 
-  /** Returns the number of the first lock after the blocks that were read. */
-  async #numberOfNext(): Promise<bigint> {
+  async #readConfirming(signal: AbortSignal): Promise<void> {
     const { node, bridge } = this.#options;
-    const contract = new PrecompileClient(node, quantity(this.#finalized ?? 0));
-    const [newest] = await contract.view(bitcoinBridge(bridge), "sequence");
-    return newest + 1n;
+    const head = await readHead(node, "latest", signal);
+    if (!head || !this.#final) return;
+    const { sequence, block } = this.#final;
+    const search = this.#search(await readSequence(node, bridge, head.number, signal), block + 1, head.number);
+    let found: readonly LockedEvent[] = [];
+    for (let requests = 0; requests < MAX_REQUESTS && search.wanted > sequence; requests++)
+      found = found.concat(await search.next(sequence + 1n, signal));
+    this.#confirming = found.toReversed();
   }
 
-  async #locksIn(from: number, to: number, signal: AbortSignal): Promise<readonly LockedEvent[]> {
-    const { node, bridge } = this.#options;
-    const filter = { address: bridge, topics: [ASSETS_LOCKED], fromBlock: quantity(from), toBlock: quantity(to) };
-    return lockedEvents(await node.request("eth_getLogs", [filter], signal), bridge, from, to);
+  #search(sequence: bigint, floor: number, top: number): LockSearch {
+    return new LockSearch({ ranges: this.#ranges, bridge: this.#options.bridge, sequence, floor, top });
   }
 
-  async #read(from: number, to: number, signal: AbortSignal): Promise<void> {
-    const { logger } = this.#options;
-    const found = await this.#locksIn(from, to, signal);
-    try {
-      const added = this.events.add(found);
-      if (added > 0)
-        logger.info("locked in the bridge", { events: added, last: String(this.events.last?.sequence), block: to });
-    } catch (error) {
-      // Missing logs can only be after the last known event, so read again from its block on.
-      this.#next = Math.max(this.#first, this.events.last?.block ?? this.#first);
-      throw error;
-    }
+  /** A node that has stopped following Ethereum answers every request, and hides all new locks. */
+  #staleness({ number, time }: BlockHead): string | undefined {
+    const { network, now = Date.now } = this.#options;
+    if (time === undefined || now() - time * 1000 <= NETWORKS[network].maxFinalAgeMs) return undefined;
+    return `The Ethereum node's newest final block, ${number}, is of ${new Date(time * 1000).toISOString()}. The node lags behind, or Ethereum does not finalize.`;
   }
 }

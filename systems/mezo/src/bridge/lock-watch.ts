@@ -4,12 +4,17 @@
  */
 import { setTimeout as delay } from "node:timers/promises";
 import type { BftLogger } from "@coracle/bft";
+import { fromHex } from "@coracle/evm";
 import { messageOf } from "../errors.ts";
+import type { Binding } from "./binding.ts";
 import type { Lock, SidecarClient } from "./client.ts";
+import type { DepositReport, DepositSource } from "./deposits.ts";
 import { MOST_LOCKS } from "./extension.ts";
 
 export interface LockWatchOptions {
-  readonly sidecar: Pick<SidecarClient, "locksFrom">;
+  readonly sidecar: Pick<SidecarClient, "locksFrom"> & Partial<Pick<DepositSource, "report">>;
+  /** Default: any Ethereum is accepted. */
+  readonly binding?: Pick<Binding, "check">;
   /** Returns the number of the last lock that the chain has minted. */
   readonly tip: () => bigint;
   readonly logger: BftLogger;
@@ -25,6 +30,7 @@ const POLL_MS = 1000;
 export class LockWatch {
   readonly #options: LockWatchOptions;
   #known: readonly Lock[] = [];
+  #report: DepositReport | undefined;
   #failure: string | undefined = "the sidecar has not answered yet";
 
   constructor(options: LockWatchOptions) {
@@ -34,6 +40,16 @@ export class LockWatch {
   /** Why the sidecar's last answer could not be used. Undefined if everything works. */
   get failure(): string | undefined {
     return this.#failure;
+  }
+
+  /** The sidecar's last answer, if it was of this chain's Ethereum. */
+  get report(): DepositReport | undefined {
+    return this.#report;
+  }
+
+  /** Rejects unless the sidecar follows this chain's Ethereum at this moment. */
+  async requireOwnEthereum(): Promise<void> {
+    await this.#checkedReport(0);
   }
 
   /** Returns the known locks after number `tip`, at most as many as a vote may contain. */
@@ -61,7 +77,8 @@ export class LockWatch {
     const { sidecar, tip, logger, onLocks } = this.#options;
     const before = this.#failure;
     try {
-      this.#known = await sidecar.locksFrom(tip() + 1n, AHEAD);
+      this.#report = await this.#checkedReport(AHEAD);
+      this.#known = this.#report ? locksIn(this.#report) : await sidecar.locksFrom(tip() + 1n, AHEAD);
       this.#failure = undefined;
       if (this.#known.length > 0) onLocks?.();
       if (before !== undefined) logger.info({}, "the Ethereum sidecar answers");
@@ -72,4 +89,16 @@ export class LockWatch {
         logger.warn({ reason: this.#failure }, "no locks from the Ethereum sidecar; blocks go on without");
     }
   }
+
+  /** Resolves with undefined if the sidecar is of a version that makes no reports. */
+  async #checkedReport(limit: number): Promise<DepositReport | undefined> {
+    const { sidecar, binding } = this.#options;
+    const tip = this.#options.tip();
+    const report = await sidecar.report?.(tip + 1n, limit);
+    if (report) await binding?.check(report.identity, BigInt(report.sequence), tip);
+    return report;
+  }
 }
+
+const locksIn = ({ deposits }: DepositReport): readonly Lock[] =>
+  deposits.map(({ id, to, amount }) => ({ sequence: BigInt(id), recipient: fromHex(to), amount: BigInt(amount) }));

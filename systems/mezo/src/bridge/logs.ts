@@ -8,12 +8,15 @@ export const ASSETS_LOCKED = `0x${hex.encode(keccak_256(new TextEncoder().encode
 
 const WORD = /^0x[0-9a-f]{64}$/;
 const QUANTITY = /^0x[0-9a-f]{1,13}$/;
+const TIME = /^0x[1-9a-f][0-9a-f]{0,9}$/;
 
 interface Log {
   readonly address: string;
   readonly topics: readonly string[];
   readonly data: string;
   readonly blockNumber: string;
+  readonly transactionHash?: string;
+  readonly blockTimestamp?: string;
   readonly removed?: boolean;
 }
 
@@ -40,6 +43,14 @@ export function lockedEvents(answer: unknown, bridge: string, from: number, to: 
     const block = quantityOf(blockNumber);
     if (!isRight || block < from || block > to)
       throw new MezoError("invalid", "The Ethereum node returned logs that were not requested.");
-    return { sequence: BigInt(sequence), recipient: recipient.slice(-40), amount: BigInt(data), block };
+    const { transactionHash = "", blockTimestamp = "" } = log ?? {};
+    return {
+      sequence: BigInt(sequence),
+      recipient: recipient.slice(-40),
+      amount: BigInt(data),
+      block,
+      ...(WORD.test(transactionHash) && { transaction: transactionHash }),
+      ...(TIME.test(blockTimestamp) && { time: Number(blockTimestamp) }),
+    };
   });
 }

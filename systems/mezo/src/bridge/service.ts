@@ -9,6 +9,7 @@ import { accountName } from "../keys/names.ts";
 import type { LockedEvents } from "./events.ts";
 import type { Payouts } from "./payouts.ts";
 import { METHODS } from "./protocol.ts";
+import { addReader, type Reader } from "./reader.ts";
 
 /**
  * The maximum number of events in an answer. They take about 1 MB, while gRPC clients accept 4 MB. To get more, clients
@@ -34,6 +35,7 @@ export interface ServiceOptions {
   /** Returns why locks from this number on can't be served yet, or undefined if they can. */
   readonly notReady: (first: bigint | undefined) => string | undefined;
   readonly payouts: Pick<Payouts, "terms" | "offer">;
+  readonly reader?: Reader;
   readonly version: string;
   /** `host:port`. Port 0 chooses a free port. */
   readonly address: string;
@@ -49,6 +51,7 @@ export async function serveSidecar({
   events,
   payouts,
   notReady,
+  reader,
   version,
   address,
 }: ServiceOptions): Promise<SidecarService> {
@@ -84,6 +87,7 @@ export async function serveSidecar({
     AttestAssetsUnlocked: attest,
     Version: tellVersion,
   });
+  if (reader) addReader(server, reader);
   const port = await new Promise<number>((resolve, reject) => {
     server.bindAsync(address, ServerCredentials.createInsecure(), (error, bound) => {
       if (error)

@@ -2,6 +2,7 @@
 import { createLogger, type PodRuntime, runPod, serveHealth } from "@coracle/pod";
 import { Gauge } from "prom-client";
 import type { Account } from "../keys/account.ts";
+import { depositsOf } from "./deposits.ts";
 import { connectEthereum } from "./ethereum-node.ts";
 import { Follower } from "./follower.ts";
 import type { Network } from "./networks.ts";
@@ -69,7 +70,8 @@ export async function runSidecar(options: SidecarOptions): Promise<PodRuntime> {
         start: async () => {
           const { events } = follower;
           const notReady = (first?: bigint) => follower.notReady(first);
-          service = await serveSidecar({ ...options, events, payouts, notReady });
+          const reader = { deposits: depositsOf(follower), node };
+          service = await serveSidecar({ ...options, events, payouts, notReady, reader });
           logger.info("serving", { port: service.port, network, bridge });
         },
         stop: async () => {

@@ -11,6 +11,7 @@ interface Waiting {
 export function webSocketTransport(url: URL): Transport {
   const waiting = new Map<number, Waiting>();
   let socket: WebSocket | undefined;
+  let answers = 0;
 
   const connect = (): WebSocket => {
     const opened = new WebSocket(url, { maxPayload: LARGEST_ANSWER, handshakeTimeout: 10_000, followRedirects: false });
@@ -24,6 +25,7 @@ export function webSocketTransport(url: URL): Transport {
     opened.on("error", ({ message }) => lose(message));
     opened.on("close", () => lose("the connection was closed"));
     opened.on("message", (data) => {
+      answers++;
       const answer = parsed(String(data));
       if (typeof answer !== "object" || answer === null) return lose("it sent something else than JSON-RPC");
       const id = "id" in answer ? Number(answer.id) : Number.NaN;
@@ -44,7 +46,12 @@ export function webSocketTransport(url: URL): Transport {
           signal.removeEventListener("abort", abort);
           end(value);
         };
-        const abort = (): void => waiting.get(id)?.reject(signal.reason);
+        const before = answers;
+        const abort = (): void => {
+          waiting.get(id)?.reject(signal.reason);
+          // A connection can die without a sign. If it has been silent for a whole timeout, make a new one.
+          if (answers === before && signal.reason?.name === "TimeoutError") current.terminate();
+        };
         waiting.set(id, { resolve: settle(resolve), reject: settle(reject) });
         signal.addEventListener("abort", abort);
         if (current.readyState === WebSocket.OPEN) current.send(body);

@@ -25,6 +25,15 @@ interface TestnetFlags {
   readonly chainId: string;
   readonly nodeDirPrefix: string;
   readonly domain: string;
+  readonly token?: string;
+  readonly ethereumChainId?: string;
+}
+
+function sourceOf({ token, ethereumChainId: chainId }: Pick<TestnetFlags, "token" | "ethereumChainId">) {
+  if (token === undefined && chainId === undefined) return undefined;
+  if (token && chainId && /^0x(?!0{40})[0-9a-f]{40}$/i.test(token) && /^[1-9]\d{0,14}$/.test(chainId))
+    return { token, chainId };
+  throw new MezoError("usage", "Give both --token, as 0x and 40 digits, and --ethereum-chain-id, as a number");
 }
 
 export function addInitCommand(program: Command, { home, print, asking }: Globals): void {
@@ -52,13 +61,15 @@ export function addTestnetCommands(program: Command, globals: Globals): void {
     .option("--chain-id <id>", "the chain's id: NAME_NUMBER-VERSION, where NUMBER is the EVM's chain id", CHAIN_ID)
     .option("--node-dir-prefix <text>", "prefix of the validators' names, followed by a number", "mezo-node-")
     .option("--domain <name>", "DNS domain of the validators' names (default: the same namespace)", "")
-    .action(async ({ v, outputDir: dir, chainId, nodeDirPrefix: prefix, domain }: TestnetFlags) => {
+    .option("--token <address>", "the real tBTC on Ethereum; the chain then begins without any coins")
+    .option("--ethereum-chain-id <number>", "the id of the token's chain, such as 1 for Ethereum's mainnet")
+    .action(async ({ v, outputDir: dir, chainId, nodeDirPrefix: prefix, domain, ...ethereum }: TestnetFlags) => {
       const validators = Number(v);
       if (!Number.isInteger(validators) || validators < 1 || validators > MOST_VALIDATORS) {
         throw new MezoError("usage", `--v is a number from 1 to ${MOST_VALIDATORS}`);
       }
       if (!NAME.test(prefix)) throw new MezoError("usage", "--node-dir-prefix has small letters, digits and - only");
-      await createTestnet({ dir, chainId, validators, prefix, domain });
+      await createTestnet({ dir, chainId, validators, prefix, domain, source: sourceOf(ethereum) });
       print(
         `${dir} has the genesis and the keys of ${validators} validators. Keep its mnemonic.txt files secret: all keys can be derived from them.`,
       );

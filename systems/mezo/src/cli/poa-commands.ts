@@ -2,10 +2,10 @@
  * `mezod poa`: shows and changes the validators over a node's JSON-RPC. In mezod the queries are called `query poa`,
  * and changes are transactions to the validator pool.
  */
-import { type Address, toHex } from "@coracle/evm";
+import { type Address, areEqual, toHex } from "@coracle/evm";
 import type { Command } from "commander";
 import { connectEthereum } from "../bridge/ethereum-node.ts";
-import { MezoError } from "../errors.ts";
+import { MezoError, messageOf } from "../errors.ts";
 import type { Account } from "../keys/account.ts";
 import { accountName, consensusKeyName, operatorOrAccount } from "../keys/names.ts";
 import { readKey } from "../keys/node-keys.ts";
@@ -28,15 +28,17 @@ interface ApplicationOptions extends Options {
   readonly details: string;
 }
 
-type Send = (client: PrecompileClient, account: Account, operators: readonly Address[]) => Promise<string>;
+/** The hash of the transaction, if one was needed. */
+type Sent = Promise<string | undefined>;
+type Send = (client: PrecompileClient, account: Account, operators: readonly Address[]) => Sent;
 
 const BRIDGE = 1n;
 /** The commands for operators and the owner. `<...>` is an account, `mezo1...` or `0x...`. */
 const CHANGES: readonly (readonly [usage: string, about: string, send: Send])[] = [
   [
     "approve <operator>",
-    "accept an applicant (owner only). Its node should already follow the chain",
-    (client, account, [operator]) => client.send(account, pool, "approveApplication", operator as Address),
+    "accept an applicant (owner only), with the bridge privilege if all validators have it. Its node should already follow the chain",
+    (client, account, [operator]) => approve(client, account, operator as Address),
   ],
   [
     "kick <operator>",
@@ -49,11 +51,7 @@ const CHANGES: readonly (readonly [usage: string, about: string, send: Send])[] 
     "delete all applications (owner only)",
     (client, account) => client.send(account, pool, "cleanupApplications"),
   ],
-  [
-    "add-bridge <operators...>",
-    "allow validators to confirm the bridge's deposits (owner only)",
-    (client, account, operators) => client.send(account, pool, "addPrivilege", operators, BRIDGE),
-  ],
+  ["add-bridge <operators...>", "allow validators to confirm the bridge's deposits (owner only)", addBridge],
   [
     "remove-bridge <operators...>",
     "withdraw that permission (owner only)",
@@ -66,6 +64,30 @@ const CHANGES: readonly (readonly [usage: string, about: string, send: Send])[] 
   ],
   ["accept-ownership", "become the pool's owner", (client, account) => client.send(account, pool, "acceptOwnership")],
 ];
+
+/**
+ * Deposits need two thirds of the validators with the privilege, and two thirds of the others. A single validator
+ * without it would be all the others, and would stop every deposit when it is down.
+ */
+async function approve(client: PrecompileClient, account: Account, operator: Address): Promise<string> {
+  const [validators] = await client.view(pool, "validators");
+  const [privileged] = await client.view(pool, "validatorsByPrivilege", BRIDGE);
+  const hash = await client.send(account, pool, "approveApplication", operator);
+  if (privileged.length < validators.length) return hash;
+  await client.send(account, pool, "addPrivilege", [operator], BRIDGE).catch((cause: unknown) => {
+    const advice = `Until it has, deposits stop when it is down. Run: mezod poa add-bridge ${toHex(operator)}`;
+    const message = `The validator was approved, but has no bridge privilege (${messageOf(cause)}). ${advice}`;
+    throw new MezoError("invalid", message, { cause });
+  });
+  return hash;
+}
+
+/** Leaves out those who have the privilege, which the pool would refuse: `approve` may have given it. */
+async function addBridge(client: PrecompileClient, account: Account, operators: readonly Address[]): Sent {
+  const [privileged] = await client.view(pool, "validatorsByPrivilege", BRIDGE);
+  const lacking = operators.filter((operator) => !privileged.some((other) => areEqual(other, operator)));
+  return lacking.length === 0 ? undefined : client.send(account, pool, "addPrivilege", lacking, BRIDGE);
+}
 
 export function addPoaCommands(program: Command, { home, print, asking }: Globals): void {
   const poa = program
@@ -86,12 +108,13 @@ export function addPoaCommands(program: Command, { home, print, asking }: Global
       connection.close();
     }
   };
-  const send = async (options: Options, work: (client: PrecompileClient, account: Account) => Promise<string>) => {
+  const send = async (options: Options, work: (client: PrecompileClient, account: Account) => Sent) => {
     const account = await asking(async (asker) => {
       const keyring = await unlocked(home().keyring, asker);
       return keyring.get(options.from ?? onlyOf(await keyring.names()));
     });
-    print(`Done in transaction ${await withClient(options, (client) => work(client, account))}`);
+    const hash = await withClient(options, (client) => work(client, account));
+    print(hash === undefined ? "Nothing had to be changed." : `Done in transaction ${hash}`);
   };
 
   const list = (name: "validators" | "applications", entry: "validator" | "application", about: string): void => {

@@ -29,6 +29,8 @@ export interface TestnetOptions {
   readonly prefix: string;
   /** Peers reach validator 0 at `PREFIX0.DOMAIN:26656`, or at `PREFIX0:26656` if the domain is empty. */
   readonly domain: string;
+  /** A real token and the id of its chain. Nobody then has coins in the genesis. Default: the test Ethereum's token. */
+  readonly source?: { readonly token: string; readonly chainId: string } | undefined;
 }
 
 /** Each account gets 1,000 BTC. */
@@ -49,7 +51,8 @@ interface Member {
  * belong to a running chain. In each home folder, `mnemonic.txt`, `keyring_password.txt` and the folders `config` and
  * `keyring-file` are secret.
  */
-export async function createTestnet({ dir, chainId, validators, prefix, domain }: TestnetOptions): Promise<Genesis> {
+export async function createTestnet(options: TestnetOptions): Promise<Genesis> {
+  const { dir, chainId, validators, prefix, domain, source } = options;
   const target = resolve(dir);
   const taken = new MezoError(
     "exists",
@@ -63,7 +66,7 @@ export async function createTestnet({ dir, chainId, validators, prefix, domain }
       const host = domain === "" ? name : `${name}.${domain}`;
       members.push(await createMember(homeAt(join(draft, name)), name, chainId, name === FAUCET ? undefined : host));
     }
-    const genesis = genesisFor(chainId, members);
+    const genesis = genesisFor(chainId, members, source);
     validate(genesis, "genesis.json");
     await createFile(join(draft, "genesis.json"), jsonText(genesis));
     const peers = members.flatMap(({ genval }) => genval?.memo ?? []);
@@ -122,8 +125,9 @@ async function createMember(home: Home, name: string, chainId: string, host: str
   return { name, address: account.address, genval: genvalOf(keys, description, `${host}:${P2P_PORT}`) };
 }
 
-function genesisFor(chainId: string, members: readonly Member[]): Genesis {
-  const coin = { denom: DENOM, amount: AMOUNT };
+function genesisFor(chainId: string, members: readonly Member[], source: TestnetOptions["source"]): Genesis {
+  // Coins of the genesis can be withdrawn like all others, and would take the tBTC of those who have deposited.
+  const coin = { denom: DENOM, amount: source ? "0" : AMOUNT };
   const empty: Genesis = defaultGenesis(chainId, new Date());
   const funded = members.reduce((genesis, { address }) => withAccount(genesis, address, coin), empty);
   const chain = withValidators(
@@ -131,7 +135,12 @@ function genesisFor(chainId: string, members: readonly Member[]): Genesis {
     members.flatMap(({ genval }) => genval?.validator ?? []),
   );
   const limits = [{ token: addresses.btc, limit: AMOUNT }];
-  const bridge = { ...chain.app_state.bridge, source_btc_token: TEST_TOKEN, current_outflow_limits: limits };
+  const bridge = {
+    ...chain.app_state.bridge,
+    source_btc_token: source?.token ?? TEST_TOKEN,
+    ...(source && { source_chain_id: source.chainId }),
+    current_outflow_limits: limits,
+  };
   return { ...chain, app_state: { ...chain.app_state, bridge } };
 }
 

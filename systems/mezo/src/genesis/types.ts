@@ -55,6 +55,8 @@ export interface BridgeBeginning {
   readonly params: object;
   /** Address of the tBTC contract on Ethereum. Without it, no BTC can be withdrawn to Ethereum. */
   readonly source_btc_token?: string;
+  /** The id of Ethereum's chain, in digits. mezod does not have this. Default: the chain that a node meets first. */
+  readonly source_chain_id?: string;
   /** Number of the last lock on Ethereum that does not belong to this chain. */
   readonly assets_locked_sequence_tip?: string;
   /** Number of the last withdrawal that does not belong to this chain. */

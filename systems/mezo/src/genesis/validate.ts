@@ -11,6 +11,7 @@ type Check = (value: unknown) => boolean;
 const isText: Check = (value) => typeof value === "string";
 const isDigits: Check = (value) => typeof value === "string" && /^\d{1,78}$/.test(value);
 const isSequence: Check = (value) => typeof value === "string" && /^\d{1,18}$/.test(value);
+const isChainId: Check = (value) => typeof value === "string" && /^[1-9]\d{0,14}$/.test(value);
 const isCount: Check = (value) => Number.isSafeInteger(value) && (value as number) > 0;
 const isList: Check = Array.isArray;
 const isAddress: Check = (value) => typeof value === "string" && /^0x[0-9a-f]{40}$/i.test(value);
@@ -36,6 +37,7 @@ const SHAPE: Readonly<Record<string, readonly [Check, string]>> = {
   "app_state.bank.supply.*.amount": [isDigits, "digits in quotes"],
   "app_state.bridge": [(value) => typeof value === "object" && value !== null, "an object"],
   "app_state.bridge.source_btc_token": [isOptional(isAddress), "an address, 0x and 40 digits"],
+  "app_state.bridge.source_chain_id": [isOptional(isChainId), "at most 15 digits in quotes"],
   "app_state.bridge.assets_locked_sequence_tip": [isOptional(isDigits), "digits in quotes"],
   "app_state.bridge.assets_unlocked_sequence_tip": [isOptional(isSequence), "at most 18 digits in quotes"],
   "app_state.bridge.token_min_bridge_out_amounts": [isOptional(isList), "a list"],

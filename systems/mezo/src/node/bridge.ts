@@ -1,20 +1,27 @@
 /** The bridge on one node: the extensions of its votes, its signatures for withdrawals, and its status. */
 
 import type { BftLogger } from "@coracle/bft";
-import { areEqual, type Chain, type StateReader } from "@coracle/evm";
+import { areEqual, type Chain, type StateReader, toHex } from "@coracle/evm";
 import type { Withdrawal } from "../bridge/attestation.ts";
+import { Binding, type IdentityRecord } from "../bridge/binding.ts";
 import type { SidecarClient } from "../bridge/client.ts";
+import type { DepositSource } from "../bridge/deposits.ts";
 import { encodeExtension } from "../bridge/extension.ts";
 import { LockWatch } from "../bridge/lock-watch.ts";
 import { WithdrawalWatch } from "../bridge/withdrawal-watch.ts";
 import { MezoError } from "../errors.ts";
 import type { Account } from "../keys/account.ts";
+import { isEmpty } from "../precompiles/storage.ts";
 import { bridgeAfter, bridgeValidators } from "./minting.ts";
 
 export interface BridgeOptions {
   readonly chain: Pick<Chain, "state">;
   /** Default: no sidecar. This node's votes then contain no locks. */
-  readonly sidecar?: Pick<SidecarClient, "locksFrom" | "payer" | "attest">;
+  readonly sidecar?: Pick<SidecarClient, "locksFrom" | "payer" | "attest"> & Partial<DepositSource>;
+  /** Where to keep which Ethereum this node has met first. Default: in memory. */
+  readonly record?: IdentityRecord;
+  /** The id of Ethereum's chain, if the genesis names it. */
+  readonly ethereumChainId?: number | undefined;
   /**
    * The accounts whose keys this node has. If one belongs to a validator with the bridge privilege, it signs
    * withdrawals.
@@ -37,12 +44,14 @@ export class Bridge {
   readonly #locks: LockWatch;
   readonly #withdrawals: WithdrawalWatch;
 
-  constructor({ chain, sidecar = noSidecar, accounts = [], logger = silent, pollMs, onLocks }: BridgeOptions) {
+  constructor(options: BridgeOptions) {
+    const { chain, sidecar = noSidecar, accounts = [], logger = silent, pollMs, onLocks } = options;
     this.#chain = chain;
     const polling = { logger, ...(pollMs !== undefined && { pollMs }) };
-    this.#locks = new LockWatch({ sidecar, tip: () => bridgeAfter(chain.state).lockedTip.number, onLocks, ...polling });
+    const tip = () => bridgeAfter(chain.state).lockedTip.number;
+    this.#locks = new LockWatch({ sidecar, binding: bindingOf(options), tip, onLocks, ...polling });
     this.#withdrawals = new WithdrawalWatch({
-      sidecar,
+      sidecar: guarded(sidecar, () => this.#locks.requireOwnEthereum()),
       withdrawals: () => {
         const state = bridgeAfter(chain.state);
         const token = state.sourceToken.address;
@@ -98,3 +107,25 @@ export class Bridge {
 }
 
 const MOST_WITHDRAWALS = 1000;
+
+const bindingOf = ({ chain, record, ethereumChainId }: BridgeOptions): Binding =>
+  new Binding({
+    record,
+    named() {
+      const { sourceToken } = bridgeAfter(chain.state);
+      return {
+        ...(ethereumChainId !== undefined && { chainId: ethereumChainId }),
+        ...(!isEmpty(sourceToken.bytes) && { token: toHex(sourceToken.address) }),
+      };
+    },
+    isUsed: () => bridgeAfter(chain.state).minted.number > 0n || bridgeAfter(chain.state).burnt.number > 0n,
+  });
+
+/** Returns a sidecar whose calls reject if `check` does, so that no other Ethereum gets a signature or is believed. */
+function guarded<Sidecar extends object>(sidecar: Sidecar, check: () => Promise<void>): Sidecar {
+  const calls = Object.entries(sidecar).map(([name, call]) => [
+    name,
+    (...values: readonly unknown[]) => check().then(() => call(...values)),
+  ]);
+  return Object.fromEntries(calls);
+}

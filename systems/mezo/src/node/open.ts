@@ -21,6 +21,7 @@ import { bridgeMethods } from "./bridge-methods.ts";
 import { progressOf, standingOf } from "./consensus.ts";
 import { chainOptions } from "./evm-genesis.ts";
 import { lagOf } from "./follows.ts";
+import { identityFile } from "./identity-file.ts";
 import { TransactionSharing } from "./sharing.ts";
 import { SnapshotFiles, type SnapshotSettings } from "./snapshots.ts";
 import { votersOf } from "./validators.ts";
@@ -87,7 +88,14 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
     const publicKey = hex.encode(validatorKey.publicKey);
     if (Number(chain.head.number) === firstHeight - 1) requireSame(validators, votersOf(chain.state));
     const sharing = new TransactionSharing(node, chain, broadcasts);
-    const bridge = new Bridge({ chain, logger: options.logger, onLocks: () => bft?.wake(), ...ethereum });
+    const bridge = new Bridge({
+      chain,
+      record: identityFile(`${dir}/ethereum.json`),
+      ethereumChainId: Number(genesis.app_state.bridge.source_chain_id) || undefined,
+      logger: options.logger,
+      onLocks: () => bft?.wake(),
+      ...ethereum,
+    });
     const application = new EvmApplication({
       node,
       submit: (raw) => sharing.addFromPeer(raw),

@@ -4,15 +4,24 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { WebSocketServer } from "ws";
 import { ASSETS_LOCKED } from "../../src/bridge/logs.ts";
+import { encodeCall } from "../../src/ethereum/sender.ts";
 
 export const bridge = `0x${"b".repeat(40)}`;
+export const token = `0x${"c".repeat(40)}`;
+const [TBTC_TOKEN, BALANCE_OF] = ["tbtcToken()", "balanceOf(address)"].map((name) => encodeCall(name).slice(0, 10));
 const word = (number) => `0x${number.toString(16).padStart(64, "0")}`;
 const quantity = (number) => `0x${number.toString(16)}`;
 
 export async function fakeEthereum() {
   const fake = {
     chainId: 31337,
+    genesisHash: word(0x9e),
     finalized: 100,
+    /** The time of every block, in seconds. */
+    time: 1_700_000_000,
+    /** More logs are refused, or cut off if `cutsLogs`. */
+    maxLogs: Number.POSITIVE_INFINITY,
+    cutsLogs: false,
     /** The most blocks that one eth_getLogs may cover. */
     mostBlocks: Number.POSITIVE_INFINITY,
     code: "0x60",
@@ -38,21 +47,32 @@ export async function fakeEthereum() {
   const methods = {
     eth_chainId: () => quantity(fake.chainId),
     eth_getCode: () => fake.code,
-    eth_getBlockByNumber: () => (fake.finalized === null ? null : { number: quantity(fake.finalized) }),
-    /** Answers every call with the number of the newest lock in that block. */
-    eth_call: ([, block]) =>
-      word(Math.max(0, ...fake.logs.filter((log) => log.block <= Number(block)).map(({ sequence }) => sequence))),
+    eth_getBlockByNumber: ([tag]) => {
+      if (tag === "0x0") return { hash: fake.genesisHash };
+      if (fake.finalized === null) return null;
+      return { number: quantity(fake.finalized + (tag === "latest" ? 64 : 0)), timestamp: quantity(fake.time) };
+    },
+    eth_call: ([{ data }, block]) => {
+      if (data === TBTC_TOKEN) return word(BigInt(token));
+      const logs = fake.logs.filter((log) => log.block <= Number(block));
+      if (data.startsWith(BALANCE_OF)) return word(logs.reduce((sum, { amount }) => sum + amount, 0));
+      return word(Math.max(0, ...logs.map(({ sequence }) => sequence)));
+    },
     eth_getLogs: ([{ fromBlock, toBlock }]) => {
       const [from, to] = [Number(fromBlock), Number(toBlock)];
       if (to - from + 1 > fake.mostBlocks) throw new RangeError("block range is too wide");
       const found = fake.logs.filter(
         ({ block, sequence }) => block >= from && block <= to && !fake.hidden.has(sequence),
       );
-      return found.map(({ sequence, block, amount }) => ({
+      if (found.length > fake.maxLogs && !fake.cutsLogs)
+        throw new RangeError(`query returned more than ${fake.maxLogs} results`);
+      return found.slice(0, fake.maxLogs).map(({ sequence, block, amount }) => ({
         address: bridge,
         topics: [ASSETS_LOCKED, word(sequence), word(0xabc)],
         data: word(amount),
         blockNumber: quantity(block),
+        blockTimestamp: quantity(fake.time),
+        transactionHash: word(block),
       }));
     },
   };

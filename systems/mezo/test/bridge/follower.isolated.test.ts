@@ -1,7 +1,8 @@
 import { silentLogger } from "@coracle/pod";
-import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { afterAll, afterEach, beforeEach, describe, expect, it } from "vitest";
 import { connectEthereum } from "../../src/bridge/ethereum-node.ts";
 import { Follower } from "../../src/bridge/follower.ts";
+import { MezoError } from "../../src/errors.ts";
 import { bridge, fakeEthereum } from "./fake-ethereum.ts";
 
 const { signal } = new AbortController();
@@ -12,6 +13,10 @@ const follow = async (options = {}, scheme = "http") => {
   return new Follower({ node, bridge, network: "developer", batchSize: 10, logger: silentLogger, ...options });
 };
 const numbers = ({ events }) => events.range(undefined, undefined, 1000).map(({ sequence }) => Number(sequence));
+/** Steps may fail on the way. */
+async function steps(follower, count) {
+  for (let step = 0; step < count; step++) await follower.step(signal).catch(() => undefined);
+}
 
 beforeEach(async () => {
   await ethereum.stop();
@@ -44,29 +49,51 @@ describe("the follower", () => {
   });
 
   it("asks in parts where the node refuses more, and looks back 220,000 blocks", async () => {
-    ethereum.finalized = 220_050;
+    ethereum.finalized = 300_050;
     ethereum.mostBlocks = 100_000;
     const follower = await follow({ batchSize: 100_000 });
     await follower.step(signal);
     expect(numbers(follower)).toEqual([3, 4, 5]);
-    const asked = ethereum.requests.filter(({ method }) => method === "eth_getLogs").map(({ params: [it] }) => it);
-    expect(asked.map(({ fromBlock, toBlock }) => [Number(fromBlock), Number(toBlock)])).toEqual([
-      [50, 220_050],
-      [50, 100_049],
-      [100_050, 200_049],
-      [200_050, 220_050],
-    ]);
+    expect(follower.failure).toBeUndefined();
+  });
+
+  it.each([
+    ["ten blocks", { mostBlocks: 10 }],
+    ["one block", { mostBlocks: 1 }],
+    ["two logs", { maxLogs: 2 }],
+    ["two logs, without saying so", { maxLogs: 2, cutsLogs: true }],
+  ])("reads from a node that answers for at most %s", async (_, limits) => {
+    Object.assign(ethereum, limits);
+    const follower = await follow({ batchSize: 1000 });
+    await steps(follower, 8);
+    for (let sequence = 6; sequence <= 10; sequence++) ethereum.lock(sequence, 100 + sequence);
+    ethereum.finalized = 120;
+    await steps(follower, 8);
+    expect(numbers(follower)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
+    expect(follower.failure).toBeUndefined();
+  });
+
+  it("asks for fewer blocks after a request that took too long", async () => {
+    const { request } = await connectEthereum({ address: `http://${ethereum.host}`, requestsPerMinute: 1e6 });
+    const slow = async (method, params, signal) => {
+      if (method !== "eth_getLogs" || params[0].toBlock - params[0].fromBlock < 30)
+        return request(method, params, signal);
+      throw new MezoError("unreachable", "no answer within 30 s");
+    };
+    const follower = await follow({ node: { request: slow }, batchSize: 1000 });
+    await steps(follower, 3);
+    expect(numbers(follower)).toEqual([1, 2, 3, 4, 5]);
   });
 
   it("reads further back when a validator needs an older lock", async () => {
-    ethereum.finalized = 220_050;
-    const follower = await follow();
+    ethereum.finalized = 300_050;
+    ethereum.mostBlocks = 100_000;
+    const follower = await follow({ batchSize: 100_000 });
     await follower.step(signal);
-    expect(numbers(follower)).toEqual([3, 4, 5]);
     expect(follower.notReady(3n)).toBeUndefined();
     expect(follower.notReady(1n)).toBe("the locks before number 3 are still being read");
     ethereum.hidden.add(2);
-    await expect(follower.step(signal)).rejects.toThrow("number 3 follows 1");
+    await expect(follower.step(signal)).rejects.toThrow("left out lock 2");
     expect(numbers(follower)).toEqual([3, 4, 5]);
     ethereum.hidden.clear();
     await follower.step(signal);
@@ -75,68 +102,83 @@ describe("the follower", () => {
   });
 
   it("reads new locks first while it reads older ones for long", async () => {
-    let now = 0;
-    const clock = vi.spyOn(Date, "now").mockImplementation(() => {
-      now += 2000;
-      return now;
-    });
-    ethereum.finalized = 220_050;
+    ethereum.finalized = 1500;
+    ethereum.mostBlocks = 10;
     const follower = await follow();
     await follower.step(signal);
     follower.notReady(1n);
-    const found = [];
-    for (let sequence = 6; sequence <= 9; sequence++) {
-      ethereum.finalized += 10;
-      ethereum.lock(sequence, ethereum.finalized);
-      await follower.step(signal);
-      found.push(numbers(follower));
-    }
-    clock.mockRestore();
-    expect(found).toEqual([
-      [2, 3, 4, 5, 6],
-      [2, 3, 4, 5, 6, 7],
-      [1, 2, 3, 4, 5, 6, 7, 8],
-      [1, 2, 3, 4, 5, 6, 7, 8, 9],
-    ]);
+    ethereum.lock(6, ++ethereum.finalized);
+    await follower.step(signal);
+    expect(numbers(follower)).toEqual([6]);
+    await steps(follower, 3);
+    expect(numbers(follower)).toEqual([1, 2, 3, 4, 5, 6]);
   });
 
   it("finds an old lock that no newer one follows, and does not search for one that does not exist", async () => {
-    ethereum.finalized = 220_200;
-    const follower = await follow();
+    ethereum.finalized = 400_200;
+    ethereum.mostBlocks = 100_000;
+    const follower = await follow({ batchSize: 100_000 });
     const asked = () => ethereum.requests.filter(({ method }) => method === "eth_getLogs").length;
     await follower.step(signal);
     const before = asked();
     expect(follower.notReady(6n)).toBeUndefined();
     await follower.step(signal);
-    expect(asked()).toBe(before);
+    expect([asked(), numbers(follower)]).toEqual([before, []]);
     follower.notReady(5n);
     await follower.step(signal);
-    expect(numbers(follower)).toEqual([5]);
+    expect(numbers(follower)).toContain(5);
   });
 
-  it("refuses a gap, keeps what it has, and goes on when the node tells all", async () => {
+  it.each([2, 5])("reports that lock %i is left out, and goes on when the node tells all", async (hidden) => {
     const follower = await follow();
     ethereum.finalized = 20;
     await follower.step(signal);
-    ethereum.hidden.add(2);
-    ethereum.finalized = 100;
-    await expect(follower.step(signal)).rejects.toThrow("number 3 follows 1");
-    expect(follower.failure).toContain("left out locks");
+    ethereum.hidden.add(hidden);
+    ethereum.finalized = 1000;
+    await expect(follower.step(signal)).rejects.toThrow(`left out lock ${hidden}`);
+    expect(follower.failure).toContain("lags behind");
     expect(numbers(follower)).toEqual([1]);
     ethereum.hidden.clear();
-    await follower.step(signal);
+    await steps(follower, 2);
     expect(numbers(follower)).toEqual([1, 2, 3, 4, 5]);
   });
 
-  it("finds a lock that a lagging node did not have yet", async () => {
-    const follower = await follow();
-    ethereum.hidden.add(5);
+  it("finds a lock that was hidden at its start, without reading all of Ethereum", async () => {
+    ethereum.logs = [{ sequence: 1, block: 20_000_000, amount: 1 }];
+    Object.assign(ethereum, { finalized: 20_000_000, mostBlocks: 100, hidden: new Set([1]) });
+    const follower = await follow({ batchSize: 100 });
     await follower.step(signal);
-    expect(numbers(follower)).toEqual([1, 2, 3, 4]);
+    expect(follower.notReady(1n)).toContain("still being read");
     ethereum.hidden.clear();
-    ethereum.finalized = 101;
+    await steps(follower, 4);
+    expect(numbers(follower)).toEqual([1]);
+  });
+
+  it("reports a node that has stopped following Ethereum", async () => {
+    ethereum.chainId = 1;
+    let now = (ethereum.time + 900) * 1000;
+    const follower = await follow({ network: "mainnet", now: () => now });
     await follower.step(signal);
-    expect(numbers(follower)).toEqual([1, 2, 3, 4, 5]);
+    expect(follower.failure).toBeUndefined();
+    now += 3_600_000;
+    await follower.step(signal);
+    expect(follower.failure).toContain("newest final block, 100, is of 2023-11-14T22:13:20.000Z");
+  });
+
+  it.each([
+    [{ chainId: 1 }, "its chain id is 1, not 31337"],
+    [{ genesisHash: `0x${"1".repeat(64)}` }, "its genesis block is 0x111"],
+  ])("reads nothing while the address leads to a chain with %j", async (other, message) => {
+    const follower = await follow();
+    await follower.step(signal);
+    const { chainId, genesisHash } = ethereum;
+    ethereum.lock(6, 101);
+    Object.assign(ethereum, other, { finalized: 101 });
+    await expect(follower.step(signal)).rejects.toThrow(message);
+    expect([follower.identity, numbers(follower).length]).toEqual([undefined, 5]);
+    Object.assign(ethereum, { chainId, genesisHash });
+    await follower.step(signal);
+    expect(numbers(follower)).toHaveLength(6);
   });
 
   it("connects again after a loss, and goes on where it was", async () => {

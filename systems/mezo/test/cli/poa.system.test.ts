@@ -53,7 +53,13 @@ it("mezod poa shows who votes, and brings a new validator in", async () => {
     "Refused: only the pool's owner may do this",
   );
   await poa("approve", operatorName(accounts[1]!), "--from", "owner");
-  await poa("add-bridge", accountName(accounts[1]!), "--from", "owner");
-  const entries = (await poa("validators")).map((line) => JSON.parse(line));
-  expect(entries.map(({ privileges }) => privileges)).toEqual([["bridge"], ["bridge"]]);
+  const privileges = async () => (await poa("validators")).flatMap((line) => JSON.parse(line).privileges);
+  // Without the privilege, it would be a group of its own, which every deposit needs.
+  expect(await privileges()).toEqual(["bridge", "bridge"]);
+  const change = (command) => poa(command, accountName(accounts[1]!), "--from", "owner");
+  expect(await change("add-bridge")).toEqual(["Nothing had to be changed."]);
+  await change("remove-bridge");
+  expect(await privileges()).toEqual(["bridge"]);
+  await change("add-bridge");
+  expect(await privileges()).toEqual(["bridge", "bridge"]);
 }, 180_000);

@@ -1,0 +1,50 @@
+/** Reads Ethereum's blocks, and the bridge's counter and coins in one of them. */
+import { fromHex } from "@coracle/evm";
+import { MezoError } from "../errors.ts";
+import { btc } from "../precompiles/btc.ts";
+import { inputOf } from "../precompiles/client.ts";
+import { bitcoinBridge } from "./attestation.ts";
+import type { EthereumNode } from "./ethereum-node.ts";
+import type { EthereumIdentity } from "./identity.ts";
+import { quantity } from "./log-ranges.ts";
+import { quantityOf } from "./logs.ts";
+
+export interface BlockHead {
+  readonly number: number;
+  /** In seconds since 1970. */
+  readonly time: number | undefined;
+}
+
+/** Resolves with undefined if there is no such block yet. */
+export async function readHead(
+  node: EthereumNode,
+  tag: "finalized" | "latest",
+  signal: AbortSignal,
+): Promise<BlockHead | undefined> {
+  const block = await node.request("eth_getBlockByNumber", [tag, false], signal);
+  if (block === null) return undefined;
+  const { number, timestamp } = block as Partial<Record<string, unknown>>;
+  return { number: quantityOf(number), time: timestamp === undefined ? undefined : quantityOf(timestamp) };
+}
+
+/** Resolves with the number of the newest lock. */
+export const readSequence = (node: EthereumNode, bridge: string, block: number, signal: AbortSignal): Promise<bigint> =>
+  readNumber(node, { to: bridge, data: inputOf(bitcoinBridge(bridge), "sequence", []) }, block, signal);
+
+/** Resolves with the contract's tBTC. */
+export const readHeld = (
+  node: EthereumNode,
+  { bridge, token }: EthereumIdentity,
+  block: number,
+  signal: AbortSignal,
+): Promise<bigint> =>
+  readNumber(node, { to: token, data: inputOf(btc, "balanceOf", [fromHex(bridge)]) }, block, signal);
+
+/** Blocks are named by number, so that a node that lags behind refuses, where it would answer for an older block. */
+async function readNumber(node: EthereumNode, call: object, block: number, signal: AbortSignal): Promise<bigint> {
+  const answer = await node.request("eth_call", [call, quantity(block)], signal);
+  // The contract is newer than the block.
+  if (answer === "0x") return 0n;
+  if (typeof answer === "string" && /^0x[0-9a-f]{64}$/i.test(answer)) return BigInt(answer);
+  throw new MezoError("invalid", "The Ethereum node did not answer a call with a number.");
+}

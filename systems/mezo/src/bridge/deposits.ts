@@ -1,0 +1,99 @@
+/** What a sidecar tells validators about deposits, and how these look to users. All of it is plain JSON. */
+import type { Transfer } from "@coracle/bridge";
+import { MezoError } from "../errors.ts";
+import type { LockedEvent } from "./events.ts";
+import type { Follower } from "./follower.ts";
+import type { EthereumIdentity } from "./identity.ts";
+
+export interface Deposit {
+  /** The lock's number, in digits. */
+  readonly id: string;
+  /** 0x and 40 digits. */
+  readonly to: string;
+  /** In 1e-18 BTC, in digits. */
+  readonly amount: string;
+  readonly block: number;
+  readonly isFinal: boolean;
+  readonly transaction?: string | undefined;
+  /** In seconds since 1970, if the node tells it. */
+  readonly time?: number | undefined;
+}
+
+/** The identity comes with the deposits, so that they can't be from two different sidecars. */
+export interface DepositReport {
+  readonly identity: EthereumIdentity;
+  /** The number of the contract's newest final lock, and its tBTC in the same block. */
+  readonly sequence: string;
+  readonly held: string;
+  readonly deposits: readonly Deposit[];
+  /** The number of locks that are not final yet. */
+  readonly confirming: number;
+  /** Why the report may be out of date or lack deposits. */
+  readonly problem?: string | undefined;
+}
+
+export interface DepositSource {
+  /** Resolves with at most `limit` final deposits from number `first` on; undefined if the sidecar is too old. */
+  report(first: bigint, limit: number): Promise<DepositReport | undefined>;
+  /** `id` is a lock's number, or the hash of a transaction on Ethereum. */
+  find(id: string): Promise<readonly Deposit[]>;
+}
+
+export const isHash = (id: string): boolean => /^0x[0-9a-f]{64}$/i.test(id);
+
+/** Answers from the follower's memory, so that no question costs a request to Ethereum. */
+export const depositsOf = (follower: Follower): DepositSource => ({
+  async report(first, limit) {
+    const { identity, final, failure, events, confirming } = follower;
+    if (!identity || !final) throw new MezoError("unreachable", failure ?? "nothing read yet");
+    const notReady = follower.notReady(first);
+    return {
+      identity,
+      sequence: String(final.sequence),
+      held: String(final.held),
+      deposits: notReady ? [] : events.range(first, undefined, limit).map((event) => depositOf(event, true)),
+      confirming: confirming.length,
+      problem: failure ?? notReady,
+    };
+  },
+  async find(id) {
+    const { events, confirming, final, failure } = follower;
+    const [hash, number] = isHash(id) ? [id.toLowerCase(), undefined] : [undefined, BigInt(id)];
+    const notReady = follower.notReady(number);
+    if (notReady) throw new MezoError("unreachable", notReady);
+    const isMeant = ({ transaction, sequence }: LockedEvent) => (hash ? transaction === hash : sequence === number);
+    const found = [
+      ...events
+        .range(number, undefined, hash ? events.size : 1)
+        .flatMap((it) => (isMeant(it) ? depositOf(it, true) : [])),
+      ...confirming.filter(isMeant).map((event) => depositOf(event, false)),
+    ];
+    if (found.length === 0 && number !== undefined && number <= (final?.sequence ?? 0n))
+      throw new MezoError("unreachable", failure ?? `lock ${number} is still being read`);
+    return found;
+  },
+});
+
+function depositOf({ sequence, recipient, amount, block, transaction, time }: LockedEvent, isFinal: boolean): Deposit {
+  return { id: String(sequence), to: `0x${recipient}`, amount: String(amount), block, isFinal, transaction, time };
+}
+
+/** `tip` is the number of the last lock that was minted. `waitsFor` says what a final deposit needs. */
+export function transferOf(deposit: Deposit, tip: bigint, waitsFor: string): Transfer {
+  const { id, to, amount, block, isFinal, transaction, time } = deposit;
+  const progress: Pick<Transfer, "state" | "waitsFor"> =
+    BigInt(id) <= tip
+      ? { state: "credited" }
+      : isFinal
+        ? { state: "waiting", waitsFor }
+        : { state: "confirming", waitsFor: `Ethereum's block ${block} to be final` };
+  return {
+    id,
+    direction: "deposit",
+    ...progress,
+    amount,
+    to,
+    ...(time !== undefined && { since: new Date(time * 1000).toISOString() }),
+    ...(transaction !== undefined && { transactions: { ethereum: transaction } }),
+  };
+}

@@ -1,0 +1,59 @@
+/**
+ * Reads logs in ranges that the provider accepts. Providers limit the blocks of a request, its results or its time, and
+ * each words its refusal in its own way: "query returned more than 10000 results" (-32005), "range 1000000 exceeds
+ * limit of 10000" (-32602), "You can make eth_getLogs requests with up to a 500 block range" (-32600). So no message is
+ * parsed: every failure makes the range smaller, and successes make it larger again.
+ */
+import { codeOf } from "../errors.ts";
+import type { EthereumNode } from "./ethereum-node.ts";
+
+export const quantity = (number: number): string => `0x${number.toString(16)}`;
+
+export interface LogFilter {
+  readonly address: string;
+  readonly topics: readonly (string | readonly string[])[];
+}
+
+const MAX_BLOCKS = 2 ** 20;
+/** A provider that has refused a range is asked for a larger one only after this many answers. */
+const ANSWERS_BEFORE_GROWING = 16;
+
+export class LogRanges {
+  readonly #node: EthereumNode;
+  readonly #filter: LogFilter;
+  readonly #batchSize: number;
+  #blocks = MAX_BLOCKS;
+  #answers = 0;
+
+  /** `batchSize` is the number of blocks to try after a larger range was refused. */
+  constructor(node: EthereumNode, filter: LogFilter, batchSize: number) {
+    this.#node = node;
+    this.#filter = filter;
+    this.#batchSize = batchSize;
+  }
+
+  /**
+   * Reads from block `to` back towards block `floor`, as far as one request goes. Resolves with the first block that it
+   * covers, and the unchecked answer. Rejects if the node does not answer, or refuses even a single block.
+   */
+  async back(floor: number, to: number, signal: AbortSignal): Promise<{ from: number; answer: unknown }> {
+    for (;;) {
+      const from = Math.max(floor, to + 1 - this.#blocks);
+      try {
+        const range = { fromBlock: quantity(from), toBlock: quantity(to) };
+        const answer = await this.#node.request("eth_getLogs", [{ ...this.#filter, ...range }], signal);
+        if (++this.#answers % ANSWERS_BEFORE_GROWING === 0) this.#blocks = Math.min(this.#blocks * 2, MAX_BLOCKS);
+        return { from, answer };
+      } catch (error) {
+        this.shrink(to + 1 - from);
+        if (from === to || codeOf(error) !== "invalid") throw error;
+      }
+    }
+  }
+
+  /** Says that a request for this many blocks has failed, or that its answer was cut short. */
+  shrink(blocks: number): void {
+    this.#blocks = Math.min(this.#batchSize, Math.ceil(blocks / 2));
+    this.#answers = 0;
+  }
+}

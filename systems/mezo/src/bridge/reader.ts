@@ -1,0 +1,102 @@
+/**
+ * The sidecar's second gRPC service, `coracle.mezo.EthereumReader`, whose messages are JSON. It reports on deposits, and
+ * passes on requests that only read Ethereum: validators don't have the provider's key and may not reach it, but an
+ * audit runs next to one.
+ */
+import { type Client, type handleUnaryCall, type Server, type ServiceError, status } from "@grpc/grpc-js";
+import { codeOf, MezoError, messageOf } from "../errors.ts";
+import { type Deposit, type DepositReport, type DepositSource, isHash } from "./deposits.ts";
+import type { EthereumNode } from "./ethereum-node.ts";
+import { isIdentity } from "./identity.ts";
+
+export interface Reader {
+  readonly deposits: DepositSource;
+  readonly node: Pick<EthereumNode, "request">;
+}
+
+const READS = new Set(["eth_chainId", "eth_getCode", "eth_call", "eth_getBlockByNumber", "eth_getLogs"]);
+const MAX_DEPOSITS = 1000;
+const READ_TIMEOUT_MS = 60_000;
+
+const isNumber = (text: unknown): text is string => typeof text === "string" && /^[1-9]\d{0,77}$/.test(text);
+const refuse = (reason: string): never => {
+  throw new MezoError("invalid", reason);
+};
+
+const ANSWERS = {
+  Report: ({ deposits }, [first, limit]) =>
+    isNumber(first) && Number.isInteger(limit)
+      ? deposits.report(BigInt(first), Math.max(0, Math.min(Number(limit), MAX_DEPOSITS)))
+      : refuse("A report needs a lock's number and a limit."),
+  Find: ({ deposits }, [id]) =>
+    isNumber(id) || isHash(String(id)) ? deposits.find(String(id)) : refuse("A deposit has a number or a hash."),
+  Read: ({ node }, [method, params]) =>
+    READS.has(String(method)) && Array.isArray(params)
+      ? node.request(String(method), params, AbortSignal.timeout(READ_TIMEOUT_MS))
+      : refuse(`The sidecar passes on only ${[...READS].join(", ")}.`),
+} satisfies Record<string, (reader: Reader, values: readonly unknown[]) => Promise<unknown>>;
+type Name = keyof typeof ANSWERS;
+
+const pathOf = (name: string): string => `/coracle.mezo.EthereumReader/${name}`;
+/** Every message is a list. */
+const encode = (values: readonly unknown[]): Buffer => Buffer.from(JSON.stringify(values));
+const decode = (bytes: Buffer): readonly unknown[] => JSON.parse(bytes.toString());
+
+export function addReader(server: Server, reader: Reader): void {
+  for (const [name, work] of Object.entries(ANSWERS)) {
+    const handle: handleUnaryCall<readonly unknown[], readonly unknown[]> = async ({ request }, answer) => {
+      try {
+        answer(null, [await work(reader, request)]);
+      } catch (error) {
+        const code = codeOf(error) === "invalid" ? status.INVALID_ARGUMENT : status.UNAVAILABLE;
+        answer({ code, details: messageOf(error) });
+      }
+    };
+    server.register(pathOf(name), handle, encode, decode, "unary");
+  }
+}
+
+export interface ReaderClient extends DepositSource {
+  /** Like `EthereumNode.request`. */
+  read(method: string, params: readonly unknown[]): Promise<unknown>;
+}
+
+/** `address` is for messages. Methods reject with MezoError `invalid` after a refusal, and otherwise `unreachable`. */
+export function readerClient(client: Client, address: string, timeoutMs: number): ReaderClient {
+  const ask = <T>(name: Name, values: readonly unknown[], limitMs = timeoutMs): Promise<T> =>
+    new Promise((resolve, reject) => {
+      const options = { deadline: Date.now() + limitMs };
+      client.makeUnaryRequest(pathOf(name), encode, decode, values, options, (error, answer) => {
+        if (answer) resolve(answer[0] as T);
+        else if (name === "Report" && error?.code === status.UNIMPLEMENTED) resolve(undefined as T);
+        else reject(errorOf(error, address));
+      });
+    });
+  return {
+    async report(first, limit) {
+      const report = await ask<DepositReport | undefined>("Report", [String(first), limit]);
+      if (report === undefined || isSound(report, first, limit)) return report;
+      return refuse(`The Ethereum sidecar did not return the requested ${limit} locks from ${first} on.`);
+    },
+    find: (id) => ask<readonly Deposit[]>("Find", [id]),
+    read: (method, params) => ask("Read", [method, params], READ_TIMEOUT_MS),
+  };
+}
+
+function errorOf(cause: ServiceError | null, address: string): MezoError {
+  if (cause?.code === status.INVALID_ARGUMENT || cause?.code === status.RESOURCE_EXHAUSTED)
+    return new MezoError("invalid", cause.details, { cause });
+  return new MezoError("unreachable", `The Ethereum sidecar at ${address} gave no answer: ${cause?.details}`, {
+    cause,
+  });
+}
+
+/** The deposits become part of votes, so everything that can be checked is checked. */
+const isSound = ({ identity, sequence, held, deposits }: DepositReport, first: bigint, limit: number): boolean =>
+  isIdentity(identity) &&
+  [sequence, held].every((text) => text === "0" || isNumber(text)) &&
+  deposits.length <= limit &&
+  deposits.every(
+    ({ id, to, amount, isFinal }, index) =>
+      id === String(first + BigInt(index)) && isFinal && isNumber(amount) && /^0x[0-9a-f]{40}$/.test(to),
+  );

@@ -1,0 +1,17 @@
+/** The file in which a node records which Ethereum it has met first. */
+import type { IdentityRecord } from "../bridge/binding.ts";
+import { isIdentity } from "../bridge/identity.ts";
+import { codeOf, MezoError } from "../errors.ts";
+import { jsonText, readJson, replaceFile } from "../files.ts";
+
+export const identityFile = (path: string): IdentityRecord => ({
+  async read() {
+    const value = await readJson(path).catch((error: unknown) => {
+      if (codeOf(error) === "missing") return undefined;
+      throw error;
+    });
+    if (value === undefined || isIdentity(value)) return value;
+    throw new MezoError("invalid", `${path} does not name an Ethereum. Copy it from another validator.`);
+  },
+  write: (identity) => replaceFile(path, jsonText(identity)),
+});

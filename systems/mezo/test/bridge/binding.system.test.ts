@@ -1,0 +1,47 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, expect, it } from "vitest";
+import { Binding } from "../../src/bridge/binding.ts";
+import { identityFile } from "../../src/node/identity-file.ts";
+
+const dir = mkdtempSync(join(tmpdir(), "mezo-binding-"));
+afterAll(() => rmSync(dir, { recursive: true }));
+
+const digits = (digit: string, length = 40) => `0x${digit.repeat(length)}`;
+const own = { chainId: 31337, genesisHash: digits("a", 64), bridge: digits("b"), token: digits("c") };
+/** Each call is a new start of the node. */
+const start = (file: string, isUsed: boolean, named = {}) =>
+  new Binding({ record: identityFile(join(dir, file)), named: () => named, isUsed: () => isUsed });
+
+it.each([
+  [{ chainId: 1 }, "its chain id is 1, not 31337"],
+  [{ genesisHash: digits("1", 64) }, "its genesis block is 0x111"],
+  [{ bridge: digits("2") }, "its contract is 0x222"],
+  [{ token: digits("3") }, "its token is 0x333"],
+])("a chain that has used its bridge refuses an Ethereum with %j after a restart", async (other, message) => {
+  await start("used", false).check(own, 0n, 0n);
+  await expect(start("used", true).check({ ...own, ...other }, 9n, 3n)).rejects.toThrow(message);
+  await start("used", true).check(own, 9n, 3n);
+  await start("used", true).check({ ...own, genesisHash: undefined }, 9n, 3n);
+});
+
+it("a wrong address can be corrected until a coin has crossed", async () => {
+  await start("unused", false).check({ ...own, bridge: digits("2") }, 0n, 0n);
+  await start("unused", false).check(own, 0n, 0n);
+  await expect(start("unused", true).check({ ...own, bridge: digits("2") }, 1n, 1n)).rejects.toThrow("its contract");
+});
+
+it("a node without a record holds to its genesis and to the deposits that were minted", async () => {
+  const named = { chainId: own.chainId, token: own.token };
+  const binding = start("wiped", true, named);
+  await expect(binding.check({ ...own, token: digits("3") }, 9n, 3n)).rejects.toThrow("that the genesis names");
+  await expect(binding.check({ ...own, chainId: 1 }, 9n, 3n)).rejects.toThrow("that the genesis names");
+  await expect(binding.check({ ...own, bridge: digits("2") }, 2n, 3n)).rejects.toThrow("has minted 3 deposits");
+  await binding.check(own, 3n, 3n);
+});
+
+it("a damaged record is not taken for a first contact", async () => {
+  writeFileSync(join(dir, "damaged"), "{}");
+  await expect(start("damaged", true).check(own, 3n, 3n)).rejects.toThrow("does not name an Ethereum");
+});
