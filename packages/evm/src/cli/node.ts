@@ -11,6 +11,7 @@ import { openChain } from "../chain/open.ts";
 import { backendSource } from "../chain/thread.ts";
 import { type Beginning, keptBeginning } from "../dev/kept.ts";
 import { DevelopmentNode } from "../dev/node.ts";
+import { machine } from "../dev/tokens.ts";
 import type { ServeOptions } from "../rpc/serve.ts";
 import { serveRpc } from "../rpc/thread.ts";
 import { developmentBeginning } from "./development.ts";
@@ -62,6 +63,7 @@ async function runChain(values: Values, parts: Parts): Promise<void> {
     genesis: beginning.genesis,
     isTemporary: folder.isTemporary,
     ...(isDevelopment && {
+      machine,
       history: developmentHistory,
       finalityDistance: BigInt(values.number("finality", { least: 0, most: 1e6 }) ?? 0),
     }),
@@ -69,7 +71,10 @@ async function runChain(values: Values, parts: Parts): Promise<void> {
   try {
     const file = values.text("import");
     if (file !== undefined) await importFile(chain, file, { output, stop });
-    const node = new ChainNode(chain, isDevelopment ? { limits: { perSender: 10_000 }, callerShare: 1 } : {});
+    const node = new ChainNode(
+      chain,
+      isDevelopment ? { limits: { perSender: 10_000, allowUnprotected: true }, callerShare: 1 } : {},
+    );
     if (!isDevelopment) return await serve(values, node.service, parts, chain);
     const seconds = values.number("block-time", { least: 1, most: 1e6 }) ?? 0;
     const development = new DevelopmentNode(node, { accounts: beginning.accounts, miningIntervalMs: seconds * 1000 });
@@ -91,8 +96,11 @@ async function serve(values: Values, service: NodeService, parts: Parts, chain: 
     }),
     ...listen,
     access: { hosts: ["localhost", ...values.all("allow-host")], origins: values.all("allow-origin") },
-    // Geth's default.
-    limits: { gasCap: 50_000_000n },
+    // The cap is geth's default.
+    limits: {
+      gasCap: 50_000_000n,
+      ...(values.has("dev") && { allowUnprotectedTxs: true, estimatesInNextBlock: true }),
+    },
     onExit: (error) => {
       const reason = error?.message ?? "it ended";
       output.note("restarted", `The thread of JSON-RPC has died and is started again: ${reason}`, { reason });

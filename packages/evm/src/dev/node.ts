@@ -89,6 +89,8 @@ export class DevelopmentNode {
           await this.#miner.transactionCame();
           return hash;
         },
+        pendingBlock: async () =>
+          this.#node.build({ ...this.#next, timestamp: this.clock.peek(this.#chain.head.timestamp) }),
       },
       signer: {
         accounts: async () => [...this.#keys.values()].map(({ address }) => address),

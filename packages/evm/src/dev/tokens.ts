@@ -5,13 +5,14 @@
 import { randomBytes } from "node:crypto";
 import { toHex } from "../bytes/hex.ts";
 import { toWord } from "../bytes/integers.ts";
+import type { OwnParts } from "../execute/machine.ts";
 import type { OwnMethod, OwnMethods } from "../rpc/backend.ts";
 import { failed } from "../rpc/errors.ts";
 import { address, readParameters } from "../rpc/parameters.ts";
 import type { Address } from "../types.ts";
 import { number } from "./parameters.ts";
 
-export const machine = {};
+export const machine: OwnParts = { allowsContractSenders: true };
 
 type Call = Parameters<OwnMethod>[1];
 interface Access {

@@ -192,7 +192,16 @@ class WasmMachine implements Machine {
   #validate(transaction: Executable, gasLeft: bigint, unchecked: TransactOptions["unchecked"] = {}): void {
     const account = this.#core.account(transaction.sender);
     const code = this.#core.code.bind(this.#core);
-    validate(transaction, { block: this.#block, rules: this.#rules, gasLeft, account, code, unchecked });
+    const { allowsContractSenders = false } = this.#options;
+    validate(transaction, {
+      block: this.#block,
+      rules: this.#rules,
+      gasLeft,
+      account,
+      code,
+      unchecked,
+      allowsContractSenders,
+    });
   }
 
   #unsigned(message: Message, gasPrice: bigint): Executable {

@@ -35,10 +35,12 @@ export interface MachineOptions {
    * Default: true.
    */
   readonly translate?: boolean | TranslateOptions;
+  /** Whether contracts may send transactions, despite EIP-3607. For development chains, which impersonate them. */
+  readonly allowsContractSenders?: boolean;
 }
 
 /** What a chain adds to Ethereum's machine. Must be the same on all its threads. */
-export type OwnParts = Pick<MachineOptions, "hostPrecompiles" | "startCalls" | "translate">;
+export type OwnParts = Pick<MachineOptions, "hostPrecompiles" | "startCalls" | "translate" | "allowsContractSenders">;
 
 export interface TransactOptions {
   readonly tracer?: Tracer;

@@ -22,6 +22,7 @@ export interface Validity {
   readonly account: Account | undefined;
   code(hash: Hash): Bytes;
   readonly unchecked: NonNullable<TransactOptions["unchecked"]>;
+  readonly allowsContractSenders?: boolean;
 }
 
 /**
@@ -30,7 +31,7 @@ export interface Validity {
  */
 export function validate(transaction: Executable, context: Validity): void {
   if (!context.unchecked.nonce) checkNonce(transaction, context);
-  if (!context.unchecked.code) checkSender(context);
+  if (!context.unchecked.code && !context.allowsContractSenders) checkSender(context);
   checkGas(transaction, context);
   checkFees(transaction, context);
   checkBlobs(transaction, context);
@@ -57,9 +58,9 @@ function checkNonce({ nonce, sender }: Executable, { account }: Validity): void 
   );
 }
 
-/** EIP-3607: the sender must not have code. EIP-7702 allows delegations. */
+/** EIP-3607: the sender must not have code, in any fork. EIP-7702 allows delegations. */
 function checkSender({ account, rules, code }: Validity): void {
-  if (!account || !rules.isLondon || areEqual(account.codeHash, EMPTY_CODE_HASH)) return;
+  if (!account || areEqual(account.codeHash, EMPTY_CODE_HASH)) return;
   if (!rules.isPrague || !isDelegation(code(account.codeHash))) throw new InvalidTransaction("SENDER_HAS_CODE");
 }
 

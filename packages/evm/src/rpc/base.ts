@@ -31,6 +31,10 @@ export function baseAt({ chain }: Pick<Context, "chain">, id: BlockId = latest):
 export const baseOrPending = (context: Context, id: BlockId = latest): KnownBase | Promise<KnownBase> =>
   isPending(id) ? pendingBase(context) : baseAt(context, id);
 
+/** The state in which gas is estimated. */
+export const estimateBase = (context: Context, id?: BlockId): KnownBase | Promise<KnownBase> =>
+  baseOrPending(context, id ?? { tag: context.limits.estimatesInNextBlock ? "pending" : "latest" });
+
 /**
  * Calls `use` with the state. Does so immediately if possible, because for the most frequent calls a promise would cost
  * as much as the answer.

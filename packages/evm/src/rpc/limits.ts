@@ -35,6 +35,8 @@ export interface RpcLimits {
   readonly maxOpenConnections: number;
   /** Whether to accept transactions without a chain id, which can be sent again on other chains. */
   readonly allowUnprotectedTxs: boolean;
+  /** Whether estimates that name no block are made in the next one, as in anvil. Geth uses the newest one. */
+  readonly estimatesInNextBlock: boolean;
   /** The maximum number of requests in a batch. */
   readonly batchRequestLimit: number;
   /** The maximum total size of the answers to a batch, in bytes. */
@@ -77,6 +79,7 @@ const defaultLimits: RpcLimits = {
   httpIdleTimeoutMs: 120_000,
   maxOpenConnections: 0,
   allowUnprotectedTxs: false,
+  estimatesInNextBlock: false,
   batchRequestLimit: 1_000,
   batchResponseMaxSize: 25_000_000,
   maxBodyBytes: 5 * MIB,

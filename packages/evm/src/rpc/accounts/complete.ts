@@ -1,4 +1,4 @@
-import { baseAt } from "../base.ts";
+import { baseAt, estimateBase } from "../base.ts";
 import { type CallArguments, dataOf, requireChain, zeroAddress } from "../call/arguments.ts";
 import { estimateGas } from "../call/estimate.ts";
 import { failed } from "../errors.ts";
@@ -16,7 +16,7 @@ export async function complete(context: Context, given: CallArguments) {
   const call = withFees(given, baseFee, () => suggestTip(chain));
   const sender = given.from ?? zeroAddress;
   const nonce = given.nonce ?? (await backend.pool.nonce(sender));
-  const gasLimit = given.gas ?? estimateGas(caller, base, { ...call, nonce });
+  const gasLimit = given.gas ?? estimateGas(caller, await estimateBase(context), { ...call, nonce });
   return { ...fieldsOf(call, { nonce, gasLimit, chainId: chain.chainId, baseFee: baseFee ?? 0n }), sender };
 }
 

@@ -1,5 +1,5 @@
 import { toHex, toQuantity } from "../../bytes/hex.ts";
-import { baseOrPending, withBase } from "../base.ts";
+import { baseOrPending, estimateBase, withBase } from "../base.ts";
 import { blockId } from "../block-id.ts";
 import { createAccessList } from "../call/access-list.ts";
 import { callArguments } from "../call/arguments.ts";
@@ -23,7 +23,7 @@ export const executionMethods: Methods = {
   eth_estimateGas: method(
     [callArguments, optional(blockId), optional(stateOverrides), optional(blockOverrides)],
     async (context, call, id, state, block) =>
-      toQuantity(estimateGas(context.caller, await baseOrPending(context, id), call, { state, block })),
+      toQuantity(estimateGas(context.caller, await estimateBase(context, id), call, { state, block })),
   ),
   eth_createAccessList: method(
     [callArguments, optional(blockId), optional(stateOverrides)],
