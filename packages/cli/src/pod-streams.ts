@@ -130,12 +130,19 @@ export async function forwardPorts(
   port: number,
 ): Promise<Forwards> {
   const listeners = new Map<string, Server>();
-  for (const pod of pods)
-    listeners.set(pod, await listen((socket) => void forward(config, { namespace, pod, port, socket })));
+  const sockets = new Set<Socket>();
+  const accept = (pod: string) => (socket: Socket) => {
+    sockets.add(socket);
+    socket.on("close", () => sockets.delete(socket));
+    void forward(config, { namespace, pod, port, socket });
+  };
+  for (const pod of pods) listeners.set(pod, await listen(accept(pod)));
   return {
     reach: (pod) => ({ host: "127.0.0.1", port: portOf(listeners.get(pod)) }),
     stop: () => {
       for (const server of listeners.values()) server.close();
+      // Clients keep idle connections for minutes, and their tunnels would keep this process alive.
+      for (const socket of sockets) socket.destroy();
     },
   };
 }
@@ -176,7 +183,8 @@ async function forward(config: OfficialConfig, { namespace, pod, port, socket }:
     );
     const tunnel = typeof stream === "function" ? stream() : stream;
     tunnel?.on("close", () => socket.destroy());
-    socket.on("close", () => tunnel?.close());
+    if (socket.destroyed) tunnel?.close();
+    else socket.on("close", () => tunnel?.close());
   } catch {
     // If the pod does not exist, close the connection.
     socket.destroy();

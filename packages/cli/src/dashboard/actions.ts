@@ -65,11 +65,14 @@ export const actions: readonly Action[] = [
   },
 ];
 
-/** Other clusters can't inject faults. But a pod can be deleted without grace everywhere, which kills it as well. */
+/** Other clusters can't inject faults. There, `kill` deletes the pod without grace, which is no crash. */
 export const actionsFor = (place: Place): readonly ActionRow[] =>
   place.context === undefined
     ? actions.map((action) => rowOf(action, embeddedCommand(place, action)))
-    : actions.filter(({ id }) => id === "kill").map((action) => rowOf(action, deletion(place)));
+    : actions.filter(({ id }) => id === "kill").map((action) => rowOf({ ...action, effect: DELETED }, deletion(place)));
+
+const DELETED =
+  "The pod is deleted without grace. Its programs still get SIGTERM and about two seconds, so this is no crash.";
 
 const rowOf = ({ id, title, effect, lasts }: Action, command: string): ActionRow => ({
   id,

@@ -35,12 +35,14 @@ export const kill: Fault = {
 
 async function deleteAtOnce({ ground, leader }: Strike): Promise<Injection> {
   await ground.kube.delete(resources.pods, leader.name, { namespace: ground.namespace, gracePeriodSeconds: 0 });
-  return { how: `${leader.name} deleted without grace` };
+  return {
+    how: `${leader.name} deleted without grace; a real kubelet still sends SIGTERM first, so there this is no crash`,
+  };
 }
 
 /**
- * This works the same on every cluster: the pod's processes die at once, and a new pod gets its name, with another
- * address.
+ * A new pod gets the name, with another address. On the embedded cluster the pod's processes die at once. A real kubelet
+ * sends SIGTERM and waits two seconds, in which a leader can hand over.
  */
 export const killPod: Fault = {
   endsTerm: true,
