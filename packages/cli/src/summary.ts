@@ -4,11 +4,11 @@
  */
 import { type BridgeHealth, healthLines } from "@coracle/bridge";
 import { isTranslated, reach } from "@coracle/cluster/ports";
-import { isPodReady, type KubeObject, type Resource, resources } from "@coracle/kube";
+import { isKubeError, isPodReady } from "@coracle/kube";
 import type { Pod, Service } from "kubernetes-types/core/v1.js";
 import type { Ingress } from "kubernetes-types/networking/v1.js";
 import type { OfficialConfig } from "./connect.ts";
-import { type Deployment, ofKind } from "./deployment.ts";
+import { type Deployment, type Item, ofKind } from "./deployment.ts";
 import { cellsOf, type Details, type DetailsRule, detailsOf } from "./details.ts";
 import { table } from "./format-table.ts";
 import { aligned, coracleCommand, kubectlCommand, type Place } from "./hints.ts";
@@ -135,11 +135,7 @@ async function serviceAddresses(deployment: Deployment, onThisMachine: boolean):
   const balancers = ofKind(deployment, "Service").filter(
     ({ object }) => (object as Service).spec?.type === "LoadBalancer",
   );
-  const services = await Promise.all(
-    balancers.map(({ object, namespace }) =>
-      deployment.kube.get(resources.services, object.metadata.name, { namespace }),
-    ),
-  );
+  const services = await thoseThatExist<Service>(deployment, balancers);
   const lines = [...(await ingressAddresses(deployment)), ...services.flatMap(addressesOf)];
   const open = lines.map(async (line): Promise<AddressLine[]> => {
     const isName = isTranslated(line.host);
@@ -151,16 +147,23 @@ async function serviceAddresses(deployment: Deployment, onThisMachine: boolean):
 
 /** Ingresses are listed first, because people open them in a browser. */
 async function ingressAddresses(deployment: Deployment): Promise<AddressLine[]> {
-  const found = await Promise.all(
-    ofKind(deployment, "Ingress").map(({ object, resource, namespace }) =>
-      deployment.kube.get(resource as Resource<Ingress & KubeObject>, object.metadata.name, { namespace }),
-    ),
-  );
+  const found = await thoseThatExist<Ingress>(deployment, ofKind(deployment, "Ingress"));
   return found.flatMap(({ metadata, status }) => {
     const [address] = status?.loadBalancer?.ingress ?? [];
     const host = address?.ip ?? address?.hostname;
     return host ? [{ service: metadata?.name ?? "", host, port: 80 }] : [];
   });
+}
+
+/** Operators delete objects of the manifests, such as the Service of a validator that has left. */
+async function thoseThatExist<T>({ kube }: Deployment, items: readonly Item[]): Promise<T[]> {
+  const found = items.map(({ object, resource, namespace }) =>
+    kube.get(resource, object.metadata.name, { namespace }).then(
+      (current) => [current as T],
+      (error: unknown) => (isKubeError(error, "not-found") ? [] : Promise.reject(error)),
+    ),
+  );
+  return (await Promise.all(found)).flat();
 }
 
 function addressesOf(service: Service): AddressLine[] {

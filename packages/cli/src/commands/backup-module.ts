@@ -8,8 +8,9 @@ import type { Readable, Writable } from "node:stream";
 import { pathToFileURL } from "node:url";
 import type { KubeClient } from "@coracle/kube";
 import { connect, officialConfig } from "../connect.ts";
-import { ofKind, planDeployment } from "../deployment.ts";
+import { ofKind } from "../deployment.ts";
 import { CliError } from "../errors.ts";
+import { findDeployment } from "../find-deployment.ts";
 import { pipeInPod } from "../pod-streams.ts";
 import { runSteps } from "../progress.ts";
 import type { System } from "../systems.ts";
@@ -83,7 +84,7 @@ async function run(
   const kube = await connect(home, context);
   try {
     const config = await officialConfig(home, context);
-    const namespace = ofKind(await planDeployment(kube, system), "StatefulSet")[0]?.namespace ?? kube.namespace;
+    const namespace = ofKind(await findDeployment(kube, system), "StatefulSet")[0]?.namespace ?? kube.namespace;
     const pipe: BackupSite["pipe"] = async ({ name, container }, command, streams) => {
       const ended = await pipeInPod(config, { namespace, pod: name, container, command, ...streams });
       return { code: ended.code, said: ended.output };

@@ -4,8 +4,8 @@ import { type AuditReport, auditText, type Transfer, transferText } from "@corac
 import { isPodReady } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { connect, officialConfig } from "../connect.ts";
-import { planDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
+import { findDeployment } from "../find-deployment.ts";
 import { sameCluster } from "../hints.ts";
 import { pipeInPod } from "../pod-streams.ts";
 import { isLeader, rolesOf } from "../roles.ts";
@@ -40,7 +40,7 @@ async function askBridge<Answer>(
   if (!bridge) throw new CliError(`${name} has no bridge. mezo and mojave have one.`, { exitCode: 2 });
   const kube = await connect(home, context);
   try {
-    const pods = await podsOf(await planDeployment(kube, system));
+    const pods = await podsOf(await findDeployment(kube, system));
     const config = await officialConfig(home, context);
     const roles = await rolesOf(role, pods, async () => config);
     const containerOf = ({ spec }: Pod) =>

@@ -20,12 +20,13 @@ import {
 import { isKubeError, type KubeClient, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { connect, type OfficialConfig, officialConfig } from "../connect.ts";
-import { ofKind, planDeployment } from "../deployment.ts";
+import { ofKind } from "../deployment.ts";
 import { drillLine } from "../drill-line.ts";
 import { drillPluginOf } from "../drill-plugin.ts";
 import { DrillRecord, recordFile } from "../drill-record.ts";
 import { CliError } from "../errors.ts";
 import { drillName } from "../fault-names.ts";
+import { findDeployment } from "../find-deployment.ts";
 import { sameCluster } from "../hints.ts";
 import type { Home } from "../home.ts";
 import { folderOf } from "../made-objects.ts";
@@ -173,7 +174,7 @@ async function forwardAll(
   namespace: string,
   ports: readonly number[],
 ): Promise<Forwards> {
-  const pods = (await podsOf(await planDeployment(kube, system))).map(({ metadata }) => metadata?.name ?? "");
+  const pods = (await podsOf(await findDeployment(kube, system))).map(({ metadata }) => metadata?.name ?? "");
   const all = await Promise.all(ports.map((port) => forwardPorts(config, namespace, pods, port)));
   return {
     reach: (pod, port) => all[ports.indexOf(port)]?.reach(pod, port) ?? { host: "127.0.0.1", port: 0 },
@@ -286,7 +287,7 @@ async function siteOf(
 }
 
 async function runningSet(kube: KubeClient, system: System, context: string | undefined): Promise<StatefulSet> {
-  const [item] = ofKind(await planDeployment(kube, system), "StatefulSet");
+  const [item] = ofKind(await findDeployment(kube, system), "StatefulSet");
   if (!item) throw new CliError(`${system.name} has no StatefulSet to drill.`);
   try {
     return await kube.get(resources.statefulSets, item.object.metadata.name, { namespace: item.namespace });

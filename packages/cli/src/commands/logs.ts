@@ -1,8 +1,8 @@
 import type { KubeClient } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { connect } from "../connect.ts";
-import { planDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
+import { findDeployment } from "../find-deployment.ts";
 import { numberOption } from "../options.ts";
 import { findSystem } from "../systems.ts";
 import { podsOf } from "../wait.ts";
@@ -21,7 +21,7 @@ export async function logs(
   const kube = await connect(home, options.context as string | undefined);
   try {
     const pods = await podsOf(
-      await planDeployment(kube, await findSystem(name, options.variant as string | undefined)),
+      await findDeployment(kube, await findSystem(name, options.variant as string | undefined)),
     );
     if (pods.length === 0) throw new CliError(`${name} has no pods. Bring it up: coracle up ${name}`);
     const width = Math.max(...pods.map(({ metadata }) => metadata?.name?.length ?? 0));

@@ -7,8 +7,9 @@ import { setTimeout as delay } from "node:timers/promises";
 import { isKubeError, type KubeClient, resource, resources } from "@coracle/kube";
 import type { CronJob, Job } from "kubernetes-types/batch/v1.js";
 import { connect } from "../connect.ts";
-import { ofKind, planDeployment } from "../deployment.ts";
+import { ofKind } from "../deployment.ts";
 import { CliError } from "../errors.ts";
+import { findDeployment } from "../find-deployment.ts";
 import { sameCluster } from "../hints.ts";
 import { numberOption } from "../options.ts";
 import { runSteps } from "../progress.ts";
@@ -76,7 +77,7 @@ async function runJob(
   if (!rules) throw new CliError(`${name} has no backups (coracle.restore in its package.json).`);
   const kube = await connect(home, options.context as string | undefined);
   try {
-    const [item] = ofKind(await planDeployment(kube, system), "CronJob").filter(
+    const [item] = ofKind(await findDeployment(kube, system), "CronJob").filter(
       ({ object }) => object.metadata.name === rules.cronJob,
     );
     const namespace = item?.namespace ?? kube.namespace;

@@ -4,8 +4,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { KubeClient } from "@coracle/kube";
 import { isKubeError } from "@coracle/kube";
 import { connect, officialConfig } from "../connect.ts";
-import { planDeployment } from "../deployment.ts";
 import { faults, reportOf } from "../faults.ts";
+import { findDeployment } from "../find-deployment.ts";
 import { type Place, sameCluster } from "../hints.ts";
 import { workspaceRoot } from "../home.ts";
 import { type Summary, summarize, summaryText } from "../summary.ts";
@@ -52,7 +52,7 @@ async function faultsInForce(kube: KubeClient): Promise<string> {
 
 async function summaryOf(kube: KubeClient, name: string, place: Place): Promise<Summary | undefined> {
   try {
-    const deployment = await planDeployment(kube, await findSystem(name));
+    const deployment = await findDeployment(kube, await findSystem(name));
     return await summarize(deployment, place, () => officialConfig(place.home, place.context));
   } catch (error) {
     if (isKubeError(error, "not-found")) return undefined;

@@ -1,6 +1,6 @@
 import { connect, officialConfig } from "../connect.ts";
-import { planDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
+import { findDeployment } from "../find-deployment.ts";
 import { sameCluster } from "../hints.ts";
 import { execInPod } from "../pod-streams.ts";
 import { isLeader, rolesOf } from "../roles.ts";
@@ -22,7 +22,7 @@ export async function switchover(
   if (!role || !command) throw new CliError(`${name} has no switchover (coracle.switchover in its package.json).`);
   const kube = await connect(home, context);
   try {
-    const pods = await podsOf(await planDeployment(kube, system));
+    const pods = await podsOf(await findDeployment(kube, system));
     const config = await officialConfig(home, context);
     const roles = await rolesOf(role, pods, async () => config);
     const leader = pods.find(({ metadata }) => isLeader(role, roles.get(metadata?.name ?? "")));

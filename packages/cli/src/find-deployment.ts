@@ -1,0 +1,65 @@
+/**
+ * A system as it runs, which is not always as its manifests say: Helm may have installed it in another namespace, and
+ * numbered members such as mezo's validators come and go.
+ */
+import { isKubeError, type KubeClient, resources } from "@coracle/kube";
+import type { StatefulSet } from "kubernetes-types/apps/v1.js";
+import { type Deployment, type Item, ofKind, planDeployment } from "./deployment.ts";
+import { CliError } from "./errors.ts";
+import type { Manifest } from "./manifests.ts";
+import type { System } from "./systems.ts";
+
+/** For commands that act on a running system. If it does not run, returns the plan of its manifests. */
+export async function findDeployment(kube: KubeClient, system: System): Promise<Deployment> {
+  const planned = await planDeployment(kube, system);
+  const [first] = ofKind(planned, "StatefulSet");
+  // A user's own manifests mean what they say.
+  if (!first || system.bin === undefined) return planned;
+  const search = async (namespace: string) =>
+    (await statefulSetsIn(kube, namespace)).filter((set) => planned.items.some((item) => isInstanceOf(item, set)));
+  const atHome = await search(first.namespace);
+  return asFound(planned, atHome.length > 0 ? atHome : await search("*"));
+}
+
+/** None if the user may not list them. */
+async function statefulSetsIn(kube: KubeClient, namespace: string): Promise<readonly StatefulSet[]> {
+  try {
+    return (await kube.list(resources.statefulSets, { namespace })).items;
+  } catch (error) {
+    if (isKubeError(error, "forbidden")) return [];
+    throw error;
+  }
+}
+
+const NUMBER = /-\d+$/;
+const familyOf = (name = ""): string => name.replace(NUMBER, "-N");
+const appOf = ({ spec }: StatefulSet): string | undefined => spec?.selector.matchLabels?.app;
+
+const isInstanceOf = ({ object }: Item, set: StatefulSet): boolean =>
+  object.kind === "StatefulSet" &&
+  familyOf(object.metadata.name) === familyOf(set.metadata?.name) &&
+  appOf(object as StatefulSet) === appOf(set);
+
+function asFound(planned: Deployment, found: readonly StatefulSet[]): Deployment {
+  const namespace = chooseNamespace(planned, [...new Set(found.map(({ metadata }) => metadata?.namespace ?? ""))]);
+  if (namespace === undefined) return planned;
+  const isNumbered = ({ object }: Item) => object.kind === "StatefulSet" && NUMBER.test(object.metadata.name);
+  const numbered = found
+    .filter(({ metadata }) => metadata?.namespace === namespace && NUMBER.test(metadata.name ?? ""))
+    .map((set) => ({
+      object: { ...set, kind: "StatefulSet" } as Manifest,
+      resource: resources.statefulSets,
+      namespace,
+    }));
+  const others = planned.items.filter((item) => !isNumbered(item));
+  const items = [...others.map((item) => ({ ...item, namespace: item.namespace && namespace })), ...numbered];
+  return { ...planned, items, namespaces: [namespace] };
+}
+
+function chooseNamespace({ kube, system }: Deployment, found: readonly string[]): string | undefined {
+  if (found.length <= 1) return found[0];
+  if (found.includes(kube.namespace)) return kube.namespace;
+  throw new CliError(
+    `${system.name} runs in several namespaces: ${found.join(", ")}. Choose one: kubectl config set-context CONTEXT --namespace NAME`,
+  );
+}
