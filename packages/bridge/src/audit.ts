@@ -63,6 +63,8 @@ export interface AuditReport {
   readonly owed: string;
   readonly shortfall: string;
   readonly differences: readonly Difference[];
+  /** What could not be read, such as pruned blocks, as words that follow "Not checked:". `isClean` is about the rest. */
+  readonly unchecked?: readonly string[];
 }
 
 /** The second half of a transfer. A return has no recipient to compare. */

@@ -36,7 +36,9 @@ export function auditText(report: AuditReport): string {
   const { isClean, deposits, withdrawals, waiting, held, circulating, unbacked, owed, shortfall, differences } = report;
   const hidden = differences.length - MAX_DIFFERENCES_SHOWN;
   return [
-    isClean ? "Both chains agree." : "The chains do not agree.",
+    isClean
+      ? `Both chains agree${report.unchecked?.length ? ", as far as they could be read" : ""}.`
+      : "The chains do not agree.",
     ...aligned([
       ["deposits", String(deposits)],
       ["withdrawals", String(withdrawals)],
@@ -53,6 +55,7 @@ export function auditText(report: AuditReport): string {
       .slice(0, MAX_DIFFERENCES_SHOWN)
       .map(({ direction, id, problem }) => printable(`${direction} ${id} ${problem}`)),
     ...(hidden > 0 ? [`and ${hidden} more, which --json lists`] : []),
+    ...(report.unchecked ?? []).map((what) => printable(`Not checked: ${what}.`)),
   ].join("\n");
 }
 

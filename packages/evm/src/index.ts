@@ -38,6 +38,7 @@ export { type Imported, importBlocks } from "./chain/import.ts";
 export { ChainNode, type NodeOptions } from "./chain/node.ts";
 export { type ChainOptions, openChain } from "./chain/open.ts";
 export { backendSource, type ThreadChain } from "./chain/thread.ts";
+export { type ChainView, openView } from "./chain/view.ts";
 export { createdAddress, toChecksumAddress } from "./crypto/address.ts";
 export { addressOfKey, isLowS, publicKeyOf, recoverAddress, type Signature, sign } from "./crypto/signature.ts";
 export { type DevelopmentAccount, mnemonicAccounts, randomAccounts } from "./dev/accounts.ts";

@@ -42,7 +42,7 @@ const MOST_IN_BLOCK = 64n;
 export const encodeCredit = ({ origin, to, gwei, source }: Credit): Bytes =>
   encodeRlp([origin, to, gwei, Buffer.from(source)]);
 
-function decodeCredit(bytes: Bytes): Credit {
+export function decodeCredit(bytes: Bytes): Credit {
   const [origin, to, gwei, source] = decodeRlp(bytes) as [Bytes, Bytes, Bytes, Bytes];
   return { origin: toInteger(origin), to, gwei: toInteger(gwei), source: Buffer.from(source).toString() };
 }

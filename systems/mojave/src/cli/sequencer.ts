@@ -2,6 +2,7 @@
 import { Command, CommanderError } from "commander";
 import { MojaveError } from "../errors.ts";
 import { DATADIR, SEQUENCER_OPTIONS, type SequencerSettings } from "../sequencer/settings.ts";
+import { addAuditCommand } from "./audit.ts";
 import { addBackupCommands } from "./backup-commands.ts";
 import { addOperatorCommands, folderOf } from "./operator-commands.ts";
 import { addOptions, ignoredOptions } from "./options.ts";
@@ -37,6 +38,7 @@ function program(argv: readonly string[]): Command {
   addRun(root.command("init", { hidden: true }).description("the same as without a command"), argv);
   addOperatorCommands(root);
   addBackupCommands(root);
+  addAuditCommand(root);
   const stop = addOptions(root.command("stop").description("stops the process that runs in the background"), [DATADIR]);
   stop.action(async () => {
     const { stopInBackground } = await import("./background.ts");

@@ -1,5 +1,5 @@
 /** What a sequencer or a node offers to other nodes. `serve.ts` serves it. */
-import type { Bytes, Chain, ChainNode, Hash } from "@coracle/evm";
+import type { Bytes, Chain, ChainNode, ChainReader, Hash } from "@coracle/evm";
 import type { Records } from "../records/records.ts";
 
 export interface FeedSource {
@@ -31,7 +31,7 @@ export type Submitted =
  * The height of the oldest block after genesis that this chain has. It is above 1 if the chain was pruned, or began
  * with a copy of a pruned one.
  */
-export function firstHeight({ reader }: Pick<Chain, "reader">): bigint {
+export function firstHeight({ reader }: { readonly reader: ChainReader }): bigint {
   const { oldest } = reader.heads();
   return (oldest && reader.header(oldest)?.number) ?? 1n;
 }

@@ -10,6 +10,8 @@ const MAX_NAME_LENGTH = 600;
 export interface RecordOptions {
   /** Whether the data may be lost when the machine stops. Then nothing waits for the disk. */
   readonly isTemporary?: boolean;
+  /** Set this if another process writes the records. */
+  readonly isReadOnly?: boolean;
   /** The chain's queue, so that records never reach the disk before the blocks that they follow. */
   readonly queue?: WriteQueue;
 }
@@ -17,9 +19,15 @@ export interface RecordOptions {
 /** Stores the records in this folder and creates it if necessary. Writes reach the disk on another thread. */
 export function openRecords(
   dir: string,
-  { isTemporary = false, queue = new WriteQueue() }: RecordOptions = {},
+  { isTemporary = false, isReadOnly = false, queue = new WriteQueue() }: RecordOptions = {},
 ): RecordStore {
-  const rows = open<Bytes, string>({ path: dir, encoding: "binary", noSync: isTemporary, ...WRITE_BEHIND_OPTIONS });
+  const rows = open<Bytes, string>({
+    path: dir,
+    encoding: "binary",
+    noSync: isTemporary,
+    readOnly: isReadOnly,
+    ...WRITE_BEHIND_OPTIONS,
+  });
   return new LmdbRecords(rows, new WriteBehind(rows, { queue, dir, isTemporary }), queue);
 }
 

@@ -1,0 +1,116 @@
+/**
+ * What Bitcoin's own blocks say about the bridge. This shares no code with the bridge's reading of them, so that a
+ * fault there shows here.
+ */
+import { areEqual, type Bytes, toHex } from "@coracle/evm";
+import { type BitcoinBlock, type BitcoinTransaction, mentionOf, mentions, transactionsOf } from "../bitcoin/block.ts";
+import type { Bitcoin, Place } from "../bitcoin/client.ts";
+import { DUST } from "../bridge/payout.ts";
+import { MojaveError } from "../errors.ts";
+
+export interface Deposit {
+  readonly id: string;
+  readonly to: string;
+  readonly satoshis: bigint;
+}
+
+/** An output that the bridge's coins have paid to somebody else. */
+export interface Payment {
+  /** `ID:INDEX`. */
+  readonly outpoint: string;
+  readonly script: string;
+  readonly satoshis: bigint;
+  /** Its share of the fee. It is exact unless change was left to the miner. */
+  readonly minFee: bigint;
+  readonly maxFee: bigint;
+}
+
+export interface BitcoinSide {
+  readonly deposits: readonly Deposit[];
+  /** Oldest first. */
+  readonly payments: readonly Payment[];
+  /** In satoshis. */
+  readonly held: bigint;
+}
+
+/** With more coins than this, a block is parsed instead of searched for each. */
+const MAX_SEARCHES = 256;
+const OP_RETURN = 0x6a;
+/** OP_RETURN, and a push of 20 bytes. */
+const ACCOUNT = /^0x6a14[0-9a-f]{40}$/;
+
+/** Reads the blocks from a height up to `tip`. `own` is the script that pays the bridge. */
+export async function readBitcoin(bitcoin: Bitcoin, own: Bytes, fromHeight: number, tip: Place): Promise<BitcoinSide> {
+  const reading = new Reading(own);
+  let previous: string | undefined;
+  for (let height = fromHeight; height <= tip.height; height++) {
+    const hash = height === tip.height ? tip.hash : await bitcoin.hashAt(height);
+    const block = hash && (await bitcoin.block({ height, hash }));
+    if (!block || block.previous !== (previous ?? block.previous))
+      throw new MojaveError(
+        "unreachable",
+        `Bitcoin was reorganised at block ${height} during the audit. Run it again.`,
+      );
+    reading.take(block);
+    previous = hash;
+  }
+  return { deposits: reading.deposits, payments: reading.payments, held: sumOf(reading.coins.values()) };
+}
+
+class Reading {
+  readonly deposits: Deposit[] = [];
+  readonly payments: Payment[] = [];
+  readonly coins = new Map<string, bigint>();
+  readonly #own: Bytes;
+
+  constructor(own: Bytes) {
+    this.#own = own;
+  }
+
+  /** A transaction that leaves no change does not contain the bridge's script, but it names the coins. */
+  #mayConcern(block: BitcoinBlock): boolean {
+    if (this.coins.size > MAX_SEARCHES || mentions(block, this.#own)) return true;
+    return [...this.coins.keys()].some((outpoint) => mentions(block, mentionOf(outpoint.slice(0, 64))));
+  }
+
+  take(block: BitcoinBlock): void {
+    if (!this.#mayConcern(block)) return;
+    // The bridge ignores the coinbase, so its coins are no deposit and pay no withdrawal.
+    for (const transaction of transactionsOf(block).slice(1)) {
+      this.#spend(transaction);
+      this.#receive(transaction);
+    }
+  }
+
+  #receive({ id, outputs }: BitcoinTransaction): void {
+    let satoshis: bigint | undefined;
+    for (const [index, { script, value }] of outputs.entries()) {
+      if (!areEqual(script, this.#own)) continue;
+      this.coins.set(`${id}:${index}`, value);
+      satoshis = (satoshis ?? 0n) + value;
+    }
+    if (satoshis === undefined) return;
+    const [named, ...others] = outputs.map(({ script }) => toHex(script)).filter((script) => ACCOUNT.test(script));
+    if (named && others.length === 0) this.deposits.push({ id, to: `0x${named.slice(-40)}`, satoshis });
+  }
+
+  /** In a payout, the change comes after the payments, and they bear equal shares of the fee. */
+  #spend({ id, inputs, outputs }: BitcoinTransaction): void {
+    const spent = inputs.map(({ txid, index }) => `${txid}:${index}`).filter((outpoint) => this.coins.has(outpoint));
+    if (spent.length === 0) return;
+    const had = sumOf(spent.map((outpoint) => this.coins.get(outpoint) as bigint));
+    for (const outpoint of spent) this.coins.delete(outpoint);
+    const paying = [...outputs.entries()].filter(([, { script, value }]) => script[0] !== OP_RETURN || value > 0n);
+    const hasChange = areEqual(paying.at(-1)?.[1].script ?? new Uint8Array(), this.#own);
+    if (hasChange) paying.pop();
+    const fee = spent.length === inputs.length ? had - sumOf(outputs.map(({ value }) => value)) : 0n;
+    const count = BigInt(paying.length);
+    for (const [index, { script, value }] of paying) {
+      const shared = hasChange ? fee : fee > DUST ? fee - DUST : 0n;
+      const fees = { minFee: shared / count, maxFee: fee / count };
+      this.payments.push({ outpoint: `${id}:${index}`, script: toHex(script), satoshis: value, ...fees });
+    }
+  }
+}
+
+const sumOf = (amounts: Iterable<bigint>): bigint => [...amounts].reduce((sum, amount) => sum + amount, 0n);

@@ -1,0 +1,89 @@
+/** Pairs the halves of transfers that were found on the two chains. Pure. */
+import type { Books, Entry, Payout } from "@coracle/bridge";
+import { toHex } from "@coracle/evm";
+import { networkOf } from "../bitcoin/keys.ts";
+import { origins } from "../bridge/credits.ts";
+import { scriptOf } from "../bridge/payout.ts";
+import type { BitcoinSide, Payment } from "./bitcoin.ts";
+import type { Credited, RollupSide } from "./rollup.ts";
+
+export const WEI_PER_SATOSHI = 10n ** 10n;
+
+/** `chain` is the name of Bitcoin's chain. */
+export function booksOf(rollup: RollupSide, bitcoin: BitcoinSide, chain: string): Books {
+  const network = networkOf(chain);
+  const withdrawals = rollup.withdrawals.map(({ number, satoshis, to }) => {
+    const script = scriptOf(to, network);
+    return { id: String(number), to: script ? toHex(script) : to, amount: satoshis * WEI_PER_SATOSHI };
+  });
+  const { returns, prunedReturns } = returnsOf(rollup);
+  const returned = new Set(returns.map(({ id }) => id));
+  const unreturned = withdrawals.filter(({ id }) => !returned.has(id));
+  return {
+    deposits: bitcoin.deposits.map(({ id, to, satoshis }) => ({ id, to, amount: satoshis * WEI_PER_SATOSHI })),
+    credits: rollup.credits
+      .filter(({ origin }) => origin !== origins.beginning && origin !== origins.returned)
+      .map((credit) => entryOf(credit, credit.source)),
+    withdrawals,
+    payouts: payoutsOf(bitcoin.payments, unreturned, withdrawals, rollup.prunedWithdrawals - prunedReturns),
+    returns,
+    held: bitcoin.held * WEI_PER_SATOSHI,
+    circulating: rollup.circulating,
+    unbacked: rollup.unbacked,
+  };
+}
+
+/** A credit that belongs to no transfer gets an id that no transfer has. */
+const entryOf = ({ index, to, wei }: Credited, id = `(credit ${index} for ${to})`): Entry => ({ id, to, amount: wei });
+
+/** Each pruned withdrawal may have one return, which is only counted. */
+function returnsOf({ credits, withdrawals, prunedWithdrawals }: RollupSide) {
+  const senders = new Map(withdrawals.map(({ number, from }) => [String(number), toHex(from)]));
+  const pruned = new Set<string>();
+  const returns: Entry[] = [];
+  for (const credit of credits.filter(({ origin }) => origin === origins.returned)) {
+    const { source = "", to } = credit;
+    if (source !== "" && Number(source) < prunedWithdrawals && !pruned.has(source)) pruned.add(source);
+    else returns.push(entryOf(credit, senders.get(source) === to ? source : undefined));
+  }
+  return { returns, prunedReturns: pruned.size };
+}
+
+const fits = ({ satoshis, minFee, maxFee }: Payment, { amount }: Entry): boolean =>
+  (satoshis + minFee) * WEI_PER_SATOSHI <= amount && amount <= (satoshis + maxFee) * WEI_PER_SATOSHI;
+
+/**
+ * A payment belongs to a withdrawal of the same amount to the same script. Two such withdrawals need not be told apart.
+ * `pruned` payments are left out, for withdrawals that can't be read any more.
+ */
+function payoutsOf(payments: readonly Payment[], open: readonly Entry[], all: readonly Entry[], pruned: number) {
+  const [unpaid, known] = [byRecipient(open), byRecipient(all)];
+  const paid = new Map<Payment, Entry>();
+  // The newest first, so that the payment of a pruned withdrawal takes no other's place. Exact amounts choose first.
+  const isExact = ({ minFee, maxFee }: Payment) => Number(minFee === maxFee);
+  for (const payment of payments.toReversed().sort((a, b) => isExact(b) - isExact(a))) {
+    const candidates = unpaid.get(payment.script) ?? [];
+    const index = candidates.findIndex((withdrawal) => fits(payment, withdrawal));
+    if (index >= 0) paid.set(payment, candidates.splice(index, 1)[0] as Entry);
+  }
+  return payments
+    .toSorted((a, b) => Number(paid.has(a)) - Number(paid.has(b)))
+    .slice(pruned)
+    .map((payment): Payout => {
+      const { outpoint, script: to, satoshis } = payment;
+      const amount = satoshis * WEI_PER_SATOSHI;
+      const withdrawal = paid.get(payment) ?? known.get(to)?.find((each) => fits(payment, each));
+      if (!withdrawal) return { id: `(payment ${outpoint})`, to, amount };
+      return { id: withdrawal.id, to, amount, fee: withdrawal.amount - amount };
+    });
+}
+
+function byRecipient(withdrawals: readonly Entry[]): ReadonlyMap<string, Entry[]> {
+  const groups = new Map<string, Entry[]>();
+  for (const withdrawal of withdrawals) {
+    const group = groups.get(withdrawal.to) ?? [];
+    group.push(withdrawal);
+    groups.set(withdrawal.to, group);
+  }
+  return groups;
+}

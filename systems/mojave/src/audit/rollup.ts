@@ -1,0 +1,74 @@
+/** What the rollup's own blocks and state say about the bridge. */
+import { areEqual, type ChainView, EMPTY_ROOT, type Hash, mayContain, toHex } from "@coracle/evm";
+import { decodeCredit, nextCredit, origins } from "../bridge/credits.ts";
+import { withdrawalCount } from "../bridge/progress.ts";
+import { WITHDRAWALS_ADDRESS, type Withdrawal, withdrawalsIn } from "../bridge/withdrawals.ts";
+import { MojaveError } from "../errors.ts";
+import { firstHeight } from "../feed/source.ts";
+import { recordNames } from "../records/names.ts";
+import type { Records } from "../records/records.ts";
+
+export interface Credited {
+  readonly index: bigint;
+  readonly origin: bigint;
+  readonly to: string;
+  readonly wei: bigint;
+  /** The deposit or the withdrawal that the records name for it. The audit checks that it exists and fits. */
+  readonly source: string | undefined;
+}
+
+export interface RollupSide {
+  readonly credits: readonly Credited[];
+  readonly withdrawals: readonly Withdrawal[];
+  /** Blocks below this height are pruned. Their credits are from the records, and their withdrawals are only counted. */
+  readonly firstHeight: bigint;
+  readonly prunedWithdrawals: number;
+  /** In wei. */
+  readonly circulating: bigint;
+  readonly unbacked: bigint;
+}
+
+const WEI_PER_GWEI = 10n ** 9n;
+
+export function readRollup(view: Omit<ChainView, "close">, records: Records): RollupSide {
+  const { reader, newest, state } = view;
+  const first = firstHeight(view);
+  const recordOf = (index: bigint) => {
+    const found = records.get(recordNames.credit(index));
+    return found && decodeCredit(found);
+  };
+  const credits: Credited[] = [];
+  const withdrawals: Withdrawal[] = [];
+  for (let height = first; height <= newest.number; height++) {
+    const hash = required(reader.hashAt(height), height) as Hash;
+    const { withdrawalsRoot = EMPTY_ROOT, logsBloom } = required(reader.header(hash), height);
+    const paid = areEqual(withdrawalsRoot, EMPTY_ROOT) ? [] : required(reader.block(hash)?.withdrawals, height);
+    for (const { index, validatorIndex: origin, address, amount } of paid)
+      credits.push({ index, origin, to: toHex(address), wei: amount * WEI_PER_GWEI, source: recordOf(index)?.source });
+    if (mayContain(logsBloom, WITHDRAWALS_ADDRESS))
+      withdrawals.push(...withdrawalsIn(required(reader.receipts(hash), height)));
+  }
+  const pruned: Credited[] = [];
+  const end = first > 1n ? (credits[0]?.index ?? nextCredit(records)) : 0n;
+  for (let index = 0n; index < end; index++) {
+    const { origin, to, gwei, source } = recordOf(index) ?? {};
+    if (origin !== undefined && to && gwei)
+      pruned.push({ index, origin, to: toHex(to), wei: gwei * WEI_PER_GWEI, source });
+  }
+  const all = [...pruned, ...credits];
+  const supply = view.supply();
+  return {
+    credits: all,
+    withdrawals,
+    firstHeight: first,
+    prunedWithdrawals: first > 1n ? Number(withdrawalCount(state)) - withdrawals.length : 0,
+    // Nothing ever leaves the contract.
+    circulating: supply.newest - (state.account(WITHDRAWALS_ADDRESS)?.balance ?? 0n),
+    unbacked: all.reduce((sum, { origin, wei }) => (origin === origins.beginning ? sum + wei : sum), supply.first),
+  };
+}
+
+function required<T>(part: T | undefined, height: bigint): T {
+  if (part !== undefined) return part;
+  throw new MojaveError("missing", `Block ${height} is not on this sequencer's disk. Audit in another one's pod.`);
+}

@@ -1,0 +1,28 @@
+/** `mojave-sequencer audit`. */
+import type { Command } from "commander";
+import { BITCOIN_OPTIONS, bitcoinAddress } from "../bitcoin/access.ts";
+import { MojaveError } from "../errors.ts";
+import { DATADIR, NETWORK, type SequencerSettings } from "../sequencer/settings.ts";
+import { folderOf } from "./operator-commands.ts";
+import { addOptions } from "./options.ts";
+
+const ABOUT = `Reads Bitcoin's blocks and the rollup's, and checks that every deposit and withdrawal has ended at most once, and that the
+bridge's coins cover the rollup's. Exits with 1 if not. The sequencer goes on meanwhile.`;
+
+export function addAuditCommand(root: Command): void {
+  const command = root.command("audit").summary("compares the bridge's transfers on both chains").description(ABOUT);
+  addOptions(command, [DATADIR, NETWORK, ...BITCOIN_OPTIONS])
+    .option("--json", "prints JSON")
+    .action(async () => {
+      const settings = command.opts<SequencerSettings & { readonly json?: boolean }>();
+      const address = bitcoinAddress(settings);
+      if (!address) throw new MojaveError("usage", "Name a Bitcoin node with --bitcoin.url, or with BITCOIN_URL.");
+      const { auditText } = await import("@coracle/bridge");
+      const { auditFolder } = await import("../audit/folder.ts");
+      const { readNetwork } = await import("../network/network.ts");
+      const network = await readNetwork(settings.network);
+      const report = await auditFolder(folderOf(root) ?? settings.datadir, network, address);
+      process.stdout.write(`${settings.json ? JSON.stringify(report) : auditText(report)}\n`);
+      if (!report.isClean) process.exitCode = 1;
+    });
+}

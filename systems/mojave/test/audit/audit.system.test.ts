@@ -1,0 +1,155 @@
+/** The audit of a real chain's folder, on which the test plays a bridge that is honest or not. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { ChainNode, developmentGenesis, openChain, openView, randomAccounts } from "@coracle/evm";
+import { RawTx } from "@scure/btc-signer";
+import { expect, it, onTestFinished } from "vitest";
+import { auditBridge } from "../../src/audit/audit.ts";
+import { readTransaction } from "../../src/bitcoin/block.ts";
+import { BitcoinError } from "../../src/bitcoin/errors.ts";
+import { encodeTrail, startTrail } from "../../src/bitcoin/follow.ts";
+import { bitcoinKey, taprootOf } from "../../src/bitcoin/keys.ts";
+import { afterCredits, creditsDue, encodeCredit, nextCredit, origins } from "../../src/bridge/credits.ts";
+import { withWithdrawals } from "../../src/bridge/withdrawals.ts";
+import { recordNames } from "../../src/records/names.ts";
+import { FakeBitcoin } from "../../src/testing/bitcoin.ts";
+import { memoryRecords } from "../../src/testing/records.ts";
+import { withdraw } from "../../src/testing/withdraw.ts";
+
+const [sequencers, user, other] = randomAccounts(3);
+const own = taprootOf(bitcoinKey(sequencers.privateKey, "deposits"), "regtest").script;
+const home = taprootOf(user.privateKey, "regtest");
+const [DEPOSIT, AMOUNT, FEE] = [1_000_000n, 100_000n, 300n];
+const wei = (satoshis: bigint) => String(satoshis * 10n ** 10n);
+const genesisWith = (balance: bigint) =>
+  withWithdrawals(
+    developmentGenesis({
+      chainId: 7n,
+      accounts: [other],
+      balance,
+      gasLimit: 30_000_000n,
+      timestamp: 0n,
+      fork: "prague",
+    }),
+  );
+
+/** One deposit was credited, and one withdrawal was paid. */
+async function bridge(balance = 0n) {
+  const dir = mkdtempSync(join(tmpdir(), "mojave-audit-"));
+  const genesis = genesisWith(balance);
+  let keepFrom = 0n;
+  const chain = await openChain({ dir, genesis, isTemporary: true, keepFrom: () => keepFrom });
+  onTestFinished(() => chain.close().then(() => rmSync(dir, { recursive: true })));
+  const [node, bitcoin, records] = [new ChainNode(chain), new FakeBitcoin(), memoryRecords()];
+  records.write([
+    [recordNames.key, sequencers.privateKey],
+    [recordNames.bridgeTrail, encodeTrail(await startTrail(bitcoin, 1))],
+  ]);
+  const named = { satoshis: 0n, script: Buffer.concat([Buffer.of(0x6a, 20), user.address]) };
+  const deposit = bitcoin.pay([{ satoshis: DEPOSIT, script: own }, named]);
+  let coin = { txid: deposit, index: 0, satoshis: DEPOSIT };
+  const world = {
+    dir,
+    deposit,
+    bitcoin,
+    credit(origin: bigint, satoshis: bigint, source: string, to = user.address) {
+      const credit = encodeCredit({ origin, to, gwei: satoshis * 10n, source });
+      records.write([[recordNames.credit(nextCredit(records)), credit]]);
+      records.write(afterCredits(node.mine({ withdrawals: creditsDue(records) }).block, records));
+    },
+    withdraw: (satoshis = AMOUNT) => withdraw(node, user, satoshis, home.address),
+    async pay(satoshis = AMOUNT, script = home.script) {
+      const input = {
+        txid: Buffer.from(coin.txid, "hex"),
+        index: coin.index,
+        finalScriptSig: Buffer.of(),
+        sequence: 0,
+      };
+      const change = { amount: coin.satoshis - satoshis, script: own };
+      const outputs = [{ amount: satoshis - FEE, script }, change];
+      const raw = RawTx.encode({ version: 2, segwitFlag: false, inputs: [input], outputs, lockTime: 0 } as never);
+      expect(await bitcoin.send(raw)).toBeUndefined();
+      coin = { txid: readTransaction(raw).id, index: 1, satoshis: change.amount };
+    },
+    prune() {
+      keepFrom = chain.head.number + 1n;
+      node.mine({});
+    },
+    async audit() {
+      bitcoin.mine();
+      await chain.flush();
+      return auditBridge({ view: await openView(dir, genesis), records, bitcoin, unspent: async () => coin.satoshis });
+    },
+  };
+  world.credit(origins.bitcoin, DEPOSIT, deposit);
+  world.withdraw();
+  await world.pay();
+  return world;
+}
+
+it("is clean while transfers are under way, and counts coins that no deposit has brought", async () => {
+  const world = await bridge(5n);
+  world.credit(origins.beginning, 1n, "");
+  world.withdraw();
+  world.withdraw(20_000n);
+  world.credit(origins.returned, 20_000n, "2");
+  const report = await world.audit();
+  expect(report).toMatchObject({ isClean: true, deposits: 1, withdrawals: 3, waiting: 1, owed: wei(AMOUNT) });
+  expect(report).toMatchObject({ held: wei(DEPOSIT - AMOUNT), unbacked: "10000000005" });
+  // The base fees of three withdrawals were burnt.
+  expect(Number(report.circulating) / 1e10).toBeCloseTo(790_000, -4.5);
+  expect(report.unchecked).toBeUndefined();
+  await expect(openView(world.dir, genesisWith(6n))).rejects.toThrow("began with another genesis");
+});
+
+const TWICE = "has ended more than once";
+const NEVER_BEGUN = "has ended, but is not on the chain where it should have begun";
+
+it.each([
+  ["a double payout", (world) => world.pay(), "withdrawal", TWICE],
+  ["a payout that was returned too", (world) => world.credit(origins.returned, AMOUNT, "0"), "withdrawal", TWICE],
+  ["a double credit", (world) => world.credit(origins.bitcoin, DEPOSIT, world.deposit), "deposit", TWICE],
+  ["a credit without a deposit", (world) => world.credit(origins.bitcoin, AMOUNT, "ab"), "deposit", NEVER_BEGUN],
+  ["a theft", (world) => world.pay(AMOUNT, taprootOf(other.privateKey, "regtest").script), "withdrawal", NEVER_BEGUN],
+  [
+    "a return to somebody else",
+    (world) => world.withdraw(2n * AMOUNT) && world.credit(origins.returned, 2n * AMOUNT, "1", other.address),
+    "withdrawal",
+    NEVER_BEGUN,
+  ],
+])("finds %s, and the shortfall", async (_, cheat, direction, problem) => {
+  const world = await bridge();
+  await cheat(world);
+  const report = await world.audit();
+  expect(report).toMatchObject({ isClean: false, differences: [{ direction, problem }] });
+  expect(BigInt(report.shortfall)).toBeGreaterThan(BigInt(wei(AMOUNT - 10_000n)));
+});
+
+it("finds a deposit that Bitcoin has undone", async () => {
+  const world = await bridge();
+  world.bitcoin.mine();
+  world.bitcoin.reorganise(1, [world.deposit]);
+  const differences = [{ id: world.deposit, problem: NEVER_BEGUN }];
+  expect(await world.audit()).toMatchObject({ isClean: false, held: "0", differences });
+});
+
+it("says what it could not read of a pruned rollup, and still finds a payment too many", async () => {
+  const world = await bridge();
+  world.prune();
+  world.withdraw();
+  const unchecked = [expect.stringContaining("their 1 withdrawals were only counted")];
+  expect(await world.audit()).toMatchObject({ isClean: true, deposits: 1, waiting: 1, unchecked });
+  await world.pay();
+  expect(await world.audit()).toMatchObject({ isClean: true, waiting: 0 });
+  await world.pay();
+  expect(await world.audit()).toMatchObject({ isClean: false, differences: [{ id: "1", problem: TWICE }] });
+});
+
+it("compares only the sums if the Bitcoin node is pruned, and says so", async () => {
+  const world = await bridge();
+  world.bitcoin.block = () => Promise.reject(new BitcoinError("error", "Block not available (pruned data)"));
+  expect(await world.audit()).toMatchObject({ isClean: true, unchecked: [expect.stringContaining("any transfer")] });
+  await world.pay();
+  expect(await world.audit()).toMatchObject({ isClean: false, differences: [] });
+});
