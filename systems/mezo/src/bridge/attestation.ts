@@ -1,9 +1,11 @@
 /**
- * The signatures with which validators authorize the contract on Ethereum to pay out a withdrawal. The format is that
- * of mezod's MezoBridge.
+ * The signatures with which validators authorize the contract on Ethereum to pay out a withdrawal, or to accept other
+ * signers. They are EIP-712's, and valid for one contract on one Ethereum chain, and one Mezo chain. Contracts of the
+ * first version have the format of mezod's MezoBridge, which names only Ethereum's chain and the token.
  */
 import {
   type Address,
+  addressOfKey,
   type Bytes,
   concat,
   fromHex,
@@ -11,10 +13,11 @@ import {
   keccak256,
   recoverAddress,
   sign,
+  toHex,
   toInteger,
   toWord,
 } from "@coracle/evm";
-import { address, bool, bytes, encodeValues, struct, uint8, uint256 } from "../precompiles/abi.ts";
+import { address, array, bool, bytes, encodeValues, struct, uint8, uint256 } from "../precompiles/abi.ts";
 
 /** BTC that is sent back to Ethereum. */
 export interface Withdrawal {
@@ -30,6 +33,21 @@ export interface Payer {
   readonly chainId: bigint;
   /** Address of the tBTC contract. */
   readonly token: Address;
+  /** The contract's own address. Older sidecars don't tell it. */
+  readonly bridge?: Address | undefined;
+  /** The EVM chain id of the chain that it serves. Undefined in the first version, whose signers never change. */
+  readonly mezoChainId?: bigint | undefined;
+}
+
+/** Tells the contract who its signers are from now on. */
+export interface Handover {
+  /** In lower-case hex and rising order. */
+  readonly accounts: readonly string[];
+  /**
+   * A time of the Mezo chain at which these had the bridge privilege, in seconds since 1970. The contract accepts only
+   * rising times, so neither an old signature nor one of a node that replays old blocks brings former signers back.
+   */
+  readonly asOf: bigint;
 }
 
 const assetsUnlocked = struct({
@@ -50,6 +68,7 @@ export const bitcoinBridge = (place: string) => ({
     isBridgeValidator: { inputs: [address], outputs: [bool] },
     confirmedUnlocks: { inputs: [uint256], outputs: [bool] },
     attestBridgeOutWithSignatures: { inputs: [assetsUnlocked, bytes], outputs: [] },
+    handOver: { inputs: [array(address), uint256, bytes], outputs: [] },
   } as const,
 });
 
@@ -57,23 +76,60 @@ export const bitcoinBridge = (place: string) => ({
 export const entryOf = ({ sequence, recipient, amount }: Withdrawal, token: Address) =>
   ({ unlockSequenceNumber: sequence, recipient, token, amount, chain: 0n }) as const;
 
-function digestOf(withdrawal: Withdrawal, { chainId, token }: Payer): Bytes {
-  const hash = keccak256(encodeValues([uint256, assetsUnlocked], [chainId, entryOf(withdrawal, token)]));
+const hashOf = (text: string): Bytes => keccak256(Buffer.from(text));
+const hashWords = (...words: readonly (Bytes | bigint)[]): Bytes =>
+  keccak256(concat(...words.map((word) => (typeof word === "bigint" ? toWord(word) : address.encode(word)))));
+
+const DOMAIN = [
+  "EIP712Domain(string name,string version,uint256 chainId,address verifyingContract,bytes32 salt)",
+  "BitcoinBridge",
+  "2",
+].map(hashOf);
+const WITHDRAWAL = hashOf("Withdrawal(uint256 number,address recipient,uint256 amount)");
+const HANDOVER = hashOf("Handover(address[] validators,uint256 asOf)");
+
+const typedDigest = ({ chainId, bridge = new Uint8Array(20), mezoChainId = 0n }: Payer, message: Bytes): Bytes =>
+  keccak256(concat(Uint8Array.of(0x19, 1), hashWords(...DOMAIN, chainId, bridge, mezoChainId), message));
+
+export function withdrawalDigest(withdrawal: Withdrawal, payer: Payer): Bytes {
+  const { sequence, recipient, amount } = withdrawal;
+  if (payer.mezoChainId !== undefined) return typedDigest(payer, hashWords(WITHDRAWAL, sequence, recipient, amount));
+  const hash = keccak256(encodeValues([uint256, assetsUnlocked], [payer.chainId, entryOf(withdrawal, payer.token)]));
   return keccak256(concat(Buffer.from("\x19Ethereum Signed Message:\n32"), hash));
+}
+
+export const handoverDigest = ({ accounts, asOf }: Handover, payer: Payer): Bytes =>
+  typedDigest(payer, hashWords(HANDOVER, hashWords(...accounts.map((account) => fromHex(account))), asOf));
+
+/** What the contract remembers of a payout, besides its number. Logs have only the hash of the recipient. */
+export const fingerprintOf = (recipientHash: Bytes, amount: bigint): bigint =>
+  toInteger(hashWords(recipientHash, amount));
+
+/** Accounts are in lower-case hex. The simulation has a cheaper scheme. */
+export interface SignatureScheme {
+  accountOf(privateKey: Bytes): string;
+  sign(digest: Bytes, privateKey: Bytes): Bytes;
+  /** Returns undefined if the signature is not valid. */
+  signerOf(digest: Bytes, signature: Bytes): string | undefined;
 }
 
 const SIGNATURE_BYTES = 65;
 
-/** Returns r, s and v. */
-export function signWithdrawal(withdrawal: Withdrawal, payer: Payer, privateKey: Bytes): Bytes {
-  const { r, s, yParity } = sign(digestOf(withdrawal, payer), privateKey);
-  return concat(toWord(r), toWord(s), Uint8Array.of(27 + yParity));
-}
+/** A signature is r, s and v. */
+export const ecdsa: SignatureScheme = {
+  accountOf: (privateKey) => toHex(addressOfKey(privateKey)),
+  sign(digest, privateKey) {
+    const { r, s, yParity } = sign(digest, privateKey);
+    return concat(toWord(r), toWord(s), Uint8Array.of(27 + yParity));
+  },
+  signerOf(digest, signature) {
+    const yParity = (signature[64] ?? 0) - 27;
+    if (signature.length !== SIGNATURE_BYTES || (yParity !== 0 && yParity !== 1)) return undefined;
+    const parts = { r: toInteger(signature.subarray(0, 32)), s: toInteger(signature.subarray(32, 64)), yParity };
+    const signer = isLowS(parts) ? recoverAddress(digest, parts) : undefined;
+    return signer && toHex(signer);
+  },
+};
 
-/** Returns undefined if the signature is not valid. */
-export function signerOf(withdrawal: Withdrawal, payer: Payer, signature: Bytes): Address | undefined {
-  if (signature.length !== SIGNATURE_BYTES) return undefined;
-  const [r, s] = [toInteger(signature.subarray(0, 32)), toInteger(signature.subarray(32, 64))];
-  const parts = { r, s, yParity: (signature[64] ?? 0) - 27 };
-  return isLowS(parts) ? recoverAddress(digestOf(withdrawal, payer), parts) : undefined;
-}
+export const signWithdrawal = (withdrawal: Withdrawal, payer: Payer, privateKey: Bytes): Bytes =>
+  ecdsa.sign(withdrawalDigest(withdrawal, payer), privateKey);

@@ -3,13 +3,13 @@
  * here: the contract checks each signature and pays each withdrawal only once. Nothing is stored, because validators
  * send their signatures again until the payment is final.
  */
-import { type Address, type Bytes, concat, toHex } from "@coracle/evm";
+import { type Address, type Bytes, concat, fromHex, toHex } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
 import { MezoError, messageOf } from "../errors.ts";
 import { openSender } from "../ethereum/sender.ts";
 import type { Account } from "../keys/account.ts";
 import { inputOf, PrecompileClient } from "../precompiles/client.ts";
-import { bitcoinBridge, entryOf, type Payer, signerOf, type Withdrawal } from "./attestation.ts";
+import { bitcoinBridge, ecdsa, entryOf, type Payer, type Withdrawal, withdrawalDigest } from "./attestation.ts";
 import type { EthereumNode } from "./ethereum-node.ts";
 import { quantityOf } from "./logs.ts";
 
@@ -84,17 +84,14 @@ export class Payouts {
 
   async #count(name: string, withdrawal: Withdrawal, signature: Bytes): Promise<void> {
     const terms = await this.terms();
-    const signer = signerOf(withdrawal, terms, signature);
-    if (!signer || !(await this.#isValidator(signer)))
-      throw new MezoError(
-        "invalid",
-        `The bridge's contract knows no validator ${signer ? toHex(signer) : "with this signature"}.`,
-      );
+    const signer = ecdsa.signerOf(withdrawalDigest(withdrawal, terms), signature);
+    if (!signer || !(await this.#isValidator(fromHex(signer))))
+      throw new MezoError("invalid", `The bridge's contract knows no validator ${signer ?? "with this signature"}.`);
     const claim = this.#claims.get(name) ?? { withdrawal, signatures: new Map(), isSending: false };
     if (!this.#claims.has(name) && this.#claims.size >= MOST_CLAIMS)
       throw new MezoError("unreachable", `${MOST_CLAIMS} withdrawals are already waiting for signatures.`);
     this.#claims.set(name, claim);
-    claim.signatures.set(toHex(signer), signature);
+    claim.signatures.set(signer, signature);
     if (BigInt(claim.signatures.size) >= terms.threshold) void this.#pay(claim, terms);
   }
 

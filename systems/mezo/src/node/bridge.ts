@@ -1,7 +1,7 @@
 /** The bridge on one node: the extensions of its votes, its signatures for withdrawals, and its status. */
 
 import type { BftLogger } from "@coracle/bft";
-import { areEqual, type Chain, type StateReader, toHex } from "@coracle/evm";
+import { type StateReader, toHex } from "@coracle/evm";
 import type { Withdrawal } from "../bridge/attestation.ts";
 import { Binding, type IdentityRecord } from "../bridge/binding.ts";
 import type { SidecarClient } from "../bridge/client.ts";
@@ -12,10 +12,11 @@ import { WithdrawalWatch } from "../bridge/withdrawal-watch.ts";
 import { MezoError } from "../errors.ts";
 import type { Account } from "../keys/account.ts";
 import { isEmpty } from "../precompiles/storage.ts";
-import { bridgeAfter, bridgeValidators } from "./minting.ts";
+import { bridgeAfter } from "./minting.ts";
+import { type WatchedChain, withdrawalSources } from "./withdrawals.ts";
 
 export interface BridgeOptions {
-  readonly chain: Pick<Chain, "state">;
+  readonly chain: WatchedChain;
   /** Default: no sidecar. This node's votes then contain no locks. */
   readonly sidecar?: Pick<SidecarClient, "locksFrom" | "payer" | "attest"> & Partial<DepositSource>;
   /** Where to keep which Ethereum this node has met first. Default: in memory. */
@@ -52,16 +53,7 @@ export class Bridge {
     this.#locks = new LockWatch({ sidecar, binding: bindingOf(options), tip, onLocks, ...polling });
     this.#withdrawals = new WithdrawalWatch({
       sidecar: guarded(sidecar, () => this.#locks.requireOwnEthereum()),
-      withdrawals: () => {
-        const state = bridgeAfter(chain.state);
-        const token = state.sourceToken.address;
-        return { count: state.unlockedCount.number, token, get: (place) => state.withdrawal(place) };
-      },
-      privateKey: () => {
-        const validators = bridgeValidators(chain.state);
-        return accounts.find(({ address }) => validators.some(({ operator }) => areEqual(operator, address)))
-          ?.privateKey;
-      },
+      ...withdrawalSources(chain, accounts),
       ...polling,
     });
   }

@@ -1,0 +1,51 @@
+/** What the watch over withdrawals reads from this node's chain. */
+import { type Address, type Chain, fromHex, toHex } from "@coracle/evm";
+import type { PoolView } from "../bridge/signer-watch.ts";
+import type { WithdrawalWatchOptions } from "../bridge/withdrawal-watch.ts";
+import type { Account } from "../keys/account.ts";
+import { addresses } from "../precompiles/addresses.ts";
+import { slotsAfter } from "../precompiles/storage.ts";
+import { PoolState } from "../precompiles/validator-pool/state.ts";
+import { bridgeAfter, bridgeValidators } from "./minting.ts";
+
+export type WatchedChain = Pick<Chain, "state" | "head" | "reader" | "forks">;
+
+export const withdrawalSources = (
+  chain: WatchedChain,
+  accounts: readonly Account[],
+): Pick<WithdrawalWatchOptions, "withdrawals" | "pool" | "privateKey"> => ({
+  withdrawals() {
+    const state = bridgeAfter(chain.state);
+    return {
+      count: state.unlockedCount.number,
+      token: state.sourceToken.address,
+      get: (place) => state.withdrawal(place),
+      timeOf: (place) => timeOf(chain, place),
+    };
+  },
+  pool: () => poolOf(chain),
+  privateKey: (names) =>
+    names.flatMap((name) => accounts.filter(({ address }) => toHex(address) === name))[0]?.privateKey,
+});
+
+const sorted = (accounts: readonly Address[]): readonly string[] => accounts.map((account) => toHex(account)).sort();
+
+export const poolOf = ({ state, head, forks }: WatchedChain): PoolView => ({
+  chainId: forks.chainId,
+  time: head.timestamp,
+  validators: sorted(new PoolState(slotsAfter(state, fromHex(addresses.validatorPool))).validators.operators()),
+  privileged: sorted(bridgeValidators(state).map(({ operator }) => operator)),
+});
+
+/** Returns the time of the first block that has the withdrawal, among those whose state is still kept. */
+function timeOf({ head, reader }: WatchedChain, place: bigint): string {
+  let [low, high, time] = [0n, head.number, head.timestamp];
+  while (low < high) {
+    const middle = (low + high) / 2n;
+    const hash = reader.hashAt(middle);
+    const [state, header] = hash ? [reader.state(hash), reader.header(hash)] : [];
+    if (state && header && bridgeAfter(state).unlockedCount.number >= place) [high, time] = [middle, header.timestamp];
+    else low = middle + 1n;
+  }
+  return new Date(Number(time) * 1000).toISOString();
+}
