@@ -3,6 +3,7 @@
  * The levels are those of Bitcoin Core's `verifychain`.
  */
 import { BlockchainError } from "../errors.ts";
+import { limits } from "../limits/limits.ts";
 import type { Block } from "../primitives/block.ts";
 import { disconnectChanges } from "./coins/changes.ts";
 import type { CoinSet } from "./coins/coin-set.ts";
@@ -30,9 +31,6 @@ export interface InspectOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Undoing blocks in memory must not take all of it. */
-const MOST_COINS = 2_000_000;
-
 /**
  * Returns the first fault, or undefined. Ends where blocks are missing that were pruned, or that are older than a
  * snapshot. The tip must not move meanwhile. Rejects with the signal's reason.
@@ -46,7 +44,7 @@ export async function inspect(parts: Inspected, tip: Entry, options: InspectOpti
     if (!entry.hasBlock || entry === assumed) return undefined;
     const fault = await inspectBlock(parts, entry, entry.parent, level, undone).catch(faultOf);
     if (fault !== undefined) return `block ${entry.height}: ${fault}`;
-    if (undone.size > MOST_COINS) return `the coins before block ${entry.height} are too many to check at once`;
+    if (undone.size > limits.coins) return `the coins before block ${entry.height} are too many to check at once`;
   }
   return undefined;
 }

@@ -2,7 +2,8 @@
  * Saves the pool between two runs: its transactions, when they came, and what was added to their fees by hand. The file
  * is replaced as a whole, so it is never half written.
  */
-import { open, readFile, rename } from "node:fs/promises";
+import { createHash } from "node:crypto";
+import { open, readFile, rename, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { ByteReader, ByteWriter } from "../primitives/bytes.ts";
 import { sha256 } from "../primitives/hash.ts";
@@ -25,14 +26,29 @@ const MAGIC = Buffer.from("CORAPOOL");
 const VERSION = 1;
 const CHECKSUM_BYTES = 32;
 
-function encodePool({ waiting, deltas, estimates }: PoolFile): Buffer {
-  const writer = new ByteWriter(1024);
-  writer.bytes(MAGIC).u32(VERSION);
-  writer.list(waiting, ({ tx, time }) => writer.u32(time).varBytes(encodeTransaction(tx)));
-  writer.list(deltas, ([txid, delta]) => writer.bytes(txid).i64(delta));
-  writer.varBytes(Buffer.from(JSON.stringify(estimates ?? null)));
-  const content = writer.take();
-  return Buffer.concat([content, sha256(content)]);
+const PIECE_TRANSACTIONS = 50;
+
+/** In pieces, so that a full pool takes neither the thread nor its size in memory once more. */
+function* encodePool({ waiting, deltas, estimates }: PoolFile): Iterable<Buffer> {
+  yield new ByteWriter().bytes(MAGIC).u32(VERSION).compactSize(waiting.length).take();
+  for (let at = 0; at < waiting.length; at += PIECE_TRANSACTIONS) {
+    const piece = new ByteWriter(1024);
+    for (const { tx, time } of waiting.slice(at, at + PIECE_TRANSACTIONS))
+      piece.u32(time).varBytes(encodeTransaction(tx));
+    yield piece.take();
+  }
+  const rest = new ByteWriter(1024);
+  rest.list(deltas, ([txid, delta]) => rest.bytes(txid).i64(delta));
+  yield rest.varBytes(Buffer.from(JSON.stringify(estimates ?? null))).take();
+}
+
+function* withChecksum(pieces: Iterable<Buffer>): Iterable<Buffer> {
+  const hash = createHash("sha256");
+  for (const piece of pieces) {
+    hash.update(piece);
+    yield piece;
+  }
+  yield hash.digest();
 }
 
 /** Undefined if the bytes are not a complete pool file. */
@@ -57,7 +73,7 @@ export async function readPool(path: string): Promise<PoolFile | undefined> {
 
 export async function writePool(path: string, file: PoolFile): Promise<void> {
   const temporary = `${path}.new`;
-  await flushed(temporary, (handle) => handle.writeFile(encodePool(file)));
+  await flushed(temporary, (handle) => writeFile(handle, withChecksum(encodePool(file))));
   await rename(temporary, path);
   await flushed(dirname(path), async () => undefined, "r");
 }

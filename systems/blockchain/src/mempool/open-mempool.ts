@@ -2,6 +2,7 @@ import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { hashFromKey, hashKey } from "../primitives/hash.ts";
 import type { OutPoint, Transaction } from "../primitives/transaction.ts";
+import { Turns } from "../turns.ts";
 import type { RawEstimate } from "./fees/estimator.ts";
 import { readPool, type Waiting, writePool } from "./file.ts";
 import type { PoolEntry } from "./graph/entry.ts";
@@ -10,8 +11,6 @@ import { Pool } from "./pool.ts";
 import type * as api from "./types.ts";
 
 const FILE = "mempool.dat";
-/** The number of stored transactions to restore before other work gets a turn. */
-const RESTORED_AT_ONCE = 50;
 
 /** Opens a pool that follows the chain, and restores the transactions that were last saved. */
 export async function openMempool(options: MempoolOptions): Promise<NodeMempool> {
@@ -24,6 +23,7 @@ export class NodeMempool implements api.Mempool {
   readonly #options: ResolvedMempoolOptions;
   readonly #pool: Pool;
   readonly #unsubscribe: readonly (() => void)[];
+  #saving: Promise<unknown> = Promise.resolve();
   #closing: Promise<void> | undefined;
 
   constructor(options: ResolvedMempoolOptions) {
@@ -169,7 +169,14 @@ export class NodeMempool implements api.Mempool {
     return true;
   }
 
-  async save(): Promise<string | undefined> {
+  /** One at a time, since all write the same temporary file. */
+  save(): Promise<string | undefined> {
+    const saved = this.#saving.then(() => this.#save());
+    this.#saving = saved.catch(() => undefined);
+    return saved;
+  }
+
+  async #save(): Promise<string | undefined> {
     const { dir } = this.#options;
     if (dir === undefined) return undefined;
     const path = join(dir, FILE);
@@ -197,9 +204,10 @@ export class NodeMempool implements api.Mempool {
 
   async #restore(waiting: readonly Waiting[]): Promise<number> {
     let restored = 0;
-    for (const [i, { tx, time }] of waiting.entries()) {
+    const turns = new Turns();
+    for (const { tx, time } of waiting) {
       if (this.#pool.restore(tx, time)) restored++;
-      if (i % RESTORED_AT_ONCE === RESTORED_AT_ONCE - 1) await new Promise((resolve) => setImmediate(resolve));
+      if (turns.isOver) await turns.next();
     }
     return restored;
   }

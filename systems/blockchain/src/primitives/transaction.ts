@@ -157,7 +157,14 @@ export function readOutput(reader: ByteReader): TxOutput {
 
 export const readOutputs = (reader: ByteReader): TxOutput[] => reader.list(smallestOutput, () => readOutput(reader));
 
-const readWitness = (reader: ByteReader): readonly Buffer[] => reader.list(1, () => reader.varBytes());
+/** A witness may have millions of empty items, and each buffer of its own would take a hundred bytes. */
+const EMPTY_ITEM = Buffer.alloc(0);
+
+const readWitness = (reader: ByteReader): readonly Buffer[] =>
+  reader.list(1, () => {
+    const size = reader.count(1);
+    return size === 0 ? EMPTY_ITEM : reader.bytes(size);
+  });
 
 function readWitnesses(reader: ByteReader, inputs: readonly Mutable<TxInput>[]): void {
   let count = 0;

@@ -1,12 +1,14 @@
 /** What the methods can use. */
 import type { Chain } from "../chain/types.ts";
 import type { FilterIndex } from "../indexes/types.ts";
+import type { Bound } from "../limits/bounds.ts";
 import type { Mempool } from "../mempool/types.ts";
 import type { Miner } from "../miner/types.ts";
 import type { Network } from "../p2p/types.ts";
 import type { Wallets } from "../wallet/types.ts";
 import type { Notifier } from "../zmq/notifier.ts";
 import { type Call, type Method, type ParameterTable, method as row, type ValuesOf } from "./method.ts";
+import { METHOD_BOUNDS, type MethodName } from "./method-bounds.ts";
 import type { RunningCalls } from "./running-calls.ts";
 
 export interface RpcContext {
@@ -35,13 +37,15 @@ export interface RpcContext {
   stop(): void;
 }
 
-export type RpcMethod = Method<RpcContext>;
+export interface RpcMethod extends Method<RpcContext> {
+  readonly bound: Bound;
+}
 
 /** Defines a method of the node. */
 export const rpc = <const P extends ParameterTable>(
-  name: string,
+  name: MethodName,
   category: string,
   help: string,
   parameters: P,
   run: (context: RpcContext, values: ValuesOf<P>, call: Call) => unknown,
-): RpcMethod => row<RpcContext, P>(name, category, help, parameters, run);
+): RpcMethod => ({ ...row<RpcContext, P>(name, category, help, parameters, run), bound: METHOD_BOUNDS[name] });

@@ -24,6 +24,8 @@ export interface Call {
   readonly signal: AbortSignal;
   /** The wallet that the path names (`/wallet/NAME`). */
   readonly wallet: string | undefined;
+  /** Takes what must be called once the result is written. Without it, the call counts as over when it returns. */
+  readonly whenWritten?: (done: () => void) => void;
 }
 
 export interface Method<Context> {

@@ -4,7 +4,7 @@ import { DescriptorError } from "../descriptors/errors.ts";
 import { HARDENED } from "../descriptors/key.ts";
 import type { DescriptorPrefixes } from "../descriptors/parse-key.ts";
 import type { Expansion } from "../descriptors/scripts.ts";
-import { Turns } from "../turns.ts";
+import { inSlices, mapSteps, type Steps } from "../turns.ts";
 import { RpcError } from "./errors.ts";
 import { param } from "./method.ts";
 
@@ -61,20 +61,24 @@ function fieldsOf(value: unknown): { readonly desc?: unknown; readonly range?: u
   throw new RpcError("invalidParameter", "Scan object needs to be either a string or an object");
 }
 
-/** Calls `use` for each index of the range. Other work gets its turn meanwhile. */
-export async function expandAll(
-  { text, descriptor, first, last }: ScanObject,
-  signal: AbortSignal,
-  use: (expansion: Expansion, index: number) => void,
-): Promise<void> {
-  const turns = new Turns(signal);
-  for (let index = first; index <= last; index++) {
-    const expansion = descriptor.expand(index);
-    if (expansion === undefined)
-      throw new RpcError("invalidAddressOrKey", `Cannot derive script without private keys: '${text}'`);
-    use(expansion, index);
-    if (turns.isOver) await turns.next();
-  }
+/** Throws RpcError if that takes a private key which is not given. */
+export function expansionAt({ text, descriptor }: Pick<ScanObject, "text" | "descriptor">, index: number): Expansion {
+  const expansion = descriptor.expand(index);
+  if (expansion) return expansion;
+  throw new RpcError("invalidAddressOrKey", `Cannot derive script without private keys: '${text}'`);
+}
+
+/** Reads all objects, then calls `use` for each index of their ranges. */
+export function* expandAll(
+  given: readonly unknown[],
+  prefixes: DescriptorPrefixes,
+  use: (expansion: Expansion, source: ScriptSource) => void,
+): Steps<void> {
+  for (const object of yield* mapSteps(given, (each) => readScanObject(each, prefixes)))
+    for (let index = object.first; index <= object.last; index++) {
+      use(expansionAt(object, index), { descriptor: object.descriptor, index });
+      yield;
+    }
 }
 
 /** Where a wanted script comes from. */
@@ -103,12 +107,11 @@ export async function wantedScripts(
   signal: AbortSignal,
 ): Promise<WantedScripts> {
   const wanted = new Map<string, ScriptSource>();
-  for (const object of objects.map((each) => readScanObject(each, prefixes)))
-    await expandAll(object, signal, ({ scripts }, index) => {
-      const source = { descriptor: object.descriptor, index };
-      for (const script of scripts) wanted.set(script.toString("latin1"), source);
-      if (wanted.size > MOST_SCRIPTS)
-        throw new RpcError("invalidParameter", `At most ${MOST_SCRIPTS} scripts can be scanned for at once`);
-    });
+  const steps = expandAll(objects, prefixes, ({ scripts }, source) => {
+    for (const script of scripts) wanted.set(script.toString("latin1"), source);
+    if (wanted.size > MOST_SCRIPTS)
+      throw new RpcError("invalidParameter", `At most ${MOST_SCRIPTS} scripts can be scanned for at once`);
+  });
+  await inSlices(steps, signal);
   return wanted;
 }

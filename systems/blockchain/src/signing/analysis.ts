@@ -6,6 +6,7 @@ import type { TxOutput } from "../primitives/transaction.ts";
 import { standardFlags } from "../script/flags.ts";
 import { isUnspendable } from "../script/programs.ts";
 import { sigOpCost } from "../script/sigops.ts";
+import { mapSteps, type Steps } from "../turns.ts";
 import { finalUnlocking } from "../wallet/psbt/finalize.ts";
 import { type Psbt, previousOf, spentOutput, spentOutputs } from "../wallet/psbt/psbt.ts";
 import type { Findings } from "./findings.ts";
@@ -42,7 +43,7 @@ const dummySignatures: SignatureMaker = {
   times: { checkLockTime: () => true, checkSequence: () => true },
 };
 
-export function analyzePsbt(psbt: Psbt): Analysis {
+export function* analyzePsbt(psbt: Psbt): Steps<Analysis> {
   let paid = 0;
   for (const index of psbt.inputs.keys()) {
     const output = spentOutput(psbt, index);
@@ -54,14 +55,14 @@ export function analyzePsbt(psbt: Psbt): Analysis {
       return { error: `PSBT is not valid. Input ${index} has invalid value` };
     if (isUnspendable(output.script)) return { error: `PSBT is not valid. Input ${index} spends unspendable output` };
   }
-  const inputs = psbt.inputs.map((_, index) => analyzeInput(psbt, index));
-  const next = ROLES[Math.min(...inputs.map((input) => ROLES.indexOf(input.next)), ROLES.length - 1)] as Role;
+  const inputs = yield* mapSteps(psbt.inputs, (_, index) => analyzeInput(psbt, index));
+  const next = ROLES.find((role) => inputs.some((input) => input.next === role)) ?? "extractor";
   const spent = spentOutputs(psbt);
   if (!spent) return { inputs, next, fee: undefined, vsize: undefined };
   const values = psbt.transaction.outputs.map(({ value }) => value);
   const received = values.reduce((sum, value) => sum + value, 0);
   if (!values.every(isMoney) || !isMoney(received)) return { error: "PSBT is not valid. Output amount invalid" };
-  return { inputs, next, fee: paid - received, vsize: estimatedSize(psbt, spent) };
+  return { inputs, next, fee: paid - received, vsize: yield* estimatedSize(psbt, spent) };
 }
 
 function analyzeInput(psbt: Psbt, index: number): InputAnalysis {
@@ -75,8 +76,8 @@ function analyzeInput(psbt: Psbt, index: number): InputAnalysis {
   return { hasUtxo: true, isFinal: false, next: lacksOnlySignatures ? "signer" : "updater", missing };
 }
 
-function estimatedSize(psbt: Psbt, spent: readonly TxOutput[]): number | undefined {
-  const unlockings = psbt.inputs.map((map, index) => {
+function* estimatedSize(psbt: Psbt, spent: readonly TxOutput[]): Steps<number | undefined> {
+  const unlockings = yield* mapSteps(psbt.inputs, (map, index) => {
     if (isFinalAndValid(psbt, index)) return finalUnlocking(map);
     const solved = solveInput(psbt, index, new KeyStore(), () => dummySignatures);
     return solved?.unlocking.isSolved ? solved.unlocking : undefined;

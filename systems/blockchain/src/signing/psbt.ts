@@ -1,6 +1,7 @@
 /** Updates, signs and finalizes PSBTs with a store of keys and scripts, as Bitcoin Core's `ProcessPSBT` does. */
 import { destinationOf } from "../address/scripts.ts";
 import { KeyStore } from "../descriptors/key-store.ts";
+import { limits } from "../limits/limits.ts";
 import { ByteWriter } from "../primitives/bytes.ts";
 import {
   encodeTransaction,
@@ -12,6 +13,8 @@ import {
 import { TransactionChecker } from "../script/checker.ts";
 import { sigHash } from "../script/signature-encoding.ts";
 import { Spending } from "../script/spending.ts";
+import { inSlices, mapSteps, type Steps, Turns } from "../turns.ts";
+import { WalletError } from "../wallet/errors.ts";
 import { inputField } from "../wallet/psbt/fields.ts";
 import { finalMap, finalUnlocking } from "../wallet/psbt/finalize.ts";
 import type { FieldMap } from "../wallet/psbt/maps.ts";
@@ -96,18 +99,30 @@ export interface Lookups {
 export type ProcessOptions = SigningOptions & Lookups;
 
 export const processPsbt = async (psbt: Psbt, store: KeyStore, options: ProcessOptions): Promise<Psbt> =>
-  signPsbt(await withSpentOutputs(psbt, store, options), store, options);
+  inSlices(signPsbt(await withSpentOutputs(psbt, store, options), store, options));
 
-/** Adds the outputs that the inputs spend. */
-export const withSpentOutputs = async (psbt: Psbt, store: KeyStore, lookups: Lookups): Promise<Psbt> => ({
-  ...psbt,
-  inputs: await Promise.all(psbt.inputs.map((_, at) => withUtxo(psbt, at, store, lookups))),
-});
+/** Adds the outputs that the inputs spend. Each input may bring a whole transaction, so their sum has a limit. */
+export async function withSpentOutputs(psbt: Psbt, store: KeyStore, lookups: Lookups): Promise<Psbt> {
+  const [inputs, turns] = [[] as FieldMap[], new Turns()];
+  let bytes = 0;
+  for (const at of psbt.inputs.keys()) {
+    const map = await withUtxo(psbt, at, store, lookups);
+    inputs.push(map);
+    bytes += map.get(inputField.nonWitnessUtxo)?.length ?? 0;
+    if (bytes > limits.psbtBytes)
+      throw new WalletError(
+        "bad-argument",
+        `The transactions that the inputs spend from have more than ${limits.psbtBytes} bytes. Spend fewer coins at once`,
+      );
+    if (turns.isOver) await turns.next();
+  }
+  return { ...psbt, inputs };
+}
 
 /** Adds scripts, the origins of keys, and signatures. */
-export function signPsbt(psbt: Psbt, store: KeyStore, options: SigningOptions): Psbt {
-  const inputs = psbt.inputs.map((map, index) => processInput(psbt, map, index, store, options));
-  const outputs = psbt.outputs.map((map, index) => {
+export function* signPsbt(psbt: Psbt, store: KeyStore, options: SigningOptions): Steps<Psbt> {
+  const inputs = yield* mapSteps(psbt.inputs, (map, index) => processInput(psbt, map, index, store, options));
+  const outputs = yield* mapSteps(psbt.outputs, (map, index) => {
     const found = readOutput(map);
     const { script } = psbt.transaction.outputs[index]!;
     solve({ store, make: noSignatures, found }, script);
@@ -118,9 +133,11 @@ export function signPsbt(psbt: Psbt, store: KeyStore, options: SigningOptions): 
 }
 
 /** Finalizes every input that can be, without any further keys or scripts. `complete` if all inputs are final. */
-export function finalizePsbt(psbt: Psbt): { readonly psbt: Psbt; readonly complete: boolean } {
+export function* finalizePsbt(psbt: Psbt): Steps<{ readonly psbt: Psbt; readonly complete: boolean }> {
   const nothing = new KeyStore();
-  const inputs = psbt.inputs.map((map, index) => processInput(psbt, map, index, nothing, { finalize: true }));
+  const inputs = yield* mapSteps(psbt.inputs, (map, index) =>
+    processInput(psbt, map, index, nothing, { finalize: true }),
+  );
   return { psbt: { ...psbt, inputs }, complete: inputs.every(isFinal) };
 }
 

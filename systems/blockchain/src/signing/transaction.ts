@@ -7,6 +7,7 @@ import { scriptErrorText } from "../script/error-text.ts";
 import { standardFlags } from "../script/flags.ts";
 import { verifyScript } from "../script/interpreter.ts";
 import { Spending } from "../script/spending.ts";
+import { mapSteps, type Steps } from "../turns.ts";
 import { findExisting, isUnlocked } from "./existing.ts";
 import { Findings } from "./findings.ts";
 import { noSignatures, signatureMaker } from "./signatures.ts";
@@ -29,19 +30,19 @@ const unknown: TxOutput = { value: 0, script: Buffer.alloc(0) };
  * Signs what the store has keys for. Keeps valid signatures that are there already. A witness signs the value of what it
  * spends, so its signatures are worth nothing if that is not known.
  */
-export function signTransaction(
+export function* signTransaction(
   tx: Transaction,
   spentBy: (outpoint: OutPoint) => SpentOutput | undefined,
   store: KeyStore,
   hashType: number,
-): Signed {
-  const known = tx.inputs.map(({ prevout }) => spentBy(prevout));
+): Steps<Signed> {
+  const known = yield* mapSteps(tx.inputs, ({ prevout }) => spentBy(prevout));
   const spending = new Spending(
     tx,
     known.map((output) => (output ? { script: output.script, value: output.value ?? 0 } : unknown)),
   );
   const hasAllSpent = known.every((output) => output?.value !== undefined);
-  const inputs = tx.inputs.map((input, index) => {
+  const inputs = yield* mapSteps(tx.inputs, (input, index) => {
     const output = known[index];
     if (!output || isUnlocked(spending, index)) return input;
     const found = new Findings();
@@ -55,11 +56,11 @@ export function signTransaction(
   });
   const transaction = { ...tx, inputs };
   const signed = new Spending(transaction, spending.spent);
-  const errors = inputs.flatMap((_, index) => {
+  const errors = yield* mapSteps(inputs, (_, index) => {
     const error = known[index] ? errorOf(signed, index) : "Input not found or already spent";
     return error === undefined ? [] : [{ index, error }];
   });
-  return { transaction, errors };
+  return { transaction, errors: errors.flat() };
 }
 
 /** Bitcoin Core's words for what is wrong with an input. */
@@ -73,13 +74,13 @@ function errorOf(spending: Spending, index: number): string | undefined {
 }
 
 /** Puts the signatures of several copies of a transaction into one. `spent` has what its inputs spend. */
-export function combineTransactions(
+export function* combineTransactions(
   copies: readonly [Transaction, ...Transaction[]],
   spent: readonly TxOutput[],
-): Transaction {
+): Steps<Transaction> {
   const [first] = copies;
   const spendings = copies.map((tx) => new Spending(tx, spent));
-  const inputs = first.inputs.map((input, index): TxInput => {
+  const inputs = yield* mapSteps(first.inputs, (input, index): TxInput => {
     const having = spendings.filter(({ tx }) => tx.inputs.length > index);
     const complete = having.find((spending) => isUnlocked(spending, index));
     if (complete) return unlockedLike(input, complete.tx.inputs[index] as TxInput);

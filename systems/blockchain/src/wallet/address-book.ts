@@ -1,11 +1,12 @@
 /** A wallet's addresses with their labels. Labels may also name addresses of other people. */
 import { addressOfScript, scriptOfAddress } from "../address/address.ts";
 import { AddressError } from "../address/errors.ts";
+import { filterSteps, mapSteps, type Steps } from "../turns.ts";
 import type { WalletNetwork } from "./config.ts";
 import { WalletError } from "./errors.ts";
 import { pathText } from "./keys/account.ts";
 import { type KeyRing, type Owned, solutionOf } from "./keys/ring.ts";
-import type { AddressRecord } from "./types.ts";
+import type { AddressRecord, LabelledAddress } from "./types.ts";
 
 const LONGEST_LABEL = 255;
 const MOST_LABELS = 100_000;
@@ -77,9 +78,28 @@ export class AddressBook {
     };
   }
 
-  /** The labelled addresses of other people. */
-  *others(): Iterable<{ readonly address: string; readonly label: string }> {
-    for (const [address, label] of this.#labels) if (!this.find(address)) yield { address, label };
+  /** Of all addresses that were handed out, oldest first. */
+  *records(paid: ReadonlySet<Owned>): Steps<AddressRecord[]> {
+    const all = yield* mapSteps(this.#ring.handedOut(), (owned) => this.recordOf(owned, paid));
+    return all.filter((record) => record !== undefined);
+  }
+
+  /** Our own addresses except those for change, and the labelled ones of other people. */
+  *labelled(): Steps<LabelledAddress[]> {
+    const own = (yield* this.records(new Set())).filter(({ change }) => !change);
+    const others = yield* filterSteps(this.#labels, ([address]) => !this.find(address));
+    return [
+      ...own.map(({ address, label = "" }) => ({ address, label, isOwn: true })),
+      ...others.map(([address, label]) => ({ address, label, isOwn: false })),
+    ];
+  }
+
+  /** The label that `labelled` has for an address. Throws `bad-address`. */
+  listedLabelOf(address: string): string | undefined {
+    const [owned, label] = [this.find(address), this.#labels.get(address)];
+    if (!owned) return label;
+    if (owned.index >= owned.branch.next || this.addressOf(owned.script) !== address) return undefined;
+    return label ?? (owned.branch.isChange ? undefined : "");
   }
 
   /** The key behind an address, if the address is ours. Throws `bad-address`. */

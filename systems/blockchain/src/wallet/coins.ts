@@ -1,5 +1,6 @@
 /** Lists a wallet's coins as others see them. */
 import { hashText } from "../primitives/hash.ts";
+import { mapSteps, type Steps } from "../turns.ts";
 import type { AddressBook } from "./address-book.ts";
 import { type ChainFacts, depthOf, Trust, worthOf } from "./ledger/balance.ts";
 import type { Ledger, OwnCoin } from "./ledger/ledger.ts";
@@ -15,15 +16,16 @@ export interface CoinView {
 }
 
 /** All coins that are neither spent nor lost. */
-export function coinsOf(view: CoinView): Coin[] {
+export function* coinsOf(view: CoinView): Steps<Coin[]> {
   const { ledger, facts } = view;
   const trust = new Trust(ledger, facts);
   const reused = reusedScripts(ledger);
-  return [...ledger.openCoins()].flatMap((coin) => {
+  const all = yield* mapSteps(ledger.openCoins(), (coin) => {
     const worth = worthOf(ledger, coin, facts, trust);
-    if (worth === "spent" || worth === "none") return [];
-    return [coinOf(view, coin, worth === "confirmed" || worth === "change", isReused(reused, coin))];
+    if (worth === "spent" || worth === "none") return undefined;
+    return coinOf(view, coin, worth === "confirmed" || worth === "change", isReused(reused, coin));
   });
+  return all.filter((coin) => coin !== undefined);
 }
 
 function coinOf({ facts, locked, book }: CoinView, coin: OwnCoin, isAvailable: boolean, reused: boolean): Coin {

@@ -2,11 +2,12 @@
 import { signMessage } from "../address/signed-message.ts";
 import { KeyStore } from "../descriptors/key-store.ts";
 import { hashKey } from "../primitives/hash.ts";
-import { type OutPoint, outPointKey, type Transaction, type TxOutput } from "../primitives/transaction.ts";
+import { type OutPoint, outPointKey, type Transaction } from "../primitives/transaction.ts";
 import { sigHash } from "../script/signature-encoding.ts";
 import { Spending } from "../script/spending.ts";
 import { askedType, type Lookups, signPsbt, withSpentOutputs } from "../signing/psbt.ts";
 import { type Signed, type SpentOutput, signTransaction } from "../signing/transaction.ts";
+import { inSlices, mapSteps, type Steps } from "../turns.ts";
 import { WalletError } from "./errors.ts";
 import type { Keychain } from "./keys/keychain.ts";
 import { type KeySource, privateKeys } from "./keys/private-keys.ts";
@@ -38,6 +39,9 @@ export interface SignerParts {
   readonly ring: KeyRing;
 }
 
+/** The key is derived anew for each step, so that it is never kept while others have the thread. */
+const INPUTS_PER_STEP = 25;
+
 export class WalletSigner {
   readonly #parts: SignerParts;
 
@@ -54,7 +58,11 @@ export class WalletSigner {
   /**
    * Signs a payment of this wallet. Rejects with `no-private-keys` if it takes further signers, and with `locked`.
    */
-  async sign({ transaction, coins }: Built): Promise<Transaction> {
+  sign(built: Built): Promise<Transaction> {
+    return inSlices(this.#sign(built));
+  }
+
+  *#sign({ transaction, coins }: Built): Steps<Transaction> {
     const { keychain, ring } = this.#parts;
     keychain.requireOpen();
     // Many coins may be of one address, whose key takes long to derive.
@@ -62,7 +70,7 @@ export class WalletSigner {
     for (const [index, { script }] of coins.entries()) {
       const owned = ring.ownerOf(script);
       // Most coins belong to accounts, whose keys unlock them without a search for what their scripts ask.
-      if (!owned?.branch.account) return this.#signFully({ transaction, coins });
+      if (!owned?.branch.account) return yield* this.#signFully({ transaction, coins });
       const ours = places.get(owned);
       if (ours) ours.push(index);
       else places.set(owned, [index]);
@@ -70,16 +78,19 @@ export class WalletSigner {
     const spending = new Spending(transaction, coins);
     const inputs = [...transaction.inputs];
     for (const [{ branch, index }, ours] of places)
-      keychain.withKey(branch.account!, index, (key) => {
-        for (const at of ours) inputs[at] = { ...inputs[at]!, ...unlockWithKey(spending, at, key) };
-      });
+      for (let from = 0; from < ours.length; from += INPUTS_PER_STEP) {
+        keychain.withKey(branch.account!, index, (key) => {
+          for (const at of ours.slice(from, from + INPUTS_PER_STEP))
+            inputs[at] = { ...inputs[at]!, ...unlockWithKey(spending, at, key) };
+        });
+        yield;
+      }
     return { ...transaction, inputs };
   }
 
-  #signFully({ transaction, coins }: Pick<Built, "transaction" | "coins">): Transaction {
-    const spentBy = (outpoint: OutPoint): TxOutput | undefined =>
-      coins.find((coin) => outPointKey(coin.outpoint) === outPointKey(outpoint));
-    const signed = this.signTransaction(transaction, spentBy);
+  *#signFully({ transaction, coins }: Pick<Built, "transaction" | "coins">): Steps<Transaction> {
+    const spent = new Map(coins.map((coin) => [outPointKey(coin.outpoint), coin]));
+    const signed = yield* this.signTransaction(transaction, (outpoint) => spent.get(outPointKey(outpoint)));
     if (signed.errors.length === 0) return signed.transaction;
     throw new WalletError("no-private-keys", "Signing transaction failed");
   }
@@ -112,19 +123,23 @@ export class WalletSigner {
     }
     const lookups = this.#lookups();
     const { inputs, outputs } = given.transaction;
-    const spent = inputs.map(({ prevout }, index) => spentOutput(given, index) ?? lookups.outputOf(prevout));
     const store = new KeyStore();
-    for (const { script } of outputs) this.#addKnown(store, script);
-    const ours = spent.flatMap((output) => (output && this.#addKnown(store, output.script)) ?? []);
+    await inSlices(mapSteps(outputs, ({ script }) => this.#addKnown(store, script)));
+    const ours = await inSlices(
+      mapSteps(inputs, ({ prevout }, index) => {
+        const output = spentOutput(given, index) ?? lookups.outputOf(prevout);
+        return output ? this.#addKnown(store, output.script) : [];
+      }),
+    );
     const psbt = await withSpentOutputs(given, store, lookups);
     if (!withPaths) store.dropOrigins();
-    const process = (): Psbt => signPsbt(psbt, store, { hashType, finalize });
+    const process = (): Steps<Psbt> => signPsbt(psbt, store, { hashType, finalize });
     const named = psbt.inputs.flatMap((map) => [
       ...map.all(inputField.derivation),
       ...map.all(inputField.tapDerivation),
     ]);
-    const keys = [...ours, ...named.map(({ keyData }) => keyData)];
-    const processed = hashType === undefined ? process() : this.#lend(store, keys, process);
+    const keys = [...ours.flat(), ...named.map(({ keyData }) => keyData)];
+    const processed = await inSlices(hashType === undefined ? process() : this.#lend(store, keys, process));
     const transaction = extractTransaction(processed);
     return { psbt: formatPsbt(processed), complete: transaction !== undefined, transaction };
   }
@@ -139,19 +154,21 @@ export class WalletSigner {
   }
 
   /** Calls `use` while the store has those of the private keys that are ours. Throws `locked`. */
-  #lend<T>(store: KeyStore, publicKeys: readonly Buffer[], use: () => T): T {
+  *#lend<T>(store: KeyStore, publicKeys: readonly Buffer[], use: () => Steps<T>): Steps<T> {
     const lent: Buffer[] = [];
     const source = this.#keys;
     // Many inputs may have one key, and it takes long to derive.
     const different = new Map(publicKeys.map((key) => [hashKey(key), key])).values();
     try {
-      for (const publicKey of different)
+      for (const publicKey of different) {
         source(publicKey, (key) => {
           const copy = Buffer.from(key);
           lent.push(copy);
           store.addPrivateKey(copy, publicKey.length !== 65);
         });
-      return use();
+        yield;
+      }
+      return yield* use();
     } finally {
       for (const key of lent) key.fill(0);
     }
@@ -161,16 +178,16 @@ export class WalletSigner {
    * Signs our inputs, and keeps valid signatures that are there already. The caller may know scripts that this wallet
    * does not, and puts them into `store`. Throws `locked`.
    */
-  signTransaction(
+  *signTransaction(
     transaction: Transaction,
     spentBy: (outpoint: OutPoint) => SpentOutput | undefined,
     { store = new KeyStore(), hashType = sigHash.default }: { store?: KeyStore; hashType?: number } = {},
-  ): Signed {
+  ): Steps<Signed> {
     const { keychain } = this.#parts;
     if (keychain.hasSecret) keychain.requireOpen();
     const spent = transaction.inputs.flatMap(({ prevout }) => spentBy(prevout) ?? []);
-    const keys = spent.flatMap(({ script }) => this.#addKnown(store, script));
-    return this.#lend(store, keychain.hasSecret ? keys : [], () =>
+    const keys = yield* mapSteps(spent, ({ script }) => this.#addKnown(store, script));
+    return yield* this.#lend(store, keychain.hasSecret ? keys.flat() : [], () =>
       signTransaction(transaction, spentBy, store, hashType),
     );
   }

@@ -6,6 +6,7 @@
  */
 
 import type { Expansion } from "../descriptors/scripts.ts";
+import type { Steps } from "../turns.ts";
 import type { Scan } from "./follow.ts";
 import type { ImportOutcome } from "./import/importer.ts";
 import type { DescriptorRequest } from "./import/plan.ts";
@@ -267,12 +268,14 @@ export interface Wallet {
   readonly quotes: Quotes;
   info(): WalletInfo;
   balances(): Balances;
-  coins(): readonly Coin[];
+  /** Returns a function that tells whether transactions and height are still as now. Read steps with `readWallet`. */
+  moment(): () => boolean;
+  coins(): Steps<readonly Coin[]>;
   /**
    * All entries, in the order in which they were first seen. Our own change has entries only if it has a label, or
-   * `withChange`.
+   * `withChange`. Transactions in blocks up to `afterHeight` are left out.
    */
-  history(options?: { readonly withChange?: boolean }): readonly HistoryEntry[];
+  history(options?: { readonly withChange?: boolean; readonly afterHeight?: number }): Steps<readonly HistoryEntry[]>;
   /** All entries in reverse order. Each is created only when requested. */
   lastSeen(): Iterable<HistoryEntry>;
   /**
@@ -288,15 +291,17 @@ export interface Wallet {
   }): Promise<string>;
   newChangeAddress(type?: AddressType): Promise<string>;
   /** All addresses that were handed out, oldest first. */
-  addresses(): readonly AddressRecord[];
+  addresses(): Steps<readonly AddressRecord[]>;
   address(address: string): AddressRecord | undefined;
   /** Our own addresses except those for change, and the labelled ones of other people. */
-  labelled(): readonly LabelledAddress[];
+  labelled(): Steps<readonly LabelledAddress[]>;
+  /** Undefined for an address that `labelled` does not have. */
+  labelOf(address: string): string | undefined;
   owns(script: Buffer): boolean;
   /** Undefined if the script is not ours. */
   script(script: Buffer): ScriptFacts | undefined;
   /** Addresses that the chain shows to have one owner. */
-  addressGroups(): readonly (readonly string[])[];
+  addressGroups(): Steps<readonly (readonly string[])[]>;
   setLabel(address: string, label: string): Promise<void>;
   /** Watches at least this many addresses after the last one that was used. */
   lookFurther(addresses: number): Promise<void>;

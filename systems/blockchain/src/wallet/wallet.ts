@@ -1,5 +1,6 @@
 /** One wallet: its keys, its ledger, and its record in the file. */
 import { hashFromText, hashKey, hashText } from "../primitives/hash.ts";
+import { inSlices, type Steps } from "../turns.ts";
 import { AddressBook } from "./address-book.ts";
 import { CoinLocks } from "./coin-locks.ts";
 import { coinsOf } from "./coins.ts";
@@ -10,12 +11,12 @@ import { type ImportOutcome, importDescriptors } from "./import/importer.ts";
 import type { DescriptorRequest } from "./import/plan.ts";
 import { keyFacts, listDescriptors } from "./keys/facts.ts";
 import { descriptorOf } from "./keys/pinned.ts";
-import { type Owned, solutionOf } from "./keys/ring.ts";
+import { solutionOf } from "./keys/ring.ts";
 import { balancesOf, type ChainFacts } from "./ledger/balance.ts";
-import { scriptGroups } from "./ledger/groups.ts";
-import { entriesBetween, entriesOf, type Statement, transactionOf } from "./ledger/history.ts";
+import { addressGroups } from "./ledger/groups.ts";
+import { entriesAfter, entriesBetween, entriesOf, type Statement, transactionOf } from "./ledger/history.ts";
 import type { RowChange } from "./ledger/ledger.ts";
-import { reusedScripts } from "./ledger/reuse.ts";
+import { paidOwners, reusedScripts } from "./ledger/reuse.ts";
 import { branchFor } from "./new-address.ts";
 import { Offers } from "./offers.ts";
 import type { WalletParts } from "./parts.ts";
@@ -165,13 +166,18 @@ export class ChainWallet implements Wallet {
     return balancesOf(ledger, this.#facts, this.#avoidReuse ? reusedScripts(ledger) : undefined);
   }
 
-  coins(): readonly Coin[] {
+  moment(): () => boolean {
+    const { ledger, height } = this.#follower;
+    const { version } = ledger;
+    return () => this.#follower.ledger === ledger && ledger.version === version && this.#follower.height === height;
+  }
+
+  coins(): Steps<readonly Coin[]> {
     return coinsOf({ ledger: this.#follower.ledger, facts: this.#facts, locked: this.#locks.all, book: this.#book });
   }
 
-  history({ withChange = false } = {}): readonly HistoryEntry[] {
-    const statement = this.#statement;
-    return [...statement.ledger.rows()].flatMap((row) => entriesOf(statement, row, withChange ? "all" : undefined));
+  history({ withChange = false, afterHeight = -1 } = {}): Steps<readonly HistoryEntry[]> {
+    return entriesAfter(this.#statement, afterHeight, withChange ? "all" : "labelled");
   }
 
   *lastSeen(): Iterable<HistoryEntry> {
@@ -209,22 +215,21 @@ export class ChainWallet implements Wallet {
     return this.#book.addressOf(this.#parts.ring.handOut(branch).script)!;
   }
 
-  addresses(): readonly AddressRecord[] {
-    const paid = this.#paid();
-    return [...this.#parts.ring.handedOut()].flatMap((owned) => this.#book.recordOf(owned, paid) ?? []);
+  addresses(): Steps<readonly AddressRecord[]> {
+    return this.#book.records(paidOwners(this.#follower.ledger));
   }
 
   address(address: string): AddressRecord | undefined {
     const owned = this.#book.find(address);
-    return owned && this.#book.recordOf(owned, this.#paid());
+    return owned && this.#book.recordOf(owned, paidOwners(this.#follower.ledger));
   }
 
-  labelled(): readonly LabelledAddress[] {
-    const own = this.addresses().filter(({ change }) => !change);
-    return [
-      ...own.map(({ address, label = "" }) => ({ address, label, isOwn: true })),
-      ...[...this.#book.others()].map((one) => ({ ...one, isOwn: false })),
-    ];
+  labelled(): Steps<readonly LabelledAddress[]> {
+    return this.#book.labelled();
+  }
+
+  labelOf(address: string): string | undefined {
+    return this.#book.listedLabelOf(address);
   }
 
   script(script: Buffer): ScriptFacts | undefined {
@@ -249,14 +254,8 @@ export class ChainWallet implements Wallet {
     return this.#parts.ring.ownerOf(script) !== undefined;
   }
 
-  addressGroups(): readonly (readonly string[])[] {
-    const groups = scriptGroups(this.#follower.ledger);
-    return groups.map((scripts) => scripts.flatMap((script) => this.#book.addressOf(script) ?? []));
-  }
-
-  #paid(): ReadonlySet<Owned> {
-    const rows = [...this.#follower.ledger.rows()];
-    return new Set(rows.flatMap(({ credits }) => credits.map(({ owner }) => owner)));
+  addressGroups(): Steps<readonly (readonly string[])[]> {
+    return addressGroups(this.#follower.ledger, (script) => this.#book.addressOf(script));
   }
 
   async setLabel(address: string, label: string): Promise<void> {
@@ -336,7 +335,7 @@ export class ChainWallet implements Wallet {
   async lookFurther(addresses: number): Promise<void> {
     const { keychain, ring } = this.#parts;
     if (keychain.hasSecret) keychain.requireOpen();
-    ring.lookFurther(addresses);
+    await this.payer.inTurn(() => inSlices(ring.lookFurther(addresses)));
     await this.#save();
   }
 

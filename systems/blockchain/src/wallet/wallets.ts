@@ -241,7 +241,8 @@ export class ChainWallets implements Wallets {
   async #start(record: WalletRecord): Promise<ChainWallet> {
     const { network, gapLimit = GAP_LIMIT } = this.#config;
     const keychain = await Keychain.load(record, this.#keychainOptions());
-    const ring = new KeyRing(accountBranches(record, network, gapLimit));
+    const ring = new KeyRing();
+    for (const branch of accountBranches(record, network, gapLimit)) await ring.addSlowly(branch);
     const withKeys = (text: string): string | undefined => (keychain.isOpen ? keychain.imported(text) : undefined);
     for (const one of record.descriptors ?? [])
       await ring.addSlowly(importedBranch(one, network, withKeys, this.#config.gapLimit));

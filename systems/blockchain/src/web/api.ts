@@ -1,5 +1,8 @@
 /** Serves the routes in the table, and the event streams. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import { BlockchainError } from "../errors.ts";
+import { createLanes } from "../limits/bounds.ts";
+import type { Lane } from "../limits/lane.ts";
 import { type Access, type ApiKeys, createGate } from "./access.ts";
 import type { WebBackend } from "./backend.ts";
 import { success } from "./envelope.ts";
@@ -49,11 +52,15 @@ const accessOfUnknown = (url: string): Access =>
   url.startsWith("/api/admin/") ? "admin" : url.startsWith("/api/wallet/") ? "wallet" : "open";
 
 export function installApi(server: FastifyInstance, context: ApiContext): void {
-  for (const row of routes) for (const mount of row.at) serve(server, mount, row, context);
+  for (const mount of ["v1", "wallet", "admin"] as const) {
+    // Each has its own, so that strangers can't make those with a key wait.
+    const lanes = createLanes();
+    for (const row of routes) if (row.at.includes(mount)) serve(server, mount, row, lanes.get(row.bound), context);
+  }
   for (const mount of ["v1", "wallet", "admin"] as const) serveEvents(server, mount, context);
 }
 
-function serve(server: FastifyInstance, mount: Mount, row: Route, context: ApiContext): void {
+function serve(server: FastifyInstance, mount: Mount, row: Route, lane: Lane | undefined, context: ApiContext): void {
   const { backend, keepers, firstAnswers, now, openSpending, trustedHops } = context;
   const access = accessAt(mount, row, openSpending);
   const status = row.status ?? 200;
@@ -84,7 +91,8 @@ function serve(server: FastifyInstance, mount: Mount, row: Route, context: ApiCo
       const { idOf } = keepers;
       const { find: made } = firstAnswers;
       const signal = goneSignal(reply);
-      const data = await row.handle({ backend, params, query, body, signal, once, made, idOf, withOthers });
+      const handle = (): unknown => row.handle({ backend, params, query, body, signal, once, made, idOf, withOthers });
+      const data = await (lane ? lane.run(signal, handle) : handle());
       return reply.status(status).send(success(data, now()));
     },
   });
@@ -122,7 +130,7 @@ function serveEvents(server: FastifyInstance, mount: Mount, { events, keepers, t
 function goneSignal({ raw }: FastifyReply): AbortSignal {
   const gone = new AbortController();
   raw.once("close", () => {
-    if (!raw.writableFinished) gone.abort();
+    if (!raw.writableFinished) gone.abort(new BlockchainError("closed", "the client has left"));
   });
   return gone.signal;
 }

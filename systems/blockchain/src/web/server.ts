@@ -9,6 +9,7 @@ import buildValidators from "@fastify/ajv-compiler";
 import fastify, { type FastifyInstance, type FastifySchema, type FastifySchemaCompiler } from "fastify";
 import type { Registry } from "prom-client";
 import { messageOf } from "../errors.ts";
+import { limits as nodeLimits } from "../limits/limits.ts";
 import type { ApiKeys } from "./access.ts";
 import { installApi, installKeys } from "./api.ts";
 import type { WebBackend } from "./backend.ts";
@@ -24,6 +25,7 @@ import { installGuard } from "./limits/guard.ts";
 import { createLocalStore } from "./limits/local-store.ts";
 import { createRedisStore } from "./limits/redis-store.ts";
 import type { LimitSettings } from "./limits/types.ts";
+import { limitUnread } from "./limits/unread.ts";
 import { registerWebMetrics } from "./metrics.ts";
 import { installOpenApi } from "./openapi.ts";
 import { installPages } from "./pages.ts";
@@ -93,6 +95,7 @@ export async function createWebServer(options: WebServerOptions): Promise<WebSer
   reportFailures(server, logger, now);
   server.addHook("onResponse", async (_, reply) => metrics.answered(reply.statusCode));
   installSafety(server);
+  limitUnread(server, nodeLimits.answerBytes);
   refuseStrangers(server, settings, now, keepers.sentByWebserver);
   installGuard(server, {
     settings: limits,

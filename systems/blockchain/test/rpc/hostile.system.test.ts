@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { silentLogger } from "@coracle/pod";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { openAccess } from "../../src/rpc/server/access.ts";
-import { startRpcServer } from "../../src/rpc/server/server.ts";
+import { type RpcServerOptions, startRpcServer } from "../../src/rpc/server/server.ts";
 
 interface Served {
   readonly port: number;
@@ -18,7 +18,7 @@ interface Served {
 }
 
 /** Answers each method, and each path of REST, with its name; `stuck` waits until its caller hangs up. */
-async function serve(): Promise<Served> {
+async function serve(more: Partial<RpcServerOptions> = {}): Promise<Served> {
   const dir = await mkdtemp(join(tmpdir(), "blockchain-rpc-"));
   const access = await openAccess(join(dir, ".cookie"), "ann", "pass:word");
   const calls: string[] = [];
@@ -32,7 +32,7 @@ async function serve(): Promise<Served> {
     type: "text/plain",
     body: await invoke(path.replace("/rest/", ""), [], { signal }),
   });
-  const rpc = await startRpcServer({ host: "127.0.0.1", port: 0, access, invoke, rest, logger: silentLogger });
+  const rpc = await startRpcServer({ host: "127.0.0.1", port: 0, access, invoke, rest, logger: silentLogger, ...more });
   onTestFinished(async () => {
     await rpc.stop();
     await access.close();
@@ -174,6 +174,27 @@ describe("JSON-RPC", () => {
     own.write(`${keptAlive("GET /x")}\r\n`);
     const [answer] = (await once(own, "data")) as [Buffer];
     expect(answer.toString()).toMatch(/^HTTP\/1.1 404 /);
+  });
+
+  it("disconnects the client that has left its answer unread for longest, and answers the next one whole", async () => {
+    const result = Array(300).fill("x".repeat(100_000));
+    const server = await serve({ invoke: async () => result, maxAnswerBytes: 31_000_000 });
+    const body = call("a");
+    const asking = `POST / HTTP/1.1\r\nHost: x\r\nConnection: close\r\nAuthorization: ${server.authorization}\r\n`;
+    const slow: Socket[] = [];
+    for (const _ of [1, 2]) {
+      slow.push(await dial(server, `${asking}Content-Length: ${body.length}\r\n\r\n${body}`));
+      await once(slow.at(-1) as Socket, "readable");
+    }
+    expect((await (await server.ask(body)).text()).length).toBeGreaterThan(30_000_000);
+    const isWhole = (socket: Socket) =>
+      socket
+        .reduce((sum, chunk) => sum + chunk.length, 0)
+        .then(
+          (bytes) => bytes > 30_000_000,
+          () => false,
+        );
+    expect(await Promise.all(slow.map(isWhole))).toEqual([false, true]);
   });
 
   it("serves others while many say something half and wait", async () => {

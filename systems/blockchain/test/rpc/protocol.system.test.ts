@@ -12,7 +12,7 @@ const call = { signal: new AbortController().signal, wallet: undefined };
 
 const ask = async (request: unknown): Promise<{ status: number; body: unknown }> => {
   const text = typeof request === "string" ? request : JSON.stringify(request);
-  const { status, text: answered } = await answer(
+  const { status, body } = await answer(
     text,
     async (name, params) => {
       if (name === "missing") throw new RpcError("methodNotFound", "Method not found");
@@ -21,6 +21,7 @@ const ask = async (request: unknown): Promise<{ status: number; body: unknown }>
     },
     call,
   );
+  const answered = Buffer.concat(body).toString();
   return { status, body: answered === "" ? undefined : JSON.parse(answered) };
 };
 
@@ -152,8 +153,10 @@ it("takes the fields of `options` instead of it, as Bitcoin Core does", () => {
 
 it("writes amounts with eight decimals, and nothing else", async () => {
   const result = [coins(1), coins(50e8), coins(-2820), coins(0), 1, "1.00000000", { fee: coins(21e14) }];
-  const { text } = await answer('{"method":"m","id":1}', async () => result, call);
-  expect(text).toContain('[0.00000001,50.00000000,-0.00002820,0.00000000,1,"1.00000000",{"fee":21000000.00000000}]');
+  const { body } = await answer('{"method":"m","id":1}', async () => result, call);
+  expect(Buffer.concat(body).toString()).toContain(
+    '[0.00000001,50.00000000,-0.00002820,0.00000000,1,"1.00000000",{"fee":21000000.00000000}]',
+  );
 });
 
 it("keeps small amounts readable for the command line, and difficulties exact", () => {

@@ -32,7 +32,8 @@ afterAll(async () => {
 async function get(path, question = Buffer.alloc(0)) {
   const { status, type, body } = await shared.rest(`/rest/${path}`, question, new AbortController().signal);
   const isJson = type === "application/json";
-  return { status, bytes: Buffer.from(body), body: isJson ? JSON.parse(body) : body.toString().trim() };
+  const bytes = typeof body === "string" ? Buffer.from(body) : Buffer.concat(body);
+  return { status, bytes, body: isJson ? JSON.parse(bytes.toString()) : bytes.toString().trim() };
 }
 
 describe("the REST interface", () => {

@@ -3,6 +3,7 @@ import { sha256 } from "../../src/primitives/hash.ts";
 import { encodeTransaction, type Transaction, txid } from "../../src/primitives/transaction.ts";
 import { analyzePsbt } from "../../src/signing/analysis.ts";
 import { finalizePsbt } from "../../src/signing/psbt.ts";
+import { atOnce } from "../../src/turns.ts";
 import { inputField } from "../../src/wallet/psbt/fields.ts";
 import { createPsbt } from "../../src/wallet/psbt/psbt.ts";
 import { scriptOf } from "../chain/support/node.ts";
@@ -28,7 +29,7 @@ it.each([
   const readsOf = (count: number): number => {
     const psbt = payment(count);
     const get = vi.spyOn(psbt.inputs[0]!, "get");
-    work(psbt);
+    atOnce<unknown>(work(psbt));
     return get.mock.calls.length;
   };
   expect(readsOf(2)).toBeGreaterThan(0);

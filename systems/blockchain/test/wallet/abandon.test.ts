@@ -2,6 +2,7 @@
 import { rename, rm, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
+import { atOnce } from "../../src/turns.ts";
 import { WalletError } from "../../src/wallet/errors.ts";
 import type { ChainWallet } from "../../src/wallet/wallet.ts";
 import { foreignPayment } from "./support/chain.ts";
@@ -64,7 +65,7 @@ describe("a payment that the mempool refuses", { timeout: 60_000 }, () => {
     });
     goOn();
     await search;
-    expect(wallet.history().map(({ category }) => category)).toEqual(["receive"]);
+    expect(atOnce(wallet.history()).map(({ category }) => category)).toEqual(["receive"]);
   });
 
   it("is not offered again at that moment", async () => {

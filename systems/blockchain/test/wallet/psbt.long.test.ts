@@ -8,6 +8,7 @@ import { hash160 } from "../../src/primitives/hash.ts";
 import { encodeTransaction } from "../../src/primitives/transaction.ts";
 import { sigHash } from "../../src/script/signature-encoding.ts";
 import { finalizePsbt, signPsbt } from "../../src/signing/psbt.ts";
+import { atOnce } from "../../src/turns.ts";
 import { WalletError } from "../../src/wallet/errors.ts";
 import { publicKeyOf, signEcdsaPlainly } from "../../src/wallet/keys/signatures.ts";
 import { combinePsbts } from "../../src/wallet/psbt/combine.ts";
@@ -100,7 +101,7 @@ describe("reading", { timeout: 60_000 }, () => {
       try {
         const psbt = decodePsbt(bytes);
         expect(encodePsbt(decodePsbt(encodePsbt(psbt)))).toEqual(encodePsbt(psbt));
-        finalizePsbt(signPsbt(psbt, new AnyKey(), all));
+        atOnce(finalizePsbt(atOnce(signPsbt(psbt, new AnyKey(), all))));
       } catch (error) {
         expect(error).toBeInstanceOf(WalletError);
       }
@@ -127,7 +128,7 @@ describe("the workflow of BIP 174", () => {
       "cNBc3SWUip9PPm1GjRoLEJT6T41iNzCYtD7qro84FMnM5zEqeJsE",
     ],
   ] as const)("is signed (%s)", (name, ...wifs) => {
-    const signed = signPsbt(updated, keysOf(...wifs), { ...all, ecdsa: signEcdsaPlainly });
+    const signed = atOnce(signPsbt(updated, keysOf(...wifs), { ...all, ecdsa: signEcdsaPlainly }));
     expect(formatPsbt(signed)).toBe(sameAs(workflow[name]!));
   });
 
@@ -138,7 +139,7 @@ describe("the workflow of BIP 174", () => {
   });
 
   it("is finalized and extracted", () => {
-    const { psbt, complete } = finalizePsbt(parsePsbt(workflow["combined"]!));
+    const { psbt, complete } = atOnce(finalizePsbt(parsePsbt(workflow["combined"]!)));
     expect(complete).toBe(true);
     expect(formatPsbt(psbt)).toBe(sameAs(workflow["finalized"]!));
     expect(encodeTransaction(extractTransaction(psbt)!).toString("hex")).toBe(workflow["extractedHex"]);
@@ -150,7 +151,7 @@ describe("the workflow of BIP 174", () => {
   });
 
   it("is not final with too few signatures, nor extracted", () => {
-    const { psbt, complete } = finalizePsbt(parsePsbt(workflow["signedFirst"]!));
+    const { psbt, complete } = atOnce(finalizePsbt(parsePsbt(workflow["signedFirst"]!)));
     expect(complete).toBe(false);
     expect(extractTransaction(psbt)).toBeUndefined();
   });
@@ -164,7 +165,7 @@ describe("the workflow of BIP 174", () => {
         return map.with(inputField.partialSignature, first!.value, second!.keyData);
       }),
     };
-    expect(finalizePsbt(broken).complete).toBe(false);
+    expect(atOnce(finalizePsbt(broken)).complete).toBe(false);
   });
 });
 
@@ -175,7 +176,7 @@ describe("a signer", () => {
       const psbt = parsePsbt(text);
       // One of the two inputs is in order.
       const at = number < 2 ? 0 : 1;
-      const { inputs } = signPsbt(psbt, new AnyKey(), all);
+      const { inputs } = atOnce(signPsbt(psbt, new AnyKey(), all));
       expect(inputs[at]).toEqual(psbt.inputs[at]);
     },
   );
@@ -201,7 +202,9 @@ describe("a signer", () => {
     const map = empty.inputs[0]!.with(inputField.witnessUtxo, output)
       .with(inputField.redeemScript, redeem)
       .with(inputField.derivation, Buffer.alloc(4), publicKey);
-    const { psbt, complete } = finalizePsbt(signPsbt({ ...empty, inputs: [map] }, storeOf(privateKey), all));
+    const { psbt, complete } = atOnce(
+      finalizePsbt(atOnce(signPsbt({ ...empty, inputs: [map] }, storeOf(privateKey), all))),
+    );
     expect(complete).toBe(true);
     expect(extractTransaction(psbt)!.inputs[0]!.script).toEqual(Buffer.concat([Buffer.of(22), redeem]));
   });

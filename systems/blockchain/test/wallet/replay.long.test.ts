@@ -3,6 +3,7 @@
  * restored from its words and only reads the final chain.
  */
 import { afterEach, describe, expect, it } from "vitest";
+import { atOnce } from "../../src/turns.ts";
 import type { HistoryEntry, Wallet } from "../../src/wallet/types.ts";
 import { foreignPayment } from "./support/chain.ts";
 import { elsewhere, openNode, strangersAddress, type TestNode, tidy } from "./support/wallets.ts";
@@ -67,7 +68,9 @@ const steps: readonly ((world: World) => Promise<void>)[] = [
       .catch(expectCode("insufficient", "bad-amount"));
   },
   async ({ wallet, random }) => {
-    const pending = wallet.history().filter(({ category, status }) => category === "send" && status.kind === "mempool");
+    const pending = atOnce(wallet.history()).filter(
+      ({ category, status }) => category === "send" && status.kind === "mempool",
+    );
     const chosen = pending[random(pending.length + 1)];
     // A reorganisation can bring back a payment that was replaced. Its fee can't be raised a second time.
     const expected = expectCode("bad-argument", "insufficient", "bad-amount", "not-bumpable");
@@ -96,12 +99,10 @@ const expectCode =
 /** Everything about the wallet that follows from the chain and the mempool alone. */
 const sightOf = (wallet: Wallet) => ({
   balances: wallet.balances(),
-  coins: wallet
-    .coins()
+  coins: atOnce(wallet.coins())
     .map(({ txid, vout, value, depth, spendable }) => `${txid}:${vout} ${value} ${depth} ${spendable}`)
     .sort(),
-  confirmed: wallet
-    .history()
+  confirmed: atOnce(wallet.history())
     .filter(({ status }) => status.kind === "confirmed")
     .map(({ txid, category, amount, fee, vout, address }) => `${txid} ${category} ${amount} ${fee} ${vout} ${address}`)
     .sort(),
@@ -113,7 +114,7 @@ const sightOf = (wallet: Wallet) => ({
  */
 function expectParts(wallet: Wallet): void {
   const whole = new Map<string, HistoryEntry[]>();
-  for (const entry of wallet.history()) whole.set(entry.txid, [...(whole.get(entry.txid) ?? []), entry]);
+  for (const entry of atOnce(wallet.history())) whole.set(entry.txid, [...(whole.get(entry.txid) ?? []), entry]);
   const waits = ({ status, replacedBy }: HistoryEntry): number =>
     Number(status.kind === "mempool" || (status.kind === "inactive" && replacedBy !== undefined));
   const newestFirst = [...whole.values()].reverse().sort(([a], [b]) => waits(b!) - waits(a!) || b!.time - a!.time);
@@ -129,7 +130,7 @@ function expectParts(wallet: Wallet): void {
  * reserve.
  */
 async function giveUpLost(wallet: Wallet): Promise<void> {
-  const ids = new Set(wallet.history().map(({ txid }) => txid));
+  const ids = new Set(atOnce(wallet.history()).map(({ txid }) => txid));
   for (const id of ids)
     if (wallet.transaction(id)?.status.kind === "inactive") await wallet.abandon(id).catch(expectCode("bad-argument"));
 }
@@ -168,7 +169,7 @@ describe("a reorganisation", { timeout: 120_000 }, () => {
     const taken = [];
     for (let count = 0; count < 101; count++) taken.push(node.chain.unwind(node.pool));
     expect(wallet.balances()).toEqual({ trusted: 0, pending: 0, immature: 0, confirmed: 0 });
-    expect(wallet.history().map(({ category, status }) => [category, status.kind])).toEqual([
+    expect(atOnce(wallet.history()).map(({ category, status }) => [category, status.kind])).toEqual([
       ["orphan", "conflicted"],
       ["send", "conflicted"],
     ]);
@@ -183,11 +184,11 @@ describe("a reorganisation", { timeout: 120_000 }, () => {
     const payment = foreignPayment([{ value: 5000, script: node.scriptOf(await wallet.newAddress()) }], 1);
     node.pool.add(payment);
     node.chain.mine(elsewhere, [foreignPayment([{ value: 4000, script: elsewhere }], 1)], node.pool);
-    const [line] = wallet.history();
+    const [line] = atOnce(wallet.history());
     expect(line?.status.kind).toBe("conflicted");
     expect(wallet.balances().pending).toBe(0);
     node.chain.unwind();
-    expect(wallet.history()[0]?.status.kind).toBe("inactive");
+    expect(atOnce(wallet.history())[0]?.status.kind).toBe("inactive");
     node.chain.mine(elsewhere, [payment]);
     expect(wallet.balances().trusted).toBe(5000);
   });

@@ -5,6 +5,7 @@ import { TransactionChecker } from "../../src/script/checker.ts";
 import { consensusFlags, standardFlags } from "../../src/script/flags.ts";
 import { verifyScript } from "../../src/script/interpreter.ts";
 import { Spending } from "../../src/script/spending.ts";
+import { atOnce } from "../../src/turns.ts";
 import { WalletError } from "../../src/wallet/errors.ts";
 import type { Wallet, WalletEvent } from "../../src/wallet/types.ts";
 import { openWallets } from "../../src/wallet/wallets.ts";
@@ -70,7 +71,7 @@ describe("balances", { timeout: 60_000 }, () => {
     ];
     node.chain.mine(elsewhere, [foreignPayment(outputs, 1)]);
     expect(wallet.balances().trusted).toBe(3000);
-    expect(wallet.history().map(({ category, amount, address }) => [category, amount, address])).toEqual([
+    expect(atOnce(wallet.history()).map(({ category, amount, address }) => [category, amount, address])).toEqual([
       ["receive", 1000, segwit],
       ["receive", 2000, taproot],
     ]);
@@ -93,8 +94,7 @@ describe("sending", { timeout: 60_000 }, () => {
       expect(transaction.inputs.every(({ sequence }) => sequence === 0xfffffffd)).toBe(true);
     }
     expect(
-      wallet
-        .history()
+      atOnce(wallet.history())
         .filter(({ category }) => category === "send")
         .map(({ amount }) => amount / COIN),
     ).toEqual([-120, -10, -10]);
@@ -140,7 +140,7 @@ describe("sending", { timeout: 60_000 }, () => {
 
   it("spends coins of chosen addresses only, and none that are locked", async () => {
     const { wallet, ...node } = await richNode(2);
-    const [first, second] = wallet.coins();
+    const [first, second] = atOnce(wallet.coins());
     const { txid: id } = await wallet.send([{ address: strangersAddress, amount: COIN }], {
       fromAddresses: [second!.address],
     });
@@ -247,11 +247,21 @@ describe("a restart", { timeout: 60_000 }, () => {
     const address = await wallet.newAddress({ label: "rent" });
     const sent = await wallet.send([{ address: strangersAddress, amount: COIN }], { comment: "bread", feeRate: 2 });
     await wallet.bumpFee(sent.txid);
-    await wallet.lockCoins([wallet.coins().find(({ spendable }) => spendable)!], true);
-    const before = [wallet.balances(), wallet.addresses(), new Set(wallet.history()), wallet.coins()];
+    await wallet.lockCoins([atOnce(wallet.coins()).find(({ spendable }) => spendable)!], true);
+    const before = [
+      wallet.balances(),
+      atOnce(wallet.addresses()),
+      new Set(atOnce(wallet.history())),
+      atOnce(wallet.coins()),
+    ];
     const reopened = await node.reopen();
     const again = reopened.wallets.get("rich")!;
-    expect([again.balances(), again.addresses(), new Set(again.history()), again.coins()]).toEqual(before);
+    expect([
+      again.balances(),
+      atOnce(again.addresses()),
+      new Set(atOnce(again.history())),
+      atOnce(again.coins()),
+    ]).toEqual(before);
     expect(again.address(address)?.label).toBe("rent");
     expect(again.transaction(sent.txid)?.entries[0]).toMatchObject({ comment: "bread" });
     expect(await again.newAddress()).not.toBe(address);
@@ -327,7 +337,7 @@ describe("a restart", { timeout: 60_000 }, () => {
     const { wallet, ...node } = await richNode();
     const script = Buffer.from([0x51, 0x51]);
     const theirs = node.chain.mine(script).transactions[0]!;
-    const [coin] = wallet.coins();
+    const [coin] = atOnce(wallet.coins());
     const inputOf = (hash: Buffer, index: number) => ({
       prevout: { hash, index },
       script: Buffer.alloc(0),
@@ -371,7 +381,7 @@ describe("restoring", { timeout: 60_000 }, () => {
     node.chain.mine(elsewhere, [...node.pool.transactions()], node.pool);
     const restored = await node.wallets.create("again", { mnemonic: wallet.mnemonic() });
     expect(restored.balances()).toEqual(wallet.balances());
-    expect(restored.coins()).toEqual(wallet.coins());
+    expect(atOnce(restored.coins())).toEqual(atOnce(wallet.coins()));
     expect(restored.address(late)?.used).toBe(true);
   });
 

@@ -3,6 +3,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { silentLogger } from "@coracle/pod";
 import { afterEach, describe, expect, it } from "vitest";
+import { atOnce } from "../../src/turns.ts";
 import { openFirstAnswers } from "../../src/web/first-answers.ts";
 import { elsewhere, newFolder, openNode, strangersAddress, type TestNode, tidy } from "../wallet/support/wallets.ts";
 import { fakeBackend } from "./support/fake-backend.ts";
@@ -123,7 +124,7 @@ describe("a payment with an Idempotency-Key", { timeout: 60_000 }, () => {
     const web = await serve(node, join(folder, "file", "keys.json"));
     expect((await web.post(path, payment, once("k"))).status).toBe(500);
     expect(node.pool.held.size).toBe(0);
-    expect(node.wallets.get("rich")?.history()).toHaveLength(3);
+    expect(atOnce(node.wallets.get("rich")!.history())).toHaveLength(3);
   });
 
   it("is unknown to the wallet until its answer is kept, so that nothing else saves it", async () => {

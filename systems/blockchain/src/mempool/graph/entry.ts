@@ -82,8 +82,13 @@ export class PoolEntry implements MempoolEntry {
   }
 
   get isReplaceable(): boolean {
-    if (this.signals) return true;
-    for (const parent of this.parents) if (parent.isReplaceable) return true;
+    if (this.signals || this.parents.size === 0) return this.signals;
+    // Visit each ancestor once: 25 of them can be linked by millions of paths.
+    const found = new Set(this.parents);
+    for (const ancestor of found) {
+      if (ancestor.signals) return true;
+      for (const parent of ancestor.parents) found.add(parent);
+    }
     return false;
   }
 

@@ -3,7 +3,7 @@ import type { Chain, ChainEntry } from "../../chain/types.ts";
 import { filterMatches } from "../../indexes/basic-filter.ts";
 import type { FilterIndex } from "../../indexes/types.ts";
 import { hashText } from "../../primitives/hash.ts";
-import { Turns } from "../../turns.ts";
+import { inSlices, mapSteps, Turns } from "../../turns.ts";
 import { type RpcContext, type RpcMethod, rpc } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { type Call, optional, param, withFields } from "../method.ts";
@@ -39,7 +39,7 @@ const touches = async (chain: Chain, entry: ChainEntry, wanted: WantedScripts): 
 
 async function find({ chain }: RpcContext, request: Request, wanted: WantedScripts, scan: Scan): Promise<object> {
   const { index, first, last, isExact } = request;
-  const all = [...wanted.keys()].map((script) => Buffer.from(script, "latin1"));
+  const all = await inSlices(mapSteps(wanted.keys(), (script) => Buffer.from(script, "latin1")));
   const found: string[] = [];
   const turns = new Turns();
   const matches = async (filter: Buffer, { hash }: ChainEntry): Promise<boolean> => {

@@ -3,11 +3,12 @@ import type { Chain, ChainEntry, CoinSetHash } from "../../chain/types.ts";
 import { difficultyOf } from "../../consensus/target.ts";
 import { encodeHeader } from "../../primitives/block.ts";
 import { hashText } from "../../primitives/hash.ts";
+import { Turns } from "../../turns.ts";
 import type { RpcContext, RpcMethod } from "../context.ts";
 import { rpc } from "../context.ts";
 import { entryOf, missingBlock } from "../entries.ts";
 import { RpcError } from "../errors.ts";
-import { optional, param, withDefault } from "../method.ts";
+import { type Call, optional, param, withDefault } from "../method.ts";
 import { blockView, headerView } from "../views/block.ts";
 import { bitsText, coins, targetText, workText } from "../views/numbers.ts";
 import { scriptView } from "../views/script.ts";
@@ -37,16 +38,20 @@ async function getBlock(context: RpcContext, blockhash: Buffer, verbosity: numbe
   return blockView(chain, chain.network, entry, block, verbosity, spent);
 }
 
-function chainTips({ chain }: RpcContext): Promise<object[]> {
+async function chainTips({ chain }: RpcContext, { signal }: Call): Promise<object[]> {
   const { tip } = chain;
-  return Promise.all(
-    chain.tips().map(async (entry) => ({
+  const [all, turns] = [[] as object[], new Turns(signal)];
+  for (const entry of chain.tips()) {
+    const branchlen = entry.height - chain.fork(entry, tip).height;
+    all.push({
       height: entry.height,
       hash: hashText(entry.hash),
-      branchlen: entry.height - chain.fork(entry, tip).height,
+      branchlen,
       status: await tipStatus(chain, entry, tip),
-    })),
-  );
+    });
+    if (turns.isOver) await turns.next();
+  }
+  return all;
 }
 
 async function tipStatus(chain: Chain, entry: ChainEntry, tip: ChainEntry): Promise<string> {
@@ -80,8 +85,11 @@ async function info(context: RpcContext): Promise<object> {
   };
 }
 
-async function coinStats({ chain }: RpcContext, kind: CoinSetHash): Promise<object> {
-  const { entry, coinCount, transactionCount, totalAmount, sizeBytes, bogoSize, hash } = await chain.coinStats(kind);
+async function coinStats({ chain }: RpcContext, kind: CoinSetHash, { signal }: Call): Promise<object> {
+  const { entry, coinCount, transactionCount, totalAmount, sizeBytes, bogoSize, hash } = await chain.coinStats(
+    kind,
+    signal,
+  );
   return {
     height: entry.height,
     bestblock: hashText(entry.hash),
@@ -151,7 +159,7 @@ export const blockchainMethods: readonly RpcMethod[] = [
     },
     (context, values) => getBlock(context, values.blockhash, values.verbosity),
   ),
-  rpc("getchaintips", CATEGORY, "ends of all branches", {}, (context) => chainTips(context)),
+  rpc("getchaintips", CATEGORY, "ends of all branches", {}, (context, _, call) => chainTips(context, call)),
   rpc("getdifficulty", CATEGORY, "difficulty of the tip", {}, ({ chain }) => difficultyOf(chain.tip.bits)),
   rpc(
     "getchaintxstats",
@@ -196,10 +204,10 @@ export const blockchainMethods: readonly RpcMethod[] = [
       hash_or_height: optional(param.json("must be left out: only the tip's set is known")),
       use_index: optional(param.boolean("ignored")),
     },
-    (context, values) => {
+    (context, values, call) => {
       if (values.hash_or_height !== undefined)
         throw new RpcError("invalidParameter", "Querying specific block heights requires coinstatsindex");
-      return coinStats(context, values.hash_type);
+      return coinStats(context, values.hash_type, call);
     },
   ),
   rpc("invalidateblock", CATEGORY, "treats a block as invalid", { blockhash }, (context, values) =>

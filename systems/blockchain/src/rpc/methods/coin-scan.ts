@@ -1,7 +1,10 @@
 /** `scantxoutset`: looks through all unspent outputs for the scripts of descriptors. */
 import type { CoinItem } from "../../chain/types.ts";
+import { limits } from "../../limits/limits.ts";
 import { hashText } from "../../primitives/hash.ts";
 import { type RpcContext, type RpcMethod, rpc } from "../context.ts";
+import { RpcError } from "../errors.ts";
+import { lazyList } from "../lazy.ts";
 import { type Call, optional } from "../method.ts";
 import { neededObjects, type ScriptSource, scanObjects, type WantedScripts, wantedScripts } from "../scan-objects.ts";
 import { type Scan, Scans, scanAction } from "../scans.ts";
@@ -22,6 +25,11 @@ async function find(batches: AsyncIterable<readonly CoinItem[]>, wanted: WantedS
   for await (const batch of batches) {
     if (scan.signal.aborted) return { isComplete: false, scanned, items };
     for (const item of batch) if (wanted.has(item.coin.script.toString("latin1"))) items.push(item);
+    if (items.length > limits.coins)
+      throw new RpcError(
+        "outOfMemory",
+        `A scan finds at most ${limits.coins} coins. Scan for fewer descriptors at once, or give the node more memory`,
+      );
     scanned += batch.length;
     scan.status = { progress: progressAt(batch.at(-1) as CoinItem) };
   }
@@ -37,7 +45,7 @@ async function run({ chain }: RpcContext, objects: readonly unknown[], scan: Sca
     txouts: scanned,
     height: entry.height,
     bestblock: hashText(entry.hash),
-    unspents: items.map((item) => unspentView(item, wanted)),
+    unspents: lazyList(items, (item) => unspentView(item, wanted)),
     total_amount: coins(items.reduce((sum, { coin }) => sum + coin.value, 0)),
   };
 }

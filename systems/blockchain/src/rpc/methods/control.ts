@@ -124,7 +124,7 @@ export const controlMethods = (methods: () => readonly RpcMethod[]): readonly Rp
   rpc("generate", HIDDEN, GENERATE_IS_GONE, { ...anything }, () => {
     throw new RpcError("methodNotFound", GENERATE_IS_GONE);
   }),
-  ...["echo", "echojson"].map((name) =>
+  ...(["echo", "echojson"] as const).map((name) =>
     rpc(name, HIDDEN, "returns what it is given", anything, (_, values) => echo(values)),
   ),
   // Only some builds of Bitcoin Core send it through another process.

@@ -4,8 +4,9 @@ import { checksumOf } from "../../descriptors/descriptor.ts";
 import type { Expansion } from "../../descriptors/scripts.ts";
 import { type RpcContext, type RpcMethod, rpc } from "../context.ts";
 import { RpcError } from "../errors.ts";
-import { type Call, optional, param } from "../method.ts";
-import { expandAll, readDescriptor, readRange } from "../scan-objects.ts";
+import { Lazy } from "../lazy.ts";
+import { optional, param } from "../method.ts";
+import { expansionAt, readDescriptor, readRange } from "../scan-objects.ts";
 
 const CATEGORY = "Util";
 
@@ -20,18 +21,17 @@ function info({ chain }: RpcContext, text: string): object {
   };
 }
 
-async function derive({ chain }: RpcContext, text: string, range: unknown, { signal }: Call): Promise<string[]> {
+function derive({ chain }: RpcContext, text: string, range: unknown): Lazy {
   const [first, last] = range === undefined ? [0, 0] : readRange(range);
   const descriptor = readDescriptor(text, chain.network, { requireChecksum: true });
   if (!descriptor.isRange && range !== undefined)
     throw new RpcError("invalidParameter", "Range should not be specified for an un-ranged descriptor");
   if (descriptor.isRange && range === undefined)
     throw new RpcError("invalidParameter", "Range must be specified for a ranged descriptor");
-  const addresses: string[] = [];
-  await expandAll({ text, descriptor, first, last }, signal, (expansion) => {
-    for (const address of addressesOf(expansion, chain.network)) addresses.push(address);
+  return new Lazy(function* () {
+    for (let index = first; index <= last; index++)
+      yield* addressesOf(expansionAt({ text, descriptor }, index), chain.network);
   });
-  return addresses;
 }
 
 function addressesOf({ scripts }: Expansion, network: RpcContext["chain"]["network"]): readonly string[] {
@@ -53,6 +53,6 @@ export const descriptorUtilMethods: readonly RpcMethod[] = [
     CATEGORY,
     "the addresses that a descriptor stands for",
     { descriptor, range: optional(param.json("last index, or first and last, if the descriptor has a range")) },
-    (context, values, call) => derive(context, values.descriptor, values.range, call),
+    (context, values) => derive(context, values.descriptor, values.range),
   ),
 ];

@@ -58,9 +58,10 @@ function checkCounts(required: number, count: number): void {
 }
 
 function createMultisig(required: number, texts: readonly string[], typeName: string, prefixes: AddressPrefixes) {
-  const keys = texts.map(readPublicKey);
+  // Of too many keys only a few are read, since each takes a while.
+  const keys = texts.slice(0, MOST_KEYS + 1).map(readPublicKey);
   const wanted = typeNamed(typeName);
-  checkCounts(required, keys.length);
+  checkCounts(required, texts.length);
   const script = multisigScript(required, keys);
   // Segwit takes no uncompressed keys.
   const type = keys.some(({ length }) => length !== 33) ? "legacy" : wanted;

@@ -25,6 +25,9 @@ const FINAL = 0xffffffff;
 const REPLACEABLE = 0xfffffffd;
 const LOCKED = 0xfffffffe;
 
+/** A million bytes, divided by the 31 of the smallest usual output. */
+const MAX_OUTPUTS = 32_258;
+
 const parameters = {
   inputs: param.list("what to spend", param.object("txid, vout and maybe sequence")),
   outputs: param.json("coins by address, and data in hexadecimal under `data`; one object, or a list of such"),
@@ -54,6 +57,11 @@ export function outputsOf(given: unknown, prefixes: AddressPrefixes): TxOutput[]
     if (isObject(one) && (!Array.isArray(given) || Object.keys(one).length === 1)) return Object.entries(one);
     throw new RpcError("invalidParameter", "Invalid parameter, outputs are pairs of an address and an amount");
   });
+  if (pairs.length > MAX_OUTPUTS)
+    throw new RpcError(
+      "invalidParameter",
+      `Invalid parameter, no block has room for more than ${MAX_OUTPUTS} payments`,
+    );
   const outputs = pairs.map(([name, value]) => (name === "data" ? dataOutput(value) : payment(name, value, prefixes)));
   const known = new Set<string>();
   const twice = pairs.find(([name], at) => {

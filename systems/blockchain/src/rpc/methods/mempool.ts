@@ -5,36 +5,57 @@ import { hashText } from "../../primitives/hash.ts";
 import type { OutPoint } from "../../primitives/transaction.ts";
 import { type RpcContext, type RpcMethod, rpc } from "../context.ts";
 import { RpcError } from "../errors.ts";
+import { lazyList, lazyObject } from "../lazy.ts";
 import { optional, param, withDefault, withFields } from "../method.ts";
 import { coins } from "../views/numbers.ts";
 
-function entryView(entry: MempoolEntry): object {
-  const { vsize, weight, time, height, ancestors, descendants, wtxid, parents, children, isReplaceable } = entry;
+const NONE: readonly MempoolEntry[] = [];
+
+/** What changes of an entry as others come and go. A long answer shows all entries as they were at one moment. */
+function momentOf(entry: MempoolEntry) {
+  const { ancestors, descendants, parents, children, modifiedFee, isReplaceable } = entry;
+  return {
+    entry,
+    modifiedFee,
+    isReplaceable,
+    ancestorCount: ancestors.count,
+    ancestorSize: ancestors.vsize,
+    ancestorFees: ancestors.fees,
+    descendantCount: descendants.count,
+    descendantSize: descendants.vsize,
+    descendantFees: descendants.fees,
+    parents: parents.size === 0 ? NONE : [...parents],
+    children: children.size === 0 ? NONE : [...children],
+  };
+}
+
+function entryView(moment: ReturnType<typeof momentOf>): object {
+  const { vsize, weight, time, height, wtxid, fee } = moment.entry;
   return {
     vsize,
     weight,
     time,
     height,
-    descendantcount: descendants.count,
-    descendantsize: descendants.vsize,
-    ancestorcount: ancestors.count,
-    ancestorsize: ancestors.vsize,
+    descendantcount: moment.descendantCount,
+    descendantsize: moment.descendantSize,
+    ancestorcount: moment.ancestorCount,
+    ancestorsize: moment.ancestorSize,
     wtxid: hashText(wtxid),
     fees: {
-      base: coins(entry.fee),
-      modified: coins(entry.modifiedFee),
-      ancestor: coins(ancestors.fees),
-      descendant: coins(descendants.fees),
+      base: coins(fee),
+      modified: coins(moment.modifiedFee),
+      ancestor: coins(moment.ancestorFees),
+      descendant: coins(moment.descendantFees),
     },
-    depends: idsOf(parents),
-    spentby: idsOf(children),
-    "bip125-replaceable": isReplaceable,
+    depends: idsOf(moment.parents),
+    spentby: idsOf(moment.children),
+    "bip125-replaceable": moment.isReplaceable,
     // Every transaction was announced to all peers when it came.
     unbroadcast: false,
   };
 }
 
-const idsOf = (entries: Iterable<MempoolEntry>): string[] => [...entries].map(({ txid }) => hashText(txid));
+const idsOf = (entries: readonly MempoolEntry[]): unknown => lazyList(entries, ({ txid }) => hashText(txid));
 
 function entryOf({ mempool }: RpcContext, txid: Buffer): MempoolEntry {
   const entry = mempool.get(txid);
@@ -43,8 +64,8 @@ function entryOf({ mempool }: RpcContext, txid: Buffer): MempoolEntry {
 }
 
 function listed(entries: Iterable<MempoolEntry>, isVerbose: boolean): unknown {
-  if (!isVerbose) return idsOf(entries);
-  return Object.fromEntries([...entries].map((entry) => [hashText(entry.txid), entryView(entry)]));
+  if (!isVerbose) return idsOf([...entries]);
+  return lazyObject(Array.from(entries, momentOf), (moment) => [hashText(moment.entry.txid), entryView(moment)]);
 }
 
 function info({ mempool }: RpcContext): object {
@@ -128,7 +149,7 @@ export const mempoolMethods: readonly RpcMethod[] = [
     },
   ),
   rpc("getmempoolentry", "Blockchain", "one that waits", { txid }, (context, values) =>
-    entryView(entryOf(context, values.txid)),
+    entryView(momentOf(entryOf(context, values.txid))),
   ),
   rpc("getmempoolancestors", "Blockchain", "what it depends on", { txid, verbose }, (context, values) =>
     listed(context.mempool.ancestorsOf(entryOf(context, values.txid)), values.verbose),
@@ -162,9 +183,10 @@ export const mempoolMethods: readonly RpcMethod[] = [
     { outputs: param.list("outputs", param.object("txid and vout")) },
     ({ mempool }, { outputs }) => {
       if (outputs.length === 0) throw new RpcError("invalidParameter", "Invalid parameter, outputs are missing");
-      return outputs.map(readOutpoint).map((outpoint) => {
-        const spender = mempool.spender(outpoint);
-        const { hash, index } = outpoint;
+      const outpoints = outputs.map(readOutpoint);
+      const spenders = outpoints.map((outpoint) => mempool.spender(outpoint));
+      return lazyList(outpoints, ({ hash, index }, at) => {
+        const spender = spenders[at];
         return { txid: hashText(hash), vout: index, ...(spender && { spendingtxid: hashText(spender.txid) }) };
       });
     },

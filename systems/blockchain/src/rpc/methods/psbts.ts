@@ -1,17 +1,19 @@
 /** Methods for PSBTs that need no wallet. */
 import { randomInt } from "node:crypto";
 import { KeyStore } from "../../descriptors/key-store.ts";
+import { limits } from "../../limits/limits.ts";
 import { hashText } from "../../primitives/hash.ts";
 import { encodeTransaction, outPointKey } from "../../primitives/transaction.ts";
 import { type Analysis, analyzePsbt, type InputAnalysis } from "../../signing/analysis.ts";
 import { finalizePsbt, type ProcessOptions, processPsbt } from "../../signing/psbt.ts";
+import { inSlices } from "../../turns.ts";
 import { combinePsbts } from "../../wallet/psbt/combine.ts";
 import { extractTransaction } from "../../wallet/psbt/finalize.ts";
 import { createPsbt, formatPsbt, isFinal, type Psbt, parsePsbt } from "../../wallet/psbt/psbt.ts";
 import type { RpcContext, RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { type Call, optional, param, withDefault } from "../method.ts";
-import { expandAll, readScanObject } from "../scan-objects.ts";
+import { expandAll } from "../scan-objects.ts";
 import { sighashTypeNamed } from "../sighash-types.ts";
 import { coins } from "../views/numbers.ts";
 import { psbtView } from "../views/psbt.ts";
@@ -27,16 +29,23 @@ async function storeOf(
   withPrivateKeys: boolean,
 ): Promise<KeyStore> {
   const store = new KeyStore();
-  for (const object of descriptors.map((each) => readScanObject(each, chain.network)))
-    await expandAll(object, signal, (expansion, index) => {
-      store.addExpansion(expansion);
-      if (!withPrivateKeys) return;
-      const hasLong = expansion.keys.some(({ publicKey }) => publicKey.length === 65);
-      for (const key of object.descriptor.privateKeys(index)) {
-        store.addPrivateKey(key);
-        if (hasLong) store.addPrivateKey(key, false);
-      }
-    });
+  let keys = 0;
+  const steps = expandAll(descriptors, chain.network, (expansion, { descriptor, index }) => {
+    keys += Math.max(1, expansion.keys.length);
+    if (keys > limits.signingKeys)
+      throw new RpcError(
+        "invalidParameter",
+        `The descriptors have more than ${limits.signingKeys} keys. Give them smaller ranges`,
+      );
+    store.addExpansion(expansion);
+    if (!withPrivateKeys) return;
+    const hasLong = expansion.keys.some(({ publicKey }) => publicKey.length === 65);
+    for (const key of descriptor.privateKeys(index)) {
+      store.addPrivateKey(key);
+      if (hasLong) store.addPrivateKey(key, false);
+    }
+  });
+  await inSlices(steps, signal);
   return store;
 }
 
@@ -140,8 +149,8 @@ const psbt = param.string("a PSBT in base64");
 const descriptors = param.list("what it belongs to", param.json("a descriptor, or an object with desc and range"));
 
 export const psbtMethods: readonly RpcMethod[] = [
-  row("analyzepsbt", "who has to do what next", { psbt }, (_, values) =>
-    analysisView(analyzePsbt(parsePsbt(values.psbt))),
+  row("analyzepsbt", "who has to do what next", { psbt }, async (_, values, { signal }) =>
+    analysisView(await inSlices(analyzePsbt(parsePsbt(values.psbt)), signal)),
   ),
   row(
     "joinpsbts",
@@ -194,8 +203,8 @@ export const psbtMethods: readonly RpcMethod[] = [
     "finalizepsbt",
     "finalizes what can be, and extracts the transaction",
     { psbt, extract: withDefault(param.boolean("extract it"), true) },
-    (_, values) => {
-      const { psbt: finalized, complete } = finalizePsbt(parsePsbt(values.psbt));
+    async (_, values, { signal }) => {
+      const { psbt: finalized, complete } = await inSlices(finalizePsbt(parsePsbt(values.psbt)), signal);
       const transaction = values.extract && complete ? extractTransaction(finalized) : undefined;
       return transaction
         ? { hex: hexOf(encodeTransaction(transaction)), complete }

@@ -10,10 +10,12 @@ import {
   type TxOutput,
 } from "../../primitives/transaction.ts";
 import { combineTransactions, type Signed, signTransaction } from "../../signing/transaction.ts";
+import { inSlices, mapSteps, type Steps } from "../../turns.ts";
 import { publicKeyOf } from "../../wallet/keys/signatures.ts";
 import { type RpcContext, type RpcMethod, rpc } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { readPrivateKey } from "../keys.ts";
+import { lazyList } from "../lazy.ts";
 import { optional, param } from "../method.ts";
 import { readPreviousOutputs } from "../previous-outputs.ts";
 import { sighashTypeNamed } from "../sighash-types.ts";
@@ -25,39 +27,47 @@ const CATEGORY = "Rawtransactions";
 export const outputAt = ({ chain, mempool }: Pick<RpcContext, "chain" | "mempool">, outpoint: OutPoint) =>
   mempool.get(outpoint.hash)?.tx.outputs[outpoint.index] ?? chain.coin(outpoint);
 
-function signWithKeys(
+function* signWithKeys(
   context: RpcContext,
   tx: Transaction,
   keys: readonly string[],
   previous: readonly Readonly<Record<string, unknown>>[] | undefined,
   hashType: number,
-): object {
+): Steps<object> {
   const store = new KeyStore();
-  for (const { privateKey, compressed } of keys.map((key) => readPrivateKey(key, context.chain.network))) {
+  for (const { privateKey, compressed } of yield* mapSteps(keys, (key) => readPrivateKey(key, context.chain.network))) {
     store.addPrivateKey(privateKey, compressed);
     // What a P2SH output commits to if it wraps P2WPKH.
     if (compressed) store.addScript(witnessScript(0, hash160(publicKeyOf(privateKey))));
+    yield;
   }
-  return signedWith(context, tx, previous, store, (spentBy) => signTransaction(tx, spentBy, store, hashType), true);
+  return yield* signedWith(
+    context,
+    tx,
+    previous,
+    store,
+    (spentBy) => signTransaction(tx, spentBy, store, hashType),
+    true,
+  );
 }
 
 type SpentBy = Parameters<typeof signTransaction>[1];
 
 /** Finds what the transaction spends, and shows it as `sign` returns it. Puts the scripts of `previous` into the store. */
-export function signedWith(
+export function* signedWith(
   context: RpcContext,
   tx: Transaction,
   previous: readonly Readonly<Record<string, unknown>>[] = [],
   store: KeyStore,
-  sign: (spentBy: SpentBy) => Signed,
+  sign: (spentBy: SpentBy) => Steps<Signed>,
   needsScripts = false,
-): object {
+): Steps<object> {
   const spent = new Map<string, TxOutput | undefined>(
-    tx.inputs.map(({ prevout }) => [outPointKey(prevout), outputAt(context, prevout)]),
+    yield* mapSteps(tx.inputs, ({ prevout }) => [outPointKey(prevout), outputAt(context, prevout)] as const),
   );
   const given = readPreviousOutputs(previous, store, (key) => spent.get(key), needsScripts);
   const spentBy = (outpoint: OutPoint) => given.get(outPointKey(outpoint)) ?? spent.get(outPointKey(outpoint));
-  return signedView(sign(spentBy), (outpoint) => {
+  return signedView(yield* sign(spentBy), (outpoint) => {
     const output = spentBy(outpoint);
     return output !== undefined && output.value === undefined;
   });
@@ -70,7 +80,7 @@ function signedView({ transaction, errors }: Signed, lacksAmount: (outpoint: Out
     hex: encodeTransaction(transaction).toString("hex"),
     complete: errors.length === 0,
     ...(errors.length > 0 && {
-      errors: errors.map(({ index, error }) => {
+      errors: lazyList(errors, ({ index, error }) => {
         const { prevout, script, sequence, witness } = transaction.inputs[index]!;
         return {
           txid: hashText(prevout.hash),
@@ -85,8 +95,8 @@ function signedView({ transaction, errors }: Signed, lacksAmount: (outpoint: Out
   };
 }
 
-function combine(context: RpcContext, texts: readonly string[]): string {
-  const copies = texts.map((text, index) => {
+function* combine(context: RpcContext, texts: readonly string[]): Steps<string> {
+  const copies = yield* mapSteps(texts, (text, index) => {
     try {
       return decode(param.hex("").read(text, "txs"));
     } catch (cause) {
@@ -97,12 +107,12 @@ function combine(context: RpcContext, texts: readonly string[]): string {
   });
   const [first, ...others] = copies;
   if (!first) throw new RpcError("deserialization", "Missing transactions");
-  const spent = first.inputs.map(({ prevout }) => {
+  const spent = yield* mapSteps(first.inputs, ({ prevout }) => {
     const output = outputAt(context, prevout);
     if (!output) throw new RpcError("verify", "Input not found or already spent");
     return output;
   });
-  return encodeTransaction(combineTransactions([first, ...others], spent)).toString("hex");
+  return encodeTransaction(yield* combineTransactions([first, ...others], spent)).toString("hex");
 }
 
 export const rawSigningMethods: readonly RpcMethod[] = [
@@ -121,14 +131,14 @@ export const rawSigningMethods: readonly RpcMethod[] = [
       ),
       sighashtype: optional(param.string("ALL, or DEFAULT for taproot, if left out")),
     },
-    (context, { hexstring, privkeys, prevtxs, sighashtype }) =>
-      signWithKeys(context, decode(hexstring), privkeys, prevtxs, sighashTypeNamed(sighashtype)),
+    (context, { hexstring, privkeys, prevtxs, sighashtype }, { signal }) =>
+      inSlices(signWithKeys(context, decode(hexstring), privkeys, prevtxs, sighashTypeNamed(sighashtype)), signal),
   ),
   rpc(
     "combinerawtransaction",
     CATEGORY,
     "one transaction with the signatures of several copies",
     { txs: param.list("copies", param.string("in hexadecimal")) },
-    (context, { txs }) => combine(context, txs),
+    (context, { txs }, { signal }) => inSlices(combine(context, txs), signal),
   ),
 ];

@@ -3,7 +3,7 @@
 import { BlockchainError } from "../../errors.ts";
 import type { AcceptResult } from "../../mempool/types.ts";
 import { hashText } from "../../primitives/hash.ts";
-import { decodeTransaction, type Transaction, txid } from "../../primitives/transaction.ts";
+import { decodeTransaction, encodeTransaction, type Transaction, txid } from "../../primitives/transaction.ts";
 import { isComplete } from "../../script/parse.ts";
 import { isUnspendable } from "../../script/programs.ts";
 import { type RpcContext, type RpcMethod, rpc } from "../context.ts";
@@ -91,7 +91,7 @@ async function lookUp(
   blockhash: Buffer | undefined,
 ): Promise<unknown> {
   const found = await find(context, id, blockhash);
-  if (verbosity <= 0) return transactionView(found.tx, context.chain.network).hex;
+  if (verbosity <= 0) return encodeTransaction(found.tx).toString("hex");
   const { hex, fee, ...view } = transactionView(
     found.tx,
     context.chain.network,
@@ -127,7 +127,7 @@ async function find(context: RpcContext, id: Buffer, blockhash: Buffer | undefin
       "invalidAddressOrKey",
       "No such mempool or blockchain transaction. Use gettransaction for wallet transactions.",
     );
-  return { tx: found.tx, entry: found.entry, spent: (await chain.spent(found.entry))?.[found.position] };
+  return { tx: found.tx, entry: found.entry, spent: await chain.spentBy(found) };
 }
 
 async function findInBlock(context: RpcContext, id: Buffer, blockhash: Buffer): Promise<Found> {

@@ -1,6 +1,6 @@
 /** What a REST request gets: one content in the format that its path ends with, or a refusal. */
 import { BlockchainError } from "../../errors.ts";
-import { jsonText } from "../json.ts";
+import type { AnswerWriter } from "../answer-writer.ts";
 
 /** The formats in which a route has its content. */
 export interface Content {
@@ -13,7 +13,7 @@ export interface Content {
 export interface RestReply {
   readonly status: number;
   readonly type: string;
-  readonly body: Buffer | string;
+  readonly body: readonly Buffer[] | string;
 }
 
 export class RestRefusal extends BlockchainError {
@@ -36,11 +36,20 @@ export function splitFormat(path: string): readonly [name: string, format: Forma
 }
 
 /** Throws `RestRefusal` if the content does not exist in this format. */
-export async function replyIn(format: Format | undefined, { json, bytes, hex }: Content): Promise<RestReply> {
-  if (format === "json" && json) return { status: 200, type: "application/json", body: `${jsonText(await json())}\n` };
-  if (format === "bin" && bytes) return { status: 200, type: "application/octet-stream", body: bytes() };
+export async function replyIn(
+  format: Format | undefined,
+  { json, bytes, hex }: Content,
+  writer: AnswerWriter,
+): Promise<RestReply> {
+  if (format === "json" && json)
+    return { status: 200, type: "application/json", body: [...(await writer.write(await json())), Buffer.from("\n")] };
+  if (format === "bin" && bytes) return { status: 200, type: "application/octet-stream", body: writer.raw(bytes()) };
   if (format === "hex" && bytes)
-    return { status: 200, type: "text/plain", body: `${hex ? hex() : bytes().toString("hex")}\n` };
+    return {
+      status: 200,
+      type: "text/plain",
+      body: writer.raw(Buffer.from(`${hex ? hex() : bytes().toString("hex")}\n`)),
+    };
   const available = FORMATS.filter((each) => (each === "json" ? json : bytes)).map((each) =>
     bytes ? `.${each}` : each,
   );

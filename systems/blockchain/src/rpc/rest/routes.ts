@@ -1,11 +1,14 @@
 /** The routes of the REST interface. The first whose prefix fits answers. */
 import type { Chain, ChainEntry } from "../../chain/types.ts";
 import type { FilterIndex } from "../../indexes/types.ts";
+import type { Bound } from "../../limits/bounds.ts";
 import type { Mempool } from "../../mempool/types.ts";
 import { encodeBlock, encodeHeader } from "../../primitives/block.ts";
 import { ByteWriter } from "../../primitives/bytes.ts";
 import { hashText } from "../../primitives/hash.ts";
 import { writeOutput } from "../../primitives/transaction.ts";
+import { lazyList } from "../lazy.ts";
+import { headerView } from "../views/block.ts";
 import { coins } from "../views/numbers.ts";
 import { scriptView } from "../views/script.ts";
 import { unspentOutputs } from "./coins.ts";
@@ -32,20 +35,20 @@ type Route = (parts: RestParts, asked: Asked) => Content | Promise<Content>;
 
 const DEFAULT_HEADERS = "5";
 
-export const ROUTES: readonly (readonly [prefix: string, route: Route])[] = [
-  ["tx/", (parts, { path }) => transaction(parts, path)],
-  ["block/notxdetails/", (parts, { path }) => block(parts, path, 1)],
-  ["block/", (parts, { path }) => block(parts, path, 3)],
-  ["blockpart/", blockPart],
-  ["spenttxouts/", (parts, { path }) => spentOutputs(parts, path)],
-  ["blockfilter/", (parts, { path }) => blockFilter(parts, path)],
-  ["blockfilterheaders/", filterHeaders],
-  ["blockhashbyheight/", ({ chain }, { path }) => hashAt(chain, path)],
-  ["headers/", headers],
-  ["chaininfo", ({ call }) => ({ json: () => call("getblockchaininfo") })],
-  ["deploymentinfo", deployments],
-  ["mempool/", mempool],
-  ["getutxos", (parts, { path, body, format }) => unspentOutputs(parts, path, body, format)],
+export const ROUTES: readonly (readonly [prefix: string, bound: Bound, route: Route])[] = [
+  ["tx/", "block", (parts, { path }) => transaction(parts, path)],
+  ["block/notxdetails/", "block", (parts, { path }) => block(parts, path, 1)],
+  ["block/", "block", (parts, { path }) => block(parts, path, 3)],
+  ["blockpart/", "block", blockPart],
+  ["spenttxouts/", "block", (parts, { path }) => spentOutputs(parts, path)],
+  ["blockfilter/", "block", (parts, { path }) => blockFilter(parts, path)],
+  ["blockfilterheaders/", "fixed", filterHeaders],
+  ["blockhashbyheight/", "fixed", ({ chain }, { path }) => hashAt(chain, path)],
+  ["headers/", "fixed", headers],
+  ["chaininfo", "fixed", ({ call }) => ({ json: () => call("getblockchaininfo") })],
+  ["deploymentinfo", "fixed", deployments],
+  ["mempool/", "mempool", mempool],
+  ["getutxos", "fixed", (parts, { path, body, format }) => unspentOutputs(parts, path, body, format)],
 ];
 
 async function transaction({ call }: RestParts, id: string): Promise<Content> {
@@ -85,8 +88,8 @@ async function spentOutputs({ chain }: RestParts, hash: string): Promise<Content
   if (!spent) throw new RestRefusal(404, `${hash} undo not available`);
   return {
     json: () =>
-      spent.map((all) =>
-        all.map(({ value, script }) => ({
+      lazyList(spent, (all) =>
+        lazyList(all, ({ value, script }) => ({
           value: coins(value),
           scriptPubKey: scriptView(script, chain.network),
         })),
@@ -117,11 +120,11 @@ function countAndHash(path: string, query: URLSearchParams): readonly [count: nu
     : [headerCount(first), second];
 }
 
-function headers({ chain, call }: RestParts, { path, query }: Asked): Content {
+function headers({ chain }: RestParts, { path, query }: Asked): Content {
   const [count, hash] = countAndHash(path, query);
   const entries = blocksFrom(chain, hash, count);
   return {
-    json: () => Promise.all(entries.map((entry) => call("getblockheader", hashText(entry.hash)))),
+    json: () => entries.map((entry) => headerView(chain, entry)),
     bytes: () => Buffer.concat(entries.map((entry) => encodeHeader(chain.header(entry)))),
   };
 }

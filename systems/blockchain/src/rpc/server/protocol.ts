@@ -1,18 +1,20 @@
 /**
- * JSON-RPC 1.0 and 2.0, single calls and batches. Takes text and returns status and text; pure except for the methods
- * themselves.
+ * JSON-RPC 1.0 and 2.0, single calls and batches. Takes text, and returns a status and bytes.
  *
  * As in Bitcoin Core, a request with `"jsonrpc": "2.0"` gets HTTP 200 for every well-formed call, and no answer if it
  * has no id. Any other request gets both `result` and `error`, and an HTTP status that reflects the error.
  */
+
+import { Turns } from "../../turns.ts";
+import { type AnswerOptions, AnswerWriter } from "../answer-writer.ts";
 import { errorBody, RPC_CODES, RpcError } from "../errors.ts";
-import { jsonText } from "../json.ts";
 import type { Call } from "../method.ts";
+import { parseRequest } from "./request-json.ts";
 
 export interface RpcAnswer {
   readonly status: number;
   /** Empty for notifications. */
-  readonly text: string;
+  readonly body: readonly Buffer[];
 }
 
 /** Runs one call. May reject with any error. */
@@ -20,38 +22,46 @@ export type Invoke = (method: string, params: unknown, call: Call) => Promise<un
 
 const MOST_IN_BATCH = 1000;
 
-interface Response {
-  readonly status: number;
-  /** Undefined for a notification. */
-  readonly body: object | undefined;
+const [OPEN, COMMA, CLOSE, NEWLINE] = [Buffer.from("["), Buffer.from(","), Buffer.from("]"), Buffer.from("\n")];
+
+interface Caller {
+  readonly invoke: Invoke;
+  readonly call: Call;
+  readonly writer: AnswerWriter;
 }
 
-export async function answer(text: string, invoke: Invoke, call: Call): Promise<RpcAnswer> {
+export async function answer(text: string, invoke: Invoke, call: Call, options?: AnswerOptions): Promise<RpcAnswer> {
+  const { status, body } = await respond(text, { invoke, call, writer: new AnswerWriter(call.signal, options) });
+  return { status, body: body.length === 0 ? body : [...body, NEWLINE] };
+}
+
+function respond(text: string, caller: Caller): RpcAnswer | Promise<RpcAnswer> {
   let request: unknown;
   try {
-    request = JSON.parse(text);
-  } catch {
-    return textOf(failed(undefined, new RpcError("parse", "Parse error")));
+    request = parseRequest(text);
+  } catch (error) {
+    return failed(undefined, error);
   }
-  if (!Array.isArray(request)) return textOf(await one(request, invoke, call));
-  return batch(request, invoke, call);
+  return Array.isArray(request) ? batch(request, caller) : one(request, caller);
 }
 
 /**
  * Runs the calls one after the other. Clients that want parallel calls use several connections, whose number is
  * limited.
  */
-async function batch(requests: readonly unknown[], invoke: Invoke, call: Call): Promise<RpcAnswer> {
+async function batch(requests: readonly unknown[], caller: Caller): Promise<RpcAnswer> {
   if (requests.length > MOST_IN_BATCH)
-    return textOf(failed(undefined, new RpcError("invalidRequest", `Batches have at most ${MOST_IN_BATCH} calls`)));
-  const bodies: object[] = [];
+    return failed(undefined, new RpcError("invalidRequest", `Batches have at most ${MOST_IN_BATCH} calls`));
+  const bodies: (readonly Buffer[])[] = [];
+  const turns = new Turns();
   for (const request of requests) {
-    if (call.signal.aborted) break;
-    const { body } = await one(request, invoke, call);
-    if (body !== undefined) bodies.push(body);
+    if (turns.isOver) await turns.next();
+    if (caller.call.signal.aborted) break;
+    const { body } = await one(request, caller);
+    if (body.length > 0) bodies.push(bodies.length === 0 ? body : [COMMA, ...body]);
   }
   const isSilent = bodies.length === 0 && requests.length > 0;
-  return isSilent ? { status: 204, text: "" } : { status: 200, text: `${jsonText(bodies)}\n` };
+  return isSilent ? { status: 204, body: [] } : { status: 200, body: [OPEN, ...bodies.flat(), CLOSE] };
 }
 
 interface Request {
@@ -60,33 +70,40 @@ interface Request {
   readonly isNotification: boolean;
 }
 
-async function one(value: unknown, invoke: Invoke, call: Call): Promise<Response> {
+async function one(value: unknown, { invoke, call, writer }: Caller): Promise<RpcAnswer> {
   if (typeof value !== "object" || value === null || Array.isArray(value))
     return failed(undefined, new RpcError("invalidRequest", "Invalid Request object"));
   const { id = null, jsonrpc, method, params } = value as Record<string, unknown>;
   const isV2 = jsonrpc === "2.0";
   const request: Request = { id, isV2, isNotification: isV2 && !("id" in value) };
   if (typeof method !== "string") return failed(request, new RpcError("invalidRequest", "Method must be a string"));
+  if (writer.refusal)
+    return failed(request, new RpcError("outOfMemory", `The call was not carried out: ${writer.refusal}`));
+  const afterwards: (() => void)[] = [];
   try {
-    const result = (await invoke(method, params ?? [], call)) ?? null;
-    return { status: request.isNotification ? 204 : 200, body: bodyOf(request, { result }) };
+    const result =
+      (await invoke(method, params ?? [], { ...call, whenWritten: (done) => afterwards.push(done) })) ?? null;
+    if (request.isNotification) return { status: 204, body: [] };
+    return { status: 200, body: await writer.write(bodyOf(request, { result })) };
   } catch (error) {
     return failed(request, error);
+  } finally {
+    for (const done of afterwards) done();
   }
 }
 
-function failed(request: Request | undefined, thrown: unknown): Response {
+/** An error quotes no more than its request has, so it needs no room. */
+function failed(request: Request | undefined, thrown: unknown): RpcAnswer {
   const error = errorBody(thrown);
   const known = request ?? { id: null, isV2: false, isNotification: false };
-  const status = known.isNotification ? 204 : known.isV2 ? 200 : statusOf(error.code);
-  return { status, body: bodyOf(known, { error }) };
+  if (known.isNotification) return { status: 204, body: [] };
+  return {
+    status: known.isV2 ? 200 : statusOf(error.code),
+    body: [Buffer.from(JSON.stringify(bodyOf(known, { error })))],
+  };
 }
 
-function bodyOf(
-  { id, isV2, isNotification }: Request,
-  outcome: { readonly result: unknown } | { readonly error: object },
-): object | undefined {
-  if (isNotification) return undefined;
+function bodyOf({ id, isV2 }: Request, outcome: { readonly result: unknown } | { readonly error: object }): object {
   return isV2 ? { jsonrpc: "2.0", ...outcome, id } : { result: null, error: null, ...outcome, id };
 }
 
@@ -96,8 +113,3 @@ const STATUSES: Readonly<Record<number, number>> = {
 };
 
 const statusOf = (code: number): number => STATUSES[code] ?? 500;
-
-const textOf = ({ status, body }: Response): RpcAnswer => ({
-  status,
-  text: body === undefined ? "" : `${jsonText(body)}\n`,
-});

@@ -3,11 +3,14 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { type Logger, type RequestGuard, requestGuard } from "@coracle/pod";
 import { messageOf } from "../../errors.ts";
-import type { RestReply } from "../rest/content.ts";
+import { HeldBytes } from "../../limits/held-bytes.ts";
+import { Lane } from "../../limits/lane.ts";
+import { limits } from "../../limits/limits.ts";
 import { REST_PATH, type Rest } from "../rest/rest.ts";
 import type { RpcAccess } from "./access.ts";
 import { clientCheck } from "./clients.ts";
 import { Connections } from "./connections.ts";
+import { end, exchange, JSON_TYPE, type Room } from "./exchange.ts";
 import { answer, type Invoke } from "./protocol.ts";
 
 /** Enough for a block of four million bytes in hexadecimal, and the rest of the request. */
@@ -21,7 +24,7 @@ const MOST_CALLS = 64;
 const MOST_REST_CALLS = 32;
 const LONGEST_URL = 8192;
 const STOP_GRACE_MS = 2000;
-const JSON_TYPE = "application/json";
+const LARGE_AT_ONCE = 2;
 
 export interface RpcServer {
   readonly port: number;
@@ -44,25 +47,39 @@ export interface RpcServerOptions {
   readonly clients?: readonly string[] | undefined;
   /** How long a connection may be idle. Default: 30 seconds. */
   readonly idleMs?: number | undefined;
+  /** Default: an eighth of the memory. */
+  readonly maxAnswerBytes?: number;
 }
 
 interface Places {
-  readonly calls: { free: number };
-  readonly rest: { free: number };
+  readonly calls: Room;
+  readonly rest: Room;
   readonly connections: Connections;
 }
 
 export async function startRpcServer(options: RpcServerOptions): Promise<RpcServer> {
   const stopping = new AbortController();
   const connections = new Connections(MOST_CONNECTIONS);
-  const places: Places = { calls: { free: MOST_CALLS }, rest: { free: MOST_REST_CALLS }, connections };
-  const { guard = requestGuard(), idleMs = 30_000 } = options;
+  const { guard = requestGuard(), idleMs = 30_000, maxAnswerBytes = limits.answerBytes } = options;
+  const room = (maxBodyBytes: number, calls: number, bytes: number): Room => ({
+    maxBodyBytes,
+    calls: new Lane(calls),
+    large: new Lane(LARGE_AT_ONCE),
+    bytes: new HeldBytes(bytes),
+    idleMs,
+    stopping: stopping.signal,
+  });
+  const places: Places = {
+    calls: room(MOST_BODY_BYTES, MOST_CALLS, 2 * maxAnswerBytes),
+    rest: room(MOST_REST_BYTES, MOST_REST_CALLS, maxAnswerBytes),
+    connections,
+  };
   const isClient = clientCheck(options.clients);
   const server = createServer({ requestTimeout: 60_000, headersTimeout: 10_000, keepAliveTimeout: idleMs });
   server.on("connection", (socket) => connections.add(socket));
   server.on("request", (request, response) => {
-    if (!isClient(request.socket.remoteAddress ?? "")) return end(response, 403, "");
-    serve(request, response, { ...options, guard }, places, stopping.signal).catch((error: unknown) => {
+    if (!isClient(request.socket.remoteAddress ?? "")) return void end(response, 403, "");
+    serve(request, response, { ...options, guard }, places).catch((error: unknown) => {
       options.logger.warn("a call could not be answered", { reason: messageOf(error) });
       response.destroy();
     });
@@ -99,29 +116,24 @@ const fromBrowser = ({ headers }: IncomingMessage): boolean =>
 async function serve(
   request: IncomingMessage,
   response: ServerResponse,
-  {
-    access,
-    invoke,
-    guard,
-    rest,
-    logger,
-  }: Pick<RpcServerOptions, "access" | "invoke" | "rest" | "logger"> & { guard: RequestGuard },
+  { access, invoke, guard, rest, logger, maxAnswerBytes: maxBytes }: RpcServerOptions & { guard: RequestGuard },
   places: Places,
-  stopping: AbortSignal,
 ): Promise<void> {
   const { url = "/", socket } = request;
   places.connections.heard(socket);
   const stranger = fromBrowser(request) ? guard(request) : undefined;
-  if (stranger) return end(response, stranger.status, `${stranger.message}\n`);
+  if (stranger) return void end(response, stranger.status, `${stranger.message}\n`);
   if (rest && url.startsWith(REST_PATH))
-    return work(request, response, MOST_REST_BYTES, places.rest, stopping, (body, signal) => rest(url, body, signal));
-  if (url.length > LONGEST_URL) return end(response, 400, "");
+    return exchange(request, response, places.rest, (body, signal, holding) =>
+      rest(url, body, signal, { maxBytes, holding }),
+    );
+  if (url.length > LONGEST_URL) return void end(response, 400, "");
   const wallet = walletOf(url);
-  if (wallet === undefined) return end(response, 404, "");
-  if (request.method !== "POST") return end(response, 405, "JSONRPC server handles only POST requests\n");
+  if (wallet === undefined) return void end(response, 404, "");
+  if (request.method !== "POST") return void end(response, 405, "JSONRPC server handles only POST requests\n");
   if (!access.isAllowed(request.headers.authorization)) {
     response.setHeader("WWW-Authenticate", 'Basic realm="jsonrpc"');
-    return end(response, 401, "");
+    return void end(response, 401, "");
   }
   places.connections.trust(socket);
   const noted: Invoke = (name, params, call) => {
@@ -129,38 +141,10 @@ async function serve(
     logger.debug("call", { method: /^\w{1,64}$/.test(name) ? name : "unknown" });
     return invoke(name, params, call);
   };
-  return work(request, response, MOST_BODY_BYTES, places.calls, stopping, async (body, signal) => {
-    const { status, text } = await answer(body.toString("utf8"), noted, { signal, wallet: wallet || undefined });
-    return { status, type: JSON_TYPE, body: text };
+  return exchange(request, response, places.calls, async (body, signal, holding) => {
+    const call = { signal, wallet: wallet || undefined };
+    return { ...(await answer(body.toString("utf8"), noted, call, { maxBytes, holding })), type: JSON_TYPE };
   });
-}
-
-/** Reads the request and sends the answer, unless too many others are being worked on. */
-async function work(
-  request: IncomingMessage,
-  response: ServerResponse,
-  mostBytes: number,
-  places: { free: number },
-  stopping: AbortSignal,
-  reply: (body: Buffer, signal: AbortSignal) => Promise<RestReply>,
-): Promise<void> {
-  const body = await readBody(request, mostBytes);
-  if (body === undefined) {
-    // The rest of the body is not read, so the connection can't be used for another request.
-    response.setHeader("connection", "close");
-    return end(response, 413, `Requests have at most ${mostBytes} bytes\n`);
-  }
-  if (places.free === 0) return end(response, 503, "Work queue depth exceeded\n");
-  const hungUp = new AbortController();
-  response.on("close", () => hungUp.abort());
-  places.free--;
-  try {
-    const signal = AbortSignal.any([stopping, hungUp.signal]);
-    const { status, type, body: answered } = await reply(body, signal);
-    end(response, status, answered, type);
-  } finally {
-    places.free++;
-  }
 }
 
 /** The wallet's name from the path; empty for `/`. Undefined for any other path. */
@@ -173,22 +157,4 @@ function walletOf(url: string): string | undefined {
   } catch {
     return undefined;
   }
-}
-
-/** Undefined if the body is too long. */
-async function readBody(request: IncomingMessage, mostBytes: number): Promise<Buffer | undefined> {
-  if (Number(request.headers["content-length"] ?? 0) > mostBytes) return undefined;
-  const chunks: Buffer[] = [];
-  let size = 0;
-  for await (const chunk of request as AsyncIterable<Buffer>) {
-    size += chunk.length;
-    if (size > mostBytes) return undefined;
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks);
-}
-
-function end(response: ServerResponse, status: number, body: string | Buffer, type = JSON_TYPE): void {
-  response.writeHead(status, { "content-type": type, "content-length": Buffer.byteLength(body) });
-  response.end(body);
 }

@@ -5,6 +5,7 @@ import { difficultyOf } from "../../consensus/target.ts";
 import { type Block, blockBaseSize, blockTotalSize, blockWeight } from "../../primitives/block.ts";
 import { hashText } from "../../primitives/hash.ts";
 import { txid } from "../../primitives/transaction.ts";
+import { lazyList } from "../lazy.ts";
 import { bitsText, targetText, versionText, workText } from "./numbers.ts";
 import { transactionView } from "./transaction.ts";
 
@@ -52,16 +53,10 @@ export function blockView(
     strippedsize: blockBaseSize(block),
     size: blockTotalSize(block),
     weight: blockWeight(block),
-    tx: block.transactions.map((tx, index) => {
+    tx: lazyList(block.transactions, (tx, index) => {
       if (verbosity === 1) return hashText(txid(tx));
-      const { fee, ...view } = transactionView(tx, prefixes, spent?.[index]);
-      const shown = verbosity === 2 ? withoutPrevouts(view) : view;
-      return fee === undefined ? shown : { ...shown, fee };
+      const { fee, ...view } = transactionView(tx, prefixes, spent?.[index], verbosity !== 2);
+      return fee === undefined ? view : { ...view, fee };
     }),
   };
 }
-
-const withoutPrevouts = (view: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> => ({
-  ...view,
-  vin: (view.vin as readonly object[]).map((input) => ({ ...input, prevout: undefined })),
-});

@@ -20,6 +20,7 @@ import {
 import { finalUnlocking } from "../../wallet/psbt/finalize.ts";
 import type { Field, FieldMap } from "../../wallet/psbt/maps.ts";
 import { type Psbt, previousOf, spentOutputs, witnessOutput } from "../../wallet/psbt/psbt.ts";
+import { lazyList } from "../lazy.ts";
 import { sighashName } from "../sighash-types.ts";
 import { coins } from "./numbers.ts";
 import { inputScriptText, scriptText, scriptType, scriptView } from "./script.ts";
@@ -145,8 +146,8 @@ export function psbtView(psbt: Psbt, network: Network): object {
     })),
     psbt_version: psbt.global.get(globalField.version)?.readUInt32LE() ?? 0,
     ...otherFields(psbt.global, globalRows),
-    inputs: psbt.inputs.map((_, index) => inputView(psbt, index, network)),
-    outputs: psbt.outputs.map(outputView),
+    inputs: lazyList(psbt.inputs, (_, index) => inputView(psbt, index, network)),
+    outputs: lazyList(psbt.outputs, outputView),
     ...(hasFee && { fee: coins(paid - received) }),
   };
 }

@@ -14,14 +14,19 @@ import {
   wtxid,
 } from "../../primitives/transaction.ts";
 import type { Coins } from "../json.ts";
+import { lazyList } from "../lazy.ts";
 import { coins } from "./numbers.ts";
 import { inputScriptText, scriptView } from "./script.ts";
 
-/** `spent` has the coins of the inputs, if they are known and should be shown. */
+/**
+ * `spent` has the coins of the inputs, if they are known and should be shown: in the fee, and unless `withPrevouts` is
+ * false in each input.
+ */
 export function transactionView(
   tx: Transaction,
   prefixes: AddressPrefixes,
   spent?: readonly Coin[],
+  withPrevouts = true,
 ): Readonly<Record<string, unknown>> {
   return {
     txid: hashText(txid(tx)),
@@ -31,8 +36,10 @@ export function transactionView(
     vsize: txVsize(tx),
     weight: txWeight(tx),
     locktime: tx.lockTime,
-    vin: tx.inputs.map((input, index) => inputView(tx, input, prefixes, spent?.[index])),
-    vout: tx.outputs.map(({ value, script }, n) => ({
+    vin: lazyList(tx.inputs, (input, index) =>
+      inputView(tx, input, prefixes, withPrevouts ? spent?.[index] : undefined),
+    ),
+    vout: lazyList(tx.outputs, ({ value, script }, n) => ({
       value: coins(value),
       n,
       scriptPubKey: scriptView(script, prefixes),
@@ -44,7 +51,7 @@ export function transactionView(
 
 function inputView(tx: Transaction, input: TxInput, prefixes: AddressPrefixes, coin: Coin | undefined): object {
   const { prevout, script, sequence, witness } = input;
-  const txinwitness = witness.length > 0 ? { txinwitness: witness.map((item) => item.toString("hex")) } : {};
+  const txinwitness = witness.length > 0 ? { txinwitness: lazyList(witness, (item) => item.toString("hex")) } : {};
   if (isCoinbase(tx)) return { coinbase: script.toString("hex"), ...txinwitness, sequence };
   return {
     txid: hashText(prevout.hash),

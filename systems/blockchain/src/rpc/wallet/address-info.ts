@@ -76,7 +76,7 @@ function infoOf(wallet: Wallet, address: string, { chain }: RpcContext): object 
   const script = scriptOfText(address, chain.network);
   const to = destinationOf(script)!;
   const [own, facts] = [wallet.address(address), wallet.script(script)];
-  const label = wallet.labelled().find((one) => one.address === address)?.label;
+  const label = wallet.labelOf(address);
   return {
     address,
     scriptPubKey: script.toString("hex"),

@@ -1,11 +1,14 @@
 /** Methods for addresses and their labels. */
+
+import type { Steps } from "../../turns.ts";
 import type { AddressType, Wallet } from "../../wallet/types.ts";
 import type { RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
+import { lazyList, lazyObject } from "../lazy.ts";
 import { optional, param, withDefault } from "../method.ts";
 import { coins } from "../views/numbers.ts";
 import { typeOf } from "./address-type.ts";
-import { scriptOfText, walletRow } from "./common.ts";
+import { readingRow, scriptOfText, walletRow } from "./common.ts";
 
 const addressType = optional(param.string("legacy, p2sh-segwit, bech32 or bech32m; by default the node's"));
 const typeIn = (text: string | undefined, what?: "change"): AddressType | undefined =>
@@ -22,23 +25,23 @@ export function labelOf(text: string): string {
 const MOST_WATCHED = 100_000;
 const PURPOSES: readonly string[] = ["", "send", "receive"];
 
-function labelsOf(wallet: Wallet, purpose = ""): readonly string[] {
+function* labelsOf(wallet: Wallet, purpose = ""): Steps<readonly string[]> {
   if (!PURPOSES.includes(purpose))
     throw new RpcError(
       "invalidParameter",
       "Invalid 'purpose' argument, must be a known purpose string, typically 'send', or 'receive'.",
     );
-  const found = wallet.labelled().filter(({ isOwn }) => purpose === "" || isOwn === (purpose === "receive"));
+  const found = (yield* wallet.labelled()).filter(({ isOwn }) => purpose === "" || isOwn === (purpose === "receive"));
   return [...new Set(found.map(({ label }) => label))].sort();
 }
 
-function groupings(wallet: Wallet): unknown {
-  const labels = new Map(wallet.labelled().map((one) => [one.address, one.label]));
+function* groupings(wallet: Wallet): Steps<unknown> {
+  const labels = new Map((yield* wallet.labelled()).map((one) => [one.address, one.label]));
   const balances = new Map<string | undefined, number>();
-  for (const coin of wallet.coins())
+  for (const coin of yield* wallet.coins())
     if (coin.spendable || coin.locked) balances.set(coin.address, (balances.get(coin.address) ?? 0) + coin.value);
-  return wallet.addressGroups().map((group) =>
-    group.map((one) => {
+  return lazyList(yield* wallet.addressGroups(), (group) =>
+    lazyList(group, (one) => {
       const label = labels.get(one);
       return [one, coins(balances.get(one) ?? 0), ...(label === undefined ? [] : [label])];
     }),
@@ -76,17 +79,22 @@ export const addressMethods: readonly RpcMethod[] = [
       return null;
     },
   ),
-  walletRow(
+  readingRow(
     "listlabels",
     "all labels",
     { purpose: optional(param.string("`receive` for own addresses, `send` for those of others")) },
     (wallet, values) => labelsOf(wallet, values.purpose),
   ),
-  walletRow("getaddressesbylabel", "the addresses of a label", { label: param.string("a label") }, (wallet, values) => {
-    const label = labelOf(values.label);
-    const found = wallet.labelled().filter((one) => one.label === label);
-    if (found.length === 0) throw new RpcError("walletInvalidLabel", `No addresses with label ${label}`);
-    return Object.fromEntries(found.map((one) => [one.address, { purpose: one.isOwn ? "receive" : "send" }]));
-  }),
-  walletRow("listaddressgroupings", "addresses that the chain shows to have one owner", {}, groupings),
+  readingRow(
+    "getaddressesbylabel",
+    "the addresses of a label",
+    { label: param.string("a label") },
+    function* (wallet, values) {
+      const label = labelOf(values.label);
+      const found = (yield* wallet.labelled()).filter((one) => one.label === label);
+      if (found.length === 0) throw new RpcError("walletInvalidLabel", `No addresses with label ${label}`);
+      return lazyObject(found, (one) => [one.address, { purpose: one.isOwn ? "receive" : "send" }]);
+    },
+  ),
+  readingRow("listaddressgroupings", "addresses that the chain shows to have one owner", {}, groupings),
 ];

@@ -1,20 +1,21 @@
 /** Methods for a wallet's balances. */
+
+import type { Steps } from "../../turns.ts";
 import type { Wallet } from "../../wallet/types.ts";
 import type { RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { optional, param, withDefault } from "../method.ts";
 import { coins } from "../views/numbers.ts";
-import { lastBlock, walletRow } from "./common.ts";
+import { lastBlock, readingRow, walletRow } from "./common.ts";
 
 const ignored = optional(param.json("has no meaning here"));
 
-function balanceOf(wallet: Wallet, minconf: number, avoidReuse: boolean | undefined): number {
+function* balanceOf(wallet: Wallet, minconf: number, avoidReuse: boolean | undefined): Steps<number> {
   const canAvoid = wallet.info().avoidReuse;
   if (avoidReuse && !canAvoid)
     throw new RpcError("walletError", 'wallet does not have the "avoid reuse" feature enabled');
   const skipsReused = avoidReuse ?? canAvoid;
-  return wallet
-    .coins()
+  return (yield* wallet.coins())
     .filter(
       ({ depth, spendable, locked, reused }) => depth >= minconf && (spendable || locked) && !(skipsReused && reused),
     )
@@ -22,7 +23,7 @@ function balanceOf(wallet: Wallet, minconf: number, avoidReuse: boolean | undefi
 }
 
 export const balanceMethods: readonly RpcMethod[] = [
-  walletRow(
+  readingRow(
     "getbalance",
     "what can be spent",
     {
@@ -31,12 +32,12 @@ export const balanceMethods: readonly RpcMethod[] = [
       include_watchonly: ignored,
       avoid_reuse: optional(param.boolean("leave out coins of addresses that were spent from")),
     },
-    (wallet, { dummy, minconf, avoid_reuse }) => {
+    function* (wallet, { dummy, minconf, avoid_reuse }) {
       if (dummy !== undefined && dummy !== "*")
         throw new RpcError("methodDeprecated", 'dummy first argument must be excluded or set to "*".');
       // The wallet knows this sum without a list of its coins.
       if (minconf <= 0 && avoid_reuse === undefined) return coins(wallet.balances().trusted);
-      return coins(balanceOf(wallet, minconf, avoid_reuse));
+      return coins(yield* balanceOf(wallet, minconf, avoid_reuse));
     },
   ),
   walletRow("getbalances", "all balances", {}, (wallet, _, context) => {

@@ -1,15 +1,17 @@
 /** Methods that list and lock a wallet's coins. */
 import { withChecksum } from "../../address/descriptor.ts";
 import { hashFromText, hashText } from "../../primitives/hash.ts";
-import type { Coin, Wallet } from "../../wallet/types.ts";
+import { mapSteps, type Steps } from "../../turns.ts";
+import { readWallet } from "../../wallet/reading.ts";
+import type { Coin, ScriptFacts, Wallet } from "../../wallet/types.ts";
 import type { RpcContext, RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
+import { lazyList } from "../lazy.ts";
 import { optional, param, withDefault, withFields } from "../method.ts";
 import { coins } from "../views/numbers.ts";
-import { satoshis, scriptOfText, walletRow } from "./common.ts";
+import { readingRow, satoshis, scriptOfText, walletRow } from "./common.ts";
 import { readOptions } from "./options.ts";
 
-const MOST_LISTED = 100_000;
 const amount = optional(param.amount("coins"));
 
 const queryOptions = {
@@ -21,10 +23,24 @@ const queryOptions = {
 };
 const queryNames = Object.keys(queryOptions);
 
-function coinView(wallet: Wallet, coin: Coin, { mempool }: RpcContext): object {
-  const facts = wallet.script(coin.script);
-  const { redeemScript, witnessScript } = facts?.solution ?? {};
-  const entry = coin.depth === 0 ? mempool.get(hashFromText(coin.txid)!) : undefined;
+/** The views are made later, since each derives its keys. What they show of the mempool is noted now. */
+function* coinViews(wallet: Wallet, found: readonly Coin[], { mempool }: RpcContext): Steps<unknown> {
+  const { avoidReuse } = wallet.info();
+  const waiting = yield* mapSteps(found, ({ depth, txid }) => {
+    const entry = depth === 0 ? mempool.get(hashFromText(txid)!) : undefined;
+    return entry && ancestry(entry);
+  });
+  return lazyList(found, (coin, at) => coinView(coin, wallet.script(coin.script), waiting[at], avoidReuse));
+}
+
+function coinView(
+  coin: Coin,
+  facts: ScriptFacts | undefined,
+  ancestors: object | undefined,
+  avoidReuse: boolean,
+): object {
+  const { solution, descriptor } = facts ?? {};
+  const { redeemScript, witnessScript } = solution ?? {};
   return {
     txid: coin.txid,
     vout: coin.vout,
@@ -35,12 +51,12 @@ function coinView(wallet: Wallet, coin: Coin, { mempool }: RpcContext): object {
     scriptPubKey: coin.script.toString("hex"),
     amount: coins(coin.value),
     confirmations: coin.depth,
-    ...(entry && ancestry(entry)),
+    ...ancestors,
     spendable: true,
     solvable: coin.solvable,
-    ...(facts?.descriptor !== undefined && { desc: withChecksum(facts.descriptor) }),
+    ...(descriptor !== undefined && { desc: withChecksum(descriptor) }),
     parent_descs: facts ? [facts.parent] : [],
-    ...(wallet.info().avoidReuse && { reused: coin.reused }),
+    ...(avoidReuse && { reused: coin.reused }),
     safe: coin.spendable || coin.depth > 0,
   };
 }
@@ -52,13 +68,14 @@ const ancestry = ({ ancestors }: NonNullable<ReturnType<RpcContext["mempool"]["g
 });
 
 /** Throws RpcError if an address is invalid or occurs twice. */
-function scriptsOf(addresses: readonly string[], network: RpcContext["chain"]["network"]): ReadonlySet<string> {
+function* scriptsOf(addresses: readonly string[], network: RpcContext["chain"]["network"]): Steps<ReadonlySet<string>> {
   const scripts = new Set<string>();
   for (const address of addresses) {
     const script = scriptOfText(address, network, `Invalid Bitcoin address: ${address}`).toString("hex");
     if (scripts.has(script))
       throw new RpcError("invalidParameter", `Invalid parameter, duplicated address: ${address}`);
     scripts.add(script);
+    yield;
   }
   return scripts;
 }
@@ -81,17 +98,18 @@ interface Outpoint {
 }
 
 /** Reads coins given as `txid` and `vout`, and checks that they can be locked or unlocked. */
-function chosenCoins(
+function* chosenCoins(
   wallet: Wallet,
   given: readonly Readonly<Record<string, unknown>>[],
   unlock: boolean,
   lasting: boolean,
-): Outpoint[] {
+): Steps<Outpoint[]> {
   const refuse = (why: string): never => {
     throw new RpcError("invalidParameter", `Invalid parameter, ${why}`);
   };
-  const known = new Map(wallet.coins().map((coin) => [`${coin.txid}:${coin.vout}`, coin]));
-  return given.map((one) => {
+  const known = new Map<string, Coin>();
+  yield* mapSteps(yield* wallet.coins(), (coin) => known.set(`${coin.txid}:${coin.vout}`, coin));
+  return yield* mapSteps(given, (one) => {
     const txid = hashText(param.hash("").read(one["txid"], "txid"));
     const vout = param.integer("").read(one["vout"], "vout");
     if (vout < 0) return refuse("vout cannot be negative");
@@ -107,8 +125,12 @@ function chosenCoins(
   });
 }
 
+function* lockedCoins(wallet: Wallet): Steps<Outpoint[]> {
+  return (yield* wallet.coins()).filter(({ locked }) => locked).map(({ txid, vout }) => ({ txid, vout }));
+}
+
 export const coinMethods: readonly RpcMethod[] = [
-  walletRow(
+  readingRow(
     "listunspent",
     "coins",
     {
@@ -118,22 +140,21 @@ export const coinMethods: readonly RpcMethod[] = [
       include_unsafe: withDefault(param.boolean("others' unconfirmed payments too"), true),
       query_options: withFields(withDefault(param.object(queryNames.join(", ")), {}), queryNames),
     },
-    (wallet, values, context) => {
+    function* (wallet, values, context) {
       const query = readOptions(values.query_options, queryOptions);
       const limit = (given: number | undefined): number | undefined => (given === undefined ? given : satoshis(given));
       const [low = 0, high = Number.POSITIVE_INFINITY] = [limit(query.minimumAmount), limit(query.maximumAmount)];
-      const scripts = values.addresses?.length ? scriptsOf(values.addresses, context.chain.network) : undefined;
+      const scripts = values.addresses?.length ? yield* scriptsOf(values.addresses, context.chain.network) : undefined;
       const isImmature = (coin: Coin): boolean => coin.coinbase && !coin.spendable && !coin.locked;
-      const found = wallet
-        .coins()
+      const found = (yield* wallet.coins())
         .filter((coin) => !coin.locked && (query.include_immature_coinbase || !isImmature(coin)))
         .filter(({ depth, spendable }) => values.include_unsafe || spendable || depth > 0)
         .filter(({ depth }) => depth >= values.minconf && depth <= values.maxconf)
         .filter(({ value }) => value >= low && value <= high);
-      return upTo(found, limit(query.minimumSumAmount))
-        .slice(0, query.maximumCount || MOST_LISTED)
-        .filter(({ script }) => scripts === undefined || scripts.has(script.toString("hex")))
-        .map((coin) => coinView(wallet, coin, context));
+      const listed = upTo(found, limit(query.minimumSumAmount))
+        .slice(0, query.maximumCount || undefined)
+        .filter(({ script }) => scripts === undefined || scripts.has(script.toString("hex")));
+      return yield* coinViews(wallet, listed, context);
     },
   ),
   walletRow(
@@ -146,19 +167,14 @@ export const coinMethods: readonly RpcMethod[] = [
       ),
       persistent: optional(param.boolean("false: only until a restart")),
     },
-    async (wallet, { transactions, unlock, persistent = wallet.locksLast }) => {
+    async (wallet, { transactions, unlock, persistent = wallet.locksLast }, _, { signal }) => {
       if (transactions === undefined && !unlock) return true;
-      const chosen = transactions
-        ? chosenCoins(wallet, transactions, unlock, persistent)
-        : wallet.coins().filter((coin) => coin.locked);
+      const chosen = await readWallet(wallet, signal, () =>
+        transactions ? chosenCoins(wallet, transactions, unlock, persistent) : lockedCoins(wallet),
+      );
       await wallet.lockCoins(chosen, !unlock, persistent);
       return true;
     },
   ),
-  walletRow("listlockunspent", "coins that are not chosen", {}, (wallet) =>
-    wallet
-      .coins()
-      .filter(({ locked }) => locked)
-      .map(({ txid, vout }) => ({ txid, vout })),
-  ),
+  readingRow("listlockunspent", "coins that are not chosen", {}, lockedCoins),
 ];

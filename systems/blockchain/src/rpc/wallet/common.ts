@@ -2,11 +2,14 @@
 import { scriptOfAddress } from "../../address/address.ts";
 import { AddressError } from "../../address/errors.ts";
 import { hashText } from "../../primitives/hash.ts";
+import type { Steps } from "../../turns.ts";
 import { WalletError, type WalletErrorCode } from "../../wallet/errors.ts";
+import { readWallet } from "../../wallet/reading.ts";
 import type { Wallet } from "../../wallet/types.ts";
 import { type RpcContext, type RpcMethod, rpc } from "../context.ts";
 import { type RpcCode, RpcError } from "../errors.ts";
 import type { Call, ParameterTable, ValuesOf } from "../method.ts";
+import type { MethodName } from "../method-bounds.ts";
 
 const CATEGORY = "Wallet";
 const SATOSHIS = 1e8;
@@ -45,7 +48,7 @@ const CODES: Readonly<Record<WalletErrorCode, RpcCode>> = {
  * Defines a method that converts wallet errors to Bitcoin Core's codes. `codes` lists the exceptions for this method.
  */
 export function row<const P extends ParameterTable>(
-  name: string,
+  name: MethodName,
   help: string,
   parameters: P,
   run: (context: RpcContext, values: ValuesOf<P>, call: Call) => unknown,
@@ -68,13 +71,24 @@ export const rpcErrorOf = (error: unknown, codes: Partial<Record<WalletErrorCode
 
 /** Defines a method that works on the wallet chosen by the call. */
 export const walletRow = <const P extends ParameterTable>(
-  name: string,
+  name: MethodName,
   help: string,
   parameters: P,
-  run: (wallet: Wallet, values: ValuesOf<P>, context: RpcContext) => unknown,
+  run: (wallet: Wallet, values: ValuesOf<P>, context: RpcContext, call: Call) => unknown,
   codes?: Partial<Record<WalletErrorCode, RpcCode>>,
 ): RpcMethod =>
-  row(name, help, parameters, (context, values, call) => run(walletOf(context, call), values, context), codes);
+  row(name, help, parameters, (context, values, call) => run(walletOf(context, call), values, context, call), codes);
+
+/** Defines a method that reads long lists of the wallet. */
+export const readingRow = <const P extends ParameterTable>(
+  name: MethodName,
+  help: string,
+  parameters: P,
+  read: (wallet: Wallet, values: ValuesOf<P>, context: RpcContext) => Steps<unknown>,
+): RpcMethod =>
+  walletRow(name, help, parameters, (wallet, values, context, { signal }) =>
+    readWallet(wallet, signal, () => read(wallet, values, context)),
+  );
 
 /** The wallet named in the path, or else the only one that is loaded. */
 export function walletOf({ wallets }: RpcContext, call: Pick<Call, "wallet">): Wallet {
@@ -136,8 +150,8 @@ export function paymentsOf(outputs: unknown): { readonly address: string; readon
     if (!isObject(one)) throw new RpcError("type", "outputs must be an object or an array of objects");
     return Object.entries(one);
   });
-  const addresses = pairs.map(([address]) => address);
-  const twice = addresses.find((address, at) => addresses.indexOf(address) !== at);
+  const known = new Set<string>();
+  const [twice] = pairs.find(([address], at) => known.add(address).size === at) ?? [];
   if (twice !== undefined) throw new RpcError("invalidParameter", `Invalid parameter, duplicated address: ${twice}`);
   return pairs.map(([address, amount]) => ({ address, amount: satoshis(amountOf(amount)) }));
 }

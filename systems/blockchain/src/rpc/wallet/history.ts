@@ -1,17 +1,18 @@
 /** Methods for a wallet's transactions. */
 import { hashFromText, hashText } from "../../primitives/hash.ts";
 import { decodeTransaction, encodeTransaction } from "../../primitives/transaction.ts";
+import type { Steps } from "../../turns.ts";
 import type { HistoryEntry, TransactionStatus, Wallet, WalletTransaction } from "../../wallet/types.ts";
 import type { RpcContext, RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
+import { lazyList } from "../lazy.ts";
 import { optional, param, withDefault } from "../method.ts";
 import { coins } from "../views/numbers.ts";
 import { transactionView } from "../views/transaction.ts";
 import { labelOf } from "./addresses.ts";
-import { lastBlock, walletRow } from "./common.ts";
+import { lastBlock, readingRow, walletRow } from "./common.ts";
 
 const ignored = optional(param.json("has no meaning here"));
-const MOST_LISTED = 100_000;
 
 export const isReward = ({ category }: HistoryEntry): boolean =>
   category === "generate" || category === "immature" || category === "orphan";
@@ -73,21 +74,22 @@ function linePart(wallet: Wallet, line: HistoryEntry) {
 }
 
 /** Several entries of one transaction share most of what is shown of them. */
-export function historyView(wallet: Wallet, lines: readonly HistoryEntry[], context: RpcContext): object[] {
+export function* historyView(wallet: Wallet, lines: readonly HistoryEntry[], context: RpcContext): Steps<unknown> {
   const known = new Map<string, object>();
-  return lines.map((line) => {
-    const common = known.get(line.txid) ?? transactionPart(wallet.transaction(line.txid)!, context);
-    known.set(line.txid, common);
-    return { ...linePart(wallet, line), ...common };
-  });
+  for (const { txid } of lines) {
+    if (!known.has(txid)) known.set(txid, transactionPart(wallet.transaction(txid)!, context));
+    yield;
+  }
+  return lazyList(lines, (line) => Object.assign(linePart(wallet, line), known.get(line.txid)));
 }
 
 /** The newest entries, in ascending order. A label selects only payments to us. */
-function newest(wallet: Wallet, label: string | undefined, skip: number, count: number): HistoryEntry[] {
+function* newest(wallet: Wallet, label: string | undefined, skip: number, count: number): Steps<HistoryEntry[]> {
   const found: HistoryEntry[] = [];
   for (const line of wallet.lastSeen()) {
     if (found.length >= skip + count) break;
     if (label === undefined || (line.category !== "send" && (line.label ?? "") === label)) found.push(line);
+    yield;
   }
   return found.slice(skip).reverse();
 }
@@ -105,7 +107,7 @@ async function getTransaction(wallet: Wallet, id: Buffer, verbose: boolean, cont
     amount: coins(isImmature ? 0 : known.amount),
     ...(known.fee !== undefined && { fee: coins(known.fee) }),
     ...transactionPart(known, context),
-    details: known.entries.map((line) => linePart(wallet, line)),
+    details: lazyList(known.entries, (line) => linePart(wallet, line)),
     ...(hex !== undefined && { hex }),
     ...(found && verbose && { decoded }),
     ...lastBlock(wallet, context),
@@ -113,7 +115,7 @@ async function getTransaction(wallet: Wallet, id: Buffer, verbose: boolean, cont
 }
 
 export const historyMethods: readonly RpcMethod[] = [
-  walletRow(
+  readingRow(
     "listtransactions",
     "the newest payments, the oldest of them first",
     {
@@ -122,12 +124,12 @@ export const historyMethods: readonly RpcMethod[] = [
       skip: withDefault(param.integer("newer ones to leave out"), 0),
       include_watchonly: ignored,
     },
-    (wallet, { label, skip, count }, context) => {
+    function* (wallet, { label, skip, count }, context) {
       if (label === "") throw new RpcError("invalidParameter", 'Label argument must be a valid label name or "*".');
       if (count < 0) throw new RpcError("invalidParameter", "Negative count");
       if (skip < 0) throw new RpcError("invalidParameter", "Negative from");
       const only = label === "*" ? undefined : labelOf(label);
-      return historyView(wallet, newest(wallet, only, skip, Math.min(count, MOST_LISTED)), context);
+      return yield* historyView(wallet, yield* newest(wallet, only, skip, count), context);
     },
   ),
   walletRow(

@@ -2,12 +2,13 @@
 import type { RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { optional, param } from "../method.ts";
+import type { MethodName } from "../method-bounds.ts";
 import { walletRow } from "./common.ts";
 
 const LEGACY_ONLY = "Only legacy wallets are supported by this command";
 
 /** The method, its parameters, and the answer. */
-const REFUSED: readonly (readonly [name: string, parameters: readonly string[], answer: string])[] = [
+const REFUSED: readonly (readonly [name: MethodName, parameters: readonly string[], answer: string])[] = [
   ["addmultisigaddress", ["nrequired", "keys", "label", "address_type"], LEGACY_ONLY],
   ["dumpprivkey", ["address"], LEGACY_ONLY],
   ["dumpwallet", ["filename"], LEGACY_ONLY],

@@ -58,8 +58,10 @@ export function withFeePayers(
   scriptOf: (address: string) => Buffer | undefined,
 ): PaymentOutput[] {
   const chosen = new Set<number>();
+  const places = new Map(outputs.map(({ script }, at) => [script.toString("hex"), at] as const).reverse());
+  const placeOf = (script: Buffer | undefined): number | undefined => script && places.get(script.toString("hex"));
   for (const one of payerList(given)) {
-    const at = typeof one === "number" ? one : indexOf(outputs, scriptOf(String(one)));
+    const at = typeof one === "number" ? one : placeOf(scriptOf(String(one)));
     if (at === undefined) continue;
     if (typeof one === "number" && chosen.has(at)) refuse(`Invalid parameter, duplicated position: ${at}`);
     if (at < 0) refuse(`Invalid parameter, negative position: ${at}`);
@@ -73,11 +75,6 @@ function payerList(given: unknown): readonly unknown[] {
   if (given === undefined || given === false) return [];
   if (given === true) return [0];
   return Array.isArray(given) ? given : refuse("Invalid parameter, expected an array of positions");
-}
-
-function indexOf(outputs: readonly TxOutput[], script: Buffer | undefined): number | undefined {
-  const at = script ? outputs.findIndex((output) => output.script.equals(script)) : -1;
-  return at < 0 ? undefined : at;
 }
 
 export function depthsOf({ minconf = 0, maxconf }: Pick<GivenPlan, "minconf" | "maxconf">) {

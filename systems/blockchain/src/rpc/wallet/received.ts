@@ -1,12 +1,15 @@
 /** Methods that sum up what a wallet's addresses and labels received. */
+
+import type { Steps } from "../../turns.ts";
 import type { HistoryEntry, Wallet } from "../../wallet/types.ts";
 import type { RpcContext, RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import type { Coins } from "../json.ts";
+import { lazyList } from "../lazy.ts";
 import { optional, param, withDefault } from "../method.ts";
 import { coins } from "../views/numbers.ts";
 import { labelOf } from "./addresses.ts";
-import { scriptOfText, walletRow } from "./common.ts";
+import { readingRow, scriptOfText } from "./common.ts";
 import { confirmationsOf, isReward } from "./history.ts";
 
 const ignored = optional(param.json("has no meaning here"));
@@ -20,9 +23,10 @@ interface Filter {
 }
 
 /** The payments in, by address. */
-function received(wallet: Wallet, filter: Filter): ReadonlyMap<string, readonly HistoryEntry[]> {
+function* received(wallet: Wallet, filter: Filter): Steps<ReadonlyMap<string, readonly HistoryEntry[]>> {
   const byAddress = new Map<string, HistoryEntry[]>();
-  for (const line of wallet.history()) {
+  for (const line of yield* wallet.history()) {
+    yield;
     const { category, address, status } = line;
     const isOpen = category === "orphan" || (category === "immature" && !filter.include_immature_coinbase);
     if (address === undefined || category === "send" || isOpen) continue;
@@ -37,40 +41,41 @@ function received(wallet: Wallet, filter: Filter): ReadonlyMap<string, readonly 
 const sumOf = (lines: readonly HistoryEntry[]): number => lines.reduce((sum, { amount }) => sum + amount, 0);
 
 const leastDepth = (lines: readonly HistoryEntry[]): number =>
-  lines.length === 0 ? 0 : Math.min(...lines.map(({ status }) => confirmationsOf(status)));
+  lines.length === 0 ? 0 : lines.reduce((least, { status }) => Math.min(least, confirmationsOf(status)), Infinity);
 
-function byAddress(wallet: Wallet, filter: Filter, withEmpty: boolean, only: string | undefined): object[] {
-  const found = received(wallet, filter);
-  return wallet
-    .labelled()
+function* byAddress(wallet: Wallet, filter: Filter, withEmpty: boolean, only: string | undefined): Steps<unknown> {
+  const found = yield* received(wallet, filter);
+  const listed = (yield* wallet.labelled())
     .filter(({ address }) => only === undefined || address === only)
-    .filter(({ address }) => withEmpty || found.has(address))
-    .map(({ address, label }) => {
-      const lines = found.get(address) ?? [];
-      return {
-        address,
-        amount: coins(sumOf(lines)),
-        confirmations: leastDepth(lines),
-        label,
-        txids: lines.map(({ txid }) => txid),
-      };
-    });
+    .filter(({ address }) => withEmpty || found.has(address));
+  return lazyList(listed, ({ address, label }) => {
+    const lines = found.get(address) ?? [];
+    return {
+      address,
+      amount: coins(sumOf(lines)),
+      confirmations: leastDepth(lines),
+      label,
+      txids: lines.map(({ txid }) => txid),
+    };
+  });
 }
 
-function byLabel(wallet: Wallet, filter: Filter, withEmpty: boolean): object[] {
-  const found = received(wallet, filter);
+function* byLabel(wallet: Wallet, filter: Filter, withEmpty: boolean): Steps<unknown> {
+  const found = yield* received(wallet, filter);
   const labels = new Map<string, HistoryEntry[]>();
-  for (const { address, label } of wallet.labelled()) {
-    const lines = found.get(address);
-    if (lines || withEmpty) labels.set(label, [...(labels.get(label) ?? []), ...(lines ?? [])]);
+  for (const { address, label } of yield* wallet.labelled()) {
+    const [lines, all = []] = [found.get(address), labels.get(label)];
+    for (const line of lines ?? []) all.push(line);
+    if (lines || withEmpty) labels.set(label, all);
+    yield;
   }
   return [...labels]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([label, lines]) => ({ amount: coins(sumOf(lines)), confirmations: leastDepth(lines), label }));
 }
 
-function sumFor(wallet: Wallet, addresses: readonly string[], filter: Filter): Coins {
-  const found = received(wallet, filter);
+function* sumFor(wallet: Wallet, addresses: readonly string[], filter: Filter): Steps<Coins> {
+  const found = yield* received(wallet, filter);
   return coins(addresses.reduce((sum, address) => sum + sumOf(found.get(address) ?? []), 0));
 }
 
@@ -86,30 +91,30 @@ function filterOf(address: string | undefined, { chain }: RpcContext): string | 
 }
 
 export const receivedMethods: readonly RpcMethod[] = [
-  walletRow(
+  readingRow(
     "getreceivedbyaddress",
     "what an address received",
     { address: param.string("an address"), minconf, include_immature_coinbase: immature },
-    (wallet, values, { chain }) => {
+    function* (wallet, values, { chain }) {
       const script = scriptOfText(values.address, chain.network, "Invalid Bitcoin address");
       if (!wallet.owns(script)) throw new RpcError("walletError", "Address not found in wallet");
-      return sumFor(wallet, [values.address], values);
+      return yield* sumFor(wallet, [values.address], values);
     },
   ),
-  walletRow(
+  readingRow(
     "getreceivedbylabel",
     "what the addresses of a label received",
     { label: param.string("a label"), minconf, include_immature_coinbase: immature },
-    (wallet, values) => {
+    function* (wallet, values) {
       const label = labelOf(values.label);
-      const found = wallet.labelled().filter((one) => one.label === label);
+      const found = (yield* wallet.labelled()).filter((one) => one.label === label);
       if (found.length === 0) throw new RpcError("walletError", "Label not found in wallet");
       const own = found.filter(({ isOwn }) => isOwn).map(({ address }) => address);
       if (own.length === 0) throw new RpcError("walletError", "Address not found in wallet");
-      return sumFor(wallet, own, values);
+      return yield* sumFor(wallet, own, values);
     },
   ),
-  walletRow(
+  readingRow(
     "listreceivedbyaddress",
     "what each address received",
     {
@@ -122,7 +127,7 @@ export const receivedMethods: readonly RpcMethod[] = [
     (wallet, values, context) =>
       byAddress(wallet, values, values.include_empty, filterOf(values.address_filter, context)),
   ),
-  walletRow(
+  readingRow(
     "listreceivedbylabel",
     "what the addresses of each label received",
     { minconf, include_empty: empty, include_watchonly: ignored, include_immature_coinbase: immature },

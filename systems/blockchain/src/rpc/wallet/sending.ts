@@ -35,9 +35,10 @@ async function pay(
 
 /** The receivers who pay the fee, given by address or by index. */
 function feePayers(given: readonly unknown[] | undefined, addresses: readonly string[]): string[] {
+  const known = new Set(addresses);
   return (given ?? []).flatMap((one) => {
     const address = typeof one === "number" ? addresses[one] : one;
-    return typeof address === "string" && addresses.includes(address) ? [address] : [];
+    return typeof address === "string" && known.has(address) ? [address] : [];
   });
 }
 

@@ -3,6 +3,7 @@
 import { destinationOf } from "../../address/scripts.ts";
 import { KeyStore } from "../../descriptors/key-store.ts";
 import { encodeTransaction } from "../../primitives/transaction.ts";
+import { inSlices } from "../../turns.ts";
 import type { RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { optional, param, withDefault } from "../method.ts";
@@ -53,9 +54,11 @@ export const signingMethods: readonly RpcMethod[] = [
     },
     (wallet, values, context) => {
       const [tx, store, hashType] = [decode(values.hexstring), new KeyStore(), sighashTypeNamed(values.sighashtype)];
-      return signedWith(context, tx, values.prevtxs, store, (spentBy) =>
+      const sign = signedWith(context, tx, values.prevtxs, store, (spentBy) =>
         wallet.signer.signTransaction(tx, spentBy, { store, hashType }),
       );
+      // Not aborted halfway, since its last step overwrites the private keys.
+      return inSlices(sign);
     },
   ),
   walletRow(

@@ -2,6 +2,8 @@
 import type { ChainEntry } from "../../chain/types.ts";
 import { hashText } from "../../primitives/hash.ts";
 import { txid } from "../../primitives/transaction.ts";
+import { inSlices, mapSteps } from "../../turns.ts";
+import { readWallet } from "../../wallet/reading.ts";
 import type { HistoryEntry, Wallet } from "../../wallet/types.ts";
 import type { RpcContext, RpcMethod } from "../context.ts";
 import { entryOf } from "../entries.ts";
@@ -16,18 +18,14 @@ function commonHeight({ chain }: RpcContext, blockhash: Buffer | undefined): num
   return blockhash === undefined ? -1 : chain.fork(entryOf({ chain }, blockhash), chain.tip).height;
 }
 
-/**
- * The payments in blocks that are on this block's branch but not on the active chain. They may be confirmed elsewhere
- * by now.
- */
-async function removedSince(wallet: Wallet, context: RpcContext, blockhash: Buffer, height: number) {
-  const { chain } = context;
-  const lines: HistoryEntry[] = [];
+/** The wallet's transactions in blocks that the active chain has left. They may be confirmed elsewhere by now. */
+async function removedSince(wallet: Wallet, { chain }: RpcContext, blockhash: Buffer, height: number) {
+  const ids: string[] = [];
   for (let at: ChainEntry | undefined = entryOf({ chain }, blockhash); at && at.height > height; at = at.parent) {
-    const block = await chain.block(at);
-    for (const tx of block?.transactions ?? []) lines.push(...(wallet.transaction(hashText(txid(tx)))?.entries ?? []));
+    const all = mapSteps((await chain.block(at))?.transactions ?? [], (tx) => hashText(txid(tx)));
+    for (const id of await inSlices(all)) if (wallet.transaction(id)) ids.push(id);
   }
-  return historyView(wallet, lines, context);
+  return ids;
 }
 
 /** Payments that were confirmed, or made impossible, in a block up to that height are not new. */
@@ -53,23 +51,31 @@ export const sinceMethods: readonly RpcMethod[] = [
       include_change: withDefault(param.boolean("our own change too"), false),
       label: optional(param.string("of this label only")),
     },
-    async (wallet, values, context) => {
+    async (wallet, values, context, { signal }) => {
       const { chain } = context;
       const { blockhash, include_removed, include_change: withChange, label } = values;
       if (values.target_confirmations < 1) throw new RpcError("invalidParameter", "Invalid parameter");
-      const height = commonHeight(context, blockhash);
       const only = label === undefined ? undefined : labelOf(label);
-      const found = wallet
-        .history({ withChange })
-        .filter((line) => isSince(line, height, chain.tip.height))
-        .filter((line) => only === undefined || (line.category !== "send" && (line.label ?? "") === only));
-      const last = chain.at(Math.max(0, chain.tip.height + 1 - values.target_confirmations)) ?? chain.genesis;
-      const removed = blockhash && include_removed ? await removedSince(wallet, context, blockhash, height) : [];
-      return {
-        transactions: historyView(wallet, found, context),
-        ...(include_removed && { removed }),
-        lastblock: hashText(last.hash),
-      };
+      // If the branches part elsewhere by the time that all is read, other blocks were removed.
+      for (;;) {
+        const height = commonHeight(context, blockhash);
+        const ids = blockhash && include_removed ? await removedSince(wallet, context, blockhash, height) : [];
+        const listed = await readWallet(wallet, signal, function* () {
+          if (commonHeight(context, blockhash) !== height) return undefined;
+          const { tip } = chain;
+          const last = chain.at(Math.max(0, tip.height + 1 - values.target_confirmations)) ?? chain.genesis;
+          const found = (yield* wallet.history({ withChange, afterHeight: height }))
+            .filter((line) => isSince(line, height, tip.height))
+            .filter((line) => only === undefined || (line.category !== "send" && (line.label ?? "") === only));
+          const removed = yield* mapSteps(ids, (id) => wallet.transaction(id)?.entries ?? []);
+          return {
+            transactions: yield* historyView(wallet, found, context),
+            ...(include_removed && { removed: yield* historyView(wallet, removed.flat(), context) }),
+            lastblock: hashText(last.hash),
+          };
+        });
+        if (listed) return listed;
+      }
     },
   ),
 ];

@@ -1,4 +1,6 @@
 /** Imports descriptors into a wallet: first into its file, then with their history. */
+
+import { inSlices, Turns } from "../../turns.ts";
 import type { AddressBook } from "../address-book.ts";
 import type { WalletConfig } from "../config.ts";
 import { WalletError } from "../errors.ts";
@@ -48,8 +50,10 @@ export async function importDescriptors(
   };
   const before = ring.branches.map((branch) => ({ branch, isActive: branch.isActive, birthday: branch.birthday }));
   const outcomes: ImportOutcome[] = [];
+  const turns = new Turns();
   for (const request of requests)
     try {
+      if (turns.isOver) await turns.next();
       const plan = planImport(request, facts);
       await add(parts, plan);
       outcomes.push({ error: undefined, warnings: plan.warnings });
@@ -92,6 +96,7 @@ async function takeBack({ ring, keychain, save }: ImporterParts, before: readonl
 async function add({ ring, keychain, book }: ImporterParts, { branch, privateText, label }: ImportPlan): Promise<void> {
   const known = ring.find(branch.text);
   if (known?.account) return widen(ring, known, branch);
+  ring.requireRoom([branch]);
   // The label comes first, since it may be refused.
   if (label !== undefined)
     for (const script of branch.descriptor.expand(0)?.scripts ?? []) book.labelScript(script, label);
@@ -103,7 +108,8 @@ async function add({ ring, keychain, book }: ImporterParts, { branch, privateTex
 }
 
 /** One of the wallet's own accounts stays what it is, but may have been used further than the wallet knows. */
-function widen(ring: KeyRing, known: Branch, { next, birthday }: ImportPlan["branch"]): void {
-  if (next > known.next) ring.markUsed({ branch: known, index: next - 1 });
+async function widen(ring: KeyRing, known: Branch, { next, birthday }: ImportPlan["branch"]): Promise<void> {
+  ring.requireRoom([{ ...known, next }]);
+  if (next > known.next) await inSlices(ring.skipTo(known, next));
   known.birthday = Math.min(known.birthday, birthday);
 }

@@ -2,10 +2,13 @@
  * All scripts of a wallet, to recognise payments to it. Each ranged branch also has the scripts of the addresses after
  * the last one that was handed out or paid. So the wallet also sees payments to addresses that a copy of it handed out.
  */
-import { setImmediate } from "node:timers/promises";
+
 import type { Descriptor } from "../../descriptors/descriptor.ts";
+import { keysOf } from "../../descriptors/expression.ts";
 import type { Expansion } from "../../descriptors/scripts.ts";
+import { limits } from "../../limits/limits.ts";
 import { isPayToScriptHash } from "../../script/programs.ts";
+import { atOnce, inSlices, type Steps } from "../../turns.ts";
 import { WalletError } from "../errors.ts";
 import type { AddressType } from "../types.ts";
 import type { AccountBranch } from "./account.ts";
@@ -61,9 +64,6 @@ export interface Owned {
 
 const sameType = (a: Branch, b: Branch): boolean => a.descriptor.outputType === b.descriptor.outputType;
 
-/** How many indexes are derived without a pause. */
-const AT_ONCE = 200;
-
 const unused = (options: BranchOptions): Branch => {
   const start = options.start ?? 0;
   return { ...options, start, end: start, scripts: [] };
@@ -72,6 +72,9 @@ const unused = (options: BranchOptions): Branch => {
 const endOf = ({ end = 0, next, lookAhead }: BranchOptions): number => Math.max(end, next + lookAhead);
 /** BIP 32 has no further indexes without the private key. */
 const LAST_END = 2 ** 31;
+
+const keyCount = ({ descriptor, start = 0 }: BranchOptions, end: number): number =>
+  (descriptor.isRange ? end - start : 1) * Math.max(1, keysOf(descriptor.expression).length);
 
 const scriptKey = (script: Buffer): string => script.toString("latin1");
 
@@ -107,11 +110,7 @@ export class KeyRing {
   /** As `add`, but lets other work go on while it derives a long range. */
   async addSlowly(options: BranchOptions): Promise<Branch> {
     const branch = unused(options);
-    const last = Math.min(endOf(options), LAST_END);
-    for (let end = branch.start; end < last; await setImmediate()) {
-      end = Math.min(end + AT_ONCE, last);
-      this.#derive(branch, end);
-    }
+    await inSlices(this.#deriving(branch, endOf(options)));
     this.#put(branch);
     return branch;
   }
@@ -204,13 +203,37 @@ export class KeyRing {
     return true;
   }
 
-  /** Watches at least this many addresses after the last used one of each active branch. */
-  lookFurther(count: number): void {
-    for (const branch of this.#branches) {
-      if (!branch.isActive) continue;
+  /** Watches at least this many addresses after the last used one of each active branch. Throws `bad-argument`. */
+  *lookFurther(count: number): Steps<void> {
+    const active = this.#branches.filter(({ isActive }) => isActive);
+    this.requireRoom(active.map((branch) => ({ ...branch, lookAhead: count })));
+    for (const branch of active) {
+      yield* this.#deriving(branch, branch.next + count);
       branch.lookAhead = Math.max(branch.lookAhead, count);
-      this.#derive(branch, branch.next + branch.lookAhead);
     }
+  }
+
+  /** As `markUsed`, for an index that may lie far ahead. */
+  *skipTo(branch: Branch, next: number): Steps<void> {
+    yield* this.#deriving(branch, next + branch.lookAhead);
+    this.markUsed({ branch, index: next - 1 });
+  }
+
+  /**
+   * Throws `bad-argument` if the wallet would have too many keys with these branches, which are new or wider. All keys
+   * stay in memory and are derived again at each start, so a wallet with too many could never be loaded again.
+   */
+  requireRoom(wanted: readonly BranchOptions[]): void {
+    const keys = new Map(this.#branches.map((branch) => [branch.text, keyCount(branch, branch.end)]));
+    const sum = (): number => [...keys.values()].reduce((all, count) => all + count, 0);
+    const before = sum();
+    for (const branch of wanted)
+      keys.set(branch.text, Math.max(keys.get(branch.text) ?? 0, keyCount(branch, endOf(branch))));
+    if (sum() <= Math.max(before, limits.watchedKeys)) return;
+    throw new WalletError(
+      "bad-argument",
+      `A wallet watches at most ${limits.watchedKeys} keys, and would have ${sum()}. Choose a smaller range, or give the node more memory`,
+    );
   }
 
   /** All scripts that were handed out or paid. */
@@ -232,8 +255,12 @@ export class KeyRing {
    * private keys and the wallet is locked.
    */
   #derive(branch: Branch, end: number): void {
+    atOnce(this.#deriving(branch, end));
+  }
+
+  *#deriving(branch: Branch, end: number): Steps<void> {
     const last = branch.descriptor.isRange ? Math.min(end, LAST_END) : 1;
-    for (; branch.end < last; branch.end++) {
+    while (branch.end < last) {
       const expansion = branch.descriptor.expand(branch.end);
       if (!expansion) return;
       const { scripts, keys } = expansion;
@@ -246,6 +273,8 @@ export class KeyRing {
         this.#byScript.set(scriptKey(script), owned);
       }
       for (const { publicKey: key } of keys) this.#addKey(xOnly(key).toString("latin1"), branch.scripts.at(-1)!);
+      branch.end++;
+      yield;
     }
   }
 

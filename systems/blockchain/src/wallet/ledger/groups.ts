@@ -1,24 +1,33 @@
 /** Groups addresses that the chain shows to have one owner: those that were inputs of one payment, and its change. */
+
+import type { Steps } from "../../turns.ts";
 import type { Ledger } from "./ledger.ts";
 import { isChange } from "./row.ts";
 
-/** The scripts of each group. Every script that was ever paid is in exactly one. */
-export function scriptGroups(ledger: Ledger): readonly (readonly Buffer[])[] {
-  const groups = new Map<string, Map<string, Buffer>>();
-  const join = (scripts: readonly Buffer[]): void => {
-    const merged = new Map<string, Buffer>();
-    for (const script of scripts) {
-      const key = script.toString("latin1");
-      merged.set(key, script);
-      for (const [other, one] of groups.get(key) ?? []) merged.set(other, one);
+/** The addresses of each group. Every address that was ever paid is in exactly one. */
+export function* addressGroups(ledger: Ledger, addressOf: (script: Buffer) => string | undefined): Steps<string[][]> {
+  const groups = new Map<string, string[]>();
+  const groupOf = (address: string): string[] => groups.get(address) ?? groups.set(address, [address]).get(address)!;
+  /** The smaller group moves, so that no address moves more often than the logarithm of their number. */
+  const merge = (a: string[], b: string[]): string[] => {
+    if (a === b) return a;
+    const [larger, smaller] = a.length >= b.length ? [a, b] : [b, a];
+    for (const address of smaller) {
+      larger.push(address);
+      groups.set(address, larger);
     }
-    for (const key of merged.keys()) groups.set(key, merged);
+    return larger;
+  };
+  const join = (scripts: readonly Buffer[]): void => {
+    const [first, ...others] = scripts.flatMap((script) => addressOf(script) ?? []);
+    if (first !== undefined) others.reduce((group, address) => merge(group, groupOf(address)), groupOf(first));
   };
   for (const row of ledger.rows()) {
     const spent = row.inputs.flatMap((outpoint) => ledger.coin(outpoint)?.credit.owner.script ?? []);
     const change = row.credits.filter((credit) => isChange(credit, spent.length));
     if (spent.length > 0) join([...spent, ...change.map(({ owner }) => owner.script)]);
     for (const { owner } of row.credits) join([owner.script]);
+    yield;
   }
-  return [...new Set(groups.values())].map((group) => [...group.values()]);
+  return [...new Set(groups.values())];
 }

@@ -1,6 +1,7 @@
 /** Converts a ledger's rows to the entries of an account history. */
 import { hashText } from "../../primitives/hash.ts";
 import { encodeTransaction } from "../../primitives/transaction.ts";
+import type { Steps } from "../../turns.ts";
 import type { HistoryEntry, TransactionStatus, WalletTransaction } from "../types.ts";
 import { type ChainFacts, depthOf, isMature, Trust } from "./balance.ts";
 import type { Ledger } from "./ledger.ts";
@@ -49,6 +50,17 @@ export function transactionOf(statement: Statement, row: Row): WalletTransaction
   };
 }
 
+/** The entries of all transactions that are in no block up to this height, in the order in which they were first seen. */
+export function* entriesAfter(statement: Statement, height: number, change: "all" | "labelled"): Steps<HistoryEntry[]> {
+  const entries: HistoryEntry[] = [];
+  for (const row of statement.ledger.rows()) {
+    if (row.block && row.block.height <= height) continue;
+    for (const entry of entriesOf(statement, row, change)) entries.push(entry);
+    yield;
+  }
+  return entries;
+}
+
 /** `count` entries after the `skip` newest, newest first. */
 export function entriesBetween(statement: Statement, skip: number, count: number): HistoryEntry[] {
   const { rows, before } = statement.ledger.timeline.stretch(skip, count);
@@ -70,7 +82,7 @@ export function entriesOf(
     const address = statement.addressOf(script);
     const fee = category === "send" && all ? row.outputValue - debit : undefined;
     const label = address === undefined ? undefined : statement.labelOf(address);
-    return { ...common, category, address, script, vout, amount, fee, label };
+    return { category, address, script, vout, amount, fee, label, ...common };
   };
   const isLabelled = ({ owner }: Credit): boolean => {
     const address = statement.addressOf(owner.script);

@@ -52,6 +52,9 @@ export class FieldMap {
   }
 }
 
+/** Shared, since a PSBT may have a hundred thousand maps without a field. */
+export const NO_FIELDS = new FieldMap();
+
 const keyOf = (type: number, keyData: Buffer): Buffer => Buffer.concat([Buffer.of(type), keyData]);
 
 /** Reads fields up to the zero that ends a map. Throws `bad-psbt` if a key occurs twice. */
@@ -62,7 +65,7 @@ export function readMap(reader: ByteReader): FieldMap {
     if (fields.has(name)) throw badPsbt("Duplicate Key, a field stands twice in one map");
     fields.set(name, { key: Buffer.from(key), value: Buffer.from(reader.varBytes()) });
   }
-  return new FieldMap(fields.values());
+  return fields.size === 0 ? NO_FIELDS : new FieldMap(fields.values());
 }
 
 export function writeMap(writer: ByteWriter, map: FieldMap): void {

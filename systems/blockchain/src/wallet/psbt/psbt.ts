@@ -8,7 +8,7 @@ import {
   txid,
 } from "../../primitives/transaction.ts";
 import { checkFields, globalField, globalRows, inputField, inputRows, outputRows } from "./fields.ts";
-import { badPsbt, FieldMap, readMap, writeMap } from "./maps.ts";
+import { badPsbt, type FieldMap, NO_FIELDS, readMap, writeMap } from "./maps.ts";
 
 export interface Psbt {
   /** The transaction without scripts and witnesses. */
@@ -25,9 +25,9 @@ const LARGEST = 16 * 1024 * 1024;
 
 export const createPsbt = (transaction: Transaction): Psbt => ({
   transaction: bare(transaction),
-  global: new FieldMap(),
-  inputs: transaction.inputs.map(() => new FieldMap()),
-  outputs: transaction.outputs.map(() => new FieldMap()),
+  global: NO_FIELDS,
+  inputs: transaction.inputs.map(() => NO_FIELDS),
+  outputs: transaction.outputs.map(() => NO_FIELDS),
 });
 
 const bare = (transaction: Transaction): Transaction => ({

@@ -6,7 +6,7 @@ import { BlockchainError, messageOf } from "../../errors.ts";
 import type { Wallets } from "../../wallet/types.ts";
 import type { AddressView, Page, PageRequest, TransactionView } from "../views.ts";
 import { changeOf, type PoolIndex } from "./pool-index.ts";
-import { foundView, waitingView } from "./transactions.ts";
+import { TransactionViews } from "./transactions.ts";
 
 /**
  * The last item that can be requested. Lists are read from their beginning each time, so later pages would cost too
@@ -59,9 +59,10 @@ export async function addressPage(
 ): Promise<Page<TransactionView>> {
   checkDepth({ page, limit });
   const script = scriptOf(address, chain.network);
-  const waiting = pool.of(script).map((entry) => waitingView(chain.network, entry));
+  const waiting = pool.of(script);
+  const views = new TransactionViews(chain);
   const first = (page - 1) * limit;
-  const items = waiting.slice(first, first + limit);
+  const items = await views.waiting(waiting.slice(first, first + limit));
   const skipped = Math.max(0, first - waiting.length);
   const { part, count = chain.scriptSummary(script).transactionCount } = await historyPart(
     chain,
@@ -69,7 +70,11 @@ export async function addressPage(
     skipped,
     limit - items.length,
   );
-  for (const item of part) items.push(...(await viewOf(chain, item)));
+  for (const { txid } of part) {
+    // Its block may have left the chain meanwhile.
+    const found = await chain.transaction(txid);
+    if (found) items.push(...(await views.found(found)));
+  }
   return { items, page, limit, total: waiting.length + count };
 }
 
@@ -93,10 +98,4 @@ async function historyPart(chain: Chain, script: Buffer, skip: number, count: nu
     cursor = page.cursor;
   } while (cursor !== undefined && found.length < skip + count);
   return { part: found.slice(skip, skip + count), count: cursor === undefined ? found.length : undefined };
-}
-
-/** Empty if the transaction's block has left the chain meanwhile. */
-async function viewOf(chain: Chain, { txid }: HistoryItem): Promise<TransactionView[]> {
-  const found = await chain.transaction(txid);
-  return found ? [await foundView(chain, found)] : [];
 }

@@ -17,7 +17,7 @@ import { blockPage, createBlockViews, transactionPage } from "./blocks.ts";
 import { followNode } from "./events.ts";
 import { Finder } from "./finder.ts";
 import { indexPool } from "./pool-index.ts";
-import { confirmedViews, waitingView } from "./transactions.ts";
+import { TransactionViews } from "./transactions.ts";
 
 /** The parts of the node that the web server uses. */
 export interface NodeParts {
@@ -79,7 +79,7 @@ export function nodeBackend({
       if (!entry || !block) return undefined;
       const positions = Array.from({ length: limit }, (_, index) => (page - 1) * limit + index);
       return {
-        items: await confirmedViews(chain, block, entry, positions),
+        items: await new TransactionViews(chain).confirmed(block, entry, positions),
         page,
         limit,
         total: block.transactions.length,
@@ -90,7 +90,7 @@ export function nodeBackend({
     mempool: async ({ page, limit }): Promise<Page<TransactionView>> => {
       checkDepth({ page, limit });
       const items = part(mempool.byAncestorRate(), (page - 1) * limit, limit);
-      return { items: items.map((entry) => waitingView(chain.network, entry)), page, limit, total: mempool.size };
+      return { items: await new TransactionViews(chain).waiting(items), page, limit, total: mempool.size };
     },
     mempoolTransaction: async (text) => find.waiting(text),
     address: async (address) => addressView(sources, address),

@@ -3,7 +3,7 @@ import type { Chain, ChainEntry } from "../../chain/types.ts";
 import { difficultyOf } from "../../consensus/target.ts";
 import { hashText } from "../../primitives/hash.ts";
 import type { BlockView, Page, PageRequest, TransactionView } from "../views.ts";
-import { confirmedViews } from "./transactions.ts";
+import { TransactionViews } from "./transactions.ts";
 
 const sizesKept = 20_000;
 
@@ -46,7 +46,10 @@ export async function blockPage(
 ): Promise<Page<BlockView>> {
   const { height } = chain.tip;
   const entries = range(height - (page - 1) * limit, limit).flatMap((each) => chain.at(each) ?? []);
-  return { items: await Promise.all(entries.map((entry) => views.view(entry))), page, limit, total: height + 1 };
+  const items: BlockView[] = [];
+  // One after the other, since each may read its whole block.
+  for (const entry of entries) items.push(await views.view(entry));
+  return { items, page, limit, total: height + 1 };
 }
 
 /**
@@ -58,7 +61,7 @@ export async function transactionPage(chain: Chain, { page, limit }: PageRequest
   const { base } = chain.snapshot.oldBlocks ?? {};
   const missing = base ?? (chain.pruning.last > 0 ? chain.at(chain.pruning.last) : undefined);
   const pruned = missing?.chainTransactionCount ?? 0;
-  const items: TransactionView[] = [];
+  const [items, views] = [[] as TransactionView[], new TransactionViews(chain)];
   let next = all - 1 - (page - 1) * limit;
   while (next >= pruned && items.length < limit) {
     const entry = holderOf(chain, next);
@@ -66,7 +69,7 @@ export async function transactionPage(chain: Chain, { page, limit }: PageRequest
     if (!entry || !block) break;
     const first = entry.chainTransactionCount - entry.transactionCount;
     const part = range(next - first, limit - items.length);
-    items.push(...(await confirmedViews(chain, block, entry, part)));
+    items.push(...(await views.confirmed(block, entry, part)));
     next = first - 1;
   }
   return { items, page, limit, total: all - pruned };

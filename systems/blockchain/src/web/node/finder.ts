@@ -5,7 +5,7 @@ import type { Mempool } from "../../mempool/types.ts";
 import { hashFromText, hashText } from "../../primitives/hash.ts";
 import type { FoundView, TransactionView } from "../views.ts";
 import { scriptOf } from "./addresses.ts";
-import { foundView, waitingView } from "./transactions.ts";
+import { TransactionViews } from "./transactions.ts";
 
 export class Finder {
   readonly #chain: Chain;
@@ -23,16 +23,16 @@ export class Finder {
   }
 
   /** A transaction in the mempool. */
-  waiting(text: string): TransactionView | undefined {
+  async waiting(text: string): Promise<TransactionView | undefined> {
     const entry = byHash(text, (hash) => this.#mempool.get(hash));
-    return entry && waitingView(this.#chain.network, entry);
+    return entry && (await new TransactionViews(this.#chain).waiting([entry]))[0];
   }
 
   async transaction(text: string): Promise<TransactionView | undefined> {
-    const waiting = this.waiting(text);
+    const waiting = await this.waiting(text);
     if (waiting) return waiting;
     const found = await byHash(text, (hash) => this.#chain.transaction(hash));
-    return found && foundView(this.#chain, found);
+    return found && (await new TransactionViews(this.#chain).found(found))[0];
   }
 
   async anything(text: string): Promise<FoundView | undefined> {

@@ -2,40 +2,69 @@
 import { addressOfScript } from "../../address/address.ts";
 import type { Chain, ChainEntry, Coin, FoundTransaction } from "../../chain/types.ts";
 import type { Network } from "../../consensus/params.ts";
+import { BlockchainError } from "../../errors.ts";
 import type { MempoolEntry } from "../../mempool/types.ts";
 import type { Block } from "../../primitives/block.ts";
 import { hashText } from "../../primitives/hash.ts";
 import { isCoinbase, type Transaction, totalSize, txid, txVsize } from "../../primitives/transaction.ts";
+import { inSlices, mapSteps, type Steps } from "../../turns.ts";
 import type { InputView, TransactionView } from "../views.ts";
+
+/** More than a block can hold, so a page with one transaction is never refused. */
+const MAX_PAGE_PARTS = 120_000;
+/** The same for the bytes of their outputs' scripts. */
+const MAX_PAGE_SCRIPT_BYTES = 8_000_000;
 
 interface Placed {
   readonly entry: ChainEntry;
   readonly confirmations: number;
 }
 
-export const waitingView = (network: Network, { tx, coins, time }: MempoolEntry): TransactionView =>
-  transactionView(network, tx, coins, { time });
+/** Makes the views of one answer, in slices. Rejects with BlockchainError("bad-request") if they are too large. */
+export class TransactionViews {
+  readonly #chain: Chain;
+  #parts = 0;
+  #scriptBytes = 0;
 
-/** A transaction of the active chain. */
-export async function foundView(chain: Chain, found: FoundTransaction): Promise<TransactionView> {
-  const { tx, entry } = found;
-  const coins = (await chain.spentBy(found)) ?? [];
-  return transactionView(chain.network, tx, coins, { time: entry.time, placed: placedAt(chain, entry) });
-}
+  constructor(chain: Chain) {
+    this.#chain = chain;
+  }
 
-/** The transactions of a block, or some of them. */
-export async function confirmedViews(
-  chain: Chain,
-  block: Block,
-  entry: ChainEntry,
-  part: readonly number[],
-): Promise<TransactionView[]> {
-  const spent = await chain.spent(entry);
-  const when = { time: entry.time, placed: placedAt(chain, entry) };
-  return part.flatMap((position) => {
-    const tx = block.transactions[position];
-    return tx ? [transactionView(chain.network, tx, spent?.[position] ?? [], when)] : [];
-  });
+  waiting(entries: readonly MempoolEntry[]): Promise<TransactionView[]> {
+    return this.#views(entries.map(({ tx, coins, time }) => ({ tx, coins, time })));
+  }
+
+  /** A transaction of the active chain. */
+  async found(found: FoundTransaction): Promise<TransactionView[]> {
+    const { tx, entry } = found;
+    const coins = (await this.#chain.spentBy(found)) ?? [];
+    return this.#views([{ tx, coins, time: entry.time, placed: placedAt(this.#chain, entry) }]);
+  }
+
+  /** The transactions of a block at these positions. */
+  async confirmed(block: Block, entry: ChainEntry, positions: readonly number[]): Promise<TransactionView[]> {
+    const spent = await this.#chain.spent(entry);
+    const when = { time: entry.time, placed: placedAt(this.#chain, entry) };
+    return this.#views(
+      positions.flatMap((position) => {
+        const tx = block.transactions[position];
+        return tx ? [{ tx, coins: spent?.[position] ?? [], ...when }] : [];
+      }),
+    );
+  }
+
+  async #views(all: readonly Shown[]): Promise<TransactionView[]> {
+    for (const { tx } of all) {
+      this.#parts += tx.inputs.length + tx.outputs.length;
+      for (const { script } of tx.outputs) this.#scriptBytes += script.length;
+    }
+    if (this.#parts > MAX_PAGE_PARTS || this.#scriptBytes > MAX_PAGE_SCRIPT_BYTES)
+      throw new BlockchainError(
+        "bad-request",
+        `a page has at most ${MAX_PAGE_PARTS} inputs and outputs, and ${MAX_PAGE_SCRIPT_BYTES} bytes of scripts: ask with a smaller limit`,
+      );
+    return inSlices(transactionViews(this.#chain.network, all));
+  }
 }
 
 const placedAt = (chain: Chain, entry: ChainEntry): Placed => ({
@@ -43,12 +72,20 @@ const placedAt = (chain: Chain, entry: ChainEntry): Placed => ({
   confirmations: chain.isActive(entry) ? chain.tip.height - entry.height + 1 : 0,
 });
 
-function transactionView(
-  network: Network,
-  tx: Transaction,
-  coins: readonly Coin[],
-  { time, placed }: { readonly time: number; readonly placed?: Placed },
-): TransactionView {
+interface Shown {
+  readonly tx: Transaction;
+  readonly coins: readonly Coin[];
+  readonly time: number;
+  readonly placed?: Placed;
+}
+
+function* transactionViews(network: Network, all: readonly Shown[]): Steps<TransactionView[]> {
+  const views: TransactionView[] = [];
+  for (const shown of all) views.push(yield* transactionView(network, shown));
+  return views;
+}
+
+function* transactionView(network: Network, { tx, coins, time, placed }: Shown): Steps<TransactionView> {
   const coinbase = isCoinbase(tx);
   const isKnown = !coinbase && coins.length === tx.inputs.length;
   const paid = sum(tx.outputs);
@@ -62,7 +99,7 @@ function transactionView(
     size_bytes: totalSize(tx),
     virtual_size: txVsize(tx),
     fee: isKnown ? sum(coins) - paid : null,
-    inputs: tx.inputs.map(({ prevout }, index): InputView => {
+    inputs: yield* mapSteps(tx.inputs, ({ prevout }, index): InputView => {
       const coin = coins[index];
       return {
         txid: coinbase ? null : hashText(prevout.hash),
@@ -71,7 +108,7 @@ function transactionView(
         value: coin?.value ?? null,
       };
     }),
-    outputs: tx.outputs.map(({ value, script }, n) => ({
+    outputs: yield* mapSteps(tx.outputs, ({ value, script }, n) => ({
       n,
       value,
       address: addressOfScript(script, network) ?? null,

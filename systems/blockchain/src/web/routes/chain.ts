@@ -14,6 +14,7 @@ export const chainRoutes: readonly Route[] = [
   route({
     ...read,
     path: "/blockchain",
+    bound: "fixed",
     tag: "Chain",
     summary: "The chain's state",
     answer: schemas.chain,
@@ -22,6 +23,7 @@ export const chainRoutes: readonly Route[] = [
   route<unknown, PageRequest & { readonly hash?: string }>({
     ...read,
     path: "/blockchain/blocks",
+    bound: "block",
     tag: "Chain",
     summary: "Blocks, the newest first; with `hash` that one only",
     query: schemas.object({ ...(schemas.paging.properties as object), hash: schemas.hash }, ["page", "limit", "hash"]),
@@ -35,6 +37,7 @@ export const chainRoutes: readonly Route[] = [
   route({
     ...read,
     path: "/blockchain/blocks/latest",
+    bound: "block",
     tag: "Chain",
     summary: "The newest block",
     answer: schemas.block,
@@ -43,6 +46,7 @@ export const chainRoutes: readonly Route[] = [
   route<{ hash: string }>({
     ...read,
     path: "/blockchain/blocks/:hash",
+    bound: "block",
     tag: "Chain",
     summary: "A block, by hash or height",
     params: hashOrHeight,
@@ -52,6 +56,7 @@ export const chainRoutes: readonly Route[] = [
   route<{ hash: string }, PageRequest>({
     ...read,
     path: "/blockchain/blocks/:hash/transactions",
+    bound: "block",
     tag: "Chain",
     summary: "A block's transactions, in its order",
     params: hashOrHeight,
@@ -63,6 +68,7 @@ export const chainRoutes: readonly Route[] = [
   route<unknown, PageRequest>({
     ...read,
     path: "/transactions",
+    bound: "block",
     tag: "Transactions",
     summary: "Confirmed transactions, the newest first",
     query: schemas.paging,
@@ -72,6 +78,7 @@ export const chainRoutes: readonly Route[] = [
   route<unknown, PageRequest>({
     ...read,
     path: "/transactions/mempool",
+    bound: "block",
     tag: "Transactions",
     summary: "Transactions that wait for a block, the best paying first",
     query: schemas.paging,
@@ -81,6 +88,7 @@ export const chainRoutes: readonly Route[] = [
   route<{ txid: string }>({
     ...read,
     path: "/transactions/mempool/:txid",
+    bound: "fixed",
     tag: "Transactions",
     summary: "One that waits",
     params: byTxid,
@@ -91,6 +99,7 @@ export const chainRoutes: readonly Route[] = [
   route<{ address: string }, PageRequest>({
     ...read,
     path: "/transactions/address/:address",
+    bound: "block",
     tag: "Transactions",
     summary: "What an address took part in, the newest first",
     params: byAddress,
@@ -101,6 +110,7 @@ export const chainRoutes: readonly Route[] = [
   route<{ txid: string }>({
     ...read,
     path: "/transactions/:txid",
+    bound: "block",
     tag: "Transactions",
     summary: "A transaction, confirmed or waiting",
     params: byTxid,
@@ -114,6 +124,7 @@ export const chainRoutes: readonly Route[] = [
     // No key is needed: the transaction's signatures are its authorisation.
     access: "open",
     path: "/transactions/broadcast",
+    bound: "request",
     tag: "Transactions",
     summary: "Hands in a signed transaction",
     body: schemas.object({
@@ -125,6 +136,7 @@ export const chainRoutes: readonly Route[] = [
   route<{ address: string }>({
     ...read,
     path: "/wallet/:address",
+    bound: "fixed",
     keeping: "address",
     tag: "Addresses",
     summary: "What is known of an address",
@@ -135,6 +147,7 @@ export const chainRoutes: readonly Route[] = [
   route<{ address: string }>({
     ...read,
     path: "/wallet/:address/balance",
+    bound: "fixed",
     tag: "Addresses",
     summary: "Its balance",
     params: byAddress,
@@ -147,6 +160,7 @@ export const chainRoutes: readonly Route[] = [
   route({
     ...read,
     path: "/fees",
+    bound: "fixed",
     tag: "Transactions",
     summary: "Fee rates to choose from, satoshis per virtual byte",
     answer: schemas.fees,
@@ -155,6 +169,7 @@ export const chainRoutes: readonly Route[] = [
   route<unknown, { q: string }>({
     ...read,
     path: "/search",
+    bound: "block",
     tag: "Chain",
     summary: "What a height, hash, transaction id or address names",
     query: schemas.object({ q: { type: "string", minLength: 1, maxLength: 100 } }),

@@ -11,6 +11,7 @@ export const miningRoutes: readonly Route[] = [
     at: both,
     access: "open",
     path: "/mining/info",
+    bound: "fixed",
     tag: "Mining",
     summary: "Difficulty and hash rate",
     answer: schemas.mining,
@@ -21,6 +22,7 @@ export const miningRoutes: readonly Route[] = [
     at: both,
     access: "spend",
     path: "/mining/generatetoaddress",
+    bound: "scan",
     tag: "Mining",
     summary: "Mines blocks now, on this node",
     body: schemas.object(
@@ -45,6 +47,7 @@ export const miningRoutes: readonly Route[] = [
       at: ["admin"],
       access: "open",
       path: on ? "/mining/start" : "/mining/stop",
+      bound: "fixed",
       tag: "Mining",
       summary: on
         ? "Mines in the background from now on, until a restart"
@@ -58,6 +61,7 @@ export const miningRoutes: readonly Route[] = [
     at: ["admin"],
     access: "open",
     path: "/peers",
+    bound: "fixed",
     tag: "Node",
     summary: "Connected peers",
     answer: schemas.list(schemas.peer),

@@ -32,6 +32,7 @@ export const paymentRoutes: readonly Route[] = [
     ...keyed,
     method: "POST",
     path: "/wallets/:name/payments/preview",
+    bound: "ledger",
     summary: "What a payment would cost. Without `amount`: of all that can be spent. Signs and sends nothing",
     params: byName,
     body: schemas.object({ to_address: schemas.address, amount: schemas.amount, fee_rate: schemas.feeRate }, [
@@ -63,6 +64,7 @@ export const paymentRoutes: readonly Route[] = [
     ...keyed,
     method: "POST",
     path: "/wallets/:name/payments",
+    bound: "ledger",
     summary: "Pays from any of its coins",
     params: byName,
     body: schemas.object(
@@ -100,6 +102,7 @@ export const paymentRoutes: readonly Route[] = [
     ...keyed,
     method: "GET",
     path: "/wallets/:name/payments/:txid/bump",
+    bound: "ledger",
     summary: "What a higher fee for a waiting payment would be. Changes nothing",
     params: byPayment,
     query: schemas.object({ fee_rate: schemas.feeRate }, ["fee_rate"]),
@@ -113,6 +116,7 @@ export const paymentRoutes: readonly Route[] = [
     ...keyed,
     method: "POST",
     path: "/wallets/:name/payments/:txid/bump",
+    bound: "ledger",
     summary: "Replaces a waiting payment by one with a higher fee",
     params: byPayment,
     body: schemas.object({ fee_rate: schemas.feeRate, max_fee: schemas.satoshis }, ["fee_rate", "max_fee"]),

@@ -1,4 +1,6 @@
 /** A row of the API's table. The same rows serve requests, check them, and create the OpenAPI document. */
+
+import type { Bound } from "../../limits/bounds.ts";
 import type { Access } from "../access.ts";
 import type { WebBackend } from "../backend.ts";
 import type { Made, Task } from "../first-answers.ts";
@@ -36,6 +38,7 @@ export interface Route {
    * is set.
    */
   readonly access: "open" | "spend";
+  readonly bound: Bound;
   readonly tag: string;
   readonly summary: string;
   readonly params?: JsonSchema;

@@ -7,6 +7,7 @@ import * as schemas from "../schemas.ts";
 import type { PageRequest } from "../views.ts";
 import { payOnce } from "./pay-once.ts";
 import { pageOf, type Route, route } from "./route.ts";
+import { addressesOf } from "./wallet-of.ts";
 
 interface PaymentBody {
   readonly from_address: string;
@@ -21,6 +22,7 @@ export const spendingRoutes: readonly Route[] = [
     at: ["v1", "admin", "wallet"],
     access: "spend",
     path: "/wallet",
+    bound: "ledger",
     keeping: "default",
     tag: "Wallet",
     summary: "A new address of the node's default wallet",
@@ -38,18 +40,24 @@ export const spendingRoutes: readonly Route[] = [
     at: ["v1", "admin"],
     access: "open",
     path: "/wallet/addresses",
+    bound: "wallet",
     keeping: "all",
     tag: "Wallet",
     summary: "Addresses that the node's wallets have handed out",
     query: schemas.paging,
     answer: schemas.page(schemas.walletAddress),
-    handle: ({ backend, query }) => pageOf(addressesOf(backend.wallets), query),
+    handle: async ({ backend, query, signal }) => {
+      const all = [];
+      for (const wallet of backend.wallets.loaded()) all.push(await addressesOf(wallet, signal));
+      return pageOf(all.flat(), query);
+    },
   }),
   route<unknown, unknown, PaymentBody>({
     method: "POST",
     at: ["v1", "admin", "wallet"],
     access: "spend",
     path: "/transactions",
+    bound: "ledger",
     keeping: "payer",
     tag: "Wallet",
     summary: "Pays from an address of the node's wallets",
@@ -78,14 +86,6 @@ export const spendingRoutes: readonly Route[] = [
     },
   }),
 ];
-
-const addressesOf = (wallets: Wallets) =>
-  wallets.loaded().flatMap((wallet) =>
-    wallet
-      .addresses()
-      .filter(({ change }) => !change)
-      .map(({ address, label, change, used }) => ({ address, label: label ?? null, change, used })),
-  );
 
 /** If no wallet has the address, use the default one: its error tells the client so. */
 const ownerOf = async (wallets: Wallets, address: string): Promise<Wallet> =>

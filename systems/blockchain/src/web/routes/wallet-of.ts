@@ -1,9 +1,11 @@
 /** What the routes of wallets share. */
+
+import { readWallet } from "../../wallet/reading.ts";
 import type { Wallet } from "../../wallet/types.ts";
 import type { WebBackend } from "../backend.ts";
 import { notFound } from "../failures.ts";
 import * as schemas from "../schemas.ts";
-import type { WalletView } from "../views.ts";
+import type { WalletAddressView, WalletView } from "../views.ts";
 import type { Call } from "./route.ts";
 
 export interface Named {
@@ -38,4 +40,12 @@ export function infoOf(wallet: Wallet, { backend, idOf }: Pick<Call, "backend" |
     // A wallet of imported descriptors has no words.
     words_confirmed: fingerprint === undefined || backend.confirmedWords.has(fingerprint),
   };
+}
+
+/** Those that it has handed out, oldest first, without those for change. */
+export async function addressesOf(wallet: Wallet, signal: AbortSignal): Promise<WalletAddressView[]> {
+  const all = await readWallet(wallet, signal, () => wallet.addresses());
+  return all
+    .filter(({ change }) => !change)
+    .map(({ address, label, change, used }) => ({ address, label: label ?? null, change, used }));
 }

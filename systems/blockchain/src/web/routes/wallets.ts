@@ -2,9 +2,9 @@
 import type { HistoryEntry } from "../../wallet/types.ts";
 import { notFound } from "../failures.ts";
 import * as schemas from "../schemas.ts";
-import type { HistoryView, PageRequest, WalletAddressView } from "../views.ts";
+import type { HistoryView, PageRequest } from "../views.ts";
 import { pageOf, type Route, route } from "./route.ts";
-import { byName, infoOf, keyed, type Named, walletOf } from "./wallet-of.ts";
+import { addressesOf, byName, infoOf, keyed, type Named, walletOf } from "./wallet-of.ts";
 import { wordsOf } from "./words.ts";
 
 const maxUnlockSeconds = 86_400;
@@ -19,6 +19,7 @@ export const walletRoutes: readonly Route[] = [
     ...keyed,
     method: "GET",
     path: "/wallets",
+    bound: "ledger",
     summary: "The node's wallets, and those of the other webservers behind the same address",
     keeping: undefined,
     answer: schemas.list(schemas.walletInfo),
@@ -28,6 +29,7 @@ export const walletRoutes: readonly Route[] = [
     ...keyed,
     method: "POST",
     path: "/wallets",
+    bound: "scan",
     summary: "Makes a wallet, or restores one from its words",
     keeping: "new",
     body: schemas.object(
@@ -60,6 +62,7 @@ export const walletRoutes: readonly Route[] = [
     ...keyed,
     method: "GET",
     path: "/new-wallets/:key",
+    bound: "ledger",
     summary: "The wallet that a request with this Idempotency-Key has made",
     keeping: "new",
     params: schemas.object({ key: { type: "string", minLength: 1, maxLength: 128 } }),
@@ -74,6 +77,7 @@ export const walletRoutes: readonly Route[] = [
     ...keyed,
     method: "GET",
     path: "/wallets/:name",
+    bound: "ledger",
     summary: "One wallet, with its balance",
     params: byName,
     answer: schemas.walletInfo,
@@ -83,6 +87,7 @@ export const walletRoutes: readonly Route[] = [
     ...keyed,
     method: "GET",
     path: "/wallets/:name/history",
+    bound: "ledger",
     summary: "Its payments, the newest first",
     params: byName,
     query: schemas.paging,
@@ -97,21 +102,19 @@ export const walletRoutes: readonly Route[] = [
     ...keyed,
     method: "GET",
     path: "/wallets/:name/addresses",
+    bound: "wallet",
     summary: "Its addresses, the newest first",
     params: byName,
     query: schemas.paging,
     answer: schemas.page(schemas.walletAddress),
-    handle: ({ backend, params, query }) => {
-      const all: readonly WalletAddressView[] = walletOf(backend, params)
-        .addresses()
-        .map(({ address, label, change, used }) => ({ address, label: label ?? null, change, used }));
-      return pageOf(all.filter(({ change }) => !change).reverse(), query);
-    },
+    handle: async ({ backend, params, query, signal }) =>
+      pageOf((await addressesOf(walletOf(backend, params), signal)).reverse(), query),
   }),
   route<Named, unknown, { label?: string; type?: "bech32" | "bech32m" }>({
     ...keyed,
     method: "POST",
     path: "/wallets/:name/addresses",
+    bound: "ledger",
     summary: "A new address",
     params: byName,
     body: schemas.object({ label: schemas.label, type: { type: "string", enum: ["bech32", "bech32m"] } }, [
@@ -128,6 +131,7 @@ export const walletRoutes: readonly Route[] = [
     ...keyed,
     method: "PUT",
     path: "/wallets/:name/addresses/:address",
+    bound: "ledger",
     summary: "Changes an address's label",
     params: schemas.object({ name: schemas.walletId, address: schemas.address }),
     body: schemas.object({ label: schemas.label }),
@@ -141,6 +145,7 @@ export const walletRoutes: readonly Route[] = [
     ...keyed,
     method: "POST",
     path: "/wallets/:name/unlock",
+    bound: "ledger",
     summary: "Lets it sign for a while",
     params: byName,
     body: schemas.object({
@@ -158,6 +163,7 @@ export const walletRoutes: readonly Route[] = [
     ...keyed,
     method: "POST",
     path: "/wallets/:name/lock",
+    bound: "ledger",
     summary: "Forgets the passphrase now",
     params: byName,
     answer: schemas.walletInfo,

@@ -1,5 +1,6 @@
 /** A minimal node, for tests of the web server alone. */
 import { BlockchainError } from "../../../src/errors.ts";
+import { mapSteps } from "../../../src/turns.ts";
 import type { SendOptions, Wallet, Wallets } from "../../../src/wallet/types.ts";
 import type { NodeEvent, WebBackend } from "../../../src/web/backend.ts";
 import { pageOf } from "../../../src/web/routes/route.ts";
@@ -147,10 +148,11 @@ function fakeWallets(calls: string[], names: readonly string[]): Wallets {
         fingerprint: "00000000",
       }),
       balances: () => ({ trusted: 10, pending: 0, immature: 0, confirmed: 10 }),
-      addresses: () => [{ address: addressOf(name), label: "tea", change: false, used: true }],
+      moment: () => () => true,
+      addresses: () => mapSteps([name], () => ({ address: addressOf(name), label: "tea", change: false, used: true })),
       address: (text: string) => (text === addressOf(name) ? { address: text } : undefined),
       newAddress: async () => addressOf(name),
-      history: () => [],
+
       lastSeen: () => [],
       descriptors: () => [],
       historyPart: () => ({ entries: [], total: 0 }),

@@ -1,0 +1,142 @@
+/** Writes answers as JSON, in slices, and within a number of bytes. The text is that of `jsonText`. */
+import type { Holding } from "../limits/held-bytes.ts";
+import { limits } from "../limits/limits.ts";
+import { Turns } from "../turns.ts";
+import { RpcError } from "./errors.ts";
+import { Coins } from "./json.ts";
+import { Lazy } from "./lazy.ts";
+
+const CHUNK_CHARACTERS = 64 * 1024;
+/** A result up to this size is never refused: it may be all that tells the caller of a payment that was made. */
+const SAFE_BYTES = 1024 * 1024;
+
+export interface AnswerOptions {
+  readonly maxBytes?: number | undefined;
+  /** Counts the bytes together with those of other clients. */
+  readonly holding?: Pick<Holding, "add"> | undefined;
+}
+
+/** Writes the results of one request. */
+export class AnswerWriter {
+  readonly #signal: AbortSignal;
+  readonly #maxBytes: number;
+  readonly #holding: AnswerOptions["holding"];
+  #bytes = 0;
+  #refusal: string | undefined;
+
+  constructor(signal: AbortSignal, { maxBytes = limits.answerBytes, holding }: AnswerOptions = {}) {
+    this.#signal = signal;
+    this.#maxBytes = maxBytes;
+    this.#holding = holding;
+  }
+
+  /** Why nothing more should be written. Undefined as long as there is room. */
+  get refusal(): string | undefined {
+    return this.#refusal;
+  }
+
+  /** Rejects with RpcError `outOfMemory`, with what a lazy list throws, or with the signal's reason. */
+  async write(value: unknown): Promise<Buffer[]> {
+    const [chunks, before, turns] = [[] as Buffer[], this.#bytes, new Turns(this.#signal)];
+    const json = new JsonPieces(value);
+    try {
+      while (!json.isDone) {
+        if (json.step()) {
+          chunks.push(this.#counted(Buffer.from(json.take())));
+          if (this.#refusal && this.#bytes - before > SAFE_BYTES)
+            throw new RpcError("outOfMemory", `The call was carried out, but its result is not sent: ${this.#refusal}`);
+        }
+        if (!json.isDone && (json.isLazy || chunks.length > 0) && turns.isOver) await turns.next();
+      }
+      return chunks;
+    } catch (error) {
+      this.#holding?.add(before - this.#bytes);
+      this.#bytes = before;
+      throw error;
+    }
+  }
+
+  /** Counts an answer that is no JSON. It has one block at most, so it is never refused. */
+  raw(bytes: Buffer): Buffer[] {
+    return [this.#counted(bytes)];
+  }
+
+  #counted(chunk: Buffer): Buffer {
+    this.#bytes += chunk.length;
+    if (this.#holding?.add(chunk.length) === false)
+      this.#refusal = "other large answers take all the room. Try again in a moment";
+    if (this.#bytes > this.#maxBytes)
+      this.#refusal = `an answer has at most ${this.#maxBytes} bytes. Ask for less at once, or give the node more memory`;
+    return chunk;
+  }
+}
+
+/** An array or object that is being written. */
+interface Open {
+  readonly items: Iterator<unknown>;
+  readonly isObject: boolean;
+  readonly isLazy: boolean;
+  isEmpty: boolean;
+}
+
+class JsonPieces {
+  readonly #open: Open[] = [];
+  #text = "";
+  isDone = false;
+  /** Whether the last step ended in a lazy list, whose next item may take long to make. */
+  isLazy = false;
+
+  constructor(value: unknown) {
+    this.#begin(value);
+  }
+
+  /** Writes up to the next item of a lazy list, or until a chunk is full. Returns whether there is a chunk to take. */
+  step(): boolean {
+    for (let open = this.#open.at(-1); open; ) {
+      this.#advance(open);
+      open = this.#open.at(-1);
+      this.isLazy = open?.isLazy === true;
+      if (open && this.#text.length >= CHUNK_CHARACTERS) return true;
+      if (this.isLazy) return false;
+    }
+    this.isDone = true;
+    return true;
+  }
+
+  take(): string {
+    const text = this.#text;
+    this.#text = "";
+    return text;
+  }
+
+  #advance(open: Open): void {
+    const { done, value: item } = open.items.next();
+    if (done) {
+      this.#text += open.isObject ? "}" : "]";
+      this.#open.pop();
+      return;
+    }
+    const [name, value] = open.isObject ? (item as [string, unknown]) : [undefined, item];
+    if (open.isObject && value === undefined) return;
+    if (!open.isEmpty) this.#text += ",";
+    if (open.isObject) this.#text += `${JSON.stringify(name)}:`;
+    open.isEmpty = false;
+    this.#begin(value);
+  }
+
+  #begin(value: unknown): void {
+    if (value instanceof Coins) this.#text += value.toFixed(8);
+    else if (value instanceof Lazy) this.#enter(value.items(), value.isObject, true);
+    else if (Array.isArray(value)) this.#enter(value, false, false);
+    else if (isPlainObject(value)) this.#enter(Object.entries(value), true, false);
+    else this.#text += JSON.stringify(value) ?? "null";
+  }
+
+  #enter(items: Iterable<unknown>, isObject: boolean, isLazy: boolean): void {
+    this.#text += isObject ? "{" : "[";
+    this.#open.push({ items: items[Symbol.iterator](), isObject, isLazy, isEmpty: true });
+  }
+}
+
+const isPlainObject = (value: unknown): value is object =>
+  typeof value === "object" && value !== null && typeof (value as { toJSON?: unknown }).toJSON !== "function";

@@ -1,0 +1,32 @@
+/**
+ * Long lists in results. Their items are made only while the answer is written, so they take neither the thread nor the
+ * memory all at once. The chain may move on meanwhile: a view must read nothing that changes.
+ */
+
+/** Shorter lists are made at once. */
+const SHORT = 16;
+
+export class Lazy {
+  /** Whether the items are pairs of a name and a value, which make an object. */
+  readonly isObject: boolean;
+  readonly items: () => Iterable<unknown>;
+
+  constructor(items: () => Iterable<unknown>, isObject = false) {
+    this.items = items;
+    this.isObject = isObject;
+  }
+
+  toJSON(): unknown {
+    return this.isObject ? Object.fromEntries(this.items() as Iterable<[string, unknown]>) : [...this.items()];
+  }
+}
+
+function* mapped<T>(items: readonly T[], view: (item: T, index: number) => unknown): Iterable<unknown> {
+  for (const [index, item] of items.entries()) yield view(item, index);
+}
+
+export const lazyList = <T>(items: readonly T[], view: (item: T, index: number) => unknown): Lazy | unknown[] =>
+  items.length <= SHORT ? items.map(view) : new Lazy(() => mapped(items, view));
+
+export const lazyObject = <T>(items: readonly T[], entry: (item: T) => readonly [string, unknown]): object =>
+  items.length <= SHORT ? Object.fromEntries(items.map(entry)) : new Lazy(() => mapped(items, entry), true);

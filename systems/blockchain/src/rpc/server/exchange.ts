@@ -1,0 +1,85 @@
+/** Reads one request and sends its answer, within the room that its kind of clients has. */
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { HeldBytes, Holding } from "../../limits/held-bytes.ts";
+import type { Lane } from "../../limits/lane.ts";
+import type { RestReply } from "../rest/content.ts";
+
+export const JSON_TYPE = "application/json";
+/** Up to this size, a request is never refused for lack of memory, and does not wait for larger ones. */
+const SMALL_BYTES = 256 * 1024;
+
+/** Callers with a password have one, and readers of REST another, so that strangers can't keep the former out. */
+export interface Room {
+  readonly maxBodyBytes: number;
+  /** The calls that run at once. Further ones are refused. */
+  readonly calls: Lane;
+  /** Large requests, which take many times their size once they are decoded. */
+  readonly large: Lane;
+  readonly bytes: HeldBytes;
+  /** How long a client may read nothing of its answer. */
+  readonly idleMs: number;
+  readonly stopping: AbortSignal;
+}
+
+export type Reply = (body: Buffer, signal: AbortSignal, holding: Holding) => Promise<RestReply>;
+
+export async function exchange(
+  request: IncomingMessage,
+  response: ServerResponse,
+  room: Room,
+  reply: Reply,
+): Promise<void> {
+  const { socket } = request;
+  const [holding, hungUp] = [room.bytes.open(), new AbortController()];
+  const disconnect = (): void => void socket.destroy();
+  const close = (): void => {
+    socket.off("close", close);
+    holding.release();
+    hungUp.abort();
+  };
+  // A response that waits behind another one on its connection is not told when that ends.
+  socket.setMaxListeners(0).once("close", close);
+  response.once("close", close);
+  holding.waitForClient(disconnect);
+  const body = await readBody(request, room.maxBodyBytes, holding);
+  if (!Buffer.isBuffer(body)) {
+    // The rest of the body is not read, so the connection can't be used for another request.
+    response.setHeader("connection", "close");
+    return void end(response, body.status, body.text);
+  }
+  if (room.calls.isFull) return void end(response, BUSY.status, BUSY.text);
+  holding.waitForClient(undefined);
+  const signal = AbortSignal.any([room.stopping, hungUp.signal]);
+  const run = (): Promise<RestReply> => reply(body, signal, holding);
+  const answered = await room.calls.run(signal, body.length > SMALL_BYTES ? () => room.large.run(signal, run) : run);
+  holding.waitForClient(disconnect);
+  if (end(response, answered.status, answered.body, answered.type) > SMALL_BYTES)
+    response.setTimeout(room.idleMs, disconnect);
+}
+
+const BUSY = { status: 503, text: "Work queue depth exceeded\n" };
+
+async function readBody(request: IncomingMessage, maxBytes: number, holding: Holding): Promise<Buffer | typeof BUSY> {
+  const tooLarge = { status: 413, text: `Requests have at most ${maxBytes} bytes\n` };
+  if (Number(request.headers["content-length"] ?? 0) > maxBytes) return tooLarge;
+  const chunks: Buffer[] = [];
+  let size = 0;
+  for await (const chunk of request as AsyncIterable<Buffer>) {
+    size += chunk.length;
+    if (size > maxBytes) return tooLarge;
+    if (!holding.add(chunk.length) && size > SMALL_BYTES) return BUSY;
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
+}
+
+/** Always tells the length, since small clients of Bitcoin Core can't read chunks. Returns it. */
+export function end(response: ServerResponse, status: number, body: RestReply["body"], type = JSON_TYPE): number {
+  const chunks = typeof body === "string" ? [Buffer.from(body)] : body;
+  const length = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
+  response.writeHead(status, { "content-type": type, "content-length": length });
+  response.cork();
+  for (const chunk of chunks) response.write(chunk);
+  response.end();
+  return length;
+}

@@ -1,0 +1,25 @@
+/** Reads long lists of a wallet in slices, and still shows the wallet as it was at one moment. */
+import { atOnce, type Steps, Turns } from "../turns.ts";
+import type { Wallet } from "./types.ts";
+
+/** A wallet that changes faster than it can be read is then read without a pause, so that the reader gets an answer. */
+const MAX_SLICED_ATTEMPTS = 3;
+
+/** Begins again if a payment or a block arrives between two slices. So `read` must change nothing. */
+export async function readWallet<T>(
+  wallet: Pick<Wallet, "moment">,
+  signal: AbortSignal,
+  read: () => Steps<T>,
+): Promise<T> {
+  const turns = new Turns(signal);
+  for (let attempt = 0; attempt < MAX_SLICED_ATTEMPTS; attempt++) {
+    const [isUnchanged, steps] = [wallet.moment(), read()];
+    for (let step = steps.next(); ; step = steps.next()) {
+      if (step.done) return step.value;
+      if (!turns.isOver) continue;
+      await turns.next();
+      if (!isUnchanged()) break;
+    }
+  }
+  return atOnce(read());
+}

@@ -1,0 +1,212 @@
+/** Walks the tables of JSON-RPC, REST and the web API. Every row names a bound, and every bound is checked here. */
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { type Bound, createLanes } from "../../src/limits/bounds.ts";
+import { hashText } from "../../src/primitives/hash.ts";
+import { encodeTransaction, txid } from "../../src/primitives/transaction.ts";
+import { AnswerWriter } from "../../src/rpc/answer-writer.ts";
+import type { RpcContext } from "../../src/rpc/context.ts";
+import { createInvoke } from "../../src/rpc/invoke.ts";
+import { jsonText } from "../../src/rpc/json.ts";
+import { METHOD_BOUNDS } from "../../src/rpc/method-bounds.ts";
+import { ROUTES } from "../../src/rpc/rest/routes.ts";
+import { rpcMethods } from "../../src/rpc/rpc-methods.ts";
+import { answer } from "../../src/rpc/server/protocol.ts";
+import { walletMethods } from "../../src/rpc/wallet-methods.ts";
+import { TransactionViews } from "../../src/web/node/transactions.ts";
+import { routes } from "../../src/web/routes/routes.ts";
+import { outputOf, spend } from "../chain/support/node.ts";
+import { openRpc } from "./support/node.ts";
+import { shortSlices, turnsDuring, withLimits } from "./support/turns.ts";
+
+const methods = rpcMethods(walletMethods);
+const call = { signal: new AbortController().signal, wallet: undefined };
+const KEY =
+  "tpubD6NzVbkrYhZ4WaWSyoBvQwbpLkojyoTZPRsgXELWz3Popb3qkjcJyJUGLnL4qHHoQvao8ESaAstxYSnhyswJ76uZPStJRJCTKvosUCJZL5B";
+const written = async (value: unknown): Promise<string> =>
+  Buffer.concat(await new AnswerWriter(call.signal).write(value)).toString();
+const outputs = (count: number) => Array.from({ length: count }, () => ({ value: 1e6, owner: 1 }));
+
+/** A node whose last block has a transaction with 50 outputs. 40 transactions wait, each with one of these. */
+async function busyNode() {
+  const rpc = await openRpc();
+  onTestFinished(() => rpc[Symbol.asyncDispose]());
+  const [coin] = await rpc.node.ripe(1);
+  const wide = spend([coin!], [...outputs(49), { value: 49e8, owner: 1 }]);
+  rpc.node.mempool.accept(wide);
+  await rpc.node.mine(1);
+  for (let at = 0; at < 40; at++) rpc.node.mempool.accept(spend([outputOf(wide, at, 1)], [{ value: 9e5, owner: 1 }]));
+  return { ...rpc, wide, tip: hashText(rpc.node.chain.tip.hash) };
+}
+
+describe("the tables", () => {
+  it("name a bound for every row, and none for a method that is gone", () => {
+    expect(methods.map(({ name }) => name).sort()).toEqual(Object.keys(METHOD_BOUNDS).sort());
+    const known: readonly Bound[] = ["fixed", "request", "ledger", "scan", ...createLanes().keys()];
+    const rows = [
+      ...methods.map(({ name, bound }) => [name, bound] as const),
+      ...ROUTES.map(([prefix, bound]) => [prefix, bound] as const),
+      ...routes.map(({ path, bound }) => [path, bound] as const),
+    ];
+    expect(rows.filter(([, bound]) => !known.includes(bound))).toEqual([]);
+  });
+
+  const limited = methods.filter(({ bound }) => createLanes().has(bound) && bound !== "wait");
+  it.each(limited)("run only a few calls of $name at once, until their results are written", async (method) => {
+    const run = vi.fn();
+    const invoke = createInvoke({} as RpcContext, [{ ...method, parameters: {}, run }]);
+    const writing: (() => void)[] = [];
+    const first = Array.from({ length: 8 }, () =>
+      invoke(method.name, [], { ...call, whenWritten: (done) => writing.push(done) }),
+    );
+    await new Promise(setImmediate);
+    expect(run).toHaveBeenCalledTimes(method.bound === "mempool" ? 2 : 4);
+    for (const each of first) {
+      await each;
+      writing.shift()?.();
+    }
+    expect(run).toHaveBeenCalledTimes(8);
+  });
+});
+
+describe("a long answer", () => {
+  it("is written in slices, and has the text that it would have had at once", async () => {
+    const { invoke, wide, tip, call: ask } = await busyNode();
+    const hex = encodeTransaction(wide).toString("hex");
+    const { checksum } = await ask("getdescriptorinfo", `wpkh(${KEY}/*)`);
+    const psbt = await ask("converttopsbt", hex, true);
+    const spent = Array.from({ length: 40 }, (_, vout) => ({ txid: hashText(txid(wide)), vout }));
+    const calls = {
+      getblock: [tip, 3],
+      getrawtransaction: [hashText(txid(wide)), 2],
+      decoderawtransaction: [hex],
+      decodepsbt: [psbt],
+      getrawmempool: [true],
+      gettxspendingprevout: [spent],
+      deriveaddresses: [`wpkh(${KEY}/*)#${checksum}`, 39],
+      scantxoutset: ["start", [`raw(${wide.outputs[0]!.script.toString("hex")})`]],
+    };
+    shortSlices();
+    for (const [name, params] of Object.entries(calls)) {
+      const result = await invoke(name, params, call);
+      const { value, turns } = await turnsDuring(() => written(result));
+      expect(value, name).toBe(jsonText(result));
+      expect(turns, name).toBeGreaterThanOrEqual(39);
+    }
+  });
+
+  it("shows the mempool as it was when it was asked for", async () => {
+    const { invoke, node, call: ask } = await busyNode();
+    const before = await ask("getrawmempool", true);
+    const result = await invoke("getrawmempool", [true], call);
+    const [parent] = node.mempool.entries();
+    expect(node.mempool.accept(spend([outputOf(parent!.tx, 0, 1)], [{ value: 8e5, owner: 1 }])).ok).toBe(true);
+    expect(JSON.parse(await written(result))).toEqual(before);
+  });
+
+  it("is refused beyond its limit; the rest of its batch is not carried out, and small results are never lost", async () => {
+    const invoke = vi.fn(async (name: string) => (name === "large" ? Array(20).fill("x".repeat(100_000)) : name));
+    const batch = JSON.stringify(["small", "large", "pay"].map((method, id) => ({ id, method })));
+    const answers = async (maxBytes: number) =>
+      JSON.parse(Buffer.concat((await answer(batch, invoke, call, { maxBytes })).body).toString());
+    expect(await answers(1_500_000)).toMatchObject([
+      { result: "small" },
+      { error: { code: -7, message: expect.stringContaining("was carried out, but its result is not sent") } },
+      { error: { code: -7, message: expect.stringContaining("not carried out: an answer has at most 1500000 bytes") } },
+    ]);
+    expect(invoke).toHaveBeenCalledTimes(2);
+    expect(await answers(1)).toMatchObject([{ result: "small" }, { error: { code: -7 } }, { error: { code: -7 } }]);
+  });
+});
+
+describe("a request", () => {
+  const ask = async (text: string) => Buffer.concat((await answer(text, async () => "done", call)).body).toString();
+
+  it("has at most 500,000 values and 512 levels, and what is in strings does not count", async () => {
+    const withParams = (params: string) => ask(`{"id":1,"method":"m","params":${params}}`);
+    expect(await withParams(`[${"0,".repeat(500_000)}0]`)).toContain("at most 500000 values");
+    expect(await withParams("[".repeat(512) + "]".repeat(512))).toContain("at most 512 levels");
+    expect(await withParams("[".repeat(511) + "]".repeat(511))).toContain("done");
+    expect(await withParams(JSON.stringify(["\\", `"${"[,".repeat(500_000)}`]))).toContain("done");
+  });
+
+  it("that is a batch lets others in between its calls", async () => {
+    shortSlices();
+    const { turns } = await turnsDuring(() => ask(JSON.stringify(Array(50).fill({ id: 1, method: "m" }))));
+    expect(turns).toBeGreaterThanOrEqual(49);
+  });
+
+  it("with many inputs or descriptors is worked on in slices", async () => {
+    const { wide, call: rpc } = await busyNode();
+    const inputs = Array.from({ length: 40 }, (_, vout) => ({ txid: hashText(txid(wide)), vout }));
+    const [hex, psbt] = [await rpc("createrawtransaction", inputs, []), await rpc("createpsbt", inputs, [])];
+    const calls = {
+      signrawtransactionwithkey: [hex, []],
+      combinerawtransaction: [[hex, hex]],
+      analyzepsbt: [psbt],
+      finalizepsbt: [psbt],
+      utxoupdatepsbt: [psbt],
+      descriptorprocesspsbt: [psbt, []],
+      scantxoutset: ["start", Array(40).fill("raw(51)")],
+    };
+    shortSlices();
+    for (const [name, params] of Object.entries(calls))
+      expect((await turnsDuring(() => rpc(name, ...params))).turns, name).toBeGreaterThanOrEqual(39);
+  });
+
+  it("is refused if it would keep too many coins, keys or transactions", async () => {
+    const { wide, call: rpc } = await busyNode();
+    const psbt = await rpc(
+      "createpsbt",
+      [0, 1].map((vout) => ({ txid: hashText(txid(wide)), vout })),
+      [],
+    );
+    withLimits({ coins: 49, signingKeys: 10, psbtBytes: 3_000 });
+    await expect(rpc("scantxoutset", "start", [`raw(${wide.outputs[0]!.script.toString("hex")})`])).rejects.toThrow(
+      "at most 49 coins",
+    );
+    await expect(rpc("utxoupdatepsbt", psbt, [`wpkh(${KEY}/*)`])).rejects.toThrow("more than 10 keys");
+    await expect(rpc("utxoupdatepsbt", psbt)).rejects.toThrow("more than 3000 bytes");
+    await expect(rpc("createpsbt", [], Array(32_259).fill({ data: "" }))).rejects.toThrow("no block has room");
+  });
+
+  it("that waits leaves places for others", async () => {
+    const { invoke, node, call: rpc } = await busyNode();
+    const height = node.chain.tip.height + 1;
+    const waiting = Array.from({ length: 48 }, () =>
+      invoke("waitforblockheight", [height], { ...call, signal: new AbortController().signal }),
+    );
+    await expect(rpc("waitfornewblock")).rejects.toThrow("Too many calls wait");
+    await node.mine(1);
+    await Promise.all(waiting);
+    expect(await rpc("waitforblockheight", 1)).toMatchObject({ height });
+  });
+});
+
+it("a page of the web API is made in slices, and has a limited number of outputs", async () => {
+  const { node, wide } = await busyNode();
+  const entry = (tx: typeof wide) => ({ tx, coins: [], time: 0 }) as never;
+  const views = new TransactionViews(node.chain);
+  shortSlices();
+  expect((await turnsDuring(() => views.waiting([entry(wide)]))).turns).toBeGreaterThanOrEqual(50);
+  const widest = { ...wide, outputs: Array(120_000).fill(wide.outputs[0]) };
+  await expect(views.waiting([entry(widest)])).rejects.toThrow("ask with a smaller limit");
+});
+
+it("an entry with millions of paths to its ancestors looks at each once", async () => {
+  const { node } = await busyNode();
+  const [coin] = await node.ripe(1);
+  const final = { sequence: 0xffff_ffff };
+  const line = [spend([{ ...coin!, ...final }], Array(12).fill({ value: 4e8, owner: 1 }))];
+  for (let n = 1; n < 12; n++)
+    line.push(
+      spend(
+        line.map((tx) => ({ ...outputOf(tx, n, 1), ...final })),
+        Array(12).fill({ value: 1e6, owner: 1 }),
+      ),
+    );
+  for (const tx of line) expect(node.mempool.accept(tx).ok).toBe(true);
+  const signals = vi.fn(() => false);
+  Object.defineProperty(node.mempool.get(txid(line[0]!)), "signals", { get: signals });
+  expect(node.mempool.get(txid(line[11]!))?.isReplaceable).toBe(false);
+  expect(signals).toHaveBeenCalledOnce();
+});

@@ -1,0 +1,81 @@
+/** What bounds the methods of a large wallet. */
+import { afterEach, describe, expect, it } from "vitest";
+import { withChecksum } from "../../src/address/descriptor.ts";
+import { METHOD_BOUNDS } from "../../src/rpc/method-bounds.ts";
+import { shortSlices, turnsDuring, withLimits } from "../rpc/support/turns.ts";
+import { type Answer, openRpc } from "./support/rpc.ts";
+import { tidy } from "./support/wallets.ts";
+
+const KEY =
+  "tpubD6NzVbkrYhZ4WaWSyoBvQwbpLkojyoTZPRsgXELWz3Popb3qkjcJyJUGLnL4qHHoQvao8ESaAstxYSnhyswJ76uZPStJRJCTKvosUCJZL5B";
+
+afterEach(tidy);
+
+/** A wallet with 21 mature coins, each on an address of its own. */
+async function richNode() {
+  const node = await openRpc();
+  let address = "";
+  for (let n = 0; n < 20; n++) {
+    address = await node.call("getnewaddress", "shop");
+    node.chain.mine(node.scriptOf(address));
+  }
+  node.deepen(100);
+  return { ...node, address };
+}
+
+describe("a wallet", () => {
+  it("is read in slices by every method that lists it, with the same result", async () => {
+    const { call, address } = await richNode();
+    const given: Readonly<Record<string, unknown[]>> = {
+      getaddressesbylabel: ["shop"],
+      getbalance: ["*", 1],
+      getreceivedbyaddress: [address],
+      getreceivedbylabel: ["shop"],
+      listtransactions: ["*", 100],
+      lockunspent: [true],
+    };
+    const names = Object.entries(METHOD_BOUNDS).flatMap(([name, bound]) => (bound === "wallet" ? [name] : []));
+    const ask = (name: string) => call(name, ...(given[name] ?? []));
+    const atOnce = await Promise.all(names.map(ask));
+    shortSlices();
+    for (const [at, name] of names.entries()) {
+      const { value, turns } = await turnsDuring(() => ask(name));
+      expect(value, name).toEqual(atOnce[at]);
+      expect(turns, name).toBeGreaterThanOrEqual(20);
+    }
+  });
+
+  it.each([
+    ["one block", (turn: number) => turn === 10],
+    ["a block between any two slices", () => true],
+  ])("shows one moment although %s arrives", async (_, isDue) => {
+    const node = await richNode();
+    shortSlices();
+    const mine = (turn: number) => isDue(turn) && node.chain.mine(node.scriptOf(node.address));
+    const { value } = await turnsDuring(() => node.call("listtransactions", "*", 100), mine);
+    expect(value.length).toBeGreaterThan(21);
+    const tips = value.map(({ blockheight, confirmations }: Answer) => blockheight + confirmations - 1);
+    expect(new Set(tips)).toEqual(new Set([node.chain.tip().height]));
+  });
+
+  it("signs and derives in slices", async () => {
+    const { call, address } = await richNode();
+    shortSlices();
+    expect((await turnsDuring(() => call("sendtoaddress", address, 1040))).turns).toBeGreaterThanOrEqual(20);
+    expect((await turnsDuring(() => call("keypoolrefill", 130))).turns).toBeGreaterThanOrEqual(30);
+    expect((await call("getwalletinfo")).keypoolsize).toBeGreaterThanOrEqual(130);
+  });
+
+  it("takes no more keys than the node could load again, and stays as it was", async () => {
+    const { call, on } = await openRpc();
+    withLimits({ watchedKeys: 500 });
+    await expect(call("keypoolrefill", 1000)).rejects.toThrow("at most 500 keys");
+    await call("createwallet", "watching", true);
+    const request = (text: string) => ({ desc: withChecksum(text), range: 199, timestamp: "now" });
+    const wide = request(`wsh(multi(1,${KEY}/0/*,${KEY}/1/*,${KEY}/2/*))`);
+    expect(await on("watching", "importdescriptors", [wide])).toMatchObject([
+      { success: false, error: { message: expect.stringContaining("at most 500 keys") } },
+    ]);
+    expect((await on("watching", "listdescriptors")).descriptors).toEqual([]);
+  });
+});
