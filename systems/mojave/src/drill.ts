@@ -5,10 +5,11 @@
  * - there is one chain without gaps, whose blocks never change;
  * - every transaction that was accepted gets into the chain, exactly once;
  * - no node accepts a block of a deposed leader;
+ * - every deposit and withdrawal arrives, once, and the bridge stays solvent;
  * - after any fault, blocks continue without help.
  */
 import type { ScenarioPlugin } from "@coracle/drill";
-import { judgePayments } from "./drill/check.ts";
+import { judgeAll } from "./drill/check.ts";
 import { heavy } from "./drill/heavy.ts";
 import { ofApi, ofLeader, partition, partitionNodes, pause } from "./drill/lasting.ts";
 import { PORTS } from "./drill/members.ts";
@@ -50,5 +51,5 @@ export const drill: ScenarioPlugin<Observation> = {
     "disk-slow": scenario(`a slow disk under the leader ${HERE}`, ofLeader("disk-slow")),
   },
   begin: observe,
-  end: (site, watch) => judgePayments(site, watch).finally(() => watch.stop()),
+  end: (site, watch) => judgeAll(site, watch).finally(() => watch.stop()),
 };

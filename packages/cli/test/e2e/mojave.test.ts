@@ -59,5 +59,6 @@ describe.runIf(kubectl)("coracle up mojave", () => {
       ["in the end", undefined],
     ]);
     expect(report.results.at(-1)?.facts.payments).toMatch(/^\d{2,}, each once at everybody$/);
+    expect(report.results.at(-1)?.facts).toMatchObject({ bridge: expect.stringMatching(/^4 of 4 /), audit: "clean" });
   });
 });

@@ -64,6 +64,11 @@ const ROWS: readonly Row[] = [
     text: settlementText,
   },
   {
+    name: "end-batch",
+    help: "ends the batch with the next block, so that it is proven and committed without waiting for its time",
+    text: ({ height }: { readonly height: number }) => `the batch ends once it has block ${height}`,
+  },
+  {
     name: "pause",
     help: "stops making blocks, even after a fail-over; transactions wait",
     options: [["--reason <text>", "for whoever looks at the status"]],

@@ -95,7 +95,7 @@ function epochsThatFall(blocks: readonly (SeenBlock | undefined)[]): readonly st
 /**
  * Checks that each payment is in the chain exactly once, on every pod. Call this when no more payments are being sent.
  */
-export async function judgePayments(site: ScenarioSite, watch: Observation): Promise<ScenarioVerdict> {
+async function judgePayments(site: ScenarioSite, watch: Observation): Promise<ScenarioVerdict> {
   const { payments, chronicle, members } = watch;
   watch.stopPaying();
   await site.waitFor("the last payments", () => payments.waiting === 0 || payments.overdue.length > 0);
@@ -104,4 +104,10 @@ export async function judgePayments(site: ScenarioSite, watch: Observation): Pro
   await site.waitFor("everybody to have them", async () => (await lagging(watch, goal)) === undefined);
   const problems = await Promise.all(members.all.map((member) => payments.problemsAt(member, goal)));
   return { facts: { payments: `${payments.final}, each once at everybody` }, broken: problems.flat() };
+}
+
+/** Judges the payments and the bridge, after the last fault. */
+export async function judgeAll(site: ScenarioSite, watch: Observation): Promise<ScenarioVerdict> {
+  const [payments, bridge] = await Promise.all([judgePayments(site, watch), watch.transfers.judge()]);
+  return { facts: { ...payments.facts, ...bridge.facts }, broken: [...payments.broken, ...bridge.broken] };
 }

@@ -2,6 +2,7 @@
 import { DrillError, type ScenarioSite } from "@coracle/drill";
 import { Chronicle, Payments, type SeenBlock } from "@coracle/evm/drill";
 import { Members } from "./members.ts";
+import { Transfers } from "./transfers.ts";
 
 const TURN_MS = 100;
 export const CHAIN_ID = 1729n;
@@ -11,6 +12,7 @@ export interface Observation {
   readonly members: Members;
   readonly chronicle: Chronicle;
   readonly payments: Payments;
+  readonly transfers: Transfers;
   /** Everything up to this height has been judged. */
   judged: number;
   /** Sends no more payments. Those already sent still get into the chain. */
@@ -24,6 +26,7 @@ export async function observe(site: ScenarioSite): Promise<Observation> {
   await members.findWallet();
   const chronicle = new Chronicle();
   const payments = new Payments({ chainId: CHAIN_ID, isAnswerFinal: true });
+  const transfers = new Transfers(site, members, CHAIN_ID);
   const take = (blocks: readonly SeenBlock[]): void => payments.settle(blocks);
   const once = oneAtATime();
   let [isPaying, isOver] = [false, false];
@@ -43,7 +46,7 @@ export async function observe(site: ScenarioSite): Promise<Observation> {
   };
   try {
     await site.waitFor("blocks", () => chronicle.height > 0);
-    await fund(site, members, payments);
+    await Promise.all([fund(site, members, { payers: [...payments.payers, ...transfers.payers] }), transfers.begin()]);
     isPaying = true;
     await site.waitFor("payments", () => payments.final > 0);
   } catch (error) {
@@ -53,7 +56,7 @@ export async function observe(site: ScenarioSite): Promise<Observation> {
   const stopPaying = (): void => {
     isPaying = false;
   };
-  return { members, chronicle, payments, judged: chronicle.firstHeight, stopPaying, stop };
+  return { members, chronicle, payments, transfers, judged: chronicle.firstHeight, stopPaying, stop };
 }
 
 /** Returns a function that runs work unless work of the same name is still running. */
@@ -70,9 +73,10 @@ function oneAtATime(): (name: string, work: () => Promise<void>) => void {
 export async function fund(site: ScenarioSite, members: Members, { payers }: Pick<Payments, "payers">): Promise<void> {
   await site.waitFor("somebody to lead", async () => (await members.leader()) !== undefined);
   const leader = await members.leader();
-  for (const payer of payers) {
+  const pay = async (payer: string) => {
     const command = ["mojave-sequencer", "pay", payer, COINS];
     const { code, output } = await site.exec(leader?.name ?? "", "mojave-sequencer", command);
     if (code !== 0) throw new DrillError("impossible", `nobody can pay: ${output.trim()}`);
-  }
+  };
+  await Promise.all(payers.map(pay));
 }

@@ -18,6 +18,7 @@ export const scenario = (summary: string, act: Act): Scenario<Observation> => ({
   summary,
   async run(site, watch) {
     const { members, chronicle } = watch;
+    await watch.transfers.send();
     const leader = await findLeader(site, watch);
     const size = { sequencers: members.sequencers.length, nodes: members.nodes.length };
     const begun = performance.now();

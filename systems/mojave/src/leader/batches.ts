@@ -1,5 +1,5 @@
 /** The leader's task that combines blocks into batches, which are proven and committed to Bitcoin as a whole. */
-import type { Block, Chain, Hash } from "@coracle/evm";
+import { type Block, type Chain, EMPTY, type Hash, toInteger } from "@coracle/evm";
 import { type Batch, encodeBatch, lastBatch } from "../batch/batch.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
@@ -33,7 +33,7 @@ export const createBatchProducer = ({ batchMs, limits = MOST }: BatchOptions): L
   async run({ signal, chain, records, record, news, logger, epoch }) {
     const gathering = new Gathering(chain, limits, lastBatch(records));
     while (!signal.aborted) {
-      const batch = gathering.next(batchMs);
+      const batch = gathering.next(batchMs, toInteger(records.get(recordNames.batchWanted) ?? EMPTY));
       if (!batch) {
         await news(batchMs);
         continue;
@@ -76,8 +76,8 @@ class Gathering {
     return this.#before?.last ?? 0n;
   }
 
-  /** Undefined if there are no new blocks, or if it is too early for a batch. */
-  next(batchMs: number): Batch | undefined {
+  /** Undefined if there are no new blocks, or if it is too early for a batch. Up to `wanted`, it never is. */
+  next(batchMs: number, wanted: bigint): Batch | undefined {
     const { head, reader } = this.#chain;
     while (this.#last < head.number) {
       const block = reader.block(reader.hashAt(this.#last + 1n) as Hash) as Block;
@@ -86,6 +86,7 @@ class Gathering {
       this.#last++;
     }
     if (this.#last === this.#parent) return undefined;
+    if (this.#parent < wanted && wanted <= this.#last) return this.#batch();
     const begin = reader.header(reader.hashAt(this.#parent + 1n) as Hash)?.timestamp ?? head.timestamp;
     return Number(head.timestamp - begin) * 1000 >= batchMs ? this.#batch() : undefined;
   }

@@ -1,4 +1,5 @@
 /** The calls that an operator can make to a sequencer, from inside its pod. */
+import { fromInteger } from "@coracle/evm";
 import { bridgeStatus } from "../bridge/status.ts";
 import { MojaveError } from "../errors.ts";
 import { successorsOf } from "../leader/yielding.ts";
@@ -49,6 +50,12 @@ export const calls: Readonly<Record<string, Call>> = {
   resume: async (sources) => {
     await record(sources, [[recordNames.pause, undefined]]);
     return sources.status();
+  },
+  "end-batch": async (sources) => {
+    // The next block, which has the transactions that wait now.
+    const height = sources.sequencer.node.chain.head.number + 1n;
+    await record(sources, [[recordNames.batchWanted, fromInteger(height)]]);
+    return { height: Number(height) };
   },
   switchover: (sources, { to }) => handOver(sources, to),
   pay: (sources, { to, coins }) => {

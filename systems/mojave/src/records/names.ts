@@ -46,6 +46,8 @@ export const recordNames = {
   nextCredit: "next-credit",
   /** A batch, counted from 1 (`batch/batch.ts`). Written by the batch producer. */
   batch: numbered("batch"),
+  /** The height up to which an operator wants all blocks in batches, without waiting for their time. */
+  batchWanted: "batch-wanted",
   /** A batch's proof, by the number of the batch. Written by the proof coordinator. */
   proof: numbered("proof"),
   /** The transaction that paid the committer's first coins, on a test chain of Bitcoin (`bitcoin/test-coins.ts`). */

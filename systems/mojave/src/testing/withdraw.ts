@@ -1,22 +1,8 @@
-import {
-  type ChainNode,
-  type DevelopmentAccount,
-  keccak256,
-  type Receipt,
-  signTransaction,
-  toWord,
-} from "@coracle/evm";
+import { type ChainNode, type DevelopmentAccount, type Receipt, signTransaction } from "@coracle/evm";
+import { withdrawalData } from "../bridge/withdrawal-data.ts";
 import { WITHDRAWALS_ADDRESS } from "../bridge/withdrawals.ts";
 
 const WEI_PER_SATOSHI = 10n ** 10n;
-
-/** The data of a call to `withdraw(string)`. */
-function withdrawalData(to: string): Uint8Array {
-  const text = Buffer.from(to);
-  const padded = Buffer.concat([text, Buffer.alloc((32 - (text.length % 32)) % 32)]);
-  const selector = keccak256(Buffer.from("withdraw(string)")).subarray(0, 4);
-  return Buffer.concat([selector, toWord(32), toWord(text.length), padded]);
-}
 
 /** Makes a withdrawal, or `count` alike, and mines a block for them. */
 export function withdraw(

@@ -1,10 +1,11 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Chain, ChainNode } from "@coracle/evm";
+import { type Chain, ChainNode, fromInteger } from "@coracle/evm";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { decodeBatch } from "../../src/batch/batch.ts";
 import { createBatchProducer } from "../../src/leader/batches.ts";
+import { recordNames } from "../../src/records/names.ts";
 import { testChain, testTerm } from "../../src/testing/term.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "mojave-batches-"));
@@ -52,6 +53,15 @@ it("follow each other without a gap, whoever leads, and take no more blocks than
   expect(batches(term)[2]).toEqual([3, 6, 8]);
   const [, last] = [...term.records.list("batch/", { isReversed: true })][0];
   expect(decodeBatch(last).hash).toEqual(chain.headHash);
+
+  // An operator ends a batch before its time, and only that one.
+  await term.record([[recordNames.batchWanted, fromInteger(9n)]]);
+  mine(31);
+  await expect.poll(() => batches(term)[3]).toEqual([4, 9, 9]);
+  mine(32);
+  await term.news(5);
+  mine(50);
+  await expect.poll(() => batches(term)[4]).toEqual([5, 10, 11]);
   term.end();
   await running;
 });

@@ -1,0 +1,68 @@
+/** The Bitcoin chain of `k8s/complete/bitcoin.yaml`, whose wallet has worthless coins and which mines on request. */
+import { DrillError, type ScenarioSite } from "@coracle/drill";
+import { isPodReady } from "@coracle/kube";
+import type { Pod } from "kubernetes-types/core/v1.js";
+import { DEFAULT_CONFIRMATIONS } from "../settlement/committer.ts";
+import type { Members } from "./members.ts";
+
+const POD = "bitcoin-0";
+const URL = "http://bitcoin:18443";
+
+/** Runs in the node's pod, which has the password. `ask` calls JSON-RPC. */
+const programOf = (body: string): string => `
+const { RPC_USER, RPC_PASSWORD } = process.env;
+const headers = { authorization: "Basic " + btoa(RPC_USER + ":" + RPC_PASSWORD), "content-type": "application/json" };
+async function ask(method, ...params) {
+  const body = JSON.stringify({ id: 1, method, params });
+  const { result, error } = await (await fetch("http://127.0.0.1:18443", { method: "POST", headers, body })).json();
+  if (error) throw method + ": " + error.message;
+  return result;
+}
+const given = JSON.parse(process.argv[1]);
+console.log(JSON.stringify(await (async () => { ${body} })()));`;
+
+const DEPOSIT = programOf(`
+  await ask("send", given.outputs);
+  await ask("generatetoaddress", given.blocks, await ask("getnewaddress"));
+  return ask("getnewaddress");`);
+
+const CONFIRM = programOf(`
+  await ask("generatetoaddress", given.blocks, await ask("getnewaddress"));
+  return Promise.all(given.addresses.map((address) => ask("getreceivedbyaddress", address)));`);
+
+const settingOf = (pod: Pod | undefined, name: string): string | undefined =>
+  pod?.spec?.containers[0]?.env?.find((each) => each.name === name)?.value;
+
+export class TestBitcoin {
+  readonly #site: ScenarioSite;
+
+  private constructor(site: ScenarioSite) {
+    this.#site = site;
+  }
+
+  /** Undefined unless it runs, and the sequencers use it. */
+  static async find(site: ScenarioSite, { sequencers }: Members): Promise<TestBitcoin | undefined> {
+    const pod = (await site.pods()).find(({ metadata }) => metadata?.name === POD);
+    const isUsed = sequencers.every((sequencer) => settingOf(sequencer.pod, "BITCOIN_URL") === URL);
+    const isForTests = pod && isPodReady(pod) && settingOf(pod, "BLOCKCHAIN_NETWORK") === "regtest";
+    return isUsed && isForTests ? new TestBitcoin(site) : undefined;
+  }
+
+  /** Deposits an amount in BTC, which the miner's next block confirms. Resolves with a new address of the wallet. */
+  deposit(bridge: string, amount: number, account: string): Promise<string> {
+    const outputs = [{ [bridge]: amount }, { data: account.slice(2) }];
+    return this.#run(DEPOSIT, { outputs, blocks: DEFAULT_CONFIRMATIONS - 1 });
+  }
+
+  /** Mines enough blocks to confirm what waits. Resolves with the BTC that these addresses have received. */
+  confirm(addresses: readonly string[]): Promise<readonly number[]> {
+    return this.#run(CONFIRM, { blocks: DEFAULT_CONFIRMATIONS, addresses });
+  }
+
+  async #run<T>(program: string, given: object): Promise<T> {
+    const command = ["node", "--input-type=module", "-e", program, JSON.stringify(given)];
+    const { code, output } = await this.#site.exec(POD, "bitcoin", command);
+    if (code !== 0) throw new DrillError("not-settled", `The test Bitcoin has refused: ${output.trim()}`);
+    return JSON.parse(output) as T;
+  }
+}
