@@ -39,10 +39,10 @@ export const hasWithdrawals = ({ genesis }: Network): boolean =>
 const TESTNET_CHAIN_ID = 1729n;
 const GAS_LIMIT = 150_000_000n;
 
-const testnet = (): Genesis =>
+const builtIn = (chainId: bigint): Genesis =>
   withWithdrawals(
     developmentGenesis({
-      chainId: TESTNET_CHAIN_ID,
+      chainId,
       accounts: [],
       balance: 0n,
       gasLimit: GAS_LIMIT,
@@ -51,9 +51,12 @@ const testnet = (): Genesis =>
     }),
   );
 
-/** Reads `testnet` or a file. Rejects with `config`. */
+/** Reads `testnet`, a file, or `chain:ID`: the rules of `testnet` with another id, and without coins. Rejects with `config`. */
 export async function readNetwork(nameOrFile = "testnet"): Promise<Network> {
-  if (nameOrFile === "testnet") return { genesis: testnet(), chainId: TESTNET_CHAIN_ID, testCoins: 1_000_000n };
+  if (nameOrFile === "testnet")
+    return { genesis: builtIn(TESTNET_CHAIN_ID), chainId: TESTNET_CHAIN_ID, testCoins: 1_000_000n };
+  const [, id] = /^chain:([1-9]\d{0,14})$/.exec(nameOrFile) ?? [];
+  if (id) return { genesis: builtIn(BigInt(id)), chainId: BigInt(id), testCoins: 0n };
   try {
     const given = parseJson(await readText(nameOrFile)) as Genesis;
     const { chainId, mojave } = given.config as { chainId: string | number; mojave?: OwnConfig };
@@ -62,7 +65,7 @@ export async function readNetwork(nameOrFile = "testnet"): Promise<Network> {
   } catch (error) {
     throw new MojaveError(
       "config",
-      `The network ${nameOrFile} can't be read: ${messageOf(error)}. Give --network a genesis file, or the name testnet.`,
+      `The network ${nameOrFile} can't be read: ${messageOf(error)}. Give --network a genesis file, chain:ID, or the name testnet.`,
       { cause: error },
     );
   }

@@ -34,7 +34,7 @@ export const NODE_OPTIONS: readonly OptionRow[] = [
   {
     flags: "--network <name|file>",
     env: "ETHREX_NETWORK",
-    help: "testnet, or the path of a genesis file",
+    help: "testnet, chain:ID for a rollup without test coins, or the path of a genesis file",
     default: "testnet",
   },
   MIN_RETAIN_BLOCKS,

@@ -1,0 +1,124 @@
+/** Walks "A rollup for real bitcoin" of the bridge's guide, with a regtest node behind a proxy that calls it `main`. */
+import { execFile, spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { promisify } from "node:util";
+import { randomAccounts, signTransaction, toHex } from "@coracle/evm";
+import { peerAt } from "@coracle/evm/drill";
+import { freePort, ownProgram, poll, program, root } from "@coracle/testing";
+import { Address, NETWORK } from "@scure/btc-signer";
+import { afterAll, expect, it, onTestFinished } from "vitest";
+import { unspentAt } from "../src/audit/folder.ts";
+import { networkOf } from "../src/bitcoin/keys.ts";
+import { scriptOf } from "../src/bridge/payout.ts";
+import { withdrawalData } from "../src/bridge/withdrawal-data.ts";
+import { WITHDRAWALS_ADDRESS } from "../src/bridge/withdrawals.ts";
+import { startBitcoin } from "./support/bitcoin-node.ts";
+
+const execute = promisify(execFile);
+const kubectl = program("kubectl");
+const SOON = { timeout: 90_000, interval: 250 };
+const dir = mkdtempSync(join(tmpdir(), "mojave-production-"));
+afterAll(() => rmSync(dir, { recursive: true }));
+
+const guide = readFileSync(join(root, "docs", "guides", "mojave-bridge.md"), "utf8");
+const overlay = /^ {3}```yaml\n([\s\S]*?)^ {3}```/m.exec(guide)[1].replace(/^ {3}/gm, "");
+const [network, chainId] = /chain:(\d+)/.exec(overlay);
+
+const onRegtest = (address) => Address(networkOf("regtest")).encode(Address(NETWORK).decode(address));
+const onMain = (address) => Address(NETWORK).encode(Address(networkOf("regtest")).decode(address));
+
+it.runIf(kubectl)("the guide's overlay gives every program the network, and has no test Bitcoin", async () => {
+  mkdirSync(join(dir, "production"));
+  symlinkSync(join(root, "systems"), join(dir, "systems"));
+  writeFileSync(join(dir, "production", "kustomization.yaml"), overlay);
+  const { stdout } = await execute(kubectl, ["kustomize", "production"], { cwd: dir });
+  const sets = stdout.split("\n---\n").filter((object) => /^kind: StatefulSet$/m.test(object));
+  expect(sets.map((set) => set.includes(`value: ${network}`))).toEqual([true, true, true]);
+  expect(stdout.match(/value: http:\/\/bitcoin.*/g)).toEqual(Array(2).fill("value: http://bitcoind.example:8332"));
+});
+
+async function calledMain(url: string): Promise<string> {
+  const proxy = createServer(async (request, response) => {
+    const headers = { authorization: request.headers.authorization };
+    const answer = await fetch(url, { method: "POST", headers, body: await text(request) });
+    response.writeHead(answer.status).end((await answer.text()).replace('"chain":"regtest"', '"chain":"main"'));
+  });
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void proxy.close());
+  return `http://127.0.0.1:${proxy.address().port}`;
+}
+
+function start(name: string, argv: readonly unknown[], env: object) {
+  const words = [ownProgram(`systems/mojave/bin/${name}.js`), "--no-daemon", "--health.port", 0, ...argv];
+  const child = spawn(process.execPath, words.map(String), { env, stdio: "ignore" });
+  const ended = once(child, "exit");
+  onTestFinished(async () => {
+    child.kill("SIGKILL");
+    await ended;
+  });
+}
+
+it("a new rollup on the main network moves coins both ways, and its audit is clean", { timeout: 240_000 }, async () => {
+  const bitcoin = await startBitcoin();
+  onTestFinished(() => bitcoin.stop());
+  await bitcoin.ask("createwallet", "user");
+  await bitcoin.mine(1, await bitcoin.ask("getnewaddress"));
+  await bitcoin.mine(100);
+  const env = {
+    ETHREX_NETWORK: network,
+    ETHREX_DATADIR: join(dir, "sequencer"),
+    BITCOIN_URL: await calledMain(bitcoin.address.url),
+    BITCOIN_COOKIE_FILE: bitcoin.settings["bitcoin.cookie"],
+  };
+  const [port, proverPort] = [await freePort(), await freePort()];
+  start("mojave-prover", ["--datadir", join(dir, "prover"), "--prover.port", proverPort], env);
+  const ports = ["--http.port", port, "--p2p.port", 0, "--replication.port", 0];
+  start(
+    "mojave-sequencer",
+    [...ports, "--batch_time", 1000, "--prover.address", `http://127.0.0.1:${proverPort}`],
+    env,
+  );
+  const run = (...argv) =>
+    execute(process.execPath, [ownProgram("systems/mojave/bin/mojave-sequencer.js"), ...argv], { env }).catch((e) => e);
+  const addressIn = (command) =>
+    poll(
+      async () => /bc1p\w+/.exec((await run(command)).stdout)?.[0],
+      (address) => address !== undefined,
+    );
+  const [fees, deposits] = [await addressIn("settlement"), await addressIn("bridge")];
+
+  const [user] = randomAccounts(1);
+  const { ask } = peerAt("sequencer", () => ({ host: "127.0.0.1", port }));
+  const account = toHex(user.address);
+  await bitcoin.ask("send", [{ [onRegtest(fees)]: 0.01 }, { [onRegtest(deposits)]: 0.5 }, { data: account.slice(2) }]);
+  await bitcoin.mine(6);
+  await expect
+    .poll(async () => Number(await ask("eth_getBalance", account, "latest")) / 1e18, SOON)
+    .toBeCloseTo(0.5, 3);
+
+  const home = await bitcoin.ask("getnewaddress");
+  const call = { to: WITHDRAWALS_ADDRESS, value: 2n * 10n ** 17n, data: withdrawalData(onMain(home)) };
+  const gas = { gasLimit: 200_000n, maxFeePerGas: 10n ** 10n, maxPriorityFeePerGas: 0n };
+  const { encoded } = signTransaction(
+    { type: 2, chainId: BigInt(chainId), nonce: 0n, ...call, ...gas },
+    user.privateKey,
+  );
+  expect(await ask("eth_sendRawTransaction", toHex(encoded))).toMatch(/^0x/);
+  const received = async () => {
+    if ((await bitcoin.ask("getrawmempool")).length > 0) await bitcoin.mine(6);
+    return bitcoin.ask("getreceivedbyaddress", home, 6);
+  };
+  await expect.poll(received, SOON).toBeCloseTo(0.2, 3);
+
+  const report = JSON.parse((await run("audit", "--json")).stdout);
+  expect(report).toMatchObject({ isClean: true, deposits: 1, withdrawals: 1, waiting: 0, unbacked: "0" });
+  expect(BigInt(report.held)).toBe((await unspentAt(bitcoin.address, scriptOf(deposits, NETWORK))) * 10n ** 10n);
+
+  await bitcoin.reorganise((await bitcoin.ask("getblockcount")) - 101);
+  expect(await run("audit")).toMatchObject({ code: 1, stdout: expect.stringMatching(/shortfall +0\.\d+ BTC/) });
+});
