@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
 import { claimOf, volumePodOf } from "@coracle/drill";
-import { isKubeError, resources } from "@coracle/kube";
+import { isKubeError, isPodReady, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { MezoError } from "../errors.ts";
 import { readJson } from "../files.ts";
@@ -54,14 +54,24 @@ export async function restore(
   const last = blocks[0] as LastBlock;
   const revision = only === undefined ? await beginRevision(site, last) : undefined;
   await Promise.all(sets.map((set) => resize(site, set, 1)));
+  if (revision) await Promise.all(sets.map((set) => untilReady(site, `${nameOf(set)}-0`)));
   const how = revision
     ? `The chain goes on after it as ${revision}.`
-    : "It fetches what came after it from the others.";
+    : "It fetches what came after it from the others. To see when it is ready: coracle status mezo";
   return {
     ...last,
     validators: sets.map(nameOf),
-    text: `${sets.map(nameOf).join(", ")}: block ${last.height}. ${how} To see when it is ready: coracle status mezo`,
+    text: `${sets.map(nameOf).join(", ")}: block ${last.height}. ${how}`,
   };
+}
+
+async function untilReady(site: BackupSite, name: string): Promise<void> {
+  const { kube, namespace } = site;
+  site.say(`waiting for ${name}`);
+  await until(
+    `${name} to be ready with the restored chain`,
+    async () => (await podExists(site, name)) && isPodReady(await kube.get(resources.pods, name, { namespace })),
+  );
 }
 
 /** Returns undefined if they were lost. */

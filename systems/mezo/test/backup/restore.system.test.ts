@@ -35,12 +35,21 @@ function clusterThat(accepts: (count: number) => boolean | undefined) {
   objects.set(`configmaps/${GENESIS.map}`, mapOf(GENESIS, JSON.stringify(genesisOf(2))));
   objects.set(`configmaps/${SETTINGS.map}`, mapOf(SETTINGS, 'chain-id = "mezo_31611-1"\n'));
   const status = { containerStatuses: [{ state: { running: {} } }] };
+  /** A validator is ready after it was looked at a few times. */
+  const looks = new Map();
+  const isReady = (name) => looks.get(name) > 2;
+  const validator = (name) => {
+    looks.set(name, (looks.get(name) ?? 0) + 1);
+    return { status: { conditions: [{ type: "Ready", status: isReady(name) ? "True" : "False" }] } };
+  };
   const kube = {
     list: async ({ plural }) => ({
       items: [...objects].filter(([key]) => key.startsWith(`${plural}/`)).map(([, object]) => object),
     }),
     get: async ({ plural }, name) => {
       const found = objects.get(`${plural}/${name}`);
+      if (plural === "pods" && objects.get(`statefulsets/${name.slice(0, -2)}`)?.spec.replicas === 1)
+        return validator(name);
       if (!found) throw new KubeError("not-found", "there is none");
       return found;
     },
@@ -67,7 +76,7 @@ function clusterThat(accepts: (count: number) => boolean | undefined) {
     return { code: 0, said: "" };
   };
   const replicas = () => [0, 1].map((number) => objects.get(`statefulsets/mezo-node-${number}`).spec.replicas);
-  return { objects, replicas, site: { kube, namespace: "default", pipe, say: () => undefined } as never };
+  return { objects, replicas, isReady, site: { kube, namespace: "default", pipe, say: () => undefined } as never };
 }
 
 async function backup() {
@@ -101,9 +110,10 @@ it("leaves the validators stopped if only some have the backup's chain, and says
 
 it("leaves them stopped if it can't know whether the first one has the backup's chain", async () => {
   await backup();
-  const { replicas, site } = clusterThat((count) => (count === 0 ? undefined : true));
+  const { replicas, isReady, site } = clusterThat((count) => (count === 0 ? undefined : true));
   await expect(restore(site, { folder, only: undefined })).rejects.toThrow(/the connection broke\. 1 of 2 validators/);
   expect(replicas()).toEqual([0, 0]);
   await restore(site, { folder, only: undefined });
   expect(replicas()).toEqual([1, 1]);
+  expect(["mezo-node-0-0", "mezo-node-1-0"].map(isReady)).toEqual([true, true]);
 });
