@@ -1,5 +1,5 @@
-# Tells the validators which tokens were locked in the bridge's contract on Ethereum. The Secret ethereum-sidecar-config
-# has the Ethereum node's address.
+# Tells the validators which tokens were locked in the bridge's contract on Ethereum, and asks it to pay withdrawals. The
+# Secret ethereum-sidecar-config has the Ethereum node's address, and the account that pays Ethereum's fees.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -38,6 +38,12 @@ spec:
             - name: MEZOD_ETHEREUM_SIDECAR_SERVER_BRIDGE_ADDRESS
               valueFrom:
                 secretKeyRef: { name: ethereum-sidecar-config, key: bridge-address, optional: true }
+            - name: MEZOD_ETHEREUM_SIDECAR_SERVER_MNEMONIC
+              valueFrom:
+                secretKeyRef: { name: ethereum-sidecar-config, key: mnemonic, optional: true }
+            - name: MEZOD_ETHEREUM_SIDECAR_SERVER_MAX_FEE_GWEI
+              valueFrom:
+                secretKeyRef: { name: ethereum-sidecar-config, key: max-fee-gwei, optional: true }
           ports:
             - { name: server, containerPort: 7500 }
             - { name: health, containerPort: 8080 }

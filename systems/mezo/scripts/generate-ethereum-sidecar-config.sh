@@ -10,11 +10,21 @@ read -r address || :
 address=${address:-$test_ethereum}
 network=developer
 bridge=
+mnemonic=
 if [ "$address" != "$test_ethereum" ]; then
   printf 'network, mainnet, sepolia or developer [sepolia]: ' >&2
   read -r network || :
   printf 'address of the BitcoinBridge contract: ' >&2
   read -r bridge || :
+  printf "recovery phrase of an account with ether, which pays Ethereum's fees for withdrawals (not shown): " >&2
+  if [ -t 0 ]; then
+    trap 'stty echo' EXIT
+    trap 'exit 130' INT
+    stty -echo
+  fi
+  read -r mnemonic || :
+  echo >&2
 fi
-printf 'ethereum-node-address=%s\nnetwork=%s\nbridge-address=%s\n' "$address" "${network:-sepolia}" "$bridge" |
+printf 'ethereum-node-address=%s\nnetwork=%s\nbridge-address=%s\nmnemonic=%s\n' \
+  "$address" "${network:-sepolia}" "$bridge" "$mnemonic" |
   kubectl create secret generic ethereum-sidecar-config --from-env-file=/dev/stdin "$@"

@@ -2,10 +2,12 @@
  * A validator's client for the Ethereum sidecar. The answers become part of votes, so everything that can be checked is
  * checked.
  */
-import { Client, credentials } from "@grpc/grpc-js";
+import { Client, credentials, type ServiceError, status } from "@grpc/grpc-js";
 import { MezoError } from "../errors.ts";
 import { addressOf } from "../keys/names.ts";
 import type { Payer, Withdrawal } from "./attestation.ts";
+import type { PayoutsReport, PayoutsRequest } from "./payout-report.ts";
+import { type ReportMessage, reportOf, requestMessage, withdrawalMessage } from "./payout-wire.ts";
 import { METHODS } from "./protocol.ts";
 import { type ReaderClient, readerClient } from "./reader.ts";
 
@@ -34,6 +36,8 @@ export interface SidecarClient extends ReaderClient {
    * is final.
    */
   attest(withdrawal: Withdrawal, signature: Uint8Array): Promise<boolean>;
+  /** Sends signatures, and resolves with how far the withdrawals are. Undefined if the sidecar is too old for this. */
+  payouts(request: PayoutsRequest): Promise<PayoutsReport | undefined>;
   close(): void;
 }
 
@@ -67,17 +71,33 @@ export function connectSidecar(address: string, timeoutMs: number): SidecarClien
       return locksOf(events, first, most);
     },
     async payer() {
-      const { chain_id, token } = await ask<{ readonly chain_id: string; readonly token: string }>("Contract", {});
-      if (!/^\d{1,78}$/.test(chain_id)) throw new MezoError("invalid", "The Ethereum sidecar named no chain.");
-      return { chainId: BigInt(chain_id), token: addressOf(token) };
+      const { chain_id, token, bridge, mezo_chain_id } = await ask<ContractMessage>("Contract", {});
+      if (!/^\d{1,78}$/.test(chain_id) || !/^\d{0,77}$/.test(mezo_chain_id))
+        throw new MezoError("invalid", "The Ethereum sidecar named no chain.");
+      return {
+        chainId: BigInt(chain_id),
+        token: addressOf(token),
+        ...(bridge && { bridge: addressOf(bridge) }),
+        ...(mezo_chain_id && { mezoChainId: BigInt(mezo_chain_id) }),
+      };
     },
-    async attest({ sequence, recipient, amount }, signature) {
-      const request = { unlock_sequence: String(sequence), recipient, amount: String(amount), signature };
+    async attest(withdrawal, signature) {
+      const request = withdrawalMessage(withdrawal, signature);
       return (await ask<{ readonly is_confirmed: boolean }>("AttestAssetsUnlocked", request)).is_confirmed;
+    },
+    async payouts(request) {
+      try {
+        return reportOf(await ask<ReportMessage>("Payouts", requestMessage(request)), request.withdrawals.length);
+      } catch (error) {
+        if ((error as { cause?: ServiceError }).cause?.code === status.UNIMPLEMENTED) return undefined;
+        throw error;
+      }
     },
     close: () => client.close(),
   };
 }
+
+type ContractMessage = Readonly<Record<"chain_id" | "token" | "bridge" | "mezo_chain_id", string>>;
 
 interface Told {
   readonly sequence: string;

@@ -20,6 +20,7 @@ export async function deployBridge(
   node: EthereumNode,
   validators: readonly string[],
   signal: AbortSignal,
+  mezoChainId?: bigint,
 ): Promise<Deployed> {
   const { send } = await openSender(node, signal);
   const deploy = async (data: string): Promise<string> => {
@@ -31,6 +32,6 @@ export async function deployBridge(
     );
   };
   const token = await deploy(TestTBTC.bytecode);
-  const bridge = await deploy(bridgeCreation(token, validators));
+  const bridge = await deploy(bridgeCreation(token, validators, mezoChainId));
   return { token, bridge };
 }

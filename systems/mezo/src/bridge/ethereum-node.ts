@@ -75,6 +75,6 @@ interface Answer {
 function resultOf(answer: unknown, method: string, host: string): unknown {
   const { result, error } = (typeof answer === "object" && answer !== null ? answer : {}) as Answer;
   if (!error && result !== undefined) return result;
-  const why = error ? String(error.message).slice(0, 200) : "an answer without a result";
+  const why = error ? String(error.message).slice(0, 500) : "an answer without a result";
   throw new MezoError("invalid", `The Ethereum node at ${host} refused ${method}: ${why}`);
 }

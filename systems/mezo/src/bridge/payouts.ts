@@ -1,132 +1,279 @@
 /**
- * Collects validators' signatures for withdrawals, and calls the contract once there are enough. Nothing is decided
- * here: the contract checks each signature and pays each withdrawal only once. Nothing is stored, because validators
- * send their signatures again until the payment is final.
+ * Collects validators' signatures, and asks the contract to pay once there are enough. Nothing is decided here: the
+ * contract checks each signature and pays each number only once. Nothing is stored, because validators ask about a
+ * withdrawal until its payout is final.
+ *
+ * Validators get what is known at that moment. Their questions start a round of work with Ethereum in the background,
+ * so a slow provider makes rounds longer, and nothing else.
  */
-import { type Address, type Bytes, concat, fromHex, toHex } from "@coracle/evm";
+import { areEqual, type Bytes, toHex } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
 import { MezoError, messageOf } from "../errors.ts";
-import { openSender } from "../ethereum/sender.ts";
-import type { Account } from "../keys/account.ts";
-import { inputOf, PrecompileClient } from "../precompiles/client.ts";
-import { bitcoinBridge, ecdsa, entryOf, type Payer, type Withdrawal, withdrawalDigest } from "./attestation.ts";
-import type { EthereumNode } from "./ethereum-node.ts";
-import { quantityOf } from "./logs.ts";
+import {
+  ecdsa,
+  handoverDigest,
+  type Payer,
+  type SignatureScheme,
+  type Withdrawal,
+  withdrawalDigest,
+} from "./attestation.ts";
+import { Claim, nextBatch, progressOf } from "./claims.ts";
+import { DEFAULT_MAX_FEE_GWEI } from "./fees.ts";
+import { Handovers } from "./handovers.ts";
+import { type ContractState, type Job, PAID_TO_SOMEBODY, type PayoutChain, UNPAID } from "./payout-chain.ts";
+import { type PayoutStatus, type PayoutsReport, type PayoutsRequest, pagesOf, type Signers } from "./payout-report.ts";
+import { PayoutRpc, type PayoutRpcOptions } from "./payout-rpc.ts";
+import { PayoutSearch } from "./payout-search.ts";
+import { PayoutSender } from "./payout-sender.ts";
 
-export interface PayoutsOptions {
-  readonly node: EthereumNode;
-  /** Address of the BitcoinBridge contract. */
-  readonly bridge: string;
-  /** The account that pays Ethereum's fees. Default: an account of the node, which development nodes have. */
-  readonly account?: Account | undefined;
+export type PayoutsOptions = (PayoutRpcOptions | { readonly chain: PayoutChain }) & {
   readonly logger: Pick<Logger, "info" | "warn">;
-  /** Aborts pending requests. */
-  readonly signal: AbortSignal;
-}
+  /** The highest fee for a unit of gas, in wei. Default: 200 gwei. */
+  readonly maxFee?: bigint;
+  /** The shortest time between the beginnings of two rounds. Default: 0. */
+  readonly intervalMs?: number;
+  readonly scheme?: SignatureScheme;
+  /** Returns milliseconds that never go back. */
+  readonly now?: () => number;
+};
 
-interface Terms extends Payer {
-  /** How many validators must sign. */
-  readonly threshold: bigint;
-}
+/** About 100 MB. Further withdrawals stay unknown until there is room. */
+const MAX_CLAIMS = 50_000;
+/** The answer of Ethereum has room for this many, next to a page of withdrawals. */
+const MAX_CANDIDATES = 200;
+/** A claim is forgotten after nobody has asked about it for this long. */
+const CLAIM_MS = 60_000;
+/** Validators sign within seconds. */
+const SIGNING_MS = 120_000;
+/** Batches to try in one round, if the contract would pay nothing of them. */
+const MAX_TRIALS = 10;
 
-interface Claim {
-  readonly withdrawal: Withdrawal;
-  /** Signatures by the signer's address. */
-  readonly signatures: Map<string, Bytes>;
-  isSending: boolean;
-}
-
-/**
- * The maximum number of withdrawals to remember. That is enough, because validators send signatures for the oldest ones
- * first.
- */
-const MOST_CLAIMS = 1000;
+const UNKNOWN: PayoutStatus = { state: "unknown", waitsFor: "", needsSignature: false };
 
 export class Payouts {
   readonly #options: PayoutsOptions;
-  readonly #contract: ReturnType<typeof bitcoinBridge>;
-  readonly #latest: PrecompileClient;
-  readonly #finalized: PrecompileClient;
+  readonly #chain: PayoutChain;
+  readonly #scheme: SignatureScheme;
+  readonly #now: () => number;
+  readonly #sender: PayoutSender;
+  readonly #search: PayoutSearch;
+  readonly #handovers = new Handovers();
   readonly #claims = new Map<string, Claim>();
-  readonly #validators = new Set<string>();
-  #terms: Terms | undefined;
+  /** Accounts that may be signers of a contract that can't list its own, and whether it was asked about them. */
+  readonly #candidates = new Map<string, boolean>();
+  #state: ContractState | undefined;
+  #finalSigners: Signers | undefined;
+  #failure: string | undefined;
+  #round: Promise<void> | undefined;
+  #nextRoundAt = Number.NEGATIVE_INFINITY;
+  #signedAt: number;
 
   constructor(options: PayoutsOptions) {
+    const { maxFee = BigInt(DEFAULT_MAX_FEE_GWEI) * 10n ** 9n, logger } = options;
     this.#options = options;
-    this.#contract = bitcoinBridge(options.bridge);
-    this.#latest = new PrecompileClient(options.node);
-    this.#finalized = new PrecompileClient(options.node, "finalized");
+    this.#chain = "chain" in options ? options.chain : new PayoutRpc(options);
+    this.#scheme = options.scheme ?? ecdsa;
+    this.#now = options.now ?? (() => performance.now());
+    this.#sender = new PayoutSender(this.#chain, maxFee, logger);
+    this.#search = new PayoutSearch(this.#chain);
+    this.#signedAt = this.#now();
   }
 
-  /** Returns the contract's settings. */
-  async terms(): Promise<Terms> {
-    if (this.#terms) return this.#terms;
-    const { node, signal } = this.#options;
-    const chainId = BigInt(quantityOf(await node.request("eth_chainId", [], signal)));
-    const [token] = await this.#latest.view(this.#contract, "tbtcToken");
-    const [threshold] = await this.#latest.view(this.#contract, "attestationThreshold");
-    this.#terms = { chainId, token, threshold };
-    return this.#terms;
+  /** Why withdrawals can't be paid, and what to do. */
+  get problems(): readonly string[] {
+    return [this.#failure, this.#sender.problem, this.#lackOfSignatures()].filter((problem) => problem !== undefined);
+  }
+
+  /** Resolves when the round that is under way has ended. */
+  async idle(): Promise<void> {
+    await this.#round;
+  }
+
+  /** Returns which contract pays. Waits for Ethereum only the first time. */
+  async terms(): Promise<Payer> {
+    if (!this.#state) await this.#work();
+    if (this.#state) return this.#state.payer;
+    throw new MezoError("unreachable", this.#failure ?? "The bridge's contract has not been read yet.");
+  }
+
+  /** Takes a validator's signatures, and tells it how far its withdrawals are. Signatures of others are ignored. */
+  exchange({ signer, validators, withdrawals, handover }: PayoutsRequest): PayoutsReport {
+    this.#consider(signer === undefined ? validators : [signer, ...validators]);
+    const state = this.#state;
+    if (handover && state) {
+      const from = this.#scheme.signerOf(handoverDigest(handover, state.payer), handover.signature);
+      if (from !== undefined) this.#handovers.add(handover, from, state.signers, this.#now());
+    }
+    const statuses = withdrawals.map(({ signature, ...withdrawal }) => {
+      const claim = this.#claimOf(withdrawal);
+      if (claim && signature) this.#count(claim, this.#signerOf(withdrawal, signature), signature);
+      return claim ? this.#statusOf(claim, signer) : UNKNOWN;
+    });
+    void this.#work();
+    const isExamined = validators.every((account) => this.#candidates.get(account) !== false);
+    const signers = isExamined ? { signers: state?.signers, finalSigners: this.#finalSigners } : {};
+    return { statuses, ...signers, problems: this.problems };
   }
 
   /**
-   * Takes a validator's signature. Resolves with whether the withdrawal was paid and that payment is final. Rejects
-   * with MezoError `invalid` if the contract would not accept the signature.
+   * Takes a signature from an older validator. Resolves with whether the withdrawal is known to be paid. Rejects with
+   * MezoError `invalid` if the contract would not accept the signature.
    */
   async offer(withdrawal: Withdrawal, signature: Bytes): Promise<boolean> {
-    const { sequence, recipient, amount } = withdrawal;
-    const name = `${sequence} ${toHex(recipient)} ${amount}`;
-    const [isPaid] = await this.#finalized.view(this.#contract, "confirmedUnlocks", sequence);
-    if (isPaid) this.#claims.delete(name);
-    else await this.#count(name, withdrawal, signature);
-    return isPaid;
-  }
-
-  async #count(name: string, withdrawal: Withdrawal, signature: Bytes): Promise<void> {
-    const terms = await this.terms();
-    const signer = ecdsa.signerOf(withdrawalDigest(withdrawal, terms), signature);
-    if (!signer || !(await this.#isValidator(fromHex(signer))))
+    await this.terms();
+    const signer = this.#signerOf(withdrawal, signature);
+    if (signer !== undefined) this.#consider([signer]);
+    const isInDoubt = signer !== undefined && this.#candidates.get(signer) === false;
+    if (!isInDoubt && !this.#state?.signers.accounts.includes(signer ?? ""))
       throw new MezoError("invalid", `The bridge's contract knows no validator ${signer ?? "with this signature"}.`);
-    const claim = this.#claims.get(name) ?? { withdrawal, signatures: new Map(), isSending: false };
-    if (!this.#claims.has(name) && this.#claims.size >= MOST_CLAIMS)
-      throw new MezoError("unreachable", `${MOST_CLAIMS} withdrawals are already waiting for signatures.`);
-    this.#claims.set(name, claim);
-    claim.signatures.set(signer, signature);
-    if (BigInt(claim.signatures.size) >= terms.threshold) void this.#pay(claim, terms);
+    const claim = this.#claimOf(withdrawal);
+    if (claim) this.#count(claim, signer, signature);
+    void this.#work();
+    return claim !== undefined && this.#statusOf(claim, signer).state === "paid";
   }
 
-  async #pay(claim: Claim, { token }: Terms): Promise<void> {
-    if (claim.isSending) return;
-    claim.isSending = true;
-    const { logger } = this.#options;
-    const { withdrawal, signatures } = claim;
-    const told = { withdrawal: String(withdrawal.sequence), to: toHex(withdrawal.recipient) };
+  #consider(accounts: readonly string[]): void {
+    if (this.#state?.payer.mezoChainId !== undefined) return;
+    for (const account of accounts) if (!this.#candidates.has(account)) this.#candidates.set(account, false);
+    const signers = this.#state?.signers.accounts ?? [];
+    for (const account of this.#candidates.keys())
+      if (this.#candidates.size > MAX_CANDIDATES && !signers.includes(account)) this.#candidates.delete(account);
+  }
+
+  #claimOf(withdrawal: Withdrawal): Claim | undefined {
+    const name = `${withdrawal.sequence} ${toHex(withdrawal.recipient)} ${withdrawal.amount}`;
+    if (!this.#claims.has(name) && this.#claims.size < MAX_CLAIMS)
+      this.#claims.set(name, new Claim(withdrawal, this.#now()));
+    const claim = this.#claims.get(name);
+    if (claim) claim.askedAt = this.#now();
+    return claim;
+  }
+
+  #signerOf(withdrawal: Withdrawal, signature: Bytes): string | undefined {
+    return this.#state && this.#scheme.signerOf(withdrawalDigest(withdrawal, this.#state.payer), signature);
+  }
+
+  #count(claim: Claim, signer: string | undefined, signature: Bytes): void {
+    if (signer === undefined || !this.#state?.signers.accounts.includes(signer)) return;
+    if (!claim.signatures.has(signer)) this.#signedAt = this.#now();
+    claim.signatures.set(signer, signature);
+  }
+
+  #statusOf(claim: Claim, signer = ""): PayoutStatus {
+    const signers = this.#state?.signers;
+    const { job, hash } = this.#sender.sent ?? {};
+    const isSent =
+      job && "payouts" in job && job.payouts.some(({ sequence }) => sequence === claim.withdrawal.sequence);
+    const problem = this.#failure ?? this.#sender.problem;
+    const needsSignature = claim.isOpen && !claim.signatures.has(signer) && !!signers?.accounts.includes(signer);
+    return { ...progressOf(claim, { signers, sentIn: isSent ? hash : undefined, problem }), needsSignature };
+  }
+
+  #lackOfSignatures(): string | undefined {
+    const [signers, now] = [this.#state?.signers, this.#now()];
+    if (!signers) return undefined;
+    const advice = "Each needs its node running, with its account's key in keyring-file and keyring_password.txt.";
+    if (this.#handovers.isStalled(signers, now))
+      return `The contract's signers can't follow the pool: too few of the present or of the new ones sign. ${advice}`;
+    if (now - this.#signedAt < SIGNING_MS) return undefined;
+    for (const claim of this.#claims.values())
+      if (claim.isOpen && now - claim.firstAskedAt > SIGNING_MS && claim.countOf(signers) < signers.threshold)
+        return `Only ${claim.countOf(signers)} of the contract's signers sign withdrawals, and it needs ${signers.threshold}. ${advice}`;
+    return undefined;
+  }
+
+  /** Begins a round, unless one is under way or it is too early. Never rejects. */
+  #work(): Promise<void> | undefined {
+    if (this.#round || this.#now() < this.#nextRoundAt) return this.#round;
+    this.#nextRoundAt = this.#now() + (this.#options.intervalMs ?? 0);
+    const before = this.problems.length;
+    const end = (failure: string | undefined): void => {
+      [this.#failure, this.#round] = [failure, undefined];
+      const { problems } = this;
+      if (problems.length > before)
+        this.#options.logger.warn("withdrawals can't be paid", { reason: problems.join(" ") });
+    };
+    this.#round = this.#step().then(
+      () => end(undefined),
+      (error: unknown) => end(messageOf(error)),
+    );
+    return this.#round;
+  }
+
+  async #step(): Promise<void> {
+    const [block, final] = await Promise.all([this.#chain.block("latest"), this.#chain.block("finalized")]);
+    if (!block) throw new MezoError("invalid", "The Ethereum node has no block.");
+    for (const [name, { askedAt }] of this.#claims) if (this.#now() - askedAt > CLAIM_MS) this.#claims.delete(name);
+    const claims = [...this.#claims.values()].filter(({ isSettled }) => !isSettled);
+    const candidates = [...this.#candidates.keys()];
+    const state = await this.#read(block.number, claims, candidates, (claim, payout) => {
+      claim.latest = payout;
+      if (payout === UNPAID && final) claim.unpaidAt = Math.min(final.number, block.number);
+    });
+    if (!state) throw new MezoError("missing", "There is no bridge contract at the sidecar's bridge-address.");
+    this.#state = state;
+    for (const account of candidates) if (this.#candidates.has(account)) this.#candidates.set(account, true);
+    this.#handovers.prune(state.signers, this.#now());
+    // Neither waits for the other, nor fails with it.
+    const results = await Promise.allSettled([
+      this.#sender.step(block, () => this.#nextJob(block.number, state)),
+      final && this.#settle(final.number, claims, candidates),
+    ]);
+    for (const result of results) if (result.status === "rejected") throw result.reason;
+  }
+
+  async #read(
+    block: number,
+    claims: readonly Claim[],
+    candidates: readonly string[],
+    note: (claim: Claim, payout: bigint) => void,
+  ): Promise<ContractState | undefined> {
+    let state: ContractState | undefined;
+    for (const page of pagesOf(claims)) {
+      const numbers = page.map(({ withdrawal }) => withdrawal.sequence);
+      state = await this.#chain.read(block, numbers, candidates);
+      if (state && this.#state) requireSame(this.#state.payer, state.payer);
+      for (const [index, claim] of page.entries()) note(claim, state?.payouts[index] ?? UNPAID);
+    }
+    return state;
+  }
+
+  /** Finds out which payouts are final, and whom they have paid. */
+  async #settle(final: number, claims: readonly Claim[], candidates: readonly string[]): Promise<void> {
+    const mined = claims.filter(({ latest }) => latest !== UNPAID);
+    const state = await this.#read(final, mined, candidates, (claim, payout) => {
+      claim.final = payout;
+    });
+    this.#finalSigners = state?.signers;
+    const unnamed = [...this.#claims.values()].filter((claim) => claim.final === PAID_TO_SOMEBODY);
+    const sought = unnamed.map(({ withdrawal, unpaidAt }) => ({ sequence: withdrawal.sequence, floor: unpaidAt }));
     try {
-      const [isPaid] = await this.#latest.view(this.#contract, "confirmedUnlocks", withdrawal.sequence);
-      if (isPaid) return;
-      // The contract requires the signatures in the order of their signers' addresses.
-      const sorted = [...signatures].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, signature]) => signature);
-      await this.#send(entryOf(withdrawal, token), concat(...sorted));
-      logger.info("paid out", { ...told, amount: String(withdrawal.amount) });
-    } catch (error) {
-      logger.warn("a withdrawal could not be paid out; trying again", { ...told, reason: messageOf(error) });
+      await this.#search.step(sought, final);
     } finally {
-      claim.isSending = false;
+      for (const claim of unnamed) claim.final = this.#search.fingerprintOf(claim.withdrawal.sequence) ?? claim.final;
     }
   }
 
-  async #send(...values: [ReturnType<typeof entryOf>, Bytes]): Promise<void> {
-    const { node, account, bridge, signal } = this.#options;
-    const name = "attestBridgeOutWithSignatures";
-    if (account) await this.#latest.send(account, this.#contract, name, ...values);
-    else await (await openSender(node, signal)).send([{ to: bridge, data: inputOf(this.#contract, name, values) }]);
+  /** A handover goes first: those who sign it may be about to leave. */
+  async #nextJob(block: number, { signers, held }: ContractState): Promise<Job | undefined> {
+    const handover = this.#handovers.ready(signers);
+    if (handover) return { handover };
+    for (let trial = 0; trial < MAX_TRIALS; trial++) {
+      const batch = nextBatch(this.#claims.values(), signers, block);
+      if (batch.length === 0) break;
+      const payouts = batch.map((claim) => claim.signedBy(signers));
+      const made = await this.#chain.trial(block, payouts);
+      for (const [index, claim] of batch.entries()) claim.refused = made[index] ? undefined : { block, held };
+      if (made.includes(true)) return { payouts: payouts.filter((_, index) => made[index]) };
+    }
+    return undefined;
   }
+}
 
-  async #isValidator(signer: Address): Promise<boolean> {
-    const name = toHex(signer);
-    if (this.#validators.has(name)) return true;
-    const [isKnown] = await this.#latest.view(this.#contract, "isBridgeValidator", signer);
-    if (isKnown) this.#validators.add(name);
-    return isKnown;
-  }
+function requireSame(known: Payer, found: Payer): void {
+  if (known.chainId !== found.chainId || known.mezoChainId !== found.mezoChainId || !areEqual(known.token, found.token))
+    throw new MezoError(
+      "config",
+      `The Ethereum node now shows another contract, on chain ${found.chainId}, than when the sidecar started. Nothing is paid there.`,
+    );
 }

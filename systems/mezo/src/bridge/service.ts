@@ -2,11 +2,13 @@
  * The gRPC service for validators: `mezo.ethereum_sidecar.v1.EthereumSidecar`, as defined in
  * proto/ethereum_sidecar.proto.
  */
+import { toHex } from "@coracle/evm";
 import { type handleUnaryCall, Server, ServerCredentials, status } from "@grpc/grpc-js";
 import { hex } from "@scure/base";
 import { codeOf, MezoError, messageOf } from "../errors.ts";
 import { accountName } from "../keys/names.ts";
 import type { LockedEvents } from "./events.ts";
+import { type RequestMessage, reportMessage, requestOf, type WithdrawalMessage, withdrawalOf } from "./payout-wire.ts";
 import type { Payouts } from "./payouts.ts";
 import { METHODS } from "./protocol.ts";
 import { addReader, type Reader } from "./reader.ts";
@@ -16,25 +18,19 @@ import { addReader, type Reader } from "./reader.ts";
  * ask again from the last event on.
  */
 const MOST_EVENTS = 10_000;
-const LARGEST_REQUEST = 4096;
+/** A page of signed withdrawals, and hundreds of accounts. */
+const LARGEST_REQUEST = 256 * 1024;
 
 interface RangeRequest {
   readonly sequence_start: string;
   readonly sequence_end: string;
 }
 
-interface AttestRequest {
-  readonly unlock_sequence: string;
-  readonly recipient: Uint8Array;
-  readonly amount: string;
-  readonly signature: Uint8Array;
-}
-
 export interface ServiceOptions {
   readonly events: Pick<LockedEvents, "range">;
   /** Returns why locks from this number on can't be served yet, or undefined if they can. */
   readonly notReady: (first: bigint | undefined) => string | undefined;
-  readonly payouts: Pick<Payouts, "terms" | "offer">;
+  readonly payouts: Pick<Payouts, "terms" | "offer" | "exchange">;
   readonly reader?: Reader;
   readonly version: string;
   /** `host:port`. Port 0 chooses a free port. */
@@ -71,20 +67,20 @@ export async function serveSidecar({
     });
   };
   const contract = answering<object>(async () => {
-    const { chainId, token } = await payouts.terms();
-    return { chain_id: String(chainId), token: `0x${hex.encode(token)}` };
+    const { chainId, token, bridge, mezoChainId = "" } = await payouts.terms();
+    const addresses = { token: toHex(token), bridge: bridge && toHex(bridge) };
+    return { chain_id: String(chainId), ...addresses, mezo_chain_id: String(mezoChainId) };
   });
-  const attest = answering(async ({ unlock_sequence, recipient, amount, signature }: AttestRequest) => {
-    if (![unlock_sequence, amount].every((text) => /^[1-9]\d{0,77}$/.test(text)) || recipient.length !== 20)
-      throw new MezoError("invalid", "A withdrawal has a number, a recipient of 20 bytes, and an amount.");
-    const withdrawal = { sequence: BigInt(unlock_sequence), recipient, amount: BigInt(amount) };
-    return { is_confirmed: await payouts.offer(withdrawal, signature) };
-  });
+  const attest = answering(async (request: WithdrawalMessage) => ({
+    is_confirmed: await payouts.offer(withdrawalOf(request), request.signature),
+  }));
+  const exchange = answering(async (request: RequestMessage) => reportMessage(payouts.exchange(requestOf(request))));
   const tellVersion: handleUnaryCall<object, object> = (_call, answer) => answer(null, { version });
   server.addService(METHODS, {
     AssetsLockedEvents: assetsLocked,
     Contract: contract,
     AttestAssetsUnlocked: attest,
+    Payouts: exchange,
     Version: tellVersion,
   });
   if (reader) addReader(server, reader);

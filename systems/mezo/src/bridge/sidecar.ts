@@ -5,7 +5,7 @@ import type { Account } from "../keys/account.ts";
 import { depositsOf } from "./deposits.ts";
 import { connectEthereum } from "./ethereum-node.ts";
 import { Follower } from "./follower.ts";
-import type { Network } from "./networks.ts";
+import { NETWORKS, type Network } from "./networks.ts";
 import { Payouts } from "./payouts.ts";
 import { type SidecarService, serveSidecar } from "./service.ts";
 
@@ -20,6 +20,8 @@ export interface SidecarOptions {
   readonly version: string;
   /** The account that pays Ethereum's fees for payouts of withdrawals. */
   readonly account?: Account | undefined;
+  /** The most that it pays for a unit of gas, in wei. */
+  readonly maxFee: bigint;
 }
 
 /**
@@ -53,7 +55,20 @@ export async function runSidecar(options: SidecarOptions): Promise<PodRuntime> {
   }
 
   const stopping = new AbortController();
-  const payouts = new Payouts({ node, bridge, logger, account: options.account, signal: stopping.signal });
+  const { account, maxFee } = options;
+  // Validators ask every second while there is work, so a whole block's time would often mean two.
+  const intervalMs = NETWORKS[network].pollMs / 2;
+  const payouts = new Payouts({
+    node,
+    bridge,
+    batchSize,
+    logger,
+    account,
+    maxFee,
+    intervalMs,
+    signal: stopping.signal,
+  });
+  gauge("mezo_sidecar_payouts_failing", "1 while withdrawals can't be paid", () => Number(payouts.problems.length > 0));
   let service: SidecarService | undefined;
   return runPod({
     logger,

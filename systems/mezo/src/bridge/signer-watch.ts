@@ -74,11 +74,14 @@ export class SignerWatch {
         countIn(signers, pool.validators) >= signers.threshold && countIn(signers, staying) < signers.threshold,
     );
     if (!broken) return undefined;
-    const advice = !this.#latest
-      ? "This node has not heard from its Ethereum sidecar who they are now; try again when it has."
-      : this.#canFollow
-        ? `First run \`mezod poa remove-bridge ${operator}\`, and keep its node running until the contract's new signers are final.`
-        : "This contract is of the first version, whose signers never change.";
-    return `withdrawals could not be paid any more: the bridge's contract needs ${broken.threshold} signatures, and only ${countIn(broken, staying)} of its signers would be validators. ${advice}`;
+    return `withdrawals could not be paid any more: the bridge's contract needs ${broken.threshold} signatures, and only ${countIn(broken, staying)} of its signers would be validators. ${this.#advice(operator, pool)}`;
+  }
+
+  #advice(operator: string, { privileged }: PoolView): string {
+    if (!this.#latest) return "This node's Ethereum sidecar has not told who they are now; try again when it has.";
+    if (!this.#canFollow) return "This contract is of the first version, whose signers never change.";
+    return this.#final?.accounts.join() === privileged.join()
+      ? `First run mezod poa remove-bridge ${operator}, and keep its node running until that is final on Ethereum.`
+      : "Try again when the contract has followed the pool's last change, and that is final on Ethereum.";
   }
 }

@@ -10,17 +10,18 @@ import { MezoError, messageOf } from "../errors.ts";
 import { ecdsa, handoverDigest, type Payer, type SignatureScheme, withdrawalDigest } from "./attestation.ts";
 import type { SidecarClient } from "./client.ts";
 import { type OpenWithdrawal, OpenWithdrawals, type Withdrawals } from "./open-withdrawals.ts";
-import { type PayoutStatus, type PayoutsReport, type PayoutsRequest, pagesOf } from "./payout-report.ts";
+import { type PayoutStatus, pagesOf } from "./payout-report.ts";
 import { type PoolView, SignerWatch } from "./signer-watch.ts";
 
 export interface WithdrawalWatchOptions {
-  readonly sidecar: Pick<SidecarClient, "payer" | "attest"> & {
-    readonly payouts?: (request: PayoutsRequest) => Promise<PayoutsReport | undefined>;
-  };
+  readonly sidecar: Pick<SidecarClient, "payer" | "attest"> & Partial<Pick<SidecarClient, "payouts">>;
   readonly withdrawals: () => Withdrawals;
   /** Default: the contract's signers are not compared with the pool. */
   readonly pool?: () => PoolView;
-  /** Returns the private key of the first of these accounts that this node has. Undefined if it has none. */
+  /**
+   * Returns the private key of the first of these accounts that this node has, or else of any that it has: a former
+   * validator may still be a signer.
+   */
   readonly privateKey: (accounts: readonly string[]) => Bytes | undefined;
   readonly logger: BftLogger;
   readonly pollMs?: number;

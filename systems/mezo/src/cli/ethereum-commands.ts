@@ -3,6 +3,7 @@ import type { Command } from "commander";
 import type { EthereumNode } from "../bridge/ethereum-node.ts";
 import { TEST_BRIDGE } from "../ethereum/addresses.ts";
 import type { Contracts } from "../ethereum/coins.ts";
+import { evmChainId } from "../genesis/chain-id.ts";
 import type { Globals } from "./shared.ts";
 
 const LIMIT_MS = 60_000;
@@ -21,16 +22,15 @@ interface EthereumFlags {
 
 const GENESIS = "of the validators' chain: those who run its bridge pay out what comes back over it";
 
-/** Returns the accounts of the validators in a genesis file that run the bridge. */
-async function validatorsIn(file: string | undefined): Promise<readonly string[]> {
-  if (file === undefined) return [];
-  const [{ readGenesis }, { operatorAddress }, { toHex }] = await Promise.all([
+/** Returns the accounts of the validators in a genesis file that run the bridge, and the chain's EVM chain id. */
+async function signersIn(file: string | undefined): Promise<{ validators: readonly string[]; mezoChainId?: bigint }> {
+  if (file === undefined) return { validators: [] };
+  const [{ readGenesis }, { foundersOf }] = await Promise.all([
     import("../genesis/node.ts"),
-    import("../keys/names.ts"),
-    import("@coracle/evm"),
+    import("../genesis/founders.ts"),
   ]);
-  const { privilege_assignments = [] } = (await readGenesis(file)).app_state.poa;
-  return privilege_assignments.map(({ operator_bech32 }) => toHex(operatorAddress(operator_bech32)));
+  const genesis = await readGenesis(file);
+  return { validators: foundersOf(genesis), mezoChainId: evmChainId(genesis.chain_id) };
 }
 
 type Work<T> = (node: EthereumNode, signal: AbortSignal) => Promise<T>;
@@ -66,8 +66,8 @@ export function addEthereumCommands(testnet: Command, { print }: Globals): void 
     .option("--address <host:port>", "address of JSON-RPC", "127.0.0.1:8545")
     .option("--genesis <file>", GENESIS)
     .action(async ({ dataDir: dir, address, genesis }: EthereumFlags) => {
-      const [{ runEthereum }, validators] = await Promise.all([import("../ethereum/run.ts"), validatorsIn(genesis)]);
-      await runEthereum({ dir, address, validators });
+      const [{ runEthereum }, signers] = await Promise.all([import("../ethereum/run.ts"), signersIn(genesis)]);
+      await runEthereum({ dir, address, ...signers });
     });
 
   withPlace(testnet.command("lock <amount>"))
@@ -105,8 +105,10 @@ export function addEthereumCommands(testnet: Command, { print }: Globals): void 
     .option("--genesis <file>", GENESIS)
     .action(async (address: string, { genesis }: Pick<EthereumFlags, "genesis">) => {
       const { deployBridge } = await import("../bridge/deploy.ts");
-      const validators = await validatorsIn(genesis);
-      const { token, bridge } = await withNode(address, (node, signal) => deployBridge(node, validators, signal));
+      const { validators, mezoChainId } = await signersIn(genesis);
+      const { token, bridge } = await withNode(address, (node, signal) =>
+        deployBridge(node, validators, signal, mezoChainId),
+      );
       print(`BitcoinBridge: ${bridge}\ntest tBTC:     ${token}`);
     });
 }

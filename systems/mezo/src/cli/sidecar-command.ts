@@ -1,4 +1,5 @@
 import { type Command, Option } from "commander";
+import { DEFAULT_MAX_FEE_GWEI } from "../bridge/fees.ts";
 import { NETWORKS, type Network } from "../bridge/networks.ts";
 import { MezoError } from "../errors.ts";
 import { readText } from "../files.ts";
@@ -6,6 +7,8 @@ import { accountFromMnemonic } from "../keys/account.ts";
 import { versionOf } from "../version.ts";
 
 const PREFIX = "ethereum-sidecar.server.";
+/** It has no flag, because others can see command lines. */
+const MNEMONIC = "MEZOD_ETHEREUM_SIDECAR_SERVER_MNEMONIC";
 
 /** The names are mezod's, except for `bridge-address`, because mezod has the contract's address compiled in. */
 const OPTIONS = {
@@ -20,6 +23,10 @@ const OPTIONS = {
     "recovery phrase of the account that pays Ethereum's fees for withdrawals (default: an account of the node)",
     undefined,
   ],
+  "max-fee-gwei": [
+    "the most that this account pays for a unit of gas; above it, withdrawals wait",
+    String(DEFAULT_MAX_FEE_GWEI),
+  ],
   "batch-size": ["blocks to ask for at once where the node refuses more", "1000"],
   "requests-per-minute": ["most requests to the Ethereum node", "600"],
 } as const;
@@ -28,6 +35,7 @@ type Name = keyof typeof OPTIONS;
 const ABOUT = `Follows what is locked in the BitcoinBridge contract on Ethereum and serves it to validators by gRPC.
 
 The node's address may hold a key, which a command line shows to everybody on the machine: put it into the variable.
+The recovery phrase of the account that pays for withdrawals may also be in ${MNEMONIC}.
 Health and metrics are on HEALTH_PORT (8080).`;
 
 export function addSidecarCommand(program: Command): void {
@@ -45,9 +53,17 @@ export function addSidecarCommand(program: Command): void {
   command.action(async (given: Readonly<Record<string, string | undefined>>) => {
     const textOf = (name: Name): string => given[flags.get(name)?.attributeName() ?? ""] ?? "";
     const network = checked("network", textOf("network"), networkPattern, Object.keys(NETWORKS).join(", ")) as Network;
-    const words = textOf("mnemonic-file");
+    const file = textOf("mnemonic-file");
+    const words = (file === "" ? (process.env[MNEMONIC] ?? "") : await readText(file)).trim();
+    const maxFeeGwei = checked(
+      "max-fee-gwei",
+      textOf("max-fee-gwei") || String(DEFAULT_MAX_FEE_GWEI),
+      COUNT,
+      "a whole number above 0",
+    );
     const options = {
-      account: words === "" ? undefined : await accountFromMnemonic((await readText(words)).trim()),
+      account: file === "" && words === "" ? undefined : await accountFromMnemonic(words),
+      maxFee: BigInt(maxFeeGwei) * 10n ** 9n,
       address: textOf("address"),
       ethereumNodeAddress: textOf("ethereum-node-address"),
       bridgeAddress: checked(

@@ -4,9 +4,9 @@ const word = (value: bigint | number | string): string => BigInt(value).toString
 
 /**
  * Returns the data that creates the bridge contract for a token. The validators' signatures are required to pay out
- * withdrawals.
+ * withdrawals. `mezoChainId` is the EVM chain id of their chain; the default is that of new chains.
  */
-export function bridgeCreation(token: string, validators: readonly string[]): string {
-  const parameters = [token, 64, validators.length, ...validators];
+export function bridgeCreation(token: string, validators: readonly string[], mezoChainId = 31_611n): string {
+  const parameters = [token, 96, mezoChainId, validators.length, ...validators];
   return BitcoinBridge.bytecode + parameters.map(word).join("");
 }

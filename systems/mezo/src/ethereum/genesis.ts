@@ -14,7 +14,7 @@ const ETHER = 10n ** 18n;
  * Creates the genesis with a bridge for these validators. The account gets a new key each time. The chain's node signs
  * with it for anybody who asks.
  */
-export function testBeginning(validators: readonly string[]): Beginning {
+export function testBeginning(validators: readonly string[], mezoChainId?: bigint): Beginning {
   const accounts = randomAccounts(1);
   const genesis = developmentGenesis({
     chainId: CHAIN_ID,
@@ -24,6 +24,6 @@ export function testBeginning(validators: readonly string[]): Beginning {
     timestamp: BigInt(Math.floor(Date.now() / 1000)),
     fork: "osaka",
   });
-  const codes = [TestTBTC.bytecode, bridgeCreation(TEST_TOKEN, validators)].map((code) => fromHex(code));
+  const codes = [TestTBTC.bytecode, bridgeCreation(TEST_TOKEN, validators, mezoChainId)].map((code) => fromHex(code));
   return { genesis: withContracts(genesis, CREATOR, codes), accounts };
 }

@@ -26,6 +26,8 @@ export interface EthereumOptions {
   readonly address: string;
   /** The addresses of the validators. The bridge contract has them from its first block on. */
   readonly validators?: readonly string[];
+  /** The EVM chain id of their chain. Default: 31611. */
+  readonly mezoChainId?: bigint | undefined;
   /** The time between blocks in milliseconds. Default: 1000. */
   readonly blockMs?: number;
   /** Called when the thread of JSON-RPC has died. It is then replaced. */
@@ -42,12 +44,13 @@ export async function openEthereum({
   dir,
   address,
   validators = [],
+  mezoChainId,
   blockMs = BLOCK_MS,
   onExit,
 }: EthereumOptions): Promise<TestEthereum> {
   const http = listenerOf(address);
   await privateFolder(dir);
-  const { genesis, accounts } = keptBeginning(dir, () => testBeginning(validators));
+  const { genesis, accounts } = keptBeginning(dir, () => testBeginning(validators, mezoChainId));
   const chain = await openChain({ dir, genesis, finalityDistance: FINALITY_DISTANCE });
   const node = new DevelopmentNode(new ChainNode(chain), { accounts, miningIntervalMs: blockMs });
   // Leave out the methods that change time, balances and the past.

@@ -5,6 +5,9 @@ import { accountName } from "../keys/names.ts";
 /** BTC in units of 1e-18. */
 export const DENOM = "abtc";
 
+/** 0.001 BTC, which is also the smallest deposit. The sidecar pays Ethereum's fee for each withdrawal. */
+export const MIN_WITHDRAWAL = 10n ** 15n;
+
 const ZERO_HASH = `0x${"0".repeat(64)}`;
 const FORK_BLOCKS =
   "homestead dao_fork eip150 eip155 eip158 byzantium constantinople petersburg istanbul muir_glacier berlin london arrow_glacier gray_glacier merge_netsplit";

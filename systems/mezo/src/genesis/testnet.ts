@@ -7,7 +7,7 @@ import { existsSync } from "node:fs";
 import { mkdtemp, rename, rm } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { codeOf, MezoError } from "../errors.ts";
-import { TEST_TOKEN } from "../ethereum/addresses.ts";
+import { TEST_BRIDGE, TEST_TOKEN } from "../ethereum/addresses.ts";
 import { createFile, jsonText, readText, replaceFile } from "../files.ts";
 import { type Home, homeAt } from "../home.ts";
 import { accountFromMnemonic, newMnemonic } from "../keys/account.ts";
@@ -16,7 +16,7 @@ import { readKey } from "../keys/node-keys.ts";
 import { addresses } from "../precompiles/addresses.ts";
 import { fileText } from "../toml/write.ts";
 import { withAccount, withValidators } from "./change.ts";
-import { DENOM, defaultGenesis } from "./default.ts";
+import { DENOM, defaultGenesis, MIN_WITHDRAWAL } from "./default.ts";
 import { type Genval, genvalOf, initNode, readGenesis } from "./node.ts";
 import type { Genesis } from "./types.ts";
 import { validate } from "./validate.ts";
@@ -140,6 +140,8 @@ function genesisFor(chainId: string, members: readonly Member[], source: Testnet
     source_btc_token: source?.token ?? TEST_TOKEN,
     ...(source && { source_chain_id: source.chainId }),
     current_outflow_limits: limits,
+    token_min_bridge_out_amounts: [{ token: addresses.btc, amount: String(MIN_WITHDRAWAL) }],
+    refused_recipients: source ? [source.token] : [TEST_TOKEN, TEST_BRIDGE],
   };
   return { ...chain, app_state: { ...chain.app_state, bridge } };
 }

@@ -63,6 +63,8 @@ export interface BridgeBeginning {
   readonly assets_unlocked_sequence_tip?: string;
   /** `token` is the address of the BTC precompile. */
   readonly token_min_bridge_out_amounts?: readonly { readonly token: string; readonly amount: string }[];
+  /** Addresses on Ethereum to which nothing can be withdrawn, such as the token's. mezod does not have this. */
+  readonly refused_recipients?: readonly string[];
   /** How much may be withdrawn within 25,000 blocks. */
   readonly current_outflow_limits?: readonly { readonly token: string; readonly limit: string }[];
 }

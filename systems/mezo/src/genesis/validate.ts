@@ -43,6 +43,8 @@ const SHAPE: Readonly<Record<string, readonly [Check, string]>> = {
   "app_state.bridge.token_min_bridge_out_amounts": [isOptional(isList), "a list"],
   "app_state.bridge.token_min_bridge_out_amounts.*.token": [isBtc, addresses.btc],
   "app_state.bridge.token_min_bridge_out_amounts.*.amount": [isDigits, "digits in quotes"],
+  "app_state.bridge.refused_recipients": [(value) => value === undefined || isList(value), "a list"],
+  "app_state.bridge.refused_recipients.*": [isAddress, "an address, 0x and 40 digits"],
   "app_state.bridge.current_outflow_limits": [isOptional(isList), "a list"],
   "app_state.bridge.current_outflow_limits.*.token": [isBtc, addresses.btc],
   "app_state.bridge.current_outflow_limits.*.limit": [isDigits, "digits in quotes"],

@@ -24,8 +24,7 @@ export interface BridgeOptions {
   /** The id of Ethereum's chain, if the genesis names it. */
   readonly ethereumChainId?: number | undefined;
   /**
-   * The accounts whose keys this node has. If one belongs to a validator with the bridge privilege, it signs
-   * withdrawals.
+   * The accounts whose keys this node has. If the contract on Ethereum knows one, it signs withdrawals.
    */
   readonly accounts?: readonly Account[];
   readonly logger?: BftLogger | undefined;
@@ -56,6 +55,11 @@ export class Bridge {
       ...withdrawalSources(chain, accounts),
       ...polling,
     });
+  }
+
+  /** What this node knows of the contract that pays withdrawals. */
+  get watch(): Pick<WithdrawalWatch, "payer" | "signers"> {
+    return this.#withdrawals;
   }
 
   /** Returns this validator's extension for its vote on a block. `state` is the state after that block. */

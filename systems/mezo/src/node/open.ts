@@ -13,8 +13,10 @@ import { type Bytes, ChainNode, type NodeService, openChain, type PoolLimits, te
 import { hex } from "@scure/base";
 import { MezoError } from "../errors.ts";
 import { beginningOf } from "../genesis/beginning.ts";
+import { foundersOf } from "../genesis/founders.ts";
 import type { Genesis } from "../genesis/types.ts";
 import type { Ed25519Key } from "../keys/node-keys.ts";
+import { admission } from "./admission.ts";
 import { EvmApplication } from "./application.ts";
 import { Bridge, type BridgeOptions } from "./bridge.ts";
 import { bridgeMethods } from "./bridge-methods.ts";
@@ -87,7 +89,6 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
     const node = new ChainNode(chain, { ...(limits && { limits }) });
     const publicKey = hex.encode(validatorKey.publicKey);
     if (Number(chain.head.number) === firstHeight - 1) requireSame(validators, votersOf(chain.state));
-    const sharing = new TransactionSharing(node, chain, broadcasts);
     const bridge = new Bridge({
       chain,
       record: identityFile(`${dir}/ethereum.json`),
@@ -96,6 +97,13 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
       onLocks: () => bft?.wake(),
       ...ethereum,
     });
+    const admit = admission({
+      chain,
+      watch: bridge.watch,
+      founders: foundersOf(genesis),
+      waiting: () => node.pool.content().pending,
+    });
+    const sharing = new TransactionSharing(node, chain, broadcasts, admit);
     const application = new EvmApplication({
       node,
       submit: (raw) => sharing.addFromPeer(raw),

@@ -6,14 +6,19 @@ import type { Bft } from "@coracle/bft";
 import { type Bytes, type Chain, type ChainNode, EvmError, type Hash, keccak256, PoolError } from "@coracle/evm";
 import { ToldTransactions } from "./told.ts";
 
+type Admit = Parameters<ChainNode["submit"]>[2];
+
 export class TransactionSharing {
   readonly #node: ChainNode;
   readonly #chain: Chain;
   readonly #broadcasts: boolean;
   readonly #told: ToldTransactions;
+  readonly #admit: Admit | undefined;
   #bft: Pick<Bft, "tell"> | undefined;
 
-  constructor(node: ChainNode, chain: Chain, broadcasts: boolean) {
+  /** `admit` throws to refuse a client's transaction. Those of peers were admitted there. */
+  constructor(node: ChainNode, chain: Chain, broadcasts: boolean, admit?: Admit) {
+    this.#admit = admit;
     this.#node = node;
     this.#chain = chain;
     this.#broadcasts = broadcasts;
@@ -31,7 +36,7 @@ export class TransactionSharing {
 
   /** Adds a client's transaction to the pool, and repeats it to the peers until it is in a block. */
   add(raw: Bytes, sender?: Bytes): Hash {
-    const hash = this.#submit(raw, sender);
+    const hash = this.#submit(raw, sender, this.#admit);
     this.#told.add(hash, raw, this.#chain.head.number);
     return hash;
   }
@@ -49,8 +54,8 @@ export class TransactionSharing {
     }
   }
 
-  #submit(raw: Bytes, sender?: Bytes): Hash {
-    const hash = this.#node.submit(raw, sender);
+  #submit(raw: Bytes, sender?: Bytes, admit?: Admit): Hash {
+    const hash = this.#node.submit(raw, sender, admit);
     this.#tell(raw);
     return hash;
   }

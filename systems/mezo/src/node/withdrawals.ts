@@ -24,17 +24,22 @@ export const withdrawalSources = (
     };
   },
   pool: () => poolOf(chain),
-  privateKey: (names) =>
-    names.flatMap((name) => accounts.filter(({ address }) => toHex(address) === name))[0]?.privateKey,
+  privateKey(names) {
+    const [named] = names.flatMap((name) => accounts.filter(({ address }) => toHex(address) === name));
+    return (named ?? accounts[0])?.privateKey;
+  },
 });
 
 const sorted = (accounts: readonly Address[]): readonly string[] => accounts.map((account) => toHex(account)).sort();
 
-export const poolOf = ({ state, head, forks }: WatchedChain): PoolView => ({
-  chainId: forks.chainId,
-  time: head.timestamp,
-  validators: sorted(new PoolState(slotsAfter(state, fromHex(addresses.validatorPool))).validators.operators()),
-  privileged: sorted(bridgeValidators(state).map(({ operator }) => operator)),
+export const poolStateOf = ({ state }: WatchedChain): PoolState =>
+  new PoolState(slotsAfter(state, fromHex(addresses.validatorPool)));
+
+export const poolOf = (chain: WatchedChain): PoolView => ({
+  chainId: chain.forks.chainId,
+  time: chain.head.timestamp,
+  validators: sorted(poolStateOf(chain).validators.operators()),
+  privileged: sorted(bridgeValidators(chain.state).map(({ operator }) => operator)),
 });
 
 /** Returns the time of the first block that has the withdrawal, among those whose state is still kept. */

@@ -35,6 +35,7 @@ function bridgeSlots(bridge: Genesis["app_state"]["bridge"]): NewSlots {
   if (bridge.source_btc_token) state.sourceToken.bytes = addressOf(bridge.source_btc_token);
   state.lockedTip.number = BigInt(bridge.assets_locked_sequence_tip ?? 0);
   if (bridge.assets_unlocked_sequence_tip) state.unlockedOffset.number = BigInt(bridge.assets_unlocked_sequence_tip);
+  for (const recipient of bridge.refused_recipients ?? []) state.refusedRecipients.add(addressOf(recipient));
   state.leastOut.number = BigInt(least?.amount ?? 0);
   state.outflowLimit.number = BigInt(most?.limit ?? 0);
   return slots;

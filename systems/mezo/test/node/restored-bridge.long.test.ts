@@ -31,6 +31,7 @@ const bridge = {
   params: {},
   source_btc_token: TEST_TOKEN,
   current_outflow_limits: [{ token: addresses.btc, limit: String(100n * ETHER) }],
+  token_min_bridge_out_amounts: [{ token: addresses.btc, amount: "1" }],
 };
 const network = new Network({ ...rest, app_state: { ...app_state, bridge } });
 const depositor = new Uint8Array(20).fill(0xde);

@@ -78,6 +78,9 @@ function withdraw(call: MethodCall, amount: bigint, recipient: Bytes): void {
   const balance = balanceOf(state, caller);
   if (recipient.length !== 20 || recipient.every((byte) => byte === 0))
     refuse("the recipient is no address on Ethereum");
+  // Read without the call's meter, so that the gas stays the same on chains from before this rule.
+  if (new BridgeState(slotsIn(state, own)).refusedRecipients.has(recipient))
+    refuse("the coins would be lost at this recipient");
   if (isEmpty(bridge.sourceToken.bytes)) refuse("the genesis of this chain names no tBTC that could be paid out");
   if (bridge.outPaused.number) refuse("withdrawals are paused");
   if (amount === 0n || amount < bridge.leastOut.number)

@@ -1,7 +1,7 @@
 /** The bridge's state. Its methods and the node read it, and the genesis sets it. Amounts are in 1e-18 BTC. */
 import { type Address, concat, toInteger, toWord } from "@coracle/evm";
 import type { Withdrawal } from "../../bridge/attestation.ts";
-import { type Slots, Word } from "../storage.ts";
+import { type Slots, Word, WordSet } from "../storage.ts";
 
 /** The number of blocks for which the withdrawal limit applies. Then it starts again. */
 const WINDOW = 25_000n;
@@ -23,6 +23,8 @@ export class BridgeState {
   readonly burnt: Word;
   /** Address of the tBTC contract on Ethereum. */
   readonly sourceToken: Word;
+  /** Only the genesis sets them. */
+  readonly refusedRecipients: WordSet;
   readonly leastOut: Word;
   readonly outflowLimit: Word;
   /** 1 while minting or withdrawals are paused. */
@@ -41,6 +43,7 @@ export class BridgeState {
     this.minted = new Word(slots, "minted");
     this.burnt = new Word(slots, "burnt");
     this.sourceToken = new Word(slots, "source token");
+    this.refusedRecipients = new WordSet(slots, "refused recipients");
     this.leastOut = new Word(slots, "least out");
     this.outflowLimit = new Word(slots, "outflow limit");
     this.inPaused = new Word(slots, "in paused");

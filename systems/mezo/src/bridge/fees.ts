@@ -1,0 +1,41 @@
+/** What the sidecar offers for a transaction. All prices are in wei for a unit of gas. */
+
+export interface Fees {
+  readonly maxFee: bigint;
+  readonly tip: bigint;
+}
+
+export interface Market {
+  readonly baseFee: bigint;
+  /** What the node suggests. */
+  readonly tip: bigint;
+}
+
+export const DEFAULT_MAX_FEE_GWEI = 200;
+/** A transaction is replaced after it has missed this many blocks. */
+export const MAX_MISSED_BLOCKS = 3;
+
+export const min = (a: bigint, b: bigint): bigint => (a < b ? a : b);
+const max = (a: bigint, b: bigint): bigint => (a > b ? a : b);
+const raised = (price: bigint, percent: bigint): bigint => price + (price * percent) / 100n + 1n;
+
+/** Twice the base fee lasts for six full blocks. Only the base fee of the block and the tip are paid. */
+export function firstFees({ baseFee, tip }: Market, ceiling: bigint): Fees {
+  const maxFee = min(2n * baseFee + tip, ceiling);
+  return { maxFee, tip: min(tip, maxFee) };
+}
+
+/**
+ * Returns the fees of a transaction that replaces one with the fees `old`. Pools want a tenth more of both. Returns
+ * undefined if that is above the ceiling.
+ */
+export function replacementFees(old: Fees, market: Market, ceiling: bigint): Fees | undefined {
+  if (raised(old.maxFee, 10n) > ceiling) return undefined;
+  const first = firstFees(market, ceiling);
+  const wanted = max(first.maxFee, raised(old.maxFee, 25n));
+  // Just below the ceiling, there would be no room for another step.
+  const maxFee = raised(wanted, 10n) > ceiling ? ceiling : wanted;
+  return { maxFee, tip: min(max(first.tip, raised(old.tip, 25n)), maxFee) };
+}
+
+export const gwei = (wei: bigint): string => `${Number((Number(wei) / 1e9).toPrecision(4))} gwei`;

@@ -1,0 +1,56 @@
+/** Collects the signatures with which the contract's signers hand over to others. */
+import type { Bytes } from "@coracle/evm";
+import type { Handover } from "./attestation.ts";
+import type { Signed } from "./payout-chain.ts";
+import { type Signers, thresholdOf } from "./payout-report.ts";
+
+interface Proposal extends Handover {
+  readonly signatures: Map<string, Bytes>;
+  readonly madeAt: number;
+}
+
+/** Validators sign a new one every ten seconds while it is due. */
+const MAX_AGE_MS = 120_000;
+const MAX_PROPOSALS = 256;
+
+export class Handovers {
+  readonly #proposals = new Map<string, Proposal>();
+  /** Since when signers have asked for a handover without a pause. */
+  #dueSince = 0;
+
+  /** Only a present signer can propose one, and only the present and the proposed ones can sign. */
+  add({ accounts, asOf, signature }: Handover & { signature: Bytes }, signer: string, signers: Signers, now: number) {
+    const name = `${asOf} ${accounts}`;
+    const isSigner = signers.accounts.includes(signer);
+    if (this.#proposals.size === 0) this.#dueSince = now;
+    if (isSigner && !this.#proposals.has(name) && this.#proposals.size < MAX_PROPOSALS)
+      this.#proposals.set(name, { accounts, asOf, signatures: new Map(), madeAt: now });
+    if (isSigner || accounts.includes(signer)) this.#proposals.get(name)?.signatures.set(signer, signature);
+  }
+
+  /** Forgets those that are outdated. */
+  prune(signers: Signers, now: number): void {
+    for (const [name, { accounts, asOf, madeAt }] of this.#proposals)
+      if (asOf <= signers.asOf || accounts.join() === signers.accounts.join() || now - madeAt > MAX_AGE_MS)
+        this.#proposals.delete(name);
+  }
+
+  /** Returns the newest one that the contract would accept. */
+  ready(signers: Signers): Signed<Handover> | undefined {
+    const [newest] = [...this.#proposals.values()]
+      .filter(({ accounts, signatures }) =>
+        [signers.accounts, accounts].every(
+          (group) => group.filter((account) => signatures.has(account)).length >= thresholdOf(group.length),
+        ),
+      )
+      .sort((a, b) => Number(b.asOf - a.asOf));
+    if (!newest) return undefined;
+    const signatures = [...newest.signatures].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, signature]) => signature);
+    return { accounts: newest.accounts, asOf: newest.asOf, signatures };
+  }
+
+  /** Whether one has lacked signatures for a long time. */
+  isStalled(signers: Signers, now: number): boolean {
+    return this.#proposals.size > 0 && now - this.#dueSince > MAX_AGE_MS && !this.ready(signers);
+  }
+}

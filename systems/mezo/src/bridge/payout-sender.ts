@@ -1,0 +1,95 @@
+/**
+ * Sends the sidecar's transactions, one at a time and always with the account's first free nonce. So whatever it sends
+ * replaces what waits, even if that is from before a restart, and nothing is ever queued behind a transaction that is
+ * stuck. One transaction carries many payouts, so this costs little speed.
+ */
+import type { Logger } from "@coracle/pod";
+import { messageOf } from "../errors.ts";
+import { type Fees, firstFees, gwei, MAX_MISSED_BLOCKS, min, replacementFees } from "./fees.ts";
+import type { Block, FeeAccount, Job, PayoutChain } from "./payout-chain.ts";
+
+interface Attempt extends Fees {
+  readonly nonce: number;
+  /** From this block on, it may be replaced. */
+  readonly dueAt: number;
+}
+
+/** The words of geth, which other nodes have taken over, and those of Nethermind and Besu. */
+const OCCUPIED = /underpriced|already known|already imported|known transaction|AlreadyKnown|ReplacementNotAllowed/i;
+const MINED = /nonce too low|OldNonce/i;
+
+export class PayoutSender {
+  readonly #chain: PayoutChain;
+  readonly #ceiling: bigint;
+  readonly #logger: Pick<Logger, "info">;
+  #attempt: Attempt | undefined;
+  #sent: { readonly job: Job; readonly hash: string } | undefined;
+  #problem: string | undefined;
+
+  /** `ceiling` is the highest fee for a unit of gas, in wei. */
+  constructor(chain: PayoutChain, ceiling: bigint, logger: Pick<Logger, "info">) {
+    this.#chain = chain;
+    this.#ceiling = ceiling;
+    this.#logger = logger;
+  }
+
+  /** Why nothing can be paid, and what to do. */
+  get problem(): string | undefined {
+    return this.#problem;
+  }
+
+  /** The transaction that waits for a block. */
+  get sent(): { readonly job: Job; readonly hash: string } | undefined {
+    return this.#sent;
+  }
+
+  /** Sends what `nextJob` returns for this block, unless the last transaction may still get into one. */
+  async step(block: Block, nextJob: () => Promise<Job | undefined>): Promise<void> {
+    const account = await this.#chain.account(block.number);
+    if (account?.nonce !== this.#attempt?.nonce) [this.#attempt, this.#sent] = [undefined, undefined];
+    if (this.#attempt && block.number < this.#attempt.dueAt) return;
+    if (!account) {
+      this.#problem =
+        "The sidecar has no account to pay Ethereum's fees from. Put the recovery phrase of one with ether into the key mnemonic of the Secret ethereum-sidecar-config, or name a file with --ethereum-sidecar.server.mnemonic-file.";
+      return;
+    }
+    const job = await nextJob();
+    if (job) this.#problem = await this.#send(job, block, account);
+    else [this.#problem, this.#sent] = [account.balance === 0n ? lacksEther(account) : undefined, undefined];
+  }
+
+  /** Resolves with the problem, if there is one. */
+  async #send(job: Job, { number, baseFee }: Block, account: FeeAccount): Promise<string | undefined> {
+    if (baseFee > this.#ceiling) return this.#tooExpensive(baseFee);
+    if (account.balance === 0n) return lacksEther(account);
+    const [gas, tip] = await Promise.all([this.#chain.gas(job), this.#chain.tip()]);
+    const ceiling = min(this.#ceiling, account.balance / gas);
+    if (baseFee > ceiling) return lacksEther(account);
+    const [old, market] = [this.#attempt, { baseFee, tip }];
+    const higher = old ? replacementFees(old, market, ceiling) : firstFees(market, ceiling);
+    // At the ceiling it is sent again as it is, because the pool may have dropped it.
+    const { maxFee, tip: offered } = higher ?? firstFees({ baseFee: ceiling, tip: old?.tip ?? tip }, ceiling);
+    const offer = { nonce: account.nonce, gas, maxFee, tip: offered };
+    try {
+      const { nonce, hash } = await this.#chain.send(job, offer);
+      this.#attempt = { ...offer, nonce, dueAt: number + MAX_MISSED_BLOCKS };
+      this.#sent = { job, hash };
+      const what = "handover" in job ? { signers: job.handover.accounts } : { withdrawals: job.payouts.length };
+      this.#logger.info("sent to Ethereum", { ...what, hash, nonce, maxFee: gwei(maxFee) });
+    } catch (error) {
+      if (MINED.test(messageOf(error))) return undefined;
+      if (!OCCUPIED.test(messageOf(error))) throw error;
+      // A transaction from before a restart waits, with fees that are not known. Outbid it step by step.
+      this.#attempt = { ...offer, dueAt: number + 1 };
+    }
+    if (higher) return undefined;
+    return ceiling < this.#ceiling ? lacksEther(account) : this.#tooExpensive(baseFee);
+  }
+
+  #tooExpensive(baseFee: bigint): string {
+    return `Payouts wait at the sidecar's fee ceiling of ${gwei(this.#ceiling)}; Ethereum's base fee is ${gwei(baseFee)}. They go on when fees fall, or with a higher --ethereum-sidecar.server.max-fee-gwei.`;
+  }
+}
+
+const lacksEther = ({ address, balance }: FeeAccount): string =>
+  `The account ${address} has ${Number(balance) / 1e18} ETH, too little for Ethereum's fees of payouts. Send it ether.`;

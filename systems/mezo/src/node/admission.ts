@@ -1,0 +1,84 @@
+/**
+ * Refuses transactions of clients that would burn coins for nothing, or leave the contract on Ethereum without its
+ * signers. These are not rules of the chain, which knows nothing of that contract, and whose rules can't change. So a
+ * call that goes through another contract is not seen here.
+ */
+import { btc } from "@coracle/bridge";
+import { type Address, areEqual, EvmError, type Transaction, toHex } from "@coracle/evm";
+import type { WithdrawalWatch } from "../bridge/withdrawal-watch.ts";
+import { codeOf } from "../errors.ts";
+import { MIN_WITHDRAWAL } from "../genesis/default.ts";
+import { decodeValues, type ValuesOf } from "../precompiles/abi.ts";
+import { assetsBridge } from "../precompiles/assets-bridge/assets-bridge.ts";
+import { type Interface, selectorOf } from "../precompiles/precompile.ts";
+import { isEmpty } from "../precompiles/storage.ts";
+import { validatorPool } from "../precompiles/validator-pool/pool.ts";
+import { bridgeAfter } from "./minting.ts";
+import { poolOf, poolStateOf, type WatchedChain } from "./withdrawals.ts";
+
+type Call = Pick<Transaction, "to" | "data" | "sender">;
+
+export interface AdmissionOptions {
+  readonly chain: WatchedChain;
+  readonly watch: Pick<WithdrawalWatch, "payer" | "signers">;
+  /** The accounts that have the bridge privilege in the genesis, in lower-case hex. */
+  readonly founders: readonly string[];
+  /** Returns the transactions in the pool. */
+  readonly waiting: () => readonly Call[];
+}
+
+/** Returns the argument `admit` of `ChainNode.submit`. */
+export const admission =
+  (options: AdmissionOptions) =>
+  (call: Call): void => {
+    const reason = withdrawalRefusal(options, call) ?? leaveRefusal(options, call);
+    if (reason !== undefined) throw new EvmError("invalid-transaction", reason);
+  };
+
+function withdrawalRefusal({ chain, watch }: AdmissionOptions, call: Call): string | undefined {
+  const [, amount, , recipient] = argumentsOf(call, assetsBridge, "bridgeOut") ?? [];
+  if (amount === undefined || !recipient) return undefined;
+  const { sourceToken, leastOut } = bridgeAfter(chain.state);
+  if (areEqual(recipient, sourceToken.address) || (watch.payer?.bridge && areEqual(recipient, watch.payer.bridge)))
+    return `nothing was withdrawn: ${toHex(recipient)} is the token or the bridge itself, where the coins would be lost`;
+  if (leastOut.number === 0n && amount < MIN_WITHDRAWAL)
+    return `nothing was withdrawn: less than ${btc(MIN_WITHDRAWAL)} is not worth Ethereum's fee. The pool's owner can set another minimum with setMinBridgeOutAmount`;
+  const problem = watch.signers.problem(poolOf(chain));
+  return problem && `nothing was withdrawn. ${problem}`;
+}
+
+function leaveRefusal({ chain, watch, founders, waiting }: AdmissionOptions, call: Call): string | undefined {
+  const owner = () => poolStateOf(chain).owner.address;
+  const leaver = leaverOf(call, owner);
+  if (leaver === undefined) return undefined;
+  const { sourceToken, minted, burnt } = bridgeAfter(chain.state);
+  const isUnused = !watch.signers.signers && minted.number === 0n && burnt.number === 0n;
+  if (isEmpty(sourceToken.bytes) || isUnused) return undefined;
+  const leaving = new Set(waiting().map((other) => leaverOf(other, owner)));
+  const pool = poolOf(chain);
+  const validators = pool.validators.filter((validator) => validator === leaver || !leaving.has(validator));
+  return watch.signers.leaveRefusal(leaver, { ...pool, validators }, founders);
+}
+
+/** Returns the validator that this call removes. */
+function leaverOf(call: Call, owner: () => Address): string | undefined {
+  if (argumentsOf(call, validatorPool, "leave")) return toHex(call.sender);
+  const [kicked] = argumentsOf(call, validatorPool, "kick") ?? [];
+  return kicked && areEqual(call.sender, owner()) ? toHex(kicked) : undefined;
+}
+
+/** Returns undefined if the call is for another method, or the precompile will refuse its arguments. */
+function argumentsOf<M extends Interface, N extends string & keyof M>(
+  { to, data }: Call,
+  { address, methods }: { readonly address: Address; readonly methods: M },
+  name: N,
+): ValuesOf<M[N]["inputs"]> | undefined {
+  const { inputs } = methods[name] as M[N];
+  if (!to || !areEqual(to, address) || !areEqual(data.subarray(0, 4), selectorOf(name, inputs))) return undefined;
+  try {
+    return decodeValues<M[N]["inputs"]>(inputs, data.subarray(4));
+  } catch (error) {
+    if (codeOf(error) === "invalid") return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,73 @@
+import { fromHex, toHex } from "@coracle/evm";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { SignerWatch } from "../../src/bridge/signer-watch.ts";
+import { admission } from "../../src/node/admission.ts";
+import { addresses } from "../../src/precompiles/addresses.ts";
+import { assetsBridge, mintingInput } from "../../src/precompiles/assets-bridge/assets-bridge.ts";
+import { btc } from "../../src/precompiles/btc.ts";
+import { validatorPool } from "../../src/precompiles/validator-pool/pool.ts";
+import { accounts, ETHER, inputOf, TestChain } from "../precompiles/chain.ts";
+
+const [token, bridge, listed, customer] = [0x7b, 0xb1, 0x11, 0xe7].map((byte) => new Uint8Array(20).fill(byte));
+const founders = accounts.slice(0, 5).map((account) => toHex(account));
+
+let chain: TestChain;
+beforeAll(async () => {
+  chain = await TestChain.open(5, {
+    source_btc_token: toHex(token),
+    refused_recipients: [toHex(listed)],
+    current_outflow_limits: [{ token: addresses.btc, limit: String(ETHER) }],
+  });
+  chain.send(0, btc.address, inputOf(btc, "approve", assetsBridge.address, ETHER));
+}, 60_000);
+afterAll(() => chain.close());
+
+const call = (sender: number, contract, name: string, ...values) => ({
+  sender: accounts[sender],
+  to: contract.address,
+  data: inputOf(contract, name, ...values),
+});
+const out = (amount: bigint, to = customer) => call(0, assetsBridge, "bridgeOut", btc.address, amount, 0n, to);
+const leave = (sender: number) => call(sender, validatorPool, "leave");
+const kick = (sender: number, kicked: number) => call(sender, validatorPool, "kick", accounts[kicked]);
+
+/** `signers` are what the sidecar has told, if it has. */
+function admitting({ signers = undefined, mezoChainId = undefined, waiting = [] } = {}) {
+  const watch = { payer: { chainId: 1n, token, bridge, mezoChainId }, signers: new SignerWatch() };
+  const told = signers && { accounts: [...signers].sort(), threshold: 4, asOf: 0n };
+  watch.signers.note(watch.payer, { signers: told, finalSigners: told });
+  const admit = admission({ chain: chain.node.chain, watch, founders, waiting: () => waiting });
+  return (transaction) => expect(() => admit(transaction));
+}
+
+it("refuses withdrawals that would be lost, are too small, or lack signers", () => {
+  const admit = admitting({ signers: founders });
+  admit(out(ETHER / 1000n)).not.toThrow();
+  admit(out(ETHER / 1000n - 1n)).toThrow("less than 0.001 BTC");
+  for (const recipient of [token, bridge]) admit(out(ETHER, recipient)).toThrow("the coins would be lost");
+  admit({ ...out(1n), data: out(1n).data.slice(0, 40) }).not.toThrow();
+  admitting({ signers: founders.slice(0, 3) })(out(ETHER)).toThrow("only 3 of its signers are validators");
+});
+
+it("the chain itself refuses only the recipients that its genesis lists", async () => {
+  await expect(chain.call(0, assetsBridge.address, out(1n, listed).data)).rejects.toThrow("would be lost");
+  await chain.call(0, assetsBridge.address, out(1n, token).data);
+});
+
+it("refuses the leave that would leave the contract too few signers, also while the one before waits", () => {
+  admitting({ signers: founders })(leave(4)).not.toThrow();
+  const admit = admitting({ signers: founders, waiting: [leave(4)] });
+  admit(leave(4)).not.toThrow();
+  admit(leave(3)).toThrow("needs 4 signatures, and only 3 of its signers would be validators");
+  admit(kick(0, 3)).toThrow("whose signers never change");
+  admitting({ signers: founders, waiting: [kick(1, 4)] })(leave(3)).not.toThrow();
+  admitting({ signers: founders, waiting: [leave(4)], mezoChainId: 31_611n })(leave(3)).toThrow("remove-bridge");
+});
+
+it("without word from the sidecar, it takes the founders for the signers once coins have crossed", () => {
+  const admit = admitting({ waiting: [leave(4)] });
+  admit(leave(3)).not.toThrow();
+  const data = mintingInput([{ sequence: 1n, recipient: fromHex(founders[0]), amount: 1n }], token);
+  chain.node.mine({ systemCall: { to: assetsBridge.address, data, gasLimit: 500_000n } });
+  admit(leave(3)).toThrow("sidecar has not told who they are");
+});
