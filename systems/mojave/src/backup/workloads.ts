@@ -51,7 +51,8 @@ export async function podsOf({ kube, namespace }: BackupSite, { object }: Worklo
   const labels = Object.entries(object.spec?.selector.matchLabels ?? {});
   const labelSelector = labels.map(([name, value]) => `${name}=${value}`).join();
   const { items } = await kube.list(resources.pods, { namespace, labelSelector });
-  return items.filter(({ metadata }) => metadata?.ownerReferences?.length);
+  // An evicted pod of a Deployment stays until somebody deletes it.
+  return items.filter(({ metadata, status }) => metadata?.ownerReferences?.length && status?.phase !== "Failed");
 }
 
 export async function stop(site: BackupSite, workload: Workload): Promise<void> {
