@@ -64,6 +64,19 @@ groups:
         annotations:
           summary: Bitcoin refuses a payout, or a withdrawal was returned because the bridge has too few coins.
           action: "mojave-sequencer bridge, in any sequencer's pod, says which."
+      - alert: MojaveBridgeShortfall
+        expr: max(mojave_bridge_shortfall_btc > 0)
+        labels: { severity: critical }
+        annotations:
+          summary: "The bridge lacks {{ $value }} BTC on Bitcoin."
+          action: "mojave-sequencer bridge, in any sequencer's pod, says why and how to make up for it. coracle audit mojave names the transfers."
+      - alert: MojaveTransferWaits
+        expr: max(mojave_bridge_oldest_transfer_seconds) > 6 * 3600
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: A deposit or a withdrawal has been under way for six hours.
+          action: "coracle status mojave shows which, and what it waits for."
       - alert: MojaveDiskFilling
         expr: |
           kubelet_volume_stats_available_bytes{persistentvolumeclaim=~"(sequencer|node)-datadir-.*"}

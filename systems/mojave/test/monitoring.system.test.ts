@@ -27,7 +27,7 @@ it("exports every metric that the dashboard and the alerts name", () => {
   registerCalls([registry]);
   registerSequencer(registry).observe(undefined as never);
   registerSettlementMetrics(registry, undefined as never);
-  registerBridgeMetrics(registry, undefined as never, undefined as never);
+  registerBridgeMetrics(registry, undefined as never);
   const prover = [...read("src/prover/run.ts").matchAll(/name: "(mojave_\w+)"/g)].map(([, name]) => name);
   const names = new Set([...registry.getMetricsAsArray().map(({ name }) => name), ...prover, ...OTHERS]);
   const alerts = parse(read("monitoring/alerts.yaml")).groups.flatMap(({ rules }) => rules.map(({ expr }) => expr));

@@ -5,11 +5,13 @@
 import { areEqual, type Bytes, toHex } from "@coracle/evm";
 import { type BitcoinBlock, type BitcoinTransaction, mentionOf, mentions, transactionsOf } from "../bitcoin/block.ts";
 import type { Bitcoin, Place } from "../bitcoin/client.ts";
+import { markerIn } from "../bridge/marker.ts";
 import { DUST } from "../bridge/payout.ts";
 import { MojaveError } from "../errors.ts";
 
 export interface Deposit {
   readonly id: string;
+  /** Empty if it names no account. The bridge owes it all the same. */
   readonly to: string;
   readonly satoshis: bigint;
 }
@@ -20,7 +22,7 @@ export interface Payment {
   readonly outpoint: string;
   readonly script: string;
   readonly satoshis: bigint;
-  /** Its share of the fee. It is exact unless change was left to the miner. */
+  /** Its share of the fee. It is exact unless the change was too small for an output. */
   readonly minFee: bigint;
   readonly maxFee: bigint;
 }
@@ -29,6 +31,8 @@ export interface BitcoinSide {
   readonly deposits: readonly Deposit[];
   /** Oldest first. */
   readonly payments: readonly Payment[];
+  /** The fees of the transactions that merged coins for a withdrawal, by its number and fingerprint. */
+  readonly mergeFees: ReadonlyMap<string, bigint>;
   /** In satoshis. */
   readonly held: bigint;
 }
@@ -54,12 +58,14 @@ export async function readBitcoin(bitcoin: Bitcoin, own: Bytes, fromHeight: numb
     reading.take(block);
     previous = hash;
   }
-  return { deposits: reading.deposits, payments: reading.payments, held: sumOf(reading.coins.values()) };
+  const { deposits, payments, mergeFees, coins } = reading;
+  return { deposits, payments, mergeFees, held: sumOf(coins.values()) };
 }
 
 class Reading {
   readonly deposits: Deposit[] = [];
   readonly payments: Payment[] = [];
+  readonly mergeFees = new Map<string, bigint>();
   readonly coins = new Map<string, bigint>();
   readonly #own: Bytes;
 
@@ -77,37 +83,43 @@ class Reading {
     if (!this.#mayConcern(block)) return;
     // The bridge ignores the coinbase, so its coins are no deposit and pay no withdrawal.
     for (const transaction of transactionsOf(block).slice(1)) {
-      this.#spend(transaction);
-      this.#receive(transaction);
+      const isPayout = transaction.inputs.some(({ txid, index }) => this.coins.has(`${txid}:${index}`));
+      if (isPayout) this.#spend(transaction);
+      this.#receive(transaction, isPayout);
     }
   }
 
-  #receive({ id, outputs }: BitcoinTransaction): void {
+  #receive({ id, outputs }: BitcoinTransaction, isPayout: boolean): void {
     let satoshis: bigint | undefined;
     for (const [index, { script, value }] of outputs.entries()) {
       if (!areEqual(script, this.#own)) continue;
       this.coins.set(`${id}:${index}`, value);
       satoshis = (satoshis ?? 0n) + value;
     }
-    if (satoshis === undefined) return;
+    if (satoshis === undefined || isPayout) return;
     const [named, ...others] = outputs.map(({ script }) => toHex(script)).filter((script) => ACCOUNT.test(script));
-    if (named && others.length === 0) this.deposits.push({ id, to: `0x${named.slice(-40)}`, satoshis });
+    this.deposits.push({ id, to: named && others.length === 0 ? `0x${named.slice(-40)}` : "", satoshis });
   }
 
   /** In a payout, the change comes after the payments, and they bear equal shares of the fee. */
-  #spend({ id, inputs, outputs }: BitcoinTransaction): void {
+  #spend(transaction: BitcoinTransaction): void {
+    const { id, inputs, outputs } = transaction;
     const spent = inputs.map(({ txid, index }) => `${txid}:${index}`).filter((outpoint) => this.coins.has(outpoint));
-    if (spent.length === 0) return;
     const had = sumOf(spent.map((outpoint) => this.coins.get(outpoint) as bigint));
     for (const outpoint of spent) this.coins.delete(outpoint);
     const paying = [...outputs.entries()].filter(([, { script, value }]) => script[0] !== OP_RETURN || value > 0n);
     const hasChange = areEqual(paying.at(-1)?.[1].script ?? new Uint8Array(), this.#own);
+    // The payments fill a smaller change up to this amount.
+    const filled = hasChange && paying.at(-1)?.[1].value === DUST ? DUST : 0n;
     if (hasChange) paying.pop();
     const fee = spent.length === inputs.length ? had - sumOf(outputs.map(({ value }) => value)) : 0n;
     const count = BigInt(paying.length);
+    const marker = count === 0n ? markerIn(transaction) : undefined;
+    const merged = marker && `${marker.first} ${marker.detail}`;
+    if (merged) this.mergeFees.set(merged, (this.mergeFees.get(merged) ?? 0n) + fee);
     for (const [index, { script, value }] of paying) {
       const shared = hasChange ? fee : fee > DUST ? fee - DUST : 0n;
-      const fees = { minFee: shared / count, maxFee: fee / count };
+      const fees = { minFee: shared / count, maxFee: (fee + filled) / count };
       this.payments.push({ outpoint: `${id}:${index}`, script: toHex(script), satoshis: value, ...fees });
     }
   }

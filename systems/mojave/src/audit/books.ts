@@ -3,6 +3,7 @@ import type { Books, Entry, Payout } from "@coracle/bridge";
 import { toHex } from "@coracle/evm";
 import { networkOf } from "../bitcoin/keys.ts";
 import { origins } from "../bridge/credits.ts";
+import { fingerprintOf } from "../bridge/marker.ts";
 import { scriptOf } from "../bridge/payout.ts";
 import type { BitcoinSide, Payment } from "./bitcoin.ts";
 import type { Credited, RollupSide } from "./rollup.ts";
@@ -14,7 +15,9 @@ export function booksOf(rollup: RollupSide, bitcoin: BitcoinSide, chain: string)
   const network = networkOf(chain);
   const withdrawals = rollup.withdrawals.map(({ number, satoshis, to }) => {
     const script = scriptOf(to, network);
-    return { id: String(number), to: script ? toHex(script) : to, amount: satoshis * WEI_PER_SATOSHI };
+    // The bridge no longer owes what it has spent on merging coins for this withdrawal.
+    const merged = bitcoin.mergeFees.get(`${number} ${fingerprintOf({ satoshis, to })}`) ?? 0n;
+    return { id: String(number), to: script ? toHex(script) : to, amount: (satoshis - merged) * WEI_PER_SATOSHI };
   });
   const { returns, prunedReturns } = returnsOf(rollup);
   const returned = new Set(returns.map(({ id }) => id));

@@ -1,8 +1,9 @@
-/** Parses Bitcoin's blocks and transactions, as far as this program needs them. */
+/**
+ * Parses Bitcoin's blocks and transactions, as far as this program needs them. The bridge reads every input of every
+ * block on the thread that makes the rollup's blocks, so this copies nothing and can stop after each transaction.
+ */
 import { createHash } from "node:crypto";
 import type { Bytes } from "@coracle/evm";
-import { RawTx } from "@scure/btc-signer";
-import { BTCArray, RawOldTx } from "@scure/btc-signer/script.js";
 import { MojaveError } from "../errors.ts";
 
 /** An output of a transaction. Ids and hashes are in the form that nodes show. */
@@ -12,6 +13,7 @@ export interface Outpoint {
 }
 
 export interface BitcoinInput extends Outpoint {
+  readonly sequence: number;
   readonly witness: readonly Bytes[];
 }
 
@@ -25,6 +27,9 @@ export interface BitcoinTransaction {
   readonly id: string;
   readonly inputs: readonly BitcoinInput[];
   readonly outputs: readonly BitcoinOutput[];
+  readonly lockTime: number;
+  /** The transaction as it is sent. */
+  readonly bytes: Bytes;
 }
 
 export interface BitcoinBlock {
@@ -57,31 +62,93 @@ export const mentions = ({ bytes }: BitcoinBlock, part: Bytes): boolean => bytes
 /** The bytes that a transaction contains if it spends an output of this one. */
 export const mentionOf = (txid: string): Bytes => Buffer.from(txid, "hex").reverse();
 
-/** The transactions of a block. The first one is the coinbase. Throws `invalid`. */
-export const transactionsOf = ({ bytes }: BitcoinBlock): readonly BitcoinTransaction[] =>
-  decoded(() => BTCArray(RawTx).decode(bytes.subarray(HEADER_BYTES))).map(viewOf);
+/** When the block was mined, in seconds since 1970. */
+export const timeOf = ({ bytes }: BitcoinBlock): number => bytes.readUInt32LE(68);
 
-/** Throws `invalid`. */
-export const readTransaction = (bytes: Bytes): BitcoinTransaction => viewOf(decoded(() => RawTx.decode(bytes)));
+/** Names an output as `ID:INDEX`. */
+export const outpointOf = ({ txid, index }: Outpoint): string => `${txid}:${index}`;
 
-type Raw = ReturnType<typeof RawTx.decode>;
-
-function viewOf(raw: Raw): BitcoinTransaction {
-  return {
-    id: shown(doubleHash(RawOldTx.encode(raw))),
-    inputs: raw.inputs.map(({ txid, index }, position) => ({
-      txid: Buffer.from(txid).toString("hex"),
-      index,
-      witness: raw.witnesses?.[position] ?? [],
-    })),
-    outputs: raw.outputs.map(({ amount, script }) => ({ value: amount, script })),
-  };
+export function parseOutpoint(outpoint: string): Outpoint {
+  const [txid = "", index] = outpoint.split(":");
+  return { txid, index: Number(index) };
 }
 
-function decoded<T>(decode: () => T): T {
-  try {
-    return decode();
-  } catch (cause) {
-    throw new MojaveError("invalid", "These bytes are not Bitcoin transactions.", { cause });
+/** The transactions of a block. The first one is the coinbase. Throws `invalid`. */
+export const transactionsOf = (block: BitcoinBlock): readonly BitcoinTransaction[] => [...eachTransaction(block)];
+
+/** The same, parsed one by one. */
+export function* eachTransaction({ bytes }: BitcoinBlock): Generator<BitcoinTransaction> {
+  const parser = new Parser(bytes.subarray(HEADER_BYTES));
+  for (let left = parser.count(); left > 0; left--) yield parser.transaction();
+  parser.end();
+}
+
+/** Throws `invalid`. */
+export function readTransaction(bytes: Bytes): BitcoinTransaction {
+  const parser = new Parser(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
+  const transaction = parser.transaction();
+  parser.end();
+  return transaction;
+}
+
+const malformed = () => new MojaveError("invalid", "These bytes are not Bitcoin transactions.");
+
+/** Reads the format of BIP 144. */
+class Parser {
+  readonly #bytes: Buffer;
+  #at = 0;
+
+  constructor(bytes: Buffer) {
+    this.#bytes = bytes;
+  }
+
+  transaction(): BitcoinTransaction {
+    const start = this.#at;
+    const version = this.#take(4);
+    const hasWitnesses = this.#bytes[this.#at] === 0;
+    if (hasWitnesses) this.#take(2);
+    const bodyStart = this.#at;
+    const inputs = this.#list(() => {
+      const [txid, index] = [shown(this.#take(32)), this.#uint32()];
+      this.#field();
+      return { txid, index, sequence: this.#uint32(), witness: [] as Bytes[] };
+    });
+    const outputs = this.#list(() => ({ value: this.#take(8).readBigUInt64LE(), script: this.#field() }));
+    const body = this.#bytes.subarray(bodyStart, this.#at);
+    if (hasWitnesses) for (const input of inputs) input.witness = this.#list(() => this.#field());
+    const lockTime = this.#take(4);
+    const id = shown(doubleHash(Buffer.concat([version, body, lockTime])));
+    return { id, inputs, outputs, lockTime: lockTime.readUInt32LE(), bytes: this.#bytes.subarray(start, this.#at) };
+  }
+
+  /** A CompactSize. None in a block needs eight bytes. */
+  count(): number {
+    const first = this.#take(1).readUInt8();
+    if (first === 0xff) throw malformed();
+    return first < 0xfd ? first : first === 0xfd ? this.#take(2).readUInt16LE() : this.#uint32();
+  }
+
+  end(): void {
+    if (this.#at !== this.#bytes.length) throw malformed();
+  }
+
+  #list<Item>(read: () => Item): Item[] {
+    const items: Item[] = [];
+    for (let left = this.count(); left > 0; left--) items.push(read());
+    return items;
+  }
+
+  #field(): Buffer {
+    return this.#take(this.count());
+  }
+
+  #uint32(): number {
+    return this.#take(4).readUInt32LE();
+  }
+
+  #take(length: number): Buffer {
+    if (this.#at + length > this.#bytes.length) throw malformed();
+    this.#at += length;
+    return this.#bytes.subarray(this.#at - length, this.#at);
   }
 }

@@ -15,7 +15,7 @@ import {
   type Withdrawal,
 } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
-import { recordNames } from "../records/names.ts";
+import { numberOf, recordNames } from "../records/names.ts";
 import type { RecordChange, Records } from "../records/records.ts";
 
 /** Where the coins come from. In the block, this is `validatorIndex`. */
@@ -35,6 +35,8 @@ export interface Credit {
   /** The origin on Bitcoin, for people and for verification. Empty if there is none. */
   readonly source: string;
 }
+
+export const GWEI_PER_SATOSHI = 10n;
 
 /** The most credits per block. A block could hold more, but blocks come every second. */
 const MOST_IN_BLOCK = 64n;
@@ -57,6 +59,17 @@ export function hasTestCoins(records: Records): boolean {
 export function nextCredit(records: Records): bigint {
   const found = records.get(recordNames.nextCredit);
   return found ? toInteger(found) : 0n;
+}
+
+/** The first number that no credit has yet. Only one task may assign numbers. */
+export function freeCredit(records: Records): bigint {
+  for (const [name] of records.list("credit/", { isReversed: true, limit: 1 })) return numberOf(name) + 1n;
+  return nextCredit(records);
+}
+
+export function creditIn(records: Records, number: bigint): Credit | undefined {
+  const found = records.get(recordNames.credit(number));
+  return found && decodeCredit(found);
 }
 
 /** The credits that the next block must pay out. */

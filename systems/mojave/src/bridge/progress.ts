@@ -1,65 +1,53 @@
 /** How far the bridge has come with the rollup's withdrawals. Any sequencer can tell. */
 import { type Bytes, decodeRlp, EMPTY, encodeRlp, type StateReader, toInteger } from "@coracle/evm";
 import { recordNames } from "../records/names.ts";
-import type { RecordChange, Records } from "../records/records.ts";
-import { decodePayout } from "./payout.ts";
+import type { Records } from "../records/records.ts";
+import { totalsIn } from "./ledger.ts";
+import { decodePayout, pendingPayouts } from "./payout.ts";
 import { WITHDRAWALS_ADDRESS } from "./withdrawals.ts";
 
-/** The next withdrawal to pay, and the height of the rollup from which to search for it. */
+/** The number of a withdrawal, and the height of the rollup from which to search for it. */
 export interface Next {
   readonly number: bigint;
   readonly height: bigint;
 }
 
-export function nextIn(records: Records): Next {
-  const found = records.get(recordNames.nextWithdrawal);
-  if (!found) return { number: 0n, height: 1n };
-  const [number, height] = (decodeRlp(found) as readonly Bytes[]).map(toInteger);
-  return { number: number as bigint, height: height as bigint };
-}
-
-export const nextChange = ({ number, height }: Next): RecordChange => [
-  recordNames.nextWithdrawal,
-  encodeRlp([number, height]),
-];
-
 /** The number of withdrawals so far, which is the contract's first slot. */
 export const withdrawalCount = (state: StateReader): bigint =>
   toInteger(state.storage(WITHDRAWALS_ADDRESS, new Uint8Array(32)) ?? EMPTY);
 
-/** How many of the last payouts are checked. Usually only one is open, but Bitcoin may undo the blocks of several. */
-const MAX_OPEN = 16;
+export const encodeNext = ({ number, height }: Next): Bytes => encodeRlp([number, height]);
 
-/** The last payouts with their names, newest first. */
-export const lastPayouts = (records: Records) =>
-  Array.from(records.list("payout/", { isReversed: true, limit: MAX_OPEN }), ([name, value]) => ({
-    name,
-    ...decodePayout(value),
-    isUndone: records.get(recordNames.undone(name)) !== undefined,
-  }));
+function decodeNext(found: Bytes | undefined): Next {
+  const [number = 0n, height = 1n] = found ? (decodeRlp(found) as readonly Bytes[]).map(toInteger) : [];
+  return { number, height };
+}
 
-/**
- * The height of the oldest block with a withdrawal that the bridge may still have to read: one that is in no payout, or
- * in one that Bitcoin could undo. Undefined if there is none.
- */
+/** Where a leader of an earlier version would go on paying. It must not pay what this one has taken up. */
+export const nextIn = (records: Records): Next => decodeNext(records.get(recordNames.nextWithdrawal));
+
+export const nextChange = (next: Next) => [recordNames.nextWithdrawal, encodeNext(next)] as const;
+
+/** The first withdrawal that has no record yet. */
+export const nextIndexed = (records: Records): Next => decodeNext(records.get(recordNames.nextIndexed));
+
+/** The height of the oldest block with a withdrawal that a leader may still have to read. Undefined if there is none. */
 export function firstNeededHeight(records: Records, state: StateReader): bigint | undefined {
-  const next = nextIn(records);
-  // The records forget a coin once its spending is final.
-  const open = lastPayouts(records).filter(
-    ({ spends, isUndone }) =>
-      isUndone || spends.length === 0 || spends.some((outpoint) => records.get(recordNames.coin(outpoint))),
+  const count = withdrawalCount(state);
+  const { isCurrent } = totalsIn(records);
+  const cursors = [nextIn(records), ...(isCurrent ? [nextIndexed(records)] : [])].filter(
+    ({ number }) => number < count,
   );
-  const heights = [...open, ...(withdrawalCount(state) > next.number ? [next] : [])].map(({ height }) => height);
+  const payouts = isCurrent ? pendingPayouts(records) : undoablePayouts(records);
+  const heights = [...cursors, ...payouts].map(({ height }) => height);
   return heights.length === 0 ? undefined : heights.reduce((a, b) => (a < b ? a : b));
 }
 
-/** The number of withdrawals that are neither paid with enough confirmations nor returned. */
-export function countWaiting(records: Records, state: StateReader, unspent: ReadonlySet<string>): number {
-  const open = lastPayouts(records).filter(
-    ({ spends, isUndone }) => isUndone || spends.length === 0 || spends.some((outpoint) => unspent.has(outpoint)),
-  );
-  return open.reduce(
-    (sum, { numbers }) => sum + numbers.length,
-    Number(withdrawalCount(state) - nextIn(records).number),
-  );
+/** The payouts of an earlier version, back to the last whose coins are forgotten because their spending is final. */
+function* undoablePayouts(records: Records) {
+  for (const [, value] of records.list("payout/", { isReversed: true })) {
+    const payout = decodePayout(value);
+    if (payout.spends.length > 0 && !payout.spends.some((outpoint) => records.get(recordNames.coin(outpoint)))) return;
+    yield payout;
+  }
 }

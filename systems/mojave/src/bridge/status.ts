@@ -1,13 +1,17 @@
 /** The state of the bridge, for people. Any sequencer can report it. */
-import { type StateReader, toChecksumAddress } from "@coracle/evm";
-import { numberOf, recordNames } from "../records/names.ts";
+import type { BridgeHealth } from "@coracle/bridge";
+import { type Chain, toChecksumAddress } from "@coracle/evm";
+import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
-import { coinsIn, freeCredit } from "./coins.ts";
-import { nextCredit } from "./credits.ts";
-import { countWaiting } from "./progress.ts";
+import { coinsIn, sumOf } from "./coins.ts";
+import { freeCredit, nextCredit } from "./credits.ts";
+import { bridgeHealth, countWithdrawals } from "./health.ts";
+import { totalsIn } from "./ledger.ts";
+import { lastPayout } from "./payout.ts";
+import { rollupOf } from "./rollup.ts";
 import { WITHDRAWALS_ADDRESS } from "./withdrawals.ts";
 
-export interface BridgeStatus {
+export interface BridgeStatus extends BridgeHealth {
   /** The address for deposits on Bitcoin. Undefined until a leader has reached a Bitcoin node. */
   readonly address?: string;
   /** The bridge's coins on Bitcoin. */
@@ -16,28 +20,27 @@ export interface BridgeStatus {
   readonly creditsWaiting: number;
   /** The contract for withdrawals. */
   readonly withdrawals: string;
-  /** The number of transactions on Bitcoin that pay withdrawals. */
+  /** The number of transactions on Bitcoin that pay withdrawals, or merge coins for them. */
   readonly payouts: number;
   /** Withdrawals that are neither paid with enough confirmations nor returned. */
-  readonly withdrawalsWaiting?: number;
+  readonly withdrawalsWaiting: number;
   /** What is wrong with withdrawals. */
   readonly problem?: string;
 }
 
-/** `state` is the rollup's newest. Without it, withdrawals are not counted. */
-export function bridgeStatus(records: Records, state?: StateReader): BridgeStatus {
-  const coins = coinsIn(records);
-  const unspent = new Set(coins.map(({ outpoint }) => outpoint));
+export function bridgeStatus(records: Records, chain: Chain): BridgeStatus {
+  const view = { records, rollup: rollupOf(chain) };
+  const { isCurrent, held } = totalsIn(records);
   const problem = records.get(recordNames.bridgeProblem);
   const address = records.get(recordNames.bridgeAddress);
-  const [payout] = records.list("payout/", { isReversed: true, limit: 1 });
   return {
     ...(address && { address: Buffer.from(address).toString() }),
-    satoshis: String(coins.reduce((sum, { satoshis }) => sum + satoshis, 0n)),
+    satoshis: String(isCurrent ? held : sumOf(coinsIn(records))),
     creditsWaiting: Number(freeCredit(records) - nextCredit(records)),
     withdrawals: toChecksumAddress(WITHDRAWALS_ADDRESS),
-    ...(state && { withdrawalsWaiting: countWaiting(records, state, unspent) }),
+    withdrawalsWaiting: countWithdrawals(view),
     ...(problem && { problem: Buffer.from(problem).toString() }),
-    payouts: payout ? Number(numberOf(payout[0])) : 0,
+    payouts: Number(lastPayout(records)),
+    ...bridgeHealth(view),
   };
 }

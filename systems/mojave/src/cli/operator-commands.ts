@@ -1,4 +1,5 @@
 /** `mojave-sequencer status`, `pause` and others: the commands that an operator runs in a sequencer's pod. */
+import { healthLines, type Transfer, transferText } from "@coracle/bridge";
 import type { Command } from "commander";
 import type { BridgeStatus } from "../bridge/status.ts";
 import { askOperator } from "../operator/ask.ts";
@@ -96,9 +97,16 @@ const ROWS: readonly Row[] = [
         `deposits      ${address}, with the account as 20 bytes behind OP_RETURN`,
         `withdrawals   withdraw(string address) of ${rest.withdrawals}`,
         `coins         ${rest.satoshis} satoshis on Bitcoin`,
-        `waiting       ${rest.creditsWaiting} credits for a block, ${rest.withdrawalsWaiting ?? 0} withdrawals for Bitcoin`,
-        ...(rest.problem ? [`problem       ${rest.problem}`] : []),
+        `waiting       ${rest.creditsWaiting} credits for a block, ${rest.withdrawalsWaiting} withdrawals for Bitcoin`,
+        ...healthLines(rest).map((line, index) => `${(index === 0 ? "health" : "").padEnd(14)}${line}`),
       ].join("\n"),
+  },
+  {
+    name: "transfer",
+    help: "shows the state of a deposit or a withdrawal, and what it waits for",
+    arguments: [["id", "the hash of its transaction on Bitcoin or on the rollup, or the number of a withdrawal"]],
+    text: (found: readonly Transfer[]) =>
+      found.map(transferText).join("\n") || "No such transfer. A new one appears once its transaction is in a block.",
   },
   {
     name: "pay",

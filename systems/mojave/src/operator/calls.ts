@@ -1,6 +1,8 @@
 /** The calls that an operator can make to a sequencer, from inside its pod. */
 import { fromInteger } from "@coracle/evm";
+import { rollupOf } from "../bridge/rollup.ts";
 import { bridgeStatus } from "../bridge/status.ts";
+import { findTransfers } from "../bridge/transfers.ts";
 import { MojaveError } from "../errors.ts";
 import { successorsOf } from "../leader/yielding.ts";
 import { recordNames } from "../records/names.ts";
@@ -29,7 +31,8 @@ const PATIENCE_MS = 20_000;
 
 export const calls: Readonly<Record<string, Call>> = {
   status: ({ status }) => status(),
-  bridge: ({ sequencer }) => bridgeStatus(sequencer.records, sequencer.node.chain.state),
+  bridge: ({ sequencer, status }) => ({ ...bridgeStatus(sequencer.records, sequencer.node.chain), ...status().bridge }),
+  transfer: ({ sequencer: { records, node } }, { id }) => findTransfers({ records, rollup: rollupOf(node.chain) }, id),
   members: ({ sequencer: { log, id } }) => {
     const { inSync, replicas, primary, role } = log.status();
     const lagOf = new Map(replicas.map((replica) => [replica.id, replica]));

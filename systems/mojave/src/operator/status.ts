@@ -2,7 +2,10 @@
  * The state of a sequencer: for people, for `coracle status mojave`, and for programs that decide whether to replace
  * it.
  */
+import type { BridgeHealth } from "@coracle/bridge";
 import { toHex } from "@coracle/evm";
+import { bridgeHealth } from "../bridge/health.ts";
+import { rollupOf } from "../bridge/rollup.ts";
 import { epochOf } from "../leader/epoch.ts";
 import type { Failure } from "../leader/supervisor.ts";
 import { lastNumber, recordNames } from "../records/names.ts";
@@ -31,6 +34,7 @@ export interface SequencerStatus {
   readonly inSync: readonly string[];
   /** Why an operator has paused the blocks. Undefined if they are not paused. */
   readonly paused?: string;
+  readonly bridge: BridgeHealth;
   /** The current problems. Empty if all is well. */
   readonly problems: readonly string[];
 }
@@ -50,7 +54,8 @@ export function statusOf({ sequencer, failures, sinceBlockMs, blockMs }: StatusS
   const { role, primary, epoch, inSync, blocked } = log.status();
   const pause = records.get(recordNames.pause);
   const unsettled = records.get(recordNames.settlementProblem);
-  const unpaid = records.get(recordNames.bridgeProblem);
+  const bridge = bridgeHealth({ records, rollup: rollupOf(node.chain) });
+  const failed = failures().flatMap(({ task, reason }) => (task === "bridge" ? [reason] : []));
   const { head, headHash } = node.chain;
   const ageMs = sinceBlockMs();
   const isLate = !pause && ageMs > BLOCKS_MISSED * blockMs;
@@ -69,12 +74,13 @@ export function statusOf({ sequencer, failures, sinceBlockMs, blockMs }: StatusS
     committed: lastNumber(records, "commitment"),
     inSync,
     ...(pause && { paused: Buffer.from(pause).toString() }),
+    bridge: { ...bridge, problems: [...bridge.problems, ...failed] },
     problems: [
       ...(primary === undefined ? ["nobody leads"] : []),
       ...(role !== "primary" || blocked === undefined ? [] : [blocked]),
       ...(isLate ? [`no block for ${secondsOf(ageMs)}`] : []),
       ...(unsettled ? [`commitments wait: ${Buffer.from(unsettled)}`] : []),
-      ...(unpaid ? [`withdrawals: ${Buffer.from(unpaid)}`] : []),
+      ...bridge.problems,
       ...failures().map(({ task, reason }) => `${task}: ${reason}`),
     ],
   };

@@ -24,7 +24,7 @@ export const recordNames = {
   credit: numbered("credit"),
   /** The name and the genesis hash of the rollup's chain of Bitcoin, in UTF-8 (`bitcoin/same-chain.ts`). */
   bitcoinChain: "bitcoin-chain",
-  /** The address for deposits on Bitcoin, in UTF-8. This record and the next eight belong to the bridge. */
+  /** The address for deposits on Bitcoin, in UTF-8. The records up to `nextWithdrawal` belong to the bridge. */
   bridgeAddress: "bridge-address",
   /** How far the bridge has read Bitcoin's blocks (`bitcoin/follow.ts`). */
   bridgeTrail: "bridge-trail",
@@ -32,15 +32,36 @@ export const recordNames = {
   coin: (outpoint: string) => `coin/${outpoint}`,
   /** The number of the credit for a deposit, by the id of its transaction on Bitcoin. */
   deposit: (id: string) => `deposit/${id}`,
-  /** Withdrawals that are paid by one transaction on Bitcoin (`bridge/payout.ts`). Counted from 1. */
+  /** A coin that was spent at this height of Bitcoin, until that is final. */
+  spent: (height: number, outpoint: string) => `${numbered("spent")(BigInt(height))}/${outpoint}`,
+  /** A deposit that is not credited as usual, by why and by its transaction (`bridge/deposits.ts`). */
+  uncredited: (why: "confirming" | "unnamed" | "undone", id: string) => `${why}-deposit/${id}`,
+  /** What the bridge holds and owes (`bridge/ledger.ts`). */
+  bridgeTotals: "bridge-totals",
+  /** A withdrawal, by its number (`bridge/queue.ts`). */
+  withdrawal: numbered("withdrawal"),
+  /** The number of the next withdrawal to get such a record, and the height from which to search for it. */
+  nextIndexed: "next-indexed-withdrawal",
+  /** Exists until the withdrawal of this number has ended. */
+  due: numbered("due"),
+  /** How the withdrawal of this number has ended. */
+  ended: numbered("ended"),
+  /** A transaction on Bitcoin that spends the bridge's coins (`bridge/payout.ts`). Counted from 1. */
   payout: numbered("payout"),
-  /** Exists while a payout, by its record's name, spends a coin that Bitcoin has undone. */
-  undone: (payout: string) => `undone/${payout}`,
+  /** Exists while a payout, by its record's name, lacks confirmations. */
+  pending: (payout: string) => `pending/${payout}`,
+  /** A payout, by the height of Bitcoin's block that contains it and by its record's name. */
+  mined: (height: number, payout: string) => `${numbered("mined")(BigInt(height))}/${payout}`,
+  /** The fee of a merge, by the withdrawal that pays it and by its payout's name (`bridge/payments.ts`). */
+  mergeFee: (number: bigint, payout: string) => `${numbered("merge-fee")(number)}/${payout}`,
+  /** A payment on Bitcoin whose withdrawal the rollup may still get, by `ID:INDEX` of its output. */
+  unmatched: (outpoint: string) => `unmatched/${outpoint}`,
   /** What is wrong with withdrawals, in UTF-8. Exists only while there is such a problem. */
   bridgeProblem: "bridge-problem",
-  /** A payment on Bitcoin that no payout explains, by `ID:INDEX` of its output (`bridge/advances.ts`). */
+  /** Only earlier versions write these two (`bridge/upgrade.ts`). */
   advance: (outpoint: string) => `advance/${outpoint}`,
-  /** The number of the next withdrawal to pay, and the height from which to search for it. */
+  undone: (payout: string) => `undone/${payout}`,
+  /** The number after the last withdrawal that was paid, sent or returned, and the height from which to search for it. */
   nextWithdrawal: "next-withdrawal",
   /** The number of the next credit that a block will pay out. Written together with the block. */
   nextCredit: "next-credit",

@@ -20,6 +20,8 @@ import {
   type ReplicatedLogOptions,
 } from "@coracle/lease-log";
 import { type Logger, privateFolder } from "@coracle/pod";
+import { withTransfers } from "../bridge/methods.ts";
+import { rollupOf } from "../bridge/rollup.ts";
 import { MojaveError } from "../errors.ts";
 import type { FeedSource, Submitted } from "../feed/source.ts";
 import type { Network } from "../network/network.ts";
@@ -147,7 +149,7 @@ export async function openSequencer(options: SequencerOptions): Promise<Sequence
       records,
       log,
       state,
-      service: serviceOf(node, submission),
+      service: serviceOf(node, submission, records),
       feed: {
         chain,
         node,
@@ -172,12 +174,13 @@ export async function openSequencer(options: SequencerOptions): Promise<Sequence
   }
 }
 
-function serviceOf(node: ChainNode, submission: Submission): NodeService {
+function serviceOf(node: ChainNode, submission: Submission, records: RecordStore): NodeService {
   const { service } = node;
   const add: NodeService["pool"]["add"] = async (raw, sender) => {
     const [submitted] = await submission.submit([raw], [sender]);
     if (submitted && "hash" in submitted) return submitted.hash;
     throw Object.assign(new MojaveError("refused", submitted?.error.message ?? ""), submitted?.error);
   };
-  return { ...service, pool: { ...service.pool, add }, extension: submissionMethods(submission) };
+  const extension = withTransfers(submissionMethods(submission), { records, rollup: rollupOf(node.chain) });
+  return { ...service, pool: { ...service.pool, add }, extension };
 }

@@ -12,6 +12,7 @@ import {
 import { bitcoinAddress } from "../bitcoin/access.ts";
 import { NO_CONTRACT } from "../bridge/fitness.ts";
 import { registerBridgeMetrics } from "../bridge/metrics.ts";
+import { bridgeStatus } from "../bridge/status.ts";
 import { tellStarted } from "../cli/background.ts";
 import { MojaveError } from "../errors.ts";
 import { Beat } from "../leader/beat.ts";
@@ -89,7 +90,7 @@ export async function runSequencer(settings: SequencerSettings, notes: readonly 
 
 function report(health: HealthServer, sequencer: Sequencer, status: () => object, dir: string): void {
   registerSettlementMetrics(health.metrics, sequencer.records);
-  registerBridgeMetrics(health.metrics, sequencer.records, sequencer.node.chain);
+  registerBridgeMetrics(health.metrics, () => bridgeStatus(sequencer.records, sequencer.node.chain));
   health.ready("role", readiness(sequencer));
   health.live("disk", liveness(dir));
   health.tell("/status", status);

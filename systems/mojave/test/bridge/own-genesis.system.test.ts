@@ -31,9 +31,9 @@ it("a genesis file gets the contract if it asks for it", async () => {
 it("without the contract there is no address for deposits, and a withdrawal is refused before it burns", async () => {
   const tasks = () => [createBridge({ bitcoin: new FakeBitcoin() })];
   await using group = await TestSequencers.create({ network: await network({}, 10n ** 18n), tasks });
-  const { leadership, records, service } = await group.start("a");
+  const { leadership, records, service, node } = await group.start("a");
   await expect.poll(() => leadership.failures[0]?.reason, { timeout: 60_000 }).toMatch("lacks the contract");
-  expect(bridgeStatus(records).address).toBeUndefined();
+  expect(bridgeStatus(records, node.chain).address).toBeUndefined();
   const fields = { type: 2, chainId: 4242n, nonce: 0n, to: WITHDRAWALS_ADDRESS, value: 10n ** 15n } as const;
   const fees = { data: new Uint8Array(), gasLimit: 100_000n, maxFeePerGas: 10n ** 10n, maxPriorityFeePerGas: 0n };
   const { encoded } = signTransaction({ ...fields, ...fees }, payer.privateKey);

@@ -24,6 +24,7 @@ const accountScript = Buffer.concat([Buffer.from("6a14", "hex"), account]);
 /** A rollup, a simulated Bitcoin, and a leader that runs the bridge between them. */
 class Site {
   bitcoin = new FakeBitcoin();
+  rounds = 0;
 
   static async open() {
     const site = new Site();
@@ -45,14 +46,18 @@ class Site {
       everyMs: 5,
       maxFeeRate: MAX_FEE_RATE,
     };
-    this.running = createBridge(options).run(term);
+    const news = (ms) => {
+      this.rounds++;
+      return term.news(ms);
+    };
+    this.running = createBridge(options).run({ ...term, news });
     await this.look();
   }
 
-  /** Resolves when the bridge has checked Bitcoin twice from now on. */
+  /** Resolves when the bridge has done a whole round from now on. */
   async look() {
-    const before = this.bitcoin.asked;
-    await expect.poll(() => this.bitcoin.asked - before, { interval: 2, timeout: 5000 }).toBeGreaterThan(12);
+    const before = this.rounds;
+    await expect.poll(() => this.rounds - before, { interval: 2, timeout: 5000 }).toBeGreaterThan(1);
   }
 
   async succeed() {
@@ -96,7 +101,7 @@ class Site {
   }
 
   get status() {
-    return bridgeStatus(this.term.records, this.node.chain.state);
+    return bridgeStatus(this.term.records, this.node.chain);
   }
 
   get credits() {
@@ -243,8 +248,9 @@ describe("after Bitcoin has undone the deposit from which a withdrawal was paid"
     ["it is paid only once if the deposit returns", false],
   ])("%s", async ([, isGone], { site }) => {
     await site.credited(500_000n);
+    await site.credited(700_000n);
     const deposit = await site.credited(900_000n);
-    withdraw(site.node, payer, 200_000n, someone.address);
+    withdraw(site.node, payer, 600_000n, someone.address);
     await expect.poll(() => site.bitcoin.waiting.length).toBe(1);
     site.bitcoin.mine(CONFIRMATIONS);
     await expect.poll(() => site.status.withdrawalsWaiting).toBe(0);
@@ -257,7 +263,7 @@ describe("after Bitcoin has undone the deposit from which a withdrawal was paid"
       site.bitcoin.mine(1, isGone || block > 10 ? 10 : 0);
       await site.look();
     }
-    expect(site.paid.map((satoshis) => Math.round(satoshis / 10_000))).toEqual([20]);
+    expect(site.paid.map((satoshis) => Math.round(satoshis / 10_000))).toEqual([60]);
     expect([site.status.withdrawalsWaiting, site.status.problem]).toEqual([0, undefined]);
   });
 });
@@ -291,9 +297,9 @@ describe("the bridge refuses", () => {
     await sequencersKey({ ...term, configuredKey: term.key, testCoins: given.testCoins ?? 0n });
     const options = { bitcoin: named("main"), ...given };
     await expect(createBridge(options).run(term)).rejects.toThrow("real bitcoin");
-    expect(bridgeStatus(term.records).address).toBeUndefined();
+    expect(bridgeStatus(term.records, term.chain).address).toBeUndefined();
     const running = createBridge({ ...options, allowsUnbacked: true }).run(term);
-    await expect.poll(() => bridgeStatus(term.records).address).toMatch(/^bc1p/);
+    await expect.poll(() => bridgeStatus(term.records, term.chain).address).toMatch(/^bc1p/);
     term.end();
     await running.catch(() => undefined);
   });

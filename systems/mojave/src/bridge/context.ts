@@ -1,0 +1,26 @@
+/** All that the leader's bridge works with. It has no clock, socket or key besides, so a simulation can run it. */
+import type { Bitcoin } from "../bitcoin/client.ts";
+import type { Term } from "../leader/task.ts";
+import type { Draft, Pause } from "./ledger.ts";
+import type { Rollup } from "./rollup.ts";
+import type { Wallet } from "./wallet.ts";
+
+export interface Context extends Pick<Term, "records" | "record" | "logger"> {
+  readonly bitcoin: Bitcoin;
+  readonly rollup: Rollup;
+  readonly wallet: Wallet;
+  readonly pause: Pause;
+  /** The last block of the rollup whose withdrawals may be paid. */
+  readonly settled: () => bigint | undefined;
+  /** The number of confirmations on Bitcoin after which a transaction counts. */
+  readonly confirmations: number;
+  /** The highest fee rate of a payout, in satoshis per virtual byte. */
+  readonly maxFeeRate: number;
+  /** The most coins that one transaction spends. */
+  readonly maxInputs: number;
+}
+
+/** Records a draft, unless it changes nothing. */
+export async function commit({ record }: Pick<Context, "record">, draft: Draft): Promise<void> {
+  if (draft.size > 0) await record(draft.changes());
+}

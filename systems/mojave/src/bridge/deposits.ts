@@ -1,0 +1,74 @@
+/** A deposit pays the bridge and names an account of the rollup, as 20 bytes after OP_RETURN. */
+import { areEqual, type Bytes, fromInteger, toChecksumAddress, toInteger } from "@coracle/evm";
+import type { BitcoinTransaction } from "../bitcoin/block.ts";
+import { recordNames } from "../records/names.ts";
+import type { Records } from "../records/records.ts";
+import { GWEI_PER_SATOSHI, origins } from "./credits.ts";
+import { type Draft, decodeJson, encodeJson, PRESENT } from "./ledger.ts";
+import { WITHDRAWALS_ADDRESS } from "./withdrawals.ts";
+
+/** The record of a deposit that lacks confirmations or an account. */
+export interface SeenDeposit {
+  readonly satoshis: string;
+  /** Empty if it names no account, or several. */
+  readonly to: string;
+  /** The height and the time of the block that contains it. */
+  readonly height: number;
+  readonly time: number;
+}
+
+type Mined = Pick<SeenDeposit, "height" | "time">;
+
+/** OP_RETURN and a push of 20 bytes. */
+const ACCOUNT_PREFIX = Buffer.from("6a14", "hex");
+const ACCOUNT_SCRIPT_BYTES = 22;
+
+/** The account that a payment names. Undefined if it names none or several. */
+export function accountIn(outputs: BitcoinTransaction["outputs"]): Bytes | undefined {
+  const scripts = outputs.map(({ script }) => script);
+  const [account, ...others] = scripts.filter(
+    (script) => script.length === ACCOUNT_SCRIPT_BYTES && areEqual(script.subarray(0, 2), ACCOUNT_PREFIX),
+  );
+  return others.length === 0 ? account?.slice(2) : undefined;
+}
+
+export function encodeSeen({ outputs }: BitcoinTransaction, satoshis: bigint, { height, time }: Mined): Bytes {
+  const account = accountIn(outputs);
+  return encodeJson({ satoshis, to: account ? toChecksumAddress(account) : "", height, time });
+}
+
+export function seenDeposit(records: Records, why: "confirming" | "unnamed", id: string): SeenDeposit | undefined {
+  const found = records.get(recordNames.uncredited(why, id));
+  return found && decodeJson(found);
+}
+
+/** The number of a deposit's credit. */
+export function creditOfDeposit(records: Records, id: string): bigint | undefined {
+  const found = records.get(recordNames.deposit(id));
+  return found && toInteger(found);
+}
+
+/** Records a deposit that has enough confirmations. */
+export function takeDeposit(draft: Draft, transaction: BitcoinTransaction, satoshis: bigint, mined: Mined): void {
+  const { id, outputs } = transaction;
+  draft.delete(recordNames.uncredited("confirming", id));
+  draft.delete(recordNames.uncredited("undone", id));
+  // After a deep reorganisation, the same deposit may appear again.
+  if (draft.get(recordNames.deposit(id))) return;
+  const to = accountIn(outputs);
+  // Coins never leave the contract. So a deposit for it is a gift, with which an operator makes up a shortfall.
+  if (!to || !areEqual(to, WITHDRAWALS_ADDRESS)) draft.totals.owed += satoshis;
+  if (!to) {
+    draft.set(recordNames.uncredited("unnamed", id), encodeSeen(transaction, satoshis, mined));
+    return;
+  }
+  const number = draft.addCredit({ origin: origins.bitcoin, to, gwei: satoshis * GWEI_PER_SATOSHI, source: id });
+  draft.set(recordNames.deposit(id), fromInteger(number));
+}
+
+/** Bitcoin has undone this transaction. If it has a credit, that stays, and the bridge lacks its amount. */
+export function undoDeposit(draft: Draft, id: string): void {
+  if (draft.get(recordNames.deposit(id))) draft.set(recordNames.uncredited("undone", id), PRESENT);
+  draft.totals.owed -= BigInt(seenDeposit(draft, "unnamed", id)?.satoshis ?? 0);
+  draft.delete(recordNames.uncredited("unnamed", id));
+}

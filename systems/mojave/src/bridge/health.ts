@@ -1,0 +1,96 @@
+/** What waits in the bridge, and what it lacks. Any sequencer can tell, without asking Bitcoin. */
+import { type BridgeHealth, btc, type Transfer } from "@coracle/bridge";
+import { codeOf } from "../errors.ts";
+import { numberOf, recordNames } from "../records/names.ts";
+import type { Records } from "../records/records.ts";
+import { creditIn, freeCredit, nextCredit, origins } from "./credits.ts";
+import type { SeenDeposit } from "./deposits.ts";
+import { decodeJson, totalsIn } from "./ledger.ts";
+import { advancedFees } from "./payments.ts";
+import { pendingPayouts } from "./payout.ts";
+import { nextIn, nextIndexed } from "./progress.ts";
+import { type BridgeView, depositTransfer, WEI_PER_SATOSHI, withdrawalTransfer } from "./transfers.ts";
+
+const CONFIRMING = recordNames.uncredited("confirming", "");
+const UNDONE = recordNames.uncredited("undone", "");
+
+/** Deposits that name no account don't count as waiting: anybody could raise an alarm with one, for ever. */
+export function bridgeHealth(view: BridgeView): BridgeHealth {
+  const { records } = view;
+  const confirming = confirmingDeposits(records);
+  const credits = Number(freeCredit(records) - nextCredit(records));
+  const first = firstWithdrawal(view);
+  const deposit = confirming[0] === undefined ? undefined : depositTransfer(records, confirming[0]);
+  const [oldest] = [first, deposit, firstCredit(view)]
+    .filter((transfer) => transfer !== undefined)
+    .sort((a, b) => timeOf(a) - timeOf(b));
+  const lacking = shortfallIn(records);
+  const problem = records.get(recordNames.bridgeProblem);
+  return {
+    waiting: confirming.length + credits + countWithdrawals(view),
+    ...(oldest && { oldest }),
+    ...(lacking !== undefined && { shortfall: String(lacking) }),
+    problems: [
+      ...(problem ? [`withdrawals: ${Buffer.from(problem)}`] : []),
+      ...(first?.state === "stuck" ? [`withdrawal ${first.id} waits for ${first.waitsFor}`] : []),
+      ...(lacking ? [shortfallProblem(records, lacking)] : []),
+    ],
+  };
+}
+
+const timeOf = ({ since }: Transfer): number => (since ? Date.parse(since) : Number.MAX_SAFE_INTEGER);
+
+/** The withdrawals that are neither paid with enough confirmations nor returned. */
+export function countWithdrawals({ records, rollup }: BridgeView): number {
+  const { isCurrent, due } = totalsIn(records);
+  if (isCurrent) return Number(due + rollup.count() - nextIndexed(records).number);
+  const sent = pendingPayouts(records).flatMap(({ numbers }) => numbers);
+  return sent.length + Number(rollup.count() - nextIn(records).number);
+}
+
+/** In wei. Undefined until a leader of this version has reached Bitcoin. */
+function shortfallIn(records: Records): bigint | undefined {
+  const { isCurrent, held, owed } = totalsIn(records);
+  if (!isCurrent) return undefined;
+  const lacking = owed > held ? owed - held - advancedFees(records) : 0n;
+  return lacking > 0n ? lacking * WEI_PER_SATOSHI : 0n;
+}
+
+function shortfallProblem(records: Records, lacking: bigint): string {
+  const [undone] = records.list(UNDONE, { limit: 1 });
+  const cause = undone
+    ? `Bitcoin has undone deposit ${undone[0].slice(UNDONE.length)} after its credit`
+    : "its coins have paid what the rollup has no withdrawal for, as after a restore";
+  return `the bridge lacks ${btc(lacking)}: ${cause}. A deposit for the address of the withdrawal contract makes up for it`;
+}
+
+/** The ids of the deposits that will be credited once they have their confirmations, oldest first. */
+const confirmingDeposits = (records: Records): readonly string[] =>
+  Array.from(records.list(CONFIRMING), ([name, value]) => ({
+    id: name.slice(CONFIRMING.length),
+    ...decodeJson<SeenDeposit>(value),
+  }))
+    .filter(({ id, to }) => to !== "" && !records.get(recordNames.deposit(id)))
+    .sort((a, b) => a.height - b.height)
+    .map(({ id }) => id);
+
+function firstCredit(view: BridgeView): Transfer | undefined {
+  const credit = creditIn(view.records, nextCredit(view.records));
+  if (credit?.origin === origins.returned) return ifKnown(view, BigInt(credit.source));
+  return credit && depositTransfer(view.records, credit.source);
+}
+
+function firstWithdrawal(view: BridgeView): Transfer | undefined {
+  if (!totalsIn(view.records).isCurrent) return undefined;
+  const [due] = view.records.list("due/", { limit: 1 });
+  return ifKnown(view, due ? numberOf(due[0]) : nextIndexed(view.records).number);
+}
+
+function ifKnown(view: BridgeView, number: bigint): Transfer | undefined {
+  try {
+    return withdrawalTransfer(view, number);
+  } catch (error) {
+    if (codeOf(error) === "unreachable") return undefined;
+    throw error;
+  }
+}

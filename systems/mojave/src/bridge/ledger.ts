@@ -1,0 +1,130 @@
+/** The bridge's changes of the records, and the totals that go with them. */
+import { type Bytes, EMPTY } from "@coracle/evm";
+import { recordNames } from "../records/names.ts";
+import type { ListOptions, NamedValue, RecordChange, Records } from "../records/records.ts";
+import { type Credit, encodeCredit, freeCredit } from "./credits.ts";
+
+/** Lets other work have the thread. */
+export type Pause = () => Promise<void>;
+
+/** The value of a record that says all by existing. */
+export const PRESENT: Bytes = Uint8Array.of(1);
+
+export interface Totals {
+  /** The bridge's coins on Bitcoin, in satoshis. */
+  held: bigint;
+  /** All deposits minus all withdrawals that were paid, in satoshis. */
+  owed: bigint;
+  /** The number of `due` records. */
+  due: bigint;
+}
+
+type StoredTotals = Record<keyof Totals | "stamp", string>;
+
+export const encodeJson = (value: object): Bytes =>
+  Buffer.from(JSON.stringify(value, (_, each) => (typeof each === "bigint" ? String(each) : each)));
+
+export const decodeJson = <Value>(bytes: Bytes): Value => JSON.parse(Buffer.from(bytes).toString()) as Value;
+
+/**
+ * A leader of an earlier version does not keep the totals. Whatever it does begins with a change of one of these two
+ * records, so the stamp shows whether it has worked since.
+ */
+function stampOf(records: Records): string {
+  const trail = records.get(recordNames.bridgeTrail) ?? EMPTY;
+  return Buffer.concat([trail.subarray(0, 48), records.get(recordNames.nextWithdrawal) ?? EMPTY]).toString("hex");
+}
+
+/** The totals as last written. While they are not current, the records of single withdrawals aren't either. */
+export function totalsIn(records: Records): Totals & { readonly isCurrent: boolean } {
+  const found = records.get(recordNames.bridgeTotals);
+  if (!found) return { held: 0n, owed: 0n, due: 0n, isCurrent: false };
+  const { held, owed, due, stamp } = decodeJson<StoredTotals>(found);
+  return { held: BigInt(held), owed: BigInt(owed), due: BigInt(due), isCurrent: stamp === stampOf(records) };
+}
+
+/** The records as they will be after some changes, which are written all at once or not at all. */
+export class Draft implements Records {
+  readonly totals: Totals;
+  readonly #records: Records;
+  readonly #changes = new Map<string, Bytes | undefined>();
+  #freeCredit: bigint | undefined;
+
+  constructor(records: Records) {
+    const { held, owed, due } = totalsIn(records);
+    this.totals = { held, owed, due };
+    this.#records = records;
+  }
+
+  /** The number of changed records. */
+  get size(): number {
+    return this.#changes.size;
+  }
+
+  get(name: string): Bytes | undefined {
+    return this.#changes.has(name) ? this.#changes.get(name) : this.#records.get(name);
+  }
+
+  list(prefix: string, options: ListOptions = {}): Iterable<NamedValue> {
+    const { after, isReversed = false, limit } = options;
+    const isListed = (name: string) =>
+      name.startsWith(prefix) && (after === undefined || (isReversed ? name < after : name > after));
+    const changed = [...this.#changes.keys()].filter(isListed);
+    if (changed.length === 0) return this.#records.list(prefix, options);
+    const rows = new Map(this.#records.list(prefix, { ...options, ...(limit && { limit: limit + changed.length }) }));
+    for (const name of changed) {
+      const value = this.#changes.get(name);
+      if (value) rows.set(name, value);
+      else rows.delete(name);
+    }
+    return [...rows].sort(([a], [b]) => (a < b === isReversed ? 1 : -1)).slice(0, limit);
+  }
+
+  set(name: string, value: Bytes): void {
+    this.#changes.set(name, value);
+  }
+
+  /** Returns whether the record existed. */
+  delete(name: string): boolean {
+    const exists = this.get(name) !== undefined;
+    if (exists) this.#changes.set(name, undefined);
+    return exists;
+  }
+
+  /** Returns the credit's number. */
+  addCredit(credit: Credit): bigint {
+    const number = this.#freeCredit ?? freeCredit(this);
+    this.set(recordNames.credit(number), encodeCredit(credit));
+    this.#freeCredit = number + 1n;
+    return number;
+  }
+
+  /** Returns the changes so far without the totals, and forgets them. The caller must record them. */
+  takePart(): readonly RecordChange[] {
+    const changes = [...this.#changes];
+    this.#changes.clear();
+    return changes;
+  }
+
+  /** All changes, and the totals that they lead to. */
+  changes(): readonly RecordChange[] {
+    return [...this.#changes, [recordNames.bridgeTotals, encodeJson({ ...this.totals, stamp: stampOf(this) })]];
+  }
+}
+
+const PAGE = 500;
+
+/** Calls `visit` for each record with this prefix, in pages between which other work has the thread. */
+export async function walk(
+  { records, pause }: { readonly records: Records; readonly pause: Pause },
+  prefix: string,
+  visit: (name: string, value: Bytes) => void,
+  pageSize = PAGE,
+): Promise<void> {
+  for (let after = prefix; ; await pause()) {
+    const page = [...records.list(prefix, { after, limit: pageSize })];
+    for (const [name, value] of page) visit(name, value);
+    if (page.length < pageSize) return;
+    [after] = page.at(-1) as NamedValue;
+  }
+}

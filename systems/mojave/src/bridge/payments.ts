@@ -1,0 +1,148 @@
+/**
+ * Decides which withdrawals a confirmed transaction has paid. That follows from the transaction alone, so it does not
+ * matter whether the records have it, another version of it, or nothing: Bitcoin may confirm any version that was ever
+ * sent, and a restore loses records. A payment for which there is no withdrawal is a shortfall.
+ */
+import { areEqual, type Bytes, fromHex, toHex } from "@coracle/evm";
+import { type BitcoinTransaction, outpointOf } from "../bitcoin/block.ts";
+import { numberOf, recordNames } from "../records/names.ts";
+import type { Records } from "../records/records.ts";
+import { type Coin, sumOf } from "./coins.ts";
+import { type Draft, decodeJson, encodeJson, PRESENT } from "./ledger.ts";
+import { fingerprintOf, markerIn } from "./marker.ts";
+import { DUST, dropPayout, encodePayout, lastPayout, payoutIn, pendingPayouts } from "./payout.ts";
+import { virtualSize } from "./plan.ts";
+import { nextIndexed } from "./progress.ts";
+import { end, type IndexedWithdrawal, takeUp, withdrawalIn } from "./queue.ts";
+import type { Withdrawal } from "./withdrawals.ts";
+
+/** The least and the greatest possible value, as decimal numbers. */
+type Range = readonly [string, string];
+
+/** A payment to a user. */
+export interface Payment {
+  /** In hex. */
+  readonly script: string;
+  /** What its withdrawal must be worth after the fees of merges, and what number it must have. */
+  readonly satoshis: Range;
+  readonly numbers: Range;
+  /** The name of its payout, if it has one. */
+  readonly payout?: string;
+}
+
+interface MergeFee {
+  readonly fingerprint: number;
+  readonly satoshis: string;
+}
+
+export interface Spending {
+  readonly transaction: BitcoinTransaction;
+  /** The bridge's coins among its inputs. */
+  readonly spent: readonly Coin[];
+  /** The height of its block. */
+  readonly height: number;
+  /** The script that pays the bridge. */
+  readonly own: Bytes;
+}
+
+const UNMATCHED = recordNames.unmatched("");
+
+export const rangeOf = (min: bigint, max: bigint): Range => [String(min), String(max)];
+const isWithin = (value: bigint, [min, max]: Range): boolean => BigInt(min) <= value && value <= BigInt(max);
+
+/** Records a confirmed transaction that spends the bridge's coins. It takes the place of the payouts that spend them. */
+export function takeSpending(draft: Draft, spending: Spending): void {
+  const { transaction, spent, height, own } = spending;
+  const { id, inputs, outputs, bytes } = transaction;
+  const spends = spent.map(({ outpoint }) => outpoint);
+  const taken = new Set(spends);
+  const rivals = pendingPayouts(draft).filter((payout) => payout.spends.some((outpoint) => taken.has(outpoint)));
+  const name = rivals[0]?.name ?? recordNames.payout(lastPayout(draft) + 1n);
+  for (const rival of rivals) dropPayout(draft, rival.name, rival.spends);
+  // The bridge never signs for the coins of others, so this was made with a copy of its key.
+  if (spent.length < inputs.length) return;
+  const fee = outputs.reduce((rest, { value }) => rest - value, sumOf(spent));
+  const feeRate = Number(fee) / virtualSize(inputs.length, outputs);
+  draft.set(name, encodePayout({ numbers: [], height: rivals[0]?.height ?? 0n, transaction: bytes, spends, feeRate }));
+  draft.set(recordNames.mined(height, name), PRESENT);
+  const payments = paymentsIn(transaction, fee, own, nextIndexed(draft).number);
+  for (const [index, payment] of payments.entries())
+    draft.set(recordNames.unmatched(outpointOf({ txid: id, index })), encodeJson({ ...payment, payout: name }));
+  const marker = markerIn(transaction);
+  if (marker && payments.length === 0)
+    draft.set(recordNames.mergeFee(marker.first, name), encodeJson({ fingerprint: marker.detail, satoshis: fee }));
+  matchPayments(draft);
+}
+
+/** A payout without a marker may be for any of the `count` withdrawals so far, but for no later one. */
+function paymentsIn(transaction: BitcoinTransaction, fee: bigint, own: Bytes, count: bigint): readonly Payment[] {
+  const last = transaction.outputs.at(-1);
+  const change = last && areEqual(last.script, own) ? last.value : undefined;
+  const outputs = transaction.outputs.slice(0, change === undefined ? undefined : -1);
+  const size = BigInt(outputs.length);
+  // The shares are equal, and add up to the fee. But they also fill the change up to `DUST`, and earlier versions gave a
+  // smaller change to the miners.
+  const minShares = change === undefined ? fee - (DUST - 1n) : fee;
+  const maxShares = change === DUST ? fee + DUST : fee;
+  const marker = markerIn(transaction);
+  return outputs.map(({ script, value }, index) => ({
+    script: toHex(script),
+    satoshis: rangeOf(value + (minShares > 0n ? (minShares + size - 1n) / size : 0n), value + maxShares / size),
+    numbers: marker
+      ? rangeOf(marker.first + BigInt(index), marker.first + BigInt(marker.detail + index + 1) - size)
+      : rangeOf(0n, count - 1n),
+  }));
+}
+
+/**
+ * Ends the withdrawals that have a payment. A payment is kept while the rollup has not reached its number: after a
+ * restore, the same withdrawal may get into a block again.
+ */
+export function matchPayments(draft: Draft): void {
+  const count = nextIndexed(draft).number;
+  const payments = Array.from(draft.list(UNMATCHED), ([name, value]) => ({ name, ...decodeJson<Payment>(value) }))
+    .filter(({ numbers }) => BigInt(numbers[0]) < count || BigInt(numbers[1]) < count)
+    .sort((a, b) => Number(a.numbers[0]) - Number(b.numbers[0]));
+  for (const payment of payments) {
+    const withdrawal = withdrawalFor(draft, payment);
+    if (withdrawal || BigInt(payment.numbers[1]) < count) draft.delete(payment.name);
+    if (!withdrawal) continue;
+    end(draft, withdrawal.number, { state: "paid", transaction: payment.name.slice(UNMATCHED.length).slice(0, 64) });
+    takeUp(draft, withdrawal);
+    draft.totals.owed -= withdrawal.satoshis;
+    const payout = payment.payout === undefined ? undefined : payoutIn(draft, payment.payout);
+    if (!payout) continue;
+    const height = payout.numbers.length === 0 ? withdrawal.height : payout.height;
+    draft.set(payout.name, encodePayout({ ...payout, numbers: [...payout.numbers, withdrawal.number], height }));
+  }
+}
+
+function withdrawalFor(records: Records, { script, satoshis, numbers }: Payment): IndexedWithdrawal | undefined {
+  const paid = fromHex(script);
+  const last = BigInt(numbers[1]) < nextIndexed(records).number ? BigInt(numbers[1]) : nextIndexed(records).number;
+  for (let number = BigInt(numbers[0]); number <= last; number++) {
+    const due = records.get(recordNames.due(number)) && withdrawalIn(records, number);
+    if (due && areEqual(due.script, paid) && isWithin(due.satoshis - mergeFeesOf(records, due), satoshis)) return due;
+  }
+  return undefined;
+}
+
+/** What the confirmed merges for this withdrawal have cost. It is taken from its payment. */
+export function mergeFeesOf(records: Records, withdrawal: Withdrawal): bigint {
+  const fees = Array.from(records.list(recordNames.mergeFee(withdrawal.number, "")), ([, value]) =>
+    decodeJson<MergeFee>(value),
+  );
+  return fees.reduce(
+    (sum, fee) => (fee.fingerprint === fingerprintOf(withdrawal) ? sum + BigInt(fee.satoshis) : sum),
+    0n,
+  );
+}
+
+/** The fees of merges for withdrawals that are still due. The bridge has paid them, and owes that much less. */
+export function advancedFees(records: Records): bigint {
+  const numbers = new Set(Array.from(records.list("merge-fee/"), ([name]) => numberOf(name.split("/", 2).join("/"))));
+  return [...numbers].reduce((sum, number) => {
+    const due = records.get(recordNames.due(number)) && withdrawalIn(records, number);
+    return due ? sum + mergeFeesOf(records, due) : sum;
+  }, 0n);
+}

@@ -1,0 +1,93 @@
+/**
+ * The records of withdrawals. Each is copied from its block, and is then due until Bitcoin has confirmed its payment or
+ * its coins are returned. So none depends on a block that may be deleted, or on the withdrawals around it.
+ */
+import { type Address, type Bytes, decodeRlp, encodeRlp, fromHex, toHex, toInteger } from "@coracle/evm";
+import { numberOf, recordNames } from "../records/names.ts";
+import type { Records } from "../records/records.ts";
+import { type Draft, decodeJson, encodeJson } from "./ledger.ts";
+import { nextChange, nextIn } from "./progress.ts";
+import type { MadeWithdrawal } from "./rollup.ts";
+
+export interface IndexedWithdrawal extends MadeWithdrawal {
+  /** The script of `to`. Empty if that is no address. */
+  readonly script: Bytes;
+}
+
+/** Why a withdrawal can't be paid now. */
+export type Obstacle = "address" | "fee" | "coins";
+
+export interface Due {
+  /** Whether a transaction was ever signed for it. That may still be confirmed, so the coins can't be returned. */
+  readonly wasSigned?: boolean;
+  readonly obstacle?: Obstacle | undefined;
+}
+
+export type Ending =
+  | { readonly state: "paid"; readonly transaction: string }
+  /** `credit` is the number of the credit that gives the coins back. */
+  | { readonly state: "returned"; readonly credit: string };
+
+export function withdrawalIn(records: Records, number: bigint): IndexedWithdrawal | undefined {
+  const found = records.get(recordNames.withdrawal(number));
+  if (!found) return undefined;
+  const fields = decodeRlp(found) as [Address, Bytes, Bytes, Bytes, Bytes, Bytes, Bytes];
+  const [from, satoshis, to, script, height, time, hash] = fields;
+  return {
+    number,
+    from,
+    satoshis: toInteger(satoshis),
+    to: Buffer.from(to).toString(),
+    script,
+    height: toInteger(height),
+    time: Number(toInteger(time)),
+    hash: toHex(hash),
+  };
+}
+
+export function addWithdrawal(draft: Draft, withdrawal: IndexedWithdrawal): void {
+  const { number, from, satoshis, to, script, height, time, hash } = withdrawal;
+  const fields = [from, satoshis, Buffer.from(to), script, height, time, fromHex(hash)];
+  draft.set(recordNames.withdrawal(number), encodeRlp(fields));
+  // An earlier version may have ended it, or signed a payout for it.
+  if (!endingOf(draft, number)) putDue(draft, number, { wasSigned: number < nextIn(draft).number });
+}
+
+export function dueIn(records: Records, number: bigint): Due | undefined {
+  const found = records.get(recordNames.due(number));
+  return found && decodeJson(found);
+}
+
+/** The due withdrawals from this number on, in order. Don't wait for anything while iterating. */
+export function* dueFrom(records: Records, first = 0n): Generator<IndexedWithdrawal & Due> {
+  for (const [name, value] of records.list("due/", first > 0n ? { after: recordNames.due(first - 1n) } : {}))
+    yield { ...(withdrawalIn(records, numberOf(name)) as IndexedWithdrawal), ...decodeJson<Due>(value) };
+}
+
+export function putDue(draft: Draft, number: bigint, due: Due): void {
+  if (!draft.get(recordNames.due(number))) draft.totals.due++;
+  draft.set(recordNames.due(number), encodeJson(due));
+}
+
+export function endingOf(records: Records, number: bigint): Ending | undefined {
+  const found = records.get(recordNames.ended(number));
+  return found && decodeJson(found);
+}
+
+export function end(draft: Draft, number: bigint, ending: Ending): void {
+  if (draft.delete(recordNames.due(number))) draft.totals.due--;
+  draft.set(recordNames.ended(number), encodeJson(ending));
+}
+
+/** Makes a withdrawal due again whose payment is no longer confirmed. */
+export function reopen(draft: Draft, number: bigint): void {
+  const withdrawal = withdrawalIn(draft, number);
+  if (!draft.delete(recordNames.ended(number)) || !withdrawal) return;
+  draft.totals.owed += withdrawal.satoshis;
+  putDue(draft, number, { wasSigned: true });
+}
+
+/** Keeps a leader of an earlier version from paying this withdrawal. */
+export function takeUp(draft: Draft, { number, height }: MadeWithdrawal): void {
+  if (number >= nextIn(draft).number) draft.set(...nextChange({ number: number + 1n, height }));
+}

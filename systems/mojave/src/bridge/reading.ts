@@ -1,0 +1,89 @@
+/** What the blocks of Bitcoin mean for the bridge's records, and what it means when Bitcoin undoes them. */
+import { areEqual, type Bytes } from "@coracle/evm";
+import {
+  type BitcoinBlock,
+  type BitcoinTransaction,
+  eachTransaction,
+  outpointOf,
+  readTransaction,
+  timeOf,
+} from "../bitcoin/block.ts";
+import { recordNames } from "../records/names.ts";
+import { COINS, coinAt, decodeCoin, forgetSpent, putCoin, removeCoin, sumOf } from "./coins.ts";
+import { takeDeposit, undoDeposit } from "./deposits.ts";
+import { type Draft, type Pause, PRESENT, walk } from "./ledger.ts";
+import { markerIn } from "./marker.ts";
+import { takeSpending } from "./payments.ts";
+import { dropPayout, payoutIn } from "./payout.ts";
+import { reopen } from "./queue.ts";
+
+/** The inputs and outputs between two pauses. */
+const SLICE = 500;
+
+/** Calls `visit` for all transactions but the coinbase, whose coins can't be spent for 100 blocks. */
+export async function visitBlock(
+  block: BitcoinBlock,
+  pause: Pause,
+  visit: (transaction: BitcoinTransaction) => void,
+): Promise<void> {
+  let work: number | undefined;
+  for (const transaction of eachTransaction(block)) {
+    if (work !== undefined) visit(transaction);
+    work = (work ?? 0) + transaction.inputs.length + transaction.outputs.length;
+    if (work < SLICE) continue;
+    work = 0;
+    await pause();
+  }
+}
+
+/** What a transaction pays to this script. */
+export const receivedIn = ({ id, outputs }: BitcoinTransaction, own: Bytes) =>
+  outputs.flatMap(({ value, script }, index) =>
+    areEqual(script, own) ? [{ outpoint: outpointOf({ txid: id, index }), satoshis: value }] : [],
+  );
+
+/** Takes the next block that has enough confirmations. Its cost depends on the block, not on what the bridge holds. */
+export async function takeBlock(draft: Draft, block: BitcoinBlock, own: Bytes, pause: Pause): Promise<void> {
+  const { height } = block;
+  forgetSpent(draft, height);
+  await visitBlock(block, pause, (transaction) => {
+    const spent = transaction.inputs.flatMap((input) => coinAt(draft, outpointOf(input)) ?? []);
+    for (const coin of spent) putCoin(draft, { ...coin, spentAt: height });
+    const received = receivedIn(transaction, own);
+    const change = spent.length > 0 && outpointOf({ txid: transaction.id, index: transaction.outputs.length - 1 });
+    for (const coin of received) putCoin(draft, { ...coin, height, isAnchor: coin.outpoint === change });
+    if (spent.length > 0) takeSpending(draft, { transaction, spent, height, own });
+    else if (received.length > 0) takeDeposit(draft, transaction, sumOf(received), { height, time: timeOf(block) });
+  });
+}
+
+/** Bitcoin has undone the blocks above this height, although they had counted as confirmed. */
+export async function undoAbove(draft: Draft, height: number, pause: Pause): Promise<void> {
+  await walk({ records: draft, pause }, COINS, (name, value) => {
+    const coin = decodeCoin(name, value);
+    if (coin.height > height) {
+      removeCoin(draft, coin.outpoint);
+      undoDeposit(draft, coin.outpoint.slice(0, 64));
+    } else if ((coin.spentAt ?? 0) > height) putCoin(draft, { ...coin, spentAt: undefined });
+  });
+  const after = recordNames.mined(height + 1, "");
+  for (const [name] of [...draft.list("mined/", { after })]) {
+    draft.delete(name);
+    undoPayout(draft, name.slice(after.length));
+    await pause();
+  }
+}
+
+/** Usually it returns in another block. So it is sent again, if any withdrawal waits for it. */
+function undoPayout(draft: Draft, name: string): void {
+  const payout = payoutIn(draft, name);
+  if (!payout) return;
+  const transaction = readTransaction(payout.transaction);
+  for (const index of transaction.outputs.keys())
+    draft.delete(recordNames.unmatched(outpointOf({ txid: transaction.id, index })));
+  const marker = markerIn(transaction);
+  if (marker) draft.delete(recordNames.mergeFee(marker.first, name));
+  for (const number of payout.numbers) reopen(draft, number);
+  if (payout.numbers.length > 0) draft.set(recordNames.pending(name), PRESENT);
+  else dropPayout(draft, name, payout.spends);
+}

@@ -1,0 +1,47 @@
+/** What the bridge needs to know of the rollup's chain. */
+import { type Bytes, type Chain, mayContain, toHex } from "@coracle/evm";
+import { withdrawalCount } from "./progress.ts";
+import { WITHDRAWALS_ADDRESS, type Withdrawal, withdrawalsIn } from "./withdrawals.ts";
+
+export interface MadeWithdrawal extends Withdrawal {
+  /** The height of its block, and that block's time in seconds since 1970. */
+  readonly height: bigint;
+  readonly time: number;
+  /** The hash of its transaction. */
+  readonly hash: string;
+}
+
+export interface Rollup {
+  /** The height of the newest block. */
+  head(): bigint;
+  /** The number of withdrawals up to that block. */
+  count(): bigint;
+  /** Empty if the block was deleted. */
+  withdrawalsAt(height: bigint): readonly MadeWithdrawal[];
+  /** The height of the block that contains this transaction. */
+  heightOf(hash: Bytes): bigint | undefined;
+}
+
+export const rollupOf = (chain: Pick<Chain, "head" | "state" | "reader">): Rollup => ({
+  head: () => chain.head.number,
+  count: () => withdrawalCount(chain.state),
+  withdrawalsAt(height) {
+    const { reader } = chain;
+    const block = reader.hashAt(height);
+    const header = block && reader.header(block);
+    if (!header || !mayContain(header.logsBloom, WITHDRAWALS_ADDRESS)) return [];
+    const receipts = reader.receipts(block) ?? [];
+    return (reader.block(block)?.transactions ?? []).flatMap((transaction, index) =>
+      withdrawalsIn(receipts.slice(index, index + 1)).map((withdrawal) => ({
+        ...withdrawal,
+        height,
+        time: Number(header.timestamp),
+        hash: toHex(transaction.hash),
+      })),
+    );
+  },
+  heightOf(hash) {
+    const block = chain.reader.position(hash)?.block;
+    return block && chain.reader.header(block)?.number;
+  },
+});

@@ -1,0 +1,132 @@
+/** The state of each deposit and withdrawal, from the records and the rollup's chain. Any sequencer can tell it. */
+import type { Transfer } from "@coracle/bridge";
+import { fromHex, toChecksumAddress } from "@coracle/evm";
+import { readTransaction } from "../bitcoin/block.ts";
+import { MojaveError } from "../errors.ts";
+import { recordNames } from "../records/names.ts";
+import type { Records } from "../records/records.ts";
+import { settledHeight } from "../settlement/status.ts";
+import { creditIn, nextCredit } from "./credits.ts";
+import { creditOfDeposit, seenDeposit } from "./deposits.ts";
+import { totalsIn } from "./ledger.ts";
+import { markerIn } from "./marker.ts";
+import { pendingPayouts } from "./payout.ts";
+import { nextIndexed } from "./progress.ts";
+import { dueIn, endingOf, withdrawalIn } from "./queue.ts";
+import type { MadeWithdrawal, Rollup } from "./rollup.ts";
+
+export interface BridgeView {
+  readonly records: Records;
+  readonly rollup: Rollup;
+  /** The last block of the rollup whose withdrawals may be paid. Default: from the records. */
+  readonly settled?: bigint;
+}
+
+type Progress = Pick<Transfer, "state" | "waitsFor"> & { readonly bitcoin?: string };
+
+const WEI_PER_GWEI = 10n ** 9n;
+export const WEI_PER_SATOSHI = 10n ** 10n;
+/** While the leader's bridge runs, it is a few hundred blocks behind at most. */
+const MAX_SEARCHED_BLOCKS = 1_000n;
+const NEXT_BLOCK = "the next block of the rollup";
+
+const isoOf = (seconds: number): string => new Date(seconds * 1000).toISOString();
+
+/**
+ * All transfers with this id: a transaction of Bitcoin, the number of a withdrawal, or a transaction of the rollup.
+ * Throws `usage`, or `unreachable` if the answer is not known yet.
+ */
+export function findTransfers(view: BridgeView, id: unknown): readonly Transfer[] {
+  const text = typeof id === "string" || typeof id === "number" ? String(id).toLowerCase() : "";
+  if (/^\d{1,15}$/.test(text)) return [withdrawalTransfer(view, BigInt(text)) ?? []].flat();
+  const hash = /^(?:0x)?([\da-f]{64})$/.exec(text)?.[1];
+  if (!hash)
+    throw new MojaveError("usage", "Name a transfer by the hash of its transaction, or a withdrawal's number.");
+  const height = view.rollup.heightOf(fromHex(`0x${hash}`));
+  const made = height === undefined ? [] : view.rollup.withdrawalsAt(height).filter((one) => one.hash === `0x${hash}`);
+  return [depositTransfer(view.records, hash) ?? [], made.map((withdrawal) => transferOf(view, withdrawal))].flat();
+}
+
+/** Undefined until the deposit is in a block of Bitcoin. */
+export function depositTransfer(records: Records, id: string): Transfer | undefined {
+  const names = { id, direction: "deposit", transactions: { bitcoin: id } } as const;
+  const number = creditOfDeposit(records, id);
+  const credit = number === undefined ? undefined : creditIn(records, number);
+  if (number !== undefined && credit) {
+    const amount = String(credit.gwei * WEI_PER_GWEI);
+    return { ...names, ...creditProgress(records, id, number), amount, to: toChecksumAddress(credit.to) };
+  }
+  const seen = seenDeposit(records, "unnamed", id) ?? seenDeposit(records, "confirming", id);
+  if (!seen) return undefined;
+  const { satoshis, to, height, time } = seen;
+  const progress: Progress = to
+    ? { state: "confirming", waitsFor: `more confirmations of Bitcoin's block ${height}` }
+    : { state: "stuck", waitsFor: "the operator: it does not name exactly one account, as 20 bytes after OP_RETURN" };
+  return { ...names, ...progress, amount: String(BigInt(satoshis) * WEI_PER_SATOSHI), to, since: isoOf(time) };
+}
+
+function creditProgress(records: Records, id: string, credit: bigint): Progress {
+  if (records.get(recordNames.uncredited("undone", id))) return { state: "undone" };
+  return credit < nextCredit(records) ? { state: "credited" } : { state: "waiting", waitsFor: NEXT_BLOCK };
+}
+
+/** Undefined if there is none, or if its block was deleted before an upgrade to this version. */
+export function withdrawalTransfer(view: BridgeView, number: bigint): Transfer | undefined {
+  const withdrawal = withdrawalIn(view.records, number) ?? searchChain(view, number);
+  return withdrawal && transferOf(view, withdrawal);
+}
+
+const notKnownYet = () =>
+  new MojaveError(
+    "unreachable",
+    "The leader's bridge has not recorded this withdrawal: it is off, catches up, or has an earlier version. See: mojave-sequencer health",
+  );
+
+function searchChain({ records, rollup }: BridgeView, number: bigint): MadeWithdrawal | undefined {
+  const next = nextIndexed(records);
+  if (number < next.number || number >= rollup.count()) return undefined;
+  for (let height = next.height; height <= rollup.head() && height < next.height + MAX_SEARCHED_BLOCKS; height++) {
+    const found = rollup.withdrawalsAt(height).find((withdrawal) => withdrawal.number === number);
+    if (found) return found;
+  }
+  throw notKnownYet();
+}
+
+function transferOf(view: BridgeView, withdrawal: MadeWithdrawal): Transfer {
+  const { number, satoshis, to, time, hash } = withdrawal;
+  const { bitcoin, ...progress } = withdrawalProgress(view, withdrawal);
+  return {
+    id: String(number),
+    direction: "withdrawal",
+    ...progress,
+    amount: String(satoshis * WEI_PER_SATOSHI),
+    to,
+    since: isoOf(time),
+    transactions: { mojave: hash, ...(bitcoin && { bitcoin }) },
+  };
+}
+
+function withdrawalProgress({ records, settled }: BridgeView, { number, height }: MadeWithdrawal): Progress {
+  const ending = endingOf(records, number);
+  if (ending?.state === "paid") return { state: "paid", bitcoin: ending.transaction };
+  if (ending && BigInt(ending.credit) < nextCredit(records)) return { state: "returned" };
+  if (ending) return { state: "waiting", waitsFor: `${NEXT_BLOCK}, which returns its coins` };
+  if (height > (settled ?? settledHeight(records) ?? -1n))
+    return { state: "confirming", waitsFor: `the commitment of block ${height} to be confirmed on Bitcoin` };
+  if (!totalsIn(records).isCurrent) throw notKnownYet();
+  return dueProgress(records, number);
+}
+
+function dueProgress(records: Records, number: bigint): Progress {
+  const pending = pendingPayouts(records);
+  const own = pending.find(({ numbers }) => numbers.includes(number));
+  if (own) return { state: "sent", waitsFor: "confirmations on Bitcoin", bitcoin: readTransaction(own.transaction).id };
+  const obstacle = dueIn(records, number)?.obstacle;
+  if (obstacle === "coins") return { state: "stuck", waitsFor: "more coins in the bridge, which has too few" };
+  if (obstacle) return { state: "waiting", waitsFor: "lower fees on Bitcoin" };
+  if (!pending[0]) return { state: "waiting", waitsFor: "the leader to sign its payout" };
+  const transaction = readTransaction(pending[0].transaction);
+  const isOwnMerge = pending[0].numbers.length === 0 && markerIn(transaction)?.first === number;
+  const what = isOwnMerge ? "which merges small coins for it" : "an earlier payout";
+  return { state: "waiting", waitsFor: `confirmations of ${transaction.id}, ${what}` };
+}
