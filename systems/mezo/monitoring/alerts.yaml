@@ -43,6 +43,27 @@ groups:
         annotations:
           summary: Locks on Ethereum have waited for ten minutes, and none became BTC.
           action: "More than two thirds of the validators must see them: mezo_bridge_sidecar_failing names those that can't ask the sidecar."
+      - alert: MezoTransferWaits
+        expr: max(mezo_bridge_oldest_transfer_seconds) > 3600
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A deposit or withdrawal has not ended after an hour.
+          action: "coracle status mezo names it, and what it waits for."
+      - alert: MezoBridgeTroubled
+        expr: max(mezo_bridge_problems) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: A validator knows a reason why transfers don't go on.
+          action: "coracle status mezo, or `health` in mezo_bridgeStatus, names the reason and what to do."
+      - alert: MezoBridgeShort
+        expr: max(mezo_bridge_shortfall_btc) > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "The contract on Ethereum lacks {{ $value }} tBTC to cover the chain's BTC."
+          action: "coracle audit mezo compares both chains. Pause withdrawals with setBridgeLockdown until the contract is covered."
       - alert: MezoSupplyWrong
         expr: max(abs(mezo_bridge_surplus_btc)) > 0
         labels: { severity: critical }

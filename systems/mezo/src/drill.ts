@@ -4,9 +4,10 @@
  * The chain must keep these promises. All validators have the same chain, whatever fails. A final payment stays and
  * happens only once. No key signs two different things for the same height, round and step. Blocks are made while more
  * than two thirds of the validators are up and connected, and after any fault the chain recovers by itself.
+ * Every transfer over the bridge ends once, and the contract's coins cover the chain's.
  */
 import type { ScenarioPlugin } from "@coracle/drill";
-import { judgePayments } from "./drill/check.ts";
+import { judgeAll } from "./drill/check.ts";
 import { heavy } from "./drill/heavy.ts";
 import { apiAway, clock, diskFull, pause } from "./drill/injected.ts";
 import { type Observation, observe } from "./drill/observation.ts";
@@ -41,5 +42,5 @@ export const drill: ScenarioPlugin<Observation> = {
     "disk-full": scenario(`no room on one validator's disk: it signs nothing ${HERE}`, diskFull),
   },
   begin: observe,
-  end: (site, watch) => judgePayments(site, watch).finally(() => watch.stop()),
+  end: (site, watch) => judgeAll(site, watch).finally(() => watch.stop()),
 };

@@ -27,13 +27,22 @@ export class Binding {
     this.#options = options;
   }
 
+  /** Undefined before the first contact, and before `load`. */
+  get recorded(): EthereumIdentity | undefined {
+    return this.#recorded;
+  }
+
+  async load(): Promise<void> {
+    this.#recorded ??= await this.#options.record?.read();
+  }
+
   /**
    * Rejects with MezoError `config` if this is not the chain's Ethereum. `sequence` is the number of the contract's
    * newest final lock, and `tip` that of the chain's.
    */
   async check(found: EthereumIdentity, sequence: bigint, tip: bigint): Promise<void> {
     const { record, named, isUsed } = this.#options;
-    this.#recorded ??= await record?.read();
+    await this.load();
     const recorded = this.#recorded;
     const changed = recorded && differenceOf(recorded, found);
     if (changed && isUsed())

@@ -62,10 +62,9 @@ export const depositsOf = (follower: Follower): DepositSource => ({
     const notReady = follower.notReady(number);
     if (notReady) throw new MezoError("unreachable", notReady);
     const isMeant = ({ transaction, sequence }: LockedEvent) => (hash ? transaction === hash : sequence === number);
+    const known = hash ? events.inTransaction(hash) : events.range(number, undefined, 1).filter(isMeant);
     const found = [
-      ...events
-        .range(number, undefined, hash ? events.size : 1)
-        .flatMap((it) => (isMeant(it) ? depositOf(it, true) : [])),
+      ...known.map((event) => depositOf(event, true)),
       ...confirming.filter(isMeant).map((event) => depositOf(event, false)),
     ];
     if (found.length === 0 && number !== undefined && number <= (final?.sequence ?? 0n))

@@ -25,6 +25,8 @@ export interface EthereumNodeOptions {
   /** Providers limit the number of requests, so requests are delayed to stay below this one. */
   readonly requestsPerMinute: number;
   readonly timeoutMs?: number;
+  /** The name of the node's chain, for messages. Default: Ethereum. */
+  readonly name?: string;
 }
 
 /** The logs of half a million locks would exceed this. The caller then asks for fewer blocks at once. */
@@ -33,15 +35,16 @@ const TIMEOUT_MS = 30_000;
 
 /** Throws MezoError `config` if the address is not ws, wss, http or https. */
 export async function connectEthereum(options: EthereumNodeOptions): Promise<EthereumNode> {
-  const { address, requestsPerMinute, timeoutMs = TIMEOUT_MS } = options;
+  const { address, requestsPerMinute, timeoutMs = TIMEOUT_MS, name = "Ethereum" } = options;
   const url = URL.canParse(address) ? new URL(address) : undefined;
   const isWebSocket = url?.protocol === "ws:" || url?.protocol === "wss:";
   if (!url || !(isWebSocket || url.protocol === "http:" || url.protocol === "https:")) {
-    throw new MezoError("config", "The Ethereum node's address must begin with ws://, wss://, http:// or https://.");
+    throw new MezoError("config", `The ${name} node's address must begin with ws://, wss://, http:// or https://.`);
   }
   const transport: Transport = isWebSocket
     ? (await import("./web-socket.ts")).webSocketTransport(url)
     : (await import("./http.ts")).httpTransport(url);
+  const who = `The ${name} node at ${url.host}`;
   const pauseMs = 60_000 / requestsPerMinute;
   let id = 0;
   let nextAt = 0;
@@ -57,11 +60,11 @@ export async function connectEthereum(options: EthereumNodeOptions): Promise<Eth
       const answer = await transport.send(body, id, limit).catch((error: unknown) => {
         signal.throwIfAborted();
         const why = limit.aborted ? `no answer within ${timeoutMs / 1000} s` : messageOf(error);
-        throw new MezoError("unreachable", `The Ethereum node at ${url.host} does not answer: ${why}`, {
+        throw new MezoError("unreachable", `${who} does not answer: ${why}`, {
           cause: error,
         });
       });
-      return resultOf(answer, method, url.host);
+      return resultOf(answer, method, who);
     },
     close: () => transport.close(),
   };
@@ -72,9 +75,9 @@ interface Answer {
   readonly error?: { readonly message?: unknown };
 }
 
-function resultOf(answer: unknown, method: string, host: string): unknown {
+function resultOf(answer: unknown, method: string, who: string): unknown {
   const { result, error } = (typeof answer === "object" && answer !== null ? answer : {}) as Answer;
   if (!error && result !== undefined) return result;
   const why = error ? String(error.message).slice(0, 500) : "an answer without a result";
-  throw new MezoError("invalid", `The Ethereum node at ${host} refused ${method}: ${why}`);
+  throw new MezoError("invalid", `${who} refused ${method}: ${why}`);
 }

@@ -99,6 +99,11 @@ export class LockedEvents {
     return this.#events.slice(from, Math.min(to, from + limit));
   }
 
+  /** Returns the events of the transaction with this hash, in lower case. */
+  inTransaction(hash: string): readonly LockedEvent[] {
+    return this.#events.filter(({ transaction }) => transaction === hash);
+  }
+
   #at(sequence: bigint): LockedEvent | undefined {
     const [first] = this.#events;
     return first && sequence >= first.sequence ? this.#events[Number(sequence - first.sequence)] : undefined;

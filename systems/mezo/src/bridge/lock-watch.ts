@@ -14,13 +14,15 @@ import { MOST_LOCKS } from "./extension.ts";
 export interface LockWatchOptions {
   readonly sidecar: Pick<SidecarClient, "locksFrom"> & Partial<Pick<DepositSource, "report">>;
   /** Default: any Ethereum is accepted. */
-  readonly binding?: Pick<Binding, "check">;
+  readonly binding?: Pick<Binding, "load" | "check">;
   /** Returns the number of the last lock that the chain has minted. */
   readonly tip: () => bigint;
   readonly logger: BftLogger;
   readonly pollMs?: number;
   /** Called after each answer that contains locks. */
   readonly onLocks?: (() => void) | undefined;
+  /** Called after each question, whatever came of it. */
+  readonly onAsked?: () => void;
 }
 
 /** How many locks to request in advance. Enough for several full blocks. */
@@ -88,11 +90,13 @@ export class LockWatch {
       if (before !== this.#failure)
         logger.warn({ reason: this.#failure }, "no locks from the Ethereum sidecar; blocks go on without");
     }
+    this.#options.onAsked?.();
   }
 
   /** Resolves with undefined if the sidecar is of a version that makes no reports. */
   async #checkedReport(limit: number): Promise<DepositReport | undefined> {
     const { sidecar, binding } = this.#options;
+    await binding?.load();
     const tip = this.#options.tip();
     const report = await sidecar.report?.(tip + 1n, limit);
     if (report) await binding?.check(report.identity, BigInt(report.sequence), tip);

@@ -37,6 +37,9 @@ const COMMANDS: Readonly<Record<string, () => Promise<AddCommands>>> = {
   backup: async () => (await import("./copy-commands.ts")).addBackupCommand,
   restore: async () => (await import("./copy-commands.ts")).addRestoreCommand,
   export: async () => (await import("./export-command.ts")).addExportCommand,
+  audit: async () => (await import("./bridge-commands.ts")).addAuditCommand,
+  transfer: async () => (await import("./bridge-commands.ts")).addTransferCommand,
+  "deploy-bridge": async () => (await import("./bridge-commands.ts")).addDeployCommand,
   "ethereum-sidecar": async () => (await import("./sidecar-command.ts")).addSidecarCommand,
 };
 

@@ -71,8 +71,15 @@ async function forks({ chain, witness }: Observation, first: number, last: numbe
   return broken;
 }
 
+/** Checks what only the end of a drill can show: the payments, and the bridge. */
+export async function judgeAll(site: ScenarioSite, watch: Observation): Promise<ScenarioVerdict> {
+  const payments = await judgePayments(site, watch);
+  const bridge = await watch.crossings.judge();
+  return { facts: { ...payments.facts, ...bridge.facts }, broken: [...payments.broken, ...bridge.broken] };
+}
+
 /** Checks all payments after the last one was sent: each must be in the chain exactly once, on every validator. */
-export async function judgePayments(site: ScenarioSite, watch: Observation): Promise<ScenarioVerdict> {
+async function judgePayments(site: ScenarioSite, watch: Observation): Promise<ScenarioVerdict> {
   const { payments, chronicle, validators, witness } = watch;
   watch.stopPaying();
   await site.waitFor("the last payments to be final", () => payments.waiting === 0);

@@ -1,7 +1,8 @@
-/** What runs during the whole drill: payments, a record of the blocks, and a witness of all signatures. */
+/** What runs during the whole drill: payments, transfers over the bridge, a record of the blocks, and a witness of all signatures. */
 import { type Witness, watchValidators } from "@coracle/bft";
 import type { ScenarioSite } from "@coracle/drill";
 import { Chronicle, Payments } from "@coracle/evm/drill";
+import { type Crossings, startCrossings } from "./crossings.ts";
 import { type Chain, readChain, readFunder } from "./installation.ts";
 import { type Validator, Validators } from "./validators.ts";
 
@@ -15,6 +16,7 @@ export interface Observation {
   readonly chronicle: Chronicle;
   readonly payments: Payments;
   readonly witness: Witness;
+  readonly crossings: Crossings;
   /** How much the previous verdicts have covered. */
   judged: { readonly height: number; readonly contradictions: number };
   /** Stops new payments. Those that were already sent still get into the chain. */
@@ -54,8 +56,10 @@ export async function observe(site: ScenarioSite): Promise<Observation> {
     }
     // If the drill is cancelled, the pause rejects.
   })().catch(() => undefined);
+  let crossings: Crossings | undefined;
   const stop = async (): Promise<void> => {
     isOver = true;
+    await crossings?.stop();
     await running;
     await witness.stop();
   };
@@ -66,6 +70,7 @@ export async function observe(site: ScenarioSite): Promise<Observation> {
     await site.waitFor("the drill's accounts to have coins", () => funds.every((hash) => final.has(hash)));
     isPaying = true;
     await site.waitFor("payments", () => payments.final > 0);
+    crossings = await startCrossings(site, validators);
   } catch (error) {
     await stop();
     throw error;
@@ -74,5 +79,5 @@ export async function observe(site: ScenarioSite): Promise<Observation> {
     isPaying = false;
   };
   const judged = { height: chronicle.firstHeight, contradictions: 0 };
-  return { chain, validators, chronicle, payments, witness, judged, stopPaying, stop };
+  return { chain, validators, chronicle, payments, witness, crossings, judged, stopPaying, stop };
 }

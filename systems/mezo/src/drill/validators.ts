@@ -9,7 +9,7 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 export const RPC_PORT = 8545;
 const PEER_PORT = 26656;
 export const PORTS = [RPC_PORT, PEER_PORT];
-const CONTAINER = "mezo-node";
+export const CONTAINER = "mezo-node";
 
 export interface Validator extends ChainPeer {
   readonly pod: Pod;

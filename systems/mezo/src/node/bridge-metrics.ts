@@ -1,4 +1,5 @@
 /** Metrics of the bridge, as this node sees it. Amounts are in BTC. */
+import { bridgeGauges } from "@coracle/bridge";
 import { Gauge, type Registry } from "prom-client";
 import type { MezoNode } from "./open.ts";
 
@@ -36,6 +37,15 @@ export function registerBridgeMetrics(registry: Registry, node: () => Node | und
       collect() {
         const opened = node();
         this.set(opened ? value(opened.bridge.status(), opened) : 0);
+      },
+    });
+  for (const [name, [help, value]] of Object.entries(bridgeGauges))
+    new Gauge({
+      name: `mezo_${name}`,
+      help,
+      registers: [registry],
+      collect() {
+        this.set(value(node()?.bridge.health() ?? { waiting: 0, problems: [] }, Date.now()));
       },
     });
 }

@@ -1,6 +1,7 @@
 /** The bridge on one node: the extensions of its votes, its signatures for withdrawals, and its status. */
 
 import type { BftLogger } from "@coracle/bft";
+import type { BridgeHealth } from "@coracle/bridge";
 import { type StateReader, toHex } from "@coracle/evm";
 import type { Withdrawal } from "../bridge/attestation.ts";
 import { Binding, type IdentityRecord } from "../bridge/binding.ts";
@@ -8,11 +9,13 @@ import type { SidecarClient } from "../bridge/client.ts";
 import type { DepositSource } from "../bridge/deposits.ts";
 import { encodeExtension } from "../bridge/extension.ts";
 import { LockWatch } from "../bridge/lock-watch.ts";
+import { Overview } from "../bridge/overview.ts";
 import { WithdrawalWatch } from "../bridge/withdrawal-watch.ts";
 import { MezoError } from "../errors.ts";
 import type { Account } from "../keys/account.ts";
 import { isEmpty } from "../precompiles/storage.ts";
-import { bridgeAfter } from "./minting.ts";
+import { bridgeAfter, factsAfter, supplyAfter } from "./minting.ts";
+import { Transfers } from "./transfers.ts";
 import { type WatchedChain, withdrawalSources } from "./withdrawals.ts";
 
 export interface BridgeOptions {
@@ -23,6 +26,10 @@ export interface BridgeOptions {
   readonly record?: IdentityRecord;
   /** The id of Ethereum's chain, if the genesis names it. */
   readonly ethereumChainId?: number | undefined;
+  /** The number of the last lock that does not belong to this chain. Default: 0. */
+  readonly lockedStart?: bigint;
+  /** Whether this node lacks blocks. Default: false. */
+  readonly isBehind?: () => boolean;
   /**
    * The accounts whose keys this node has. If the contract on Ethereum knows one, it signs withdrawals.
    */
@@ -40,7 +47,11 @@ const noSidecar = { locksFrom: nobody, payer: nobody, attest: nobody };
 const silent: BftLogger = { info: () => {}, warn: () => {} };
 
 export class Bridge {
+  readonly transfers: Transfers;
   readonly #chain: BridgeOptions["chain"];
+  readonly #lockedStart: bigint;
+  readonly #binding: Binding;
+  readonly #overview: Overview;
   readonly #locks: LockWatch;
   readonly #withdrawals: WithdrawalWatch;
 
@@ -49,11 +60,24 @@ export class Bridge {
     this.#chain = chain;
     const polling = { logger, ...(pollMs !== undefined && { pollMs }) };
     const tip = () => bridgeAfter(chain.state).lockedTip.number;
-    this.#locks = new LockWatch({ sidecar, binding: bindingOf(options), tip, onLocks, ...polling });
+    this.#lockedStart = options.lockedStart ?? 0n;
+    this.#binding = bindingOf(options);
+    const onAsked = () => this.#overview.update();
+    this.#locks = new LockWatch({ sidecar, binding: this.#binding, tip, onLocks, onAsked, ...polling });
     this.#withdrawals = new WithdrawalWatch({
       sidecar: guarded(sidecar, () => this.#locks.requireOwnEthereum()),
       ...withdrawalSources(chain, accounts),
       ...polling,
+    });
+    const watches = { locks: this.#locks, withdrawals: this.#withdrawals };
+    this.#overview = new Overview({ chain: () => factsAfter(chain.state), ...watches, isBehind: options.isBehind });
+    const { find = nobody } = guarded<Partial<DepositSource>>(options.sidecar ?? {}, () =>
+      this.#locks.requireOwnEthereum(),
+    );
+    this.transfers = new Transfers({
+      chain,
+      deposits: async (id) => (await find(id)).map((deposit) => this.#overview.transferOf(deposit)),
+      withdrawal: (sequence) => this.#withdrawals.transfer(sequence),
     });
   }
 
@@ -77,9 +101,18 @@ export class Bridge {
     await Promise.all([this.#locks.run(signal), this.#withdrawals.run(signal)]);
   }
 
+  health(): BridgeHealth {
+    return this.#overview.health();
+  }
+
   status() {
     const state = bridgeAfter(this.#chain.state);
     return {
+      height: this.#chain.head.number,
+      supply: supplyAfter(this.#chain.state),
+      ethereum: this.#binding.recorded,
+      lockedStart: this.#lockedStart,
+      unlockedStart: state.unlockedOffset.number,
       lockedTip: state.lockedTip.number,
       unlockedTip: state.withdrawal(state.unlockedCount.number).sequence,
       minted: state.minted.number,

@@ -12,9 +12,11 @@ import {
   toHex,
 } from "@coracle/evm";
 import { agreedLocks, type Votes } from "../bridge/agreement.ts";
+import type { ChainFacts } from "../bridge/overview.ts";
 import { addresses } from "../precompiles/addresses.ts";
 import { mintingInput, revisionInput } from "../precompiles/assets-bridge/assets-bridge.ts";
 import { BridgeState } from "../precompiles/assets-bridge/state.ts";
+import { supplyOf } from "../precompiles/btc.ts";
 import { slotsAfter } from "../precompiles/storage.ts";
 import { PoolState } from "../precompiles/validator-pool/state.ts";
 
@@ -35,6 +37,22 @@ export function bridgeValidators(state: StateReader) {
     .all()
     .map((word) => word.slice(12));
   return operators.map((operator) => ({ operator, publicKey: toHex(pool.validators.keyOf(operator)).slice(2) }));
+}
+
+export const supplyAfter = (state: StateReader): bigint => supplyOf(slotsAfter(state, fromHex(addresses.btc))).number;
+
+export function factsAfter(state: StateReader): ChainFacts {
+  const { lockedTip, minted, burnt, inPaused } = bridgeAfter(state);
+  const pool = new PoolState(slotsAfter(state, validatorPool));
+  const privileged = pool.privileged(BRIDGE_PRIVILEGE).size;
+  return {
+    tip: lockedTip.number,
+    minted: minted.number,
+    burnt: burnt.number,
+    isInPaused: inPaused.number === 1n,
+    privileged,
+    others: pool.validators.size - privileged,
+  };
 }
 
 /**

@@ -93,6 +93,8 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
       chain,
       record: identityFile(`${dir}/ethereum.json`),
       ethereumChainId: Number(genesis.app_state.bridge.source_chain_id) || undefined,
+      lockedStart: BigInt(genesis.app_state.bridge.assets_locked_sequence_tip ?? 0),
+      isBehind: () => !bft || lagOf(standingOf({ bft }), Date.now()) !== undefined,
       logger: options.logger,
       onLocks: () => bft?.wake(),
       ...ethereum,

@@ -112,6 +112,10 @@ class RunningNode {
     ];
   }
 
+  get #status(): object {
+    return this.#mezo ? { ...statusOf(this.#mezo, Date.now()), bridge: this.#mezo.bridge.health() } : {};
+  }
+
   /** Why this node is not up to date. */
   get #lag(): string | undefined {
     return this.#mezo ? lagOf(standingOf(this.#mezo), Date.now()) : "the chain is being opened";
@@ -146,7 +150,7 @@ class RunningNode {
       publicKey: this.#publicKey,
     });
     registerBridgeMetrics(health.metrics, () => this.#mezo);
-    health.tell("/status", () => (this.#mezo ? statusOf(this.#mezo, Date.now()) : {}));
+    health.tell("/status", () => this.#status);
     const attend = watchAttendance(log);
     this.#mezo = await openNode({
       ...consensusOptions(settings),

@@ -3,7 +3,7 @@ import type { MezoNode } from "./open.ts";
 
 export interface NodeStatus {
   readonly height: number;
-  /** The round of the current height; -1 between two heights. */
+  /** The round of the current height. Between two heights, that in which the next one begins: 0. */
   readonly round: number;
   readonly step: string;
   /** The age of the newest block, such as `4 s`. */
@@ -39,7 +39,7 @@ export function statusOf({ bft, node, publicKey }: MezoNode, now: number): NodeS
   const madeAt = time || Number(node.chain.head.timestamp) * 1000;
   return {
     height,
-    round,
+    round: Math.max(0, round),
     step,
     blockAge: height === 0 ? "no block" : `${Math.round((now - madeAt) / 1000)} s`,
     power: `${own?.power ?? 0} of ${lastValidators.total}`,

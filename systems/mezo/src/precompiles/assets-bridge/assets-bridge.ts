@@ -13,7 +13,18 @@ import {
   toHex,
 } from "@coracle/evm";
 import { MezoError } from "../../errors.ts";
-import { type AbiType, address, array, bool, bytes, encodeValues, struct, uint8, uint256 } from "../abi.ts";
+import {
+  type AbiType,
+  address,
+  array,
+  bool,
+  bytes,
+  decodeValues,
+  encodeValues,
+  struct,
+  uint8,
+  uint256,
+} from "../abi.ts";
 import { addresses } from "../addresses.ts";
 import { spendAllowance, supplyOf } from "../btc.ts";
 import { event, type MethodCall, precompile, selectorOf, view, write } from "../precompile.ts";
@@ -28,7 +39,7 @@ const ETHEREUM = 0n;
 /** An indexed event parameter of variable length is logged as its hash. */
 const hashed: AbiType<Bytes> = { ...bytes, encode: keccak256 };
 
-const AssetsUnlocked = event("AssetsUnlocked", [uint256, hashed, address], [address, uint256, uint8]);
+export const AssetsUnlocked = event("AssetsUnlocked", [uint256, hashed, address], [address, uint256, uint8]);
 const MinBridgeOutAmountSet = event("MinBridgeOutAmountSet", [address], [uint256]);
 
 const locked = array(struct({ sequenceNumber: uint256, recipient: address, amount: uint256, token: address }));
@@ -151,6 +162,12 @@ export const revisionInput = (revision: bigint): Bytes => {
   const { inputs } = assetsBridge.methods.beginRevision;
   return Buffer.concat([selectorOf("beginRevision", inputs), encodeValues(inputs, [revision])]);
 };
+
+/** Returns the locks that a call with this input mints. */
+export function mintedBy(input: Bytes) {
+  const { inputs } = assetsBridge.methods.bridge;
+  return areEqual(input.slice(0, 4), selectorOf("bridge", inputs)) ? decodeValues(inputs, input.slice(4))[0] : [];
+}
 
 /** Returns the input of a call that mints these locks. */
 export const mintingInput = (

@@ -1,0 +1,81 @@
+/** `mezod audit`: compares the bridge's books on both chains. It trusts no verdict of the sidecar or the validator. */
+import { type AuditReport, audit, btc, type Difference, type Entry } from "@coracle/bridge";
+import type { EthereumNode } from "../bridge/ethereum-node.ts";
+import { differenceOf, type EthereumIdentity, readIdentity } from "../bridge/identity.ts";
+import { MezoError } from "../errors.ts";
+import { EthereumSide } from "./ethereum-side.ts";
+import { readCredits, readTotals, readWithdrawals, type Totals } from "./mezo-side.ts";
+
+export interface AuditOptions {
+  readonly mezo: EthereumNode;
+  readonly ethereum: EthereumNode;
+  /** Address of the contract. Default: the one that the node has recorded. */
+  readonly bridge?: string | undefined;
+  /** In how many of the newest blocks to compare each credit. Older ones are compared by their sum. */
+  readonly maxBlocks: number;
+  /** Default: 1000. */
+  readonly retryMs?: number;
+  readonly signal: AbortSignal;
+}
+
+const sumOf = (entries: readonly Entry[]): bigint => entries.reduce((sum, { amount }) => sum + amount, 0n);
+
+/** Rejects if a chain can't be read completely. The order of the reads is the one that `Books` asks for. */
+export async function auditBridge(options: AuditOptions): Promise<AuditReport> {
+  const { mezo, ethereum: node, maxBlocks, retryMs = 1000, signal } = options;
+  const totals = await readTotals(mezo, signal);
+  const outer = await EthereumSide.open({ node, identity: await identityOf(options, totals), retryMs, signal });
+  const later = await readTotals(mezo, signal);
+  const withdrawals = await readWithdrawals(mezo, later.unlockedTip, signal);
+  const locks = await outer.locks(totals.lockedStart);
+  const deposits = locks.map(({ sequence, recipient, amount }) => ({
+    id: String(sequence),
+    to: `0x${recipient}`,
+    amount,
+  }));
+  const paid = await outer.payouts(withdrawals, locks.at(-1)?.block);
+  const seen = await readCredits(mezo, totals, maxBlocks, signal);
+
+  const seenIds = new Set(seen.map(({ id }) => id));
+  const summed = deposits.filter(({ id }) => BigInt(id) <= totals.lockedTip && !seenIds.has(id));
+  const credits = [...seen, ...summed];
+  const known = new Set(withdrawals.map(({ id }) => id));
+  const isLost = ({ id }: Entry): boolean => !known.has(id) && BigInt(id) <= later.unlockedStart;
+  const lost = paid.filter(isLost);
+  const report = audit({
+    deposits,
+    credits,
+    withdrawals,
+    payouts: paid.filter((payout) => !isLost(payout)),
+    returns: [],
+    held: outer.held,
+    circulating: totals.supply - (later.burnt - totals.burnt),
+    unbacked: totals.supply - (totals.minted - totals.burnt),
+  });
+  const differences = [...report.differences, ...totalsProblems(totals, credits)];
+  const unchecked = [
+    summed.length > 0 &&
+      `the recipients and single amounts of ${summed.length} deposits, only their sum; their blocks are deleted, or not among the newest ${maxBlocks} (--blocks)`,
+    lost.length > 0 &&
+      `${lost.length} payouts of ${btc(sumOf(lost))} in all, whose withdrawals a restore has lost; what nobody has covered of them is a shortfall`,
+    outer.sequence < totals.lockedTip &&
+      "whether the Ethereum node lags behind; it has fewer final deposits than were minted",
+  ].filter((what) => what !== false);
+  return { ...report, isClean: report.isClean && differences.length === 0, differences, unchecked };
+}
+
+async function identityOf({ ethereum, bridge, signal }: AuditOptions, totals: Totals): Promise<EthereumIdentity> {
+  const address = bridge ?? totals.ethereum?.bridge;
+  if (address === undefined)
+    throw new MezoError("config", "The node has not met its Ethereum yet. Name the contract with --bridge-address.");
+  const found = await readIdentity(ethereum, address, signal);
+  const difference = differenceOf(totals.ethereum ?? {}, found);
+  if (difference) throw new MezoError("config", `This Ethereum is not the chain's: ${difference}.`);
+  return found;
+}
+
+function totalsProblems({ minted, lockedStart, lockedTip }: Totals, credits: readonly Entry[]): readonly Difference[] {
+  if (sumOf(credits) === minted) return [];
+  const problem = `add up to ${btc(sumOf(credits))}, and ${btc(minted)} were minted for them`;
+  return [{ direction: "deposit", id: `${lockedStart + 1n} to ${lockedTip}`, problem }];
+}

@@ -1,0 +1,144 @@
+/**
+ * Reads the bridge's half on Ethereum, up to a final block. Logs are believed only as far as the contract's state
+ * confirms that none is missing, so a node that lags behind or has deleted old logs makes this fail.
+ */
+import { setTimeout as delay } from "node:timers/promises";
+import type { Entry } from "@coracle/bridge";
+import { fromHex, keccak256, toHex } from "@coracle/evm";
+import { bitcoinBridge } from "../bridge/attestation.ts";
+import { readHead, readHeld, readSequence } from "../bridge/contract-state.ts";
+import type { EthereumNode } from "../bridge/ethereum-node.ts";
+import type { LockedEvent } from "../bridge/events.ts";
+import type { EthereumIdentity } from "../bridge/identity.ts";
+import { LockSearch } from "../bridge/lock-search.ts";
+import { LogRanges, quantity } from "../bridge/log-ranges.ts";
+import { ASSETS_LOCKED } from "../bridge/logs.ts";
+import { MezoError } from "../errors.ts";
+import { PrecompileClient } from "../precompiles/client.ts";
+
+const PAID = toHex(keccak256(Buffer.from("AssetsUnlockConfirmed(uint256,bytes,address,uint256,uint8)")));
+const BATCH_SIZE = 10_000;
+const TRIES = 4;
+
+export interface EthereumSideOptions {
+  readonly node: EthereumNode;
+  readonly identity: EthereumIdentity;
+  /** The pause after the first failure of a request. Each later one is twice as long. */
+  readonly retryMs: number;
+  readonly signal: AbortSignal;
+}
+
+export class EthereumSide {
+  readonly #options: EthereumSideOptions;
+  readonly #block: number;
+  /** The contract's tBTC, and the number of its newest lock. */
+  readonly held: bigint;
+  readonly sequence: bigint;
+
+  private constructor(options: EthereumSideOptions, block: number, held: bigint, sequence: bigint) {
+    this.#options = options;
+    this.#block = block;
+    this.held = held;
+    this.sequence = sequence;
+  }
+
+  /** Reads the state at once, because nodes keep it only for a short time. */
+  static async open(options: EthereumSideOptions): Promise<EthereumSide> {
+    const { node, identity, signal } = options;
+    return retrying(options, async () => {
+      const head = await readHead(node, "finalized", signal);
+      if (!head) throw new MezoError("unreachable", "Ethereum has no finalized block yet.");
+      const held = await readHeld(node, identity, head.number, signal);
+      return new EthereumSide(
+        options,
+        head.number,
+        held,
+        await readSequence(node, identity.bridge, head.number, signal),
+      );
+    });
+  }
+
+  /** Resolves with all locks after number `start`, the newest first. */
+  async locks(start: bigint): Promise<readonly LockedEvent[]> {
+    const { identity, signal } = this.#options;
+    const ranges = this.#ranges(ASSETS_LOCKED);
+    const search = new LockSearch({
+      ranges,
+      bridge: identity.bridge,
+      sequence: this.sequence,
+      floor: 0,
+      top: this.#block,
+    });
+    const found: LockedEvent[] = [];
+    // Only a lock counts as success. A search that starts again gets many empty answers before it fails again.
+    const findMore = async (): Promise<void> => {
+      for (const { length } = found; found.length === length; )
+        for (const lock of await search.next(start + 1n, signal)) found.push(lock);
+    };
+    while (search.wanted > start) await retrying(this.#options, findMore);
+    return found;
+  }
+
+  /** Resolves with all payouts from block `first` on, and with older ones if the contract has paid more of these. */
+  async payouts(withdrawals: readonly Entry[], first: number | undefined): Promise<readonly Entry[]> {
+    const ranges = this.#ranges(PAID);
+    const byId = new Map(withdrawals.map((withdrawal) => [withdrawal.id, withdrawal]));
+    const unseen = new Set(byId.keys());
+    const found: Entry[] = [];
+    let top = this.#block;
+    const readBack = async (): Promise<void> => {
+      const { from, answer } = await retrying(this.#options, () => ranges.back(0, top, this.#options.signal));
+      for (const log of answer as readonly PayoutLog[]) {
+        const payout = payoutOf(log, byId);
+        unseen.delete(payout.id);
+        found.push(payout);
+      }
+      top = from - 1;
+    };
+    while (first !== undefined && top >= first) await readBack();
+    for (const id of unseen) {
+      if (!(await this.#isPaid(id))) continue;
+      while (unseen.has(id) && top >= 0) await readBack();
+      if (unseen.has(id))
+        throw new MezoError("invalid", `The Ethereum node left out the payout of withdrawal ${id}. Use another node.`);
+    }
+    return found;
+  }
+
+  async #isPaid(id: string): Promise<boolean> {
+    const { node, identity } = this.#options;
+    const client = new PrecompileClient(node, quantity(this.#block));
+    const ask = () => client.view(bitcoinBridge(identity.bridge), "confirmedUnlocks", BigInt(id));
+    return (await retrying(this.#options, ask))[0];
+  }
+
+  #ranges(topic: string): LogRanges {
+    const { node, identity } = this.#options;
+    return new LogRanges(node, { address: identity.bridge, topics: [topic] }, BATCH_SIZE);
+  }
+}
+
+interface PayoutLog {
+  readonly topics: readonly [event: string, sequence: string, recipientHash: string];
+  readonly data: string;
+}
+
+/** The log has only the hash of the recipient. */
+function payoutOf({ topics: [, sequence, hash], data }: PayoutLog, withdrawals: ReadonlyMap<string, Entry>): Entry {
+  const id = String(BigInt(sequence));
+  const meant = withdrawals.get(id)?.to;
+  const to = meant && toHex(keccak256(fromHex(meant))) === hash ? meant : `the address with the hash ${hash}`;
+  return { id, to, amount: BigInt(data.slice(0, 66)) };
+}
+
+/** An audit makes thousands of requests, and providers refuse some. */
+async function retrying<T>({ retryMs, signal }: EthereumSideOptions, work: () => Promise<T>): Promise<T> {
+  for (let tries = 1; ; tries++) {
+    try {
+      return await work();
+    } catch (error) {
+      if (tries === TRIES) throw error;
+      await delay(retryMs * 2 ** (tries - 1), undefined, { signal });
+    }
+  }
+}

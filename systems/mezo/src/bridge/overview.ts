@@ -1,0 +1,107 @@
+/** What a validator tells people about the bridge: its health, and the state of each transfer. */
+import type { BridgeHealth, Transfer } from "@coracle/bridge";
+import { type Deposit, transferOf } from "./deposits.ts";
+import type { LockWatch } from "./lock-watch.ts";
+import { Shortfall } from "./shortfall.ts";
+
+/** The bridge on the validators' chain, in its newest block. */
+export interface ChainFacts {
+  /** The number of the last lock that was minted. */
+  readonly tip: bigint;
+  readonly minted: bigint;
+  readonly burnt: bigint;
+  readonly isInPaused: boolean;
+  /** The number of validators with the bridge privilege, and without it. */
+  readonly privileged: number;
+  readonly others: number;
+}
+
+export interface OverviewOptions {
+  readonly chain: () => ChainFacts;
+  readonly locks: Pick<LockWatch, "report" | "failure">;
+  readonly withdrawals: {
+    readonly waiting: number;
+    readonly oldest: Transfer | undefined;
+    readonly owed: bigint;
+    readonly problems: readonly string[];
+  };
+  /** Whether this node lacks blocks, and so withdrawals that Ethereum may have paid. Default: false. */
+  readonly isBehind?: (() => boolean) | undefined;
+  /** In milliseconds since 1970. Default: `Date.now`. */
+  readonly now?: () => number;
+}
+
+const NO_REPORTS =
+  "The sidecar is of an older version. Until it is upgraded, its Ethereum and its coins are not checked.";
+
+export class Overview {
+  readonly #options: OverviewOptions;
+  readonly #shortfall = new Shortfall();
+  /** When this node first saw that the next deposit waits, for nodes of Ethereum that tell no times. */
+  #seen: { readonly id: string; readonly time: number } | undefined;
+
+  constructor(options: OverviewOptions) {
+    this.#options = options;
+  }
+
+  /** Call this after each question to the sidecar. */
+  update(): void {
+    const { chain, locks, withdrawals, isBehind, now = Date.now } = this.#options;
+    const { tip, minted, burnt } = chain();
+    const pending = this.#pending(tip);
+    const [next] = pending;
+    if (next?.id !== this.#seen?.id) this.#seen = next && { id: next.id, time: Math.floor(now() / 1000) };
+    const { report, failure } = locks;
+    if (!report || failure !== undefined || report.problem !== undefined || isBehind?.()) this.#shortfall.forget();
+    else if (tip <= BigInt(report.sequence)) {
+      const bridged = pending.reduce((sum, { amount }) => sum + BigInt(amount), minted - burnt);
+      this.#shortfall.note({ held: BigInt(report.held), bridged, owed: withdrawals.owed }, now());
+    }
+  }
+
+  health(): BridgeHealth {
+    const { chain, locks, withdrawals } = this.#options;
+    const facts = chain();
+    const { report, failure } = locks;
+    const [next] = this.#pending(facts.tip);
+    const deposit = next && this.transferOf({ ...next, time: next.time ?? this.#seen?.time });
+    const [oldest] = [deposit ?? [], withdrawals.oldest ?? []].flat().sort((a, b) => timeOf(a) - timeOf(b));
+    const deposits = report ? Math.max(0, Number(BigInt(report.sequence) - facts.tip) + report.confirming) : 0;
+    const shortfall = this.#shortfall.amount;
+    const problems = [
+      failure ?? (report ? report.problem : NO_REPORTS),
+      next && obstacleOf(facts),
+      ...withdrawals.problems,
+    ];
+    return {
+      waiting: deposits + withdrawals.waiting,
+      ...(oldest && { oldest }),
+      ...(shortfall !== undefined && { shortfall: String(shortfall) }),
+      problems: [...new Set(problems)].filter((problem) => problem !== undefined),
+    };
+  }
+
+  transferOf(deposit: Deposit): Transfer {
+    const facts = this.#options.chain();
+    return transferOf(deposit, facts.tip, needOf(facts));
+  }
+
+  #pending(tip: bigint): readonly Deposit[] {
+    return this.#options.locks.report?.deposits.filter(({ id }) => BigInt(id) > tip) ?? [];
+  }
+}
+
+const timeOf = ({ since }: Transfer): number => (since ? Date.parse(since) : Number.MAX_SAFE_INTEGER);
+const quorumOf = (count: number): string => `${Math.floor((count * 2) / 3) + 1} of the ${count}`;
+
+function needOf({ isInPaused, privileged, others }: ChainFacts): string {
+  if (isInPaused) return "the pool's owner to end the lockdown";
+  if (privileged === 0) return "a validator with the bridge privilege";
+  if (others === 0) return `the votes of ${quorumOf(privileged)} validators`;
+  return `the votes of ${quorumOf(privileged)} validators with the bridge privilege, and of ${quorumOf(others)} without it`;
+}
+
+function obstacleOf({ isInPaused, privileged }: ChainFacts): string | undefined {
+  if (isInPaused) return "Deposits are paused. The pool's owner ends that with setBridgeLockdown.";
+  return privileged === 0 ? "No validator may confirm deposits. Run: mezod poa add-bridge OPERATOR" : undefined;
+}

@@ -1,0 +1,51 @@
+/**
+ * What the contract lacks, as a validator can tell without asking. A payout lowers the contract's coins a moment before
+ * the validator learns that it is no longer owed. So what is missing even without the open withdrawals is reported at
+ * once, and what is missing only with them after it has lasted.
+ */
+
+/** All amounts are in 1e-18 BTC. */
+export interface Balance {
+  /** The contract's tBTC in a final block. */
+  readonly held: bigint;
+  /** The deposits up to that block, less all withdrawals. */
+  readonly bridged: bigint;
+  /** The withdrawals that are not known to be paid. */
+  readonly owed: bigint;
+}
+
+/** Several times as long as the sidecar needs to see a payout. */
+const LASTING_MS = 60_000;
+
+const lower = (a: bigint, b: bigint): bigint => (a < b ? a : b);
+const higher = (a: bigint, b: bigint): bigint => (a > b ? a : b);
+
+export class Shortfall {
+  #amount: bigint | undefined;
+  /** The lowest value with the open withdrawals, in the last whole period and in the current one. */
+  #lasting = 0n;
+  #period: { readonly since: number; lowest: bigint } | undefined;
+
+  /** Undefined if it is not known. */
+  get amount(): bigint | undefined {
+    return this.#amount;
+  }
+
+  note({ held, bridged, owed }: Balance, nowMs: number): void {
+    const possible = higher(0n, bridged + owed - held);
+    this.#period ??= { since: nowMs, lowest: possible };
+    this.#period.lowest = lower(this.#period.lowest, possible);
+    this.#lasting = lower(this.#lasting, possible);
+    if (nowMs - this.#period.since >= LASTING_MS) {
+      this.#lasting = this.#period.lowest;
+      this.#period = { since: nowMs, lowest: possible };
+    }
+    this.#amount = higher(this.#lasting, bridged - held);
+  }
+
+  /** Says that the balance can't be read. */
+  forget(): void {
+    this.#amount = undefined;
+    this.#period = undefined;
+  }
+}

@@ -1,0 +1,141 @@
+/** `mezod audit`, `transfer` and `deploy-bridge`. */
+import { type AuditReport, auditText, type Transfer, transferText } from "@coracle/bridge";
+import { type Command, Option } from "commander";
+import { connectEthereum, type EthereumNode } from "../bridge/ethereum-node.ts";
+import { MezoError, messageOf } from "../errors.ts";
+import type { Globals } from "./shared.ts";
+
+const DEPLOY_TIMEOUT_MS = 1_800_000;
+const OWN_REQUESTS_PER_MINUTE = 1_000_000;
+
+const nodeOption = () => new Option("--node <url>", "address of a node's JSON-RPC").default("http://127.0.0.1:8545");
+/** A provider's address contains a key, and others can see command lines. */
+const ethereumOption = (about: string) =>
+  new Option("--ethereum-node-address <url>", about).env("MEZOD_ETHEREUM_NODE_ADDRESS");
+
+function countOf(flag: string, text: string): number {
+  if (/^[1-9]\d{0,11}$/.test(text)) return Number(text);
+  throw new MezoError("usage", `${flag} is a whole number above 0`);
+}
+
+async function using<T>(opening: Promise<EthereumNode>, work: (node: EthereumNode) => Promise<T>): Promise<T> {
+  const node = await opening;
+  return work(node).finally(() => node.close());
+}
+
+const connectMezo = (address: string) =>
+  connectEthereum({ address, name: "mezo", requestsPerMinute: OWN_REQUESTS_PER_MINUTE });
+
+interface AuditFlags {
+  readonly node: string;
+  readonly ethereumNodeAddress?: string;
+  readonly bridgeAddress?: string;
+  readonly blocks: string;
+  readonly requestsPerMinute: string;
+  readonly json?: boolean;
+}
+
+export function addAuditCommand(program: Command, globals: Globals): void {
+  program
+    .command("audit")
+    .summary("compare the bridge's transfers and coins on both chains")
+    .description(
+      "Compares the bridge's transfers and coins on both chains. Exits with 1 on a difference or a shortfall, and with 3 if a chain can't be read completely.",
+    )
+    .addOption(nodeOption())
+    .addOption(ethereumOption("an Ethereum node (default: that of the sidecar in app.toml, through it)"))
+    .option("--bridge-address <address>", "the BitcoinBridge contract (default: the one that the node has recorded)")
+    .option(
+      "--blocks <number>",
+      "compare each credit in this many of the newest blocks, older ones by their sum",
+      "20000",
+    )
+    .option("--requests-per-minute <number>", "maximum number of requests to the Ethereum node", "600")
+    .option("--json", "print JSON")
+    .action(async (flags: AuditFlags) => {
+      const report = await auditWith(flags, globals);
+      globals.print(flags.json ? JSON.stringify(report) : auditText(report));
+      if (!report.isClean) throw new MezoError("invalid", "The audit has found a difference or a shortfall.");
+    });
+}
+
+async function auditWith(flags: AuditFlags, { home }: Globals): Promise<AuditReport> {
+  const { node, ethereumNodeAddress: address, bridgeAddress: bridge } = flags;
+  const maxBlocks = countOf("--blocks", flags.blocks);
+  const requestsPerMinute = countOf("--requests-per-minute", flags.requestsPerMinute);
+  if (bridge !== undefined && !/^0x[0-9a-f]{40}$/i.test(bridge))
+    throw new MezoError("usage", "--bridge-address is an address, 0x and 40 digits");
+  const { auditBridge } = await import("../audit/audit.ts");
+  const { signal } = new AbortController();
+  return using(connectMezo(node), (mezo) =>
+    using(address ? connectEthereum({ address, requestsPerMinute }) : throughSidecar(home().dir), (ethereum) =>
+      auditBridge({ mezo, ethereum, bridge, maxBlocks, signal }).catch((cause: unknown) => {
+        throw new MezoError("unreachable", `The audit could not be made. ${messageOf(cause)}`, { cause });
+      }),
+    ),
+  );
+}
+
+async function throughSidecar(home: string): Promise<EthereumNode> {
+  const [{ readSettings }, { sidecarOf }] = await Promise.all([
+    import("../toml/read.ts"),
+    import("../node/settings.ts"),
+  ]);
+  const sidecar = sidecarOf((await readSettings(home)).settings);
+  return { request: (method, params) => sidecar.read(method, params), close: () => sidecar.close() };
+}
+
+export function addTransferCommand(program: Command, { print }: Globals): void {
+  program
+    .command("transfer <id>")
+    .description(
+      "show the state of a deposit or withdrawal, by its number or the hash of the transaction that began it",
+    )
+    .addOption(nodeOption())
+    .addOption(new Option("--direction <direction>", "look only for one kind").choices(["deposit", "withdrawal"]))
+    .option("--json", "print a JSON array, which is empty if nothing matches")
+    .action(
+      async (id: string, flags: { readonly node: string; readonly direction?: string; readonly json?: boolean }) => {
+        if (!/^(0x[0-9a-f]{64}|[1-9]\d{0,37})$/i.test(id))
+          throw new MezoError("usage", "A transfer has a number from 1 on, or a transaction's hash: 0x and 64 digits");
+        const { signal } = new AbortController();
+        const ask = (mezo: EthereumNode) => mezo.request("mezo_getTransfers", [id, flags.direction], signal);
+        const found = (await using(connectMezo(flags.node), ask)) as readonly Transfer[];
+        if (found.length === 0 && !flags.json)
+          throw new MezoError(
+            "missing",
+            `There is no transfer ${id}. A new one appears once its transaction is in a block.`,
+          );
+        print(flags.json ? JSON.stringify(found) : found.map(transferText).join("\n\n"));
+      },
+    );
+}
+
+interface DeployFlags {
+  readonly genesis: string;
+  readonly mnemonicFile: string;
+  readonly ethereumNodeAddress: string;
+}
+
+export function addDeployCommand(program: Command, { print, note }: Globals): void {
+  program
+    .command("deploy-bridge")
+    .description("deploy the BitcoinBridge contract for a genesis that names a real token, and print its address")
+    .requiredOption("--genesis <file>", "the genesis of the validators' chain")
+    .requiredOption("--mnemonic-file <file>", "recovery phrase of the account that pays Ethereum's fee")
+    .addOption(ethereumOption("an Ethereum node").makeOptionMandatory())
+    .action(async ({ genesis: file, mnemonicFile, ethereumNodeAddress: address }: DeployFlags) => {
+      const [{ deployFor }, { readGenesis }, { readText }, keys] = await Promise.all([
+        import("../ethereum/deployment.ts"),
+        import("../genesis/node.ts"),
+        import("../files.ts"),
+        import("../keys/account.ts"),
+      ]);
+      const genesis = await readGenesis(file);
+      const account = await keys.accountFromMnemonic(keys.checkedMnemonic(await readText(mnemonicFile)));
+      const onSent = (hash: string) => note(`Sent ${hash}. Waiting for its block.`);
+      const signal = AbortSignal.timeout(DEPLOY_TIMEOUT_MS);
+      const opening = connectEthereum({ address, requestsPerMinute: 600 });
+      print(await using(opening, (node) => deployFor({ node, genesis, account, onSent, signal })));
+    });
+}
