@@ -23,6 +23,7 @@ export type {
   Entry,
   LeaderTerm,
   LogStatus,
+  LongEntries,
   PeerDirectory,
   Position,
   ProposeOptions,

@@ -1,6 +1,6 @@
 import type { WireLimits, WireProof, WireTls } from "@coracle/wire";
 import { LeaseLogError } from "./errors.ts";
-import type { Arbiter, PeerDirectory, Position, ReplicationMode, StateMachine } from "./types.ts";
+import type { Arbiter, LongEntries, PeerDirectory, Position, ReplicationMode, StateMachine } from "./types.ts";
 
 /** Structured log lines; a pino logger fits. */
 export interface LogSink {
@@ -146,6 +146,8 @@ export interface ReplicatedLogOptions {
    * so that it can refuse a command that would stop one of them.
    */
   readonly commandsVersion?: number | undefined;
+  /** Without this, every entry is applied as soon as it is committed. A primary always does that. */
+  readonly longEntries?: LongEntries | undefined;
   readonly clock?: LogClock | undefined;
   /** Returns a random number x, 0 <= x < 1. */
   readonly random?: (() => number) | undefined;

@@ -47,6 +47,17 @@ export interface StateMachine {
   flush(): Promise<void>;
 }
 
+/**
+ * Keeps a replica's event loop free while it works out what a long entry does. Preparing changes no state, and `apply`
+ * must have the same result without it: the log may apply an entry unprepared, even while `prepare` is under way.
+ */
+export interface LongEntries {
+  /** Asked for every entry, so it must be cheap. */
+  isLong(command: Uint8Array): boolean;
+  /** Called once the entries before it are applied. The log applies it when this settles, in either way. */
+  prepare(command: Uint8Array): Promise<void>;
+}
+
 /** One term of leadership; `@coracle/pod`'s Term satisfies it. */
 export interface LeaderTerm {
   readonly epoch: number;

@@ -140,6 +140,11 @@ export class Core {
     return this.#node.leading?.epoch;
   }
 
+  /** On a replica: the time as of which the applied entries are all that were committed. */
+  get asOf(): number {
+    return this.#node.following?.asOf ?? -Infinity;
+  }
+
   get hasOpened(): boolean {
     return this.#node.leading?.hasOpened ?? false;
   }

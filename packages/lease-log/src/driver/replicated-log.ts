@@ -6,6 +6,7 @@ import { LeaseLogError } from "../errors.ts";
 import type { OpenReplicatedLog } from "../open.ts";
 import type { Arbiter, ArbiterRecord, Candidacy, LogStatus, ProposeOptions } from "../types.ts";
 import { Appender } from "./appender.ts";
+import { Applier } from "./applier.ts";
 import { Beat } from "./beat.ts";
 import { Compaction } from "./compaction.ts";
 import { depart, successors } from "./departure.ts";
@@ -37,6 +38,7 @@ export class LogDriver implements OpenReplicatedLog {
   readonly #compaction: Compaction;
   readonly #snapshots: SnapshotExchange;
   readonly #appender: Appender;
+  readonly #applier: Applier;
   readonly #beat: Beat;
   readonly #roles = new Roles();
   readonly #stops: (() => void)[] = [];
@@ -72,6 +74,7 @@ export class LogDriver implements OpenReplicatedLog {
       durable: submit,
       fail: (error) => this.#fail(error),
     });
+    this.#applier = new Applier(core, storage, this.#proposals, settings, () => submit({ type: "tick" }));
     this.#feeder = new Feeder(core, storage, this.#endpoint, settings, submit);
     const lease = new LeaseWatch(settings.arbiter, settings.clock, submit, core);
     this.#beat = new Beat(settings, {
@@ -256,7 +259,8 @@ export class LogDriver implements OpenReplicatedLog {
       ...replica,
       lagBytes: replica.lagEntries === 0 ? 0 : this.#storage.bytesAfter(replica.durableIndex),
     }));
-    return { ...status, replicas, blocked: this.#failure?.message ?? this.#room.problem ?? status.blocked };
+    const blocked = this.#failure?.message ?? this.#room.problem ?? status.blocked;
+    return { ...status, ...this.#applier.lag, replicas, blocked };
   }
 
   subscribe(listener: (state: RoleState) => void): () => void {
@@ -305,7 +309,7 @@ export class LogDriver implements OpenReplicatedLog {
     else if (payload.proposals) this.#refuseAll(payload);
     for (const { to, message } of batch.sends) sendMessage(this.#endpoint, to, message);
     this.#feeder.feed(batch.feeds);
-    if (batch.applyTo !== undefined) this.#apply(batch.applyTo);
+    this.#applier.advance(batch);
     if (batch.lost !== undefined) this.#lose(batch.lost);
     if (isRare(input, batch)) this.#performRare(input, batch);
     if (this.#barriers.length > 0 && this.canRead()) for (const barrier of this.#barriers.splice(0)) barrier.resolve();
@@ -326,14 +330,6 @@ export class LogDriver implements OpenReplicatedLog {
 
   #refuseAll({ proposals = [] }: Payload): void {
     for (const proposal of proposals) this.#proposals.refuse(proposal, this.#notPrimary());
-  }
-
-  #apply(to: number): void {
-    const { stateMachine, metrics, clock } = this.#settings;
-    const from = stateMachine.applied().index + 1;
-    const results = stateMachine.apply(this.#storage.cache.entries(from, to));
-    const { count, oldestAt } = this.#proposals.answer(from, results);
-    if (count > 0) metrics.committed?.(count, clock.now() - oldestAt);
   }
 
   async #sendSnapshot(to: string, session: number, epoch: number): Promise<void> {

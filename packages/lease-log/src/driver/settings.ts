@@ -12,7 +12,7 @@ import {
   type ReplicatedLogOptions,
   resolveNumbers,
 } from "../options.ts";
-import type { Arbiter, PeerDirectory, ReplicationMode, StateMachine } from "../types.ts";
+import type { Arbiter, LongEntries, PeerDirectory, ReplicationMode, StateMachine } from "../types.ts";
 import { silent, systemClock } from "./clock.ts";
 
 /** The options with every default filled in. */
@@ -22,6 +22,7 @@ export interface Settings {
   readonly arbiter: Arbiter;
   readonly peers: PeerDirectory;
   readonly stateMachine: StateMachine;
+  readonly longEntries: LongEntries | undefined;
   readonly mode: ReplicationMode;
   readonly minInSync: number;
   readonly listen: boolean;
@@ -63,6 +64,7 @@ export function resolveSettings(options: ReplicatedLogOptions): Settings {
     arbiter: options.arbiter,
     peers: options.peers,
     stateMachine: options.stateMachine,
+    longEntries: options.longEntries,
     mode: options.mode,
     minInSync,
     listen: options.listen ?? true,

@@ -1,0 +1,116 @@
+/**
+ * Gives committed entries to the state machine. It does so at once, except that a replica waits while a long entry is
+ * prepared (`LongEntries`). The core counts such an entry as applied, so it is never truncated, and the state is behind
+ * only as it is after a crash. It catches up without waiting before the member leads or takes a snapshot.
+ *
+ * Bounds: a replica that is slower than its primary would fall ever further behind. So an entry is applied unprepared
+ * once it has waited for `maxBusyMs`, or `cacheBytes` of the log have come behind it.
+ */
+import type { Core } from "../core/core.ts";
+import type { Batch } from "../core/types.ts";
+import type { Entry, LogStatus } from "../types.ts";
+import type { Proposals } from "./proposals.ts";
+import type { Settings } from "./settings.ts";
+import type { Storage } from "./storage.ts";
+
+/** Entries that the core has asked to apply. */
+interface Due {
+  readonly to: number;
+  readonly since: number;
+  /** The state is as of this time once it has them. */
+  readonly asOf: number;
+}
+
+export class Applier {
+  readonly #core: Pick<Core, "isLeading" | "asOf">;
+  readonly #storage: Pick<Storage, "cache" | "bytesAfter">;
+  readonly #proposals: Pick<Proposals, "answer">;
+  readonly #settings: Settings;
+  readonly #wake: () => void;
+  /** What is not applied yet, the oldest first. */
+  #due: Due[] = [];
+  #asOf = -Infinity;
+  /** The index of the entry that is being prepared. */
+  #preparing: number | undefined;
+  /** The index of the last entry that was. */
+  #prepared = 0;
+
+  /** `wake` must lead to a call of `advance`, unless the log has stopped. */
+  constructor(
+    core: Pick<Core, "isLeading" | "asOf">,
+    storage: Pick<Storage, "cache" | "bytesAfter">,
+    proposals: Pick<Proposals, "answer">,
+    settings: Settings,
+    wake: () => void,
+  ) {
+    this.#core = core;
+    this.#storage = storage;
+    this.#proposals = proposals;
+    this.#settings = settings;
+    this.#wake = wake;
+  }
+
+  /** Call this for every batch. */
+  advance({ applyTo, install }: Pick<Batch, "applyTo" | "install">): void {
+    const { longEntries, clock } = this.#settings;
+    if (!longEntries || this.#core.isLeading || install) {
+      const to = applyTo ?? this.#due.at(-1)?.to;
+      if (this.#due.length > 0) this.#due = [];
+      if (to !== undefined) this.#apply(this.#entriesTo(to));
+    } else {
+      if (applyTo !== undefined) this.#due.push({ to: applyTo, since: clock.now(), asOf: this.#core.asOf });
+      if (this.#due.length > 0) this.#applyDue(longEntries);
+    }
+    if (this.#due.length === 0) this.#asOf = this.#core.asOf;
+  }
+
+  /** What differs from the core's status while the state is behind. */
+  get lag(): Pick<LogStatus, "applied" | "staleMs"> | undefined {
+    const { stateMachine, clock } = this.#settings;
+    return this.#due.length === 0 ? undefined : { applied: stateMachine.applied(), staleMs: clock.now() - this.#asOf };
+  }
+
+  #applyDue(longEntries: NonNullable<Settings["longEntries"]>): void {
+    const ready = Math.max(this.#prepared, this.#overdue());
+    if (this.#preparing === this.#applied + 1 && this.#preparing > ready) return;
+    const entries = this.#entriesTo((this.#due.at(-1) as Due).to);
+    const long = entries.find(({ index, command }) => index > ready && longEntries.isLong(command));
+    this.#apply(long ? entries.slice(0, entries.indexOf(long)) : entries);
+    const done = this.#due.findLastIndex(({ to }) => to <= this.#applied);
+    this.#asOf = this.#due.splice(0, done + 1).at(-1)?.asOf ?? this.#asOf;
+    if (!long || this.#preparing !== undefined) return;
+    this.#preparing = long.index;
+    const goOn = (): void => {
+      [this.#preparing, this.#prepared] = [undefined, long.index];
+      this.#wake();
+    };
+    longEntries.prepare(long.command).then(goOn, goOn);
+  }
+
+  /** The last index that may wait no longer; 0 if there is none. */
+  #overdue(): number {
+    const { clock, timing, limits } = this.#settings;
+    let index = 0;
+    if (this.#preparing === undefined && this.#due.length === 1) return index;
+    for (const { to, since } of this.#due) {
+      if (clock.now() - since < timing.maxBusyMs && this.#storage.bytesAfter(to) <= limits.cacheBytes) break;
+      index = to;
+    }
+    return index;
+  }
+
+  get #applied(): number {
+    return this.#settings.stateMachine.applied().index;
+  }
+
+  #entriesTo(to: number): Entry[] {
+    return this.#storage.cache.entries(this.#applied + 1, to);
+  }
+
+  #apply(entries: readonly Entry[]): void {
+    if (!entries[0]) return;
+    const { stateMachine, metrics, clock } = this.#settings;
+    const { count, oldestAt } = this.#proposals.answer(entries[0].index, stateMachine.apply(entries));
+    if (count > 0) metrics.committed?.(count, clock.now() - oldestAt);
+  }
+}

@@ -1,0 +1,84 @@
+/** A replica waits while a long entry is prepared, but never when it leads, and not without bounds. */
+import { until } from "@coracle/testing";
+import { afterEach, expect, it } from "vitest";
+import type { ReplicatedLogOptions } from "../src/index.ts";
+import { bytes, Group, type Member } from "./support/group.ts";
+
+let group: Group;
+afterEach(() => group.close());
+
+/** Two members. The replica has the entries `before`, `long` and `after`, and is preparing the second one. */
+async function preparing(options: Partial<ReplicatedLogOptions> = { timing: { maxBusyMs: 600_000 } }) {
+  const calls: Preparation[] = [];
+  const longEntries = {
+    isLong: (command: Uint8Array) => Buffer.from(command).toString() === "long",
+    prepare: () => new Promise<void>((resolve, reject) => calls.push({ resolve, reject })),
+  };
+  group = await Group.open(["a", "b"], { ...options, longEntries });
+  const primary = await group.primaryWith(2);
+  const replica = [...group.members.values()].find((member) => member !== primary) as Member;
+  for (const word of ALL) await primary.log.propose(bytes(word));
+  await until(() => replica.log.status().commitIndex === primary.log.status().commitIndex, "the replica to commit");
+  return { primary, replica, calls };
+}
+
+interface Preparation {
+  resolve(): void;
+  reject(): void;
+}
+
+const ALL = ["before", "long", "after"];
+
+it.each(["resolve", "reject"] as const)("acknowledges entries meanwhile, and applies them on %s", async (end) => {
+  const { primary, replica, calls } = await preparing();
+  expect([primary.machine.list, replica.machine.list, calls.length]).toEqual([ALL, ["before"], 1]);
+  calls[0]?.[end]();
+  await until(() => replica.machine.list.length === 3, "the rest");
+  expect(replica.machine.list).toEqual(ALL);
+});
+
+it("reports how old its state really is", async () => {
+  const { replica, calls } = await preparing();
+  expect(replica.log.status().applied).toEqual(replica.machine.applied());
+  const since = performance.now();
+  await until(() => performance.now() - since > 200, "some heartbeats");
+  expect(replica.log.status().staleMs).toBeGreaterThan(195);
+  calls[0]?.resolve();
+  await until(() => replica.log.status().staleMs < 195, "a fresh replica");
+});
+
+it("applies everything before it leads, and nothing twice", async () => {
+  const { primary, replica, calls } = await preparing();
+  let seen: readonly string[] = [];
+  replica.log.subscribe(({ role }) => {
+    if (role === "primary") seen = [...replica.machine.list];
+  });
+  await group.crash(primary.id);
+  await group.primaryWith(1);
+  expect(seen).toEqual(ALL);
+  calls[0]?.resolve();
+  await replica.log.propose(bytes("next"));
+  expect(replica.machine.list).toEqual([...ALL, "next"]);
+});
+
+it("stops waiting after maxBusyMs", async () => {
+  const { replica } = await preparing({ timing: { maxBusyMs: 300 } });
+  await until(() => replica.machine.list.length === 3, "the rest");
+  expect(replica.machine.list).toEqual(ALL);
+});
+
+it("stops waiting when more has come behind it than the cache holds", async () => {
+  const { primary, replica } = await preparing({ timing: { maxBusyMs: 600_000 }, limits: { cacheBytes: 1 << 20 } });
+  expect(replica.machine.list).toEqual(["before"]);
+  await primary.log.propose(Buffer.alloc(2 << 20));
+  await until(() => replica.machine.list.length >= 3, "the rest");
+  expect(replica.machine.list.slice(0, 3)).toEqual(ALL);
+});
+
+it("applies nothing once it has stopped", async () => {
+  const { replica, calls } = await preparing();
+  await group.crash(replica.id);
+  calls[0]?.resolve();
+  await new Promise(setImmediate);
+  expect(replica.machine.list).toEqual(["before"]);
+});
