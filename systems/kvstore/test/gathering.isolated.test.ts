@@ -69,7 +69,9 @@ describe("the writes of several clients", () => {
       reader: () => ({ get: () => undefined }),
       scratch: () => expect.fail("nothing is planned"),
     };
-    const proposer = new Proposer({ propose, readBarrier: async () => {} }, store, () => null, NO_LIMITS);
+    const proposer = new Proposer({ propose, readBarrier: async () => {} }, store, () => null, NO_LIMITS, {
+      attempt: async () => {},
+    });
     const send = (sizeBytes: number) =>
       proposer.propose(write(sizeBytes), { acknowledged: () => {}, failed: expect.fail });
     for (let i = 0; i < 3; i++) send(1);

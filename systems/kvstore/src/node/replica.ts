@@ -18,6 +18,7 @@ import { ScanCursors } from "../server/cursors.ts";
 import { type Passwords, passwordsFrom, passwordsIn } from "../server/passwords.ts";
 import { type KvServer, startServer } from "../server/server.ts";
 import { workLimitsOf } from "../server/work-limits.ts";
+import { LongWrites } from "../server/writes/long-writes.ts";
 import { createDiskGuard, type DiskGuard } from "../store/disk-guard.ts";
 import { openStore, type Store } from "../store/store.ts";
 import { COMMANDS_VERSION } from "../store/versions.ts";
@@ -73,7 +74,8 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
   const reserveBytes = mibToBytes(settings.diskReserveMib);
   const disk = createDiskGuard(settings.dataDir, reserveBytes, () => ({ ...store.use, logBytes: log.sizeBytes }));
   const store = await openStore({ dir: join(settings.dataDir, "state"), query, disk });
-  const closers: (() => Promise<void> | void)[] = [() => store.close()];
+  const longWrites = new LongWrites(store, workLimits);
+  const closers: (() => Promise<void> | void)[] = [() => store.close(), () => longWrites.stop()];
   let log: OpenReplicatedLog;
   /** Whether clients take this member for the primary. When it stops being the primary, it ends their connections. */
   let isServingAsPrimary = false;
@@ -88,6 +90,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
       proof: options.proof,
       tls: settings.membersTls ? undefined : false,
       stateMachine: store,
+      longEntries: longWrites,
       mode: settings.replicationMode,
       minInSync: settings.minInSync,
       failsafe: settings.failsafe,
@@ -123,6 +126,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
       },
       cursors,
       workLimits,
+      longWrites,
       logger,
       host,
       port: settings.port,

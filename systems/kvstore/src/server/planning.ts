@@ -22,6 +22,8 @@ export interface Planning {
   /** The time of the entry. */
   readonly now: number;
   readonly maxOperations: number;
+  /** Gives a long write the round after this one, which ends before it. */
+  readonly defer: (operation: Operation, proposal: Proposal) => void;
 }
 
 /**
@@ -31,8 +33,9 @@ export interface Planning {
 export function planRound(
   waiting: readonly Waiting[],
   last: number,
-  { trial, followers, now, maxOperations }: Planning,
+  planning: Planning,
 ): { readonly round: readonly Planned[]; readonly rest: readonly Waiting[] } {
+  const { trial, followers, now, maxOperations } = planning;
   const deadline = performance.now() + PLANNING_MS;
   const round: Planned[] = [];
   let [count, sizeBytes] = [0, 0];
@@ -47,7 +50,7 @@ export function planRound(
     trial.begin();
     const isSound = isPlan
       ? runPlan(trial, operations, proposal, now, round)
-      : attempt(trial, operations, proposal, round);
+      : attempt(planning, operations, proposal, round);
     trial.begin();
     const isSpoilt = !isSound || followers?.follow(trial.space, now, round) === false;
     if (isSpoilt) followers?.followLater();
@@ -79,7 +82,12 @@ function runPlan(trial: Trial, plan: Plan, proposal: Proposal, now: number, roun
  * longer what the round leads to. An operation that throws for any reason stays out of the log, where it would end every
  * member.
  */
-function attempt(trial: Trial, operations: readonly Operation[], proposal: Proposal, round: Planned[]): boolean {
+function attempt(
+  { trial, defer }: Planning,
+  operations: readonly Operation[],
+  proposal: Proposal,
+  round: Planned[],
+): boolean {
   const { isDivisible = false } = proposal;
   const taken: Operation[] = [];
   let isSound = true;
@@ -87,16 +95,29 @@ function attempt(trial: Trial, operations: readonly Operation[], proposal: Propo
     for (const operation of proposal.isCalledOff?.() ? [] : operations) {
       if (isDivisible && taken.length > 0 && trial.isFull) break;
       if (isDivisible) trial.begin();
-      isSound = trial.attempt(operation) && isSound;
+      const outcome =
+        isDivisible || operations.length === 1 ? trial.attemptBriefly(operation) : trial.attempt(operation);
+      if (outcome === "long") {
+        // Behind others, the operation is proposed again.
+        if (taken.length > 0) round.push({ operations: taken, proposal });
+        else defer(operation, proposal);
+        return false;
+      }
+      isSound &&= outcome;
       taken.push(operation);
     }
   } catch (error) {
     // Behind others, the operation is proposed again, and is refused when it is the first.
     if (isDivisible && taken.length > 0) round.push({ operations: taken, proposal });
-    else if (isDivisible && isTooLarge(error)) proposal.acknowledged([new ReplyError(error.message)], 0, 1);
-    else proposal.failed(error);
+    else refuse(proposal, error);
     return false;
   }
   round.push({ operations: taken, proposal });
   return isSound;
+}
+
+/** Of separate commands that are refused for the cost of the first, the others are proposed again. */
+export function refuse(proposal: Proposal, error: unknown): void {
+  if (proposal.isDivisible && isTooLarge(error)) proposal.acknowledged([new ReplyError(error.message)], 0, 1);
+  else proposal.failed(error);
 }

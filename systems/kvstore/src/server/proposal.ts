@@ -33,8 +33,9 @@ export interface Waiting {
   readonly proposal: Proposal;
 }
 
+/** What has a round of its own: a long plan, or a long write (writes/long-writes.ts). */
 export interface LongWaiting {
-  readonly plan: LongPlan;
+  readonly work: LongPlan | Operation;
   readonly proposal: Proposal;
 }
 

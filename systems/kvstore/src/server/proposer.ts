@@ -6,15 +6,17 @@
 import { LeaseLogError, type ReplicatedLog } from "@coracle/lease-log";
 import type { Reply } from "../reply.ts";
 import { encodeEntry, type Operation, operationSize } from "../store/entry.ts";
-import { Estimate } from "../store/estimate.ts";
+import { Estimate, isWide } from "../store/estimate.ts";
 import { dropped } from "../store/garbage.ts";
 import type { WorkLimits } from "../store/meter.ts";
 import type { Query } from "../store/operations.ts";
+import { LONG_MARK } from "../store/prepared.ts";
 import type { Store } from "../store/store.ts";
 import { ENTRY_SHARE, Trial } from "../store/trial.ts";
 import { Gathering } from "./gathering.ts";
-import { MAX_ENTRY_BYTES, planRound } from "./planning.ts";
+import { MAX_ENTRY_BYTES, planRound, refuse } from "./planning.ts";
 import type { Followers, LongPlan, LongWaiting, Plan, Planned, Proposal, Waiting } from "./proposal.ts";
+import type { LongWrites } from "./writes/long-writes.ts";
 
 const MAX_ENTRY_OPERATIONS = 4096;
 /** Up to this fill of the store's buffer, rounds follow each other without a pause. */
@@ -39,10 +41,12 @@ export class Proposer {
   readonly #store: ProposerStore;
   readonly #query: Query;
   readonly #limits: WorkLimits;
+  readonly #longWrites: Pick<LongWrites, "attempt">;
   readonly #followers: Followers | undefined;
   #waiting: Waiting[] = [];
   #waitingBytes = 0;
   #long: LongWaiting | undefined;
+  #hasLongWrite = false;
   #rounds = 0;
   /** The round that is under way. */
   #sent: readonly Planned[] = [];
@@ -57,6 +61,7 @@ export class Proposer {
     store: ProposerStore,
     query: Query,
     limits: WorkLimits,
+    longWrites: Pick<LongWrites, "attempt">,
     followers?: Followers,
     now: () => number = Date.now,
   ) {
@@ -64,8 +69,14 @@ export class Proposer {
     this.#store = store;
     this.#query = query;
     this.#limits = limits;
+    this.#longWrites = longWrites;
     this.#followers = followers;
     this.#now = now;
+  }
+
+  /** Whether the round that is under way is a long write. Its changes are not told to the followers. */
+  get hasLongWrite(): boolean {
+    return this.#hasLongWrite;
   }
 
   propose(operations: readonly Operation[] | Plan, proposal: Proposal): void {
@@ -86,7 +97,7 @@ export class Proposer {
    * only one long plan.
    */
   proposeLong(plan: LongPlan, proposal: Proposal): void {
-    this.#long = { plan, proposal };
+    this.#long = { work: plan, proposal };
     this.#schedule();
   }
 
@@ -147,9 +158,30 @@ export class Proposer {
     }
   }
 
-  #sendLong({ plan, proposal }: LongWaiting): void {
+  #sendLong({ work, proposal }: LongWaiting): void {
     this.#long = undefined;
     this.#rounds++;
+    if (typeof work === "function") this.#sendLongPlan(work, proposal);
+    else this.#sendLongWrite(work, proposal);
+  }
+
+  #sendLongWrite(operation: Operation, proposal: Proposal): void {
+    const operations = [LONG_MARK, operation];
+    const entry = encodeEntry(this.#now(), operations);
+    const marked: Proposal = {
+      ...proposal,
+      acknowledged: (replies) => proposal.acknowledged(replies, 1, 1),
+      failed: (error) => refuse(proposal, error),
+    };
+    const round = [{ operations, proposal: marked }];
+    this.#sent = round;
+    this.#startedAt = performance.now();
+    this.#hasLongWrite = true;
+    const done = this.#longWrites.attempt(entry).then(() => this.#log.propose(entry, { isGathered: true }));
+    this.#await(round, done);
+  }
+
+  #sendLongPlan(plan: LongPlan, proposal: Proposal): void {
     const now = this.#now();
     const trial = this.#trial(now);
     const { space } = trial;
@@ -205,6 +237,10 @@ export class Proposer {
       operations.length === 0
         ? this.#log.readBarrier().then(() => [])
         : this.#log.propose(encodeEntry(now, operations), { isGathered: true });
+    this.#await(round, done);
+  }
+
+  #await(round: readonly Planned[], done: Promise<unknown>): void {
     done.then(
       (replies) => this.#acknowledged(round, replies as readonly Reply[]),
       (error: unknown) => this.#failed(round, error),
@@ -225,16 +261,20 @@ export class Proposer {
     const estimate = new Estimate(this.#store.reader(), this.#limits.maxBytes * ENTRY_SHARE);
     for (const { operations } of waiting) {
       if (typeof operations === "function") return false;
-      for (const operation of operations) if (!estimate.add(operation)) return false;
+      for (const operation of operations) if (isWide(operation, this.#limits) || !estimate.add(operation)) return false;
     }
     return true;
   }
 
   #plan(waiting: readonly Waiting[], last: number, now: number): [round: readonly Planned[], peakBytes: number] {
-    const planning = { trial: this.#trial(now), followers: this.#followers, now, maxOperations: this.#maxOperations };
+    const trial = this.#trial(now);
+    const defer = (work: Operation, proposal: Proposal): void => {
+      this.#long = { work, proposal };
+    };
+    const planning = { trial, followers: this.#followers, now, maxOperations: this.#maxOperations, defer };
     const { round, rest } = planRound(waiting, last, planning);
     if (rest.length > 0) this.#putBack(rest);
-    return [round, planning.trial.peakBytes];
+    return [round, trial.peakBytes];
   }
 
   #trial(now: number): Trial {
@@ -278,6 +318,7 @@ export class Proposer {
   #endRound(writers: number): void {
     this.#gathering.ended(writers, this.#startedAt, performance.now());
     this.#sent = [];
+    this.#hasLongWrite = false;
     setImmediate(() => setImmediate(() => this.#nextRound()));
   }
 

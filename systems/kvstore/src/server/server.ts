@@ -37,6 +37,7 @@ import { Tuning } from "./tuning.ts";
 import { Waiters } from "./waiters.ts";
 import { Watchers } from "./watchers.ts";
 import { workLimitsOf } from "./work-limits.ts";
+import { LongWrites } from "./writes/long-writes.ts";
 
 export interface ServerOptions {
   readonly backend: Backend;
@@ -52,6 +53,8 @@ export interface ServerOptions {
   readonly limits?: RequestLimits;
   /** What one command may cost. Default: it follows from the memory that the process may use. */
   readonly workLimits?: WorkLimits;
+  /** The one that the log has for its long entries. The server stops it. Default: one of its own. */
+  readonly longWrites?: LongWrites;
   readonly password?: string | undefined;
   /** Returns the passwords that are valid now. Replaces `password`. */
   readonly passwords?: Passwords | undefined;
@@ -68,7 +71,7 @@ export interface KvServer {
   readonly port: number;
   readonly stats: Readonly<ServerStats>;
   readonly clients: number;
-  /** Whether no data may change now, not even by the removal of expired keys: a script takes long, or writes are paused. */
+  /** Whether no data may change now, not even by the removal of expired keys: a script or write takes long, or writes are paused. */
   readonly isHolding: boolean;
   /**
    * Ends every client's connection once its received requests are answered. Call this when the replica is no longer the
@@ -89,7 +92,8 @@ const NOT_PRIMARY = new LeaseLogError("not-primary", "this member is no longer t
 /** Resolves once the server is listening. */
 export async function startServer(options: ServerOptions): Promise<KvServer> {
   const connections = new Map<Session, Connection>();
-  const context = contextOf(options, connections);
+  const { workLimits = workLimitsOf(), longWrites = new LongWrites(options.backend.store, workLimits) } = options;
+  const context = contextOf({ ...options, workLimits, longWrites }, connections);
   const server = createServer({ noDelay: true, allowHalfOpen: true, pauseOnConnect: true }, (socket) =>
     accept(onSharedBuffer(socket), options, context, connections),
   );
@@ -110,20 +114,24 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
       return connections.size;
     },
     get isHolding() {
-      return context.longScript.isRunning || context.pause.isOn;
+      return context.longScript.isRunning || context.proposer.hasLongWrite || context.pause.isOn;
     },
     retireClients,
     stop: (drainMs = DEFAULT_DRAIN_MS) => {
       context.growth.stop();
-      stopped ??= stop(server, connections, retireClients, drainMs).then(() => context.longReads.stop());
+      stopped ??= stop(server, connections, retireClients, drainMs).then(async () => {
+        await Promise.all([context.longReads.stop(), longWrites.stop()]);
+      });
       return stopped;
     },
   };
 }
 
-function contextOf(options: ServerOptions, connections: ReadonlyMap<Session, Connection>): ServerContext {
-  const { backend, logger } = options;
-  const { workLimits = workLimitsOf() } = options;
+function contextOf(
+  options: ServerOptions & Required<Pick<ServerOptions, "workLimits" | "longWrites">>,
+  connections: ReadonlyMap<Session, Connection>,
+): ServerContext {
+  const { backend, logger, workLimits, longWrites } = options;
   const query = queriesWith(options.cursors, workLimits);
   const passwords = options.passwords ?? (() => passwordsIn(options.password ?? ""));
   const tuning = new Tuning();
@@ -133,7 +141,7 @@ function contextOf(options: ServerOptions, connections: ReadonlyMap<Session, Con
   const events = new KeyEvents(channels);
   const waiters = new Waiters();
   const watchers = new Watchers();
-  const proposer = new Proposer(backend.log, backend.store, query, workLimits, {
+  const proposer = new Proposer(backend.log, backend.store, query, workLimits, longWrites, {
     concerns: (operations) => waiters.concerns(operations),
     touched: (key, isGone) => {
       if (key) watchers.changed(key);
@@ -142,10 +150,11 @@ function contextOf(options: ServerOptions, connections: ReadonlyMap<Session, Con
     follow: (space, now, round) => waiters.follow(space, now, round),
     followLater: () => waiters.followLater(),
   });
+  backend.store.isListening = () => waiters.count > 0 || !watchers.isEmpty || tracking.isOn || events.isOn;
   backend.store.onChange = (key, stored, doing, isNew) => {
     const isReaped = doing?.code === OPERATIONS.reap.code;
-    // Waiting clients learn of other clients' writes earlier, while the round is planned.
-    if (!key || isReaped) waiters.changed(key, stored === undefined);
+    // Waiting clients learn of other clients' writes earlier, while the round is planned, unless it is a long write.
+    if (!key || isReaped || proposer.hasLongWrite) waiters.changed(key, stored === undefined);
     if (!key) {
       tracking.changedAll();
       return;

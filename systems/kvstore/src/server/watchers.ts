@@ -12,6 +12,10 @@ export class Watchers {
   /** By the key as text. */
   readonly #byKey = new Map<string, Set<Watch>>();
 
+  get isEmpty(): boolean {
+    return this.#byKey.size === 0;
+  }
+
   add(id: string, watch: Watch): void {
     const watches = this.#byKey.get(id);
     if (watches) watches.add(watch);

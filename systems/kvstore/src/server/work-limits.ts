@@ -4,8 +4,10 @@ import { getHeapStatistics } from "node:v8";
 import type { WorkLimits } from "../store/meter.ts";
 
 const MIB = 1024 * 1024;
-/** Some seconds, well within the time after which a member counts as hanging. */
+/** Some seconds, for which other writes wait. Well within the time after which a member counts as hanging. */
 const MAX_STEPS = 4_000_000;
+/** About a tenth of a second. */
+const LONG_STEPS = 100_000;
 /** With more memory, a command would only reach the limit of steps. */
 const MAX_DEFAULT_BYTES = 1024 * MIB;
 const UNIT_BYTES = 32 * MIB;
@@ -22,4 +24,5 @@ const memoryBytes = (): number =>
 export const workLimitsOf = (maxCommandMib = 0): WorkLimits => ({
   maxBytes: maxCommandMib * MIB || commandBytesFor(memoryBytes()),
   maxSteps: MAX_STEPS,
+  longSteps: LONG_STEPS,
 });

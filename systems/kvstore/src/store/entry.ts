@@ -72,6 +72,12 @@ export function decodeEntry(bytes: Uint8Array): DecodedEntry {
   return { timeMs, operations };
 }
 
+/** Whether the entry's first operation is this encoded one. */
+export function startsWith(entry: Uint8Array, operation: Uint8Array): boolean {
+  for (let i = 0; i < operation.length; i++) if (entry[HEADER_BYTES + i] !== operation[i]) return false;
+  return true;
+}
+
 export const decodeOperation = (bytes: Uint8Array): DecodedOperation => readOperation(new ByteReader(bytes));
 
 function readOperation(reader: ByteReader): DecodedOperation {

@@ -8,9 +8,9 @@ import { trimmingIn } from "./collections/streams/options.ts";
 import { readStream } from "./collections/streams/stream.ts";
 import { type DecodedOperation, decodeOperation, type Operation } from "./entry.ts";
 import type { ReadableKeyspace } from "./keyspace.ts";
-import { OBJECT_BYTES } from "./meter.ts";
+import { OBJECT_BYTES, type WorkLimits } from "./meter.ts";
 import { OPERATIONS, type OperationName } from "./operations.ts";
-import { REPLACEMENT_OPERATIONS } from "./replacement.ts";
+import { isReplacementOperation, REPLACEMENT_OPERATIONS } from "./replacement.ts";
 
 /**
  * What bounds an operation's cost:
@@ -57,6 +57,13 @@ export function boundOf({ code, args }: DecodedOperation): Bound {
   if (code !== OPERATIONS.edit.code) return BY_CODE[code] ?? "trial";
   return args.length > MAX_EDIT_ARGUMENTS ? "trial" : (OF_EDITS.get(text(args[0])) ?? "trial");
 }
+
+/** What an argument takes, from the request to the row. */
+const ARGUMENT_STEPS = 3;
+
+/** Whether the operation is long by the number of its arguments alone. A restore sizes its own steps. */
+export const isWide = (operation: Operation, { longSteps = Number.POSITIVE_INFINITY }: WorkLimits): boolean =>
+  operation.args.length * ARGUMENT_STEPS > longSteps && !isReplacementOperation(operation);
 
 /** The cost of the operations of one entry, which may depend on each other. */
 export class Estimate {

@@ -2,10 +2,15 @@
  * HalfSipHash-1-3 of a key (github.com/veorq/SipHash). Without the seed, nobody can choose keys that collide in a hash
  * table.
  */
-import { randomBytes } from "node:crypto";
+import { getRandomValues } from "node:crypto";
+import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
 
-const SEED = randomBytes(8);
-const [K0, K1] = [SEED.readInt32LE(0), SEED.readInt32LE(4)];
+/** The threads that this one starts get the same seed, since hash tables are passed between them. */
+const SEED_NAME = "kvstore key seed";
+const SEED = (getEnvironmentData(SEED_NAME) ?? [...getRandomValues(new Int32Array(2))]) as [number, number];
+setEnvironmentData(SEED_NAME, SEED);
+const K0 = SEED[0] | 0;
+const K1 = SEED[1] | 0;
 const FINAL_ROUNDS = 3;
 
 /** A signed 32-bit number, which differs from process to process. */

@@ -6,7 +6,7 @@ import type { Span } from "./bytes.ts";
 import { hashOf } from "./key-hash.ts";
 import type { RangeQuery, Row } from "./keyspace.ts";
 import type { Overlay } from "./overlay.ts";
-import type { SetRow } from "./row-log.ts";
+import type { SetRow } from "./row-format.ts";
 import { expiryIn } from "./value.ts";
 
 /** A key and its expiry. */

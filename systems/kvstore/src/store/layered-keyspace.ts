@@ -8,6 +8,7 @@ import { dispose, hasDisposed, reapDisposed } from "./collections/spread.ts";
 import { type Doing, type Keyspace, MAX_KEY_BYTES, type RangeQuery, type Row, type Runner } from "./keyspace.ts";
 import { heldBy, type LayeredRows, ROW_STEPS } from "./layered-rows.ts";
 import { held, spend } from "./meter.ts";
+import type { OverlayImage } from "./overlay.ts";
 import { isCollection, isExpired, MAX_TIME_MS } from "./value.ts";
 
 /**
@@ -20,6 +21,15 @@ export type ChangeListener = (
   doing: Doing | undefined,
   isNew: boolean,
 ) => void;
+
+/** What has changed on scratch data. */
+export interface KeyspaceChanges {
+  readonly rows: OverlayImage;
+  readonly parts: OverlayImage;
+  readonly hasCollections: boolean;
+  /** Whether a collection with parts was removed. */
+  readonly hasDisposed: boolean;
+}
 
 export class LayeredKeyspace implements Keyspace {
   now = 0;
@@ -35,6 +45,7 @@ export class LayeredKeyspace implements Keyspace {
   readonly #rows: LayeredRows;
   /** Whether there may be parts of removed collections. Looking for them sorts all recent changes. */
   #mayHaveDisposed = true;
+  #hasEverDisposed = false;
 
   constructor(rows: LayeredRows, parts: LayeredRows) {
     this.#rows = rows;
@@ -123,6 +134,20 @@ export class LayeredKeyspace implements Keyspace {
     return new LayeredKeyspace(this.#rows.scratch(), this.parts.scratch());
   }
 
+  /** Of scratch data: what `absorb` takes. It is no copy. */
+  get changes(): KeyspaceChanges {
+    const [rows, parts] = [this.#rows.layer.overlay.image, this.parts.layer.overlay.image];
+    return { rows, parts, hasCollections: this.hasCollections, hasDisposed: this.#hasEverDisposed };
+  }
+
+  /** Makes the changes of scratch data for good, without telling `onChange`. */
+  absorb({ rows, parts, hasCollections, hasDisposed }: KeyspaceChanges): void {
+    this.#rows.absorb(rows);
+    this.parts.absorb(parts);
+    this.hasCollections = hasCollections || (this.hasCollections && !rows.hidesBeneath);
+    this.#mayHaveDisposed ||= hasDisposed;
+  }
+
   /** Call this after something else has written to the tree. */
   renew(hasCollections: boolean): void {
     this.hasCollections = hasCollections;
@@ -186,6 +211,7 @@ export class LayeredKeyspace implements Keyspace {
       if (id !== undefined && !(stored && spreadIdIn(stored) === id)) {
         dispose(this.parts, id);
         this.#mayHaveDisposed = true;
+        this.#hasEverDisposed = true;
       }
     }
     const isRemoval = !stored && this.#isVisible(old);

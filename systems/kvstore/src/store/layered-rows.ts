@@ -4,7 +4,7 @@ import { hashOf } from "./key-hash.ts";
 import type { Parts, RangeQuery, Row } from "./keyspace.ts";
 import { Layer } from "./layer.ts";
 import { hold, OBJECT_BYTES, spend } from "./meter.ts";
-import { Overlay } from "./overlay.ts";
+import { Overlay, type OverlayImage } from "./overlay.ts";
 import type { TreeKeyspace } from "./tree-keyspace.ts";
 
 type Beneath = Pick<TreeKeyspace, "forgetAll" | "size">;
@@ -118,6 +118,13 @@ export class LayeredRows implements Parts {
     this.#isUnused = true;
     this.#tree.forgetAll();
     this.#layer.overlay.clear();
+  }
+
+  /** Takes over the changes that were made on a scratch copy. */
+  absorb(changes: OverlayImage): void {
+    if (changes.hidesBeneath) this.clear();
+    if (changes.count > 0) this.#isUnused = false;
+    this.#layer.overlay.absorb(changes);
   }
 
   /** The same rows, for trial changes that nobody else sees. */

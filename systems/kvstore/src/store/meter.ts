@@ -15,6 +15,8 @@ export interface WorkLimits {
   readonly maxBytes: number;
   /** A step takes about a microsecond: a lookup in memory, or a copy of 1 KiB. */
   readonly maxSteps: number;
+  /** A write that takes more steps is prepared on another thread (prepared.ts). Default: none is. */
+  readonly longSteps?: number;
 }
 
 export const NO_LIMITS: WorkLimits = { maxBytes: Number.POSITIVE_INFINITY, maxSteps: Number.POSITIVE_INFINITY };

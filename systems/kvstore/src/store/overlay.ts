@@ -2,12 +2,13 @@
  * Changes that are applied but not yet in the tree, held in memory. A later change of a key replaces the earlier one.
  */
 import type { Span } from "./bytes.ts";
-import { Due } from "./due.ts";
+import { Due, type Place } from "./due.ts";
 import { hashOf } from "./key-hash.ts";
 import type { RangeQuery } from "./keyspace.ts";
 import type { Expiring, Presence } from "./layer.ts";
 import { hold, OBJECT_BYTES, spend } from "./meter.ts";
-import { type RowCopy, RowLog, type SetRow } from "./row-log.ts";
+import { copyOfImage, type RowCopy, type RowImage, type SetRow } from "./row-format.ts";
+import { RowLog } from "./row-log.ts";
 import { SortedIds } from "./sorted-ids.ts";
 import { expiryIn } from "./value.ts";
 
@@ -15,6 +16,20 @@ import { expiryIn } from "./value.ts";
 const CHANGE_BYTES = 120;
 /** New keys are inserted one by one while they are fewer than one in this many. */
 const FEW = 8;
+
+/** An overlay on its way to another thread. */
+export interface OverlayImage extends RowImage {
+  readonly hidesBeneath: boolean;
+  readonly expiring: number;
+}
+
+export const copyOfOverlay = ({ image }: Overlay): OverlayImage => ({ ...image, ...copyOfImage(image) });
+
+/** What can be transferred instead of being copied. */
+export const buffersOf = (...images: readonly OverlayImage[]): ArrayBuffer[] =>
+  images
+    .flatMap(({ parts, table }) => [table, ...parts.map(({ bytes }) => bytes)])
+    .flatMap(({ buffer }) => (buffer.byteLength > 0 ? [buffer] : []));
 
 export class Overlay {
   /** In the order of expiry, every key beneath up to this one has a change here. */
@@ -78,6 +93,30 @@ export class Overlay {
   /** A copy of all changes, for the thread that writes to the tree. */
   copy(): RowCopy {
     return this.#rows.copy();
+  }
+
+  /** No copy: see `RowLog.image`. */
+  get image(): OverlayImage {
+    return { ...this.#rows.image, hidesBeneath: this.#hidesBeneath, expiring: this.#expiring };
+  }
+
+  /** Takes over later changes, and their buffers. */
+  absorb(image: OverlayImage): void {
+    if (image.hidesBeneath) this.clear();
+    if (image.count === 0) return;
+    const rows = this.#rows;
+    const sorted = image.count * FEW > rows.count ? undefined : this.#sorted;
+    [this.#sorted, this.#unsorted] = [sorted, sorted ? this.#unsorted : []];
+    const due: Place[] = [];
+    const note = (place: number, replaced: number): void => {
+      if (replaced < 0 && sorted) this.#unsorted.push(rows.idAt(place));
+      if (replaced >= 0 && this.#expiring > 0 && expiryOf(rows.storedAt(replaced)) !== undefined) this.#expiring--;
+      const expiresAt = image.expiring > 0 ? expiryOf(rows.storedAt(place)) : undefined;
+      if (expiresAt !== undefined) due.push({ id: rows.idAt(place), expiresAt });
+    };
+    rows.absorb(image, sorted || this.#expiring + image.expiring > 0 ? note : undefined);
+    this.#expiring += image.expiring;
+    for (const place of due) this.#due.add(place, this.#expiring);
   }
 
   /** Where the key's change is, for `storedAt`; -1 if it has none. `hash` is the key's hash. */

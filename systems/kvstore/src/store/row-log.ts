@@ -1,21 +1,24 @@
 /**
  * Rows as bytes, in the order in which they were set, with a hash table that finds the newest row of each key. Neither
  * a row nor its key is an object: for a hundred thousand rows, the garbage collector sees only a few buffers, and a
- * lookup creates no string.
- *
- *     (length of the key (varint) | 0 for removed, or 1 + length of the stored value (varint) | key | stored value)*
- *
- * A row's place is the number of its part times `PART_BYTES`, plus its offset in the part. A row that is longer than a
- * part gets a part of its own.
- *
- * An elastic row has room for a string of `ELASTIC_BYTES`, whose length changes in place. Its second length always takes
- * three bytes, which no other row's length below 2^14 does.
+ * lookup creates no string. row-format.ts describes the bytes.
  */
 import { behindVarint, type Span, varintAt, varintSize, writeVarint } from "./bytes.ts";
+import {
+  idIn,
+  isElasticAt,
+  keyIn,
+  PART_BITS,
+  PART_BYTES,
+  type Part,
+  type RowCopy,
+  type RowImage,
+  spanIn,
+  storedIn,
+  writeElasticMark,
+} from "./row-format.ts";
 import { LASTING } from "./value.ts";
 
-const PART_BITS = 18;
-const PART_BYTES = 1 << PART_BITS;
 /** Small, since most logs hold only a few rows. */
 const FIRST_PART_BYTES = 4096;
 const FIRST_SLOTS = 64;
@@ -26,13 +29,6 @@ const ELASTIC_MARK_BYTES = 3;
  * Marks a forgotten row in the table. The slot must stay taken: rows after it may have been put there because of it.
  */
 const FORGOTTEN = -1;
-
-interface Part {
-  readonly bytes: Buffer;
-  usedBytes: number;
-  /** Bytes of rows that were replaced. */
-  staleBytes: number;
-}
 
 /** Stands where a part was dropped. */
 const NO_PART: Part = { bytes: Buffer.alloc(0), usedBytes: 0, staleBytes: 0 };
@@ -179,6 +175,43 @@ export class RowLog {
     return { parts, places: this.places() };
   }
 
+  /** The log itself, for another thread. Once its buffers are transferred, it can't be used here any more. */
+  get image(): RowImage {
+    return { parts: this.#parts, table: this.#table, count: this.#count };
+  }
+
+  /**
+   * Takes over the buffers of a newer log, without copying any row. If `each` is given, it is called with the place of each
+   * of those rows, and that of the row which it is about to replace, or -1.
+   */
+  absorb({ parts, table, count }: RowImage, each?: (place: number, replaced: number) => void): void {
+    const isEmpty = this.#parts.length === 0;
+    const numbers = parts.map((part) => (isEmpty || part.usedBytes > 0 ? this.#adopt(part) : -1));
+    if (isEmpty && !each) {
+      [this.#table, this.#taken, this.#count] = [table, count, count];
+      return;
+    }
+    if (4 * (this.#taken + count) > this.#table.length) this.#grow(2 * (this.#count + count));
+    for (let from = 0; from < table.length; from += 2) {
+      if ((table[from + 1] as number) <= 0) continue;
+      const hash = table[from] as number;
+      const there = (table[from + 1] as number) - 1;
+      const place = ((numbers[there >>> PART_BITS] as number) << PART_BITS) + (there & (PART_BYTES - 1));
+      const slot = this.#slotOfRow(place, hash);
+      each?.(place, (this.#table[slot + 1] as number) - 1);
+      this.#take(slot, hash, place);
+    }
+  }
+
+  /** Returns the part's number here. */
+  #adopt({ bytes, usedBytes, staleBytes }: RowImage["parts"][number]): number {
+    const number = this.#unused.pop() ?? this.#parts.length;
+    this.#parts[number] = { bytes: Buffer.from(bytes.buffer, 0, bytes.length), usedBytes, staleBytes };
+    this.#sizeBytes += usedBytes;
+    this.#staleBytes += staleBytes;
+    return number;
+  }
+
   #withoutStale(): RowLog {
     const log = new RowLog();
     this.each((key, stored, hash) => log.set(key, stored, hash));
@@ -212,8 +245,11 @@ export class RowLog {
   }
 
   #note(key: Uint8Array, hash: number, place: number): void {
-    if (4 * (this.#taken + 1) > this.#table.length) this.#grow();
-    const slot = this.#slotOf(key, hash);
+    if (4 * (this.#taken + 1) > this.#table.length) this.#grow(4 * this.#count);
+    this.#take(this.#slotOf(key, hash), hash, place);
+  }
+
+  #take(slot: number, hash: number, place: number): void {
     const old = this.#table[slot + 1] as number;
     if (old === 0) {
       this.#taken++;
@@ -259,6 +295,16 @@ export class RowLog {
     }
   }
 
+  /** The same for the key of a row. Most rows are of new keys, which need not be read. */
+  #slotOfRow(place: number, hash: number): number {
+    const table = this.#table;
+    const mask = table.length - 1;
+    let slot = (hash << 1) & mask;
+    while (table[slot + 1] !== 0 && table[slot] !== hash) slot = (slot + 2) & mask;
+    if (table[slot + 1] === 0) return slot;
+    return this.#slotOf(keyIn((this.#parts[place >>> PART_BITS] as Part).bytes, place & (PART_BYTES - 1)), hash);
+  }
+
   #isAt(place: number, key: Uint8Array): boolean {
     const { bytes } = this.#parts[place >>> PART_BITS] as Part;
     const start = place & (PART_BYTES - 1);
@@ -269,9 +315,9 @@ export class RowLog {
   }
 
   /** Keeps at most half of the slots taken, so that a lookup needs only a step or two. */
-  #grow(): void {
+  #grow(slots: number): void {
     const old = this.#table;
-    const table = new Int32Array(2 * Math.max(FIRST_SLOTS, 2 ** Math.ceil(Math.log2(4 * this.#count))));
+    const table = new Int32Array(2 * Math.max(FIRST_SLOTS, 2 ** Math.ceil(Math.log2(slots))));
     for (let from = 0; from < old.length; from += 2) {
       if ((old[from + 1] as number) <= 0) continue;
       let slot = ((old[from] as number) << 1) & (table.length - 1);
@@ -282,60 +328,4 @@ export class RowLog {
     this.#table = table;
     this.#taken = this.#count;
   }
-}
-
-function writeElasticMark(bytes: Buffer, mark: number, at: number): void {
-  bytes[at] = 0x80 | (mark & 0x7f);
-  bytes[at + 1] = 0x80 | (mark >>> 7);
-  bytes[at + 2] = 0;
-}
-
-const isElasticAt = (bytes: Buffer, markAt: number): boolean =>
-  (bytes[markAt] as number) >= 0x80 && (bytes[markAt + 1] as number) >= 0x80 && bytes[markAt + 2] === 0;
-
-/** The copy that is passed to another thread. */
-export interface RowCopy {
-  readonly parts: readonly Uint8Array<ArrayBuffer>[];
-  readonly places: Int32Array<ArrayBuffer>;
-}
-
-export interface SetRow {
-  readonly key: Buffer;
-  /** Undefined for a removal. */
-  readonly stored: Buffer | undefined;
-}
-
-/** The newest row of each key, in key order. The rows are views of the copy. */
-export function* newestRows({ parts, places }: RowCopy): Generator<SetRow> {
-  const buffers = parts.map((part) => Buffer.from(part.buffer, part.byteOffset, part.length));
-  const found = Array.from(places, (place) => {
-    const bytes = buffers[place >>> PART_BITS] as Buffer;
-    const at = place & (PART_BYTES - 1);
-    return { id: idIn(bytes, at), bytes, at };
-  });
-  found.sort((a, b) => (a.id < b.id ? -1 : 1));
-  for (const { bytes, at } of found) yield { key: keyIn(bytes, at), stored: storedIn(bytes, at) };
-}
-
-function keyIn(bytes: Buffer, at: number): Buffer {
-  const start = behindVarint(bytes, behindVarint(bytes, at));
-  return bytes.subarray(start, start + varintAt(bytes, at));
-}
-
-function idIn(bytes: Buffer, at: number): string {
-  const start = behindVarint(bytes, behindVarint(bytes, at));
-  return bytes.toString("latin1", start, start + varintAt(bytes, at));
-}
-
-function storedIn(bytes: Buffer, at: number, skipped = 0): Buffer | undefined {
-  const span = spanIn(bytes, at, skipped);
-  return span && bytes.subarray(span.start, span.end);
-}
-
-function spanIn(bytes: Buffer, at: number, skipped: number): Span | undefined {
-  const markAt = behindVarint(bytes, at);
-  const mark = varintAt(bytes, markAt);
-  if (mark === 0) return undefined;
-  const start = behindVarint(bytes, markAt) + varintAt(bytes, at);
-  return { bytes, start: start + skipped, end: start + mark - 1 };
 }

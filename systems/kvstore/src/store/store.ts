@@ -11,6 +11,7 @@ import type { Keyspace, ReadableKeyspace } from "./keyspace.ts";
 import type { ChangeListener, LayeredKeyspace } from "./layered-keyspace.ts";
 import type { Query } from "./operations.ts";
 import type { FileUse } from "./pages.ts";
+import type { Base, Prepared } from "./prepared.ts";
 import type { Staged } from "./replacement.ts";
 import { openTree } from "./tree.ts";
 import { TreeStore } from "./tree-store.ts";
@@ -33,8 +34,16 @@ export interface Store extends StateMachine {
   scratch(now: number): Scratch;
   /** The same for the new content of a replacement. */
   stagedScratch(): Scratch;
+  /** Grows whenever the data may have changed. */
+  readonly version: number;
+  /** The present data, for preparing a long entry on another thread. */
+  base(): Base;
+  /** The next entry is applied from this, if it is that entry and the data is still the same. */
+  keep(prepared: Prepared): void;
   /** Called for each key that changes while entries are applied. */
   onChange: ChangeListener | undefined;
+  /** Whether `onChange` has anything to do now. If not, it is spared the changes of a long entry. */
+  isListening: () => boolean;
   /** Whether to tell `onChange` which keys are new. */
   tellsNew: boolean;
   /** While an entry is applied: the index of the operation under way. */

@@ -4,8 +4,9 @@ import type { ReadableKeyspace } from "./keyspace.ts";
 import { Layer } from "./layer.ts";
 import { LayeredKeyspace } from "./layered-keyspace.ts";
 import { LayeredRows } from "./layered-rows.ts";
-import { Overlay } from "./overlay.ts";
-import { partsOf, type Slot, type Tree } from "./tree.ts";
+import { Overlay, type OverlayImage } from "./overlay.ts";
+import type { Base } from "./prepared.ts";
+import { type Place, partsOf, type Slot, type Tree } from "./tree.ts";
 import { TreeKeyspace } from "./tree-keyspace.ts";
 
 /**
@@ -21,15 +22,22 @@ export function readTree<T>(
   try {
     const { facts } = tree;
     if (isRestoring(facts) || readProgress(facts) || readPosition(facts, dir).index < index) return undefined;
-    const rowsOf = (slot: Slot): LayeredRows => {
-      const table = new TreeKeyspace(tree, slot);
-      return new LayeredRows(new Layer(new Overlay(), table), table);
-    };
-    const { live } = readReplacement(facts);
-    const space = new LayeredKeyspace(rowsOf(live), rowsOf(partsOf(live)));
+    const space = keyspaceIn(tree, readReplacement(facts).live);
     space.now = Math.max(now, readTime(facts));
     return read(space);
   } finally {
     tree.release();
   }
+}
+
+/** The data in this place of the tree's present view, beneath the given changes. */
+export function keyspaceIn(tree: Tree, place: Place, generations: Base["generations"] = []): LayeredKeyspace {
+  const rowsOf = (slot: Slot, changes: readonly OverlayImage[]): LayeredRows => {
+    const table = new TreeKeyspace(tree, slot);
+    const rows = new LayeredRows(new Layer(new Overlay(), table), table);
+    for (const image of changes) rows.absorb(image);
+    return rows;
+  };
+  const [keys, parts] = [generations.map(({ rows }) => rows), generations.map(({ parts }) => parts)];
+  return new LayeredKeyspace(rowsOf(place, keys), rowsOf(partsOf(place), parts));
 }

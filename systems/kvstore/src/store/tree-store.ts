@@ -10,8 +10,9 @@ import { Layer } from "./layer.ts";
 import { type ChangeListener, LayeredKeyspace } from "./layered-keyspace.ts";
 import { LayeredRows } from "./layered-rows.ts";
 import { type Query, runOperation } from "./operations.ts";
-import { Overlay } from "./overlay.ts";
+import { copyOfOverlay, Overlay } from "./overlay.ts";
 import type { FileUse } from "./pages.ts";
+import { type Base, type Prepared, tell } from "./prepared.ts";
 import { otherPlace, Replacement, type Staged } from "./replacement.ts";
 import { finishCutOffRestore, restoreTree } from "./restore.ts";
 import type { Scratch, Store, StoreOptions } from "./store.ts";
@@ -44,8 +45,10 @@ const NO_QUERIES: Query = (_, name) => new ReplyError(`ERR '${name}' can't be pa
 
 export class TreeStore implements Store {
   readonly dir: string;
+  isListening = (): boolean => true;
   readonly #tree: Tree;
   readonly #spaces: Spaces;
+  readonly #slots: Slots<Layers>;
   readonly #space: LayeredKeyspace;
   /** The content that a restore by a client gathers. */
   readonly #next: LayeredKeyspace;
@@ -61,6 +64,8 @@ export class TreeStore implements Store {
   /** How much of the entry after `#applied` the tree had when it was opened. */
   #resumed: Progress | undefined;
   #timeMs: number;
+  #version = 0;
+  #prepared: Prepared | undefined;
   #isRestoring = false;
   #isClosed = false;
 
@@ -87,6 +92,7 @@ export class TreeStore implements Store {
     finishCutOffRestore(tree, this.#spaces);
     renew(this.#spaces);
     const slots = layersOver(this.#spaces);
+    this.#slots = slots;
     const keyspace = (place: Place): LayeredKeyspace =>
       new LayeredKeyspace(rowsOver(slots[place]), rowsOver(slots[partsOf(place)]));
     const state = readReplacement(tree.facts);
@@ -148,6 +154,24 @@ export class TreeStore implements Store {
 
   stagedScratch(): Scratch {
     return this.#next.scratch();
+  }
+
+  get version(): number {
+    return this.#version;
+  }
+
+  base(): Base {
+    const { live } = this.#replacement.state;
+    const generations = (["middle", "top"] as const).map((layer) => ({
+      rows: copyOfOverlay(this.#slots[live][layer].overlay),
+      parts: copyOfOverlay(this.#slots[partsOf(live)][layer].overlay),
+    }));
+    return { version: this.#version, live, timeMs: this.#timeMs, tellsNew: this.tellsNew, generations };
+  }
+
+  keep(prepared: Prepared): void {
+    // Before the first entry, the tree may hold the rest of a restore that has failed.
+    if (!this.isRestoring && this.#applied !== ORIGIN) this.#prepared = prepared;
   }
 
   get onChange(): ChangeListener | undefined {
@@ -219,11 +243,29 @@ export class TreeStore implements Store {
   #run(entry: Entry): readonly Reply[] {
     this.#replacement.enter(entry.epoch);
     if (entry.command.length === 0) return [];
+    const prepared = this.#prepared && this.#takePrepared(this.#prepared, entry);
+    this.#version++;
+    if (prepared) return this.#absorb(prepared);
     const decoded = decodedOrError(entry.command);
     if (decoded instanceof ReplyError) return [decoded];
     this.#timeMs = Math.max(this.#timeMs, decoded.timeMs);
     this.#space.now = this.#timeMs;
     return this.#applier.apply(entry, decoded.operations, this.#resumed, this.#runOperation);
+  }
+
+  #takePrepared(prepared: Prepared, { command }: Entry): Prepared | undefined {
+    this.#prepared = undefined;
+    const isCurrent = prepared.version === this.#version && prepared.tellsNew === this.tellsNew;
+    return isCurrent && Buffer.compare(prepared.command, command) === 0 ? prepared : undefined;
+  }
+
+  #absorb({ timeMs, changes, notices, replies }: Prepared): readonly Reply[] {
+    this.#timeMs = timeMs;
+    this.#space.absorb(changes);
+    // A long entry has one author.
+    this.#applier.place = 0;
+    if (this.onChange && this.isListening()) tell(notices, this.onChange);
+    return replies;
   }
 
   readonly #runOperation = (operation: DecodedOperation): Reply =>
@@ -263,6 +305,8 @@ export class TreeStore implements Store {
 
   async restore(at: Position, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     this.#isRestoring = true;
+    this.#version++;
+    this.#prepared = undefined;
     try {
       await this.#behind.discard();
       this.#applied = ORIGIN;
@@ -275,6 +319,7 @@ export class TreeStore implements Store {
       this.#behind.restored(state);
       for (const space of [this.#space, this.#next]) space.renew(readHasCollections(this.#tree.facts));
       this.#isRestoring = false;
+      this.#version++;
       this.onChange?.(undefined, undefined, undefined, false);
     }
   }

@@ -8,7 +8,7 @@ import { workerData } from "node:worker_threads";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { writePosition, writeReplacement, writeTime } from "./facts.ts";
 import { dropped } from "./garbage.ts";
-import { newestRows } from "./row-log.ts";
+import { newestRows } from "./row-format.ts";
 import { openTree, partsOf } from "./tree.ts";
 import { spacesOf, type TreeKeyspace } from "./tree-keyspace.ts";
 import type { Answer, Commit, SlotChanges, Sweep, Task } from "./tree-writer.ts";

@@ -9,7 +9,7 @@ import type { Position } from "@coracle/lease-log";
 import { KvStoreError, type KvStoreErrorCode } from "../errors.ts";
 import type { Progress } from "./applier.ts";
 import type { ReplacementState } from "./replacement.ts";
-import type { RowCopy } from "./row-log.ts";
+import type { RowCopy } from "./row-format.ts";
 import type { Place } from "./tree.ts";
 import { waitForMessage } from "./wait-for-message.ts";
 

@@ -8,9 +8,9 @@
  */
 import { itemsOf, type Reply, replyBytes } from "../reply.ts";
 import { type DecodedOperation, decodeOperation, type Operation } from "./entry.ts";
-import { boundOf } from "./estimate.ts";
+import { boundOf, isWide } from "./estimate.ts";
 import type { Runner } from "./keyspace.ts";
-import { Meter, metered, NO_LIMITS, OBJECT_BYTES, type WorkLimits } from "./meter.ts";
+import { isTooLarge, Meter, metered, NO_LIMITS, OBJECT_BYTES, type WorkLimits } from "./meter.ts";
 import { type Query, runOperation } from "./operations.ts";
 import { isReplacementOperation, REPLACEMENT_OPERATIONS } from "./replacement.ts";
 import type { Scratch, Store } from "./store.ts";
@@ -29,6 +29,8 @@ export class Trial implements Runner {
   readonly #query: Query;
   #staged: Scratch | undefined;
   #replyBytes = 0;
+  /** Where the meter stops the present command. */
+  #maxSteps: number;
   #steps = 0;
   /** What the commands before the present one have cost. */
   #before = { bytes: 0, steps: 0 };
@@ -40,6 +42,7 @@ export class Trial implements Runner {
     this.#store = store;
     this.#query = query;
     this.#limits = limits;
+    this.#maxSteps = limits.maxSteps;
   }
 
   /** Whether the entry should end here. */
@@ -68,6 +71,29 @@ export class Trial implements Runner {
     return false;
   }
 
+  /**
+   * Like `attempt` for a whole command, but gives up and returns "long" if it should be prepared on another thread.
+   * `space` can't be used any more then.
+   */
+  attemptBriefly(operation: Operation): boolean | "long" {
+    const { maxSteps, longSteps = maxSteps } = this.#limits;
+    // Most of a long string's steps are copies, and the other thread would add more of them.
+    const isForHere = isReplacementOperation(operation) || boundOf(operation as DecodedOperation) === "value";
+    if (isForHere || longSteps >= maxSteps) return this.attempt(operation);
+    if (isWide(operation, this.#limits)) return "long";
+    const isLong = (): boolean => this.#steps - this.#before.steps > longSteps;
+    this.#maxSteps = longSteps;
+    try {
+      const isSound = this.attempt(operation);
+      return isLong() ? "long" : isSound;
+    } catch (error) {
+      if (isTooLarge(error) && isLong()) return "long";
+      throw error;
+    } finally {
+      this.#maxSteps = maxSteps;
+    }
+  }
+
   run(operation: DecodedOperation, perform: (operation: DecodedOperation) => Reply): Reply {
     const limited = this.#meterSoFar();
     limited.check();
@@ -85,7 +111,7 @@ export class Trial implements Runner {
   }
 
   #meterSoFar(): Meter {
-    const meter = new Meter(this.#limits);
+    const meter = new Meter({ maxBytes: this.#limits.maxBytes, maxSteps: this.#maxSteps });
     meter.bytes = Math.max(0, this.#bytes - this.#before.bytes);
     meter.steps = this.#steps - this.#before.steps;
     return meter;

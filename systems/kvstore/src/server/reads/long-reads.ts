@@ -5,9 +5,7 @@
  * That thread sees only the tree. So the changes in memory are written first, and the read has the data of one moment
  * between its request and its reply. One read runs at a time, which bounds their memory.
  */
-import { fileURLToPath } from "node:url";
-import { Worker } from "node:worker_threads";
-import { KvStoreError, type KvStoreErrorCode, messageOf } from "../../errors.ts";
+import { KvStoreError, type KvStoreErrorCode } from "../../errors.ts";
 import { Encoded, type Reply, ReplyError } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
 import { encodeOperation } from "../../store/entry.ts";
@@ -15,16 +13,11 @@ import type { WorkLimits } from "../../store/meter.ts";
 import type { Store } from "../../store/store.ts";
 import type { Args } from "../command.ts";
 import type { ScanCursors } from "../cursors.ts";
+import { JobThread } from "../job-thread.ts";
 
-const THREAD = fileURLToPath(new URL("./long-read-thread.js", import.meta.url)).replace(
-  "/src/server/",
-  "/dist/server/",
-);
 /** Nobody but other long reads waits for the thread, so a read may take some minutes there. */
 const MAX_STEPS = 250_000_000;
-/** The thread ends when it has been idle for this long. */
-const IDLE_MS = 10_000;
-/** It ends at once after a read that took this much memory, since an idle thread collects no garbage. */
+/** The thread ends after a read that took this much memory, since an idle thread collects no garbage. */
 const MUCH_BYTES = 32 * 1024 * 1024;
 const MIN_HEAP_MIB = 128;
 
@@ -64,9 +57,7 @@ type ReadStore = Pick<Store, "dir" | "flush" | "applied" | "isRestoring" | "read
 export class LongReads {
   readonly #store: ReadStore;
   readonly #cursors: ScanCursors;
-  readonly #limits: Pick<WorkLimits, "maxBytes">;
-  #worker: Worker | undefined;
-  #idle: NodeJS.Timeout | undefined;
+  readonly #thread: JobThread<Job, Answer>;
   /** Settles when all turns so far are over. */
   #last: Promise<unknown> = Promise.resolve();
   #isStopped = false;
@@ -74,7 +65,10 @@ export class LongReads {
   constructor(store: ReadStore, cursors: ScanCursors, limits: Pick<WorkLimits, "maxBytes">) {
     this.#store = store;
     this.#cursors = cursors;
-    this.#limits = limits;
+    this.#thread = new JobThread(new URL("./long-read-thread.js", import.meta.url), () => ({
+      workerData: { dir: store.dir, limits: { ...limits, maxSteps: MAX_STEPS } } satisfies ThreadData,
+      resourceLimits: { maxOldGenerationSizeMb: Math.max(MIN_HEAP_MIB, (2 * limits.maxBytes) / 2 ** 20) },
+    }));
   }
 
   /** Calls `turn` when those before it are over. */
@@ -96,13 +90,10 @@ export class LongReads {
         () => false,
       );
       if (!isFlushed || this.#isStopped) break;
-      const { reply, failure, position, heldBytes } = await this.#ask({
-        ...read,
-        args,
-        index,
-        now: store.reader().now,
-      });
-      if (heldBytes > MUCH_BYTES) await this.#end();
+      const answer = await this.#thread.ask({ ...read, args, index, now: store.reader().now });
+      if (answer instanceof Error) return new ReplyError(`ERR the read was ended: ${answer.message}`);
+      const { reply, failure, position, heldBytes } = answer;
+      if (heldBytes > MUCH_BYTES) await this.#thread.end();
       if (failure) throw new KvStoreError(failure.code, failure.message);
       if (position !== undefined) this.#cursors.keep(position);
       if (reply !== undefined) return typeof reply === "string" ? new ReplyError(reply) : new Encoded(reply);
@@ -114,41 +105,6 @@ export class LongReads {
   /** Ends the thread, and with it a read that is under way. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    await this.#end();
-  }
-
-  #ask(job: Job): Promise<Answer> {
-    clearTimeout(this.#idle);
-    this.#worker ??= this.#start();
-    const worker = this.#worker;
-    return new Promise((resolve) => {
-      const done = (answer: Answer): void => {
-        worker.off("message", done).off("error", failed).off("exit", ended);
-        this.#idle = setTimeout(() => void this.#end(), IDLE_MS).unref();
-        resolve(answer);
-      };
-      const failed = (error: unknown): void =>
-        done({ reply: `ERR the read was ended: ${messageOf(error)}`, heldBytes: Number.POSITIVE_INFINITY });
-      const ended = (): void => failed("its thread has stopped");
-      worker.on("message", done).on("error", failed).on("exit", ended);
-      worker.postMessage(job);
-    });
-  }
-
-  #start(): Worker {
-    const maxOldGenerationSizeMb = Math.max(MIN_HEAP_MIB, (2 * this.#limits.maxBytes) / 2 ** 20);
-    const workerData: ThreadData = { dir: this.#store.dir, limits: { ...this.#limits, maxSteps: MAX_STEPS } };
-    const worker = new Worker(THREAD, { workerData, execArgv: [], resourceLimits: { maxOldGenerationSizeMb } });
-    const forget = (): void => {
-      if (this.#worker === worker) this.#worker = undefined;
-    };
-    return worker.on("error", forget).on("exit", forget);
-  }
-
-  async #end(): Promise<void> {
-    const worker = this.#worker;
-    this.#worker = undefined;
-    clearTimeout(this.#idle);
-    await worker?.terminate();
+    await this.#thread.end();
   }
 }

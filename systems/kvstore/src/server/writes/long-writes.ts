@@ -1,0 +1,121 @@
+/**
+ * Writes that take long, such as a DEL of 100,000 keys or a large union. Each member prepares them in a thread of its own
+ * (store/prepared.ts), while its event loop answers reads and renews the Lease. On the primary that is also the write's
+ * trial, before it is logged. A replica does it once the entry is committed.
+ */
+import type { LongEntries } from "@coracle/lease-log";
+import { KvStoreError, type KvStoreErrorCode } from "../../errors.ts";
+import type { KeyspaceChanges } from "../../store/layered-keyspace.ts";
+import type { WorkLimits } from "../../store/meter.ts";
+import { buffersOf } from "../../store/overlay.ts";
+import { type Base, isLongEntry } from "../../store/prepared.ts";
+import type { Store } from "../../store/store.ts";
+import { JobThread } from "../job-thread.ts";
+import { type PackedReply, unpacked } from "./packed-reply.ts";
+
+/** More changes than this are written to the tree first, rather than copied for the thread. */
+const MAX_COPIED_BYTES = 48 * 1024 * 1024;
+
+/** The thread ends after a write that took this much memory, which frees all of it. A new one takes some tenths of a second. */
+const MUCH_BYTES = 96 * 1024 * 1024;
+/**
+ * Clients' writes wait for an attempt, but a removal of expired keys may have been under way. The data only goes on
+ * changing if this member is no longer the primary.
+ */
+const MAX_ATTEMPTS = 3;
+
+/**
+ * Node keeps some of it for itself, which leaves less than the main thread has. With the usual 4 MiB, the trial would
+ * admit a write that overflows the stack of every member that applies it unprepared.
+ */
+const STACK_MIB = 1;
+
+export interface ThreadData {
+  readonly dir: string;
+  readonly limits: WorkLimits;
+}
+
+export interface Job {
+  readonly command: Uint8Array;
+  readonly base: Base;
+  /** Nobody waits for the answers to a committed entry, and it can't be refused any more. */
+  readonly isCommitted: boolean;
+}
+
+export type Answer = { readonly heldBytes: number } & (
+  | { readonly failure: { readonly code: KvStoreErrorCode; readonly message: string } }
+  | {
+      readonly timeMs: number;
+      readonly changes: KeyspaceChanges;
+      readonly notices: readonly Uint8Array<ArrayBuffer>[];
+      readonly replies: readonly PackedReply[];
+    }
+);
+
+type PreparingStore = Pick<Store, "dir" | "use" | "flush" | "version" | "base" | "keep">;
+
+export class LongWrites implements LongEntries {
+  readonly isLong = isLongEntry;
+  readonly #store: PreparingStore;
+  readonly #thread: JobThread<Job, Answer>;
+  /** Settles when all jobs so far are over. A member that becomes the primary may still have one as a replica. */
+  #last: Promise<unknown> = Promise.resolve();
+  #isStopped = false;
+
+  constructor(store: PreparingStore, limits: WorkLimits) {
+    this.#store = store;
+    this.#thread = new JobThread(new URL("./long-write-thread.js", import.meta.url), () => ({
+      workerData: { dir: store.dir, limits } satisfies ThreadData,
+      resourceLimits: { stackSizeMb: STACK_MIB },
+    }));
+  }
+
+  /** Prepares a committed entry. If this rejects, the store applies it unprepared. */
+  prepare(command: Uint8Array): Promise<void> {
+    const { version } = this.#store;
+    return this.#inTurn(async () => {
+      if (this.#store.version === version) await this.#run(command, true);
+    });
+  }
+
+  /** Prepares an entry that is not logged yet. Rejects with `too-large` if it exceeds a limit. */
+  attempt(command: Uint8Array): Promise<void> {
+    return this.#inTurn(async () => {
+      for (let left = MAX_ATTEMPTS; left > 0; left--) if (await this.#run(command, false)) return;
+      throw new KvStoreError("busy", "TRYAGAIN the data has changed while the write was prepared; nothing was written");
+    });
+  }
+
+  /** Ends the thread, and with it a job that is under way. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await this.#thread.end();
+  }
+
+  #inTurn(turn: () => Promise<void>): Promise<void> {
+    const result = this.#last.then(turn);
+    this.#last = result.catch(() => {});
+    return result;
+  }
+
+  /** Resolves with false if the data has changed meanwhile, so that the result is of no use. */
+  async #run(command: Uint8Array, isCommitted: boolean): Promise<boolean> {
+    const store = this.#store;
+    // On a full disk they are copied after all.
+    if (!this.#isStopped && store.use.pendingBytes > MAX_COPIED_BYTES) await store.flush().catch(() => {});
+    if (this.#isStopped) throw ended("this server is shutting down");
+    const base = store.base();
+    const buffers = base.generations.flatMap(({ rows, parts }) => buffersOf(rows, parts));
+    const answer = await this.#thread.ask({ command, base, isCommitted }, buffers);
+    if (answer instanceof Error) throw ended(answer.message);
+    if (answer.heldBytes > MUCH_BYTES) await this.#thread.end();
+    if (store.version !== base.version) return false;
+    if ("failure" in answer) throw new KvStoreError(answer.failure.code, answer.failure.message);
+    const { version, tellsNew } = base;
+    store.keep({ ...answer, command, version, tellsNew, replies: answer.replies.map(unpacked) });
+    return true;
+  }
+}
+
+const ended = (why: string): KvStoreError =>
+  new KvStoreError("ended", `ERR the write was ended, and nothing was changed: ${why}`);

@@ -1,0 +1,115 @@
+/**
+ * A long entry is prepared on another thread (server/writes/): it runs there on scratch data, and applying it only takes
+ * over the changed rows. Until then the store is untouched, so reads go on and see the state before the entry.
+ *
+ * Nothing depends on it. The same code makes the same rows from the same data, so a member that applies the entry
+ * unprepared, or is of an earlier version, has the same result.
+ */
+import type { Reply } from "../reply.ts";
+import { ByteReader, sizedLength, writeSized } from "./bytes.ts";
+import { type DecodedOperation, decodeOperation, encodeOperation, type Operation, startsWith } from "./entry.ts";
+import type { Doing } from "./keyspace.ts";
+import type { ChangeListener, KeyspaceChanges } from "./layered-keyspace.ts";
+import { OPERATIONS, operation } from "./operations.ts";
+import type { Place } from "./tree.ts";
+import { OUTLINE_BYTES } from "./value.ts";
+
+/** The first operation of a long entry. It removes no keys, in all versions, and no client can send it. */
+export const LONG_MARK: Operation = operation("remove");
+
+const MARK_BYTES = encodeOperation(LONG_MARK);
+
+export const isLongEntry = (command: Uint8Array): boolean => startsWith(command, MARK_BYTES);
+
+/** What another thread needs beside the tree to see the data of one moment. */
+export interface Base {
+  /** The store's `version` at that moment. */
+  readonly version: number;
+  readonly live: Place;
+  readonly timeMs: number;
+  readonly tellsNew: boolean;
+  /** Copies of the changes that may not be in the tree, the oldest first. It does no harm if they are there by now. */
+  readonly generations: readonly Pick<KeyspaceChanges, "rows" | "parts">[];
+}
+
+export interface Prepared extends Pick<Base, "version" | "timeMs" | "tellsNew"> {
+  readonly command: Uint8Array;
+  readonly changes: KeyspaceChanges;
+  /** From `Notices`. */
+  readonly notices: readonly Uint8Array[];
+  readonly replies: readonly Reply[];
+}
+
+const [OPERATION, ALL, REMOVED, CHANGED, NEW] = [0, 1, 2, 3, 4];
+const CHUNK_BYTES = 256 * 1024;
+/** Enough of a value to tell its expiry and its type. */
+const TOLD_BYTES = OUTLINE_BYTES + 1;
+const NOTHING = Buffer.alloc(0);
+
+/**
+ * What the listener to changes must be told once the entry is applied. As objects, a million of them would take the
+ * serving thread a second to receive.
+ *
+ *     (OPERATION | event | operation) or (other kind | key | start of the value), each part with its length
+ */
+export class Notices {
+  readonly #chunks: Buffer<ArrayBuffer>[] = [];
+  #chunk = NOTHING;
+  #at = 0;
+  #doing: Doing | undefined;
+
+  readonly add: ChangeListener = (key, stored, doing, isNew) => {
+    if (doing && doing !== this.#doing) {
+      // Only the events of collections depend on the arguments.
+      const args = doing.code === OPERATIONS.edit.code ? doing.args : [];
+      this.#write(OPERATION, Buffer.from(doing.event ?? ""), encodeOperation({ code: doing.code, args }));
+      this.#doing = doing;
+    }
+    const kind = !key ? ALL : !stored ? REMOVED : isNew ? NEW : CHANGED;
+    this.#write(kind, key ?? NOTHING, stored && stored.length > TOLD_BYTES ? stored.subarray(0, TOLD_BYTES) : stored);
+  };
+
+  /** Each chunk has a buffer of its own. */
+  take(): readonly Buffer<ArrayBuffer>[] {
+    return this.#at === 0 ? this.#chunks : [...this.#chunks, this.#chunk.subarray(0, this.#at)];
+  }
+
+  #write(kind: number, first: Uint8Array, second: Uint8Array = NOTHING): void {
+    const length = 1 + sizedLength(first) + sizedLength(second);
+    if (this.#at + length > this.#chunk.length) {
+      if (this.#at > 0) this.#chunks.push(this.#chunk.subarray(0, this.#at));
+      this.#chunk = Buffer.allocUnsafeSlow(Math.max(CHUNK_BYTES, length));
+      this.#at = 0;
+    }
+    this.#chunk[this.#at] = kind;
+    this.#at = writeSized(this.#chunk, second, writeSized(this.#chunk, first, this.#at + 1));
+  }
+}
+
+/** Calls the listener as applying the entry would have, but with only the start of each value. */
+export function tell(notices: readonly Uint8Array[], listener: ChangeListener): void {
+  let doing: Doing | undefined;
+  for (const chunk of notices) {
+    for (const reader = new ByteReader(chunk); !reader.atEnd; ) {
+      const kind = reader.byte();
+      const first = reader.sized();
+      const length = reader.varint();
+      const second = length === 0 ? undefined : reader.bytes(length);
+      if (kind === OPERATION) doing = doingOf(second as Buffer, String(first));
+      else listener(kind === ALL ? undefined : first, second, doing, kind === NEW);
+    }
+  }
+}
+
+/** The arguments may be a million, and few listeners look at them. */
+function doingOf(encoded: Buffer, event: string): Doing {
+  let decoded: DecodedOperation | undefined;
+  return {
+    code: encoded[0] as number,
+    ...(event !== "" && { event }),
+    get args() {
+      decoded ??= decodeOperation(encoded);
+      return decoded.args;
+    },
+  };
+}

@@ -1,0 +1,91 @@
+/**
+ * The rows of a RowLog (row-log.ts), and the forms in which they go to other threads.
+ *
+ *     (length of the key (varint) | 0 for removed, or 1 + length of the stored value (varint) | key | stored value)*
+ *
+ * A row's place is the number of its part times `PART_BYTES`, plus its offset in the part. A row that is longer than a
+ * part gets a part of its own.
+ *
+ * An elastic row has room for a string of `ELASTIC_BYTES`, whose length changes in place. Its second length always takes
+ * three bytes, which no other row's length below 2^14 does.
+ */
+import { behindVarint, type Span, varintAt } from "./bytes.ts";
+
+export const PART_BITS = 18;
+export const PART_BYTES = 1 << PART_BITS;
+
+export interface Part<Bytes extends Uint8Array = Buffer<ArrayBuffer>> {
+  readonly bytes: Bytes;
+  usedBytes: number;
+  /** Bytes of rows that were replaced. */
+  staleBytes: number;
+}
+
+/** A whole log in which no row was forgotten. */
+export interface RowImage {
+  readonly parts: readonly Part<Uint8Array<ArrayBuffer>>[];
+  readonly table: Int32Array<ArrayBuffer>;
+  readonly count: number;
+}
+
+export const copyOfImage = ({ parts, table, count }: RowImage): RowImage => ({
+  parts: parts.map((part) => ({ ...part, bytes: new Uint8Array(part.bytes.subarray(0, part.usedBytes)) })),
+  table: table.slice(),
+  count,
+});
+
+export function writeElasticMark(bytes: Buffer, mark: number, at: number): void {
+  bytes[at] = 0x80 | (mark & 0x7f);
+  bytes[at + 1] = 0x80 | (mark >>> 7);
+  bytes[at + 2] = 0;
+}
+
+export const isElasticAt = (bytes: Buffer, markAt: number): boolean =>
+  (bytes[markAt] as number) >= 0x80 && (bytes[markAt + 1] as number) >= 0x80 && bytes[markAt + 2] === 0;
+
+/** The copy for the thread that writes to the tree. */
+export interface RowCopy {
+  readonly parts: readonly Uint8Array<ArrayBuffer>[];
+  readonly places: Int32Array<ArrayBuffer>;
+}
+
+export interface SetRow {
+  readonly key: Buffer;
+  /** Undefined for a removal. */
+  readonly stored: Buffer | undefined;
+}
+
+/** The newest row of each key, in key order. The rows are views of the copy. */
+export function* newestRows({ parts, places }: RowCopy): Generator<SetRow> {
+  const buffers = parts.map((part) => Buffer.from(part.buffer, part.byteOffset, part.length));
+  const found = Array.from(places, (place) => {
+    const bytes = buffers[place >>> PART_BITS] as Buffer;
+    const at = place & (PART_BYTES - 1);
+    return { id: idIn(bytes, at), bytes, at };
+  });
+  found.sort((a, b) => (a.id < b.id ? -1 : 1));
+  for (const { bytes, at } of found) yield { key: keyIn(bytes, at), stored: storedIn(bytes, at) };
+}
+
+export function keyIn(bytes: Buffer, at: number): Buffer {
+  const start = behindVarint(bytes, behindVarint(bytes, at));
+  return bytes.subarray(start, start + varintAt(bytes, at));
+}
+
+export function idIn(bytes: Buffer, at: number): string {
+  const start = behindVarint(bytes, behindVarint(bytes, at));
+  return bytes.toString("latin1", start, start + varintAt(bytes, at));
+}
+
+export function storedIn(bytes: Buffer, at: number, skipped = 0): Buffer | undefined {
+  const span = spanIn(bytes, at, skipped);
+  return span && bytes.subarray(span.start, span.end);
+}
+
+export function spanIn(bytes: Buffer, at: number, skipped: number): Span | undefined {
+  const markAt = behindVarint(bytes, at);
+  const mark = varintAt(bytes, markAt);
+  if (mark === 0) return undefined;
+  const start = behindVarint(bytes, markAt) + varintAt(bytes, at);
+  return { bytes, start: start + skipped, end: start + mark - 1 };
+}

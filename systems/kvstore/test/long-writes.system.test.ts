@@ -1,0 +1,117 @@
+/** Long writes are prepared on another thread, while the server goes on. Here a hundred steps count as long. */
+import { until } from "@coracle/testing";
+import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
+import { workLimitsOf } from "../src/server/work-limits.ts";
+import { LongWrites } from "../src/server/writes/long-writes.ts";
+import { isLongEntry } from "../src/store/prepared.ts";
+import { ask, type Words } from "./support/beside.ts";
+import { Group } from "./support/group.ts";
+import { Line } from "./support/line.ts";
+import { type SoloServer, startSolo } from "./support/solo-server.ts";
+
+let solo: SoloServer;
+const say = (...asked: Words[]) => ask(solo.server.port, ...asked);
+const keys = (count: number): string[] => Array.from({ length: count }, (_, n) => `k${n}`);
+const pairs = (value: string, count = 50): string[] => keys(count).flatMap((key) => [key, value]);
+
+beforeAll(async () => {
+  solo = await startSolo({ workLimits: { ...workLimitsOf(), maxSteps: 10_000, longSteps: 100 } });
+});
+afterEach(async () => {
+  vi.restoreAllMocks();
+  await say(["flushall"]);
+});
+afterAll(() => solo[Symbol.asyncDispose]());
+
+/** Holds the next long write once it is prepared. Resolves then, with a function that lets it go on. */
+function holdNext(): Promise<() => void> {
+  const { attempt } = LongWrites.prototype;
+  return new Promise((isHeld) => {
+    vi.spyOn(LongWrites.prototype, "attempt").mockImplementationOnce(async function (this: LongWrites, command) {
+      await attempt.call(this, command);
+      await new Promise<void>(isHeld);
+    });
+  });
+}
+
+it("answers reads meanwhile, from the state before the write", async () => {
+  await say(["mset", "k0", "old", "k49", "old"]);
+  const held = holdNext();
+  const written = say(["mset", ...pairs("new")]);
+  const goOn = await held;
+  expect(await say(["mget", "k0", "k49"], ["dbsize"])).toEqual(["*2 [$3 old, $3 old]", ":2"]);
+  expect(solo.server.isHolding).toBe(true);
+  goOn();
+  expect(await written).toEqual(["+OK"]);
+  expect(await say(["mget", "k0", "k49"], ["dbsize"])).toEqual(["*2 [$3 new, $3 new]", ":50"]);
+});
+
+it("gives a small write its turn between the long ones of a pipeline", async () => {
+  const propose = vi.spyOn(solo.log, "propose");
+  const held = holdNext();
+  const long = say(["mset", ...pairs("1")], ["del", ...keys(50)], ["mset", ...pairs("7")]);
+  const goOn = await held;
+  const before = solo.server.stats.commands;
+  const small = say(["incr", "k0"]);
+  await until(() => solo.server.stats.commands > before, "the small write to arrive");
+  goOn();
+  expect([await long, await small]).toEqual([["+OK", ":50", "+OK"], [":2"]]);
+  expect(propose.mock.calls.map(([command]) => isLongEntry(command))).toEqual([true, false, true, true]);
+});
+
+it("moves a short command that turns out to be long, and keeps its place in a pipeline", async () => {
+  await say(["sadd", "set", ...keys(600)]);
+  const attempt = vi.spyOn(LongWrites.prototype, "attempt");
+  const asked = [
+    ["sadd", "set", "more"],
+    ["sunionstore", "union", "set"],
+    ["srem", "union", "more"],
+  ];
+  expect(await say(...asked)).toEqual([":1", ":601", ":1"]);
+  expect(attempt).toHaveBeenCalledTimes(1);
+});
+
+it("refuses one that exceeds a limit, and goes on with the pipeline", async () => {
+  await say(["sadd", "set", ...keys(6000)]);
+  expect(await say(["sunionstore", "union", "set"], ["incr", "n"], ["exists", "union"])).toEqual([
+    expect.stringMatching(/^-ERR the command needs more than 10000 steps/),
+    ":1",
+    ":0",
+  ]);
+});
+
+it("does not call a long transaction off for its own changes, but the transactions of others", async () => {
+  await say(["sadd", "set", ...keys(600)]);
+  using other = await Line.open(solo.server.port);
+  const held = holdNext();
+  const undone = [
+    ["set", "watched", "1"],
+    ["sunionstore", "union", "set"],
+    ["del", "watched"],
+  ];
+  const long = say(["watch", "watched"], ["multi"], ...undone, ["exec"]);
+  const goOn = await held;
+  await other.say("watch watched");
+  goOn();
+  expect((await long).at(-1)).toBe("*3 [+OK, :600, :1]");
+  await other.say("multi");
+  expect(await other.say("exec")).toEqual(["*-1"]);
+});
+
+it("serves a client that waits for the key", async () => {
+  const waiting = say(["blpop", "list", "0"]);
+  await until(async () => /blocked_clients:1/.test(String(await say(["info", "clients"]))), "the client to wait");
+  expect(await say(["rpush", "list", ...keys(50)])).toEqual([":50"]);
+  expect(await waiting).toEqual(["*2 [$4 list, $2 k0]"]);
+});
+
+it("is prepared by every member of a group", { timeout: 120_000 }, async () => {
+  await using group = await Group.create();
+  group.leaseMs = 15_000;
+  for (const id of ["a", "b"]) await group.start(id);
+  const { replica } = await group.settled();
+  const kept = group.members.map((member) => vi.spyOn(member.replica.store, "keep"));
+  expect(await ask(replica.server.port, ["mset", ...pairs("v", 17_000)], ["del", "k0"])).toEqual(["+OK", ":1"]);
+  await until(() => group.members.every((member) => member.replica.store.reader().size === 16_999), "equal data");
+  expect(kept.map(({ mock }) => mock.calls.length)).toEqual([1, 1]);
+});

@@ -1,0 +1,117 @@
+/** An entry that was prepared on another thread must have exactly the result that it has without that. */
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Random } from "@coracle/sim";
+import { testSeed } from "@coracle/testing";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { queriesWith } from "../src/server/commands/commands.ts";
+import { ScanCursors } from "../src/server/cursors.ts";
+import { workLimitsOf } from "../src/server/work-limits.ts";
+import { LongWrites } from "../src/server/writes/long-writes.ts";
+import { decodeEntry, encodeEntry, type Operation } from "../src/store/entry.ts";
+import { OPERATIONS, operation } from "../src/store/operations.ts";
+import { openStore } from "../src/store/store.ts";
+import { ask, type Words } from "./support/beside.ts";
+import { conversation } from "./support/random-commands.ts";
+import { startSolo } from "./support/solo-server.ts";
+
+const LIMITS = workLimitsOf();
+
+/** A store that notes its listener's calls, and how many operations it has run itself. */
+async function open() {
+  const dir = await mkdtemp(join(tmpdir(), "kvstore-prepared-"));
+  const store = await openStore({ dir, query: queriesWith(new ScanCursors(), LIMITS), now: () => 0 });
+  const longWrites = new LongWrites(store, LIMITS);
+  onTestFinished(async () => {
+    await longWrites.stop();
+    await store.close();
+    await rm(dir, { recursive: true });
+  });
+  const told: unknown[] = [];
+  store.tellsNew = true;
+  store.onChange = (key, stored, doing, isNew) => {
+    const args = doing?.code === OPERATIONS.edit.code ? doing.args.join() : "";
+    told.push([String(key), stored?.toString("hex", 0, 8), doing?.code, doing?.event, args, isNew]);
+  };
+  const apply = (command: Uint8Array) => store.apply([{ epoch: 1, index: store.applied().index + 1, command }])[0];
+  apply(new Uint8Array(0));
+  const state = () => ({
+    told: told.splice(0),
+    rows: [...store.reader().range({})].map(({ key, stored }) => `${key} ${stored.toString("hex")}`),
+    facts: [store.reader().size, store.expiring, store.expiries(100), store.nextReap(), store.timeMs],
+  });
+  const snapshot = async () => {
+    const chunks: Uint8Array[] = [];
+    for await (const chunk of (await store.snapshot()).chunks) chunks.push(chunk);
+    return Buffer.concat(chunks);
+  };
+  const { runner } = store.reader() as unknown as { runner: { run(): unknown } };
+  return { store, longWrites, apply, state, snapshot, ran: vi.spyOn(runner, "run") };
+}
+
+const members = (wordsOf: (n: number) => string[]): string[] =>
+  Array.from({ length: 600 }, (_, n) => wordsOf(n)).flat();
+
+/** Collections with parts, which random commands are too short to make. */
+const LARGE: Words[] = [
+  ["del", "a", "b", "c"],
+  ["zadd", "a", ...members((n) => [`${n % 7}`, `m${n}`])],
+  ["rpush", "b", ...members((n) => [`item${n}`])],
+  ["hset", "c", ...members((n) => [`f${n}`, "v"])],
+  ["zunionstore", "union", "2", "a", "a"],
+  ["mset", ...members((n) => [`k${n % 40}`, `${n}`])],
+];
+
+/** What a server logs for random commands. */
+async function randomOperations(random: Random): Promise<Operation[]> {
+  await using solo = await startSolo();
+  const propose = vi.spyOn(solo.log, "propose");
+  for (let run = 0; run < 24; run++)
+    await ask(solo.server.port, ...(run % 3 === 0 ? LARGE : []), ...conversation(random, 60), ["reset"]);
+  return propose.mock.calls.flatMap(([command]) => decodeEntry(command).operations);
+}
+
+it("gives the same answers, events and rows for random commands", { timeout: 120_000 }, async () => {
+  const random = new Random(testSeed);
+  const operations = await randomOperations(random);
+  const [plain, prepared] = [await open(), await open()];
+  expect(operations.length).toBeGreaterThan(300);
+  for (let timeMs = Date.now(); operations.length > 0; timeMs += 20_000) {
+    const isLong = random.chance(0.7);
+    const taken = operations.splice(0, random.pick([1, 3, 9]));
+    const command = encodeEntry(timeMs, isLong ? taken : [...taken, operation("reap", "5")]);
+    // The changes may reach the tree at any moment of the preparation.
+    const flushed = random.chance(0.15) ? prepared.store.flush() : undefined;
+    if (isLong) await prepared.longWrites.attempt(command);
+    prepared.ran.mockClear();
+    expect(prepared.apply(command)).toStrictEqual(plain.apply(command));
+    if (isLong) expect(prepared.ran).not.toHaveBeenCalled();
+    expect(prepared.state()).toEqual(plain.state());
+    await flushed;
+  }
+  expect((await prepared.snapshot()).equals(await plain.snapshot())).toBe(true);
+});
+
+it("is not used for another entry, or after one", async () => {
+  const { longWrites, apply } = await open();
+  const add = (by: number) => encodeEntry(1, [operation("increment", "n", String(by))]);
+  await longWrites.attempt(add(1));
+  expect([apply(add(10)), apply(add(1))]).toEqual([[10n], [11n]]);
+  const preparing = longWrites.prepare(add(1));
+  await new Promise(setImmediate);
+  apply(add(100));
+  await preparing;
+  expect(apply(add(1))).toEqual([112n]);
+});
+
+it("is made again if the data changes during a trial", async () => {
+  const { longWrites, apply, ran } = await open();
+  const add = encodeEntry(1, [operation("increment", "n", "1")]);
+  const attempt = longWrites.attempt(add);
+  await new Promise(setImmediate);
+  apply(add);
+  await attempt;
+  expect(apply(add)).toEqual([2n]);
+  expect(ran).toHaveBeenCalledTimes(1);
+});
