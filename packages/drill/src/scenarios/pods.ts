@@ -9,7 +9,7 @@ const claims = resource<PersistentVolumeClaim>("v1", "persistentvolumeclaims");
 const nameOf = ({ metadata }: Pod): string => metadata?.name ?? "";
 
 /**
- * Deletes pods of StatefulSets and waits for their replacements. Each pod has its grace period to stop; with 0 it dies
+ * Deletes pods and waits for their replacements. Each pod has its grace period to stop; with 0 it dies
  * at once, as in a power failure.
  */
 export async function replacePods(
@@ -31,10 +31,14 @@ export async function replacePods(
   );
   site.say(`${names.join(", ")} deleted ${grace ? "without" : "with"} grace`);
   await site.waitFor("new pods", async () => {
-    const now = await site.pods();
-    return names.every((name, n) => now.some((pod) => nameOf(pod) === name && pod.metadata?.uid !== uids[n]));
+    const now = (await site.pods()).filter(({ metadata }) => !uids.includes(metadata?.uid));
+    return pods.every((old) => now.some((pod) => placeOf(pod) === placeOf(old)));
   });
 }
+
+/** What a pod shares with its replacement: in a StatefulSet its name, and in a Deployment only its owner. */
+const placeOf = (pod: Pod): string =>
+  pod.metadata?.ownerReferences?.find(({ kind }) => kind === "ReplicaSet")?.uid ?? nameOf(pod);
 
 /**
  * Deletes a pod together with its claims for which `isWiped` returns true, so that it starts again with empty disks.
