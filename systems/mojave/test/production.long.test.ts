@@ -17,6 +17,7 @@ import { networkOf } from "../src/bitcoin/keys.ts";
 import { scriptOf } from "../src/bridge/payout.ts";
 import { withdrawalData } from "../src/bridge/withdrawal-data.ts";
 import { WITHDRAWALS_ADDRESS } from "../src/bridge/withdrawals.ts";
+import { askOperator } from "../src/operator/ask.ts";
 import { startBitcoin } from "./support/bitcoin-node.ts";
 
 const execute = promisify(execFile);
@@ -87,7 +88,7 @@ it("a new rollup on the main network moves coins both ways, and its audit is cle
     execute(process.execPath, [ownProgram("systems/mojave/bin/mojave-sequencer.js"), ...argv], { env }).catch((e) => e);
   const addressIn = (command) =>
     poll(
-      async () => /bc1p\w+/.exec((await run(command)).stdout)?.[0],
+      async () => (await askOperator(env.ETHREX_DATADIR, command).catch(() => undefined))?.address,
       (address) => address !== undefined,
     );
   const [fees, deposits] = [await addressIn("settlement"), await addressIn("bridge")];
