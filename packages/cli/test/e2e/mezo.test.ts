@@ -107,6 +107,7 @@ describe.runIf(kubectl)("coracle up mezo", () => {
       const { results, broken } = JSON.parse(await coracle.ok(drill, { timeoutMs: PATIENCE_MS }));
       expect(broken).toEqual([]);
       expect(results.map(({ scenario }) => scenario)).toEqual(["pause", "in the end"]);
+      expect(results[1].facts.audit).toMatch(/^clean, of [1-9]\d* deposits and [1-9]\d* withdrawals$/);
       await coracle.ok(`coracle backup mezo --out ${coracle.home}/copies`, { timeoutMs: PATIENCE_MS });
       const restore = `coracle restore mezo --from ${coracle.home}/copies/* --only mezo-node-2-0 --yes`;
       expect(await coracle.ok(restore, { timeoutMs: PATIENCE_MS })).toMatch(/^mezo-node-2: block \d+/m);

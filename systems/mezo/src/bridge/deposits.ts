@@ -59,7 +59,7 @@ export const depositsOf = (follower: Follower): DepositSource => ({
   async find(id) {
     const { events, confirming, final, failure } = follower;
     const [hash, number] = isHash(id) ? [id.toLowerCase(), undefined] : [undefined, BigInt(id)];
-    const notReady = follower.notReady(number);
+    const notReady = follower.notReady();
     if (notReady) throw new MezoError("unreachable", notReady);
     const isMeant = ({ transaction, sequence }: LockedEvent) => (hash ? transaction === hash : sequence === number);
     const known = hash ? events.inTransaction(hash) : events.range(number, undefined, 1).filter(isMeant);
@@ -67,9 +67,9 @@ export const depositsOf = (follower: Follower): DepositSource => ({
       ...known.map((event) => depositOf(event, true)),
       ...confirming.filter(isMeant).map((event) => depositOf(event, false)),
     ];
-    if (found.length === 0 && number !== undefined && number <= (final?.sequence ?? 0n))
-      throw new MezoError("unreachable", failure ?? `lock ${number} is still being read`);
-    return found;
+    if (found.length > 0 || number === undefined || number > (final?.sequence ?? 0n)) return found;
+    follower.want(number);
+    throw new MezoError("unreachable", failure ?? `lock ${number} is being searched for in Ethereum's logs`);
   },
 });
 

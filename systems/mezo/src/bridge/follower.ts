@@ -38,6 +38,7 @@ export interface FinalState {
 
 /** The number of Ethereum blocks in about 30 days. Older ones are read only if somebody needs them. */
 const LOOK_BACK = 220_000;
+const MAX_LOOK_BACK_FAILURES = 10;
 const MAX_PAUSE_MS = 60_000;
 /** A step makes at most this many requests for each of its searches, so that none keeps the others waiting. */
 const MAX_REQUESTS = 50;
@@ -55,8 +56,10 @@ export class Follower {
   #older: LockSearch | undefined;
   #confirming: readonly LockedEvent[] = [];
   #failure: string | undefined = "nothing read yet";
-  /** The lowest number that somebody has asked for and that is older than all known locks. */
+  /** The lowest numbers, older than all known locks, that a validator needs and that somebody wants to look at. */
   #needed: bigint | undefined;
+  #wanted: bigint | undefined;
+  #lookBackFailures = 0;
 
   constructor(options: FollowerOptions) {
     this.#options = options;
@@ -101,6 +104,11 @@ export class Follower {
     return `the locks before number ${this.#oldest} are still being read`;
   }
 
+  /** Has an older lock read for somebody to look at. It is no failure if the node has deleted its log. */
+  want(sequence: bigint): void {
+    if (sequence < (this.#wanted ?? this.#oldest)) this.#wanted = sequence;
+  }
+
   /**
    * Follows Ethereum until `signal` aborts. Rejects only with MezoError `config`, if the node belongs to another
    * network than the configured one from the start.
@@ -130,7 +138,11 @@ export class Follower {
       const head = await readHead(this.#options.node, "finalized", signal);
       if (head) await this.#readFinal(identity, head.number, signal);
       await this.#readNewer(signal);
-      await this.#readOlder(signal);
+      await this.#readOlder(signal).catch((error: unknown) => {
+        this.#wanted = undefined;
+        this.#lookBackFailures++;
+        if (this.#needed !== undefined) throw error;
+      });
       // These locks are only shown to people, so a failure must not delay the others.
       await this.#readConfirming(signal).catch(() => signal.throwIfAborted());
       this.#failure = head ? this.#staleness(head) : "Ethereum has no finalized block yet";
@@ -197,17 +209,21 @@ export class Follower {
   async #readOlder(signal: AbortSignal): Promise<void> {
     for (let requests = 0; requests < MAX_REQUESTS; requests++) {
       if (this.#needed !== undefined && this.#needed >= this.#oldest) this.#needed = undefined;
-      if (!this.#start || this.#oldest === 1n) return;
-      // Only a part of the locks is kept, and what was dropped is not read again without need.
-      if (this.#needed === undefined && this.#oldest > this.#start.sequence + 1n) return;
-      if (this.#older?.wanted !== this.#oldest - 1n) {
-        if (this.#older && this.#needed === undefined) return;
+      if (this.#wanted !== undefined && this.#wanted >= this.#oldest) this.#wanted = undefined;
+      const isAsked = (this.#needed ?? this.#wanted) !== undefined;
+      if (!this.#start || this.#oldest === 1n || !(isAsked || this.#isLookingBack(this.#start))) return;
+      if (this.#older?.wanted !== this.#oldest - 1n)
         this.#older = this.#search(this.#oldest - 1n, 0, this.events.first?.block ?? this.#start.block);
-      }
-      if (this.#needed === undefined && this.#older.cursor < this.#start.block - LOOK_BACK) return;
       const found = await this.#older.next(1n, signal);
       if (found.length > 0) this.events.addOlder(found);
     }
+  }
+
+  /** Whether the reading of the last 30 days goes on. It is over too once old locks were dropped to make room. */
+  #isLookingBack(start: FinalState): boolean {
+    const { wanted, cursor } = this.#older ?? { wanted: start.sequence, cursor: start.block };
+    const isWorking = this.#lookBackFailures < MAX_LOOK_BACK_FAILURES;
+    return isWorking && wanted === this.#oldest - 1n && cursor >= start.block - LOOK_BACK;
   }
 
   async #readConfirming(signal: AbortSignal): Promise<void> {

@@ -37,7 +37,8 @@ export async function startCrossings(site: ScenarioSite, validators: Validators)
   return {
     stop: async () => traffic?.stop(),
     async judge() {
-      const moved = (await traffic?.settle()) ?? "none, because the bridge is not on the test Ethereum";
+      const moved =
+        (await traffic?.settle()) ?? "none, because the validators name no Ethereum, or another than the one for tests";
       const { facts, broken } = await auditIn(site, validators);
       return { facts: { "transfers over the bridge": moved, ...facts }, broken };
     },

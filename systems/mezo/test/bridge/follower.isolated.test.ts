@@ -1,5 +1,6 @@
 import { silentLogger } from "@coracle/pod";
 import { afterAll, afterEach, beforeEach, describe, expect, it } from "vitest";
+import { depositsOf } from "../../src/bridge/deposits.ts";
 import { connectEthereum } from "../../src/bridge/ethereum-node.ts";
 import { Follower } from "../../src/bridge/follower.ts";
 import { MezoError } from "../../src/errors.ts";
@@ -152,6 +153,24 @@ describe("the follower", () => {
     ethereum.hidden.clear();
     await steps(follower, 4);
     expect(numbers(follower)).toEqual([1]);
+  });
+
+  it("finds deposits by number and by hash, and a question for a deleted one is no failure", async () => {
+    ethereum.finalized = 90;
+    ethereum.hidden.add(1);
+    const follower = await follow();
+    const { find } = depositsOf(follower);
+    await follower.step(signal);
+    const hash = `0x${(40).toString(16).padStart(64, "0")}`;
+    expect(await find(hash)).toMatchObject([{ id: "2", transaction: hash, isFinal: true }]);
+    expect([await find("5"), await find("6")]).toMatchObject([[{ id: "5", isFinal: false }], []]);
+    await steps(follower, 12);
+    await expect(find("1")).rejects.toThrow("lock 1 is being searched for");
+    await follower.step(signal);
+    expect(follower.failure).toBeUndefined();
+    ethereum.hidden.clear();
+    await find("1").catch(() => follower.step(signal));
+    expect(await find("1")).toMatchObject([{ id: "1", amount: "1" }]);
   });
 
   it("reports a node that has stopped following Ethereum", async () => {

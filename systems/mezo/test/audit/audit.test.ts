@@ -1,0 +1,102 @@
+import { fromHex, keccak256, SYSTEM_SENDER, toHex, toQuantity, toWord } from "@coracle/evm";
+import { expect, it } from "vitest";
+import { auditBridge } from "../../src/audit/audit.ts";
+import { ASSETS_LOCKED } from "../../src/bridge/logs.ts";
+import { MezoError } from "../../src/errors.ts";
+import { encodeCall } from "../../src/ethereum/sender.ts";
+import { mintingInput } from "../../src/precompiles/assets-bridge/assets-bridge.ts";
+
+const [bridge, token, alice, bob] = ["b", "c", "1", "2"].map((digit) => `0x${digit.repeat(40)}`);
+const word = (value) => toHex(toWord(BigInt(value)));
+const sum = (entries) => entries.reduce((total, { amount }) => total + amount, 0n);
+const entry = (sequence, amount, to = alice) => ({ sequence: BigInt(sequence), amount: BigInt(amount), to });
+const nodeOf = (methods) => ({ request: async (method, params) => methods[method](...params), close() {} });
+
+/** Deposit and credit number n are in block n of their chains. The payouts are in Ethereum's block 5. */
+function auditOf(changes = {}) {
+  const both = [entry(1, 10), entry(2, 20)];
+  const world = { deposits: both, credits: both, withdrawals: [entry(1, 5)], payouts: [entry(1, 5)], ...changes };
+  const { deposits, credits, withdrawals, payouts, gifts = 0n, oldestBlock = 1, unlockedStart = 0n } = world;
+  const [minted, burnt] = [sum(credits), sum(withdrawals)];
+  const mezo = nodeOf({
+    mezo_bridgeStatus: () => ({
+      blockNumber: "0x9",
+      assetsLockedSequenceStart: "0x0",
+      assetsLockedSequenceTip: toQuantity(credits.length),
+      assetsUnlockedSequenceStart: toQuantity(unlockedStart),
+      assetsUnlockedSequenceTip: toQuantity(withdrawals.length),
+      btcMinted: toQuantity(minted),
+      btcBurnt: toQuantity(burnt),
+      btcSupply: toQuantity(minted - burnt),
+      ethereum: { chainId: 1, bridge, token },
+    }),
+    mezo_assetsUnlockedEvents: () =>
+      withdrawals.map(({ sequence, to, amount }) => ({ unlockSequence: toQuantity(sequence), recipient: to, amount })),
+    eth_getTransactionByBlockNumberAndIndex(block) {
+      if (Number(block) < oldestBlock) throw new MezoError("invalid", "pruned history unavailable");
+      const credit = credits[Number(block) - 1];
+      const input = credit && mintingInput([{ ...credit, recipient: fromHex(credit.to) }], fromHex(token));
+      return input ? { from: toHex(SYSTEM_SENDER), input: toHex(input) } : null;
+    },
+  });
+  const answers = {
+    [encodeCall("tbtcToken()")]: token,
+    [encodeCall("sequence()")]: deposits.length,
+    [encodeCall("balanceOf(address)", bridge)]: sum(deposits) - sum(payouts) + gifts,
+  };
+  const logOf = (topic, block, { sequence, amount }, recipient) => ({
+    address: bridge,
+    topics: [topic, word(sequence), recipient],
+    data: word(amount),
+    blockNumber: toQuantity(block),
+  });
+  const ethereum = nodeOf({
+    eth_chainId: () => toQuantity(world.chainId ?? 1),
+    eth_getCode: () => "0x60",
+    eth_getBlockByNumber: () => ({ number: "0x9" }),
+    eth_call: ({ data }) => word(answers[data] ?? 0),
+    eth_getLogs: ({ topics: [topic] }) =>
+      topic === ASSETS_LOCKED
+        ? deposits.map((deposit) => logOf(topic, deposit.sequence, deposit, word(deposit.to)))
+        : payouts.map((payout) => logOf(topic, 5, payout, toHex(keccak256(fromHex(payout.to))))),
+  });
+  return auditBridge({ mezo, ethereum, maxBlocks: 100, retryMs: 0, signal: new AbortController().signal });
+}
+
+it("is clean while transfers are under way", async () => {
+  const report = await auditOf({ credits: [entry(1, 10)], payouts: [] });
+  expect(report).toMatchObject({ isClean: true, waiting: 2, owed: "25", held: "30", circulating: "5", unchecked: [] });
+});
+
+it.each([
+  ["a credit for somebody else", { credits: [entry(1, 10), entry(2, 20, bob)] }, `and went to ${bob}`],
+  ["a credit without a deposit", { deposits: [entry(1, 10)] }, "is not on the chain where it should have begun"],
+  ["a payout to somebody else", { payouts: [entry(1, 5, bob)] }, "went to the address with the hash"],
+  ["a payout without a withdrawal", { payouts: [entry(1, 5), entry(2, 1)], gifts: 1n }, "is not on the chain"],
+  ["too little in a deleted block", { credits: [entry(1, 9), entry(2, 20)], oldestBlock: 2 }, "were minted for them"],
+])("finds %s", async (_, changes, problem) => {
+  expect(await auditOf(changes)).toMatchObject({
+    isClean: false,
+    differences: [{ problem: expect.stringContaining(problem) }],
+  });
+});
+
+it("says what it could not compare in deleted blocks", async () => {
+  expect(await auditOf({ oldestBlock: 2 })).toMatchObject({
+    isClean: true,
+    unchecked: [expect.stringContaining("of 1 deposits")],
+  });
+});
+
+it("shows the withdrawals that a restore has lost as a shortfall, until somebody covers it", async () => {
+  const restored = { payouts: [entry(1, 5), entry(2, 7)], unlockedStart: 1000n };
+  expect(await auditOf(restored)).toMatchObject({ isClean: false, shortfall: "7", differences: [] });
+  expect(await auditOf({ ...restored, gifts: 7n })).toMatchObject({
+    isClean: true,
+    unchecked: [expect.stringContaining("restore")],
+  });
+});
+
+it("refuses another Ethereum than the chain's", async () => {
+  await expect(auditOf({ chainId: 5 })).rejects.toThrow("its chain id is 5, not 1");
+});
