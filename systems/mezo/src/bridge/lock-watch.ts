@@ -90,7 +90,12 @@ export class LockWatch {
       if (before !== this.#failure)
         logger.warn({ reason: this.#failure }, "no locks from the Ethereum sidecar; blocks go on without");
     }
-    this.#options.onAsked?.();
+    try {
+      this.#options.onAsked?.();
+    } catch (error) {
+      // The chain may have been closed while the sidecar was asked.
+      logger.warn({ reason: messageOf(error) }, "the bridge's health could not be updated");
+    }
   }
 
   /** Resolves with undefined if the sidecar is of a version that makes no reports. */
