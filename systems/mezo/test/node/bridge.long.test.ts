@@ -68,6 +68,7 @@ it("mints while one sidecar lies, one is behind and one is dead for a while, and
 
   sidecars[2].isDead = false;
   await expect.poll(tips, SOON).toEqual(all(3));
+  loops[3].abort();
   await network.stop(members[3]);
   const [height] = heights();
   await expect.poll(() => heights()[0], SOON).toBeGreaterThan(height + 2);
