@@ -59,8 +59,10 @@ export class Payer {
     const isMissingCoins = refusal?.includes("missing") ?? false;
     // If the records have the coins, a version of the payout has spent them in a block that still lacks confirmations.
     await this.#reportRefusal(refusal && !(isMissingCoins && hasCoins) ? `${REFUSED} ${name}: ${refusal}` : undefined);
-    if (!isLate || hasCoins || !refusal) return;
-    logger.error("Bitcoin has undone a coin of the bridge: planning its payout again", { payout: name });
+    // Bitcoin has undone one of its coins, or an earlier version has made it larger than nodes relay.
+    const isHopeless = refusal !== undefined && ((isLate && !hasCoins) || refusal.includes("tx-size"));
+    if (!isHopeless) return;
+    logger.error("a payout can't be confirmed: planning it again", { payout: name, reason: refusal });
     const draft = new Draft(records);
     dropPayout(draft, name, spends);
     await commit(this.#context, draft);

@@ -103,24 +103,37 @@ export function matchPayments(draft: Draft): void {
   const payments = Array.from(draft.list(UNMATCHED), ([name, value]) => ({ name, ...decodeJson<Payment>(value) }))
     .filter(({ numbers }) => BigInt(numbers[0]) < count || BigInt(numbers[1]) < count)
     .sort((a, b) => Number(a.numbers[0]) - Number(b.numbers[0]));
+  if (payments.length === 0) return;
+  const [oldest] = draft.list("due/", { limit: 1 });
+  const due = { first: oldest ? numberOf(oldest[0]) : count, count };
+  const paidBy = new Map<string | undefined, IndexedWithdrawal[]>();
   for (const payment of payments) {
-    const withdrawal = withdrawalFor(draft, payment);
+    const withdrawal = withdrawalFor(draft, payment, due);
     if (withdrawal || BigInt(payment.numbers[1]) < count) draft.delete(payment.name);
     if (!withdrawal) continue;
     end(draft, withdrawal.number, { state: "paid", transaction: payment.name.slice(UNMATCHED.length).slice(0, 64) });
     takeUp(draft, withdrawal);
     draft.totals.owed -= withdrawal.satoshis;
-    const payout = payment.payout === undefined ? undefined : payoutIn(draft, payment.payout);
+    paidBy.set(payment.payout, [...(paidBy.get(payment.payout) ?? []), withdrawal]);
+  }
+  for (const [name, paid] of paidBy) {
+    const payout = name === undefined ? undefined : payoutIn(draft, name);
     if (!payout) continue;
-    const height = payout.numbers.length === 0 ? withdrawal.height : payout.height;
-    draft.set(payout.name, encodePayout({ ...payout, numbers: [...payout.numbers, withdrawal.number], height }));
+    const { height } = payout.numbers.length === 0 ? (paid[0] as IndexedWithdrawal) : payout;
+    const numbers = [...payout.numbers, ...paid.map(({ number }) => number)];
+    draft.set(payout.name, encodePayout({ ...payout, numbers, height }));
   }
 }
 
-function withdrawalFor(records: Records, { script, satoshis, numbers }: Payment): IndexedWithdrawal | undefined {
+/** No withdrawal is due below `first`, and none exists from `count` on. */
+function withdrawalFor(
+  records: Records,
+  { script, satoshis, numbers }: Payment,
+  { first, count }: { readonly first: bigint; readonly count: bigint },
+): IndexedWithdrawal | undefined {
   const paid = fromHex(script);
-  const last = BigInt(numbers[1]) < nextIndexed(records).number ? BigInt(numbers[1]) : nextIndexed(records).number;
-  for (let number = BigInt(numbers[0]); number <= last; number++) {
+  const [min, max] = [BigInt(numbers[0]), BigInt(numbers[1])];
+  for (let number = min > first ? min : first; number <= max && number < count; number++) {
     const due = records.get(recordNames.due(number)) && withdrawalIn(records, number);
     if (due && areEqual(due.script, paid) && isWithin(due.satoshis - mergeFeesOf(records, due), satoshis)) return due;
   }

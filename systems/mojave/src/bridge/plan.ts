@@ -64,8 +64,9 @@ export function plan(request: PlanRequest): Plan {
     const alone = claim.script.length > 0 ? prices.of([claim]) : undefined;
     if (!alone) obstacles.set(claim, claim.script.length > 0 ? "coins" : "address");
     else if (alone.inputs > request.maxInputs) {
-      if (prices.canMerge(claim, alone)) merge ??= prices.merge(claim);
-      else obstacles.set(claim, "fee");
+      const own = prices.canMerge(claim, alone) ? prices.merge(claim) : undefined;
+      if (!own) obstacles.set(claim, "fee");
+      merge ??= own;
     } else if (alone.share > worthOf(claim) - DUST) obstacles.set(claim, "fee");
     else batch = joined(batch, claim, alone, prices) ?? batch;
   }
@@ -73,11 +74,8 @@ export function plan(request: PlanRequest): Plan {
 }
 
 /** A merge of all these coins, for a withdrawal that can still afford it. */
-export function planMerge(request: Omit<PlanRequest, "claims">, claim: Claim): Planned | undefined {
-  const merge = new Prices(request).merge(claim);
-  const fee = sumOf(merge.coins) - (merge.outputs[0] as BitcoinOutput).value;
-  return 2n * (claim.mergeFees + fee) <= claim.satoshis && sumOf(merge.coins) - fee >= DUST ? merge : undefined;
-}
+export const planMerge = (request: Omit<PlanRequest, "claims">, claim: Claim): Planned | undefined =>
+  new Prices(request).merge(claim);
 
 interface Price {
   readonly inputs: number;
@@ -129,15 +127,17 @@ class Prices {
     return inputs <= this.#request.maxInputs;
   }
 
-  /** Merges can't be taken back, so they begin only if all fees together leave half of the withdrawal. */
+  /** Merges can't be taken back, so one is made only if all fees to come leave half of the withdrawal. */
   canMerge(claim: Claim, { inputs, share }: Price): boolean {
     const merges = BigInt(Math.ceil(inputs / (this.#request.maxInputs - 1)));
-    return 2n * (claim.mergeFees + merges * this.#fee(1, []) + share) <= claim.satoshis;
+    return 2n * (merges * this.#fee(1, []) + share) <= worthOf(claim);
   }
 
-  merge(claim: Claim): Planned {
+  merge(claim: Claim): Planned | undefined {
     const coins = this.#request.coins.slice(0, this.#request.maxInputs);
-    const outputs = [{ script: this.#request.own, value: sumOf(coins) - this.#fee(coins.length, []) }];
+    const fee = this.#fee(coins.length, []);
+    if (2n * fee > worthOf(claim) || sumOf(coins) - fee < DUST) return undefined;
+    const outputs = [{ script: this.#request.own, value: sumOf(coins) - fee }];
     return { claims: [claim], coins, outputs, marker: { first: claim.number, detail: fingerprintOf(claim) } };
   }
 

@@ -34,6 +34,8 @@ it("without the contract there is no address for deposits, and a withdrawal is r
   const { leadership, records, service, node } = await group.start("a");
   await expect.poll(() => leadership.failures[0]?.reason, { timeout: 60_000 }).toMatch("lacks the contract");
   expect(bridgeStatus(records, node.chain).address).toBeUndefined();
+  expect(await service.extension?.call("moj_getTransfers", ["0"])).toEqual([]);
+  await expect(service.extension?.call("moj_getTransfers", [])).rejects.toMatchObject({ code: -32602 });
   const fields = { type: 2, chainId: 4242n, nonce: 0n, to: WITHDRAWALS_ADDRESS, value: 10n ** 15n } as const;
   const fees = { data: new Uint8Array(), gasLimit: 100_000n, maxFeePerGas: 10n ** 10n, maxPriorityFeePerGas: 0n };
   const { encoded } = signTransaction({ ...fields, ...fees }, payer.privateKey);

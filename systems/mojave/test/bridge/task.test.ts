@@ -1,135 +1,13 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { ChainNode, randomAccounts, toHex } from "@coracle/evm";
-import { describe, expect, test } from "vitest";
-import { bitcoinKey, taprootOf } from "../../src/bitcoin/keys.ts";
-import { creditsDue } from "../../src/bridge/credits.ts";
+import { toHex } from "@coracle/evm";
+import { describe, expect } from "vitest";
 import { decodePayout } from "../../src/bridge/payout.ts";
 import { bridgeStatus } from "../../src/bridge/status.ts";
 import { createBridge } from "../../src/bridge/task.ts";
 import { sequencersKey } from "../../src/leader/beginning.ts";
 import { FakeBitcoin } from "../../src/testing/bitcoin.ts";
-import { memoryRecords } from "../../src/testing/records.ts";
-import { testChain, testTerm } from "../../src/testing/term.ts";
+import { testTerm } from "../../src/testing/term.ts";
 import { withdraw } from "../../src/testing/withdraw.ts";
-
-const CONFIRMATIONS = 3;
-const MAX_FEE_RATE = 6;
-const [payer] = randomAccounts(1);
-const someone = taprootOf(new Uint8Array(32).fill(5), "regtest");
-const account = new Uint8Array(20).fill(9);
-const accountScript = Buffer.concat([Buffer.from("6a14", "hex"), account]);
-
-/** A rollup, a simulated Bitcoin, and a leader that runs the bridge between them. */
-class Site {
-  bitcoin = new FakeBitcoin();
-  rounds = 0;
-
-  static async open() {
-    const site = new Site();
-    site.dir = mkdtempSync(join(tmpdir(), "mojave-bridge-"));
-    site.node = new ChainNode(await testChain(site.dir, [payer]));
-    site.bitcoin.mine(10);
-    await site.lead(testTerm(site.node.chain));
-    return site;
-  }
-
-  async lead(term) {
-    this.term = term;
-    this.script = taprootOf(bitcoinKey(term.key, "deposits"), "regtest").script;
-    const settled = () => this.node.chain.head.number;
-    const options = {
-      bitcoin: this.bitcoin,
-      confirmations: CONFIRMATIONS,
-      settled,
-      everyMs: 5,
-      maxFeeRate: MAX_FEE_RATE,
-    };
-    const news = (ms) => {
-      this.rounds++;
-      return term.news(ms);
-    };
-    this.running = createBridge(options).run({ ...term, news });
-    await this.look();
-  }
-
-  /** Resolves when the bridge has done a whole round from now on. */
-  async look() {
-    const before = this.rounds;
-    await expect.poll(() => this.rounds - before, { interval: 2, timeout: 5000 }).toBeGreaterThan(1);
-  }
-
-  async succeed() {
-    this.term.end();
-    await this.running;
-    await this.lead(this.term.next());
-  }
-
-  /** Continues with earlier records, as after a restored backup. */
-  async restore(copied) {
-    this.term.end();
-    await this.running;
-    const records = memoryRecords();
-    records.replace(copied);
-    const { key, epoch } = this.term;
-    await this.lead(testTerm(this.node.chain, { key, epoch: epoch + 1, records }));
-  }
-
-  async close() {
-    this.term.end();
-    await this.running;
-    await this.node.chain.close();
-    rmSync(this.dir, { recursive: true });
-  }
-
-  deposit(satoshis) {
-    const { script } = this;
-    return this.bitcoin.pay([
-      { satoshis, script },
-      { satoshis: 0n, script: accountScript },
-    ]);
-  }
-
-  /** Makes a deposit and waits for its credit. Returns its id. */
-  async credited(satoshis) {
-    const id = this.deposit(satoshis);
-    const before = this.credits.length;
-    this.bitcoin.mine(CONFIRMATIONS);
-    await expect.poll(() => this.credits.length).toBe(before + 1);
-    return id;
-  }
-
-  get status() {
-    return bridgeStatus(this.term.records, this.node.chain);
-  }
-
-  get credits() {
-    const due = creditsDue(this.term.records);
-    return due.map(({ address, amount, validatorIndex }) => [toHex(address), amount, validatorIndex]);
-  }
-
-  get amounts() {
-    return this.credits.map(([, amount]) => amount);
-  }
-
-  /** The amounts that `someone` was paid in blocks. */
-  get paid() {
-    const outputs = this.bitcoin.transactions.flatMap((transaction) => transaction.outputs);
-    return outputs
-      .filter(({ script }) => Buffer.compare(script, someone.script) === 0)
-      .map(({ value }) => Number(value));
-  }
-}
-
-const it = test.extend({
-  // biome-ignore lint/correctness/noEmptyPattern: vitest looks for what a fixture takes
-  site: async ({}, use) => {
-    const site = await Site.open();
-    await use(site);
-    await site.close();
-  },
-});
+import { account, accountScript, CONFIRMATIONS, it, MAX_FEE_RATE, payer, someone } from "./site.js";
 
 describe("deposits", () => {
   it("count once they are deep enough, whoever leads then", async ({ site }) => {

@@ -1,0 +1,91 @@
+import { p2tr, Transaction } from "@scure/btc-signer";
+import { pubSchnorr } from "@scure/btc-signer/utils.js";
+import { expect, it } from "vitest";
+import { readTransaction } from "../../src/bitcoin/block.ts";
+import { bitcoinKey } from "../../src/bitcoin/keys.ts";
+import { coinAt, forgetSpent, putCoin } from "../../src/bridge/coins.ts";
+import { Draft } from "../../src/bridge/ledger.ts";
+import { markerIn } from "../../src/bridge/marker.ts";
+import { MAX_INPUTS, MAX_PAYMENTS, plan, virtualSize } from "../../src/bridge/plan.ts";
+import { takeBlock } from "../../src/bridge/reading.ts";
+import { fieldsOf, openWallet } from "../../src/bridge/wallet.ts";
+import { FakeBitcoin } from "../../src/testing/bitcoin.ts";
+import { memoryRecords } from "../../src/testing/records.ts";
+
+const KEY = new Uint8Array(32).fill(3);
+const pause = async () => undefined;
+const { script: own } = openWallet(KEY, "regtest", pause);
+const coinsOf = (count, satoshis) =>
+  Array.from({ length: count }, (_, n) => ({ outpoint: `${String(n).padStart(64, "a")}:${n}`, satoshis, height: 1 }));
+const claimOf = (satoshis, number) => ({ number: BigInt(number), satoshis, script: own, to: "", mergeFees: 0n });
+const planFor = (amounts, coins, feeRate = 2) =>
+  plan({ claims: amounts.map(claimOf), coins, required: 1, own, feeRate, maxInputs: MAX_INPUTS });
+
+function recordsWith(coins) {
+  const records = memoryRecords();
+  const draft = new Draft(records);
+  for (const coin of coins) putCoin(draft, coin);
+  records.write(draft.changes());
+  return records;
+}
+
+it("reading a block touches as many records, however many coins the bridge has", async () => {
+  const bitcoin = new FakeBitcoin();
+  bitcoin.pay([{ satoshis: 5_000n, script: own }]);
+  bitcoin.mine();
+  const block = await bitcoin.block(await bitcoin.tip());
+  const reads = async (count) => {
+    const records = recordsWith(coinsOf(count, 1_000n));
+    const read = [];
+    const get = (name) => read.push(name) && records.get(name);
+    const list = (...given) => [...records.list(...given)].filter(([name]) => read.push(name));
+    await takeBlock(new Draft({ get, list }), { ...block, height: 900_000 }, own, pause);
+    return read.length;
+  };
+  expect(await reads(500)).toBe(await reads(1));
+});
+
+it("a coin is forgotten once its spending is final", () => {
+  const [old, recent, unspent] = coinsOf(3, 1_000n);
+  const draft = new Draft(recordsWith([{ ...old, spentAt: 9 }, { ...recent, spentAt: 10 }, unspent]));
+  forgetSpent(draft, 1_010);
+  expect([old, recent, unspent].map(({ outpoint }) => coinAt(draft, outpoint)?.height)).toEqual([undefined, 1, 1]);
+});
+
+it("a payout has the signatures that the library makes, with a pause before each, and names its withdrawals", async () => {
+  const coins = coinsOf(3, 40_000n);
+  const { payout } = planFor([50_000n, 60_000n], coins);
+  let pauses = 0;
+  const signed = await openWallet(KEY, "regtest", async () => void pauses++).sign(payout);
+  const key = bitcoinKey(KEY, "deposits");
+  const { inputs, outputs, lockTime } = fieldsOf(payout);
+  const expected = new Transaction({ lockTime });
+  const witnessUtxo = { script: own, amount: 40_000n };
+  for (const { txid, index, sequence } of inputs)
+    expected.addInput({ ...p2tr(pubSchnorr(key)), txid, index, sequence, witnessUtxo });
+  for (const output of outputs) expected.addOutput(output);
+  expected.sign(key, undefined, new Uint8Array(32));
+  expected.finalize();
+  expect(Buffer.from(signed).toString("hex")).toBe(expected.hex);
+  expect([pauses, markerIn(readTransaction(signed))]).toEqual([3, { first: 0n, detail: 1 }]);
+});
+
+it("the largest payout has a standard weight", () => {
+  const { payout } = planFor(Array(2 * MAX_PAYMENTS).fill(499_000n), coinsOf(2_000, 100_000n));
+  expect([payout.coins.length, payout.claims.length]).toEqual([MAX_INPUTS, MAX_PAYMENTS]);
+  expect(4 * virtualSize(payout.coins.length, payout.outputs)).toBeLessThan(400_000);
+});
+
+it("a small withdrawal does not pay for the coins of a large one", () => {
+  expect(planFor([20_000n, 30_000_000n, 30_000n], coinsOf(400, 100_000n)).payout.claims).toMatchObject([
+    { number: 0n },
+    { number: 2n },
+  ]);
+});
+
+it("no merge begins that would eat half of the withdrawal", () => {
+  const dust = coinsOf(1_000, 600n);
+  expect(planFor([590_000n], dust).merge.coins).toHaveLength(MAX_INPUTS);
+  const { merge, obstacles } = planFor([590_000n], dust, 6);
+  expect([merge, ...obstacles.values()]).toEqual([undefined, "fee"]);
+});

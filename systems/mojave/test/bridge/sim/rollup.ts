@@ -1,0 +1,51 @@
+/** A model of the rollup: one user's balance, the contract's withdrawals, and blocks that pay out the records' credits. */
+import { fromInteger, toHex } from "@coracle/evm";
+import { type Credit, creditIn, creditsDue, GWEI_PER_SATOSHI } from "../../../src/bridge/credits.ts";
+import type { MadeWithdrawal, Rollup } from "../../../src/bridge/rollup.ts";
+import { recordNames } from "../../../src/records/names.ts";
+import { memoryRecords } from "../../../src/testing/records.ts";
+
+export const ACCOUNT = new Uint8Array(20).fill(9);
+
+export class RollupModel implements Rollup {
+  readonly records = memoryRecords();
+  height = 0n;
+  /** The last block whose commitment is confirmed. */
+  settled = 0n;
+  /** In satoshis. */
+  balance = 0n;
+  withdrawals: readonly MadeWithdrawal[] = [];
+  credits: readonly Credit[] = [];
+
+  head = () => this.height;
+  count = () => BigInt(this.withdrawals.length);
+  withdrawalsAt = (height: bigint) => this.withdrawals.filter((withdrawal) => withdrawal.height === height);
+  heightOf = (hash: Uint8Array) => this.withdrawals.find((withdrawal) => withdrawal.hash === toHex(hash))?.height;
+
+  withdraw(satoshis: bigint, to: string): void {
+    if (satoshis < 10_000n || satoshis > this.balance) return;
+    const [number, height] = [this.count(), ++this.height];
+    const hash = `0x${String(number).padStart(64, "0")}`;
+    this.balance -= satoshis;
+    this.withdrawals = [...this.withdrawals, { number, from: ACCOUNT, satoshis, to, height, time: 0, hash }];
+  }
+
+  mine(): void {
+    this.height++;
+    for (const { index, amount } of creditsDue(this.records)) {
+      this.balance += amount / GWEI_PER_SATOSHI;
+      this.credits = [...this.credits, creditIn(this.records, index) as Credit];
+      this.records.write([[recordNames.nextCredit, fromInteger(index + 1n)]]);
+    }
+  }
+
+  /** Returns the function that restores the backup. */
+  backUp(): () => void {
+    const { height, settled, balance, withdrawals, credits } = this;
+    const rows = [...this.records.copy()];
+    return () => {
+      Object.assign(this, { height, settled, balance, withdrawals, credits });
+      this.records.replace(rows);
+    };
+  }
+}

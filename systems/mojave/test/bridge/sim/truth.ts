@@ -1,0 +1,88 @@
+/** The books of the two models, and the losses in them that no bridge could have prevented. */
+import type { Books, Entry, Payout } from "@coracle/bridge";
+import type { Loss } from "@coracle/bridge/simulation";
+import { areEqual, type Bytes, toHex } from "@coracle/evm";
+import { origins } from "../../../src/bridge/credits.ts";
+import type { Withdrawal } from "../../../src/bridge/withdrawals.ts";
+import type { Network, Sent } from "./bitcoin.ts";
+import { ACCOUNT, type RollupModel } from "./rollup.ts";
+
+/** For which withdrawals a transaction was signed. Whether it pays them is checked against its outputs. */
+export interface Purpose {
+  readonly withdrawals: readonly Withdrawal[];
+  /** Whether a restore has erased the records of it since. */
+  isForgotten: boolean;
+}
+
+export interface Facts {
+  readonly network: Network;
+  readonly rollup: RollupModel;
+  readonly own: Bytes;
+  /** By the id of the transaction. */
+  readonly purposes: ReadonlyMap<string, Purpose>;
+  /** The ids of the transactions that have had enough confirmations at some time. */
+  readonly confirmed: ReadonlySet<string>;
+}
+
+const WEI = 10n ** 10n;
+/** The most that payments add to a change that is too small. */
+const MAX_FILL = 546n;
+
+export function truthOf({ network, rollup, own, purposes, confirmed }: Facts): { books: Books; losses: Loss[] } {
+  const mined = network.chain.flatMap(({ transactions }) => transactions);
+  const losses: Loss[] = [];
+  const idOf = ({ number, satoshis, to }: Withdrawal): string => {
+    const made = rollup.withdrawals[Number(number)];
+    return made?.satoshis === satoshis && made.to === to ? String(number) : `lost ${number} of ${satoshis}`;
+  };
+  const credited = (origin: bigint): Entry[] =>
+    rollup.credits
+      .filter((credit) => credit.origin === origin)
+      .map(({ source, to, gwei }) => ({ id: source, to: toHex(to), amount: gwei * 10n ** 9n }));
+  const [credits, returns] = [credited(origins.bitcoin), credited(origins.returned)];
+  const deposits = mined.filter(({ spends }) => spends.length === 0).map((sent) => depositOf(sent, own));
+  for (const { id, amount } of credits)
+    if (confirmed.has(id) && !deposits.some((deposit) => deposit.id === id))
+      losses.push({ direction: "deposit", id, amount });
+
+  const payouts: Payout[] = [];
+  const mergeFees = new Map<string, bigint>();
+  for (const sent of mined) {
+    const { withdrawals = [], isForgotten = false } = purposes.get(sent.id) ?? {};
+    for (const [index, withdrawal] of withdrawals.entries()) {
+      const id = idOf(withdrawal);
+      const merged = mergeFees.get(id) ?? 0n;
+      const isMerge = sent.outputs.length === 1;
+      const worth = withdrawal.satoshis - merged;
+      if (isMerge) mergeFees.set(id, merged + sent.fee);
+      else payouts.push(payoutOf(sent, index, id, worth));
+      if (isForgotten && (id.startsWith("lost") || returns.some((entry) => entry.id === id)))
+        losses.push({ direction: "withdrawal", id, amount: (isMerge ? sent.fee : worth) * WEI });
+    }
+  }
+  const withdrawals = rollup.withdrawals.map(({ number, satoshis, to }) => ({
+    id: String(number),
+    to,
+    amount: (satoshis - (mergeFees.get(String(number)) ?? 0n)) * WEI,
+  }));
+  const held = valueFor(own, [...network.tip.coins.values()]);
+  const circulating = rollup.balance * WEI;
+  return { books: { deposits, credits, withdrawals, payouts, returns, held, circulating, unbacked: 0n }, losses };
+}
+
+const valueFor = (own: Bytes, outputs: Sent["outputs"]): bigint =>
+  outputs.reduce((sum, { script, value }) => (areEqual(script, own) ? sum + value : sum), 0n) * WEI;
+
+const depositOf = ({ id, outputs }: Sent, own: Bytes): Entry => ({
+  id,
+  to: outputs.some(({ value }) => value === 0n) ? toHex(ACCOUNT) : "",
+  amount: valueFor(own, outputs),
+});
+
+/** A payment may lack its share of the fee, and no more. */
+function payoutOf({ outputs, fee }: Sent, index: number, id: string, worth: bigint): Payout {
+  const { script, value } = outputs[index] as Sent["outputs"][number];
+  const count = BigInt(outputs.length - 1);
+  const isFair = worth - value >= fee / count && worth - value <= (fee + MAX_FILL) / count;
+  return { id, to: toHex(script), amount: value * WEI, fee: (isFair ? worth - value : fee / count) * WEI };
+}

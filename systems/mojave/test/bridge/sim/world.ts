@@ -1,0 +1,265 @@
+/** The product's bridge between the models of Bitcoin and of the rollup. */
+import type { Direction } from "@coracle/bridge";
+import { type BridgeFault, type BridgeWorld, simulate } from "@coracle/bridge/simulation";
+import { fromHex } from "@coracle/evm";
+import { silentLogger } from "@coracle/pod";
+import type { Random } from "@coracle/sim";
+import { readTransaction } from "../../../src/bitcoin/block.ts";
+import type { Bitcoin } from "../../../src/bitcoin/client.ts";
+import { BitcoinError } from "../../../src/bitcoin/errors.ts";
+import { onSameChain } from "../../../src/bitcoin/same-chain.ts";
+import { Bridge } from "../../../src/bridge/bridge.ts";
+import { bridgeHealth } from "../../../src/bridge/health.ts";
+import { decodeJson, encodeJson } from "../../../src/bridge/ledger.ts";
+import type { Planned } from "../../../src/bridge/plan.ts";
+import { findTransfers } from "../../../src/bridge/transfers.ts";
+import { fieldsOf, type Wallet } from "../../../src/bridge/wallet.ts";
+import type { Withdrawal } from "../../../src/bridge/withdrawals.ts";
+import { recordNames } from "../../../src/records/names.ts";
+import type { RecordChange } from "../../../src/records/records.ts";
+import { encode, MAX_INPUTS, Network } from "./bitcoin.ts";
+import { ACCOUNT, RollupModel } from "./rollup.ts";
+import { type Purpose, truthOf } from "./truth.ts";
+
+const CONFIRMATIONS = 3;
+const MAX_FEE_RATE = 60;
+const OWN = fromHex(`0x5120${"bb".repeat(32)}`);
+const NAMED = { amount: 0n, script: Buffer.concat([Buffer.from("6a14", "hex"), ACCOUNT]) };
+/** In the model, an address is its script in hex. */
+const ADDRESSES = ["11", "22", "33"].map((byte) => `0x0014${byte.repeat(20)}`);
+const { signal } = new AbortController();
+
+const whole = (random: Random, min: number, max: number): number => min + random.int(max - min + 1);
+
+class Crash extends Error {}
+
+class World implements BridgeWorld {
+  readonly #random: Random;
+  readonly #network: Network;
+  readonly #rollup = new RollupModel();
+  readonly #purposes = new Map<string, Purpose>();
+  readonly #confirmed = new Set<string>();
+  /** The faults that last, and are in force. */
+  readonly #is = { away: false, slow: false, crashing: false, unsettled: false };
+  #lagging: Network["chain"] | undefined;
+  #wrong: Network | undefined;
+  #bridge: Bridge | undefined;
+  #restore = () => {};
+  /** The withdrawals that a restore has erased. */
+  #erased: readonly Withdrawal[] = [];
+  /** No fork reaches below this height, where the first deposit is. */
+  #floor = 0;
+  #truth: ReturnType<typeof truthOf> | undefined;
+
+  constructor(random: Random) {
+    this.#random = random;
+    this.#network = new Network(random.fork());
+  }
+
+  /** If Bitcoin undoes every coin that a payout descends from, nothing can conflict with it. So one deposit is safe. */
+  async begin(): Promise<this> {
+    await this.#work();
+    this.#network.pay([{ amount: BigInt(whole(this.#random, 20_000, 200_000)), script: OWN }, NAMED]);
+    for (let block = 0; block < CONFIRMATIONS; block++) this.#network.mine();
+    this.#floor = this.#network.chain.length;
+    await this.#work();
+    this.#rollup.mine();
+    this.#restore = this.#rollup.backUp();
+    return this;
+  }
+
+  readonly faults: Readonly<Record<string, BridgeFault>> = {
+    away: () => this.#turnOn("away"),
+    slow: () => this.#turnOn("slow"),
+    restart: () => this.#turnOn("crashing"),
+    "no commitments": () => this.#turnOn("unsettled"),
+    members: () => void this.#elect(),
+    lagging: (random) => {
+      this.#lagging = this.#network.chain.slice(0, Math.max(this.#floor, this.#network.chain.length - random.int(6)));
+      return () => {
+        this.#lagging = undefined;
+      };
+    },
+    wrong: (random) => {
+      this.#wrong = new Network(random);
+      this.#wrong.pay([{ amount: 1_000_000n, script: OWN }, NAMED]);
+      while (this.#wrong.chain.length < this.#network.chain.length + CONFIRMATIONS) this.#wrong.mine();
+      return () => {
+        this.#wrong = undefined;
+      };
+    },
+    expensive: (random) => {
+      const minRate = random.pick([4, 20, 100]);
+      Object.assign(this.#network, { minRate, estimate: random.pick([2, minRate, 5_000]) });
+      return () => void Object.assign(this.#network, { minRate: 1, estimate: 2 });
+    },
+    forked: (random) => void this.#fork(whole(random, 1, CONFIRMATIONS - 1)),
+    "deeply forked": (random) => void this.#fork(whole(random, CONFIRMATIONS, 5 * CONFIRMATIONS)),
+    "mempool lost": () => void this.#network.forget(),
+    "old transactions return": () => () => {
+      for (const sent of [...this.#network.seen.values()]) if (this.#random.chance(0.7)) this.#network.revive(sent);
+    },
+    restore: () => {
+      const before = this.#rollup.withdrawals;
+      this.#restore();
+      this.#erased = before.slice(this.#rollup.withdrawals.length);
+      for (const purpose of this.#purposes.values()) purpose.isForgotten = true;
+      this.#elect();
+      return undefined;
+    },
+    // The totals are then derived again, as after an earlier version has led.
+    upgrade: () => {
+      const totals = decodeJson<object>(this.#rollup.records.get(recordNames.bridgeTotals) as Uint8Array);
+      this.#rollup.records.write([[recordNames.bridgeTotals, encodeJson({ ...totals, stamp: "" })]]);
+      return undefined;
+    },
+  };
+
+  deposit(random: Random): void {
+    const [count, max] = random.pick([
+      [1, 300_000],
+      [1, 300_000],
+      [whole(random, 2, 7), 20_000],
+      [3, 700],
+    ]) as [number, number];
+    const coins = Array.from({ length: count }, () => ({ amount: BigInt(whole(random, 330, max)), script: OWN }));
+    this.#network.pay(random.chance(0.07) ? coins : [...coins, NAMED]);
+  }
+
+  withdraw(random: Random): void {
+    const rollup = this.#rollup;
+    // After a restore, a transaction gets its number again, or somebody repeats it later.
+    const isBeyond = this.#erased.every(({ number }) => number < rollup.count());
+    const again = isBeyond ? this.#erased[0] : this.#erased.find(({ number }) => number === rollup.count());
+    if (again && random.chance(0.4)) rollup.withdraw(again.satoshis, again.to);
+    else
+      for (let count = random.pick([1, 1, 3]); count > 0; count--) {
+        const nearlyAll = rollup.balance - BigInt(random.pick([0, random.int(600), random.int(20_000)]));
+        const satoshis = random.chance(0.15) ? nearlyAll : BigInt(whole(random, 10_000, 60_000));
+        rollup.withdraw(satoshis, random.chance(0.1) ? "no address" : random.pick(ADDRESSES));
+      }
+  }
+
+  async step(random: Random): Promise<void> {
+    for (let count = random.pick([0, 1, 1, 2]); count > 0; count--) this.#network.mine();
+    if (!this.#is.unsettled && random.chance(0.7)) this.#rollup.settled = this.#rollup.height;
+    await this.#work();
+    this.#rollup.mine();
+    if (random.chance(0.1)) this.#restore = this.#rollup.backUp();
+    this.#noteConfirmed();
+    this.#truth = undefined;
+  }
+
+  books = () => this.#facts().books;
+  losses = () => this.#facts().losses;
+  health = () => bridgeHealth(this.#view);
+  transfer = (_: Direction, id: string) => findTransfers(this.#view, id)[0];
+
+  isHopeless(direction: Direction, id: string): boolean {
+    const { deposits, withdrawals, held } = this.books();
+    if (direction === "deposit") return deposits.some((deposit) => deposit.id === id && deposit.to === "");
+    return (withdrawals[Number(id)]?.amount ?? 0n) > held;
+  }
+
+  get #view() {
+    return { records: this.#rollup.records, rollup: this.#rollup, settled: this.#rollup.settled };
+  }
+
+  #facts() {
+    const [network, rollup, purposes, confirmed] = [this.#network, this.#rollup, this.#purposes, this.#confirmed];
+    this.#truth ??= truthOf({ network, rollup, own: OWN, purposes, confirmed });
+    return this.#truth;
+  }
+
+  #turnOn(fault: "away" | "slow" | "crashing" | "unsettled"): () => void {
+    this.#is[fault] = true;
+    return () => {
+      this.#is[fault] = false;
+    };
+  }
+
+  #noteConfirmed(): void {
+    for (const { transactions } of this.#network.chain.slice(0, 1 - CONFIRMATIONS))
+      for (const { id } of transactions) this.#confirmed.add(id);
+  }
+
+  #fork(depth: number): void {
+    this.#noteConfirmed();
+    const possible = Math.min(depth, this.#network.chain.length - this.#floor);
+    if (possible > 0) this.#network.fork(possible);
+  }
+
+  #elect(): void {
+    this.#bridge = undefined;
+  }
+
+  /** As in the product, a task that has failed begins again with nothing but the records. */
+  async #work(): Promise<void> {
+    try {
+      this.#bridge ??= this.#open();
+      while (await this.#bridge.round());
+    } catch (error) {
+      if (!(error instanceof Crash || error instanceof BitcoinError)) throw error;
+      this.#elect();
+    }
+  }
+
+  #open(): Bridge {
+    const rollup = this.#rollup;
+    const { records } = rollup;
+    const mayCrash = () => {
+      if (this.#is.crashing && this.#random.chance(0.2)) throw new Crash();
+    };
+    const record = async (changes: readonly RecordChange[]) => {
+      mayCrash();
+      records.write(changes);
+      mayCrash();
+    };
+    return new Bridge({
+      ...{ records, record, rollup, logger: silentLogger, wallet: this.#wallet, pause: async () => undefined },
+      ...{ confirmations: CONFIRMATIONS, maxFeeRate: MAX_FEE_RATE, maxInputs: MAX_INPUTS },
+      bitcoin: onSameChain(this.#node(), { records, record, signal }),
+      settled: () => rollup.settled,
+    });
+  }
+
+  readonly #wallet: Wallet = {
+    address: "the bridge",
+    script: OWN,
+    scriptOf: (address) => (address.startsWith("0x") ? fromHex(address) : undefined),
+    sign: async (planned) => {
+      const raw = encode(fieldsOf(planned));
+      const { id } = readTransaction(raw);
+      if (!this.#purposes.has(id))
+        this.#purposes.set(id, { withdrawals: (planned as Planned).claims, isForgotten: false });
+      return raw;
+    },
+  };
+
+  /** While a slow node works on a call, Bitcoin goes on. Its answer may come too late, when the call has had its effect. */
+  #node(): Bitcoin {
+    const right = this.#network.answers(() => this.#lagging);
+    const call =
+      <Name extends keyof typeof right>(name: Name) =>
+      async (argument?: unknown) => {
+        if (this.#is.away) throw new BitcoinError("away", "No Bitcoin node answers.");
+        const answer = (this.#wrong?.answers(() => undefined) ?? right)[name](argument as never);
+        if (this.#is.slow) await answer.then(() => this.#delay());
+        return answer as never;
+      };
+    const node: Bitcoin = {
+      ...{ tip: call("tip"), hashAt: call("hashAt"), block: call("block") },
+      ...{ isSpent: call("isSpent"), send: call("send"), feeRate: call("feeRate") },
+      until: () => node,
+    };
+    return node;
+  }
+
+  #delay(): void {
+    if (this.#random.chance(0.03)) this.#network.mine();
+    if (this.#random.chance(0.01)) this.#fork(whole(this.#random, 1, CONFIRMATIONS - 1));
+    if (this.#random.chance(0.03)) throw new BitcoinError("busy", "The Bitcoin node has not answered in time.");
+  }
+}
+
+export const run = (seed: number) => simulate((random) => new World(random).begin(), { seed });

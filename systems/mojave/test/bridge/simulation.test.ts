@@ -1,0 +1,67 @@
+/**
+ * Tests the bridge with faults drawn from seeds. To run more seeds, beginning at `SIM_FROM`: `SIM_SEEDS=5000 npx vitest
+ * run systems/mojave/test/bridge/simulation.test.ts`. `SIM_SEED=17` replays one.
+ */
+import { isQuickRun, seedCount } from "@coracle/testing";
+import { loadBroken } from "@coracle/testing/broken";
+import { describe, expect, it } from "vitest";
+import { run } from "./sim/world.ts";
+
+const COUNT = seedCount(350);
+const FROM = Number(process.env.SIM_FROM ?? 1);
+const ONLY = process.env.SIM_SEED;
+
+async function passes(seed: number) {
+  const result = await run(seed);
+  const replay = `SIM_SEED=${seed} npx vitest run systems/mojave/test/bridge/simulation.test.ts`;
+  expect(result.problems, `replay: ${replay}\n${result.history.join("\n")}`).toEqual([]);
+  return result;
+}
+
+describe("both laws hold under faults", () => {
+  it("for many seeds", { timeout: 3_600_000 }, async () => {
+    if (ONLY !== undefined) return void (await passes(Number(ONLY)));
+    const results = [];
+    for (let seed = FROM; seed < FROM + COUNT; seed++) results.push(await passes(seed));
+    for (const [end, perRun] of [["credited", 8] as const, ["paid", 6] as const, ["returned", 0.5] as const])
+      expect(results.reduce((sum, result) => sum + result[end], 0) / COUNT, end).toBeGreaterThan(perRun);
+  });
+
+  it("a run is the same each time", async () => {
+    expect(await run(5)).toEqual(await run(5));
+  });
+});
+
+describe.skipIf(isQuickRun)("the simulation finds a bridge that is broken on purpose", () => {
+  // Few seeds show some of the faults, so such a row says at which one to begin.
+  it.each<[string, string, string, string, number?]>([
+    ["credits a deposit again", "bridge/deposits", "if (draft.get(recordNames.deposit(id))) return;", ""],
+    ["does not wait for confirmations", "bridge/bridge", "= confirmations - 1;", "= 0;"],
+    ["believes another chain", "bitcoin/same-chain", "if (name !== checked) await", "if (false) await"],
+    [
+      "pays from any coins",
+      "bridge/coins",
+      "anchors.concat(others.sort(largestFirst))",
+      "anchors.concat(others).sort(largestFirst)",
+    ],
+    ["returns what it has signed for", "bridge/payer", "due?.wasSigned || mergeFees > 0n", "false", 200],
+    ["never gives a payout up", "bridge/payer", "(isLate && !hasCoins)", "false"],
+    ["takes any number of coins", "bridge/payer", "feeRate, maxInputs });", "feeRate, maxInputs: 99 });"],
+    ["pays for merges itself", "bridge/payments", "sum + BigInt(fee.satoshis)", "sum"],
+    ["forgets an undone payout", "bridge/reading", "reopen(draft, number);", ";"],
+    [
+      "counts a later withdrawal as paid",
+      "bridge/payments",
+      "numbers: marker\n",
+      "numbers: marker ? rangeOf(0n, 99n) : marker\n",
+    ],
+    ["hides a shortfall", "bridge/health", "owed > held ?", "false ?"],
+  ])("one that %s", { timeout: 600_000 }, async (_, file, from, to, first = 1) => {
+    const world = new URL("./sim/world.ts", import.meta.url);
+    const broken = await loadBroken<{ run: typeof run }>(world, [{ file: `src/${file}.ts`, from, to }]);
+    let seed = first;
+    while (seed < first + 1_000 && (await broken.run(seed)).problems.length === 0) seed++;
+    expect(seed).toBeLessThan(first + 1_000);
+    await passes(seed);
+  });
+});

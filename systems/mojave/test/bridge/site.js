@@ -1,0 +1,147 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { ChainNode, randomAccounts, toHex } from "@coracle/evm";
+import { expect, test } from "vitest";
+import { bitcoinKey, taprootOf } from "../../src/bitcoin/keys.ts";
+import { creditsDue } from "../../src/bridge/credits.ts";
+import { rollupOf } from "../../src/bridge/rollup.ts";
+import { bridgeStatus } from "../../src/bridge/status.ts";
+import { createBridge } from "../../src/bridge/task.ts";
+import { findTransfers } from "../../src/bridge/transfers.ts";
+import { FakeBitcoin } from "../../src/testing/bitcoin.ts";
+import { memoryRecords } from "../../src/testing/records.ts";
+import { testChain, testTerm } from "../../src/testing/term.ts";
+
+export const CONFIRMATIONS = 3;
+export const MAX_FEE_RATE = 6;
+const MAX_INPUTS = 3;
+export const [payer] = randomAccounts(1);
+export const someone = taprootOf(new Uint8Array(32).fill(5), "regtest");
+export const account = new Uint8Array(20).fill(9);
+export const accountScript = Buffer.concat([Buffer.from("6a14", "hex"), account]);
+
+/** A rollup, a simulated Bitcoin, and a leader that runs the bridge between them. */
+class Site {
+  bitcoin = new FakeBitcoin();
+  rounds = 0;
+
+  static async open() {
+    const site = new Site();
+    site.dir = mkdtempSync(join(tmpdir(), "mojave-bridge-"));
+    site.node = new ChainNode(await testChain(site.dir, [payer]));
+    site.bitcoin.mine(10);
+    await site.lead(testTerm(site.node.chain));
+    return site;
+  }
+
+  async lead(term) {
+    this.term = term;
+    this.script = taprootOf(bitcoinKey(term.key, "deposits"), "regtest").script;
+    const settled = () => this.node.chain.head.number;
+    const options = {
+      bitcoin: this.bitcoin,
+      confirmations: CONFIRMATIONS,
+      settled,
+      everyMs: 5,
+      maxFeeRate: MAX_FEE_RATE,
+      maxInputs: MAX_INPUTS,
+    };
+    const news = (ms) => {
+      this.rounds++;
+      return term.news(ms);
+    };
+    this.running = createBridge(options).run({ ...term, news });
+    await this.look();
+  }
+
+  /** Resolves when the bridge has done a whole round from now on. */
+  async look() {
+    const before = this.rounds;
+    await expect.poll(() => this.rounds - before, { interval: 2, timeout: 5000 }).toBeGreaterThan(1);
+  }
+
+  async succeed() {
+    this.term.end();
+    await this.running;
+    await this.lead(this.term.next());
+  }
+
+  /** Continues with earlier records, as after a restored backup. */
+  async restore(copied) {
+    this.term.end();
+    await this.running;
+    const records = memoryRecords();
+    records.replace(copied);
+    const { key, epoch } = this.term;
+    await this.lead(testTerm(this.node.chain, { key, epoch: epoch + 1, records }));
+  }
+
+  async close() {
+    this.term.end();
+    await this.running;
+    await this.node.chain.close();
+    rmSync(this.dir, { recursive: true });
+  }
+
+  deposit(satoshis) {
+    const { script } = this;
+    return this.bitcoin.pay([
+      { satoshis, script },
+      { satoshis: 0n, script: accountScript },
+    ]);
+  }
+
+  /** Makes a deposit and waits for its credit. Returns its id. */
+  async credited(satoshis) {
+    const id = this.deposit(satoshis);
+    const before = this.credits.length;
+    this.bitcoin.mine(CONFIRMATIONS);
+    await expect.poll(() => this.credits.length).toBe(before + 1);
+    return id;
+  }
+
+  get status() {
+    return bridgeStatus(this.term.records, this.node.chain);
+  }
+
+  transfers(id) {
+    const { chain } = this.node;
+    return findTransfers({ records: this.term.records, rollup: rollupOf(chain), settled: chain.head.number }, id);
+  }
+
+  /** Mines until no withdrawal waits. */
+  async payAll() {
+    for (let round = 0; round < 20 && this.status.withdrawalsWaiting > 0; round++) {
+      await this.look();
+      this.bitcoin.mine(CONFIRMATIONS);
+      await this.look();
+    }
+  }
+
+  get credits() {
+    const due = creditsDue(this.term.records);
+    return due.map(({ address, amount, validatorIndex }) => [toHex(address), amount, validatorIndex]);
+  }
+
+  get amounts() {
+    return this.credits.map(([, amount]) => amount);
+  }
+
+  /** The amounts that `someone` was paid in blocks. */
+  get paid() {
+    const outputs = this.bitcoin.transactions.flatMap((transaction) => transaction.outputs);
+    return outputs
+      .filter(({ script }) => Buffer.compare(script, someone.script) === 0)
+      .map(({ value }) => Number(value));
+  }
+}
+
+export const it = test.extend({
+  // biome-ignore lint/correctness/noEmptyPattern: vitest looks for what a fixture takes
+  site: async ({}, use) => {
+    const site = await Site.open();
+    await use(site);
+    await site.close();
+  },
+});
