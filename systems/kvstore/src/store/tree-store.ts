@@ -35,6 +35,9 @@ const KEPT_REPLY_BYTES = 32 * 1024 * 1024;
 /** The answers to an entry that removes expired keys are smaller, and displace none. */
 const SMALL_REPLY_BYTES = 1024;
 
+/** With more from one long entry, writers will soon wait for the tree. */
+const MANY_CHANGES = 16_384;
+
 const ROOMY = {
   maxChanges: Number.POSITIVE_INFINITY,
   maxChangeBytes: Number.POSITIVE_INFINITY,
@@ -262,6 +265,7 @@ export class TreeStore implements Store {
   #absorb({ timeMs, changes, notices, replies }: Prepared): readonly Reply[] {
     this.#timeMs = timeMs;
     this.#space.absorb(changes);
+    if (changes.rows.count + changes.parts.count > MANY_CHANGES) this.#writer.hurry();
     // A long entry has one author.
     this.#applier.place = 0;
     if (this.onChange && this.isListening()) tell(notices, this.onChange);

@@ -3,7 +3,6 @@
  * while the other keeps reading.
  */
 import { setPriority } from "node:os";
-import type { MessagePort } from "node:worker_threads";
 import { workerData } from "node:worker_threads";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { writePosition, writeReplacement, writeTime } from "./facts.ts";
@@ -11,16 +10,16 @@ import { dropped } from "./garbage.ts";
 import { newestRows } from "./row-format.ts";
 import { openTree, partsOf } from "./tree.ts";
 import { spacesOf, type TreeKeyspace } from "./tree-keyspace.ts";
-import type { Answer, Commit, SlotChanges, Sweep, Task } from "./tree-writer.ts";
+import type { Answer, Commit, SlotChanges, Sweep, Task, ThreadData } from "./tree-writer.ts";
 
 const NICE = 10;
 /**
  * How many rows one sweep removes. It takes some hundredths of a second, for which the next commit may have to wait.
  */
 const SWEEP_ROWS = 8192;
-const { dir, port, answered } = workerData as { dir: string; port: MessagePort; answered: Int32Array };
+const { dir, port, answered, isHurried } = workerData as ThreadData;
 // On Linux this only affects this thread. The thread that serves clients has priority.
-if (process.platform === "linux") setPriority(NICE);
+if (process.platform === "linux" && !isHurried) setPriority(NICE);
 const tree = openTree(dir);
 const spaces = spacesOf(tree);
 

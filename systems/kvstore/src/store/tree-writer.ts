@@ -2,6 +2,10 @@
  * Writes to the tree in a thread of its own. A transaction of many changes takes tenths of a second, most of it spent
  * waiting for the disk. On the main thread, no client would be answered meanwhile. The thread is started when it is
  * first needed.
+ *
+ * It has a low priority, so that it takes no time from the thread that serves clients. But long writes make changes
+ * faster than it writes them, and then all writers wait for it: on a busy machine ten times as long as its work takes. A
+ * thread may not raise its own priority again, so `hurry` has it replaced by one of normal priority for a while.
  */
 import { fileURLToPath } from "node:url";
 import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
@@ -19,6 +23,7 @@ const THREAD = fileURLToPath(new URL("./tree-writer-thread.js", import.meta.url)
 );
 /** After this long without an answer, the disk counts as broken. */
 const TIMEOUT_MS = 120_000;
+const HURRY_MS = 30_000;
 
 export interface SlotChanges {
   readonly rows: RowCopy;
@@ -43,6 +48,13 @@ export interface Sweep {
 
 export type Task = Commit | Sweep | "close";
 
+export interface ThreadData {
+  readonly dir: string;
+  readonly port: MessagePort;
+  readonly answered: Int32Array;
+  readonly isHurried: boolean;
+}
+
 export interface Answer {
   readonly failure?: { readonly code: KvStoreErrorCode; readonly message: string };
 }
@@ -53,6 +65,7 @@ interface Thread {
   /** How many answers the thread has given. */
   readonly answered: Int32Array;
   readonly ended: Promise<void>;
+  readonly isHurried: boolean;
 }
 
 type Done = (failure: KvStoreError | undefined) => void;
@@ -61,6 +74,9 @@ export class TreeWriter {
   readonly #dir: string;
   #thread: Thread | undefined;
   #done: Done | undefined;
+  #hurriedUntil = 0;
+  /** Settles when all threads that were told to end have ended. */
+  #retired: Promise<unknown> = Promise.resolve();
 
   constructor(dir: string) {
     this.#dir = dir;
@@ -70,12 +86,19 @@ export class TreeWriter {
     return this.#done !== undefined;
   }
 
+  /** Gives the writes that begin in the near future normal priority. */
+  hurry(): void {
+    this.#hurriedUntil = performance.now() + HURRY_MS;
+  }
+
   /**
    * Writes the whole task in one transaction, then calls `done` once. Only one task may be under way. The buffers of
    * the changes are transferred to the thread.
    */
   write(task: Commit | Sweep, done: Done): void {
-    this.#thread ??= this.#start();
+    const isHurried = performance.now() < this.#hurriedUntil;
+    if (this.#thread?.isHurried !== isHurried) this.#retire();
+    this.#thread ??= this.#start(isHurried);
     // Keep the process alive until the write is done.
     this.#thread.port.ref();
     this.#thread.worker.ref();
@@ -98,29 +121,38 @@ export class TreeWriter {
 
   /** Call this when no write is under way. A later write starts the thread again. */
   async close(): Promise<void> {
+    this.#retire();
+    await this.#retired;
+  }
+
+  #retire(): void {
     const thread = this.#thread;
     this.#thread = undefined;
     if (!thread) return;
     thread.worker.ref();
     thread.port.postMessage("close" satisfies Task);
-    await thread.ended;
+    this.#retired = this.#retired.then(() => thread.ended);
   }
 
-  #start(): Thread {
+  #start(isHurried: boolean): Thread {
     const { port1: port, port2 } = new MessageChannel();
     const answered = new Int32Array(new SharedArrayBuffer(4));
-    const workerData = { dir: this.#dir, port: port2, answered };
+    const workerData: ThreadData = { dir: this.#dir, port: port2, answered, isHurried };
     const worker = new Worker(THREAD, { workerData, transferList: [port2], execArgv: [] });
     port.on("message", (answer: Answer) => this.#take(answer));
-    worker.on("error", (error) => this.#end(broken(error.message)));
+    const lost = (why: string): void => {
+      if (this.#thread?.worker !== worker) return;
+      this.#thread = undefined;
+      this.#end(broken(why));
+    };
+    worker.on("error", (error) => lost(error.message));
     const ended = new Promise<void>((resolve) => {
       worker.once("exit", () => {
-        if (this.#thread?.worker === worker) this.#thread = undefined;
-        this.#end(broken("its thread ended"));
+        lost("its thread ended");
         resolve();
       });
     });
-    return { worker, port, answered, ended };
+    return { worker, port, answered, ended, isHurried };
   }
 
   #take({ failure }: Answer): void {

@@ -1,0 +1,36 @@
+/** The thread that writes to the tree gives way to the one that serves clients, except after a long write. */
+import { readdirSync } from "node:fs";
+import { getPriority } from "node:os";
+import { until } from "@coracle/testing";
+import { afterEach, expect, it, vi } from "vitest";
+import { ask } from "./support/beside.ts";
+import { startSolo } from "./support/solo-server.ts";
+
+afterEach(() => void vi.restoreAllMocks());
+
+function isLow(thread: string): boolean {
+  try {
+    return getPriority(Number(thread)) >= 10;
+  } catch {
+    // It has just ended.
+    return false;
+  }
+}
+
+const hasLowThread = (): boolean => readdirSync("/proc/self/task").some(isLow);
+
+it.skipIf(process.platform !== "linux" || getPriority() >= 10)("has normal priority for a while then", async () => {
+  await using solo = await startSolo();
+  const write = async (...words: string[]): Promise<void> => {
+    await ask(solo.server.port, words);
+    await solo.store.flush();
+  };
+  await write("set", "a", "1");
+  expect(hasLowThread()).toBe(true);
+  const now = vi.spyOn(performance, "now").mockReturnValue(performance.now());
+  await write("mset", ...Array.from({ length: 17_000 }, (_, n) => [`k${n}`, "v"]).flat());
+  await until(() => !hasLowThread(), "the first thread to end");
+  now.mockReturnValue(performance.now() + 31_000);
+  await write("set", "b", "1");
+  expect([hasLowThread(), solo.store.written.size]).toEqual([true, 17_002]);
+});
