@@ -61,9 +61,13 @@ it("applies everything before it leads, and nothing twice", async () => {
   expect(replica.machine.list).toEqual([...ALL, "next"]);
 });
 
-it("stops waiting after maxBusyMs", async () => {
-  const { replica } = await preparing({ timing: { maxBusyMs: 300 } });
-  await until(() => replica.machine.list.length === 3, "the rest");
+it("stops waiting after maxBusyMs only if another long entry waits too", async () => {
+  const { primary, replica } = await preparing({ timing: { maxBusyMs: 300 } });
+  const since = performance.now();
+  await until(() => performance.now() - since > 400, "that time to pass");
+  expect(replica.machine.list).toEqual(["before"]);
+  await primary.log.propose(bytes("long"));
+  await until(() => replica.machine.list.length === 3, "the first long entry");
   expect(replica.machine.list).toEqual(ALL);
 });
 

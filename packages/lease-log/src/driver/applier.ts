@@ -4,11 +4,12 @@
  * only as it is after a crash. It catches up without waiting before the member leads or takes a snapshot.
  *
  * Bounds: a replica that is slower than its primary would fall ever further behind. So an entry is applied unprepared
- * once it has waited for `maxBusyMs`, or `cacheBytes` of the log have come behind it.
+ * once `cacheBytes` of the log have come behind it, or once it has waited for `maxBusyMs` and a later long one waits too.
+ * Time alone is no reason: a preparation that is slow because the machine is busy would be no faster on this thread.
  */
 import type { Core } from "../core/core.ts";
 import type { Batch } from "../core/types.ts";
-import type { Entry, LogStatus } from "../types.ts";
+import type { Entry, LogStatus, LongEntries } from "../types.ts";
 import type { Proposals } from "./proposals.ts";
 import type { Settings } from "./settings.ts";
 import type { Storage } from "./storage.ts";
@@ -17,6 +18,8 @@ import type { Storage } from "./storage.ts";
 interface Due {
   readonly to: number;
   readonly since: number;
+  /** Whether a long one is among them. Only noted if they have to wait for earlier ones. */
+  readonly hasLong: boolean;
   /** The state is as of this time once it has them. */
   readonly asOf: number;
 }
@@ -52,13 +55,13 @@ export class Applier {
 
   /** Call this for every batch. */
   advance({ applyTo, install }: Pick<Batch, "applyTo" | "install">): void {
-    const { longEntries, clock } = this.#settings;
+    const { longEntries } = this.#settings;
     if (!longEntries || this.#core.isLeading || install) {
       const to = applyTo ?? this.#due.at(-1)?.to;
       if (this.#due.length > 0) this.#due = [];
       if (to !== undefined) this.#apply(this.#entriesTo(to));
     } else {
-      if (applyTo !== undefined) this.#due.push({ to: applyTo, since: clock.now(), asOf: this.#core.asOf });
+      if (applyTo !== undefined) this.#noteDue(applyTo, longEntries);
       if (this.#due.length > 0) this.#applyDue(longEntries);
     }
     if (this.#due.length === 0) this.#asOf = this.#core.asOf;
@@ -70,7 +73,14 @@ export class Applier {
     return this.#due.length === 0 ? undefined : { applied: stateMachine.applied(), staleMs: clock.now() - this.#asOf };
   }
 
-  #applyDue(longEntries: NonNullable<Settings["longEntries"]>): void {
+  #noteDue(to: number, longEntries: LongEntries): void {
+    const last = this.#due.at(-1);
+    const behind = last ? this.#storage.cache.entries(last.to + 1, to) : [];
+    const hasLong = behind.some(({ command }) => longEntries.isLong(command));
+    this.#due.push({ to, since: this.#settings.clock.now(), hasLong, asOf: this.#core.asOf });
+  }
+
+  #applyDue(longEntries: LongEntries): void {
     const ready = Math.max(this.#prepared, this.#overdue());
     if (this.#preparing === this.#applied + 1 && this.#preparing > ready) return;
     const entries = this.#entriesTo((this.#due.at(-1) as Due).to);
@@ -90,10 +100,12 @@ export class Applier {
   /** The last index that may wait no longer; 0 if there is none. */
   #overdue(): number {
     const { clock, timing, limits } = this.#settings;
+    if (this.#due.length === 1) return 0;
+    const lastLong = this.#due.findLastIndex(({ hasLong }) => hasLong);
     let index = 0;
-    if (this.#preparing === undefined && this.#due.length === 1) return index;
-    for (const { to, since } of this.#due) {
-      if (clock.now() - since < timing.maxBusyMs && this.#storage.bytesAfter(to) <= limits.cacheBytes) break;
+    for (const [place, { to, since }] of this.#due.entries()) {
+      const isLate = place < lastLong && clock.now() - since >= timing.maxBusyMs;
+      if (!isLate && this.#storage.bytesAfter(to) <= limits.cacheBytes) break;
       index = to;
     }
     return index;
