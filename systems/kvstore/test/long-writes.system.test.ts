@@ -59,6 +59,18 @@ it("gives a small write its turn between the long ones of a pipeline", async () 
   expect(propose.mock.calls.map(([command]) => isLongEntry(command))).toEqual([true, false, true, true]);
 });
 
+it("lets small writes go first while much is on its way to the tree", async () => {
+  vi.spyOn(solo.store, "use", "get").mockReturnValue({ ...solo.store.use, pendingBytes: 20 << 20 });
+  const flushing = new Promise<() => void>((isHeld) => {
+    vi.spyOn(solo.store, "flush").mockImplementationOnce(() => new Promise<void>(isHeld));
+  });
+  const long = say(["mset", ...pairs("5")], ["get", "k0"]);
+  const flushed = await flushing;
+  expect(await say(["incr", "k0"])).toEqual([":1"]);
+  flushed();
+  expect(await long).toEqual(["+OK", "$1 5"]);
+});
+
 it("moves a short command that turns out to be long, and keeps its place in a pipeline", async () => {
   await say(["sadd", "set", ...keys(600)]);
   const attempt = vi.spyOn(LongWrites.prototype, "attempt");

@@ -22,6 +22,8 @@ const MAX_ENTRY_OPERATIONS = 4096;
 /** Up to this fill of the store's buffer, rounds follow each other without a pause. */
 const EASY_FILL = 0.5;
 const MAX_PAUSE_MS = 10;
+/** With more changes than this on their way to the tree, a write of very many words waits for them. */
+const EASY_PENDING_BYTES = 16 * 1024 * 1024;
 /** The most entries under way at once. */
 const MAX_ROUNDS = 1;
 /** The most bytes of operations that may wait for a round. Further ones are refused. */
@@ -33,7 +35,7 @@ const MAX_WAITING_BYTES = 128 * 1024 * 1024;
  */
 const PLAN_BYTES = 1024;
 
-type ProposerStore = Pick<Store, "fill" | "maxOperations" | "reader" | "scratch" | "stagedScratch">;
+type ProposerStore = Pick<Store, "fill" | "use" | "flush" | "maxOperations" | "reader" | "scratch" | "stagedScratch">;
 
 export class Proposer {
   readonly #log: Pick<ReplicatedLog, "propose" | "readBarrier">;
@@ -45,6 +47,7 @@ export class Proposer {
   readonly #followers: Followers | undefined;
   #waiting: Waiting[] = [];
   #waitingBytes = 0;
+  #asideBytes = 0;
   #long: LongWaiting | undefined;
   #hasLongWrite = false;
   #rounds = 0;
@@ -83,13 +86,31 @@ export class Proposer {
     let sizeBytes = 0;
     if (typeof operations === "function") sizeBytes = PLAN_BYTES;
     else for (const operation of operations) sizeBytes += operationSize(operation);
-    if (this.#waitingBytes > 0 && this.#waitingBytes + sizeBytes > MAX_WAITING_BYTES) {
+    const heldBytes = this.#waitingBytes + this.#asideBytes;
+    if (heldBytes > 0 && heldBytes + sizeBytes > MAX_WAITING_BYTES) {
       proposal.failed(new LeaseLogError("overloaded", `${this.#waiting.length} clients' writes are waiting already`));
       return;
     }
-    this.#waiting.push({ operations, sizeBytes, proposal });
-    this.#waitingBytes += sizeBytes;
+    const waiting = { operations, sizeBytes, proposal };
+    const isAnyWide = typeof operations !== "function" && operations.some(this.#isWide);
+    if (isAnyWide && this.#store.use.pendingBytes > EASY_PENDING_BYTES) void this.#enqueueAfterFlush(waiting);
+    else this.#enqueue(waiting);
+  }
+
+  readonly #isWide = (operation: Operation): boolean => isWide(operation, this.#limits);
+
+  #enqueue(waiting: Waiting): void {
+    this.#waiting.push(waiting);
+    this.#waitingBytes += waiting.sizeBytes;
     this.#schedule();
+  }
+
+  /** Others go first meanwhile. If wide writes filled the store's buffer, all writers would wait for the tree. */
+  async #enqueueAfterFlush(waiting: Waiting): Promise<void> {
+    this.#asideBytes += waiting.sizeBytes;
+    await this.#store.flush().catch(() => {});
+    this.#asideBytes -= waiting.sizeBytes;
+    this.#enqueue(waiting);
   }
 
   /**
@@ -261,7 +282,7 @@ export class Proposer {
     const estimate = new Estimate(this.#store.reader(), this.#limits.maxBytes * ENTRY_SHARE);
     for (const { operations } of waiting) {
       if (typeof operations === "function") return false;
-      for (const operation of operations) if (isWide(operation, this.#limits) || !estimate.add(operation)) return false;
+      for (const operation of operations) if (this.#isWide(operation) || !estimate.add(operation)) return false;
     }
     return true;
   }
