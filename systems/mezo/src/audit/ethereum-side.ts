@@ -46,15 +46,9 @@ export class EthereumSide {
   static async open(options: EthereumSideOptions): Promise<EthereumSide> {
     const { node, identity, signal } = options;
     return retrying(options, async () => {
-      const head = await readHead(node, "finalized", signal);
-      if (!head) throw new MezoError("unreachable", "Ethereum has no finalized block yet.");
-      const held = await readHeld(node, identity, head.number, signal);
-      return new EthereumSide(
-        options,
-        head.number,
-        held,
-        await readSequence(node, identity.bridge, head.number, signal),
-      );
+      const block = await finalBlock(options);
+      const held = await readHeld(node, identity, block, signal);
+      return new EthereumSide(options, block, held, await readSequence(node, identity.bridge, block, signal));
     });
   }
 
@@ -96,8 +90,16 @@ export class EthereumSide {
       top = from - 1;
     };
     while (first !== undefined && top >= first) await readBack();
+    if (unseen.size === 0) return found;
+    // The node may have dropped the block's state by now. So ask a newer one, and leave out what was paid since.
+    const newer = await retrying(this.#options, () => finalBlock(this.#options));
+    for (let to = newer; to > this.#block; ) {
+      const since = await retrying(this.#options, () => ranges.back(this.#block + 1, to, this.#options.signal));
+      for (const log of since.answer as readonly PayoutLog[]) unseen.delete(payoutOf(log, byId).id);
+      to = since.from - 1;
+    }
     for (const id of unseen) {
-      if (!(await this.#isPaid(id))) continue;
+      if (!(await this.#isPaid(id, Math.max(newer, this.#block)))) continue;
       while (unseen.has(id) && top >= 0) await readBack();
       if (unseen.has(id))
         throw new MezoError("invalid", `The Ethereum node left out the payout of withdrawal ${id}. Use another node.`);
@@ -105,9 +107,9 @@ export class EthereumSide {
     return found;
   }
 
-  async #isPaid(id: string): Promise<boolean> {
+  async #isPaid(id: string, block: number): Promise<boolean> {
     const { node, identity } = this.#options;
-    const client = new PrecompileClient(node, quantity(this.#block));
+    const client = new PrecompileClient(node, quantity(block));
     const ask = () => client.view(bitcoinBridge(identity.bridge), "confirmedUnlocks", BigInt(id));
     return (await retrying(this.#options, ask))[0];
   }
@@ -116,6 +118,12 @@ export class EthereumSide {
     const { node, identity } = this.#options;
     return new LogRanges(node, { address: identity.bridge, topics: [topic] }, BATCH_SIZE);
   }
+}
+
+async function finalBlock({ node, signal }: EthereumSideOptions): Promise<number> {
+  const head = await readHead(node, "finalized", signal);
+  if (head) return head.number;
+  throw new MezoError("unreachable", "Ethereum has no finalized block yet.");
 }
 
 interface PayoutLog {

@@ -50,15 +50,24 @@ function auditOf(changes = {}) {
     data: word(amount),
     blockNumber: toQuantity(block),
   });
+  // Ethereum goes on while logs are read, and its node drops old states.
+  const { paidMeanwhile = [] } = world;
+  let finalized = 9;
   const ethereum = nodeOf({
     eth_chainId: () => toQuantity(world.chainId ?? 1),
     eth_getCode: () => "0x60",
-    eth_getBlockByNumber: () => ({ number: "0x9" }),
-    eth_call: ({ data }) => word(answers[data] ?? 0),
-    eth_getLogs: ({ topics: [topic] }) =>
-      topic === ASSETS_LOCKED
-        ? deposits.map((deposit) => logOf(topic, deposit.sequence, deposit, word(deposit.to)))
-        : payouts.map((payout) => logOf(topic, 5, payout, toHex(keccak256(fromHex(payout.to))))),
+    eth_getBlockByNumber: () => ({ number: toQuantity(finalized) }),
+    eth_call({ data }, block) {
+      if (Number(block) < finalized) throw new MezoError("invalid", "missing trie node");
+      const isPaid = paidMeanwhile.some(({ sequence }) => data === encodeCall("confirmedUnlocks(uint256)", sequence));
+      return word(answers[data] ?? Number(isPaid));
+    },
+    eth_getLogs({ topics: [topic], fromBlock }) {
+      finalized = 200;
+      if (topic === ASSETS_LOCKED) return deposits.map((one) => logOf(topic, one.sequence, one, word(one.to)));
+      const [block, paid] = Number(fromBlock) > 9 ? [100, paidMeanwhile] : [5, payouts];
+      return paid.map((payout) => logOf(topic, block, payout, toHex(keccak256(fromHex(payout.to)))));
+    },
   });
   return auditBridge({ mezo, ethereum, maxBlocks: 100, retryMs: 0, signal: new AbortController().signal });
 }
@@ -66,6 +75,11 @@ function auditOf(changes = {}) {
 it("is clean while transfers are under way", async () => {
   const report = await auditOf({ credits: [entry(1, 10)], payouts: [] });
   expect(report).toMatchObject({ isClean: true, waiting: 2, owed: "25", held: "30", circulating: "5", unchecked: [] });
+});
+
+it("takes a withdrawal that is paid while it reads for one that is under way", async () => {
+  const report = await auditOf({ payouts: [], paidMeanwhile: [entry(1, 5)] });
+  expect(report).toMatchObject({ isClean: true, waiting: 1, owed: "5", held: "30" });
 });
 
 it.each([
