@@ -1,4 +1,5 @@
 /** Reads the bridge's half on the validators' chain, over JSON-RPC. */
+import { setMaxListeners } from "node:events";
 import type { Entry } from "@coracle/bridge";
 import { fromHex, SYSTEM_SENDER, toHex, toQuantity } from "@coracle/evm";
 import type { EthereumNode } from "../bridge/ethereum-node.ts";
@@ -78,6 +79,8 @@ export async function readCredits(
   signal: AbortSignal,
 ): Promise<readonly Entry[]> {
   const found: Entry[] = [];
+  // Each request listens to the signal, and Node.js warns of more than ten.
+  setMaxListeners(2 * BLOCKS_AT_ONCE, signal);
   const floor = Math.max(1, height + 1 - maxBlocks);
   for (let top = height; top >= floor && found.length < lockedTip - lockedStart; top -= BLOCKS_AT_ONCE) {
     const numbers = Array.from({ length: Math.min(BLOCKS_AT_ONCE, top + 1 - floor) }, (_, index) => top - index);
