@@ -25,6 +25,8 @@ export interface Payment {
   /** Its share of the fee. It is exact unless the change was too small for an output. */
   readonly minFee: bigint;
   readonly maxFee: bigint;
+  /** The numbers of the withdrawals that its transaction names, if it does. */
+  readonly numbers?: readonly [first: number, last: number];
 }
 
 export interface BitcoinSide {
@@ -114,13 +116,14 @@ class Reading {
     if (hasChange) paying.pop();
     const fee = spent.length === inputs.length ? had - sumOf(outputs.map(({ value }) => value)) : 0n;
     const count = BigInt(paying.length);
-    const marker = count === 0n ? markerIn(transaction) : undefined;
-    const merged = marker && `${marker.first} ${marker.detail}`;
+    const marker = markerIn(transaction);
+    const named = marker && { numbers: [Number(marker.first), Number(marker.first) + marker.detail] as const };
+    const merged = marker && count === 0n && `${marker.first} ${marker.detail}`;
     if (merged) this.mergeFees.set(merged, (this.mergeFees.get(merged) ?? 0n) + fee);
     for (const [index, { script, value }] of paying) {
       const shared = hasChange ? fee : fee > DUST ? fee - DUST : 0n;
       const fees = { minFee: shared / count, maxFee: (fee + filled) / count };
-      this.payments.push({ outpoint: `${id}:${index}`, script: toHex(script), satoshis: value, ...fees });
+      this.payments.push({ outpoint: `${id}:${index}`, script: toHex(script), satoshis: value, ...fees, ...named });
     }
   }
 }

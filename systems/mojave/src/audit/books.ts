@@ -52,11 +52,13 @@ function returnsOf({ credits, withdrawals, prunedWithdrawals }: RollupSide) {
   return { returns, prunedReturns: pruned.size };
 }
 
-const fits = ({ satoshis, minFee, maxFee }: Payment, { amount }: Entry): boolean =>
-  (satoshis + minFee) * WEI_PER_SATOSHI <= amount && amount <= (satoshis + maxFee) * WEI_PER_SATOSHI;
+const fits = ({ satoshis, minFee, maxFee, numbers }: Payment, { id, amount }: Entry): boolean =>
+  (!numbers || (numbers[0] <= Number(id) && Number(id) <= numbers[1])) &&
+  (satoshis + minFee) * WEI_PER_SATOSHI <= amount &&
+  amount <= (satoshis + maxFee) * WEI_PER_SATOSHI;
 
 /**
- * A payment belongs to a withdrawal of the same amount to the same script. Two such withdrawals need not be told apart.
+ * A payment belongs to a withdrawal of the same amount to the same script, among the numbers that its payout names.
  * `pruned` payments are left out, for withdrawals that can't be read any more.
  */
 function payoutsOf(payments: readonly Payment[], open: readonly Entry[], all: readonly Entry[], pruned: number) {

@@ -52,7 +52,8 @@ export async function startTrail(bitcoin: Source, height: number): Promise<Trail
 export async function nextBlocks(bitcoin: Source, trail: Trail, most = MOST_BLOCKS): Promise<Step> {
   const tip = await bitcoin.tip();
   // A node that was down for a while may have only the first part of the known chain. That is not a reorganisation.
-  if (trail.some(({ hash }) => hash === tip.hash)) return { blocks: [], trail };
+  if (trail.some(({ hash }) => hash === tip.hash) || (await isBehind(bitcoin, trail, tip)))
+    return { blocks: [], trail };
   const kept = await activePart(bitcoin, trail);
   const blocks: BitcoinBlock[] = [];
   let next = kept ?? (await startTrail(bitcoin, (trail.at(-1) as Place).height + 1));
@@ -67,6 +68,12 @@ export async function nextBlocks(bitcoin: Source, trail: Trail, most = MOST_BLOC
   }
   const undoneAbove = kept === trail ? undefined : kept ? kept[0].height : -1;
   return { ...(undoneAbove !== undefined && { undoneAbove }), blocks, trail: next };
+}
+
+/** Whether the node's tip lies between two places of a thinned trail, and it agrees with the lower one. */
+async function isBehind(bitcoin: Source, trail: Trail, tip: Place): Promise<boolean> {
+  const below = tip.height < trail[0].height && trail.find(({ height }) => height <= tip.height);
+  return below ? (await bitcoin.hashAt(below.height)) === below.hash : false;
 }
 
 /** The part of the trail that is on the active chain. Undefined if there is none. */

@@ -17,7 +17,7 @@ export interface Coin {
 }
 
 /** No reorganisation has ever been this deep, so coins that were spent earlier are forgotten. */
-const FINAL_AFTER = 1_000;
+export const FINAL_AFTER = 1_000;
 const MAX_FORGOTTEN_AT_ONCE = 5_000;
 
 export const COINS = recordNames.coin("");

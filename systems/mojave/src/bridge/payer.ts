@@ -4,15 +4,23 @@
  */
 import type { Bytes } from "@coracle/evm";
 import { parseOutpoint, readTransaction } from "../bitcoin/block.ts";
-import { decodeTrail } from "../bitcoin/follow.ts";
 import { recordNames } from "../records/names.ts";
 import { anchorsFirst, type Coin, type CoinOrder, coinAt, isUnspent } from "./coins.ts";
 import { type Context, commit } from "./context.ts";
 import { GWEI_PER_SATOSHI, origins } from "./credits.ts";
-import { Draft, PRESENT } from "./ledger.ts";
+import { Draft } from "./ledger.ts";
 import { markerIn } from "./marker.ts";
 import { mergeFeesOf } from "./payments.ts";
-import { dropPayout, encodePayout, lastPayout, type NamedPayout, payoutIn, pendingPayouts } from "./payout.ts";
+import {
+  dropPayout,
+  encodePayout,
+  heightRead,
+  lastPayout,
+  markPending,
+  type NamedPayout,
+  payoutIn,
+  pendingPayouts,
+} from "./payout.ts";
 import { type Claim, MAX_PAYMENTS, type Planned, plan, planMerge } from "./plan.ts";
 import { dueFrom, dueIn, end, type IndexedWithdrawal, type Obstacle, putDue, takeUp, withdrawalIn } from "./queue.ts";
 
@@ -75,8 +83,7 @@ export class Payer {
   async #hasMissedBlocks(name: string): Promise<boolean> {
     const { records, bitcoin } = this.#context;
     if (this.#waiting?.name !== name) this.#waiting = { name, since: (await bitcoin.tip()).height };
-    const [{ height }] = decodeTrail(records.get(recordNames.bridgeTrail) as Bytes);
-    if (height < this.#waiting.since + MISSED_BLOCKS) return false;
+    if (heightRead(records) < this.#waiting.since + MISSED_BLOCKS) return false;
     this.#waiting = undefined;
     return true;
   }
@@ -186,7 +193,7 @@ export class Payer {
     const numbers = outputs.length > 1 ? claims.map(({ number }) => number) : [];
     const spends = coins.map(({ outpoint }) => outpoint);
     draft.set(name, encodePayout({ numbers, height: (claims[0] as Claim).height, transaction, spends, feeRate }));
-    draft.set(recordNames.pending(name), PRESENT);
+    markPending(draft, name);
     for (const claim of claims) putDue(draft, claim.number, { wasSigned: true });
     takeUp(draft, claims.at(-1) as Claim);
     await commit(this.#context, draft);

@@ -1,6 +1,7 @@
 /** The records of the transactions that spend the bridge's coins. */
-import { type Bytes, decodeRlp, encodeRlp, toInteger } from "@coracle/evm";
+import { type Bytes, decodeRlp, encodeRlp, fromInteger, toInteger } from "@coracle/evm";
 import { Address, type NETWORK, OutScript } from "@scure/btc-signer";
+import { decodeTrail } from "../bitcoin/follow.ts";
 import { numberOf, recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { coinAt, isUnspent, oldestOf, putCoin } from "./coins.ts";
@@ -62,6 +63,15 @@ export function payoutIn(records: Records, name: string): NamedPayout | undefine
 }
 
 const PENDING = recordNames.pending("");
+
+/** The height of the last block of Bitcoin that the bridge has read. */
+export function heightRead(records: Records): number {
+  const trail = records.get(recordNames.bridgeTrail);
+  return trail ? decodeTrail(trail)[0].height : 0;
+}
+
+export const markPending = (draft: Draft, name: string): void =>
+  draft.set(recordNames.pending(name), fromInteger(BigInt(heightRead(draft))));
 
 /** The payouts that lack confirmations, oldest first. There is more than one only after a deep reorganisation. */
 export const pendingPayouts = (records: Records): readonly NamedPayout[] =>

@@ -24,7 +24,8 @@ export interface Due {
 }
 
 export type Ending =
-  | { readonly state: "paid"; readonly transaction: string }
+  /** The records of earlier versions don't always say which transaction was confirmed. */
+  | { readonly state: "paid"; readonly transaction: string | undefined }
   /** `credit` is the number of the credit that gives the coins back. */
   | { readonly state: "returned"; readonly credit: string };
 

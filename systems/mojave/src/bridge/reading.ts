@@ -11,10 +11,10 @@ import {
 import { recordNames } from "../records/names.ts";
 import { COINS, coinAt, decodeCoin, forgetSpent, putCoin, removeCoin, sumOf } from "./coins.ts";
 import { takeDeposit, undoDeposit } from "./deposits.ts";
-import { type Draft, type Pause, PRESENT, walk } from "./ledger.ts";
+import { type Draft, type Pause, walk } from "./ledger.ts";
 import { markerIn } from "./marker.ts";
 import { takeSpending } from "./payments.ts";
-import { dropPayout, payoutIn } from "./payout.ts";
+import { dropPayout, markPending, payoutIn } from "./payout.ts";
 import { reopen } from "./queue.ts";
 
 /** The inputs and outputs between two pauses. */
@@ -84,6 +84,6 @@ function undoPayout(draft: Draft, name: string): void {
   const marker = markerIn(transaction);
   if (marker) draft.delete(recordNames.mergeFee(marker.first, name));
   for (const number of payout.numbers) reopen(draft, number);
-  if (payout.numbers.length > 0) draft.set(recordNames.pending(name), PRESENT);
+  if (payout.numbers.length > 0) markPending(draft, name);
   else dropPayout(draft, name, payout.spends);
 }

@@ -22,7 +22,7 @@ export interface BridgeView {
   readonly settled?: bigint;
 }
 
-type Progress = Pick<Transfer, "state" | "waitsFor"> & { readonly bitcoin?: string };
+type Progress = Pick<Transfer, "state" | "waitsFor"> & { readonly bitcoin?: string | undefined };
 
 const WEI_PER_GWEI = 10n ** 9n;
 export const WEI_PER_SATOSHI = 10n ** 10n;

@@ -5,12 +5,12 @@
 import { type Bytes, decodeRlp, toHex, toInteger } from "@coracle/evm";
 import { outpointOf, readTransaction } from "../bitcoin/block.ts";
 import { numberOf, recordNames } from "../records/names.ts";
-import { COINS, coinAt, decodeCoin, isUnspent } from "./coins.ts";
+import { COINS, coinAt, decodeCoin, FINAL_AFTER, isUnspent } from "./coins.ts";
 import type { Context } from "./context.ts";
 import { decodeCredit, origins } from "./credits.ts";
 import { Draft, encodeJson, PRESENT, walk } from "./ledger.ts";
-import { rangeOf } from "./payments.ts";
-import { decodePayout, dropPayout, type Payout } from "./payout.ts";
+import { matchPayments, rangeOf } from "./payments.ts";
+import { decodePayout, dropPayout, heightRead, markPending, type Payout } from "./payout.ts";
 import { nextIn } from "./progress.ts";
 import { dueIn, end, endingOf, putDue, reopen } from "./queue.ts";
 
@@ -47,22 +47,28 @@ export async function upgradeRecords(context: Pick<Context, "records" | "record"
     due++;
   });
   Object.assign(draft.totals, { held, due, owed: held + lacking });
+  matchPayments(draft);
   await record(draft.changes());
 }
 
 function takePayout(draft: Draft, name: string, payout: Payout): void {
   const { numbers, spends } = payout;
-  const { id, inputs } = readTransaction(payout.transaction);
+  const { id, inputs, outputs } = readTransaction(payout.transaction);
   const coins = spends.flatMap((outpoint) => coinAt(draft, outpoint) ?? []);
-  const wasPending = draft.delete(recordNames.undone(name)) || draft.get(recordNames.pending(name)) !== undefined;
+  const since = draft.get(recordNames.pending(name));
+  // Without its coins, Bitcoin has undone them, unless they were spent so long ago that they are forgotten.
+  const isRecent = since !== undefined && heightRead(draft) - Number(toInteger(since)) <= FINAL_AFTER;
+  const wasPending = draft.delete(recordNames.undone(name)) || isRecent;
   if (spends.length === 0 || coins.some(isUnspent) || (wasPending && coins.length === 0)) {
     for (const number of numbers) reopen(draft, number);
     if (spends.length === 0) dropPayout(draft, name, inputs.map(outpointOf));
-    else draft.set(recordNames.pending(name), PRESENT);
+    else markPending(draft, name);
     return;
   }
   draft.delete(recordNames.pending(name));
-  for (const number of numbers) if (!endingOf(draft, number)) end(draft, number, { state: "paid", transaction: id });
+  // The record may have another version than the one that was confirmed. Its change tells.
+  const transaction = coinAt(draft, outpointOf({ txid: id, index: outputs.length - 1 })) && id;
+  for (const number of numbers) if (!endingOf(draft, number)) end(draft, number, { state: "paid", transaction });
   if (coins[0]?.spentAt) draft.set(recordNames.mined(coins[0].spentAt, name), PRESENT);
 }
 

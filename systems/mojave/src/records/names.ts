@@ -48,7 +48,7 @@ export const recordNames = {
   ended: numbered("ended"),
   /** A transaction on Bitcoin that spends the bridge's coins (`bridge/payout.ts`). Counted from 1. */
   payout: numbered("payout"),
-  /** Exists while a payout, by its record's name, lacks confirmations. */
+  /** Exists while a payout, by its record's name, lacks confirmations. The height of Bitcoin since which it does. */
   pending: (payout: string) => `pending/${payout}`,
   /** A payout, by the height of Bitcoin's block that contains it and by its record's name. */
   mined: (height: number, payout: string) => `${numbered("mined")(BigInt(height))}/${payout}`,

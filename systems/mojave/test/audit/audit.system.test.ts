@@ -11,6 +11,7 @@ import { BitcoinError } from "../../src/bitcoin/errors.ts";
 import { encodeTrail, startTrail } from "../../src/bitcoin/follow.ts";
 import { bitcoinKey, taprootOf } from "../../src/bitcoin/keys.ts";
 import { afterCredits, creditsDue, encodeCredit, nextCredit, origins } from "../../src/bridge/credits.ts";
+import { markerFields } from "../../src/bridge/marker.ts";
 import { withWithdrawals } from "../../src/bridge/withdrawals.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { FakeBitcoin } from "../../src/testing/bitcoin.ts";
@@ -59,16 +60,22 @@ async function bridge(balance = 0n) {
       records.write(afterCredits(node.mine({ withdrawals: creditsDue(records) }).block, records));
     },
     withdraw: (satoshis = AMOUNT) => withdraw(node, user, satoshis, home.address),
-    async pay(satoshis = AMOUNT, script = home.script) {
+    async pay(satoshis = AMOUNT, script = home.script, marker = { lockTime: 0, sequence: 0 }) {
       const input = {
         txid: Buffer.from(coin.txid, "hex"),
         index: coin.index,
         finalScriptSig: Buffer.of(),
-        sequence: 0,
+        sequence: marker.sequence,
       };
       const change = { amount: coin.satoshis - satoshis, script: own };
       const outputs = [{ amount: satoshis - FEE, script }, change];
-      const raw = RawTx.encode({ version: 2, segwitFlag: false, inputs: [input], outputs, lockTime: 0 } as never);
+      const raw = RawTx.encode({
+        version: 2,
+        segwitFlag: false,
+        inputs: [input],
+        outputs,
+        lockTime: marker.lockTime,
+      } as never);
       expect(await bitcoin.send(raw)).toBeUndefined();
       coin = { txid: readTransaction(raw).id, index: 1, satoshis: change.amount };
     },
@@ -112,6 +119,12 @@ it.each([
   ["a double credit", (world) => world.credit(origins.bitcoin, DEPOSIT, world.deposit), "deposit", TWICE],
   ["a credit without a deposit", (world) => world.credit(origins.bitcoin, AMOUNT, "ab"), "deposit", NEVER_BEGUN],
   ["a theft", (world) => world.pay(AMOUNT, taprootOf(other.privateKey, "regtest").script), "withdrawal", NEVER_BEGUN],
+  [
+    "a payout that names another withdrawal",
+    (world) => world.withdraw() && world.pay(AMOUNT, home.script, markerFields({ first: 7n, detail: 0 })),
+    "withdrawal",
+    NEVER_BEGUN,
+  ],
   [
     "a return to somebody else",
     (world) => world.withdraw(2n * AMOUNT) && world.credit(origins.returned, 2n * AMOUNT, "1", other.address),

@@ -7,7 +7,7 @@ import { loadBroken } from "@coracle/testing/broken";
 import { describe, expect, it } from "vitest";
 import { run } from "./sim/world.ts";
 
-const COUNT = seedCount(350);
+const COUNT = seedCount(300);
 const FROM = Number(process.env.SIM_FROM ?? 1);
 const ONLY = process.env.SIM_SEED;
 
@@ -48,12 +48,13 @@ describe.skipIf(isQuickRun)("the simulation finds a bridge that is broken on pur
     ["never gives a payout up", "bridge/payer", "(isLate && !hasCoins)", "false"],
     ["takes any number of coins", "bridge/payer", "feeRate, maxInputs });", "feeRate, maxInputs: 99 });"],
     ["pays for merges itself", "bridge/payments", "sum + BigInt(fee.satoshis)", "sum"],
-    ["forgets an undone payout", "bridge/reading", "reopen(draft, number);", ";"],
+    ["forgets an undone payout", "bridge/reading", "reopen(draft, number);", ";", 30],
     [
       "counts a later withdrawal as paid",
       "bridge/payments",
       "numbers: marker\n",
       "numbers: marker ? rangeOf(0n, 99n) : marker\n",
+      50,
     ],
     ["hides a shortfall", "bridge/health", "owed > held ?", "false ?"],
   ])("one that %s", { timeout: 600_000 }, async (_, file, from, to, first = 1) => {

@@ -1,7 +1,10 @@
-import { toChecksumAddress, toHex } from "@coracle/evm";
+import { encodeRlp, toChecksumAddress, toHex } from "@coracle/evm";
 import { describe, expect } from "vitest";
 import { readTransaction } from "../../src/bitcoin/block.ts";
-import { encodePayout, payoutIn } from "../../src/bridge/payout.ts";
+import { encodeTrail } from "../../src/bitcoin/follow.ts";
+import { encodePayout, heightRead, payoutIn } from "../../src/bridge/payout.ts";
+import { rollupOf } from "../../src/bridge/rollup.ts";
+import { upgradeRecords } from "../../src/bridge/upgrade.ts";
 import { WITHDRAWALS_ADDRESS } from "../../src/bridge/withdrawals.ts";
 import { withdraw } from "../../src/testing/withdraw.ts";
 import { encode } from "./sim/bitcoin.ts";
@@ -64,6 +67,51 @@ it("a withdrawal of many coins pays for merging them, and a small one gets past 
   expect(site.paid.map((satoshis) => Math.round(satoshis / 10_000))).toEqual([2, 75]);
   expect(Math.max(...site.bitcoin.transactions.map(({ inputs }) => inputs.length))).toBe(3);
   expect(site.status).toMatchObject({ satoshis: "30000", shortfall: "0" });
+});
+
+it("a node that is far behind has undone nothing", async ({ site }) => {
+  site.bitcoin.mine(2);
+  const id = await site.credited(500_000n);
+  site.bitcoin.mine(80);
+  await site.look();
+  const { bitcoin } = site;
+  // The trail has thinned out, and lacks the deposit's block.
+  bitcoin.tip = async () => ({ chain: "regtest", height: 15, hash: await bitcoin.hashAt(15) });
+  await site.look();
+  expect([site.status.shortfall, ...statesOf(site, id)]).toEqual(["0", "waiting"]);
+});
+
+describe("after an earlier version has led in between", () => {
+  /** Makes a payout that Bitcoin forgets, and gives the records to `change`, which stands for the earlier version. */
+  async function rollBack(site, change) {
+    await site.credited(900_000n);
+    await site.credited(800_000n);
+    withdraw(site.node, payer, 200_000n, someone.address);
+    await site.look();
+    site.term.end();
+    await site.running;
+    site.bitcoin.forget();
+    const { records } = site.term;
+    const height = heightRead(records) + 1_001;
+    records.write([...change(payoutIn(records, "payout/000000000000001"))]);
+    records.write([["bridge-trail", encodeTrail([{ height, hash: "00".repeat(32) }])]]);
+    await upgradeRecords({ ...site.term, record: site.term.next().record, rollup: rollupOf(site.node.chain) });
+    return site.transfers("0")[0];
+  }
+
+  it("a payout whose coins are long forgotten is paid, by a transaction that is not known", async ({ site }) => {
+    const transfer = await rollBack(site, ({ spends }) => spends.map((outpoint) => [`coin/${outpoint}`, undefined]));
+    expect([transfer.state, transfer.transactions.bitcoin]).toEqual(["paid", undefined]);
+  });
+
+  it("a payment that it has read as an advance ends its withdrawal", async ({ site }) => {
+    const bitcoin = "ab".repeat(32);
+    const transfer = await rollBack(site, (payout) => [
+      [payout.name, encodePayout({ ...payout, spends: [] })],
+      [`advance/${bitcoin}:0`, encodeRlp([someone.script, 200_000n, 200_000n, 20, 0])],
+    ]);
+    expect(transfer).toMatchObject({ state: "paid", transactions: { bitcoin } });
+  });
 });
 
 describe("the records of the released version", () => {
