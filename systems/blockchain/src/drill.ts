@@ -9,6 +9,7 @@
  */
 import type { ScenarioPlugin } from "@coracle/drill";
 import { deleteOne, killAll, killOne, wipe } from "./drill/deletions.ts";
+import { heavy } from "./drill/heavy.ts";
 import { apiAway, clock, crash } from "./drill/injected.ts";
 import { partition } from "./drill/partition.ts";
 import { redisAway } from "./drill/redis.ts";
@@ -26,6 +27,7 @@ export const drill: ScenarioPlugin = {
     wipe: scenario("one node's chain wiped: it fetches all from the others", wipe),
     restart: scenario("every node restarted, one after the other", restart),
     scale: scenario("one replica more of each set, then as many as before", scale),
+    heavy: scenario("the largest and slowest legal requests: no pod restarts", heavy),
     "clock-forward": scenario("one miner's clock an hour ahead (embedded cluster only)", clock("clock-forward")),
     "clock-back": scenario("one miner's clock an hour behind (embedded cluster only)", clock("clock-back")),
     "api-away": scenario("the API answers 503 to everybody (embedded cluster only)", apiAway),

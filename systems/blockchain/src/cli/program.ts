@@ -120,6 +120,11 @@ function addAsking(command: Command, input: StandardInput): void {
       const { prepareApiKeys } = await import("./api-keys.ts");
       await prepareApiKeys({ secret, env: process.env, say: print });
     });
+  // For `coracle drill blockchain --fault heavy`.
+  command.command("heavy-request <name>", { hidden: true }).action(async (name: string) => {
+    const { sendHeavyCall } = await import("../drill/heavy-client.ts");
+    print(JSON.stringify(await sendHeavyCall(await target(), name)));
+  });
   command
     .command("listaddresses")
     .description("show the wallet's addresses")

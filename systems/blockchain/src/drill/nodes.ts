@@ -3,7 +3,7 @@ import type { ScenarioSite } from "@coracle/drill";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { BlockchainError } from "../errors.ts";
 
-const CONTAINER = "blockchain-node";
+export const CONTAINER = "blockchain-node";
 
 export interface DrillNode {
   readonly name: string;

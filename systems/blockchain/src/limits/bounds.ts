@@ -5,7 +5,7 @@ import { Lane } from "./lane.ts";
 const WIDTHS = {
   /** Looks up a few things, or walks a list that has a small limit of its own, such as the peers. */
   fixed: undefined,
-  /** Works on what the request contains, one input, output or key at a time. */
+  /** Works on what the request contains, or on one block's worth. Keys and signatures are made in slices. */
   request: undefined,
   /** Reads one block at a time, and makes long lists lazily. */
   block: 4,

@@ -1,6 +1,7 @@
 /** The limits that follow from the node's memory. docs/guides/blockchain-limits.md lists all limits. */
 import { totalmem } from "node:os";
 import { getHeapStatistics } from "node:v8";
+import { BlockchainError } from "../errors.ts";
 
 /** More memory than this raises no limit. */
 const MAX_MEMORY_BYTES = 4 * 2 ** 30;
@@ -18,6 +19,10 @@ const oneFor = (bytes: number): number => Math.floor(memoryBytes / bytes);
 export const limits = {
   /** One answer, or all answers of a batch. */
   answerBytes: oneFor(8),
+  /** Bitcoin Core's default, where there is room for it. The mempool is on the heap, which has half of the memory. */
+  mempoolBytes: Math.min(300_000_000, oneFor(7)),
+  /** What must be free of the heap for a long list to go on. Of this, 48 MiB are for young objects only. */
+  freeHeapBytes: 48 * 2 ** 20 + oneFor(16),
   /** The coins that a scan finds, or that a check of the chain undoes. */
   coins: oneFor(2048),
   /** The keys that one wallet watches. */
@@ -27,3 +32,13 @@ export const limits = {
   /** The earlier transactions that a PSBT takes in. */
   psbtBytes: oneFor(16),
 };
+
+/** For lists that only the node's own data bounds. Throws BlockchainError `busy` before they end the process. */
+export function requireFreeHeap(): void {
+  const { heap_size_limit: maxBytes, used_heap_size: usedBytes } = getHeapStatistics();
+  if (maxBytes - usedBytes < limits.freeHeapBytes)
+    throw new BlockchainError(
+      "busy",
+      "The node has too little memory left for this list, and has changed nothing. Ask for less at once, or give it more memory",
+    );
+}

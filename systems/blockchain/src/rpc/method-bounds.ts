@@ -23,7 +23,7 @@ export const METHOD_BOUNDS = {
   getblockfrompeer: "fixed",
   getblockhash: "fixed",
   getblockheader: "fixed",
-  getblocktemplate: "fixed",
+
   getchainstates: "fixed",
   getchaintxstats: "fixed",
   getconnectioncount: "fixed",
@@ -85,6 +85,7 @@ export const METHOD_BOUNDS = {
   echojson: "request",
   finalizepsbt: "request",
   generateblock: "request",
+  getblocktemplate: "request",
   getdescriptorinfo: "request",
   gettxspendingprevout: "request",
   joinpsbts: "request",

@@ -4,6 +4,7 @@ import { DescriptorError } from "../descriptors/errors.ts";
 import { HARDENED } from "../descriptors/key.ts";
 import type { DescriptorPrefixes } from "../descriptors/parse-key.ts";
 import type { Expansion } from "../descriptors/scripts.ts";
+import { requireFreeHeap } from "../limits/limits.ts";
 import { inSlices, mapSteps, type Steps } from "../turns.ts";
 import { RpcError } from "./errors.ts";
 import { param } from "./method.ts";
@@ -77,6 +78,7 @@ export function* expandAll(
   for (const object of yield* mapSteps(given, (each) => readScanObject(each, prefixes)))
     for (let index = object.first; index <= object.last; index++) {
       use(expansionAt(object, index), { descriptor: object.descriptor, index });
+      if (index % 1000 === 999) requireFreeHeap();
       yield;
     }
 }

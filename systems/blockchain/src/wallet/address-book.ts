@@ -15,6 +15,8 @@ export class AddressBook {
   readonly #network: WalletNetwork;
   readonly #ring: KeyRing;
   readonly #labels: Map<string, string>;
+  /** Long lists need the same addresses again and again. */
+  readonly #addresses = new WeakMap<Buffer, string>();
 
   constructor(network: WalletNetwork, ring: KeyRing, labels: Readonly<Record<string, string>>) {
     this.#network = network;
@@ -46,7 +48,12 @@ export class AddressBook {
   }
 
   addressOf(script: Buffer): string | undefined {
-    return addressOfScript(script, this.#network);
+    const known = this.#addresses.get(script);
+    if (known !== undefined) return known;
+    const address = addressOfScript(script, this.#network);
+    // Copied, because the text was put together letter by letter, and V8 keeps each piece.
+    if (address !== undefined) this.#addresses.set(script, Buffer.from(address, "latin1").toString("latin1"));
+    return this.#addresses.get(script);
   }
 
   /** The scriptPubKey that pays to an address. Throws `bad-address`. */

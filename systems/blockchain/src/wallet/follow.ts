@@ -11,6 +11,7 @@
  */
 import { hashKey } from "../primitives/hash.ts";
 import { type Transaction, txid } from "../primitives/transaction.ts";
+import { inSlices, mapSteps, Turns } from "../turns.ts";
 import { WalletError } from "./errors.ts";
 import type { Branch, KeyRing } from "./keys/ring.ts";
 import { Ledger, type RowChange } from "./ledger/ledger.ts";
@@ -166,14 +167,14 @@ export class Follower {
   ): Promise<boolean> {
     this.#held = [];
     const { height } = this.#options.chain.tip();
-    const found = await this.#collect(from);
+    const [found, ledger] = [await this.#collect(from), this.#newLedger()];
+    await inSlices(mapSteps(found, (placed) => ledger.replay(placed)));
     const { chain, ring } = this.#options;
     const waiting = remembered.map(({ transaction }) => transaction);
     const rivals = await rivalsOf(chain, (script) => ring.ownerOf(script) !== undefined, waiting);
     if (this.#stopped) return true;
     if (this.#held.length > MOST_HELD) return false;
-    const ledger = this.#newLedger();
-    for (const placed of found) ledger.replay(placed);
+
     for (const { transaction, ...facts } of remembered)
       if (!this.#takenBack.has(hashKey(txid(transaction)))) ledger.restore(transaction, facts);
     for (const placed of rivals) ledger.replay(placed);
@@ -197,11 +198,13 @@ export class Follower {
     const { chain, ring, now } = this.#options;
     const sinceMs = this.#scan?.sinceMs ?? now();
     const found = new Map<string, Placed>();
+    const turns = new Turns();
     let done = 0;
     for (const branch of ring.branches) {
       const first = await this.#firstOf(branch, from);
       for (const owned of branch.scripts) {
         this.#scan = { sinceMs, progress: done++ / ring.size };
+        if (turns.isOver) await turns.next();
         await chain.requireHistory(owned.script, first);
         for await (const placed of chain.historyOf(owned.script, first)) {
           if (this.#stopped) return [];

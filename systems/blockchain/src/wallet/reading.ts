@@ -1,4 +1,6 @@
 /** Reads long lists of a wallet in slices, and still shows the wallet as it was at one moment. */
+
+import { requireFreeHeap } from "../limits/limits.ts";
 import { atOnce, type Steps, Turns } from "../turns.ts";
 import type { Wallet } from "./types.ts";
 
@@ -19,6 +21,7 @@ export async function readWallet<T>(
       if (!turns.isOver) continue;
       await turns.next();
       if (!isUnchanged()) break;
+      requireFreeHeap();
     }
   }
   return atOnce(read());

@@ -192,6 +192,15 @@ it("a page of the web API is made in slices, and has a limited number of outputs
   await expect(views.waiting([entry(widest)])).rejects.toThrow("ask with a smaller limit");
 });
 
+it("a transaction that is read from a large block does not keep the block in memory", async () => {
+  const { node } = await busyNode();
+  const [coin] = await node.ripe(1);
+  const large = spend([coin!], outputs(1000));
+  const [coinbase] = (await node.miner.generateBlock(Buffer.of(0x51), [large])).transactions;
+  const found = await node.chain.transaction(txid(coinbase!));
+  expect(found?.tx.outputs[0]?.script.buffer.byteLength).toBeLessThan(encodeTransaction(large).length);
+});
+
 it("an entry with millions of paths to its ancestors looks at each once", async () => {
   const { node } = await busyNode();
   const [coin] = await node.ripe(1);

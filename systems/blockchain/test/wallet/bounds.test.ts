@@ -58,6 +58,13 @@ describe("a wallet", () => {
     expect(new Set(tips)).toEqual(new Set([node.chain.tip().height]));
   });
 
+  it("is not listed when that could end the process", async () => {
+    const { call } = await richNode();
+    shortSlices();
+    withLimits({ freeHeapBytes: Number.POSITIVE_INFINITY });
+    await expect(call("listunspent")).rejects.toThrow("too little memory left");
+  });
+
   it("signs and derives in slices", async () => {
     const { call, address } = await richNode();
     shortSlices();

@@ -20,6 +20,8 @@ import {
 
 export class ChainStore {
   readonly database: Database;
+  /** The history of an address may have many transactions of one block in a row. */
+  #lastRead: { readonly entry: Entry; readonly bytes: Buffer } | undefined;
 
   constructor(database: Database) {
     this.database = database;
@@ -51,13 +53,19 @@ export class ChainStore {
     return bytes && decodeUndo(entry.hash, bytes);
   }
 
-  /** The transaction that begins at this byte of the block; undefined if none begins there. */
+  /**
+   * The transaction that begins at this byte of the block; undefined if none begins there. It has bytes of its own: a
+   * wallet keeps thousands, and a view would keep the whole block in memory for each.
+   */
   async transactionAt(entry: Entry, offset: number): Promise<Transaction | undefined> {
-    const bytes = await this.rawBlock(entry);
+    const last = this.#lastRead;
+    const bytes = last?.entry === entry && entry.hasBlock ? last.bytes : await this.rawBlock(entry);
+    if (bytes) this.#lastRead = { entry, bytes };
     if (!bytes || offset >= bytes.length) return undefined;
     const reader = new ByteReader(bytes.subarray(offset));
     try {
-      return readTransaction(reader);
+      readTransaction(reader);
+      return readTransaction(new ByteReader(Buffer.from(reader.since(0))));
     } catch (error) {
       throw damaged(`a transaction at height ${entry.height} can't be read`, error);
     }

@@ -1,3 +1,4 @@
+import { limits } from "../../limits/limits.ts";
 import type { MempoolPolicy } from "../types.ts";
 
 /** Bitcoin Core's defaults. */
@@ -16,7 +17,7 @@ export const defaultPolicy: MempoolPolicy = {
   replacement: "signaled",
   maxReplaced: 100,
   expirySeconds: 336 * 3600,
-  maxSizeBytes: 300_000_000,
+  maxSizeBytes: limits.mempoolBytes,
   maxOrphans: 100,
 };
 

@@ -1,6 +1,6 @@
 /** `scantxoutset`: looks through all unspent outputs for the scripts of descriptors. */
 import type { CoinItem } from "../../chain/types.ts";
-import { limits } from "../../limits/limits.ts";
+import { limits, requireFreeHeap } from "../../limits/limits.ts";
 import { hashText } from "../../primitives/hash.ts";
 import { type RpcContext, type RpcMethod, rpc } from "../context.ts";
 import { RpcError } from "../errors.ts";
@@ -30,6 +30,7 @@ async function find(batches: AsyncIterable<readonly CoinItem[]>, wanted: WantedS
         "outOfMemory",
         `A scan finds at most ${limits.coins} coins. Scan for fewer descriptors at once, or give the node more memory`,
       );
+    if (items.length > batch.length) requireFreeHeap();
     scanned += batch.length;
     scan.status = { progress: progressAt(batch.at(-1) as CoinItem) };
   }

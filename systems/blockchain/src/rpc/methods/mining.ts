@@ -2,6 +2,7 @@
 import { scriptOfAddress } from "../../address/address.ts";
 import { AddressError } from "../../address/errors.ts";
 import type { ChainEntry, Rejection } from "../../chain/types.ts";
+import { nextBits } from "../../consensus/difficulty.ts";
 import { isActiveAt } from "../../consensus/soft-forks.ts";
 import { difficultyOf } from "../../consensus/target.ts";
 import { DescriptorError } from "../../descriptors/errors.ts";
@@ -159,7 +160,7 @@ async function submitHeader({ chain }: RpcContext, bytes: Buffer): Promise<null>
 function miningInfo(context: RpcContext): object {
   const { chain, mempool, miner } = context;
   const { lastTemplate, hashRate, isHashing, workers } = miner.status;
-  const { bits } = miner.template();
+  const bits = nextBits(chain.network, chain.tip);
   return {
     blocks: chain.tip.height,
     ...(lastTemplate && {

@@ -1,0 +1,76 @@
+/**
+ * Sends a heavy request, and small ones beside it. This runs in the node's pod, since only that reaches JSON-RPC. It keeps
+ * no answer, because its memory counts towards the pod's limit.
+ */
+import { once } from "node:events";
+import { type IncomingMessage, request } from "node:http";
+import { setTimeout } from "node:timers/promises";
+import { callRpc, type RpcTarget } from "../cli/rpc-client.ts";
+import { BlockchainError } from "../errors.ts";
+import { HEAVY_CALLS, type HeavyCall } from "./heavy-requests.ts";
+
+const PROBE_EVERY_MS = 20;
+
+export interface HeavyFigures {
+  /** The longest wait for the answer to a small request. */
+  readonly silenceMs: number;
+  /** The most resident memory that the node reported. */
+  readonly memoryBytes: number;
+}
+
+/** Rejects if an answer is not what the request is due. */
+export async function sendHeavyCall(target: RpcTarget, name: string): Promise<HeavyFigures> {
+  const heavy = Object.hasOwn(HEAVY_CALLS, name) ? HEAVY_CALLS[name] : undefined;
+  if (!heavy)
+    throw new BlockchainError("bad-request", `The heavy requests are: ${Object.keys(HEAVY_CALLS).join("; ")}`);
+  const tip = (await callRpc(target, "getbestblockhash", [])) as string;
+  const body = Buffer.from(JSON.stringify(heavy.body(tip)));
+  let [isOver, silenceMs, memoryBytes] = [false, 0, 0];
+  const probe = async (): Promise<void> => {
+    for (; !isOver; await setTimeout(PROBE_EVERY_MS)) {
+      const begun = performance.now();
+      const { locked } = (await callRpc(target, "getmemoryinfo", [])) as { locked: { total: number } };
+      silenceMs = Math.max(silenceMs, performance.now() - begun);
+      memoryBytes = Math.max(memoryBytes, locked.total);
+    }
+  };
+  const sent = sendAll(target, body, heavy).finally(() => {
+    isOver = true;
+  });
+  await Promise.all([sent, probe()]);
+  return { silenceMs, memoryBytes };
+}
+
+async function sendAll(target: RpcTarget, body: Buffer, { clients = 1, isUnread, refusal }: HeavyCall): Promise<void> {
+  if (!isUnread) {
+    await Promise.all(Array.from({ length: clients }, async () => check(await post(target, body), refusal)));
+    return;
+  }
+  const unread: IncomingMessage[] = [];
+  try {
+    while (unread.length < clients) unread.push(await post(target, body));
+  } finally {
+    for (const response of unread) response.destroy();
+  }
+}
+
+async function post({ host, port, credentials: auth }: RpcTarget, body: Buffer): Promise<IncomingMessage> {
+  const asked = request({ host, port, auth, method: "POST", agent: false }).end(body);
+  const [response] = (await once(asked, "response")) as [IncomingMessage];
+  // The node disconnects clients that don't read.
+  asked.on("error", () => undefined);
+  if (response.statusCode === 200 || response.statusCode === 500) return response;
+  response.destroy();
+  throw new BlockchainError("refused", `HTTP ${response.statusCode}`);
+}
+
+const ERROR = /"error":\{"code":(-\d+),"message":"([^"]*)/;
+
+async function check(response: IncomingMessage, refusal: number | undefined): Promise<void> {
+  let [found, rest]: [RegExpExecArray | null, string] = [null, ""];
+  for await (const chunk of response.setEncoding("latin1") as AsyncIterable<string>) {
+    found ??= ERROR.exec(rest + chunk);
+    rest = chunk.slice(-100);
+  }
+  if (found?.[1] !== refusal?.toString()) throw new BlockchainError("refused", found?.[2] ?? "it was not refused");
+}
