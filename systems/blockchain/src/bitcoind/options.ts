@@ -21,6 +21,8 @@ export const OPTIONS = {
   debuglogfile: "text",
   printtoconsole: "flag",
   pid: "text",
+  daemon: "flag",
+  daemonwait: "flag",
   mocktime: "integer",
   par: "integer",
   // Peers.
@@ -47,6 +49,8 @@ export const OPTIONS = {
   blockfilterindex: "text",
   peerblockfilters: "flag",
   // Notifications.
+  blocknotify: "text",
+  walletnotify: "text",
   zmqpubhashblock: "list",
   zmqpubhashtx: "list",
   zmqpubrawblock: "list",

@@ -13,7 +13,9 @@ import { BlockchainError } from "../errors.ts";
 import { openNode } from "../node/open-node.ts";
 import { shareLessMemory } from "../node/runtime.ts";
 import { VERSION } from "../node/version.ts";
+import { reportStart, startInBackground } from "./daemon.ts";
 import { openDebugLog } from "./debug-log.ts";
+import { notifyCommands } from "./notify.ts";
 import { OPTIONS, REASONS } from "./options.ts";
 import { type Options, readOptions } from "./read-options.ts";
 import { nodeFolder, settingsOf, tuningOf } from "./settings.ts";
@@ -30,7 +32,9 @@ export async function bitcoind(argv: readonly string[] = process.argv.slice(2)):
   outliveReader();
   try {
     await run(argv);
+    await reportStart({});
   } catch (error) {
+    await reportStart({ error: reasonOf(error) });
     process.stderr.write(`Error: ${reasonOf(error)}\n`);
     process.exit(1);
   }
@@ -40,6 +44,7 @@ async function run(argv: readonly string[]): Promise<void> {
   shareLessMemory();
   const { options, notes, warnings } = readOptions(argv);
   for (const warning of warnings) process.stderr.write(`${warning}\n`);
+  if (options.daemon || options.daemonwait) return startInBackground(argv, options.printtoconsole);
   const folder = await openFolder(options);
   const [settings, tuning] = [settingsOf(options), tuningOf(options)];
   const log = openDebugLog({
@@ -55,7 +60,9 @@ async function run(argv: readonly string[]): Promise<void> {
   const identity: PodIdentity = podIdentity({});
   const node = await openNode({ settings, tuning, logger, identity, env: {}, onStop: () => pod.stop() });
   writeFileSync(pidPath, `${process.pid}\n`);
+  const stopNotifying = notifyCommands(node, options, logger);
   const stop = async (): Promise<void> => {
+    stopNotifying();
     await node.stop();
     rmSync(pidPath, { force: true });
   };

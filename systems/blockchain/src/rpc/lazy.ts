@@ -3,8 +3,8 @@
  * memory all at once. The chain may move on meanwhile: a view must read nothing that changes.
  */
 
-/** Shorter lists are made at once. */
-const SHORT = 16;
+/** Most transactions have no more inputs or outputs. Such lists are made at once. */
+const SHORT = 2;
 
 export class Lazy {
   /** Whether the items are pairs of a name and a value, which make an object. */

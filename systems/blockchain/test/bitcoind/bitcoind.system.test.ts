@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ownProgram } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { callRpc } from "../../src/cli/rpc-client.ts";
 
 const PROGRAM = ownProgram("systems/blockchain/bin/bitcoind.js");
 
@@ -47,6 +48,32 @@ describe("the program bitcoind", () => {
     expect(await exited).toEqual([0, null]);
     expect(texts.err).toBe("");
     expect(existsSync(join(datadir, "regtest/.cookie"))).toBe(false);
+  });
+
+  it("goes on in the background, says why it can't, and runs commands for blocks and payments", async () => {
+    const [folder, told] = [join(datadir, "regtest"), join(datadir, "told")];
+    const read = (path: string): string => readFileSync(path, "utf8");
+    const argv = [`-datadir=${datadir}`, "-regtest", "-bind=127.0.0.1", "-port=0", "-rpcport=0", "-debug"];
+    const notify = [`-blocknotify=echo block %s >>${told}`, `-walletnotify=echo %w %s %b %h >>${told}`];
+    expect(await start(...argv, ...notify, "-daemon").exited).toEqual([0, null]);
+    const port = Number(/JSON-RPC listens port=(\d+)/.exec(read(join(folder, "debug.log")))?.[1]);
+    const target = { host: "127.0.0.1", port, credentials: read(join(folder, ".cookie")) };
+    const call = (method: string, ...params: unknown[]) => callRpc(target, method, params);
+    try {
+      const second = start(...argv, "-daemonwait");
+      expect(await second.exited).toEqual([1, null]);
+      expect(second.texts.err).toContain(folder);
+      const name = "two  blanks";
+      await call("createwallet", name);
+      const [hash] = (await call("generatetoaddress", 1, await call("getnewaddress"))) as string[];
+      const { tx } = (await call("getblock", hash)) as { tx: string[] };
+      await expect
+        .poll(() => read(told).trim().split("\n").sort())
+        .toEqual([`block ${hash}`, `${name} ${tx[0]} ${hash} 1`]);
+    } finally {
+      await call("stop");
+      await expect.poll(() => existsSync(join(folder, "bitcoind.pid"))).toBe(false);
+    }
   });
 
   it("names an option that it does not have on standard error", async () => {

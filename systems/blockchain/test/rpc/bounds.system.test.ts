@@ -166,6 +166,7 @@ describe("a request", () => {
     );
     await expect(rpc("utxoupdatepsbt", psbt, [`wpkh(${KEY}/*)`])).rejects.toThrow("more than 10 keys");
     await expect(rpc("utxoupdatepsbt", psbt)).rejects.toThrow("more than 3000 bytes");
+    await expect(rpc("decodescript", "af".repeat(1_000_001))).rejects.toThrow("1000000 operations");
     await expect(rpc("createpsbt", [], Array(32_259).fill({ data: "" }))).rejects.toThrow("no block has room");
   });
 

@@ -1,8 +1,10 @@
 /** What the pages say to people: about mistakes while they type, and about refusals of the API. */
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { ApiError, changesMade, isUnsure, request } from "../../pages/src/api/client.ts";
+import { satoshisOf } from "../../pages/src/parts/format.ts";
 import { plain } from "../../pages/src/parts/plain.ts";
-import { addressMistake, amountMistake } from "../../pages/src/wallet/mistakes.ts";
+import { addressMistake, amountMistake, feeWarning } from "../../pages/src/wallet/mistakes.ts";
+import { filledBy } from "../../pages/src/wallet/payment-request.ts";
 import { startWeb, walletKey } from "./support/server.ts";
 
 describe("a mistake while typing", () => {
@@ -29,6 +31,33 @@ describe("a mistake while typing", () => {
     ["-1", "not an amount"],
   ])("in the amount %s is told", (text, told) => {
     expect(amountMistake(text, 2e8)).toContain(told);
+  });
+});
+
+describe("a payment as it is typed", () => {
+  it("takes address, amount and note from a payment request", () => {
+    expect(filledBy("BITCOIN:bcrt1qabc?amount=0.5&message=Green%20tea")).toEqual({
+      to: "bcrt1qabc",
+      amount: "0.5",
+      isAll: false,
+      comment: "Green tea",
+    });
+    expect(filledBy("bitcoin:bcrt1qabc")).toEqual({ to: "bcrt1qabc" });
+  });
+
+  it.each(["amount=1,000", "amount=1&amount=2", "req-expires=1"])("follows no request with %s", (query) => {
+    const to = `bitcoin:bcrt1qabc?${query}`;
+    expect(filledBy(to)).toEqual({ to });
+    expect(addressMistake(to, "regtest")).toContain("can't follow");
+  });
+
+  it("may begin or end with the point", () => {
+    expect([".5", "5.", ".", ""].map(satoshisOf)).toEqual([5e7, 5e8, undefined, undefined]);
+  });
+
+  it("gets a warning if its fee is far above the estimate", () => {
+    expect(feeWarning(50_000, 1)).toContain("50,000 times");
+    expect([feeWarning(undefined, 1), feeWarning(200, 20)]).toEqual([undefined, undefined]);
   });
 });
 

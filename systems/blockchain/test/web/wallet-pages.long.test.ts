@@ -52,12 +52,16 @@ describe.skipIf(!executablePath)("the wallet's pages", () => {
     await page.getByText("Nobody has confirmed yet").waitFor({ state: "hidden" });
 
     await page.getByRole("link", { name: "New wallet" }).click();
-    const secret = await newWallet(page, "locked", "open sesame");
+    await page.getByLabel("Name").fill("locked");
+    await page.getByLabel(/^Passphrase/).fill("open sesame ");
+    await page.getByRole("button", { name: "Create" }).click();
+    await page.getByRole("alert").filter({ hasText: "The two passphrases differ" }).waitFor();
+    const secret = await newWallet(page, "locked", "open sesame ");
     await view(page, "Recovery words").click();
-    await page.getByLabel("Passphrase of this wallet").fill("wrong");
+    await page.getByLabel("Passphrase of this wallet").fill("open sesame");
     await page.getByRole("button", { name: "Show the words" }).click();
     await page.getByRole("alert").filter({ hasText: "not the passphrase" }).waitFor();
-    await page.getByLabel("Passphrase of this wallet").fill("open sesame");
+    await page.getByLabel("Passphrase of this wallet").fill("open sesame ");
     await page.getByRole("button", { name: "Show the words" }).click();
     await shown.first().waitFor();
     expect(await shown.allTextContents()).toEqual(secret);
@@ -104,7 +108,7 @@ describe.skipIf(!executablePath)("the wallet's pages", () => {
     await page.getByRole("alert").filter({ hasText: "The least is 0.00000294 coins" }).waitFor();
     expect(await page.getByRole("button", { name: "Review" }).isDisabled()).toBe(true);
 
-    await amount.fill("1.25");
+    await to.fill(`bitcoin:${someone}?amount=1.25`);
     await page.getByRole("button", { name: "Review" }).click();
     await page.getByRole("heading", { name: "Send 1.25 coins?" }).waitFor();
     expect(await sums(page)).toMatchObject({
@@ -119,7 +123,8 @@ describe.skipIf(!executablePath)("the wallet's pages", () => {
     await page.reload();
     expect([await to.inputValue(), await amount.inputValue()]).toEqual([someone, "1.25"]);
     await page.getByRole("button", { name: "Review" }).click();
-    await page.getByLabel("Passphrase of this wallet").fill("open sesame");
+    // As the owner of a wallet types it whose passphrase an earlier version has trimmed.
+    await page.getByLabel("Passphrase of this wallet").fill("open sesame ");
     // The payment arrives, but its answer does not.
     const breakOff = async (route: Route): Promise<void> => {
       await route.fetch();

@@ -17,7 +17,7 @@ export const withUnit = (satoshis: number): string =>
  * number can't represent 0.1 exactly.
  */
 export function satoshisOf(text: string): number | undefined {
-  const [, whole, fraction = ""] = /^\s*(\d{1,8})(?:[.,](\d{1,8}))?\s*$/.exec(text) ?? [];
+  const [, whole, fraction = ""] = /^\s*(\d{0,8})(?:[.,](\d{0,8}))?\s*$/.exec(text) ?? [];
   if (whole === undefined) return undefined;
   const value = Number(BigInt(whole) * perCoin + BigInt(fraction.padEnd(8, "0")));
   return value > 0 ? value : undefined;

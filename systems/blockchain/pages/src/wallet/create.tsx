@@ -28,6 +28,8 @@ export function Create({ apiKey, wallets, reload }: CreateProps) {
   const { run, isBusy, error } = useAction(async (form: FormData) => {
     const text = (name: string): string => String(form.get(name) ?? "").trim();
     const name = text("name");
+    const passphrase = String(form.get("passphrase") ?? "");
+    if (passphrase !== form.get("again")) throw new Error("The two passphrases differ. Type both once more.");
     const mnemonic = text("words").toLowerCase().split(/\s+/).filter(Boolean).join(" ");
     if (attempt.current?.name !== name) attempt.current = { name, once: newOnce() };
     const { once } = attempt.current;
@@ -37,7 +39,7 @@ export function Create({ apiKey, wallets, reload }: CreateProps) {
         method: "POST",
         key: apiKey,
         once,
-        body: { name, ...(mnemonic && { mnemonic }), ...(text("passphrase") && { passphrase: text("passphrase") }) },
+        body: { name, ...(mnemonic && { mnemonic }), ...(passphrase && { passphrase }) },
       });
       if (made.mnemonic !== null) newWords.set(made.id, made.mnemonic);
       arrival.expect({ name, once, id: made.id, view: made.mnemonic === null ? "" : "/words" });
@@ -76,6 +78,10 @@ export function Create({ apiKey, wallets, reload }: CreateProps) {
         Passphrase (optional)
         <input name="passphrase" type="password" maxLength={1024} autoComplete="new-password" />
         <span className="muted">Encrypts the wallet on the node. Each payment then needs it.</span>
+      </label>
+      <label>
+        Repeat the passphrase
+        <input name="again" type="password" maxLength={1024} autoComplete="new-password" />
       </label>
       <Failure error={error} />
       <button type="submit" disabled={isBusy}>

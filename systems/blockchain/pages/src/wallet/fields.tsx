@@ -4,6 +4,7 @@ import type { FeesView, PaymentPreview } from "../../../src/web/views.ts";
 import { coins } from "../parts/format.ts";
 import { feeChoices, within } from "../parts/rhythm.ts";
 import type { Draft } from "./draft.ts";
+import { filledBy } from "./payment-request.ts";
 
 interface FieldProps {
   readonly draft: Draft;
@@ -24,13 +25,13 @@ export const AddressField = ({ draft, set, mistake }: FieldProps & { readonly mi
       <input
         value={draft.to}
         required
-        maxLength={90}
+        maxLength={2000}
         autoComplete="off"
         autoCapitalize="none"
         spellCheck={false}
         aria-invalid={mistake !== undefined}
         aria-describedby="wrong-address"
-        onChange={({ target }) => set({ to: target.value })}
+        onChange={({ target }) => set(filledBy(target.value))}
       />
     </label>
     <Mistake id="wrong-address">{mistake}</Mistake>

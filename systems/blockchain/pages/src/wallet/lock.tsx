@@ -2,16 +2,18 @@ import type { FormEvent } from "react";
 import { request } from "../api/client.ts";
 import { Failure } from "../parts/parts.tsx";
 import { type WalletContext, walletPath } from "./context.ts";
+import { withPassphrase } from "./typed-passphrase.ts";
 import { useAction } from "./use-action.ts";
 
 const minutes = 10;
 
 /** Locks and unlocks an encrypted wallet. It can sign only while it is unlocked. */
 export function Lock({ wallet, apiKey, changed }: WalletContext) {
-  const { run, isBusy, error } = useAction(async (passphrase: string | undefined) => {
-    const path = walletPath(wallet, passphrase === undefined ? "/lock" : "/unlock");
-    const body = passphrase === undefined ? undefined : { passphrase, seconds: minutes * 60 };
-    await request(path, { method: "POST", key: apiKey, body });
+  const { run, isBusy, error } = useAction(async (typed: string | undefined) => {
+    const post = (path: string, body?: object) =>
+      request(walletPath(wallet, path), { method: "POST", key: apiKey, body });
+    if (typed === undefined) await post("/lock");
+    else await withPassphrase(typed, (passphrase) => post("/unlock", { passphrase, seconds: minutes * 60 }));
     changed();
   });
   const submit = (event: FormEvent<HTMLFormElement>): void => {

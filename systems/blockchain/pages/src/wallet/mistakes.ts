@@ -15,6 +15,8 @@ const shortest = 14;
 export function addressMistake(text: string, network: string | undefined): string | undefined {
   const address = text.trim();
   if (address === "") return undefined;
+  if (/^bitcoin:./i.test(address))
+    return "This wallet can't follow this payment request. Ask for a plain address and amount.";
   const prefix = Object.keys(segwit).find((each) => address.toLowerCase().startsWith(each));
   if (prefix !== undefined && network !== undefined && prefix !== own[network])
     return `This is an address of ${segwit[prefix]}. Coins sent from here can't arrive there.`;
@@ -35,4 +37,13 @@ export function amountMistake(text: string, spendable: number): string | undefin
       ? "A coin has at most 8 digits after the point."
       : "This is not an amount. Write it like 1.25";
   return satoshis > spendable ? `That is more than you have: ${coins(spendable)} coins can be spent.` : undefined;
+}
+
+const HIGH_FEE_FACTOR = 10;
+
+/** A warning for a fee rate that is far above what the next blocks need. */
+export function feeWarning(feeRate: number | undefined, fastRate: number): string | undefined {
+  const factor = (feeRate ?? 0) / Math.max(fastRate, 1);
+  if (factor <= HIGH_FEE_FACTOR) return undefined;
+  return `This fee is ${Math.round(factor).toLocaleString("en")} times what a fast payment needs. It can't be taken back.`;
 }

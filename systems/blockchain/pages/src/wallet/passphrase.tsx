@@ -2,6 +2,7 @@ import { useEffect } from "react";
 import type { WalletView } from "../../../src/web/views.ts";
 import { ApiError, request } from "../api/client.ts";
 import { type WalletContext, walletPath } from "./context.ts";
+import { withPassphrase } from "./typed-passphrase.ts";
 
 /** Long enough for one payment. */
 const seconds = 30;
@@ -32,6 +33,7 @@ export function Passphrase({ wallet, changed, error }: PassphraseProps) {
 /** Unlocks a locked wallet for the payment that follows. */
 export async function unlockFor(wallet: WalletView, key: string, form: FormData): Promise<void> {
   if (!wallet.locked) return;
-  const body = { passphrase: String(form.get("passphrase") ?? ""), seconds };
-  await request(walletPath(wallet, "/unlock"), { method: "POST", key, body });
+  await withPassphrase(String(form.get("passphrase") ?? ""), (passphrase) =>
+    request(walletPath(wallet, "/unlock"), { method: "POST", key, body: { passphrase, seconds } }),
+  );
 }

@@ -19,6 +19,7 @@ interface ReviewProps extends WalletContext {
   readonly once: string;
   /** When it is expected in a block. */
   readonly when: string | undefined;
+  readonly warning: string | undefined;
   readonly back: () => void;
   readonly sent: (txid: string) => void;
   /** An earlier attempt was sent after all, and was another payment. */
@@ -35,6 +36,7 @@ export function Review({
   preview,
   once,
   when,
+  warning,
   back,
   sent,
   otherSent,
@@ -73,6 +75,11 @@ export function Review({
         To <span className="whole">{preview.to_address}</span>
       </p>
       <Summary preview={preview} />
+      {warning && (
+        <p className="mistake" role="alert">
+          {warning}
+        </p>
+      )}
       {when && <p className="muted">Expected to be confirmed {when}. A payment can't be taken back.</p>}
       <Passphrase wallet={wallet} changed={changed} error={error} />
       <Failure error={error} />

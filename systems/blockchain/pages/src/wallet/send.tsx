@@ -12,7 +12,7 @@ import { type Draft, type Order, orderOf } from "./draft.ts";
 import { AddressField, AmountField, FeeField } from "./fields.tsx";
 import { FirstCoins } from "./first-coins.tsx";
 import { freshDraft, keepDraft, keptDraft } from "./kept-draft.ts";
-import { addressMistake, amountMistake } from "./mistakes.ts";
+import { addressMistake, amountMistake, feeWarning } from "./mistakes.ts";
 import { Review } from "./review.tsx";
 import { Summary } from "./summary.tsx";
 import { usePreview } from "./use-preview.ts";
@@ -63,6 +63,7 @@ export function Send({ wallet, apiKey, changed }: WalletContext) {
         once={once}
         comment={draft.comment.trim()}
         when={fees && expected(reviewed.order.feeRate ?? fees.normal, fees, chain?.chain)}
+        warning={feeWarning(reviewed.order.feeRate, fees?.fast ?? 1)}
         back={() => history.back()}
         otherSent={() => setKept({ ...kept, once: newOnce() })}
         sent={sent}

@@ -5,18 +5,20 @@ import { Failure, StepHeading } from "../parts/parts.tsx";
 import { navigate } from "../router.tsx";
 import { viewAddress, type WalletContext, walletPath } from "./context.ts";
 import { newWords } from "./new-words.ts";
+import { withPassphrase } from "./typed-passphrase.ts";
 import { useAction } from "./use-action.ts";
 
 export function Words({ wallet, apiKey, changed }: WalletContext) {
   const [words, setWords] = useState(() => newWords.get(wallet.id)?.split(" "));
   const [isAsked, setAsked] = useState(false);
-  const load = useAction(async (passphrase: string) => {
-    const body = passphrase ? { passphrase } : {};
-    const { mnemonic } = await request<{ mnemonic: string }>(walletPath(wallet, "/words"), {
-      method: "POST",
-      key: apiKey,
-      body,
-    });
+  const load = useAction(async (typed: string) => {
+    const { mnemonic } = await withPassphrase(typed, (passphrase) =>
+      request<{ mnemonic: string }>(walletPath(wallet, "/words"), {
+        method: "POST",
+        key: apiKey,
+        body: passphrase ? { passphrase } : {},
+      }),
+    );
     setWords(mnemonic.split(" "));
   });
   // Until they are confirmed, they are shown without being asked for.

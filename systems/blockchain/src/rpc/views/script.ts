@@ -8,9 +8,12 @@ import { isPushOnly, ScriptCursor } from "../../script/parse.ts";
 import { isUnspendable } from "../../script/programs.ts";
 import { keysOf } from "../../script/script-keys.ts";
 import { isStrictDer, sigHash } from "../../script/signature-encoding.ts";
+import { RpcError } from "../errors.ts";
 
 const NAMES: ReadonlyMap<number, string> = new Map(Object.entries(op).map(([name, code]) => [code, name]));
 const SMALL_PUSH = 4;
+/** More than an input or output of a block can have. An opcode takes up to 23 times as much as text. */
+const MAX_OPERATIONS = 1_000_000;
 const HASH_TYPES: ReadonlyMap<number, string> = new Map(
   (["all", "none", "single"] as const).flatMap((name): [number, string][] => [
     [sigHash[name], `[${name.toUpperCase()}]`],
@@ -35,7 +38,8 @@ function textOf(script: Buffer, dataText: (data: Buffer) => string): string {
   const cursor = new ScriptCursor(script);
   while (!cursor.atEnd) {
     if (!cursor.next()) return [...words, "[error]"].join(" ");
-    words.push(word(cursor.code, cursor.data, dataText));
+    if (words.push(word(cursor.code, cursor.data, dataText)) > MAX_OPERATIONS)
+      throw new RpcError("invalidParameter", `Scripts with more than ${MAX_OPERATIONS} operations are not shown`);
   }
   return words.join(" ");
 }

@@ -59,6 +59,7 @@ export async function confirmWords(page: Page, words: readonly string[]): Promis
 export async function newWallet(page: Page, name: string, passphrase = ""): Promise<readonly string[]> {
   await page.getByLabel("Name").fill(name);
   await page.getByLabel(/^Passphrase/).fill(passphrase);
+  await page.getByLabel("Repeat the passphrase").fill(passphrase);
   await page.getByRole("button", { name: "Create" }).click();
   await page.getByRole("heading", { name: "Write these words down" }).waitFor();
   const words = await page.locator(".words li").allTextContents();
