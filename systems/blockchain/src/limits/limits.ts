@@ -18,7 +18,7 @@ const oneFor = (bytes: number): number => Math.floor(memoryBytes / bytes);
 
 export const limits = {
   /** One answer, or all answers of a batch. */
-  answerBytes: oneFor(8),
+  answerBytes: oneFor(16),
   /** Bitcoin Core's default, where there is room for it. The mempool is on the heap, which has half of the memory. */
   mempoolBytes: Math.min(300_000_000, oneFor(7)),
   /** What must be free of the heap for a long list to go on. Of this, 48 MiB are for young objects only. */

@@ -47,7 +47,7 @@ export interface RpcServerOptions {
   readonly clients?: readonly string[] | undefined;
   /** How long a connection may be idle. Default: 30 seconds. */
   readonly idleMs?: number | undefined;
-  /** Default: an eighth of the memory. */
+  /** Default: a sixteenth of the memory. */
   readonly maxAnswerBytes?: number;
 }
 
