@@ -20,10 +20,8 @@ const max = (a: bigint, b: bigint): bigint => (a > b ? a : b);
 const raised = (price: bigint, percent: bigint): bigint => price + (price * percent) / 100n + 1n;
 
 /** Twice the base fee lasts for six full blocks. Only the base fee of the block and the tip are paid. */
-export function firstFees({ baseFee, tip }: Market, ceiling: bigint): Fees {
-  const maxFee = min(2n * baseFee + tip, ceiling);
-  return { maxFee, tip: min(tip, maxFee) };
-}
+export const firstFees = ({ baseFee, tip }: Market, ceiling: bigint): Fees =>
+  capped({ maxFee: 2n * baseFee + tip, tip }, ceiling);
 
 /**
  * Returns the fees of a transaction that replaces one with the fees `old`. Pools want a tenth more of both. Returns
@@ -31,11 +29,17 @@ export function firstFees({ baseFee, tip }: Market, ceiling: bigint): Fees {
  */
 export function replacementFees(old: Fees, market: Market, ceiling: bigint): Fees | undefined {
   if (raised(old.maxFee, 10n) > ceiling) return undefined;
-  const first = firstFees(market, ceiling);
-  const wanted = max(first.maxFee, raised(old.maxFee, 25n));
-  // Just below the ceiling, there would be no room for another step.
-  const maxFee = raised(wanted, 10n) > ceiling ? ceiling : wanted;
-  return { maxFee, tip: min(max(first.tip, raised(old.tip, 25n)), maxFee) };
+  const { maxFee, tip } = firstFees(market, ceiling);
+  return capped({ maxFee: max(maxFee, raised(old.maxFee, 25n)), tip: max(tip, raised(old.tip, 25n)) }, ceiling);
+}
+
+/**
+ * An offer that leaves no room for another is the last one. So it goes to the ceiling, and has a tip that makers of
+ * blocks will take once the base fee has fallen: nobody could raise it afterwards.
+ */
+function capped({ maxFee, tip }: Fees, ceiling: bigint): Fees {
+  if (raised(maxFee, 10n) <= ceiling) return { maxFee, tip: min(tip, maxFee) };
+  return { maxFee: ceiling, tip: min(max(tip, ceiling / 10n), ceiling) };
 }
 
 export const gwei = (wei: bigint): string => `${Number((Number(wei) / 1e9).toPrecision(4))} gwei`;

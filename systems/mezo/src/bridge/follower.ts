@@ -188,7 +188,9 @@ export class Follower {
     const before = this.#final?.sequence ?? 0n;
     if (sequence < before)
       throw new MezoError("invalid", `The Ethereum node counts ${sequence} final locks, after it counted ${before}.`);
-    this.#final = { block, sequence, held: await readHeld(node, identity, block, signal) };
+    const held = await readHeld(node, identity, block, signal);
+    await this.#identify(signal);
+    this.#final = { block, sequence, held };
     this.#start ??= this.#final;
   }
 
@@ -198,7 +200,7 @@ export class Follower {
       const { sequence, block } = this.#final;
       this.#newer ??= { search: this.#search(sequence, this.events.last?.block ?? 0, block), found: [] };
       const { search, found } = this.#newer;
-      for (const event of await search.next(this.#newest + 1n, signal)) found.push(event);
+      for (const event of await this.#next(search, this.#newest + 1n, signal)) found.push(event);
       if (search.wanted > this.#newest) continue;
       this.#newer = undefined;
       const events = this.events.add(found);
@@ -214,7 +216,7 @@ export class Follower {
       if (!this.#start || this.#oldest === 1n || !(isAsked || this.#isLookingBack(this.#start))) return;
       if (this.#older?.wanted !== this.#oldest - 1n)
         this.#older = this.#search(this.#oldest - 1n, 0, this.events.first?.block ?? this.#start.block);
-      const found = await this.#older.next(1n, signal);
+      const found = await this.#next(this.#older, 1n, signal);
       if (found.length > 0) this.events.addOlder(found);
     }
   }
@@ -224,6 +226,19 @@ export class Follower {
     const { wanted, cursor } = this.#older ?? { wanted: start.sequence, cursor: start.block };
     const isWorking = this.#lookBackFailures < MAX_LOOK_BACK_FAILURES;
     return isWorking && wanted === this.#oldest - 1n && cursor >= start.block - LOOK_BACK;
+  }
+
+  /** Logs don't say which chain they are from. So they count only if the node is still the right one afterwards. */
+  async #next(search: LockSearch, lowest: bigint, signal: AbortSignal): Promise<readonly LockedEvent[]> {
+    const found = await search.next(lowest, signal);
+    try {
+      if (found.length > 0) await this.#identify(signal);
+      return found;
+    } catch (error) {
+      if (search === this.#older) this.#older = undefined;
+      else this.#newer = undefined;
+      throw error;
+    }
   }
 
   async #readConfirming(signal: AbortSignal): Promise<void> {

@@ -32,6 +32,8 @@ export type PayoutsOptions = (PayoutRpcOptions | { readonly chain: PayoutChain }
   readonly maxFee?: bigint;
   /** The shortest time between the beginnings of two rounds. Default: 0. */
   readonly intervalMs?: number;
+  /** Returns the id of the chain that deposits are read from, if it is known. Default: that of the first answer. */
+  readonly chainId?: () => number | undefined;
   readonly scheme?: SignatureScheme;
   /** Returns milliseconds that never go back. */
   readonly now?: () => number;
@@ -63,6 +65,7 @@ export class Payouts {
   readonly #candidates = new Map<string, boolean>();
   #state: ContractState | undefined;
   #finalSigners: Signers | undefined;
+  #finalBlock = 0;
   #failure: string | undefined;
   #round: Promise<void> | undefined;
   #nextRoundAt = Number.NEGATIVE_INFINITY;
@@ -75,7 +78,7 @@ export class Payouts {
     this.#scheme = options.scheme ?? ecdsa;
     this.#now = options.now ?? (() => performance.now());
     this.#sender = new PayoutSender(this.#chain, maxFee, logger);
-    this.#search = new PayoutSearch(this.#chain);
+    this.#search = new PayoutSearch({ logs: (floor, to) => this.#logs(floor, to) });
     this.#signedAt = this.#now();
   }
 
@@ -232,10 +235,22 @@ export class Payouts {
     for (const page of pagesOf(claims)) {
       const numbers = page.map(({ withdrawal }) => withdrawal.sequence);
       state = await this.#chain.read(block, numbers, candidates);
-      if (state && this.#state) requireSame(this.#state.payer, state.payer);
+      if (state) this.#requireOwn(state.payer);
       for (const [index, claim] of page.entries()) note(claim, state?.payouts[index] ?? UNPAID);
     }
     return state;
+  }
+
+  #requireOwn({ chainId, mezoChainId, token }: Payer): void {
+    const known = this.#state?.payer;
+    const isOwn = known
+      ? known.chainId === chainId && known.mezoChainId === mezoChainId && areEqual(known.token, token)
+      : !this.#options.chainId || this.#options.chainId() === Number(chainId);
+    if (!isOwn)
+      throw new MezoError(
+        "config",
+        `The Ethereum node shows a contract on chain ${chainId}, which is not known to be this bridge's. Nothing is paid there.`,
+      );
   }
 
   /** Finds out which payouts are final, and whom they have paid. */
@@ -244,7 +259,7 @@ export class Payouts {
     const state = await this.#read(final, mined, candidates, (claim, payout) => {
       claim.final = payout;
     });
-    this.#finalSigners = state?.signers;
+    [this.#finalBlock, this.#finalSigners] = [final, state?.signers];
     const unnamed = [...this.#claims.values()].filter((claim) => claim.final === PAID_TO_SOMEBODY);
     const sought = unnamed.map(({ withdrawal, unpaidAt }) => ({ sequence: withdrawal.sequence, floor: unpaidAt }));
     try {
@@ -252,6 +267,13 @@ export class Payouts {
     } finally {
       for (const claim of unnamed) claim.final = this.#search.fingerprintOf(claim.withdrawal.sequence) ?? claim.final;
     }
+  }
+
+  /** Logs don't say which chain they are from, so the contract is asked afterwards. */
+  async #logs(floor: number, to: number): ReturnType<PayoutChain["logs"]> {
+    const found = await this.#chain.logs(floor, to);
+    if (found.payouts.size > 0) await this.#read(this.#finalBlock, [], [], () => {});
+    return found;
   }
 
   /** A handover goes first: those who sign it may be about to leave. */
@@ -268,12 +290,4 @@ export class Payouts {
     }
     return undefined;
   }
-}
-
-function requireSame(known: Payer, found: Payer): void {
-  if (known.chainId !== found.chainId || known.mezoChainId !== found.mezoChainId || !areEqual(known.token, found.token))
-    throw new MezoError(
-      "config",
-      `The Ethereum node now shows another contract, on chain ${found.chainId}, than when the sidecar started. Nothing is paid there.`,
-    );
 }

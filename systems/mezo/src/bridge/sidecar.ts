@@ -66,6 +66,7 @@ export async function runSidecar(options: SidecarOptions): Promise<PodRuntime> {
     account,
     maxFee,
     intervalMs,
+    chainId: () => follower.identity?.chainId,
     signal: stopping.signal,
   });
   gauge("mezo_sidecar_payouts_failing", "1 while withdrawals can't be paid", () => Number(payouts.problems.length > 0));

@@ -18,6 +18,7 @@ export interface PoolView {
 
 /** Validators see a change at different moments, and must sign the same time. So it is rounded to this many seconds. */
 const PERIOD = 10n;
+const ESCAPE = "If it must leave anyway, the pool's owner first stops withdrawals with setBridgeLockdown.";
 
 const signersOf = (accounts: readonly string[], asOf = 0n): Signers => ({
   accounts,
@@ -62,24 +63,24 @@ export class SignerWatch {
     return `The bridge's contract needs ${latest.threshold} signatures, and only ${countIn(latest, validators)} of its signers are validators. Withdrawals wait until former validators run a node with their keys again.`;
   }
 
-  /**
-   * Returns why `operator` may not leave the pool now, or undefined. `founders` stand in for the contract's signers
-   * until the sidecar has told them.
-   */
-  leaveRefusal(operator: string, pool: PoolView, founders: readonly string[]): string | undefined {
+  /** Returns why `operator` may not leave the pool now, or undefined. */
+  leaveRefusal(operator: string, pool: PoolView): string | undefined {
+    const latest = this.#latest;
+    if (!latest)
+      return `this node's Ethereum sidecar has not told who must sign withdrawals. Try again when it has. ${ESCAPE}`;
+    // Signers that never change may be too few already, and then nothing is gained by a refusal.
+    if (!this.#canFollow && this.problem(pool)) return undefined;
     const staying = pool.validators.filter((validator) => validator !== operator);
     const coming = this.#canFollow ? [...this.#proposed.values(), signersOf(pool.privileged)] : [];
-    const broken = [this.#latest ?? signersOf(founders), ...(this.#final ? [this.#final] : []), ...coming].find(
-      (signers) =>
-        countIn(signers, pool.validators) >= signers.threshold && countIn(signers, staying) < signers.threshold,
+    const broken = [latest, this.#final ?? latest, ...coming].find(
+      (signers) => signers.accounts.includes(operator) && countIn(signers, staying) < signers.threshold,
     );
     if (!broken) return undefined;
     return `withdrawals could not be paid any more: the bridge's contract needs ${broken.threshold} signatures, and only ${countIn(broken, staying)} of its signers would be validators. ${this.#advice(operator, pool)}`;
   }
 
   #advice(operator: string, { privileged }: PoolView): string {
-    if (!this.#latest) return "This node's Ethereum sidecar has not told who they are now; try again when it has.";
-    if (!this.#canFollow) return "This contract is of the first version, whose signers never change.";
+    if (!this.#canFollow) return `This contract is of the first version, whose signers never change. ${ESCAPE}`;
     return this.#final?.accounts.join() === privileged.join()
       ? `First run mezod poa remove-bridge ${operator}, and keep its node running until that is final on Ethereum.`
       : "Try again when the contract has followed the pool's last change, and that is final on Ethereum.";

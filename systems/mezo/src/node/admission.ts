@@ -21,8 +21,6 @@ type Call = Pick<Transaction, "to" | "data" | "sender">;
 export interface AdmissionOptions {
   readonly chain: WatchedChain;
   readonly watch: Pick<WithdrawalWatch, "payer" | "signers">;
-  /** The accounts that have the bridge privilege in the genesis, in lower-case hex. */
-  readonly founders: readonly string[];
   /** Returns the transactions in the pool. */
   readonly waiting: () => readonly Call[];
 }
@@ -47,17 +45,17 @@ function withdrawalRefusal({ chain, watch }: AdmissionOptions, call: Call): stri
   return problem && `nothing was withdrawn. ${problem}`;
 }
 
-function leaveRefusal({ chain, watch, founders, waiting }: AdmissionOptions, call: Call): string | undefined {
+function leaveRefusal({ chain, watch, waiting }: AdmissionOptions, call: Call): string | undefined {
   const owner = () => poolStateOf(chain).owner.address;
   const leaver = leaverOf(call, owner);
   if (leaver === undefined) return undefined;
-  const { sourceToken, minted, burnt } = bridgeAfter(chain.state);
+  const { sourceToken, minted, burnt, outPaused } = bridgeAfter(chain.state);
   const isUnused = !watch.signers.signers && minted.number === 0n && burnt.number === 0n;
-  if (isEmpty(sourceToken.bytes) || isUnused) return undefined;
+  if (isEmpty(sourceToken.bytes) || isUnused || outPaused.number) return undefined;
   const leaving = new Set(waiting().map((other) => leaverOf(other, owner)));
   const pool = poolOf(chain);
   const validators = pool.validators.filter((validator) => validator === leaver || !leaving.has(validator));
-  return watch.signers.leaveRefusal(leaver, { ...pool, validators }, founders);
+  return watch.signers.leaveRefusal(leaver, { ...pool, validators });
 }
 
 /** Returns the validator that this call removes. */

@@ -13,7 +13,6 @@ import { type Bytes, ChainNode, type NodeService, openChain, type PoolLimits, te
 import { hex } from "@scure/base";
 import { MezoError } from "../errors.ts";
 import { beginningOf } from "../genesis/beginning.ts";
-import { foundersOf } from "../genesis/founders.ts";
 import type { Genesis } from "../genesis/types.ts";
 import type { Ed25519Key } from "../keys/node-keys.ts";
 import { admission } from "./admission.ts";
@@ -102,7 +101,6 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
     const admit = admission({
       chain,
       watch: bridge.watch,
-      founders: foundersOf(genesis),
       waiting: () => node.pool.content().pending,
     });
     const sharing = new TransactionSharing(node, chain, broadcasts, admit);

@@ -5,6 +5,7 @@ import { admission } from "../../src/node/admission.ts";
 import { addresses } from "../../src/precompiles/addresses.ts";
 import { assetsBridge, mintingInput } from "../../src/precompiles/assets-bridge/assets-bridge.ts";
 import { btc } from "../../src/precompiles/btc.ts";
+import { maintenance } from "../../src/precompiles/maintenance.ts";
 import { validatorPool } from "../../src/precompiles/validator-pool/pool.ts";
 import { accounts, ETHER, inputOf, TestChain } from "../precompiles/chain.ts";
 
@@ -36,7 +37,7 @@ function admitting({ signers = undefined, mezoChainId = undefined, waiting = [] 
   const watch = { payer: { chainId: 1n, token, bridge, mezoChainId }, signers: new SignerWatch() };
   const told = signers && { accounts: [...signers].sort(), threshold: 4, asOf: 0n };
   watch.signers.note(watch.payer, { signers: told, finalSigners: told });
-  const admit = admission({ chain: chain.node.chain, watch, founders, waiting: () => waiting });
+  const admit = admission({ chain: chain.node.chain, watch, waiting: () => waiting });
   return (transaction) => expect(() => admit(transaction));
 }
 
@@ -64,10 +65,12 @@ it("refuses the leave that would leave the contract too few signers, also while 
   admitting({ signers: founders, waiting: [leave(4)], mezoChainId: 31_611n })(leave(3)).toThrow("remove-bridge");
 });
 
-it("without word from the sidecar, it takes the founders for the signers once coins have crossed", () => {
+it("without word from the sidecar, nobody leaves once coins have crossed, unless withdrawals are stopped", () => {
   const admit = admitting({ waiting: [leave(4)] });
   admit(leave(3)).not.toThrow();
   const data = mintingInput([{ sequence: 1n, recipient: fromHex(founders[0]), amount: 1n }], token);
   chain.node.mine({ systemCall: { to: assetsBridge.address, data, gasLimit: 500_000n } });
-  admit(leave(3)).toThrow("sidecar has not told who they are");
+  admit(leave(3)).toThrow("sidecar has not told who must sign");
+  chain.send(0, maintenance.address, inputOf(maintenance, "setBridgeLockdown", false, true));
+  admit(leave(3)).not.toThrow();
 });

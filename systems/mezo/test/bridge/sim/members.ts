@@ -1,0 +1,108 @@
+/** The product's sidecar and the bridge of a validator, put together as in sidecar.ts and node/bridge.ts. */
+import { fromHex } from "@coracle/evm";
+import type { Withdrawal } from "../../../src/bridge/attestation.ts";
+import { Binding, type IdentityRecord } from "../../../src/bridge/binding.ts";
+import type { Lock } from "../../../src/bridge/client.ts";
+import { depositsOf } from "../../../src/bridge/deposits.ts";
+import { Follower } from "../../../src/bridge/follower.ts";
+import { LockWatch } from "../../../src/bridge/lock-watch.ts";
+import { Overview } from "../../../src/bridge/overview.ts";
+import { Payouts } from "../../../src/bridge/payouts.ts";
+import { WithdrawalWatch } from "../../../src/bridge/withdrawal-watch.ts";
+import { BRIDGE, ETHEREUM_ID, GWEI, scheme, TOKEN } from "./ethereum.ts";
+import type { Provider } from "./provider.ts";
+
+export const MEZO_ID = 31_611n;
+export const MAX_FEE = 200n * GWEI;
+
+/** The validators' chain after a block. */
+export interface Mezo {
+  readonly credits: readonly Lock[];
+  readonly withdrawals: readonly Withdrawal[];
+  /** What is added to a withdrawal's place to get its number. */
+  readonly offset: bigint;
+  readonly validators: readonly string[];
+  readonly privileged: readonly string[];
+}
+
+/** What the members see of their world. */
+export interface Surroundings {
+  readonly mezo: Mezo;
+  readonly sidecar: Sidecar;
+  /** Whether the sidecar answers only the methods of the first release. */
+  readonly isSidecarOld: boolean;
+  readonly nowMs: number;
+}
+
+export const sumOf = (items: readonly { readonly amount: bigint }[]): bigint =>
+  items.reduce((sum, { amount }) => sum + amount, 0n);
+
+const logger = { info() {}, warn() {} };
+const token = fromHex(TOKEN);
+const { signal } = new AbortController();
+
+/** Returns a function that begins `work`, unless that is still under way. */
+function loopOf(work: () => Promise<unknown>): () => void {
+  let isBusy = false;
+  return () => {
+    if (isBusy) return;
+    isBusy = true;
+    void work().finally(() => {
+      isBusy = false;
+    });
+  };
+}
+
+export type Sidecar = ReturnType<typeof startSidecar>;
+
+export function startSidecar(connect: () => Provider, now: () => number) {
+  const [node, chain] = [connect(), connect()];
+  const follower = new Follower({ node, bridge: BRIDGE, network: "developer", batchSize: 16, logger, now });
+  const chainId = () => follower.identity?.chainId;
+  const payouts = new Payouts({ chain, chainId, logger, scheme, now, maxFee: MAX_FEE, intervalMs: 1 });
+  const follow = loopOf(() => follower.step(signal).catch(() => undefined));
+  return { providers: [node, chain], follower, payouts, deposits: depositsOf(follower), follow };
+}
+
+export type Validator = ReturnType<typeof startValidator>;
+
+export function startValidator(world: Surroundings, key: number, record: IdentityRecord) {
+  const now = () => world.nowMs;
+  const tip = () => BigInt(world.mezo.credits.length);
+  const pool = () => ({ ...world.mezo, chainId: MEZO_ID, time: BigInt(world.nowMs / 1000) });
+  const locks: LockWatch = new LockWatch({
+    sidecar: { locksFrom: async () => [], report: (...range) => world.sidecar.deposits.report(...range) },
+    binding: new Binding({
+      record,
+      named: () => ({ chainId: Number(ETHEREUM_ID), token: TOKEN }),
+      isUsed: () => tip() > 0n,
+    }),
+    tip,
+    logger,
+    onAsked: () => overview.update(),
+  });
+  const payouts = () => locks.requireOwnEthereum().then(() => world.sidecar.payouts);
+  const watch = new WithdrawalWatch({
+    sidecar: {
+      payer: async () => (await payouts()).terms(),
+      attest: async (withdrawal, signature) => (await payouts()).offer(withdrawal, signature),
+      payouts: async (request) => (world.isSidecarOld ? undefined : (await payouts()).exchange(request)),
+    },
+    withdrawals() {
+      const { withdrawals } = world.mezo;
+      return { count: BigInt(withdrawals.length), token, get: (place) => withdrawals[Number(place) - 1] as Withdrawal };
+    },
+    pool,
+    privateKey: () => Uint8Array.of(key),
+    logger,
+    scheme,
+    now,
+  });
+  const chain = () => {
+    const { credits, withdrawals, validators, privileged } = world.mezo;
+    const groups = { privileged: privileged.length, others: validators.length - privileged.length };
+    return { tip: tip(), minted: sumOf(credits), burnt: sumOf(withdrawals), isInPaused: false, ...groups };
+  };
+  const overview = new Overview({ chain, locks, withdrawals: watch, now });
+  return { locks, watch, overview, pool, loops: [loopOf(() => locks.ask()), loopOf(() => watch.offer())] };
+}

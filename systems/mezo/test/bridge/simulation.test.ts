@@ -1,0 +1,92 @@
+/**
+ * Tests both directions of the bridge with faults drawn from seeds. To run more seeds, beginning at `SIM_FROM`:
+ * `SIM_SEEDS=50000 npx vitest run systems/mezo/test/bridge/simulation.test.ts`. `SIM_SEED=17` replays one.
+ */
+import { Random } from "@coracle/sim";
+import { isQuickRun, seedCount } from "@coracle/testing";
+import { loadBroken } from "@coracle/testing/broken";
+import { describe, expect, it } from "vitest";
+import { MezoWorld, run } from "./sim/world.ts";
+
+const ONLY = process.env.SIM_SEED;
+const COUNT = ONLY === undefined ? seedCount(300) : 1;
+const FROM = Number(ONLY ?? process.env.SIM_FROM ?? 1);
+const FAILED_SEEDS = [18, 31, 268, 360];
+
+async function check(seed: number) {
+  const result = await run(seed);
+  const replay = `SIM_SEED=${seed} npx vitest run systems/mezo/test/bridge/simulation.test.ts -t "under faults"`;
+  expect(result.problems, `replay: ${replay}\n${result.history.join("\n")}`).toEqual([]);
+  return result;
+}
+
+it("the bridge keeps its laws under faults", { timeout: 36_000_000 }, async () => {
+  const sum = { credited: 0, paid: 0 };
+  for (let seed = FROM; seed < FROM + COUNT; seed++) {
+    const { credited, paid } = await check(seed);
+    sum.credited += credited;
+    sum.paid += paid;
+  }
+  if (COUNT >= 50) expect(Math.min(sum.credited, sum.paid) / COUNT, "transfers in a run").toBeGreaterThan(5);
+});
+
+it.each(FAILED_SEEDS)("seed %i, which once failed", { timeout: 60_000 }, async (seed) => void (await check(seed)));
+
+it("a run is the same each time", { timeout: 60_000 }, async () => {
+  expect(await run(5)).toEqual(await run(5));
+});
+
+it("after a start, a withdrawal behind thousands that can't be paid is found", { timeout: 120_000 }, async () => {
+  const random = new Random(1);
+  const world = new MezoWorld(random);
+  for (let step = 0; step < 8; step++) await world.step(random);
+  world.burn(1n, 0xe7);
+  const [first] = world.mezo.withdrawals;
+  const tooLarge = Array.from({ length: 5200 }, (_, at) => ({ ...first, sequence: BigInt(at + 2), amount: 10_000n }));
+  world.mezo = { ...world.mezo, withdrawals: [first, ...tooLarge] };
+  for (const account of world.mezo.validators) world.start(account);
+  expect(world.reporter.watch.transfer(1n)?.state).toBe("waiting");
+  for (let step = 0; step < 12; step++) await world.step(random);
+  expect(world.reporter.watch.transfer(1n)?.state).toBe("paid");
+  expect(world.reporter.watch).toMatchObject({ isChecked: true, waiting: 5200 });
+});
+
+describe.skipIf(isQuickRun)("the simulation finds a bridge that is broken on purpose", () => {
+  // Few seeds show some of the faults, so such a row says at which one to begin.
+  it.each<[string, string, string, string, number?]>([
+    [
+      "takes old withdrawals for paid",
+      "open-withdrawals.ts",
+      "this.#unchecked = this.#taken;",
+      "this.#unchecked = 0n;",
+    ],
+    [
+      "takes any payout of a number for its own",
+      "claims.ts",
+      "if (final === fingerprintOf(",
+      "if (0n < fingerprintOf(",
+    ],
+    ["takes a payout for final too soon", "payouts.ts", 'block("finalized")', 'block("latest")'],
+    ["lets refused payouts go first", "claims.ts", "refused?.block ?? -RETRY_BLOCKS", "-RETRY_BLOCKS"],
+    ["never raises a fee", "payout-sender.ts", "dueAt: number + MAX_MISSED_BLOCKS", "dueAt: Infinity"],
+    [
+      "has no ceiling for fees",
+      "payout-sender.ts",
+      "min(this.#ceiling, account.balance / gas)",
+      "account.balance / gas",
+    ],
+    ["reaches the ceiling with a low tip", "fees.ts", "max(tip, ceiling / 10n)", "tip"],
+    ["queues a copy", "payout-sender.ts", "{ nonce: account.nonce, gas", "{ nonce: account.nonce + (old ? 1 : 0), gas"],
+    ["has signers that don't follow the pool", "payouts.ts", "if (handover) return { handover };", ""],
+    ["lets every validator leave", "signer-watch.ts", "if (!broken) return undefined;", "return undefined;"],
+    ["mints deposits that are not final", "follower.ts", '"finalized", signal', '"latest", signal'],
+    ["believes another Ethereum", "identity.ts", "return key && ", "return undefined && "],
+  ])("%s", { timeout: 600_000 }, async (_, file, from, to, first = 1) => {
+    const world = new URL("./sim/world.ts", import.meta.url);
+    const broken = await loadBroken<{ run: typeof run }>(world, [{ file: `src/bridge/${file}`, from, to }]);
+    let seed = first;
+    while (seed < first + 500 && (await broken.run(seed)).problems.length === 0) seed++;
+    console.log("FOUND", _, seed);
+    expect(seed, "a seed that breaks a law").toBeLessThan(first + 500);
+  });
+});
