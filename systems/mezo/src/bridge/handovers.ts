@@ -18,14 +18,15 @@ export class Handovers {
   /** Since when signers have asked for a handover without a pause. */
   #dueSince = 0;
 
-  /** Only a present signer can propose one, and only the present and the proposed ones can sign. */
+  /** The present and the proposed signers sign in any order. Anybody can propose itself, so room is kept for the present. */
   add({ accounts, asOf, signature }: Handover & { signature: Bytes }, signer: string, signers: Signers, now: number) {
     const name = `${asOf} ${accounts}`;
     const isSigner = signers.accounts.includes(signer);
+    if (!isSigner && !accounts.includes(signer)) return;
     if (this.#proposals.size === 0) this.#dueSince = now;
-    if (isSigner && !this.#proposals.has(name) && this.#proposals.size < MAX_PROPOSALS)
+    if (!this.#proposals.has(name) && this.#proposals.size < (isSigner ? MAX_PROPOSALS : MAX_PROPOSALS / 2))
       this.#proposals.set(name, { accounts, asOf, signatures: new Map(), madeAt: now });
-    if (isSigner || accounts.includes(signer)) this.#proposals.get(name)?.signatures.set(signer, signature);
+    this.#proposals.get(name)?.signatures.set(signer, signature);
   }
 
   /** Forgets those that are outdated. */

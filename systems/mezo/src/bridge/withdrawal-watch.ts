@@ -9,6 +9,7 @@ import { areEqual, type Bytes, toHex } from "@coracle/evm";
 import { MezoError, messageOf } from "../errors.ts";
 import { ecdsa, handoverDigest, type Payer, type SignatureScheme, withdrawalDigest } from "./attestation.ts";
 import type { SidecarClient } from "./client.ts";
+import { differenceOf, type EthereumIdentity } from "./identity.ts";
 import { type OpenWithdrawal, OpenWithdrawals, type Withdrawals } from "./open-withdrawals.ts";
 import { type PayoutStatus, pagesOf } from "./payout-report.ts";
 import { type PoolView, SignerWatch } from "./signer-watch.ts";
@@ -23,6 +24,8 @@ export interface WithdrawalWatchOptions {
    * validator may still be a signer.
    */
   readonly privateKey: (accounts: readonly string[]) => Bytes | undefined;
+  /** Returns this chain's Ethereum, if it is known. No other contract gets a signature. */
+  readonly ethereum?: () => EthereumIdentity | undefined;
   readonly logger: BftLogger;
   readonly pollMs?: number;
   readonly scheme?: SignatureScheme;
@@ -174,6 +177,10 @@ export class WithdrawalWatch {
         "config",
         `The sidecar's contract is for chain ${payer.mezoChainId}, and this is ${chainId}.`,
       );
+    const own = this.#options.ethereum?.();
+    const named = { chainId: Number(payer.chainId), ...(payer.bridge && { bridge: toHex(payer.bridge) }) };
+    const difference = own && differenceOf(own, { ...own, ...named });
+    if (difference) throw new MezoError("config", `The sidecar that pays has another Ethereum: ${difference}.`);
     const known = this.#payer;
     const isOtherContract = known?.bridge && payer.bridge && !areEqual(known.bridge, payer.bridge);
     // What one contract has paid says nothing about another.

@@ -67,6 +67,7 @@ export class Bridge {
     this.#withdrawals = new WithdrawalWatch({
       sidecar: guarded(sidecar, () => this.#locks.requireOwnEthereum()),
       ...withdrawalSources(chain, accounts),
+      ethereum: () => this.#binding.recorded,
       ...polling,
     });
     const watches = { locks: this.#locks, withdrawals: this.#withdrawals };

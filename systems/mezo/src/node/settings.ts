@@ -18,11 +18,19 @@ export const filesOf = ({ dir }: Pick<Home, "dir">, settings: Settings) => ({
   signState: resolve(dir, settings.priv_validator_state_file),
 });
 
-export const sidecarOf = (settings: Settings): SidecarClient =>
-  connectSidecar(
-    settings["ethereum-sidecar.client.server-address"],
-    settings["ethereum-sidecar.client.request-timeout"],
-  );
+/** Each validator may read deposits from a sidecar of its own, but signatures for a withdrawal must meet in one. */
+export function sidecarOf(settings: Settings): SidecarClient {
+  const connect = (address: string) => connectSidecar(address, settings["ethereum-sidecar.client.request-timeout"]);
+  const own = connect(settings["ethereum-sidecar.client.server-address"]);
+  const payoutAddress = settings["ethereum-sidecar.client.payout-server-address"];
+  if (payoutAddress === "") return own;
+  const { payer, attest, payouts, close } = connect(payoutAddress);
+  const closeBoth = (): void => {
+    own.close();
+    close();
+  };
+  return { ...own, payer, attest, payouts, close: closeBoth };
+}
 
 const LEVELS: readonly LogLevel[] = ["debug", "info", "warn", "error"];
 

@@ -118,6 +118,10 @@ export const APP_KEYS = {
     "127.0.0.1:7500",
     "Where the Ethereum sidecar serves what was locked in the bridge.",
   ),
+  "ethereum-sidecar.client.payout-server-address": text(
+    "",
+    "The sidecar that collects signatures and pays withdrawals, the same for all validators. Empty: that of server-address. mezod does not have this key.",
+  ),
   "ethereum-sidecar.client.request-timeout": duration("5s", "Time that the sidecar may take to answer."),
 
   "oracle.enabled": unused(flag(false, ORACLE)),

@@ -134,12 +134,14 @@ async function start(bridge: string, withdrawals: readonly Withdrawal[], options
     await payouts.idle();
   });
   const pool = { chainId: 31_611n, time: 100n, validators: founders, privileged: founders };
+  const own = { chainId: 31_337, bridge, token: toHex(token) };
   const watches = keys.map(
     (key) =>
       new WithdrawalWatch({
         sidecar,
         withdrawals: () => ({ count: BigInt(withdrawals.length), token, get: (at) => withdrawals[Number(at) - 1]! }),
         pool: () => pool,
+        ethereum: () => own,
         privateKey: () => key,
         logger: { info() {}, warn() {} },
         now: () => 100_000,
@@ -151,7 +153,7 @@ async function start(bridge: string, withdrawals: readonly Withdrawal[], options
     await payouts.idle();
     return withdrawals.map(({ sequence }) => watch.transfer(sequence)?.state);
   };
-  return { sidecar, pool, watch, round };
+  return { sidecar, own, pool, watch, round };
 }
 
 const numbered = (recipient: Uint8Array, amounts: readonly bigint[]): Withdrawal[] =>
@@ -198,6 +200,13 @@ it("older validators still get their withdrawals paid, and a stranger's signatur
   await expect.poll(() => attest(5).catch(String), SOON).toContain("knows no validator");
   await expect.poll(() => Promise.all([0, 1, 2].map(attest)), SOON).toEqual([true, true, true]);
   expect(await balanceOf(someone(21))).toBe(7n);
+}, 120_000);
+
+it("validators sign nothing for another contract than their chain's", async () => {
+  const { own, watch, round } = await start(await deploy(2), numbered(someone(22), [1n]));
+  own.bridge = toHex(someone(23));
+  expect(await round()).toEqual(["waiting"]);
+  expect(watch.failure).toContain("The sidecar that pays has another Ethereum: its contract is");
 }, 120_000);
 
 it("validators hear that the sidecar has no account, before anybody withdraws", async () => {

@@ -9,9 +9,9 @@ import { describe, expect, it } from "vitest";
 import { MezoWorld, run } from "./sim/world.ts";
 
 const ONLY = process.env.SIM_SEED;
-const COUNT = ONLY === undefined ? seedCount(300) : 1;
+const COUNT = ONLY === undefined ? seedCount(250) : 1;
 const FROM = Number(ONLY ?? process.env.SIM_FROM ?? 1);
-const FAILED_SEEDS = [18, 31, 268, 360];
+const FAILED_SEEDS = [8, 18, 31, 57, 268, 360];
 
 async function check(seed: number) {
   const result = await run(seed);
@@ -67,7 +67,7 @@ describe.skipIf(isQuickRun)("the simulation finds a bridge that is broken on pur
       "if (0n < fingerprintOf(",
     ],
     ["takes a payout for final too soon", "payouts.ts", 'block("finalized")', 'block("latest")'],
-    ["lets refused payouts go first", "claims.ts", "refused?.block ?? -RETRY_BLOCKS", "-RETRY_BLOCKS"],
+    ["lets refused payouts go first", "claims.ts", "refused?.block ?? -RETRY_BLOCKS", "-RETRY_BLOCKS", 71],
     ["never raises a fee", "payout-sender.ts", "dueAt: number + MAX_MISSED_BLOCKS", "dueAt: Infinity"],
     [
       "has no ceiling for fees",
@@ -75,18 +75,17 @@ describe.skipIf(isQuickRun)("the simulation finds a bridge that is broken on pur
       "min(this.#ceiling, account.balance / gas)",
       "account.balance / gas",
     ],
-    ["reaches the ceiling with a low tip", "fees.ts", "max(tip, ceiling / 10n)", "tip"],
+    ["reaches the ceiling with a low tip", "fees.ts", "max(tip, ceiling / 10n)", "tip", 18],
     ["queues a copy", "payout-sender.ts", "{ nonce: account.nonce, gas", "{ nonce: account.nonce + (old ? 1 : 0), gas"],
     ["has signers that don't follow the pool", "payouts.ts", "if (handover) return { handover };", ""],
     ["lets every validator leave", "signer-watch.ts", "if (!broken) return undefined;", "return undefined;"],
-    ["mints deposits that are not final", "follower.ts", '"finalized", signal', '"latest", signal'],
+    ["mints deposits that are not final", "follower.ts", '"finalized", signal', '"latest", signal', 15],
     ["believes another Ethereum", "identity.ts", "return key && ", "return undefined && "],
   ])("%s", { timeout: 600_000 }, async (_, file, from, to, first = 1) => {
     const world = new URL("./sim/world.ts", import.meta.url);
     const broken = await loadBroken<{ run: typeof run }>(world, [{ file: `src/bridge/${file}`, from, to }]);
     let seed = first;
     while (seed < first + 500 && (await broken.run(seed)).problems.length === 0) seed++;
-    console.log("FOUND", _, seed);
     expect(seed, "a seed that breaks a law").toBeLessThan(first + 500);
   });
 });

@@ -57,6 +57,8 @@ export class MezoWorld implements BridgeWorld, Surroundings {
   readonly #erased: Withdrawal[] = [];
   #recipients = 0;
   #hasForked = false;
+  #hasBeenWrong = false;
+  #isStartedWrong = false;
 
   constructor(random: Random) {
     this.#random = random;
@@ -195,6 +197,14 @@ export class MezoWorld implements BridgeWorld, Surroundings {
     return this.#nodes.get(this.mezo.validators.at(-1) ?? "") as Validator;
   }
 
+  /** Call this at the end. A contract of the second version must come to have the pool's signers. */
+  async checkSigners(): Promise<void> {
+    const isBehind = () => this.ethereum.head.signers.accounts.join() !== this.mezo.privileged.join();
+    if (this.ethereum.payer.mezoChainId === undefined) return;
+    for (let step = 0; step < 100 && isBehind(); step++) await this.step(this.#random);
+    if (isBehind()) this.breaches.add("the contract's signers have not followed the pool");
+  }
+
   #mint(running: readonly (readonly [string, Validator])[]): void {
     const { validators, privileged, credits } = this.mezo;
     const tip = BigInt(credits.length);
@@ -235,9 +245,6 @@ export class MezoWorld implements BridgeWorld, Surroundings {
     Object.assign(this.#conditions, changes);
     return () => void Object.assign(this.#conditions, before);
   }
-
-  #isStartedWrong = false;
-  #hasBeenWrong = false;
 
   /** It has the same contracts, with more deposits and with other payouts under the same numbers. */
   #otherEthereum(random: Random): Ethereum {
@@ -318,5 +325,6 @@ export async function run(seed: number) {
     return world;
   };
   const result = await simulate(create, { seed });
+  if (result.problems.length === 0) await world?.checkSigners();
   return { ...result, problems: [...result.problems, ...(world?.breaches ?? [])] };
 }
