@@ -56,6 +56,8 @@ export interface LongEntries {
   isLong(command: Uint8Array): boolean;
   /** Called once the entries before it are applied. The log applies it when this settles, in either way. */
   prepare(command: Uint8Array): Promise<void>;
+  /** Called if the log can't wait for the preparation, before it applies the entry without it. */
+  cancel?(): void;
 }
 
 /** One term of leadership; `@coracle/pod`'s Term satisfies it. */

@@ -1,6 +1,6 @@
 /** A replica waits while a long entry is prepared, but never when it leads, and not without bounds. */
 import { until } from "@coracle/testing";
-import { afterEach, expect, it } from "vitest";
+import { afterEach, expect, it, vi } from "vitest";
 import type { ReplicatedLogOptions } from "../src/index.ts";
 import { bytes, Group, type Member } from "./support/group.ts";
 
@@ -13,13 +13,14 @@ async function preparing(options: Partial<ReplicatedLogOptions> = { timing: { ma
   const longEntries = {
     isLong: (command: Uint8Array) => Buffer.from(command).toString() === "long",
     prepare: () => new Promise<void>((resolve, reject) => calls.push({ resolve, reject })),
+    cancel: vi.fn(),
   };
   group = await Group.open(["a", "b"], { ...options, longEntries });
   const primary = await group.primaryWith(2);
   const replica = [...group.members.values()].find((member) => member !== primary) as Member;
   for (const word of ALL) await primary.log.propose(bytes(word));
   await until(() => replica.log.status().commitIndex === primary.log.status().commitIndex, "the replica to commit");
-  return { primary, replica, calls };
+  return { primary, replica, calls, cancel: longEntries.cancel };
 }
 
 interface Preparation {
@@ -72,11 +73,16 @@ it("stops waiting after maxBusyMs only if another long entry waits too", async (
 });
 
 it("stops waiting when more has come behind it than the cache holds", async () => {
-  const { primary, replica } = await preparing({ timing: { maxBusyMs: 600_000 }, limits: { cacheBytes: 1 << 20 } });
+  const { primary, replica, cancel } = await preparing({
+    timing: { maxBusyMs: 600_000 },
+    limits: { cacheBytes: 1 << 20 },
+  });
   expect(replica.machine.list).toEqual(["before"]);
+  expect(cancel).not.toHaveBeenCalled();
   await primary.log.propose(Buffer.alloc(2 << 20));
   await until(() => replica.machine.list.length >= 3, "the rest");
   expect(replica.machine.list.slice(0, 3)).toEqual(ALL);
+  expect(cancel).toHaveBeenCalledOnce();
 });
 
 it("applies nothing once it has stopped", async () => {

@@ -46,6 +46,22 @@ it("answers reads meanwhile, from the state before the write", async () => {
   expect(await say(["mget", "k0", "k49"], ["dbsize"])).toEqual(["*2 [$3 new, $3 new]", ":50"]);
 });
 
+it("does not let a key expire for readers while a write that renews it is prepared", async () => {
+  await say(["sadd", "set", ...keys(600)]);
+  const held = holdNext();
+  const renewal = [["multi"], ["pexpire", "lock", "600000"], ["sunionstore", "union", "set"], ["exec"]];
+  const written = say(["set", "lock", "mine", "px", "1000"], ...renewal);
+  const goOn = await held;
+  const since = Date.now();
+  await until(() => Date.now() > since + 1000, "the key's first time to be over");
+  const meanwhile = await say(["get", "lock"]);
+  goOn();
+  await written;
+  expect(meanwhile).toEqual(await say(["get", "lock"]));
+  await say(["set", "brief", "1", "px", "1"]);
+  await until(async () => (await say(["exists", "brief"]))[0] === ":0", "time to go on");
+});
+
 it("gives a small write its turn between the long ones of a pipeline", async () => {
   const propose = vi.spyOn(solo.log, "propose");
   const held = holdNext();

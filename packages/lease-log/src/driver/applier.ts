@@ -121,7 +121,8 @@ export class Applier {
 
   #apply(entries: readonly Entry[]): void {
     if (!entries[0]) return;
-    const { stateMachine, metrics, clock } = this.#settings;
+    const { stateMachine, metrics, clock, longEntries } = this.#settings;
+    if (this.#preparing === entries[0].index) longEntries?.cancel?.();
     const { count, oldestAt } = this.#proposals.answer(entries[0].index, stateMachine.apply(entries));
     if (count > 0) metrics.committed?.(count, clock.now() - oldestAt);
   }

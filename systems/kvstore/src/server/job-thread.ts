@@ -1,6 +1,7 @@
 /** A thread that does one job at a time. It starts with the first job, and ends when it is idle. */
 import { fileURLToPath } from "node:url";
 import { Worker, type WorkerOptions } from "node:worker_threads";
+import { KvStoreError } from "../errors.ts";
 
 /** The thread ends when it has been idle for this long. */
 const IDLE_MS = 10_000;
@@ -17,21 +18,28 @@ export class JobThread<Job, Answer> {
     this.#options = options;
   }
 
-  /** Call this when no other job is under way. Resolves with an error if the thread has ended without an answer. */
-  async ask(job: Job, transferred: readonly ArrayBuffer[] = []): Promise<Answer | Error> {
+  /**
+   * Call this when no other job is under way. Resolves with an error if the thread has ended without an answer, or has
+   * given none within `timeoutMs`.
+   */
+  async ask(job: Job, transferred: readonly ArrayBuffer[] = [], timeoutMs?: number): Promise<Answer | Error> {
     clearTimeout(this.#idle);
     this.#worker ??= this.#start();
     const worker = this.#worker;
     const answer = await new Promise<Answer | Error>((resolve) => {
       const done = (result: Answer | Error): void => {
+        clearTimeout(timer);
         worker.off("message", done).off("error", done).off("exit", ended);
         resolve(result);
       };
-      const ended = (): void => done(new Error("its thread has stopped"));
+      const fail = (why: string): void => done(new KvStoreError("ended", why));
+      const ended = (): void => fail("its thread has stopped");
+      const timer = timeoutMs && setTimeout(fail, timeoutMs, `it has taken more than ${timeoutMs / 1000} s`);
       worker.on("message", done).on("error", done).on("exit", ended);
       worker.postMessage(job, [...transferred]);
     });
-    if (answer instanceof Error) await this.end();
+    // A thread that hangs in a system call ends only when that returns.
+    if (answer instanceof Error) void this.end();
     else this.#idle = setTimeout(() => void this.end(), IDLE_MS).unref();
     return answer;
   }

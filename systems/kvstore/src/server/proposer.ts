@@ -35,7 +35,10 @@ const MAX_WAITING_BYTES = 128 * 1024 * 1024;
  */
 const PLAN_BYTES = 1024;
 
-type ProposerStore = Pick<Store, "fill" | "use" | "flush" | "maxOperations" | "reader" | "scratch" | "stagedScratch">;
+type ProposerStore = Pick<
+  Store,
+  "fill" | "use" | "flush" | "maxOperations" | "reader" | "holdTime" | "scratch" | "stagedScratch"
+>;
 
 export class Proposer {
   readonly #log: Pick<ReplicatedLog, "propose" | "readBarrier">;
@@ -188,7 +191,10 @@ export class Proposer {
 
   #sendLongWrite(operation: Operation, proposal: Proposal): void {
     const operations = [LONG_MARK, operation];
-    const entry = encodeEntry(this.#now(), operations);
+    const now = this.#now();
+    const entry = encodeEntry(now, operations);
+    // Reads come before this write. One that saw a key expire meanwhile would be contradicted if the write renews it.
+    this.#store.holdTime(now);
     const marked: Proposal = {
       ...proposal,
       acknowledged: (replies) => proposal.acknowledged(replies, 1, 1),
@@ -339,6 +345,7 @@ export class Proposer {
   #endRound(writers: number): void {
     this.#gathering.ended(writers, this.#startedAt, performance.now());
     this.#sent = [];
+    if (this.#hasLongWrite) this.#store.holdTime();
     this.#hasLongWrite = false;
     setImmediate(() => setImmediate(() => this.#nextRound()));
   }

@@ -30,6 +30,8 @@ export interface Store extends StateMachine {
   apply(entries: readonly Entry[]): readonly (readonly Reply[])[];
   /** The data for reads. Valid until the next await. */
   reader(): ReadableKeyspace;
+  /** Stops the clock of reads at this time, until it is called without one. */
+  holdTime(timeMs?: number): void;
   /** The data for trying changes that are not kept. Valid until the next await. `now` is the time of the next entry. */
   scratch(now: number): Scratch;
   /** The same for the new content of a replacement. */

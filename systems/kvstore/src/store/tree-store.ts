@@ -67,6 +67,7 @@ export class TreeStore implements Store {
   /** How much of the entry after `#applied` the tree had when it was opened. */
   #resumed: Progress | undefined;
   #timeMs: number;
+  #heldTimeMs: number | undefined;
   #version = 0;
   #prepared: Prepared | undefined;
   #isRestoring = false;
@@ -145,8 +146,12 @@ export class TreeStore implements Store {
   }
 
   reader(): ReadableKeyspace {
-    this.#space.now = Math.max(this.#timeMs, this.#now());
+    this.#space.now = Math.max(this.#timeMs, this.#heldTimeMs ?? this.#now());
     return this.#space;
+  }
+
+  holdTime(timeMs?: number): void {
+    this.#heldTimeMs = timeMs;
   }
 
   scratch(now: number): Scratch {

@@ -23,6 +23,8 @@ const MUCH_BYTES = 96 * 1024 * 1024;
  * changing if this member is no longer the primary.
  */
 const MAX_ATTEMPTS = 3;
+/** All other writes wait for the thread. The largest legal write takes some seconds of CPU time. */
+const TIMEOUT_MS = 60_000;
 
 /**
  * Node keeps some of it for itself, which leaves less than the main thread has. With the usual 4 MiB, the trial would
@@ -78,6 +80,10 @@ export class LongWrites implements LongEntries {
     });
   }
 
+  cancel(): void {
+    void this.#thread.end();
+  }
+
   /** Prepares an entry that is not logged yet. Rejects with `too-large` if it exceeds a limit. */
   attempt(command: Uint8Array): Promise<void> {
     return this.#inTurn(async () => {
@@ -106,7 +112,7 @@ export class LongWrites implements LongEntries {
     if (this.#isStopped) throw ended("this server is shutting down");
     const base = store.base();
     const buffers = base.generations.flatMap(({ rows, parts }) => buffersOf(rows, parts));
-    const answer = await this.#thread.ask({ command, base, isCommitted }, buffers);
+    const answer = await this.#thread.ask({ command, base, isCommitted }, buffers, TIMEOUT_MS);
     if (answer instanceof Error) throw ended(answer.message);
     if (answer.heldBytes > MUCH_BYTES) await this.#thread.end();
     if (store.version !== base.version) return false;
