@@ -40,6 +40,9 @@ export interface PayoutsReport {
   /** In the newest block, and in the newest final one. Undefined until they were read. */
   readonly signers?: Signers | undefined;
   readonly finalSigners?: Signers | undefined;
+  /** The signers that were heard from in the last two minutes, and those that weren't. At first some are neither. */
+  readonly active?: readonly string[];
+  readonly silent?: readonly string[];
   /** Why the sidecar can't pay, and what to do. */
   readonly problems: readonly string[];
 }

@@ -36,6 +36,8 @@ export interface ReportMessage {
   readonly signers: SignersMessage | null;
   readonly final_signers: SignersMessage | null;
   readonly problems: readonly string[];
+  readonly active: readonly string[];
+  readonly silent: readonly string[];
 }
 
 const isNumber = (text: string): boolean => /^(0|[1-9]\d{0,76})$/.test(text);
@@ -90,10 +92,19 @@ export function requestOf({ signer, validators, withdrawals, handover }: Request
 const signersMessage = (signers: Signers | undefined): SignersMessage | null =>
   signers ? { accounts: signers.accounts, threshold: signers.threshold, as_of: String(signers.asOf) } : null;
 
-export const reportMessage = ({ statuses, signers, finalSigners, problems }: PayoutsReport): ReportMessage => ({
+export const reportMessage = ({
+  statuses,
+  signers,
+  finalSigners,
+  problems,
+  active = [],
+  silent = [],
+}: PayoutsReport): ReportMessage => ({
   statuses: statuses.map((it) => ({ state: it.state, waits_for: it.waitsFor, needs_signature: it.needsSignature })),
   signers: signersMessage(signers),
   final_signers: signersMessage(finalSigners),
+  active,
+  silent,
   problems,
 });
 
@@ -105,7 +116,10 @@ function signersOf(message: SignersMessage | null): Signers | undefined {
 }
 
 /** `count` is the number of withdrawals in the request. */
-export function reportOf({ statuses, signers, final_signers, problems }: ReportMessage, count: number): PayoutsReport {
+export function reportOf(
+  { statuses, signers, final_signers, problems, active, silent }: ReportMessage,
+  count: number,
+): PayoutsReport {
   if (statuses.length !== count) refuse(`The Ethereum sidecar did not report on the ${count} requested withdrawals.`);
   return {
     statuses: statuses.map(({ state, waits_for, needs_signature }) => ({
@@ -115,6 +129,8 @@ export function reportOf({ statuses, signers, final_signers, problems }: ReportM
     })),
     signers: signersOf(signers),
     finalSigners: signersOf(final_signers),
+    active,
+    silent,
     problems,
   };
 }

@@ -69,7 +69,9 @@ export class Payouts {
   #failure: string | undefined;
   #round: Promise<void> | undefined;
   #nextRoundAt = Number.NEGATIVE_INFINITY;
-  #signedAt: number;
+  /** When each of the contract's signers was last heard from. Validators ask every few seconds. */
+  readonly #heardAt = new Map<string, number>();
+  readonly #startedAt: number;
 
   constructor(options: PayoutsOptions) {
     const { maxFee = BigInt(DEFAULT_MAX_FEE_GWEI) * 10n ** 9n, logger } = options;
@@ -79,7 +81,7 @@ export class Payouts {
     this.#now = options.now ?? (() => performance.now());
     this.#sender = new PayoutSender(this.#chain, maxFee, logger);
     this.#search = new PayoutSearch({ logs: (floor, to) => this.#logs(floor, to) });
-    this.#signedAt = this.#now();
+    this.#startedAt = this.#now();
   }
 
   /** Why withdrawals can't be paid, and what to do. */
@@ -103,6 +105,7 @@ export class Payouts {
   exchange({ signer, validators, withdrawals, handover }: PayoutsRequest): PayoutsReport {
     this.#consider(signer === undefined ? validators : [signer, ...validators]);
     const state = this.#state;
+    if (signer && state?.signers.accounts.includes(signer)) this.#heardAt.set(signer, this.#now());
     if (handover && state) {
       const from = this.#scheme.signerOf(handoverDigest(handover, state.payer), handover.signature);
       if (from !== undefined) this.#handovers.add(handover, from, state.signers, this.#now());
@@ -115,7 +118,7 @@ export class Payouts {
     void this.#work();
     const isExamined = validators.every((account) => this.#candidates.get(account) !== false);
     const signers = isExamined ? { signers: state?.signers, finalSigners: this.#finalSigners } : {};
-    return { statuses, ...signers, problems: this.problems };
+    return { statuses, ...signers, ...this.#attendance(), problems: this.problems };
   }
 
   /**
@@ -158,7 +161,7 @@ export class Payouts {
 
   #count(claim: Claim, signer: string | undefined, signature: Bytes): void {
     if (signer === undefined || !this.#state?.signers.accounts.includes(signer)) return;
-    if (!claim.signatures.has(signer)) this.#signedAt = this.#now();
+    this.#heardAt.set(signer, this.#now());
     claim.signatures.set(signer, signature);
   }
 
@@ -172,16 +175,25 @@ export class Payouts {
     return { ...progressOf(claim, { signers, sentIn: isSent ? hash : undefined, problem }), needsSignature };
   }
 
+  #attendance(): { readonly active: readonly string[]; readonly silent: readonly string[] } {
+    const [accounts, since] = [this.#state?.signers.accounts ?? [], this.#now() - SIGNING_MS];
+    return {
+      active: accounts.filter((account) => (this.#heardAt.get(account) ?? since) > since),
+      silent: accounts.filter((account) => (this.#heardAt.get(account) ?? this.#startedAt) <= since),
+    };
+  }
+
   #lackOfSignatures(): string | undefined {
     const [signers, now] = [this.#state?.signers, this.#now()];
     if (!signers) return undefined;
     const advice = "Each needs its node running, with its account's key in keyring-file and keyring_password.txt.";
     if (this.#handovers.isStalled(signers, now))
       return `The contract's signers can't follow the pool: too few of the present or of the new ones sign. ${advice}`;
-    if (now - this.#signedAt < SIGNING_MS) return undefined;
+    const { active, silent } = this.#attendance();
+    if (active.length >= signers.threshold) return undefined;
     for (const claim of this.#claims.values())
       if (claim.isOpen && now - claim.firstAskedAt > SIGNING_MS && claim.countOf(signers) < signers.threshold)
-        return `Only ${claim.countOf(signers)} of the contract's signers sign withdrawals, and it needs ${signers.threshold}. ${advice}`;
+        return `Only ${claim.countOf(signers)} of the contract's signers sign withdrawals, and it needs ${signers.threshold}. Not heard from: ${silent.join(", ")}. ${advice}`;
     return undefined;
   }
 

@@ -32,6 +32,8 @@ export class SignerWatch {
   #latest: Signers | undefined;
   #final: Signers | undefined;
   #canFollow = false;
+  #active: readonly string[] = [];
+  #silent: readonly string[] = [];
   /** The handovers that were due, and that the contract could still accept. */
   readonly #proposed = new Map<string, Signers>();
 
@@ -40,7 +42,8 @@ export class SignerWatch {
     return this.#latest;
   }
 
-  note(payer: Payer, { signers, finalSigners }: Pick<PayoutsReport, "signers" | "finalSigners">): void {
+  note(payer: Payer, { signers, finalSigners, active = [], silent = [] }: Partial<PayoutsReport>): void {
+    [this.#active, this.#silent] = [active, silent];
     this.#canFollow = payer.mezoChainId !== undefined;
     this.#latest = signers ?? this.#latest;
     this.#final = finalSigners ?? this.#final;
@@ -59,7 +62,7 @@ export class SignerWatch {
   /** Returns why the validators can't pay withdrawals, or undefined. */
   problem({ validators }: PoolView): string | undefined {
     const latest = this.#latest;
-    if (!latest || countIn(latest, validators) >= latest.threshold) return undefined;
+    if (!latest || countIn(latest, [...validators, ...this.#active]) >= latest.threshold) return undefined;
     return `The bridge's contract needs ${latest.threshold} signatures, and only ${countIn(latest, validators)} of its signers are validators. Withdrawals wait until former validators run a node with their keys again.`;
   }
 
@@ -70,16 +73,19 @@ export class SignerWatch {
       return `this node's Ethereum sidecar has not told who must sign withdrawals. Try again when it has. ${ESCAPE}`;
     // Signers that never change may be too few already, and then nothing is gained by a refusal.
     if (!this.#canFollow && this.problem(pool)) return undefined;
-    const staying = pool.validators.filter((validator) => validator !== operator);
+    // Those that don't sign can't replace one that does.
+    const useless = this.#silent.includes(operator) ? [operator] : [operator, ...this.#silent];
+    const staying = pool.validators.filter((validator) => !useless.includes(validator));
     const coming = this.#canFollow ? [...this.#proposed.values(), signersOf(pool.privileged)] : [];
     const broken = [latest, this.#final ?? latest, ...coming].find(
       (signers) => signers.accounts.includes(operator) && countIn(signers, staying) < signers.threshold,
     );
     if (!broken) return undefined;
-    return `withdrawals could not be paid any more: the bridge's contract needs ${broken.threshold} signatures, and only ${countIn(broken, staying)} of its signers would be validators. ${this.#advice(operator, pool)}`;
+    return `withdrawals could not be paid any more: the bridge's contract needs ${broken.threshold} signatures, and only ${countIn(broken, staying)} of its signers would be validators that sign. ${this.#advice(operator, pool)}`;
   }
 
   #advice(operator: string, { privileged }: PoolView): string {
+    if (this.#silent.length > 0) return `Not heard from: ${this.#silent.join(", ")}. ${ESCAPE}`;
     if (!this.#canFollow) return `This contract is of the first version, whose signers never change. ${ESCAPE}`;
     return this.#final?.accounts.join() === privileged.join()
       ? `First run mezod poa remove-bridge ${operator}, and keep its node running until that is final on Ethereum.`

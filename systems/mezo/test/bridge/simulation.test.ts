@@ -51,6 +51,19 @@ it("after a start, a withdrawal behind thousands that can't be paid is found", {
   expect(world.reporter.watch).toMatchObject({ isChecked: true, waiting: 5200 });
 });
 
+it("too few signers are reported while withdrawals keep coming", { timeout: 60_000 }, async () => {
+  const random = new Random(1);
+  let world = new MezoWorld(random);
+  while (world.mezo.validators.length !== 2) world = new MezoWorld(random);
+  world.faults.down(random);
+  for (let count = 1; count <= 20; count++) {
+    const withdrawal = { sequence: BigInt(count), recipient: new Uint8Array(20).fill(1), amount: 1n };
+    world.mezo = { ...world.mezo, withdrawals: [...world.mezo.withdrawals, withdrawal] };
+    await world.step(random);
+  }
+  expect(world.sidecar.payouts.problems).toEqual([expect.stringContaining("it needs 2. Not heard from: 0x")]);
+});
+
 describe.skipIf(isQuickRun)("the simulation finds a bridge that is broken on purpose", () => {
   // Few seeds show some of the faults, so such a row says at which one to begin.
   it.each<[string, string, string, string, number?]>([
