@@ -314,6 +314,8 @@ export interface Wallet {
     locked: boolean,
     lasting?: boolean,
   ): Promise<void>;
+  /** Runs `work` while no payment is being made. It must not make one itself. */
+  betweenPayments<T>(work: () => Promise<T>): Promise<T>;
   setAvoidReuse(avoidReuse: boolean): Promise<void>;
   /** The fee rate of payments that name none, in satoshis per virtual byte, until a restart. Undefined: estimated. */
   setFeeRate(feeRate: number | undefined): void;

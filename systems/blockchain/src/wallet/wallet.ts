@@ -264,6 +264,10 @@ export class ChainWallet implements Wallet {
     await this.#save();
   }
 
+  betweenPayments<T>(work: () => Promise<T>): Promise<T> {
+    return this.payer.inTurn(work);
+  }
+
   async lockCoins(
     coins: readonly Pick<Coin, "txid" | "vout">[],
     locked: boolean,

@@ -24,6 +24,14 @@ async function richNode() {
 }
 
 describe("a wallet", () => {
+  it("lets only one of two callers lock a coin", async () => {
+    const { call } = await richNode();
+    const [{ txid, vout }] = await call("listunspent");
+    shortSlices();
+    const both = await Promise.allSettled([1, 2].map(() => call("lockunspent", false, [{ txid, vout }], false)));
+    expect(both.map(({ status }) => status)).toEqual(["fulfilled", "rejected"]);
+  });
+
   it("is read in slices by every method that lists it, with the same result", async () => {
     const { call, address } = await richNode();
     const given: Readonly<Record<string, unknown[]>> = {

@@ -169,10 +169,13 @@ export const coinMethods: readonly RpcMethod[] = [
     },
     async (wallet, { transactions, unlock, persistent = wallet.locksLast }, _, { signal }) => {
       if (transactions === undefined && !unlock) return true;
-      const chosen = await readWallet(wallet, signal, () =>
-        transactions ? chosenCoins(wallet, transactions, unlock, persistent) : lockedCoins(wallet),
-      );
-      await wallet.lockCoins(chosen, !unlock, persistent);
+      // Reading yields. Nobody else may take a coin between its check and its lock.
+      await wallet.betweenPayments(async () => {
+        const chosen = await readWallet(wallet, signal, () =>
+          transactions ? chosenCoins(wallet, transactions, unlock, persistent) : lockedCoins(wallet),
+        );
+        await wallet.lockCoins(chosen, !unlock, persistent);
+      });
       return true;
     },
   ),
