@@ -65,7 +65,10 @@ export class Follower {
     try {
       const news = await source.client.blocks(from);
       await this.#take(news, from);
-      if (news.blocks.length === 0 && news.height !== source.height) await this.#compare(source, news.height);
+      const isIdle = news.blocks.length === 0;
+      // One empty answer at the same height is usual between two blocks.
+      if (isIdle && (source.wasIdle || news.height !== source.height)) await this.#compare(source, news.height);
+      source.wasIdle = isIdle;
       return news;
     } finally {
       if (this.#fetching === source) this.#fetching = undefined;

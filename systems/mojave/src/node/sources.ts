@@ -15,6 +15,8 @@ export interface Source {
   readonly client: FeedClient;
   /** The height that it last reported. Undefined while it is silent or sends something invalid. */
   height?: bigint | undefined;
+  /** Whether its last answer had no block. */
+  wasIdle?: boolean;
   /** Why its height is undefined. */
   failure?: unknown;
   /** Aborts when no name leads to this source any more. */
