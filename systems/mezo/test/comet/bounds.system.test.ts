@@ -92,9 +92,10 @@ it("searches run one at a time, and a hundred may wait", async () => {
   expect(steps.slice(0, 3)).toEqual(["0 begins", "0 ends", "1 begins"]);
 });
 
-it("mezo's own methods of JSON-RPC have a fixed size, or list only withdrawals that exist", async () => {
+it("mezo's own methods of JSON-RPC have a fixed size, or list only transfers that exist", async () => {
   const { methods, call } = chain.service.extension!;
-  expect(methods).toEqual(["mezo_bridgeStatus", "mezo_assetsUnlockedEvents"]);
+  expect(methods).toEqual(["mezo_bridgeStatus", "mezo_getTransfers", "mezo_assetsUnlockedEvents"]);
   expect(JSON.stringify(await call("mezo_bridgeStatus", [])).length).toBeLessThan(1_000);
+  expect(await call("mezo_getTransfers", ["1", "withdrawal"])).toEqual([]);
   expect(await call("mezo_assetsUnlockedEvents", ["0x1", `0x${"f".repeat(30)}`])).toEqual([]);
 });
