@@ -93,7 +93,7 @@ export interface ScriptSource {
 export type WantedScripts = ReadonlyMap<string, ScriptSource>;
 
 /** The most scripts to look for at once, over all descriptors. */
-const MOST_SCRIPTS = 1_000_000;
+const MAX_SCRIPTS = 1_000_000;
 
 export const scanObjects = param.list("what to look for", param.json("a descriptor, or an object with desc and range"));
 
@@ -111,8 +111,8 @@ export async function wantedScripts(
   const wanted = new Map<string, ScriptSource>();
   const steps = expandAll(objects, prefixes, ({ scripts }, source) => {
     for (const script of scripts) wanted.set(script.toString("latin1"), source);
-    if (wanted.size > MOST_SCRIPTS)
-      throw new RpcError("invalidParameter", `At most ${MOST_SCRIPTS} scripts can be scanned for at once`);
+    if (wanted.size > MAX_SCRIPTS)
+      throw new RpcError("invalidParameter", `At most ${MAX_SCRIPTS} scripts can be scanned for at once`);
   });
   await inSlices(steps, signal);
   return wanted;

@@ -14,7 +14,7 @@ import { readPrivateKey, readPublicKey } from "../keys.ts";
 import { param, withDefault } from "../method.ts";
 
 const CATEGORY = "Util";
-const MOST_KEYS = 20;
+const MAX_KEYS = 20;
 const LONGEST_REDEEM_SCRIPT = 520;
 
 function verify(address: string, signature: string, message: string, prefixes: AddressPrefixes): boolean {
@@ -51,15 +51,15 @@ function checkCounts(required: number, count: number): void {
       ? "a multisignature address must require at least one key to redeem"
       : count < required
         ? `not enough keys supplied (got ${count} keys, but need at least ${required} to redeem)`
-        : count > MOST_KEYS
-          ? `Number of keys involved in the multisignature address creation > ${MOST_KEYS}\nReduce the number`
+        : count > MAX_KEYS
+          ? `Number of keys involved in the multisignature address creation > ${MAX_KEYS}\nReduce the number`
           : undefined;
   if (wrong !== undefined) throw new RpcError("invalidParameter", wrong);
 }
 
 function createMultisig(required: number, texts: readonly string[], typeName: string, prefixes: AddressPrefixes) {
   // Of too many keys only a few are read, since each takes a while.
-  const keys = texts.slice(0, MOST_KEYS + 1).map(readPublicKey);
+  const keys = texts.slice(0, MAX_KEYS + 1).map(readPublicKey);
   const wanted = typeNamed(typeName);
   checkCounts(required, texts.length);
   const script = multisigScript(required, keys);

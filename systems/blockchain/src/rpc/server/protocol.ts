@@ -20,7 +20,7 @@ export interface RpcAnswer {
 /** Runs one call. May reject with any error. */
 export type Invoke = (method: string, params: unknown, call: Call) => Promise<unknown>;
 
-const MOST_IN_BATCH = 1000;
+const MAX_BATCH_CALLS = 1000;
 
 const [OPEN, COMMA, CLOSE, NEWLINE] = [Buffer.from("["), Buffer.from(","), Buffer.from("]"), Buffer.from("\n")];
 
@@ -50,8 +50,8 @@ function respond(text: string, caller: Caller): RpcAnswer | Promise<RpcAnswer> {
  * limited.
  */
 async function batch(requests: readonly unknown[], caller: Caller): Promise<RpcAnswer> {
-  if (requests.length > MOST_IN_BATCH)
-    return failed(undefined, new RpcError("invalidRequest", `Batches have at most ${MOST_IN_BATCH} calls`));
+  if (requests.length > MAX_BATCH_CALLS)
+    return failed(undefined, new RpcError("invalidRequest", `Batches have at most ${MAX_BATCH_CALLS} calls`));
   const bodies: (readonly Buffer[])[] = [];
   const turns = new Turns();
   for (const request of requests) {

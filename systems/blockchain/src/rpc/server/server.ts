@@ -14,14 +14,14 @@ import { end, exchange, JSON_TYPE, type Room } from "./exchange.ts";
 import { answer, type Invoke } from "./protocol.ts";
 
 /** Enough for a block of four million bytes in hexadecimal, and the rest of the request. */
-const MOST_BODY_BYTES = 10 * 1024 * 1024;
+const MAX_BODY_BYTES = 10 * 1024 * 1024;
 /** Anybody may send these, and the longest question that has an answer has 1084 bytes. */
-const MOST_REST_BYTES = 64 * 1024;
+const MAX_REST_BYTES = 64 * 1024;
 const MOST_CONNECTIONS = 128;
 /** How many calls may run at once. Further ones are refused. */
-const MOST_CALLS = 64;
+const MAX_CALLS = 64;
 /** The same for REST. Anybody may use it, so it must not take the places of those who have a password. */
-const MOST_REST_CALLS = 32;
+const MAX_REST_CALLS = 32;
 const LONGEST_URL = 8192;
 const STOP_GRACE_MS = 2000;
 const LARGE_AT_ONCE = 2;
@@ -70,8 +70,8 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
     stopping: stopping.signal,
   });
   const places: Places = {
-    calls: room(MOST_BODY_BYTES, MOST_CALLS, 2 * maxAnswerBytes),
-    rest: room(MOST_REST_BYTES, MOST_REST_CALLS, maxAnswerBytes),
+    calls: room(MAX_BODY_BYTES, MAX_CALLS, 2 * maxAnswerBytes),
+    rest: room(MAX_REST_BYTES, MAX_REST_CALLS, maxAnswerBytes),
     connections,
   };
   const isClient = clientCheck(options.clients);
