@@ -239,12 +239,25 @@ describe("membership", () => {
           .progress.some(({ isActive }) => !isActive),
       "the loss noticed",
     );
-    // A new leader cannot change the members before it has committed an entry.
-    await three.get(leader).raft.readBarrier();
     const wish = three.get(asked).raft.changeMembers({ kind: "remove", id: idOf(asked) });
     await expect(wish).rejects.toMatchObject({ code: "unsafe", message: expect.stringContaining(`pod-${gone}`) });
     await three.get(asked).raft.changeMembers({ kind: "remove", id: idOf(gone) });
     expect(await three.get(asked).raft.propose(bytes("x"))).toBe(1);
+  });
+
+  it("takes a change that comes before the new leader has committed anything", async () => {
+    const three = await open(3);
+    const [next = 0, gone = 0] = await three.followers();
+    const { raft } = three.get(next);
+    const changed = new Promise((resolve) => {
+      const stop = raft.subscribe(({ role }) => {
+        if (role !== "leader") return;
+        stop();
+        resolve(raft.changeMembers({ kind: "remove", id: idOf(gone) }));
+      });
+    });
+    await Promise.all([raft.transferLeadership(idOf(next)), changed]);
+    expect(raft.status().members.map(({ id }) => id)).not.toContain(idOf(gone));
   });
 
   it("follows a member to another address", async () => {

@@ -72,6 +72,8 @@ export class Calls {
   }
 
   async changeHere(change: MemberChange): Promise<number> {
+    // A new leader may change nothing before it has committed an entry of its own term. A read waits for just that.
+    if (this.#core.termAt(this.#core.commit) !== this.#core.term) await this.readIndexHere();
     const { index, term } = await this.#accepted({ type: "change", change });
     await this.#within(this.#applier.waitFor(index), "indeterminate", "the change was not committed in time");
     if (this.#core.termAt(index) !== term && index > this.#core.base.index)
