@@ -9,6 +9,13 @@ export class MezoError extends Error {
   }
 }
 
+/** A provider has refused a request because of their number. That says nothing about the request itself. */
+export class RateLimited extends MezoError {
+  constructor(message: string) {
+    super("unreachable", message);
+  }
+}
+
 /**
  * What went wrong:
  * - `usage`: the command line is wrong.

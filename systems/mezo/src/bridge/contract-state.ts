@@ -27,6 +27,12 @@ export async function readHead(
   return { number: quantityOf(number), time: timestamp === undefined ? undefined : quantityOf(timestamp) };
 }
 
+/** A node that has stopped following Ethereum answers every request, and hides all that is new. */
+export function stalenessOf({ number, time }: BlockHead, maxAgeMs: number, nowMs: number): string | undefined {
+  if (time === undefined || nowMs - time * 1000 <= maxAgeMs) return undefined;
+  return `The Ethereum node's newest final block, ${number}, is of ${new Date(time * 1000).toISOString()}. The node lags behind, or Ethereum does not finalize.`;
+}
+
 /** Resolves with the number of the newest lock. */
 export const readSequence = (node: EthereumNode, bridge: string, block: number, signal: AbortSignal): Promise<bigint> =>
   readNumber(node, { to: bridge, data: inputOf(bitcoinBridge(bridge), "sequence", []) }, block, signal);

@@ -3,7 +3,7 @@
  * messages and logs show only its host.
  */
 import { setTimeout as delay } from "node:timers/promises";
-import { MezoError, messageOf } from "../errors.ts";
+import { MezoError, messageOf, RateLimited } from "../errors.ts";
 
 export interface EthereumNode {
   /**
@@ -31,6 +31,8 @@ export interface EthereumNodeOptions {
 
 /** The logs of half a million locks would exceed this. The caller then asks for fewer blocks at once. */
 export const LARGEST_ANSWER = 64 * 1024 * 1024;
+/** HTTP's status, which providers also use as the code of an error over WebSocket. */
+export const TOO_MANY_REQUESTS = 429;
 const TIMEOUT_MS = 30_000;
 
 /** Throws MezoError `config` if the address is not ws, wss, http or https. */
@@ -59,6 +61,7 @@ export async function connectEthereum(options: EthereumNodeOptions): Promise<Eth
       const limit = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
       const answer = await transport.send(body, id, limit).catch((error: unknown) => {
         signal.throwIfAborted();
+        if (error instanceof RateLimited) throw rateLimited(who);
         const why = limit.aborted ? `no answer within ${timeoutMs / 1000} s` : messageOf(error);
         throw new MezoError("unreachable", `${who} does not answer: ${why}`, {
           cause: error,
@@ -72,12 +75,16 @@ export async function connectEthereum(options: EthereumNodeOptions): Promise<Eth
 
 interface Answer {
   readonly result?: unknown;
-  readonly error?: { readonly message?: unknown };
+  readonly error?: { readonly code?: unknown; readonly message?: unknown };
 }
+
+const rateLimited = (who: string): RateLimited =>
+  new RateLimited(`${who} refuses so many requests. Lower requests-per-minute, or raise the provider's limit.`);
 
 function resultOf(answer: unknown, method: string, who: string): unknown {
   const { result, error } = (typeof answer === "object" && answer !== null ? answer : {}) as Answer;
   if (!error && result !== undefined) return result;
+  if (error?.code === TOO_MANY_REQUESTS) throw rateLimited(who);
   const why = error ? String(error.message).slice(0, 500) : "an answer without a result";
   throw new MezoError("invalid", `${who} refused ${method}: ${why}`);
 }

@@ -5,7 +5,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Logger } from "@coracle/pod";
 import { codeOf, MezoError, messageOf } from "../errors.ts";
-import { type BlockHead, readHead, readHeld, readSequence } from "./contract-state.ts";
+import { readHead, readHeld, readSequence, stalenessOf } from "./contract-state.ts";
 import type { EthereumNode } from "./ethereum-node.ts";
 import { type LockedEvent, LockedEvents } from "./events.ts";
 import { differenceOf, type EthereumIdentity, readChainId, readGenesisHash, readIdentity } from "./identity.ts";
@@ -47,6 +47,8 @@ export class Follower {
   readonly events: LockedEvents;
   readonly #options: FollowerOptions;
   readonly #ranges: LogRanges;
+  /** A provider that refuses old blocks must not make the ranges for new ones small. */
+  readonly #olderRanges: LogRanges;
   #identity: EthereumIdentity | undefined;
   #stranger: string | undefined;
   #final: FinalState | undefined;
@@ -56,20 +58,33 @@ export class Follower {
   #older: LockSearch | undefined;
   #confirming: readonly LockedEvent[] = [];
   #failure: string | undefined = "nothing read yet";
-  /** The lowest numbers, older than all known locks, that a validator needs and that somebody wants to look at. */
+  #staleness: string | undefined;
+  /**
+   * The lowest numbers, older than all known locks, that a validator needs and that somebody wants to look at. A need
+   * lasts for one step: validators ask every second, and one that has caught up from its peers no longer does.
+   */
   #needed: bigint | undefined;
   #wanted: bigint | undefined;
+  /** Why the search for older locks has failed. Only those who need them are told. */
+  #olderFailure: string | undefined;
   #lookBackFailures = 0;
 
   constructor(options: FollowerOptions) {
     this.#options = options;
     this.events = options.events ?? new LockedEvents();
-    this.#ranges = new LogRanges(options.node, { address: options.bridge, topics: [ASSETS_LOCKED] }, options.batchSize);
+    const filter = { address: options.bridge, topics: [ASSETS_LOCKED] };
+    this.#ranges = new LogRanges(options.node, filter, options.batchSize);
+    this.#olderRanges = new LogRanges(options.node, filter, options.batchSize);
   }
 
   /** What is wrong, or undefined if everything works. Events that were read before stay valid. */
   get failure(): string | undefined {
     return this.#failure;
+  }
+
+  /** Set while the node's newest final block is too old. */
+  get staleness(): string | undefined {
+    return this.#staleness;
   }
 
   /** The Ethereum of the first contact. Undefined before it, and while the node belongs to another one. */
@@ -101,7 +116,7 @@ export class Follower {
     if (!this.#final) return this.#failure;
     if (first === undefined || first >= this.#oldest) return undefined;
     if (this.#needed === undefined || first < this.#needed) this.#needed = first;
-    return `the locks before number ${this.#oldest} are still being read`;
+    return this.#olderFailure ?? `the locks before number ${this.#oldest} are still being read`;
   }
 
   /** Has an older lock read for somebody to look at. It is no failure if the node has deleted its log. */
@@ -120,7 +135,7 @@ export class Follower {
     while (!signal.aborted) {
       try {
         await this.step(signal);
-        pauseMs = this.#needed === undefined && !this.#newer ? pollMs : 0;
+        pauseMs = this.#newer || (this.#needed !== undefined && !this.#olderFailure) ? 0 : pollMs;
       } catch (error) {
         if (signal.aborted) return;
         if (codeOf(error) === "config") throw error;
@@ -133,19 +148,21 @@ export class Follower {
 
   /** Reads up to the newest finalized block, or a part of the way. The next call continues where this one ended. */
   async step(signal: AbortSignal): Promise<void> {
+    const { node, network, now = Date.now } = this.#options;
     try {
       const identity = await this.#identify(signal);
-      const head = await readHead(this.#options.node, "finalized", signal);
+      const head = await readHead(node, "finalized", signal);
+      this.#staleness = head && stalenessOf(head, NETWORKS[network].maxFinalAgeMs, now());
       if (head) await this.#readFinal(identity, head.number, signal);
       await this.#readNewer(signal);
       await this.#readOlder(signal).catch((error: unknown) => {
         this.#wanted = undefined;
         this.#lookBackFailures++;
-        if (this.#needed !== undefined) throw error;
+        this.#olderFailure = messageOf(error);
       });
       // These locks are only shown to people, so a failure must not delay the others.
       await this.#readConfirming(signal).catch(() => signal.throwIfAborted());
-      this.#failure = head ? this.#staleness(head) : "Ethereum has no finalized block yet";
+      this.#failure = head ? this.#staleness : "Ethereum has no finalized block yet";
     } catch (error) {
       this.#failure = messageOf(error);
       throw error;
@@ -209,15 +226,22 @@ export class Follower {
   }
 
   async #readOlder(signal: AbortSignal): Promise<void> {
+    const needed = this.#needed;
+    this.#needed = undefined;
     for (let requests = 0; requests < MAX_REQUESTS; requests++) {
-      if (this.#needed !== undefined && this.#needed >= this.#oldest) this.#needed = undefined;
       if (this.#wanted !== undefined && this.#wanted >= this.#oldest) this.#wanted = undefined;
-      const isAsked = (this.#needed ?? this.#wanted) !== undefined;
-      if (!this.#start || this.#oldest === 1n || !(isAsked || this.#isLookingBack(this.#start))) return;
+      const isAsked = (needed !== undefined && needed < this.#oldest) || this.#wanted !== undefined;
+      if (!this.#start || this.#oldest === 1n || !(isAsked || this.#isLookingBack(this.#start))) {
+        this.#olderFailure = undefined;
+        return;
+      }
+      const top = this.events.first?.block ?? this.#start.block;
       if (this.#older?.wanted !== this.#oldest - 1n)
-        this.#older = this.#search(this.#oldest - 1n, 0, this.events.first?.block ?? this.#start.block);
+        this.#older = this.#search(this.#oldest - 1n, 0, top, this.#olderRanges);
       const found = await this.#next(this.#older, 1n, signal);
-      if (found.length > 0) this.events.addOlder(found);
+      if (found.length === 0) continue;
+      this.events.addOlder(found);
+      this.#olderFailure = undefined;
     }
   }
 
@@ -253,14 +277,7 @@ export class Follower {
     this.#confirming = found.toReversed();
   }
 
-  #search(sequence: bigint, floor: number, top: number): LockSearch {
-    return new LockSearch({ ranges: this.#ranges, bridge: this.#options.bridge, sequence, floor, top });
-  }
-
-  /** A node that has stopped following Ethereum answers every request, and hides all new locks. */
-  #staleness({ number, time }: BlockHead): string | undefined {
-    const { network, now = Date.now } = this.#options;
-    if (time === undefined || now() - time * 1000 <= NETWORKS[network].maxFinalAgeMs) return undefined;
-    return `The Ethereum node's newest final block, ${number}, is of ${new Date(time * 1000).toISOString()}. The node lags behind, or Ethereum does not finalize.`;
+  #search(sequence: bigint, floor: number, top: number, ranges = this.#ranges): LockSearch {
+    return new LockSearch({ ranges, bridge: this.#options.bridge, sequence, floor, top });
   }
 }

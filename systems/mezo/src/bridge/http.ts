@@ -1,5 +1,5 @@
-import { MezoError } from "../errors.ts";
-import { LARGEST_ANSWER, type Transport } from "./ethereum-node.ts";
+import { MezoError, RateLimited } from "../errors.ts";
+import { LARGEST_ANSWER, TOO_MANY_REQUESTS, type Transport } from "./ethereum-node.ts";
 
 export function httpTransport(url: URL): Transport {
   // fetch refuses URLs that contain a password, and shows the whole URL in its error.
@@ -16,6 +16,7 @@ export function httpTransport(url: URL): Transport {
     async send(body, _id, signal) {
       const response = await fetch(target, { method: "POST", headers, body, signal, redirect: "error" });
       const text = await textOf(response);
+      if (response.status === TOO_MANY_REQUESTS) throw new RateLimited("HTTP status 429");
       if (response.ok || text.startsWith("{")) return JSON.parse(text) as unknown;
       throw new MezoError("unreachable", `HTTP status ${response.status}`);
     },

@@ -2,9 +2,9 @@
  * Reads logs in ranges that the provider accepts. Providers limit the blocks of a request, its results or its time, and
  * each words its refusal in its own way: "query returned more than 10000 results" (-32005), "range 1000000 exceeds
  * limit of 10000" (-32602), "You can make eth_getLogs requests with up to a 500 block range" (-32600). So no message is
- * parsed: every failure makes the range smaller, and successes make it larger again.
+ * parsed: every failure but a rate limit makes the range smaller, and successes make it larger again.
  */
-import { codeOf } from "../errors.ts";
+import { codeOf, RateLimited } from "../errors.ts";
 import type { EthereumNode } from "./ethereum-node.ts";
 
 export const quantity = (number: number): string => `0x${number.toString(16)}`;
@@ -17,6 +17,8 @@ export interface LogFilter {
 const MAX_BLOCKS = 2 ** 20;
 /** A provider that has refused a range is asked for a larger one only after this many answers. */
 const ANSWERS_BEFORE_GROWING = 16;
+/** After this many rate limits without an answer, the provider may be charging by the size of the range. */
+const MAX_RATE_LIMITS = 8;
 
 export class LogRanges {
   readonly #node: EthereumNode;
@@ -24,6 +26,7 @@ export class LogRanges {
   readonly #batchSize: number;
   #blocks = MAX_BLOCKS;
   #answers = 0;
+  #rateLimits = 0;
 
   /** `batchSize` is the number of blocks to try after a larger range was refused. */
   constructor(node: EthereumNode, filter: LogFilter, batchSize: number) {
@@ -43,8 +46,10 @@ export class LogRanges {
         const range = { fromBlock: quantity(from), toBlock: quantity(to) };
         const answer = await this.#node.request("eth_getLogs", [{ ...this.#filter, ...range }], signal);
         if (++this.#answers % ANSWERS_BEFORE_GROWING === 0) this.#blocks = Math.min(this.#blocks * 2, MAX_BLOCKS);
+        this.#rateLimits = 0;
         return { from, answer };
       } catch (error) {
+        if (error instanceof RateLimited && ++this.#rateLimits % MAX_RATE_LIMITS !== 0) throw error;
         this.shrink(to + 1 - from);
         if (from === to || codeOf(error) !== "invalid") throw error;
       }

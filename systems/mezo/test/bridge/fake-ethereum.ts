@@ -24,6 +24,8 @@ export async function fakeEthereum() {
     cutsLogs: false,
     /** The most blocks that one eth_getLogs may cover. */
     mostBlocks: Number.POSITIVE_INFINITY,
+    /** How many of the next requests for logs exceed the rate limit. */
+    rateLimited: 0,
     code: "0x60",
     logs: [],
     requests: [],
@@ -76,10 +78,15 @@ export async function fakeEthereum() {
       }));
     },
   };
-  const answer = (text) => {
+  /** Over HTTP, the status tells of a rate limit, and the code is that of other limits. */
+  const answer = (text, response?) => {
     const { id, method, params } = JSON.parse(text);
     fake.requests.push({ method, params });
     if (method in fake.instead) return fake.instead[method];
+    if (method === "eth_getLogs" && fake.rateLimited-- > 0) {
+      response?.writeHead(429);
+      return JSON.stringify({ jsonrpc: "2.0", id, error: { code: response ? -32005 : 429, message: "slow down" } });
+    }
     try {
       return JSON.stringify({ jsonrpc: "2.0", id, result: methods[method](params) });
     } catch ({ message }) {
@@ -87,7 +94,7 @@ export async function fakeEthereum() {
     }
   };
   const server = createServer(async (request, response) => {
-    response.end(answer(Buffer.concat(await request.toArray()).toString()));
+    response.end(answer(Buffer.concat(await request.toArray()).toString(), response));
   });
   const sockets = new WebSocketServer({ server });
   sockets.on("connection", (socket) => socket.on("message", (data) => socket.send(answer(String(data)))));

@@ -94,12 +94,36 @@ describe("the follower", () => {
     expect(follower.notReady(3n)).toBeUndefined();
     expect(follower.notReady(1n)).toBe("the locks before number 3 are still being read");
     ethereum.hidden.add(2);
-    await expect(follower.step(signal)).rejects.toThrow("left out lock 2");
-    expect(numbers(follower)).toEqual([3, 4, 5]);
+    await follower.step(signal);
+    expect(follower.notReady(1n)).toContain("left out lock 2");
+    expect([numbers(follower), follower.failure, follower.notReady(3n)]).toEqual([[3, 4, 5], undefined, undefined]);
     ethereum.hidden.clear();
     await follower.step(signal);
     expect(numbers(follower)).toEqual([1, 2, 3, 4, 5]);
     expect(follower.notReady(1n)).toBeUndefined();
+  });
+
+  it("gives up an old lock that nobody asks for any more", async () => {
+    Object.assign(ethereum, { hidden: new Set([5]) });
+    const follower = await follow();
+    await follower.step(signal);
+    follower.notReady(5n);
+    await steps(follower, 10);
+    ethereum.requests = [];
+    await follower.step(signal);
+    expect(ethereum.requests.map(({ method }) => method)).not.toContain("eth_getLogs");
+  });
+
+  it.each(["http", "ws"])("keeps its range of blocks when the provider limits the rate, over %s", async (scheme) => {
+    ethereum.finalized = 20;
+    const follower = await follow({}, scheme);
+    await follower.step(signal);
+    Object.assign(ethereum, { finalized: 100, rateLimited: 3 });
+    await expect(follower.step(signal)).rejects.toThrow("refuses so many requests");
+    await steps(follower, 3);
+    const ranges = ethereum.requests.filter(({ method }) => method === "eth_getLogs").slice(-4);
+    expect(ranges.map(({ params: [{ fromBlock, toBlock }] }) => toBlock - fromBlock)).toEqual([80, 80, 80, 80]);
+    expect(numbers(follower)).toHaveLength(5);
   });
 
   it("reads new locks first while it reads older ones for long", async () => {
