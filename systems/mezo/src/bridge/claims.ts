@@ -17,6 +17,8 @@ export class Claim {
   final: bigint | undefined;
   /** A final block in which it was not paid, or 0. */
   unpaidAt = 0;
+  /** Whether the search for the log of its payout has begun. Most are found at once. */
+  isSought = false;
   /** Set if the contract did not pay it in the last trial. */
   refused: { readonly block: number; readonly held: bigint } | undefined;
 
@@ -65,9 +67,10 @@ export function progressOf(claim: Claim, { signers, sentIn, problem }: Circumsta
     return {
       state: "stuck",
       waitsFor:
-        "a payment by the operator: the contract has paid its number to another withdrawal, which the chain has lost in a restore",
+        "the operator, who must pay it and list it in bridge.settled-withdrawals: the contract has paid its number to another withdrawal, which the chain has lost in a restore",
     };
   }
+  if (claim.isSought) return { ...UNKNOWN, isSpent: true };
   if (!signers || latest === undefined) return UNKNOWN;
   if (!claim.isOpen) {
     // Until more is known, this may be a payout of long ago.

@@ -2,7 +2,7 @@
  * The withdrawals of the chain that are not known to be paid. Nothing is stored and nothing is assumed: after a start,
  * all earlier ones are compared with Ethereum again, the newest first and thousands at a time, while new ones go on.
  *
- * Invariant: each place up to `#taken` is unchecked (up to `#unchecked`), or in `#entries`, or paid.
+ * Invariant: each place up to `#taken` is unchecked (up to `#unchecked`), in `#entries`, in `#deferred`, or paid.
  */
 import type { Transfer } from "@coracle/bridge";
 import { type Address, toHex } from "@coracle/evm";
@@ -33,23 +33,40 @@ export interface OpenWithdrawal {
 const MAX_CHECKING = 10 * PAGE_SIZE;
 const UNKNOWN: PayoutStatus = { state: "unknown", waitsFor: "the sidecar's check on Ethereum", needsSignature: false };
 const PAID: PayoutStatus = { state: "paid", waitsFor: "", needsSignature: false };
+const SPENT: PayoutStatus = {
+  state: "unknown",
+  waitsFor: "a log from the Ethereum node: its number is paid, and only the log tells to whom",
+  needsSignature: false,
+  isSpent: true,
+};
 
-const isChecking = ({ isOld, status }: OpenWithdrawal): boolean => isOld && status.state === "unknown";
+const isSpent = ({ status }: OpenWithdrawal): boolean => status.isSpent === true;
+const isChecking = (entry: OpenWithdrawal): boolean =>
+  entry.isOld && entry.status.state === "unknown" && !isSpent(entry);
 
 export class OpenWithdrawals {
   readonly #chain: () => Withdrawals;
+  readonly #isSettled: (withdrawal: Withdrawal) => boolean;
   readonly #entries = new Map<bigint, OpenWithdrawal>();
+  /**
+   * The places of those whose numbers are paid, and that wait for their turn to be compared with the logs. A provider
+   * may lack those for good, so they must not keep older ones from being checked.
+   */
+  readonly #deferred = new Set<bigint>();
   #taken = 0n;
   #unchecked = 0n;
 
-  constructor(chain: () => Withdrawals) {
+  /** `isSettled` says whether the operator has paid one by hand. It then counts as paid, and is never due. */
+  constructor(chain: () => Withdrawals, isSettled: (withdrawal: Withdrawal) => boolean) {
     this.#chain = chain;
+    this.#isSettled = isSettled;
     this.forget();
   }
 
   /** Begins again, as after a start. */
   forget(): void {
     this.#entries.clear();
+    this.#deferred.clear();
     this.#taken = this.#chain().count;
     this.#unchecked = this.#taken;
   }
@@ -59,10 +76,15 @@ export class OpenWithdrawals {
     return Number(this.#unchecked) + [...this.#entries.values()].filter(isChecking).length;
   }
 
-  /** Returns those that have not ended, the oldest first. */
+  /** The number of those whose numbers are paid, to a recipient that could not be compared yet. */
+  get uncompared(): number {
+    return this.#deferred.size + [...this.#entries.values()].filter(isSpent).length;
+  }
+
+  /** Returns those that are known not to have ended, the oldest first. */
   unpaid(): readonly OpenWithdrawal[] {
     this.#follow();
-    return this.#sorted().filter((entry) => !isChecking(entry));
+    return this.#sorted().filter((entry) => !isChecking(entry) && !isSpent(entry));
   }
 
   /** Returns those to ask the sidecar about, the oldest first. */
@@ -71,24 +93,28 @@ export class OpenWithdrawals {
     let room = MAX_CHECKING - [...this.#entries.values()].filter(isChecking).length;
     for (; room > 0 && this.#unchecked > 0n; room--) {
       const place = this.#unchecked--;
-      this.#entries.set(place, { place, withdrawal: get(place), isOld: true, status: UNKNOWN });
+      this.#add({ place, withdrawal: get(place), isOld: true, status: UNKNOWN });
     }
+    this.#limitSpent(get);
     return this.#sorted();
   }
 
   note(entry: OpenWithdrawal, status: PayoutStatus): void {
     if (status.state === "paid") this.#entries.delete(entry.place);
+    else if (status.isSpent) entry.status = SPENT;
+    else if (status.state !== "unknown") entry.status = status;
     // A sidecar that has restarted knows less than it has told before.
-    else if (status.state === "unknown") entry.status = { ...entry.status, needsSignature: status.needsSignature };
-    else entry.status = status;
+    else entry.status = { ...entry.status, needsSignature: status.needsSignature };
   }
 
   transfer(sequence: bigint): Transfer | undefined {
     const chain = this.#follow();
     const place = placeOf(chain, sequence);
     if (place === undefined) return undefined;
-    const status = place <= this.#unchecked ? UNKNOWN : PAID;
-    const entry = this.#entries.get(place) ?? { place, withdrawal: chain.get(place), isOld: true, status };
+    const withdrawal = chain.get(place);
+    const isUnchecked = place <= this.#unchecked && !this.#isSettled(withdrawal);
+    const status = isUnchecked ? UNKNOWN : this.#deferred.has(place) ? SPENT : PAID;
+    const entry = this.#entries.get(place) ?? { place, withdrawal, isOld: true, status };
     entry.since ??= chain.timeOf?.(place);
     return transferOf(entry);
   }
@@ -100,9 +126,28 @@ export class OpenWithdrawals {
     while (this.#taken < chain.count) {
       const place = ++this.#taken;
       const status = { ...UNKNOWN, needsSignature: true };
-      this.#entries.set(place, { place, withdrawal: chain.get(place), isOld: false, status });
+      this.#add({ place, withdrawal: chain.get(place), isOld: false, status });
     }
     return chain;
+  }
+
+  #add(entry: OpenWithdrawal): void {
+    if (!this.#isSettled(entry.withdrawal)) this.#entries.set(entry.place, entry);
+  }
+
+  /** Keeps asking about the newest ones, whose logs a provider is most likely to have. */
+  #limitSpent(get: Withdrawals["get"]): void {
+    const spent = this.#sorted().filter(isSpent);
+    for (const { place } of spent.slice(0, -MAX_CHECKING).reverse()) {
+      this.#entries.delete(place);
+      this.#deferred.add(place);
+    }
+    let room = MAX_CHECKING - spent.length;
+    for (const place of this.#deferred) {
+      if (room-- <= 0) return;
+      this.#deferred.delete(place);
+      this.#add({ place, withdrawal: get(place), isOld: true, status: SPENT });
+    }
   }
 
   #sorted(): readonly OpenWithdrawal[] {

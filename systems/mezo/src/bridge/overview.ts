@@ -23,6 +23,7 @@ export interface OverviewOptions {
     readonly waiting: number;
     readonly oldest: Transfer | undefined;
     readonly owed: bigint;
+    readonly isChecked: boolean;
     readonly problems: readonly string[];
   };
   /** Whether this node lacks blocks, and so withdrawals that Ethereum may have paid. Default: false. */
@@ -55,7 +56,8 @@ export class Overview {
     if (!report || failure !== undefined || report.problem !== undefined || isBehind?.()) this.#shortfall.forget();
     else if (tip <= BigInt(report.sequence)) {
       const bridged = pending.reduce((sum, { amount }) => sum + BigInt(amount), minted - burnt);
-      this.#shortfall.note({ held: BigInt(report.held), bridged, owed: withdrawals.owed }, now());
+      const isComplete = withdrawals.isChecked && tip + BigInt(pending.length) === BigInt(report.sequence);
+      this.#shortfall.note({ held: BigInt(report.held), bridged, owed: withdrawals.owed, isComplete }, now());
     }
   }
 

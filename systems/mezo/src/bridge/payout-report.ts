@@ -31,6 +31,8 @@ export interface PayoutStatus {
   readonly waitsFor: string;
   /** Whether the sidecar could use a signature of the request's signer, and has none. */
   readonly needsSignature: boolean;
+  /** Set if it is `unknown` although its number is paid in a final block: Ethereum's logs have not told to whom. */
+  readonly isSpent?: boolean;
 }
 
 /** What the sidecar knew when it was asked. It never waits for Ethereum to answer. */

@@ -1,8 +1,9 @@
 /**
  * Finds out what a contract of the first version has paid under a number. Only its logs tell, and they are read back
  * from the newest final block, no further than needed. A lagging node leaves logs out, so a search that finds nothing
- * begins again.
+ * begins again. But the provider may have deleted them for good, so each time it waits twice as long.
  */
+import { codeOf } from "../errors.ts";
 import type { PayoutChain } from "./payout-chain.ts";
 
 export interface Sought {
@@ -11,44 +12,75 @@ export interface Sought {
   readonly floor: number;
 }
 
+interface Search extends Sought {
+  /** The newest block that is still to be searched. Undefined before a pass. */
+  cursor?: number | undefined;
+  /** The pause after the next pass that finds nothing. */
+  pauseMs: number;
+  resumeAt: number;
+}
+
 /** Requests in one round. Payouts go on between the rounds. */
 const MAX_REQUESTS = 20;
 /** About 100 MB. */
 const MAX_FOUND = 1_000_000;
+const FIRST_PAUSE_MS = 10_000;
+const MAX_PAUSE_MS = 3_600_000;
+/** A request without an answer holds up its round for 30 s, so most rounds must go without it. */
+const RETRY_MS = 60_000;
 
 export class PayoutSearch {
   readonly #chain: Pick<PayoutChain, "logs">;
+  readonly #now: () => number;
   /** Also those that nobody has asked for yet: after a start, validators ask for one page after the other. */
   readonly #found = new Map<bigint, bigint>();
-  /** For each number, the newest block that is still to be searched. */
-  #cursors = new Map<bigint, number>();
+  #searches = new Map<bigint, Search>();
 
-  constructor(chain: Pick<PayoutChain, "logs">) {
+  constructor(chain: Pick<PayoutChain, "logs">, now: () => number) {
     this.#chain = chain;
+    this.#now = now;
   }
 
   fingerprintOf(sequence: bigint): bigint | undefined {
     return this.#found.get(sequence);
   }
 
-  /** Searches for a while. All of `sought` were paid by block `final`. */
+  /** Searches for a while. All of `sought` were paid by block `final`. Never rejects, because no payout depends on it. */
   async step(sought: readonly Sought[], final: number): Promise<void> {
     if (this.#found.size > MAX_FOUND) this.#found.clear();
-    const cursors = new Map(sought.map(({ sequence }) => [sequence, this.#cursors.get(sequence) ?? final]));
-    this.#cursors = cursors;
+    const searchOf = (one: Sought): Search =>
+      this.#searches.get(one.sequence) ?? { ...one, pauseMs: FIRST_PAUSE_MS, resumeAt: this.#now() };
+    this.#searches = new Map(sought.map((one) => [one.sequence, searchOf(one)]));
     for (let request = 0; request < MAX_REQUESTS; request++) {
-      const left = sought.filter(({ sequence }) => cursors.has(sequence) && !this.#found.has(sequence));
-      const to = left.reduce((newest, { sequence }) => Math.max(newest, cursors.get(sequence) ?? 0), -1);
-      const next = left.filter(({ sequence }) => cursors.get(sequence) === to);
-      if (next.length === 0) return;
-      const lowest = next.reduce((low, { floor }) => Math.min(low, floor), to);
+      const now = this.#now();
+      const due = [...this.#searches.values()].filter((one) => one.resumeAt <= now && !this.#found.has(one.sequence));
+      if (due.length === 0) return;
+      await this.#request(due, final);
+    }
+  }
+
+  async #request(due: readonly Search[], final: number): Promise<void> {
+    const to = due.reduce((newest, { cursor = final }) => Math.max(newest, cursor), 0);
+    const next = due.filter(({ cursor = final }) => cursor === to);
+    const lowest = next.reduce((low, { floor }) => Math.min(low, floor), to);
+    try {
       const { from, payouts } = await this.#chain.logs(lowest, to);
       for (const [sequence, fingerprint] of payouts) this.#found.set(sequence, fingerprint);
-      for (const { sequence, floor } of left) {
-        if ((cursors.get(sequence) ?? 0) < from) continue;
-        if (from > floor) cursors.set(sequence, from - 1);
-        else cursors.delete(sequence);
+      for (const search of due) {
+        if ((search.cursor ?? final) < from) continue;
+        if (from > search.floor) search.cursor = from - 1;
+        else this.#endPass(search);
       }
+    } catch (error) {
+      for (const search of next)
+        if (codeOf(error) === "unreachable") search.resumeAt = this.#now() + RETRY_MS;
+        else this.#endPass(search);
     }
+  }
+
+  #endPass(search: Search): void {
+    search.cursor = undefined;
+    search.resumeAt = this.#now() + search.pauseMs;
+    search.pauseMs = Math.min(2 * search.pauseMs, MAX_PAUSE_MS);
   }
 }

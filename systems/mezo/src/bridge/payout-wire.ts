@@ -32,6 +32,7 @@ export interface ReportMessage {
     readonly state: string;
     readonly waits_for: string;
     readonly needs_signature: boolean;
+    readonly is_spent: boolean;
   }[];
   readonly signers: SignersMessage | null;
   readonly final_signers: SignersMessage | null;
@@ -100,7 +101,12 @@ export const reportMessage = ({
   active = [],
   silent = [],
 }: PayoutsReport): ReportMessage => ({
-  statuses: statuses.map((it) => ({ state: it.state, waits_for: it.waitsFor, needs_signature: it.needsSignature })),
+  statuses: statuses.map(({ state, waitsFor, needsSignature, isSpent = false }) => ({
+    state,
+    waits_for: waitsFor,
+    needs_signature: needsSignature,
+    is_spent: isSpent,
+  })),
   signers: signersMessage(signers),
   final_signers: signersMessage(finalSigners),
   active,
@@ -122,10 +128,11 @@ export function reportOf(
 ): PayoutsReport {
   if (statuses.length !== count) refuse(`The Ethereum sidecar did not report on the ${count} requested withdrawals.`);
   return {
-    statuses: statuses.map(({ state, waits_for, needs_signature }) => ({
+    statuses: statuses.map(({ state, waits_for, needs_signature, is_spent }) => ({
       state: PAYOUT_STATES.find((known) => known === state) ?? "unknown",
       waitsFor: waits_for,
       needsSignature: needs_signature,
+      isSpent: is_spent,
     })),
     signers: signersOf(signers),
     finalSigners: signersOf(final_signers),

@@ -34,6 +34,8 @@ export type PayoutsOptions = (PayoutRpcOptions | { readonly chain: PayoutChain }
   readonly intervalMs?: number;
   /** Returns the id of the chain that deposits are read from, if it is known. Default: that of the first answer. */
   readonly chainId?: () => number | undefined;
+  /** Returns why the provider's blocks are too old. Payouts that it takes may never get into one. */
+  readonly staleness?: () => string | undefined;
   readonly scheme?: SignatureScheme;
   /** Returns milliseconds that never go back. */
   readonly now?: () => number;
@@ -80,13 +82,14 @@ export class Payouts {
     this.#scheme = options.scheme ?? ecdsa;
     this.#now = options.now ?? (() => performance.now());
     this.#sender = new PayoutSender(this.#chain, maxFee, logger);
-    this.#search = new PayoutSearch({ logs: (floor, to) => this.#logs(floor, to) });
+    this.#search = new PayoutSearch({ logs: (floor, to) => this.#logs(floor, to) }, this.#now);
     this.#startedAt = this.#now();
   }
 
   /** Why withdrawals can't be paid, and what to do. */
   get problems(): readonly string[] {
-    return [this.#failure, this.#sender.problem, this.#lackOfSignatures()].filter((problem) => problem !== undefined);
+    const all = [this.#failure, this.#options.staleness?.(), this.#sender.problem, this.#lackOfSignatures()];
+    return all.filter((problem) => problem !== undefined);
   }
 
   /** Resolves when the round that is under way has ended. */
@@ -122,7 +125,8 @@ export class Payouts {
   }
 
   /**
-   * Takes a signature from an older validator. Resolves with whether the withdrawal is known to be paid. Rejects with
+   * Takes a signature from an older validator. Resolves with whether the number is paid in a final block, to whomever:
+   * such a validator offers the same 50 withdrawals until it hears that, and signs no others meanwhile. Rejects with
    * MezoError `invalid` if the contract would not accept the signature.
    */
   async offer(withdrawal: Withdrawal, signature: Bytes): Promise<boolean> {
@@ -135,7 +139,7 @@ export class Payouts {
     const claim = this.#claimOf(withdrawal);
     if (claim) this.#count(claim, signer, signature);
     void this.#work();
-    return claim !== undefined && this.#statusOf(claim, signer).state === "paid";
+    return claim?.isSettled ?? false;
   }
 
   #consider(accounts: readonly string[]): void {
@@ -274,10 +278,10 @@ export class Payouts {
     [this.#finalBlock, this.#finalSigners] = [final, state?.signers];
     const unnamed = [...this.#claims.values()].filter((claim) => claim.final === PAID_TO_SOMEBODY);
     const sought = unnamed.map(({ withdrawal, unpaidAt }) => ({ sequence: withdrawal.sequence, floor: unpaidAt }));
-    try {
-      await this.#search.step(sought, final);
-    } finally {
-      for (const claim of unnamed) claim.final = this.#search.fingerprintOf(claim.withdrawal.sequence) ?? claim.final;
+    await this.#search.step(sought, final);
+    for (const claim of unnamed) {
+      claim.final = this.#search.fingerprintOf(claim.withdrawal.sequence) ?? claim.final;
+      claim.isSought = true;
     }
   }
 

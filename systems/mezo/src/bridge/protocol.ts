@@ -15,7 +15,7 @@ const { root } = protobuf.parse(
   message AttestAssetsUnlockedResponse { bool is_confirmed = 1; }
   message Handover { repeated string accounts = 1; string as_of = 2; bytes signature = 3; }
   message PayoutsRequest { string signer = 1; repeated string validators = 2; repeated AttestAssetsUnlockedRequest withdrawals = 3; Handover handover = 4; }
-  message PayoutStatus { string state = 1; string waits_for = 2; bool needs_signature = 3; }
+  message PayoutStatus { string state = 1; string waits_for = 2; bool needs_signature = 3; bool is_spent = 4; }
   message Signers { repeated string accounts = 1; uint32 threshold = 2; string as_of = 3; }
   message PayoutsResponse { repeated PayoutStatus statuses = 1; Signers signers = 2; Signers final_signers = 3; repeated string problems = 4; repeated string active = 5; repeated string silent = 6; }
   message VersionRequest {}

@@ -12,6 +12,8 @@ export interface Balance {
   readonly bridged: bigint;
   /** The withdrawals that are not known to be paid. */
   readonly owed: bigint;
+  /** Whether both sums have all transfers. If not, more may be missing than they show. */
+  readonly isComplete: boolean;
 }
 
 /** Several times as long as the sidecar needs to see a payout. */
@@ -31,7 +33,7 @@ export class Shortfall {
     return this.#amount;
   }
 
-  note({ held, bridged, owed }: Balance, nowMs: number): void {
+  note({ held, bridged, owed, isComplete }: Balance, nowMs: number): void {
     const possible = higher(0n, bridged + owed - held);
     this.#period ??= { since: nowMs, lowest: possible };
     this.#period.lowest = lower(this.#period.lowest, possible);
@@ -40,7 +42,8 @@ export class Shortfall {
       this.#lasting = this.#period.lowest;
       this.#period = { since: nowMs, lowest: possible };
     }
-    this.#amount = higher(this.#lasting, bridged - held);
+    const amount = higher(this.#lasting, bridged - held);
+    this.#amount = isComplete || amount > 0n ? amount : undefined;
   }
 
   /** Says that the balance can't be read. */

@@ -67,6 +67,7 @@ export async function runSidecar(options: SidecarOptions): Promise<PodRuntime> {
     maxFee,
     intervalMs,
     chainId: () => follower.identity?.chainId,
+    staleness: () => follower.staleness,
     signal: stopping.signal,
   });
   gauge("mezo_sidecar_payouts_failing", "1 while withdrawals can't be paid", () => Number(payouts.problems.length > 0));

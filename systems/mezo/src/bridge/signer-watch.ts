@@ -50,6 +50,11 @@ export class SignerWatch {
     for (const [name, { asOf }] of this.#proposed) if (asOf <= (this.#final?.asOf ?? 0n)) this.#proposed.delete(name);
   }
 
+  /** Says that the sidecar no longer tells who signs. */
+  forgetAttendance(): void {
+    [this.#active, this.#silent] = [[], []];
+  }
+
   /** Returns the handover to sign, if the contract's signers are not those with the privilege. */
   propose({ privileged, time }: PoolView): Handover | undefined {
     const [latest, name, asOf] = [this.#latest, privileged.join(), time - (time % PERIOD)];
@@ -71,21 +76,25 @@ export class SignerWatch {
     const latest = this.#latest;
     if (!latest)
       return `this node's Ethereum sidecar has not told who must sign withdrawals. Try again when it has. ${ESCAPE}`;
+    const unheard = latest.accounts.filter((account) => !this.#active.includes(account));
     // Signers that never change may be too few already, and then nothing is gained by a refusal.
-    if (!this.#canFollow && this.problem(pool)) return undefined;
-    // Those that don't sign can't replace one that does.
-    const useless = this.#silent.includes(operator) ? [operator] : [operator, ...this.#silent];
-    const staying = pool.validators.filter((validator) => !useless.includes(validator));
+    if (!this.#canFollow && this.problem(pool) && unheard.every((account) => this.#silent.includes(account)))
+      return undefined;
+    // Only those that are known to sign can replace one that may.
+    const absent = this.#silent.includes(operator) ? [] : unheard.filter((account) => account !== operator);
+    const staying = pool.validators.filter((validator) => validator !== operator && !absent.includes(validator));
     const coming = this.#canFollow ? [...this.#proposed.values(), signersOf(pool.privileged)] : [];
     const broken = [latest, this.#final ?? latest, ...coming].find(
       (signers) => signers.accounts.includes(operator) && countIn(signers, staying) < signers.threshold,
     );
     if (!broken) return undefined;
-    return `withdrawals could not be paid any more: the bridge's contract needs ${broken.threshold} signatures, and only ${countIn(broken, staying)} of its signers would be validators that sign. ${this.#advice(operator, pool)}`;
+    return `withdrawals could not be paid any more: the bridge's contract needs ${broken.threshold} signatures, and only ${countIn(broken, staying)} of its signers would be validators that sign. ${this.#advice(operator, pool, absent)}`;
   }
 
-  #advice(operator: string, { privileged }: PoolView): string {
-    if (this.#silent.length > 0) return `Not heard from: ${this.#silent.join(", ")}. ${ESCAPE}`;
+  #advice(operator: string, { validators, privileged }: PoolView, absent: readonly string[]): string {
+    const missed = absent.filter((account) => validators.includes(account));
+    if (missed.length > 0)
+      return `Not heard from: ${missed.join(", ")}. Their nodes and the sidecar must run. ${ESCAPE}`;
     if (!this.#canFollow) return `This contract is of the first version, whose signers never change. ${ESCAPE}`;
     return this.#final?.accounts.join() === privileged.join()
       ? `First run mezod poa remove-bridge ${operator}, and keep its node running until that is final on Ethereum.`

@@ -6,12 +6,13 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { BftLogger } from "@coracle/bft";
 import type { Transfer } from "@coracle/bridge";
 import { areEqual, type Bytes, toHex } from "@coracle/evm";
-import { MezoError, messageOf } from "../errors.ts";
+import { codeOf, MezoError, messageOf } from "../errors.ts";
 import { ecdsa, handoverDigest, type Payer, type SignatureScheme, withdrawalDigest } from "./attestation.ts";
 import type { SidecarClient } from "./client.ts";
 import { differenceOf, type EthereumIdentity } from "./identity.ts";
 import { type OpenWithdrawal, OpenWithdrawals, type Withdrawals } from "./open-withdrawals.ts";
-import { type PayoutStatus, pagesOf } from "./payout-report.ts";
+import { type PayoutStatus, type PayoutsReport, type PayoutsRequest, pagesOf } from "./payout-report.ts";
+import { settledName } from "./settled.ts";
 import { type PoolView, SignerWatch } from "./signer-watch.ts";
 
 export interface WithdrawalWatchOptions {
@@ -19,11 +20,12 @@ export interface WithdrawalWatchOptions {
   readonly withdrawals: () => Withdrawals;
   /** Default: the contract's signers are not compared with the pool. */
   readonly pool?: () => PoolView;
-  /**
-   * Returns the private key of the first of these accounts that this node has, or else of any that it has: a former
-   * validator may still be a signer.
-   */
-  readonly privateKey: (accounts: readonly string[]) => Bytes | undefined;
+  /** The accounts whose keys this node has. It signs with each that the contract knows, or is about to. */
+  readonly accounts?: readonly string[];
+  /** Returns the private key of one of them, or without an account the node's first. */
+  readonly privateKey: (account?: string) => Bytes | undefined;
+  /** What the operator has paid by hand, by `settledName`. */
+  readonly settled?: ReadonlySet<string> | undefined;
   /** Returns this chain's Ethereum, if it is known. No other contract gets a signature. */
   readonly ethereum?: () => EthereumIdentity | undefined;
   readonly logger: BftLogger;
@@ -39,6 +41,8 @@ const BUSY_POLL_MS = 1000;
 const MAX_SIGNATURES = 100;
 /** A node whose newest block is older than this may not know who the validators are now. */
 const MAX_BLOCK_AGE_MS = 600_000;
+/** The sidecar's word on who signs is believed for this long, so that one lost answer refuses no leave. */
+const MAX_REPORT_AGE_MS = 30_000;
 
 const PAID: PayoutStatus = { state: "paid", waitsFor: "", needsSignature: false };
 const SIGNED: PayoutStatus = { state: "waiting", waitsFor: "its payout on Ethereum", needsSignature: true };
@@ -47,9 +51,15 @@ export class WithdrawalWatch {
   readonly signers = new SignerWatch();
   readonly #options: WithdrawalWatchOptions;
   readonly #scheme: SignatureScheme;
+  readonly #now: () => number;
   readonly #open: OpenWithdrawals;
   #payer: Payer | undefined;
+  /** Why the sidecar's contract is not this chain's. It lasts until the sidecar shows one that is. */
+  #mismatch: string | undefined;
+  /** Whether an older sidecar has called a withdrawal paid, which it judges by the number alone. */
+  #hasTrustedNumbers = false;
   #failures: readonly string[] = [];
+  #reportedAt = 0;
   #isBusy = false;
   /** The place at which the next round with an older sidecar begins. */
   #resumeAt = 0n;
@@ -57,12 +67,22 @@ export class WithdrawalWatch {
   constructor(options: WithdrawalWatchOptions) {
     this.#options = options;
     this.#scheme = options.scheme ?? ecdsa;
-    this.#open = new OpenWithdrawals(options.withdrawals);
+    this.#now = options.now ?? Date.now;
+    this.#open = new OpenWithdrawals(
+      options.withdrawals,
+      ({ sequence, recipient }) => options.settled?.has(settledName(sequence, toHex(recipient))) ?? false,
+    );
   }
 
-  /** The contract that pays. Undefined until the sidecar has told it. */
-  get payer(): Payer | undefined {
-    return this.#payer;
+  /** The address of the contract that pays, by the node's record or else its sidecar's word. */
+  get contract(): string | undefined {
+    return this.#options.ethereum?.()?.bridge ?? (this.#payer?.bridge && toHex(this.#payer.bridge));
+  }
+
+  /** Why this node would never sign a withdrawal, as far as it knows. */
+  get mismatch(): string | undefined {
+    const recorded = this.#options.ethereum?.()?.token;
+    return this.#mismatch ?? (recorded && this.#tokenMismatch(recorded));
   }
 
   /** Why no withdrawal can be paid. Undefined if nothing is known to be wrong. */
@@ -74,7 +94,7 @@ export class WithdrawalWatch {
   get problems(): readonly string[] {
     const stuck = this.#open.unpaid().filter(({ status }) => status.state === "stuck");
     const [first] = stuck;
-    const { unchecked } = this.#open;
+    const { unchecked, uncompared } = this.#open;
     return [
       ...this.#failures,
       ...(first
@@ -85,12 +105,17 @@ export class WithdrawalWatch {
       ...(unchecked > 0
         ? [`Withdrawals from before this node's start that are still to be checked: ${unchecked}.`]
         : []),
+      ...(uncompared > 0
+        ? [
+            `Withdrawals whose numbers are paid, but whose recipients could not be compared yet: ${uncompared}. If this lasts, give the sidecar an Ethereum node that keeps old logs.`,
+          ]
+        : []),
     ];
   }
 
-  /** Whether all withdrawals from before the start were compared with Ethereum. Until then, more may be unpaid. */
+  /** Whether all withdrawals were compared with Ethereum. Until then, more may be unpaid. */
   get isChecked(): boolean {
-    return this.#open.unchecked === 0;
+    return this.#open.unchecked === 0 && this.#open.uncompared === 0;
   }
 
   /** The number of withdrawals whose payout is not final. */
@@ -127,51 +152,89 @@ export class WithdrawalWatch {
     this.#isBusy = false;
     // A chain without a token has no withdrawals.
     if (this.#options.withdrawals().token.every((byte) => byte === 0)) return;
-    this.#failures = await this.#exchange().catch((error: unknown) => [messageOf(error)]);
+    this.#failures = await this.#exchange().catch((error: unknown) => {
+      if (codeOf(error) === "config") this.#mismatch = messageOf(error);
+      return [messageOf(error)];
+    });
+    if (this.#now() - this.#reportedAt > MAX_REPORT_AGE_MS) this.signers.forgetAttendance();
     const reason = this.failure;
     if (reason !== undefined && reason !== before) this.#options.logger.warn({ reason }, "withdrawals can't be paid");
   }
 
   /** Resolves with the failures. */
   async #exchange(): Promise<readonly string[]> {
-    const { sidecar, privateKey, now = Date.now } = this.#options;
+    const { sidecar, accounts = [] } = this.#options;
     const payer = this.#accept(await sidecar.payer());
     const pool = this.#options.pool?.();
-    const key = privateKey([...(this.signers.signers?.accounts ?? []), ...(pool?.privileged ?? [])]);
-    const isCurrent = pool !== undefined && now() - Number(pool.time) * 1000 < MAX_BLOCK_AGE_MS;
+    const isCurrent = pool !== undefined && this.#now() - Number(pool.time) * 1000 < MAX_BLOCK_AGE_MS;
     const proposed = isCurrent ? this.signers.propose(pool) : undefined;
-    const handover = key &&
-      proposed && { ...proposed, signature: this.#scheme.sign(handoverDigest(proposed, payer), key) };
-    const common = { signer: key && this.#scheme.accountOf(key), validators: pool?.validators ?? [], handover };
+    // A contract of the first version tells only whether it knows an account, and this may be a former validator's.
+    const validators = [...new Set([...(pool?.validators ?? []), ...accounts])];
+    const senders = this.#keys(pool).map((key) => {
+      const handover = key &&
+        proposed && { ...proposed, signature: this.#scheme.sign(handoverDigest(proposed, payer), key) };
+      return { key, common: { signer: key && this.#scheme.accountOf(key), validators, handover } };
+    });
     const due = this.#open.due();
-    const toSign = new Set(due.filter(({ status }) => status.needsSignature).slice(0, MAX_SIGNATURES));
+    const unsigned = due.filter(({ status }) => status.needsSignature);
+    const toSign = new Set(unsigned.slice(0, Math.ceil(MAX_SIGNATURES / senders.length)));
     let problems: readonly string[] = [];
     for (const page of pagesOf(due)) {
-      const withdrawals = page.map((entry) => ({
-        ...entry.withdrawal,
-        signature: key && toSign.has(entry) ? this.#sign(entry, payer, key) : undefined,
-      }));
-      const report = await sidecar.payouts?.({ ...common, withdrawals });
-      if (!report) return this.#attestEach(due, payer, key);
+      const report = await this.#ask(
+        senders.map(({ key, common }) => ({
+          ...common,
+          withdrawals: page.map((entry) => ({
+            ...entry.withdrawal,
+            signature: key && toSign.has(entry) ? this.#sign(entry, payer, key) : undefined,
+          })),
+        })),
+      );
+      if (!report) return this.#attestEach(due, payer, senders[0]?.key);
       for (const [index, entry] of page.entries()) this.#open.note(entry, report.statuses[index] ?? entry.status);
       this.signers.note(payer, report);
-      problems = report.problems;
+      [problems, this.#reportedAt] = [report.problems, this.#now()];
     }
-    const isMoving = due.some(({ status }) => status.state !== "stuck");
+    // This sidecar also compares recipients.
+    if (this.#hasTrustedNumbers) this.#open.forget();
+    this.#hasTrustedNumbers = false;
+    const isMoving = due.some(({ status }) => status.state !== "stuck" && !status.isSpent);
     this.#isBusy = proposed !== undefined || (isMoving && problems.length === 0);
     const tooFew = pool && this.signers.problem(pool);
     return tooFew ? [...problems, tooFew] : problems;
   }
 
+  /** Returns at least one entry, because a node without a key asks too. */
+  #keys(pool: PoolView | undefined): readonly (Bytes | undefined)[] {
+    const { accounts = [], privateKey } = this.#options;
+    const wanted = [...(this.signers.signers?.accounts ?? []), ...(pool?.privileged ?? [])];
+    const own = [...new Set(wanted)].filter((account) => accounts.includes(account));
+    return own.length > 0 ? own.map((account) => privateKey(account)) : [privateKey()];
+  }
+
+  /** Sends one page for each key. Resolves with the last report, in which a signature of any key may be needed. */
+  async #ask(requests: readonly PayoutsRequest[]): Promise<PayoutsReport | undefined> {
+    let last: PayoutsReport | undefined;
+    for (const request of requests) {
+      const report = await this.#options.sidecar.payouts?.(request);
+      if (!report) return undefined;
+      const statuses = report.statuses.map((status, index) =>
+        last?.statuses[index]?.needsSignature ? { ...status, needsSignature: true } : status,
+      );
+      last = { ...report, statuses };
+    }
+    return last;
+  }
+
+  #tokenMismatch(token: string): string | undefined {
+    const named = toHex(this.#options.withdrawals().token);
+    return token === named ? undefined : `The sidecar's contract pays in ${token}, and the genesis names ${named}.`;
+  }
+
   /** Throws MezoError `config` if the contract belongs to another chain. */
   #accept(payer: Payer): Payer {
-    const { token } = this.#options.withdrawals();
     const chainId = this.#options.pool?.().chainId;
-    if (!areEqual(payer.token, token))
-      throw new MezoError(
-        "config",
-        `The sidecar's contract pays in ${toHex(payer.token)}, and the genesis names ${toHex(token)}.`,
-      );
+    const otherToken = this.#tokenMismatch(toHex(payer.token));
+    if (otherToken) throw new MezoError("config", otherToken);
     if (payer.mezoChainId !== undefined && chainId !== undefined && payer.mezoChainId !== chainId)
       throw new MezoError(
         "config",
@@ -185,7 +248,7 @@ export class WithdrawalWatch {
     const isOtherContract = known?.bridge && payer.bridge && !areEqual(known.bridge, payer.bridge);
     // What one contract has paid says nothing about another.
     if (isOtherContract || (known && known.chainId !== payer.chainId)) this.#open.forget();
-    this.#payer = payer;
+    [this.#payer, this.#mismatch] = [payer, undefined];
     return payer;
   }
 
@@ -203,6 +266,7 @@ export class WithdrawalWatch {
     for (const entry of [...due.slice(start), ...due.slice(0, start)].slice(0, MAX_SIGNATURES)) {
       this.#resumeAt = entry.place + 1n;
       const isPaid = await this.#options.sidecar.attest(entry.withdrawal, this.#sign(entry, payer, key));
+      this.#hasTrustedNumbers ||= isPaid;
       this.#open.note(entry, isPaid ? PAID : SIGNED);
     }
     return [];

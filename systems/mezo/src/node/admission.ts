@@ -1,7 +1,8 @@
 /**
  * Refuses transactions of clients that would burn coins for nothing, or leave the contract on Ethereum without its
  * signers. These are not rules of the chain, which knows nothing of that contract, and whose rules can't change. So a
- * call that goes through another contract is not seen here.
+ * call that goes through another contract is not seen here. Running the transaction first would not help: a contract
+ * can act otherwise in the block, and anybody could make the thread of consensus work without paying.
  */
 import { btc } from "@coracle/bridge";
 import { type Address, areEqual, EvmError, type Transaction, toHex } from "@coracle/evm";
@@ -20,7 +21,7 @@ type Call = Pick<Transaction, "to" | "data" | "sender">;
 
 export interface AdmissionOptions {
   readonly chain: WatchedChain;
-  readonly watch: Pick<WithdrawalWatch, "payer" | "signers">;
+  readonly watch: Pick<WithdrawalWatch, "contract" | "mismatch" | "signers">;
   /** Returns the transactions in the pool. */
   readonly waiting: () => readonly Call[];
 }
@@ -37,11 +38,11 @@ function withdrawalRefusal({ chain, watch }: AdmissionOptions, call: Call): stri
   const [, amount, , recipient] = argumentsOf(call, assetsBridge, "bridgeOut") ?? [];
   if (amount === undefined || !recipient) return undefined;
   const { sourceToken, leastOut } = bridgeAfter(chain.state);
-  if (areEqual(recipient, sourceToken.address) || (watch.payer?.bridge && areEqual(recipient, watch.payer.bridge)))
+  if (areEqual(recipient, sourceToken.address) || toHex(recipient) === watch.contract)
     return `nothing was withdrawn: ${toHex(recipient)} is the token or the bridge itself, where the coins would be lost`;
   if (leastOut.number === 0n && amount < MIN_WITHDRAWAL)
     return `nothing was withdrawn: less than ${btc(MIN_WITHDRAWAL)} is not worth Ethereum's fee. The pool's owner can set another minimum with setMinBridgeOutAmount`;
-  const problem = watch.signers.problem(poolOf(chain));
+  const problem = watch.mismatch ?? watch.signers.problem(poolOf(chain));
   return problem && `nothing was withdrawn. ${problem}`;
 }
 

@@ -45,6 +45,7 @@ const methods: Readonly<Record<string, Row>> = {
       btcSupply: toQuantity(flags.supply),
       assetsLockedSequenceStart: toQuantity(flags.lockedStart),
       assetsUnlockedSequenceStart: toQuantity(flags.unlockedStart),
+      settledWithdrawals: flags.settled,
       ethereum: flags.ethereum ?? null,
       health: bridge.health(),
     };

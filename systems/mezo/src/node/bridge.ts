@@ -30,10 +30,10 @@ export interface BridgeOptions {
   readonly lockedStart?: bigint;
   /** Whether this node lacks blocks. Default: false. */
   readonly isBehind?: () => boolean;
-  /**
-   * The accounts whose keys this node has. If the contract on Ethereum knows one, it signs withdrawals.
-   */
+  /** The accounts whose keys this node has. Each that the contract on Ethereum knows signs withdrawals. */
   readonly accounts?: readonly Account[];
+  /** The withdrawals that the operator has paid by hand; see `settledOf`. */
+  readonly settled?: ReadonlySet<string>;
   readonly logger?: BftLogger | undefined;
   readonly pollMs?: number | undefined;
   /** Called while there are locks that the chain has not minted yet. */
@@ -50,6 +50,7 @@ export class Bridge {
   readonly transfers: Transfers;
   readonly #chain: BridgeOptions["chain"];
   readonly #lockedStart: bigint;
+  readonly #settled: readonly string[];
   readonly #binding: Binding;
   readonly #overview: Overview;
   readonly #locks: LockWatch;
@@ -61,6 +62,7 @@ export class Bridge {
     const polling = { logger, ...(pollMs !== undefined && { pollMs }) };
     const tip = () => bridgeAfter(chain.state).lockedTip.number;
     this.#lockedStart = options.lockedStart ?? 0n;
+    this.#settled = [...(options.settled ?? [])];
     this.#binding = bindingOf(options);
     const onAsked = () => this.#overview.update();
     this.#locks = new LockWatch({ sidecar, binding: this.#binding, tip, onLocks, onAsked, ...polling });
@@ -68,6 +70,7 @@ export class Bridge {
       sidecar: guarded(sidecar, () => this.#locks.requireOwnEthereum()),
       ...withdrawalSources(chain, accounts),
       ethereum: () => this.#binding.recorded,
+      settled: options.settled,
       ...polling,
     });
     const watches = { locks: this.#locks, withdrawals: this.#withdrawals };
@@ -83,7 +86,7 @@ export class Bridge {
   }
 
   /** What this node knows of the contract that pays withdrawals. */
-  get watch(): Pick<WithdrawalWatch, "payer" | "signers"> {
+  get watch(): Pick<WithdrawalWatch, "contract" | "mismatch" | "signers"> {
     return this.#withdrawals;
   }
 
@@ -116,6 +119,7 @@ export class Bridge {
       unlockedStart: state.unlockedOffset.number,
       lockedTip: state.lockedTip.number,
       unlockedTip: state.withdrawal(state.unlockedCount.number).sequence,
+      settled: this.#settled,
       minted: state.minted.number,
       burnt: state.burnt.number,
       isInPaused: state.inPaused.number === 1n,

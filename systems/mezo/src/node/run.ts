@@ -12,6 +12,7 @@ import {
 } from "@coracle/pod";
 import { hex } from "@scure/base";
 import type { SidecarClient } from "../bridge/client.ts";
+import { settledOf } from "../bridge/settled.ts";
 import type { NodeFacts } from "../comet/environment.ts";
 import { type CometThread, serveComet } from "../comet/thread.ts";
 import { MezoError } from "../errors.ts";
@@ -163,7 +164,11 @@ class RunningNode {
       keptStates: keptStates(settings),
       broadcasts: settings["mempool.broadcast"],
       logger: log,
-      bridge: { sidecar: this.#sidecar, accounts: await unlockedAccounts(home) },
+      bridge: {
+        sidecar: this.#sidecar,
+        accounts: await unlockedAccounts(home),
+        settled: settledOf(settings["bridge.settled-withdrawals"]),
+      },
       onBlock: (stored) => {
         measure(stored);
         attend(stored);

@@ -13,7 +13,7 @@ export type WatchedChain = Pick<Chain, "state" | "head" | "reader" | "forks">;
 export const withdrawalSources = (
   chain: WatchedChain,
   accounts: readonly Account[],
-): Pick<WithdrawalWatchOptions, "withdrawals" | "pool" | "privateKey"> => ({
+): Pick<WithdrawalWatchOptions, "withdrawals" | "pool" | "accounts" | "privateKey"> => ({
   withdrawals() {
     const state = bridgeAfter(chain.state);
     return {
@@ -24,10 +24,8 @@ export const withdrawalSources = (
     };
   },
   pool: () => poolOf(chain),
-  privateKey(names) {
-    const [named] = names.flatMap((name) => accounts.filter(({ address }) => toHex(address) === name));
-    return (named ?? accounts[0])?.privateKey;
-  },
+  accounts: accounts.map(({ address }) => toHex(address)),
+  privateKey: (name) => accounts.find(({ address }) => name === undefined || toHex(address) === name)?.privateKey,
 });
 
 const sorted = (accounts: readonly Address[]): readonly string[] => accounts.map((account) => toHex(account)).sort();

@@ -124,6 +124,11 @@ export const APP_KEYS = {
   ),
   "ethereum-sidecar.client.request-timeout": duration("5s", "Time that the sidecar may take to answer."),
 
+  "bridge.settled-withdrawals": list(
+    [],
+    'Withdrawals that the contract can never pay and that you have paid by hand, as "NUMBER:RECIPIENT". The node shows them as paid, and never signs them. mezod does not have this key.',
+  ),
+
   "oracle.enabled": unused(flag(false, ORACLE)),
   "oracle.oracle_address": unused(text("localhost:8080", ORACLE)),
   "oracle.client_timeout": unused(duration("2s", ORACLE)),

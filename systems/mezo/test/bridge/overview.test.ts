@@ -15,7 +15,7 @@ function bridge() {
   const chain = { tip: 3n, minted: 30n, burnt: 5n, isInPaused: false, privileged: 5, others: 0 };
   const report = { sequence: "3", held: "25", deposits: [], confirming: 0, problem: undefined };
   const locks = { report, failure: undefined };
-  const withdrawals = { waiting: 0, oldest: undefined, owed: 0n, problems: [] };
+  const withdrawals = { waiting: 0, oldest: undefined, owed: 0n, isChecked: true, problems: [] };
   const node = { time: 0, isBehind: false };
   const overview = new Overview({
     chain: () => chain,
@@ -48,9 +48,12 @@ it("names the oldest transfer, and what it waits for", () => {
 });
 
 it("reports missing coins at once, and as gone when they are covered", () => {
-  const { report, after } = bridge();
+  const { report, withdrawals, after } = bridge();
   report.held = "21";
   expect(after(1).shortfall).toBe("4");
+  withdrawals.isChecked = false;
+  expect(after(1).shortfall).toBe("4");
+  withdrawals.isChecked = true;
   report.held = "25";
   expect(after(1).shortfall).toBe("0");
 });
@@ -69,6 +72,8 @@ it.each([
   ["the sidecar is away", ({ locks }) => Object.assign(locks, { failure: "no answer" })],
   ["the sidecar can't read Ethereum", ({ report }) => Object.assign(report, { problem: "refused" })],
   ["the sidecar is of an older version", ({ locks }) => Object.assign(locks, { report: undefined })],
+  ["more deposits wait than it was told of", ({ report }) => Object.assign(report, { sequence: "200", held: "99" })],
+  ["withdrawals are not checked", ({ withdrawals }) => Object.assign(withdrawals, { isChecked: false })],
   ["this node lacks blocks", ({ node }) => Object.assign(node, { isBehind: true })],
 ])("says nothing of the coins while %s", (_, change) => {
   const parts = bridge();

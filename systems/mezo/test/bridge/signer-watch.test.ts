@@ -10,9 +10,17 @@ function watching(attendance = {}) {
 }
 
 it("a signer that is silent can't replace one that leaves, and may go itself", () => {
-  expect(watching().leaveRefusal("a", poolOf("abcdef"))).toBeUndefined();
-  expect(watching({ silent: ["f"] }).leaveRefusal("a", poolOf("abcdef"))).toContain("Not heard from: f.");
-  expect(watching({ silent: ["f"] }).leaveRefusal("f", poolOf("abcdef"))).toBeUndefined();
+  expect(watching({ active: [..."abcdef"] }).leaveRefusal("a", poolOf("abcdef"))).toBeUndefined();
+  const watch = watching({ active: [..."abcde"], silent: ["f"] });
+  expect(watch.leaveRefusal("a", poolOf("abcdef"))).toContain("Not heard from: f.");
+  expect(watch.leaveRefusal("f", poolOf("abcdef"))).toBeUndefined();
+});
+
+it("after the sidecar's start, a signer counts only once it was heard from", () => {
+  expect(watching({ active: [..."abcde"] }).leaveRefusal("a", poolOf("abcdef"))).toContain("Not heard from: f.");
+  // A former validator may be signing too, so it is not known that they are too few already.
+  expect(watching({ active: [..."abcd"] }).leaveRefusal("a", poolOf("abcd"))).toContain("could not be paid");
+  expect(watching({ active: [..."abcd"], silent: [..."ef"] }).leaveRefusal("a", poolOf("abcd"))).toBeUndefined();
 });
 
 it("former validators count while they sign", () => {

@@ -11,7 +11,7 @@ import { MezoWorld, run } from "./sim/world.ts";
 const ONLY = process.env.SIM_SEED;
 const COUNT = ONLY === undefined ? seedCount(250) : 1;
 const FROM = Number(ONLY ?? process.env.SIM_FROM ?? 1);
-const FAILED_SEEDS = [8, 18, 31, 57, 268, 360];
+const FAILED_SEEDS = [8, 18, 26, 31, 43, 57, 268, 360, 485];
 
 async function check(seed: number) {
   const result = await run(seed);
@@ -53,8 +53,7 @@ it("after a start, a withdrawal behind thousands that can't be paid is found", {
 
 it("too few signers are reported while withdrawals keep coming", { timeout: 60_000 }, async () => {
   const random = new Random(1);
-  let world = new MezoWorld(random);
-  while (world.mezo.validators.length !== 2) world = new MezoWorld(random);
+  const world = new MezoWorld(random, { count: 2 });
   world.faults.down(random);
   for (let count = 1; count <= 20; count++) {
     const withdrawal = { sequence: BigInt(count), recipient: new Uint8Array(20).fill(1), amount: 1n };
@@ -80,7 +79,7 @@ describe.skipIf(isQuickRun)("the simulation finds a bridge that is broken on pur
       "if (0n < fingerprintOf(",
     ],
     ["takes a payout for final too soon", "payouts.ts", 'block("finalized")', 'block("latest")'],
-    ["lets refused payouts go first", "claims.ts", "refused?.block ?? -RETRY_BLOCKS", "-RETRY_BLOCKS", 71],
+    ["lets refused payouts go first", "claims.ts", "refused?.block ?? -RETRY_BLOCKS", "-RETRY_BLOCKS", 73],
     ["never raises a fee", "payout-sender.ts", "dueAt: number + MAX_MISSED_BLOCKS", "dueAt: Infinity"],
     [
       "has no ceiling for fees",
@@ -88,10 +87,13 @@ describe.skipIf(isQuickRun)("the simulation finds a bridge that is broken on pur
       "min(this.#ceiling, account.balance / gas)",
       "account.balance / gas",
     ],
-    ["reaches the ceiling with a low tip", "fees.ts", "max(tip, ceiling / 10n)", "tip", 18],
+    ["reaches the ceiling with a low tip", "fees.ts", "max(tip, ceiling / 10n)", "tip", 43],
     ["queues a copy", "payout-sender.ts", "{ nonce: account.nonce, gas", "{ nonce: account.nonce + (old ? 1 : 0), gas"],
     ["has signers that don't follow the pool", "payouts.ts", "if (handover) return { handover };", ""],
-    ["lets every validator leave", "signer-watch.ts", "if (!broken) return undefined;", "return undefined;"],
+    ["lets every validator leave", "signer-watch.ts", "if (!broken) return undefined;", "return undefined;", 14],
+    ["counts on signers that it has not heard from", "signer-watch.ts", "? [] : unheard.", "? [] : this.#silent.", 485],
+    ["keeps what an older sidecar has called paid", "withdrawal-watch.ts", "||= isPaid", "||= false", 26],
+    ["gives up a search for old logs", "payout-search.ts", "this.#now() + search.pauseMs", "Infinity"],
     ["mints deposits that are not final", "follower.ts", '"finalized", signal', '"latest", signal', 15],
     ["believes another Ethereum", "identity.ts", "return key && ", "return undefined && "],
   ])("%s", { timeout: 600_000 }, async (_, file, from, to, first = 1) => {

@@ -1,7 +1,9 @@
 import { fromHex, toHex } from "@coracle/evm";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { SignerWatch } from "../../src/bridge/signer-watch.ts";
+import { MezoError } from "../../src/errors.ts";
 import { admission } from "../../src/node/admission.ts";
+import { Bridge } from "../../src/node/bridge.ts";
 import { addresses } from "../../src/precompiles/addresses.ts";
 import { assetsBridge, mintingInput } from "../../src/precompiles/assets-bridge/assets-bridge.ts";
 import { btc } from "../../src/precompiles/btc.ts";
@@ -34,9 +36,9 @@ const kick = (sender: number, kicked: number) => call(sender, validatorPool, "ki
 
 /** `signers` are what the sidecar has told, if it has. */
 function admitting({ signers = undefined, mezoChainId = undefined, waiting = [] } = {}) {
-  const watch = { payer: { chainId: 1n, token, bridge, mezoChainId }, signers: new SignerWatch() };
+  const watch = { contract: toHex(bridge), mismatch: undefined, signers: new SignerWatch() };
   const told = signers && { accounts: [...signers].sort(), threshold: 4, asOf: 0n };
-  watch.signers.note(watch.payer, { signers: told, finalSigners: told });
+  watch.signers.note({ chainId: 1n, token, mezoChainId }, { signers: told, finalSigners: told, active: signers });
   const admit = admission({ chain: chain.node.chain, watch, waiting: () => waiting });
   return (transaction) => expect(() => admit(transaction));
 }
@@ -48,6 +50,46 @@ it("refuses withdrawals that would be lost, are too small, or lack signers", () 
   for (const recipient of [token, bridge]) admit(out(ETHER, recipient)).toThrow("the coins would be lost");
   admit({ ...out(1n), data: out(1n).data.slice(0, 40) }).not.toThrow();
   admitting({ signers: founders.slice(0, 3) })(out(ETHER)).toThrow("only 3 of its signers are validators");
+});
+
+/** Runs a node's bridge, whose sidecar answers with `payer` or is away. `recorded` is in its data folder. */
+function running(state: { payer?: object | undefined; recorded?: object }) {
+  const away = () => Promise.reject(new MezoError("unreachable", "no answer"));
+  const node = new Bridge({
+    chain: chain.node.chain,
+    sidecar: { locksFrom: away, attest: away, payer: async () => state.payer ?? away() },
+    record: { read: async () => state.recorded, write: async () => {} },
+  });
+  const admit = admission({ chain: chain.node.chain, watch: node.watch, waiting: () => [] });
+  return async (transaction) => {
+    const stopping = new AbortController();
+    const round = node.run(stopping.signal);
+    stopping.abort();
+    await round;
+    admit(transaction);
+  };
+}
+
+it.each([
+  ["token", { token: listed }, "and the genesis names"],
+  ["chain", { mezoChainId: 7n }, "is for chain 7"],
+])("refuses withdrawals from when the sidecar shows another %s until it shows this one", async (_, other, message) => {
+  const own = { chainId: 1n, token, bridge };
+  const state = { payer: { ...own, ...other } };
+  const admit = running(state);
+  await expect(admit(out(ETHER))).rejects.toThrow(message);
+  state.payer = undefined;
+  await expect(admit(out(ETHER))).rejects.toThrow(message);
+  state.payer = own;
+  await admit(out(ETHER));
+});
+
+it("without its sidecar, a node goes by the Ethereum that it has recorded", async () => {
+  const recorded = { chainId: 1, bridge: toHex(bridge), token: toHex(token) };
+  await running({ recorded })(out(ETHER));
+  await expect(running({ recorded })(out(ETHER, bridge))).rejects.toThrow("the coins would be lost");
+  const admit = running({ recorded: { ...recorded, token: toHex(listed) } });
+  await expect(admit(out(ETHER))).rejects.toThrow("and the genesis names");
 });
 
 it("the chain itself refuses only the recipients that its genesis lists", async () => {

@@ -66,7 +66,15 @@ export function startSidecar(connect: () => Provider, now: () => number) {
 
 export type Validator = ReturnType<typeof startValidator>;
 
-export function startValidator(world: Surroundings, key: number, record: IdentityRecord) {
+export function startValidator(
+  world: Surroundings,
+  keys: readonly number[],
+  record: IdentityRecord,
+  settled?: ReadonlySet<string>,
+) {
+  const accounts = keys.map((key) => scheme.accountOf(Uint8Array.of(key)));
+  /** A sidecar of the first release calls a withdrawal paid if its number is. */
+  const heard = { isFromOldSidecar: false };
   const now = () => world.nowMs;
   const tip = () => BigInt(world.mezo.credits.length);
   const pool = () => ({ ...world.mezo, chainId: MEZO_ID, time: BigInt(world.nowMs / 1000) });
@@ -84,16 +92,23 @@ export function startValidator(world: Surroundings, key: number, record: Identit
   const payouts = () => locks.requireOwnEthereum().then(() => world.sidecar.payouts);
   const watch = new WithdrawalWatch({
     sidecar: {
-      payer: async () => (await payouts()).terms(),
+      payer: async () => ({ ...(await (await payouts()).terms()), ...(world.isSidecarOld && { bridge: undefined }) }),
       attest: async (withdrawal, signature) => (await payouts()).offer(withdrawal, signature),
-      payouts: async (request) => (world.isSidecarOld ? undefined : (await payouts()).exchange(request)),
+      async payouts(request) {
+        const report = world.isSidecarOld ? undefined : (await payouts()).exchange(request);
+        heard.isFromOldSidecar = report === undefined;
+        return report;
+      },
     },
     withdrawals() {
       const { withdrawals } = world.mezo;
       return { count: BigInt(withdrawals.length), token, get: (place) => withdrawals[Number(place) - 1] as Withdrawal };
     },
     pool,
-    privateKey: () => Uint8Array.of(key),
+    accounts,
+    privateKey: (account) =>
+      keys.length > 0 ? Uint8Array.of(keys[account ? accounts.indexOf(account) : 0]) : undefined,
+    settled,
     logger,
     scheme,
     now,
@@ -104,5 +119,5 @@ export function startValidator(world: Surroundings, key: number, record: Identit
     return { tip: tip(), minted: sumOf(credits), burnt: sumOf(withdrawals), isInPaused: false, ...groups };
   };
   const overview = new Overview({ chain, locks, withdrawals: watch, now });
-  return { locks, watch, overview, pool, loops: [loopOf(() => locks.ask()), loopOf(() => watch.offer())] };
+  return { locks, watch, overview, pool, heard, loops: [loopOf(() => locks.ask()), loopOf(() => watch.offer())] };
 }

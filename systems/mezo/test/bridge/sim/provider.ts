@@ -18,6 +18,8 @@ export interface Conditions {
   lagging: number;
   /** The largest range of logs. */
   maxBlocks: number;
+  /** Logs before this block are deleted. Requests for them are refused, or answered without them. */
+  pruned?: { readonly before: number; readonly isRefused: boolean } | undefined;
   /** Called with each transaction before the pool takes it. */
   onSend(job: Job, offer: Offer): void;
 }
@@ -41,11 +43,12 @@ function stateAt({ ethereum, head }: View, block: number | string): State {
 }
 
 /** Like geth, a node returns no logs for blocks that it does not have yet. */
-function logsOf(view: View, { fromBlock, toBlock, topics }, maxBlocks: number) {
+function logsOf(view: View, { fromBlock, toBlock, topics }, { maxBlocks, pruned }: Conditions) {
   const [from, to] = [Number(fromBlock), Number(toBlock)];
   if (to - from >= maxBlocks) refuse("the range is too large");
+  if (pruned?.isRefused && from < pruned.before) refuse("pruned history unavailable");
   const { locks, payouts } = stateAt(view, "latest");
-  const isIn = ({ block }) => block >= from && block <= to;
+  const isIn = ({ block }) => block >= Math.max(from, pruned?.before ?? 0) && block <= to;
   if (topics[0] !== ASSETS_LOCKED) return payouts.filter(isIn);
   return locks.flatMap((lock, index) => {
     if (!isIn(lock)) return [];
@@ -62,7 +65,7 @@ const METHODS = {
     const { held, locks } = stateAt(view, block);
     return word(to === TOKEN ? held : data === SEQUENCE ? locks.length : TOKEN);
   },
-  eth_getLogs: (view: View, [filter], { maxBlocks }: Conditions) => logsOf(view, filter, maxBlocks),
+  eth_getLogs: (view: View, [filter], conditions: Conditions) => logsOf(view, filter, conditions),
 };
 
 export class Provider implements EthereumNode, PayoutChain {

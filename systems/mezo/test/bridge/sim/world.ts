@@ -27,7 +27,7 @@ import {
 import { type Conditions, Provider } from "./provider.ts";
 
 const STEP_MS = 12_000;
-const ACCOUNTS = Array.from({ length: 7 }, (_, key) => scheme.accountOf(Uint8Array.of(key)));
+export const ACCOUNTS = Array.from({ length: 7 }, (_, key) => scheme.accountOf(Uint8Array.of(key)));
 
 const entryOf = ({ sequence, recipient, amount }: Withdrawal): Entry => ({
   id: String(sequence),
@@ -55,15 +55,18 @@ export class MezoWorld implements BridgeWorld, Surroundings {
   readonly #backups: Mezo[] = [];
   /** The withdrawals that restores have erased. */
   readonly #erased: Withdrawal[] = [];
+  /** A founder that makes blocks, and has no keyring. The others are enough, as long as they all stay. */
+  readonly #keyless: string | undefined;
   #recipients = 0;
   #hasForked = false;
   #hasBeenWrong = false;
   #isStartedWrong = false;
 
-  constructor(random: Random) {
+  constructor(random: Random, { count = random.pick([1, 2, 3, 4, 4, 5]), isFirstVersion = !random.chance(0.6) } = {}) {
     this.#random = random;
-    const founders = ACCOUNTS.slice(0, random.pick([1, 2, 3, 4, 4, 5]));
-    const version = random.chance(0.6) ? { mezoChainId: MEZO_ID } : {};
+    const founders = ACCOUNTS.slice(0, count);
+    const version = isFirstVersion ? {} : { mezoChainId: MEZO_ID };
+    this.#keyless = isFirstVersion && count >= 4 && random.chance(0.5) ? founders[0] : undefined;
     const payer = { chainId: ETHEREUM_ID, token: fromHex(TOKEN), bridge: fromHex(BRIDGE), ...version };
     const ethereum = new Ethereum(payer, founders);
     const onSend = (job: Job, offer: Offer) => this.#checkSent(job, offer);
@@ -80,6 +83,7 @@ export class MezoWorld implements BridgeWorld, Surroundings {
     slow: (random) => this.#while({ slow: random.pick([0.3, 1]) }),
     lagging: (random) => this.#while({ lagging: random.pick([0.3, 1]) }),
     capped: (random) => void this.#while({ maxBlocks: 1 + random.int(10) }),
+    pruned: (random) => this.#while({ pruned: { before: this.ethereum.head.number, isRefused: random.chance(0.5) } }),
     forked: (random) => {
       this.#hasForked = true;
       return void this.ethereum.fork(1 + random.int(FINALITY), () => random.chance(0.7));
@@ -99,12 +103,12 @@ export class MezoWorld implements BridgeWorld, Surroundings {
     wrong: (random) => {
       const isRestarted = random.chance(0.5);
       const end = this.#while({ ethereum: this.#otherEthereum(random) });
-      if (isRestarted) this.#restartSidecar();
+      if (isRestarted) this.restartSidecar();
       // An operator restarts a sidecar that has begun with the wrong Ethereum.
-      return () => void [end(), (isRestarted || this.#isStartedWrong) && this.#restartSidecar()];
+      return () => void [end(), (isRestarted || this.#isStartedWrong) && this.restartSidecar()];
     },
     restart: (random) => {
-      if (random.chance(0.6)) this.#restartSidecar();
+      if (random.chance(0.6)) this.restartSidecar();
       for (const account of [...this.#nodes.keys()]) if (random.chance(0.5)) this.start(account);
       return undefined;
     },
@@ -149,6 +153,8 @@ export class MezoWorld implements BridgeWorld, Surroundings {
     await settle();
     this.#mint(running);
     this.#backups.push(this.mezo);
+    if (this.sidecar.payouts.problems.some((problem) => problem.includes("pruned")))
+      this.breaches.add("the sidecar says that it can't pay, because old logs are deleted");
     if (running.length > 0 && this.mezo.withdrawals.length > 0)
       this.#checkTold(random.pick(running)[1], random.pick(this.mezo.withdrawals));
   }
@@ -216,8 +222,10 @@ export class MezoWorld implements BridgeWorld, Surroundings {
     this.mezo = { ...this.mezo, credits: [...credits, ...agreed] };
   }
 
-  #checkTold({ watch }: Validator, withdrawal: Withdrawal): void {
-    const isPaid = this.ethereum.final.payouts.some((paid) => isSame(paid, withdrawal));
+  #checkTold({ watch, heard }: Validator, withdrawal: Withdrawal): void {
+    const isPaid = this.ethereum.final.payouts.some((paid) =>
+      heard.isFromOldSidecar ? paid.sequence === withdrawal.sequence : isSame(paid, withdrawal),
+    );
     if (!isPaid && watch.transfer(withdrawal.sequence)?.state === "paid")
       this.breaches.add(`withdrawal ${withdrawal.sequence} is shown as paid, and has no final payout`);
   }
@@ -271,18 +279,19 @@ export class MezoWorld implements BridgeWorld, Surroundings {
     );
   }
 
-  #restartSidecar(): void {
+  restartSidecar(): void {
     for (const provider of this.sidecar.providers) provider.close();
     this.sidecar = this.#startSidecar();
   }
 
-  /** Starts a node, or starts it again. */
-  start(account: string): void {
+  /** Starts a node, or starts it again. `keyring` has the accounts whose keys it has. */
+  start(account: string, { keyring = account === this.#keyless ? [] : [account], settled = new Set<string>() } = {}) {
     const record = {
       read: async () => this.#disks.get(account),
       write: async (identity: EthereumIdentity) => void this.#disks.set(account, identity),
     };
-    this.#nodes.set(account, startValidator(this, ACCOUNTS.indexOf(account), record));
+    const keys = keyring.map((own) => ACCOUNTS.indexOf(own));
+    this.#nodes.set(account, startValidator(this, keys, record, settled));
   }
 
   /** Without a new revision, numbers are used again. All nodes follow the restored chain, as the guide asks. */
