@@ -2,6 +2,8 @@
 import { type AuditReport, audit, btc, type Difference, type Entry } from "@coracle/bridge";
 import type { EthereumNode } from "../bridge/ethereum-node.ts";
 import { differenceOf, type EthereumIdentity, readIdentity } from "../bridge/identity.ts";
+import { NETWORKS } from "../bridge/networks.ts";
+import { settledName } from "../bridge/settled.ts";
 import { MezoError } from "../errors.ts";
 import { EthereumSide } from "./ethereum-side.ts";
 import { readCredits, readTotals, readWithdrawals, type Totals } from "./mezo-side.ts";
@@ -15,6 +17,8 @@ export interface AuditOptions {
   readonly maxBlocks: number;
   /** Default: 1000. */
   readonly retryMs?: number;
+  /** In milliseconds since 1970. Default: `Date.now`. */
+  readonly now?: () => number;
   readonly signal: AbortSignal;
 }
 
@@ -22,9 +26,12 @@ const sumOf = (entries: readonly Entry[]): bigint => entries.reduce((sum, { amou
 
 /** Rejects if a chain can't be read completely. The order of the reads is the one that `Books` asks for. */
 export async function auditBridge(options: AuditOptions): Promise<AuditReport> {
-  const { mezo, ethereum: node, maxBlocks, retryMs = 1000, signal } = options;
+  const { mezo, ethereum: node, maxBlocks, retryMs = 1000, now = Date.now, signal } = options;
   const totals = await readTotals(mezo, signal);
-  const outer = await EthereumSide.open({ node, identity: await identityOf(options, totals), retryMs, signal });
+  const identity = await identityOf(options, totals);
+  const outer = await EthereumSide.open({ node, identity, retryMs, now, signal }, totals.lockedTip);
+  const { number, time } = outer.head;
+  const isOld = time !== undefined && now() - time * 1000 > NETWORKS.mainnet.maxFinalAgeMs;
   const later = await readTotals(mezo, signal);
   const withdrawals = await readWithdrawals(mezo, later.unlockedTip, signal);
   const locks = await outer.locks(totals.lockedStart);
@@ -40,13 +47,18 @@ export async function auditBridge(options: AuditOptions): Promise<AuditReport> {
   const summed = deposits.filter(({ id }) => BigInt(id) <= totals.lockedTip && !seenIds.has(id));
   const credits = [...seen, ...summed];
   const known = new Set(withdrawals.map(({ id }) => id));
-  const isLost = ({ id }: Entry): boolean => !known.has(id) && BigInt(id) <= later.unlockedStart;
+  const settled = withdrawals.filter(({ id, to }) => later.settled.has(settledName(id, to)));
+  // If the contract has paid a settled withdrawal itself, that has ended twice.
+  const isLost = ({ id, to, amount }: Entry): boolean =>
+    known.has(id)
+      ? settled.some((one) => one.id === id && (one.to !== to || one.amount !== amount))
+      : BigInt(id) <= later.unlockedStart;
   const lost = paid.filter(isLost);
   const report = audit({
     deposits,
     credits,
     withdrawals,
-    payouts: paid.filter((payout) => !isLost(payout)),
+    payouts: [...paid.filter((payout) => !isLost(payout)), ...settled],
     returns: [],
     held: outer.held,
     circulating: totals.supply - (later.burnt - totals.burnt),
@@ -58,6 +70,9 @@ export async function auditBridge(options: AuditOptions): Promise<AuditReport> {
       `the recipients and single amounts of ${summed.length} deposits, only their sum; their blocks are deleted, or not among the newest ${maxBlocks} (--blocks)`,
     lost.length > 0 &&
       `${lost.length} payouts of ${btc(sumOf(lost))} in all, whose withdrawals a restore has lost; what nobody has covered of them is a shortfall`,
+    settled.length > 0 &&
+      `whether the operator has paid what bridge.settled-withdrawals lists: ${settled.map(({ id }) => id).join(", ")}`,
+    isOld && `what came after Ethereum's block ${number}, of ${new Date(time * 1000).toISOString()}`,
     outer.sequence < totals.lockedTip &&
       "whether the Ethereum node lags behind; it has fewer final deposits than were minted",
   ].filter((what) => what !== false);

@@ -6,49 +6,62 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Entry } from "@coracle/bridge";
 import { fromHex, keccak256, toHex } from "@coracle/evm";
 import { bitcoinBridge } from "../bridge/attestation.ts";
-import { readHead, readHeld, readSequence } from "../bridge/contract-state.ts";
+import { type BlockHead, readHead, readHeld, readSequence, stalenessOf } from "../bridge/contract-state.ts";
 import type { EthereumNode } from "../bridge/ethereum-node.ts";
 import type { LockedEvent } from "../bridge/events.ts";
 import type { EthereumIdentity } from "../bridge/identity.ts";
 import { LockSearch } from "../bridge/lock-search.ts";
 import { LogRanges, quantity } from "../bridge/log-ranges.ts";
 import { ASSETS_LOCKED } from "../bridge/logs.ts";
+import { networkOf } from "../bridge/networks.ts";
 import { MezoError } from "../errors.ts";
 import { PrecompileClient } from "../precompiles/client.ts";
 
 const PAID = toHex(keccak256(Buffer.from("AssetsUnlockConfirmed(uint256,bytes,address,uint256,uint8)")));
 const BATCH_SIZE = 10_000;
 const TRIES = 4;
+/** Ten blocks of Ethereum. A deposit is minted only after more than sixty. */
+const MAX_HEAD_AGE_MS = 120_000;
 
 export interface EthereumSideOptions {
   readonly node: EthereumNode;
   readonly identity: EthereumIdentity;
   /** The pause after the first failure of a request. Each later one is twice as long. */
   readonly retryMs: number;
+  /** In milliseconds since 1970. */
+  readonly now: () => number;
   readonly signal: AbortSignal;
 }
 
 export class EthereumSide {
   readonly #options: EthereumSideOptions;
   readonly #block: number;
+  readonly head: BlockHead;
   /** The contract's tBTC, and the number of its newest lock. */
   readonly held: bigint;
   readonly sequence: bigint;
 
-  private constructor(options: EthereumSideOptions, block: number, held: bigint, sequence: bigint) {
+  private constructor(options: EthereumSideOptions, head: BlockHead, held: bigint, sequence: bigint) {
     this.#options = options;
-    this.#block = block;
+    this.#block = head.number;
+    this.head = head;
     this.held = held;
     this.sequence = sequence;
   }
 
-  /** Reads the state at once, because nodes keep it only for a short time. */
-  static async open(options: EthereumSideOptions): Promise<EthereumSide> {
+  /** Reads the state at once, because nodes keep it only for a short time. `minted` is the last lock that was minted. */
+  static async open(options: EthereumSideOptions, minted: bigint): Promise<EthereumSide> {
     const { node, identity, signal } = options;
     return retrying(options, async () => {
-      const block = await finalBlock(options);
-      const held = await readHeld(node, identity, block, signal);
-      return new EthereumSide(options, block, held, await readSequence(node, identity.bridge, block, signal));
+      const head = await finalHead(options);
+      const held = await readHeld(node, identity, head.number, signal);
+      const sequence = await readSequence(node, identity.bridge, head.number, signal);
+      if (sequence < minted && (await isLagging(options, minted)))
+        throw new MezoError(
+          "unreachable",
+          `The Ethereum node lags behind: it has ${sequence} final deposits, and ${minted} were minted. Try again, or use another node.`,
+        );
+      return new EthereumSide(options, head, held, sequence);
     });
   }
 
@@ -92,7 +105,7 @@ export class EthereumSide {
     while (first !== undefined && top >= first) await readBack();
     if (unseen.size === 0) return found;
     // The node may have dropped the block's state by now. So ask a newer one, and leave out what was paid since.
-    const newer = await retrying(this.#options, () => finalBlock(this.#options));
+    const { number: newer } = await retrying(this.#options, () => finalHead(this.#options));
     for (let to = newer; to > this.#block; ) {
       const since = await retrying(this.#options, () => ranges.back(this.#block + 1, to, this.#options.signal));
       for (const log of since.answer as readonly PayoutLog[]) unseen.delete(payoutOf(log, byId).id);
@@ -120,10 +133,21 @@ export class EthereumSide {
   }
 }
 
-async function finalBlock({ node, signal }: EthereumSideOptions): Promise<number> {
+async function finalHead({ node, identity, now, signal }: EthereumSideOptions): Promise<BlockHead> {
   const head = await readHead(node, "finalized", signal);
-  if (head) return head.number;
-  throw new MezoError("unreachable", "Ethereum has no finalized block yet.");
+  if (!head) throw new MezoError("unreachable", "Ethereum has no finalized block yet.");
+  const staleness = stalenessOf(head, networkOf(identity.chainId).maxFinalAgeMs, now());
+  if (staleness) throw new MezoError("unreachable", staleness);
+  return head;
+}
+
+/** Whether the node explains why lock `minted` is not final there. If not, coins were minted without a deposit. */
+async function isLagging({ node, identity, now, signal }: EthereumSideOptions, minted: bigint): Promise<boolean> {
+  const head = await readHead(node, "latest", signal);
+  if (!head) return true;
+  const isPublic = networkOf(identity.chainId).chainId !== undefined;
+  if (isPublic && stalenessOf(head, MAX_HEAD_AGE_MS, now())) return true;
+  return (await readSequence(node, identity.bridge, head.number, signal)) >= minted;
 }
 
 interface PayoutLog {

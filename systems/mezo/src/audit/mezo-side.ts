@@ -21,6 +21,8 @@ export interface Totals {
   readonly burnt: bigint;
   readonly supply: bigint;
   readonly ethereum: EthereumIdentity | undefined;
+  /** The withdrawals that the node's operator says it has paid by hand, by `settledName`. */
+  readonly settled: ReadonlySet<string>;
 }
 
 const BLOCKS_AT_ONCE = 32;
@@ -42,6 +44,7 @@ export async function readTotals(mezo: EthereumNode, signal: AbortSignal): Promi
     burnt: number("btcBurnt"),
     supply: number("btcSupply"),
     ethereum: (status.ethereum ?? undefined) as EthereumIdentity | undefined,
+    settled: new Set(status.settledWithdrawals as readonly string[] | undefined),
   };
 }
 

@@ -7,6 +7,7 @@ import { encodeCall } from "../../src/ethereum/sender.ts";
 import { mintingInput } from "../../src/precompiles/assets-bridge/assets-bridge.ts";
 
 const [bridge, token, alice, bob] = ["b", "c", "1", "2"].map((digit) => `0x${digit.repeat(40)}`);
+const NOW = 1_700_000_000;
 const word = (value) => toHex(toWord(BigInt(value)));
 const sum = (entries) => entries.reduce((total, { amount }) => total + amount, 0n);
 const entry = (sequence, amount, to = alice) => ({ sequence: BigInt(sequence), amount: BigInt(amount), to });
@@ -28,7 +29,8 @@ function auditOf(changes = {}) {
       btcMinted: toQuantity(minted),
       btcBurnt: toQuantity(burnt),
       btcSupply: toQuantity(minted - burnt),
-      ethereum: { chainId: 1, bridge, token },
+      ethereum: { chainId: world.ownChainId ?? 1, bridge, token },
+      settledWithdrawals: world.settled,
     }),
     mezo_assetsUnlockedEvents: () =>
       withdrawals.map(({ sequence, to, amount }) => ({ unlockSequence: toQuantity(sequence), recipient: to, amount })),
@@ -56,9 +58,13 @@ function auditOf(changes = {}) {
   const ethereum = nodeOf({
     eth_chainId: () => toQuantity(world.chainId ?? 1),
     eth_getCode: () => "0x60",
-    eth_getBlockByNumber: () => ({ number: toQuantity(finalized) }),
+    eth_getBlockByNumber: (tag) => ({
+      number: toQuantity(tag === "latest" ? 300 : finalized),
+      timestamp: toQuantity(NOW - (world.lagSeconds ?? 0) - (tag === "latest" ? 0 : 900)),
+    }),
     eth_call({ data }, block) {
       if (Number(block) < finalized) throw new MezoError("invalid", "missing trie node");
+      if (Number(block) === 300) return word(deposits.length + (world.confirming ?? 0));
       const isPaid = paidMeanwhile.some(({ sequence }) => data === encodeCall("confirmedUnlocks(uint256)", sequence));
       return word(answers[data] ?? Number(isPaid));
     },
@@ -69,7 +75,8 @@ function auditOf(changes = {}) {
       return paid.map((payout) => logOf(topic, block, payout, toHex(keccak256(fromHex(payout.to)))));
     },
   });
-  return auditBridge({ mezo, ethereum, maxBlocks: 100, retryMs: 0, signal: new AbortController().signal });
+  const { signal } = new AbortController();
+  return auditBridge({ mezo, ethereum, maxBlocks: 100, retryMs: 0, now: () => NOW * 1000, signal });
 }
 
 it("is clean while transfers are under way", async () => {
@@ -109,6 +116,29 @@ it("shows the withdrawals that a restore has lost as a shortfall, until somebody
     isClean: true,
     unchecked: [expect.stringContaining("restore")],
   });
+});
+
+it.each([
+  ["has stopped", { lagSeconds: 86_400 }],
+  ["does not have a deposit that was minted yet", { deposits: [entry(1, 10)], lagSeconds: 1800 }],
+  ["does not have it in a final block yet", { deposits: [entry(1, 10)], confirming: 1 }],
+])("judges nothing by a provider that %s", async (_, changes) => {
+  await expect(auditOf(changes)).rejects.toThrow("lags behind");
+});
+
+it("names the time of an old final block on a chain for tests", async () => {
+  const { unchecked } = await auditOf({ chainId: 5, ownChainId: 5, lagSeconds: 86_400 });
+  expect(unchecked).toEqual(["what came after Ethereum's block 9, of 2023-11-13T21:58:20.000Z"]);
+});
+
+it("takes the operator's word for a payment by hand, says so, and finds one that the contract has made too", async () => {
+  const settled = [`1:${alice}`];
+  const reused = { payouts: [entry(1, 7, bob)], settled };
+  expect(await auditOf(reused)).toMatchObject({ isClean: false, shortfall: "2", differences: [] });
+  const unchecked = expect.arrayContaining([expect.stringContaining("bridge.settled-withdrawals lists: 1")]);
+  expect(await auditOf({ ...reused, gifts: 2n })).toMatchObject({ isClean: true, waiting: 0, unchecked });
+  expect(await auditOf({ payouts: [], settled })).toMatchObject({ isClean: true, waiting: 0, unchecked });
+  expect(await auditOf({ settled })).toMatchObject({ differences: [{ problem: "has ended more than once" }] });
 });
 
 it("refuses another Ethereum than the chain's", async () => {
