@@ -6,7 +6,17 @@ import { isQuickRun, seedCount } from "@coracle/testing";
 import { type Change, loadBroken } from "@coracle/testing/broken";
 import { describe, expect, it } from "vitest";
 
-import { DISPUTED, FAST, KINDS, LONG_WORK, MIXED, problemsOf, STUTTERING } from "./sim/kinds.ts";
+import {
+  DISPUTED,
+  FAST,
+  KINDS,
+  LONG_ENTRIES,
+  LONG_WORK,
+  LOST_MEMBER,
+  MIXED,
+  problemsOf,
+  STUTTERING,
+} from "./sim/kinds.ts";
 
 import { type RunOptions, run, SHORT } from "./sim/world.ts";
 
@@ -120,6 +130,26 @@ describe.skipIf(isQuickRun)("the simulation finds a core that is broken on purpo
     const broken = await load([brokenBy]);
     const found = Array.from({ length: 300 }, (_, i) => 1 + i).find(
       (seed) => broken.run({ ...LONG_WORK, seed }).problems.length > 0,
+    );
+    expect(found, "a seed that breaks a promise").toBeDefined();
+  });
+
+  const inApplier = (from: string, to: string): Change => ({ file: "src/driver/applier.ts", from, to });
+
+  it.each<[string, Omit<RunOptions, "seed">, Change, RegExp]>([
+    [
+      "leads after a member was given up, before all others have answered",
+      LOST_MEMBER,
+      change("candidacy.ts", "if (silent !== undefined)", "if (false)"),
+      /lacks .* acknowledged/,
+    ],
+    ["never gives a member up", LOST_MEMBER, change("candidacy.ts", "members.filter(counts)", "members"), /no primary/],
+    ["leads while it prepares an entry", LONG_ENTRIES, inApplier("|| this.#core.isLeading ", ""), /is behind/],
+    ["forgets the entries behind a long one", LONG_ENTRIES, inApplier("to <= this.#applied", "to > 0"), /ends at/],
+  ])("%s", { timeout: 120_000 }, async (_, options, brokenBy, problem) => {
+    const broken = await load([brokenBy]);
+    const found = Array.from({ length: 300 }, (_, i) => 1 + i).find((seed) =>
+      broken.run({ ...options, seed }).problems.some((text) => problem.test(text)),
     );
     expect(found, "a seed that breaks a promise").toBeDefined();
   });

@@ -39,6 +39,17 @@ export const LONG_WORK: Kind["options"] = {
   pace: { ...SHORT, faultyMs: 55_000, pauseMs: 500 },
 };
 
+export const LONG_ENTRIES: Kind["options"] = {
+  fastFailover: "some",
+  hasLongEntries: true,
+  pace: { ...SHORT, faultyMs: 12_000, firstMs: [1000, 3000], gapMs: [500, 3000], pauseMs: 100 },
+};
+export const LOST_MEMBER: Kind["options"] = {
+  fastFailover: "some",
+  hasLostMember: true,
+  pace: { ...SHORT, faultyMs: 20_000, pauseMs: 500 },
+};
+
 export const KINDS: readonly Kind[] = [
   { name: "short", oneIn: 1, options: { pace: SHORT }, does: { acknowledged: 5, reads: 4, epochs: 2, crashes: 2 } },
   { name: "long", oneIn: 40, options: {}, does: { acknowledged: 200, reads: 100, epochs: 3, crashes: 2 } },
@@ -88,6 +99,18 @@ export const KINDS: readonly Kind[] = [
     oneIn: 20,
     options: { fastFailover: "some", hasBusyMembers: true, pace: { ...SHORT, faultyMs: 14_000, pauseMs: 300 } },
     does: { acknowledged: 4, reads: 2, epochs: 2, crashes: 1 },
+  },
+  {
+    name: "long entries",
+    oneIn: 40,
+    options: LONG_ENTRIES,
+    does: { acknowledged: 30, reads: 20, epochs: 2, crashes: 1 },
+  },
+  {
+    name: "a member is given up",
+    oneIn: 40,
+    options: LOST_MEMBER,
+    does: { acknowledged: 20, reads: 10, epochs: 2, crashes: 3 },
   },
   {
     name: "fast while away",

@@ -18,12 +18,14 @@ import type { Message } from "../../src/core/messages.ts";
 import { formatRecord } from "../../src/core/record.ts";
 import type { Batch, CoreConfig, Input, Instant, Meta, Restored } from "../../src/core/types.ts";
 import { durableIn } from "../../src/driver/appender.ts";
+import type { Applier } from "../../src/driver/applier.ts";
 import { Beat } from "../../src/driver/beat.ts";
 import { emptyMeta } from "../../src/driver/meta-file.ts";
 import { PrimaryWatch } from "../../src/driver/primary-watch.ts";
 import type { Position } from "../../src/index.ts";
 import { Elector, type LeaseValue } from "./elector.ts";
 import { brokenBy } from "./invariants.ts";
+import { applierWithLongEntries } from "./long-entries.ts";
 
 export interface Rec {
   readonly epoch: number;
@@ -65,6 +67,7 @@ export interface World {
    * with few, by snapshot.
    */
   readonly retainEntries: number;
+  readonly hasLongEntries: boolean;
   node(id: string): SimNode | undefined;
   onApplied(node: SimNode, at: Position, command: RegisterWrite | undefined): void;
   onAcknowledged(node: SimNode, at: Position): void;
@@ -92,6 +95,7 @@ export class SimNode {
   readonly #elector: Elector;
   readonly #primary: PrimaryWatch;
   readonly #beat: Beat;
+  readonly #applier: Applier | undefined;
   #values: Map<string, string>;
   #applied: Position;
   #queue: {
@@ -117,6 +121,12 @@ export class SimNode {
     this.#values = new Map(disk.state.values);
     this.#applied = disk.state.at;
     this.core = new Core(config, recover(disk), this.clock.now());
+    this.#applier = world.hasLongEntries
+      ? applierWithLongEntries(this, config, world.random, {
+          applyTo: (index) => this.#apply(index),
+          after: (ms, task) => this.#after(ms, task),
+        })
+      : undefined;
     this.#elector = new Elector(id, world.lease, this.clock, world.random, {
       candidacy: (record, now) => {
         const answer = this.core.candidacy(record, now);
@@ -300,11 +310,17 @@ export class SimNode {
     if (batch.append) this.#append(batch.append, records);
     for (const { to, message } of batch.sends) this.#send(to, { message, records: [] });
     for (const feed of batch.feeds) this.#feed(feed);
-    if (batch.applyTo !== undefined) this.#apply(batch.applyTo);
+    if (this.#applier) this.#advance(this.#applier, batch);
+    else if (batch.applyTo !== undefined) this.#apply(batch.applyTo);
     if (batch.record) this.#record(batch.record);
     for (const { to, session, epoch } of batch.snapshots) this.#snapshot(to, session, epoch);
     if (batch.stepDown) this.#elector.stepDown(batch.stepDown.to);
     if (batch.lost !== undefined) this.#lose();
+  }
+
+  #advance(applier: Applier, batch: Batch): void {
+    applier.advance(batch);
+    if (this.core.isLeading && applier.lag) this.#world.onBroken(this, "leads with a state that is behind");
   }
 
   #append({ epoch, opens, skip }: NonNullable<Batch["append"]>, records: readonly Rec[]): void {
@@ -394,6 +410,7 @@ export class SimNode {
     this.#awake(() =>
       this.submit({ type: "snapshot-offered", from, epoch }, [], (batch) => {
         if (!batch.install) return done(false);
+        this.#applier?.advance(batch);
         this.#isInstalling = true;
         this.#cuts++;
         this.disk.log.reset(1);

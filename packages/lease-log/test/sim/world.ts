@@ -34,6 +34,7 @@ import {
 } from "./faults.ts";
 import { holds } from "./invariants.ts";
 import { LongWork } from "./long-work.ts";
+import { LostMembers } from "./lost-members.ts";
 import { NodeDisk, SimNode, type World } from "./node.ts";
 import { Returns } from "./returns.ts";
 import { Stutters } from "./stutters.ts";
@@ -64,6 +65,10 @@ export interface RunOptions {
   readonly hasBusyMembers?: boolean;
   /** Disks also become full. */
   readonly hasFullDisks?: boolean;
+  /** Replicas take their time to prepare some of the entries. */
+  readonly hasLongEntries?: boolean;
+  /** The Lease and a disk are lost, and the operator gives that member up. */
+  readonly hasLostMember?: boolean;
 }
 
 export interface RunResult {
@@ -118,6 +123,8 @@ export const SHORT: Pace = {
 /** After this time, a healed group must work, and its replicas must have caught up if nothing more is written. */
 const RECOVERY_MS = 20_000;
 const CATCH_UP_MS = 5000;
+/** What the long entries that a replica has left to prepare may add. */
+const PREPARING_MS = 25_000;
 
 const NODES = ["n0", "n1", "n2"];
 const ANNOTATION = "in-sync";
@@ -141,6 +148,7 @@ function faultsOf({
   hasFullDisks,
   hasLongWork,
   hasBusyMembers,
+  hasLostMember,
   fastFailover,
 }: RunOptions): FaultKind {
   if (isApiAway) return ApiAway;
@@ -150,6 +158,7 @@ function faultsOf({
   if (isStuttering) return Stutters;
   if (hasLongWork) return LongWork;
   if (hasBusyMembers) return BusyMembers;
+  if (hasLostMember) return LostMembers;
   if (hasFullDisks) return FullDisks;
   return fastFailover ? Stalls : Faults;
 }
@@ -161,6 +170,7 @@ class Run implements World, Group {
   readonly lease: VersionedObject<LeaseValue>;
   readonly ids: readonly string[];
   readonly retainEntries: number;
+  readonly hasLongEntries: boolean;
   readonly #options: RunOptions;
   readonly #minInSync: number;
   readonly #disks = new Map<string, NodeDisk>();
@@ -196,6 +206,7 @@ class Run implements World, Group {
     this.#pace = options.pace ?? LONG;
     this.random = new Random(options.seed);
     this.ids = NODES;
+    this.hasLongEntries = options.hasLongEntries ?? false;
     this.retainEntries = this.random.chance(0.5) ? 40 : 5000;
     this.#minInSync = this.random.chance(0.3) ? 2 : 1;
     this.network = new Network(this.scheduler, this.random.fork(), ORDINARY_NETWORK);
@@ -223,7 +234,7 @@ class Run implements World, Group {
       this.#clients.stop();
       this.#runUntil(
         () => this.#clients.isIdle && this.#primary !== undefined && this.#behind.length === 0,
-        CATCH_UP_MS,
+        CATCH_UP_MS + (this.hasLongEntries ? PREPARING_MS : 0),
       );
       this.#check();
     } catch (error) {
