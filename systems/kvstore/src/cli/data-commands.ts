@@ -11,6 +11,8 @@ export interface Outcome {
 
 export interface DataCommand {
   readonly name: string;
+  /** The name that Redis has for it. */
+  readonly alias?: string;
   /** The arguments in commander's notation. */
   readonly usage: string;
   readonly description: string;
@@ -44,6 +46,7 @@ function batch([keyList = "", valueList = ""]: readonly string[]): readonly stri
 export const DATA_COMMANDS: readonly DataCommand[] = [
   {
     name: "put",
+    alias: "set",
     usage: "<key> <value>",
     description: "set a key",
     example: "kvstore put testkey testvalue",
@@ -52,6 +55,7 @@ export const DATA_COMMANDS: readonly DataCommand[] = [
   },
   {
     name: "read",
+    alias: "get",
     usage: "<key>",
     description: "print the value of a key (exit code 1 if there is none)",
     example: "kvstore read testkey",

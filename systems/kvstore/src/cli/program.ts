@@ -61,6 +61,7 @@ function addDataCommands(command: Command): void {
   for (const row of DATA_COMMANDS)
     command
       .command(`${row.name} ${row.usage}`)
+      .aliases(row.alias ? [row.alias] : [])
       .description(row.description)
       .addHelpText("after", `\nExample:\n  ${row.example}`)
       .action(async (...parameters: unknown[]) => {
