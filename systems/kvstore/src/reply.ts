@@ -144,6 +144,7 @@ export const TOO_LARGE_A_REPLY = new ReplyError(
 /** The approximate size of an encoded reply. */
 export function replyBytes(reply: Reply): number {
   if (reply instanceof Uint8Array || typeof reply === "string") return reply.length + 16;
+  if (reply instanceof Encoded) return reply.bytes.length;
   const items = itemsOf(reply);
   let sum = 16;
   for (const item of items) sum += replyBytes(item);

@@ -67,6 +67,7 @@ describe("the writes of several clients", () => {
       fill: 0,
       maxOperations: 1000,
       reader: () => ({ get: () => undefined }),
+      holdTime: () => {},
       scratch: () => expect.fail("nothing is planned"),
     };
     const proposer = new Proposer({ propose, readBarrier: async () => {} }, store, () => null, NO_LIMITS, {

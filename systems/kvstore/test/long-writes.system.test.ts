@@ -1,6 +1,8 @@
 /** Long writes are prepared on another thread, while the server goes on. Here a hundred steps count as long. */
 import { until } from "@coracle/testing";
 import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
+import { JobThread, Stalled } from "../src/server/job-thread.ts";
+import { LongReads } from "../src/server/reads/long-reads.ts";
 import { workLimitsOf } from "../src/server/work-limits.ts";
 import { LongWrites } from "../src/server/writes/long-writes.ts";
 import { isLongEntry } from "../src/store/prepared.ts";
@@ -27,8 +29,8 @@ afterAll(() => solo[Symbol.asyncDispose]());
 function holdNext(): Promise<() => void> {
   const { attempt } = LongWrites.prototype;
   return new Promise((isHeld) => {
-    vi.spyOn(LongWrites.prototype, "attempt").mockImplementationOnce(async function (this: LongWrites, command) {
-      await attempt.call(this, command);
+    vi.spyOn(LongWrites.prototype, "attempt").mockImplementationOnce(async function (this: LongWrites, ...args) {
+      await attempt.apply(this, args);
       await new Promise<void>(isHeld);
     });
   });
@@ -126,14 +128,77 @@ it("does not call a long transaction off for its own changes, but the transactio
   expect(await other.say("exec")).toEqual(["*-1"]);
 });
 
-it("serves a client that waits for the key", async () => {
+it.each<[string, Words]>([
+  ["a command", ["rpush", "list", ...keys(50)]],
+  [
+    "a script",
+    [
+      "eval",
+      "for i = 0, 49 do redis.call('rpush', 'list', 'k' .. i) end return redis.call('sunionstore', 'a', 'b')",
+      "0",
+    ],
+  ],
+])("serves a client that waits for the key of %s before the writes that came meanwhile", async (_, long) => {
+  await say(["sadd", "b", ...keys(600)]);
   const waiting = say(["blpop", "list", "0"]);
   await until(async () => /blocked_clients:1/.test(String(await say(["info", "clients"]))), "the client to wait");
-  expect(await say(["rpush", "list", ...keys(50)])).toEqual([":50"]);
-  expect(await waiting).toEqual(["*2 [$4 list, $2 k0]"]);
+  const held = holdNext();
+  const written = say(long);
+  const goOn = await held;
+  const before = solo.server.stats.commands;
+  const later = say(["lpop", "list"]);
+  await until(() => solo.server.stats.commands > before, "the later write to arrive");
+  goOn();
+  await written;
+  expect([await waiting, await later]).toEqual([["*2 [$4 list, $2 k0]"], ["$2 k1"]]);
 });
 
-it("is prepared by every member of a group", { timeout: 120_000 }, async () => {
+it("runs the long commands of a script on that thread, in order with its short ones", async () => {
+  await say(["sadd", "set", ...keys(600)]);
+  const runIn = vi.spyOn(LongWrites.prototype, "runIn");
+  const held = holdNext();
+  const script = `redis.call('sadd', 'set', 'more')
+    local stored = redis.call('sunionstore', 'union', 'set')
+    redis.call('spop', 'union')
+    return {stored, #redis.call('smembers', 'union')}`;
+  const written = say(["eval", script, "0"], ["scard", "union"]);
+  const goOn = await held;
+  expect(await say(["scard", "set"], ["exists", "union"])).toEqual([":600", ":0"]);
+  goOn();
+  expect(await written).toEqual(["*2 [:601, :600]", ":600"]);
+  expect(runIn).toHaveBeenCalledTimes(2);
+});
+
+it("keeps nothing of a script whose long commands exceed a limit together", async () => {
+  await say(["sadd", "set", ...keys(600)]);
+  const script = "for i = 1, 50 do redis.call('sunionstore', 'union' .. i, 'set') end";
+  expect(await say(["eval", script, "0"], ["dbsize"])).toEqual([
+    expect.stringMatching(/^-ERR the command needs more than 10000 steps/),
+    ":1",
+  ]);
+});
+
+it.each<[string, Words, () => unknown]>([
+  ["only reads", ["ping"], () => vi.spyOn(LongReads.prototype, "run")],
+  ["writes", ["incr", "n"], () => vi.spyOn(LongWrites.prototype, "attempt")],
+  ["has a script", ["eval", "return 1", "0"], () => vi.spyOn(LongWrites.prototype, "runIn")],
+])("moves the long read of a transaction that %s", async (_, other, spy) => {
+  await say(["rpush", "list", ...keys(1500)]);
+  const reads = [
+    ["lrange", "list", "0", "-1"],
+    ["get", "list"],
+    ["llen", "list"],
+  ];
+  const alone = await say(...reads);
+  const moved = spy();
+  const [all] = (await say(["multi"], ...reads, other, ["exec"])).slice(-1);
+  expect(all).toBe(`*4 [${alone.join(", ")}, ${other[0] === "ping" ? "+PONG" : ":1"}]`);
+  expect(moved).toHaveBeenCalledOnce();
+});
+
+it("is prepared by every member of a group, and a primary whose thread hangs hands over", {
+  timeout: 120_000,
+}, async () => {
   await using group = await Group.create();
   group.leaseMs = 15_000;
   for (const id of ["a", "b"]) await group.start(id);
@@ -142,4 +207,10 @@ it("is prepared by every member of a group", { timeout: 120_000 }, async () => {
   expect(await ask(replica.server.port, ["mset", ...pairs("v", 17_000)], ["del", "k0"])).toEqual(["+OK", ":1"]);
   await until(() => group.members.every((member) => member.replica.store.reader().size === 16_999), "equal data");
   expect(kept.map(({ mock }) => mock.calls.length)).toEqual([1, 1]);
+  vi.spyOn(JobThread.prototype, "ask").mockResolvedValueOnce(new Stalled("it hangs"));
+  expect(await ask(replica.server.port, ["mset", ...pairs("w", 17_000)])).toEqual([
+    "-ERR the write was ended, and nothing was changed: it hangs",
+  ]);
+  const leads = (member: (typeof group.members)[number]) => member.replica.log.status().role === "primary";
+  await until(() => group.members.some((member) => member.replica !== replica && leads(member)), "the other to lead");
 });

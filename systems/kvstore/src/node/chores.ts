@@ -93,3 +93,17 @@ export function reapExpired(
     clearTimeout(timer);
   };
 }
+
+/** What has stopped one write, such as a disk that hangs, will stop the next. So another member leads if one can. */
+export async function handOverAfterHang(
+  log: Pick<ReplicatedLog, "status" | "switchover">,
+  logger: Logger,
+): Promise<void> {
+  logger.error("the thread for long writes made no progress, and was ended");
+  const { replicas, inSync } = log.status();
+  const successor = replicas.find(({ id, state }) => state === "streaming" && inSync.includes(id));
+  if (!successor) return;
+  await log
+    .switchover(successor.id)
+    .catch((error: unknown) => logger.warn("no other member has taken over", { reason: messageOf(error) }));
+}

@@ -22,7 +22,7 @@ import { LongWrites } from "../server/writes/long-writes.ts";
 import { createDiskGuard, type DiskGuard } from "../store/disk-guard.ts";
 import { openStore, type Store } from "../store/store.ts";
 import { COMMANDS_VERSION } from "../store/versions.ts";
-import { keepDiskChecked, reapExpired } from "./chores.ts";
+import { handOverAfterHang, keepDiskChecked, reapExpired } from "./chores.ts";
 import { logSink } from "./log-sink.ts";
 import { mibToBytes, type ServerSettings } from "./settings.ts";
 
@@ -107,6 +107,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
       metrics: options.metrics,
       timing: options.timing,
     });
+    longWrites.onHang = () => void handOverAfterHang(log, logger);
     closers.push(await keepDiskChecked(disk, logger));
     await log.start();
     const server = await startServer({

@@ -6,6 +6,7 @@ import { isTooLarge, Meter, metered, stepsSoFar, type WorkLimits } from "../stor
 import { refusalOf } from "../store/operations.ts";
 import type { ScanCursors } from "./cursors.ts";
 import type { Notes } from "./notes.ts";
+import type { Aside } from "./proposal.ts";
 import type { Session } from "./session.ts";
 
 /** The arguments after the command's name. */
@@ -81,6 +82,8 @@ export interface Moment {
   readonly now: number;
   /** In the time of `performance.now`. */
   readonly deadline: number;
+  /** Given if the plan may take long. */
+  readonly aside?: Aside;
 }
 
 /**

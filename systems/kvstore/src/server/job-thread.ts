@@ -6,6 +6,29 @@ import { KvStoreError } from "../errors.ts";
 /** The thread ends when it has been idle for this long. */
 const IDLE_MS = 10_000;
 
+const LOOKS = 10;
+
+/** Tells a job that hangs from one that takes long. */
+export interface Watchdog {
+  /** Shared with the thread, which changes the first number as it works. */
+  readonly progress: Int32Array;
+  readonly maxStallMs: number;
+}
+
+export class Stalled extends Error {
+  override readonly name = "Stalled";
+}
+
+/** Counts looks instead of time, so that the thread is not blamed while the whole process is paused. */
+function watch({ progress, maxStallMs }: Watchdog, fail: (error: Stalled) => void): NodeJS.Timeout {
+  let [seen, idleLooks] = [Atomics.load(progress, 0), 0];
+  return setInterval(() => {
+    const now = Atomics.load(progress, 0);
+    [seen, idleLooks] = [now, now === seen ? idleLooks + 1 : 0];
+    if (idleLooks === LOOKS) fail(new Stalled(`it has made no progress for ${maxStallMs / 1000} s`));
+  }, maxStallMs / LOOKS);
+}
+
 export class JobThread<Job, Answer> {
   readonly #path: string;
   readonly #options: () => WorkerOptions;
@@ -19,22 +42,21 @@ export class JobThread<Job, Answer> {
   }
 
   /**
-   * Call this when no other job is under way. Resolves with an error if the thread has ended without an answer, or has
-   * given none within `timeoutMs`.
+   * Call this when no other job is under way. Resolves with an error if the thread has ended without an answer, and
+   * with `Stalled` if it hangs.
    */
-  async ask(job: Job, transferred: readonly ArrayBuffer[] = [], timeoutMs?: number): Promise<Answer | Error> {
+  async ask(job: Job, transferred: readonly ArrayBuffer[] = [], watchdog?: Watchdog): Promise<Answer | Error> {
     clearTimeout(this.#idle);
     this.#worker ??= this.#start();
     const worker = this.#worker;
     const answer = await new Promise<Answer | Error>((resolve) => {
       const done = (result: Answer | Error): void => {
-        clearTimeout(timer);
+        clearInterval(timer);
         worker.off("message", done).off("error", done).off("exit", ended);
         resolve(result);
       };
-      const fail = (why: string): void => done(new KvStoreError("ended", why));
-      const ended = (): void => fail("its thread has stopped");
-      const timer = timeoutMs && setTimeout(fail, timeoutMs, `it has taken more than ${timeoutMs / 1000} s`);
+      const ended = (): void => done(new KvStoreError("ended", "its thread has stopped"));
+      const timer = watchdog && watch(watchdog, done);
       worker.on("message", done).on("error", done).on("exit", ended);
       worker.postMessage(job, [...transferred]);
     });

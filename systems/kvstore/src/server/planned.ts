@@ -2,21 +2,24 @@
 import type { LeaseLogError } from "@coracle/lease-log";
 import { OutOfTime } from "../lua/machine.ts";
 import { type Reply, ReplyError } from "../reply.ts";
-import type { DecodedOperation } from "../store/entry.ts";
-import { runOperation } from "../store/operations.ts";
+import type { DecodedOperation, Operation } from "../store/entry.ts";
+import { LONG, unlessLong } from "../store/meter.ts";
+import { operationOn, runOperation } from "../store/operations.ts";
 import { failureReply } from "./access.ts";
 import type { Backend } from "./backend.ts";
 import {
   type Args,
+  answerInPlace,
   EMPTY_ARG,
   type LongPlanCommand,
   type Moment,
   type Outcome,
   type PlanCommand,
+  type ReadCommand,
   type SessionCommand,
   type WriteCommand,
 } from "./command.ts";
-import type { LongPlan, Plan, Proposal } from "./proposal.ts";
+import type { Aside, LongPlan, Plan, Proposal } from "./proposal.ts";
 import type { Session } from "./session.ts";
 
 /** Why no plan can run here. Too few replicas only stop plans that write, and whether one does is not known before. */
@@ -45,12 +48,12 @@ export function runPlanned(
       outcome = plan(session, args, { space, now, deadline: performance.now() + longScript.hereMs });
       return outcome.operations;
     };
-    const runLong: LongPlan = async (space, now) => {
+    const runLong: LongPlan = async (space, now, aside) => {
       try {
         // If this member has lost its role since the call, nothing else would end the script.
         const lost = refusalOfPlans(backend);
         if (lost) throw lost;
-        const moment = { space, now, deadline: Number.POSITIVE_INFINITY };
+        const moment = { space, now, deadline: Number.POSITIVE_INFINITY, aside };
         outcome = (await planLong?.(session, args, moment)) ?? outcome;
         return outcome.operations;
       } finally {
@@ -77,13 +80,54 @@ export const proposalOf = (session: Session, outcome: () => Outcome, answer: (re
 });
 
 /** Runs a write on the moment's scratch data, as a part of a script or transaction. */
-export function writeNow(session: Session, command: WriteCommand, args: Args, { space, now }: Moment): Outcome {
+export function writeNow(session: Session, command: WriteCommand, args: Args, moment: Moment): Outcome {
+  return write(session, command, args, moment, undefined) as Outcome;
+}
+
+/** The same, but in a long plan, a long write runs on another thread. */
+export function writeAnywhere(session: Session, command: WriteCommand, args: Args, moment: Moment): Soon<Outcome> {
+  return write(session, command, args, moment, moment.aside);
+}
+
+function write(
+  session: Session,
+  command: WriteCommand,
+  args: Args,
+  { space, now }: Moment,
+  aside: Aside | undefined,
+): Soon<Outcome> {
   const operation = session.planWrite(command, args, now);
   if (operation instanceof ReplyError) return { reply: operation, operations: [] };
-  const reply = runOperation(space, operation as DecodedOperation, session.server.query);
-  const isFinal = reply instanceof ReplyError || !command.answer;
-  return { reply: isFinal ? reply : (command.answer?.(reply) ?? null), operations: [operation] };
+  if (aside?.isLong(operation)) return aside.run(operation).then((reply) => outcomeOf(command, operation, reply));
+  return outcomeOf(command, operation, runOperation(space, operation as DecodedOperation, session.server.query));
 }
+
+const outcomeOf = ({ answer }: WriteCommand, operation: Operation, reply: Reply): Outcome => ({
+  reply: reply instanceof ReplyError || !answer ? reply : answer(reply),
+  operations: [operation],
+});
+
+/** Like `writeAnywhere`, for a read. */
+export function readAnywhere(
+  { server }: Session,
+  command: ReadCommand,
+  args: Args,
+  { space, aside }: Moment,
+): Soon<Reply> {
+  if (!aside) return answerInPlace(command, space, args, server);
+  const reply = unlessLong(server.workLimits, () => answerInPlace(command, space, args, server));
+  return reply === LONG ? aside.run(queryOf(command, args)) : reply;
+}
+
+/** The operation that answers a read. */
+export const queryOf = ({ name }: ReadCommand, args: Args): Operation =>
+  operationOn("query", [Buffer.from(name), ...args]);
+
+/** Nearly always a value. Awaiting each would take a script longer than its commands do. */
+export type Soon<T> = T | Promise<T>;
+
+export const andThen = <T, U>(value: Soon<T>, next: (value: T) => U): Soon<U> =>
+  value instanceof Promise ? value.then(next) : next(value);
 
 const NOT_HERE = new ReplyError("ERR this command can't be in a script, or in one transaction with a script");
 

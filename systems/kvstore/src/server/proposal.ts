@@ -1,5 +1,6 @@
 /** What clients hand to the proposer (proposer.ts). */
 import type { Reply } from "../reply.ts";
+import type { RespVersion } from "../resp/encode.ts";
 import type { Operation } from "../store/entry.ts";
 import type { Keyspace } from "../store/keyspace.ts";
 
@@ -14,6 +15,8 @@ export interface Proposal {
   readonly isDivisible?: boolean;
   /** Asked when the operations' turn has come, after all writes before them. If it returns true, none of them runs. */
   readonly isCalledOff?: (() => boolean) | undefined;
+  /** If given, large answers to the reads of a transaction may come encoded in this version. */
+  readonly respVersion?: RespVersion | undefined;
   acknowledged(replies: readonly Reply[], first: number, count: number): void;
   failed(error: unknown): void;
 }
@@ -25,7 +28,14 @@ export interface Proposal {
 export type Plan = (space: Keyspace, now: number) => readonly Operation[];
 
 /** A plan that takes long. Other work runs meanwhile, but no other round, so `space` stays valid. */
-export type LongPlan = (space: Keyspace, now: number) => Promise<readonly Operation[]>;
+export type LongPlan = (space: Keyspace, now: number, aside: Aside) => Promise<readonly Operation[]>;
+
+/** How a long plan keeps a long command off the thread that serves clients. */
+export interface Aside {
+  isLong(operation: Operation): boolean;
+  /** Runs the operation on another thread. Then the plan's `space` has its changes. */
+  run(operation: Operation): Promise<Reply>;
+}
 
 export interface Waiting {
   readonly operations: readonly Operation[] | Plan;
@@ -48,8 +58,10 @@ export interface Planned {
 export interface Followers {
   /** Whether somebody may be waiting for a key that these operations write. */
   concerns(operations: readonly Operation[]): boolean;
-  /** Called for each key that changes while a round is planned; without a key, all have changed. */
+  /** Called for each key that changes while a round is planned, or in a long write; without a key, all have changed. */
   touched(key: Uint8Array | undefined, isGone: boolean): void;
+  /** Whether keys were touched for which somebody waits. */
+  isDue(): boolean;
   /**
    * Serves the waiting clients from the present data and adds their operations to the round. Returns false if `space`
    * can no longer be used.

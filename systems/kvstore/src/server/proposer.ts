@@ -15,8 +15,8 @@ import type { Store } from "../store/store.ts";
 import { ENTRY_SHARE, Trial } from "../store/trial.ts";
 import { Gathering } from "./gathering.ts";
 import { MAX_ENTRY_BYTES, planRound, refuse } from "./planning.ts";
-import type { Followers, LongPlan, LongWaiting, Plan, Planned, Proposal, Waiting } from "./proposal.ts";
-import type { LongWrites } from "./writes/long-writes.ts";
+import type { Aside, Followers, LongPlan, LongWaiting, Plan, Planned, Proposal, Waiting } from "./proposal.ts";
+import type { LongWrites, Replies } from "./writes/long-writes.ts";
 
 const MAX_ENTRY_OPERATIONS = 4096;
 /** Up to this fill of the store's buffer, rounds follow each other without a pause. */
@@ -35,6 +35,9 @@ const MAX_WAITING_BYTES = 128 * 1024 * 1024;
  */
 const PLAN_BYTES = 1024;
 
+/** Writes nothing, but the clients that wait for keys are served behind it. */
+const FOLLOWING: Waiting = { operations: () => [], sizeBytes: 0, proposal: { acknowledged() {}, failed() {} } };
+
 type ProposerStore = Pick<
   Store,
   "fill" | "use" | "flush" | "maxOperations" | "reader" | "holdTime" | "scratch" | "stagedScratch"
@@ -46,7 +49,7 @@ export class Proposer {
   readonly #store: ProposerStore;
   readonly #query: Query;
   readonly #limits: WorkLimits;
-  readonly #longWrites: Pick<LongWrites, "attempt">;
+  readonly #longWrites: Pick<LongWrites, "attempt" | "runIn">;
   readonly #followers: Followers | undefined;
   #waiting: Waiting[] = [];
   #waitingBytes = 0;
@@ -67,7 +70,7 @@ export class Proposer {
     store: ProposerStore,
     query: Query,
     limits: WorkLimits,
-    longWrites: Pick<LongWrites, "attempt">,
+    longWrites: Pick<LongWrites, "attempt" | "runIn">,
     followers?: Followers,
     now: () => number = Date.now,
   ) {
@@ -80,7 +83,7 @@ export class Proposer {
     this.#now = now;
   }
 
-  /** Whether the round that is under way is a long write. Its changes are not told to the followers. */
+  /** Whether the round that is under way is a long write. Tell the followers of its changes as it is applied. */
   get hasLongWrite(): boolean {
     return this.#hasLongWrite;
   }
@@ -185,38 +188,40 @@ export class Proposer {
   #sendLong({ work, proposal }: LongWaiting): void {
     this.#long = undefined;
     this.#rounds++;
-    if (typeof work === "function") this.#sendLongPlan(work, proposal);
-    else this.#sendLongWrite(work, proposal);
-  }
-
-  #sendLongWrite(operation: Operation, proposal: Proposal): void {
-    const operations = [LONG_MARK, operation];
     const now = this.#now();
-    const entry = encodeEntry(now, operations);
     // Reads come before this write. One that saw a key expire meanwhile would be contradicted if the write renews it.
     this.#store.holdTime(now);
-    const marked: Proposal = {
-      ...proposal,
-      acknowledged: (replies) => proposal.acknowledged(replies, 1, 1),
-      failed: (error) => refuse(proposal, error),
-    };
-    const round = [{ operations, proposal: marked }];
-    this.#sent = round;
-    this.#startedAt = performance.now();
-    this.#hasLongWrite = true;
-    const done = this.#longWrites.attempt(entry).then(() => this.#log.propose(entry, { isGathered: true }));
-    this.#await(round, done);
+    if (typeof work === "function") this.#sendLongPlan(work, proposal, now);
+    else this.#sendLongWrite({ operations: [work], proposal }, now, proposal.respVersion ?? "values");
   }
 
-  #sendLongPlan(plan: LongPlan, proposal: Proposal): void {
-    const now = this.#now();
+  #sendLongWrite({ operations, proposal }: Planned, now: number, answers: Replies): void {
+    const marked: Planned = {
+      operations: [LONG_MARK, ...operations],
+      proposal: {
+        ...proposal,
+        acknowledged: (replies) => proposal.acknowledged(replies, 1, operations.length),
+        failed: (error) => refuse(proposal, error),
+      },
+    };
+    const entry = encodeEntry(now, marked.operations);
+    this.#sent = [marked];
+    this.#startedAt = performance.now();
+    this.#hasLongWrite = true;
+    const done = this.#longWrites.attempt(entry, answers).then(() => this.#log.propose(entry, { isGathered: true }));
+    this.#await(this.#sent, done);
+  }
+
+  #sendLongPlan(plan: LongPlan, proposal: Proposal, now: number): void {
     const trial = this.#trial(now);
-    const { space } = trial;
-    plan(space, now).then(
+    const aside: Aside = { isLong: (one) => trial.isLong(one), run: (one) => this.#longWrites.runIn(trial, one) };
+    plan(trial.space, now, aside).then(
       (operations) => {
+        if (trial.steps > (this.#limits.longSteps ?? Number.POSITIVE_INFINITY))
+          return this.#sendLongWrite({ operations, proposal }, now, "none");
         const round: Planned[] = [{ operations, proposal }];
         trial.begin();
-        if (this.#followers?.follow(space, now, round) === false) this.#followers.followLater();
+        if (this.#followers?.follow(trial.space, now, round) === false) this.#followers.followLater();
         this.#commit(round, now);
       },
       (error: unknown) => this.#failed([{ operations: [], proposal }], error),
@@ -345,7 +350,8 @@ export class Proposer {
   #endRound(writers: number): void {
     this.#gathering.ended(writers, this.#startedAt, performance.now());
     this.#sent = [];
-    if (this.#hasLongWrite) this.#store.holdTime();
+    this.#store.holdTime();
+    if (this.#hasLongWrite && this.#followers?.isDue()) this.#putBack([FOLLOWING]);
     this.#hasLongWrite = false;
     setImmediate(() => setImmediate(() => this.#nextRound()));
   }

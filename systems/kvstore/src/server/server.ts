@@ -147,6 +147,7 @@ function contextOf(
       if (key) watchers.changed(key);
       waiters.touched(key, isGone);
     },
+    isDue: () => waiters.isDue(),
     follow: (space, now, round) => waiters.follow(space, now, round),
     followLater: () => waiters.followLater(),
   });
@@ -154,7 +155,8 @@ function contextOf(
   backend.store.onChange = (key, stored, doing, isNew) => {
     const isReaped = doing?.code === OPERATIONS.reap.code;
     // Waiting clients learn of other clients' writes earlier, while the round is planned, unless it is a long write.
-    if (!key || isReaped || proposer.hasLongWrite) waiters.changed(key, stored === undefined);
+    if (proposer.hasLongWrite && !isReaped) waiters.touched(key, stored === undefined);
+    else if (!key || isReaped) waiters.changed(key, stored === undefined);
     if (!key) {
       tracking.changedAll();
       return;

@@ -8,6 +8,7 @@ import type { Call } from "./calls.ts";
 import { ClientState } from "./client-state.ts";
 import { answerInPlace, type ReadCommand, type WriteCommand } from "./command.ts";
 import type { ServerContext } from "./context.ts";
+import type { Proposal } from "./proposal.ts";
 import { answerReads, replyOf } from "./reads/reads.ts";
 import { Transaction } from "./transaction.ts";
 
@@ -171,16 +172,17 @@ export class Session {
    * Logs one operation and returns the reply. It is an error if the log did not acknowledge the operation. Never
    * rejects. The reply is null if `isCalledOff` returns true when the operation's turn has come.
    */
-  async commit(operation: Operation, isCalledOff?: () => boolean): Promise<Reply> {
-    return (await this.commitAll([operation], isCalledOff))[0] ?? null;
+  async commit(operation: Operation, options?: CommitOptions): Promise<Reply> {
+    return (await this.commitAll([operation], options))[0] ?? null;
   }
 
   /** Like `commit`, for several operations in one log entry. */
-  commitAll(operations: readonly Operation[], isCalledOff?: () => boolean): Promise<readonly Reply[]> {
+  commitAll(operations: readonly Operation[], options?: CommitOptions): Promise<readonly Reply[]> {
     return new Promise((resolve) => {
       this.server.proposer.propose(operations, {
         author: this,
-        isCalledOff,
+        isCalledOff: options?.isCalledOff,
+        respVersion: options?.respVersion,
         acknowledged: (replies, first, count) => resolve(replies.slice(first, first + count)),
         failed: (error) => resolve(operations.map(() => failureReply(this.server.backend, error))),
       });
@@ -188,6 +190,7 @@ export class Session {
   }
 }
 
+type CommitOptions = Pick<Proposal, "isCalledOff" | "respVersion">;
 type Done = (replies: readonly Reply[]) => void;
 
 const isOperation = (planned: Operation | Reply): planned is Operation =>

@@ -1,7 +1,7 @@
 /**
  * Clients that wait for a key to have something (BLPOP and related commands). They are served in the same round in
- * which it is written, in the order in which they came. So they have it as soon as the writer has its reply. A client
- * whose time is over, or that has left, never takes anything.
+ * which it is written, in the order in which they came. So they have it as soon as the writer has its reply. After a
+ * long write, they come first in the next round. A client whose time is over, or that has left, never takes anything.
  */
 import { type Reply, ReplyError } from "../reply.ts";
 import type { Operation } from "../store/entry.ts";
@@ -99,6 +99,10 @@ export class Waiters implements Followers {
 
   touched(key: Uint8Array | undefined, isGone: boolean): void {
     for (const id of this.#noticed(key, isGone)) this.#touched.add(id);
+  }
+
+  isDue(): boolean {
+    return this.#touched.size > 0;
   }
 
   follow(space: Keyspace, now: number, round: Planned[]): boolean {

@@ -15,7 +15,7 @@ export interface WorkLimits {
   readonly maxBytes: number;
   /** A step takes about a microsecond: a lookup in memory, or a copy of 1 KiB. */
   readonly maxSteps: number;
-  /** A write that takes more steps is prepared on another thread (prepared.ts). Default: none is. */
+  /** Work that takes more steps moves to another thread (prepared.ts). Default: none does. */
   readonly longSteps?: number;
 }
 
@@ -70,8 +70,57 @@ export function metered<T>(meter: Meter, run: () => T): T {
 export function spend(steps: number, bytes = 0): void {
   if (current === UNMETERED) return;
   current.steps += steps + bytes / STEP_BYTES;
+  advance(steps + bytes / STEP_BYTES);
   current.check();
 }
+
+/** Counts the steps of all meters. */
+let alarm = { leftSteps: Number.POSITIVE_INFINITY, steps: 0, ring: (): void => {} };
+
+function advance(steps: number): void {
+  alarm.leftSteps -= steps;
+  if (alarm.leftSteps >= 0) return;
+  alarm.leftSteps = alarm.steps;
+  alarm.ring();
+}
+
+/** Calls `ring` whenever `run` has taken so many more steps. An enclosing call does not count them. */
+export function everySteps<T>(steps: number, ring: () => void, run: () => T): T {
+  const outer = alarm;
+  alarm = { leftSteps: steps, steps, ring };
+  try {
+    return run();
+  } finally {
+    alarm = outer;
+  }
+}
+
+export const LONG = Symbol("long");
+const INTERRUPTION = new KvStoreError("ended", "ERR the command takes too long for this thread");
+
+function interrupt(): never {
+  throw INTERRUPTION;
+}
+
+/** Gives up after `longSteps`, wherever `run` is then. So it must change nothing but scratch data. */
+export function unlessLong<T>({ longSteps = Number.POSITIVE_INFINITY }: WorkLimits, run: () => T): T | typeof LONG {
+  try {
+    return everySteps(longSteps, interrupt, run);
+  } catch (error) {
+    if (error === INTERRUPTION) return LONG;
+    throw error;
+  }
+}
+
+const COMPARISON_STEPS = 0.1;
+
+/** For sorting many items, which touches no row. It counts for `everySteps`, but not towards the limits. */
+export const comparing =
+  <T>(compare: (a: T, b: T) => number) =>
+  (a: T, b: T): number => {
+    advance(COMPARISON_STEPS);
+    return compare(a, b);
+  };
 
 /** Charges memory that stays in use until the command ends. Call this before a large allocation. */
 export function hold(bytes: number): void {

@@ -23,7 +23,7 @@ export interface OverlayImage extends RowImage {
   readonly expiring: number;
 }
 
-export const copyOfOverlay = ({ image }: Overlay): OverlayImage => ({ ...image, ...copyOfImage(image) });
+export const copyOfOverlay = (image: OverlayImage): OverlayImage => ({ ...image, ...copyOfImage(image) });
 
 /** What can be transferred instead of being copied. */
 export const buffersOf = (...images: readonly OverlayImage[]): ArrayBuffer[] =>

@@ -17,7 +17,8 @@ import { openTree } from "./tree.ts";
 import { TreeStore } from "./tree-store.ts";
 
 /** The data, for trying changes on it. */
-export type Scratch = Omit<Keyspace, "runner"> & Pick<LayeredKeyspace, "onChange" | "runner" | "changedBytes">;
+export type Scratch = Omit<Keyspace, "runner"> &
+  Pick<LayeredKeyspace, "onChange" | "runner" | "changedBytes" | "changes" | "absorb" | "scratch">;
 
 /**
  * Applied entries are first held in memory. They are written to the tree soon after, or by `flush`. `applied()`

@@ -171,8 +171,8 @@ export class TreeStore implements Store {
   base(): Base {
     const { live } = this.#replacement.state;
     const generations = (["middle", "top"] as const).map((layer) => ({
-      rows: copyOfOverlay(this.#slots[live][layer].overlay),
-      parts: copyOfOverlay(this.#slots[partsOf(live)][layer].overlay),
+      rows: copyOfOverlay(this.#slots[live][layer].overlay.image),
+      parts: copyOfOverlay(this.#slots[partsOf(live)][layer].overlay.image),
     }));
     return { version: this.#version, live, timeMs: this.#timeMs, tellsNew: this.tellsNew, generations };
   }

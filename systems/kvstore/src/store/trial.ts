@@ -8,10 +8,11 @@
  */
 import { itemsOf, type Reply, replyBytes } from "../reply.ts";
 import { type DecodedOperation, decodeOperation, type Operation } from "./entry.ts";
-import { boundOf, isWide } from "./estimate.ts";
+import { boundOf, Estimate, isWide } from "./estimate.ts";
 import type { Runner } from "./keyspace.ts";
-import { isTooLarge, Meter, metered, NO_LIMITS, OBJECT_BYTES, type WorkLimits } from "./meter.ts";
+import { LONG, Meter, metered, NO_LIMITS, OBJECT_BYTES, unlessLong, type WorkLimits } from "./meter.ts";
 import { type Query, runOperation } from "./operations.ts";
+import { type Prepared, tell } from "./prepared.ts";
 import { isReplacementOperation, REPLACEMENT_OPERATIONS } from "./replacement.ts";
 import type { Scratch, Store } from "./store.ts";
 
@@ -29,8 +30,6 @@ export class Trial implements Runner {
   readonly #query: Query;
   #staged: Scratch | undefined;
   #replyBytes = 0;
-  /** Where the meter stops the present command. */
-  #maxSteps: number;
   #steps = 0;
   /** What the commands before the present one have cost. */
   #before = { bytes: 0, steps: 0 };
@@ -42,12 +41,16 @@ export class Trial implements Runner {
     this.#store = store;
     this.#query = query;
     this.#limits = limits;
-    this.#maxSteps = limits.maxSteps;
   }
 
   /** Whether the entry should end here. */
   get isFull(): boolean {
     return this.#bytes > this.#limits.maxBytes * ENTRY_SHARE || this.#steps > ENTRY_STEPS;
+  }
+
+  /** The steps of all commands so far. */
+  get steps(): number {
+    return this.#steps;
   }
 
   /** Call this before each command. */
@@ -76,22 +79,29 @@ export class Trial implements Runner {
    * `space` can't be used any more then.
    */
   attemptBriefly(operation: Operation): boolean | "long" {
-    const { maxSteps, longSteps = maxSteps } = this.#limits;
     // Most of a long string's steps are copies, and the other thread would add more of them.
     const isForHere = isReplacementOperation(operation) || boundOf(operation as DecodedOperation) === "value";
-    if (isForHere || longSteps >= maxSteps) return this.attempt(operation);
-    if (isWide(operation, this.#limits)) return "long";
-    const isLong = (): boolean => this.#steps - this.#before.steps > longSteps;
-    this.#maxSteps = longSteps;
-    try {
-      const isSound = this.attempt(operation);
-      return isLong() ? "long" : isSound;
-    } catch (error) {
-      if (isTooLarge(error) && isLong()) return "long";
-      throw error;
-    } finally {
-      this.#maxSteps = maxSteps;
-    }
+    if (isForHere) return this.attempt(operation);
+    const outcome = isWide(operation, this.#limits) ? LONG : unlessLong(this.#limits, () => this.attempt(operation));
+    return outcome === LONG ? "long" : outcome;
+  }
+
+  /** Whether `attemptBriefly` would give up. This leaves `space` as it is, so a short operation is run twice. */
+  isLong(operation: Operation): boolean {
+    const { space } = this;
+    const isCheap = new Estimate(space, this.#limits.maxBytes * ENTRY_SHARE).add(operation);
+    if (isCheap) return isWide(operation, this.#limits);
+    const scratch = (): Scratch => Object.assign(space.scratch(), { now: space.now });
+    const probe = new Trial({ scratch, stagedScratch: scratch }, this.#query, this.#limits, space.now);
+    return probe.attemptBriefly(operation) === "long";
+  }
+
+  /** Takes over what another thread has made of `space`. Throws `too-large` if the command now exceeds a limit. */
+  absorb({ changes, notices }: Pick<Prepared, "changes" | "notices">, steps: number): void {
+    this.space.absorb(changes);
+    if (this.space.onChange) tell(notices, this.space.onChange);
+    this.#steps += steps;
+    this.#meterSoFar().check();
   }
 
   run(operation: DecodedOperation, perform: (operation: DecodedOperation) => Reply): Reply {
@@ -111,7 +121,7 @@ export class Trial implements Runner {
   }
 
   #meterSoFar(): Meter {
-    const meter = new Meter({ maxBytes: this.#limits.maxBytes, maxSteps: this.#maxSteps });
+    const meter = new Meter(this.#limits);
     meter.bytes = Math.max(0, this.#bytes - this.#before.bytes);
     meter.steps = this.#steps - this.#before.steps;
     return meter;

@@ -2,17 +2,18 @@
  * MULTI, EXEC, DISCARD, WATCH. A transaction is one operation in the log, so every replica runs it entirely or not at
  * all.
  */
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { OutOfTime } from "../../lua/machine.ts";
 import { MAX_REPLY_BYTES, NO_LIST, OK, type Reply, ReplyError, replyBytes, TOO_LARGE_A_REPLY } from "../../reply.ts";
 import { digestOf } from "../../store/digest.ts";
 import type { Operation } from "../../store/entry.ts";
 import { MAX_KEY_BYTES } from "../../store/keyspace.ts";
-import { Meter, metered } from "../../store/meter.ts";
-import { operationOn, transactionOf } from "../../store/operations.ts";
+import { LONG, Meter, metered, unlessLong } from "../../store/meter.ts";
+import { transactionOf } from "../../store/operations.ts";
 import { admitRead } from "../access.ts";
 import { DEFAULT_USER } from "../client-state.ts";
 import {
   type Args,
-  answerInPlace,
   asOutcome,
   type Command,
   type LongPlanCommand,
@@ -21,7 +22,8 @@ import {
   type PlanCommand,
   type SessionCommand,
 } from "../command.ts";
-import { runBeside, runPlanned, writeNow } from "../planned.ts";
+import { andThen, queryOf, readAnywhere, runBeside, runPlanned, type Soon, writeAnywhere } from "../planned.ts";
+import { answerLongReads } from "../reads/reads.ts";
 import type { Session } from "../session.ts";
 import type { Queued } from "../transaction.ts";
 
@@ -119,22 +121,32 @@ const planAll =
   (session, _, moment) => {
     if (haveChanged(session, watched, moment)) return asOutcome(NO_LIST);
     const room = new ReplyRoom(session);
-    return together(queued.map((item) => runOne(session, item, moment, room)));
+    const { workLimits, longScript } = session.server;
+    const outcomes = unlessLong(workLimits, () => queued.map((item) => runOne(session, item, moment, room) as Outcome));
+    if (outcomes !== LONG) return together(outcomes);
+    longScript.expect({ name: "exec", isFunction: false, words: [] }, performance.now());
+    throw new OutOfTime();
   };
 
-/** Does the same, for scripts that take long. */
+/** After this time, a long transaction lets others have their turn. */
+const TURN_MS = 10;
+
+/** Does the same, for scripts or commands that take long. */
 const planAllLong =
   (queued: readonly Queued[], watched: Watched): LongPlanCommand =>
   async (session, _, moment) => {
     if (haveChanged(session, watched, moment)) return asOutcome(NO_LIST);
     const outcomes: Outcome[] = [];
     const room = new ReplyRoom(session);
+    let turnEndsAt = performance.now() + TURN_MS;
     for (const item of queued) {
+      if (performance.now() > turnEndsAt) turnEndsAt = await nextTurn().then(() => performance.now() + TURN_MS);
       const { command, args } = item;
       const planLong = command.kind === "session" ? command.planLong : undefined;
       outcomes.push(
-        planLong ? room.fitted(await planLong(session, args, moment)) : runOne(session, item, moment, room),
+        planLong ? room.fitted(await planLong(session, args, moment)) : await runOne(session, item, moment, room),
       );
+      session.server.longScript.check();
     }
     return together(outcomes);
   };
@@ -142,10 +154,13 @@ const planAllLong =
 const haveChanged = ({ transaction }: Session, watched: Watched, { space }: Moment): boolean =>
   transaction.hasChanged || watched.some(([key, digest]) => !digestOf(space.get(key)).equals(digest));
 
-function runOne(session: Session, { command, args }: Queued, moment: Moment, room: ReplyRoom): Outcome {
+function runOne(session: Session, { command, args }: Queued, moment: Moment, room: ReplyRoom): Soon<Outcome> {
   if (command.kind === "read")
-    return asOutcome(room.read(() => answerInPlace(command, moment.space, args, session.server)));
-  if (command.kind === "write") return writeNow(session, command, args, moment);
+    return andThen(
+      room.read(() => readAnywhere(session, command, args, moment)),
+      asOutcome,
+    );
+  if (command.kind === "write") return writeAnywhere(session, command, args, moment);
   return room.fitted(runBeside(session, command, args, moment));
 }
 
@@ -158,8 +173,9 @@ class ReplyRoom {
     this.#meter = new Meter(server.workLimits);
   }
 
-  read(run: () => Reply): Reply {
-    return this.#sizeBytes > MAX_REPLY_BYTES ? TOO_LARGE_A_REPLY : this.#counted(metered(this.#meter, run));
+  read(run: () => Soon<Reply>): Soon<Reply> {
+    if (this.#sizeBytes > MAX_REPLY_BYTES) return TOO_LARGE_A_REPLY;
+    return andThen(metered(this.#meter, run), (reply) => this.#counted(reply));
   }
 
   /** The outcome of a script, which runs even if there is no room for its reply. */
@@ -179,10 +195,29 @@ const together = (outcomes: readonly Outcome[]): Outcome => ({
   afterwards: outcomes.flatMap(({ afterwards = [] }) => afterwards),
 });
 
+/** Commands that may run twice, and on which the reads beside them do not depend. */
+const REPEATABLE = new Set(["ping", "echo", "time", "select"]);
+
 /** A transaction that only reads needs no log entry, since nothing can happen between its reads. */
 async function readAll(session: Session, queued: readonly Queued[]): Promise<Reply> {
   const refusal = await admitRead(session);
   if (refusal) return refusal;
+  const mayMove =
+    !session.client.tracking && queued.every(({ command }) => command.kind === "read" || REPEATABLE.has(command.name));
+  if (!mayMove) return readHere(session, queued);
+  const replies = unlessLong(session.server.workLimits, () => readHere(session, queued));
+  if (replies !== LONG) return replies;
+  const reads = queued.flatMap(({ command, args }) => (command.kind === "read" ? { name: command.name, args } : []));
+  const answers = (await answerLongReads(session, reads))?.values();
+  if (!answers) return (await admitRead(session)) ?? readHere(session, queued);
+  return Promise.all(
+    queued.map(({ command, args }) =>
+      command.kind === "session" ? command.run(session, args) : (answers.next().value ?? null),
+    ),
+  );
+}
+
+function readHere(session: Session, queued: readonly Queued[]): Promise<Reply> {
   const room = new ReplyRoom(session);
   const replies = queued.map(({ command, args }) => {
     if (command.kind === "session") return command.run(session, args);
@@ -200,8 +235,9 @@ async function commit(session: Session, queued: readonly Queued[], watched: Watc
   const now = Date.now();
   const planned = queued.map((item) => plan(session, item, now));
   const operations = planned.filter((item): item is Operation => isOperation(item));
+  const respVersion = queued.some(({ command }) => command.name === "hello") ? undefined : session.respVersion;
   const isCalledOff = watched.length > 0 ? () => session.transaction.hasChanged : undefined;
-  const outcome = await session.commit(transactionOf(watched, operations), isCalledOff);
+  const outcome = await session.commit(transactionOf(watched, operations), { isCalledOff, respVersion });
   if (outcome === null) return NO_LIST;
   if (!Array.isArray(outcome)) return outcome;
   const results = outcome.values();
@@ -219,9 +255,7 @@ async function commit(session: Session, queued: readonly Queued[], watched: Watc
  */
 function plan(session: Session, { command, args }: Queued, now: number): Planned {
   if (command.kind === "write") return session.planWrite(command, args, now);
-  return command.kind === "read"
-    ? operationOn("query", [Buffer.from(command.name), ...args])
-    : () => command.run(session, args);
+  return command.kind === "read" ? queryOf(command, args) : () => command.run(session, args);
 }
 
 type Planned = Operation | ReplyError | (() => Reply | Promise<Reply>);

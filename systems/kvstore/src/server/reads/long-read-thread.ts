@@ -2,10 +2,11 @@
 import { getPriority, setPriority } from "node:os";
 import { parentPort, workerData } from "node:worker_threads";
 import { KvStoreError, messageOf } from "../../errors.ts";
-import { type Reply, ReplyError } from "../../reply.ts";
+import { MAX_REPLY_BYTES, type Reply, ReplyError, TOO_LARGE_A_REPLY } from "../../reply.ts";
 import { writePlain, writeReply } from "../../resp/encode.ts";
 import { Output } from "../../resp/output.ts";
-import { decodeOperation } from "../../store/entry.ts";
+import { type DecodedOperation, decodeEntry } from "../../store/entry.ts";
+import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { isTooLarge, Meter, metered } from "../../store/meter.ts";
 import { openTree } from "../../store/tree.ts";
 import { readTree } from "../../store/tree-reader.ts";
@@ -21,34 +22,57 @@ if (process.platform === "linux") setPriority(Math.max(NICE, getPriority()));
 const tree = openTree(dir);
 
 parentPort?.on("message", (job: Job) => {
-  const meter = new Meter(limits);
-  const answer: Answer = { ...attempt(job, meter), heldBytes: meter.bytes };
-  parentPort?.postMessage(answer, answer.reply instanceof Uint8Array ? [answer.reply.buffer as ArrayBuffer] : []);
+  const answer = attempt(job);
+  parentPort?.postMessage(answer, answer.bytes ? [answer.bytes.buffer] : []);
 });
 
-function attempt(job: Job, meter: Meter): Omit<Answer, "heldBytes"> {
-  const { args } = decodeOperation(job.args);
-  const found = findCommand(job.name);
-  const command = (found?.kind === "write" ? found.asRead?.(args) : found) as ReadCommand;
-  const cursors = new ScanCursors();
-  if (job.position !== undefined) cursors.keep(job.position);
+function attempt(job: Job): Answer {
   try {
-    const reply = readTree(tree, { ...job, dir }, (space) =>
-      metered(meter, () => answerRead(command, space, args, cursors)),
-    );
-    if (reply === undefined) return {};
-    return { reply: reply instanceof ReplyError ? reply.message : encoded(reply, job), position: cursors.newest };
+    return readTree(tree, { ...job, dir }, (space) => answerAll(space, job)) ?? { heldBytes: 0 };
   } catch (error) {
-    if (isTooLarge(error)) return { reply: error.message };
-    return { failure: { code: error instanceof KvStoreError ? error.code : "failed", message: messageOf(error) } };
+    const code = error instanceof KvStoreError ? error.code : "failed";
+    return { failure: { code, message: messageOf(error) }, heldBytes: Number.POSITIVE_INFINITY };
   }
 }
 
-/** The reply in a buffer of its own, which can be handed to the other thread. */
-function encoded(reply: Reply, { encoding }: Job): Uint8Array {
+/** The reads share their steps and the room for replies. What one has read is free again when the next begins. */
+function answerAll(space: ReadableKeyspace, { reads, encoding, position }: Job): Answer {
+  const cursors = new ScanCursors();
+  if (position !== undefined) cursors.keep(position);
+  const meter = new Meter(limits);
   const output = new Output();
-  if (encoding === "plain") writePlain(output, reply);
-  else writeReply(output, reply, encoding);
+  let heldBytes = 0;
+  const replies = decodeEntry(reads).operations.map((read) => {
+    const { sizeBytes } = output;
+    meter.bytes = 0;
+    const reply = sizeBytes > MAX_REPLY_BYTES ? TOO_LARGE_A_REPLY : answer(space, read, meter, cursors);
+    heldBytes += meter.bytes;
+    if (reply instanceof ReplyError) return reply.message;
+    if (encoding === "plain") writePlain(output, reply);
+    else writeReply(output, reply, encoding);
+    return output.sizeBytes - sizeBytes;
+  });
+  return { replies, bytes: joined(output), position: cursors.newest, heldBytes };
+}
+
+function answer(
+  space: ReadableKeyspace,
+  { args: [name, ...args] }: DecodedOperation,
+  meter: Meter,
+  cursors: ScanCursors,
+): Reply {
+  const found = findCommand(String(name));
+  const command = (found?.kind === "write" ? found.asRead?.(args) : found) as ReadCommand;
+  try {
+    return metered(meter, () => answerRead(command, space, args, cursors));
+  } catch (error) {
+    if (isTooLarge(error)) return new ReplyError(error.message);
+    throw error;
+  }
+}
+
+/** In a buffer of its own, which can be handed to the other thread. */
+function joined(output: Output): Uint8Array<ArrayBuffer> {
   const bytes = Buffer.allocUnsafeSlow(output.sizeBytes);
   let at = 0;
   for (const piece of output.take()) {

@@ -8,7 +8,7 @@
 import { KvStoreError, type KvStoreErrorCode } from "../../errors.ts";
 import { Encoded, type Reply, ReplyError } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
-import { encodeOperation } from "../../store/entry.ts";
+import { encodeEntry } from "../../store/entry.ts";
 import type { WorkLimits } from "../../store/meter.ts";
 import type { Store } from "../../store/store.ts";
 import type { Args } from "../command.ts";
@@ -24,23 +24,27 @@ const MIN_HEAP_MIB = 128;
 export interface LongRead {
   readonly name: string;
   readonly args: Args;
-  /** How the reply is encoded. */
-  readonly encoding: RespVersion | "plain";
-  /** For SCAN: where its cursor leads, if this server knows. */
-  readonly position: string | undefined;
 }
 
-export interface Job extends Omit<LongRead, "args"> {
-  /** The arguments as those of an operation. One buffer is copied to the thread much faster than many. */
-  readonly args: Uint8Array;
+export interface ReadOptions {
+  /** How the replies are encoded. */
+  readonly encoding: RespVersion | "plain";
+  /** For SCAN: where its cursor leads, if this server knows. */
+  readonly position?: string | undefined;
+}
+
+export interface Job extends ReadOptions {
+  /** The words of the reads, as the operations of an entry. One buffer is copied to the thread much faster than many. */
+  readonly reads: Uint8Array;
   /** The entry that the data must include. */
   readonly index: number;
   readonly now: number;
 }
 
 export interface Answer {
-  /** The encoded reply, or the message of an error reply. Undefined if the tree was not ready. */
-  readonly reply?: Uint8Array | string | undefined;
+  /** The length of each reply in `bytes`, or the message of an error reply. Undefined if the tree was not ready. */
+  readonly replies?: readonly (number | string)[] | undefined;
+  readonly bytes?: Uint8Array<ArrayBuffer>;
   readonly failure?: { readonly code: KvStoreErrorCode; readonly message: string };
   /** For SCAN: where the cursor of the reply leads. */
   readonly position?: string | undefined;
@@ -78,10 +82,16 @@ export class LongReads {
     return result;
   }
 
-  /** Call this in a turn. Resolves with undefined if the tree can't have the data now, as on a full disk. */
-  async run(read: LongRead): Promise<Reply | undefined> {
+  /**
+   * Answers the reads from the data of one moment. Call this in a turn. Resolves with undefined if the tree can't have
+   * the data now, as on a full disk.
+   */
+  async run(wanted: readonly LongRead[], options: ReadOptions): Promise<readonly Reply[] | undefined> {
     const store = this.#store;
-    const args = encodeOperation({ code: 0, args: read.args });
+    const reads = encodeEntry(
+      0,
+      wanted.map(({ name, args }) => ({ code: 0, args: [Buffer.from(name), ...args] })),
+    );
     // The tree is only not ready if a large entry was applied meanwhile, which the next flush completes.
     while (!this.#isStopped && !store.isRestoring) {
       const { index } = store.applied();
@@ -90,13 +100,13 @@ export class LongReads {
         () => false,
       );
       if (!isFlushed || this.#isStopped) break;
-      const answer = await this.#thread.ask({ ...read, args, index, now: store.reader().now });
-      if (answer instanceof Error) return new ReplyError(`ERR the read was ended: ${answer.message}`);
-      const { reply, failure, position, heldBytes } = answer;
+      const answer = await this.#thread.ask({ ...options, reads, index, now: store.reader().now });
+      if (answer instanceof Error) return wanted.map(() => new ReplyError(`ERR the read was ended: ${answer.message}`));
+      const { replies, bytes, failure, position, heldBytes } = answer;
       if (heldBytes > MUCH_BYTES) await this.#thread.end();
       if (failure) throw new KvStoreError(failure.code, failure.message);
       if (position !== undefined) this.#cursors.keep(position);
-      if (reply !== undefined) return typeof reply === "string" ? new ReplyError(reply) : new Encoded(reply);
+      if (replies && bytes) return repliesIn(bytes, replies);
       if (store.applied().index === index) break;
     }
     return undefined;
@@ -107,4 +117,13 @@ export class LongReads {
     this.#isStopped = true;
     await this.#thread.end();
   }
+}
+
+function repliesIn(bytes: Uint8Array, replies: readonly (number | string)[]): readonly Reply[] {
+  let end = 0;
+  return replies.map((reply) => {
+    if (typeof reply === "string") return new ReplyError(reply);
+    end += reply;
+    return new Encoded(bytes.subarray(end - reply, end));
+  });
 }

@@ -8,6 +8,7 @@ import { admitRead, canReadNow } from "../access.ts";
 import type { Call } from "../calls.ts";
 import { answerRead } from "../command.ts";
 import type { Session } from "../session.ts";
+import type { LongRead } from "./long-reads.ts";
 
 /** Some hundredths of a second. */
 const SLICE_STEPS = 50_000;
@@ -76,11 +77,20 @@ async function answerLong(session: Session, { command, name, args, isPlain }: Re
   if (session.isClosed) return null;
   const { longReads, cursors } = session.server;
   const position = command.name === "scan" ? cursors.known(String(args[0])) : undefined;
-  const read = { name, args, encoding: isPlain ? ("plain" as const) : session.respVersion, position };
+  const options = { encoding: isPlain ? ("plain" as const) : session.respVersion, position };
   // A client that tracks keys would get an invalidation before the reply that it is about, and then cache old data.
   const isTracked = session.client.tracking !== undefined && (command.keys ?? command.keysIn) !== undefined;
-  const reply = isTracked ? undefined : await longReads.run(read);
+  const reply = isTracked ? undefined : (await longReads.run([{ name, args }], options))?.[0];
   return reply === undefined ? ((await admitRead(session)) ?? session.runRead(command, args)) : reply;
+}
+
+/** For the reads of a transaction. Resolves with undefined if they must run on this thread after all. */
+export function answerLongReads(session: Session, reads: readonly LongRead[]): Promise<readonly Reply[] | undefined> {
+  const { outflow, longReads } = session.server;
+  return longReads.inTurn(async () => {
+    while (outflow.isFull) await outflow.room();
+    return session.isClosed ? [] : longReads.run(reads, { encoding: session.respVersion });
+  });
 }
 
 export const replyOf = (call: Call): Reply => (call.kind === "reply" ? call.reply : new ReplyError("ERR mixed calls"));

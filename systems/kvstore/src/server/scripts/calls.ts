@@ -3,14 +3,16 @@
  * applied by every member.
  */
 import { KvStoreError } from "../../errors.ts";
+import { OutOfTime } from "../../lua/machine.ts";
 import type { Value } from "../../lua/values.ts";
 import { type Reply, ReplyError } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
 import { ARGUMENT_BYTES } from "../../resp/limits.ts";
 import { type Operation, operationSize } from "../../store/entry.ts";
-import { type Args, answerInPlace, type Command, type Moment, type Outcome, type WriteCommand } from "../command.ts";
+import { LONG, unlessLong } from "../../store/meter.ts";
+import type { Args, Command, Moment, Outcome, WriteCommand } from "../command.ts";
 import { mayWrite } from "../effects.ts";
-import { runBeside, writeNow } from "../planned.ts";
+import { andThen, readAnywhere, runBeside, type Soon, writeAnywhere } from "../planned.ts";
 import type { Session } from "../session.ts";
 import { bytesOf, toLua } from "./convert.ts";
 import { LOG_LEVELS, type Outside } from "./library.ts";
@@ -48,11 +50,25 @@ export class Calls implements Outside {
     this.#isReadonly = isReadonly;
   }
 
+  /** For a program on this thread. A long command moves it to a thread of its own, as a long loop does. */
   call(words: readonly string[]): Value {
+    const value = unlessLong(this.#session.server.workLimits, () => this.callFromThread(words));
+    if (value === LONG) throw new OutOfTime();
+    return value as Value;
+  }
+
+  callFromThread(words: readonly string[]): Soon<Value> {
     const [word, ...args] = words.map(bytesOf);
     const name = String(word).toLowerCase();
     const command = this.#resolve(name, args);
-    return toLua(command instanceof ReplyError ? command : this.#counted(name, command, args), this.respVersion);
+    if (command instanceof ReplyError) return toLua(command, this.respVersion);
+    const { activity, monitors } = this.#session.server;
+    if (monitors.isOn) monitors.tell("lua", command, name, args);
+    const startedAt = performance.now();
+    return andThen(this.#run(name, command, args), (reply) => {
+      activity.inScript(command, args, reply, performance.now() - startedAt);
+      return toLua(reply, this.respVersion);
+    });
   }
 
   mayCall([name = "", ...texts]: readonly string[]): boolean | undefined {
@@ -69,22 +85,13 @@ export class Calls implements Outside {
     else logger.info("a script says", said);
   }
 
-  #counted(name: string, command: Command, args: Args): Reply {
-    const { activity, monitors } = this.#session.server;
-    if (monitors.isOn) monitors.tell("lua", command, name, args);
-    const startedAt = performance.now();
-    const reply = this.#run(name, command, args);
-    activity.inScript(command, args, reply, performance.now() - startedAt);
-    return reply;
-  }
-
-  #run(name: string, command: Command, args: Args): Reply {
+  #run(name: string, command: Command, args: Args): Soon<Reply> {
     const denial = this.#session.server.users.denialInScript(this.#session, name, args);
     if (denial) return denial;
     if (this.#isReadonly && mayWrite(this.#session, command, args)) return READONLY;
     if (command.kind === "read") {
       this.hasRead = true;
-      return answerInPlace(command, this.#moment.space, args, this.#session.server);
+      return readAnywhere(this.#session, command, args, this.#moment);
     }
     if (this.#writtenBytes > MAX_WRITTEN_BYTES && mayWrite(this.#session, command, args)) return TOO_MUCH;
     if (command.kind === "session") {
@@ -93,9 +100,10 @@ export class Calls implements Outside {
       if (outcome.afterwards) for (const arg of args) this.#writtenBytes += arg.length + ARGUMENT_BYTES;
       return this.#note(outcome);
     }
-    const outcome = writeNow(this.#session, command, args, this.#moment);
-    if (outcome.reply instanceof ReplyError && this.operations.length > 0) this.#endIfRefused(command, args);
-    return this.#note(outcome);
+    return andThen(writeAnywhere(this.#session, command, args, this.#moment), (outcome) => {
+      if (outcome.reply instanceof ReplyError && this.operations.length > 0) this.#endIfRefused(command, args);
+      return this.#note(outcome);
+    });
   }
 
   /** Ends a script if this member refuses a part of its writes, as on a full disk. Nothing that it did is kept. */

@@ -31,7 +31,7 @@ interface Present extends ScriptCall {
 }
 
 /** How long a script may run on this thread, which serves nobody meanwhile, not even the other members. */
-const HERE_MS = 1000;
+const HERE_MS = 80;
 /** After this time, a script is ended, since no data can change meanwhile. */
 const MAX_MINUTES = 10;
 /** Timers are limited to 31 bits. */
@@ -87,8 +87,8 @@ export class LongScript {
 
   /** Runs the program to its end. Rejects if it was ended before. `commandBytes` is what a command may use. */
   async run(job: Job, calls: Calls, commandBytes: number): Promise<Result> {
+    this.check();
     const present = this.#present as Present;
-    if (present.ending) throw present.ending;
     present.thread = startThread(job, calls, commandBytes);
     const deadline = setTimeout(() => this.stop(ended(`it took ${MAX_MINUTES} minutes`)), MAX_MINUTES * 60_000);
     try {
@@ -96,6 +96,11 @@ export class LongScript {
     } finally {
       clearTimeout(deadline);
     }
+  }
+
+  /** Throws if the script, or the transaction that counts as one, must end. */
+  check(): void {
+    if (this.#present?.ending) throw this.#present.ending;
   }
 
   end(): void {

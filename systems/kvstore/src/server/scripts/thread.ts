@@ -1,6 +1,7 @@
 /**
  * Runs a Lua program in a thread of its own, so that it may take long while this thread serves clients. The commands
- * that the program calls run here, one by one. Meanwhile the program's thread waits.
+ * that the program calls run here, one by one, and long ones in the thread for long writes. Meanwhile the program's
+ * thread waits.
  */
 import { fileURLToPath } from "node:url";
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from "node:worker_threads";
@@ -8,7 +9,7 @@ import { KvStoreError, messageOf } from "../../errors.ts";
 import { madeOf, type Plain, plainOf } from "../../lua/plain.ts";
 import { ReplyError } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
-import type { Outside } from "./library.ts";
+import type { Calls } from "./calls.ts";
 import type { Result } from "./program.ts";
 
 const THREAD = fileURLToPath(new URL("./thread-program.js", import.meta.url)).replace("/src/server/", "/dist/server/");
@@ -67,7 +68,7 @@ export interface ProgramThread {
 export const ended = (why: string): KvStoreError =>
   new KvStoreError("ended", `ERR the script was ended, and nothing that it did is kept: ${why}`);
 
-export function startThread(job: Job, outside: Outside, commandBytes: number): ProgramThread {
+export function startThread(job: Job, outside: Calls, commandBytes: number): ProgramThread {
   const maxBytes = Math.max(MIN_PROGRAM_BYTES, commandBytes);
   const { port1: port, port2 } = new MessageChannel();
   const counts = new Int32Array(new SharedArrayBuffer(8));
@@ -90,7 +91,9 @@ export function startThread(job: Job, outside: Outside, commandBytes: number): P
       } else if (message.kind === "mayCall") answer(outside.mayCall(message.words));
       else if (message.kind === "call") {
         outside.respVersion = message.respVersion;
-        answer(plainOf(outside.call(message.words)));
+        const value = outside.callFromThread(message.words);
+        if (value instanceof Promise) value.then(plainOf).then(answer).catch(reject);
+        else answer(plainOf(value));
       } else resolve(message.kind === "failed" ? new ReplyError(message.message) : madeOf(message.value));
     };
     end = reject;

@@ -5,12 +5,17 @@
  */
 import type { LongEntries } from "@coracle/lease-log";
 import { KvStoreError, type KvStoreErrorCode } from "../../errors.ts";
+import type { Reply } from "../../reply.ts";
+import type { RespVersion } from "../../resp/encode.ts";
+import { encodeEntry, type Operation } from "../../store/entry.ts";
 import type { KeyspaceChanges } from "../../store/layered-keyspace.ts";
 import type { WorkLimits } from "../../store/meter.ts";
-import { buffersOf } from "../../store/overlay.ts";
+import { OPERATIONS } from "../../store/operations.ts";
+import { buffersOf, copyOfOverlay } from "../../store/overlay.ts";
 import { type Base, isLongEntry } from "../../store/prepared.ts";
 import type { Store } from "../../store/store.ts";
-import { JobThread } from "../job-thread.ts";
+import type { Trial } from "../../store/trial.ts";
+import { JobThread, Stalled } from "../job-thread.ts";
 import { type PackedReply, unpacked } from "./packed-reply.ts";
 
 /** More changes than this are written to the tree first, rather than copied for the thread. */
@@ -23,8 +28,8 @@ const MUCH_BYTES = 96 * 1024 * 1024;
  * changing if this member is no longer the primary.
  */
 const MAX_ATTEMPTS = 3;
-/** All other writes wait for the thread. The largest legal write takes some seconds of CPU time. */
-const TIMEOUT_MS = 60_000;
+/** All other writes wait for the thread. It may take any time, but hangs if it has taken no step for this long. */
+const MAX_STALL_MS = 10_000;
 
 /**
  * Node keeps some of it for itself, which leaves less than the main thread has. With the usual 4 MiB, the trial would
@@ -35,30 +40,42 @@ const STACK_MIB = 1;
 export interface ThreadData {
   readonly dir: string;
   readonly limits: WorkLimits;
+  readonly progress: Int32Array;
 }
+
+/**
+ * What becomes of the answers. With a version of RESP, large ones to the reads of a transaction are encoded on the
+ * thread. With `none`, nobody waits for them, and the entry was admitted before.
+ */
+export type Replies = "values" | RespVersion | "none";
 
 export interface Job {
   readonly command: Uint8Array;
   readonly base: Base;
-  /** Nobody waits for the answers to a committed entry, and it can't be refused any more. */
-  readonly isCommitted: boolean;
+  readonly replies: Replies;
+}
+
+interface Result {
+  readonly timeMs: number;
+  readonly steps: number;
+  readonly changes: KeyspaceChanges;
+  readonly notices: readonly Uint8Array<ArrayBuffer>[];
+  readonly replies: readonly PackedReply[];
 }
 
 export type Answer = { readonly heldBytes: number } & (
   | { readonly failure: { readonly code: KvStoreErrorCode; readonly message: string } }
-  | {
-      readonly timeMs: number;
-      readonly changes: KeyspaceChanges;
-      readonly notices: readonly Uint8Array<ArrayBuffer>[];
-      readonly replies: readonly PackedReply[];
-    }
+  | Result
 );
 
 type PreparingStore = Pick<Store, "dir" | "use" | "flush" | "version" | "base" | "keep">;
 
 export class LongWrites implements LongEntries {
   readonly isLong = isLongEntry;
+  /** Called when the thread hangs. Its job has been ended then. */
+  onHang: (() => void) | undefined;
   readonly #store: PreparingStore;
+  readonly #watchdog = { progress: new Int32Array(new SharedArrayBuffer(4)), maxStallMs: MAX_STALL_MS };
   readonly #thread: JobThread<Job, Answer>;
   /** Settles when all jobs so far are over. A member that becomes the primary may still have one as a replica. */
   #last: Promise<unknown> = Promise.resolve();
@@ -67,7 +84,7 @@ export class LongWrites implements LongEntries {
   constructor(store: PreparingStore, limits: WorkLimits) {
     this.#store = store;
     this.#thread = new JobThread(new URL("./long-write-thread.js", import.meta.url), () => ({
-      workerData: { dir: store.dir, limits } satisfies ThreadData,
+      workerData: { dir: store.dir, limits, progress: this.#watchdog.progress } satisfies ThreadData,
       resourceLimits: { stackSizeMb: STACK_MIB },
     }));
   }
@@ -76,7 +93,7 @@ export class LongWrites implements LongEntries {
   prepare(command: Uint8Array): Promise<void> {
     const { version } = this.#store;
     return this.#inTurn(async () => {
-      if (this.#store.version === version) await this.#run(command, true);
+      if (this.#store.version === version) await this.#run(command, "none");
     });
   }
 
@@ -85,10 +102,23 @@ export class LongWrites implements LongEntries {
   }
 
   /** Prepares an entry that is not logged yet. Rejects with `too-large` if it exceeds a limit. */
-  attempt(command: Uint8Array): Promise<void> {
+  attempt(command: Uint8Array, replies: Replies = "values"): Promise<void> {
     return this.#inTurn(async () => {
-      for (let left = MAX_ATTEMPTS; left > 0; left--) if (await this.#run(command, false)) return;
+      for (let left = MAX_ATTEMPTS; left > 0; left--) if (await this.#run(command, replies)) return;
       throw new KvStoreError("busy", "TRYAGAIN the data has changed while the write was prepared; nothing was written");
+    });
+  }
+
+  /** Runs one command of a script on the data of the script's trial, which then has its changes. */
+  runIn(trial: Trial, operation: Operation): Promise<Reply> {
+    return this.#inTurn(async () => {
+      const base = await this.#base();
+      const { rows, parts } = trial.space.changes;
+      const generations = [...base.generations, { rows: copyOfOverlay(rows), parts: copyOfOverlay(parts) }];
+      const command = encodeEntry(trial.space.now, [operation]);
+      const result = resultOf(await this.#ask({ command, base: { ...base, generations }, replies: "values" }));
+      if (operation.code !== OPERATIONS.query.code) trial.absorb(result, result.steps);
+      return unpacked(result.replies[0]);
     });
   }
 
@@ -98,29 +128,44 @@ export class LongWrites implements LongEntries {
     await this.#thread.end();
   }
 
-  #inTurn(turn: () => Promise<void>): Promise<void> {
+  #inTurn<T>(turn: () => Promise<T>): Promise<T> {
     const result = this.#last.then(turn);
     this.#last = result.catch(() => {});
     return result;
   }
 
   /** Resolves with false if the data has changed meanwhile, so that the result is of no use. */
-  async #run(command: Uint8Array, isCommitted: boolean): Promise<boolean> {
+  async #run(command: Uint8Array, replies: Replies): Promise<boolean> {
+    const base = await this.#base();
+    const answer = await this.#ask({ command, base, replies });
+    const { version, tellsNew } = base;
+    if (this.#store.version !== version) return false;
+    const result = resultOf(answer);
+    this.#store.keep({ ...result, command, version, tellsNew, replies: result.replies.map(unpacked) });
+    return true;
+  }
+
+  async #base(): Promise<Base> {
     const store = this.#store;
     // On a full disk they are copied after all.
     if (!this.#isStopped && store.use.pendingBytes > MAX_COPIED_BYTES) await store.flush().catch(() => {});
     if (this.#isStopped) throw ended("this server is shutting down");
-    const base = store.base();
-    const buffers = base.generations.flatMap(({ rows, parts }) => buffersOf(rows, parts));
-    const answer = await this.#thread.ask({ command, base, isCommitted }, buffers, TIMEOUT_MS);
+    return store.base();
+  }
+
+  async #ask(job: Job): Promise<Answer> {
+    const buffers = job.base.generations.flatMap(({ rows, parts }) => buffersOf(rows, parts));
+    const answer = await this.#thread.ask(job, buffers, this.#watchdog);
+    if (answer instanceof Stalled) this.onHang?.();
     if (answer instanceof Error) throw ended(answer.message);
     if (answer.heldBytes > MUCH_BYTES) await this.#thread.end();
-    if (store.version !== base.version) return false;
-    if ("failure" in answer) throw new KvStoreError(answer.failure.code, answer.failure.message);
-    const { version, tellsNew } = base;
-    store.keep({ ...answer, command, version, tellsNew, replies: answer.replies.map(unpacked) });
-    return true;
+    return answer;
   }
+}
+
+function resultOf(answer: Answer): Result {
+  if ("failure" in answer) throw new KvStoreError(answer.failure.code, answer.failure.message);
+  return answer;
 }
 
 const ended = (why: string): KvStoreError =>

@@ -2,7 +2,7 @@
 import { WRONG_TYPE } from "../../errors.ts";
 import type { Reply } from "../../reply.ts";
 import type { ReadableKeyspace } from "../keyspace.ts";
-import { spend } from "../meter.ts";
+import { comparing, spend } from "../meter.ts";
 import { isCollection, valueIn } from "../value.ts";
 import { type Args, at, integer, readOptions, refusal } from "./arguments.ts";
 import { checkWork, gathered } from "./bounds.ts";
@@ -100,7 +100,7 @@ function ordered(
     ? (a: Weighed, b: Weighed) =>
         a.text && b.text ? Buffer.compare(a.text, b.text) : Number(!!a.text) - Number(!!b.text)
     : (a: Weighed, b: Weighed) => a.number - b.number || Buffer.compare(a.member, b.member);
-  return weighed.sort((a, b) => (isReverse ? compare(b, a) : compare(a, b))).map(({ member }) => member);
+  return weighed.sort(comparing((a, b) => (isReverse ? compare(b, a) : compare(a, b)))).map(({ member }) => member);
 }
 
 function sorted(space: ReadableKeyspace, key: Buffer, options: Options): (Buffer | null)[] {

@@ -1,6 +1,8 @@
 /** Union, intersection and difference of sorted sets. Members of plain sets count with a score of 1. */
+
 import { SYNTAX_ERROR } from "../../reply.ts";
 import type { ReadableKeyspace } from "../keyspace.ts";
+import { comparing } from "../meter.ts";
 import { type Args, decimal, integer, integerFrom, keyword, readOptions, refusal } from "./arguments.ts";
 import { checkWork } from "./bounds.ts";
 import { typeOf } from "./head.ts";
@@ -120,4 +122,6 @@ function* difference([first, ...others]: readonly Source[]): Generator<Scored> {
 }
 
 export const inOrder = (members: Iterable<Scored>): Scored[] =>
-  [...members].sort((a, b) => (a.score === b.score ? Buffer.compare(a.name, b.name) : a.score < b.score ? -1 : 1));
+  [...members].sort(
+    comparing((a, b) => (a.score === b.score ? Buffer.compare(a.name, b.name) : a.score < b.score ? -1 : 1)),
+  );

@@ -4,7 +4,7 @@
  * set.
  */
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
-import { spend } from "../meter.ts";
+import { comparing, spend } from "../meter.ts";
 import { headAt, isPacked } from "./head.ts";
 import type { ReadableItems } from "./list.ts";
 import { type Member, Members, type PackingLimits, pairsIn } from "./members.ts";
@@ -127,7 +127,7 @@ export class SortedSet {
       return { item, score };
     });
     // Comparing the scores first saves most calls into native code.
-    items.sort((a, b) => a.score - b.score || Buffer.compare(a.item, b.item));
+    items.sort(comparing((a, b) => a.score - b.score || Buffer.compare(a.item, b.item)));
     spend(2 * items.length);
     this.#arrange(items.map(({ item }) => item));
   }
@@ -164,6 +164,6 @@ export class SortedSet {
     const { spread } = this.#members;
     if (!spread) return;
     this.#sequence = new Sequence(spread, undefined, 0, true);
-    this.#sequence.insert(0, items ?? [...this.#members.all()].map(joined).sort(Buffer.compare));
+    this.#sequence.insert(0, items ?? [...this.#members.all()].map(joined).sort(comparing(Buffer.compare)));
   }
 }
