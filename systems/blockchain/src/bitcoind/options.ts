@@ -74,6 +74,7 @@ export const OPTIONS = {
   // Waiting transactions. Amounts are coins per 1000 virtual bytes.
   acceptnonstdtxn: "flag",
   minrelaytxfee: "amount",
+  blockmintxfee: "amount",
   incrementalrelayfee: "amount",
   dustrelayfee: "amount",
   datacarrier: "flag",
@@ -125,7 +126,7 @@ const WITHOUT_EFFECT: Readonly<Record<string, string>> = {
   "it checks all that it stores anyway":
     "assumevalid checkaddrman checkblockindex checkblocks checklevel checkmempool checkpoints rpcdoccheck",
   "it always serves JSON-RPC": "server",
-  "it fills blocks with all that pays": "blockmaxweight blockmintxfee",
+  "it fills blocks with all that pays": "blockmaxweight",
   "its wallets decide this by themselves": "discardfee consolidatefeerate",
   "it keeps compatibility of another kind": "allowignoredconf deprecatedrpc acceptstalefeeestimates addrmantest",
 };

@@ -92,6 +92,7 @@ export function tuningOf(options: Options): NodeTuning {
     mockTimeSeconds: options.mocktime,
     ...(options.testactivationheight && { softForks: softForkHeights(options.testactivationheight) }),
     policy: policyOf(options),
+    blockMinFeeRate: options.blockmintxfee,
     peers: {
       // As in Bitcoin Core, who names the only peers to dial wants no others, unless an address to listen on is named.
       listens: options.listen ?? (addressesOf(options).length > 0 || options.connect === undefined),

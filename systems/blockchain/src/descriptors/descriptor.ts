@@ -1,5 +1,5 @@
 /**
- * Output descriptors (BIP 380 to 386): text that says which scripts to watch, and with which keys to spend from them.
+ * Output descriptors (BIP 380 to 386, 389): text that says which scripts to watch, and with which keys to spend from them.
  *
  *     const descriptor = parseDescriptor("wpkh([d34db33f/84h/1h/0h]tpub.../0/*)#...", network);
  *     descriptor.expand(0)?.scripts;
@@ -10,6 +10,7 @@ import { type Expression, keysOf, type TaprootExpression, withKeys } from "./exp
 import { inferDescriptor } from "./infer.ts";
 import { KeyWithOrigin, PlainKey, type TextForm } from "./key.ts";
 import { KeyStore } from "./key-store.ts";
+import { singlePaths } from "./multipath.ts";
 import { type OutputType, outputTypeOf } from "./output-type.ts";
 import { parseExpression } from "./parse.ts";
 import type { DescriptorPrefixes } from "./parse-key.ts";
@@ -38,16 +39,29 @@ export interface Descriptor {
   privateKeys(index: number): readonly Buffer[];
 }
 
+/** One for each path. They differ in nothing else. */
+export type Descriptors = readonly [Descriptor, ...Descriptor[]];
+
 export interface ParseOptions {
   /** Refuse text without a checksum. */
   readonly requireChecksum?: boolean;
 }
 
-/** Reads a descriptor, with or without its checksum. Throws `DescriptorError` with Bitcoin Core's words. */
+/** Reads a descriptor of one path, with or without its checksum. Throws `DescriptorError` with Bitcoin Core's words. */
 export function parseDescriptor(text: string, prefixes: DescriptorPrefixes, options: ParseOptions = {}): Descriptor {
-  const body = withoutChecksum(text, options);
-  return descriptorOf(parseExpression({ text: body, place: "top", prefixes }) as Expression, prefixes);
+  return parseBody(withoutChecksum(text, options), prefixes);
 }
+
+const parseBody = (text: string, prefixes: DescriptorPrefixes): Descriptor =>
+  descriptorOf(parseExpression({ text, place: "top", prefixes }) as Expression, prefixes);
+
+/** The descriptors of one path that a text stands for, without checksums: see multipath.ts. Throws `DescriptorError`. */
+export const splitDescriptor = (text: string, options: ParseOptions = {}): readonly string[] =>
+  singlePaths(withoutChecksum(text, options), LONGEST);
+
+/** As `parseDescriptor`, for a text that may have several paths. */
+export const parseDescriptors = (text: string, prefixes: DescriptorPrefixes, options?: ParseOptions): Descriptors =>
+  splitDescriptor(text, options).map((body) => parseBody(body, prefixes)) as unknown as Descriptors;
 
 /** The checksum that belongs to a descriptor, which may have it already. Throws `DescriptorError`. */
 export const checksumOf = (text: string): string => descriptorChecksum(withoutChecksum(text, {}));

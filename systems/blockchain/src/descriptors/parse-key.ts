@@ -48,7 +48,7 @@ function parseOrigin(text: string, marks: Marks): KeyOrigin {
   return { fingerprint: Buffer.from(fingerprint, "hex"), path: parsePath(steps, marks) };
 }
 
-const parsePath = (steps: readonly string[], marks: Marks): readonly number[] =>
+export const parsePath = (steps: readonly string[], marks: Marks): readonly number[] =>
   steps.map((step) => {
     const mark = step.at(-1);
     const isHardened = mark === "'" || mark === "h";

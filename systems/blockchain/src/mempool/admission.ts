@@ -7,7 +7,7 @@ import type { ChainView, Coin } from "../chain/types.ts";
 import { isFinal } from "../consensus/locks.ts";
 import { checkSpend, locksSatisfied, scriptsOf } from "../consensus/spend-checks.ts";
 import { checkTransaction } from "../consensus/transaction-checks.ts";
-import { hashKey } from "../primitives/hash.ts";
+import { hashKey, hashText } from "../primitives/hash.ts";
 import {
   baseSize,
   hasWitness,
@@ -26,6 +26,7 @@ import type { PoolGraph } from "./graph/graph.ts";
 import { feeAt } from "./policy/policy.ts";
 import { checkReplacement, checkSignals } from "./policy/replacement.ts";
 import { checkStandard, checkStandardInputs } from "./policy/standard.ts";
+import { checkTruc, isTruc, TRUC_VIOLATION } from "./policy/truc.ts";
 import type { AcceptOptions, AcceptResult, MempoolPolicy } from "./types.ts";
 import type { ScriptFault, ScriptVerifier } from "./verify.ts";
 
@@ -75,8 +76,8 @@ export const refused = (reason: string, detail = "", isInvalid = false): Rejecte
 
 export class Admission {
   readonly #parts: AdmissionParts;
-  /** Transactions that are not in the pool, but are judged together with the current one. By transaction id. */
-  #companions: ReadonlyMap<string, Transaction> = new Map();
+  /** While a package is judged: its transactions before the current one, by transaction id. */
+  #companions: ReadonlyMap<string, Transaction> | undefined;
 
   constructor(parts: AdmissionParts) {
     this.#parts = parts;
@@ -100,7 +101,7 @@ export class Admission {
     try {
       return this.#judgeButScripts(tx, options);
     } finally {
-      this.#companions = new Map();
+      this.#companions = undefined;
     }
   }
 
@@ -128,7 +129,10 @@ export class Admission {
     if ("ok" in coins) return coins;
     const entry = this.entryOf(tx, coins);
     if ("ok" in entry) return entry;
-    return this.#judgeFees(entry, options) ?? this.#judgePlace(entry, conflicts);
+    const result = this.#judgeFees(entry, options) ?? this.#judgePlace(entry, conflicts);
+    const { maxFeeRate = 0 } = options;
+    const isTooMuch = result.ok && maxFeeRate > 0 && entry.fee > feeAt(maxFeeRate, entry.vsize);
+    return isTooMuch ? refused("max-fee-exceeded") : result;
   }
 
   /**
@@ -170,7 +174,7 @@ export class Admission {
    */
   coinOf(outpoint: OutPoint): Coin | undefined {
     const { chain, graph } = this.#parts;
-    const parent = graph.get(outpoint.hash)?.tx ?? this.#companions.get(hashKey(outpoint.hash));
+    const parent = graph.get(outpoint.hash)?.tx ?? this.#companions?.get(hashKey(outpoint.hash));
     const output = parent?.outputs[outpoint.index];
     // Treat it as part of the next block, the earliest that could contain it.
     if (output) return { ...output, height: chain.tip.height + 1, isCoinbase: false };
@@ -213,28 +217,40 @@ export class Admission {
     return { ok: false, kind: "orphan", reason: "missing-inputs", missing: [...missing.values()] };
   }
 
-  #judgeFees(entry: PoolEntry, { maxFeeRate, ignoreRollingMinimum }: AcceptOptions): Refused | undefined {
+  #judgeFees(entry: PoolEntry, { ignoreRollingMinimum }: AcceptOptions): Refused | undefined {
     const { policy, rollingMinimum } = this.#parts;
     const fee = entry.modifiedFee;
     const rolling = ignoreRollingMinimum ? 0 : feeAt(rollingMinimum(), entry.vsize);
     if (fee < rolling) return refused("mempool min fee not met", `${fee} < ${rolling}`);
     const relay = feeAt(policy.minRelayFeeRate, entry.vsize);
-    if (fee < relay) return refused("min relay fee not met", `${fee} < ${relay}`);
-    const isTooMuch = maxFeeRate !== undefined && maxFeeRate > 0 && entry.fee > feeAt(maxFeeRate, entry.vsize);
-    return isTooMuch ? refused("max-fee-exceeded") : undefined;
+    // The one child of such a transaction is cheap to replace, so it may pay the whole fee.
+    const isPaidFor = ignoreRollingMinimum === true && isTruc(entry.tx);
+    return fee < relay && !isPaidFor ? refused("min relay fee not met", `${fee} < ${relay}`) : undefined;
   }
 
   #judgePlace(entry: PoolEntry, conflicts: ReadonlySet<PoolEntry>): Admitted | Refused {
+    const { graph } = this.#parts;
+    const tooLong = this.chainFault(entry, graph.withDescendants(conflicts));
+    if (tooLong) return refused("too-long-mempool-chain", tooLong);
+    const ancestors = graph.ancestorsOf(entry.tx.inputs) as Set<PoolEntry>;
+    const truc = checkTruc(entry, ancestors, conflicts);
+    if (!truc) return this.#judgeReplacement(entry, ancestors, conflicts);
+    // Nothing is replaced for a package.
+    if (!truc.sibling || this.#companions) return refused(TRUC_VIOLATION, truc.detail);
+    const result = this.#judgeReplacement(entry, ancestors, new Set([...conflicts, truc.sibling]));
+    return result.ok ? result : { ...result, reason: `${result.reason} (including sibling eviction)` };
+  }
+
+  #judgeReplacement(
+    entry: PoolEntry,
+    ancestors: ReadonlySet<PoolEntry>,
+    conflicts: ReadonlySet<PoolEntry>,
+  ): Admitted | Rejected {
     const { graph, policy } = this.#parts;
     const replaced = graph.withDescendants(conflicts);
-    const tooLong = this.chainFault(entry, replaced);
-    if (tooLong) return refused("too-long-mempool-chain", tooLong);
-    if (conflicts.size > 0) {
-      const ancestors = graph.ancestorsOf(entry.tx.inputs) as Set<PoolEntry>;
-      const fault = checkReplacement({ candidate: entry, conflicts, replaced, ancestors }, graph, policy);
-      if (fault) return refused(fault.reason, fault.detail);
-    }
-    return { ok: true, entry, replaced };
+    const fault =
+      conflicts.size > 0 && checkReplacement({ candidate: entry, conflicts, replaced, ancestors }, graph, policy);
+    return fault ? refused(fault.reason, fault.detail) : { ok: true, entry, replaced };
   }
 
   /** Why an entry would have too many relatives in the pool. `replaced` are about to leave. */
@@ -242,7 +258,8 @@ export class Admission {
     const { graph, policy } = this.#parts;
     const ancestors = graph.ancestorsOf(entry.tx.inputs, policy.maxAncestors - 1);
     if (!ancestors) return `too many unconfirmed ancestors [limit: ${policy.maxAncestors}]`;
-    return this.#faultIn(entry, ancestors, replaced) && this.#faultIn(entry, ancestors, replaced, CARVE_OUT);
+    const fault = this.#faultIn(entry, ancestors, replaced);
+    return fault && !isTruc(entry.tx) ? this.#faultIn(entry, ancestors, replaced, CARVE_OUT) : fault;
   }
 
   /** Checks the limits on relatives, or those of the exception that `carveOut` describes. */
@@ -268,7 +285,7 @@ export class Admission {
         }
       }
       if (count + 1 > maxDescendants) return `too many descendants [limit: ${policy.maxDescendants}]`;
-      if (below + entry.vsize > maxVbytes) return "exceeds descendant size limit";
+      if (below + entry.vsize > maxVbytes) return `exceeds descendant size limit for tx ${hashText(ancestor.txid)}`;
     }
     return vsize > policy.maxAncestorVbytes ? "exceeds ancestor size limit" : undefined;
   }

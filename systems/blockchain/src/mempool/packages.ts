@@ -1,7 +1,7 @@
 /**
  * Packages: transactions that are judged together, so that a child can pay for its parents. The rules are Bitcoin
  * Core's. Alone, a transaction must still pay the minimum for relaying; only the higher minimum of a full pool may be
- * met by the package as a whole.
+ * met by the package as a whole. For transactions of version 3, the package may meet both.
  */
 import type { ChainView } from "../chain/types.ts";
 import { hashKey } from "../primitives/hash.ts";
@@ -10,6 +10,7 @@ import type { Admission } from "./admission.ts";
 import type { PoolEntry } from "./graph/entry.ts";
 import type { PoolGraph } from "./graph/graph.ts";
 import { feeAt } from "./policy/policy.ts";
+import { checkTrucInPackage, isTruc, TRUC_VIOLATION } from "./policy/truc.ts";
 import type { AcceptResult, MempoolPolicy, PackageOutcome, PackageResult } from "./types.ts";
 
 export const MOST_IN_PACKAGE = 25;
@@ -96,12 +97,16 @@ export function judgePackage(
     if (result.replaced.size > 0) return stop(tx, rejected("bip125-replacement-disallowed"));
     entries.push(result.entry);
   }
+  const violation = trucFault(graph, entries);
+  if (violation) return { ...failed(`${TRUC_VIOLATION}, ${violation}`), entries: [] };
   const vsize = entries.reduce((sum, entry) => sum + entry.vsize, 0);
   const fees = entries.reduce((sum, entry) => sum + entry.modifiedFee, 0);
   const last = transactions.at(-1);
-  const needed = feeAt(rollingMinimum(), vsize);
-  if (payTogether && last && fees < needed)
-    return stop(last, rejected("mempool min fee not met", `${fees} < ${needed}`));
+  const minimums = { "mempool min fee not met": rollingMinimum(), "min relay fee not met": policy.minRelayFeeRate };
+  for (const [reason, rate] of Object.entries(minimums)) {
+    const needed = feeAt(rate, vsize);
+    if (payTogether && last && fees < needed) return stop(last, rejected(reason, `${fees} < ${needed}`));
+  }
   const ancestors = new Set(transactions.flatMap(({ inputs }) => [...(graph.ancestorsOf(inputs) ?? [])]));
   const excess = entries.length > 1 ? excessOf(policy, ancestors, entries.length, vsize) : undefined;
   if (excess) return { ...failed(`package-mempool-limits, ${excess}`), entries: [] };
@@ -115,6 +120,13 @@ export function judgePackage(
     outcomes.set(transactions[index] as Transaction, { kind: "accepted", entry, feeRate, includes, replaced: [] });
   }
   return { message: "success", isPolicy: false, outcomes, entries };
+}
+
+function trucFault(graph: PoolGraph, entries: readonly PoolEntry[]): string | undefined {
+  if (!entries.some(({ tx }) => isTruc(tx))) return undefined;
+  return entries
+    .map((entry) => checkTrucInPackage(entry, graph.ancestorsOf(entry.tx.inputs) as Set<PoolEntry>, entries))
+    .find((fault) => fault !== undefined);
 }
 
 /** What became of a package in the end: a full pool may have dropped what it had taken before. */

@@ -242,7 +242,7 @@ export interface AcceptOptions {
   readonly keepOrphan?: boolean;
   /** Who sent the transaction. It is told if the transaction waits for its parents and is refused later. */
   readonly sender?: Sender;
-  /** Accept less than a full pool demands, because other transactions pay for this one. */
+  /** Other transactions pay for this one: it may pay less than a full pool demands, and with version 3 nothing. */
   readonly ignoreRollingMinimum?: boolean;
 }
 

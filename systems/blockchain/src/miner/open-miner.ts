@@ -7,6 +7,7 @@ import { setImmediate } from "node:timers/promises";
 import { isActiveAt } from "../consensus/soft-forks.ts";
 import { blockSubsidy } from "../consensus/subsidy.ts";
 import { BlockchainError } from "../errors.ts";
+import type { Mempool } from "../mempool/types.ts";
 import { type Block, blockHash } from "../primitives/block.ts";
 import { hashText } from "../primitives/hash.ts";
 import type { Transaction } from "../primitives/transaction.ts";
@@ -101,10 +102,14 @@ class NodeMiner implements Miner {
   }
 
   template(): BlockTemplate {
-    const { chain, mempool, clock } = this.#options;
-    const isMistrusted = this.#mistrusted?.equals(chain.tip.hash) === true;
+    const { chain, mempool } = this.#options;
+    return this.#templateOf(this.#mistrusted?.equals(chain.tip.hash) ? undefined : mempool);
+  }
+
+  #templateOf(pool: Mempool | undefined): BlockTemplate {
+    const { chain, clock, minFeeRate } = this.#options;
     const nowSeconds = Math.floor(clock.wallMs() / 1000);
-    const template = createTemplate({ chain, pool: isMistrusted ? undefined : mempool, nowSeconds });
+    const template = createTemplate({ chain, pool, nowSeconds, minFeeRate });
     this.#lastTemplate = { weight: template.weight, transactionCount: template.entries.length };
     return template;
   }
@@ -121,8 +126,7 @@ class NodeMiner implements Miner {
   generateBlock(script: Buffer, transactions: readonly Transaction[], { submit = true } = {}): Promise<Block> {
     return this.#inTurn(async (signal) => {
       const { chain } = this.#options;
-      const template = this.template();
-      const { height, version, previous, time, bits } = template;
+      const { height, version, previous, time, bits } = this.#templateOf(undefined);
       const fees = feesOf(transactions, (outpoint) => chain.coin(outpoint));
       const body = createBody({
         height,
@@ -175,7 +179,7 @@ class NodeMiner implements Miner {
     try {
       const block = await this.#hashers.search({ next: () => template.block(script, extraNonce++), cpuShare, signal });
       if (!block) return;
-      await this.#submit(block);
+      await this.#submitTemplate(block);
       logger.info("mined a block", {
         height: template.height,
         hash: hashText(blockHash(block.header)),
@@ -239,7 +243,7 @@ class NodeMiner implements Miner {
         if (!found.block) break;
         // A block with payments is written at once: wallets and mempool forget them when it is connected.
         const isEmpty = found.block.transactions.length === 1;
-        hashes.push(await this.#submit(found.block, isEmpty && hashes.length + 1 < count));
+        hashes.push(await this.#submitTemplate(found.block, isEmpty && hashes.length + 1 < count));
         // Peers ask about a block before the next is announced. If nobody answered, they would take it for a stray one.
         await setImmediate();
       }
@@ -251,11 +255,16 @@ class NodeMiner implements Miner {
   }
 
   async #submit(block: Block, moreFollow = false): Promise<Buffer> {
+    const hash = await submit(this.#options.chain, block, moreFollow);
+    this.#blocksFound++;
+    this.#foundAt = this.#options.clock.now();
+    return hash;
+  }
+
+  /** Only such a block has the mempool's transactions, so only its refusal says something about them. */
+  async #submitTemplate(block: Block, moreFollow = false): Promise<Buffer> {
     try {
-      const hash = await submit(this.#options.chain, block, moreFollow);
-      this.#blocksFound++;
-      this.#foundAt = this.#options.clock.now();
-      return hash;
+      return await this.#submit(block, moreFollow);
     } catch (error) {
       const isOurs = error instanceof BlockchainError && !NOT_THE_BLOCKS_FAULT.has(error.code);
       if (isOurs && block.transactions.length > 1) this.#mistrusted = block.header.previous;

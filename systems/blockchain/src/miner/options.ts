@@ -12,6 +12,11 @@ export interface MinerOptions {
   readonly workers?: number;
   /** The share of each thread's time to use, from 0 to 1. Default: a quarter. */
   readonly cpuShare?: number;
+  /**
+   * The lowest fee rate of what gets into a block, in satoshis per 1000 virtual bytes. It counts for a transaction
+   * together with its ancestors, after `prioritise`. Default: 1000, or the mempool's minimum for relaying if that is lower.
+   */
+  readonly minFeeRate?: number | undefined;
   /** Default: `always`. */
   readonly policy?: MiningPolicy;
   /**
@@ -26,13 +31,15 @@ export interface MinerOptions {
 
 export type MinerClock = Pick<PodClock, "now" | "wallMs" | "after">;
 
-export type ResolvedMinerOptions = Required<Omit<MinerOptions, "script">>;
+export type ResolvedMinerOptions = Required<Omit<MinerOptions, "script" | "minFeeRate">> &
+  Pick<MinerOptions, "minFeeRate">;
 
 export const resolve = (options: MinerOptions): ResolvedMinerOptions => ({
   chain: options.chain,
   mempool: options.mempool,
   workers: options.workers ?? 1,
   cpuShare: Math.max(0.01, Math.min(options.cpuShare ?? 0.25, 1)),
+  minFeeRate: options.minFeeRate,
   policy: options.policy ?? { kind: "always" },
   isSyncing: options.isSyncing ?? (() => options.chain.bestHeader.work > options.chain.tip.work),
   logger: options.logger ?? silentLogger,

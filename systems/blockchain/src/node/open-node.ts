@@ -215,7 +215,7 @@ interface MiningParts {
 }
 
 async function openMining(
-  { settings, identity, logger }: OpenNodeOptions,
+  { settings, identity, logger, tuning }: OpenNodeOptions,
   { chain, mempool, wallets, clock, isSyncing }: MiningParts,
   closers: Closers,
 ): Promise<Miner> {
@@ -226,6 +226,7 @@ async function openMining(
     workers: settings.miningThreads,
     cpuShare: settings.miningCpuPercent / 100,
     ...(policy && { policy }),
+    minFeeRate: tuning?.blockMinFeeRate,
     isSyncing,
     logger,
     clock,

@@ -33,5 +33,7 @@ export interface NodeTuning {
   /** Heights at which soft forks begin, for tests of them. Default: the first block. */
   readonly softForks?: SoftForkHeights;
   readonly policy?: Partial<MempoolPolicy>;
+  /** As `MinerOptions.minFeeRate`. */
+  readonly blockMinFeeRate?: number | undefined;
   readonly peers?: Partial<NetworkOptions>;
 }

@@ -1,5 +1,5 @@
 /** Reads descriptors and ranges as callers give them, and lists the scripts that they stand for. */
-import { type Descriptor, type ParseOptions, parseDescriptor } from "../descriptors/descriptor.ts";
+import { type Descriptor, type Descriptors, type ParseOptions, parseDescriptors } from "../descriptors/descriptor.ts";
 import { DescriptorError } from "../descriptors/errors.ts";
 import { HARDENED } from "../descriptors/key.ts";
 import type { DescriptorPrefixes } from "../descriptors/parse-key.ts";
@@ -20,9 +20,9 @@ export interface ScanObject {
 const DEFAULT_LAST = 1000;
 const LARGEST_RANGE = 1_000_000;
 
-export function readDescriptor(text: string, prefixes: DescriptorPrefixes, options?: ParseOptions): Descriptor {
+export function readDescriptors(text: string, prefixes: DescriptorPrefixes, options?: ParseOptions): Descriptors {
   try {
-    return parseDescriptor(text, prefixes, options);
+    return parseDescriptors(text, prefixes, options);
   } catch (cause) {
     if (!(cause instanceof DescriptorError)) throw cause;
     throw new RpcError("invalidAddressOrKey", cause.message, { cause });
@@ -46,15 +46,18 @@ export function readRange(value: unknown): readonly [first: number, last: number
   return [first, last];
 }
 
-/** Reads a descriptor, or an object with `desc` and `range`. */
-export function readScanObject(value: unknown, prefixes: DescriptorPrefixes): ScanObject {
+/** Reads a descriptor, or an object with `desc` and `range`. Returns one for each path. */
+function readScanObject(value: unknown, prefixes: DescriptorPrefixes): readonly ScanObject[] {
   const { desc, range } = typeof value === "string" ? { desc: value, range: undefined } : fieldsOf(value);
   if (desc === undefined || desc === null)
     throw new RpcError("invalidParameter", "Descriptor needs to be provided in scan object");
   if (typeof desc !== "string") throw new RpcError("type", "desc must be a string");
   const [first, last] = range === undefined || range === null ? [0, DEFAULT_LAST] : readRange(range);
-  const descriptor = readDescriptor(desc, prefixes);
-  return { text: desc, descriptor, ...(descriptor.isRange ? { first, last } : { first: 0, last: 0 }) };
+  return readDescriptors(desc, prefixes).map((descriptor) => ({
+    text: desc,
+    descriptor,
+    ...(descriptor.isRange ? { first, last } : { first: 0, last: 0 }),
+  }));
 }
 
 function fieldsOf(value: unknown): { readonly desc?: unknown; readonly range?: unknown } {
@@ -75,7 +78,7 @@ export function* expandAll(
   prefixes: DescriptorPrefixes,
   use: (expansion: Expansion, source: ScriptSource) => void,
 ): Steps<void> {
-  for (const object of yield* mapSteps(given, (each) => readScanObject(each, prefixes)))
+  for (const object of (yield* mapSteps(given, (each) => readScanObject(each, prefixes))).flat())
     for (let index = object.first; index <= object.last; index++) {
       use(expansionAt(object, index), { descriptor: object.descriptor, index });
       if (index % 1000 === 999) requireFreeHeap();

@@ -11,6 +11,7 @@ import { Hashers } from "../../src/miner/threads/hashers.ts";
 import { blockHash } from "../../src/primitives/block.ts";
 import { hashText } from "../../src/primitives/hash.ts";
 import { merkleRoot } from "../../src/primitives/merkle.ts";
+import { txid } from "../../src/primitives/transaction.ts";
 import { genesis, simpleRules } from "../chain/support/blocks.ts";
 import { network, outputOf, scriptOf, spend, TestNode } from "../chain/support/node.ts";
 import { Random } from "../chain/support/random.ts";
@@ -118,6 +119,19 @@ describe("a miner", () => {
     await copy.close();
   });
 
+  it.each([
+    { options: {}, feeDelta: -1_000, isMined: false },
+    { options: { policy: { minRelayFeeRate: 0 } }, feeDelta: -1_000, isMined: true },
+    { options: { miner: { minFeeRate: 20_000 } }, feeDelta: 0, isMined: false },
+  ])("leaves out what pays less than its minimum: $options", async ({ options, feeDelta, isMined }) => {
+    await using node = await TestNode.open(options);
+    const tx = spend(await node.ripe(1), [{ value: 50e8 - 1_000, owner: 1 }]);
+    node.mempool.accept(tx);
+    node.mempool.prioritise(txid(tx), feeDelta);
+    await node.mine(1);
+    expect(node.mempool.has(txid(tx))).toBe(!isMined);
+  });
+
   it("takes what pays best with all that it needs, parents first, and collects the fees", async () => {
     await using node = await TestNode.open();
     const [a, b, c] = await node.ripe(3);
@@ -142,7 +156,7 @@ describe("a miner", () => {
     const countOf = (weight: number): number => {
       const heavy = Object.create(entry!, { weight: { value: weight } });
       const pool = { byAncestorRate: () => [heavy].values(), ancestorsOf: () => [], descendantsOf: () => [] };
-      return createTemplate({ chain: node.chain, pool: pool as never, nowSeconds: 0 }).entries.length;
+      return createTemplate({ chain: node.chain, pool: pool as never, minFeeRate: 0, nowSeconds: 0 }).entries.length;
     };
     expect([countOf(3_992_000), countOf(3_992_001)]).toEqual([1, 0]);
   });

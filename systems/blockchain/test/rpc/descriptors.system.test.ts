@@ -1,5 +1,6 @@
 /** The expected values are Bitcoin Core's (test/functional/rpc_scantxoutset.py, rpc_deriveaddresses.py). */
 import { describe, expect, it } from "vitest";
+import { withChecksum } from "../../src/address/descriptor.ts";
 import { regtest } from "../../src/consensus/params.ts";
 import { parseDescriptor } from "../../src/descriptors/descriptor.ts";
 import { openRpc } from "./support/node.ts";
@@ -13,6 +14,21 @@ const FOUND = [
   "pkh([0c5f9a1e/1/1/1500]03832901c250025da2aebae2bfb38d5c703a57ab66ad477f9c578bfbcd78abca6f)#vchwd07g",
   "pkh([0c5f9a1e/1/1/1]030d820fc9e8211c4169be8530efbc632775d8286167afd178caaf1089b77daba7)#z2t3ypsa",
 ];
+
+it("takes a multipath descriptor as all of its paths, but mines to none", async () => {
+  await using rpc = await openRpc();
+  const [both, ...paths] = ["<0;1>", 0, 1].map((step) => withChecksum(`wpkh(${PUBLIC}/${step}/*)`));
+  expect(await rpc.call("getdescriptorinfo", both)).toMatchObject({
+    descriptor: paths[0],
+    multipath_expansion: paths,
+    checksum: both.split("#")[1],
+  });
+  const addresses = await Promise.all(paths.map((path) => rpc.call("deriveaddresses", path, 1)));
+  expect(await rpc.call("deriveaddresses", both, 1)).toEqual(addresses);
+  for (const [address] of addresses) await rpc.call("generatetoaddress", 1, address);
+  expect(await rpc.call("scantxoutset", "start", [{ desc: both, range: 1 }])).toMatchObject({ total_amount: 100 });
+  await expect(rpc.call("generatetodescriptor", 1, `pk(${PUBLIC}/<0;1>)`)).rejects.toThrow("Multipath descriptor not");
+});
 
 describe("scantxoutset", { timeout: 60_000 }, () => {
   it("finds the coins of descriptors, and says whose they are", async () => {

@@ -36,6 +36,20 @@ const watcher = async (node: RpcNode, requests: Answer[], name = "watch") => {
 };
 
 describe("a wallet that only watches", { timeout: 60_000 }, () => {
+  it("takes the second path of a multipath descriptor for change", async () => {
+    const node = withRpc(await openNode());
+    const desc = withChecksum(`wpkh([d34db33f/84h/1h/0h]${xpub(1)}/<0;1>/*)`);
+    const request = { desc, active: true, range: [0, 30], timestamp: 0 };
+    const { answers, watch } = await watcher(node, [
+      { ...request, internal: true },
+      { ...request, label: "a" },
+      request,
+    ]);
+    expect(answers).toMatchObject([{ error: { code: -5 } }, { error: { code: -8 } }, { success: true }]);
+    const listed = watching(1).map(({ desc, internal }) => ({ desc, internal, active: true }));
+    expect((await watch("listdescriptors")).descriptors).toMatchObject(listed);
+  });
+
   it("finds payments from before the import, follows new ones, and funds PSBTs that another wallet signs", async () => {
     const node = await openRpc();
     const own = await node.call("listdescriptors");

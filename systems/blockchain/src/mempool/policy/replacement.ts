@@ -4,6 +4,7 @@ import type { PoolEntry } from "../graph/entry.ts";
 import type { PoolGraph } from "../graph/graph.ts";
 import type { MempoolPolicy } from "../types.ts";
 import { feeAt } from "./policy.ts";
+import { isTruc } from "./truc.ts";
 
 export interface Replacement {
   readonly candidate: PoolEntry;
@@ -21,15 +22,17 @@ export interface Refusal {
 }
 
 const refusal = (reason: string, detail = ""): Refusal => ({ reason, detail });
+const rejecting = ({ txid }: PoolEntry): string => `rejecting replacement ${hashText(txid)}`;
 
 /**
  * Rule 1: every conflicting transaction must allow its replacement. As in Bitcoin Core, only what it signals itself
- * counts, not what its ancestors do.
+ * counts, not what its ancestors do. Version 3 is such a signal.
  */
 export function checkSignals(conflicts: Iterable<PoolEntry>, policy: MempoolPolicy): Refusal | undefined {
   if (policy.replacement === "all") return undefined;
   for (const conflict of conflicts) {
-    if (policy.replacement === "none" || !conflict.signals) return refusal("txn-mempool-conflict");
+    if (policy.replacement === "none" || !(conflict.signals || isTruc(conflict.tx)))
+      return refusal("txn-mempool-conflict");
   }
   return undefined;
 }
@@ -47,7 +50,8 @@ export function checkReplacement(
     }
   }
   if (replaced.size > policy.maxReplaced) {
-    return refusal("too many potential replacements", `${replaced.size} > ${policy.maxReplaced}`);
+    const reason = "too many potential replacements";
+    return refusal(reason, `${rejecting(candidate)}; ${reason} (${replaced.size} > ${policy.maxReplaced})`);
   }
   return checkInputs(replacement, graph) ?? checkFees(replacement, policy);
 }
@@ -73,15 +77,14 @@ function checkInputs({ candidate, conflicts }: Replacement, graph: PoolGraph): R
  */
 function checkFees({ candidate, conflicts, replaced }: Replacement, policy: MempoolPolicy): Refusal | undefined {
   const fee = candidate.modifiedFee;
+  const tooLow = (why: string): Refusal => refusal("insufficient fee", `${rejecting(candidate)}${why}`);
   for (const conflict of conflicts) {
     if (fee * conflict.vsize <= conflict.modifiedFee * candidate.vsize) {
-      return refusal("insufficient fee", `new feerate not above that of ${hashText(conflict.txid)}`);
+      return tooLow(`; new feerate not above that of ${hashText(conflict.txid)}`);
     }
   }
   const paid = [...replaced].reduce((sum, entry) => sum + entry.modifiedFee, 0);
-  if (fee < paid) return refusal("insufficient fee", `less fees than conflicting txs; ${fee} < ${paid}`);
+  if (fee < paid) return tooLow(`, less fees than conflicting txs; ${fee} < ${paid}`);
   const least = feeAt(policy.incrementalFeeRate, candidate.vsize);
-  return fee - paid < least
-    ? refusal("insufficient fee", `not enough additional fees to relay; ${fee - paid} < ${least}`)
-    : undefined;
+  return fee - paid < least ? tooLow(`, not enough additional fees to relay; ${fee - paid} < ${least}`) : undefined;
 }

@@ -10,12 +10,11 @@ import { isPayToAnchor, isPayToScriptHash, isUnspendable, witnessProgram } from 
 import { lastPush, sigOpCount } from "../../script/sigops.ts";
 import type { MempoolPolicy } from "../types.ts";
 import { feeAt } from "./policy.ts";
+import { TRUC_VERSION } from "./truc.ts";
 
 /** Bitcoin Core's reject reason. Undefined if the transaction is standard. */
 export type NonStandard = string | undefined;
 
-/** Version 3 promises limits on relatives (TRUC) that this node does not enforce, so such transactions are refused. */
-const MAX_VERSION = 2;
 const MAX_WEIGHT = 400_000;
 const MAX_INPUT_SCRIPT = 1650;
 const MAX_P2SH_SIGOPS = 15;
@@ -23,7 +22,7 @@ const MAX_P2SH_SIGOPS = 15;
 type Limits = Pick<MempoolPolicy, "dustFeeRate" | "maxDataBytes" | "allowsBareMultisig">;
 
 export function checkStandard(tx: Transaction, limits: Limits): NonStandard {
-  if (tx.version < 1 || tx.version > MAX_VERSION) return "version";
+  if (tx.version < 1 || tx.version > TRUC_VERSION) return "version";
   if (txWeight(tx) > MAX_WEIGHT) return "tx-size";
   for (const { script } of tx.inputs) {
     if (script.length > MAX_INPUT_SCRIPT) return "scriptsig-size";

@@ -4,12 +4,15 @@
  * the block, the rate of their descendants rises. These are ranked separately, with what they still need.
  */
 import { IndexedHeap } from "../../mempool/graph/heap.ts";
+import { feeAt } from "../../mempool/policy/policy.ts";
 import type { Mempool, MempoolEntry } from "../../mempool/types.ts";
 import { hasWitness } from "../../primitives/transaction.ts";
 
 export interface Room {
   readonly weight: number;
   readonly sigopCost: number;
+  /** What pays less stays out. In satoshis per 1000 virtual bytes. */
+  readonly minFeeRate: number;
   /** Whether transactions may have witnesses: not before segwit. Default: true. */
   readonly allowsWitness?: boolean;
 }
@@ -50,6 +53,7 @@ export function selectTransactions(
   let misfits = 0;
   while (next || best.first) {
     const chosen = best.first && (!next || isHigher(best.first, next)) ? best.first : (next as Package);
+    if (chosen.fees < feeAt(room.minFeeRate, chosen.vsize)) break;
     best.remove(chosen);
     changed.delete(chosen.entry);
     if (chosen === next) next = nextFresh();

@@ -19,6 +19,8 @@ const OWN_WEIGHT = 4_000;
 /** As in Bitcoin Core, twice as much stays free: mining pools pay many outputs in their coinbase. */
 const RESERVED_WEIGHT = 2 * OWN_WEIGHT;
 const RESERVED_SIGOPS = 400;
+/** The default of Bitcoin Core's `-blockmintxfee`. */
+const USUAL_MIN_FEE_RATE = 1_000;
 const VERSION = 0x2000_0000;
 const EXTRA_NONCE_BYTES = 8;
 
@@ -27,14 +29,17 @@ export interface TemplateParts {
   /** Undefined for a block without transactions. */
   readonly pool: Mempool | undefined;
   readonly nowSeconds: number;
+  /** As in `MinerOptions`. */
+  readonly minFeeRate: number | undefined;
 }
 
-export function createTemplate({ chain, pool, nowSeconds }: TemplateParts): BlockTemplate {
+export function createTemplate({ chain, pool, nowSeconds, minFeeRate }: TemplateParts): BlockTemplate {
   const allowsWitness = isActiveAt(chain.network.softForks, "segwit", chain.tip.height + 1);
   const room = {
     weight: maxBlockWeight - RESERVED_WEIGHT,
     sigopCost: maxBlockSigOpCost - RESERVED_SIGOPS,
     allowsWitness,
+    minFeeRate: minFeeRate ?? Math.min(USUAL_MIN_FEE_RATE, pool?.info().minRelayFeeRate ?? 0),
   };
   const none = { entries: [], fees: 0, weight: 0, sigopCost: 0 };
   const selection = pool ? selectTransactions(pool, room) : none;

@@ -1,19 +1,21 @@
 /** Methods for output descriptors. */
 import { addressOfScript } from "../../address/address.ts";
-import { checksumOf } from "../../descriptors/descriptor.ts";
+import { checksumOf, type Descriptor } from "../../descriptors/descriptor.ts";
 import type { Expansion } from "../../descriptors/scripts.ts";
 import { type RpcContext, type RpcMethod, rpc } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { Lazy } from "../lazy.ts";
 import { optional, param } from "../method.ts";
-import { expansionAt, readDescriptor, readRange } from "../scan-objects.ts";
+import { expansionAt, readDescriptors, readRange } from "../scan-objects.ts";
 
 const CATEGORY = "Util";
 
 function info({ chain }: RpcContext, text: string): object {
-  const descriptor = readDescriptor(text, chain.network);
+  const paths = readDescriptors(text, chain.network);
+  const [descriptor] = paths;
   return {
     descriptor: descriptor.text(),
+    ...(paths.length > 1 && { multipath_expansion: paths.map((path) => path.text()) }),
     checksum: checksumOf(text),
     isrange: descriptor.isRange,
     issolvable: descriptor.isSolvable,
@@ -21,17 +23,20 @@ function info({ chain }: RpcContext, text: string): object {
   };
 }
 
-function derive({ chain }: RpcContext, text: string, range: unknown): Lazy {
+function derive({ chain }: RpcContext, text: string, range: unknown): Lazy | readonly Lazy[] {
   const [first, last] = range === undefined ? [0, 0] : readRange(range);
-  const descriptor = readDescriptor(text, chain.network, { requireChecksum: true });
+  const paths = readDescriptors(text, chain.network, { requireChecksum: true });
+  const [descriptor] = paths;
   if (!descriptor.isRange && range !== undefined)
     throw new RpcError("invalidParameter", "Range should not be specified for an un-ranged descriptor");
   if (descriptor.isRange && range === undefined)
     throw new RpcError("invalidParameter", "Range must be specified for a ranged descriptor");
-  return new Lazy(function* () {
-    for (let index = first; index <= last; index++)
-      yield* addressesOf(expansionAt({ text, descriptor }, index), chain.network);
-  });
+  const addresses = (path: Descriptor): Lazy =>
+    new Lazy(function* () {
+      for (let index = first; index <= last; index++)
+        yield* addressesOf(expansionAt({ text, descriptor: path }, index), chain.network);
+    });
+  return paths.length > 1 ? paths.map(addresses) : addresses(descriptor);
 }
 
 function addressesOf({ scripts }: Expansion, network: RpcContext["chain"]["network"]): readonly string[] {

@@ -15,7 +15,7 @@ import type { Transaction } from "../../primitives/transaction.ts";
 import { type RpcContext, type RpcMethod, rpc } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { optional, param, withDefault } from "../method.ts";
-import { readDescriptor } from "../scan-objects.ts";
+import { readDescriptors } from "../scan-objects.ts";
 import { bitsText, targetText } from "../views/numbers.ts";
 import { blockTemplate } from "./block-template.ts";
 import { decodeOr } from "./transactions.ts";
@@ -34,7 +34,8 @@ function scriptFor({ chain }: Pick<RpcContext, "chain">, address: string): Buffe
 
 /** The script that blocks pay for a descriptor. `combo()` stands for several; it pays to P2WPKH, or else to P2PKH. */
 function scriptOfDescriptor({ chain }: RpcContext, text: string): Buffer {
-  const descriptor = readDescriptor(text, chain.network);
+  const [descriptor, another] = readDescriptors(text, chain.network);
+  if (another) throw new RpcError("invalidParameter", "Multipath descriptor not accepted");
   if (descriptor.isRange)
     throw new RpcError("invalidParameter", "Ranged descriptor not accepted. Maybe pass through deriveaddresses first?");
   const { scripts } = descriptor.expand(0) ?? {};

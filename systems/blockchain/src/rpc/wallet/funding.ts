@@ -148,7 +148,7 @@ export const fundingMethods: readonly RpcMethod[] = [
     },
     async (wallet, values, context) => {
       const given = readOptions(isObject(values.options) ? values.options : {}, planOptions);
-      const { inputs, outputs: paid, lockTime } = decodeDraft(values.hexstring, values.iswitness);
+      const { inputs, outputs: paid, lockTime, version } = decodeDraft(values.hexstring, values.iswitness);
       if (paid.length === 0) return refuse("TX must have at least one output");
       const payments = paymentsOf(paid, given.subtractFeeFromOutputs ?? given.subtract_fee_from_outputs, context);
       const chosen = inputs.map(({ prevout, sequence }) => ({
@@ -161,6 +161,7 @@ export const fundingMethods: readonly RpcMethod[] = [
         addInputs: given.add_inputs ?? true,
         allowLowFee: true,
         lockTime,
+        version,
         inputs: chosenInputs(chosen, given, context),
       });
       const hex = encodeTransaction(built.transaction).toString("hex");

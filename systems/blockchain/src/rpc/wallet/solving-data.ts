@@ -1,7 +1,7 @@
 /** Weighs inputs that are not the wallet's own, with keys, scripts and descriptors that the caller gives. */
 import { isPoint } from "tiny-secp256k1";
 import { destinationOf, witnessScript } from "../../address/scripts.ts";
-import { parseDescriptor } from "../../descriptors/descriptor.ts";
+import { parseDescriptors } from "../../descriptors/descriptor.ts";
 import { DescriptorError } from "../../descriptors/errors.ts";
 import { hash160, sha256 } from "../../primitives/hash.ts";
 import { type Solution, weigh } from "../../wallet/spend/input-weight.ts";
@@ -32,8 +32,7 @@ export function weightByData(
 function knownBy(given: Readonly<Record<string, unknown>>, network: RpcContext["chain"]["network"]): Known {
   const { pubkeys = [], scripts = [], descriptors = [] } = readOptions(given, solvingData);
   const known: Known = { keys: pubkeys.map(publicKeyOf), scripts: scripts.map(bytesOf) };
-  for (const text of descriptors) {
-    const { keys, ...expansion } = expansionOf(text, network);
+  for (const { keys, ...expansion } of descriptors.flatMap((text) => expansionsOf(text, network))) {
     known.keys.push(...keys.map(({ publicKey }) => publicKey));
     known.scripts.push(...[expansion.redeemScript, expansion.witnessScript].filter((one) => one !== undefined));
   }
@@ -52,9 +51,9 @@ function publicKeyOf(text: string): Buffer {
   throw new RpcError("invalidAddressOrKey", `'${text.slice(0, 200)}' is not a valid public key`);
 }
 
-function expansionOf(text: string, network: RpcContext["chain"]["network"]) {
+function expansionsOf(text: string, network: RpcContext["chain"]["network"]) {
   try {
-    return parseDescriptor(text, network, { requireChecksum: true }).expand(0) ?? { keys: [], scripts: [] };
+    return parseDescriptors(text, network, { requireChecksum: true }).flatMap((path) => path.expand(0) ?? []);
   } catch (cause) {
     if (!(cause instanceof DescriptorError)) throw cause;
     throw new RpcError("invalidParameter", `Unable to parse descriptor: ${cause.message}`, { cause });

@@ -1,6 +1,6 @@
 /** Imports descriptors into a wallet: first into its file, then with their history. */
 
-import { inSlices, Turns } from "../../turns.ts";
+import { inSlices, mapSteps, Turns } from "../../turns.ts";
 import type { AddressBook } from "../address-book.ts";
 import type { WalletConfig } from "../config.ts";
 import { WalletError } from "../errors.ts";
@@ -8,7 +8,7 @@ import type { Follower } from "../follow.ts";
 import { KEYPOOL_SIZE } from "../keys/branches.ts";
 import type { Keychain } from "../keys/keychain.ts";
 import type { Branch, KeyRing } from "../keys/ring.ts";
-import { type DescriptorRequest, type ImportPlan, planImport } from "./plan.ts";
+import { type DescriptorRequest, type ImportPlan, planImport, requestsByPath } from "./plan.ts";
 
 export interface ImporterParts {
   readonly config: WalletConfig;
@@ -54,9 +54,11 @@ export async function importDescriptors(
   for (const request of requests)
     try {
       if (turns.isOver) await turns.next();
-      const plan = planImport(request, facts);
-      await add(parts, plan);
-      outcomes.push({ error: undefined, warnings: plan.warnings });
+      const plans = await inSlices(mapSteps(requestsByPath(request), (single) => planImport(single, facts)));
+      // All paths are imported, or none.
+      if (plans.length > 1) ring.requireRoom(plans.map(({ branch }) => branch));
+      for (const plan of plans) await add(parts, plan);
+      outcomes.push({ error: undefined, warnings: [...new Set(plans.flatMap(({ warnings }) => warnings))] });
     } catch (error) {
       outcomes.push({ error, warnings: [] });
     }

@@ -1,5 +1,7 @@
 /** Decides what importing a descriptor changes in a wallet. The rules and errors are those of Bitcoin Core. */
-import { type Descriptor, parseDescriptor } from "../../descriptors/descriptor.ts";
+import { withChecksum } from "../../address/descriptor.ts";
+import { type Descriptor, parseDescriptor, splitDescriptor } from "../../descriptors/descriptor.ts";
+import { DescriptorError } from "../../descriptors/errors.ts";
 import type { WalletNetwork } from "../config.ts";
 import { WalletError } from "../errors.ts";
 import { publicForm } from "../keys/branches.ts";
@@ -56,7 +58,21 @@ const unfit = (message: string): never => {
   throw new WalletError("not-importable", message);
 };
 
-/** Throws `bad-argument`, `not-importable` or `DescriptorError`. */
+/** One request for each path of the descriptor. Of two paths, the second is for change. Throws as `planImport`. */
+export function requestsByPath(request: DescriptorRequest): readonly DescriptorRequest[] {
+  const paths = splitDescriptor(request.descriptor, { requireChecksum: true });
+  if (paths.length === 1) return [request];
+  if (request.internal !== undefined)
+    throw new DescriptorError("Cannot have multipath descriptor while also specifying 'internal'");
+  if (request.label !== undefined) return refuse("Multipath descriptors should not have a label");
+  return paths.map((path, at) => ({
+    ...request,
+    descriptor: withChecksum(path),
+    internal: paths.length === 2 && at === 1,
+  }));
+}
+
+/** For a descriptor of one path. Throws `bad-argument`, `not-importable` or `DescriptorError`. */
 export function planImport(request: DescriptorRequest, facts: ImportFacts): ImportPlan {
   const { active = false, internal = false, label, timestamp } = request;
   const parsed = parseDescriptor(request.descriptor, facts.network, { requireChecksum: true });

@@ -51,6 +51,7 @@ export interface BuildOptions {
   readonly changePosition?: number | undefined;
   readonly replaceable: boolean;
   readonly lockTime: number;
+  readonly version?: number | undefined;
   /** Returns a random number from 0 to below n. */
   readonly random: (n: number) => number;
 }
@@ -63,6 +64,8 @@ export interface Built {
   readonly vsize: number;
   readonly changeIndex: number | undefined;
 }
+
+export const USUAL_VERSION = 2;
 
 /** With this sequence number, the transaction signals BIP 125. */
 const REPLACEABLE = 0xfffffffd;
@@ -220,7 +223,7 @@ function transactionOf(options: BuildOptions, coins: readonly SpendableCoin[], o
     witness: [],
   });
   return {
-    version: 2,
+    version: options.version ?? USUAL_VERSION,
     inputs: coins.map(inputOf),
     outputs,
     lockTime: options.lockTime,

@@ -81,6 +81,7 @@ export function planBump(view: SpendView, row: Row, options: BumpOptions, change
     minFee: (vsize) => oldFee + Math.ceil(vsize * Math.max(1, config.pool.minimumFeeRate())),
     replaceable: options.replaceable ?? true,
     lockTime: usualLockTime(view),
+    version: original.version,
     random: config.random!,
   });
   return { ...checkedFee(built, config), oldFee };

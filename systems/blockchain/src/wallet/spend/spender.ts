@@ -1,4 +1,5 @@
 /** Selects coins for a wallet's payments, and builds them, based on its ledger. */
+import { isTruc } from "../../mempool/policy/truc.ts";
 import { type OutPoint, outPointKey } from "../../primitives/transaction.ts";
 import type { WalletConfig, WalletHabits } from "../config.ts";
 import { WalletError } from "../errors.ts";
@@ -6,7 +7,7 @@ import { type ChainFacts, depthOf, Trust, worthOf } from "../ledger/balance.ts";
 import type { Ledger, OwnCoin } from "../ledger/ledger.ts";
 import { isReused, reusedScripts } from "../ledger/reuse.ts";
 import type { Row } from "../ledger/row.ts";
-import { type Built, buildTransaction, type PaymentOutput, type SpendableCoin } from "./build.ts";
+import { type Built, buildTransaction, type PaymentOutput, type SpendableCoin, USUAL_VERSION } from "./build.ts";
 import { inputWeightOf, isLegacy } from "./input-weight.ts";
 import { usualLockTime } from "./lock-time.ts";
 
@@ -33,6 +34,8 @@ export interface CoinFilter {
   readonly maxDepth?: number | undefined;
   /** Coins of addresses that were spent from, though the wallet usually leaves them alone. */
   readonly includeReused?: boolean | undefined;
+  /** Of the new transaction. Version 3 and other versions can't spend from each other while unconfirmed. Default: 2. */
+  readonly version?: number | undefined;
 }
 
 export interface Plan extends CoinFilter {
@@ -60,13 +63,15 @@ export interface Plan extends CoinFilter {
  */
 export function spendableCoins(view: Omit<SpendView, "config">, filter: CoinFilter = {}): OwnCoin[] {
   const { ledger, facts, locked } = view;
-  const { minDepth = 0, maxDepth = Number.POSITIVE_INFINITY } = filter;
+  const { minDepth = 0, maxDepth = Number.POSITIVE_INFINITY, version = USUAL_VERSION } = filter;
   const trust = new Trust(ledger, facts);
   const reused = view.avoidReuse && !filter.includeReused ? reusedScripts(ledger) : undefined;
   return [...ledger.openCoins()].filter((coin) => {
     if (locked.has(coin.outpoint) || (reused && isReused(reused, coin))) return false;
     const depth = depthOf(coin.row, facts);
     if (depth < minDepth || depth > maxDepth || inputWeightOf(coin.credit.owner) === undefined) return false;
+    const { block, transaction } = coin.row;
+    if (!block && transaction && isTruc(transaction) !== isTruc({ version })) return false;
     const worth = worthOf(ledger, coin, facts, trust);
     return worth === "confirmed" || worth === "change" || (worth === "pending" && filter.includeUnsafe === true);
   });
