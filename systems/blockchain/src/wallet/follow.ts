@@ -15,7 +15,7 @@ import { inSlices, mapSteps, Turns } from "../turns.ts";
 import { WalletError } from "./errors.ts";
 import type { Branch, KeyRing } from "./keys/ring.ts";
 import { Ledger, type RowChange } from "./ledger/ledger.ts";
-import type { Note, Row } from "./ledger/row.ts";
+import { type Note, noNote, type Row } from "./ledger/row.ts";
 import type { ChainEvent, Placed, PoolEvent, WalletChain, WalletPool } from "./ports.ts";
 import { rivalsOf } from "./rivals.ts";
 
@@ -178,8 +178,11 @@ export class Follower {
     for (const { transaction, ...facts } of remembered)
       if (!this.#takenBack.has(hashKey(txid(transaction)))) ledger.restore(transaction, facts);
     for (const placed of rivals) ledger.replay(placed);
-    for (const transaction of this.#options.pool.transactions()) ledger.poolAdded(transaction);
-    for (const row of ledger.rows()) ledger.note(row, notes.get(row.key) ?? {});
+    addPool(ledger, this.#options.pool);
+    for (const [key, note] of notes) {
+      const row = ledger.row(key);
+      if (row) ledger.note(row, note);
+    }
     const isTold = this.#ready;
     this.#ledger = ledger;
     this.#ready = true;
@@ -270,16 +273,34 @@ export class Follower {
   }
 }
 
+/**
+ * After a reorganisation, the mempool lists children before their parents. A payment without change is known as ours
+ * only once its parent is, so it takes a second pass.
+ */
+function addPool(ledger: Ledger, pool: WalletPool): void {
+  const before = ledger.size;
+  for (const transaction of pool.transactions()) ledger.poolAdded(transaction);
+  if (ledger.size > before) for (const transaction of pool.transactions()) ledger.poolAdded(transaction);
+}
+
 /** Keeps only the needed fields of an event, so that the others need not stay in memory. */
 const slim = ({ kind, block, height, hash }: ChainEvent): ChainEvent => ({ kind, block, height, hash });
 
-/** The transactions that we paid for and that are in no block. */
-export const rememberedOf = (ledger: Ledger): Remembered[] =>
-  [...ledger.rows()].flatMap((row) =>
-    row.transaction && ledger.debitOf(row).value > 0
-      ? [{ transaction: row.transaction, received: row.received, abandoned: row.abandoned }]
-      : [],
-  );
+/**
+ * The transactions that we paid for and that are in no block, and those in no block that they spend from. Without the
+ * latter, a wallet could not tell that a payment is void because its parent is, and would keep its other coins reserved.
+ */
+export function rememberedOf(ledger: Ledger): Remembered[] {
+  const unconfirmed: Row[] = [];
+  for (const row of ledger.rows()) if (row.transaction) unconfirmed.push(row);
+  const isNeeded = (row: Row): boolean => ledger.debitOf(row).value > 0 || ledger.childrenOf(row).length > 0;
+  return unconfirmed
+    .filter(isNeeded)
+    .map(({ transaction, received, abandoned }) => ({ transaction: transaction!, received, abandoned }));
+}
 
-export const notesOf = (ledger: Ledger): Map<string, Note> =>
-  new Map([...ledger.rows()].filter(({ note }) => Object.keys(note).length > 0).map((row) => [row.key, row.note]));
+export function notesOf(ledger: Ledger): Map<string, Note> {
+  const notes = new Map<string, Note>();
+  for (const { key, note } of ledger.rows()) if (note !== noNote && Object.keys(note).length > 0) notes.set(key, note);
+  return notes;
+}

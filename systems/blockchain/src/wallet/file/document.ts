@@ -9,7 +9,10 @@ export interface Unsealed {
   readonly secret: string;
 }
 
-/** A transaction of ours that is in no block. The file must keep it, because the network may have forgotten it. */
+/**
+ * A transaction of ours that is in no block, or one in no block that it spends from. The file must keep it, because the
+ * network may have forgotten it.
+ */
 export interface StoredTransaction {
   readonly hex: string;
   /** Seconds since 1970. */

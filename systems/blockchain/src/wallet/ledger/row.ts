@@ -71,7 +71,7 @@ const FIRST_FINAL_SEQUENCE = 0xfffffffe;
 
 /** Shared by all rows whose lists are empty. */
 const nothing: readonly never[] = [];
-const noNote: Note = {};
+export const noNote: Note = {};
 
 /** Whether a credit is change: it pays to a branch for change, and we paid for the transaction. */
 export const isChange = ({ owner }: Credit, debit: number): boolean => debit > 0 && owner.branch.isChange;
