@@ -8,6 +8,8 @@
  *     }
  */
 const SLICE_MS = 10;
+/** Looking at the clock takes as long as a cheap item does. */
+export const ITEMS_PER_STEP = 128;
 
 /** Each waits for the one before it, so the event loop runs between any two slices, however many calculations there are. */
 let lastTurn: Promise<unknown> = Promise.resolve();
@@ -60,6 +62,16 @@ export function* mapSteps<T, R>(items: Iterable<T>, view: (item: T, index: numbe
   return all;
 }
 
+/** As `mapSteps`, for items that take steps of their own. */
+export function* chainSteps<T, R>(items: Iterable<T>, view: (item: T, index: number) => Steps<R>): Steps<R[]> {
+  const all: R[] = [];
+  for (const item of items) {
+    all.push(yield* view(item, all.length));
+    yield;
+  }
+  return all;
+}
+
 /** As `filter`, with a step for each item. */
 export function* filterSteps<T>(items: Iterable<T>, isWanted: (item: T) => boolean): Steps<T[]> {
   const found: T[] = [];
@@ -68,4 +80,30 @@ export function* filterSteps<T>(items: Iterable<T>, isWanted: (item: T) => boole
     yield;
   }
   return found;
+}
+
+/** As `forEach`, for work that is too little for a step of its own. */
+export function* eachSteps<T>(items: Iterable<T>, use: (item: T, index: number) => void): Steps<void> {
+  let index = 0;
+  for (const item of items) {
+    use(item, index);
+    if (++index % ITEMS_PER_STEP === 0) yield;
+  }
+}
+
+const SORTED_AT_ONCE = 4_096;
+
+/** As `toSorted`: items that compare as equal keep their order. */
+export function* sortSteps<T>(items: readonly T[], compare: (a: T, b: T) => number): Steps<T[]> {
+  if (items.length <= SORTED_AT_ONCE) return [...items].sort(compare);
+  const left = yield* sortSteps(items.slice(0, items.length >> 1), compare);
+  yield;
+  const right = yield* sortSteps(items.slice(left.length), compare);
+  const all: T[] = [];
+  let [l, r] = [0, 0];
+  while (l < left.length && r < right.length) {
+    const first = compare(left[l] as T, right[r] as T) <= 0 ? left[l++] : right[r++];
+    if (all.push(first as T) % SORTED_AT_ONCE === 0) yield;
+  }
+  return all.concat(left.slice(l), right.slice(r));
 }

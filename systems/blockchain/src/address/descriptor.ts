@@ -9,6 +9,10 @@ const HALF = 2 ** HALF_BITS - 1;
 const GENERATORS = [0xf5dee51989, 0xa9fdca3312, 0x1bab10e32d, 0x3706b1677a, 0x644d626ffd].map(
   (generator) => [Math.floor(generator / 2 ** HALF_BITS), generator % 2 ** HALF_BITS] as const,
 );
+/** For each five bits that leave the sum, their generators combined. */
+const COMBINED = Array.from({ length: 32 }, (_, top) =>
+  GENERATORS.filter((_, bit) => (top >>> bit) & 1).reduce(([a, b], [high, low]) => [a ^ high, b ^ low], [0, 0]),
+);
 
 /** The 40 bits of the code, which takes symbols of 5 bits. */
 class Sum {
@@ -16,14 +20,9 @@ class Sum {
   #low = 1;
 
   add(symbol: number): void {
-    const top = this.#high >>> 15;
-    this.#high = ((this.#high << 5) & HALF) | (this.#low >>> 15);
-    this.#low = ((this.#low << 5) & HALF) ^ symbol;
-    for (const [bit, [high, low]] of GENERATORS.entries()) {
-      if (((top >>> bit) & 1) === 0) continue;
-      this.#high ^= high;
-      this.#low ^= low;
-    }
+    const generator = COMBINED[this.#high >>> 15]!;
+    this.#high = (((this.#high << 5) & HALF) | (this.#low >>> 15)) ^ generator[0];
+    this.#low = ((this.#low << 5) & HALF) ^ symbol ^ generator[1];
   }
 
   /** The eight symbols of the sum, the highest first. */
@@ -37,28 +36,38 @@ class Sum {
 export const isDescriptorText = (text: string): boolean => [...text].every((character) => PLACES.has(character));
 
 /**
- * The eight characters of the checksum. The descriptor must have none yet, and only characters that BIP 380 allows.
+ * The checksum of a descriptor that is given in pieces. It must have none yet, and only characters that BIP 380 allows.
  *
  * Each character contributes its place in a group of 32, and every three characters contribute their groups.
  */
-export function descriptorChecksum(descriptor: string): string {
-  const sum = new Sum();
-  let groups = 0;
-  let count = 0;
-  for (const character of descriptor) {
-    const place = PLACES.get(character) ?? 0;
-    sum.add(place & 31);
-    groups = groups * 3 + (place >>> 5);
-    if (++count < 3) continue;
-    sum.add(groups);
-    groups = count = 0;
+export class DescriptorChecksum {
+  readonly #sum = new Sum();
+  #groups = 0;
+  #count = 0;
+
+  add(piece: string): this {
+    for (const character of piece) {
+      const place = PLACES.get(character) ?? 0;
+      this.#sum.add(place & 31);
+      this.#groups = this.#groups * 3 + (place >>> 5);
+      if (++this.#count < 3) continue;
+      this.#sum.add(this.#groups);
+      this.#groups = this.#count = 0;
+    }
+    return this;
   }
-  if (count > 0) sum.add(groups);
-  for (let i = 0; i < 8; i++) sum.add(0);
-  return sum
-    .symbols()
-    .map((symbol) => CHECKSUM_CHARACTERS[symbol])
-    .join("");
+
+  /** The eight characters. Call this once, at the end. */
+  finish(): string {
+    if (this.#count > 0) this.#sum.add(this.#groups);
+    for (let i = 0; i < 8; i++) this.#sum.add(0);
+    return this.#sum
+      .symbols()
+      .map((symbol) => CHECKSUM_CHARACTERS[symbol])
+      .join("");
+  }
 }
+
+export const descriptorChecksum = (descriptor: string): string => new DescriptorChecksum().add(descriptor).finish();
 
 export const withChecksum = (descriptor: string): string => `${descriptor}#${descriptorChecksum(descriptor)}`;

@@ -2,9 +2,10 @@
 import { medianTimePast } from "../consensus/difficulty.ts";
 import type { Network } from "../consensus/params.ts";
 import { BlockchainError } from "../errors.ts";
-import type { Block, BlockHeader } from "../primitives/block.ts";
+import { type Block, type BlockHeader, hashTransactions } from "../primitives/block.ts";
 import { hashKey, hashText } from "../primitives/hash.ts";
 import { type OutPoint, txid as txidOf } from "../primitives/transaction.ts";
+import { inSlices } from "../turns.ts";
 import { Activation } from "./activation.ts";
 import { CoinSet } from "./coins/coin-set.ts";
 import { coinBatches, countCoins, type RowScan, startScan } from "./coins/scan.ts";
@@ -190,16 +191,16 @@ export class NodeChain implements api.Chain {
   }
 
   async addBlock(block: Block, options: api.AddOptions = {}): Promise<api.BlockResult> {
-    // Compute the ids now, while threads may be checking the block before. Each transaction caches its id.
-    for (const tx of block.transactions) txidOf(tx);
     if (this.snapshot.isAwaited) return refuse("refused", "awaits-snapshot", "this new node waits for its snapshot");
-    this.#ahead.expect(block);
+    // Compute the ids now, while threads may be checking the block before. The block keeps its place in the queue.
+    const hashed = inSlices(hashTransactions(block)).then(() => this.#ahead.expect(block));
     try {
-      return await this.#change(() => this.#intake.block(block, options));
+      return await this.#change(() => hashed.then(() => this.#intake.block(block, options)));
     } catch (error) {
       if (!(error instanceof BlockchainError && error.code === "disk-full")) throw error;
       return refuse("refused", "disk-full", error.message);
     } finally {
+      await hashed;
       this.#ahead.forget(block);
       this.snapshot.look();
     }
@@ -211,6 +212,7 @@ export class NodeChain implements api.Chain {
 
   testBlock(block: Block): Promise<{ readonly ok: true } | api.Rejection> {
     return this.#change(async () => {
+      await inSlices(hashTransactions(block));
       const { tip } = this.#tree;
       if (!block.header.previous.equals(tip.hash)) return refuse("refused", "inconclusive-not-best-prevblk");
       const verdict = this.#options.rules.checkBlock(block, tip);
@@ -248,13 +250,8 @@ export class NodeChain implements api.Chain {
   }
 
   inspect(options: InspectOptions): Promise<string | undefined> {
-    const { rules, logger } = this.#options;
-    return this.#serial.run(async () => {
-      const { tip, assumed } = this.#tree;
-      const fault = await inspect({ store: this.#store, coins: this.#coins, rules, assumed }, tip, options);
-      if (fault !== undefined) logger.error("the stored chain has a fault", { fault });
-      return fault;
-    });
+    const parts = { tree: this.#tree, store: this.#store, coins: this.#coins, events: this.#events };
+    return inspect({ ...this.#options, ...parts, serial: this.#serial }, options);
   }
 
   /** Continues to the best stored tip: after the start, and once a full disk has room again. */

@@ -2,6 +2,7 @@
 import { type Rejection, rejection } from "../consensus/rejection.ts";
 import type { Block } from "../primitives/block.ts";
 import { isCoinbase, txid } from "../primitives/transaction.ts";
+import { inSlices, Turns } from "../turns.ts";
 import { type CoinChanges, type Connected, coinsOf, connectChanges, neededCoins } from "./coins/changes.ts";
 import type { CoinSet } from "./coins/coin-set.ts";
 import type { Rules, Verdict } from "./rules.ts";
@@ -32,12 +33,14 @@ export async function examine(
   before: CoinChanges = NO_CHANGES,
 ): Promise<Examined | Rejection> {
   const height = parent.height + 1;
+  const turns = new Turns();
   const made = coinbaseCoins(block, height);
-  const known = await coinsBehind(coins, before, [...neededCoins(block), ...made]);
+  const known = await coinsBehind(coins, before, [...(await inSlices(neededCoins(block))), ...made]);
   // BIP 30. Only a coinbase can repeat an id: the id of any other transaction covers the unique outputs that it spends.
   if (made.some((key) => known.has(key))) return rejection("bad-txns-BIP30");
-  const connected = connectChanges(block, height, known);
+  const connected = await inSlices(connectChanges(block, height, known));
   if ("missing" in connected) return rejection("bad-txns-inputs-missingorspent");
+  if (turns.isOver) await turns.next();
   return { ...connected, verdict: rules.checkInputs(block, parent, connected.spent) };
 }
 

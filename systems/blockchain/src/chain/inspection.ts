@@ -2,23 +2,33 @@
  * Checks again what the chain has stored: the newest blocks, the data that undoes them, and the coins that they left.
  * The levels are those of Bitcoin Core's `verifychain`.
  */
+import type { Logger } from "@coracle/pod";
 import { BlockchainError } from "../errors.ts";
 import { limits } from "../limits/limits.ts";
-import type { Block } from "../primitives/block.ts";
+import { type Block, hashTransactions } from "../primitives/block.ts";
+import { atOnce, inSlices, Turns } from "../turns.ts";
 import { disconnectChanges } from "./coins/changes.ts";
 import type { CoinSet } from "./coins/coin-set.ts";
+import type { Listeners } from "./listeners.ts";
 import type { Rules } from "./rules.ts";
+import type { Serial } from "./serial.ts";
 import type { ChainStore } from "./store/chain-store.ts";
 import type { Entry } from "./tree/entry.ts";
-import type { Coin } from "./types.ts";
+import type { HeaderTree } from "./tree/tree.ts";
+import type { ChainEvent, Coin } from "./types.ts";
 
 export interface Inspected {
+  readonly tree: HeaderTree;
   readonly store: ChainStore;
   readonly coins: CoinSet;
   readonly rules: Rules;
-  /** The last block before the snapshot that the node started from, while older ones may be unchecked. */
-  readonly assumed: Entry | undefined;
+  readonly serial: Serial;
+  readonly events: Listeners<readonly [ChainEvent]>;
+  readonly logger: Logger;
 }
+
+/** The coins as they were after the block that is checked next, where they may differ from those at the tip. */
+type Undone = Map<string, Coin | undefined>;
 
 export interface InspectOptions {
   /**
@@ -33,20 +43,43 @@ export interface InspectOptions {
 
 /**
  * Returns the first fault, or undefined. Ends where blocks are missing that were pruned, or that are older than a
- * snapshot. The tip must not move meanwhile. Rejects with the signal's reason.
+ * snapshot. Each block has a turn of its own, so the tip may move meanwhile. Rejects with the signal's reason.
  */
-export async function inspect(parts: Inspected, tip: Entry, options: InspectOptions): Promise<string | undefined> {
-  const { level, blocks, signal } = options;
-  const { assumed } = parts;
-  const undone = new Map<string, Coin | undefined>();
-  for (let entry = tip, left = blocks; entry.parent && left > 0; entry = entry.parent, left--) {
-    signal?.throwIfAborted();
-    if (!entry.hasBlock || entry === assumed) return undefined;
-    const fault = await inspectBlock(parts, entry, entry.parent, level, undone).catch(faultOf);
-    if (fault !== undefined) return `block ${entry.height}: ${fault}`;
-    if (undone.size > limits.coins) return `the coins before block ${entry.height} are too many to check at once`;
+export async function inspect(
+  parts: Inspected,
+  { level, blocks, signal }: InspectOptions,
+): Promise<string | undefined> {
+  const { tree, serial, events, logger } = parts;
+  const undone: Undone = new Map();
+  const check = async (entry: Entry, parent: Entry): Promise<string | undefined> => {
+    if (undone.size > limits.coins) return `the coins after block ${entry.height} are too many to check at once`;
+    const fault = await inspectBlock(parts, entry, parent, level, undone).catch(faultOf);
+    return fault && `block ${entry.height}: ${fault}`;
+  };
+  const onMove = (event: ChainEvent): void => {
+    if (level >= 3 && undone.size <= limits.coins) noteMove(undone, event);
+  };
+  const [tip, stop] = await serial.run(async () => [tree.tip, events.add(onMove)] as const);
+  try {
+    let entry = tip;
+    const isStored = (): boolean => entry.hasBlock && entry !== tree.assumed;
+    for (let left = blocks; entry.parent && left > 0 && isStored(); entry = entry.parent, left--) {
+      signal?.throwIfAborted();
+      const fault = await serial.run(async () => (isStored() ? check(entry, entry.parent as Entry) : undefined));
+      if (fault === undefined) continue;
+      logger.error("the stored chain has a fault", { fault });
+      return fault;
+    }
+    return undefined;
+  } finally {
+    stop();
   }
-  return undefined;
+}
+
+/** Keeps the coins as they were before the tip moved. */
+function noteMove(undone: Undone, { kind, block, height, spent }: ChainEvent): void {
+  for (const [key, { before, after }] of atOnce(disconnectChanges(block, height, spent)))
+    if (!undone.has(key)) undone.set(key, kind === "connected" ? after : before);
 }
 
 /** Blocks that can't be read are what this looks for. */
@@ -60,28 +93,32 @@ async function inspectBlock(
   entry: Entry,
   parent: Entry,
   level: number,
-  undone: Map<string, Coin | undefined>,
+  undone: Undone,
 ): Promise<string | undefined> {
+  const turns = new Turns();
   const block = await store.block(entry);
   if (!block) return "it is missing";
+  if (level >= 1) await inSlices(hashTransactions(block));
+  if (turns.isOver) await turns.next();
   const alone = level >= 1 ? rules.checkBlock(block, parent) : undefined;
   if (alone) return alone.reason;
   if (level < 2) return undefined;
   const spent = await store.spent(entry);
   if (!spent) return "the data that undoes it is missing";
   const wrong = level >= 3 ? await undo(coins, block, entry.height, spent, undone) : undefined;
+  if (turns.isOver) await turns.next();
   return wrong ?? (level >= 4 ? (await rules.checkInputs(block, parent, spent))?.reason : undefined);
 }
 
-/** Undoes the block in memory. `undone` has the coins that differ from those at the tip. */
+/** Undoes the block in memory. */
 async function undo(
   coins: CoinSet,
   block: Block,
   height: number,
   spent: readonly (readonly Coin[])[],
-  undone: Map<string, Coin | undefined>,
+  undone: Undone,
 ): Promise<string | undefined> {
-  const changes = disconnectChanges(block, height, spent);
+  const changes = await inSlices(disconnectChanges(block, height, spent));
   const stored = await coins.load([...changes.keys()].filter((key) => !undone.has(key)));
   for (const [key, { before, after }] of changes) {
     const now = undone.has(key) ? undone.get(key) : stored.get(key);

@@ -5,6 +5,8 @@
 
 import type { Rejection } from "../consensus/rejection.ts";
 import type { Block } from "../primitives/block.ts";
+import { inSlices, Turns } from "../turns.ts";
+import { collectRows } from "./blocks/collect.ts";
 import {
   type Direction,
   type IndexOptions,
@@ -75,11 +77,15 @@ export class TipWriter {
   async connect(entry: Entry, block: Block, { isStored, moreFollow }: ConnectOptions): Promise<Verdict> {
     const { tree, ahead } = this.#parts;
     const parent = entry.parent as Entry;
-    const began = performance.now();
+    const [began, turns] = [performance.now(), new Turns()];
     const examined = await ahead.examine(block, parent);
     if ("reason" in examined) return examined;
     const { spent, changes, verdict: checking } = examined;
+    // Its error is taken up below, which may be some turns from now.
+    checking.catch(() => undefined);
+    if (turns.isOver) await turns.next();
     ahead.begin(entry, changes);
+    if (turns.isOver) await turns.next();
     const rows = [undoRow(entry, spent), tipRow(entry)];
     if (!isStored) rows.push(...blockRows(entry, block));
     const move: Move = { direction: "connect", entry, block, spent, changes, rows, moreFollow };
@@ -102,7 +108,7 @@ export class TipWriter {
     const parent = entry.parent as Entry;
     const [block, spent] = await Promise.all([store.block(entry), store.spent(entry)]);
     if (!block || !spent) throw damaged(`what undoes the block at height ${entry.height} is missing`);
-    const changes = disconnectChanges(block, entry.height, spent);
+    const changes = await inSlices(disconnectChanges(block, entry.height, spent));
     const move: Move = { direction: "disconnect", entry, block, spent, changes, rows: [tipRow(parent)] };
     await this.#move(move, await this.#operations(move), () => tree.setTip(parent));
   }
@@ -128,22 +134,17 @@ export class TipWriter {
     events.tell({ kind, block, entry, height: entry.height, hash: entry.hash, spent, verifyMs });
   }
 
-  async #operations(move: Move): Promise<readonly Operation[]> {
-    return [...operationsOf(move.changes), ...(await this.#indexRows(move)), ...move.rows];
-  }
-
-  /**
-   * Spreads the rows into an array and never into arguments: a block can have more rows than a call may have arguments.
-   */
-  async #indexRows({ direction, entry, block, spent, changes }: Move): Promise<readonly Operation[]> {
+  async #operations({ direction, entry, block, spent, changes, rows }: Move): Promise<readonly Operation[]> {
     const { indexes, store } = this.#parts;
-    const ofTransactions = indexes.transactions ? [...transactionRows(block, entry.height, direction)] : [];
-    if (!indexes.scripts) return ofTransactions;
-    const names = new ScriptNames();
-    const deltas = scriptDeltas(block, spent, names);
-    const stored = await store.database.getMany([...deltas.values()].map(({ name }) => summaryKey(name)));
-    const ofScripts = scriptRows(block, entry.height, deltas, stored, direction);
-    return [...ofTransactions, ...ofScripts, ...scriptCoinRows(changes, names)];
+    const sources: Iterable<Operation>[] = [operationsOf(changes)];
+    if (indexes.transactions) sources.push(transactionRows(block, entry.height, direction));
+    if (indexes.scripts) {
+      const names = new ScriptNames();
+      const deltas = await inSlices(scriptDeltas(block, spent, names));
+      const stored = await store.database.getMany([...deltas.values()].map(({ name }) => summaryKey(name)));
+      sources.push(scriptRows(block, entry.height, deltas, stored, direction), scriptCoinRows(changes, names));
+    }
+    return collectRows(...sources, rows);
   }
 
   /** A peer's fresh block is durable, unless its child is here too: then one sync of the disk is enough for both. */

@@ -257,10 +257,7 @@ export interface Chain extends ChainView {
    * restarts.
    */
   prefer(hash: Buffer): Promise<void>;
-  /**
-   * Checks the newest blocks again as they are stored. Accepts no blocks meanwhile. Returns the first fault, or
-   * undefined.
-   */
+  /** Checks the newest blocks again as they are stored, while others may come. Returns the first fault, or undefined. */
   inspect(options: InspectOptions): Promise<string | undefined>;
   readonly snapshot: SnapshotStart;
   readonly pruning: Pruning;

@@ -13,7 +13,7 @@ const WIDTHS = {
   mempool: 2,
   /** Walks a wallet in slices, and begins again if the wallet changes meanwhile. */
   wallet: 4,
-  /** Adds up a wallet's coins, chooses among them, or saves its file: one quick pass, which is not sliced. */
+  /** Adds up a wallet's coins or saves its file in one quick pass. Payments choose coins in slices, one at a time. */
   ledger: undefined,
   /** Derives a limited number of keys in slices, and keeps them for the call. */
   keys: 4,

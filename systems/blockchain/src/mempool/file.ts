@@ -3,11 +3,11 @@
  * is replaced as a whole, so it is never half written.
  */
 import { createHash } from "node:crypto";
-import { open, readFile, rename, writeFile } from "node:fs/promises";
+import { open, rename, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { ByteReader, ByteWriter } from "../primitives/bytes.ts";
-import { sha256 } from "../primitives/hash.ts";
-import { decodeTransaction, encodeTransaction, type Transaction } from "../primitives/transaction.ts";
+import { decodeTransactionSteps, encodeTransaction, type Transaction } from "../primitives/transaction.ts";
+import { chainSteps, inSlices, mapSteps, type Steps } from "../turns.ts";
 
 export interface Waiting {
   readonly tx: Transaction;
@@ -24,13 +24,15 @@ export interface PoolFile {
 
 const MAGIC = Buffer.from("CORAPOOL");
 const VERSION = 1;
+const HEAD = new ByteWriter().bytes(MAGIC).u32(VERSION).take();
 const CHECKSUM_BYTES = 32;
+const HASHED_BYTES = 2 ** 20;
 
 const PIECE_TRANSACTIONS = 50;
 
 /** In pieces, so that a full pool takes neither the thread nor its size in memory once more. */
 function* encodePool({ waiting, deltas, estimates }: PoolFile): Iterable<Buffer> {
-  yield new ByteWriter().bytes(MAGIC).u32(VERSION).compactSize(waiting.length).take();
+  yield new ByteWriter().bytes(HEAD).compactSize(waiting.length).take();
   for (let at = 0; at < waiting.length; at += PIECE_TRANSACTIONS) {
     const piece = new ByteWriter(1024);
     for (const { tx, time } of waiting.slice(at, at + PIECE_TRANSACTIONS))
@@ -52,23 +54,36 @@ function* withChecksum(pieces: Iterable<Buffer>): Iterable<Buffer> {
 }
 
 /** Undefined if the bytes are not a complete pool file. */
-function decodePool(bytes: Buffer): PoolFile | undefined {
+function* decodePool(bytes: Buffer): Steps<PoolFile | undefined> {
   const content = bytes.subarray(0, -CHECKSUM_BYTES);
-  const isWhole = bytes.length > CHECKSUM_BYTES && sha256(content).equals(bytes.subarray(-CHECKSUM_BYTES));
-  if (!isWhole) return undefined;
-  const reader = new ByteReader(content);
-  if (!reader.bytes(MAGIC.length).equals(MAGIC) || reader.u32() !== VERSION) return undefined;
-  return {
-    waiting: reader.list(14, () => ({ time: reader.u32(), tx: decodeTransaction(Buffer.from(reader.varBytes())) })),
-    deltas: reader.list(40, () => [Buffer.from(reader.hash()), reader.i64()] as const),
-    estimates: JSON.parse(reader.varBytes().toString()),
-  };
+  const hash = createHash("sha256");
+  for (let at = 0; at < content.length; at += HASHED_BYTES) {
+    hash.update(content.subarray(at, at + HASHED_BYTES));
+    yield;
+  }
+  if (!hash.digest().equals(bytes.subarray(-CHECKSUM_BYTES))) return undefined;
+  const reader = new ByteReader(content, HEAD.length);
+  const waiting = yield* chainSteps(Array(reader.count(14)), function* () {
+    return { time: reader.u32(), tx: yield* decodeTransactionSteps(Buffer.from(reader.varBytes())) };
+  });
+  const deltas = yield* mapSteps(Array(reader.count(40)), () => [Buffer.from(reader.hash()), reader.i64()] as const);
+  return { waiting, deltas, estimates: JSON.parse(reader.varBytes().toString()) };
 }
 
-/** Undefined if there is no readable file. */
+/** Undefined if there is no readable file. Reads no more than the beginning of other files, however large they are. */
 export async function readPool(path: string): Promise<PoolFile | undefined> {
-  const bytes = await readFile(path).catch(() => undefined);
-  return bytes && decodePool(bytes);
+  const bytes = await readIfPool(path).catch(() => undefined);
+  return bytes && inSlices(decodePool(bytes));
+}
+
+async function readIfPool(path: string): Promise<Buffer | undefined> {
+  const handle = await open(path);
+  try {
+    const { buffer } = await handle.read({ buffer: Buffer.alloc(HEAD.length), position: 0 });
+    return buffer.equals(HEAD) ? await handle.readFile() : undefined;
+  } finally {
+    await handle.close();
+  }
 }
 
 export async function writePool(path: string, file: PoolFile): Promise<void> {

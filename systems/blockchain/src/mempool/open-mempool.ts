@@ -2,7 +2,7 @@ import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { hashFromKey, hashKey } from "../primitives/hash.ts";
 import type { OutPoint, Transaction } from "../primitives/transaction.ts";
-import { Turns } from "../turns.ts";
+import { eachSteps, inSlices, Turns } from "../turns.ts";
 import type { RawEstimate } from "./fees/estimator.ts";
 import { readPool, type Waiting, writePool } from "./file.ts";
 import type { PoolEntry } from "./graph/entry.ts";
@@ -162,7 +162,7 @@ export class NodeMempool implements api.Mempool {
   async import(path: string, { keepTimes, keepFeeDeltas }: api.ImportOptions): Promise<boolean> {
     const file = await readPool(path);
     if (!file) return false;
-    if (keepFeeDeltas) for (const [txid, delta] of file.deltas) this.#pool.prioritise(txid, delta);
+    if (keepFeeDeltas) await inSlices(eachSteps(file.deltas, ([txid, delta]) => this.#pool.prioritise(txid, delta)));
     const waiting = keepTimes ? file.waiting : file.waiting.map(({ tx }) => ({ tx, time: this.#pool.now }));
     const restored = await this.#restore(waiting);
     this.#options.logger.info("transactions were imported", { restored, dropped: waiting.length - restored });
@@ -206,7 +206,7 @@ export class NodeMempool implements api.Mempool {
     let restored = 0;
     const turns = new Turns();
     for (const { tx, time } of waiting) {
-      if (this.#pool.restore(tx, time)) restored++;
+      if (await this.#pool.restore(tx, time)) restored++;
       if (turns.isOver) await turns.next();
     }
     return restored;

@@ -268,8 +268,9 @@ export class Pool {
   }
 
   /** Restores a transaction from before a restart, with the time at which it first came. */
-  restore(tx: Transaction, time: number): boolean {
+  async restore(tx: Transaction, time: number): Promise<boolean> {
     if (time + this.#options.policy.expirySeconds <= this.now) return false;
+    if (isLarge(tx) && (await this.#admission.judgeScriptsAhead(tx))) return false;
     const result = this.#admission.judge(tx);
     if (!result.ok || result.replaced.size > 0) return false;
     const { entry } = result;

@@ -1,7 +1,16 @@
 /** Blocks and their headers. Like transactions, they are plain objects that must never be changed. */
+import { atOnce, eachSteps, ITEMS_PER_STEP, type Steps } from "../turns.ts";
 import { ByteReader, ByteWriter, compactSizeLength } from "./bytes.ts";
 import { sha256d } from "./hash.ts";
-import { baseSize, readTransaction, type Transaction, totalSize, writeTransaction } from "./transaction.ts";
+import {
+  baseSize,
+  type Transaction,
+  totalSize,
+  transactionSteps,
+  txid,
+  writeTransaction,
+  wtxid,
+} from "./transaction.ts";
 
 export interface BlockHeader {
   /** A signed 32-bit number, as in Bitcoin. */
@@ -64,17 +73,33 @@ export function blockHash(header: BlockHeader): Buffer {
   return known;
 }
 
-export function readBlock(reader: ByteReader): Block {
+function* blockSteps(reader: ByteReader): Steps<Block> {
   const header = readHeader(reader);
-  return { header, transactions: reader.list(smallestTransaction, () => readTransaction(reader)) };
+  const transactions: Transaction[] = [];
+  const count = reader.count(smallestTransaction);
+  while (transactions.length < count)
+    if (transactions.push(yield* transactionSteps(reader)) % ITEMS_PER_STEP === 0) yield;
+  return { header, transactions };
 }
 
-export function decodeBlock(bytes: Uint8Array): Block {
+export const readBlock = (reader: ByteReader): Block => atOnce(blockSteps(reader));
+
+/** Throws `malformed` unless the bytes are exactly one block. */
+export function* decodeBlockSteps(bytes: Uint8Array): Steps<Block> {
   const reader = new ByteReader(bytes);
-  const block = readBlock(reader);
+  const block = yield* blockSteps(reader);
   reader.finish();
   return block;
 }
+
+export const decodeBlock = (bytes: Uint8Array): Block => atOnce(decodeBlockSteps(bytes));
+
+/** Computes both ids of every transaction, which then has them in its cache. */
+export const hashTransactions = ({ transactions }: Block): Steps<void> =>
+  eachSteps(transactions, (tx) => {
+    txid(tx);
+    wtxid(tx);
+  });
 
 export function encodeBlock(block: Block, options: { readonly witness?: boolean } = {}): Buffer {
   const writer = new ByteWriter(options.witness === false ? blockBaseSize(block) : blockTotalSize(block));

@@ -4,6 +4,7 @@
  */
 
 import { BlockchainError } from "../errors.ts";
+import { atOnce, ITEMS_PER_STEP, type Steps } from "../turns.ts";
 import { type ByteReader, ByteWriter, compactSizeLength, ByteReader as Reader } from "./bytes.ts";
 import { sha256d } from "./hash.ts";
 
@@ -160,49 +161,67 @@ export const readOutputs = (reader: ByteReader): TxOutput[] => reader.list(small
 /** A witness may have millions of empty items, and each buffer of its own would take a hundred bytes. */
 const EMPTY_ITEM = Buffer.alloc(0);
 
-const readWitness = (reader: ByteReader): readonly Buffer[] =>
-  reader.list(1, () => {
-    const size = reader.count(1);
-    return size === 0 ? EMPTY_ITEM : reader.bytes(size);
-  });
+function readWitnessItem(reader: ByteReader): Buffer {
+  const size = reader.count(1);
+  return size === 0 ? EMPTY_ITEM : reader.bytes(size);
+}
 
-function readWitnesses(reader: ByteReader, inputs: readonly Mutable<TxInput>[]): void {
-  let count = 0;
-  for (const input of inputs) {
-    input.witness = readWitness(reader);
-    count += input.witness.length;
-  }
-  if (count === 0) throw new BlockchainError("malformed", "superfluous witness record");
+export interface ReadOptions {
+  readonly witness?: boolean;
 }
 
 /**
  * Reads a transaction with or without witness. As in Bitcoin Core, an empty list of inputs followed by a flag means
  * that there are witnesses. A transaction without inputs can therefore be read only with `witness: false`.
+ *
+ * The lists are read here and not by steps of their own, which would slow down the many small transactions of a block.
  */
-export function readTransaction(reader: ByteReader, options: { readonly witness?: boolean } = {}): Transaction {
+export function* transactionSteps(reader: ByteReader, options: ReadOptions = {}): Steps<Transaction> {
   const from = reader.offset;
   const version = reader.u32();
-  let inputs = reader.list(smallestInput, () => readInput(reader));
+  const inputs: Mutable<TxInput>[] = [];
+  const outputs: TxOutput[] = [];
+  let count = reader.count(smallestInput);
   let flags = 0;
-  if (inputs.length === 0 && options.witness !== false) {
+  if (count === 0 && options.witness !== false) {
     flags = reader.u8();
-    if (flags === 0) return { version, inputs, outputs: [], lockTime: reader.u32() };
-    inputs = reader.list(smallestInput, () => readInput(reader));
+    if (flags === 0) return { version, inputs, outputs, lockTime: reader.u32() };
+    count = reader.count(smallestInput);
   }
-  const outputs = readOutputs(reader);
+  while (inputs.length < count) if (inputs.push(readInput(reader)) % ITEMS_PER_STEP === 0) yield;
+  count = reader.count(smallestOutput);
+  while (outputs.length < count) if (outputs.push(readOutput(reader)) % ITEMS_PER_STEP === 0) yield;
   const witnessFrom = flags === 0 ? 0 : reader.offset;
-  if ((flags & witnessFlag) !== 0) readWitnesses(reader, inputs);
+  if ((flags & witnessFlag) !== 0) {
+    let items = 0;
+    for (const input of inputs) {
+      const witness: Buffer[] = [];
+      for (count = reader.count(1); count > 0; count--) {
+        witness.push(readWitnessItem(reader));
+        if (++items % ITEMS_PER_STEP === 0) yield;
+      }
+      input.witness = witness;
+    }
+    if (items === 0) throw new BlockchainError("malformed", "superfluous witness record");
+  }
   if ((flags & ~witnessFlag) !== 0) throw new BlockchainError("malformed", "unknown transaction flag");
   const parts = { version, inputs, outputs, lockTime: reader.u32() };
   return new ReadTransaction(parts, reader.source, from, reader.offset, witnessFrom);
 }
 
-export function decodeTransaction(bytes: Uint8Array, options: { readonly witness?: boolean } = {}): Transaction {
+export const readTransaction = (reader: ByteReader, options?: ReadOptions): Transaction =>
+  atOnce(transactionSteps(reader, options));
+
+/** Throws `malformed` unless the bytes are exactly one transaction. */
+export function* decodeTransactionSteps(bytes: Uint8Array, options?: ReadOptions): Steps<Transaction> {
   const reader = new Reader(bytes);
-  const tx = readTransaction(reader, options);
+  const tx = yield* transactionSteps(reader, options);
   reader.finish();
   return tx;
 }
+
+export const decodeTransaction = (bytes: Uint8Array, options?: ReadOptions): Transaction =>
+  atOnce(decodeTransactionSteps(bytes, options));
 
 export const hasWitness = (tx: Transaction): boolean =>
   tx instanceof ReadTransaction ? tx.hasWitness : tx.inputs.some((input) => input.witness.length > 0);

@@ -4,7 +4,7 @@ import { limits } from "../limits/limits.ts";
 import { Turns } from "../turns.ts";
 import { RpcError } from "./errors.ts";
 import { Coins } from "./json.ts";
-import { Lazy } from "./lazy.ts";
+import { Lazy, LazyText } from "./lazy.ts";
 
 const CHUNK_CHARACTERS = 64 * 1024;
 /** A result up to this size is never refused: it may be all that tells the caller of a payment that was made. */
@@ -71,10 +71,13 @@ export class AnswerWriter {
   }
 }
 
-/** An array or object that is being written. */
+/** What encloses an array, an object and a lazy text. */
+const SIGNS = { array: "[]", object: "{}", text: '""' } as const;
+
+/** A value that is being written. */
 interface Open {
   readonly items: Iterator<unknown>;
-  readonly isObject: boolean;
+  readonly kind: keyof typeof SIGNS;
   readonly isLazy: boolean;
   isEmpty: boolean;
 }
@@ -112,29 +115,35 @@ class JsonPieces {
   #advance(open: Open): void {
     const { done, value: item } = open.items.next();
     if (done) {
-      this.#text += open.isObject ? "}" : "]";
+      this.#text += SIGNS[open.kind][1];
       this.#open.pop();
       return;
     }
-    const [name, value] = open.isObject ? (item as [string, unknown]) : [undefined, item];
-    if (open.isObject && value === undefined) return;
+    if (open.kind === "text") {
+      this.#text += JSON.stringify(item).slice(1, -1);
+      return;
+    }
+    const isObject = open.kind === "object";
+    const [name, value] = isObject ? (item as [string, unknown]) : [undefined, item];
+    if (isObject && value === undefined) return;
     if (!open.isEmpty) this.#text += ",";
-    if (open.isObject) this.#text += `${JSON.stringify(name)}:`;
+    if (isObject) this.#text += `${JSON.stringify(name)}:`;
     open.isEmpty = false;
     this.#begin(value);
   }
 
   #begin(value: unknown): void {
     if (value instanceof Coins) this.#text += value.toFixed(8);
-    else if (value instanceof Lazy) this.#enter(value.items(), value.isObject, true);
-    else if (Array.isArray(value)) this.#enter(value, false, false);
-    else if (isPlainObject(value)) this.#enter(Object.entries(value), true, false);
+    else if (value instanceof Lazy) this.#enter(value.items(), value.isObject ? "object" : "array", true);
+    else if (value instanceof LazyText) this.#enter(value.pieces(), "text", true);
+    else if (Array.isArray(value)) this.#enter(value, "array", false);
+    else if (isPlainObject(value)) this.#enter(Object.entries(value), "object", false);
     else this.#text += JSON.stringify(value) ?? "null";
   }
 
-  #enter(items: Iterable<unknown>, isObject: boolean, isLazy: boolean): void {
-    this.#text += isObject ? "{" : "[";
-    this.#open.push({ items: items[Symbol.iterator](), isObject, isLazy, isEmpty: true });
+  #enter(items: Iterable<unknown>, kind: Open["kind"], isLazy: boolean): void {
+    this.#text += SIGNS[kind][0];
+    this.#open.push({ items: items[Symbol.iterator](), kind, isLazy, isEmpty: true });
   }
 }
 

@@ -1,5 +1,5 @@
 /**
- * Long lists in results. Their items are made only while the answer is written, so they take neither the thread nor the
+ * Long lists and texts in results. Their items are made only while the answer is written, so they take neither the thread nor the
  * memory all at once. The chain may move on meanwhile: a view must read nothing that changes.
  */
 
@@ -18,6 +18,19 @@ export class Lazy {
 
   toJSON(): unknown {
     return this.isObject ? Object.fromEntries(this.items() as Iterable<[string, unknown]>) : [...this.items()];
+  }
+}
+
+/** A text that is made in pieces. None may end within a surrogate pair. */
+export class LazyText {
+  readonly pieces: () => Iterable<string>;
+
+  constructor(pieces: () => Iterable<string>) {
+    this.pieces = pieces;
+  }
+
+  toJSON(): string {
+    return [...this.pieces()].join("");
   }
 }
 

@@ -6,7 +6,7 @@ import { outPointKey } from "../primitives/transaction.ts";
 import type { SpentOutput } from "../signing/transaction.ts";
 import { RpcError } from "./errors.ts";
 import { optional, param } from "./method.ts";
-import { scriptText } from "./views/script.ts";
+import { shortScriptText } from "./views/script.ts";
 import { satoshis } from "./wallet/common.ts";
 
 type Given = Readonly<Record<string, unknown>>;
@@ -36,7 +36,7 @@ export function readPreviousOutputs(
       if (before && !before.script.equals(script))
         throw new RpcError(
           "deserialization",
-          `Previous output scriptPubKey mismatch:\n${scriptText(before.script)}\nvs:\n${scriptText(script)}`,
+          `Previous output scriptPubKey mismatch:\n${shortScriptText(before.script)}\nvs:\n${shortScriptText(script)}`,
         );
       addScripts(one, script, store, needsScripts);
       const value = one.amount === undefined ? undefined : satoshis(param.amount("").read(one.amount, "amount"));

@@ -7,11 +7,14 @@ import type { Wallet } from "./types.ts";
 /** A wallet that changes faster than it can be read is then read without a pause, so that the reader gets an answer. */
 const MAX_SLICED_ATTEMPTS = 3;
 
-/** Begins again if a payment or a block arrives between two slices. So `read` must change nothing. */
-export async function readWallet<T>(
+/**
+ * Begins again if a payment or a block arrives between two slices. So only the last step of `read` may change anything.
+ * `onTurn` is called between slices, and may throw.
+ */
+export async function atOneMoment<T>(
   wallet: Pick<Wallet, "moment">,
-  signal: AbortSignal,
   read: () => Steps<T>,
+  { signal, onTurn }: { readonly signal?: AbortSignal | undefined; readonly onTurn?: () => void } = {},
 ): Promise<T> {
   const turns = new Turns(signal);
   for (let attempt = 0; attempt < MAX_SLICED_ATTEMPTS; attempt++) {
@@ -21,8 +24,12 @@ export async function readWallet<T>(
       if (!turns.isOver) continue;
       await turns.next();
       if (!isUnchanged()) break;
-      requireFreeHeap();
+      onTurn?.();
     }
   }
   return atOnce(read());
 }
+
+/** As `atOneMoment`, for lists that only the wallet's size bounds. Rejects with `busy` before they fill the heap. */
+export const readWallet = <T>(wallet: Pick<Wallet, "moment">, signal: AbortSignal, read: () => Steps<T>): Promise<T> =>
+  atOneMoment(wallet, read, { signal, onTurn: requireFreeHeap });

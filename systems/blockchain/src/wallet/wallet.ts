@@ -77,6 +77,7 @@ export class ChainWallet implements Wallet {
     });
     this.signer = new WalletSigner({ view: () => this.#view, keychain, ring });
     this.payer = new Payer({
+      moment: () => this.moment(),
       view: () => this.#view,
       keychain,
       ring,
@@ -94,7 +95,7 @@ export class ChainWallet implements Wallet {
       inTurn: (work) => this.payer.inTurn(work),
       save: (secret) => parts.save({ ...this.record(), ...secret }),
     });
-    this.quotes = new Quotes({ view: () => this.#view, payer: this.payer });
+    this.quotes = new Quotes({ view: () => this.#view, planner: this.payer.planner });
   }
 
   /**

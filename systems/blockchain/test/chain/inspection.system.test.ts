@@ -5,8 +5,9 @@ import { expect, it } from "vitest";
 import { encodeCoin } from "../../src/chain/store/coins.ts";
 import { openDatabase } from "../../src/chain/store/database.ts";
 import { blockKey, coinKey, undoKey } from "../../src/chain/store/keys.ts";
+import { blockHash } from "../../src/primitives/block.ts";
 import { outPointKey } from "../../src/primitives/transaction.ts";
-import { spend, TestNode } from "./support/node.ts";
+import { scriptOf, spend, TestNode } from "./support/node.ts";
 
 it("finds what was changed on disk, at the level that looks for it", { timeout: 60_000 }, async () => {
   const dir = await mkdtemp(join(tmpdir(), "blockchain-inspection-"));
@@ -36,4 +37,27 @@ it("finds what was changed on disk, at the level that looks for it", { timeout: 
   } finally {
     await rm(dir, { recursive: true });
   }
+});
+
+it("lets the tip move meanwhile, and still finds the coins of the tip that it began at", {
+  timeout: 60_000,
+}, async () => {
+  await using node = await TestNode.open();
+  const { chain, mempool, miner } = node;
+  const [first, second] = await node.ripe(2);
+  mempool.accept(spend([second], [{ value: 49e8, owner: 2 }]));
+  await node.mine(20);
+  const rival = await miner.generateBlock(scriptOf(1), [spend([first], [{ value: 49e8, owner: 2 }])], {
+    submit: false,
+  });
+  const checking = chain.inspect({ level: 4, blocks: 100 });
+  const moved = Promise.all([chain.addBlock(rival), chain.invalidate(chain.at(8).hash)]);
+  expect(await Promise.race([checking, moved.then(() => chain.tip.height)])).toBe(7);
+  expect(await checking).toBeUndefined();
+
+  await chain.reconsider(blockHash(rival.header));
+  await chain.invalidate(blockHash(rival.header));
+  const again = chain.inspect({ level: 4, blocks: 100 });
+  await chain.reconsider(blockHash(rival.header));
+  expect([chain.coin(first), await again]).toEqual([undefined, undefined]);
 });

@@ -1,6 +1,9 @@
 /** Walks the tables of JSON-RPC, REST and the web API. Every row names a bound, and every bound is checked here. */
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { addressOfScript } from "../../src/address/address.ts";
+import { withChecksum } from "../../src/address/descriptor.ts";
 import { type Bound, createLanes } from "../../src/limits/bounds.ts";
+import { readPool } from "../../src/mempool/file.ts";
 import { hashText } from "../../src/primitives/hash.ts";
 import { encodeTransaction, txid } from "../../src/primitives/transaction.ts";
 import { AnswerWriter } from "../../src/rpc/answer-writer.ts";
@@ -12,9 +15,10 @@ import { ROUTES } from "../../src/rpc/rest/routes.ts";
 import { rpcMethods } from "../../src/rpc/rpc-methods.ts";
 import { answer } from "../../src/rpc/server/protocol.ts";
 import { walletMethods } from "../../src/rpc/wallet-methods.ts";
+import { ITEMS_PER_STEP, Turns } from "../../src/turns.ts";
 import { TransactionViews } from "../../src/web/node/transactions.ts";
 import { routes } from "../../src/web/routes/routes.ts";
-import { outputOf, spend } from "../chain/support/node.ts";
+import { network, outputOf, scriptOf, spend } from "../chain/support/node.ts";
 import { openRpc } from "./support/node.ts";
 import { shortSlices, turnsDuring, withLimits } from "./support/turns.ts";
 
@@ -81,6 +85,7 @@ describe("a long answer", () => {
       decoderawtransaction: [hex],
       decodepsbt: [psbt],
       getrawmempool: [true],
+      getblocktemplate: [],
       gettxspendingprevout: [spent],
       deriveaddresses: [`wpkh(${KEY}/*)#${checksum}`, 39],
       scantxoutset: ["start", [`raw(${wide.outputs[0]!.script.toString("hex")})`]],
@@ -92,6 +97,17 @@ describe("a long answer", () => {
       expect(value, name).toBe(jsonText(result));
       expect(turns, name).toBeGreaterThanOrEqual(39);
     }
+  });
+
+  it("has the text and the descriptor of a long script in pieces", async () => {
+    const { invoke } = await busyNode();
+    const hex = `${"7602ff00".repeat(50_000)}05`;
+    const result = await invoke("decodescript", [hex], call);
+    shortSlices();
+    const { value, turns } = await turnsDuring(() => written(result));
+    const [asm, desc] = [`${"OP_DUP 255 ".repeat(50_000)}[error]`, withChecksum(`raw(${hex})`)];
+    expect(value === JSON.stringify({ asm, desc, type: "nonstandard" })).toBe(true);
+    expect(turns).toBeGreaterThanOrEqual(40);
   });
 
   it("shows the mempool as it was when it was asked for", async () => {
@@ -151,6 +167,28 @@ describe("a request", () => {
     shortSlices();
     for (const [name, params] of Object.entries(calls))
       expect((await turnsDuring(() => rpc(name, ...params))).turns, name).toBeGreaterThanOrEqual(39);
+  });
+
+  it("with a large transaction, many addresses or a file of transactions is read in slices", async () => {
+    const { node, wide, call: rpc } = await busyNode();
+    const hex = encodeTransaction({ ...wide, outputs: Array(40 * ITEMS_PER_STEP).fill(wide.outputs[0]) }).toString(
+      "hex",
+    );
+    const addresses = Array.from({ length: 40 }, (_, owner) => ({ [addressOfScript(scriptOf(owner), network)!]: 1 }));
+    const calls = {
+      decoderawtransaction: [hex],
+      testmempoolaccept: [[hex]],
+      createrawtransaction: [[], addresses],
+      createpsbt: [[], addresses],
+    };
+    shortSlices();
+    for (const [name, params] of Object.entries(calls))
+      expect((await turnsDuring(() => rpc(name, ...params))).turns, name).toBeGreaterThanOrEqual(39);
+    const path = (await node.mempool.save()) as string;
+    const pauses = vi.spyOn(Turns.prototype, "next");
+    onTestFinished(() => pauses.mockRestore());
+    expect((await readPool(path))?.waiting).toHaveLength(40);
+    expect(pauses.mock.calls.length).toBeGreaterThanOrEqual(40);
   });
 
   it("is refused if it would keep too many coins, keys or transactions", async () => {
@@ -219,4 +257,21 @@ it("an entry with millions of paths to its ancestors looks at each once", async 
   Object.defineProperty(node.mempool.get(txid(line[0]!)), "signals", { get: signals });
   expect(node.mempool.get(txid(line[11]!))?.isReplaceable).toBe(false);
   expect(signals).toHaveBeenCalledOnce();
+});
+
+it("a block is connected in slices, between which readers see the tip and the coins of one moment", async () => {
+  const { node } = await busyNode();
+  const [coin] = await node.ripe(1);
+  const large = spend([coin!], outputs(2000));
+  const block = await node.miner.generateBlock(Buffer.of(0x51), [large], { submit: false });
+  const { tip } = node.chain;
+  const sights = new Set<string>();
+  const look = () => sights.add([node.chain.tip === tip, !node.chain.coin(outputOf(large, 1999, 1))].join());
+  shortSlices();
+  const pauses = vi.spyOn(Turns.prototype, "next");
+  onTestFinished(() => pauses.mockRestore());
+  expect((await turnsDuring(() => node.chain.addBlock(block), look)).value).toMatchObject({ ok: true });
+  look();
+  expect(pauses.mock.calls.length).toBeGreaterThan(60);
+  expect([...sights]).toEqual(["true,true", "false,false"]);
 });

@@ -1,10 +1,12 @@
 /** What bounds the methods of a large wallet. */
 import { afterEach, describe, expect, it } from "vitest";
 import { withChecksum } from "../../src/address/descriptor.ts";
+import { hashFromText } from "../../src/primitives/hash.ts";
 import { METHOD_BOUNDS } from "../../src/rpc/method-bounds.ts";
 import { shortSlices, turnsDuring, withLimits } from "../rpc/support/turns.ts";
+import { foreignPayment } from "./support/chain.ts";
 import { type Answer, openRpc } from "./support/rpc.ts";
-import { tidy } from "./support/wallets.ts";
+import { elsewhere, tidy } from "./support/wallets.ts";
 
 const KEY =
   "tpubD6NzVbkrYhZ4WaWSyoBvQwbpLkojyoTZPRsgXELWz3Popb3qkjcJyJUGLnL4qHHoQvao8ESaAstxYSnhyswJ76uZPStJRJCTKvosUCJZL5B";
@@ -79,6 +81,30 @@ describe("a wallet", () => {
     expect((await turnsDuring(() => call("sendtoaddress", address, 1040))).turns).toBeGreaterThanOrEqual(20);
     expect((await turnsDuring(() => call("keypoolrefill", 130))).turns).toBeGreaterThanOrEqual(30);
     expect((await call("getwalletinfo")).keypoolsize).toBeGreaterThanOrEqual(130);
+  });
+
+  it("chooses coins in slices, and again if they or its change address are used meanwhile", async () => {
+    const node = await richNode();
+    const fund = () => node.call("walletcreatefundedpsbt", [], { [node.address]: 1040 });
+    const { psbt } = await fund();
+    const [first] = await node.call("listunspent");
+    const rival = foreignPayment([{ value: 1, script: elsewhere }], 1);
+    const prevout = { hash: hashFromText(first.txid)!, index: first.vout };
+    const spendFirst = () => node.chain.mine(elsewhere, [{ ...rival, inputs: [{ ...rival.inputs[0]!, prevout }] }]);
+    shortSlices();
+    expect((await node.call("decodepsbt", psbt)).tx.vin).toHaveLength(21);
+    await expect(turnsDuring(fund, (turn) => turn === 50 && spendFirst())).rejects.toThrow("Insufficient funds");
+
+    let given: Promise<string> | undefined;
+    const { value } = await turnsDuring(
+      () => node.call("walletcreatefundedpsbt", [], { [node.address]: 1 }),
+      (turn) => {
+        if (turn === 50) given = node.call("getrawchangeaddress");
+      },
+    );
+    const { vout } = (await node.call("decodepsbt", value.psbt)).tx;
+    expect(await given).toMatch(/^bcrt1/);
+    expect(vout[value.changepos].scriptPubKey.address).not.toBe(await given);
   });
 
   it("takes no more keys than the node could load again, and stays as it was", async () => {

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { scriptOfAddress } from "../../src/address/address.ts";
 import { regtest } from "../../src/consensus/params.ts";
+import { atOnce } from "../../src/turns.ts";
 import { type BuildOptions, buildTransaction, type SpendableCoin } from "../../src/wallet/spend/build.ts";
 import { type SelectionGoal, selectCoins } from "../../src/wallet/spend/select.ts";
 import { dustLimit, keyInputWeight } from "../../src/wallet/spend/weights.ts";
@@ -15,6 +16,7 @@ const goal: SelectionGoal = {
   minChange: 294,
   maxWeight: 400_000,
 };
+const build = (given: BuildOptions) => atOnce(buildTransaction(given));
 /** A coin with this effective value at 10 satoshis per byte. */
 const worth = (effective: number) => ({
   coin: effective,
@@ -22,7 +24,7 @@ const worth = (effective: number) => ({
   weight: keyInputWeight.bech32,
 });
 const chosen = (values: readonly number[], changes: Partial<SelectionGoal> = {}) => {
-  const selection = selectCoins(values.map(worth), { ...goal, ...changes });
+  const selection = atOnce(selectCoins(values.map(worth), { ...goal, ...changes }));
   return (
     selection && {
       coins: selection.coins.map(({ coin }) => coin).sort((a, b) => b - a),
@@ -103,7 +105,7 @@ describe("building", { timeout: 60_000 }, () => {
       }));
       const feeRate = 1 + random(400) / 10;
       try {
-        const result = buildTransaction({ ...options, maySpend, payments, feeRate, random });
+        const result = build({ ...options, maySpend, payments, feeRate, random });
         built++;
         const outputs = sumOf(result.transaction.outputs);
         expect(sumOf(result.coins) - outputs).toBe(result.fee);
@@ -124,43 +126,43 @@ describe("building", { timeout: 60_000 }, () => {
     const at = (value: number, address: number) => ({ ...coin(value), script: Buffer.of(0, 20, address) });
     const maySpend = [at(130_000, 1), at(150_000, 1), at(900_000, 2), at(120_000, 1)];
     const values = (result: { readonly coins: readonly SpendableCoin[] }) => result.coins.map(({ value }) => value);
-    expect(values(buildTransaction({ ...options, maySpend }))).toEqual([120_000]);
+    expect(values(build({ ...options, maySpend }))).toEqual([120_000]);
     const keepsTogether = true;
-    expect(values(buildTransaction({ ...options, maySpend, keepsTogether }))).toEqual([130_000, 150_000, 120_000]);
+    expect(values(build({ ...options, maySpend, keepsTogether }))).toEqual([130_000, 150_000, 120_000]);
     const many = Array.from({ length: 250 }, () => at(2_000, 1));
-    expect(buildTransaction({ ...options, maySpend: many, keepsTogether }).coins).toHaveLength(100);
+    expect(build({ ...options, maySpend: many, keepsTogether }).coins).toHaveLength(100);
   });
 
   it("pays only once for an ancestor that coins share, and keeps the rest as change", () => {
     const ancestorFee = (coins: readonly unknown[]): number => (coins.length > 0 ? 10_000 : 0);
-    const built = buildTransaction({ ...options, maySpend: [coin(61_200), coin(61_200)], ancestorFee });
+    const built = build({ ...options, maySpend: [coin(61_200), coin(61_200)], ancestorFee });
     expect(built.coins).toHaveLength(2);
     expect(built.fee).toBe(Math.ceil(built.vsize * 10) + 10_000);
   });
 
   it("gives what is too little for change to the miner", () => {
-    const { transaction, fee, changeIndex } = buildTransaction({ ...options, maySpend: [coin(102_000)] });
+    const { transaction, fee, changeIndex } = build({ ...options, maySpend: [coin(102_000)] });
     expect(transaction.outputs).toHaveLength(1);
     expect([fee, changeIndex]).toEqual([2_000, undefined]);
   });
 
   it("counts what is too little for change as a part of the fee that the receiver pays", () => {
     const payments = [{ value: 100_000, script, paysFee: true }];
-    const built = buildTransaction({ ...options, payments, maySpend: [coin(100_100)] });
+    const built = build({ ...options, payments, maySpend: [coin(100_100)] });
     expect(built.fee).toBe(built.vsize * 10);
     expect(built.transaction.outputs).toEqual([{ value: 100_100 - built.fee, script }]);
   });
 
   it("keeps change that is worth spending once fees are low", () => {
     // At 100 satoshis per byte, the payment costs 14,400 with change, which can be spent for 680 later.
-    const built = buildTransaction({ ...options, feeRate: 100, maySpend: [coin(117_000)] });
+    const built = build({ ...options, feeRate: 100, maySpend: [coin(117_000)] });
     expect(built.transaction.outputs).toHaveLength(2);
     expect(built.fee).toBe(built.vsize * 100);
   });
 
   it("refuses dust and amounts that are none", () => {
     for (const value of [0, 545, -1, 0.5, Number.NaN])
-      expect(() => buildTransaction({ ...options, payments: [{ value, script, paysFee: false }] })).toThrow(
+      expect(() => build({ ...options, payments: [{ value, script, paysFee: false }] })).toThrow(
         expect.objectContaining({ code: "bad-amount" }),
       );
     expect(dustLimit({ script })).toBe(546);

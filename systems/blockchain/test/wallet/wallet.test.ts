@@ -127,7 +127,7 @@ describe("sending", { timeout: 60_000 }, () => {
   it("costs no more than was agreed to, even if other payments come first", async () => {
     const { wallet, pool } = await richNode(2);
     const payment = { address: strangersAddress, amount: 30 * COIN };
-    const { fee: maxFee } = wallet.quotes.payment(payment, { feeRate: 2 });
+    const { fee: maxFee } = atOnce(wallet.quotes.payment(payment, { feeRate: 2 }));
     // The third needs what the first two leave, and so one input more.
     const sent = await Promise.allSettled([1, 2, 3].map(() => wallet.send([payment], { feeRate: 2, maxFee })));
     expect(sent).toMatchObject([

@@ -4,7 +4,8 @@ import { compactSizeLength } from "../../primitives/bytes.ts";
 import { hashKey } from "../../primitives/hash.ts";
 import { totalSize, txid } from "../../primitives/transaction.ts";
 import { isUnspendable } from "../../script/programs.ts";
-import type { CoinChanges } from "../coins/changes.ts";
+import type { Steps } from "../../turns.ts";
+import { type CoinChanges, isStepOver } from "../coins/changes.ts";
 import type { Operation } from "../store/database.ts";
 import { historyKey, scriptCoinKey, scriptName, summaryKey, transactionKey } from "../store/keys.ts";
 import { decodeSummary, encodePlace, encodeSummary } from "../store/records.ts";
@@ -44,7 +45,11 @@ export class ScriptNames {
   }
 }
 
-export function scriptDeltas(block: Block, spent: readonly (readonly Coin[])[], names: ScriptNames): ScriptDeltas {
+export function* scriptDeltas(
+  block: Block,
+  spent: readonly (readonly Coin[])[],
+  names: ScriptNames,
+): Steps<ScriptDeltas> {
   const deltas = new Map<string, Delta>();
   const touch = (script: Buffer, position: number): Delta => {
     const name = names.of(script);
@@ -67,6 +72,7 @@ export function scriptDeltas(block: Block, spent: readonly (readonly Coin[])[], 
       delta.balance -= value;
       delta.coinCount--;
     }
+    if (isStepOver(position, tx)) yield;
   }
   return deltas;
 }

@@ -3,6 +3,7 @@ import type { Block } from "../../primitives/block.ts";
 import { hashKey } from "../../primitives/hash.ts";
 import { type OutPoint, outPointKey, type Transaction, type TxOutput, txid } from "../../primitives/transaction.ts";
 import { isUnspendable } from "../../script/programs.ts";
+import { eachSteps, ITEMS_PER_STEP, type Steps } from "../../turns.ts";
 import type { Coin } from "../types.ts";
 
 /** One coin before and after the block; undefined where it does not exist. */
@@ -13,13 +14,18 @@ export interface CoinChange {
 
 export type CoinChanges = Map<string, CoinChange>;
 
+/** Work on a block takes a step for many small transactions, or for one large. */
+export const isStepOver = (position: number, { inputs, outputs }: Transaction): boolean =>
+  (position + 1) % ITEMS_PER_STEP === 0 || inputs.length + outputs.length > SMALL_TRANSACTION;
+const SMALL_TRANSACTION = 16;
+
 /** The coins that a block spends but does not create itself, as keys of `outPointKey`. */
-export function neededCoins(block: Block): string[] {
+export function* neededCoins(block: Block): Steps<string[]> {
   const own = new Set(block.transactions.map((tx) => hashKey(txid(tx))));
   const needed: string[] = [];
-  for (const tx of block.transactions.slice(1)) {
+  yield* eachSteps(block.transactions.slice(1), (tx) => {
     for (const { prevout } of tx.inputs) if (!own.has(hashKey(prevout.hash))) needed.push(outPointKey(prevout));
-  }
+  });
   return needed;
 }
 
@@ -50,11 +56,11 @@ export interface Connected {
  * How connecting the block at `height` changes the coins, or the first outpoint that cannot be spent. `known` are the
  * coins from before the block.
  */
-export function connectChanges(
+export function* connectChanges(
   block: Block,
   height: number,
   known: ReadonlyMap<string, Coin>,
-): Connected | { readonly missing: OutPoint } {
+): Steps<Connected | { readonly missing: OutPoint }> {
   const changes: CoinChanges = new Map();
   const spent: Coin[][] = [];
   for (const [i, tx] of block.transactions.entries()) {
@@ -66,6 +72,7 @@ export function connectChanges(
     }
     spent.push(coins);
     create(changes, tx, height, i === 0);
+    if (isStepOver(i, tx)) yield;
   }
   return { changes, spent };
 }
@@ -91,7 +98,11 @@ function spend(changes: CoinChanges, known: ReadonlyMap<string, Coin>, key: stri
 }
 
 /** Undoes a block: removes the coins it created and restores those it spent. */
-export function disconnectChanges(block: Block, height: number, spent: readonly (readonly Coin[])[]): CoinChanges {
+export function* disconnectChanges(
+  block: Block,
+  height: number,
+  spent: readonly (readonly Coin[])[],
+): Steps<CoinChanges> {
   const changes: CoinChanges = new Map();
   for (let i = block.transactions.length - 1; i >= 0; i--) {
     const tx = block.transactions[i]!;
@@ -103,6 +114,7 @@ export function disconnectChanges(block: Block, height: number, spent: readonly 
     for (const [j, coin] of (spent[i] ?? []).entries()) {
       changes.set(outPointKey(tx.inputs[j]!.prevout), { before: undefined, after: coin });
     }
+    if (isStepOver(i, tx)) yield;
   }
   return changes;
 }

@@ -1,6 +1,7 @@
 /** The rows that prune a block. Pure. */
 import type { Block } from "../../primitives/block.ts";
 import { type Transaction, txid } from "../../primitives/transaction.ts";
+import { atOnce } from "../../turns.ts";
 import { type IndexOptions, ScriptNames, scriptDeltas } from "../blocks/index-rows.ts";
 import type { Operation } from "../store/database.ts";
 import { historyKey, keptKey, transactionKey } from "../store/keys.ts";
@@ -31,7 +32,7 @@ export function* unindexRows(
     } else if (indexes.transactions) yield { type: "del", key: transactionKey(txid(tx)) };
   }
   if (!indexes.scripts) return;
-  for (const { name, positions } of scriptDeltas(block, spent, new ScriptNames()).values())
+  for (const { name, positions } of atOnce(scriptDeltas(block, spent, new ScriptNames())).values())
     for (const position of positions)
       if (!kept.has(position)) yield { type: "del", key: historyKey(name, height, position) };
 }

@@ -8,6 +8,8 @@
 import { BlockchainError } from "../../errors.ts";
 import type { Block } from "../../primitives/block.ts";
 import { hashText } from "../../primitives/hash.ts";
+import { inSlices } from "../../turns.ts";
+import { collectRows } from "../blocks/collect.ts";
 import { type IndexOptions, ScriptNames, scriptDeltas, scriptRows, transactionRows } from "../blocks/index-rows.ts";
 import { CoinSet, operationsOf } from "../coins/coin-set.ts";
 import { countCoins } from "../coins/scan.ts";
@@ -85,12 +87,11 @@ export class OldBlocks {
     const refusal = "reason" in examined ? examined : await examined.verdict;
     if (refusal) throw wrong(`block ${entry.height} before it is invalid (${refusal.reason})`, store.database.dir);
     const { changes, spent } = examined as Examined;
-    const rows = [
-      undoRow(entry, spent),
-      { type: "put", key: FACTS.checked, value: entry.hash } as const,
-      ...operationsOf(changes, TABLES.checkedCoins),
-      ...(await this.#indexRows(block, entry.height, spent)),
-    ];
+    const rows = await collectRows(
+      [undoRow(entry, spent), { type: "put", key: FACTS.checked, value: entry.hash }],
+      operationsOf(changes, TABLES.checkedCoins),
+      await this.#indexRows(block, entry.height, spent),
+    );
     await this.#coins.commit(
       changes,
       () => store.database.write(rows, { durable: false }),
@@ -134,12 +135,12 @@ export class OldBlocks {
   /** The snapshot already gave scripts their balances and coins, so only what they received and when is added. */
   async #indexRows(block: Block, height: number, spent: readonly (readonly Coin[])[]): Promise<Operation[]> {
     const { indexes, store } = this.#parts;
-    const ofTransactions = indexes.transactions ? [...transactionRows(block, height, "connect")] : [];
-    if (!indexes.scripts) return ofTransactions;
-    const whole = scriptDeltas(block, spent, new ScriptNames());
+    const ofTransactions = indexes.transactions ? transactionRows(block, height, "connect") : [];
+    if (!indexes.scripts) return collectRows(ofTransactions);
+    const whole = await inSlices(scriptDeltas(block, spent, new ScriptNames()));
     const deltas = new Map([...whole].map(([key, delta]) => [key, { ...delta, balance: 0, coinCount: 0 }]));
     const stored = await store.database.getMany([...deltas.values()].map(({ name }) => summaryKey(name)));
-    return [...ofTransactions, ...scriptRows(block, height, deltas, stored, "connect")];
+    return collectRows(ofTransactions, scriptRows(block, height, deltas, stored, "connect"));
   }
 }
 

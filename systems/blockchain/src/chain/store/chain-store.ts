@@ -1,7 +1,8 @@
 /** Reads and writes entries and blocks in the chain's tables. */
-import { type Block, type BlockHeader, blockHash, decodeBlock, encodeBlock } from "../../primitives/block.ts";
+import { type Block, type BlockHeader, blockHash, decodeBlockSteps, encodeBlock } from "../../primitives/block.ts";
 import { ByteReader } from "../../primitives/bytes.ts";
 import { readTransaction, type Transaction } from "../../primitives/transaction.ts";
+import { inSlices, type Steps } from "../../turns.ts";
 import { damaged } from "../errors.ts";
 import type { Entry } from "../tree/entry.ts";
 import type { Coin } from "../types.ts";
@@ -45,7 +46,7 @@ export class ChainStore {
   async block(entry: Entry): Promise<Block | undefined> {
     const bytes = await this.rawBlock(entry);
     if (!bytes && entry.hasBlock) throw damaged(`the block at height ${entry.height} is missing`);
-    return bytes && readBlock(bytes, entry);
+    return bytes && inSlices(readBlock(bytes, entry));
   }
 
   async spent(entry: Entry): Promise<readonly (readonly Coin[])[] | undefined> {
@@ -114,9 +115,9 @@ export class ChainStore {
   }
 }
 
-function readBlock(bytes: Buffer, entry: Entry): Block {
+function* readBlock(bytes: Buffer, entry: Entry): Steps<Block> {
   try {
-    const block = decodeBlock(bytes);
+    const block = yield* decodeBlockSteps(bytes);
     if (blockHash(block.header).equals(entry.hash)) return block;
   } catch (error) {
     throw damaged(`the block at height ${entry.height} can't be read`, error);

@@ -5,6 +5,7 @@
 import { mkdir, statfs } from "node:fs/promises";
 import { ClassicLevel } from "classic-level";
 import type { BlockchainError } from "../../errors.ts";
+import { eachSteps, inSlices } from "../../turns.ts";
 import { asDatabaseError, reopened } from "../errors.ts";
 
 export type Operation =
@@ -132,10 +133,9 @@ async function writeBatch(
   durable: boolean,
 ): Promise<void> {
   const batch = level.batch();
-  for (const operation of operations) {
-    if (operation.type === "put") batch.put(operation.key, operation.value);
-    else batch.del(operation.key);
-  }
+  await inSlices(
+    eachSteps(operations, (each) => (each.type === "put" ? batch.put(each.key, each.value) : batch.del(each.key))),
+  );
   await batch.write({ sync: durable });
 }
 

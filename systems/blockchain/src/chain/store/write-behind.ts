@@ -18,6 +18,8 @@ import { mergedScan } from "./merged-scan.ts";
 
 /** Once this much waits, the next write takes it along. */
 const MOST_BYTES = 4 * 2 ** 20;
+/** A write with more operations is a large batch by itself. Noting each of them here would hold the thread. */
+const MAX_WAITING_OPERATIONS = 20_000;
 const LONGEST_WAIT_MS = 1_000;
 
 type Batch = ReadonlyMap<string, Operation>;
@@ -68,7 +70,7 @@ export class WriteBehind implements Database {
   }
 
   async write(operations: readonly Operation[], { durable, canWait = false }: WriteOptions): Promise<void> {
-    if (durable || !canWait) return this.#give(operations, durable);
+    if (durable || !canWait || operations.length > MAX_WAITING_OPERATIONS) return this.#give(operations, durable);
     // Before adding to it: if this fails, the caller's operations must not be written later.
     if (this.#waitingBytes >= MOST_BYTES) await this.flush();
     for (const operation of operations) {

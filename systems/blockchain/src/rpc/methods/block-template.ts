@@ -1,11 +1,13 @@
 /** `getblocktemplate` (BIP 22, 23, 145). */
 import { BlockchainError } from "../../errors.ts";
 import type { BlockTemplate } from "../../miner/types.ts";
-import { decodeBlock } from "../../primitives/block.ts";
-import { hashFromText, hashText } from "../../primitives/hash.ts";
-import { encodeTransaction } from "../../primitives/transaction.ts";
+import { decodeBlockSteps } from "../../primitives/block.ts";
+import { hashFromText, hashKey, hashText } from "../../primitives/hash.ts";
+import { encodeTransaction, type Transaction } from "../../primitives/transaction.ts";
+import { inSlices } from "../../turns.ts";
 import type { RpcContext } from "../context.ts";
 import { RpcError } from "../errors.ts";
+import { lazyList } from "../lazy.ts";
 import type { Call } from "../method.ts";
 import { bitsText, targetText } from "../views/numbers.ts";
 
@@ -35,7 +37,7 @@ export async function blockTemplate(context: RpcContext, request: TemplateReques
 async function propose({ chain }: RpcContext, data: unknown): Promise<string | null> {
   if (typeof data !== "string") throw new RpcError("type", "Missing data String key for proposal");
   try {
-    const block = decodeBlock(Buffer.from(data, "hex"));
+    const block = await inSlices(decodeBlockSteps(Buffer.from(data, "hex")));
     if (!block.header.previous.equals(chain.tip.hash)) return "inconclusive-not-best-prevblk";
     const result = await chain.testBlock(block);
     return result.ok ? null : result.reason;
@@ -65,7 +67,11 @@ function waitForChange(context: RpcContext, id: string, { signal }: Call): Promi
 }
 
 function templateView(context: RpcContext, template: BlockTemplate): object {
-  const places = new Map(template.entries.map((entry, index) => [entry, index + 1]));
+  const places = new Map(template.entries.map((entry, index) => [hashKey(entry.txid), index + 1]));
+  // By the inputs, since the mempool's links change while the answer is written.
+  const parentsOf = ({ inputs }: Transaction): number[] => [
+    ...new Set(inputs.flatMap(({ prevout }) => places.get(hashKey(prevout.hash)) ?? [])),
+  ];
   return {
     capabilities: ["proposal"],
     version: template.version,
@@ -73,11 +79,11 @@ function templateView(context: RpcContext, template: BlockTemplate): object {
     vbavailable: {},
     vbrequired: 0,
     previousblockhash: hashText(template.previous),
-    transactions: template.entries.map((entry) => ({
+    transactions: lazyList(template.entries, (entry) => ({
       data: encodeTransaction(entry.tx).toString("hex"),
       txid: hashText(entry.txid),
       hash: hashText(entry.wtxid),
-      depends: [...entry.parents].flatMap((parent) => places.get(parent) ?? []),
+      depends: parentsOf(entry.tx),
       fee: entry.fee,
       sigops: entry.sigopCost,
       weight: entry.weight,

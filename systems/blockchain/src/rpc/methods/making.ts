@@ -11,6 +11,7 @@ import {
 } from "../../primitives/transaction.ts";
 import { op } from "../../script/opcodes.ts";
 import { pushOf } from "../../script/parse.ts";
+import { inSlices, mapSteps, type Steps } from "../../turns.ts";
 import { createPsbt, formatPsbt } from "../../wallet/psbt/psbt.ts";
 import { type RpcMethod, rpc } from "../context.ts";
 import { RpcError } from "../errors.ts";
@@ -52,25 +53,33 @@ export function inputOf(given: Readonly<Record<string, unknown>>, usual: number)
   return { prevout: outpointOf(given), script: Buffer.alloc(0), sequence, witness: [] };
 }
 
-export function outputsOf(given: unknown, prefixes: AddressPrefixes): TxOutput[] {
-  const pairs = (Array.isArray(given) ? given : [given]).flatMap((one: unknown) => {
-    if (isObject(one) && (!Array.isArray(given) || Object.keys(one).length === 1)) return Object.entries(one);
-    throw new RpcError("invalidParameter", "Invalid parameter, outputs are pairs of an address and an amount");
-  });
-  if (pairs.length > MAX_OUTPUTS)
+export function* outputsOf(given: unknown, prefixes: AddressPrefixes): Steps<TxOutput[]> {
+  const names = Array.isArray(given) ? given : Object.keys(isObject(given) ? given : notPairs());
+  if (names.length > MAX_OUTPUTS)
     throw new RpcError(
       "invalidParameter",
       `Invalid parameter, no block has room for more than ${MAX_OUTPUTS} payments`,
     );
-  const outputs = pairs.map(([name, value]) => (name === "data" ? dataOutput(value) : payment(name, value, prefixes)));
   const known = new Set<string>();
-  const twice = pairs.find(([name], at) => {
-    const before = known.size;
-    return known.add(name === "data" ? name : outputs[at]!.script.toString("hex")).size === before;
-  })?.[0];
-  if (twice === undefined) return outputs;
-  const what = twice === "data" ? "duplicate key" : "duplicated address";
-  throw new RpcError("invalidParameter", `Invalid parameter, ${what}: ${twice}`);
+  return yield* mapSteps(
+    Array.isArray(given) ? given.map(pairOf) : Object.entries(given as object),
+    ([name, value]) => {
+      const output = name === "data" ? dataOutput(value) : payment(name, value, prefixes);
+      const before = known.size;
+      if (known.add(name === "data" ? name : output.script.toString("hex")).size > before) return output;
+      const what = name === "data" ? "duplicate key" : "duplicated address";
+      throw new RpcError("invalidParameter", `Invalid parameter, ${what}: ${name}`);
+    },
+  );
+}
+
+const notPairs = (): never => {
+  throw new RpcError("invalidParameter", "Invalid parameter, outputs are pairs of an address and an amount");
+};
+
+function pairOf(one: unknown): readonly [name: string, value: unknown] {
+  const [pair, another] = isObject(one) ? Object.entries(one) : [];
+  return pair && !another ? pair : notPairs();
 }
 
 const dataOutput = (value: unknown): TxOutput => {
@@ -88,25 +97,25 @@ function payment(address: string, amount: unknown, prefixes: AddressPrefixes): T
   }
 }
 
-function make(values: ValuesOf<typeof parameters>, prefixes: AddressPrefixes): Transaction {
+function* make(values: ValuesOf<typeof parameters>, prefixes: AddressPrefixes): Steps<Transaction> {
   const { inputs, outputs, locktime: lockTime, replaceable, version } = values;
   const usual = replaceable ? REPLACEABLE : lockTime > 0 ? LOCKED : FINAL;
-  const made = inputs.map((one) => inputOf(one, usual));
+  const made = yield* mapSteps(inputs, (one) => inputOf(one, usual));
   if (replaceable && made.length > 0 && made.every(({ sequence }) => sequence > REPLACEABLE))
     throw new RpcError(
       "invalidParameter",
       "Invalid parameter combination: Sequence number(s) contradict replaceable option",
     );
-  return { version, inputs: made, outputs: outputsOf(outputs, prefixes), lockTime };
+  return { version, inputs: made, outputs: yield* outputsOf(outputs, prefixes), lockTime };
 }
 
 const CATEGORY = "Rawtransactions";
 
 export const makingMethods: readonly RpcMethod[] = [
-  rpc("createrawtransaction", CATEGORY, "an unsigned transaction", parameters, ({ chain }, values) =>
-    encodeTransaction(make(values, chain.network)).toString("hex"),
+  rpc("createrawtransaction", CATEGORY, "an unsigned transaction", parameters, async ({ chain }, values, { signal }) =>
+    encodeTransaction(await inSlices(make(values, chain.network), signal)).toString("hex"),
   ),
-  rpc("createpsbt", CATEGORY, "an unsigned transaction as PSBT", parameters, ({ chain }, values) =>
-    formatPsbt(createPsbt(make(values, chain.network))),
+  rpc("createpsbt", CATEGORY, "an unsigned transaction as PSBT", parameters, async ({ chain }, values, { signal }) =>
+    formatPsbt(createPsbt(await inSlices(make(values, chain.network), signal))),
   ),
 ];

@@ -8,10 +8,11 @@ import { difficultyOf } from "../../consensus/target.ts";
 import { DescriptorError } from "../../descriptors/errors.ts";
 import { BlockchainError } from "../../errors.ts";
 import { BlockRefused } from "../../miner/generate.ts";
-import { type Block, blockHash, decodeBlock, decodeHeader, encodeBlock } from "../../primitives/block.ts";
+import { type Block, blockHash, decodeBlockSteps, decodeHeader, encodeBlock } from "../../primitives/block.ts";
 import { hashFromText, hashText, zeroHash } from "../../primitives/hash.ts";
 import { committedWitness } from "../../primitives/merkle.ts";
 import type { Transaction } from "../../primitives/transaction.ts";
+import { chainSteps, inSlices, type Steps } from "../../turns.ts";
 import { type RpcContext, type RpcMethod, rpc } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { optional, param, withDefault } from "../method.ts";
@@ -76,7 +77,7 @@ async function generateBlock(
   submit: boolean,
 ): Promise<object> {
   const script = scriptNamed(context, output);
-  const picked = transactions.map((text) => pick(context, text));
+  const picked = await inSlices(chainSteps(transactions, (text) => pick(context, text)));
   const block = await context.miner.generateBlock(script, picked, { submit }).catch((cause: unknown) => {
     if (!(cause instanceof BlockRefused)) throw cause;
     throw new RpcError("verify", `TestBlockValidity failed: ${cause.reason}`, { cause });
@@ -88,9 +89,9 @@ async function generateBlock(
 }
 
 /** A transaction, given as its id in the mempool or in hexadecimal. */
-function pick({ mempool }: RpcContext, text: string): Transaction {
+function* pick({ mempool }: RpcContext, text: string): Steps<Transaction> {
   const hash = hashFromText(text);
-  if (hash === undefined) return decodeOr(Buffer.from(text, "hex"), `Transaction decode failed for ${text}`);
+  if (hash === undefined) return yield* decodeOr(Buffer.from(text, "hex"), `Transaction decode failed for ${text}`);
   const entry = mempool.get(hash);
   if (entry === undefined) throw new RpcError("invalidAddressOrKey", `Transaction ${text} not in mempool.`);
   return entry.tx;
@@ -128,7 +129,7 @@ function withReservedValue(block: Block): Block {
 }
 
 async function submitBlock({ chain }: RpcContext, bytes: Buffer): Promise<string | null> {
-  const block = readBlock(bytes);
+  const block = await inSlices(readBlock(bytes));
   if (chain.entry(blockHash(block.header))?.hasBlock) return "duplicate";
   const parent = chain.entry(block.header.previous);
   const isSegwit = parent !== undefined && isActiveAt(chain.network.softForks, "segwit", parent.height + 1);
@@ -139,9 +140,9 @@ async function submitBlock({ chain }: RpcContext, bytes: Buffer): Promise<string
 
 const bip22 = ({ fault, reason }: Rejection): string => (fault === "unknown" ? "prev-blk-not-found" : reason);
 
-function readBlock(bytes: Buffer): Block {
+function* readBlock(bytes: Buffer): Steps<Block> {
   try {
-    return decodeBlock(bytes);
+    return yield* decodeBlockSteps(bytes);
   } catch (cause) {
     if (!(cause instanceof BlockchainError)) throw cause;
     throw new RpcError("deserialization", "Block decode failed", { cause });

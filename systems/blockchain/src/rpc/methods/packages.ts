@@ -5,6 +5,7 @@ import { feeAt } from "../../mempool/policy/policy.ts";
 import type { MempoolEntry, PackageOutcome } from "../../mempool/types.ts";
 import { hashText } from "../../primitives/hash.ts";
 import { type Transaction, txid, wtxid } from "../../primitives/transaction.ts";
+import { chainSteps, inSlices, type Steps } from "../../turns.ts";
 import { type RpcContext, type RpcMethod, rpc } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { maxFeeRateOf, maxfeerate } from "../fee-rate.ts";
@@ -14,10 +15,10 @@ import { decode } from "./transactions.ts";
 
 const CATEGORY = "Rawtransactions";
 
-function readAll(all: readonly Buffer[]): readonly Transaction[] {
+function* readAll(all: readonly Buffer[]): Steps<readonly Transaction[]> {
   if (all.length === 0 || all.length > MOST_IN_PACKAGE)
     throw new RpcError("invalidParameter", `Array must contain between 1 and ${MOST_IN_PACKAGE} transactions.`);
-  return all.map(decode);
+  return yield* chainSteps(all, decode);
 }
 
 const feesView = ({ entry, feeRate, includes }: Extract<PackageOutcome, { readonly kind: "accepted" }>) => ({
@@ -99,13 +100,14 @@ export const packageMethods: readonly RpcMethod[] = [
     CATEGORY,
     "whether transactions would be taken together",
     { rawtxs: transactions, maxfeerate },
-    (context, values) => test(context, readAll(values.rawtxs), values.maxfeerate),
+    async (context, values, { signal }) =>
+      test(context, await inSlices(readAll(values.rawtxs), signal), values.maxfeerate),
   ),
   rpc(
     "submitpackage",
     CATEGORY,
     "takes and relays a transaction with its parents, for which it may pay",
     { package: transactions },
-    (context, values) => submit(context, readAll(values.package)),
+    async (context, values) => submit(context, await inSlices(readAll(values.package))),
   ),
 ];

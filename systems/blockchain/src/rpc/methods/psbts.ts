@@ -166,8 +166,8 @@ export const psbtMethods: readonly RpcMethod[] = [
       permitsigdata: withDefault(param.boolean("drop signatures instead of refusing them"), false),
       iswitness: optional(param.boolean("whether it has witnesses; by default, both forms are tried")),
     },
-    (_, { hexstring, permitsigdata, iswitness }) => {
-      const tx = decodeDraft(hexstring, iswitness);
+    async (_, { hexstring, permitsigdata, iswitness }, { signal }) => {
+      const tx = await inSlices(decodeDraft(hexstring, iswitness), signal);
       if (!permitsigdata && tx.inputs.some(({ script, witness }) => script.length > 0 || witness.length > 0))
         throw new RpcError("deserialization", "Inputs must not have scriptSigs and scriptWitnesses");
       return formatPsbt(createPsbt(tx));

@@ -10,7 +10,7 @@ import {
   type TxOutput,
 } from "../../primitives/transaction.ts";
 import { combineTransactions, type Signed, signTransaction } from "../../signing/transaction.ts";
-import { inSlices, mapSteps, type Steps } from "../../turns.ts";
+import { chainSteps, inSlices, mapSteps, type Steps } from "../../turns.ts";
 import { publicKeyOf } from "../../wallet/keys/signatures.ts";
 import { type RpcContext, type RpcMethod, rpc } from "../context.ts";
 import { RpcError } from "../errors.ts";
@@ -96,9 +96,9 @@ function signedView({ transaction, errors }: Signed, lacksAmount: (outpoint: Out
 }
 
 function* combine(context: RpcContext, texts: readonly string[]): Steps<string> {
-  const copies = yield* mapSteps(texts, (text, index) => {
+  const copies = yield* chainSteps(texts, function* (text, index) {
     try {
-      return decode(param.hex("").read(text, "txs"));
+      return yield* decode(param.hex("").read(text, "txs"));
     } catch (cause) {
       if (!(cause instanceof RpcError)) throw cause;
       const why = `TX decode failed for tx ${index}. Make sure the tx has at least one input.`;
@@ -131,8 +131,10 @@ export const rawSigningMethods: readonly RpcMethod[] = [
       ),
       sighashtype: optional(param.string("ALL, or DEFAULT for taproot, if left out")),
     },
-    (context, { hexstring, privkeys, prevtxs, sighashtype }, { signal }) =>
-      inSlices(signWithKeys(context, decode(hexstring), privkeys, prevtxs, sighashTypeNamed(sighashtype)), signal),
+    async (context, { hexstring, privkeys, prevtxs, sighashtype }, { signal }) => {
+      const tx = await inSlices(decode(hexstring), signal);
+      return inSlices(signWithKeys(context, tx, privkeys, prevtxs, sighashTypeNamed(sighashtype)), signal);
+    },
   ),
   rpc(
     "combinerawtransaction",

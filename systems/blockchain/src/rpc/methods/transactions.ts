@@ -3,9 +3,10 @@
 import { BlockchainError } from "../../errors.ts";
 import type { AcceptResult } from "../../mempool/types.ts";
 import { hashText } from "../../primitives/hash.ts";
-import { decodeTransaction, encodeTransaction, type Transaction, txid } from "../../primitives/transaction.ts";
+import { decodeTransactionSteps, encodeTransaction, type Transaction, txid } from "../../primitives/transaction.ts";
 import { isComplete } from "../../script/parse.ts";
 import { isUnspendable } from "../../script/programs.ts";
+import { filterSteps, inSlices, type Steps } from "../../turns.ts";
 import { type RpcContext, type RpcMethod, rpc } from "../context.ts";
 import { entryOf } from "../entries.ts";
 import { RpcError } from "../errors.ts";
@@ -19,27 +20,27 @@ import { satoshis } from "../wallet/common.ts";
 
 const CATEGORY = "Rawtransactions";
 
-export const decode = (bytes: Buffer): Transaction => decodeOr(bytes, "TX decode failed");
+export const decode = (bytes: Buffer): Steps<Transaction> => decodeOr(bytes, "TX decode failed");
 
 /**
  * Also reads a transaction without inputs, such as those that are yet to be funded. It looks like the beginning of one
  * with witnesses, so both forms are tried, unless the caller says which it is.
  */
-export function decodeDraft(bytes: Buffer, isWitness: boolean | undefined): Transaction {
+export function* decodeDraft(bytes: Buffer, isWitness: boolean | undefined): Steps<Transaction> {
   if (isWitness !== false) {
     try {
-      return decode(bytes);
+      return yield* decode(bytes);
     } catch (error) {
       if (isWitness) throw error;
     }
   }
-  return decodeOr(bytes, "TX decode failed", false);
+  return yield* decodeOr(bytes, "TX decode failed", false);
 }
 
 /** `failure` begins the message if the bytes are not a transaction. */
-export function decodeOr(bytes: Buffer, failure: string, witness = true): Transaction {
+export function* decodeOr(bytes: Buffer, failure: string, witness = true): Steps<Transaction> {
   try {
-    return decodeTransaction(bytes, { witness });
+    return yield* decodeTransactionSteps(bytes, { witness });
   } catch (cause) {
     if (!(cause instanceof BlockchainError)) throw cause;
     throw new RpcError("deserialization", `${failure}. Make sure the tx has at least one input.`, { cause });
@@ -62,17 +63,19 @@ async function send(
   maxFeeRate: number,
   maxBurn: number,
 ): Promise<string> {
-  const tx = decode(bytes);
+  const tx = await inSlices(decode(bytes));
   checkBurn(tx, maxBurn);
   const limits = maxFeeRateOf(maxFeeRate);
   const id = txid(tx);
+  const confirmed = await inSlices(
+    filterSteps(tx.outputs.keys(), (index) => chain.coin({ hash: id, index }) !== undefined),
+  );
+  if (confirmed.length > 0) throw new RpcError("alreadyInUtxoSet", "Transaction already in block chain");
   if (mempool.has(id)) {
     // Whoever sends it again may doubt that others have it.
     network.announce(id);
     return hashText(id);
   }
-  if (tx.outputs.some((_, index) => chain.coin({ hash: id, index }) !== undefined))
-    throw new RpcError("alreadyInUtxoSet", "Transaction already in block chain");
   const result = await mempool.submit(tx, { keepOrphan: false, ...limits });
   if (!result.ok) throw refusal(result);
   return hashText(id);
@@ -164,8 +167,9 @@ export const transactionMethods: readonly RpcMethod[] = [
     CATEGORY,
     "a transaction's parts",
     { hexstring, iswitness: optional(param.boolean("whether it has witnesses; by default, both forms are tried")) },
-    ({ chain }, { hexstring: bytes, iswitness }) => {
-      const { hex: _hex, ...view } = transactionView(decodeDraft(bytes, iswitness), chain.network);
+    async ({ chain }, { hexstring: bytes, iswitness }, { signal }) => {
+      const tx = await inSlices(decodeDraft(bytes, iswitness), signal);
+      const { hex: _hex, ...view } = transactionView(tx, chain.network);
       return view;
     },
   ),

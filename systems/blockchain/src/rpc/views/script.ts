@@ -1,5 +1,6 @@
 /** The JSON form of scripts: text, descriptor, type and address. */
 import { addressOfScript } from "../../address/address.ts";
+import { DescriptorChecksum } from "../../address/descriptor.ts";
 import type { AddressPrefixes } from "../../address/prefixes.ts";
 import { destinationOf } from "../../address/scripts.ts";
 import { inferDescriptor, type Known } from "../../descriptors/infer.ts";
@@ -9,11 +10,14 @@ import { isUnspendable } from "../../script/programs.ts";
 import { keysOf } from "../../script/script-keys.ts";
 import { isStrictDer, sigHash } from "../../script/signature-encoding.ts";
 import { RpcError } from "../errors.ts";
+import { LazyText } from "../lazy.ts";
 
 const NAMES: ReadonlyMap<number, string> = new Map(Object.entries(op).map(([name, code]) => [code, name]));
 const SMALL_PUSH = 4;
 /** More than an input or output of a block can have. An opcode takes up to 23 times as much as text. */
 const MAX_OPERATIONS = 1_000_000;
+/** Longer scripts are shown piece by piece, while the answer is written. */
+const PIECE_BYTES = 10_000;
 const HASH_TYPES: ReadonlyMap<number, string> = new Map(
   (["all", "none", "single"] as const).flatMap((name): [number, string][] => [
     [sigHash[name], `[${name.toUpperCase()}]`],
@@ -22,10 +26,15 @@ const HASH_TYPES: ReadonlyMap<number, string> = new Map(
 );
 
 /** Shows opcodes by name and data in hexadecimal. Data of up to four bytes is shown as a number. */
-export const scriptText = (script: Buffer): string => textOf(script, (data) => data.toString("hex"));
+export const scriptText = (script: Buffer): string | LazyText => textOf(script, hexOf);
+
+/** For messages: as `scriptText`, but only the beginning of a long script. */
+export const shortScriptText = (script: Buffer): string => wordsAt(new ScriptCursor(script), hexOf).join(" ");
+
+const hexOf = (data: Buffer): string => data.toString("hex");
 
 /** As `scriptText`, for the script of an input: the last byte of a signature is shown as the name of its hash type. */
-export const inputScriptText = (script: Buffer): string =>
+export const inputScriptText = (script: Buffer): string | LazyText =>
   textOf(script, (data) => {
     // Behind OP_RETURN nothing is a signature.
     if (isUnspendable(script)) return data.toString("hex");
@@ -33,16 +42,45 @@ export const inputScriptText = (script: Buffer): string =>
     return hashType === undefined ? data.toString("hex") : data.toString("hex", 0, data.length - 1) + hashType;
   });
 
-function textOf(script: Buffer, dataText: (data: Buffer) => string): string {
-  const words: string[] = [];
-  const cursor = new ScriptCursor(script);
-  while (!cursor.atEnd) {
-    if (!cursor.next()) return [...words, "[error]"].join(" ");
-    if (words.push(word(cursor.code, cursor.data, dataText)) > MAX_OPERATIONS)
-      throw new RpcError("invalidParameter", `Scripts with more than ${MAX_OPERATIONS} operations are not shown`);
-  }
-  return words.join(" ");
+function textOf(script: Buffer, dataText: (data: Buffer) => string): string | LazyText {
+  const cursor = () => new ScriptCursor(script);
+  if (script.length <= PIECE_BYTES) return wordsAt(cursor(), dataText).join(" ");
+  return new LazyText(function* () {
+    for (let [at, count] = [cursor(), 0]; !at.atEnd; ) {
+      const words = wordsAt(at, dataText);
+      yield (count > 0 ? " " : "") + words.join(" ");
+      count += words.length;
+      if (count > MAX_OPERATIONS)
+        throw new RpcError("invalidParameter", `Scripts with more than ${MAX_OPERATIONS} operations are not shown`);
+    }
+  });
 }
+
+/** The operations that begin in the next piece of the script. */
+function wordsAt(cursor: ScriptCursor, dataText: (data: Buffer) => string): string[] {
+  const words: string[] = [];
+  for (const end = cursor.offset + PIECE_BYTES; !cursor.atEnd && cursor.offset < end; ) {
+    if (cursor.next()) words.push(word(cursor.code, cursor.data, dataText));
+    else {
+      words.push("[error]");
+      cursor.offset = cursor.script.length;
+    }
+  }
+  return words;
+}
+
+/** The descriptor of a script that is longer than any with keys or an address. */
+const rawDescriptor = (script: Buffer): LazyText =>
+  new LazyText(function* () {
+    const checksum = new DescriptorChecksum().add("raw(");
+    yield "raw(";
+    for (let at = 0; at < script.length; at += PIECE_BYTES) {
+      const hex = script.toString("hex", at, at + PIECE_BYTES);
+      checksum.add(hex);
+      yield hex;
+    }
+    yield `)#${checksum.add(")").finish()}`;
+  });
 
 function word(code: number, data: Buffer | undefined, dataText: (data: Buffer) => string): string {
   if (code === op.OP_0) return "0";
@@ -61,8 +99,8 @@ function signedNumber(data: Buffer): number {
 }
 
 export interface ScriptView {
-  readonly asm: string;
-  readonly desc: string;
+  readonly asm: string | LazyText;
+  readonly desc: string | LazyText;
   readonly hex: string;
   readonly address?: string;
   readonly type: string;
@@ -73,7 +111,7 @@ export function scriptView(script: Buffer, prefixes: AddressPrefixes, known?: Kn
   const address = addressOfScript(script, prefixes);
   return {
     asm: scriptText(script),
-    desc: inferDescriptor(script, prefixes, known),
+    desc: script.length > PIECE_BYTES ? rawDescriptor(script) : inferDescriptor(script, prefixes, known),
     hex: script.toString("hex"),
     ...(address !== undefined && { address }),
     type: scriptType(script),

@@ -1,6 +1,7 @@
 /** Methods that choose coins for a transaction: `send`, `sendall`, and those that leave it unsigned. */
 import { scriptOfAddress } from "../../address/address.ts";
 import { encodeTransaction, type TxOutput } from "../../primitives/transaction.ts";
+import { inSlices, type Steps } from "../../turns.ts";
 import type { Finished } from "../../wallet/spend/payer.ts";
 import type { Share } from "../../wallet/spend/sweep.ts";
 import type { Wallet } from "../../wallet/types.ts";
@@ -70,12 +71,12 @@ const finishedView = ({ psbt, txid, hex, complete }: Finished) => ({
 const finishOf = ({ psbt, add_to_wallet }: GivenPlan) => ({ asPsbt: psbt, send: add_to_wallet });
 
 /** The outputs of `sendall`: addresses without an amount share what the others leave. */
-function sharesOf(recipients: readonly unknown[], network: Network): Share[] {
+function* sharesOf(recipients: readonly unknown[], network: Network): Steps<Share[]> {
   const open = new Set<unknown>(recipients.filter((one) => typeof one === "string"));
   if (open.size === 0) return refuse("Must provide at least one address without a specified amount");
   const pairs = recipients.map((one) => (typeof one === "string" ? { [one]: 0 } : one));
   const addresses = pairs.map((one) => (isObject(one) ? (Object.keys(one)[0] ?? "") : ""));
-  return outputsOf(pairs, network).map(({ script, value }, at) => ({
+  return (yield* outputsOf(pairs, network)).map(({ script, value }, at) => ({
     script,
     address: addresses[at]!,
     value: open.has(addresses[at]) ? undefined : value,
@@ -83,7 +84,7 @@ function sharesOf(recipients: readonly unknown[], network: Network): Share[] {
 }
 
 async function sendAll(wallet: Wallet, recipients: readonly unknown[], given: GivenPlan, context: RpcContext) {
-  const shares = sharesOf(recipients, context.chain.network);
+  const shares = await inSlices(sharesOf(recipients, context.chain.network));
   const { inputs, send_max: worthwhileOnly } = given as GivenPlan & { readonly send_max?: boolean };
   if (inputs && worthwhileOnly !== undefined) return refuse("Cannot combine send_max with specific inputs.");
   if (inputs && (given.minconf !== undefined || given.maxconf !== undefined))
@@ -112,7 +113,7 @@ export const fundingMethods: readonly RpcMethod[] = [
       const chosen = currentOptions(values.options);
       const given = { ...chosen, ...mergedFee(values, chosen) };
       const payments = paymentsOf(
-        outputsOf(values.outputs, context.chain.network),
+        await inSlices(outputsOf(values.outputs, context.chain.network)),
         given.subtract_fee_from_outputs,
         context,
       );
@@ -148,7 +149,12 @@ export const fundingMethods: readonly RpcMethod[] = [
     },
     async (wallet, values, context) => {
       const given = readOptions(isObject(values.options) ? values.options : {}, planOptions);
-      const { inputs, outputs: paid, lockTime, version } = decodeDraft(values.hexstring, values.iswitness);
+      const {
+        inputs,
+        outputs: paid,
+        lockTime,
+        version,
+      } = await inSlices(decodeDraft(values.hexstring, values.iswitness));
       if (paid.length === 0) return refuse("TX must have at least one output");
       const payments = paymentsOf(paid, given.subtractFeeFromOutputs ?? given.subtract_fee_from_outputs, context);
       const chosen = inputs.map(({ prevout, sequence }) => ({
@@ -182,7 +188,7 @@ export const fundingMethods: readonly RpcMethod[] = [
     async (wallet, values, context) => {
       const given = { ...withoutWeights(readOptions(values.options, planOptions)), locktime: values.locktime };
       const payments = paymentsOf(
-        outputsOf(values.outputs, context.chain.network),
+        await inSlices(outputsOf(values.outputs, context.chain.network)),
         given.subtractFeeFromOutputs ?? given.subtract_fee_from_outputs,
         context,
       );

@@ -1,7 +1,7 @@
 /** Reads what a caller chooses of a payment: its outputs, inputs, change and fee. */
 import { outPointKey, type TxOutput } from "../../primitives/transaction.ts";
 import type { PaymentOutput } from "../../wallet/spend/build.ts";
-import type { ChosenInput, PlanOptions } from "../../wallet/spend/payer.ts";
+import type { ChosenInput, PlanOptions } from "../../wallet/spend/planner.ts";
 import { HEAVIEST_TRANSACTION } from "../../wallet/spend/weights.ts";
 import type { RpcContext } from "../context.ts";
 import { RpcError } from "../errors.ts";

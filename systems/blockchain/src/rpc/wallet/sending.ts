@@ -1,5 +1,6 @@
 /** Methods that send payments and raise their fees. */
 import { hashText } from "../../primitives/hash.ts";
+import { inSlices } from "../../turns.ts";
 import type { WalletErrorCode } from "../../wallet/errors.ts";
 import type { BumpOptions } from "../../wallet/spend/bump.ts";
 import type { SendOptions, Wallet } from "../../wallet/types.ts";
@@ -59,7 +60,7 @@ const bumpOptions = {
 /** Bitcoin Core refuses to raise a fee rate by less. */
 const LEAST_STEP = 5;
 
-function bumpOf(given: Readonly<Record<string, unknown>>, { chain }: RpcContext): BumpOptions {
+async function bumpOf(given: Readonly<Record<string, unknown>>, { chain }: RpcContext): Promise<BumpOptions> {
   const { confTarget, conf_target = confTarget, outputs, ...options } = readOptions(given, bumpOptions);
   if (confTarget !== undefined && given["conf_target"] !== undefined)
     throw new RpcError(
@@ -72,7 +73,7 @@ function bumpOf(given: Readonly<Record<string, unknown>>, { chain }: RpcContext)
     ...feeOf({ ...options, conf_target }),
     replaceable: options.replaceable,
     changeIndex: options.original_change_index,
-    outputs: outputs === undefined || outputs === null ? undefined : outputsOf(outputs, chain.network),
+    outputs: outputs === undefined || outputs === null ? undefined : await inSlices(outputsOf(outputs, chain.network)),
     leastStep: LEAST_STEP,
   };
 }
@@ -173,7 +174,7 @@ export const sendingMethods: readonly RpcMethod[] = [
           "walletError",
           "bumpfee is not available with wallets that have private keys disabled. Use psbtbumpfee instead.",
         );
-      const { txid, fee, oldFee } = await wallet.bumpFee(hashText(values.txid), bumpOf(values.options, context));
+      const { txid, fee, oldFee } = await wallet.bumpFee(hashText(values.txid), await bumpOf(values.options, context));
       return { txid, origfee: coins(oldFee), fee: coins(fee), errors: [] };
     },
     { insufficient: "walletError" },
@@ -183,7 +184,7 @@ export const sendingMethods: readonly RpcMethod[] = [
     "the same replacement as an unsigned PSBT",
     bumpParameters,
     async (wallet, values, context) => {
-      const bumped = await wallet.payer.fundBump(hashText(values.txid), bumpOf(values.options, context));
+      const bumped = await wallet.payer.fundBump(hashText(values.txid), await bumpOf(values.options, context));
       const psbt = await wallet.signer.psbtOf(bumped.transaction);
       return { psbt, origfee: coins(bumped.oldFee), fee: coins(bumped.fee), errors: [] };
     },

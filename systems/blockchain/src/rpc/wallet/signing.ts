@@ -52,8 +52,9 @@ export const signingMethods: readonly RpcMethod[] = [
       ),
       sighashtype,
     },
-    (wallet, values, context) => {
-      const [tx, store, hashType] = [decode(values.hexstring), new KeyStore(), sighashTypeNamed(values.sighashtype)];
+    async (wallet, values, context, { signal }) => {
+      const tx = await inSlices(decode(values.hexstring), signal);
+      const [store, hashType] = [new KeyStore(), sighashTypeNamed(values.sighashtype)];
       const sign = signedWith(context, tx, values.prevtxs, store, (spentBy) =>
         wallet.signer.signTransaction(tx, spentBy, { store, hashType }),
       );

@@ -1,5 +1,6 @@
 /** `simulaterawtransaction`: what transactions would change in a wallet's balance. */
 import { type OutPoint, outPointKey, txid } from "../../primitives/transaction.ts";
+import { chainSteps, inSlices, type Steps } from "../../turns.ts";
 import type { Wallet } from "../../wallet/types.ts";
 import type { RpcContext, RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
@@ -12,7 +13,7 @@ const refuse = (why: string): never => {
   throw new RpcError("invalidParameter", why);
 };
 
-function changeBy(wallet: Wallet, rawtxs: readonly Buffer[], { chain, mempool }: RpcContext): number {
+function* changeBy(wallet: Wallet, rawtxs: readonly Buffer[], { chain, mempool }: RpcContext): Steps<number> {
   /** The outputs of the given transactions that none of them has spent, with what they are worth to the wallet. */
   const made = new Map<string, number>();
   const spent = new Set<string>();
@@ -22,17 +23,19 @@ function changeBy(wallet: Wallet, rawtxs: readonly Buffer[], { chain, mempool }:
     return wallet.owns(coin.script) ? coin.value : 0;
   };
   let change = 0;
-  for (const transaction of rawtxs.map((bytes) => decodeDraft(bytes, undefined))) {
+  for (const transaction of yield* chainSteps(rawtxs, (bytes) => decodeDraft(bytes, undefined))) {
     for (const { prevout } of transaction.inputs) {
       const key = outPointKey(prevout);
       if (spent.has(key)) return refuse("Transaction(s) are spending the same output more than once");
       spent.add(key);
       change -= made.get(key) ?? worthOf(prevout);
+      yield;
     }
     for (const [index, { value, script }] of transaction.outputs.entries()) {
       const worth = wallet.owns(script) ? value : 0;
       made.set(outPointKey({ hash: txid(transaction), index }), worth);
       change += worth;
+      yield;
     }
   }
   return change;
@@ -48,6 +51,8 @@ export const simulationMethods: readonly RpcMethod[] = [
         "include_watchonly",
       ]),
     },
-    (wallet, values, context) => ({ balance_change: coins(changeBy(wallet, values.rawtxs, context)) }),
+    async (wallet, values, context, { signal }) => ({
+      balance_change: coins(await inSlices(changeBy(wallet, values.rawtxs, context), signal)),
+    }),
   ),
 ];

@@ -53,7 +53,7 @@ export class Ledger {
   readonly #rows = new Map<string, Row>();
   /** All credits there have ever been, by outpoint. */
   readonly #coins = new Map<string, OwnCoin>();
-  readonly #open = new Set<string>();
+  readonly #open = new Map<string, OwnCoin>();
   /** The rows that spend an outpoint, whether it is ours or not. */
   readonly #spenders = new Map<string, Set<Row>>();
   /** For each block, the rows in it and the rows that it conflicts with. */
@@ -94,13 +94,15 @@ export class Ledger {
   }
 
   /** All coins that no transaction in a block has spent. */
-  *openCoins(): Iterable<OwnCoin> {
-    for (const outpoint of this.#open) yield this.#coins.get(outpoint)!;
+  openCoins(): Iterable<OwnCoin> {
+    return this.#open.values();
   }
 
   /** The rows that spend an outpoint and may still be confirmed. Excludes conflicted and abandoned ones. */
   spendersOf(outpoint: string): readonly Row[] {
-    return [...(this.#spenders.get(outpoint) ?? [])].filter((row) => {
+    const spenders = this.#spenders.get(outpoint);
+    if (!spenders) return [];
+    return [...spenders].filter((row) => {
       const state = this.state(row);
       return state !== "conflicted" && state !== "abandoned";
     });
@@ -294,9 +296,10 @@ export class Ledger {
 
   #addCoin(row: Row, credit: Credit): void {
     const outpoint = outpointAt(row, credit.vout);
-    this.#coins.set(outpoint, { outpoint, row, credit });
+    const coin = { outpoint, row, credit };
+    this.#coins.set(outpoint, coin);
     const spenders = [...(this.#spenders.get(outpoint) ?? [])];
-    if (!spenders.some(({ block }) => block)) this.#open.add(outpoint);
+    if (!spenders.some(({ block }) => block)) this.#open.set(outpoint, coin);
   }
 
   #addSpender(row: Row, outpoint: string): void {
@@ -308,7 +311,10 @@ export class Ledger {
 
   /** Makes the coins available again that a row spent. Called when the row is no longer in a block. */
   #reopen(row: Row): void {
-    for (const outpoint of row.inputs) if (this.#coins.has(outpoint)) this.#open.add(outpoint);
+    for (const outpoint of row.inputs) {
+      const coin = this.#coins.get(outpoint);
+      if (coin) this.#open.set(outpoint, coin);
+    }
   }
 
   #touch(blockKey: string, row: Row): void {

@@ -1,5 +1,6 @@
 /** Creates an unsigned transaction from payments and coins. Pure, except for the given random function. */
 import type { OutPoint, Transaction, TxInput, TxOutput } from "../../primitives/transaction.ts";
+import { eachSteps, mapSteps, type Steps } from "../../turns.ts";
 import { WalletError } from "../errors.ts";
 import { type Candidate, type Selection, type SelectionGoal, selectCoins } from "./select.ts";
 import {
@@ -76,9 +77,9 @@ const NOT_REPLACEABLE = 0xfffffffe;
 const PATIENT_RATE = 10;
 
 /** Throws `insufficient` or `bad-amount`. */
-export function buildTransaction(options: BuildOptions): Built {
-  for (const payment of options.payments) checkPayment(payment);
-  const { coins, hasChange } = choose(options);
+export function* buildTransaction(options: BuildOptions): Steps<Built> {
+  yield* eachSteps(options.payments, checkPayment);
+  const { coins, hasChange } = yield* choose(options);
   const withChange = hasChange ? assemble(options, coins, true) : undefined;
   return withChange ?? assemble(options, coins, false) ?? insufficient(options);
 }
@@ -94,7 +95,9 @@ function checkPayment(payment: PaymentOutput): void {
 }
 
 /** Selects the coins, beginning with those that must be spent. */
-function choose(options: BuildOptions): { readonly coins: readonly SpendableCoin[]; readonly hasChange: boolean } {
+function* choose(
+  options: BuildOptions,
+): Steps<{ readonly coins: readonly SpendableCoin[]; readonly hasChange: boolean }> {
   const { payments, mustSpend, maySpend, feeRate, changeScript, changeInputWeight } = options;
   const paid = sumOf(payments);
   const receiversPay = payments.some(({ paysFee }) => paysFee);
@@ -115,15 +118,13 @@ function choose(options: BuildOptions): { readonly coins: readonly SpendableCoin
     minChange: dustLimit({ script: changeScript }),
     maxWeight: HEAVIEST_TRANSACTION - fixed - outputWeight(changeScript),
   };
-  const select = (groups: readonly Group[]): Selection<Group> | undefined =>
-    selectCoins(
-      groups.map((group) => candidateOf(group, ancestorFee(group))),
-      goal,
-    );
+  function* select(groups: readonly Group[]): Steps<Selection<Group> | undefined> {
+    return yield* selectCoins(yield* mapSteps(groups, (group) => candidateOf(group, ancestorFee(group))), goal);
+  }
   const { whole, all } = options.keepsTogether
-    ? byAddress(maySpend)
-    : { whole: [], all: maySpend.map((coin) => [coin]) };
-  const selection = (whole.length > 0 && select(whole)) || select(all);
+    ? yield* byAddress(maySpend)
+    : { whole: [], all: yield* mapSteps(maySpend, (coin) => [coin]) };
+  const selection = (whole.length > 0 && (yield* select(whole))) || (yield* select(all));
   if (!selection) return insufficient(options);
   const groups = selection.coins.map(({ coin }) => coin);
   const coins = [...mustSpend, ...groups.flat()];
@@ -144,10 +145,10 @@ const candidateOf = (group: Group, ancestorFee: number): Candidate<Group> => ({
 const MOST_IN_GROUP = 100;
 
 /** `whole` leaves out the rest of addresses that have full groups. It is spent last. */
-function byAddress(coins: readonly SpendableCoin[]): {
+function* byAddress(coins: readonly SpendableCoin[]): Steps<{
   readonly whole: readonly Group[];
   readonly all: readonly Group[];
-} {
+}> {
   const groups: SpendableCoin[][] = [];
   const open = new Map<string, SpendableCoin[]>();
   for (const coin of coins) {
@@ -159,6 +160,7 @@ function byAddress(coins: readonly SpendableCoin[]): {
       open.set(address, fresh);
       groups.push(fresh);
     }
+    yield;
   }
   const full = new Set(
     groups.filter(({ length }) => length === MOST_IN_GROUP).map(([coin]) => coin!.script.toString("latin1")),

@@ -1,6 +1,7 @@
 /** Builds replacements (BIP 125) that pay a higher fee. */
 import { hashText } from "../../primitives/hash.ts";
 import { type Transaction, type TxOutput, txVsize } from "../../primitives/transaction.ts";
+import { mapSteps, type Steps } from "../../turns.ts";
 import type { WalletHabits } from "../config.ts";
 import { WalletError } from "../errors.ts";
 import { type Ledger, outpointAt } from "../ledger/ledger.ts";
@@ -49,7 +50,7 @@ export interface ChangeTarget {
  * Creates a replacement with the same inputs and payments and less change. Adds inputs if that is not enough. All
  * original inputs stay, so that never both transactions can be confirmed.
  */
-export function planBump(view: SpendView, row: Row, options: BumpOptions, change: ChangeTarget): Bump {
+export function* planBump(view: SpendView, row: Row, options: BumpOptions, change: ChangeTarget): Steps<Bump> {
   const { ledger, config } = view;
   const original = bumpable(ledger, row);
   const oldFee = ledger.debitOf(row).value - row.outputValue;
@@ -67,14 +68,14 @@ export function planBump(view: SpendView, row: Row, options: BumpOptions, change
   const missing = ancestorFee(config, rate, mustSpend);
   if (options.feeRate !== undefined)
     checkCost({ fee: Math.ceil(rate * vsize) + missing(mustSpend), oldFee, vsize }, options, config);
-  const built = buildTransaction({
+  const taken = new Set(row.inputs);
+  const others = (yield* spendableCoins(view, { minDepth: 1 })).filter(({ outpoint }) => !taken.has(outpoint));
+  const built = yield* buildTransaction({
     changeScript: changeAt === undefined ? change.script : original.outputs[changeAt]!.script,
     changeInputWeight: change.inputWeight,
     payments: payments.map((output) => ({ ...output, paysFee: false })),
     mustSpend,
-    maySpend: spendableCoins(view)
-      .filter((coin) => coin.row.block && !row.inputs.includes(coin.outpoint))
-      .map(spendableOf),
+    maySpend: yield* mapSteps(others, spendableOf),
     feeRate: rate,
     ancestorFee: missing,
     // BIP 125: the replacement must pay the old fee, plus the relay fee for its own size.

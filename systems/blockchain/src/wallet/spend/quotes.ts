@@ -1,7 +1,8 @@
 /** Tells what a payment or a higher fee would cost. Signs, reserves and sends nothing. */
 import { txVsize } from "../../primitives/transaction.ts";
+import type { Steps } from "../../turns.ts";
 import type { Payment, SendOptions } from "../types.ts";
-import type { Payer } from "./payer.ts";
+import type { Planner } from "./planner.ts";
 import { type SpendView, spendableCoins } from "./spender.ts";
 
 export interface PaymentQuote {
@@ -22,10 +23,10 @@ export interface BumpQuote {
 
 export interface QuotesParts {
   readonly view: () => SpendView;
-  readonly payer: Pick<Payer, "preview" | "previewBump">;
+  readonly planner: Pick<Planner, "outputsOf" | "preview" | "previewBump">;
 }
 
-/** All methods throw what `send` and `bumpFee` would reject with, except for `locked`. */
+/** All methods throw what `send` and `bumpFee` would reject with, except for `locked`. Read them with `readWallet`. */
 export class Quotes {
   readonly #parts: QuotesParts;
 
@@ -34,12 +35,14 @@ export class Quotes {
   }
 
   /** The sum of all coins that may be spent now. */
-  spendable(): number {
-    return spendableCoins(this.#parts.view()).reduce((sum, { credit }) => sum + credit.value, 0);
+  *spendable(): Steps<number> {
+    return (yield* spendableCoins(this.#parts.view())).reduce((sum, { credit }) => sum + credit.value, 0);
   }
 
-  payment(payment: Payment, options: SendOptions = {}): PaymentQuote {
-    const { transaction, fee, vsize, changeIndex } = this.#parts.payer.preview([payment], options);
+  *payment(payment: Payment, options: SendOptions = {}): Steps<PaymentQuote> {
+    const { planner } = this.#parts;
+    const { built } = yield* planner.preview(planner.outputsOf([payment], options), options);
+    const { transaction, fee, vsize, changeIndex } = built;
     return {
       amount: transaction.outputs.find((_, index) => index !== changeIndex)?.value ?? 0,
       fee,
@@ -48,8 +51,8 @@ export class Quotes {
     };
   }
 
-  bump(txid: string, feeRate?: number): BumpQuote {
-    const { fee, oldFee, vsize, original } = this.#parts.payer.previewBump(txid, { feeRate });
+  *bump(txid: string, feeRate?: number): Steps<BumpQuote> {
+    const { fee, oldFee, vsize, original } = yield* this.#parts.planner.previewBump(txid, { feeRate });
     return { fee, oldFee, vsize, oldVsize: original ? txVsize(original) : vsize };
   }
 }

@@ -9,6 +9,8 @@
  * effective value are never selected.
  */
 
+import { eachSteps, type Steps, sortSteps } from "../../turns.ts";
+
 export interface Candidate<T> {
   readonly coin: T;
   readonly value: number;
@@ -49,11 +51,17 @@ interface Weighed<T> extends Candidate<T> {
 /**
  * Undefined if the coins are not sufficient, or if so many would be needed that nodes would not relay the transaction.
  */
-export function selectCoins<T>(candidates: readonly Candidate<T>[], goal: SelectionGoal): Selection<T> | undefined {
-  const worthwhile = candidates
-    .map((candidate) => ({ ...candidate, effective: candidate.value - (candidate.weight / 4) * goal.feeRate }))
-    .filter(({ effective }) => effective > 0)
-    .sort((a, b) => b.effective - a.effective);
+export function* selectCoins<T>(
+  candidates: readonly Candidate<T>[],
+  goal: SelectionGoal,
+): Steps<Selection<T> | undefined> {
+  const weighed: Weighed<T>[] = [];
+  yield* eachSteps(candidates, ({ coin, value, weight }) => {
+    const effective = value - (weight / 4) * goal.feeRate;
+    if (effective > 0) weighed.push({ coin, value, weight, effective });
+  });
+  const worthwhile = yield* sortSteps(weighed, (a, b) => b.effective - a.effective);
+  yield;
   const exact = branchAndBound(worthwhile, goal);
   if (exact) return { coins: exact, hasChange: false };
   return withChange(worthwhile, goal);

@@ -1,6 +1,7 @@
 /** Selects coins for a wallet's payments, and builds them, based on its ledger. */
 import { isTruc } from "../../mempool/policy/truc.ts";
 import { type OutPoint, outPointKey } from "../../primitives/transaction.ts";
+import { eachSteps, filterSteps, mapSteps, type Steps } from "../../turns.ts";
 import type { WalletConfig, WalletHabits } from "../config.ts";
 import { WalletError } from "../errors.ts";
 import { type ChainFacts, depthOf, Trust, worthOf } from "../ledger/balance.ts";
@@ -61,12 +62,12 @@ export interface Plan extends CoinFilter {
  * Coins that may be selected: confirmed and mature ones, and our own change, except those that the user excluded or that
  * nobody knows how to spend.
  */
-export function spendableCoins(view: Omit<SpendView, "config">, filter: CoinFilter = {}): OwnCoin[] {
+export function spendableCoins(view: Omit<SpendView, "config">, filter: CoinFilter = {}): Steps<OwnCoin[]> {
   const { ledger, facts, locked } = view;
   const { minDepth = 0, maxDepth = Number.POSITIVE_INFINITY, version = USUAL_VERSION } = filter;
   const trust = new Trust(ledger, facts);
   const reused = view.avoidReuse && !filter.includeReused ? reusedScripts(ledger) : undefined;
-  return [...ledger.openCoins()].filter((coin) => {
+  return filterSteps(ledger.openCoins(), (coin) => {
     if (locked.has(coin.outpoint) || (reused && isReused(reused, coin))) return false;
     const depth = depthOf(coin.row, facts);
     if (depth < minDepth || depth > maxDepth || inputWeightOf(coin.credit.owner) === undefined) return false;
@@ -97,7 +98,9 @@ export function unsolvable({ hash, index }: OutPoint): never {
 const CROWDING = [0, 1 / 8, 1 / 4, 1 / 2, 1];
 
 /** Coins that a payment may use, in groups: each has all of the one before, and more. */
-function stagesOf({ config }: SpendView, coins: readonly OwnCoin[]): readonly (readonly OwnCoin[])[] {
+type Stages = readonly (readonly OwnCoin[])[];
+
+function* stagesOf({ config }: SpendView, coins: readonly OwnCoin[]): Steps<Stages> {
   const known = new Map<Row, number>();
   const crowding = (row: Row): number => {
     if (row.block) return 0;
@@ -105,20 +108,23 @@ function stagesOf({ config }: SpendView, coins: readonly OwnCoin[]): readonly (r
     return known.get(row)!;
   };
   const most = config.rejectsLongChains === false ? [...CROWDING, Number.POSITIVE_INFINITY] : CROWDING;
-  const stages = most.map((limit) => coins.filter(({ row }) => crowding(row) <= limit));
+  const stages = most.map((): OwnCoin[] => []);
+  yield* eachSteps(coins, (coin) => {
+    for (const [at, limit] of most.entries()) if (crowding(coin.row) <= limit) stages[at]!.push(coin);
+  });
   return stages.filter((stage, at) => at === 0 || stage.length > stages[at - 1]!.length);
 }
 
 /** Builds a payment, from confirmed coins if they are sufficient. Throws `insufficient`, `bad-amount` or `unfundable`. */
-export function planTransaction(view: SpendView, plan: Plan): Built {
+export function* planTransaction(view: SpendView, plan: Plan): Steps<Built> {
   const chosen = new Set(plan.mustSpend.map(({ outpoint }) => outPointKey(outpoint)));
   const isFree = ({ outpoint }: OwnCoin): boolean => !chosen.has(outpoint);
   const all = plan.mayAdd
-    ? spendableCoins(view, plan).filter((coin) => isFree(coin) && (plan.from?.(coin) ?? true))
+    ? yield* filterSteps(yield* spendableCoins(view, plan), (coin) => isFree(coin) && (plan.from?.(coin) ?? true))
     : [];
-  const stages = stagesOf(view, all);
+  const stages = yield* stagesOf(view, all);
   try {
-    return planFrom(view, plan, stages);
+    return yield* planFrom(view, plan, stages);
   } catch (error) {
     const wouldSuffice = sumOf(all) >= plan.payments.reduce((sum, { value }) => sum + value, 0);
     if (!isInsufficient(error) || stages.at(-1)?.length === all.length || !wouldSuffice) throw error;
@@ -134,58 +140,56 @@ const sumOf = (coins: readonly OwnCoin[]): number => coins.reduce((sum, { credit
 const isInsufficient = (error: unknown): boolean => error instanceof WalletError && error.code === "insufficient";
 
 /** Spends all coins of an address together if the wallet wants that, or if it costs little more. */
-function planFrom(view: SpendView, plan: Plan, stages: readonly (readonly OwnCoin[])[]): Built {
+function* planFrom(view: SpendView, plan: Plan, stages: Stages): Steps<Built> {
   const { keepsTogether, highestFeeForTogether = 0 } = view.config;
-  if (view.avoidReuse || keepsTogether) return firstOf(view, plan, stages, true);
-  const built = firstOf(view, plan, stages, false);
-  if (highestFeeForTogether < 0 || !splitsAddress(built, stages.at(-1) ?? [])) return built;
-  const together = attempt(
-    () => firstOf(view, plan, stages, true),
-    (error) => error instanceof WalletError,
-  );
+  if (view.avoidReuse || keepsTogether) return yield* firstOf(view, plan, stages, true);
+  const built = yield* firstOf(view, plan, stages, false);
+  if (highestFeeForTogether < 0 || !(yield* splitsAddress(built, stages.at(-1) ?? []))) return built;
+  const together = yield* attempt(firstOf(view, plan, stages, true), (error) => error instanceof WalletError);
   return together && together.fee <= built.fee + highestFeeForTogether ? together : built;
 }
 
 /** Whether coins are left behind at an address that this spends from. */
-function splitsAddress({ coins }: Built, all: readonly OwnCoin[]): boolean {
+function* splitsAddress({ coins }: Built, all: readonly OwnCoin[]): Steps<boolean> {
   const spent = new Set(coins.map(({ outpoint }) => outPointKey(outpoint)));
   const scripts = new Set(coins.map(({ script }) => script.toString("latin1")));
-  return all.some(
-    ({ outpoint, credit }) => !spent.has(outpoint) && scripts.has(credit.owner.script.toString("latin1")),
-  );
+  for (const { outpoint, credit } of all) {
+    if (!spent.has(outpoint) && scripts.has(credit.owner.script.toString("latin1"))) return true;
+    yield;
+  }
+  return false;
 }
 
 /** Builds the payment from the first stage that is sufficient. */
-function firstOf(view: SpendView, plan: Plan, stages: readonly (readonly OwnCoin[])[], keepsTogether: boolean): Built {
+function* firstOf(view: SpendView, plan: Plan, stages: Stages, keepsTogether: boolean): Steps<Built> {
   for (const coins of stages.slice(0, -1)) {
-    const built = attempt(() => build(view, plan, coins, keepsTogether), isInsufficient);
+    const built = yield* attempt(build(view, plan, coins, keepsTogether), isInsufficient);
     if (built) return built;
   }
-  return build(view, plan, stages.at(-1) ?? [], keepsTogether);
+  return yield* build(view, plan, stages.at(-1) ?? [], keepsTogether);
 }
 
 /** Undefined after an expected error. */
-function attempt(work: () => Built, isExpected: (error: unknown) => boolean): Built | undefined {
+function* attempt(work: Steps<Built>, isExpected: (error: unknown) => boolean): Steps<Built | undefined> {
   try {
-    return work();
+    return yield* work;
   } catch (error) {
     if (isExpected(error)) return undefined;
     throw error;
   }
 }
 
-const build = (view: SpendView, plan: Plan, coins: readonly OwnCoin[], keepsTogether: boolean): Built =>
-  checkedFee(
-    buildTransaction({
-      ...plan,
-      maySpend: coins.map(spendableOf),
-      keepsTogether,
-      ancestorFee: ancestorFee(view.config, plan.feeRate, plan.mustSpend),
-      lockTime: plan.lockTime ?? usualLockTime(view),
-      random: view.config.random!,
-    }),
-    view.config,
-  );
+function* build(view: SpendView, plan: Plan, coins: readonly OwnCoin[], keepsTogether: boolean): Steps<Built> {
+  const built = yield* buildTransaction({
+    ...plan,
+    maySpend: yield* mapSteps(coins, spendableOf),
+    keepsTogether,
+    ancestorFee: ancestorFee(view.config, plan.feeRate, plan.mustSpend),
+    lockTime: plan.lockTime ?? usualLockTime(view),
+    random: view.config.random!,
+  });
+  return checkedFee(built, view.config);
+}
 
 /** Tells what coins' unconfirmed ancestors lack to reach the fee rate. */
 export function ancestorFee(

@@ -1,6 +1,8 @@
 /** Routes that pay from a wallet, and tell beforehand what that costs. */
 import { BlockchainError } from "../../errors.ts";
-import type { Sent } from "../../wallet/types.ts";
+import type { Steps } from "../../turns.ts";
+import { readWallet } from "../../wallet/reading.ts";
+import type { Sent, Wallet } from "../../wallet/types.ts";
 import * as schemas from "../schemas.ts";
 import type { BumpPreview, PaymentPreview } from "../views.ts";
 import { payOnce } from "./pay-once.ts";
@@ -27,12 +29,31 @@ interface Bumped extends Named {
 
 const byPayment = schemas.object({ name: schemas.walletId, txid: schemas.hash });
 
+function* previewOf({ quotes }: Wallet, body: PreviewBody): Steps<PaymentPreview> {
+  const { to_address, fee_rate } = body;
+  const spendable = yield* quotes.spendable();
+  if (body.amount === undefined && spendable === 0)
+    throw new BlockchainError("insufficient", "Insufficient funds: 0 satoshis can be spent");
+  const subtractFeeFrom = body.amount === undefined ? [to_address] : [];
+  const payment = { address: to_address, amount: body.amount ?? spendable };
+  const { amount, fee, change, vsize } = yield* quotes.payment(payment, { feeRate: fee_rate, subtractFeeFrom });
+  return {
+    to_address,
+    amount,
+    fee,
+    total: amount + fee,
+    change,
+    left: spendable - amount - fee,
+    virtual_size: vsize,
+  };
+}
+
 export const paymentRoutes: readonly Route[] = [
   route<Named, unknown, PreviewBody>({
     ...keyed,
     method: "POST",
     path: "/wallets/:name/payments/preview",
-    bound: "ledger",
+    bound: "wallet",
     summary: "What a payment would cost. Without `amount`: of all that can be spent. Signs and sends nothing",
     params: byName,
     body: schemas.object({ to_address: schemas.address, amount: schemas.amount, fee_rate: schemas.feeRate }, [
@@ -40,24 +61,9 @@ export const paymentRoutes: readonly Route[] = [
       "fee_rate",
     ]),
     answer: schemas.paymentPreview,
-    handle: ({ backend, params, body }): PaymentPreview => {
-      const { quotes } = walletOf(backend, params);
-      const { to_address, fee_rate } = body;
-      const spendable = quotes.spendable();
-      if (body.amount === undefined && spendable === 0)
-        throw new BlockchainError("insufficient", "Insufficient funds: 0 satoshis can be spent");
-      const subtractFeeFrom = body.amount === undefined ? [to_address] : [];
-      const payment = { address: to_address, amount: body.amount ?? spendable };
-      const { amount, fee, change, vsize } = quotes.payment(payment, { feeRate: fee_rate, subtractFeeFrom });
-      return {
-        to_address,
-        amount,
-        fee,
-        total: amount + fee,
-        change,
-        left: spendable - amount - fee,
-        virtual_size: vsize,
-      };
+    handle: ({ backend, params, body, signal }) => {
+      const wallet = walletOf(backend, params);
+      return readWallet(wallet, signal, () => previewOf(wallet, body));
     },
   }),
   route<Named, unknown, PaymentBody>({
@@ -102,13 +108,15 @@ export const paymentRoutes: readonly Route[] = [
     ...keyed,
     method: "GET",
     path: "/wallets/:name/payments/:txid/bump",
-    bound: "ledger",
+    bound: "wallet",
     summary: "What a higher fee for a waiting payment would be. Changes nothing",
     params: byPayment,
     query: schemas.object({ fee_rate: schemas.feeRate }, ["fee_rate"]),
     answer: schemas.bumpPreview,
-    handle: ({ backend, params, query }): BumpPreview => {
-      const { fee, oldFee, vsize, oldVsize } = walletOf(backend, params).quotes.bump(params.txid, query.fee_rate);
+    handle: async ({ backend, params, query, signal }): Promise<BumpPreview> => {
+      const wallet = walletOf(backend, params);
+      const quote = () => wallet.quotes.bump(params.txid, query.fee_rate);
+      const { fee, oldFee, vsize, oldVsize } = await readWallet(wallet, signal, quote);
       return { fee, old_fee: oldFee, fee_rate: fee / vsize, old_fee_rate: oldFee / oldVsize };
     },
   }),

@@ -1,0 +1,231 @@
+/**
+ * Plans unsigned transactions from a wallet as it is at one moment. A large wallet takes many slices, so a plan begins
+ * again if the wallet changes in between. Nothing changes here, except that a change address is used up in the last step.
+ */
+import { hashFromText, hashKey, hashText } from "../../primitives/hash.ts";
+import { type OutPoint, outPointKey, type Transaction, type TxOutput } from "../../primitives/transaction.ts";
+import { mapSteps, type Steps } from "../../turns.ts";
+import type { AddressBook } from "../address-book.ts";
+import { WalletError } from "../errors.ts";
+import type { Keychain } from "../keys/keychain.ts";
+import type { KeyRing } from "../keys/ring.ts";
+import type { Row } from "../ledger/row.ts";
+import { atOneMoment } from "../reading.ts";
+import type { AddressType, Payment, SendOptions, Wallet } from "../types.ts";
+import type { Built, PaymentOutput, SpendableCoin } from "./build.ts";
+import { type Bump, type BumpOptions, planBump } from "./bump.ts";
+import { type Change, changeFor } from "./change.ts";
+import { type FeeRate, feeRateFor } from "./fee-rate.ts";
+import {
+  type CoinFilter,
+  planTransaction,
+  type SpendView,
+  spendableCoins,
+  spendableOf,
+  unsolvable,
+} from "./spender.ts";
+import { buildSweep, type Share } from "./sweep.ts";
+
+const MAX_PAYMENTS = 2_000;
+
+export interface PlannerParts extends Pick<Wallet, "moment"> {
+  /** Returns the current state. */
+  readonly view: () => SpendView & { readonly scanning: boolean };
+  readonly keychain: Keychain;
+  readonly ring: KeyRing;
+  readonly book: AddressBook;
+}
+
+/** A coin that the caller chose. */
+export interface ChosenInput {
+  readonly outpoint: OutPoint;
+  readonly sequence?: number | undefined;
+  /** What the input will weigh. Needed if the wallet does not know how to spend the coin. */
+  readonly weight?: number | undefined;
+  /** The output, if it is not ours. */
+  readonly output?: TxOutput | undefined;
+}
+
+export interface PlanOptions extends SendOptions, CoinFilter {
+  /** Coins that must be spent. */
+  readonly inputs?: readonly ChosenInput[] | undefined;
+  /** Whether further coins may be added to `inputs`. Default: only if there are none. */
+  readonly addInputs?: boolean | undefined;
+  readonly changeAddress?: string | undefined;
+  readonly changeType?: AddressType | undefined;
+  readonly changePosition?: number | undefined;
+  readonly lockTime?: number | undefined;
+  readonly allowLowFee?: boolean | undefined;
+  /** Excludes the inputs from later payments. */
+  readonly lockCoins?: boolean | undefined;
+}
+
+export interface SweepPlan extends CoinFilter, Pick<PlanOptions, "inputs" | "lockTime" | "lockCoins" | "replaceable"> {
+  readonly feeRate?: number | undefined;
+  readonly confirmationTarget?: number | undefined;
+  readonly worthwhileOnly?: boolean | undefined;
+}
+
+interface Planned {
+  readonly built: Built;
+  readonly fee: FeeRate;
+  readonly change: Change;
+}
+
+export class Planner {
+  readonly #parts: PlannerParts;
+
+  constructor(parts: PlannerParts) {
+    this.#parts = parts;
+  }
+
+  /** Uses up a change address if there is change. */
+  payment(outputs: readonly PaymentOutput[], options: PlanOptions): Promise<Planned> {
+    return this.#inSlices(() => this.#payment(outputs, options));
+  }
+
+  /** Uses up a change address if the replacement needs a new one. */
+  bump(id: string, options: BumpOptions): Promise<Bump> {
+    return this.#inSlices(() => this.#bump(id, options));
+  }
+
+  sweep(shares: readonly Share[], options: SweepPlan): Promise<Built> {
+    return this.#inSlices(() => this.#sweep(shares, options));
+  }
+
+  /** What `payment` would build now. Uses up no change address. */
+  *preview(outputs: readonly PaymentOutput[], options: PlanOptions): Steps<Planned> {
+    const { book } = this.#parts;
+    const view = this.view();
+    const scripts = options.fromAddresses?.map((one) => book.scriptOf(one).toString("hex"));
+    const from = scripts && new Set(scripts);
+    const change = changeFor(outputs, options, this.#parts);
+    const fee = feeRateFor(view.config, options, view.usualFeeRate);
+    const inputs = options.inputs ?? [];
+    const built = yield* planTransaction(view, {
+      ...options,
+      payments: outputs,
+      feeRate: fee.rate,
+      replaceable: options.replaceable ?? view.config.replaceable ?? true,
+      changeScript: change.script,
+      changeInputWeight: change.inputWeight,
+      mustSpend: yield* mapSteps(inputs, (input) => this.#chosen(input, noSuchCoin)),
+      mayAdd: options.addInputs ?? inputs.length === 0,
+      from: from && (({ credit }) => from.has(credit.owner.script.toString("hex"))),
+    });
+    if (built.changeIndex !== undefined && change.problem !== undefined)
+      throw new WalletError("unfundable", change.problem);
+    requireAtMost(options.maxFee, built.fee);
+    return { built, fee, change };
+  }
+
+  /** What `bump` would build now. */
+  *previewBump(id: string, options: BumpOptions): Steps<Bump & { readonly original: Transaction | undefined }> {
+    const row = this.row(id);
+    return {
+      ...(yield* planBump(this.view(), row, options, changeFor([], {}, this.#parts))),
+      original: row.transaction,
+    };
+  }
+
+  /** A plan also begins again if somebody is given the change address that it counts on. */
+  #inSlices<T>(plan: () => Steps<T>): Promise<T> {
+    const nextChange = (): string =>
+      this.#parts.ring.branches.flatMap(({ isChange, next }) => (isChange ? [next] : [])).join();
+    const moment = () => {
+      const [isUnchanged, before] = [this.#parts.moment(), nextChange()];
+      return () => isUnchanged() && nextChange() === before;
+    };
+    return atOneMoment({ moment }, plan);
+  }
+
+  *#payment(outputs: readonly PaymentOutput[], options: PlanOptions): Steps<Planned> {
+    const planned = yield* this.preview(outputs, options);
+    if (planned.built.changeIndex !== undefined && planned.change.owned)
+      this.#parts.ring.markUsed(planned.change.owned);
+    return planned;
+  }
+
+  *#bump(id: string, options: BumpOptions): Steps<Bump> {
+    const change = changeFor([], {}, this.#parts);
+    const built = yield* planBump(this.view(), this.row(id), options, change);
+    requireAtMost(options.maxFee, built.fee);
+    if (!built.transaction.outputs.some(({ script }) => script.equals(change.script))) return built;
+    if (change.problem !== undefined) throw new WalletError("unfundable", change.problem);
+    if (change.owned) this.#parts.ring.markUsed(change.owned);
+    return built;
+  }
+
+  *#sweep(shares: readonly Share[], options: SweepPlan): Steps<Built> {
+    const view = this.view();
+    const missing = (name: string): never => {
+      throw new WalletError("bad-argument", `Input not found. UTXO (${name}) is not part of wallet.`);
+    };
+    for (const { outpoint } of options.inputs ?? [])
+      if (view.ledger.spendersOf(outPointKey(outpoint)).length > 0)
+        throw new WalletError("bad-argument", `Input not available. UTXO (${nameOf(outpoint)}) was already spent.`);
+    const coins =
+      options.inputs?.map((input) => this.#chosen({ ...input, output: undefined }, missing)) ??
+      (yield* mapSteps(yield* spendableCoins(view, options), spendableOf));
+    return buildSweep({
+      coins,
+      shares,
+      feeRate: feeRateFor(view.config, options, view.usualFeeRate).rate,
+      replaceable: options.replaceable ?? view.config.replaceable ?? true,
+      lockTime: options.lockTime ?? 0,
+      worthwhileOnly: options.worthwhileOnly ?? false,
+      highestFee: view.config.highestFee,
+    });
+  }
+
+  /** Throws `scanning` while the history is read. */
+  view(): SpendView {
+    const view = this.#parts.view();
+    if (view.scanning)
+      throw new WalletError("scanning", "Wallet is currently rescanning. Abort existing rescan or wait.");
+    return view;
+  }
+
+  row(id: string): Row {
+    const hash = hashFromText(id);
+    const row = hash && this.#parts.view().ledger.row(hashKey(hash));
+    if (!row) throw new WalletError("not-found", "Invalid or non-wallet transaction id");
+    return row;
+  }
+
+  /** A coin that the caller chose, which may be locked. If another payment spends it, this one replaces that. */
+  #chosen({ outpoint, sequence, weight, output }: ChosenInput, missing: (name: string) => never): SpendableCoin {
+    const { ledger } = this.#parts.view();
+    const coin = ledger.coin(outPointKey(outpoint));
+    if (coin && weight === undefined) return { ...spendableOf(coin), sequence };
+    const { value, script } = coin ? { value: coin.credit.value, script: coin.credit.owner.script } : (output ?? {});
+    if (value === undefined || script === undefined) return missing(nameOf(outpoint));
+    return { outpoint, value, script, sequence, weight: weight ?? unsolvable(outpoint) };
+  }
+
+  outputsOf(payments: readonly Payment[], { subtractFeeFrom = [] }: SendOptions): PaymentOutput[] {
+    if (payments.length === 0) throw new WalletError("bad-argument", "Transaction must have at least one recipient");
+    if (payments.length > MAX_PAYMENTS)
+      throw new WalletError("bad-argument", `A transaction pays at most ${MAX_PAYMENTS} recipients`);
+    return payments.map(({ address, amount }) => {
+      if (!Number.isSafeInteger(amount) || amount <= 0)
+        throw new WalletError("bad-amount", "Transaction amount too small");
+      return { value: amount, script: this.#parts.book.scriptOf(address), paysFee: subtractFeeFrom.includes(address) };
+    });
+  }
+}
+
+const nameOf = ({ hash, index }: OutPoint): string => `${hashText(hash)}:${index}`;
+
+const noSuchCoin = (): never => {
+  throw new WalletError("unfundable", "Unable to find UTXO for external input");
+};
+
+/**
+ * Nobody pays more than was shown. This looks at the transaction that is about to be signed: an earlier payment may have
+ * taken the coins that a preview counted on.
+ */
+function requireAtMost(most: number | undefined, fee: number): void {
+  if (most !== undefined && fee > most)
+    throw new WalletError("fee-changed", `The fee is ${fee} satoshis by now, more than the ${most} agreed to`);
+}
