@@ -100,6 +100,7 @@ export class NodeChain implements api.Chain {
       disk: this.#disk,
       maxSideHeaders,
       maxHeadersAhead,
+      awaitsSnapshot: () => this.snapshot.isAwaited,
       nowSeconds,
     });
   }

@@ -1,4 +1,5 @@
 /** Takes headers and blocks from outside into the tree, or says why not. */
+import { limits } from "../limits/limits.ts";
 import { type Block, type BlockHeader, blockHash, blockTotalSize } from "../primitives/block.ts";
 import { hashKey, hashText } from "../primitives/hash.ts";
 import type { Activation } from "./activation.ts";
@@ -20,10 +21,12 @@ export interface IntakeParts {
   readonly ahead: Lookahead;
   readonly maxSideHeaders: number;
   readonly maxHeadersAhead: number;
+  /** Whether no blocks are taken until the header of a snapshot has come, however far ahead that is. */
+  readonly awaitsSnapshot: () => boolean;
   readonly nowSeconds: () => number;
 }
 
-const MAX_HEADERS = 2000;
+export const MAX_HEADERS = 2000;
 const HEADER_ROW_BYTES = 256;
 /** How far above the tip a block may be that nobody requested. */
 const MAX_AHEAD = 288;
@@ -133,9 +136,10 @@ export class Intake {
 
   /** Limits the cost of a flood of cheap headers: see `HeaderTree`. */
   async #makePlace(parent: Entry, last: Entry, count: number): Promise<Rejection | undefined> {
-    const { tree, store, maxSideHeaders, maxHeadersAhead } = this.#parts;
+    const { tree, store, maxSideHeaders, maxHeadersAhead, awaitsSnapshot } = this.#parts;
     if (last.work > tree.best.work) {
-      const isNear = last.height - tree.fork(parent).height <= maxHeadersAhead;
+      const ahead = last.height - tree.fork(parent).height;
+      const isNear = ahead <= maxHeadersAhead || (awaitsSnapshot() && ahead <= limits.headers);
       return isNear
         ? undefined
         : refuse("refused", "too-far-ahead", "more headers ahead of their blocks than this node keeps");

@@ -19,8 +19,8 @@ const oneFor = (bytes: number): number => Math.floor(memoryBytes / bytes);
 export const limits = {
   /** One answer, or all answers of a batch. */
   answerBytes: oneFor(16),
-  /** Bitcoin Core's default, where there is room for it. The mempool is on the heap, which has half of the memory. */
-  mempoolBytes: Math.min(300_000_000, oneFor(7)),
+  /** The headers that a new node takes before it has its snapshot. */
+  headers: oneFor(800),
   /** What must be free of the heap for a long list to go on. Of this, 48 MiB are for young objects only. */
   freeHeapBytes: 48 * 2 ** 20 + oneFor(16),
   /** The coins that a scan finds, or that a check of the chain undoes. */
@@ -32,6 +32,20 @@ export const limits = {
   /** The earlier transactions that a PSBT takes in. */
   psbtBytes: oneFor(16),
 };
+
+/** What a header takes of the heap, with its places in the tree's tables. Measured. */
+const HEADER_BYTES = 240;
+const HEADERS_PER_STEP = 100_000;
+const MIN_MEMPOOL_BYTES = 5_000_000;
+
+/**
+ * Bitcoin Core's default, where there is room for it. The mempool is on the heap, which has half of the memory, and gives
+ * way to the headers of a long chain.
+ */
+export function mempoolBytes(height: number): number {
+  const headerBytes = (height - (height % HEADERS_PER_STEP)) * HEADER_BYTES;
+  return Math.min(300_000_000, Math.max(MIN_MEMPOOL_BYTES, Math.floor((memoryBytes - 2 * headerBytes) / 7)));
+}
 
 /** For lists that only the node's own data bounds. Throws BlockchainError `busy` before they end the process. */
 export function requireFreeHeap(): void {

@@ -1,5 +1,6 @@
 import { type Logger, type PodClock, silentLogger, systemClock } from "@coracle/pod";
 import type { Chain, ChainView } from "../chain/types.ts";
+import { mempoolBytes } from "../limits/limits.ts";
 import { defaultPolicy } from "./policy/policy.ts";
 import type { MempoolPolicy } from "./types.ts";
 import type { ScriptVerifier } from "./verify.ts";
@@ -26,7 +27,13 @@ export type ResolvedMempoolOptions = Required<Omit<MempoolOptions, "dir" | "poli
 export const resolve = (options: MempoolOptions): ResolvedMempoolOptions => ({
   chain: options.chain,
   dir: options.dir,
-  policy: { ...defaultPolicy, ...options.policy },
+  policy: {
+    ...defaultPolicy,
+    ...options.policy,
+    get maxSizeBytes() {
+      return options.policy?.maxSizeBytes ?? mempoolBytes(options.chain.bestHeader.height);
+    },
+  },
   logger: options.logger ?? silentLogger,
   clock: options.clock ?? systemClock,
   scripts: options.scripts,

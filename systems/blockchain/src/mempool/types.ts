@@ -34,7 +34,7 @@ export interface MempoolPolicy {
   readonly maxReplaced: number;
   /** After this time, a transaction is dropped. Default: 14 days. */
   readonly expirySeconds: number;
-  /** The most memory for the pool. Default: 300 MB. */
+  /** The most memory for the pool. Default: see `mempoolBytes`. */
   readonly maxSizeBytes: number;
   /** The most transactions to keep while their inputs are unknown. Default: 100. */
   readonly maxOrphans: number;

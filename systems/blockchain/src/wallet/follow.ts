@@ -11,7 +11,7 @@
  */
 import { hashKey } from "../primitives/hash.ts";
 import { type Transaction, txid } from "../primitives/transaction.ts";
-import { inSlices, mapSteps, Turns } from "../turns.ts";
+import { inSlices, type Steps, sortSteps, Turns } from "../turns.ts";
 import { WalletError } from "./errors.ts";
 import type { Branch, KeyRing } from "./keys/ring.ts";
 import { Ledger, type RowChange } from "./ledger/ledger.ts";
@@ -168,7 +168,7 @@ export class Follower {
     this.#held = [];
     const { height } = this.#options.chain.tip();
     const [found, ledger] = [await this.#collect(from), this.#newLedger()];
-    await inSlices(mapSteps(found, (placed) => ledger.replay(placed)));
+    await inSlices(replayAll(ledger, found));
     const { chain, ring } = this.#options;
     const waiting = remembered.map(({ transaction }) => transaction);
     const rivals = await rivalsOf(chain, (script) => ring.ownerOf(script) !== undefined, waiting);
@@ -217,7 +217,7 @@ export class Follower {
         this.#requireWanted();
       }
     }
-    return [...found.values()].sort((a, b) => a.height - b.height || a.index - b.index);
+    return inSlices(sortSteps([...found.values()], (a, b) => a.height - b.height || a.index - b.index));
   }
 
   /** The height from which to read the history of a descriptor. */
@@ -271,6 +271,11 @@ export class Follower {
     const change = kind === "added" ? this.#ledger.poolAdded(transaction) : this.#ledger.poolRemoved(transaction);
     return change ? [change] : [];
   }
+}
+
+/** Empties the list as it goes: a transaction takes more memory than its row, and both together might not fit. */
+function* replayAll(ledger: Ledger, history: Placed[]): Steps<void> {
+  for (history.reverse(); history.length > 0; yield) ledger.replay(history.pop() as Placed);
 }
 
 /**

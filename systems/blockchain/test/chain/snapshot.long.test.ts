@@ -17,6 +17,7 @@ import { regtest } from "../../src/consensus/params.ts";
 import { type Block, blockHash, blockTotalSize } from "../../src/primitives/block.ts";
 import { txid } from "../../src/primitives/transaction.ts";
 import { createBlockViews } from "../../src/web/node/blocks.ts";
+import { withLimits } from "../rpc/support/turns.ts";
 import { genesis, makeBlock, makeLine, payment, SUBSIDY, scriptOf, simpleRules } from "./support/blocks.ts";
 import { FaultyDatabase } from "./support/faulty-database.ts";
 import { TestClock } from "./support/node.ts";
@@ -100,6 +101,18 @@ const isChecked = (chain: NodeChain) =>
   expect.poll(() => chain.snapshot.oldBlocks, { timeout: 20_000 }).toBeUndefined();
 
 describe("a chain that starts from a snapshot", { timeout: 60_000 }, () => {
+  it("takes headers as far ahead as its snapshot is, if its memory has room for them", async () => {
+    const options = { snapshotHash: hash, maxHeadersAhead: 5 };
+    const chain = await open("new", options);
+    expect(await chain.addHeaders(headersOf(line))).toMatchObject({ ok: true });
+    expect((await chain.snapshot.load(file)).base.height).toBe(BASE);
+
+    withLimits({ headers: BASE - 1 });
+    const small = await open("small", options);
+    expect(await small.addHeaders(headersOf(line))).toMatchObject({ reason: "too-far-ahead" });
+    await expect(small.snapshot.load(file)).rejects.toThrow("Give it more memory");
+  });
+
   it("serves at once, takes new blocks, and in the end has all that the other has", async () => {
     const chain = await open("new", { snapshotHash: hash });
     expect(chain.snapshot.isAwaited).toBe(true);

@@ -1,10 +1,12 @@
 /** Starts a new node from a snapshot of the coins, and has the blocks before it checked afterwards. */
 import type { Logger } from "@coracle/pod";
 import { BlockchainError } from "../../errors.ts";
+import { limits } from "../../limits/limits.ts";
 import { hashKey, hashText } from "../../primitives/hash.ts";
 import { ROOM_FOR_A_BLOCK } from "../activation.ts";
 import type { IndexOptions } from "../blocks/index-rows.ts";
 import { diskFull } from "../errors.ts";
+import { MAX_HEADERS } from "../intake.ts";
 import { Listeners } from "../listeners.ts";
 import type { Rules } from "../rules.ts";
 import { type ChainStore, tipRow } from "../store/chain-store.ts";
@@ -153,6 +155,12 @@ export class SnapshotStart {
     const base = tree.get(hashKey(head.block));
     if (!base) {
       const hash = hashText(head.block);
+      if (tree.best.height + MAX_HEADERS > limits.headers)
+        throw new BlockchainError(
+          "bad-snapshot",
+          `The snapshot's block ${hash} is not among the ${limits.headers} headers that this node has room for. ` +
+            "Nothing was changed. Give it more memory.",
+        );
       throw new BlockchainError(
         "not-found",
         `The header of the snapshot's block ${hash} is not known yet. Wait for it.`,

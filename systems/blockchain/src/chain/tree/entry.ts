@@ -13,37 +13,40 @@ const withoutLowestBit = (n: number): number => n & (n - 1);
 const skipHeight = (height: number): number =>
   height < 2 ? 0 : height & 1 ? withoutLowestBit(withoutLowestBit(height - 1)) + 1 : withoutLowestBit(height);
 
+const HAS_BLOCK = 1;
+const IS_FAILED = 2;
+const IS_INVALID = 4;
+/** The largest number that V8 keeps in a field itself. */
+const NOT_ARRIVED = 2 ** 31 - 1;
+
 /**
- * A header in memory. It has what is needed of every header, in about 250 bytes; merkle root and nonce stay on disk.
- * Only the tree and the chain may change an entry.
+ * A header in memory. It has what is needed of every header; merkle root and nonce stay on disk. A chain has millions,
+ * so each field counts: see `HEADER_BYTES`. Only the tree and the chain may change an entry.
  */
 export class Entry implements ChainEntry {
   readonly key: string;
   readonly height: number;
   readonly version: number;
-  readonly time: number;
-  readonly bits: number;
+  /** Signed, since V8 gives larger numbers an object of their own. */
+  readonly #time: number;
+  readonly #bits: number;
   readonly work: bigint;
   readonly parent: Entry | undefined;
   readonly #skip: Entry | undefined;
-  hasBlock = false;
+  #flags = 0;
   transactionCount = 0;
   chainTransactionCount = 0;
-  /** This block itself was found invalid. */
-  isFailed = false;
-  /** This block or one of its ancestors was found invalid. */
-  isInvalid = false;
   /** The number of headers whose parent this is. */
   childCount = 0;
   /** The order in which blocks became connectable here. Among blocks with equal work, the lowest number wins. */
-  arrival = Number.MAX_SAFE_INTEGER;
+  arrival = NOT_ARRIVED;
 
   constructor(header: BlockHeader, parent: Entry | undefined) {
     this.key = hashKey(blockHash(header));
     this.height = parent ? parent.height + 1 : 0;
     this.version = header.version;
-    this.time = header.time;
-    this.bits = header.bits;
+    this.#time = header.time | 0;
+    this.#bits = header.bits | 0;
     // Reuse the parent's work where the target is the same, as it mostly is: dividing big integers is the slowest step
     // here.
     const own = parent?.parent && parent.bits === header.bits ? parent.work - parent.parent.work : workOf(header.bits);
@@ -58,24 +61,60 @@ export class Entry implements ChainEntry {
     return hashFromKey(this.key);
   }
 
+  get time(): number {
+    return this.#time >>> 0;
+  }
+
+  get bits(): number {
+    return this.#bits >>> 0;
+  }
+
+  get hasBlock(): boolean {
+    return (this.#flags & HAS_BLOCK) !== 0;
+  }
+
+  set hasBlock(value: boolean) {
+    this.#flags = withFlag(this.#flags, HAS_BLOCK, value);
+  }
+
+  /** This block itself was found invalid. */
+  get isFailed(): boolean {
+    return (this.#flags & IS_FAILED) !== 0;
+  }
+
+  set isFailed(value: boolean) {
+    this.#flags = withFlag(this.#flags, IS_FAILED, value);
+  }
+
+  /** This block or one of its ancestors was found invalid. */
+  get isInvalid(): boolean {
+    return (this.#flags & IS_INVALID) !== 0;
+  }
+
+  set isInvalid(value: boolean) {
+    this.#flags = withFlag(this.#flags, IS_INVALID, value);
+  }
+
   /** The ancestor at this height, or the entry itself; undefined if the height is above its own. */
   ancestor(height: number): Entry | undefined {
     if (height < 0 || height > this.height) return undefined;
     let at: Entry = this;
-    while (at.height > height) at = (at.#skipsWell(height) ? at.#skip : at.parent) as Entry;
+    while (at.height > height) at = (skipsWell(at.height, height) ? at.#skip : at.parent) as Entry;
     return at;
   }
+}
 
-  /**
-   * Whether to follow the skip pointer: it must not lead below the height, and going to the parent and skipping from
-   * there must not lead further.
-   */
-  #skipsWell(height: number): boolean {
-    const skip = skipHeight(this.height);
-    if (this.#skip === undefined || skip < height) return false;
-    const next = skipHeight(this.height - 1);
-    return skip === height || !(next < skip - 2 && next >= height);
-  }
+const withFlag = (flags: number, flag: number, isSet: boolean): number => (isSet ? flags | flag : flags & ~flag);
+
+/**
+ * Whether to follow the skip pointer on the way down to `height`: it must not lead below, and going to the parent and
+ * skipping from there must not lead further.
+ */
+function skipsWell(from: number, height: number): boolean {
+  const skip = skipHeight(from);
+  if (skip < height) return false;
+  const next = skipHeight(from - 1);
+  return skip === height || !(next < skip - 2 && next >= height);
 }
 
 /** Whether `a` is a better tip than `b`: it has more work, or equal work and became connectable earlier. */

@@ -6,7 +6,7 @@
  * So headers off the active branch are counted. Beyond `maxSideHeaders`, branches without blocks are forgotten to make
  * room: first those with less work than the tip, then all except the best branch and the one that is growing. Forgotten
  * headers can be requested again, so a flood can delay an honest branch but never exclude it. The best branch may be at
- * most `maxHeadersAhead` ahead of its blocks.
+ * most `maxHeadersAhead` ahead of its blocks, except in a new node that waits for the header of its snapshot.
  */
 import { type Entry, isBetter } from "./entry.ts";
 
@@ -142,7 +142,9 @@ export class HeaderTree {
   /** Sets the whole active branch at once. Used when loading. */
   setActive(tip: Entry): void {
     this.#active.length = 0;
-    for (let at: Entry | undefined = tip; at; at = at.parent) this.#active[at.height] = at;
+    // Filled from its end, the array would become a hash table.
+    for (let at: Entry | undefined = tip; at; at = at.parent) this.#active.push(at);
+    this.#active.reverse();
     tip.arrival = 0;
     this.rebuild();
   }

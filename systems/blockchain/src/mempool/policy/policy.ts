@@ -1,8 +1,7 @@
-import { limits } from "../../limits/limits.ts";
 import type { MempoolPolicy } from "../types.ts";
 
 /** Bitcoin Core's defaults. */
-export const defaultPolicy: MempoolPolicy = {
+export const defaultPolicy: Omit<MempoolPolicy, "maxSizeBytes"> = {
   requireStandard: true,
   minRelayFeeRate: 1000,
   incrementalFeeRate: 1000,
@@ -17,7 +16,6 @@ export const defaultPolicy: MempoolPolicy = {
   replacement: "signaled",
   maxReplaced: 100,
   expirySeconds: 336 * 3600,
-  maxSizeBytes: limits.mempoolBytes,
   maxOrphans: 100,
 };
 

@@ -1,0 +1,11 @@
+import { expect, it } from "vitest";
+import { type MempoolOptions, resolve } from "../../src/mempool/options.ts";
+
+it("the mempool gives way to the headers of a growing chain, unless its size was chosen", () => {
+  const bestHeader = { height: 0 };
+  const policyOf = (policy = {}) => resolve({ chain: { bestHeader }, policy } as MempoolOptions).policy;
+  const [usual, chosen] = [policyOf(), policyOf({ maxSizeBytes: 200e6 })];
+  expect(usual.maxSizeBytes).toBeGreaterThan(100e6);
+  bestHeader.height = 10e6;
+  expect([usual.maxSizeBytes, chosen.maxSizeBytes]).toEqual([5e6, 200e6]);
+});
