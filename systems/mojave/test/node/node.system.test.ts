@@ -16,7 +16,6 @@ import { payer, payment, type TestSource, testGenesis, testSource } from "../../
 const HOST = "127.0.0.1";
 const dir = mkdtempSync(join(tmpdir(), "mojave-node-"));
 const [sequencers, liars] = randomAccounts(2);
-const stopping = new AbortController();
 const ends: (() => Promise<unknown>)[] = [];
 const network = { genesis: testGenesis, chainId: 1729n, testCoins: 0n };
 
@@ -25,8 +24,13 @@ async function follow(name: string, ports: readonly number[], manyBlocks?: numbe
   const sealer = sequencers!.address;
   const place = { dir: join(dir, name), network, bootnodes };
   const node = await openNode({ ...place, sealer, manyBlocks, logger: silentLogger });
+  const stopping = new AbortController();
   const running = node.run(stopping.signal);
-  ends.push(() => running.then(() => node.close()));
+  ends.push(async () => {
+    stopping.abort();
+    await running;
+    await node.close();
+  });
   return node;
 }
 
@@ -81,7 +85,6 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
-  stopping.abort();
   for (const end of ends.reverse()) await end();
   rmSync(dir, { recursive: true });
 });
