@@ -62,7 +62,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: Bitcoin refuses a payout, or a withdrawal was returned because the bridge has too few coins.
+          summary: Bitcoin refuses a payout, its node lacks blocks, or a withdrawal was returned because the bridge has too few coins.
           action: "mojave-sequencer bridge, in any sequencer's pod, says which."
       - alert: MojaveBridgeShortfall
         expr: max(mojave_bridge_shortfall_btc > 0)

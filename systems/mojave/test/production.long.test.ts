@@ -14,6 +14,7 @@ import { Address, NETWORK } from "@scure/btc-signer";
 import { afterAll, expect, it, onTestFinished } from "vitest";
 import { unspentAt } from "../src/audit/folder.ts";
 import { networkOf } from "../src/bitcoin/keys.ts";
+import { sumOf } from "../src/bridge/coins.ts";
 import { scriptOf } from "../src/bridge/payout.ts";
 import { withdrawalData } from "../src/bridge/withdrawal-data.ts";
 import { WITHDRAWALS_ADDRESS } from "../src/bridge/withdrawals.ts";
@@ -118,7 +119,7 @@ it("a new rollup on the main network moves coins both ways, and its audit is cle
 
   const report = JSON.parse((await run("audit", "--json")).stdout);
   expect(report).toMatchObject({ isClean: true, deposits: 1, withdrawals: 1, waiting: 0, unbacked: "0" });
-  expect(BigInt(report.held)).toBe((await unspentAt(bitcoin.address, scriptOf(deposits, NETWORK))) * 10n ** 10n);
+  expect(BigInt(report.held)).toBe(sumOf(await unspentAt(bitcoin.address, scriptOf(deposits, NETWORK))) * 10n ** 10n);
 
   await bitcoin.reorganise((await bitcoin.ask("getblockcount")) - 101);
   expect(await run("audit")).toMatchObject({ code: 1, stdout: expect.stringMatching(/shortfall +0\.\d+ BTC/) });

@@ -2,13 +2,14 @@
  * Audits the bridge from the two chains. The records supply the bridge's key, the height on Bitcoin at which it began,
  * and the transfer that each credit claims to end. Those claims are checked against the blocks.
  */
-import { type AuditReport, audit } from "@coracle/bridge";
+import { type AuditReport, audit, btc, type Difference } from "@coracle/bridge";
 import type { Bytes, ChainView } from "@coracle/evm";
 import type { Bitcoin, Place } from "../bitcoin/client.ts";
-import { BitcoinError } from "../bitcoin/errors.ts";
+import { BitcoinError, isPruned } from "../bitcoin/errors.ts";
 import { decodeTrail } from "../bitcoin/follow.ts";
 import { bitcoinKey, taprootOf } from "../bitcoin/keys.ts";
 import { onSameChain } from "../bitcoin/same-chain.ts";
+import { sumOf } from "../bridge/coins.ts";
 import { MojaveError } from "../errors.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
@@ -21,8 +22,14 @@ export interface AuditSources {
   readonly view: ChainView;
   readonly records: Records;
   readonly bitcoin: Bitcoin;
-  /** The satoshis that a script has in Bitcoin's unspent outputs. Asked only if blocks are pruned there. */
-  readonly unspent: (script: Bytes) => Promise<bigint>;
+  /** The unspent outputs of a script. */
+  readonly unspent: (script: Bytes) => Promise<readonly Unspent[]>;
+}
+
+export interface Unspent {
+  readonly txid: string;
+  readonly height: number;
+  readonly satoshis: bigint;
 }
 
 /**
@@ -36,10 +43,30 @@ export async function auditBridge({ view, records, bitcoin: given, unspent }: Au
   const { script } = taprootOf(bitcoinKey(key, "deposits"), tip.chain);
   try {
     const report = audit(booksOf(rollup, await readBitcoin(bitcoin, script, start.height + 1, tip), tip.chain));
-    return rollup.firstHeight > 1n ? { ...report, unchecked: [prunedHere(rollup)] } : report;
+    const early = await depositsUpTo(start, () => unspent(script));
+    const differences = [...report.differences, ...early.differences];
+    const unchecked = [...(rollup.firstHeight > 1n ? [prunedHere(rollup)] : []), ...early.unchecked];
+    const isClean = report.isClean && differences.length === 0;
+    return { ...report, isClean, differences, ...(unchecked.length > 0 && { unchecked }) };
   } catch (error) {
-    if (!(error instanceof BitcoinError && error.message.includes("pruned data"))) throw error;
-    return withoutTransfers(rollup, await unspent(script), start);
+    if (!isPruned(error)) throw error;
+    return withoutTransfers(rollup, sumOf(await unspent(script)), start);
+  }
+}
+
+/** The bridge can't spend what it has never read, so such deposits are still unspent. */
+async function depositsUpTo(start: Place, unspent: () => Promise<readonly Unspent[]>) {
+  const differenceOf = ({ txid, height, satoshis }: Unspent): Difference => ({
+    direction: "deposit",
+    id: txid,
+    problem: `paid ${btc(satoshis * WEI_PER_SATOSHI)} in block ${height}, but the bridge reads only blocks above ${start.height}`,
+  });
+  try {
+    const coins = start.height === 0 ? [] : await unspent();
+    return { differences: coins.filter(({ height }) => height <= start.height).map(differenceOf), unchecked: [] };
+  } catch (error) {
+    if (!(error instanceof BitcoinError)) throw error;
+    return { differences: [], unchecked: [`deposits before the bridge began: ${error.message}`] };
   }
 }
 

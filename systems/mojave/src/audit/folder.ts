@@ -9,7 +9,7 @@ import { codeOf, MojaveError, messageOf } from "../errors.ts";
 import type { Network } from "../network/network.ts";
 import { openRecords } from "../records/store.ts";
 import { chainDirIn, recordsDirIn } from "../sequencer/open.ts";
-import { auditBridge } from "./audit.ts";
+import { auditBridge, type Unspent } from "./audit.ts";
 
 /** On the main network, a node needs minutes to go through all unspent outputs. */
 const SCAN_TIMEOUT_MS = 3_600_000;
@@ -27,10 +27,20 @@ export async function auditFolder(dir: string, { genesis }: Network, address: Bi
   return auditBridge({ view, records, bitcoin: connectBitcoin(address), unspent }).finally(() => records.close());
 }
 
-export async function unspentAt(address: BitcoinAddress, script: Bytes): Promise<bigint> {
+interface Scan {
+  readonly success: boolean;
+  /** The amounts are in BTC. */
+  readonly unspents: readonly { readonly txid: string; readonly height: number; readonly amount: number }[];
+}
+
+export async function unspentAt(address: BitcoinAddress, script: Bytes): Promise<readonly Unspent[]> {
   const call = rpcOf({ ...address, timeoutMs: SCAN_TIMEOUT_MS });
-  const found = await call("scantxoutset", ["start", [`raw(${Buffer.from(script).toString("hex")})`]]);
-  const { success, total_amount: total } = found as { readonly success: boolean; readonly total_amount: number };
-  if (!success) throw new BitcoinError("error", "Somebody has aborted the Bitcoin node's scan of unspent outputs.");
-  return BigInt(Math.round(total * SATOSHIS));
+  const found = (await call("scantxoutset", ["start", [`raw(${Buffer.from(script).toString("hex")})`]])) as Scan;
+  if (!found.success)
+    throw new BitcoinError("error", "Somebody has aborted the Bitcoin node's scan of unspent outputs.");
+  return found.unspents.map(({ txid, height, amount }) => ({
+    txid,
+    height,
+    satoshis: BigInt(Math.round(amount * SATOSHIS)),
+  }));
 }

@@ -20,8 +20,8 @@ export interface BitcoinTip extends Place {
 /** All methods reject with BitcoinError. */
 export interface Bitcoin {
   /**
-   * Rejects with `syncing` until the node has the whole chain. Before that, its answers would look like a
-   * reorganisation.
+   * Rejects with `syncing` while the node lacks part of the chain. Its answers would look like a reorganisation, or
+   * like a time without deposits.
    */
   tip(): Promise<BitcoinTip>;
   /** The hash at this height of the active chain. Undefined above the tip. */
@@ -49,12 +49,18 @@ const OUT_OF_RANGE = -8;
 const IS_CONFIRMED = -27;
 const REFUSALS = [-25, -26];
 const SATOSHIS = 1e8;
+/** A node may know the headers of a few blocks that it is still fetching. */
+const MAX_BLOCKS_BEHIND = 6;
+/** The main network has a block every ten minutes, and a block's time is right within two hours. */
+const MAX_TIP_AGE_MS = 6 * 3_600_000;
 
 interface ChainInfo {
   readonly chain: string;
   readonly blocks: number;
   readonly headers: number;
   readonly bestblockhash: string;
+  /** Of the last block, in seconds since 1970. */
+  readonly time: number;
   readonly initialblockdownload: boolean;
 }
 
@@ -64,7 +70,7 @@ export function connectBitcoin(address: BitcoinAddress, signal?: AbortSignal): B
   return {
     async tip() {
       const info = await ask<ChainInfo>("getblockchaininfo");
-      if (info.initialblockdownload) throw syncing(address.url, info);
+      if (isSyncing(info)) throw syncing(address.url, info);
       return { chain: info.chain, height: info.blocks, hash: info.bestblockhash };
     },
     hashAt: (height) => withoutError(ask<string>("getblockhash", height), OUT_OF_RANGE),
@@ -93,6 +99,12 @@ export function connectBitcoin(address: BitcoinAddress, signal?: AbortSignal): B
     until: (until) => connectBitcoin(address, until),
   };
 }
+
+/** Once a node has left its first download, it never says again that it is behind. */
+const isSyncing = ({ initialblockdownload, headers, blocks, chain, time }: ChainInfo): boolean =>
+  initialblockdownload ||
+  headers - blocks > MAX_BLOCKS_BEHIND ||
+  (chain === "main" && Date.now() - time * 1000 > MAX_TIP_AGE_MS);
 
 function syncing(url: string, { blocks, headers }: ChainInfo): BitcoinError {
   const reason =

@@ -32,3 +32,7 @@ export class BitcoinError extends MojaveError {
     this.rpcCode = options.rpcCode;
   }
 }
+
+/** Whether the node has deleted the block that was asked for. */
+export const isPruned = (error: unknown): boolean =>
+  error instanceof BitcoinError && error.message.includes("pruned data");

@@ -13,8 +13,9 @@
  * ```
  */
 import { type Bytes, decodeRlp, encodeRlp, toInteger } from "@coracle/evm";
-import type { BitcoinBlock } from "./block.ts";
+import { type BitcoinBlock, timeOf } from "./block.ts";
 import type { Bitcoin, Place } from "./client.ts";
+import { BitcoinError } from "./errors.ts";
 
 /**
  * The last block that was returned, and earlier places at growing distances. The last entry is where following began.
@@ -32,7 +33,7 @@ export interface Step {
   readonly trail: Trail;
 }
 
-type Source = Pick<Bitcoin, "tip" | "hashAt" | "block">;
+export type Source = Pick<Bitcoin, "tip" | "hashAt" | "block">;
 
 /** The most blocks per step, since each may have four million bytes. */
 const MOST_BLOCKS = 16;
@@ -47,6 +48,27 @@ export async function startTrail(bitcoin: Source, height: number): Promise<Trail
   const tip = await bitcoin.tip();
   const before = Math.min(Math.max(0, height - 1), tip.height);
   return [{ height: before, hash: (await bitcoin.hashAt(before)) ?? tip.hash }];
+}
+
+/**
+ * The height of the first block from this time on, in seconds since 1970. The times of blocks are only roughly in order,
+ * so leave a margin. The search begins at the tip, since old blocks may be pruned.
+ */
+export async function heightAt(bitcoin: Source, time: number): Promise<number> {
+  const isOlder = async (height: number): Promise<boolean> => {
+    const hash = await bitcoin.hashAt(height);
+    if (!hash) throw new BitcoinError("syncing", `The Bitcoin node no longer has a block at height ${height}.`);
+    return height === 0 || timeOf(await bitcoin.block({ height, hash })) < time;
+  };
+  let older = (await bitcoin.tip()).height;
+  let newer = older + 1;
+  for (let step = 1; !(await isOlder(older)); step *= 2) [older, newer] = [Math.max(0, older - step), older];
+  while (newer - older > 1) {
+    const middle = (older + newer) >> 1;
+    if (await isOlder(middle)) older = middle;
+    else newer = middle;
+  }
+  return newer;
 }
 
 export async function nextBlocks(bitcoin: Source, trail: Trail, most = MOST_BLOCKS): Promise<Step> {

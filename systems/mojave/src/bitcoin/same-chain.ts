@@ -5,8 +5,12 @@
 import type { Term } from "../leader/task.ts";
 import { recordNames } from "../records/names.ts";
 import { decodeLedger } from "../settlement/ledger.ts";
-import type { Bitcoin } from "./client.ts";
+import type { Bitcoin, Place } from "./client.ts";
 import { BitcoinError } from "./errors.ts";
+import { decodeTrail } from "./follow.ts";
+
+/** Bitcoin itself lets new coins be spent at this depth. */
+const FINAL_DEPTH = 100;
 
 /**
  * Returns a client for the term whose `tip` rejects with `foreign` if the node has another chain than the first node
@@ -19,7 +23,7 @@ export function onSameChain(given: Bitcoin, term: Pick<Term, "signal" | "records
     async tip() {
       const tip = await bitcoin.tip();
       const name = `${tip.chain} ${tip.hash}`;
-      if (name !== checked) await requireChain(term, tip.chain, await bitcoin.hashAt(0));
+      if (name !== checked) await requireChain(term, bitcoin, tip.chain);
       checked = name;
       return tip;
     },
@@ -32,12 +36,8 @@ export function onSameChain(given: Bitcoin, term: Pick<Term, "signal" | "records
   };
 }
 
-async function requireChain(
-  { records, record }: Pick<Term, "records" | "record">,
-  name: string,
-  genesis: string | undefined,
-) {
-  const found = `${name} ${genesis}`;
+async function requireChain({ records, record }: Pick<Term, "records" | "record">, bitcoin: Bitcoin, name: string) {
+  const found = `${name} ${await bitcoin.hashAt(0)}`;
   const recorded = records.get(recordNames.bitcoinChain);
   const ledger = records.get(recordNames.settlement);
   // A rollup that began without this record has at least the chain's name in its ledger.
@@ -47,5 +47,20 @@ async function requireChain(
       "foreign",
       `The Bitcoin node has the chain ${found}, but this rollup is on ${wanted}. Nothing of it was believed. Correct BITCOIN_URL.`,
     );
+  const read = records.get(recordNames.bridgeTrail);
+  const trail = read && decodeTrail(read);
+  const first = trail?.at(-1) as Place;
+  // Other coins have split from the main network, and share its name and its genesis. A regtest chain may begin anew.
+  if (trail && (recorded ? name === "main" && trail[0].height - first.height >= FINAL_DEPTH : name !== "regtest"))
+    await requireBlock(bitcoin, first);
   if (!recorded) await record([[recordNames.bitcoinChain, Buffer.from(found)]]);
+}
+
+async function requireBlock(bitcoin: Bitcoin, { height, hash }: Place): Promise<void> {
+  const found = await bitcoin.hashAt(height);
+  if (found === hash) return;
+  throw new BitcoinError(
+    found ? "foreign" : "syncing",
+    `The Bitcoin node lacks block ${hash} at height ${height}, where the bridge began. Nothing of it was believed. Let it catch up, or correct BITCOIN_URL.`,
+  );
 }

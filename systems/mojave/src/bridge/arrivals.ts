@@ -1,4 +1,4 @@
-/** Records the deposits in Bitcoin's newest blocks, so that users can follow them before they count. */
+/** Reads Bitcoin's newest blocks, which don't count yet: users can follow their deposits, and payouts need no more fee. */
 import type { Bytes } from "@coracle/evm";
 import { outpointOf, timeOf } from "../bitcoin/block.ts";
 import type { Place } from "../bitcoin/client.ts";
@@ -9,18 +9,28 @@ import { encodeSeen } from "./deposits.ts";
 import { Draft } from "./ledger.ts";
 import { receivedIn, visitBlock } from "./reading.ts";
 
-type Deposits = ReadonlyMap<string, Bytes>;
+interface Arrived {
+  /** The records of the deposits. */
+  readonly deposits: Map<string, Bytes>;
+  /** What the transactions that concern the bridge spend, as `ID:INDEX`. */
+  readonly spent: Set<string>;
+}
 
 const PREFIX = recordNames.uncredited("confirming", "");
 
 export class Arrivals {
   readonly #context: Context;
-  /** The records for each block that lacks confirmations, by its hash. */
-  #blocks = new Map<string, Deposits>();
+  /** For each block that lacks confirmations, by its hash. */
+  #blocks = new Map<string, Arrived>();
   #seen: string | undefined;
 
   constructor(context: Context) {
     this.#context = context;
+  }
+
+  /** Whether one of these blocks spends this coin of the bridge. */
+  isSpent(outpoint: string): boolean {
+    return [...this.#blocks.values()].some(({ spent }) => spent.has(outpoint));
   }
 
   /** `confirmed` is the last block that the bridge has read. */
@@ -28,12 +38,12 @@ export class Arrivals {
     const { bitcoin, records, confirmations } = this.#context;
     const tip = await bitcoin.tip();
     if (this.#seen === confirmed.hash + tip.hash) return;
-    const blocks = new Map<string, Deposits>();
+    const blocks = new Map<string, Arrived>();
     for (let height = confirmed.height + 1; height < confirmed.height + confirmations; height++) {
       const hash = await bitcoin.hashAt(height);
       if (hash) blocks.set(hash, this.#blocks.get(hash) ?? (await this.#read({ height, hash })));
     }
-    const wanted = new Map([...blocks.values()].flatMap((deposits) => [...deposits]));
+    const wanted = new Map([...blocks.values()].flatMap(({ deposits }) => [...deposits]));
     const draft = new Draft(records);
     for (const [name, value] of [...records.list(PREFIX)]) {
       const next = wanted.get(name);
@@ -46,17 +56,20 @@ export class Arrivals {
     this.#seen = confirmed.hash + tip.hash;
   }
 
-  async #read(place: Place): Promise<Deposits> {
+  async #read(place: Place): Promise<Arrived> {
     const { bitcoin, records, wallet, pause } = this.#context;
     const block = await bitcoin.block(place);
-    const deposits = new Map<string, Bytes>();
+    const [deposits, spent] = [new Map<string, Bytes>(), new Set<string>()];
     await visitBlock(block, pause, (transaction) => {
       const received = receivedIn(transaction, wallet.script);
+      const spends = transaction.inputs.map(outpointOf);
+      const isPayout = spends.some((outpoint) => coinAt(records, outpoint));
+      if (isPayout || received.length > 0) for (const outpoint of spends) spent.add(outpoint);
       // The change of a payout is no deposit.
-      if (received.length === 0 || transaction.inputs.some((input) => coinAt(records, outpointOf(input)))) return;
+      if (isPayout || received.length === 0) return;
       const mined = { height: block.height, time: timeOf(block) };
       deposits.set(PREFIX + transaction.id, encodeSeen(transaction, sumOf(received), mined));
     });
-    return deposits;
+    return { deposits, spent };
   }
 }

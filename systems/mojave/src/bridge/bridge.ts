@@ -1,16 +1,28 @@
 /** The leader's work for the bridge, in rounds. It is a single loop, so that nothing else assigns numbers to credits. */
 import { areEqual, type Bytes, EMPTY } from "@coracle/evm";
 import type { Bitcoin, Place } from "../bitcoin/client.ts";
-import { decodeTrail, encodeTrail, nextBlocks, startTrail, type Trail } from "../bitcoin/follow.ts";
+import { BitcoinError, isPruned } from "../bitcoin/errors.ts";
+import {
+  decodeTrail,
+  encodeTrail,
+  heightAt,
+  nextBlocks,
+  type Source,
+  startTrail,
+  type Trail,
+} from "../bitcoin/follow.ts";
+import { MojaveError } from "../errors.ts";
 import { recordNames } from "../records/names.ts";
 import { Arrivals } from "./arrivals.ts";
 import { type Context, commit } from "./context.ts";
 import { Draft, totalsIn } from "./ledger.ts";
 import { Payer } from "./payer.ts";
 import { matchPayments } from "./payments.ts";
+import { problemChange, report } from "./problems.ts";
 import { encodeNext, nextIndexed } from "./progress.ts";
-import { addWithdrawal } from "./queue.ts";
+import { addWithdrawal, endingOf } from "./queue.ts";
 import { takeBlock, undoAbove } from "./reading.ts";
+import { beginRescan, rescan } from "./rescan.ts";
 import { upgradeRecords } from "./upgrade.ts";
 
 /** The rollup's blocks, and the withdrawals, between two pauses. */
@@ -19,18 +31,22 @@ const WITHDRAWALS_AT_ONCE = 25n;
 /** A draft is recorded when it has this many changes, or covers this many blocks. */
 const MAX_CHANGES = 1_000;
 const MAX_BLOCKS = 10_000n;
+/** Allows for the times of Bitcoin's blocks, which may be wrong by hours, and for a sequencer's clock. */
+const START_MARGIN_SECONDS = 86_400;
 
 export class Bridge {
   readonly #context: Context;
   readonly #confirmed: Source;
   readonly #arrivals: Arrivals;
   readonly #payer: Payer;
+  /** The last block read when the node refused a block to the rescan. It is asked again after the next one. */
+  #refusedAt: string | undefined;
 
   constructor(context: Context) {
     this.#context = context;
     this.#confirmed = confirmed(context.bitcoin, context.confirmations);
     this.#arrivals = new Arrivals(context);
-    this.#payer = new Payer(context);
+    this.#payer = new Payer(context, this.#arrivals);
   }
 
   /** Does what can be done now. Resolves with true if the next round need not wait. */
@@ -40,9 +56,34 @@ export class Bridge {
     // Payments on Bitcoin are matched with the withdrawals in the records, so those come first.
     while (await this.#indexWithdrawals());
     if (await this.#readBlock(trail)) return true;
+    if (await this.#isNodeBehind(trail[0])) return false;
     await this.#arrivals.update(trail[0]);
     await this.#payer.pay();
-    return false;
+    return this.#rescan(trail[0]);
+  }
+
+  /** Such a node has nothing new, and would call coins spent that it has not seen yet. */
+  async #isNodeBehind(read: Place): Promise<boolean> {
+    const isBehind = (await this.#context.bitcoin.tip()).height < read.height;
+    const problem = `the Bitcoin node lacks block ${read.height}, which the bridge has read. Transfers wait until it has caught up`;
+    await report(this.#context, "behind", isBehind ? problem : undefined);
+    return isBehind;
+  }
+
+  /** A node that lacks old blocks stops only the rescan. */
+  async #rescan(read: Place): Promise<boolean> {
+    if (this.#refusedAt === read.hash) return false;
+    try {
+      const hasWorked = await rescan(this.#context, this.#confirmed, read);
+      await report(this.#context, "rescan", undefined);
+      return hasWorked;
+    } catch (error) {
+      if (!(error instanceof BitcoinError && error.trouble === "error")) throw error;
+      this.#refusedAt = read.hash;
+      const problem = `the payouts of an earlier version can't be checked: ${error.message}. Set BITCOIN_URL to a node with all blocks since the bridge began`;
+      await report(this.#context, "rescan", problem);
+      return false;
+    }
   }
 
   /** Records the address together with the place from which Bitcoin is read, so that no deposit comes before it. */
@@ -53,9 +94,24 @@ export class Bridge {
     if (!areEqual(records.get(recordNames.bridgeAddress) ?? EMPTY, address))
       draft.set(recordNames.bridgeAddress, address);
     if (!records.get(recordNames.bridgeTrail))
-      draft.set(recordNames.bridgeTrail, encodeTrail(await startTrail(this.#confirmed, Number.MAX_SAFE_INTEGER)));
+      draft.set(recordNames.bridgeTrail, encodeTrail(await startTrail(this.#confirmed, await this.#startHeight())));
     await commit(this.#context, draft);
     return decodeTrail(records.get(recordNames.bridgeTrail) as Bytes);
+  }
+
+  /** Not Bitcoin's tip: these records may be from a backup that was made before the address was first given out. */
+  async #startHeight(): Promise<number> {
+    const { rollup, startHeight } = this.#context;
+    try {
+      return startHeight ?? (await heightAt(this.#confirmed, rollup.oldestTime() - START_MARGIN_SECONDS));
+    } catch (cause) {
+      if (!isPruned(cause)) throw cause;
+      throw new MojaveError(
+        "config",
+        "The Bitcoin node has pruned blocks since the rollup began. Use a node that has them, or set BRIDGE_START_HEIGHT to a height before the first deposit.",
+        { cause },
+      );
+    }
   }
 
   /** Copies the next withdrawals from the rollup's blocks to the records. Resolves with true if there may be more. */
@@ -70,13 +126,14 @@ export class Bridge {
       if (draft.size >= MAX_CHANGES) break;
       if (height % BLOCKS_AT_ONCE === 0n) await pause();
       for (const withdrawal of rollup.withdrawalsAt(height)) {
+        notePruned(draft, number, withdrawal.number);
         addWithdrawal(draft, { ...withdrawal, script: wallet.scriptOf(withdrawal.to) ?? EMPTY });
         number = withdrawal.number + 1n;
         if (number % WITHDRAWALS_AT_ONCE === 0n) await pause();
       }
     }
-    // Withdrawals that were not found are in blocks that were deleted after they had ended.
     const isDone = number === count || height > head;
+    if (isDone) notePruned(draft, number, count);
     draft.set(recordNames.nextIndexed, encodeNext(isDone ? { number: count, height: head + 1n } : { number, height }));
     if (isDone) matchPayments(draft);
     await commit(this.#context, draft);
@@ -91,7 +148,7 @@ export class Bridge {
     const draft = new Draft(records);
     if (undoneAbove !== undefined) {
       logger.warn("Bitcoin has undone blocks that counted as confirmed", { above: undoneAbove });
-      await undoAbove(draft, undoneAbove, pause);
+      if (!(await undoAbove(draft, undoneAbove, pause))) await beginRescan(draft, pause);
     }
     for (const block of blocks) await takeBlock(draft, block, wallet.script, pause);
     draft.set(recordNames.bridgeTrail, encodeTrail(trail));
@@ -100,7 +157,13 @@ export class Bridge {
   }
 }
 
-type Source = Pick<Bitcoin, "tip" | "hashAt" | "block">;
+/** The withdrawals from `first` to below `end` are in blocks that were deleted. All of them should have ended before. */
+function notePruned(draft: Draft, first: bigint, end: bigint): void {
+  for (let number = first; number < end; number++) {
+    const problem = `number ${number} has not ended, and its block is pruned. It must be paid by hand`;
+    if (!endingOf(draft, number)) draft.set(...problemChange(draft, "missing", problem));
+  }
+}
 
 /** Presents the node as if its newest blocks, which lack confirmations, did not exist. */
 function confirmed(bitcoin: Bitcoin, confirmations: number): Source {

@@ -98,6 +98,20 @@ export async function anchorsFirst(records: Records, pause: Pause): Promise<Coin
   return { coins: anchors.concat(others.sort(largestFirst)), required: anchors.length };
 }
 
+/**
+ * A payout of an earlier version spends the coin that was the largest when it was made. To conflict with one that the
+ * records have lost, this also requires the last coins that have been the largest, until `maxRequired` are.
+ */
+export function withFormerLargest({ coins, required }: CoinOrder, maxRequired: number): CoinOrder {
+  const [first, rest] = [coins.slice(0, required), [] as Coin[]];
+  let height = Number.POSITIVE_INFINITY;
+  for (const coin of coins.slice(required)) {
+    (coin.height < height && first.length < maxRequired ? first : rest).push(coin);
+    height = Math.min(height, coin.height);
+  }
+  return { coins: first.concat(rest), required: first.length };
+}
+
 export const oldestOf = (coins: readonly Coin[]): Coin => coins.reduce((a, b) => (b.height < a.height ? b : a));
 
 export const sumOf = (amounts: readonly { readonly satoshis: bigint }[]): bigint =>

@@ -18,6 +18,8 @@ export interface Context extends Pick<Term, "records" | "record" | "logger"> {
   readonly maxFeeRate: number;
   /** The most coins that one transaction spends. */
   readonly maxInputs: number;
+  /** The first block that a new bridge reads, if the operator names one. */
+  readonly startHeight?: number | undefined;
 }
 
 /** Records a draft, unless it changes nothing. */

@@ -8,7 +8,11 @@ import type { SeenDeposit } from "./deposits.ts";
 import { decodeJson, totalsIn } from "./ledger.ts";
 import { advancedFees } from "./payments.ts";
 import { pendingPayouts } from "./payout.ts";
+import { MAX_PAYMENTS } from "./plan.ts";
+import { problemIn, problemsIn } from "./problems.ts";
 import { nextIn, nextIndexed } from "./progress.ts";
+import type { Due } from "./queue.ts";
+import { isRescanning } from "./rescan.ts";
 import { type BridgeView, depositTransfer, WEI_PER_SATOSHI, withdrawalTransfer } from "./transfers.ts";
 
 const CONFIRMING = recordNames.uncredited("confirming", "");
@@ -25,14 +29,14 @@ export function bridgeHealth(view: BridgeView): BridgeHealth {
     .filter((transfer) => transfer !== undefined)
     .sort((a, b) => timeOf(a) - timeOf(b));
   const lacking = shortfallIn(records);
-  const problem = records.get(recordNames.bridgeProblem);
+  const stuck = firstStuck(view);
   return {
     waiting: confirming.length + credits + countWithdrawals(view),
     ...(oldest && { oldest }),
     ...(lacking !== undefined && { shortfall: String(lacking) }),
     problems: [
-      ...(problem ? [`withdrawals: ${Buffer.from(problem)}`] : []),
-      ...(first?.state === "stuck" ? [`withdrawal ${first.id} waits for ${first.waitsFor}`] : []),
+      ...problemsIn(records),
+      ...(stuck ? [`withdrawal ${stuck.id} waits for ${stuck.waitsFor}`] : []),
       ...(lacking ? [shortfallProblem(records, lacking)] : []),
     ],
   };
@@ -48,12 +52,13 @@ export function countWithdrawals({ records, rollup }: BridgeView): number {
   return sent.length + Number(rollup.count() - nextIn(records).number);
 }
 
-/** In wei. Undefined until a leader of this version has reached Bitcoin. */
+/** In wei. Undefined while the totals can't show that nothing is lacking. */
 function shortfallIn(records: Records): bigint | undefined {
   const { isCurrent, held, owed } = totalsIn(records);
   if (!isCurrent) return undefined;
   const lacking = owed > held ? owed - held - advancedFees(records) : 0n;
-  return lacking > 0n ? lacking * WEI_PER_SATOSHI : 0n;
+  if (lacking > 0n) return lacking * WEI_PER_SATOSHI;
+  return isRescanning(records) || problemIn(records, "behind") ? undefined : 0n;
 }
 
 function shortfallProblem(records: Records, lacking: bigint): string {
@@ -84,6 +89,18 @@ function firstWithdrawal(view: BridgeView): Transfer | undefined {
   if (!totalsIn(view.records).isCurrent) return undefined;
   const [due] = view.records.list("due/", { limit: 1 });
   return ifKnown(view, due ? numberOf(due[0]) : nextIndexed(view.records).number);
+}
+
+/** The leader has not looked further than one payout's worth of withdrawals that have no obstacle. */
+function firstStuck(view: BridgeView): Transfer | undefined {
+  let places = MAX_PAYMENTS;
+  for (const [name, value] of view.records.list("due/")) {
+    const { obstacle } = decodeJson<Due>(value);
+    const transfer = obstacle === "coins" ? ifKnown(view, numberOf(name)) : undefined;
+    if (transfer?.state === "stuck") return transfer;
+    if (!obstacle && --places === 0) break;
+  }
+  return undefined;
 }
 
 function ifKnown(view: BridgeView, number: bigint): Transfer | undefined {

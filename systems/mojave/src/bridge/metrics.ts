@@ -8,7 +8,7 @@ const GAUGES: Readonly<Record<string, Row>> = {
   ...bridgeGauges,
   waiting_withdrawals: ["Withdrawals that are neither paid nor returned", (status) => status.withdrawalsWaiting],
   bridge_problem: [
-    "1 while something is wrong with withdrawals; the status says what",
+    "1 while something is wrong with payouts or the Bitcoin node; the status says what",
     ({ problem }) => (problem ? 1 : 0),
   ],
 };

@@ -3,14 +3,23 @@
  * matter whether the records have it, another version of it, or nothing: Bitcoin may confirm any version that was ever
  * sent, and a restore loses records. A payment for which there is no withdrawal is a shortfall.
  */
-import { areEqual, type Bytes, fromHex, toHex } from "@coracle/evm";
-import { type BitcoinTransaction, outpointOf } from "../bitcoin/block.ts";
+import { areEqual, type Bytes, toHex } from "@coracle/evm";
+import { type BitcoinTransaction, outpointOf, readTransaction } from "../bitcoin/block.ts";
 import { numberOf, recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { type Coin, sumOf } from "./coins.ts";
 import { type Draft, decodeJson, encodeJson, PRESENT } from "./ledger.ts";
 import { fingerprintOf, markerIn } from "./marker.ts";
-import { DUST, dropPayout, encodePayout, lastPayout, payoutIn, pendingPayouts } from "./payout.ts";
+import {
+  DUST,
+  dropPayout,
+  encodePayout,
+  lastPayout,
+  markPending,
+  type NamedPayout,
+  payoutIn,
+  pendingPayouts,
+} from "./payout.ts";
 import { virtualSize } from "./plan.ts";
 import { nextIndexed } from "./progress.ts";
 import { end, type IndexedWithdrawal, takeUp, withdrawalIn } from "./queue.ts";
@@ -26,6 +35,8 @@ export interface Payment {
   /** What its withdrawal must be worth after the fees of merges, and what number it must have. */
   readonly satoshis: Range;
   readonly numbers: Range;
+  /** Whether an earlier version has made it. That knows no merges, and may have paid the whole amount. */
+  readonly isUnmarked?: boolean;
   /** The name of its payout, if it has one. */
   readonly payout?: string;
 }
@@ -59,6 +70,9 @@ export function takeSpending(draft: Draft, spending: Spending): void {
   const rivals = pendingPayouts(draft).filter((payout) => payout.spends.some((outpoint) => taken.has(outpoint)));
   const name = rivals[0]?.name ?? recordNames.payout(lastPayout(draft) + 1n);
   for (const rival of rivals) dropPayout(draft, rival.name, rival.spends);
+  // No block could have had a payout that spends this one's change.
+  for (const next of pendingPayouts(draft))
+    if (next.spends.some((outpoint) => outpoint.startsWith(id))) markPending(draft, next.name);
   // The bridge never signs for the coins of others, so this was made with a copy of its key.
   if (spent.length < inputs.length) return;
   const fee = outputs.reduce((rest, { value }) => rest - value, sumOf(spent));
@@ -68,14 +82,33 @@ export function takeSpending(draft: Draft, spending: Spending): void {
   const payments = paymentsIn(transaction, fee, own, nextIndexed(draft).number);
   for (const [index, payment] of payments.entries())
     draft.set(recordNames.unmatched(outpointOf({ txid: id, index })), encodeJson({ ...payment, payout: name }));
-  const marker = markerIn(transaction);
-  if (marker && payments.length === 0)
-    draft.set(recordNames.mergeFee(marker.first, name), encodeJson({ fingerprint: marker.detail, satoshis: fee }));
+  if (payments.length === 0) takeMerge(draft, name, transaction, fee);
   matchPayments(draft);
 }
 
+/** Charges the fee of a confirmed merge to the withdrawal that it names. */
+export function takeMerge(draft: Draft, name: string, transaction: BitcoinTransaction, fee: bigint): void {
+  const marker = markerIn(transaction);
+  if (marker)
+    draft.set(recordNames.mergeFee(marker.first, name), encodeJson({ fingerprint: marker.detail, satoshis: fee }));
+}
+
+/** Forgets the merge's fee or the waiting payments of a payout that Bitcoin has undone. */
+export function forgetSpending(draft: Draft, { name, transaction: raw }: NamedPayout): void {
+  const transaction = readTransaction(raw);
+  for (const index of transaction.outputs.keys())
+    draft.delete(recordNames.unmatched(outpointOf({ txid: transaction.id, index })));
+  const marker = markerIn(transaction);
+  if (marker) draft.delete(recordNames.mergeFee(marker.first, name));
+}
+
 /** A payout without a marker may be for any of the `count` withdrawals so far, but for no later one. */
-function paymentsIn(transaction: BitcoinTransaction, fee: bigint, own: Bytes, count: bigint): readonly Payment[] {
+export function paymentsIn(
+  transaction: BitcoinTransaction,
+  fee: bigint,
+  own: Bytes,
+  count: bigint,
+): readonly Payment[] {
   const last = transaction.outputs.at(-1);
   const change = last && areEqual(last.script, own) ? last.value : undefined;
   const outputs = transaction.outputs.slice(0, change === undefined ? undefined : -1);
@@ -91,6 +124,7 @@ function paymentsIn(transaction: BitcoinTransaction, fee: bigint, own: Bytes, co
     numbers: marker
       ? rangeOf(marker.first + BigInt(index), marker.first + BigInt(marker.detail + index + 1) - size)
       : rangeOf(0n, count - 1n),
+    ...(!marker && { isUnmarked: true }),
   }));
 }
 
@@ -128,16 +162,22 @@ export function matchPayments(draft: Draft): void {
 /** No withdrawal is due below `first`, and none exists from `count` on. */
 function withdrawalFor(
   records: Records,
-  { script, satoshis, numbers }: Payment,
+  payment: Payment,
   { first, count }: { readonly first: bigint; readonly count: bigint },
 ): IndexedWithdrawal | undefined {
-  const paid = fromHex(script);
-  const [min, max] = [BigInt(numbers[0]), BigInt(numbers[1])];
+  const [min, max] = [BigInt(payment.numbers[0]), BigInt(payment.numbers[1])];
   for (let number = min > first ? min : first; number <= max && number < count; number++) {
     const due = records.get(recordNames.due(number)) && withdrawalIn(records, number);
-    if (due && areEqual(due.script, paid) && isWithin(due.satoshis - mergeFeesOf(records, due), satoshis)) return due;
+    if (due && fits(records, payment, due)) return due;
   }
   return undefined;
+}
+
+export function fits(records: Records, payment: Payment, withdrawal: IndexedWithdrawal): boolean {
+  const { script, satoshis, numbers, isUnmarked } = payment;
+  if (!isWithin(withdrawal.number, numbers) || script !== toHex(withdrawal.script)) return false;
+  if (isUnmarked && isWithin(withdrawal.satoshis, satoshis)) return true;
+  return isWithin(withdrawal.satoshis - mergeFeesOf(records, withdrawal), satoshis);
 }
 
 /** What the confirmed merges for this withdrawal have cost. It is taken from its payment. */

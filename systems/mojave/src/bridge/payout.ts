@@ -28,6 +28,9 @@ export interface NamedPayout extends Payout {
 /** Bitcoin's nodes relay every output of at least this amount, whatever its script. */
 export const DUST = 546n;
 
+/** How many payouts to read between two pauses. One may have thousands of inputs. */
+export const PAYOUTS_AT_ONCE = 10;
+
 /** Undefined if the text is not an address of this network. */
 export function scriptOf(address: string, network: typeof NETWORK): Bytes | undefined {
   try {
@@ -72,6 +75,12 @@ export function heightRead(records: Records): number {
 
 export const markPending = (draft: Draft, name: string): void =>
   draft.set(recordNames.pending(name), fromInteger(BigInt(heightRead(draft))));
+
+/** The height that the bridge had read when this payout began to wait. Undefined if it does not. */
+export function pendingSince(records: Records, name: string): number | undefined {
+  const found = records.get(recordNames.pending(name));
+  return found && Number(toInteger(found));
+}
 
 /** The payouts that lack confirmations, oldest first. There is more than one only after a deep reorganisation. */
 export const pendingPayouts = (records: Records): readonly NamedPayout[] =>

@@ -2,8 +2,7 @@
 import { type Bytes, decodeRlp, EMPTY, encodeRlp, type StateReader, toInteger } from "@coracle/evm";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
-import { totalsIn } from "./ledger.ts";
-import { decodePayout, pendingPayouts } from "./payout.ts";
+import { pendingPayouts } from "./payout.ts";
 import { WITHDRAWALS_ADDRESS } from "./withdrawals.ts";
 
 /** The number of a withdrawal, and the height of the rollup from which to search for it. */
@@ -34,20 +33,10 @@ export const nextIndexed = (records: Records): Next => decodeNext(records.get(re
 /** The height of the oldest block with a withdrawal that a leader may still have to read. Undefined if there is none. */
 export function firstNeededHeight(records: Records, state: StateReader): bigint | undefined {
   const count = withdrawalCount(state);
-  const { isCurrent } = totalsIn(records);
-  const cursors = [nextIn(records), ...(isCurrent ? [nextIndexed(records)] : [])].filter(
-    ({ number }) => number < count,
+  // An earlier version may have lost any withdrawal that it has taken up. So each needs its record before its block goes.
+  const cursors = [nextIn(records), ...(records.get(recordNames.bridgeTrail) ? [nextIndexed(records)] : [])];
+  const heights = [...cursors.filter(({ number }) => number < count), ...pendingPayouts(records)].map(
+    ({ height }) => height,
   );
-  const payouts = isCurrent ? pendingPayouts(records) : undoablePayouts(records);
-  const heights = [...cursors, ...payouts].map(({ height }) => height);
   return heights.length === 0 ? undefined : heights.reduce((a, b) => (a < b ? a : b));
-}
-
-/** The payouts of an earlier version, back to the last whose coins are forgotten because their spending is final. */
-function* undoablePayouts(records: Records) {
-  for (const [, value] of records.list("payout/", { isReversed: true })) {
-    const payout = decodePayout(value);
-    if (payout.spends.length > 0 && !payout.spends.some((outpoint) => records.get(recordNames.coin(outpoint)))) return;
-    yield payout;
-  }
 }

@@ -24,8 +24,8 @@ export interface Due {
 }
 
 export type Ending =
-  /** The records of earlier versions don't always say which transaction was confirmed. */
-  | { readonly state: "paid"; readonly transaction: string | undefined }
+  /** What an earlier version has recorded is unchecked until a rescan, and may not name the transaction. */
+  | { readonly state: "paid"; readonly transaction: string | undefined; readonly isUnchecked?: boolean }
   /** `credit` is the number of the credit that gives the coins back. */
   | { readonly state: "returned"; readonly credit: string };
 

@@ -1,19 +1,11 @@
 /** What the blocks of Bitcoin mean for the bridge's records, and what it means when Bitcoin undoes them. */
 import { areEqual, type Bytes } from "@coracle/evm";
-import {
-  type BitcoinBlock,
-  type BitcoinTransaction,
-  eachTransaction,
-  outpointOf,
-  readTransaction,
-  timeOf,
-} from "../bitcoin/block.ts";
+import { type BitcoinBlock, type BitcoinTransaction, eachTransaction, outpointOf, timeOf } from "../bitcoin/block.ts";
 import { recordNames } from "../records/names.ts";
 import { COINS, coinAt, decodeCoin, forgetSpent, putCoin, removeCoin, sumOf } from "./coins.ts";
 import { takeDeposit, undoDeposit } from "./deposits.ts";
 import { type Draft, type Pause, walk } from "./ledger.ts";
-import { markerIn } from "./marker.ts";
-import { takeSpending } from "./payments.ts";
+import { forgetSpending, takeSpending } from "./payments.ts";
 import { dropPayout, markPending, payoutIn } from "./payout.ts";
 import { reopen } from "./queue.ts";
 
@@ -57,10 +49,15 @@ export async function takeBlock(draft: Draft, block: BitcoinBlock, own: Bytes, p
   });
 }
 
-/** Bitcoin has undone the blocks above this height, although they had counted as confirmed. */
-export async function undoAbove(draft: Draft, height: number, pause: Pause): Promise<void> {
+/**
+ * Bitcoin has undone the blocks above this height, although they had counted as confirmed. Resolves with false if the
+ * coins did not add up to the total: an earlier version has begun to undo them, which leaves no other trace.
+ */
+export async function undoAbove(draft: Draft, height: number, pause: Pause): Promise<boolean> {
+  let uncounted = -draft.totals.held;
   await walk({ records: draft, pause }, COINS, (name, value) => {
     const coin = decodeCoin(name, value);
+    if (coin.spentAt === undefined) uncounted += coin.satoshis;
     if (coin.height > height) {
       removeCoin(draft, coin.outpoint);
       undoDeposit(draft, coin.outpoint.slice(0, 64));
@@ -72,17 +69,15 @@ export async function undoAbove(draft: Draft, height: number, pause: Pause): Pro
     undoPayout(draft, name.slice(after.length));
     await pause();
   }
+  draft.totals.held += uncounted;
+  return uncounted === 0n;
 }
 
 /** Usually it returns in another block. So it is sent again, if any withdrawal waits for it. */
 function undoPayout(draft: Draft, name: string): void {
   const payout = payoutIn(draft, name);
   if (!payout) return;
-  const transaction = readTransaction(payout.transaction);
-  for (const index of transaction.outputs.keys())
-    draft.delete(recordNames.unmatched(outpointOf({ txid: transaction.id, index })));
-  const marker = markerIn(transaction);
-  if (marker) draft.delete(recordNames.mergeFee(marker.first, name));
+  forgetSpending(draft, payout);
   for (const number of payout.numbers) reopen(draft, number);
   if (payout.numbers.length > 0) markPending(draft, name);
   else dropPayout(draft, name, payout.spends);

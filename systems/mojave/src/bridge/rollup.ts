@@ -1,5 +1,6 @@
 /** What the bridge needs to know of the rollup's chain. */
 import { type Bytes, type Chain, mayContain, toHex } from "@coracle/evm";
+import { firstHeight } from "../feed/source.ts";
 import { withdrawalCount } from "./progress.ts";
 import { WITHDRAWALS_ADDRESS, type Withdrawal, withdrawalsIn } from "./withdrawals.ts";
 
@@ -14,7 +15,9 @@ export interface MadeWithdrawal extends Withdrawal {
 export interface Rollup {
   /** The height of the newest block. */
   head(): bigint;
-  /** The number of withdrawals up to that block. */
+  /** The time of the oldest block after the genesis, in seconds since 1970. Now, if there is none. */
+  oldestTime(): number;
+  /** The number of withdrawals up to the newest block. */
   count(): bigint;
   /** Empty if the block was deleted. */
   withdrawalsAt(height: bigint): readonly MadeWithdrawal[];
@@ -24,6 +27,10 @@ export interface Rollup {
 
 export const rollupOf = (chain: Pick<Chain, "head" | "state" | "reader">): Rollup => ({
   head: () => chain.head.number,
+  oldestTime() {
+    const block = chain.reader.hashAt(firstHeight(chain));
+    return Number((block && chain.reader.header(block))?.timestamp ?? Date.now() / 1000);
+  },
   count: () => withdrawalCount(chain.state),
   withdrawalsAt(height) {
     const { reader } = chain;

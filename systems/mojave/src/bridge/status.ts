@@ -8,6 +8,7 @@ import { freeCredit, nextCredit } from "./credits.ts";
 import { bridgeHealth, countWithdrawals } from "./health.ts";
 import { totalsIn } from "./ledger.ts";
 import { lastPayout } from "./payout.ts";
+import { problemsIn } from "./problems.ts";
 import { rollupOf } from "./rollup.ts";
 import { WITHDRAWALS_ADDRESS } from "./withdrawals.ts";
 
@@ -24,14 +25,14 @@ export interface BridgeStatus extends BridgeHealth {
   readonly payouts: number;
   /** Withdrawals that are neither paid with enough confirmations nor returned. */
   readonly withdrawalsWaiting: number;
-  /** What is wrong with withdrawals. */
+  /** What keeps transfers from going on. */
   readonly problem?: string;
 }
 
 export function bridgeStatus(records: Records, chain: Chain): BridgeStatus {
   const view = { records, rollup: rollupOf(chain) };
   const { isCurrent, held } = totalsIn(records);
-  const problem = records.get(recordNames.bridgeProblem);
+  const problem = problemsIn(records).join("; ");
   const address = records.get(recordNames.bridgeAddress);
   return {
     ...(address && { address: Buffer.from(address).toString() }),
@@ -39,7 +40,7 @@ export function bridgeStatus(records: Records, chain: Chain): BridgeStatus {
     creditsWaiting: Number(freeCredit(records) - nextCredit(records)),
     withdrawals: toChecksumAddress(WITHDRAWALS_ADDRESS),
     withdrawalsWaiting: countWithdrawals(view),
-    ...(problem && { problem: Buffer.from(problem).toString() }),
+    ...(problem && { problem }),
     payouts: Number(lastPayout(records)),
     ...bridgeHealth(view),
   };

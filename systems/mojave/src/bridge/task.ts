@@ -27,6 +27,8 @@ export interface BridgeOptions extends Backing {
   readonly maxFeeRate?: number;
   /** The most coins that one transaction spends. Default: 500. */
   readonly maxInputs?: number;
+  /** The first block that a new bridge reads. Default: a day before the rollup's oldest block. */
+  readonly startHeight?: number | undefined;
 }
 
 /** Converts deposits to credits, and pays withdrawals on Bitcoin. */
@@ -35,14 +37,14 @@ export const createBridge = (options: BridgeOptions): LeaderTask => ({
   isVital: false,
   run: async (term) => {
     const { everyMs = 5_000, confirmations = DEFAULT_CONFIRMATIONS, settled = settledHeight } = options;
-    const { maxFeeRate = DEFAULT_MOST_FEE_RATE, maxInputs = MAX_INPUTS } = options;
+    const { maxFeeRate = DEFAULT_MOST_FEE_RATE, maxInputs = MAX_INPUTS, startHeight } = options;
     const { records, record, logger, signal } = term;
     const bitcoin = onSameChain(options.bitcoin, term);
     const { chain } = await bitcoin.tip();
     await requireFit(term, chain, options);
     const pause = () => setImmediate(undefined, { signal });
     const bridge = new Bridge({
-      ...{ records, record, logger, bitcoin, pause, confirmations, maxFeeRate, maxInputs },
+      ...{ records, record, logger, bitcoin, pause, confirmations, maxFeeRate, maxInputs, startHeight },
       rollup: rollupOf(term.chain),
       wallet: openWallet(term.key, chain, pause),
       settled: () => settled(records),

@@ -108,6 +108,8 @@ function transferOf(view: BridgeView, withdrawal: MadeWithdrawal): Transfer {
 
 function withdrawalProgress({ records, settled }: BridgeView, { number, height }: MadeWithdrawal): Progress {
   const ending = endingOf(records, number);
+  if (ending?.state === "paid" && ending.isUnchecked)
+    return { state: "sent", waitsFor: "the bridge to find its payment in Bitcoin's blocks, after an upgrade" };
   if (ending?.state === "paid") return { state: "paid", bitcoin: ending.transaction };
   if (ending && BigInt(ending.credit) < nextCredit(records)) return { state: "returned" };
   if (ending) return { state: "waiting", waitsFor: `${NEXT_BLOCK}, which returns its coins` };

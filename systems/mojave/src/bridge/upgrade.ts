@@ -1,22 +1,30 @@
 /**
  * Derives the totals and the ends of withdrawals from what earlier versions record: coins, payouts, credits and advances.
  * This runs again if such a version has led in between, as it may during a rolling upgrade, and is safe to interrupt.
+ * What they say was paid stays unchecked until `rescan.ts` has asked Bitcoin.
  */
-import { type Bytes, decodeRlp, toHex, toInteger } from "@coracle/evm";
+import { type Bytes, decodeRlp, fromInteger, toHex, toInteger } from "@coracle/evm";
 import { outpointOf, readTransaction } from "../bitcoin/block.ts";
 import { numberOf, recordNames } from "../records/names.ts";
-import { COINS, coinAt, decodeCoin, FINAL_AFTER, isUnspent } from "./coins.ts";
+import { COINS, coinAt, decodeCoin, FINAL_AFTER, isUnspent, sumOf } from "./coins.ts";
 import type { Context } from "./context.ts";
 import { decodeCredit, origins } from "./credits.ts";
 import { Draft, encodeJson, PRESENT, walk } from "./ledger.ts";
-import { matchPayments, rangeOf } from "./payments.ts";
-import { decodePayout, dropPayout, heightRead, markPending, type Payout } from "./payout.ts";
+import { forgetSpending, matchPayments, rangeOf, takeMerge } from "./payments.ts";
+import {
+  decodePayout,
+  dropPayout,
+  heightRead,
+  markPending,
+  type NamedPayout,
+  PAYOUTS_AT_ONCE,
+  pendingSince,
+} from "./payout.ts";
 import { nextIn } from "./progress.ts";
 import { dueIn, end, endingOf, putDue, reopen } from "./queue.ts";
+import { beginRescan } from "./rescan.ts";
 
 const MAX_CHANGES = 2_000;
-/** A payout may have thousands of inputs. */
-const PAYOUTS_AT_ONCE = 10;
 
 export async function upgradeRecords(context: Pick<Context, "records" | "record" | "rollup" | "pause">): Promise<void> {
   const { records, record, rollup } = context;
@@ -24,7 +32,8 @@ export async function upgradeRecords(context: Pick<Context, "records" | "record"
   const pause = () => (draft.size > MAX_CHANGES ? record(draft.takePart()) : context.pause());
   const source = { records, pause };
   let lacking = draft.totals.owed - draft.totals.held;
-  await walk(source, "payout/", (name, value) => takePayout(draft, name, decodePayout(value)), PAYOUTS_AT_ONCE);
+  await walk(source, "mined/", (name) => doubtMined(draft, name));
+  await walk(source, "payout/", (name, value) => takePayout(draft, { name, ...decodePayout(value) }), PAYOUTS_AT_ONCE);
   await walk(source, "credit/", (name, value) => {
     const { origin, source: number } = decodeCredit(value);
     if (origin === origins.returned) end(draft, BigInt(number), { state: "returned", credit: String(numberOf(name)) });
@@ -48,28 +57,50 @@ export async function upgradeRecords(context: Pick<Context, "records" | "record"
   });
   Object.assign(draft.totals, { held, due, owed: held + lacking });
   matchPayments(draft);
+  if (records.get(recordNames.bridgeTrail)) draft.set(recordNames.bridgeUpgraded, PRESENT);
+  await beginRescan(draft, context.pause);
   await record(draft.changes());
 }
 
-function takePayout(draft: Draft, name: string, payout: Payout): void {
-  const { numbers, spends } = payout;
-  const { id, inputs, outputs } = readTransaction(payout.transaction);
+/** An earlier version may have followed a reorganisation that undid this payout, or moved it to another height. */
+function doubtMined(draft: Draft, name: string): void {
+  const [, height, ...payout] = name.split("/");
+  draft.delete(name);
+  if (isRecent(draft, Number(height)))
+    draft.set(recordNames.pending(payout.join("/")), fromInteger(BigInt(Number(height))));
+}
+
+/** Whether coins that were spent near this height can't be forgotten yet. */
+const isRecent = (draft: Draft, height: number | undefined): boolean =>
+  height !== undefined && heightRead(draft) - height <= FINAL_AFTER / 2;
+
+function takePayout(draft: Draft, payout: NamedPayout): void {
+  const { name, numbers, spends } = payout;
+  const signed = readTransaction(payout.transaction);
+  const { id, inputs, outputs } = signed;
   const coins = spends.flatMap((outpoint) => coinAt(draft, outpoint) ?? []);
-  const since = draft.get(recordNames.pending(name));
   // Without its coins, Bitcoin has undone them, unless they were spent so long ago that they are forgotten.
-  const isRecent = since !== undefined && heightRead(draft) - Number(toInteger(since)) <= FINAL_AFTER;
-  const wasPending = draft.delete(recordNames.undone(name)) || isRecent;
+  const wasPending = draft.delete(recordNames.undone(name)) || isRecent(draft, pendingSince(draft, name));
   if (spends.length === 0 || coins.some(isUnspent) || (wasPending && coins.length === 0)) {
+    forgetSpending(draft, payout);
     for (const number of numbers) reopen(draft, number);
-    if (spends.length === 0) dropPayout(draft, name, inputs.map(outpointOf));
+    // Payments that no withdrawal waits for are not sent again.
+    if (spends.length === 0 || (numbers.length === 0 && outputs.length > 1))
+      dropPayout(draft, name, inputs.map(outpointOf));
     else markPending(draft, name);
     return;
   }
   draft.delete(recordNames.pending(name));
   // The record may have another version than the one that was confirmed. Its change tells.
-  const transaction = coinAt(draft, outpointOf({ txid: id, index: outputs.length - 1 })) && id;
-  for (const number of numbers) if (!endingOf(draft, number)) end(draft, number, { state: "paid", transaction });
+  const change = coinAt(draft, outpointOf({ txid: id, index: outputs.length - 1 }));
+  for (const number of numbers) endUnchecked(draft, number, change && id);
+  if (change && outputs.length === 1 && coins.length === inputs.length)
+    takeMerge(draft, name, signed, sumOf(coins) - change.satoshis);
   if (coins[0]?.spentAt) draft.set(recordNames.mined(coins[0].spentAt, name), PRESENT);
+}
+
+function endUnchecked(draft: Draft, number: bigint, transaction: string | undefined): void {
+  if (!endingOf(draft, number)) end(draft, number, { state: "paid", transaction, isUnchecked: true });
 }
 
 /** An advance is a payment that no payout explained. Returns its amount if it counts for no withdrawal yet. */
@@ -78,11 +109,11 @@ function takeAdvance(draft: Draft, name: string, value: Bytes, count: bigint): b
   const [script, ...numbers] = decodeRlp(value) as [Bytes, ...Bytes[]];
   const [min, max, , next] = numbers.map(toInteger) as [bigint, bigint, bigint, bigint];
   if (next > 0n) {
-    end(draft, next - 1n, { state: "paid", transaction: outpoint.slice(0, 64) });
+    endUnchecked(draft, next - 1n, outpoint.slice(0, 64));
     return 0n;
   }
   const payment = { script: toHex(script), satoshis: rangeOf(min, max), numbers: rangeOf(0n, count - 1n) };
-  draft.set(recordNames.unmatched(outpoint), encodeJson(payment));
+  draft.set(recordNames.unmatched(outpoint), encodeJson({ ...payment, isUnmarked: true }));
   draft.delete(name);
   return max;
 }

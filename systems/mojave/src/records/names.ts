@@ -56,8 +56,13 @@ export const recordNames = {
   mergeFee: (number: bigint, payout: string) => `${numbered("merge-fee")(number)}/${payout}`,
   /** A payment on Bitcoin whose withdrawal the rollup may still get, by `ID:INDEX` of its output. */
   unmatched: (outpoint: string) => `unmatched/${outpoint}`,
-  /** What is wrong with withdrawals, in UTF-8. Exists only while there is such a problem. */
-  bridgeProblem: "bridge-problem",
+  /** What is wrong with the bridge, by its kind (`bridge/problems.ts`). Exists only while there is such a problem. */
+  bridgeProblem: (kind: string) => `bridge-problem/${kind}`,
+  /** Exists if an earlier version has ever run the bridge. */
+  bridgeUpgraded: "bridge-upgraded",
+  /** How far a rescan of Bitcoin has come, and what it has found (`bridge/rescan.ts`). Exist only meanwhile. */
+  rescanTrail: "rescan-trail",
+  rescanned: (kind: "coin" | "deposit" | "spending", id: string) => `rescanned-${kind}/${id}`,
   /** Only earlier versions write these two (`bridge/upgrade.ts`). */
   advance: (outpoint: string) => `advance/${outpoint}`,
   undone: (payout: string) => `undone/${payout}`,

@@ -63,6 +63,7 @@ function bitcoinTasks(settings: SequencerSettings, network: Network, logger: Log
       maxFeeRate: mostFeeRate,
       hasGenesisCoins: hasGenesisCoins(network),
       allowsUnbacked: settings["bridge.allowUnbacked"],
+      startHeight: settings["bridge.startHeight"],
     }),
   ];
 }

@@ -5,6 +5,7 @@ export interface SettlementSettings {
   readonly "bitcoin.confirmations": number;
   readonly "bitcoin.maxFeeRate": number;
   readonly "bridge.allowUnbacked": boolean;
+  readonly "bridge.startHeight"?: number;
 }
 
 /**
@@ -32,5 +33,11 @@ export const SETTLEMENT_OPTIONS: readonly OptionRow[] = [
     help: "run the bridge on Bitcoin's main network although the rollup has test coins or coins from its genesis",
     default: false,
     parse: boolean,
+  },
+  {
+    flags: "--bridge.start-height <height>",
+    env: "BRIDGE_START_HEIGHT",
+    help: "the first block of Bitcoin that a new bridge reads (default: a day before the rollup's oldest block)",
+    parse: integer(1, Number.MAX_SAFE_INTEGER),
   },
 ];

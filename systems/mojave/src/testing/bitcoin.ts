@@ -46,6 +46,8 @@ export class FakeBitcoin implements Bitcoin {
   isAway = false;
   /** The fee rate in satoshis per virtual byte. */
   fee = 2;
+  /** The time of the next blocks, in seconds since 1970. */
+  time = 0;
   /** The number of calls so far. */
   asked = 0;
   readonly #all = new Map<string, Mined>();
@@ -143,6 +145,7 @@ export class FakeBitcoin implements Bitcoin {
       const previous = this.#chain.at(-1);
       if (previous) Buffer.from(previous.hash, "hex").reverse().copy(header, 4);
       doubleHash(randomBytes(32)).copy(header, 36);
+      header.writeUInt32LE(this.time, 68);
       const transactions = [coinbase(this.#chain.length), ...sent.map(({ raw }) => raw)];
       const bytes = Buffer.concat([header, Buffer.of(transactions.length), ...transactions]);
       const mined = { ...readBlock(bytes, this.#chain.length), sent };

@@ -49,11 +49,12 @@ async function bridge(balance = 0n) {
   ]);
   const named = { satoshis: 0n, script: Buffer.concat([Buffer.of(0x6a, 20), user.address]) };
   const deposit = bitcoin.pay([{ satoshis: DEPOSIT, script: own }, named]);
-  let coin = { txid: deposit, index: 0, satoshis: DEPOSIT };
+  let coin = { txid: deposit, index: 0, satoshis: DEPOSIT, height: 1 };
   const world = {
     dir,
     deposit,
     bitcoin,
+    records,
     credit(origin: bigint, satoshis: bigint, source: string, to = user.address) {
       const credit = encodeCredit({ origin, to, gwei: satoshis * 10n, source });
       records.write([[recordNames.credit(nextCredit(records)), credit]]);
@@ -77,7 +78,7 @@ async function bridge(balance = 0n) {
         lockTime: marker.lockTime,
       } as never);
       expect(await bitcoin.send(raw)).toBeUndefined();
-      coin = { txid: readTransaction(raw).id, index: 1, satoshis: change.amount };
+      coin = { txid: readTransaction(raw).id, index: 1, satoshis: change.amount, height: 1 };
     },
     prune() {
       keepFrom = chain.head.number + 1n;
@@ -86,7 +87,7 @@ async function bridge(balance = 0n) {
     async audit() {
       bitcoin.mine();
       await chain.flush();
-      return auditBridge({ view: await openView(dir, genesis), records, bitcoin, unspent: async () => coin.satoshis });
+      return auditBridge({ view: await openView(dir, genesis), records, bitcoin, unspent: async () => [coin] });
     },
   };
   world.credit(origins.bitcoin, DEPOSIT, deposit);
@@ -145,6 +146,14 @@ it("finds a deposit that Bitcoin has undone", async () => {
   world.bitcoin.reorganise(1, [world.deposit]);
   const differences = [{ id: world.deposit, problem: NEVER_BEGUN }];
   expect(await world.audit()).toMatchObject({ isClean: false, held: "0", differences });
+});
+
+it("finds coins that came before the block at which the bridge began", async () => {
+  const world = await bridge(10n ** 18n);
+  world.bitcoin.mine();
+  world.records.write([[recordNames.bridgeTrail, encodeTrail([await world.bitcoin.tip()])]]);
+  const problem = "paid 0.009 BTC in block 1, but the bridge reads only blocks above 1";
+  expect((await world.audit()).differences).toContainEqual(expect.objectContaining({ problem }));
 });
 
 it("says what it could not read of a pruned rollup, and still finds a payment too many", async () => {

@@ -89,10 +89,13 @@ describe("a node that does not answer as asked", () => {
     return calls;
   };
   const info = { chain: "main", blocks: 5, headers: 9, bestblockhash: "00", initialblockdownload: true };
+  const running = { ...info, initialblockdownload: false };
 
   it.each([
     ["starting", 500, { result: null, error: { code: -28, message: "Loading block index…" } }, "Loading block index"],
     ["syncing", 200, { result: info, error: null }, "it has 55 %"],
+    ["syncing", 200, { result: { ...running, time: Date.now() / 1000, headers: 20 }, error: null }, "it has 25 %"],
+    ["syncing", 200, { result: { ...running, time: 1e9, headers: 5 }, error: null }, "is old"],
     ["denied", 401, {}, "user and password"],
     ["denied", 403, {}, "rpcallowip"],
     ["error", 200, "<html>", "not as a Bitcoin node"],

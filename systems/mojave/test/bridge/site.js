@@ -35,7 +35,7 @@ class Site {
     return site;
   }
 
-  async lead(term) {
+  async lead(term, given = {}) {
     this.term = term;
     this.script = taprootOf(bitcoinKey(term.key, "deposits"), "regtest").script;
     const settled = () => this.node.chain.head.number;
@@ -46,6 +46,7 @@ class Site {
       everyMs: 5,
       maxFeeRate: MAX_FEE_RATE,
       maxInputs: MAX_INPUTS,
+      ...given,
     };
     const news = (ms) => {
       this.rounds++;
@@ -61,25 +62,28 @@ class Site {
     await expect.poll(() => this.rounds - before, { interval: 2, timeout: 5000 }).toBeGreaterThan(1);
   }
 
-  async succeed() {
+  async stop() {
     this.term.end();
     await this.running;
-    await this.lead(this.term.next());
+  }
+
+  /** `options` are those of the next leader's bridge. */
+  async succeed(options) {
+    await this.stop();
+    await this.lead(this.term.next(), options);
   }
 
   /** Continues with earlier records, as after a restored backup. */
-  async restore(copied) {
-    this.term.end();
-    await this.running;
+  async restore(copied, options) {
+    await this.stop();
     const records = memoryRecords();
     records.replace(copied);
     const { key, epoch } = this.term;
-    await this.lead(testTerm(this.node.chain, { key, epoch: epoch + 1, records }));
+    await this.lead(testTerm(this.node.chain, { key, epoch: epoch + 1, records }), options);
   }
 
   async close() {
-    this.term.end();
-    await this.running;
+    await this.stop();
     await this.node.chain.close();
     rmSync(this.dir, { recursive: true });
   }

@@ -227,6 +227,19 @@ describe("after a backup was restored", () => {
     return backup;
   }
 
+  it("that is older than the bridge, all deposits since the rollup began are credited", async ({ site }) => {
+    site.node.mine({});
+    site.deposit(10_000n);
+    site.bitcoin.mine(20);
+    site.bitcoin.time = Number(site.node.chain.head.timestamp) - 7_200;
+    site.deposit(20_000n);
+    site.bitcoin.mine(20);
+    await site.restore([]);
+    expect(site.amounts).toEqual([200_000n]);
+    await site.restore([], { startHeight: 11 });
+    expect(site.amounts).toEqual([100_000n, 200_000n]);
+  });
+
   const payoutIn = ({ term }) => decodePayout(term.records.get("payout/000000000000001")).transaction;
 
   it.for([

@@ -1,13 +1,7 @@
-import { encodeRlp, toChecksumAddress, toHex } from "@coracle/evm";
-import { describe, expect } from "vitest";
-import { readTransaction } from "../../src/bitcoin/block.ts";
-import { encodeTrail } from "../../src/bitcoin/follow.ts";
-import { encodePayout, heightRead, payoutIn } from "../../src/bridge/payout.ts";
-import { rollupOf } from "../../src/bridge/rollup.ts";
-import { upgradeRecords } from "../../src/bridge/upgrade.ts";
+import { toChecksumAddress, toHex } from "@coracle/evm";
+import { expect } from "vitest";
 import { WITHDRAWALS_ADDRESS } from "../../src/bridge/withdrawals.ts";
 import { withdraw } from "../../src/testing/withdraw.ts";
-import { encode } from "./sim/bitcoin.ts";
 import { account, CONFIRMATIONS, it, payer, someone } from "./site.js";
 
 const wei = (satoshis) => String(satoshis * 10n ** 10n);
@@ -78,79 +72,5 @@ it("a node that is far behind has undone nothing", async ({ site }) => {
   // The trail has thinned out, and lacks the deposit's block.
   bitcoin.tip = async () => ({ chain: "regtest", height: 15, hash: await bitcoin.hashAt(15) });
   await site.look();
-  expect([site.status.shortfall, ...statesOf(site, id)]).toEqual(["0", "waiting"]);
-});
-
-describe("after an earlier version has led in between", () => {
-  /** Makes a payout that Bitcoin forgets, and gives the records to `change`, which stands for the earlier version. */
-  async function rollBack(site, change) {
-    await site.credited(900_000n);
-    await site.credited(800_000n);
-    withdraw(site.node, payer, 200_000n, someone.address);
-    await site.look();
-    site.term.end();
-    await site.running;
-    site.bitcoin.forget();
-    const { records } = site.term;
-    const height = heightRead(records) + 1_001;
-    records.write([...change(payoutIn(records, "payout/000000000000001"))]);
-    records.write([["bridge-trail", encodeTrail([{ height, hash: "00".repeat(32) }])]]);
-    await upgradeRecords({ ...site.term, record: site.term.next().record, rollup: rollupOf(site.node.chain) });
-    return site.transfers("0")[0];
-  }
-
-  it("a payout whose coins are long forgotten is paid, by a transaction that is not known", async ({ site }) => {
-    const transfer = await rollBack(site, ({ spends }) => spends.map((outpoint) => [`coin/${outpoint}`, undefined]));
-    expect([transfer.state, transfer.transactions.bitcoin]).toEqual(["paid", undefined]);
-  });
-
-  it("a payment that it has read as an advance ends its withdrawal", async ({ site }) => {
-    const bitcoin = "ab".repeat(32);
-    const transfer = await rollBack(site, (payout) => [
-      [payout.name, encodePayout({ ...payout, spends: [] })],
-      [`advance/${bitcoin}:0`, encodeRlp([someone.script, 200_000n, 200_000n, 20, 0])],
-    ]);
-    expect(transfer).toMatchObject({ state: "paid", transactions: { bitcoin } });
-  });
-});
-
-describe("the records of the released version", () => {
-  const RELEASED = /^(key|bridge-(address|trail)|next-(withdrawal|credit)|(coin|deposit|credit|payout)\/.*)$/;
-
-  /** One withdrawal is paid, one returned, and the payout of the third has no marker and was never sent. */
-  async function upgrade(site, refusal) {
-    await site.credited(900_000n);
-    withdraw(site.node, payer, 100_000n, someone.address);
-    withdraw(site.node, payer, 50_000n, "no address");
-    await site.payAll();
-    withdraw(site.node, payer, 200_000n, someone.address);
-    await site.look();
-    site.term.end();
-    await site.running;
-    site.bitcoin.forget();
-    const { records } = site.term;
-    const payout = payoutIn(records, "payout/000000000000002");
-    const { inputs, outputs } = readTransaction(payout.transaction);
-    const transaction = encode({
-      inputs: inputs.map(({ txid, index }) => ({ txid: Buffer.from(txid, "hex"), index, sequence: 0xfffffffd })),
-      outputs: outputs.map(({ value, script }) => ({ amount: value, script })),
-      lockTime: 0,
-    });
-    records.write([[payout.name, encodePayout({ ...payout, transaction })]]);
-    const send = site.bitcoin.send.bind(site.bitcoin);
-    site.bitcoin.send = async (raw) => (refusal && transaction.equals(raw) ? refusal : send(raw));
-    await site.restore([...records.copy()].filter(([name]) => RELEASED.test(name)));
-  }
-
-  it.for([
-    ["go on", undefined],
-    ["go on if their payout is too large for Bitcoin", "tx-size"],
-  ])("%s", async ([, refusal], { site }) => {
-    await upgrade(site, refusal);
-    expect(statesOf(site, "0", "1", "2")).toEqual(["paid", "waiting", "sent"]);
-    await site.payAll();
-    expect(site.paid.map((satoshis) => Math.round(satoshis / 10_000))).toEqual([10, 20]);
-    expect(site.amounts).toEqual([9_000_000n, 500_000n]);
-    expect(site.status).toMatchObject({ satoshis: "600000", shortfall: "0", withdrawalsWaiting: 0, problems: [] });
-  });
+  expect([site.status.satoshis, ...statesOf(site, id)]).toEqual(["500000", "waiting"]);
 });

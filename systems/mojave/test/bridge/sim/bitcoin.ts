@@ -125,6 +125,7 @@ export class Network {
     const transactions = this.pool.filter((sent) => Number(sent.fee) >= minRate * sent.size && apply(coins, sent));
     const header = Buffer.alloc(80);
     if (previous) Buffer.from(previous.hash, "hex").reverse().copy(header, 4);
+    header.writeUInt32LE(600 * this.chain.length, 68);
     header.writeUInt32LE(this.#random.bits(), 76);
     const parts = [header, Buffer.of(transactions.length + 1), COINBASE, ...transactions.map(({ bytes }) => bytes)];
     const block = { ...readBlock(Buffer.concat(parts), this.chain.length), transactions, coins };

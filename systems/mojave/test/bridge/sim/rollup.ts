@@ -18,6 +18,7 @@ export class RollupModel implements Rollup {
   credits: readonly Credit[] = [];
 
   head = () => this.height;
+  oldestTime = () => 0;
   count = () => BigInt(this.withdrawals.length);
   withdrawalsAt = (height: bigint) => this.withdrawals.filter((withdrawal) => withdrawal.height === height);
   heightOf = (hash: Uint8Array) => this.withdrawals.find((withdrawal) => withdrawal.hash === toHex(hash))?.height;

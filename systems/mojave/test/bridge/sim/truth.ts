@@ -49,7 +49,12 @@ export function truthOf({ network, rollup, own, purposes, confirmed }: Facts): {
   const mergeFees = new Map<string, bigint>();
   for (const sent of mined) {
     const { withdrawals = [], isForgotten = false } = purposes.get(sent.id) ?? {};
-    for (const [index, withdrawal] of withdrawals.entries()) {
+    for (const [index, signedFor] of withdrawals.entries()) {
+      // Payments that empty the bridge are the same for amounts that differ by less than what fills the change up.
+      const made = rollup.withdrawals[Number(signedFor.number)];
+      const isEmptying = isForgotten && sent.outputs.at(-1)?.value === MAX_FILL;
+      const withdrawal =
+        isEmptying && made?.to === signedFor.to && isFair(sent, index, made.satoshis) ? made : signedFor;
       const id = idOf(withdrawal);
       const merged = mergeFees.get(id) ?? 0n;
       const isMerge = sent.outputs.length === 1;
@@ -80,9 +85,13 @@ const depositOf = ({ id, outputs }: Sent, own: Bytes): Entry => ({
 });
 
 /** A payment may lack its share of the fee, and no more. */
-function payoutOf({ outputs, fee }: Sent, index: number, id: string, worth: bigint): Payout {
-  const { script, value } = outputs[index] as Sent["outputs"][number];
-  const count = BigInt(outputs.length - 1);
-  const isFair = worth - value >= fee / count && worth - value <= (fee + MAX_FILL) / count;
-  return { id, to: toHex(script), amount: value * WEI, fee: (isFair ? worth - value : fee / count) * WEI };
+function isFair({ outputs, fee }: Sent, index: number, worth: bigint): boolean {
+  const [lacking, count] = [worth - (outputs[index]?.value ?? 0n), BigInt(outputs.length - 1)];
+  return count > 0n && lacking >= fee / count && lacking <= (fee + MAX_FILL) / count;
+}
+
+function payoutOf(sent: Sent, index: number, id: string, worth: bigint): Payout {
+  const { script, value } = sent.outputs[index] as Sent["outputs"][number];
+  const fee = isFair(sent, index, worth) ? worth - value : sent.fee / BigInt(sent.outputs.length - 1);
+  return { id, to: toHex(script), amount: value * WEI, fee: fee * WEI };
 }

@@ -1,12 +1,13 @@
 /** The product's bridge between the models of Bitcoin and of the rollup. */
-import type { Direction } from "@coracle/bridge";
+import { type Direction, hasEnded } from "@coracle/bridge";
 import { type BridgeFault, type BridgeWorld, simulate } from "@coracle/bridge/simulation";
 import { fromHex } from "@coracle/evm";
 import { silentLogger } from "@coracle/pod";
-import type { Random } from "@coracle/sim";
+import { Random } from "@coracle/sim";
 import { readTransaction } from "../../../src/bitcoin/block.ts";
 import type { Bitcoin } from "../../../src/bitcoin/client.ts";
 import { BitcoinError } from "../../../src/bitcoin/errors.ts";
+import { decodeTrail, encodeTrail, type Trail } from "../../../src/bitcoin/follow.ts";
 import { onSameChain } from "../../../src/bitcoin/same-chain.ts";
 import { Bridge } from "../../../src/bridge/bridge.ts";
 import { bridgeHealth } from "../../../src/bridge/health.ts";
@@ -18,11 +19,14 @@ import type { Withdrawal } from "../../../src/bridge/withdrawals.ts";
 import { recordNames } from "../../../src/records/names.ts";
 import type { RecordChange } from "../../../src/records/records.ts";
 import { encode, MAX_INPUTS, Network } from "./bitcoin.ts";
+import { coinsAfterUndoing } from "./released.ts";
 import { ACCOUNT, RollupModel } from "./rollup.ts";
 import { type Purpose, truthOf } from "./truth.ts";
 
 const CONFIRMATIONS = 3;
-const MAX_FEE_RATE = 60;
+const MAX_FEE_RATE = 90;
+/** More than the smallest withdrawal can pay. */
+const HIGH_FEE_RATE = 70;
 const OWN = fromHex(`0x5120${"bb".repeat(32)}`);
 const NAMED = { amount: 0n, script: Buffer.concat([Buffer.from("6a14", "hex"), ACCOUNT]) };
 /** In the model, an address is its script in hex. */
@@ -58,13 +62,16 @@ class World implements BridgeWorld {
 
   /** If Bitcoin undoes every coin that a payout descends from, nothing can conflict with it. So one deposit is safe. */
   async begin(): Promise<this> {
+    const { records } = this.#rollup;
+    await onSameChain(this.#node(), { records, record: async (changes) => records.write(changes), signal }).tip();
+    const beforeBridge = this.#rollup.backUp();
     await this.#work();
     this.#network.pay([{ amount: BigInt(whole(this.#random, 20_000, 200_000)), script: OWN }, NAMED]);
     for (let block = 0; block < CONFIRMATIONS; block++) this.#network.mine();
     this.#floor = this.#network.chain.length;
     await this.#work();
     this.#rollup.mine();
-    this.#restore = this.#rollup.backUp();
+    this.#restore = this.#random.chance(0.5) ? beforeBridge : this.#rollup.backUp();
     return this;
   }
 
@@ -99,21 +106,54 @@ class World implements BridgeWorld {
     "old transactions return": () => () => {
       for (const sent of [...this.#network.seen.values()]) if (this.#random.chance(0.7)) this.#network.revive(sent);
     },
-    restore: () => {
-      const before = this.#rollup.withdrawals;
-      this.#restore();
-      this.#erased = before.slice(this.#rollup.withdrawals.length);
-      for (const purpose of this.#purposes.values()) purpose.isForgotten = true;
-      this.#elect();
-      return undefined;
-    },
+    restore: () => void this.#restoreBackup(),
     // The totals are then derived again, as after an earlier version has led.
     upgrade: () => {
-      const totals = decodeJson<object>(this.#rollup.records.get(recordNames.bridgeTotals) as Uint8Array);
-      this.#rollup.records.write([[recordNames.bridgeTotals, encodeJson({ ...totals, stamp: "" })]]);
+      const { records } = this.#rollup;
+      const totals = records.get(recordNames.bridgeTotals);
+      if (totals) records.write([[recordNames.bridgeTotals, encodeJson({ ...decodeJson<object>(totals), stamp: "" })]]);
       return undefined;
     },
+    "deeply forked under an earlier version": (random) => {
+      const { records } = this.#rollup;
+      this.#fork(whole(random, CONFIRMATIONS, 5 * CONFIRMATIONS));
+      const trail = records.get(recordNames.bridgeTrail);
+      if (!trail) return undefined;
+      const isActive = ({ height, hash }: Trail[number]) => this.#network.chain[height]?.hash === hash;
+      const kept = decodeTrail(trail).filter(isActive) as unknown as Trail;
+      records.write(coinsAfterUndoing(records, kept[0].height));
+      if (random.chance(0.7)) records.write([[recordNames.bridgeTrail, encodeTrail(kept)]]);
+      return void this.#elect();
+    },
   };
+
+  /**
+   * The second law also holds while fees stay high: a withdrawal that can pay them ends, although the payout of one that
+   * can't was sent before it, leaders change, or a restore has erased that payout. Resolves with what is wrong.
+   */
+  async outlastHighFees(random: Random): Promise<readonly string[]> {
+    const [network, rollup, [to = ""]] = [this.#network, this.#rollup, ADDRESSES];
+    network.pay([{ amount: 5_000_000n, script: OWN }, NAMED]);
+    do await this.step(random);
+    while (rollup.balance < 5_000_000n || this.health().waiting > 0);
+    rollup.withdraw(10_000n, to);
+    rollup.settled = rollup.height;
+    this.#restore = rollup.backUp();
+    network.minRate = HIGH_FEE_RATE;
+    await this.#work();
+    network.estimate = HIGH_FEE_RATE;
+    if (this.books().payouts.length > 0 && random.chance(0.5)) this.#restoreBackup();
+    const id = String(rollup.count());
+    rollup.withdraw(1_000_000n, to);
+    for (let step = 0; step < 60; step++) {
+      await this.step(random);
+      if (random.chance(0.5)) this.#elect();
+      if (!findTransfers(this.#view, id).some(hasEnded)) continue;
+      Object.assign(network, { minRate: 1, estimate: 2 });
+      return [];
+    }
+    return [`while fees are high, withdrawal ${id} waits for ${this.transfer("withdrawal", id)?.waitsFor}`];
+  }
 
   deposit(random: Random): void {
     const [count, max] = random.pick([
@@ -189,6 +229,14 @@ class World implements BridgeWorld {
     if (possible > 0) this.#network.fork(possible);
   }
 
+  #restoreBackup(): void {
+    const before = this.#rollup.withdrawals;
+    this.#restore();
+    this.#erased = before.slice(this.#rollup.withdrawals.length);
+    for (const purpose of this.#purposes.values()) purpose.isForgotten = true;
+    this.#elect();
+  }
+
   #elect(): void {
     this.#bridge = undefined;
   }
@@ -262,4 +310,12 @@ class World implements BridgeWorld {
   }
 }
 
-export const run = (seed: number) => simulate((random) => new World(random).begin(), { seed });
+/** Every eighth run ends with a time of high fees. */
+export async function run(seed: number) {
+  const random = new Random(-seed);
+  const world = await new World(random.fork()).begin();
+  const result = await simulate(() => world, { seed });
+  if (result.problems.length > 0 || seed % 8 !== 0) return result;
+  const held = await world.outlastHighFees(random);
+  return { ...result, problems: held.length > 0 ? held : (await simulate(() => world, { seed, steps: 0 })).problems };
+}

@@ -1,0 +1,51 @@
+/** What is wrong with the bridge. The leader records it, so that every sequencer's status shows it. */
+import { recordNames } from "../records/names.ts";
+import type { RecordChange, Records } from "../records/records.ts";
+import type { Context } from "./context.ts";
+import { decodeJson, encodeJson } from "./ledger.ts";
+import { heightRead } from "./payout.ts";
+
+/** There is at most one problem of each kind. The value is the word with which its text begins. */
+const SUBJECTS = {
+  /** The Bitcoin node lacks blocks that the bridge has read. */
+  behind: "bridge",
+  rescan: "bridge",
+  /** The next payout does not get to Bitcoin. */
+  payout: "withdrawals",
+  returned: "withdrawals",
+  missing: "withdrawals",
+} as const;
+
+export type ProblemKind = keyof typeof SUBJECTS;
+
+interface Problem {
+  readonly text: string;
+  /** The height of Bitcoin at which it was recorded. */
+  readonly height: number;
+}
+
+export function problemIn(records: Records, kind: ProblemKind): Problem | undefined {
+  const found = records.get(recordNames.bridgeProblem(kind));
+  return found && decodeJson(found);
+}
+
+export const problemsIn = (records: Records): readonly string[] =>
+  Object.entries(SUBJECTS).flatMap(([kind, subject]) => {
+    const problem = problemIn(records, kind as ProblemKind);
+    return problem ? [`${subject}: ${problem.text}`] : [];
+  });
+
+export const problemChange = (records: Records, kind: ProblemKind, text: string) =>
+  [recordNames.bridgeProblem(kind), encodeJson({ text, height: heightRead(records) })] as const;
+
+/** Records a problem, or with undefined its end, unless the records say so already. */
+export async function report(
+  { records, record, logger }: Pick<Context, "records" | "record" | "logger">,
+  kind: ProblemKind,
+  text: string | undefined,
+): Promise<void> {
+  if (text === problemIn(records, kind)?.text) return;
+  if (text) logger.warn("the bridge has a problem", { reason: text });
+  const change: RecordChange = text ? problemChange(records, kind, text) : [recordNames.bridgeProblem(kind), undefined];
+  await record([change]);
+}

@@ -1,0 +1,237 @@
+/**
+ * Corrects the records by what a rescan has found on Bitcoin. A withdrawal that counts as paid stays so if
+ *
+ * 1. a confirmed transaction has the coins and the recipients of its payout, whatever its fee, or else
+ * 2. a confirmed payment that is for no other withdrawal has its address and amount.
+ *
+ * All others are due again. What the bridge owes is counted anew.
+ */
+import { createHash } from "node:crypto";
+import { areEqual, type Bytes, toHex } from "@coracle/evm";
+import { type BitcoinTransaction, outpointOf, readTransaction } from "../bitcoin/block.ts";
+import { numberOf, recordNames } from "../records/names.ts";
+import type { Records } from "../records/records.ts";
+import { FINAL_AFTER } from "./coins.ts";
+import { type Context, commit } from "./context.ts";
+import { decodeCredit, GWEI_PER_SATOSHI, origins } from "./credits.ts";
+import type { SeenDeposit } from "./deposits.ts";
+import { Draft, decodeJson, encodeJson, type Pause, PRESENT, walk } from "./ledger.ts";
+import { fits, forgetSpending, type Payment, paymentsIn } from "./payments.ts";
+import {
+  decodePayout,
+  dropPayout,
+  encodePayout,
+  heightRead,
+  lastPayout,
+  markPending,
+  type NamedPayout,
+  PAYOUTS_AT_ONCE,
+  payoutIn,
+} from "./payout.ts";
+import { nextIndexed } from "./progress.ts";
+import { type Ending, type IndexedWithdrawal, reopen, withdrawalIn } from "./queue.ts";
+import { WITHDRAWALS_ADDRESS } from "./withdrawals.ts";
+
+/** The record of a transaction that spends the bridge's coins. */
+export interface FoundSpending {
+  readonly height: number;
+  /** In satoshis. */
+  readonly fee: string;
+  /** In base64. */
+  readonly raw: string;
+}
+
+interface Spending {
+  readonly id: string;
+  readonly height: number;
+  /** Those that have no withdrawal yet. */
+  readonly payments: Payment[];
+  /** The name of its payout. */
+  payout?: string;
+}
+
+interface Paid extends IndexedWithdrawal {
+  /** The transaction that the records name for it. */
+  readonly transaction: string | undefined;
+}
+
+const MAX_CHANGES = 2_000;
+
+/** Safe to interrupt: only the last write, which ends the rescan, changes what is due or owed. */
+export const reconcile = (context: Context): Promise<void> => new Reconciliation(context).run();
+
+class Reconciliation {
+  readonly #context: Context;
+  readonly #source: { readonly records: Records; readonly pause: Pause };
+  /** Changes that are true by themselves, and are written in parts. */
+  readonly #facts: Draft;
+  readonly #draft: Draft;
+  /** By `partiesOf`. */
+  readonly #spendings = new Map<string, Spending>();
+  /** The withdrawals that count as paid, and have no payment so far. */
+  readonly #unproven = new Map<bigint, Paid>();
+
+  constructor(context: Context) {
+    const { records, record } = context;
+    this.#context = context;
+    this.#facts = new Draft(records);
+    this.#draft = new Draft(records);
+    const pause = () => (this.#facts.size > MAX_CHANGES ? record(this.#facts.takePart()) : context.pause());
+    this.#source = { records, pause };
+  }
+
+  async run(): Promise<void> {
+    const [draft, { record, logger }] = [this.#draft, this.#context];
+    const [deposited, paid] = [await this.#takeDeposits(), await this.#readPaid()];
+    if (paid !== undefined) draft.totals.owed = deposited - paid;
+    await this.#readSpendings();
+    const undone = await this.#matchPayouts();
+    await this.#matchPayments();
+    await this.#noteHeights();
+    for (const payout of undone) this.#undo(payout);
+    for (const number of this.#unproven.keys()) {
+      logger.warn("Bitcoin has no payment for a withdrawal that counted as paid", { number: Number(number) });
+      reopen(draft, number);
+    }
+    draft.delete(recordNames.rescanTrail);
+    if (this.#facts.size > 0) await record(this.#facts.takePart());
+    await commit(this.#context, draft);
+  }
+
+  /** Resolves with the sum of all deposits, as `takeDeposit` and `undoDeposit` count it. */
+  async #takeDeposits(): Promise<bigint> {
+    const [facts, source] = [this.#facts, this.#source];
+    const isFound = (id: string) => facts.get(recordNames.rescanned("deposit", id)) !== undefined;
+    let sum = 0n;
+    await walk(source, "credit/", (_, value) => {
+      const { origin, to, gwei, source: id } = decodeCredit(value);
+      if (origin !== origins.bitcoin) return;
+      if (!areEqual(to, WITHDRAWALS_ADDRESS)) sum += gwei / GWEI_PER_SATOSHI;
+      if (isFound(id)) facts.delete(recordNames.uncredited("undone", id));
+      else facts.set(recordNames.uncredited("undone", id), PRESENT);
+    });
+    await walk(source, recordNames.uncredited("unnamed", ""), (name) => isFound(idIn(name)) || facts.delete(name));
+    await walk(source, recordNames.rescanned("deposit", ""), (name, value) => {
+      const { to, satoshis } = decodeJson<SeenDeposit>(value);
+      if (to !== "") return;
+      sum += BigInt(satoshis);
+      facts.set(recordNames.uncredited("unnamed", idIn(name)), value);
+    });
+    return sum;
+  }
+
+  /** Resolves with the sum of the paid withdrawals. Undefined if the block of one was deleted before it got a record. */
+  async #readPaid(): Promise<bigint | undefined> {
+    let [sum, isWhole] = [0n, true];
+    await walk(this.#source, "ended/", (name, value) => {
+      const ending = decodeJson<Ending>(value);
+      if (ending.state !== "paid") return;
+      const withdrawal = withdrawalIn(this.#draft, numberOf(name));
+      if (withdrawal) this.#unproven.set(withdrawal.number, { ...withdrawal, transaction: ending.transaction });
+      else isWhole = false;
+      sum += withdrawal?.satoshis ?? 0n;
+    });
+    return isWhole ? sum : undefined;
+  }
+
+  #readSpendings(): Promise<void> {
+    const { records, wallet } = this.#context;
+    const read = (_: string, value: Bytes) => {
+      const { height, fee, raw } = decodeJson<FoundSpending>(value);
+      const transaction = readTransaction(Buffer.from(raw, "base64"));
+      const payments = [...paymentsIn(transaction, BigInt(fee), wallet.script, nextIndexed(records).number)];
+      this.#spendings.set(partiesOf(transaction), { id: transaction.id, height, payments });
+    };
+    return walk(this.#source, recordNames.rescanned("spending", ""), read, PAYOUTS_AT_ONCE);
+  }
+
+  /** Resolves with the payouts that count as confirmed, but are not. */
+  async #matchPayouts(): Promise<readonly NamedPayout[]> {
+    const { records } = this.#context;
+    const payouts: { name: string; numbers: readonly bigint[]; parties: string }[] = [];
+    const read = (name: string, value: Bytes) => {
+      const { numbers, transaction } = decodePayout(value);
+      if (!records.get(recordNames.pending(name)))
+        payouts.push({ name, numbers, parties: partiesOf(readTransaction(transaction)) });
+    };
+    await walk(this.#source, "payout/", read, PAYOUTS_AT_ONCE);
+    const undone: NamedPayout[] = [];
+    // Of two payouts with the same coins, the later one was made after Bitcoin had undone the other.
+    for (const [index, { name, numbers, parties }] of payouts.reverse().entries()) {
+      if (index % PAYOUTS_AT_ONCE === 0) await this.#source.pause();
+      const spending = this.#spendings.get(parties);
+      if (!spending || spending.payout) {
+        undone.push(payoutIn(records, name) as NamedPayout);
+        continue;
+      }
+      spending.payout = name;
+      for (const withdrawal of numbers.flatMap((number) => this.#unproven.get(number) ?? [])) {
+        const script = toHex(withdrawal.script);
+        const own = spending.payments.filter((payment) => payment.script === script);
+        this.#prove(withdrawal, spending, own.find((payment) => fits(records, payment, withdrawal)) ?? own[0]);
+      }
+    }
+    return undone;
+  }
+
+  /** These are payments that an earlier version has read as advances. Each gets the transaction that it names, if it can. */
+  async #matchPayments(): Promise<void> {
+    const { records } = this.#context;
+    const open = [...this.#spendings.values()].filter(({ payments }) => payments.length > 0);
+    for (const isNamed of [true, false])
+      for (const withdrawal of this.#unproven.values()) {
+        await this.#source.pause();
+        const isOwn = (payment: Payment) => fits(records, payment, withdrawal);
+        const spending = open.find(
+          ({ id, payments }) => (!isNamed || id === withdrawal.transaction) && payments.some(isOwn),
+        );
+        if (!spending) continue;
+        this.#prove(withdrawal, spending, spending.payments.find(isOwn));
+        this.#addToPayout(withdrawal, spending);
+      }
+  }
+
+  #prove({ number }: Paid, { id, payments }: Spending, payment: Payment | undefined): void {
+    if (payment) payments.splice(payments.indexOf(payment), 1);
+    this.#unproven.delete(number);
+    this.#facts.set(recordNames.ended(number), encodeJson({ state: "paid", transaction: id } satisfies Ending));
+  }
+
+  /** By its payout, a withdrawal becomes due again if Bitcoin undoes the transaction later. */
+  #addToPayout({ number, height }: Paid, spending: Spending): void {
+    const draft = this.#draft;
+    spending.payout ??= recordNames.payout(lastPayout(draft) + 1n);
+    const { raw } = decodeJson<FoundSpending>(draft.get(recordNames.rescanned("spending", spending.id)) as Bytes);
+    const transaction = Buffer.from(raw, "base64");
+    const spends = readTransaction(transaction).inputs.map(outpointOf);
+    const payout = payoutIn(draft, spending.payout) ?? { numbers: [], height, transaction, spends, feeRate: 0 };
+    draft.set(spending.payout, encodePayout({ ...payout, numbers: [...payout.numbers, number] }));
+  }
+
+  async #noteHeights(): Promise<void> {
+    const draft = this.#draft;
+    const final = heightRead(draft) - FINAL_AFTER;
+    const heights = new Map<string, number>();
+    for (const { height, payout } of this.#spendings.values())
+      if (payout) heights.set(recordNames.mined(height, payout), height);
+    await walk(this.#source, "mined/", (name) => heights.has(name) || draft.delete(name));
+    for (const [name, height] of heights) if (height >= final) draft.set(name, PRESENT);
+  }
+
+  /** It is sent again first, as after any reorganisation, unless one of its withdrawals has another payment. */
+  #undo(payout: NamedPayout): void {
+    const { name, numbers, spends, transaction } = payout;
+    const draft = this.#draft;
+    if (!draft.get(recordNames.rescanned("spending", readTransaction(transaction).id))) forgetSpending(draft, payout);
+    if (numbers.length > 0 && numbers.every((number) => this.#unproven.has(number))) markPending(draft, name);
+    else dropPayout(draft, name, spends);
+  }
+}
+
+const idIn = (name: string): string => name.slice(name.indexOf("/") + 1);
+
+/** The same for all versions of a payout that differ only in their fee. */
+function partiesOf({ inputs, outputs }: BitcoinTransaction): string {
+  const parties = [...inputs.map(outpointOf), ...outputs.map(({ script }) => toHex(script))];
+  return createHash("sha256").update(parties.join()).digest("base64");
+}

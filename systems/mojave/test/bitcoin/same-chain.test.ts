@@ -1,0 +1,28 @@
+import { expect, it } from "vitest";
+import { encodeTrail } from "../../src/bitcoin/follow.ts";
+import { onSameChain } from "../../src/bitcoin/same-chain.ts";
+import { recordNames } from "../../src/records/names.ts";
+import { FakeBitcoin } from "../../src/testing/bitcoin.ts";
+import { memoryRecords } from "../../src/testing/records.ts";
+
+class Main extends FakeBitcoin {
+  override async tip() {
+    return { ...(await super.tip()), chain: "main" };
+  }
+}
+
+it.each([
+  ["at the upgrade of a rollup that has not recorded its chain", false],
+  ["at any time", true],
+])("a chain that has split from the main network is refused %s", async (_, isRecorded) => {
+  const [bitcoin, records] = [new Main(), memoryRecords()];
+  const term = { records, signal: new AbortController().signal, record: async (changes) => records.write(changes) };
+  bitcoin.mine(110);
+  if (isRecorded) await onSameChain(bitcoin, term).tip();
+  const first = { height: 5, hash: await bitcoin.hashAt(5) };
+  records.write([[recordNames.bridgeTrail, encodeTrail([await bitcoin.tip(), first])]]);
+  await onSameChain(bitcoin, { ...term, record: async () => undefined }).tip();
+  bitcoin.reorganise(108);
+  await expect(onSameChain(bitcoin, term).tip()).rejects.toMatchObject({ trouble: "foreign" });
+  expect(records.get(recordNames.bitcoinChain) !== undefined).toBe(isRecorded);
+});
