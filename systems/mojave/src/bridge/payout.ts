@@ -65,7 +65,7 @@ export function payoutIn(records: Records, name: string): NamedPayout | undefine
   return found && { name, ...decodePayout(found) };
 }
 
-const PENDING = recordNames.pending("");
+export const PENDING = recordNames.pending("");
 
 /** The height of the last block of Bitcoin that the bridge has read. */
 export function heightRead(records: Records): number {

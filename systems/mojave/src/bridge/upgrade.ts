@@ -18,6 +18,7 @@ import {
   markPending,
   type NamedPayout,
   PAYOUTS_AT_ONCE,
+  PENDING,
   pendingSince,
 } from "./payout.ts";
 import { nextIn } from "./progress.ts";
@@ -34,6 +35,8 @@ export async function upgradeRecords(context: Pick<Context, "records" | "record"
   let lacking = draft.totals.owed - draft.totals.held;
   await walk(source, "mined/", (name) => doubtMined(draft, name));
   await walk(source, "payout/", (name, value) => takePayout(draft, { name, ...decodePayout(value) }), PAYOUTS_AT_ONCE);
+  // An earlier version may have deleted a payout. The next one with its name must not count as pending.
+  await walk({ records: draft, pause }, PENDING, (name) => draft.get(name.slice(PENDING.length)) ?? draft.delete(name));
   await walk(source, "credit/", (name, value) => {
     const { origin, source: number } = decodeCredit(value);
     if (origin === origins.returned) end(draft, BigInt(number), { state: "returned", credit: String(numberOf(name)) });

@@ -177,6 +177,21 @@ describe("after the released version has led in between", () => {
     expect(site.status).toMatchObject({ withdrawalsWaiting: 0, shortfall: "0" });
   });
 
+  it("and deleted a payout, a later one of the same name holds up nothing", async ({ site }) => {
+    const deposit = await site.credited(900_000n);
+    await site.stop();
+    site.term.records.write([
+      [recordNames.pending(FIRST), Uint8Array.of(10)],
+      [recordNames.bridgeTotals, undefined],
+    ]);
+    await site.bitcoin.send(payoutOf(site, [`${deposit}:0`], 200_000n, 700_000n));
+    site.bitcoin.mine(CONFIRMATIONS);
+    await site.succeed();
+    withdraw(site.node, payer, 100_000n, someone.address);
+    await site.payAll();
+    expect(paidIn(site)).toEqual([20, 10]);
+  });
+
   it("and raised a fee without knowing of a merge, the withdrawal is not paid again", async ({ site }) => {
     for (let count = 0; count < 6; count++) site.deposit(100_000n);
     site.bitcoin.mine(CONFIRMATIONS);
