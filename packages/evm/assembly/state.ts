@@ -4,6 +4,7 @@
  */
 import * as host from "./host";
 import { forgetJournal, remember } from "./journal";
+import { fork, MERGE } from "./rules";
 import { clear, forgetRecords, hashOf, insert, record, Table } from "./table";
 import { addTo, copy, equal, isZero, set, swap } from "./word";
 
@@ -268,7 +269,7 @@ function readSlot(found: Slot, owner: Account): void {
 export function touch(found: Account): void {
   const at = changetype<usize>(found);
   if (found.touched != current) {
-    remember(at + offsetof<Account>("touched"), 4);
+    if (!staysTouched(found)) remember(at + offsetof<Account>("touched"), 4);
     found.touched = current;
     noteForEnd(at);
   }
@@ -276,6 +277,14 @@ export function touch(found: Account): void {
     remember(at + accountNow, 8);
     found.exists = 1;
   }
+}
+
+/**
+ * In block 2,675,119 of the main network, a call ran out of gas and still removed the empty account of precompile 3
+ * (Yellow Paper, appendix K). No chain has had empty accounts since the merge (EIP-7523), so the exception ends there.
+ */
+function staysTouched(found: Account): bool {
+  return fork < MERGE && found.address == 3 && (found.address1 | found.address2) == 0;
 }
 
 let touchedAccounts: usize = 0;

@@ -1,8 +1,10 @@
 import { describe, expect, it } from "vitest";
 import { fromHex, toHex } from "../../src/bytes/hex.ts";
 import { toInteger, toWord } from "../../src/bytes/integers.ts";
+import { createMachine } from "../../src/execute/create-machine.ts";
 import { ExecutionAborted, InvalidTransaction } from "../../src/execute/errors.ts";
 import type { FrameEnd, FrameStart } from "../../src/execute/tracer.ts";
+import { precompiles } from "../../src/precompiles/precompiles.ts";
 import type { Executable, HostPrecompile } from "../../src/types.ts";
 import { MemoryState } from "./memory-state.ts";
 import { accounts, address, block, contract, machineWith, message, rulesAt, sender, transaction } from "./programs.ts";
@@ -11,6 +13,31 @@ const wealth = 10n ** 18n;
 /** Adds 1 to slot 0. */
 const counter = "5f54600101805f55";
 const returnWord = "5f5260205ff3";
+
+describe("in old forks", () => {
+  it.each(["frontier", "berlin"] as const)("%s refuses a sender with code, as all forks do (EIP-3607)", (fork) => {
+    const { machine } = machineWith({ c0de: "00" }, { fork });
+    expect(() => machine.transact(transaction({ sender: contract }))).toThrow(
+      expect.objectContaining({ reason: "SENDER_HAS_CODE" }),
+    );
+  });
+
+  it.each([
+    ["berlin", "03", false],
+    ["berlin", "02", true],
+    ["homestead", "03", true],
+    ["paris", "03", true],
+  ] as const)("under %s, a failed call leaves the empty account of precompile %s: %s", (fork, digits, stays) => {
+    const empty = { balance: "0x0", nonce: "0x0", code: "0x", storage: {} };
+    const callers = accounts({ c0de: `6000600060006000600060${digits}6000f100`, "5e": "" });
+    const machine = createMachine({ precompiles });
+    machine.begin(block, rulesAt(fork), new MemoryState({ ...callers, [toHex(address(digits))]: empty }));
+    machine.call(message());
+    expect(machine.changes().accounts).toEqual([]);
+    expect(machine.transact(transaction()).status).toBe(1);
+    expect(machine.account(address(digits)) !== undefined).toBe(stays);
+  });
+});
 
 describe("a transaction", () => {
   it("moves value, and pays the sender's gas to the block's producer and the fire", () => {
