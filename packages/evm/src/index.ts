@@ -23,6 +23,7 @@ export { nextDifficulty } from "./block/difficulty.ts";
 export { decodeHeader, encodeHeader, type Header, hashHeader } from "./block/header.ts";
 export { executeBlock, type ProcessContext, type ProcessedBlock, processBlock } from "./block/process.ts";
 export { decodeReceipt, encodeReceipt, type Receipt, receiptsRootOf } from "./block/receipt.ts";
+export { systemContracts } from "./block/system.ts";
 export { validateHeader } from "./block/validate.ts";
 export { areEqual, compare, concat, EMPTY } from "./bytes/bytes.ts";
 export { fromHex, toHex, toQuantity } from "./bytes/hex.ts";

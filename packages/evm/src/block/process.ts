@@ -57,8 +57,8 @@ export function executeBlock<State extends { readonly root: Hash }>(
   const { header, transactions } = block;
   const rules = context.forks.rulesOf(header);
   // Check the body before executing it, because these checks are cheap and find most invalid blocks.
-  if (rules.isOsaka && encodeBlock(block).length > maxBlockSize)
-    throw invalid(header, `it has more than ${maxBlockSize} bytes`);
+  if (rules.isOsaka && encodeBlock(block).length > MAX_BLOCK_BYTES)
+    throw invalid(header, `it has more than ${MAX_BLOCK_BYTES} bytes`);
   requireSame(header, bodyRootsOf(block));
   recoverSenders(transactions, context.senderOf);
   const run = new BlockRun({ ...context, rootAfter: (changes) => context.draft(changes).root }, header);
@@ -79,7 +79,7 @@ export function executeBlock<State extends { readonly root: Hash }>(
 }
 
 /** EIP-7934: the largest block that the network relays, minus a reserve for the beacon chain's data. */
-const maxBlockSize = 8_388_608;
+export const MAX_BLOCK_BYTES = 8_388_608;
 
 /** The header's fields that depend only on the body. */
 export const bodyRootsOf = ({ transactions, ommers = [], withdrawals }: Body) => ({

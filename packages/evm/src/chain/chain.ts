@@ -7,10 +7,12 @@ import { EvmError } from "../errors.ts";
 import type { ForkSchedule } from "../forks/schedule.ts";
 import type { ChainEvent } from "../rpc/backend.ts";
 import type { Draft } from "../state/draft.ts";
-import type { StateStore } from "../state/store.ts";
+import type { ListedAccount } from "../state/preimages.ts";
+import type { KeptState, StateStore } from "../state/store.ts";
 import type { Address, Bytes, Hash, StateChanges, StateReader } from "../types.ts";
 import { type BlockRange, makeWitness } from "../witness/make.ts";
 import type { Witness } from "../witness/witness.ts";
+import { type BranchChange, switchBranch } from "./branch.ts";
 import { type ExecutedBlock, packBlock } from "./codec.ts";
 import type { Executor } from "./executor.ts";
 import type { ExportedState } from "./genesis.ts";
@@ -90,6 +92,17 @@ export class Chain {
   /** The state on which the next block builds. */
   get state(): StateReader {
     return this.#parts.states.reader(this.#root);
+  }
+
+  /** How many states before the newest one are to be kept, and the height of the oldest that is. */
+  get stateHistory(): { readonly limit: number; readonly oldest: bigint } {
+    const { history, oldest } = this.#parts.states;
+    return { limit: history, oldest: oldest?.block.number ?? this.#genesis };
+  }
+
+  /** Lists the accounts of `state`. Needs `ChainOptions.keepsPreimages`. */
+  accounts(): Iterable<ListedAccount> {
+    return this.#parts.states.accounts(this.#root);
   }
 
   get place(): Place {
@@ -172,6 +185,8 @@ export class Chain {
       writer.block(packed);
       writer.canonical(number, packed.hash);
       writer.mark("latest", packed.hash);
+      // The same block may have been undone before, with changes of the state after it.
+      if (this.#parts.store.changedState(packed.hash)) writer.changedState(packed.hash, undefined);
       for (const [index, { hash }] of block.transactions.entries())
         writer.position(hash, { block: packed.hash, index });
       this.#markFinal(writer, number, packed.hash);
@@ -202,51 +217,64 @@ export class Chain {
    * state.
    */
   changeState(changes: StateChanges): void {
-    const { states, store } = this.#parts;
+    const state = this.#keepChanged(changes);
+    this.#parts.store.write((writer) => writer.changedState(this.#headHash, state));
+  }
+
+  /**
+   * Like `changeState`, and replaces the chain's blocks with these, which are not executed. Each must be the parent of
+   * the next. `rewind` can undo this.
+   */
+  load(blocks: readonly ExecutedBlock[], changes: StateChanges): void {
+    const packed = blocks.map(packBlock);
+    this.#parts.store.write((writer) => {
+      for (const block of packed) writer.block(block);
+    });
+    this.#switchTo({ block: packed.at(-1)?.hash ?? this.#headHash, state: this.#keepChanged(changes) });
+  }
+
+  #keepChanged(changes: StateChanges): ChangedState {
+    const { states } = this.#parts;
     const draft = states.draft(this.#root, changes);
     const number = this.#nextStateNumber(this.#head.number);
     // The id must differ even if two changes lead to the same state.
     const id = keccak256(Buffer.from(`${toHex(this.#headHash)} ${number} ${toHex(draft.root)}`));
     states.keep(draft, { number, hash: id });
-    store.write((writer) => writer.changedState(this.#headHash, { id, root: draft.root }));
+    return { id, root: draft.root };
   }
 
-  /**
-   * Undoes all blocks and state changes after `place`. Throws `unknown-state` if the state at `place` is no longer
-   * kept.
-   */
-  rewind({ block, state }: Place): void {
-    const { states, store } = this.#parts;
-    const target = this.reader.header(block);
-    const version = states.kept.findLast(({ block: { hash } }) => areEqual(hash, state?.id ?? block));
-    if (!target || !version)
+  /** False if the state at `place` is too old, or was undone itself. */
+  canRewind(place: Place): boolean {
+    return this.#stateAt(place) !== undefined;
+  }
+
+  /** Undoes all blocks and state changes after `place`. Throws `unknown-state` unless `canRewind`. */
+  rewind(place: Place): void {
+    const state = this.#stateAt(place);
+    if (!state)
       throw new EvmError(
         "unknown-state",
-        `The chain can't go back to block ${toHex(block)}: its state is no longer kept.`,
+        `The chain can't go back to block ${toHex(place.block)}: its state is no longer kept.`,
       );
-    const disconnected = this.#after(target.number);
-    states.rewind(version.block);
-    store.write((writer) => {
-      for (const hash of disconnected) this.#disconnect(writer, hash);
+    this.#parts.states.rewind(state.block);
+    this.#switchTo(place);
+  }
+
+  #stateAt({ block, state }: Place): KeptState | undefined {
+    return this.#parts.store.has(block) ? this.#parts.states.find(state?.id ?? block) : undefined;
+  }
+
+  #switchTo({ block, state }: Place): void {
+    const header = this.reader.header(block) as Header;
+    let change: BranchChange = { disconnected: [], connected: [] };
+    this.#parts.store.write((writer) => {
+      change = switchBranch(this.reader, writer, this.#head, block);
       writer.changedState(block, state);
       writer.mark("latest", block);
-      this.#markFinal(writer, target.number, block);
+      this.#markFinal(writer, header.number, block);
     });
-    this.#moveTo(block, target);
-    this.#tell({ type: "head", disconnected, connected: [], changed: undefined });
-  }
-
-  #disconnect(writer: ChainWriter, hash: Hash): void {
-    const block = this.reader.block(hash) as Block;
-    writer.canonical(block.header.number, undefined);
-    writer.changedState(hash, undefined);
-    for (const transaction of block.transactions) writer.position(transaction.hash, undefined);
-  }
-
-  /** Returns the canonical blocks above this height, newest first. */
-  #after(number: bigint): readonly Hash[] {
-    const count = Number(this.#head.number - number);
-    return Array.from({ length: count }, (_, index) => this.reader.hashAt(this.#head.number - BigInt(index)) as Hash);
+    this.#moveTo(block, header);
+    this.#tell({ type: "head", ...change, changed: undefined });
   }
 
   /**

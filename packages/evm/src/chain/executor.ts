@@ -1,6 +1,6 @@
 import type { Block } from "../block/block.ts";
 import type { Header } from "../block/header.ts";
-import { executeBlock, processBlock } from "../block/process.ts";
+import { executeBlock, MAX_BLOCK_BYTES, processBlock } from "../block/process.ts";
 import { type BlockEnd, BlockRun, type BlockStart } from "../block/run.ts";
 import { EvmError } from "../errors.ts";
 import { createMachine } from "../execute/create-machine.ts";
@@ -30,6 +30,9 @@ export interface ExecutorOptions {
   readonly hasSystemTransactions?: boolean | undefined;
 }
 
+/** Room in a block for its header, its system transaction, and the prefixes of its transactions. */
+const OWN_BYTES = 1 << 18;
+
 /** Builds blocks and checks those of other nodes. All of this uses one EVM instance. */
 export class Executor {
   readonly #forks: ForkSchedule;
@@ -49,8 +52,9 @@ export class Executor {
     const run = this.#run(state, start);
     const own = this.#systemTransactions(template, state.states.reader(state.root));
     for (const transaction of own) run.transact(transaction);
-    const transactions = [...own, ...fill(run, start, template, pool)];
-    const isShanghai = this.#forks.rulesOf(start).isShanghai;
+    const { isShanghai, isOsaka } = this.#forks.rulesOf(start);
+    const maxBytes = Math.min(template.maxBytes ?? Infinity, isOsaka ? MAX_BLOCK_BYTES - OWN_BYTES : Infinity);
+    const transactions = [...own, ...fill(run, start, { ...template, maxBytes }, pool)];
     const withdrawals = isShanghai ? (template.withdrawals ?? []) : undefined;
     const end = run.finish({ withdrawals });
     const draft = state.states.draft(state.root, end.changes);

@@ -21,8 +21,13 @@ export interface ChainOptions extends ExecutorOptions {
   /** A folder that only this chain uses. Created if it does not exist. */
   readonly dir: string;
   readonly genesis: Genesis;
-  /** For how many blocks the state is kept: it stays readable, and the chain can return to it. Default: 128. */
-  readonly history?: number;
+  /**
+   * For how many blocks the state is kept: it stays readable, and the chain can return to it. `Infinity` keeps all; see
+   * `StateStoreOptions.history`.
+   */
+  readonly history?: number | undefined;
+  /** Whether to keep the addresses of accounts and the keys of slots, which `Chain.accounts` needs. */
+  readonly keepsPreimages?: boolean;
   /** Whether the chain is needed only as long as this process runs. If so, nothing waits for the disk. */
   readonly isTemporary?: boolean;
   /** How many blocks behind the newest one count as final. If left out, `finalize` sets the final block. */
@@ -45,12 +50,12 @@ export interface ChainOptions extends ExecutorOptions {
  * lost.
  */
 export async function openChain(options: ChainOptions): Promise<Chain> {
-  const { dir, genesis, history = 128, isTemporary = false, finalityDistance, keepFrom, queue } = options;
+  const { dir, genesis, history, keepsPreimages, isTemporary = false, finalityDistance, keepFrom, queue } = options;
   const forks = ForkSchedule.from(genesis.config);
   await loadFastCurves();
   mkdirSync(dir, { recursive: true, mode: 0o700 });
   const store = new ChainStore(join(dir, "blocks"), { isTemporary, queue });
-  const states = openStateStore({ dir: join(dir, "state"), history, isTemporary, queue });
+  const states = openStateStore({ dir: join(dir, "state"), history, keepsPreimages, isTemporary, queue });
   try {
     if (store.mark("restoring")) {
       // A restore was interrupted, so delete everything it has written.
@@ -102,7 +107,7 @@ function repair(store: ChainStore, states: StateStore, forks: ForkSchedule, exec
   const missing: Hash[] = [];
   let hash = latest;
   for (;;) {
-    const version = states.kept.findLast(({ block }) => areEqual(block.hash, idOf(hash)));
+    const version = states.find(idOf(hash));
     if (version) {
       states.rewind(version.block);
       break;

@@ -10,18 +10,25 @@ import { EvmError } from "../errors.ts";
 import { WRITE_BEHIND_OPTIONS, WriteBehind } from "../lmdb/write-behind.ts";
 import type { WriteQueue } from "../lmdb/write-queue.ts";
 import type { Bytes } from "../types.ts";
+import type { Archive } from "./archive.ts";
 import { findRow, packRows, pieceOf, unpackRows } from "./history.ts";
-import { readRowKey, writeRowKey } from "./keys.ts";
+import { MAX_KEY_BYTES, readRowKey, writeRowKey } from "./keys.ts";
 import { RowCache } from "./row-cache.ts";
-import { isCode, type RowKey } from "./rows.ts";
-import { decodeVersions, encodeVersions } from "./version-codec.ts";
+import { isPermanent, type RowKey } from "./rows.ts";
+import { decodeArchive, decodeVersions, encodeVersions } from "./version-codec.ts";
 import type { Backend, Version, Writer } from "./versions.ts";
 
 type ReadTransaction = ReturnType<RootDatabase["useReadTransaction"]>;
 type Table = Database<Bytes, string | Buffer>;
 interface View {
   readonly transaction: ReadTransaction;
-  versions?: readonly Version[];
+  kept?: Kept;
+}
+/** The row of versions. */
+interface Kept {
+  readonly encoded: Bytes;
+  readonly versions: readonly Version[];
+  readonly archive?: Archive | undefined;
 }
 /** The real signature of `getBinary`; lmdb's types lack the last parameter. */
 type Read = (this: Table, key: string | Buffer, view?: View) => Buffer | undefined;
@@ -68,9 +75,11 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, isTold, queue }
   });
   const rows = env.openDB<Bytes, RowKey>({ ...ROWS, name: "rows" });
   const history = env.openDB<Bytes, Buffer>({ ...HISTORY, name: "history" });
+  const index = env.openDB<Bytes, Buffer>({ ...HISTORY, name: "index" });
   const cache = new RowCache(CACHED_ROWS);
   let view: View | undefined;
-  let known: { readonly encoded: Bytes; readonly versions: readonly Version[] } = { encoded: EMPTY, versions: [] };
+  let known: Kept = { encoded: EMPTY, versions: [] };
+  let openBatches = 0;
 
   const release = (): void => {
     view?.transaction.done();
@@ -93,20 +102,36 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, isTold, queue }
   };
   const readRow = (key: RowKey) => read(rows, key);
   // Don't cache code here: it is large, and the machine keeps the code that it runs.
-  const get = (key: RowKey) => (isCode(key) ? readRow(key) : cache.get(key, readRow));
+  const get = (key: RowKey) => (isPermanent(key) ? readRow(key) : cache.get(key, readRow));
 
-  const versionsOf = (encoded: Bytes): readonly Version[] => {
-    if (areEqual(encoded, known.encoded)) return known.versions;
+  const keptOf = (encoded: Bytes): Kept => {
+    if (areEqual(encoded, known.encoded)) return known;
     // Another thread or process has written.
     if (readOnly) cache.clear();
-    known = { encoded, versions: decodeVersions(encoded) };
-    return known.versions;
+    known = { encoded, versions: decodeVersions(encoded), archive: decodeArchive(encoded) };
+    return known;
+  };
+  const kept = (): Kept => {
+    const view = current();
+    view.kept ??= keptOf(read(rows, VERSIONS_KEY) ?? EMPTY);
+    return view.kept;
+  };
+
+  const nextIndexed = (key: RowKey, from: number): number | undefined => {
+    const range = { start: indexKey(key, from), end: indexKey(key, MAX_SEQUENCE) };
+    // Unlike `getBinary`, a range prefers the transaction that it is given to the one that is writing.
+    const isWriting = openBatches > 0 && !behind;
+    const stored = index.getRange(isWriting ? range : { ...range, transaction: current().transaction });
+    const isInRange = (other: Buffer) => other.compare(range.start) >= 0 && other.compare(range.end) < 0;
+    const [next] = behind?.range(index, stored, isInRange) ?? stored;
+    return next?.key.readUIntBE(next.key.length - 6, 6);
   };
 
   const write = (table: Table, key: string | Buffer, row: Bytes | undefined): void => {
     if (behind) behind.put(table, key, row);
     else void (row ? table.putSync(key, staged(row)) : table.removeSync(key));
   };
+  const clear = (table: Table): void => (behind ? behind.clear(table) : table.clearSync());
   const replacedBy = (sequence: number) => {
     const stored = history.getRange(rangeOf(sequence));
     return Array.from(behind?.range(history, stored, (key) => key.readUIntBE(0, 6) === sequence) ?? stored);
@@ -115,7 +140,7 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, isTold, queue }
   const writer: Writer = {
     get,
     put: (key, row) => {
-      if (!isCode(key)) cache.set(key, row);
+      if (!isPermanent(key)) cache.set(key, row);
       write(rows, key, row);
     },
     putReplaced: (sequence, all) => {
@@ -126,10 +151,12 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, isTold, queue }
       const keys = behind ? replacedBy(sequence).map(({ key }) => key) : Array.from(history.getKeys(rangeOf(sequence)));
       for (const key of keys) write(history, key, undefined);
     },
-    setVersions: (versions) => write(rows, VERSIONS_KEY, encodeVersions(versions)),
+    setVersions: (versions, archive) => write(rows, VERSIONS_KEY, encodeVersions(versions, archive)),
+    setIndexed: (key, sequence, isIndexed) => write(index, indexKey(key, sequence), isIndexed ? EMPTY : undefined),
+    clearIndex: () => clear(index),
     clear: () => {
       cache.clear();
-      for (const table of [rows, history]) behind ? behind.clear(table) : table.clearSync();
+      for (const table of [rows, history, index]) clear(table);
     },
   };
 
@@ -137,6 +164,7 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, isTold, queue }
   const batch = <T>(change: () => T): T => {
     if (readOnly)
       throw new EvmError("unsupported", `${dir} was opened for reading only. Commit where it is opened without.`);
+    openBatches++;
     try {
       return behind ? behind.transact(change) : env.transactionSync(change, (NO_SYNC_FLUSH | ABORTABLE) as never);
     } catch (error) {
@@ -144,16 +172,19 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, isTold, queue }
       cache.clear();
       throw asDiskError(error, dir);
     } finally {
+      openBatches--;
       release();
     }
   };
 
   return {
     get versions() {
-      const view = current();
-      view.versions ??= versionsOf(read(rows, VERSIONS_KEY) ?? EMPTY);
-      return view.versions;
+      return kept().versions;
     },
+    get archive() {
+      return kept().archive;
+    },
+    nextIndexed,
     get,
     replaced: (sequence, key) => {
       const piece = read(history, historyKey(sequence, pieceOf(key)));
@@ -172,6 +203,16 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, isTold, queue }
 }
 
 /** 48 bits are enough for all sequence numbers. */
+const MAX_SEQUENCE = 2 ** 48 - 1;
+
+/** Begins with the key's length, because the key of a trie's node is also the beginning of the keys below it. */
+function indexKey(key: RowKey, sequence: number): Buffer {
+  const bytes = Buffer.allocUnsafe(1 + MAX_KEY_BYTES + 6);
+  const end = writeRowKey(key, bytes, 1);
+  bytes[0] = end - 1;
+  return bytes.subarray(0, bytes.writeUIntBE(sequence, end, 6));
+}
+
 function historyKey(sequence: number, piece: number): Buffer {
   const key = Buffer.allocUnsafe(7);
   key[key.writeUIntBE(sequence, 0, 6)] = piece;

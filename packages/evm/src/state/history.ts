@@ -4,7 +4,7 @@
  */
 import { EMPTY } from "../bytes/bytes.ts";
 import type { Bytes } from "../types.ts";
-import { readRowKey, writeRowKey } from "./keys.ts";
+import { MAX_KEY_BYTES, readRowKey, writeRowKey } from "./keys.ts";
 import type { RowKey } from "./rows.ts";
 
 /** The row is undefined if the block added it. */
@@ -17,9 +17,7 @@ export function pieceOf(key: RowKey): number {
   return ((key.charCodeAt(key.length - 1) & 7) << 3) | (key.charCodeAt(key.length - 2) & 7);
 }
 
-/** The key's type as a letter, 128 digits packed into 64 bytes, and up to 64 more as characters. */
-const longestKey = 129;
-const scratch = Buffer.alloc(longestKey);
+const scratch = Buffer.alloc(MAX_KEY_BYTES);
 
 /** Each row consists of the key's length, the key, the row's length and the row. */
 export function packRows(rows: readonly Replaced[]): ReadonlyMap<number, Bytes> {

@@ -4,7 +4,21 @@ import type { RowKey } from "./rows.ts";
 /**
  * For each type of key, how many digits are packed into bytes. The rest is a path in a trie, with one byte per digit.
  */
-const packedDigits: Readonly<Record<string, number>> = { a: 64, s: 128, c: 64, n: 0, t: 64, w: 0 };
+const packedDigits: Readonly<Record<string, number>> = {
+  a: 64,
+  s: 128,
+  c: 64,
+  p: 64,
+  n: 0,
+  t: 64,
+  w: 0,
+  v: 12,
+  r: 64,
+  b: 64,
+};
+
+/** The key's type as a letter, 128 digits packed into 64 bytes, and up to 64 more as characters. */
+export const MAX_KEY_BYTES = 129;
 
 /** Returns the position after the key. */
 export function writeRowKey(key: RowKey, target: Uint8Array, start: number): number {

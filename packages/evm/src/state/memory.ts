@@ -1,6 +1,7 @@
 /** Stores rows in memory, for tests and for development chains that nobody needs afterwards. */
 import { EMPTY } from "../bytes/bytes.ts";
 import type { Bytes } from "../types.ts";
+import type { Archive } from "./archive.ts";
 import type { RowKey } from "./rows.ts";
 import type { Backend, Version, Writer } from "./versions.ts";
 
@@ -8,6 +9,9 @@ export function openMemory(): Backend {
   let rows = new Map<RowKey, Bytes>();
   let replaced = new Map<number, Map<RowKey, Bytes>>();
   let versions: readonly Version[] = [];
+  let archive: Archive | undefined;
+  /** Sequence numbers in ascending order. Long histories belong on a disk, so plain lists are enough here. */
+  let index = new Map<RowKey, readonly number[]>();
   /** Functions that undo the changes of the current transaction. Undefined between transactions. */
   let undo: (() => void)[] | undefined;
 
@@ -29,19 +33,34 @@ export function openMemory(): Backend {
       undo?.push(() => void (old && replaced.set(sequence, old)));
       replaced.delete(sequence);
     },
-    setVersions(next) {
-      const old = versions;
+    setVersions(...next) {
+      const old = { versions, archive };
       undo?.push(() => {
-        versions = old;
+        ({ versions, archive } = old);
       });
-      versions = next;
+      [versions, archive] = next;
+    },
+    setIndexed(key, sequence, isIndexed) {
+      const old = index.get(key) ?? [];
+      undo?.push(() => void index.set(key, old));
+      const next = isIndexed ? [...old, sequence] : old.filter((other) => other !== sequence);
+      next.length > 0 ? index.set(key, next) : index.delete(key);
+    },
+    clearIndex() {
+      const old = index;
+      undo?.push(() => {
+        index = old;
+      });
+      index = new Map();
     },
     clear() {
-      const old = { rows, replaced, versions };
+      const old = { rows, replaced };
       undo?.push(() => {
-        ({ rows, replaced, versions } = old);
+        ({ rows, replaced } = old);
       });
-      [rows, replaced, versions] = [new Map(), new Map(), []];
+      [rows, replaced] = [new Map(), new Map()];
+      writer.setVersions([]);
+      writer.clearIndex();
     },
   };
 
@@ -65,6 +84,10 @@ export function openMemory(): Backend {
     get versions() {
       return versions;
     },
+    get archive() {
+      return archive;
+    },
+    nextIndexed: (key, from) => index.get(key)?.find((sequence) => sequence >= from),
     get: (key) => rows.get(key),
     replaced: (sequence, key) => replaced.get(sequence)?.get(key),
     transact: (change) => batch(() => change(writer)),

@@ -22,7 +22,10 @@ export const hashedHex = keccakHex;
 export const accountKey = (account: string): RowKey => `a${account}`;
 export const slotKey = (account: string, slot: string): RowKey => `s${account}${slot}`;
 export const codeKey = (hash: string): RowKey => `c${hash}`;
-export const isCode = (key: RowKey): boolean => key.startsWith("c");
+/** The key of the address or slot that has this hash. */
+export const preimageKey = (hash: string): RowKey => `p${hash}`;
+/** Code and preimages are identified by their hashes, so they are correct in every state and are never removed. */
+export const isPermanent = (key: RowKey): boolean => key.startsWith("c") || key.startsWith("p");
 /** The key of a node in the account trie. */
 export const accountNodeKey = (place: string): RowKey => `n${place}`;
 /** The key of a node in the trie of an account's slots. */

@@ -4,15 +4,26 @@ import { EvmError } from "../errors.ts";
 import type { WriteQueue } from "../lmdb/write-queue.ts";
 import { EMPTY_ROOT } from "../trie/node.ts";
 import type { Address, Bytes, Hash, StateChanges, StateReader } from "../types.ts";
+import { archivedVersions, blockKey, rootKey } from "./archive.ts";
 import { applyChanges } from "./changes.ts";
 import { openDisk } from "./disk.ts";
 import { Draft } from "./draft.ts";
 import { openMemory } from "./memory.ts";
+import { accountsOf, addPreimages, type ListedAccount } from "./preimages.ts";
 import { type AccountProof, proveAccount, readerOf } from "./reader.ts";
 import { Restore } from "./restore.ts";
-import type { View } from "./rows.ts";
+import type { RowKey, View } from "./rows.ts";
 import { chunksOf } from "./snapshot.ts";
-import { append, type Backend, type BlockId, isSameBlock, rewind, type Version, viewOf } from "./versions.ts";
+import {
+  append,
+  type Backend,
+  type BlockId,
+  isSameBlock,
+  rewind,
+  type Version,
+  versionAt,
+  viewOf,
+} from "./versions.ts";
 
 export interface StateStoreOptions {
   /** A folder that only this store uses. If left out, everything is kept in memory. */
@@ -33,9 +44,12 @@ export interface StateStoreOptions {
   readonly isTold?: boolean;
   /**
    * For how many blocks before the newest one the state is kept. It stays readable, and the store can return to it.
-   * Default: 128.
+   * With more than 1,024, up to `Infinity`, the store is an archive: it has an index, with which all states are read
+   * equally fast. Default: what the archive was last given, or 128 if the store is none.
    */
-  readonly history?: number;
+  readonly history?: number | undefined;
+  /** Whether to keep the addresses of accounts and the keys of slots, which `accounts` needs. */
+  readonly keepsPreimages?: boolean | undefined;
   /** If given, commits return at once, and reach the file and other threads through this queue. */
   readonly queue?: WriteQueue | undefined;
 }
@@ -49,10 +63,10 @@ export interface KeptState {
 }
 
 export function openStateStore(options: StateStoreOptions = {}): StateStore {
-  const { dir, readOnly = false, isTemporary = false, isFrozen = false, isTold = false, history = 128 } = options;
+  const { dir, readOnly = false, isTemporary = false, isFrozen = false, isTold = false } = options;
   const backend =
     dir === undefined ? openMemory() : openDisk({ dir, readOnly, isTemporary, isFrozen, isTold, queue: options.queue });
-  return new StateStore(backend, history);
+  return new StateStore(backend, options);
 }
 
 /**
@@ -61,15 +75,17 @@ export function openStateStore(options: StateStoreOptions = {}): StateStore {
  */
 export class StateStore {
   readonly #backend: Backend;
-  readonly #history: number;
+  readonly #history: number | undefined;
+  readonly #keepsPreimages: boolean;
   /** Caches the last view, because most requests are for the same state. Valid until the versions change. */
   #lastView: { readonly versions: readonly Version[]; readonly root: Hash; readonly view: View } | undefined;
 
   #lastReader: { readonly view: View; readonly reader: StateReader } | undefined;
 
-  constructor(backend: Backend, history: number) {
+  constructor(backend: Backend, { history, keepsPreimages = false }: StateStoreOptions) {
     this.#backend = backend;
     this.#history = history;
+    this.#keepsPreimages = keepsPreimages;
   }
 
   /**
@@ -80,9 +96,25 @@ export class StateStore {
     return this.#backend.versions.at(-1);
   }
 
-  /** The kept states, oldest first. */
+  /** The kept states, oldest first. Of an archive, only the last few. */
   get kept(): readonly KeptState[] {
     return this.#backend.versions;
+  }
+
+  /** The oldest kept state. All later ones are kept too. */
+  get oldest(): KeptState | undefined {
+    const { versions, archive } = this.#backend;
+    return archive ? versionAt(this.#backend, archive.oldest) : versions[0];
+  }
+
+  /** For how many blocks before the newest one the state is kept, once there are as many. */
+  get history(): number {
+    return this.#history ?? this.#backend.archive?.history ?? 128;
+  }
+
+  /** Returns the kept state of the block with this hash. */
+  find(hash: Hash): KeptState | undefined {
+    return this.#lastVersion(blockKey(hash), ({ block }) => areEqual(block.hash, hash));
   }
 
   /**
@@ -105,10 +137,17 @@ export class StateStore {
     return proveAccount(this.#viewOf(root), address, keys);
   }
 
+  /** Lists the accounts of a state. The store must have had `keepsPreimages` from its beginning. */
+  accounts(root = this.#newestRoot()): Iterable<ListedAccount> {
+    return accountsOf(this.#viewOf(root));
+  }
+
   /** Calculates the state after these changes, including its root. Writes nothing. The draft exists only in memory. */
   draft(parent: Hash | Draft, changes: StateChanges): Draft {
     const [root, view] = parent instanceof Draft ? [parent.root, parent] : [parent, this.#viewOf(parent)];
-    return new Draft(applyChanges(view, root, changes), root);
+    const outcome = applyChanges(view, root, changes);
+    if (this.#keepsPreimages) addPreimages(outcome.state, changes);
+    return new Draft(outcome, root);
   }
 
   /**
@@ -118,12 +157,12 @@ export class StateStore {
    */
   keep(draft: Draft, block: BlockId): Hash {
     const version =
-      this.#backend.versions.find((version) => isSameBlock(version.block, block)) ??
+      this.#versionOf(block) ??
       append(this.#backend, this.#parentOf(draft, block), {
         rows: draft.rows,
         root: draft.root,
         block,
-        history: this.#history,
+        history: this.history,
       });
     draft.settle(viewOf(this.#backend, version));
     return version.root;
@@ -133,13 +172,12 @@ export class StateStore {
    * Combines `draft` and `keep`. For the first block, which brings the genesis accounts, `parentRoot` is `EMPTY_ROOT`.
    */
   commit(parentRoot: Hash, changes: StateChanges, block: BlockId): Hash {
-    const known = this.#backend.versions.find((version) => isSameBlock(version.block, block));
-    return known?.root ?? this.keep(this.draft(parentRoot, changes), block);
+    return this.#versionOf(block)?.root ?? this.keep(this.draft(parentRoot, changes), block);
   }
 
   /** Undoes the blocks after this one. Throws `unknown-state` if its state is not kept. */
   rewind(block: BlockId): void {
-    const version = this.#backend.versions.find((version) => isSameBlock(version.block, block));
+    const version = this.#versionOf(block);
     if (!version) throw this.#unknown(`block ${block.number} (${toHex(block.hash)})`);
     rewind(this.#backend, version);
   }
@@ -195,7 +233,9 @@ export class StateStore {
     const { versions } = this.#backend;
     const last = this.#lastView;
     if (last?.versions === versions && (last.root === root || areEqual(last.root, root))) return last.view;
-    const version = versions.findLast((version) => areEqual(version.root, root));
+    const version =
+      versions.findLast((version) => areEqual(version.root, root)) ??
+      archivedVersions(this.#backend, rootKey(root)).next().value;
     if (version) {
       const view = viewOf(this.#backend, version);
       this.#lastView = { versions, root, view };
@@ -205,10 +245,21 @@ export class StateStore {
     throw this.#unknown(`root ${toHex(root)}`);
   }
 
+  #versionOf(block: BlockId): Version | undefined {
+    if (block.number > (this.head?.block.number ?? -1n)) return undefined;
+    return this.#lastVersion(blockKey(block.hash), (version) => isSameBlock(version.block, block));
+  }
+
+  /** `key` is that of the wanted versions in an archive's index. */
+  #lastVersion(key: RowKey, isWanted: (version: Version) => boolean): Version | undefined {
+    return this.#backend.versions.findLast(isWanted) ?? [...archivedVersions(this.#backend, key)].findLast(isWanted);
+  }
+
   /** Blocks that change nothing have the same root as their parent, so the block's number is compared as well. */
   #parentOf({ parentRoot }: Draft, block: BlockId): Version | undefined {
     const { versions } = this.#backend;
-    const parent = versions.findLast(
+    const parent = this.#lastVersion(
+      rootKey(parentRoot),
       (version) => version.block.number < block.number && areEqual(version.root, parentRoot),
     );
     if (parent || (versions.length === 0 && areEqual(parentRoot, EMPTY_ROOT))) return parent;
@@ -216,10 +267,8 @@ export class StateStore {
   }
 
   #unknown(what: string): EvmError {
-    const { versions } = this.#backend;
-    const kept = versions.length
-      ? `Blocks ${versions[0]?.block.number} to ${this.head?.block.number} have one.`
-      : "There is no block yet.";
+    const { oldest, head } = this;
+    const kept = head ? `Blocks ${oldest?.block.number} to ${head.block.number} have one.` : "There is no block yet.";
     return new EvmError("unknown-state", `No state is kept for ${what}. ${kept}`);
   }
 }

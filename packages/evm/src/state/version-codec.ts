@@ -1,14 +1,18 @@
 /**
  * Encodes the list of versions as one row. It contains the sequence number, the block's number and hash, and the root
- * of each.
+ * of each. An archive's three numbers follow. Programs that know no archives read only whole versions, and write the
+ * row without these numbers. So an archive is never trusted after such a program has left a gap in it.
  */
 import type { Bytes } from "../types.ts";
+import type { Archive } from "./archive.ts";
 import type { Version } from "./versions.ts";
 
 const VERSION_BYTES = 8 + 8 + 32 + 32;
+const ARCHIVE_BYTES = 3 * 8;
 
-export function encodeVersions(versions: readonly Version[]): Bytes {
-  const encoded = Buffer.alloc(versions.length * VERSION_BYTES);
+export function encodeVersions(versions: readonly Version[], archive?: Archive): Bytes {
+  const end = versions.length * VERSION_BYTES;
+  const encoded = Buffer.alloc(archive ? end + ARCHIVE_BYTES : end);
   for (const [index, { sequence, block, root }] of versions.entries()) {
     const at = index * VERSION_BYTES;
     encoded.writeBigUInt64BE(BigInt(sequence), at);
@@ -16,12 +20,21 @@ export function encodeVersions(versions: readonly Version[]): Bytes {
     encoded.set(block.hash, at + 16);
     encoded.set(root, at + 48);
   }
+  if (archive)
+    for (const [index, value] of [archive.history, archive.oldest, archive.indexedAfter].entries())
+      encoded.writeDoubleBE(value, end + 8 * index);
   return encoded;
+}
+
+export function decodeArchive(encoded: Bytes): Archive | undefined {
+  if (encoded.length % VERSION_BYTES !== ARCHIVE_BYTES) return undefined;
+  const buffer = Buffer.from(encoded.subarray(-ARCHIVE_BYTES));
+  return { history: buffer.readDoubleBE(0), oldest: buffer.readDoubleBE(8), indexedAfter: buffer.readDoubleBE(16) };
 }
 
 export function decodeVersions(encoded: Bytes): readonly Version[] {
   const buffer = Buffer.from(encoded);
-  return Array.from({ length: buffer.length / VERSION_BYTES }, (_, index) => {
+  return Array.from({ length: Math.floor(buffer.length / VERSION_BYTES) }, (_, index) => {
     const at = index * VERSION_BYTES;
     return {
       sequence: Number(buffer.readBigUInt64BE(at)),

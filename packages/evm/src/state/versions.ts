@@ -1,13 +1,22 @@
 /**
  * Manages the kept states. The rows are those of the newest block. For each recent block, the rows that it replaced are
  * kept as well. To read an older state, look through the replaced rows of the blocks after it, earliest first, and then
- * through the current rows.
+ * through the current rows. Long histories have an index for this; see archive.ts.
  */
 import { areEqual } from "../bytes/bytes.ts";
 import { EvmError } from "../errors.ts";
 import type { Bytes, Hash } from "../types.ts";
+import {
+  type Archive,
+  archivedVersion,
+  beginArchive,
+  endArchive,
+  pruneArchive,
+  setArchived,
+  setReplacedIndexed,
+} from "./archive.ts";
 import type { Replaced } from "./history.ts";
-import { isCode, type RowKey, type Rows, type View } from "./rows.ts";
+import { isPermanent, type RowKey, type Rows, type View } from "./rows.ts";
 
 export interface BlockId {
   readonly number: bigint;
@@ -26,8 +35,11 @@ export interface Version {
  * this thread writes.
  */
 export interface Backend extends View {
-  /** Oldest first. */
+  /** Oldest first. An archive has earlier ones too. */
   readonly versions: readonly Version[];
+  readonly archive: Archive | undefined;
+  /** Returns the lowest sequence number, at least `from`, that the archive's index has for this key. */
+  nextIndexed(key: RowKey, from: number): number | undefined;
   /** Returns the row that a block replaced. Empty if the block added the row, and undefined if it did not change it. */
   replaced(sequence: number, key: RowKey): Bytes | undefined;
   /** Applies all changes, or none if `change` throws. */
@@ -47,12 +59,27 @@ export interface Writer {
   putReplaced(sequence: number, rows: readonly Replaced[]): void;
   allReplaced(sequence: number): readonly Replaced[];
   forgetReplaced(sequence: number): void;
-  setVersions(versions: readonly Version[]): void;
+  setVersions(versions: readonly Version[], archive?: Archive): void;
+  setIndexed(key: RowKey, sequence: number, isIndexed: boolean): void;
+  clearIndex(): void;
   /** Removes every row. */
   clear(): void;
 }
 
+/** A longer history is an archive: without an index, reading its oldest states would take too many look-ups. */
+const MAX_UNINDEXED = 1_024;
+/** How many versions an archive lists in the row that every block writes. */
+const LISTED = 16;
+
 export const isSameBlock = (a: BlockId, b: BlockId): boolean => a.number === b.number && areEqual(a.hash, b.hash);
+
+/** Undefined if the version is not kept. */
+export function versionAt(backend: Backend, sequence: number): Version | undefined {
+  const { versions, archive } = backend;
+  const first = versions[0]?.sequence ?? 0;
+  if (sequence >= first) return versions[sequence - first];
+  return archive && sequence >= archive.oldest ? archivedVersion(backend, sequence) : undefined;
+}
 
 /** Returns the rows of a version. Throws `unknown-state` once the version is no longer kept. */
 export function viewOf(backend: Backend, version: Version): View {
@@ -61,18 +88,28 @@ export function viewOf(backend: Backend, version: Version): View {
     get(key) {
       const { versions } = backend;
       if (versions !== checked) {
-        const kept = versions[version.sequence - (versions[0]?.sequence ?? 0)];
+        const kept = versionAt(backend, version.sequence);
         if (!kept || !areEqual(kept.root, version.root)) throw notKept(version);
         checked = versions;
       }
       const newest = (versions.at(-1) as Version).sequence;
-      for (let sequence = version.sequence + 1; sequence <= newest; sequence++) {
-        const row = backend.replaced(sequence, key);
-        if (row) return row.length ? row : undefined;
-      }
+      const row = version.sequence < newest ? replacedAfter(backend, key, version.sequence, newest) : undefined;
+      if (row) return row.length ? row : undefined;
       return backend.get(key);
     },
   };
+}
+
+/** Returns what `Backend.replaced` does for the first version after `sequence` that has changed the row. */
+function replacedAfter(backend: Backend, key: RowKey, sequence: number, newest: number): Bytes | undefined {
+  const lastUnindexed = backend.archive?.indexedAfter ?? newest;
+  let next = sequence + 1;
+  for (; next <= lastUnindexed; next++) {
+    const row = backend.replaced(next, key);
+    if (row) return row;
+  }
+  const indexed = next <= newest ? backend.nextIndexed(key, next) : undefined;
+  return indexed === undefined ? undefined : backend.replaced(indexed, key);
 }
 
 const notKept = ({ block }: Version): EvmError =>
@@ -90,33 +127,64 @@ export function append(
   const version: Version = { sequence: parent ? parent.sequence + 1 : 0, block, root };
   const inOrder = [...rows].sort(([a], [b]) => (a < b ? -1 : 1));
   backend.transact((writer) => {
-    const versions = undoAfter(writer, backend.versions, parent);
+    const { versions, archive: old } = parent ? undoAfter(writer, backend, parent) : NOTHING_KEPT;
     // Remove what an interrupted restore may have left behind.
     if (!parent) writer.clear();
-    // Code is identified by its hash, so it is correct in every version and is never removed.
-    const replaced = inOrder.flatMap(([key]): Replaced[] => (isCode(key) ? [] : [[key, writer.get(key)]]));
+    const changed = parent ? inOrder.filter(([key]) => !isPermanent(key)) : [];
+    const replaced = changed.map(([key]): Replaced => [key, writer.get(key)]);
     if (parent) writer.putReplaced(version.sequence, replaced);
     for (const [key, row] of inOrder) writer.put(key, row);
-    versions.push(version);
-    while (versions.length > history + 1) {
-      versions.shift();
-      writer.forgetReplaced((versions[0] as Version).sequence);
-    }
-    writer.setVersions(versions);
+    const archive = old ?? (history > MAX_UNINDEXED ? beginArchive(writer, versions, history) : undefined);
+    if (!archive) return keepRecent(writer, [...versions, version], history);
+    setArchived(writer, version, true);
+    setReplacedIndexed(writer, version.sequence, replaced, true);
+    keepArchive(writer, [...versions, version], pruneArchive(writer, { ...archive, history }, version.sequence));
   });
   return version;
 }
 
-export const rewind = (backend: Backend, to: Version): void =>
-  backend.transact((writer) => writer.setVersions(undoAfter(writer, backend.versions, to)));
-
-/** Restores the rows that the blocks after `last` replaced, newest first. Returns the remaining versions. */
-function undoAfter(writer: Writer, versions: readonly Version[], last: Version | undefined): Version[] {
-  const left = [...versions];
-  while (last && (left.at(-1) as Version).sequence > last.sequence) {
-    const { sequence } = left.pop() as Version;
-    for (const [key, row] of writer.allReplaced(sequence)) writer.put(key, row);
-    writer.forgetReplaced(sequence);
+function keepRecent(writer: Writer, versions: Version[], history: number): void {
+  while (versions.length > history + 1) {
+    versions.shift();
+    writer.forgetReplaced((versions[0] as Version).sequence);
   }
-  return left;
+  writer.setVersions(versions);
+}
+
+/** If the history has become short, the archive ends once its old versions are forgotten. */
+function keepArchive(writer: Writer, versions: readonly Version[], archive: Archive): void {
+  const isShort = archive.history <= MAX_UNINDEXED;
+  const listed = versions.slice(isShort ? -archive.history - 1 : -LISTED);
+  const isOver = isShort && listed[0]?.sequence === archive.oldest;
+  if (isOver) endArchive(writer, listed);
+  writer.setVersions(listed, isOver ? undefined : archive);
+}
+
+export const rewind = (backend: Backend, to: Version): void =>
+  backend.transact((writer) => {
+    const { versions, archive } = undoAfter(writer, backend, to);
+    writer.setVersions(versions, archive);
+  });
+
+interface Kept {
+  readonly versions: readonly Version[];
+  readonly archive: Archive | undefined;
+}
+
+const NOTHING_KEPT: Kept = { versions: [], archive: undefined };
+
+/** Restores the rows that the blocks after `last` replaced, newest first. Returns what remains. */
+function undoAfter(writer: Writer, { versions, archive }: Kept, last: Version): Kept {
+  for (let { sequence } = versions.at(-1) as Version; sequence > last.sequence; sequence--) {
+    const replaced = writer.allReplaced(sequence);
+    for (const [key, row] of replaced) writer.put(key, row);
+    writer.forgetReplaced(sequence);
+    if (!archive) continue;
+    setReplacedIndexed(writer, sequence, replaced, false);
+    setArchived(writer, archivedVersion(writer, sequence), false);
+  }
+  return {
+    versions: [...versions.filter(({ sequence }) => sequence < last.sequence), last],
+    archive: archive && { ...archive, indexedAfter: Math.min(archive.indexedAfter, last.sequence) },
+  };
 }

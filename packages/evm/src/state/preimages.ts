@@ -1,0 +1,49 @@
+/**
+ * Rows know accounts and slots only by the hashes of their addresses and keys. A store that also keeps what these are
+ * the hashes of can list its accounts.
+ */
+import { EMPTY } from "../bytes/bytes.ts";
+import { EvmError } from "../errors.ts";
+import { keysOf } from "../trie/read.ts";
+import type { Account, Address, Bytes, Hash, StateChanges } from "../types.ts";
+import { decodeAccountRow } from "./account.ts";
+import { accountKey, codeKey, hashedHex, hexOf, type Overlay, preimageKey, slotKey, type View } from "./rows.ts";
+import { accountTrie, existing, slotTrie } from "./tries.ts";
+
+export interface ListedAccount extends Account {
+  readonly address: Address;
+  readonly code: Bytes;
+  /** Values have no leading zeros. */
+  readonly storage: Iterable<readonly [key: Hash, value: Bytes]>;
+}
+
+export function addPreimages(state: Overlay, { accounts }: StateChanges): void {
+  for (const { address, storage } of accounts)
+    for (const preimage of [address, ...storage.map(({ key }) => key)]) {
+      const key = preimageKey(hashedHex(preimage));
+      if (!state.get(key)) state.rows.set(key, preimage);
+    }
+}
+
+/** Throws `unsupported` at an account or slot that was stored without its preimage. */
+export function* accountsOf(rows: View): Generator<ListedAccount> {
+  for (const hash of keysOf(accountTrie(rows))) {
+    const account = decodeAccountRow(existing(rows, accountKey(hash)));
+    const code = rows.get(codeKey(hexOf(account.codeHash))) ?? EMPTY;
+    yield { ...account, address: preimageOf(rows, hash), code, storage: slotsOf(rows, hash) };
+  }
+}
+
+function* slotsOf(rows: View, account: string): Generator<readonly [Hash, Bytes]> {
+  for (const slot of keysOf(slotTrie(rows, account)))
+    yield [preimageOf(rows, slot), existing(rows, slotKey(account, slot))];
+}
+
+function preimageOf(rows: View, hash: string): Bytes {
+  const preimage = rows.get(preimageKey(hash));
+  if (preimage) return preimage;
+  throw new EvmError(
+    "unsupported",
+    "This chain's accounts can't be listed: it began without keeping their addresses. To keep the chain, copy its folder.",
+  );
+}
