@@ -18,10 +18,9 @@ import { developmentBeginning } from "./development.ts";
 import { UsageError } from "./errors.ts";
 import type { Values } from "./options.ts";
 import { createOutput, type Output } from "./output.ts";
+import { loadStateFile, readStateFiles, type StateFiles, startDumping } from "./state-file.ts";
 
 const ports = { least: 0, most: 65_535 };
-/** Larger than the default, because people take a snapshot, run a whole test suite, and then go back. */
-const developmentHistory = 1_024;
 
 interface Folder {
   readonly path: string;
@@ -34,14 +33,16 @@ export async function runNode(values: Values): Promise<void> {
   if (isDevelopment === values.has("genesis"))
     throw new UsageError("Choose one: --dev for a chain of your own, or --genesis FILE for an existing one.");
   const listen = readPorts(values);
+  const files = readStateFiles(values);
   const output = createOutput(values.has("json"), (text) => process.stdout.write(text));
   const stop = stopSignal();
   const folder = openFolder(values.text("data-dir"));
   try {
     const beginning = isDevelopment ? beginDevelopment(folder, values, output) : readGenesis(values);
-    await runChain(values, { folder, beginning, output, stop, listen });
+    await runChain(values, { folder, beginning, output, stop, listen, files });
   } catch (error) {
-    if (!stop.aborted) throw error;
+    // Only an import ends by throwing the signal's reason. Other errors count, such as that of the last dump.
+    if (error !== stop.reason) throw error;
   } finally {
     if (folder.isTemporary) rmSync(folder.path, { recursive: true, force: true });
   }
@@ -49,6 +50,7 @@ export async function runNode(values: Values): Promise<void> {
 
 interface Parts {
   readonly listen: Pick<ServeOptions, "http" | "ws">;
+  readonly files: StateFiles;
   readonly folder: Folder;
   readonly beginning: Beginning;
   readonly output: Output;
@@ -64,7 +66,9 @@ async function runChain(values: Values, parts: Parts): Promise<void> {
     isTemporary: folder.isTemporary,
     ...(isDevelopment && {
       machine,
-      history: developmentHistory,
+      // People take a snapshot, run a whole test suite, and then go back.
+      history: Number.POSITIVE_INFINITY,
+      keepsPreimages: true,
       finalityDistance: BigInt(values.number("finality", { least: 0, most: 1e6 }) ?? 0),
     }),
   });
@@ -76,13 +80,27 @@ async function runChain(values: Values, parts: Parts): Promise<void> {
       isDevelopment ? { limits: { perSender: 10_000, allowUnprotected: true }, callerShare: 1 } : {},
     );
     if (!isDevelopment) return await serve(values, node.service, parts, chain);
-    const seconds = values.number("block-time", { least: 1, most: 1e6 }) ?? 0;
-    const development = new DevelopmentNode(node, { accounts: beginning.accounts, miningIntervalMs: seconds * 1000 });
-    development.start();
-    await serve(values, development.service, parts, chain).finally(() => development.stop());
+    await develop(values, node, parts);
   } finally {
     await chain.close();
   }
+}
+
+async function develop(values: Values, node: ChainNode, parts: Parts): Promise<void> {
+  const { beginning, files, output } = parts;
+  const seconds = values.number("block-time", { least: 1, most: 1e6 }) ?? 0;
+  const development = new DevelopmentNode(node, { accounts: beginning.accounts, miningIntervalMs: seconds * 1000 });
+  if (files.load) loadStateFile(files.load, development, node.chain);
+  const dumping = files.dump === undefined ? undefined : startDumping(files.dump, node.chain, files.intervalMs, output);
+  development.start();
+  try {
+    await serve(values, development.service, parts, node.chain);
+  } finally {
+    development.stop();
+    dumping?.stop();
+  }
+  // Not after a start that has failed, as when the port belongs to another program with the same file.
+  dumping?.dump();
 }
 
 /** Serves JSON-RPC until `stop` aborts. */

@@ -28,6 +28,10 @@ const nodeOptions = {
   "gas-limit": { value: "GAS", about: "with --dev: of a block; default: 30000000" },
   hardfork: { value: "NAME", about: "with --dev: paris, shanghai, cancun, prague or osaka; default: osaka" },
   finality: { value: "BLOCKS", about: "with --dev: how far the final block is behind the newest; default: 0" },
+  "load-state": { value: "FILE", about: "with --dev: begin with the accounts and blocks of this dump, also anvil's" },
+  "dump-state": { value: "FILE", about: "with --dev: write them to this file, at intervals and at the end" },
+  state: { value: "FILE", about: "with --dev: both; the file need not exist yet" },
+  "state-interval": { value: "SECONDS", about: "with --dev: between two dumps; default: 60" },
   json: { about: "write one JSON object a line" },
   help: { about: "show this" },
 } as const satisfies Readonly<Record<string, Option>>;
@@ -77,7 +81,7 @@ function parse(argv: readonly string[]): Readonly<Record<string, unknown>> {
 export function helpText(): string {
   const rows = Object.entries(nodeOptions).map(([name, option]) => {
     const left = "value" in option ? `--${name} ${option.value}` : `--${name}`;
-    return `  ${left.padEnd(22)} ${option.about}`;
+    return `  ${left.padEnd(24)} ${option.about}`;
   });
   return `An Ethereum chain on this machine, with JSON-RPC.
 

@@ -38,6 +38,18 @@ export class BlockClock {
     return this.#offset;
   }
 
+  /** Lets this much time pass before the next block, unless its time was set. */
+  wait(seconds: bigint, parent: bigint): void {
+    this.catchUp(parent);
+    this.#next ??= this.#now() + this.#offset + seconds;
+  }
+
+  /** Moves the clock to the time of the newest block, if that is ahead. Blocks can be, since each takes a second. */
+  catchUp(parent: bigint): void {
+    if (this.#now() + this.#offset < parent) this.set(parent);
+    if (this.#next !== undefined && this.#next <= parent) this.#next = undefined;
+  }
+
   /** Sets the clock to this time. */
   set(time: bigint): void {
     this.#offset = time - this.#now();

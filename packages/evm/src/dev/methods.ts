@@ -1,7 +1,9 @@
+import { gzipSync } from "node:zlib";
 import { toHex, toQuantity } from "../bytes/hex.ts";
 import type { Extension } from "../rpc/backend.ts";
 import { callArguments } from "../rpc/call/arguments.ts";
-import { failed } from "../rpc/errors.ts";
+import { codes, failed, RpcError } from "../rpc/errors.ts";
+import { resolveLimits } from "../rpc/limits.ts";
 import {
   address,
   anything,
@@ -13,6 +15,7 @@ import {
   type Parameter,
   readParameters,
 } from "../rpc/parameters.ts";
+import { readDump } from "./load.ts";
 import type { DevelopmentNode } from "./node.ts";
 import { number, placed, word } from "./parameters.ts";
 
@@ -43,6 +46,13 @@ const done =
     return true;
   };
 
+function compressed(dump: string): string {
+  const { maxAnswerBytes } = resolveLimits();
+  const packed = gzipSync(dump);
+  if (2 * packed.length <= maxAnswerBytes) return toHex(packed);
+  throw new RpcError(codes.responseTooLarge, `the answer has more than ${maxAnswerBytes} bytes: use --dump-state`);
+}
+
 /** The methods that scripts and tests for Hardhat and Foundry use. */
 const rows: readonly Row[] = [
   row("evm_snapshot anvil_snapshot", [], (node) => toQuantity(node.snapshot())),
@@ -59,6 +69,16 @@ const rows: readonly Row[] = [
     done((node, depth, transactions = []) => node.reorganize(depth, transactions)),
   ),
 
+  row(shared("dumpState"), [optional(boolean)], (node, hasHistory) => {
+    if (hasHistory) throw failed("historical states can't be dumped: call dumpState without parameters");
+    return compressed(node.dump());
+  }),
+  row(
+    shared("loadState"),
+    [bytes],
+    done((node, dump) => node.load(readDump(dump))),
+  ),
+
   row("evm_mine", [optional(anything)], async (node, given) => {
     const { timestamp, blocks } = (typeof given === "object" && given !== null ? given : { timestamp: given }) as {
       timestamp?: unknown;
@@ -69,9 +89,14 @@ const rows: readonly Row[] = [
     return "0x0";
   }),
   row(
-    shared("mine"),
+    "hardhat_mine",
     [optional(number), optional(number)],
     done((node, blocks = 1n, seconds = 1n) => node.mine(blocks, seconds)),
+  ),
+  row(
+    "anvil_mine",
+    [optional(number), optional(number)],
+    done((node, blocks = 1n, seconds = 0n) => node.mine(blocks, seconds, { waitsFirst: true })),
   ),
   row(
     "evm_setAutomine anvil_setAutomine",

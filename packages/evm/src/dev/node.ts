@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { toHex, toQuantity } from "../bytes/hex.ts";
+import { toHex } from "../bytes/hex.ts";
 import { EMPTY_CODE_HASH, keccak256 } from "../bytes/keccak.ts";
 import type { BlockTemplate } from "../chain/build.ts";
 import type { Chain, Place } from "../chain/chain.ts";
@@ -14,9 +14,11 @@ import { fieldsOf } from "../rpc/simulate/transaction.ts";
 import { signTransaction, withSignature } from "../transaction/codec.ts";
 import type { Transaction } from "../transaction/transaction.ts";
 import type { Account, AccountChange, Address, Bytes, Hash } from "../types.ts";
-import { version } from "../version.ts";
 import type { DevelopmentAccount } from "./accounts.ts";
 import { BlockClock, type ClockState } from "./clock.ts";
+import { dumpOf } from "./dump.ts";
+import { infoOf, metadataOf } from "./info.ts";
+import { changesOf, type Dump } from "./load.ts";
 import { developmentMethods } from "./methods.ts";
 import { Miner, type MiningMode } from "./miner.ts";
 import { Snapshots } from "./snapshots.ts";
@@ -36,17 +38,13 @@ interface Snapshot {
   readonly waiting: readonly Transaction[];
 }
 
-/**
- * Hardhat's network helpers and OpenZeppelin's upgrades work only with nodes whose names they know. This node supports
- * anvil's methods, so it uses anvil's name.
- */
-const clientVersion = `anvil/v${version}/coracle`;
-
 /** The gas limit of a transaction since Osaka (EIP-7825). */
 const MOST_GAS = 1n << 24n;
 
 /** How many blocks one call may mine. */
 const maxBlocks = 100_000n;
+/** A header has 64 bits for it. This leaves room for later blocks. */
+const MAX_TIMESTAMP = 1n << 63n;
 
 /**
  * A chain for people who develop contracts. It mines at once, signs with its own keys, and allows changes to any
@@ -63,7 +61,7 @@ export class DevelopmentNode {
   #isImpersonatingAll = false;
   /** Settings for the next block. Only `coinbase` and `gasLimit` stay for later blocks. */
   #next: Partial<BlockTemplate> = {};
-  readonly #start: Place;
+  #start: Place;
 
   constructor(node: ChainNode, { accounts, miningIntervalMs = 0, now = seconds }: DevelopmentOptions) {
     this.#node = node;
@@ -119,9 +117,14 @@ export class DevelopmentNode {
     this.#miner.set(change);
   }
 
-  /** Mines blocks that are `seconds` apart. The first one contains the waiting transactions. */
-  async mine(count = 1n, seconds = 1n): Promise<void> {
+  /**
+   * Mines blocks that are `seconds` apart. The first one contains the waiting transactions. With `waitsFirst`, as in
+   * anvil, that time also passes before the first one.
+   */
+  async mine(count = 1n, seconds = 1n, { waitsFirst = false } = {}): Promise<void> {
     if (count > maxBlocks) throw failed(`can't mine ${count} blocks at once: at most ${maxBlocks}`);
+    if (this.#chain.head.timestamp + count * seconds > MAX_TIMESTAMP) throw failed("the interval is too long");
+    if (waitsFirst && count * seconds > 0n) this.clock.wait(seconds, this.#chain.head.timestamp);
     for (let index = 0n; index < count; index++) {
       const { timestamp } = this.#chain.head;
       if (index > 0n) this.clock.setNext(timestamp + (seconds || 1n), timestamp);
@@ -245,9 +248,10 @@ export class DevelopmentNode {
     return [...pending, ...queued];
   }
 
+  /** Returns false if there is no such snapshot, or if the chain has since gone back to before it. */
   revert(id: bigint): boolean {
     const snapshot = this.#snapshots.revert(id);
-    if (!snapshot) return false;
+    if (!snapshot || !this.#chain.canRewind(snapshot.place)) return false;
     this.#return(snapshot.place, snapshot.waiting);
     this.clock.restore(snapshot.clock);
     this.#next = snapshot.next;
@@ -258,6 +262,7 @@ export class DevelopmentNode {
   reset(): void {
     this.#return(this.#start, []);
     this.clock.restore({ offset: 0n, next: undefined, interval: undefined });
+    this.clock.catchUp(this.#chain.head.timestamp);
     this.#next = {};
   }
 
@@ -292,6 +297,8 @@ export class DevelopmentNode {
     const place = depth > number ? undefined : this.#chain.placeAt(number - depth);
     if (!place) throw invalidParameters(`can't go back ${depth} blocks: the chain has ${number}`);
     this.#return(place, []);
+    // A chain of an earlier run can be undone to before this program's start.
+    if (!this.#chain.canRewind(this.#start)) this.#start = place;
   }
 
   #waitAgain(transactions: readonly Transaction[]): void {
@@ -310,6 +317,28 @@ export class DevelopmentNode {
     for (const transaction of waiting) this.#node.add(transaction, transaction.encoded.length);
   }
 
+  // Dumps
+
+  /** Returns anvil's JSON. The chain must have `keepsPreimages`. */
+  dump(): string {
+    return dumpOf(this.#chain);
+  }
+
+  /** Takes the dump's blocks instead of its own, and adds its accounts. Transactions that are still valid keep waiting. */
+  load(dump: Dump): void {
+    const waiting = this.#waiting;
+    this.#chain.load(dump.blocks, changesOf(dump, this.#chain.state));
+    this.dropAll();
+    this.#waitAgain(waiting);
+    this.clock.catchUp(this.#chain.head.timestamp);
+  }
+
+  /** Like `load`, and `reset` returns here. */
+  beginWith(dump: Dump): void {
+    this.load(dump);
+    this.#start = this.#chain.place;
+  }
+
   // The pool
 
   drop(hash: Hash): boolean | Hash {
@@ -326,34 +355,11 @@ export class DevelopmentNode {
   // Information about this node.
 
   metadata() {
-    const { head, headHash, forks } = this.#chain;
-    return {
-      clientVersion,
-      chainId: Number(forks.chainId),
-      instanceId: toHex(this.#chain.genesisHash),
-      latestBlockNumber: Number(head.number),
-      latestBlockHash: toHex(headHash),
-      snapshots: {},
-    };
+    return metadataOf(this.#node);
   }
 
   info() {
-    const { head, headHash, forks } = this.#chain;
-    const { baseFee, gasLimit } = this.#node.poolHead;
-    return {
-      currentBlockNumber: toQuantity(head.number),
-      currentBlockTimestamp: Number(head.timestamp),
-      currentBlockHash: toHex(headHash),
-      hardFork: forks.rulesOf(head).fork,
-      transactionOrder: "fees",
-      environment: {
-        baseFee: toQuantity(baseFee),
-        chainId: Number(forks.chainId),
-        gasLimit: toQuantity(gasLimit),
-        gasPrice: toQuantity(baseFee),
-      },
-      forkConfig: {},
-    };
+    return infoOf(this.#node);
   }
 }
 

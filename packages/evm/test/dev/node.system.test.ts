@@ -14,7 +14,7 @@ let dir: ReturnType<typeof folder>;
 
 beforeEach(async () => {
   dir = folder();
-  chain = await openChain({ dir: dir.path, genesis, isTemporary: true, finalityDistance: 2n });
+  chain = await openChain({ dir: dir.path, genesis, isTemporary: true, finalityDistance: 2n, history: Infinity });
   node = new DevelopmentNode(new ChainNode(chain, { now: () => 2_000_000 }), { accounts, now: () => 2_000n });
 });
 afterEach(async () => {
@@ -51,6 +51,30 @@ describe("a development chain", () => {
     await call("evm_mine");
     expect(chain.head.timestamp).toBe(2_000n);
     expect(await call("evm_revert", id)).toBe(false);
+  });
+
+  it("goes back over more steps than a short history has, but not to a snapshot that was undone", async () => {
+    const id = await call("evm_snapshot");
+    await send(0);
+    const later = await call("evm_snapshot");
+    await call("anvil_rollback");
+    expect(await call("evm_revert", later)).toBe(false);
+    for (let nonce = 0; nonce < 1_030; nonce++) node.setAccount(bob!.address, { nonce: BigInt(nonce) });
+    await call("anvil_mine", 20);
+    expect(await call("evm_revert", id)).toBe(true);
+    expect([chain.head.number, chain.state.account(bob!.address)?.nonce]).toEqual([0n, 0n]);
+  });
+
+  it("lets the interval pass before each block as anvil does, or only between them as Hardhat does", async () => {
+    await call("anvil_mine", 2, 100);
+    await call("hardhat_mine", 2, 100);
+    await call("anvil_mine", 2, 0);
+    await call("anvil_mine", 1, 10);
+    const times = [1n, 2n, 3n, 4n, 5n, 6n, 7n].map(
+      (number) => chain.reader.header(chain.reader.hashAt(number)!)!.timestamp,
+    );
+    expect(times).toEqual([2_100n, 2_200n, 2_201n, 2_301n, 2_302n, 2_303n, 2_313n]);
+    await expect(call("anvil_mine", 1, `0x${"f".repeat(17)}`)).rejects.toThrow("too long");
   });
 
   it("changes balance, nonce, code and storage, as the next call sees them", async () => {

@@ -1,0 +1,74 @@
+/** Moves a chain between the program and anvil, whose command is in the variable ANVIL. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { expect, it, onTestFinished } from "vitest";
+import { folder } from "../chain/support.ts";
+import { startChain } from "../tools/chain.ts";
+
+const { ANVIL } = process.env;
+const contract = `0x${"c0".repeat(20)}`;
+/** Adds 1 to slot 0, and logs the sum. */
+const counter = "0x5f54600101805f555f5fa1";
+
+async function ask(url, method, ...params) {
+  const body = JSON.stringify({ jsonrpc: "2.0", id: 1, method, params });
+  const answer = await fetch(url, { method: "POST", headers: { "content-type": "application/json" }, body });
+  const { result, error } = await answer.json();
+  expect(error, method).toBeUndefined();
+  return result;
+}
+
+async function count(url, fields = {}) {
+  const [from] = await ask(url, "eth_accounts");
+  const hash = await ask(url, "eth_sendTransaction", { from, to: contract, ...fields });
+  await expect.poll(() => ask(url, "eth_getTransactionReceipt", hash), { timeout: 60_000 }).not.toBeNull();
+}
+
+/** What must be the same on both sides. */
+async function seen(url) {
+  const logs = await ask(url, "eth_getLogs", { fromBlock: "0x0", address: contract });
+  const receipts = await Promise.all(logs.map((log) => ask(url, "eth_getTransactionReceipt", log.transactionHash)));
+  return {
+    head: (await ask(url, "eth_getBlockByNumber", "latest", false)).hash,
+    slot: Number(await ask(url, "eth_getStorageAt", contract, "0x0", "latest")),
+    logs: logs.map(({ topics, transactionHash, blockHash }) => ({ topics, transactionHash, blockHash })),
+    receipts: receipts.map(({ from, gasUsed, status, type }) => ({ from, gasUsed, status, type })),
+  };
+}
+
+async function startAnvil(...flags) {
+  const child = spawn(ANVIL, ["--port", "0", ...flags], { stdio: ["ignore", "pipe", "inherit"] });
+  const closed = once(child, "close");
+  onTestFinished(() => void child.kill("SIGKILL"));
+  const stop = () => child.kill("SIGTERM") && closed;
+  for await (const line of createInterface(child.stdout)) {
+    const [, address] = /Listening on (\S+)/.exec(line) ?? [];
+    if (!address) continue;
+    child.stdout.resume();
+    return { url: `http://${address}`, stop };
+  }
+  throw new TypeError("anvil has not started");
+}
+
+it("a chain goes on from its file, also in anvil and back", async () => {
+  const dir = folder();
+  onTestFinished(dir.remove);
+  const ours = () => startChain("--state", dir.path);
+  const theirs = ANVIL ? () => startAnvil("--state", join(dir.path, "state.json")) : ours;
+  let before: Awaited<ReturnType<typeof seen>> | undefined;
+  for (const [round, start] of [ours, theirs, ours].entries()) {
+    const { url, stop } = await start();
+    try {
+      if (before) expect(await seen(url)).toEqual(before);
+      else await ask(url, "anvil_setCode", contract, counter);
+      await count(url);
+      await count(url, { gasPrice: "0x174876e800" });
+      before = await seen(url);
+      expect([before.slot, before.logs.length]).toEqual([2 * round + 2, 2 * round + 2]);
+    } finally {
+      await stop();
+    }
+  }
+}, 180_000);
