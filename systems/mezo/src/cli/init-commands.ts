@@ -1,9 +1,10 @@
 import { join } from "node:path";
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { MezoError } from "../errors.ts";
 import { replaceFile } from "../files.ts";
 import { initNode } from "../genesis/node.ts";
 import { addNode, createTestnet } from "../genesis/testnet.ts";
+import { HARDFORKS, type Hardfork } from "../genesis/types.ts";
 import { checkedMnemonic } from "../keys/account.ts";
 import { configMapsOf, manifestOf } from "../made-objects.ts";
 import { addEthereumCommands } from "./ethereum-commands.ts";
@@ -13,13 +14,18 @@ const CHAIN_ID = "mezo_31611-1";
 const MOST_VALIDATORS = 100;
 const NAME = /^[a-z][a-z0-9-]{0,40}$/;
 
+const hardforkOption = () =>
+  new Option("--hardfork <name>", "the EVM's rules, for the chain's whole life (default: cancun)").choices(HARDFORKS);
+
 interface InitOptions {
+  readonly hardfork?: Hardfork;
   readonly chainId: string;
   readonly recover?: boolean;
   readonly overwrite?: boolean;
 }
 
 interface TestnetFlags {
+  readonly hardfork?: Hardfork;
   readonly v: string;
   readonly outputDir: string;
   readonly chainId: string;
@@ -41,11 +47,13 @@ export function addInitCommand(program: Command, { home, print, asking }: Global
     .command("init <moniker>")
     .description("create a node's folder with settings, keys and an empty genesis; never replaces existing keys")
     .option("--chain-id <id>", "the chain's id: NAME_NUMBER-VERSION, where NUMBER is the EVM's chain id", CHAIN_ID)
+    .addOption(hardforkOption())
     .option("--recover", "derive the validator's key from a recovery phrase, which is asked for")
     .option("--overwrite", "replace an existing genesis")
-    .action(async (moniker: string, { chainId, recover, overwrite = false }: InitOptions) => {
+    .action(async (moniker: string, { chainId, hardfork, recover, overwrite = false }: InitOptions) => {
       const mnemonic = recover ? checkedMnemonic(await asking(({ ask }) => ask("Your BIP-39 words"))) : undefined;
-      const { nodeId } = await initNode(home(), { moniker, chainId, overwrite, ...(mnemonic && { mnemonic }) });
+      const options = { moniker, chainId, hardfork, overwrite, ...(mnemonic && { mnemonic }) };
+      const { nodeId } = await initNode(home(), options);
       print(`${home().dir} is ready. Node id: ${nodeId}`);
     });
 }
@@ -59,17 +67,26 @@ export function addTestnetCommands(program: Command, globals: Globals): void {
     .option("--v <number>", "number of validators", "5")
     .option("--output-dir <dir>", "the new folder, which must not exist yet", "./.testnets")
     .option("--chain-id <id>", "the chain's id: NAME_NUMBER-VERSION, where NUMBER is the EVM's chain id", CHAIN_ID)
+    .addOption(hardforkOption())
     .option("--node-dir-prefix <text>", "prefix of the validators' names, followed by a number", "mezo-node-")
     .option("--domain <name>", "DNS domain of the validators' names (default: the same namespace)", "")
     .option("--token <address>", "the real tBTC on Ethereum; the chain then begins without any coins")
     .option("--ethereum-chain-id <number>", "the id of the token's chain, such as 1 for Ethereum's mainnet")
-    .action(async ({ v, outputDir: dir, chainId, nodeDirPrefix: prefix, domain, ...ethereum }: TestnetFlags) => {
+    .action(async ({ v, outputDir: dir, chainId, nodeDirPrefix: prefix, domain, ...rest }: TestnetFlags) => {
       const validators = Number(v);
       if (!Number.isInteger(validators) || validators < 1 || validators > MOST_VALIDATORS) {
         throw new MezoError("usage", `--v is a number from 1 to ${MOST_VALIDATORS}`);
       }
       if (!NAME.test(prefix)) throw new MezoError("usage", "--node-dir-prefix has small letters, digits and - only");
-      await createTestnet({ dir, chainId, validators, prefix, domain, source: sourceOf(ethereum) });
+      await createTestnet({
+        dir,
+        chainId,
+        validators,
+        prefix,
+        domain,
+        hardfork: rest.hardfork,
+        source: sourceOf(rest),
+      });
       print(
         `${dir} has the genesis and the keys of ${validators} validators. Keep its mnemonic.txt files secret: all keys can be derived from them.`,
       );

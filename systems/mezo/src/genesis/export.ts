@@ -1,20 +1,27 @@
 /** Exports a chain's state as the genesis of a new chain. All balances, code, storage and validators are kept. */
-import { type Address, type Chain, fromHex, type StateChanges, toHex } from "@coracle/evm";
+import { type Address, type Chain, fromHex, genesisChanges, type StateChanges, toHex } from "@coracle/evm";
 import { MezoError } from "../errors.ts";
 import { accountName, consensusKeyName, operatorName } from "../keys/names.ts";
 import { addresses } from "../precompiles/addresses.ts";
 import { NewSlots, slotsAfter } from "../precompiles/storage.ts";
 import { PoolState, privileges } from "../precompiles/validator-pool/state.ts";
 import { nextChainId } from "./beginning.ts";
-import type { AppState, Genesis } from "./types.ts";
+import { hardforkOf, protocolContracts, withHardfork } from "./hardfork.ts";
+import { type AppState, type Genesis, HARDFORKS, type Hardfork } from "./types.ts";
 
 const place = fromHex(addresses.validatorPool);
 
 /**
  * Every node creates the same file from the same block. `leaving` are validators that will not take part, so that the
- * others can continue without them. `genesis` is the current genesis, whose parameters are kept.
+ * others can continue without them. `genesis` is the current genesis, whose parameters are kept. `hardfork` may name
+ * later rules for the new chain.
  */
-export function exportGenesis(genesis: Genesis, chain: Exported, leaving: readonly Address[]): Genesis {
+export function exportGenesis(
+  genesis: Genesis,
+  chain: Exported,
+  leaving: readonly Address[],
+  hardfork = hardforkOf(genesis),
+): Genesis {
   const { head, state } = chain;
   const slots = new NewSlots(slotsAfter(state, place));
   const pool = new PoolState(slots);
@@ -23,7 +30,9 @@ export function exportGenesis(genesis: Genesis, chain: Exported, leaving: readon
     if (pool.validators.size === 1) throw new MezoError("usage", "A chain needs at least one validator.");
     pool.leave(operator);
   }
-  const { app_state, consensus } = genesis;
+  const { accounts, codes } = upgradeOf(hardforkOf(genesis), hardfork, state);
+  const changes = { accounts: [...changesIn(slots, state), ...accounts], codes };
+  const { app_state, consensus } = withHardfork(genesis, hardfork);
   const height = Number(head.number);
   const { params } = app_state.feemarket;
   return {
@@ -37,7 +46,7 @@ export function exportGenesis(genesis: Genesis, chain: Exported, leaving: readon
       ...app_state,
       auth: { ...app_state.auth, accounts: [] },
       bank: { ...app_state.bank, balances: [], supply: [] },
-      evm: { ...app_state.evm, state: { height, ...chain.exportState(changesIn(slots, state)) } },
+      evm: { ...app_state.evm, state: { height, ...chain.exportState(changes) } },
       feemarket: { ...app_state.feemarket, params: { ...params, base_fee: String(head.baseFeePerGas) } },
       poa: { ...app_state.poa, ...poaOf(pool) },
     },
@@ -46,12 +55,23 @@ export function exportGenesis(genesis: Genesis, chain: Exported, leaving: readon
 
 type Exported = Pick<Chain, "head" | "state" | "exportState">;
 
-function changesIn(slots: NewSlots, state: Exported["state"]): StateChanges {
+function changesIn(slots: NewSlots, state: Exported["state"]): StateChanges["accounts"] {
   const storage = slots.written.map(([key, value]) => ({ key, value }));
   const account = state.account(place);
+  return storage.length === 0 ? [] : [{ address: place, account, isStorageCleared: false, storage }];
+}
+
+/** Adds the contracts that later rules need. Coins that were sent to their addresses stay there. */
+function upgradeOf(from: Hardfork, to: Hardfork, state: Exported["state"]): StateChanges {
+  if (HARDFORKS.indexOf(to) < HARDFORKS.indexOf(from))
+    throw new MezoError("usage", `This chain follows ${from}, and its contracts may not work under ${to}.`);
+  const { accounts, codes } = genesisChanges(from === "cancun" ? protocolContracts(to) : {});
   return {
-    accounts: storage.length === 0 ? [] : [{ address: place, account, isStorageCleared: false, storage }],
-    codes: [],
+    accounts: accounts.map(({ address, account, ...rest }) => {
+      const balance = state.account(address)?.balance ?? 0n;
+      return { ...rest, address, account: account && { ...account, balance } };
+    }),
+    codes,
   };
 }
 

@@ -14,12 +14,14 @@ import { fileText } from "../toml/write.ts";
 import { evmChainId } from "./chain-id.ts";
 import { withValidators } from "./change.ts";
 import { defaultGenesis } from "./default.ts";
-import type { Description, Genesis, GenesisValidator } from "./types.ts";
+import { withHardfork } from "./hardfork.ts";
+import type { Description, Genesis, GenesisValidator, Hardfork } from "./types.ts";
 import { genesisOf } from "./validate.ts";
 
 export interface InitOptions {
   readonly moniker: string;
   readonly chainId: string;
+  readonly hardfork?: Hardfork | undefined;
   /** If given, the validator's key is derived from this mnemonic. Otherwise it is random. */
   readonly mnemonic?: string;
   /** Whether to replace an existing genesis. Keys and sign states are never replaced. */
@@ -46,7 +48,7 @@ export async function initNode(home: Home, options: InitOptions): Promise<{ read
   for (const file of FILE_NAMES) {
     await unlessThere(createFile(home.config(file), fileText(file, { ...own[file], ...settings[file] })));
   }
-  await replaceFile(home.genesis, jsonText(defaultGenesis(chainId, now)));
+  await replaceFile(home.genesis, jsonText(withHardfork(defaultGenesis(chainId, now), options.hardfork)));
   return { nodeId: node.id };
 }
 

@@ -17,13 +17,15 @@ import { addresses } from "../precompiles/addresses.ts";
 import { fileText } from "../toml/write.ts";
 import { withAccount, withValidators } from "./change.ts";
 import { DENOM, defaultGenesis, MIN_WITHDRAWAL } from "./default.ts";
+import { withHardfork } from "./hardfork.ts";
 import { type Genval, genvalOf, initNode, readGenesis } from "./node.ts";
-import type { Genesis } from "./types.ts";
+import type { Genesis, Hardfork } from "./types.ts";
 import { validate } from "./validate.ts";
 
 export interface TestnetOptions {
   readonly dir: string;
   readonly chainId: string;
+  readonly hardfork?: Hardfork | undefined;
   readonly validators: number;
   /** Validator 0 is called `PREFIX0`. */
   readonly prefix: string;
@@ -66,7 +68,7 @@ export async function createTestnet(options: TestnetOptions): Promise<Genesis> {
       const host = domain === "" ? name : `${name}.${domain}`;
       members.push(await createMember(homeAt(join(draft, name)), name, chainId, name === FAUCET ? undefined : host));
     }
-    const genesis = genesisFor(chainId, members, source);
+    const genesis = withHardfork(genesisFor(chainId, members, source), options.hardfork);
     validate(genesis, "genesis.json");
     await createFile(join(draft, "genesis.json"), jsonText(genesis));
     const peers = members.flatMap(({ genval }) => genval?.memo ?? []);

@@ -17,6 +17,10 @@ export interface Genesis {
   };
 }
 
+/** Oldest first. */
+export const HARDFORKS = ["cancun", "prague", "osaka"] as const;
+export type Hardfork = (typeof HARDFORKS)[number];
+
 export interface Voter {
   readonly pub_key: { readonly type: string; readonly value: string };
   readonly power: string;
@@ -28,6 +32,11 @@ export interface AppState {
   readonly bridge: BridgeBeginning;
   readonly evm: {
     readonly params: { readonly evm_denom: string };
+    /**
+     * Default: Cancun. mezod does not have this. The times in its `chain_config` have no effect here, and can't get
+     * one: chains with such files have run under Cancun's rules.
+     */
+    readonly hardfork?: Hardfork;
     /** Contracts, in the format of mezod's export. */
     readonly accounts?: readonly EvmAccount[];
     /** All accounts of an earlier chain; see `mezod export`. */

@@ -5,7 +5,7 @@ import { addresses } from "../precompiles/addresses.ts";
 import { evmChainId } from "./chain-id.ts";
 import { sumOf } from "./change.ts";
 import { DENOM } from "./default.ts";
-import type { Genesis } from "./types.ts";
+import { type Genesis, HARDFORKS } from "./types.ts";
 
 type Check = (value: unknown) => boolean;
 const isText: Check = (value) => typeof value === "string";
@@ -49,6 +49,10 @@ const SHAPE: Readonly<Record<string, readonly [Check, string]>> = {
   "app_state.bridge.current_outflow_limits.*.token": [isBtc, addresses.btc],
   "app_state.bridge.current_outflow_limits.*.limit": [isDigits, "digits in quotes"],
   "app_state.evm.params.evm_denom": [(value) => value === DENOM, DENOM],
+  "app_state.evm.hardfork": [
+    (value) => value === undefined || HARDFORKS.some((name) => name === value),
+    `one of ${HARDFORKS.join(", ")}`,
+  ],
   "app_state.feemarket.params.base_fee": [isDigits, "digits in quotes"],
   "app_state.feemarket.params.elasticity_multiplier": [isCount, "a whole number above 0"],
   "app_state.feemarket.params.base_fee_change_denominator": [isCount, "a whole number above 0"],

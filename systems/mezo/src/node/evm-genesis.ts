@@ -1,5 +1,6 @@
 import { type Genesis as EvmGenesis, type GenesisAccount, type GenesisAllocation, toHex } from "@coracle/evm";
 import { evmChainId } from "../genesis/chain-id.ts";
+import { hardforkOf, protocolContracts } from "../genesis/hardfork.ts";
 import type { AppState, Genesis } from "../genesis/types.ts";
 import { addressOf } from "../keys/names.ts";
 import { precompileAccounts } from "../precompiles/genesis.ts";
@@ -16,21 +17,26 @@ const hexOf = (value: bigint | string): string => `0x${BigInt(value).toString(16
  */
 export function evmGenesis(genesis: Genesis): EvmGenesis {
   const { chain_id, genesis_time, app_state, consensus } = genesis;
+  const hardfork = hardforkOf(genesis);
   return {
     config: {
       chainId: hexOf(evmChainId(chain_id)),
       ...Object.fromEntries(FORKS.split(" ").map((name) => [`${name}Block`, 0])),
       shanghaiTime: 0,
       cancunTime: 0,
+      ...(hardfork !== "cancun" && { pragueTime: 0 }),
+      ...(hardfork === "osaka" && { osakaTime: 0 }),
       terminalTotalDifficulty: 0,
     },
+    // Prague and Osaka would have the same first block, and a node could not notice that it has the wrong rules.
+    ...(hardfork !== "cancun" && { extraData: toHex(Buffer.from(hardfork)) }),
     difficulty: "0x0",
     gasLimit: hexOf(gasLimitOf(consensus.params.block.max_gas)),
     baseFeePerGas: hexOf(app_state.feemarket.params.base_fee),
     timestamp: hexOf(BigInt(Math.floor(Date.parse(genesis_time) / 1000))),
     ...(app_state.evm.state
       ? { alloc: {}, state: app_state.evm.state, number: app_state.evm.state.height }
-      : { alloc: { ...accountsOf(app_state), ...precompileAccounts(genesis) } }),
+      : { alloc: { ...protocolContracts(hardfork), ...accountsOf(app_state), ...precompileAccounts(genesis) } }),
   };
 }
 

@@ -73,15 +73,20 @@ export interface MezoNode {
   stop(): Promise<void>;
 }
 
+/** Beyond this many, states go with their blocks: nobody can ask for the state of a block that is gone. */
+const MIN_STATES = 1000;
+
 /** Opens the chain and consensus. Call `bft.start` to let the node take part. */
 export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
   const { dir, genesis, nodeKey, validatorKey, pool: limits, keptStates, broadcasts = true, ...rest } = options;
   const { snapshots = { interval: 0, keepRecent: 0 }, bridge: ethereum, ...consensus } = rest;
-  const history = keptStates === undefined ? {} : { history: keptStates };
   const chainDir = `${dir}/evm`;
   const retained = options.limits?.retainedBlocks ?? Number.MAX_SAFE_INTEGER;
   const keepFrom = retained < Number.MAX_SAFE_INTEGER ? (head: bigint) => head - BigInt(retained) + 1n : undefined;
-  const chain = await openChain({ dir: chainDir, ...chainOptions(genesis), ...history, keepFrom });
+  const history = keptStates && Math.min(keptStates, keepFrom ? Math.max(retained, MIN_STATES) : keptStates);
+  const chain = await openChain({ dir: chainDir, ...chainOptions(genesis), history, keepFrom });
+  const { limit, oldest } = chain.stateHistory;
+  options.logger?.info({ oldest: Number(oldest), limit: Number.isFinite(limit) ? limit : "all" }, "states are kept");
   const { height: firstHeight, appHash = chain.genesisHash, revision, validators } = beginningOf(genesis);
   const files = new SnapshotFiles({ ...snapshots, dir: `${dir}/snapshots`, chainDir, chain, logger: options.logger });
   try {

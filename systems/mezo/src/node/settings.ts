@@ -163,11 +163,8 @@ export function cometRpc(settings: Settings, { dir }: Pick<Home, "dir">): Omit<C
   };
 }
 
-/** With more states, the store would have to search too many blocks to read an old one. */
-const MOST_STATES = 1000;
-
 /** Returns for how many blocks the state stays readable. */
 export function keptStates(settings: Settings): number {
-  const recent = { default: 128, nothing: MOST_STATES, everything: 2 }[settings.pruning];
-  return Math.min(MOST_STATES, Math.max(2, recent ?? Number(settings["pruning-keep-recent"])));
+  const recent = { default: 128, nothing: Number.POSITIVE_INFINITY, everything: 2 }[settings.pruning];
+  return Math.max(2, recent ?? settings["pruning-keep-recent"]);
 }

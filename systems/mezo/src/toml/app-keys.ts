@@ -1,5 +1,5 @@
 /** The keys of app.toml: the application, its interfaces and its limits. */
-import { commaList, decimal, duration, flag, integer, list, text, unused } from "./rows.ts";
+import { choice, commaList, decimal, duration, flag, integer, list, text, unused } from "./rows.ts";
 
 const STORE = "Its store is another one here.";
 const REST = "The REST interface of the Cosmos SDK is not offered.";
@@ -8,11 +8,11 @@ const ORACLE = "Prices of assets are not part of this chain.";
 export const APP_KEYS = {
   "minimum-gas-prices": unused(text("0abtc", "The base fee of each block is the least price of gas, as in mezod.")),
   "query-gas-limit": unused(text("0", REST)),
-  pruning: text(
+  pruning: choice(["default", "nothing", "everything", "custom"])(
     "default",
-    "Heights whose state can still be read: default (128), nothing (1000, the most that are kept), everything (2) or custom.",
+    "Heights whose state can still be read: default (128), nothing (all from now on: an archive), everything (2) or custom.",
   ),
-  "pruning-keep-recent": text("0", "With pruning = custom: number of these heights."),
+  "pruning-keep-recent": integer("0", "With pruning = custom: number of these heights."),
   "pruning-interval": unused(text("0", "Each block lets go of one old state.")),
   "halt-height": integer(0, "The last block that this node takes part in; it answers reads from then on. 0 is never."),
   "halt-time": integer(0, "The same for the first block at or after this Unix time in seconds; 0 is never."),

@@ -52,6 +52,14 @@ export const text = kind<string>({
   fromText: (given) => given,
 });
 
+/** One of a few words. */
+export const choice = (words: readonly string[]) =>
+  kind<string>({
+    expected: `one of ${words.join(", ")}`,
+    read: (value) => words.find((word) => word === value),
+    fromText: (given) => given,
+  });
+
 /** A whole number, at least -1. For some keys -1 means "none" or "no limit", as in mezod. */
 export const integer = kind<number>({
   expected: "a whole number",

@@ -46,10 +46,11 @@ it("mezod export founds a chain with the same accounts, which can go on without 
   expect(same.app_state.poa.validators).toHaveLength(2);
 
   // With both validators, the remaining one could not decide alone and the chain would stand still.
-  after = new Network(await exported("--remove-validator", operatorName(lost.operator)));
+  after = new Network(await exported("--remove-validator", operatorName(lost.operator), "--hardfork", "osaka"));
   const { node } = await after.start(staying);
   await expect.poll(() => node.chain.head.number, SOON).toBeGreaterThan(number + 1n);
   const { state } = node.chain;
   expect(poolAfter(state).validators.operators()).toEqual([staying.operator]);
   expect(state.account(staying.operator)).toMatchObject({ nonce: 1n });
+  expect([chain, node.chain].map(({ forks, head }) => forks.rulesOf(head).fork)).toEqual(["cancun", "osaka"]);
 }, 600_000);

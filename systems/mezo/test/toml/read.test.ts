@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { keptStates } from "../../src/node/settings.ts";
 import { variableOf } from "../../src/toml/environment.ts";
 import { allRows, FILE_NAMES, FILES, type FileName } from "../../src/toml/keys.ts";
 import { settingsOf } from "../../src/toml/read.ts";
@@ -24,6 +25,13 @@ describe("the table of keys", () => {
 });
 
 describe("settings", () => {
+  it("keep as many states as `pruning` says, and take no misspelt word for a wish to delete them", () => {
+    const kept = (text) => keptStates(read({ "app.toml": text }).settings);
+    const texts = ["", 'pruning = "nothing"', 'pruning = "custom"\npruning-keep-recent = "362880"'];
+    expect(texts.map(kept)).toEqual([128, Number.POSITIVE_INFINITY, 362_880]);
+    expect(() => kept('pruning = "noting"')).toThrow("must be one of default, nothing, everything, custom");
+  });
+
   it("are the defaults without any file", () => {
     const { settings, warnings } = read({});
     expect(settings["json-rpc.gas-cap"]).toBe(25_000_000);

@@ -39,24 +39,22 @@ export const hasWithdrawals = ({ genesis }: Network): boolean =>
 const TESTNET_CHAIN_ID = 1729n;
 const GAS_LIMIT = 150_000_000n;
 
-const builtIn = (chainId: bigint): Genesis =>
-  withWithdrawals(
-    developmentGenesis({
-      chainId,
-      accounts: [],
-      balance: 0n,
-      gasLimit: GAS_LIMIT,
-      timestamp: 0n,
-      fork: "prague",
-    }),
-  );
+function builtIn(chainId: bigint, fork: "prague" | "osaka"): Genesis {
+  const genesis = developmentGenesis({ chainId, accounts: [], balance: 0n, gasLimit: GAS_LIMIT, timestamp: 0n, fork });
+  // The two forks would have the same first block, and a node could not notice that it has the wrong rules.
+  return withWithdrawals(fork === "prague" ? genesis : { ...genesis, extraData: toHex(Buffer.from(fork)) });
+}
 
-/** Reads `testnet`, a file, or `chain:ID`: the rules of `testnet` with another id, and without coins. Rejects with `config`. */
+/**
+ * Reads `testnet`, a file, or `chain:ID`: the rules of `testnet` with another id, and without coins. Both names may end
+ * in `:osaka`, for those rules instead of Prague's. Rejects with `config`.
+ */
 export async function readNetwork(nameOrFile = "testnet"): Promise<Network> {
-  if (nameOrFile === "testnet")
-    return { genesis: builtIn(TESTNET_CHAIN_ID), chainId: TESTNET_CHAIN_ID, testCoins: 1_000_000n };
-  const [, id] = /^chain:([1-9]\d{0,14})$/.exec(nameOrFile) ?? [];
-  if (id) return { genesis: builtIn(BigInt(id)), chainId: BigInt(id), testCoins: 0n };
+  const [name, id, fork] = /^(?:testnet|chain:([1-9]\d{0,14}))(?::(prague|osaka))?$/.exec(nameOrFile) ?? [];
+  if (name) {
+    const chainId = id ? BigInt(id) : TESTNET_CHAIN_ID;
+    return { genesis: builtIn(chainId, fork === "osaka" ? fork : "prague"), chainId, testCoins: id ? 0n : 1_000_000n };
+  }
   try {
     const given = parseJson(await readText(nameOrFile)) as Genesis;
     const { chainId, mojave } = given.config as { chainId: string | number; mojave?: OwnConfig };
@@ -65,7 +63,7 @@ export async function readNetwork(nameOrFile = "testnet"): Promise<Network> {
   } catch (error) {
     throw new MojaveError(
       "config",
-      `The network ${nameOrFile} can't be read: ${messageOf(error)}. Give --network a genesis file, chain:ID, or the name testnet.`,
+      `The network ${nameOrFile} can't be read: ${messageOf(error)}. Give --network a genesis file, chain:ID, or the name testnet; these two may end in :osaka.`,
       { cause: error },
     );
   }

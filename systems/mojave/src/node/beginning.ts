@@ -1,6 +1,6 @@
 /**
  * Starts a node with an empty disk. If there are few blocks, the node executes them all. Otherwise it begins with a
- * copy of a source's chain.
+ * copy of a source's chain. A copy has only one state, so an archive takes one only if no source has the first block.
  */
 import { areEqual, type Chain } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
@@ -17,6 +17,7 @@ export interface BeginningOptions extends BlockOptions {
   readonly bootnodes: readonly FeedPlace[];
   /** With fewer blocks than this, the node executes them instead of copying. Default: 10,000. */
   readonly manyBlocks?: number | undefined;
+  readonly isArchive?: boolean | undefined;
   readonly logger: Logger;
 }
 
@@ -51,6 +52,10 @@ export async function begin(options: BeginningOptions, signal: AbortSignal): Pro
     const found = await firstToAnswer(others.length > 0 ? others : clients);
     last = found?.client;
     if (found && found.height < manyBlocks && !hasBegun) break;
+    if (found && options.isArchive && !hasBegun) {
+      if (await anyHasFirstBlock(clients)) break;
+      logger.warn("no source has the first block, so this archive begins with the state of a copy");
+    }
     try {
       await found?.client.copy((head, chunks) => {
         requireSeal(options, head);
@@ -76,6 +81,14 @@ const firstToAnswer = (clients: readonly FeedClient[]) =>
   Promise.any(clients.map(async (client) => ({ client, height: (await client.blocks(1n)).height }))).catch(
     () => undefined,
   );
+
+const anyHasFirstBlock = (clients: readonly FeedClient[]): Promise<boolean> =>
+  Promise.any(
+    clients.map(async (client) => {
+      if ((await client.blocks(1n)).blocks.length === 0) throw new MojaveError("missing", "The source has pruned it.");
+      return true;
+    }),
+  ).catch(() => false);
 
 function requireSeal({ chain, sealer: pinned }: BlockOptions, { number, hash, seal }: CopyHead): void {
   const sealer = sealerOf(hash, chain.reader.chainId, seal);

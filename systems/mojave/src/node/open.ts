@@ -45,11 +45,20 @@ export interface NodeOptions
   readonly sealer?: Address | undefined;
   /** How many of the newest blocks to keep. Default: all. */
   readonly retainedBlocks?: number | undefined;
+  /** Whether to keep the states of all these blocks. Default: an archive stays one, so that none is lost by mistake. */
+  readonly isArchive?: boolean | undefined;
   readonly logger: Logger;
 }
 
 /** The chain's folder in `dir`. */
 export const chainDirIn = (dir: string): string => join(dir, "chain");
+
+const RECENT_STATES = 128;
+
+function historyOf({ isArchive, retainedBlocks }: NodeOptions): number | undefined {
+  if (isArchive === undefined) return undefined;
+  return isArchive ? retainedBlocks || Number.POSITIVE_INFINITY : RECENT_STATES;
+}
 
 /** Resolves once the chain is open. Call `run` to follow other nodes. */
 export async function openNode(options: NodeOptions): Promise<MojaveNode> {
@@ -62,7 +71,10 @@ export async function openNode(options: NodeOptions): Promise<MojaveNode> {
     genesis: network.genesis,
     queue,
     keepFrom,
+    history: historyOf(options),
   });
+  const { limit, oldest } = chain.stateHistory;
+  options.logger.info("states are kept", { oldest: `${oldest}`, limit: Number.isFinite(limit) ? limit : "all" });
   return new MojaveNode(options, chain, openRecords(join(dir, "records"), { queue }));
 }
 

@@ -42,7 +42,8 @@ export async function runNode(settings: NodeSettings, notes: readonly string[]):
   const host = inKubernetes ? listenHost() : "127.0.0.1";
   const health = await serveHealth({ host: settings["health.addr"] ?? host, port: settings["health.port"] });
   health.hold("starting");
-  const node = await openNode({ dir, network, bootnodes, sealer, retainedBlocks: settings.minRetainBlocks, logger });
+  const { minRetainBlocks: retainedBlocks, archive: isArchive } = settings;
+  const node = await openNode({ dir, network, bootnodes, sealer, retainedBlocks, isArchive, logger });
   await keepPeers(dir, peers);
   tellOf(node, health);
   let rpc: RpcServer | undefined;

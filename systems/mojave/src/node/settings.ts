@@ -12,6 +12,7 @@ export interface NodeSettings extends RpcSettings {
   readonly datadir: string;
   readonly network: string;
   readonly minRetainBlocks: number;
+  readonly archive?: boolean;
   readonly bootnodes: readonly string[];
   readonly "sequencer.address"?: string;
   readonly "http.addr"?: string;
@@ -34,10 +35,16 @@ export const NODE_OPTIONS: readonly OptionRow[] = [
   {
     flags: "--network <name|file>",
     env: "ETHREX_NETWORK",
-    help: "testnet, chain:ID for a rollup without test coins, or the path of a genesis file",
+    help: "testnet, chain:ID for a rollup without test coins (both may end in :osaka), or the path of a genesis file",
     default: "testnet",
   },
   MIN_RETAIN_BLOCKS,
+  {
+    flags: "--archive [enabled]",
+    env: "ARCHIVE",
+    help: "keep the state of every kept block from now on, not only of the last 128; false deletes an archive",
+    parse: boolean,
+  },
   {
     flags: "--bootnodes <enodes...>",
     env: "ETHREX_BOOTNODES",

@@ -31,7 +31,7 @@ export const PROVER_OPTIONS: readonly OptionRow[] = [
   {
     flags: "--network <name|file>",
     env: "ETHREX_NETWORK",
-    help: "testnet, chain:ID for a rollup without test coins, or the path of a genesis file",
+    help: "testnet, chain:ID for a rollup without test coins (both may end in :osaka), or the path of a genesis file",
     default: "testnet",
   },
   { flags: "--prover.host <address>", help: "address where sequencers send batches (default: see below)", parse: host },

@@ -46,7 +46,7 @@ export const DATADIR: OptionRow = {
 export const NETWORK: OptionRow = {
   flags: "--network <name|file>",
   env: "ETHREX_NETWORK",
-  help: "testnet, chain:ID for a rollup without test coins, or the path of a genesis file",
+  help: "testnet, chain:ID for a rollup without test coins (both may end in :osaka), or the path of a genesis file",
   default: "testnet",
 };
 

@@ -19,11 +19,16 @@ const [sequencers, liars] = randomAccounts(2);
 const ends: (() => Promise<unknown>)[] = [];
 const network = { genesis: testGenesis, chainId: 1729n, testCoins: 0n };
 
-async function follow(name: string, ports: readonly number[], manyBlocks?: number): Promise<MojaveNode> {
+async function follow(
+  name: string,
+  ports: readonly number[],
+  manyBlocks?: number,
+  isArchive?: boolean,
+): Promise<MojaveNode> {
   const bootnodes = ports.map((port) => ({ host: HOST, port }));
   const sealer = sequencers!.address;
   const place = { dir: join(dir, name), network, bootnodes };
-  const node = await openNode({ ...place, sealer, manyBlocks, logger: silentLogger });
+  const node = await openNode({ ...place, sealer, manyBlocks, isArchive, logger: silentLogger });
   const stopping = new AbortController();
   const running = node.run(stopping.signal);
   ends.push(async () => {
@@ -103,14 +108,16 @@ describe("nodes", () => {
     const server = await serve(copied.feed);
     const next = await follow("next", [server.port]);
     const { reader } = source.chain;
-    for (const { node, feed } of [copied, next]) {
+    const archive = await follow("archive", [second.port], 10, true);
+    for (const { node, feed } of [copied, next, archive]) {
       await expect.poll(() => sealOf(feed), { timeout: 15_000 }).toBe(sealOf(source));
       expect(headOf(node.chain)).toBe(headOf(source.chain));
       expect(node.chain.state.account(payer.address)).toEqual(source.chain.state.account(payer.address));
     }
     // Only a node that has executed block 11 has its state.
     const hasState = ({ node: { chain } }: MojaveNode) => chain.reader.state(reader.hashAt(11n)!) !== undefined;
-    expect([copied, next].map(hasState)).toEqual([false, true]);
+    expect([copied, next, archive].map(hasState)).toEqual([false, true, true]);
+    expect(archive.node.chain.stateHistory).toEqual({ limit: Number.POSITIVE_INFINITY, oldest: 0n });
   });
 
   it("follow the sequencers and each other, beside sources that lie or say nothing", async () => {

@@ -1,0 +1,23 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { ForkSchedule, openChain } from "@coracle/evm";
+import { expect, it, onTestFinished } from "vitest";
+import { readNetwork } from "../src/network/network.ts";
+
+it("a name chooses a new rollup's rules, and can't change those of an existing one", async () => {
+  const networks = await Promise.all(
+    ["testnet", "chain:7", "chain:7:prague", "chain:7:osaka", "testnet:osaka"].map(readNetwork),
+  );
+  const forks = networks.map(({ genesis }) => ForkSchedule.from(genesis.config).rules(1n, 1n).fork);
+  expect(forks).toEqual(["prague", "prague", "prague", "osaka", "osaka"]);
+  expect(networks.map(({ testCoins }) => testCoins > 0n)).toEqual([true, false, false, false, true]);
+  await expect(readNetwork("chain:7:cancun")).rejects.toThrow("may end in :osaka");
+
+  const dir = mkdtempSync(join(tmpdir(), "mojave-network-"));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const open = async (index) => (await openChain({ dir, genesis: networks[index].genesis, isTemporary: true })).close();
+  await open(1);
+  await open(2);
+  await expect(open(3)).rejects.toMatchObject({ code: "invalid-genesis" });
+});
