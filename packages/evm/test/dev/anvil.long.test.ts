@@ -1,4 +1,4 @@
-/** Moves a chain between the program and anvil, whose command is in the variable ANVIL. */
+/** What anvil's users expect of the program's state. Dumps are tried with anvil itself if ANVIL names its command. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
@@ -51,6 +51,21 @@ async function startAnvil(...flags) {
   }
   throw new TypeError("anvil has not started");
 }
+
+it("a snapshot and the start can be returned to after any number of blocks", async () => {
+  const { url, stop } = await startChain();
+  onTestFinished(stop);
+  await ask(url, "anvil_setCode", contract, counter);
+  await count(url);
+  const snapshot = await ask(url, "evm_snapshot");
+  await count(url);
+  await ask(url, "anvil_mine", 1_030);
+  expect(Number(await ask(url, "eth_getStorageAt", contract, "0x0", "0x1"))).toBe(1);
+  expect(await ask(url, "evm_revert", snapshot)).toBe(true);
+  expect(await seen(url)).toMatchObject({ slot: 1, logs: { length: 1 } });
+  await ask(url, "anvil_reset");
+  expect([await ask(url, "eth_blockNumber"), await ask(url, "eth_getCode", contract)]).toEqual(["0x0", "0x"]);
+}, 180_000);
 
 it("a chain goes on from its file, also in anvil and back", async () => {
   const dir = folder();

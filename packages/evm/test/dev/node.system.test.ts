@@ -53,13 +53,13 @@ describe("a development chain", () => {
     expect(await call("evm_revert", id)).toBe(false);
   });
 
-  it("goes back over more steps than a short history has, but not to a snapshot that was undone", async () => {
+  it("goes back to an archived state, but not to a snapshot that was undone", async () => {
     const id = await call("evm_snapshot");
     await send(0);
     const later = await call("evm_snapshot");
     await call("anvil_rollback");
     expect(await call("evm_revert", later)).toBe(false);
-    for (let nonce = 0; nonce < 1_030; nonce++) node.setAccount(bob!.address, { nonce: BigInt(nonce) });
+    await call("anvil_setNonce", bobHex, 5);
     await call("anvil_mine", 20);
     expect(await call("evm_revert", id)).toBe(true);
     expect([chain.head.number, chain.state.account(bob!.address)?.nonce]).toEqual([0n, 0n]);
