@@ -215,6 +215,7 @@ export const commands: readonly CommandRow[] = [
     options: [
       { flags: "--name <name>", description: "the fault's name (default: the kind and a number)" },
       { flags: "--for <seconds>", description: "how long it lasts (default: until it is cleared)" },
+      { ...context, description: "refused: only the embedded cluster injects faults" },
     ],
     examples: [
       "coracle fault add pause namespace=kvstore pods=kvstore-0 --for 30",

@@ -5,6 +5,7 @@ import { kindOf } from "../fault-names.ts";
 import { parametersOf, readSettings } from "../fault-settings.ts";
 import { type FaultReport, faults, freeName, inject, removeFault, reportOf } from "../faults.ts";
 import { table } from "../format-table.ts";
+import { sameCluster } from "../hints.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
 
 export async function add(
@@ -12,6 +13,10 @@ export async function add(
   [name = "", ...words]: readonly string[],
   options: OptionValues,
 ): Promise<void> {
+  if (options.context !== undefined)
+    throw new CliError(
+      `Only the embedded cluster can inject faults, so nothing was done. On another cluster, a drill kills, deletes and isolates pods: coracle drill NAME${sameCluster(String(options.context))}`,
+    );
   const { kind, settings } = kindOf(name);
   const spec = { kind, ...settings, ...readSettings(kind, words), ...durationOf(options.for) };
   const kube = await connectEmbedded(home);
@@ -33,9 +38,10 @@ function durationOf(seconds: string | boolean | undefined): { readonly durationM
 
 function addedText({ id, spec, status }: FaultReport): string {
   const hit = status?.affected?.length ? `: ${status.affected.join(", ")}` : "";
-  if (status?.phase === "Over") return `${spec.kind} is done${hit}.`;
+  const caveat = status?.message === undefined ? "" : `\nIt was forced: ${status.message}`;
+  if (status?.phase === "Over") return `${spec.kind} is done${hit}.${caveat}`;
   const end = spec.durationMs === undefined ? "" : ` for ${spec.durationMs / 1000} s`;
-  return `${id} is in force${end}${hit}.\nEnd it: coracle fault clear ${id}`;
+  return `${id} is in force${end}${hit}.${caveat}\nEnd it: coracle fault clear ${id}`;
 }
 
 export async function list({ home, output }: CommandContext): Promise<void> {

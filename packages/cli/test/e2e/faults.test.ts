@@ -34,6 +34,8 @@ it("says why nothing was injected, and leaves nothing behind", async () => {
   const refused = await coracle.sh("coracle fault add pause pods=nobody");
   expect(refused).toMatchObject({ code: 1, stdout: "" });
   expect(refused.stderr).toMatch(/^The fault was not injected: None of these pods runs/);
+  const elsewhere = await coracle.sh("coracle fault add dns-error --context staging");
+  expect(elsewhere).toMatchObject({ code: 1, stderr: expect.stringMatching(/^Only the embedded cluster can inject/) });
   expect(await coracle.ok("coracle fault list")).toMatch(/^Nothing is wrong on purpose/);
 });
 

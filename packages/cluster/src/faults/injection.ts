@@ -1,7 +1,7 @@
 /** Connects the fault injector with the parts of the cluster in which it causes faults. */
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { RequestFaults } from "../apiserver/context.ts";
-import type { Clock, Registry } from "../machinery/types.ts";
+import type { Clock } from "../machinery/types.ts";
 import type { DnsIntercept } from "../network/dns/responder.ts";
 import type { AddressPlan } from "../network/types.ts";
 import { ApiFaults } from "./api-faults.ts";
@@ -9,10 +9,10 @@ import { DnsFaults } from "./dns-faults.ts";
 import { type Faults, openFaults } from "./faults.ts";
 import { FaultInjector } from "./injector.ts";
 import { LiveFaults } from "./live-faults.ts";
-import type { Machines } from "./types.ts";
+import type { FaultWorld, Machines } from "./types.ts";
 
 export interface FaultInjectionOptions {
-  readonly registry: Registry;
+  readonly registry: FaultWorld["registry"];
   readonly clock: Clock;
   readonly plan: AddressPlan;
   /** The folder of the files that pods follow. */

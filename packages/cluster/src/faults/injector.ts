@@ -8,6 +8,7 @@ import { timestamp } from "../machinery/time.ts";
 import type { Change, Stored } from "../machinery/types.ts";
 import { FaultError } from "./errors.ts";
 import { type FaultSpec, findFaultRow } from "./kinds.ts";
+import { objectionTo } from "./objections.ts";
 import { type Fault, type FaultStatus, type FaultWorld, faultResource, type Injected } from "./types.ts";
 
 /** How long a fault stays listed after its end. */
@@ -81,12 +82,16 @@ export class FaultInjector {
 
   async #inject(fault: Stored<Fault>): Promise<void> {
     const { uid, name } = fault.metadata;
-    const { kind, durationMs, ...values } = fault.spec as FaultSpec;
+    const spec = fault.spec as FaultSpec;
+    const { kind, durationMs, force, ...values } = spec;
     const startTime = timestamp(this.#world.clock.now());
     try {
+      const message = objectionTo(spec, this.#world);
+      if (message !== undefined && !force) throw new FaultError("no-target", message);
       const injected = await findFaultRow(kind)?.inject(values, this.#world, { name, uid });
       const affected = (injected?.affected ?? []).slice(0, maxListed);
-      await this.#write(fault, { phase: injected?.undo ? "Active" : "Over", affected, startTime });
+      const phase = injected?.undo ? "Active" : "Over";
+      await this.#write(fault, { phase, affected, startTime, ...(message && { message }) });
       if (injected?.undo) this.#hold(fault, injected, durationMs);
       else this.#forgetLater(fault);
     } catch (error) {

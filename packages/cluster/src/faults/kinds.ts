@@ -13,6 +13,8 @@ export type Aim = "pods" | "clients" | "askers" | "node";
 
 export interface FaultRow<P extends Parameters> {
   readonly aim: Aim;
+  /** Whether the pods that it is aimed at only feel it if their programs run on Node.js. */
+  readonly needsNodeJs?: true;
   /** A summary of the effect, for help. */
   readonly summary: string;
   /** How the fault is caused, and how it is undone. */
@@ -31,7 +33,7 @@ const onVolume = {
   ...podParameters,
   volume: text("the volume's name in the pod (default: all folders that the pod writes to)"),
 };
-const viaPreload = "the pods' Node.js programs follow a file; other programs are not affected";
+const viaPreload = "the pods' Node.js programs follow a file; pods with other programs are refused";
 const fileGone = "removes the file";
 const ruleGone = "removes the rule";
 const atServer = "adds a rule to the API server, which applies after authorization";
@@ -56,6 +58,7 @@ export const faultTable = {
   }),
   partition: row({
     aim: "pods",
+    needsNodeJs: true,
     summary: "cut pods off from others or from everybody",
     means: "creates a NetworkPolicy named fault-NAME; adds a label to pods that no label distinguishes",
     undone: "removes the NetworkPolicy and the label",
@@ -74,6 +77,7 @@ export const faultTable = {
   }),
   "network-delay": row({
     aim: "pods",
+    needsNodeJs: true,
     summary: "delay the data that pods receive",
     means: `${viaPreload}. Data for HTTP servers is not delayed, data for HTTP clients is`,
     undone: fileGone,
@@ -130,6 +134,7 @@ export const faultTable = {
   }),
   "dns-delay": row({
     aim: "askers",
+    needsNodeJs: true,
     summary: "delay answers to DNS queries",
     means: inDns,
     undone: ruleGone,
@@ -138,6 +143,7 @@ export const faultTable = {
   }),
   "dns-error": row({
     aim: "askers",
+    needsNodeJs: true,
     summary: "refuse DNS queries",
     means: inDns,
     undone: ruleGone,
@@ -146,6 +152,7 @@ export const faultTable = {
   }),
   "dns-stale": row({
     aim: "askers",
+    needsNodeJs: true,
     summary: "give outdated answers to DNS queries, as caches do",
     means: `${inDns}; it answers from a second zone that gets changes late`,
     undone: "removes the rule and its zone",
@@ -159,6 +166,7 @@ export const faultTable = {
   }),
   "dns-negative-cache": row({
     aim: "askers",
+    needsNodeJs: true,
     summary: 'keep answering "no such name" after the first such answer',
     means: inDns,
     undone: "removes the rule and what it remembers",
@@ -170,6 +178,7 @@ export const faultTable = {
   }),
   "clock-skew": row({
     aim: "pods",
+    needsNodeJs: true,
     summary: "set the clock of pods wrong; monotonic clocks and timers are not affected",
     means: `${viaPreload}. Date is replaced`,
     undone: "removes the file; the clock jumps back",
@@ -185,6 +194,7 @@ export const faultTable = {
   }),
   "volume-full": row({
     aim: "pods",
+    needsNodeJs: true,
     summary: "make writes to a volume fail with ENOSPC",
     means: `${viaPreload}. node:fs is wrapped`,
     undone: fileGone,
@@ -193,6 +203,7 @@ export const faultTable = {
   }),
   "fsync-delay": row({
     aim: "pods",
+    needsNodeJs: true,
     summary: "make fsync, fdatasync and writes with O_DSYNC take longer",
     means: `${viaPreload}. node:fs is wrapped`,
     undone: fileGone,
@@ -201,6 +212,7 @@ export const faultTable = {
   }),
   "fsync-error": row({
     aim: "pods",
+    needsNodeJs: true,
     summary: "make fsync, fdatasync and writes with O_DSYNC fail",
     means: `${viaPreload}. node:fs is wrapped`,
     undone: fileGone,
@@ -228,6 +240,7 @@ export const commonParameters = {
     min: 1,
     max: 365 * dayMs,
   }),
+  force: boolean("whether to inject it even if it seems to affect nothing, or not all programs (default false)"),
 };
 
 type Common = ValuesOf<typeof commonParameters>;

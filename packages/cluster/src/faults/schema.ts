@@ -33,7 +33,7 @@ export const faultSchema = (): Schema => ({
           items: { type: "string" },
           description: "What it affected when it was injected: pods as namespace/name, or nodes by name.",
         },
-        message: { type: "string", description: "Why it could not be injected." },
+        message: { type: "string", description: "Why it was not injected. With force, why it may have no effect." },
         startTime: { type: "string", format: "date-time" },
         endTime: { type: "string", format: "date-time" },
       },

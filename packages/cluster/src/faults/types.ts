@@ -2,7 +2,9 @@
  * Faults as objects of the API: `faults.coracle.dev/v1`. They are cluster-scoped, so that none can be overlooked in a
  * namespace.
  */
+import type { RunningProgram } from "../kubelet/process/container-programs.ts";
 import type { PodRef } from "../kubelet/types.ts";
+import type { ApiRegistry } from "../machinery/api-registry.ts";
 import type { Clock, MutableMeta, Registry } from "../machinery/types.ts";
 import type { AddressPlan } from "../network/types.ts";
 import type { ApiFaults } from "./api-faults.ts";
@@ -23,6 +25,7 @@ export interface FaultStatus {
   readonly phase: FaultPhase;
   /** What was affected when the fault was injected: pods as `namespace/name`, nodes by name. */
   readonly affected?: readonly string[];
+  /** Why it was not injected. With `force`, why it may have no effect. */
   readonly message?: string;
   /** RFC 3339. */
   readonly startTime?: string;
@@ -46,7 +49,7 @@ export interface Injected {
 
 /** The parts of the cluster that faults can use. */
 export interface FaultWorld {
-  readonly registry: Registry;
+  readonly registry: Registry & Pick<ApiRegistry, "descriptors">;
   readonly clock: Clock;
   readonly plan: AddressPlan;
   readonly machines: Machines;
@@ -65,6 +68,8 @@ export interface Machines {
   thawPod(pod: PodRef): boolean;
   /** The mounts of all running containers of the pod. */
   mountsOf(pod: PodRef): readonly { readonly hostPath: string; readonly mountPath: string }[];
+  /** The programs of all running containers of the pod. `unknown` if this machine does not list processes. */
+  programsOf(pod: PodRef): readonly RunningProgram[] | "not-running" | "unknown";
   /** Stops a node with all its processes, like a power failure. */
   stopNode(name: string): Promise<void>;
   startNode(name: string): Promise<void>;

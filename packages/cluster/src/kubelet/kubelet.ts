@@ -26,6 +26,7 @@ import { PodWorker } from "./pod/pod-worker.ts";
 import { readSavedPods, type SavedPod } from "./pod/run-record.ts";
 import type { RunningContainer } from "./pod/running-container.ts";
 import { containersOf } from "./pod/state.ts";
+import { programsOfContainer, type RunningProgram } from "./process/container-programs.ts";
 import { spawnExec } from "./process/exec.ts";
 import { freeze, thaw } from "./process/freeze.ts";
 import { bareID, hasProc } from "./process/proc.ts";
@@ -229,6 +230,13 @@ class PodRunner implements LocalKubelet {
 
   mountsOf(pod: PodRef): readonly { readonly hostPath: string; readonly mountPath: string }[] {
     return [...(this.#find(pod)?.runtime.containers.values() ?? [])].flatMap(({ spec }) => spec.mounts);
+  }
+
+  programsOf(pod: PodRef): readonly RunningProgram[] | "not-running" | "unknown" {
+    const containers = [...(this.#find(pod)?.runtime.containers.values() ?? [])];
+    const lists = containers.map(({ process }) => programsOfContainer(process.identity.pid));
+    if (lists.length === 0) return "not-running";
+    return lists.every((list) => list !== undefined) ? lists.flat() : "unknown";
   }
 
   /** Calls `act` for the running containers of the pod, or only for the named one. Returns whether there was any. */

@@ -44,6 +44,7 @@ const machines: Machines = {
   freezePod: writeDown("freeze"),
   thawPod: writeDown("thaw"),
   mountsOf: () => [],
+  programsOf: () => [{ name: "node", isNodeJs: true }],
   stopNode: async () => {},
   startNode: async () => {},
 };

@@ -1,7 +1,7 @@
 /** Tests what faults of pods do to the programs in them. */
 import { poll } from "@coracle/testing";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { Cluster } from "../../src/index.ts";
+import type { Cluster, FaultSpec } from "../../src/index.ts";
 import { hasProc, processesOf, statOf } from "../../src/kubelet/process/proc.ts";
 import { type Agent, openCluster, startAgent, until } from "./agent.ts";
 
@@ -145,4 +145,35 @@ test("faults that nobody can suffer, or that make no sense, are refused and leav
     "spec.delayMs: Invalid value: 0: must be a whole number from 1 to 600000",
   );
   expect(cluster.faults.list().filter(({ status }) => status.phase === "Active")).toEqual([]);
+});
+
+const skew = { kind: "clock-skew", offsetMs: 1 } as const;
+
+test.each<[FaultSpec, string]>([
+  [{ ...skew, pods: ["nobody"] }, "None of these pods runs in the namespace default."],
+  [{ ...skew, selector: "app=agnet" }, "None of these pods runs"],
+  [{ ...skew, namespace: "kube-system", pods: ["first"] }, "To reach default/first, set namespace=default."],
+  [{ kind: "clock-skew", pods: ["first"] }, "The clock would be right."],
+  [{ kind: "pause", pods: ["first", "nobody"] }, "There is no pod nobody in the namespace default."],
+  [{ kind: "kill", pods: ["first"], container: "agnet" }, "default/first has no container agnet; it has agent."],
+  [{ kind: "volume-full", pods: ["first"], volume: "dta" }, "default/first has no volume dta; it has data, other"],
+  [{ kind: "partition", pods: ["first"], from: ["nobody"] }, "None of the pods of from runs"],
+  [{ kind: "partition", pods: ["first"], from: ["first"] }, "A pod always reaches itself."],
+  [{ kind: "network-delay", pods: ["first"], fromSelector: "a=b", delayMs: 1 }, "None of the pods of from runs"],
+  [{ kind: "dns-error", pods: ["nobody"] }, "None of these pods runs"],
+  [{ kind: "api-hang", pods: ["nobody"] }, "None of these pods runs"],
+  [{ kind: "api-hang", serviceAccount: "demo/db" }, "There is no service account db in the namespace demo."],
+  [{ kind: "api-hang", verbs: ["put"] }, "There is no verb put; there are get, list"],
+  [{ kind: "api-hang", resources: ["tokenreviews", "lease"] }, "There is no resource lease."],
+  [{ kind: "api-hang", resources: ["faults"] }, "Calls for faults are never affected."],
+  [{ kind: "api-hang", probability: 0 }, "no call is affected"],
+  [{ kind: "api-drop-watches", verbs: ["get"] }, "no watch is closed"],
+])("%j would do nothing, and is refused", async (spec, reason) => {
+  await expect(cluster.faults.add(spec)).rejects.toThrow(reason);
+});
+
+test("force injects a fault for pods that come later, and keeps the objection", async () => {
+  const { id, status } = await cluster.faults.add({ ...skew, selector: "app=later", force: true });
+  expect(status).toMatchObject({ phase: "Active", affected: [], message: expect.stringMatching(/^None of these/) });
+  await cluster.faults.clear(id);
 });

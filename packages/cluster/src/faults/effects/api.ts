@@ -10,13 +10,24 @@ import { text, texts } from "../parameter.ts";
 import { isAimedAtPods, namespaceOf, type PodTarget, podParameters, podsOf } from "../targets.ts";
 import type { FaultWorld, Injected, Named } from "../types.ts";
 
+export const apiVerbs: readonly string[] = [
+  "get",
+  "list",
+  "watch",
+  "create",
+  "update",
+  "patch",
+  "delete",
+  "deletecollection",
+];
+
 /** The parameters of all faults that affect clients of the API. Without them, all clients are affected. */
 export const clientParameters = {
   ...podParameters,
   user: text("a user name, such as kubernetes-admin"),
   serviceAccount: text("a service account: its name in `namespace`, or namespace/name"),
   userAgent: text("how the client's User-Agent begins"),
-  verbs: texts("only these verbs: get, list, watch, create, update, patch, delete, deletecollection"),
+  verbs: texts(`only these verbs: ${apiVerbs.join(", ")}`),
   resources: texts("only these resources, by plural, such as leases"),
   ...budgetParameters,
 };
@@ -120,7 +131,8 @@ function meet(
 /** Tests whether a call matches the target. All given parameters must match. */
 export function clientFilter(target: ClientTarget, registry: Pick<Registry, "list">): (call: Call) => boolean {
   const { user, userAgent, verbs, resources } = target;
-  const account = accountOf(target);
+  const named = accountNameOf(target);
+  const account = named && serviceAccountUsername(named.namespace, named.name);
   return ({ info, user: { username, extra }, request }) =>
     (user === undefined || username === user) &&
     (account === undefined || username === account) &&
@@ -131,12 +143,10 @@ export function clientFilter(target: ClientTarget, registry: Pick<Registry, "lis
       isFromPod(target, registry, extra?.["authentication.kubernetes.io/pod-uid"]?.[0], request.socket.remoteAddress));
 }
 
-function accountOf(target: ClientTarget): string | undefined {
+export function accountNameOf(target: ClientTarget): { readonly namespace: string; readonly name: string } | undefined {
   if (target.serviceAccount === undefined) return undefined;
   const [first = "", second] = target.serviceAccount.split("/");
-  return second === undefined
-    ? serviceAccountUsername(namespaceOf(target), first)
-    : serviceAccountUsername(first, second);
+  return second === undefined ? { namespace: namespaceOf(target), name: first } : { namespace: first, name: second };
 }
 
 /** A pod is recognized by its token. If it uses another identity, it is recognized by its address. */

@@ -1,10 +1,9 @@
 /** Faults that the kubelet carries out: killing and pausing pods, and stopping nodes. */
-import type { Pod, Taint } from "kubernetes-types/core/v1.js";
+import type { Taint } from "kubernetes-types/core/v1.js";
 import { outOfService } from "../../controllers/node/health.ts";
 import { timestamp } from "../../machinery/time.ts";
-import type { Stored } from "../../machinery/types.ts";
 import { FaultError } from "../errors.ts";
-import { labelOf, namespaceOf, type PodTarget, podFilter, podsOf, refOf } from "../targets.ts";
+import { labelOf, noneRuns, type PodTarget, podsOf, refOf } from "../targets.ts";
 import type { FaultWorld, Injected } from "../types.ts";
 
 /** Throws FaultError if none of the pods is running. */
@@ -27,13 +26,7 @@ export function pause(target: PodTarget, world: FaultWorld): Injected {
 
 function someOf(affected: readonly string[], target: PodTarget, { registry }: FaultWorld): readonly string[] {
   if (affected.length > 0) return affected;
-  const isElsewhere = (pod: Stored<Pod>) =>
-    pod.metadata.namespace !== namespaceOf(target) && podFilter({ ...target, namespace: pod.metadata.namespace })(pod);
-  const elsewhere = registry.list("pods").find(isElsewhere);
-  const advice = elsewhere
-    ? `To reach ${labelOf(elsewhere)}, set namespace=${elsewhere.metadata.namespace}.`
-    : "See: kubectl get pods --all-namespaces";
-  throw new FaultError("no-target", `None of these pods runs in the namespace ${namespaceOf(target)}. ${advice}`);
+  throw new FaultError("no-target", noneRuns(target, registry));
 }
 
 interface NodeTarget {

@@ -154,7 +154,7 @@ export const markOf = (pid: number): string | undefined =>
     ?.slice(containerMark.length + 1);
 
 /** Undefined if the environment can't be read or the process is gone. */
-function environmentOf(pid: number): string[] | undefined {
+export function environmentOf(pid: number): string[] | undefined {
   try {
     return readFileSync(`/proc/${pid}/environ`, "utf8").split("\0").filter(Boolean);
   } catch {
