@@ -47,6 +47,8 @@ export class Payer {
   readonly #arrivals: Pick<Arrivals, "isSpent">;
   /** The situation of the last plan. Planning reads all coins, so a plan that led to nothing is not repeated. */
   #fruitless: string | undefined;
+  /** Whether this term has once found none of the coins spent. */
+  #hasCheckedCoins = false;
 
   constructor(context: Context, arrivals: Pick<Arrivals, "isSpent">) {
     this.#context = context;
@@ -211,16 +213,19 @@ export class Payer {
 
   /**
    * The first coin that a transaction which is unknown here spends. After a restore, a payout that the records lack may
-   * still wait for its block or for confirmations. It spends the anchor, unless an earlier version made it.
+   * still wait for its block or for confirmations. It spends the anchor, unless an earlier version made it. The records
+   * can't know whether one led after the backup, so each term begins by asking about more coins.
    */
   async #firstSpent({ coins, required }: CoinOrder): Promise<Coin | undefined> {
     const { records, bitcoin, maxInputs } = this.#context;
-    const suspects = coins.slice(0, coins[0]?.isAnchor && !followsEarlierVersion(records) ? required : maxInputs);
+    const isAnchorEnough = this.#hasCheckedCoins && coins[0]?.isAnchor && !followsEarlierVersion(records);
+    const suspects = coins.slice(0, isAnchorEnough ? required : maxInputs);
     for (let first = 0; first < suspects.length; first += COINS_AT_ONCE) {
       const some = suspects.slice(first, first + COINS_AT_ONCE);
       const spent = await Promise.all(some.map(({ outpoint }) => bitcoin.isSpent(parseOutpoint(outpoint))));
       if (spent.includes(true)) return some[spent.indexOf(true)];
     }
+    this.#hasCheckedCoins = true;
     return undefined;
   }
 

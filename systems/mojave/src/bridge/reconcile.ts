@@ -218,12 +218,17 @@ class Reconciliation {
     for (const [name, height] of heights) if (height >= final) draft.set(name, PRESENT);
   }
 
-  /** It is sent again first, as after any reorganisation, unless one of its withdrawals has another payment. */
+  /**
+   * It is sent again first, as after any reorganisation, unless one of its withdrawals has another payment, or the very
+   * same transaction has paid another withdrawal.
+   */
   #undo(payout: NamedPayout): void {
     const { name, numbers, spends, transaction } = payout;
     const draft = this.#draft;
-    if (!draft.get(recordNames.rescanned("spending", readTransaction(transaction).id))) forgetSpending(draft, payout);
-    if (numbers.length > 0 && numbers.every((number) => this.#unproven.has(number))) markPending(draft, name);
+    const isConfirmed = draft.get(recordNames.rescanned("spending", readTransaction(transaction).id)) !== undefined;
+    if (!isConfirmed) forgetSpending(draft, payout);
+    const isDue = numbers.length > 0 && numbers.every((number) => this.#unproven.has(number));
+    if (isDue && !isConfirmed) markPending(draft, name);
     else dropPayout(draft, name, spends);
   }
 }

@@ -6,10 +6,11 @@
 import { type Bytes, decodeRlp, fromInteger, toHex, toInteger } from "@coracle/evm";
 import { outpointOf, readTransaction } from "../bitcoin/block.ts";
 import { numberOf, recordNames } from "../records/names.ts";
-import { COINS, coinAt, decodeCoin, FINAL_AFTER, isUnspent, sumOf } from "./coins.ts";
+import { COINS, coinAt, decodeCoin, FINAL_AFTER, isUnspent, putCoin, sumOf } from "./coins.ts";
 import type { Context } from "./context.ts";
 import { decodeCredit, origins } from "./credits.ts";
 import { Draft, encodeJson, PRESENT, walk } from "./ledger.ts";
+import { markerIn } from "./marker.ts";
 import { forgetSpending, matchPayments, rangeOf, takeMerge } from "./payments.ts";
 import {
   decodePayout,
@@ -96,6 +97,8 @@ function takePayout(draft: Draft, payout: NamedPayout): void {
   draft.delete(recordNames.pending(name));
   // The record may have another version than the one that was confirmed. Its change tells.
   const change = coinAt(draft, outpointOf({ txid: id, index: outputs.length - 1 }));
+  // An earlier version that reads the block does not mark the change.
+  if (isUnspent(change) && markerIn(signed)) putCoin(draft, { ...change, isAnchor: true });
   for (const number of numbers) endUnchecked(draft, number, change && id);
   if (change && outputs.length === 1 && coins.length === inputs.length)
     takeMerge(draft, name, signed, sumOf(coins) - change.satoshis);

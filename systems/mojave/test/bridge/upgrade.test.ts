@@ -3,6 +3,7 @@ import { describe, expect } from "vitest";
 import { parseOutpoint, readTransaction } from "../../src/bitcoin/block.ts";
 import { BitcoinError } from "../../src/bitcoin/errors.ts";
 import { decodeTrail, encodeTrail } from "../../src/bitcoin/follow.ts";
+import { coinsIn } from "../../src/bridge/coins.ts";
 import { encodePayout, heightRead, payoutIn } from "../../src/bridge/payout.ts";
 import { nextChange } from "../../src/bridge/progress.ts";
 import { recordNames } from "../../src/records/names.ts";
@@ -116,6 +117,12 @@ describe("a withdrawal that the released version counts as paid", () => {
     await payFrom(site, deposit, both, 1n);
     await upgrade(site);
     expect(statesOf(site, "0", "1")).toEqual(["sent", "paid"]);
+    site.bitcoin.mine(CONFIRMATIONS);
+    await site.look();
+    expect([paidIn(site), statesOf(site, "0", "1")]).toEqual([
+      [20, 20],
+      ["paid", "paid"],
+    ]);
   });
 
   it("is not called paid, and not paid again, while the node lacks the old blocks", async ({ site }) => {
@@ -157,6 +164,40 @@ it("a deposit without an account is known after the upgrade, and is owed once", 
 });
 
 describe("after the released version has led in between", () => {
+  /** The change of this version's payout is smaller than another coin, and a second withdrawal is due. */
+  async function payOnce(site) {
+    await site.credited(900_000n);
+    withdraw(site.node, payer, 100_000n, someone.address);
+    await site.payAll();
+    const largest = await site.credited(1_000_000n);
+    await site.stop();
+    withdraw(site.node, payer, 200_000n, someone.address);
+    return largest;
+  }
+
+  it("and paid from another coin after the backup, a restore does not pay again", async ({ site }) => {
+    const largest = await payOnce(site);
+    const backup = [...site.term.records.copy()];
+    await site.bitcoin.send(payoutOf(site, [`${largest}:0`], 200_000n, 800_000n));
+    await site.restore(backup);
+    await site.payAll();
+    expect([paidIn(site), site.status.shortfall]).toEqual([[10, 20], "0"]);
+  });
+
+  it("and read the confirmation of a payout, the next one still spends its change", async ({ site }) => {
+    await payOnce(site);
+    const { records } = site.term;
+    const change = coinsIn(records).find(({ isAnchor }) => isAnchor);
+    // Without the mark, another coin is both the oldest and the largest.
+    const asReleased = encodeRlp([change.satoshis, heightRead(records) + 1, 0]);
+    records.write([
+      [recordNames.coin(change.outpoint), asReleased],
+      [recordNames.bridgeTotals, undefined],
+    ]);
+    await site.succeed();
+    expect(payoutIn(site.term.records, recordNames.payout(2n)).spends).toContain(change.outpoint);
+  });
+
   it("and stopped in the middle of a reorganisation, the totals are right", async ({ site }) => {
     const height = await nextHeight(site);
     const lost = await site.credited(400_000n);
