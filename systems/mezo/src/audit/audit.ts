@@ -47,7 +47,7 @@ export async function auditBridge(options: AuditOptions): Promise<AuditReport> {
   const summed = deposits.filter(({ id }) => BigInt(id) <= totals.lockedTip && !seenIds.has(id));
   const credits = [...seen, ...summed];
   const known = new Set(withdrawals.map(({ id }) => id));
-  const settled = withdrawals.filter(({ id, to }) => later.settled.has(settledName(id, to)));
+  const settled = withdrawals.filter(({ id, to, amount }) => later.settled.has(settledName(id, to, amount)));
   // If the contract has paid a settled withdrawal itself, that has ended twice.
   const isLost = ({ id, to, amount }: Entry): boolean =>
     known.has(id)

@@ -37,7 +37,7 @@ export class Binding {
   }
 
   /**
-   * Rejects with MezoError `config` if this is not the chain's Ethereum. `sequence` is the number of the contract's
+   * Rejects with MezoError `config` if this is not the chain's Ethereum, and `unreachable` if it only lags. `sequence` is the number of the contract's
    * newest final lock, and `tip` that of the chain's.
    */
   async check(found: EthereumIdentity, sequence: bigint, tip: bigint): Promise<void> {
@@ -59,7 +59,7 @@ export class Binding {
       );
     if (sequence < tip)
       throw new MezoError(
-        "config",
+        isKnown ? "unreachable" : "config",
         `This chain has minted ${tip} deposits, and the sidecar's contract has only ${sequence} final ones. Its Ethereum node lags behind, or is not this chain's.`,
       );
     if (isKnown) return;

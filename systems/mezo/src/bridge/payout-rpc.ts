@@ -40,6 +40,9 @@ interface Log {
   readonly data: string;
 }
 
+/** Some providers cut a long answer short without saying so. An answer of this length may have been cut. */
+const MIN_CUT_LOGS = 1_000;
+
 export class PayoutRpc implements PayoutChain {
   readonly #options: PayoutRpcOptions;
   readonly #contract: ReturnType<typeof bitcoinBridge>;
@@ -81,9 +84,13 @@ export class PayoutRpc implements PayoutChain {
     } satisfies ContractState;
   }
 
-  async logs(floor: number, to: number) {
+  async logs(floor: number, to: number): ReturnType<PayoutChain["logs"]> {
     const { from, answer } = await this.#logs.back(floor, to, this.#options.signal);
     if (!Array.isArray(answer)) throw new MezoError("invalid", "The Ethereum node did not answer with logs.");
+    if (answer.length >= MIN_CUT_LOGS && from < to) {
+      this.#logs.shrink(to + 1 - from);
+      return this.logs(floor, to);
+    }
     const payouts = answer.map(({ topics: [, number, recipientHash = ""], data }: Log) => {
       const amount = integerOf(data.slice(0, 66));
       return [integerOf(number), fingerprintOf(fromHex(recipientHash, 32), amount)] as const;

@@ -20,8 +20,9 @@ interface Search extends Sought {
   resumeAt: number;
 }
 
-/** Requests in one round. Payouts go on between the rounds. */
+/** Requests in one round, and the time after which it begins no more. Payouts go on between the rounds. */
 const MAX_REQUESTS = 20;
+const MAX_ROUND_MS = 3_000;
 /** About 100 MB. */
 const MAX_FOUND = 1_000_000;
 const FIRST_PAUSE_MS = 10_000;
@@ -51,7 +52,8 @@ export class PayoutSearch {
     const searchOf = (one: Sought): Search =>
       this.#searches.get(one.sequence) ?? { ...one, pauseMs: FIRST_PAUSE_MS, resumeAt: this.#now() };
     this.#searches = new Map(sought.map((one) => [one.sequence, searchOf(one)]));
-    for (let request = 0; request < MAX_REQUESTS; request++) {
+    const end = this.#now() + MAX_ROUND_MS;
+    for (let request = 0; request < MAX_REQUESTS && this.#now() < end; request++) {
       const now = this.#now();
       const due = [...this.#searches.values()].filter((one) => one.resumeAt <= now && !this.#found.has(one.sequence));
       if (due.length === 0) return;
@@ -72,9 +74,8 @@ export class PayoutSearch {
         else this.#endPass(search);
       }
     } catch (error) {
-      for (const search of next)
-        if (codeOf(error) === "unreachable") search.resumeAt = this.#now() + RETRY_MS;
-        else this.#endPass(search);
+      if (codeOf(error) === "unreachable") for (const search of due) search.resumeAt = this.#now() + RETRY_MS;
+      else for (const search of next) this.#endPass(search);
     }
   }
 

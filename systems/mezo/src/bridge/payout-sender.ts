@@ -4,7 +4,7 @@
  * stuck. One transaction carries many payouts, so this costs little speed.
  */
 import type { Logger } from "@coracle/pod";
-import { messageOf } from "../errors.ts";
+import { codeOf, messageOf } from "../errors.ts";
 import { type Fees, firstFees, gwei, MAX_MISSED_BLOCKS, min, replacementFees } from "./fees.ts";
 import type { Block, FeeAccount, Job, PayoutChain } from "./payout-chain.ts";
 
@@ -78,7 +78,11 @@ export class PayoutSender {
       this.#logger.info("sent to Ethereum", { ...what, hash, nonce, maxFee: gwei(maxFee) });
     } catch (error) {
       if (MINED.test(messageOf(error))) return undefined;
-      if (!OCCUPIED.test(messageOf(error))) throw error;
+      if (!OCCUPIED.test(messageOf(error))) {
+        // The offer may be above what the node allows for one transaction, so the next begins at the market's fees.
+        if (codeOf(error) === "invalid") this.#attempt = undefined;
+        throw error;
+      }
       // A transaction from before a restart waits, with fees that are not known. Outbid it step by step.
       this.#attempt = { ...offer, dueAt: number + 1 };
     }

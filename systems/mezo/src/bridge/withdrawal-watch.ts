@@ -70,7 +70,8 @@ export class WithdrawalWatch {
     this.#now = options.now ?? Date.now;
     this.#open = new OpenWithdrawals(
       options.withdrawals,
-      ({ sequence, recipient }) => options.settled?.has(settledName(sequence, toHex(recipient))) ?? false,
+      ({ sequence, recipient, amount }) =>
+        options.settled?.has(settledName(sequence, toHex(recipient), amount)) ?? false,
     );
   }
 

@@ -126,7 +126,7 @@ export const APP_KEYS = {
 
   "bridge.settled-withdrawals": list(
     [],
-    'Withdrawals that the contract can never pay and that you have paid by hand, as "NUMBER:RECIPIENT". The node shows them as paid, and never signs them. mezod does not have this key.',
+    'Withdrawals that the contract can never pay and that you have paid by hand, as "NUMBER:RECIPIENT:AMOUNT". The node shows them as paid, and never signs them. mezod does not have this key.',
   ),
 
   "oracle.enabled": unused(flag(false, ORACLE)),

@@ -132,7 +132,7 @@ it("names the time of an old final block on a chain for tests", async () => {
 });
 
 it("takes the operator's word for a payment by hand, says so, and finds one that the contract has made too", async () => {
-  const settled = [`1:${alice}`];
+  const settled = [`1:${alice}:5`];
   const reused = { payouts: [entry(1, 7, bob)], settled };
   expect(await auditOf(reused)).toMatchObject({ isClean: false, shortfall: "2", differences: [] });
   const unchecked = expect.arrayContaining([expect.stringContaining("bridge.settled-withdrawals lists: 1")]);

@@ -39,6 +39,7 @@ it("a node without a record holds to its genesis and to the deposits that were m
   await expect(binding.check({ ...own, chainId: 1 }, 9n, 3n)).rejects.toThrow("that the genesis names");
   await expect(binding.check({ ...own, bridge: digits("2") }, 2n, 3n)).rejects.toThrow("has minted 3 deposits");
   await binding.check(own, 3n, 3n);
+  await expect(binding.check(own, 2n, 3n), "a known one only lags").rejects.toMatchObject({ code: "unreachable" });
 });
 
 it("a damaged record is not taken for a first contact", async () => {

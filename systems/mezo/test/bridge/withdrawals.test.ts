@@ -78,15 +78,15 @@ it("what an older sidecar has called paid is compared after its upgrade", async 
 });
 
 it("a withdrawal that the operator has paid by hand ends, and is never signed", async () => {
-  const made = [numbered(1), numbered(2), numbered(3)];
+  const made = [numbered(1), numbered(2), numbered(3), numbered(4)];
   const { world, steps, stateOf } = await worldOf({ made, paid: [numbered(1, 0x55)] });
   const [own, mistyped] = [toHex(numbered(1).recipient).replaceAll("e", "E"), TOKEN];
-  world.start(first, { settled: settledOf([`1:${own}`, `2:${own}`, `3:${mistyped}`]) });
+  world.start(first, { settled: settledOf([`1:${own}:1`, `2:${own}:1`, `3:${mistyped}:1`, `4:${own}:2`]) });
   await steps(12);
-  expect([1, 2, 3].map(stateOf)).toEqual(["paid", "paid", "paid"]);
-  expect(world.ethereum.head.payouts.map(({ sequence }) => sequence)).toEqual([1n, 3n]);
+  expect([1, 2, 3, 4].map(stateOf)).toEqual(["paid", "paid", "paid", "paid"]);
+  expect(world.ethereum.head.payouts.map(({ sequence }) => sequence)).toEqual([1n, 3n, 4n]);
   expect(world.health()).toMatchObject({ waiting: 0, problems: [] });
-  expect(() => settledOf(["17"])).toThrow("number and recipient");
+  expect(() => settledOf(["17"])).toThrow("number, recipient and amount");
 });
 
 describe("a node signs with each of its keys", () => {
