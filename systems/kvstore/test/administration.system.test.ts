@@ -182,7 +182,7 @@ describe.skipIf(!program("redis-server"))("beside a real Redis", () => {
   let redis: RedisServer;
 
   beforeAll(async () => {
-    redis = await startRedis("--databases", "1");
+    redis = await startRedis();
   });
   afterAll(() => redis[Symbol.asyncDispose]());
 

@@ -30,9 +30,9 @@ async function open() {
   });
   const told: unknown[] = [];
   store.tellsNew = true;
-  store.onChange = (key, stored, doing, isNew) => {
+  store.onChange = (key, stored, doing, isNew, database) => {
     const args = doing?.code === OPERATIONS.edit.code ? doing.args.join() : "";
-    told.push([String(key), stored?.toString("hex", 0, 8), doing?.code, doing?.event, args, isNew]);
+    told.push([String(key), stored?.toString("hex", 0, 8), doing?.code, doing?.event, args, isNew, database]);
   };
   const apply = (command: Uint8Array) => store.apply([{ epoch: 1, index: store.applied().index + 1, command }])[0];
   apply(new Uint8Array(0));

@@ -8,6 +8,7 @@ import { keptParts } from "../store/collections/kept.ts";
 import type { Row } from "../store/keyspace.ts";
 import { decodeSnapshot } from "../store/snapshot.ts";
 import { isCollection } from "../store/value.ts";
+import { keysIn } from "./snapshot-keys.ts";
 
 const SUFFIX = ".kvbackup";
 export const PARTIAL = ".partial";
@@ -61,6 +62,8 @@ export interface CheckedBackup {
   readonly sha256: string;
   /** Whether the backup has anything besides keys that hold strings. */
   readonly hasCollections: boolean;
+  /** Whether it is of a store that has used databases other than 0. */
+  readonly hasDatabases: boolean;
   /** When the newest entry in it was written, milliseconds since 1970. */
   readonly timeMs: number;
 }
@@ -72,7 +75,7 @@ export interface CheckedBackup {
 export async function checkBackup(file: string): Promise<CheckedBackup> {
   const hash = createHash("sha256");
   let [keys, sizeBytes, timeMs] = [0, 0, 0];
-  let hasCollections = false;
+  let [hasCollections, hasDatabases] = [false, false];
   const tee = async function* (): AsyncGenerator<Buffer> {
     for await (const chunk of createReadStream(file)) {
       hash.update(chunk);
@@ -81,12 +84,12 @@ export async function checkBackup(file: string): Promise<CheckedBackup> {
     }
   };
   try {
-    for await (const part of decodeSnapshot(tee()))
+    for await (const part of keysIn(tee()))
       if ("rows" in part) {
         keys += part.rows.length;
         hasCollections ||= part.rows.some(({ stored }) => isCollection(stored));
       } else if ("parts" in part) hasCollections ||= part.parts.length > 0;
-      else if ("header" in part) timeMs = part.header.timeMs;
+      else [timeMs, hasDatabases] = [part.header.timeMs, part.header.areas !== undefined];
   } catch (error) {
     throw refused(file, messageOf(error), error);
   }
@@ -94,7 +97,7 @@ export async function checkBackup(file: string): Promise<CheckedBackup> {
   const noted = await notedSum(file);
   if (noted !== undefined && noted !== sha256)
     throw refused(file, `its SHA-256 is ${sha256}, but was ${noted} when it was written: the file has changed since`);
-  return { file, keys, sizeBytes, sha256, timeMs, hasCollections };
+  return { file, keys, sizeBytes, sha256, timeMs, hasCollections, hasDatabases };
 }
 
 const refused = (file: string, why: string, cause?: unknown): KvStoreError =>
@@ -111,13 +114,10 @@ async function notedSum(file: string): Promise<string | undefined> {
 /** Some rows of keys, or of the parts of their collections. */
 export type Content = { readonly rows: readonly Row[] } | { readonly parts: readonly Row[] };
 
-/** The content of a snapshot without the remains of removed collections. */
-export async function* contentOf(snapshot: AsyncIterable<Uint8Array>): AsyncGenerator<Content> {
+/** The rows of a file that was checked before, as they are stored, without the remains of removed collections. */
+export async function* backupContent(file: string): AsyncGenerator<Content> {
   const kept = keptParts();
-  for await (const part of decodeSnapshot(snapshot))
+  for await (const part of decodeSnapshot(createReadStream(file)))
     if ("rows" in part) yield part;
     else if ("parts" in part) yield { parts: kept(part.parts) };
 }
-
-/** The content of a file that was checked before. */
-export const backupContent = (file: string): AsyncGenerator<Content> => contentOf(createReadStream(file));

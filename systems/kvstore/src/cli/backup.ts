@@ -9,11 +9,11 @@ import { KvStoreError } from "../errors.ts";
 import { itemsIn } from "../rdb/content.ts";
 import { dumpOf } from "../rdb/writer.ts";
 import { type Reply, Status } from "../reply.ts";
-import { decodeSnapshot } from "../store/snapshot.ts";
-import { type BackupFormat, type BackupKind, backupName, contentOf, listBackups, PARTIAL } from "./backup-file.ts";
+import { type BackupFormat, type BackupKind, backupName, listBackups, PARTIAL } from "./backup-file.ts";
 import { Client, type Target } from "./client.ts";
 import { checkDump } from "./from-redis.ts";
 import { findReplica } from "./members.ts";
+import { keysIn } from "./snapshot-keys.ts";
 
 export interface BackupOptions {
   readonly target: Target;
@@ -102,7 +102,7 @@ async function writeChecked(
     }
   };
   try {
-    for await (const part of decodeSnapshot(tee())) if ("rows" in part) keys += part.rows.length;
+    for await (const part of keysIn(tee())) if ("rows" in part) keys += part.rows.length;
     await file.sync();
   } finally {
     await file.close();
@@ -119,7 +119,7 @@ async function writeDump(path: string, chunks: AsyncIterable<Buffer>): ReturnTyp
   const hash = createHash("sha256");
   let sizeBytes = 0;
   try {
-    for await (const chunk of dumpOf(itemsIn(contentOf(chunks)))) {
+    for await (const chunk of dumpOf(itemsIn(keysIn(chunks)))) {
       await file.writeFile(chunk);
       hash.update(chunk);
       sizeBytes += chunk.length;

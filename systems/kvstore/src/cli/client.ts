@@ -9,6 +9,8 @@ export interface Target {
   readonly port: number;
   readonly password?: string | undefined;
   readonly timeoutMs: number;
+  /** The database to select. Default: 0. */
+  readonly database?: number | undefined;
 }
 
 type Word = string | Uint8Array;
@@ -41,6 +43,7 @@ export class Client implements AsyncDisposable {
   static async open(target: Target): Promise<Client> {
     const client = new Client(await dial(target), target);
     if (target.password !== undefined) await client.ask("AUTH", target.password);
+    if (target.database) await client.ask("SELECT", String(target.database));
     return client;
   }
 
@@ -114,6 +117,12 @@ export async function following<T>(target: Target, work: (client: Client, at: Ta
       current = { ...target, host: moved[1], port: Number(moved[2]) };
     }
   }
+}
+
+/** The number of keys in all databases. */
+export async function countKeys(client: Client): Promise<number> {
+  const counts = show(await client.ask("INFO", "keyspace")).matchAll(/^db\d+:keys=(\d+)/gm);
+  return [...counts].reduce((sum, [, keys]) => sum + Number(keys), 0);
 }
 
 function dial(target: Target): Promise<Socket> {

@@ -10,6 +10,7 @@ import { connect as connectTls } from "node:tls";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { commandsFor, type Words } from "../rdb/commands.ts";
 import { rdbItems } from "../rdb/reader.ts";
+import { DATABASES } from "../store/databases/directory.ts";
 import { MAX_KEY_BYTES } from "../store/keyspace.ts";
 import { encodeRequest } from "./client.ts";
 
@@ -40,7 +41,8 @@ export async function checkDump(file: string): Promise<CheckedDump> {
   for await (const item of rdbItems(createReadStream(file))) {
     if ("library" in item) continue;
     const { database, key } = item;
-    if (database !== 0) throw refused(`it has keys in database ${database}, but there is only database 0 here`);
+    if (database >= DATABASES)
+      throw refused(`it has keys in database ${database}, but there are only 0 to ${DATABASES - 1} here`);
     if (key.length > MAX_KEY_BYTES)
       throw refused(`it has a key of ${key.length} bytes, but at most ${MAX_KEY_BYTES} are allowed here`);
     keys++;
@@ -51,18 +53,22 @@ export async function checkDump(file: string): Promise<CheckedDump> {
 const refused = (why: string): KvStoreError =>
   new KvStoreError("bad-snapshot", `The dump can't be restored: ${why}. Nothing was changed.`);
 
-/** Yields batches of commands that create all keys, except for expired ones. */
+/** Yields batches of commands that create all keys, except for expired ones. Each begins in database 0. */
 export async function* dumpCommands(file: string, now: () => number): AsyncGenerator<readonly Words[]> {
-  let [batch, sizeBytes]: [Words[], number] = [[], 0];
+  let [batch, sizeBytes, database]: [Words[], number, number] = [[], 0, 0];
   for await (const found of rdbItems(createReadStream(file))) {
     if ("key" in found && found.expiresAt !== undefined && found.expiresAt <= now()) continue;
     const commands: Iterable<Words> = "key" in found ? commandsFor(found) : [["FUNCTION", "LOAD", found.library]];
     for (const words of commands) {
+      if ("key" in found && found.database !== database) {
+        database = found.database;
+        batch.push(["SELECT", String(database)]);
+      }
       batch.push(words);
       sizeBytes += words.reduce((sum, word) => sum + word.length + 16, 0);
       if (sizeBytes < BATCH_BYTES) continue;
       yield batch;
-      [batch, sizeBytes] = [[], 0];
+      [batch, sizeBytes, database] = [[], 0, 0];
     }
   }
   if (batch.length > 0) yield batch;

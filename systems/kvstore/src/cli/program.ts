@@ -57,16 +57,23 @@ function positive(text: string): number {
   return value;
 }
 
+function database(text: string): number {
+  if (!/^(\d|1[0-5])$/.test(text)) throw new InvalidArgumentError("expected a whole number from 0 to 15");
+  return Number(text);
+}
+
 function addDataCommands(command: Command): void {
   for (const row of DATA_COMMANDS)
     command
       .command(`${row.name} ${row.usage}`)
       .aliases(row.alias ? [row.alias] : [])
       .description(row.description)
+      .addOption(new Option("--db <n>", "the database, from 0 to 15").argParser(database).default(0))
       .addHelpText("after", `\nExample:\n  ${row.example}`)
       .action(async (...parameters: unknown[]) => {
         // Commander passes the options and the command after the arguments.
-        const reply = await askOnce(targetOf(command), ...row.words(parameters.slice(0, -2) as string[]));
+        const target = { ...targetOf(command), database: (parameters.at(-2) as { db: number }).db };
+        const reply = await askOnce(target, ...row.words(parameters.slice(0, -2) as string[]));
         const { output, exitCode } = row.outcome(reply);
         if (output !== "") print(output);
         process.exitCode = exitCode;

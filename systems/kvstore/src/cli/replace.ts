@@ -10,7 +10,7 @@ import type { Row } from "../store/keyspace.ts";
 import { expiryIn, isCollection, isExpired, valueIn } from "../store/value.ts";
 import { backup } from "./backup.ts";
 import { backupContent } from "./backup-file.ts";
-import { askOnce, type Client, following, type Target } from "./client.ts";
+import { askOnce, type Client, countKeys, following, type Target } from "./client.ts";
 
 /** Sends one part of the data to restore. */
 export type Say = (word: string, ...words: readonly (string | Uint8Array)[]) => Promise<unknown>;
@@ -44,7 +44,7 @@ export async function replaceAll(options: ReplaceOptions): Promise<string | unde
       await options.send((word, ...words) => client.ask("REPLACEMENT", word, id, String(parts++), ...words), maxBytes);
       // Make the copy as late as possible, so that it includes what others have written meanwhile.
       await forget(kept);
-      kept = Number(await client.ask("DBSIZE")) > 0 ? await keep(primary, options.dir) : undefined;
+      kept = (await countKeys(client)) > 0 ? await keep(primary, options.dir) : undefined;
       await finish(client, ["REPLACEMENT", "FINISH", id, String(parts)], options);
     });
     return kept;
@@ -65,8 +65,10 @@ async function forget(kept: string | undefined): Promise<void> {
 
 /** Sends a checked backup row by row, without expired keys. */
 export const sendBackup =
-  (file: string, now: () => number): ReplaceOptions["send"] =>
+  (file: string, now: () => number, hasDatabases = false): ReplaceOptions["send"] =>
   async (say, maxBytes) => {
+    // An older primary refuses this. It would take the rows of the other databases, and never show them.
+    if (hasDatabases) await say("DO", "2", "SELECT", "0");
     for await (const part of backupContent(file)) {
       if ("parts" in part) {
         if (part.parts.length > 0)
@@ -120,10 +122,16 @@ async function finish(client: Client, words: readonly (string | Uint8Array)[], o
 
 const sentence = (error: unknown): string => `${messageOf(error).replace(/\.$/, "")}.`;
 
+/** What the errors of older versions mean. */
+const LACKS = {
+  "ERR unknown command": "can't replace everything in one step",
+  "ERR 'SELECT' can't": "has only database 0",
+};
+
 function unchanged(cause: unknown): KvStoreError {
-  const isOld = messageOf(cause).startsWith("ERR unknown command");
-  const why = isOld
-    ? "This kvstore is of an older version, which can't replace everything in one step: upgrade it first."
+  const lack = Object.entries(LACKS).find(([error]) => messageOf(cause).startsWith(error))?.[1];
+  const why = lack
+    ? `This kvstore is of an older version, which ${lack}: upgrade it first.`
     : `The restore did not take place: ${sentence(cause)}`;
   return new KvStoreError("refused", `${why} Nothing was changed.`, { cause });
 }

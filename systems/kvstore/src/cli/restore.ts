@@ -4,6 +4,7 @@
  * docs/decisions/005-restore-goes-through-the-primary.md says why no files are copied to the members instead.
  */
 import { createHash } from "node:crypto";
+import { createReadStream } from "node:fs";
 import { dirname } from "node:path";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { spreadIdIn } from "../store/collections/head.ts";
@@ -12,10 +13,11 @@ import type { Row } from "../store/keyspace.ts";
 import { isStoreNote } from "../store/notes.ts";
 import { expiryIn, isExpired, valueIn } from "../store/value.ts";
 import { chunksFrom } from "./backup.ts";
-import { backupContent, type CheckedBackup, type Content, checkBackup, contentOf, findBackup } from "./backup-file.ts";
-import { type Client, following, type Target } from "./client.ts";
+import { backupContent, type CheckedBackup, checkBackup, findBackup } from "./backup-file.ts";
+import { type Client, countKeys, following, type Target } from "./client.ts";
 import { checkDump, dumpCommands, fetchDump, isDump } from "./from-redis.ts";
 import { type ReplaceOptions, replaceAll, sendBackup } from "./replace.ts";
+import { type Found, keysIn } from "./snapshot-keys.ts";
 
 export interface RestoreOptions {
   readonly target: Target;
@@ -56,10 +58,10 @@ export async function restore({ target, path, from, replace, now = Date.now }: R
   const checked = await checkBackup(found);
   const dir = path.endsWith(".kvbackup") ? dirname(path) : path;
   if (!replace) await onPrimary(target, refuseIfNotEmpty);
-  // Collections can only be restored row by row, which needs a replacement.
+  // Collections and databases can only be restored row by row, which needs a replacement.
   const replaced =
-    replace || checked.hasCollections
-      ? await replaceAll({ target, send: sendBackup(checked.file, now), dir })
+    replace || checked.hasCollections || checked.hasDatabases
+      ? await replaceAll({ target, send: sendBackup(checked.file, now, checked.hasDatabases), dir })
       : await fill(target, checked, now);
   const verified = await onPrimary(target, (client) => compare(client, checked, now)).catch((error: unknown) => {
     throw notEqual(error, replace, replaced);
@@ -80,7 +82,7 @@ async function restoreDump(
       await say("DO", ...commands.flatMap((words) => [String(words.length), ...words]));
   };
   const replaced = await replaceAll({ target, send, dir });
-  const verified = Number(await onPrimary(target, (client) => client.ask("DBSIZE")));
+  const verified = await onPrimary(target, countKeys);
   return { ...checked, verified, replaced };
 }
 
@@ -99,7 +101,7 @@ function fill(target: Target, { file }: CheckedBackup, now: () => number): Promi
 }
 
 async function refuseIfNotEmpty(client: Client): Promise<void> {
-  const present = Number(await client.ask("DBSIZE"));
+  const present = await countKeys(client);
   if (present > 0) throw notEmpty(present);
 }
 
@@ -118,7 +120,10 @@ const PROBE_KEY = "kvstore:restore:probe";
 
 async function compare(client: Client, { file }: CheckedBackup, now: () => number): Promise<number> {
   const cutoff = now() + SOON_MS;
-  const [wanted, found] = [await digest(backupContent(file), cutoff), await digest(liveContent(client), cutoff)];
+  const [wanted, found] = [
+    await digest(keysIn(createReadStream(file)), cutoff),
+    await digest(liveContent(client), cutoff),
+  ];
   if (wanted.sum !== found.sum)
     throw new KvStoreError(
       "refused",
@@ -139,23 +144,28 @@ async function putAll(client: Client, rows: readonly Row[], now: number): Promis
   if (commands.length > 0) await client.askAll(commands);
 }
 
-async function* liveContent(client: Client): AsyncGenerator<Content> {
+async function* liveContent(client: Client): AsyncGenerator<Found> {
   await client.ask("SNAPSHOT");
-  yield* contentOf(chunksFrom(client));
+  yield* keysIn(chunksFrom(client));
 }
 
 /** A digest of the content. It can be compared because rows always arrive in the order of their keys. */
-async function digest(content: AsyncIterable<Content>, cutoff: number): Promise<{ sum: string; count: number }> {
+async function digest(content: AsyncIterable<Found>, cutoff: number): Promise<{ sum: string; count: number }> {
   const hash = createHash("sha256");
   const soonGone = new Set<number>();
   let count = 0;
   for await (const part of content) {
+    if ("header" in part) continue;
     const isKeys = "rows" in part;
     for (const { key, stored } of isKeys ? part.rows : part.parts) {
       // Leave out users and function libraries, which may be those from before the restore.
       const isLeftOut = isKeys ? isExpired(stored, cutoff) : soonGone.has(ownerOf(key)) || isStoreNote(key);
       if (isLeftOut) soonGone.add(spreadIdIn(stored) ?? -1);
-      else hash.update(`${key.length}:${stored.length}:`).update(key).update(stored);
+      else
+        hash
+          .update(`${isKeys ? part.database : ""}:${key.length}:${stored.length}:`)
+          .update(key)
+          .update(stored);
       if (isKeys && !isLeftOut) count++;
     }
   }

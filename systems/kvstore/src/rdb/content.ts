@@ -2,7 +2,7 @@
  * Reads the keys of a snapshot as values: first strings and small collections, as they arrive, then the large
  * collections, whose parts come last.
  */
-import type { Content } from "../cli/backup-file.ts";
+import type { Found } from "../cli/snapshot-keys.ts";
 import { spanOf } from "../store/bytes.ts";
 import { spreadIdIn, typeOf } from "../store/collections/head.ts";
 import { readList } from "../store/collections/list.ts";
@@ -21,24 +21,24 @@ import type { RdbKey, RdbLibrary, RdbValue } from "./types.ts";
  * Yields keys and function libraries. Parts are sorted by their collection, so only one large collection is in memory
  * at a time.
  */
-export async function* itemsIn(content: AsyncIterable<Content>): AsyncGenerator<RdbKey | RdbLibrary> {
-  const large = new Map<number, Row>();
+export async function* itemsIn(content: AsyncIterable<Found>): AsyncGenerator<RdbKey | RdbLibrary> {
+  const large = new Map<number, readonly [database: number, row: Row]>();
   let parts: Row[] = [];
   const finish = function* (): Generator<RdbKey> {
     const owner = parts[0] && large.get(ownerOf(parts[0].key));
-    if (owner) yield keyOf(owner, parts);
+    if (owner) yield keyOf(...owner, parts);
     parts = [];
   };
   for await (const some of content) {
     if ("rows" in some) {
       for (const row of some.rows) {
         const id = spreadIdIn(row.stored);
-        if (id === undefined) yield keyOf(row, []);
-        else large.set(id, row);
+        if (id === undefined) yield keyOf(some.database, row, []);
+        else large.set(id, [some.database, row]);
       }
       continue;
     }
-    for (const part of some.parts) {
+    for (const part of "parts" in some ? some.parts : []) {
       const library = libraryIn(part);
       if (library) yield { library };
       if (parts[0] && ownerOf(parts[0].key) !== ownerOf(part.key)) yield* finish();
@@ -48,9 +48,9 @@ export async function* itemsIn(content: AsyncIterable<Content>): AsyncGenerator<
   yield* finish();
 }
 
-function keyOf({ key, stored }: Row, parts: readonly Row[]): RdbKey {
+function keyOf(database: number, { key, stored }: Row, parts: readonly Row[]): RdbKey {
   const space: ReadableKeyspace = { now: 0, size: 1, get: () => stored, range: () => [], parts: partsOf(parts) };
-  return { database: 0, key, expiresAt: expiryIn(stored), value: valueFor(space, key, stored) };
+  return { database, key, expiresAt: expiryIn(stored), value: valueFor(space, key, stored) };
 }
 
 function partsOf(rows: readonly Row[]): ReadableParts {

@@ -31,7 +31,12 @@ export async function* dumpOf(items: AsyncIterable<RdbKey | RdbLibrary>): AsyncG
     [parts, size] = [[], 0];
     return chunk;
   };
+  let database = 0;
   for await (const item of items) {
+    if ("key" in item && item.database !== database) {
+      database = item.database;
+      parts.push(Buffer.of(SELECT, database));
+    }
     for (const part of "library" in item ? libraryParts(item.library) : keyParts(item)) {
       parts.push(part);
       size += part.length;

@@ -16,6 +16,7 @@
 import { LeaseLogError } from "@coracle/lease-log";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { ReplyError } from "../reply.ts";
+import { KNOWS_DATABASES } from "../store/versions.ts";
 import type { Backend } from "./backend.ts";
 import type { Frees } from "./command.ts";
 import type { Session } from "./session.ts";
@@ -44,6 +45,24 @@ export function refuseForOlder({ log }: Backend, version: number): ReplyError | 
     .replicas.filter(({ state, commandsVersion }) => state !== "connecting" && commandsVersion < version);
   const names = older.map(({ id }) => id).join(", ");
   return new ReplyError(`ERR older version: ${names} can't do this; upgrade all members first. Nothing was changed`);
+}
+
+/**
+ * Refuses what needs a database other than 0. Its first use ends the way back for good, so then it is not enough that no
+ * older member is connected: each must have told its version. Once the data has such a database, no older member can
+ * take part anyway.
+ */
+export function refuseDatabases(backend: Backend): ReplyError | undefined {
+  const { log, store } = backend;
+  if (store.reader().hasDatabases) return undefined;
+  const older = refuseForOlder(backend, KNOWS_DATABASES);
+  if (older || store.hasHadDatabases) return older;
+  const away = log.status().replicas.filter(({ commandsVersion }) => commandsVersion < KNOWS_DATABASES);
+  if (away.length === 0) return undefined;
+  const names = away.map(({ id }) => id).join(", ");
+  return new ReplyError(
+    `TRYAGAIN ${names} must be running before a database other than 0 is first used, to show that it is upgraded. Nothing was changed`,
+  );
 }
 
 /** While the data file has no room, removals may wait in memory, as long as that has room. */

@@ -36,7 +36,7 @@ export function clientLine(session: Session): string {
     age: age(session.connectedAt),
     idle: age(session.lastActiveAt),
     flags: flagsOf(session),
-    db: 0,
+    db: session.database,
     sub: session.subscriptions.channel.size,
     psub: session.subscriptions.pattern.size,
     ssub: session.subscriptions.shard.size,

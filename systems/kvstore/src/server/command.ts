@@ -41,13 +41,13 @@ export interface ReadCommand extends CommandBase {
 /** Becomes an operation in the log. The reply is the operation's answer, converted by `answer` if the row has that. */
 export interface WriteCommand extends CommandBase {
   readonly kind: "write";
-  /** `now` is in milliseconds since 1970. Returns an error if the arguments are invalid. */
-  plan(args: Args, now: number, notes: Notes): Operation | ReplyError;
+  /** `now` is in milliseconds since 1970. `database` is the selected one. Returns an error for invalid arguments. */
+  plan(args: Args, now: number, notes: Notes, database: number): Operation | ReplyError;
   answer?(reply: Reply): Reply;
   /** Returns a read command if these arguments change nothing, such as SORT without STORE. That saves a log entry. */
   asRead?(args: Args): ReadCommand | undefined;
   /** The version of store/versions.ts that all members must have. Absent: any. */
-  readonly since?: number;
+  readonly since?: number | ((args: Args) => number | undefined);
   /** Whether the command frees room, so that a nearly full disk still accepts it. Absent: it does not. */
   readonly frees?: Frees | ((args: Args, now: number) => Frees);
 }
@@ -77,7 +77,7 @@ export interface SessionCommand extends CommandBase {
 
 /** The moment at which a command reads and writes. */
 export interface Moment {
-  /** A scratch copy of the data at that moment. Changes to it are not kept. */
+  /** A scratch copy of the selected database at that moment. Changes to it are not kept. */
   readonly space: Keyspace;
   readonly now: number;
   /** In the time of `performance.now`. */
@@ -98,7 +98,15 @@ export interface Outcome {
   readonly operations: readonly Operation[];
   /** Actions that others notice, such as messages. They run only once the operations are safe. */
   readonly afterwards?: readonly (() => void)[];
+  /** For SELECT: the database of the commands that follow in the script or transaction. */
+  readonly database?: number;
 }
+
+/** The same moment in another database. */
+export const momentIn = (moment: Moment, database: number | undefined): Moment =>
+  database === undefined || database === moment.space.index
+    ? moment
+    : { ...moment, space: moment.space.database(database) };
 
 /** The outcome of a subcommand. Those that change nothing may return only their reply. */
 export const asOutcome = (result: Reply | Outcome): Outcome =>

@@ -27,8 +27,10 @@ const NAMES: Partial<Readonly<Record<OperationName, string>>> = {
   persist: "persist",
   rename: "rename_to",
   copy: "copy_to",
+  copyInto: "copy_to",
+  move: "move_to",
 };
-const GENERIC = new Set(["expire", "persist", "rename_to", "copy_to", "restore"]);
+const GENERIC = new Set(["expire", "persist", "rename_to", "copy_to", "move_to", "restore"]);
 
 type Args = readonly Buffer[];
 /**
@@ -111,7 +113,7 @@ function eventsOf(
   if (!stored) {
     if (operation === "reap") return [{ letter: "x", name: "expired" }];
     const taken = operation === "edit" ? TAKING[name] : undefined;
-    const gone = { letter: "g", name: operation === "rename" ? "rename_from" : "del" };
+    const gone = { letter: "g", name: operation === "rename" || operation === "move" ? `${operation}_from` : "del" };
     return taken ? [{ letter: taken, name }, gone] : [gone];
   }
   const events: KeyEvent[] = isNew ? [{ letter: "n", name: "new" }] : [];
@@ -152,13 +154,18 @@ export class KeyEvents {
     return this.isOn && this.#flags.includes("n");
   }
 
-  tell(key: Uint8Array, stored: Buffer | undefined, doing: Doing | undefined, isNew: boolean): void {
+  tell(key: Uint8Array, stored: Buffer | undefined, doing: Doing | undefined, isNew: boolean, database: number): void {
     for (const { letter, name } of eventsOf(key, stored, doing, isNew)) {
       if (!this.#flags.includes(letter) && !(this.#flags.includes("A") && ALL.includes(letter))) continue;
       const bytes = Buffer.from(key);
       if (this.#flags.includes("K"))
-        this.#channels.publish("channel", Buffer.concat([Buffer.from("__keyspace@0__:"), bytes]), Buffer.from(name));
-      if (this.#flags.includes("E")) this.#channels.publish("channel", Buffer.from(`__keyevent@0__:${name}`), bytes);
+        this.#channels.publish(
+          "channel",
+          Buffer.concat([Buffer.from(`__keyspace@${database}__:`), bytes]),
+          Buffer.from(name),
+        );
+      if (this.#flags.includes("E"))
+        this.#channels.publish("channel", Buffer.from(`__keyevent@${database}__:${name}`), bytes);
     }
   }
 }

@@ -15,9 +15,9 @@ export class Lookups implements ReadableKeyspace {
     this.#space = store.reader();
   }
 
-  /** Like the store's `reader`; valid until the next await. */
-  reader(): ReadableKeyspace {
-    this.#space = this.#store.reader();
+  /** Like the store's `reader`; valid until the next call or await. */
+  reader(database: number): ReadableKeyspace {
+    this.#space = this.#store.reader().database(database);
     return this;
   }
 

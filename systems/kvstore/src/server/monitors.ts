@@ -5,6 +5,7 @@ import { isIn } from "./acl/categories.ts";
 import { withoutSecrets } from "./activity/secrets.ts";
 import type { Call } from "./calls.ts";
 import { type Args, type Command, fullNameOf } from "./command.ts";
+import { selectedBy } from "./commands/databases.ts";
 import type { Session } from "./session.ts";
 
 type Done = (replies: readonly Reply[]) => void;
@@ -44,12 +45,12 @@ export class Monitors {
   }
 
   /** `source` is the client's address, or `lua`. */
-  tell(source: string, command: Command, name: string, args: Args): void {
+  tell(source: string, database: number, command: Command, name: string, args: Args): void {
     if (isIn("admin", fullNameOf(command, args))) return;
     const now = Date.now();
     const time = `${Math.floor(now / 1000)}.${String((now % 1000) * 1000).padStart(6, "0")}`;
     const words = withoutSecrets([Buffer.from(name, "latin1"), ...args]);
-    const line = new Status(`${time} [0 ${source}] ${shown(words)}`);
+    const line = new Status(`${time} [${selectedBy(command, args) ?? database} ${source}] ${shown(words)}`);
     for (const session of this.#sessions) session.push(line);
   }
 
@@ -58,10 +59,12 @@ export class Monitors {
       // The commands of a transaction are shown when it is executed.
       if (call.kind === "reply" || call.kind === "queue" || this.#shown.has(call)) continue;
       this.#shown.add(call);
-      if (call.command.name === "exec")
-        for (const { command, args } of session.transaction.queued)
-          this.tell(session.address, command, command.name, args);
-      this.tell(session.address, call.command, call.name, call.args);
+      let { database } = session;
+      for (const { command, args } of call.command.name === "exec" ? session.transaction.queued : []) {
+        this.tell(session.address, database, command, command.name, args);
+        database = selectedBy(command, args) ?? database;
+      }
+      this.tell(session.address, database, call.command, call.name, call.args);
     }
   }
 }

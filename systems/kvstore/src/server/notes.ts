@@ -46,11 +46,12 @@ export class Notes {
   }
 
   /**
-   * The operation that removes all keys. While there is nothing else that must stay, it has the form that members of
-   * every version know.
+   * The operation that removes the keys of one database or of all. While there is nothing else that must stay, it has
+   * the form that members of every version know.
    */
-  clearKeys(): Operation {
+  clearKeys(scope: "database" | "all"): Operation {
+    const args = scope === "all" ? [] : [scope];
     const areThere = this.#wereChanged || haveNotes(this.#backend.store.reader().parts);
-    return areThere ? operation("edit", "clear-keys") : operation("clear");
+    return areThere ? operation("edit", "clear-keys", ...args) : operation("clear", ...args);
   }
 }

@@ -1,8 +1,8 @@
 /** Commands that read and write at one moment: scripts, and transactions that contain scripts. */
 import type { LeaseLogError } from "@coracle/lease-log";
 import { OutOfTime } from "../lua/machine.ts";
-import { type Reply, ReplyError } from "../reply.ts";
-import type { DecodedOperation, Operation } from "../store/entry.ts";
+import { OK, type Reply, ReplyError } from "../reply.ts";
+import { type DecodedOperation, inDatabase, type Operation } from "../store/entry.ts";
 import { LONG, unlessLong } from "../store/meter.ts";
 import { operationOn, runOperation } from "../store/operations.ts";
 import { failureReply } from "./access.ts";
@@ -19,6 +19,7 @@ import {
   type SessionCommand,
   type WriteCommand,
 } from "./command.ts";
+import { selectedBy } from "./commands/databases.ts";
 import type { Aside, LongPlan, Plan, Proposal } from "./proposal.ts";
 import type { Session } from "./session.ts";
 
@@ -44,7 +45,8 @@ export function runPlanned(
   return new Promise((resolve) => {
     let outcome: Outcome = { reply: null, operations: [] };
     const proposal = proposalOf(session, () => outcome, resolve);
-    const run: Plan = (space, now) => {
+    const run: Plan = (all, now) => {
+      const space = all.database(session.database);
       outcome = plan(session, args, { space, now, deadline: performance.now() + longScript.hereMs });
       return outcome.operations;
     };
@@ -53,7 +55,7 @@ export function runPlanned(
         // If this member has lost its role since the call, nothing else would end the script.
         const lost = refusalOfPlans(backend);
         if (lost) throw lost;
-        const moment = { space, now, deadline: Number.POSITIVE_INFINITY, aside };
+        const moment = { space: space.database(session.database), now, deadline: Number.POSITIVE_INFINITY, aside };
         outcome = (await planLong?.(session, args, moment)) ?? outcome;
         return outcome.operations;
       } finally {
@@ -96,7 +98,7 @@ function write(
   { space, now }: Moment,
   aside: Aside | undefined,
 ): Soon<Outcome> {
-  const operation = session.planWrite(command, args, now);
+  const operation = session.planWrite(command, args, now, space.index);
   if (operation instanceof ReplyError) return { reply: operation, operations: [] };
   if (aside?.isLong(operation)) return aside.run(operation).then((reply) => outcomeOf(command, operation, reply));
   return outcomeOf(command, operation, runOperation(space, operation as DecodedOperation, session.server.query));
@@ -116,12 +118,12 @@ export function readAnywhere(
 ): Soon<Reply> {
   if (!aside) return answerInPlace(command, space, args, server);
   const reply = unlessLong(server.workLimits, () => answerInPlace(command, space, args, server));
-  return reply === LONG ? aside.run(queryOf(command, args)) : reply;
+  return reply === LONG ? aside.run(queryOf(command, args, space.index)) : reply;
 }
 
 /** The operation that answers a read. */
-export const queryOf = ({ name }: ReadCommand, args: Args): Operation =>
-  operationOn("query", [Buffer.from(name), ...args]);
+export const queryOf = ({ name }: ReadCommand, args: Args, database: number): Operation =>
+  inDatabase(operationOn("query", [Buffer.from(name), ...args]), database);
 
 /** Nearly always a value. Awaiting each would take a script longer than its commands do. */
 export type Soon<T> = T | Promise<T>;
@@ -137,6 +139,8 @@ const NOT_HERE = new ReplyError("ERR this command can't be in a script, or in on
  */
 export function runBeside(session: Session, command: SessionCommand, args: Args, moment: Moment): Outcome {
   if (command.plan) return command.plan(session, args, moment);
+  const database = selectedBy(command, args);
+  if (database !== undefined) return { reply: OK, operations: [], database };
   const kind = { publish: "channel", spublish: "shard" }[command.name] as "channel" | "shard" | undefined;
   if (kind) {
     const reply = session.server.channels.audience(kind, args[0] ?? EMPTY_ARG);

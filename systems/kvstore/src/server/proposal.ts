@@ -3,6 +3,7 @@ import type { Reply } from "../reply.ts";
 import type { RespVersion } from "../resp/encode.ts";
 import type { Operation } from "../store/entry.ts";
 import type { Keyspace } from "../store/keyspace.ts";
+import type { ChangeListener } from "../store/layered-keyspace.ts";
 
 /** Receives the outcome of its operations: `count` answers from `first` on in `replies`, or the log's error. */
 export interface Proposal {
@@ -58,8 +59,8 @@ export interface Planned {
 export interface Followers {
   /** Whether somebody may be waiting for a key that these operations write. */
   concerns(operations: readonly Operation[]): boolean;
-  /** Called for each key that changes while a round is planned, or in a long write; without a key, all have changed. */
-  touched(key: Uint8Array | undefined, isGone: boolean): void;
+  /** Called for each key that changes while a round is planned, or in a long write. */
+  readonly touched: ChangeListener;
   /** Whether keys were touched for which somebody waits. */
   isDue(): boolean;
   /**

@@ -311,8 +311,7 @@ export class Proposer {
 
   #trial(now: number): Trial {
     const trial = new Trial(this.#store, this.#query, this.#limits, now);
-    const followers = this.#followers;
-    if (followers) trial.space.onChange = (key, stored) => followers.touched(key, stored === undefined);
+    trial.space.onChange = this.#followers?.touched;
     return trial;
   }
 

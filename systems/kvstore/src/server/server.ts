@@ -4,6 +4,7 @@ import { createServer, type Server, type Socket } from "node:net";
 import { LeaseLogError } from "@coracle/lease-log";
 import { ReplyError } from "../reply.ts";
 import { DEFAULT_REQUEST_LIMITS, type RequestLimits } from "../resp/limits.ts";
+import type { ChangeListener } from "../store/layered-keyspace.ts";
 import type { WorkLimits } from "../store/meter.ts";
 import { OPERATIONS } from "../store/operations.ts";
 import { Users } from "./acl/users.ts";
@@ -141,30 +142,33 @@ function contextOf(
   const events = new KeyEvents(channels);
   const waiters = new Waiters();
   const watchers = new Watchers();
+  const touched: ChangeListener = (key, stored, doing, _, database) => {
+    const isSwap = doing?.code === OPERATIONS.swap.code;
+    if (database !== undefined && (key || isSwap)) watchers.changed(database, key);
+    waiters.touched(database, key, !stored && !isSwap);
+  };
   const proposer = new Proposer(backend.log, backend.store, query, workLimits, longWrites, {
     concerns: (operations) => waiters.concerns(operations),
-    touched: (key, isGone) => {
-      if (key) watchers.changed(key);
-      waiters.touched(key, isGone);
-    },
+    touched,
     isDue: () => waiters.isDue(),
     follow: (space, now, round) => waiters.follow(space, now, round),
     followLater: () => waiters.followLater(),
   });
   backend.store.isListening = () => waiters.count > 0 || !watchers.isEmpty || tracking.isOn || events.isOn;
-  backend.store.onChange = (key, stored, doing, isNew) => {
+  backend.store.onChange = (key, stored, doing, isNew, database) => {
     const isReaped = doing?.code === OPERATIONS.reap.code;
     // Waiting clients learn of other clients' writes earlier, while the round is planned, unless it is a long write.
-    if (proposer.hasLongWrite && !isReaped) waiters.touched(key, stored === undefined);
-    else if (!key || isReaped) waiters.changed(key, stored === undefined);
-    if (!key) {
+    if (proposer.hasLongWrite && !isReaped) touched(key, stored, doing, isNew, database);
+    else if (!key || isReaped) waiters.changed(database, key, stored === undefined);
+    if (!key || database === undefined) {
+      if (database !== undefined && doing?.code === OPERATIONS.swap.code) watchers.changed(database);
       tracking.changedAll();
       return;
     }
     if (isReaped) stats.expiredKeys++;
-    else watchers.changed(key);
+    else watchers.changed(database, key);
     if (tracking.isOn) tracking.changed(key, isReaped ? undefined : proposer.authorAt(backend.store.place));
-    if (events.isOn) events.tell(key, stored, doing, isNew);
+    if (events.isOn) events.tell(key, stored, doing, isNew, database);
   };
   return {
     backend,

@@ -2,8 +2,9 @@
 import { KvStoreError } from "../errors.ts";
 import { QUEUED, type Reply, ReplyError } from "../reply.ts";
 import type { RespVersion } from "../resp/encode.ts";
-import type { Operation } from "../store/entry.ts";
-import { failureReply, refuseForOlder, refuseWrite } from "./access.ts";
+import { inDatabase, type Operation } from "../store/entry.ts";
+import { KNOWS_DATABASES } from "../store/versions.ts";
+import { failureReply, refuseDatabases, refuseForOlder, refuseWrite } from "./access.ts";
 import type { Call } from "./calls.ts";
 import { ClientState } from "./client-state.ts";
 import { answerInPlace, type ReadCommand, type WriteCommand } from "./command.ts";
@@ -22,6 +23,8 @@ export class Session {
   readonly connectedAt = Date.now();
   readonly transaction: Transaction;
   readonly client = new ClientState();
+  /** The database that the client has selected. */
+  database = 0;
   name = "";
   library = "";
   libraryVersion = "";
@@ -115,9 +118,9 @@ export class Session {
     return QUEUED;
   }
 
-  runRead(command: ReadCommand, args: readonly Buffer[]): Reply {
+  runRead(command: ReadCommand, args: readonly Buffer[], database = this.database): Reply {
     if (this.client.tracking) this.server.tracking.read(this, command, args);
-    return answerInPlace(command, this.server.lookups.reader(), args, this.server);
+    return answerInPlace(command, this.server.lookups.reader(database), args, this.server);
   }
 
   #write(calls: readonly Call[], done: Done): void {
@@ -126,7 +129,8 @@ export class Session {
     // The replies that are already known. The log's answers fill the gaps in order.
     const known: (Reply | undefined)[] = [];
     for (const call of calls) {
-      const planned = call.kind === "write" ? this.planWrite(call.command, call.args, now) : replyOf(call);
+      const planned =
+        call.kind === "write" ? this.planWrite(call.command, call.args, now, this.database) : replyOf(call);
       if (isOperation(planned)) operations.push(planned);
       known.push(isOperation(planned) ? undefined : planned);
     }
@@ -155,17 +159,22 @@ export class Session {
   }
 
   /** The operation to log for a write, or the reason why it is refused. */
-  planWrite(command: WriteCommand, args: readonly Buffer[], now: number): Operation | ReplyError {
-    return this.refusal(command, args, now) ?? command.plan(args, now, this.server.notes);
+  planWrite(command: WriteCommand, args: readonly Buffer[], now: number, database: number): Operation | ReplyError {
+    const planned = this.refusal(command, args, now, database) ?? command.plan(args, now, this.server.notes, database);
+    return planned instanceof ReplyError ? planned : inDatabase(planned, database);
   }
 
   /** Why this member does not take such a write now. */
-  refusal(command: WriteCommand, args: readonly Buffer[], now: number): ReplyError | undefined {
-    const frees = typeof command.frees === "function" ? command.frees(args, now) : command.frees;
+  refusal(command: WriteCommand, args: readonly Buffer[], now: number, database: number): ReplyError | undefined {
     const { backend } = this.server;
-    return (
-      refuseWrite(backend, frees) ?? (command.since === undefined ? undefined : refuseForOlder(backend, command.since))
+    const refusal = refuseWrite(
+      backend,
+      typeof command.frees === "function" ? command.frees(args, now) : command.frees,
     );
+    if (refusal) return refusal;
+    const since = typeof command.since === "function" ? command.since(args) : command.since;
+    if (database !== 0 || since === KNOWS_DATABASES) return refuseDatabases(backend);
+    return since === undefined ? undefined : refuseForOlder(backend, since);
   }
 
   /**

@@ -1,12 +1,15 @@
 /** The MULTI and WATCH state of a session. */
 import { ARGUMENT_BYTES } from "../resp/limits.ts";
 import type { Command } from "./command.ts";
+import { idOf } from "./key-id.ts";
 import type { Watch, Watchers } from "./watchers.ts";
 
 export interface Queued {
   readonly command: Command;
   readonly args: readonly Buffer[];
 }
+
+export type Watched = readonly [key: Buffer, digest: Buffer, database: number];
 
 /** The most commands in one transaction, and the most memory for them. Both are more than one log entry can take. */
 const MAX_QUEUED = 65_536;
@@ -23,7 +26,7 @@ export class Transaction {
   #isSpoilt = false;
   #queued: Queued[] = [];
   #sizeBytes = 0;
-  #watched = new Map<string, readonly [key: Buffer, digest: Buffer]>();
+  #watched = new Map<string, Watched>();
   #watchedBytes = 0;
   readonly #watch: Watch = { hasChanged: false };
   readonly #watchers: Watchers;
@@ -53,9 +56,9 @@ export class Transaction {
 
   /**
    * The watched keys, each with the digest of its value at WATCH. The digests show the changes that name no key: expiry,
-   * FLUSHALL and restores.
+   * FLUSHDB, FLUSHALL and restores.
    */
-  get watched(): readonly (readonly [Buffer, Buffer])[] {
+  get watched(): readonly Watched[] {
     return [...this.#watched.values()];
   }
 
@@ -84,11 +87,11 @@ export class Transaction {
   }
 
   /** If a key is watched twice, the first digest counts. Returns false when too many keys are watched. */
-  watch(key: Buffer, digest: Buffer): boolean {
-    const id = key.toString("latin1");
+  watch(key: Buffer, digest: Buffer, database: number): boolean {
+    const id = idOf(database, key);
     if (this.#watched.has(id)) return true;
     if (this.#watched.size >= MAX_WATCHED) return false;
-    this.#watched.set(id, [kept(key), digest]);
+    this.#watched.set(id, [kept(key), digest, database]);
     this.#watchedBytes += 2 * key.length + 4 * ARGUMENT_BYTES;
     this.#watchers.add(id, this.#watch);
     return true;

@@ -7,7 +7,8 @@ import { type Reply, ReplyError } from "../reply.ts";
 import type { Operation } from "../store/entry.ts";
 import type { Keyspace } from "../store/keyspace.ts";
 import { OPERATIONS } from "../store/operations.ts";
-import type { Moment, Outcome } from "./command.ts";
+import { type Moment, momentIn, type Outcome } from "./command.ts";
+import { idOf } from "./key-id.ts";
 import { proposalOf, runPlanned } from "./planned.ts";
 import type { Followers, Planned } from "./proposal.ts";
 import type { Session } from "./session.ts";
@@ -48,7 +49,12 @@ const FOLLOWING_MS = 10;
 /** The most waiting clients that one round serves. */
 const MAX_FOLLOWING = 1000;
 
-export class Waiters implements Followers {
+/** Operations whose keys are not examined, so that they may concern anybody. */
+const FAR_REACHING = new Set<number>(
+  (["transaction", "move", "swap", "copyInto"] as const).map((name) => OPERATIONS[name].code),
+);
+
+export class Waiters implements Omit<Followers, "touched"> {
   readonly #byKey = new Map<string, Set<Waiter>>();
   readonly #bySession = new Map<Session, Waiter>();
   /** Keys that have changed in the round that is being planned. */
@@ -66,7 +72,7 @@ export class Waiters implements Followers {
 
   wait(call: WaitingCall): Promise<Reply> {
     return new Promise((resolve) => {
-      const ids = [...new Set(call.keys.map(idOf))];
+      const ids = [...new Set(call.keys.map((key) => idOf(call.session.database, key)))];
       const timer =
         call.timeoutMs > 0 ? setTimeout(() => this.#end(waiter, call.nothing), call.timeoutMs).unref() : undefined;
       const startedAt = performance.now();
@@ -91,14 +97,14 @@ export class Waiters implements Followers {
 
   concerns(operations: readonly Operation[]): boolean {
     if (this.#byKey.size === 0) return false;
-    // The keys of a transaction's operations are not examined, so a transaction may concern anybody.
     return operations.some(
-      ({ code, args }) => code === OPERATIONS.transaction.code || args.some((arg) => this.#byKey.has(idOf(arg))),
+      ({ code, args, database = 0 }) =>
+        FAR_REACHING.has(code) || args.some((arg) => this.#byKey.has(idOf(database, arg))),
     );
   }
 
-  touched(key: Uint8Array | undefined, isGone: boolean): void {
-    for (const id of this.#noticed(key, isGone)) this.#touched.add(id);
+  touched(database: number | undefined, key: Uint8Array | undefined, isGone: boolean): void {
+    for (const id of this.#noticed(database, key, isGone)) this.#touched.add(id);
   }
 
   isDue(): boolean {
@@ -153,10 +159,10 @@ export class Waiters implements Followers {
 
   /**
    * Call this for keys that change other than by a client's write. `isGone` tells that the key was removed; without a
-   * key, all have changed.
+   * key, all of the database have changed, and without a database, those of all.
    */
-  changed(key: Uint8Array | undefined, isGone = false): void {
-    for (const id of this.#noticed(key, isGone)) this.#lookAt(id);
+  changed(database: number | undefined, key: Uint8Array | undefined, isGone: boolean): void {
+    for (const id of this.#noticed(database, key, isGone)) this.#lookAt(id);
   }
 
   /**
@@ -173,9 +179,10 @@ export class Waiters implements Followers {
     for (const waiter of [...this.#bySession.values()]) this.#end(waiter, reply);
   }
 
-  *#noticed(key: Uint8Array | undefined, isGone: boolean): Generator<string> {
+  *#noticed(database: number | undefined, key: Uint8Array | undefined, isGone: boolean): Generator<string> {
     if (this.#byKey.size === 0) return;
-    for (const id of key ? [idOf(key)] : [...this.#byKey.keys()]) {
+    const start = database === undefined ? "" : idOf(database, key);
+    for (const id of key ? [start] : [...this.#byKey.keys()].filter((other) => other.startsWith(start))) {
       const waiting = this.#byKey.get(id);
       if (waiting && (!isGone || [...waiting].some(({ call }) => call.noticesRemoval))) yield id;
     }
@@ -183,7 +190,7 @@ export class Waiters implements Followers {
 
   #look(waiter: Waiter, moment: Moment): Outcome | undefined {
     if (!mayTake(waiter)) return undefined;
-    const outcome = waiter.call.look(moment);
+    const outcome = waiter.call.look(momentIn(moment, waiter.call.session.database));
     waiter.hasTaken = outcome !== undefined;
     return outcome;
   }
@@ -246,5 +253,3 @@ const mayTake = ({ isDone, hasTaken, ending, call }: Waiter): boolean =>
   !isDone && !hasTaken && ending === undefined && !call.session.hasLeft;
 
 const NOTHING: Outcome = { reply: null, operations: [] };
-
-const idOf = (key: Uint8Array): string => (key as Buffer).toString("latin1");

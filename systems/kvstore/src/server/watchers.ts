@@ -2,6 +2,7 @@
  * Who watches which keys (WATCH). Comparing values at EXEC is not enough: a change that was undone must call the
  * transaction off too, since programs use such changes as signals.
  */
+import { idOf } from "./key-id.ts";
 
 /** What a client has learned of its keys since WATCH. */
 export interface Watch {
@@ -9,7 +10,7 @@ export interface Watch {
 }
 
 export class Watchers {
-  /** By the key as text. */
+  /** By the key's id. */
   readonly #byKey = new Map<string, Set<Watch>>();
 
   get isEmpty(): boolean {
@@ -30,8 +31,11 @@ export class Watchers {
     }
   }
 
-  changed(key: Uint8Array): void {
+  /** Without a key, all of the database may have changed. */
+  changed(database: number, key?: Uint8Array): void {
     if (this.#byKey.size === 0) return;
-    for (const watch of this.#byKey.get((key as Buffer).toString("latin1")) ?? []) watch.hasChanged = true;
+    const id = idOf(database, key);
+    for (const one of key ? [id] : [...this.#byKey.keys()].filter((other) => other.startsWith(id)))
+      for (const watch of this.#byKey.get(one) ?? []) watch.hasChanged = true;
   }
 }

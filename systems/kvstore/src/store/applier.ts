@@ -10,8 +10,9 @@
 import type { Position } from "@coracle/lease-log";
 import type { Reply } from "../reply.ts";
 import type { DecodedOperation } from "./entry.ts";
+import { unguarded } from "./guards.ts";
 import type { Runner } from "./keyspace.ts";
-import { OPERATIONS, unguarded } from "./operations.ts";
+import { OPERATIONS } from "./operations.ts";
 
 /** How much of the entry at this position is done. */
 export interface Progress extends Position {

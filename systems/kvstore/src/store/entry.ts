@@ -2,7 +2,9 @@
  * A log entry of kvstore: the leader's time, and the operations that clients sent in one round, in order.
  *
  *     version (1) | time in ms (48 bit) | operation*
- *     operation = code (8 bit) | argument count (varint) | (length (varint) | bytes)*
+ *     operation = [20 | 1 | 1 | database (8 bit)] | code (8 bit) | argument count (varint) | (length (varint) | bytes)*
+ *
+ * To earlier versions the database looks like an operation that they don't know, so they stop there.
  *
  * Operations carry everything that decides their outcome, so every replica computes the same state and the same
  * answers.
@@ -12,15 +14,18 @@ import { ByteReader, sizedLength, varintSize, writeSized, writeVarint } from "./
 
 const VERSION = 1;
 const HEADER_BYTES = 7;
+const IN_DATABASE = 20;
+const DATABASE_BYTES = 4;
 
 export interface Operation {
   /** A row of the table in operations.ts. */
   readonly code: number;
   readonly args: readonly Uint8Array[];
+  /** Default: that of the transaction around it, or 0. */
+  readonly database?: number;
 }
 
-export interface DecodedOperation {
-  readonly code: number;
+export interface DecodedOperation extends Operation {
   readonly args: readonly Buffer[];
 }
 
@@ -29,9 +34,12 @@ export interface DecodedEntry {
   readonly operations: readonly DecodedOperation[];
 }
 
+export const inDatabase = <O extends Operation>(operation: O, database: number): O =>
+  database === 0 ? operation : ({ code: operation.code, args: operation.args, database } as O);
+
 /** Bytes that the operation takes in an entry. */
-export function operationSize({ args }: Operation): number {
-  let size = 1 + varintSize(args.length);
+export function operationSize({ args, database }: Operation): number {
+  let size = (database === undefined ? 1 : 1 + DATABASE_BYTES) + varintSize(args.length);
   for (const arg of args) size += sizedLength(arg);
   return size;
 }
@@ -52,9 +60,11 @@ export function encodeOperation(operation: Operation): Buffer {
   return bytes;
 }
 
-function writeOperation(target: Buffer, { code, args }: Operation, offset: number): number {
-  target[offset] = code;
-  let at = writeVarint(target, args.length, offset + 1);
+function writeOperation(target: Buffer, { code, args, database }: Operation, offset: number): number {
+  if (database !== undefined) target.set([IN_DATABASE, 1, 1, database], offset);
+  let at = database === undefined ? offset : offset + DATABASE_BYTES;
+  target[at] = code;
+  at = writeVarint(target, args.length, at + 1);
   for (const arg of args) at = writeSized(target, arg, at);
   return at;
 }
@@ -84,5 +94,5 @@ function readOperation(reader: ByteReader): DecodedOperation {
   const code = reader.byte();
   const args: Buffer[] = [];
   for (let left = reader.varint(); left > 0; left--) args.push(reader.sized());
-  return { code, args };
+  return code === IN_DATABASE ? inDatabase(readOperation(reader), args[0]?.[0] ?? 0) : { code, args };
 }

@@ -7,7 +7,7 @@ import { readList } from "./collections/list.ts";
 import { trimmingIn } from "./collections/streams/options.ts";
 import { readStream } from "./collections/streams/stream.ts";
 import { type DecodedOperation, decodeOperation, type Operation } from "./entry.ts";
-import type { ReadableKeyspace } from "./keyspace.ts";
+import type { ReadableDatabase } from "./keyspace.ts";
 import { OBJECT_BYTES, type WorkLimits } from "./meter.ts";
 import { OPERATIONS, type OperationName } from "./operations.ts";
 import { isReplacementOperation, REPLACEMENT_OPERATIONS } from "./replacement.ts";
@@ -26,7 +26,7 @@ const OF_OPERATIONS: Readonly<Record<Exclude<OperationName, "edit" | "query" | "
   ...{ put: "request", remove: "request", clear: "request", reap: "request" },
   ...{ putIf: "value", increment: "value", incrementFloat: "value", append: "value", overwrite: "value" },
   ...{ expireAt: "value", persist: "value", take: "value", setBit: "value" },
-  ...{ putAllIfAbsent: "trial", rename: "trial", copy: "trial" },
+  ...{ putAllIfAbsent: "trial", rename: "trial", copy: "trial", copyInto: "trial", move: "trial", swap: "trial" },
 };
 
 const OF_EDITS: ReadonlyMap<string, Bound> = new Map([
@@ -67,7 +67,7 @@ export const isWide = (operation: Operation, { longSteps = Number.POSITIVE_INFIN
 
 /** The cost of the operations of one entry, which may depend on each other. */
 export class Estimate {
-  readonly #space: ReadableKeyspace;
+  readonly #space: ReadableDatabase;
   #leftBytes: number;
   /** No string that the operations so far have made is longer, unless it was so before. */
   #madeBytes = 0;
@@ -76,7 +76,7 @@ export class Estimate {
   /** How many entries of each stream may be trimmed. */
   #trimmed: Map<string, number> | undefined;
 
-  constructor(space: ReadableKeyspace, maxBytes: number) {
+  constructor(space: ReadableDatabase, maxBytes: number) {
     this.#space = space;
     this.#leftBytes = maxBytes;
   }
@@ -84,7 +84,7 @@ export class Estimate {
   /** Returns whether all operations so far are known to be cheap together. */
   add(operation: Operation): boolean {
     try {
-      this.#add(operation as DecodedOperation);
+      this.#add(operation as DecodedOperation, this.#space);
     } catch (error) {
       // The trial finds out what a wrong type or argument leads to.
       if (!(error instanceof KvStoreError)) throw error;
@@ -93,30 +93,32 @@ export class Estimate {
     return this.#leftBytes >= 0;
   }
 
-  #add(operation: DecodedOperation): void {
-    const { code, args } = operation;
+  #add(operation: DecodedOperation, around: ReadableDatabase): void {
+    const { code, args, database } = operation;
+    const space = database === undefined ? around : around.database(database);
     if (this.#leftBytes < 0) return;
-    if (code === OPERATIONS.transaction.code) for (const inner of args.slice(1)) this.#add(decodeOperation(inner));
+    if (code === OPERATIONS.transaction.code)
+      for (const inner of args.slice(1)) this.#add(decodeOperation(inner), space);
     else if (code === REPLACEMENT_OPERATIONS.perform.code) this.#addStaged(args.slice(2).map(decodeOperation));
-    else this.#leftBytes -= OPERATION_BYTES + this.#bytesOf(operation);
+    else this.#leftBytes -= OPERATION_BYTES + this.#bytesOf(space, operation);
   }
 
   #addStaged(operations: readonly DecodedOperation[]): void {
     if (operations.some((operation) => boundOf(operation) !== "request")) this.#leftBytes = -1;
   }
 
-  #bytesOf(operation: DecodedOperation): number {
+  #bytesOf(space: ReadableDatabase, operation: DecodedOperation): number {
     const { code, args } = operation;
     switch (boundOf(operation)) {
       case "request":
         if (code === OPERATIONS.put.code) for (const arg of args) this.#made(arg.length);
         return 0;
       case "value":
-        return this.#ofValue(operation);
+        return this.#ofValue(space, operation);
       case "items":
-        return this.#ofItems(text(args[0]) === "rpop", args[1] as Buffer, args[2] ? Number(text(args[2])) : 1);
+        return this.#ofItems(space, text(args[0]) === "rpop", args[1] as Buffer, args[2] ? Number(text(args[2])) : 1);
       case "trimming":
-        return this.#ofTrimming(args[1] as Buffer, args.slice(2));
+        return this.#ofTrimming(space, args[1] as Buffer, args.slice(2));
       case "trial":
         return Number.POSITIVE_INFINITY;
     }
@@ -126,21 +128,21 @@ export class Estimate {
     this.#madeBytes = Math.max(this.#madeBytes, length);
   }
 
-  #ofValue({ code, args }: DecodedOperation): number {
+  #ofValue(space: ReadableDatabase, { code, args }: DecodedOperation): number {
     const isNamed = code === OPERATIONS.edit.code || code === OPERATIONS.query.code;
     if (code === OPERATIONS.putIf.code) this.#made(args[1]?.length ?? 0);
     if (code === OPERATIONS.append.code) this.#madeBytes += args[1]?.length ?? 0;
     if (code === OPERATIONS.setBit.code) this.#made(Number(text(args[1])) / 8);
     if (code === OPERATIONS.overwrite.code) this.#made(Number(text(args[1])) + (args[2]?.length ?? 0));
-    return this.#madeBytes + (this.#space.get(args[isNamed ? 1 : 0] as Buffer)?.length ?? 0);
+    return this.#madeBytes + (space.get(args[isNamed ? 1 : 0] as Buffer)?.length ?? 0);
   }
 
-  #ofItems(isReverse: boolean, key: Buffer, count: number): number {
-    const id = `${isReverse ? "r" : "l"}${text(key)}`;
+  #ofItems(space: ReadableDatabase, isReverse: boolean, key: Buffer, count: number): number {
+    const id = `${space.index}${isReverse ? "r" : "l"}${text(key)}`;
     this.#items ??= new Map();
     let items = this.#items.get(id);
     if (!items) {
-      const list = readList(this.#space, key);
+      const list = readList(space, key);
       items = list.from(isReverse ? list.size - 1 : 0, isReverse)[Symbol.iterator]();
       this.#items.set(id, items);
     }
@@ -153,13 +155,14 @@ export class Estimate {
     return bytes;
   }
 
-  #ofTrimming(key: Buffer, words: readonly Buffer[]): number {
+  #ofTrimming(space: ReadableDatabase, key: Buffer, words: readonly Buffer[]): number {
     const { trimming } = trimmingIn(words, true);
     if (!trimming) return 0;
     this.#trimmed ??= new Map();
-    const surplus = (readStream(this.#space, key)?.size ?? 0) - (trimming.length ?? 0);
-    const before = this.#trimmed.get(text(key)) ?? 0;
-    this.#trimmed.set(text(key), Math.max(before, surplus));
+    const surplus = (readStream(space, key)?.size ?? 0) - (trimming.length ?? 0);
+    const id = `${space.index} ${text(key)}`;
+    const before = this.#trimmed.get(id) ?? 0;
+    this.#trimmed.set(id, Math.max(before, surplus));
     return 2 * OBJECT_BYTES * Math.max(0, surplus - before);
   }
 }

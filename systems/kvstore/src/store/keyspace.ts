@@ -29,7 +29,8 @@ export interface Row {
 
 /**
  * Rows beside those of the keys, for collections that are too large for one row (collections/spread.ts). They hold
- * strings in the format of value.ts, which never expire. Finish a walk before you change any of them.
+ * strings in the format of value.ts, which never expire. Finish a walk before you change any of them, or any key: most
+ * databases have their keys among them (databases/directory.ts).
  */
 export interface ReadableParts {
   /** The string without its tag. */
@@ -80,7 +81,18 @@ export interface Runner {
   checkpoint?(): void;
 }
 
-export interface Keyspace extends ReadableKeyspace {
+/** One of the databases, through which the others are reached. They share their `parts`. */
+export interface ReadableDatabase extends ReadableKeyspace {
+  readonly index: number;
+  /** The number of keys with an expiry. */
+  readonly expiring: number;
+  /** Whether a database other than 0 has been written since the last `clear`. */
+  readonly hasDatabases: boolean;
+  database(index: number): ReadableDatabase;
+}
+
+export interface Keyspace extends ReadableDatabase {
+  database(index: number): Keyspace;
   readonly runner: Runner | undefined;
   doing: Doing | undefined;
   readonly parts: Parts;
@@ -88,9 +100,20 @@ export interface Keyspace extends ReadableKeyspace {
   put(key: Uint8Array, stored: Uint8Array, before?: Buffer): void;
   /** Returns whether the key existed. */
   remove(key: Uint8Array): boolean;
-  /** Moves the value of one key to another, together with its parts. */
-  move(from: Uint8Array, to: Uint8Array): void;
+  /** Moves the value of one key to another, together with its parts. `target` is the database of `to`; default: this. */
+  move(from: Uint8Array, to: Uint8Array, target?: number): void;
+  /** Removes the keys of this database. */
+  flush(): void;
+  swap(first: number, second: number): void;
+  /** Removes the keys of all databases, and all parts. */
   clear(): void;
-  /** Removes up to `limit` expired keys, and up to as many parts of removed collections. Returns how many keys. */
+  /** Frees the room of expired and removed keys of all databases, about `limit` of each kind. Returns how many expired. */
   reap(limit: number): number;
 }
+
+/**
+ * Whether an operation that clears keys is only about its own database, which any argument asks for. Earlier versions
+ * ignore the argument and remove everything. That is the same as long as there is only database 0.
+ */
+export const clearsOneDatabase = (space: ReadableDatabase, args: readonly Buffer[]): boolean =>
+  args.length > 0 && (space.index !== 0 || space.hasDatabases);

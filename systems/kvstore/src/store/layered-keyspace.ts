@@ -1,25 +1,37 @@
 /**
  * The keyspace that operations and reads use: the newest layer of changes and everything beneath it, without expired
- * keys.
+ * keys. It is database 0, and does the work of the others too, which pass their index (databases/database.ts).
  */
-import { KvStoreError } from "../errors.ts";
+import { KvStoreError, newerVersion } from "../errors.ts";
 import { spreadIdIn } from "./collections/head.ts";
 import { dispose, hasDisposed, reapDisposed } from "./collections/spread.ts";
+import { AreaRows, areaOf, keyIn } from "./databases/area-rows.ts";
+import { Database } from "./databases/database.ts";
+import {
+  DATABASES,
+  type Directory,
+  FIRST_DIRECTORY,
+  MAIN_AREA,
+  readDirectory,
+  writeDirectory,
+} from "./databases/directory.ts";
+import { disposeMarked, dropRow, flushed, hasLeftovers, reclaim, spareUntilFlush } from "./databases/reclaim.ts";
 import { type Doing, type Keyspace, MAX_KEY_BYTES, type RangeQuery, type Row, type Runner } from "./keyspace.ts";
-import { heldBy, type LayeredRows, ROW_STEPS } from "./layered-rows.ts";
+import { heldBy, type KeyRows, type LayeredRows, ROW_STEPS } from "./layered-rows.ts";
 import { held, spend } from "./meter.ts";
 import type { OverlayImage } from "./overlay.ts";
-import { isCollection, isExpired, MAX_TIME_MS } from "./value.ts";
+import { isCollection, isExpired } from "./value.ts";
 
 /**
- * `stored` is the key's new value; undefined when it was removed. Without a `key`, all keys were removed or replaced at
- * once. `isNew` is only set when `tellsNew` is.
+ * `stored` is the key's new value; undefined when it was removed. Without a `key`, all keys of the database were removed
+ * or replaced at once; without a `database`, those of all. `isNew` is only set when `tellsNew` is.
  */
 export type ChangeListener = (
   key: Uint8Array | undefined,
   stored: Buffer | undefined,
   doing: Doing | undefined,
   isNew: boolean,
+  database?: number,
 ) => void;
 
 /** What has changed on scratch data. */
@@ -32,6 +44,7 @@ export interface KeyspaceChanges {
 }
 
 export class LayeredKeyspace implements Keyspace {
+  readonly index: number = 0;
   now = 0;
   doing: Doing | undefined;
   runner: Runner | undefined;
@@ -46,6 +59,8 @@ export class LayeredKeyspace implements Keyspace {
   /** Whether there may be parts of removed collections. Looking for them sorts all recent changes. */
   #mayHaveDisposed = true;
   #hasEverDisposed = false;
+  /** Null until it is read. Database 0 needs it for every key, and must not pay a lookup for it. */
+  #knownDirectory: Directory | undefined | null = null;
 
   constructor(rows: LayeredRows, parts: LayeredRows) {
     this.#rows = rows;
@@ -53,12 +68,43 @@ export class LayeredKeyspace implements Keyspace {
   }
 
   get size(): number {
-    return this.#rows.layer.size;
+    return this.rowsOf(0).size;
   }
 
-  /** The number of keys with an expiry. */
   get expiring(): number {
-    return this.#rows.layer.expiring;
+    return this.rowsOf(0).expiring;
+  }
+
+  get hasDatabases(): boolean {
+    return this.#directory !== undefined;
+  }
+
+  get #directory(): Directory | undefined {
+    if (this.#knownDirectory === null)
+      this.#knownDirectory = this.parts.isUnused ? undefined : readDirectory(this.parts);
+    return this.#knownDirectory;
+  }
+
+  set #directory(directory: Directory) {
+    writeDirectory(this.parts, directory);
+    this.#knownDirectory = directory;
+  }
+
+  database(index: number): Keyspace {
+    if (index >= DATABASES) throw newerVersion(`database ${index}`);
+    return index === 0 ? this : new Database(this, index);
+  }
+
+  /** Where the keys of a database are, until the next swap or flush. */
+  rowsOf(database: number): KeyRows {
+    const area = this.#directory?.areas[database] ?? database;
+    return area === MAIN_AREA ? this.#rows : new AreaRows(this.parts, area);
+  }
+
+  /** The keys of all databases. `main` may stand in for the table of keys, which takes long to count. */
+  total(what: "size" | "expiring", main: Pick<KeyRows, "size" | "expiring"> = this.#rows): number {
+    const others = this.#directory?.areas.filter((area) => area !== MAIN_AREA) ?? [];
+    return others.reduce((sum, area) => sum + new AreaRows(this.parts, area)[what], main[what]);
   }
 
   /** The memory that the changes of the newest layer take. */
@@ -66,9 +112,9 @@ export class LayeredKeyspace implements Keyspace {
     return this.#rows.layer.overlay.sizeBytes + this.parts.layer.overlay.sizeBytes;
   }
 
-  get(key: Uint8Array): Buffer | undefined {
+  get(key: Uint8Array, database = 0): Buffer | undefined {
     if (key.length > MAX_KEY_BYTES) return undefined;
-    const stored = this.#rows.get(key);
+    const stored = this.rowsOf(database).get(key);
     if (!this.#isVisible(stored)) return undefined;
     held(stored.length);
     return stored;
@@ -78,10 +124,10 @@ export class LayeredKeyspace implements Keyspace {
     return stored !== undefined && !isExpired(stored, this.now);
   }
 
-  *range({ limit, ...span }: RangeQuery): Generator<Row> {
+  *range({ limit, ...span }: RangeQuery, database = 0): Generator<Row> {
     let left = limit ?? Number.POSITIVE_INFINITY;
     if (left <= 0) return;
-    for (const row of this.#rows.layer.rows(span)) {
+    for (const row of this.rowsOf(database).rows(span)) {
       spend(ROW_STEPS, row.stored.length);
       if (isExpired(row.stored, this.now)) continue;
       held(heldBy(row));
@@ -90,30 +136,52 @@ export class LayeredKeyspace implements Keyspace {
     }
   }
 
-  put(key: Uint8Array, stored: Uint8Array, before?: Buffer): void {
+  put(key: Uint8Array, stored: Uint8Array, before?: Buffer, database = 0): void {
     if (key.length > MAX_KEY_BYTES) throw new KvStoreError("corrupt", `a key is longer than ${MAX_KEY_BYTES} bytes`);
-    this.#replace(key, stored as Buffer, before);
+    this.#replace(database, key, stored as Buffer, before);
   }
 
-  remove(key: Uint8Array): boolean {
+  remove(key: Uint8Array, database = 0): boolean {
     if (key.length > MAX_KEY_BYTES) return false;
-    const before = this.#rows.outline(key);
-    this.#replace(key, undefined, before);
-    return this.#isVisible(before);
+    const before = this.rowsOf(database).outline(key);
+    const isVisible = this.#isVisible(before);
+    this.#replace(database, key, undefined, before);
+    return isVisible;
   }
 
-  move(from: Uint8Array, to: Uint8Array): void {
-    const stored = this.get(from);
-    if (!stored || Buffer.compare(from, to) === 0) return;
+  move(from: Uint8Array, to: Uint8Array, target = 0, source = 0): void {
+    const stored = this.get(from, source);
+    if (!stored || (source === target && Buffer.compare(from, to) === 0)) return;
     const kept = Buffer.from(stored);
     // `remove` would also dispose of the parts, which the other key needs.
-    this.#rows.remove(from);
-    this.onChange?.(from, undefined, this.doing, false);
-    this.put(to, kept);
+    this.rowsOf(source).remove(from, kept);
+    this.onChange?.(from, undefined, this.doing, false, source);
+    this.put(to, kept, undefined, target);
+    const id = source !== target && this.rowsOf(target) === this.#rows ? spreadIdIn(kept) : undefined;
+    if (id !== undefined) spareUntilFlush(this.parts, id, this.#directory as Directory);
+  }
+
+  flush(database = 0): void {
+    const rows = this.rowsOf(database);
+    if (rows === this.#rows) this.#rows.clear();
+    if (rows === this.#rows || rows.size > 0)
+      this.#directory = flushed(this.parts, this.#directory ?? FIRST_DIRECTORY, database);
+    this.onChange?.(undefined, undefined, this.doing, false, database);
+  }
+
+  swap(first: number, second: number): void {
+    const directory = this.#directory ?? FIRST_DIRECTORY;
+    const { areas } = directory;
+    this.#directory = {
+      ...directory,
+      areas: areas.with(first, areas[second] as number).with(second, areas[first] as number),
+    };
+    for (const database of [first, second]) this.onChange?.(undefined, undefined, this.doing, false, database);
   }
 
   clear(): void {
     this.hasCollections = false;
+    this.#knownDirectory = undefined;
     this.#rows.clear();
     this.parts.clear();
     this.onChange?.(undefined, undefined, this.doing, false);
@@ -126,12 +194,16 @@ export class LayeredKeyspace implements Keyspace {
     this.parts.exchange(other.parts);
     this.#mayHaveDisposed = true;
     other.#mayHaveDisposed = true;
+    this.#knownDirectory = null;
+    other.#knownDirectory = null;
     this.onChange?.(undefined, undefined, this.doing, false);
   }
 
   /** The same data, for trial changes that nobody else sees. */
   scratch(): LayeredKeyspace {
-    return new LayeredKeyspace(this.#rows.scratch(), this.parts.scratch());
+    const scratch = new LayeredKeyspace(this.#rows.scratch(), this.parts.scratch());
+    scratch.#knownDirectory = this.#directory;
+    return scratch;
   }
 
   /** Of scratch data: what `absorb` takes. It is no copy. */
@@ -144,7 +216,8 @@ export class LayeredKeyspace implements Keyspace {
   absorb({ rows, parts, hasCollections, hasDisposed }: KeyspaceChanges): void {
     this.#rows.absorb(rows);
     this.parts.absorb(parts);
-    this.hasCollections = hasCollections || (this.hasCollections && !rows.hidesBeneath);
+    this.hasCollections = hasCollections || (this.hasCollections && !parts.hidesBeneath);
+    this.#knownDirectory = null;
     this.#mayHaveDisposed ||= hasDisposed;
   }
 
@@ -152,34 +225,67 @@ export class LayeredKeyspace implements Keyspace {
   renew(hasCollections: boolean): void {
     this.hasCollections = hasCollections;
     this.#mayHaveDisposed = true;
+    this.#knownDirectory = null;
     this.parts.renew();
+  }
+
+  /** Stores a row of the parts as a backup has it. */
+  restorePart(key: Uint8Array, stored: Uint8Array): void {
+    this.#knownDirectory = null;
+    this.parts.put(key, stored);
   }
 
   /** Drops the changes in memory. Call `clear` before the rows are read again. */
   abandon(): void {
     this.#rows.abandon();
     this.parts.abandon();
+    this.#knownDirectory = undefined;
   }
 
   /** Finds the same keys on every replica, whether a replica still has them in memory or in the tree. */
   reap(limit: number): number {
+    const directory = this.#directory;
+    const areas = (directory ?? FIRST_DIRECTORY).areas;
+    const due = this.#due(this.#rows, limit);
+    const dueElsewhere = directory ? this.#due(this.parts, limit) : [];
+    for (const key of due) this.#expire(areas.indexOf(MAIN_AREA), key);
+    for (const rowKey of dueElsewhere) {
+      const database = areas.indexOf(areaOf(rowKey) as number);
+      if (database >= 0) this.#expire(database, keyIn(rowKey));
+      else dropRow(this.parts, rowKey);
+    }
+    if (directory && hasLeftovers(directory)) {
+      this.#directory = reclaim(this.parts, directory, limit);
+      this.#noteDisposed();
+    }
+    if (this.#hasDisposed()) reapDisposed(this.parts, limit);
+    return due.length + dueElsewhere.length;
+  }
+
+  #due(rows: LayeredRows, limit: number): readonly Buffer[] {
     const due: Buffer[] = [];
-    for (const { key } of this.#rows.layer.expiringBefore(this.now + 1)) {
+    for (const { key } of rows.byExpiry(this.now + 1)) {
       if (due.length >= limit) break;
       due.push(key);
     }
-    for (const key of due) {
-      this.#replace(key, undefined);
-      // Tell the listener here: `#replace` does not, because an expired key is already invisible to `get`.
-      this.onChange?.(key, undefined, this.doing, false);
-    }
-    if (this.#hasDisposed()) reapDisposed(this.parts, limit);
-    return due.length;
+    return due;
+  }
+
+  #expire(database: number, key: Buffer): void {
+    this.#replace(database, key, undefined);
+    // Tell the listener here: `#replace` does not, because an expired key is already invisible to `get`.
+    this.onChange?.(key, undefined, this.doing, false, database);
   }
 
   /** The time at which there is something to reap; undefined if there never will be. */
   nextReap(): number | undefined {
-    return this.#hasDisposed() ? 0 : this.nextExpiry();
+    const directory = this.#directory;
+    return (directory && hasLeftovers(directory)) || this.#hasDisposed() ? 0 : this.nextExpiry();
+  }
+
+  #noteDisposed(): void {
+    this.#mayHaveDisposed = true;
+    this.#hasEverDisposed = true;
   }
 
   #hasDisposed(): boolean {
@@ -187,38 +293,34 @@ export class LayeredKeyspace implements Keyspace {
     return this.#mayHaveDisposed;
   }
 
-  /** The time at which the next key expires, if any does. */
+  /** The time at which the next key of any database expires, if any does. */
   nextExpiry(): number | undefined {
-    return this.expiries(1)[0];
-  }
-
-  /** The times at which the next keys expire, the earliest first. */
-  expiries(limit: number): readonly number[] {
-    const times: number[] = [];
-    for (const { expiresAt } of this.#rows.layer.expiringBefore(MAX_TIME_MS)) if (times.push(expiresAt) >= limit) break;
-    return times;
+    const times = [...this.#rows.expiries(1), ...(this.hasDatabases ? this.parts.expiries(1) : [])];
+    return times.length === 0 ? undefined : Math.min(...times);
   }
 
   /**
    * Stores or removes the value, and disposes of the parts of a collection that it replaces. While no collection has
-   * parts, the old value need not be read.
+   * parts, the table of keys need not read the old value. The other areas count their keys by it, so they always read it.
    */
-  #replace(key: Uint8Array, stored: Buffer | undefined, before?: Buffer): void {
+  #replace(database: number, key: Uint8Array, stored: Buffer | undefined, before?: Buffer): void {
+    const rows = this.rowsOf(database);
+    const isMain = rows === this.#rows;
+    if (!isMain && stored && !this.hasDatabases) this.#directory = FIRST_DIRECTORY;
     const isOldNeeded = !this.parts.isUnused || (stored ? this.tellsNew : this.onChange !== undefined);
-    const old = before ?? (isOldNeeded ? this.#rows.outline(key) : undefined);
+    const old = (isMain ? before : undefined) ?? (isOldNeeded ? rows.outline(key) : undefined);
     if (!this.parts.isUnused) {
       const id = old && spreadIdIn(old);
       if (id !== undefined && !(stored && spreadIdIn(stored) === id)) {
-        dispose(this.parts, id);
-        this.#mayHaveDisposed = true;
-        this.#hasEverDisposed = true;
+        (this.hasDatabases ? disposeMarked : dispose)(this.parts, id);
+        this.#noteDisposed();
       }
     }
     const isRemoval = !stored && this.#isVisible(old);
     const isNew = this.tellsNew && stored !== undefined && !this.#isVisible(old);
     if (stored && isCollection(stored)) this.hasCollections = true;
-    if (stored) this.#rows.put(key, stored);
-    else this.#rows.remove(key);
-    if (stored || isRemoval) this.onChange?.(key, stored, this.doing, isNew);
+    if (stored) rows.put(key, stored, old);
+    else rows.remove(key, old);
+    if (stored || isRemoval) this.onChange?.(key, stored, this.doing, isNew, database);
   }
 }

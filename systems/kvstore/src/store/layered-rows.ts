@@ -2,10 +2,11 @@
 import { type Span, spanOf } from "./bytes.ts";
 import { hashOf } from "./key-hash.ts";
 import type { Parts, RangeQuery, Row } from "./keyspace.ts";
-import { Layer } from "./layer.ts";
+import { type Expiring, Layer } from "./layer.ts";
 import { hold, OBJECT_BYTES, spend } from "./meter.ts";
 import { Overlay, type OverlayImage } from "./overlay.ts";
 import type { TreeKeyspace } from "./tree-keyspace.ts";
+import { MAX_TIME_MS } from "./value.ts";
 
 type Beneath = Pick<TreeKeyspace, "forgetAll" | "size">;
 
@@ -18,7 +19,23 @@ export const ROW_STEPS = 3;
 
 export const heldBy = ({ key, stored }: Row): number => OBJECT_BYTES + key.length + stored.length;
 
-export class LayeredRows implements Parts {
+/** The keys of a database, including expired ones. */
+export interface KeyRows {
+  readonly size: number;
+  /** The number of keys with an expiry. */
+  readonly expiring: number;
+  get(key: Uint8Array): Buffer | undefined;
+  outline(key: Uint8Array): Buffer | undefined;
+  /** This charges the meter nothing, and takes no `limit`. */
+  rows(query: RangeQuery): Iterable<Row>;
+  /** The times at which the next keys expire, the earliest first. */
+  expiries(limit: number): readonly number[];
+  /** `old` is the outline of the key's present row. The table of keys does not need it. */
+  put(key: Uint8Array, stored: Buffer, old: Buffer | undefined): void;
+  remove(key: Uint8Array, old: Buffer | undefined): void;
+}
+
+export class LayeredRows implements Parts, KeyRows {
   #layer: Layer;
   #tree: Beneath;
   #isUnused: boolean;
@@ -36,6 +53,29 @@ export class LayeredRows implements Parts {
   /** Whether there has been no row since the start, or since all rows were removed. Reading this costs nothing. */
   get isUnused(): boolean {
     return this.#isUnused;
+  }
+
+  get size(): number {
+    return this.#layer.size;
+  }
+
+  get expiring(): number {
+    return this.#layer.expiring;
+  }
+
+  rows(query: RangeQuery): Iterable<Row> {
+    return this.#layer.rows(query);
+  }
+
+  /** The keys that expire before `time`, the earliest first. */
+  byExpiry(time = MAX_TIME_MS): Iterable<Expiring> {
+    return this.#layer.expiringBefore(time);
+  }
+
+  expiries(limit: number): readonly number[] {
+    const times: number[] = [];
+    for (const { expiresAt } of this.byExpiry()) if (times.push(expiresAt) >= limit) break;
+    return times;
   }
 
   get(key: Uint8Array): Buffer | undefined {

@@ -9,7 +9,7 @@
 import { OK, type Reply } from "../reply.ts";
 import type { Edit } from "./collections/edits.ts";
 import { isNote, Spread, SpreadReader } from "./collections/spread.ts";
-import type { Keyspace, ReadableParts, Row } from "./keyspace.ts";
+import { clearsOneDatabase, type Keyspace, type ReadableParts, type Row } from "./keyspace.ts";
 import { valueIn } from "./value.ts";
 
 /** Tables of id 0, whose numbers must never change; spread.ts defines the lower ones. */
@@ -83,7 +83,11 @@ const note: Edit = (space, [kind, mark, ...changes]) => {
 };
 
 /** Removes all keys but keeps the texts. */
-function clearKeys(space: Keyspace): Reply {
+function clearKeys(space: Keyspace, args: readonly Buffer[]): Reply {
+  if (clearsOneDatabase(space, args)) {
+    space.flush();
+    return OK;
+  }
   const reader = new SpreadReader(space.parts, OF_NOBODY);
   const kept = Object.values(KINDS).flatMap((table) =>
     [...reader.range(table)].map(({ key, value }) => [table, Buffer.from(key), Buffer.from(value)] as const),

@@ -16,9 +16,9 @@ import {
 } from "../reply.ts";
 import { copied } from "./collections/copied.ts";
 import { EDITS } from "./collections/edits.ts";
-import { digestOf } from "./digest.ts";
 import { type DecodedOperation, decodeOperation, encodeOperation, type Operation } from "./entry.ts";
-import type { Keyspace, ReadableKeyspace } from "./keyspace.ts";
+import { encodeGuards, GUARDS_CODE, type Guard, hold } from "./guards.ts";
+import { clearsOneDatabase, type Keyspace, type ReadableKeyspace } from "./keyspace.ts";
 import { briefly } from "./meter.ts";
 import { addFloats, parseInteger } from "./numbers.ts";
 import { expiryIn, isCollection, storedPadded, storedValue, valueIn, withExpiry } from "./value.ts";
@@ -170,12 +170,25 @@ function rename(space: Keyspace, args: Args): Reply {
 }
 
 /** Arguments: from, to, and R to replace `to` if it exists. Answers 1 when copied. */
-function copy(space: Keyspace, args: Args): Reply {
+function copy(space: Keyspace, args: Args, target = space): Reply {
   const [from, to] = [arg(args, 0), arg(args, 1)];
   const value = space.get(from);
-  if (!value || (space.get(to) && text(args, 2) !== "R")) return 0;
-  space.put(to, copied(space, value));
+  if (!value || (target.get(to) && text(args, 2) !== "R")) return 0;
+  target.put(to, copied(space, value));
   return 1;
+}
+
+/** Arguments: key, database. Answers 1 when moved. */
+function move(space: Keyspace, args: Args): Reply {
+  const [key, target] = [arg(args, 0), Number(text(args, 1))];
+  if (!space.get(key) || space.database(target).get(key)) return 0;
+  space.move(key, key, target);
+  return 1;
+}
+
+function swap(space: Keyspace, args: Args): Reply {
+  space.swap(Number(text(args, 0)), Number(text(args, 1)));
+  return OK;
 }
 
 /** Arguments: key, bit offset, 0 or 1. Answers the old bit. */
@@ -194,8 +207,9 @@ function setBit(space: Keyspace, args: Args): Reply {
   return (was >> shift) & 1;
 }
 
-function clear(space: Keyspace): Reply {
-  space.clear();
+function clear(space: Keyspace, args: Args): Reply {
+  if (clearsOneDatabase(space, args)) space.flush();
+  else space.clear();
   return OK;
 }
 
@@ -208,23 +222,14 @@ function edit(space: Keyspace, args: Args): Reply {
 }
 
 /**
- * A transaction. Arguments: the guards, encoded as one operation whose arguments alternate key and digest, then the
- * operations. Answers null and does nothing when a guarded value has changed.
+ * A transaction. Arguments: the guards, then the operations, all encoded. Answers null and does nothing when a guarded
+ * value has changed.
  */
 function transaction(space: Keyspace, args: Args, query: Query): Reply {
-  const [guards, ...operations] = args.map(decodeOperation);
-  for (let i = 0; i + 1 < (guards?.args.length ?? 0); i += 2) {
-    const [key, digest] = [arg(guards?.args ?? [], i), arg(guards?.args ?? [], i + 1)];
-    if (!briefly(() => digestOf(space.get(key))).equals(digest)) return null;
-  }
-  return runAll(space, operations, query);
+  const inner = args.map(decodeOperation);
+  const guards = inner.filter(({ code }) => code === GUARDS_CODE);
+  return guards.every((some) => hold(space, some)) ? runAll(space, inner.slice(guards.length), query) : null;
 }
-
-/** The transaction without its guards. */
-export const unguarded = ({ code, args }: DecodedOperation): DecodedOperation => ({
-  code,
-  args: [encodeOperation({ code: 0, args: [] }), ...args.slice(1)],
-});
 
 /**
  * Runs all writes. Queries are answered only until the answers together are too large. The limit is the same on every
@@ -265,9 +270,14 @@ export const OPERATIONS = {
   reap: { code: 14, run: (space, args) => space.reap(Number(text(args, 0))) },
   transaction: { code: 15, run: transaction },
   query: { code: 16, run: (space, args, query) => query(space, text(args, 0), args.slice(1)) },
-  copy: { code: 17, run: copy },
+  copy: { code: 17, run: (space, args) => copy(space, args) },
   setBit: { code: 18, run: setBit },
   edit: { code: 19, run: edit },
+  // entry.ts uses code 20.
+  move: { code: 21, run: move },
+  swap: { code: 22, run: swap },
+  /** Like `copy`, with the database of `to` as a further argument. */
+  copyInto: { code: 23, run: (space, args) => copy(space, args, space.database(Number(text(args, 3)))) },
 } as const satisfies Record<string, OperationRow>;
 
 export type OperationName = keyof typeof OPERATIONS;
@@ -286,14 +296,9 @@ export const operation = (name: OperationName, ...args: readonly (Uint8Array | s
   args: args.map((argument) => (typeof argument === "string" ? Buffer.from(argument) : argument)),
 });
 
-/**
- * Combines the operations into one that happens entirely or not at all, provided that the `guards` (key, digest) still
- * hold.
- */
-export const transactionOf = (
-  guards: readonly (readonly [Uint8Array, Uint8Array])[],
-  operations: readonly Operation[],
-): Operation => operationOn("transaction", [{ code: 0, args: guards.flat() }, ...operations].map(encodeOperation));
+/** Combines the operations into one that happens entirely or not at all, provided that the guards still hold. */
+export const transactionOf = (guards: readonly Guard[], operations: readonly Operation[]): Operation =>
+  operationOn("transaction", [...encodeGuards(guards), ...operations.map(encodeOperation)]);
 
 /**
  * Runs one operation. Throws `newer-version` for a code that this program does not know. If it went on without the
@@ -305,12 +310,12 @@ export function runOperation(space: Keyspace, operation: DecodedOperation, query
 }
 
 function perform(space: Keyspace, operation: DecodedOperation, query: Query): Reply {
-  const { code, args } = operation;
+  const { code, args, database } = operation;
   space.doing = operation;
   const run = BY_CODE.get(code);
   if (!run) throw newerVersion(`operation ${code}`);
   try {
-    return run(space, args, query);
+    return run(database === undefined ? space : space.database(database), args, query);
   } catch (error) {
     const refusal = refusalOf(error);
     if (refusal) return refusal;

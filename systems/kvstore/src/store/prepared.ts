@@ -40,7 +40,7 @@ export interface Prepared extends Pick<Base, "version" | "timeMs" | "tellsNew"> 
   readonly replies: readonly Reply[];
 }
 
-const [OPERATION, ALL, REMOVED, CHANGED, NEW] = [0, 1, 2, 3, 4];
+const [OPERATION, ALL, REMOVED, CHANGED, NEW, DATABASE] = [0, 1, 2, 3, 4, 5];
 const CHUNK_BYTES = 256 * 1024;
 /** Enough of a value to tell its expiry and its type. */
 const TOLD_BYTES = OUTLINE_BYTES + 1;
@@ -50,15 +50,18 @@ const NOTHING = Buffer.alloc(0);
  * What the listener to changes must be told once the entry is applied. As objects, a million of them would take the
  * serving thread a second to receive.
  *
- *     (OPERATION | event | operation) or (other kind | key | start of the value), each part with its length
+ *     (OPERATION | event | operation), (DATABASE | its number, if any | nothing) or (other kind | key | start of the value)
  */
 export class Notices {
   readonly #chunks: Buffer<ArrayBuffer>[] = [];
   #chunk = NOTHING;
   #at = 0;
   #doing: Doing | undefined;
+  #database: number | undefined;
 
-  readonly add: ChangeListener = (key, stored, doing, isNew) => {
+  readonly add: ChangeListener = (key, stored, doing, isNew, database) => {
+    if (database !== this.#database) this.#write(DATABASE, database === undefined ? NOTHING : Buffer.of(database));
+    this.#database = database;
     if (doing && doing !== this.#doing) {
       // Only the events of collections depend on the arguments.
       const args = doing.code === OPERATIONS.edit.code ? doing.args : [];
@@ -89,6 +92,7 @@ export class Notices {
 /** Calls the listener as applying the entry would have, but with only the start of each value. */
 export function tell(notices: readonly Uint8Array[], listener: ChangeListener): void {
   let doing: Doing | undefined;
+  let database: number | undefined;
   for (const chunk of notices) {
     for (const reader = new ByteReader(chunk); !reader.atEnd; ) {
       const kind = reader.byte();
@@ -96,7 +100,8 @@ export function tell(notices: readonly Uint8Array[], listener: ChangeListener): 
       const length = reader.varint();
       const second = length === 0 ? undefined : reader.bytes(length);
       if (kind === OPERATION) doing = doingOf(second as Buffer, String(first));
-      else listener(kind === ALL ? undefined : first, second, doing, kind === NEW);
+      else if (kind === DATABASE) database = first[0];
+      else listener(kind === ALL ? undefined : first, second, doing, kind === NEW, database);
     }
   }
 }

@@ -149,7 +149,7 @@ export class Replacement {
   addParts(id: string, number: number, rows: Args): Reply {
     const staged = this.#expect(id, number);
     if (staged instanceof ReplyError) return staged;
-    for (let i = 0; i + 1 < rows.length; i += 2) this.#next.parts.put(rows[i] as Buffer, rows[i + 1] as Buffer);
+    for (let i = 0; i + 1 < rows.length; i += 2) this.#next.restorePart(rows[i] as Buffer, rows[i + 1] as Buffer);
     return this.#took(staged);
   }
 
@@ -158,7 +158,7 @@ export class Replacement {
     if (staged instanceof ReplyError) return staged;
     const stored = key && this.#next.parts.get(key);
     if (!stored || !bytes) return INCOMPLETE;
-    this.#next.parts.put(key, Buffer.concat([stored, bytes]));
+    this.#next.restorePart(key, Buffer.concat([stored, bytes]));
     return this.#took(staged);
   }
 
@@ -166,14 +166,14 @@ export class Replacement {
   perform(id: string, number: number, operations: Args): Reply {
     const staged = this.#expect(id, number);
     if (staged instanceof ReplyError) return staged;
-    const before = this.#next.size;
+    const before = this.#next.total("size");
     // At time 0 no restored key counts as expired before everything is restored.
     this.#next.now = 0;
     for (const operation of operations) {
       const reply = runOperation(this.#next, decodeOperation(operation), NO_QUERIES);
       if (reply instanceof ReplyError) return reply;
     }
-    return this.#took({ ...staged, keys: staged.keys + this.#next.size - before });
+    return this.#took({ ...staged, keys: staged.keys + this.#next.total("size") - before });
   }
 
   finish(id: string, parts: number): Reply {

@@ -4,7 +4,15 @@
  */
 import type { Position } from "@coracle/lease-log";
 import { diskFull } from "./disk.ts";
-import { isRestoring, markRestoring, unmarkRestoring, writePosition, writeReplacement, writeTime } from "./facts.ts";
+import {
+  type Features,
+  isRestoring,
+  markRestoring,
+  unmarkRestoring,
+  writePosition,
+  writeReplacement,
+  writeTime,
+} from "./facts.ts";
 import type { Row } from "./keyspace.ts";
 import { otherPlace, type ReplacementState } from "./replacement.ts";
 import { decodeSnapshot, type SnapshotPart } from "./snapshot.ts";
@@ -24,14 +32,16 @@ export async function restoreTree(
 ): Promise<number> {
   let timeMs = 0;
   let replacement = NONE;
-  let hasCollections = false;
+  let features: Features = "none";
   empty(tree, spaces, markRestoring);
   try {
     for await (const part of decodeSnapshot(chunks)) {
-      if ("header" in part) ({ timeMs, replacement = NONE } = part.header);
-      else if (tree.isFull) throw diskFull(dir);
+      if ("header" in part) {
+        ({ timeMs, replacement = NONE } = part.header);
+        if (part.header.areas) features = "databases";
+      } else if (tree.isFull) throw diskFull(dir);
       else {
-        hasCollections ||= "parts" in part || "stagedParts" in part;
+        if (features === "none" && ("parts" in part || "stagedParts" in part)) features = "collections";
         tree.transact(() => putAll(spaces, replacement.live, part));
       }
     }
@@ -42,7 +52,7 @@ export async function restoreTree(
     renew(spaces);
   }
   tree.transact(() => {
-    writePosition(tree.facts, at, replacement.live, hasCollections);
+    writePosition(tree.facts, at, replacement.live, features);
     writeTime(tree.facts, timeMs);
     writeReplacement(tree.facts, replacement);
     unmarkRestoring(tree.facts);
@@ -51,9 +61,11 @@ export async function restoreTree(
   return timeMs;
 }
 
-/** Empties the store if a restore was interrupted. Call this once the store is open. */
-export function finishCutOffRestore(tree: Tree, spaces: Spaces): void {
-  if (isRestoring(tree.facts)) empty(tree, spaces, unmarkRestoring);
+/** Empties the store if a restore was interrupted. Returns whether one was. Call this once the store is open. */
+export function finishCutOffRestore(tree: Tree, spaces: Spaces): boolean {
+  if (!isRestoring(tree.facts)) return false;
+  empty(tree, spaces, unmarkRestoring);
+  return true;
 }
 
 const NONE: ReplacementState = { live: 0, replaced: [] };
@@ -61,7 +73,7 @@ const NONE: ReplacementState = { live: 0, replaced: [] };
 function empty(tree: Tree, spaces: Spaces, setMark: (facts: Tree["facts"]) => void): void {
   tree.transact(() => {
     for (const space of spaces) space.clear();
-    writePosition(tree.facts, { epoch: 0, index: 0 }, NONE.live, false);
+    writePosition(tree.facts, { epoch: 0, index: 0 }, NONE.live, "none");
     writeReplacement(tree.facts, NONE);
     writeTime(tree.facts, 0);
     setMark(tree.facts);

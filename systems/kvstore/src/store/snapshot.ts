@@ -10,7 +10,8 @@
  *             | "E" number of rows (48 bit)                               last: without it the snapshot was cut short
  *
  * Only members need to know of restores. In the header that they send each other, the state of restores follows as
- * length-prefixed JSON.
+ * length-prefixed JSON. If there are databases other than 0, the version is 2, and before that comes the area of each
+ * database (databases/directory.ts) in the same form.
  */
 import { crc32 } from "node:zlib";
 import { KvStoreError } from "../errors.ts";
@@ -20,6 +21,7 @@ import type { ReplacementState } from "./replacement.ts";
 import { isCollection } from "./value.ts";
 
 const MAGIC = Buffer.from("KVSTORE\x01");
+const DATABASES_MAGIC = Buffer.from("KVSTORE\x02");
 const PREFIX_BYTES = 8;
 const TAG = { header: 0x48, rows: 0x52, parts: 0x50, staged: 0x53, stagedParts: 0x51, end: 0x45 } as const;
 const ROWS_TAGS = new Map<number | undefined, keyof RowsOf>([
@@ -40,6 +42,8 @@ export interface SnapshotHeader {
   readonly timeMs: number;
   /** Only in snapshots between members. */
   readonly replacement?: ReplacementState | undefined;
+  /** Only with databases other than 0: the area of each. Area 0 has the `rows`; the others are among the `parts`. */
+  readonly areas?: readonly number[] | undefined;
 }
 
 /** The keys and the parts of their collections. */
@@ -98,13 +102,15 @@ function* rowsFrames(tag: number, rows: Iterable<Row>): Generator<Buffer, number
   return count;
 }
 
-function headerFrame({ epoch, index, timeMs, replacement }: SnapshotHeader): Buffer {
-  const more = replacement && Buffer.from(JSON.stringify(replacement));
-  const frame = Buffer.alloc(PREFIX_BYTES + 1 + MAGIC.length + 18 + (more ? sizedLength(more) : 0));
+function headerFrame({ epoch, index, timeMs, replacement, areas }: SnapshotHeader): Buffer {
+  const more = [areas, replacement].flatMap((value) => (value ? [Buffer.from(JSON.stringify(value))] : []));
+  const frame = Buffer.alloc(
+    PREFIX_BYTES + 1 + MAGIC.length + 18 + more.reduce((sum, text) => sum + sizedLength(text), 0),
+  );
   frame[PREFIX_BYTES] = TAG.header;
-  let at = PREFIX_BYTES + 1 + MAGIC.copy(frame, PREFIX_BYTES + 1);
+  let at = PREFIX_BYTES + 1 + (areas ? DATABASES_MAGIC : MAGIC).copy(frame, PREFIX_BYTES + 1);
   for (const value of [epoch, index, timeMs]) at = frame.writeUIntBE(value, at, 6);
-  if (more) writeSized(frame, more, at);
+  for (const text of more) at = writeSized(frame, text, at);
   return sealed(frame);
 }
 
@@ -167,11 +173,14 @@ export async function* decodeSnapshot(chunks: AsyncIterable<Uint8Array>): AsyncG
 }
 
 function readHeader(payload: Buffer): SnapshotHeader {
-  if (!payload.subarray(1, 1 + MAGIC.length).equals(MAGIC))
+  const magic = payload.subarray(1, 1 + MAGIC.length);
+  if (!magic.equals(MAGIC) && !magic.equals(DATABASES_MAGIC))
     throw bad("it is not a snapshot of this version of kvstore");
   const reader = new ByteReader(payload, 1 + MAGIC.length);
-  const header = { epoch: reader.uint48(), index: reader.uint48(), timeMs: reader.uint48() };
-  return reader.atEnd ? header : { ...header, replacement: JSON.parse(reader.sized().toString()) };
+  const json = () => JSON.parse(reader.sized().toString());
+  const start = { epoch: reader.uint48(), index: reader.uint48(), timeMs: reader.uint48() };
+  const header = magic.equals(MAGIC) ? start : { ...start, areas: json() };
+  return reader.atEnd ? header : { ...header, replacement: json() };
 }
 
 function readRows(payload: Buffer): Row[] {

@@ -7,7 +7,7 @@ import type { Reply } from "../reply.ts";
 import { checkDataFile, markBoot } from "./datafile.ts";
 import type { DiskGuard, DiskUse } from "./disk-guard.ts";
 import { watchStart } from "./early-ends.ts";
-import type { Keyspace, ReadableKeyspace } from "./keyspace.ts";
+import type { Keyspace, ReadableDatabase } from "./keyspace.ts";
 import type { ChangeListener, LayeredKeyspace } from "./layered-keyspace.ts";
 import type { Query } from "./operations.ts";
 import type { FileUse } from "./pages.ts";
@@ -29,8 +29,8 @@ export interface Store extends StateMachine {
   readonly dir: string;
   /** Returns the answers to the operations of each entry, in order. Of several very large ones, only the last is kept. */
   apply(entries: readonly Entry[]): readonly (readonly Reply[])[];
-  /** The data for reads. Valid until the next await. */
-  reader(): ReadableKeyspace;
+  /** Database 0, for reads. Valid until the next await. */
+  reader(): ReadableDatabase;
   /** Stops the clock of reads at this time, until it is called without one. */
   holdTime(timeMs?: number): void;
   /** The data for trying changes that are not kept. Valid until the next await. `now` is the time of the next entry. */
@@ -57,15 +57,19 @@ export interface Store extends StateMachine {
   readonly timeMs: number;
   /** The time at which the next key expires. */
   nextExpiry(): number | undefined;
-  /** The times at which the next keys expire, the earliest first. */
-  expiries(limit: number): readonly number[];
+  /** The times at which the next keys of a database expire, the earliest first. It may find fewer than there are. */
+  expiries(limit: number, database?: number): readonly number[];
   /** The time at which the operation `reap` has something to do; undefined if it never will. */
   nextReap(): number | undefined;
-  /** The number of keys with an expiry. */
+  /** The number of keys in all databases. */
+  readonly size: number;
+  /** Whether the data has had databases other than 0 at any time since the store was opened. */
+  readonly hasHadDatabases: boolean;
+  /** The number of keys with an expiry, in all databases. */
   readonly expiring: number;
   /** Why changes can't be written to the tree at present, if so. They are safe in the log and kept in memory. */
   readonly problem: KvStoreError | undefined;
-  /** Keys in the tree, without the changes in memory. Costs nothing, whereas `reader().size` looks at every change. */
+  /** The same two without the newest changes. Costs next to nothing, whereas `size` looks at every change. */
   readonly written: { readonly size: number; readonly expiring: number };
   /** How full the buffer of unwritten changes is. Slow down new writes from 0.5 on, and hold them back at 1. */
   readonly fill: number;

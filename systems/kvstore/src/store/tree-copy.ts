@@ -1,9 +1,11 @@
 /** Reads the tree as a snapshot, while writes go on. */
 import type { Position } from "@coracle/lease-log";
+import { DIRECTORY_KEY, directoryIn, FIRST_DIRECTORY } from "./databases/directory.ts";
 import { readPosition, readReplacement, readTime } from "./facts.ts";
 import { otherPlace } from "./replacement.ts";
 import { encodeSnapshot, type SnapshotContent } from "./snapshot.ts";
 import { type Place, partsOf, type Tree } from "./tree.ts";
+import { valueIn } from "./value.ts";
 
 /** A copy for a member includes a replacement that is under way. Read the chunks to their end, or stop their iterator. */
 export function copyOf(
@@ -15,7 +17,13 @@ export function copyOf(
   const at = readPosition(frozen.facts, dir);
   const replacement = readReplacement(frozen.facts);
   const { live } = replacement;
-  const header = { ...at, timeMs: readTime(frozen.facts) };
+  const areasIn = (place: Place): readonly number[] | undefined => {
+    const [row] = frozen.rows(partsOf(place), { start: DIRECTORY_KEY, end: DIRECTORY_KEY });
+    return row && directoryIn(valueIn(row.stored)).areas;
+  };
+  const hasStagedAreas = isForMember && replacement.staged && areasIn(otherPlace(live));
+  const areas = areasIn(live) ?? (hasStagedAreas ? FIRST_DIRECTORY.areas : undefined);
+  const header = { ...at, timeMs: readTime(frozen.facts), areas };
   const contentOf = (place: Place): SnapshotContent => ({
     rows: frozen.rows(place),
     parts: frozen.rows(partsOf(place)),

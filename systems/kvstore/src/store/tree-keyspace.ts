@@ -81,7 +81,7 @@ export class TreeKeyspace implements Beneath {
     this.#unindex(key);
     this.#content.put(key, stored);
     const expiresAt = expiryIn(stored);
-    if (expiresAt === undefined || !this.#content.expiries) return;
+    if (expiresAt === undefined) return;
     this.#content.expiries.putSync(indexKey(expiresAt, key), EMPTY);
     this.#expiring++;
   }
@@ -95,18 +95,18 @@ export class TreeKeyspace implements Beneath {
   clear(): void {
     this.#cache.clear();
     this.#content.data.clearSync();
-    this.#content.expiries?.clearSync();
+    this.#content.expiries.clearSync();
     this.#expiring = 0;
   }
 
   /** Removes about `limit` rows of content that nobody reads any more. */
   sweep(limit: number): void {
     for (const table of [this.#content.data, this.#content.expiries])
-      for (const key of table ? [...table.getKeys({ start: EMPTY, limit })] : []) table?.removeSync(key);
+      for (const key of [...table.getKeys({ start: EMPTY, limit })]) table.removeSync(key);
   }
 
   *expiringBefore(time: number, after?: Expiring): Generator<Expiring> {
-    if (this.#expiring === 0 || !this.#content.expiries) return;
+    if (this.#expiring === 0) return;
     if (after && after.expiresAt >= time) return;
     const from = after && { start: indexKey(after.expiresAt, after.key), afterStart: true };
     const until = { ...from, end: indexKey(time), includeEnd: false };
@@ -148,7 +148,7 @@ export class TreeKeyspace implements Beneath {
     const old = this.#content.outline(key);
     const expiresAt = old && expiryIn(old);
     if (expiresAt === undefined) return;
-    this.#content.expiries?.removeSync(indexKey(expiresAt, key));
+    this.#content.expiries.removeSync(indexKey(expiresAt, key));
     this.#expiring--;
   }
 }
@@ -171,8 +171,7 @@ export function renew([first, ...others]: Spaces): void {
 const EMPTY = Buffer.alloc(0);
 const NOT_READ = (): undefined => undefined;
 
-const countOf = (table: Content["expiries"]): number =>
-  table ? (table.getStats() as { entryCount: number }).entryCount : 0;
+const countOf = (table: Content["expiries"]): number => (table.getStats() as { entryCount: number }).entryCount;
 
 function indexKey(timeMs: number, key: Uint8Array = EMPTY): Buffer {
   const bytes = Buffer.allocUnsafe(TIME_BYTES + key.length);

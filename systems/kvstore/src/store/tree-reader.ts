@@ -1,6 +1,6 @@
 /** The data as the tree holds it, for a thread that only reads. It stays the same while others write. */
 import { isRestoring, readPosition, readProgress, readReplacement, readTime } from "./facts.ts";
-import type { ReadableKeyspace } from "./keyspace.ts";
+import type { ReadableDatabase } from "./keyspace.ts";
 import { Layer } from "./layer.ts";
 import { LayeredKeyspace } from "./layered-keyspace.ts";
 import { LayeredRows } from "./layered-rows.ts";
@@ -16,7 +16,7 @@ import { TreeKeyspace } from "./tree-keyspace.ts";
 export function readTree<T>(
   tree: Tree,
   { dir, index, now }: { readonly dir: string; readonly index: number; readonly now: number },
-  read: (space: ReadableKeyspace) => T,
+  read: (space: ReadableDatabase) => T,
 ): T | undefined {
   tree.renew();
   try {

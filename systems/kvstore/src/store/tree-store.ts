@@ -1,11 +1,20 @@
 import type { Entry, Position, StateMachine } from "@coracle/lease-log";
 import { KvStoreError } from "../errors.ts";
-import { type Reply, ReplyError, replyBytes } from "../reply.ts";
+import { type Reply, ReplyError } from "../reply.ts";
 import { Applier, type Progress } from "./applier.ts";
 import type { DiskGuard, DiskUse } from "./disk-guard.ts";
 import { type DecodedOperation, decodeEntry } from "./entry.ts";
-import { markRestoring, readHasCollections, readPosition, readProgress, readReplacement, readTime } from "./facts.ts";
-import type { ReadableKeyspace } from "./keyspace.ts";
+import {
+  type Features,
+  markRestoring,
+  readHasCollections,
+  readPosition,
+  readProgress,
+  readReplacement,
+  readTime,
+} from "./facts.ts";
+import { keepingLast } from "./kept-replies.ts";
+import type { ReadableDatabase } from "./keyspace.ts";
 import { Layer } from "./layer.ts";
 import { type ChangeListener, LayeredKeyspace } from "./layered-keyspace.ts";
 import { LayeredRows } from "./layered-rows.ts";
@@ -30,11 +39,6 @@ const WRITE_DELAY_MS = 500;
 /** More than write-behind.ts lets gather between entries, so that only a large entry is written in parts. */
 const SPILL_BYTES = 96 * 1024 * 1024;
 
-/** How much of the answers to earlier entries one call of `apply` keeps. */
-const KEPT_REPLY_BYTES = 32 * 1024 * 1024;
-/** The answers to an entry that removes expired keys are smaller, and displace none. */
-const SMALL_REPLY_BYTES = 1024;
-
 /** With more from one long entry, writers will soon wait for the tree. */
 const MANY_CHANGES = 16_384;
 
@@ -48,6 +52,7 @@ const NO_QUERIES: Query = (_, name) => new ReplyError(`ERR '${name}' can't be pa
 
 export class TreeStore implements Store {
   readonly dir: string;
+  hasHadDatabases: boolean;
   isListening = (): boolean => true;
   readonly #tree: Tree;
   readonly #spaces: Spaces;
@@ -103,6 +108,7 @@ export class TreeStore implements Store {
     this.#space = keyspace(state.live);
     this.#next = keyspace(otherPlace(state.live));
     this.#space.hasCollections = readHasCollections(tree.facts);
+    this.hasHadDatabases = this.#space.hasDatabases;
     this.#replacement = new Replacement(this.#space, this.#next, state);
     this.#writer = new TreeWriter(dir);
     const pace = { delayMs: writeDelayMs, disk };
@@ -125,16 +131,20 @@ export class TreeStore implements Store {
     return this.#timeMs;
   }
 
+  get size(): number {
+    return this.#space.total("size");
+  }
+
   get expiring(): number {
-    return this.#space.expiring;
+    return this.#space.total("expiring");
   }
 
   nextExpiry(): number | undefined {
     return this.#space.nextExpiry();
   }
 
-  expiries(limit: number): readonly number[] {
-    return this.#space.expiries(limit);
+  expiries(limit: number, database = 0): readonly number[] {
+    return this.#space.rowsOf(database).expiries(limit);
   }
 
   nextReap(): number | undefined {
@@ -145,7 +155,7 @@ export class TreeStore implements Store {
     return this.#applied;
   }
 
-  reader(): ReadableKeyspace {
+  reader(): ReadableDatabase {
     this.#space.now = Math.max(this.#timeMs, this.#heldTimeMs ?? this.#now());
     return this.#space;
   }
@@ -207,7 +217,8 @@ export class TreeStore implements Store {
   }
 
   get written(): { readonly size: number; readonly expiring: number } {
-    return this.#spaces[this.#replacement.state.live];
+    const main = this.#spaces[this.#replacement.state.live];
+    return { size: this.#space.total("size", main), expiring: this.#space.total("expiring", main) };
   }
 
   get fill(): number {
@@ -230,7 +241,7 @@ export class TreeStore implements Store {
     if (entries.length === 0) return [];
     try {
       // After a failed restore, the disk may even have been too full to empty the tree.
-      if (this.#applied === ORIGIN) finishCutOffRestore(this.#tree, this.#spaces);
+      if (this.#applied === ORIGIN && finishCutOffRestore(this.#tree, this.#spaces)) this.#space.renew(false);
       return entries.length === 1 ? entries.map(this.#applyEntry) : keepingLast(entries, this.#applyEntry);
     } catch (error) {
       this.#behind.abandon();
@@ -281,8 +292,9 @@ export class TreeStore implements Store {
     this.#replacement.run(operation) ?? runOperation(this.#space, operation, this.#query);
 
   get #state(): Omit<State, "step"> {
-    const hasCollections = this.#space.hasCollections || this.#next.hasCollections;
-    return { position: this.#applied, timeMs: this.#timeMs, replacement: this.#replacement.state, hasCollections };
+    const features = featuresOf(this.#space, this.#next);
+    this.hasHadDatabases ||= features === "databases";
+    return { position: this.#applied, timeMs: this.#timeMs, replacement: this.#replacement.state, features };
   }
 
   /** In async mode, a primary may die in an entry that no other member has. The part of it can't be undone. */
@@ -361,6 +373,11 @@ function layersOver([keys, otherKeys, parts, otherParts]: Spaces): Slots<Layers>
   return [over(keys), over(otherKeys), over(parts), over(otherParts)];
 }
 
+function featuresOf(live: LayeredKeyspace, next: LayeredKeyspace): Features {
+  if (live.hasDatabases || next.hasDatabases) return "databases";
+  return live.hasCollections || next.hasCollections ? "collections" : "none";
+}
+
 const rowsOver = ({ top, tree }: Layers): LayeredRows => new LayeredRows(top, tree);
 
 function decodedOrError(command: Uint8Array): ReturnType<typeof decodeEntry> | ReplyError {
@@ -370,24 +387,4 @@ function decodedOrError(command: Uint8Array): ReturnType<typeof decodeEntry> | R
     if (error instanceof KvStoreError && error.code === "corrupt") return new ReplyError(`ERR ${error.message}`);
     throw error;
   }
-}
-
-/**
- * A member that catches up applies thousands of entries at once, and their answers may be as large as the data. Only the
- * newest entry of clients can have anybody waiting, since the primary sends one at a time.
- */
-function keepingLast(entries: readonly Entry[], apply: (entry: Entry) => readonly Reply[]): (readonly Reply[])[] {
-  const answers: (readonly Reply[])[] = [];
-  let [keptFrom, keptBytes] = [0, 0];
-  for (const entry of entries) {
-    const replies = apply(entry);
-    const sizeBytes = replyBytes(replies);
-    if (sizeBytes > SMALL_REPLY_BYTES && keptBytes + sizeBytes > KEPT_REPLY_BYTES) {
-      answers.fill([], keptFrom);
-      [keptFrom, keptBytes] = [answers.length, 0];
-    }
-    answers.push(replies);
-    keptBytes += sizeBytes;
-  }
-  return answers;
 }

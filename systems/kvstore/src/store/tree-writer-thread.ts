@@ -58,9 +58,9 @@ function sweep({ sweeps }: Sweep): void {
   spaces[partsOf(sweeps)].sweep(SWEEP_ROWS);
 }
 
-function commit({ changes, position, timeMs, replacement, hasCollections, progress }: Commit): void {
+function commit({ changes, position, timeMs, replacement, features, progress }: Commit): void {
   for (const [slot, space] of spaces.entries()) change(space, changes[slot] as SlotChanges);
-  writePosition(tree.facts, position, replacement.live, hasCollections, progress);
+  writePosition(tree.facts, position, replacement.live, features, progress);
   writeTime(tree.facts, timeMs);
   writeReplacement(tree.facts, replacement);
 }

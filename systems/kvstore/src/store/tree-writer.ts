@@ -12,6 +12,7 @@ import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
 import type { Position } from "@coracle/lease-log";
 import { KvStoreError, type KvStoreErrorCode } from "../errors.ts";
 import type { Progress } from "./applier.ts";
+import type { Features } from "./facts.ts";
 import type { ReplacementState } from "./replacement.ts";
 import type { RowCopy } from "./row-format.ts";
 import type { Place } from "./tree.ts";
@@ -37,7 +38,7 @@ export interface Commit {
   readonly position: Position;
   readonly timeMs: number;
   readonly replacement: ReplacementState;
-  readonly hasCollections: boolean;
+  readonly features: Features;
   readonly progress?: Progress | undefined;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The ordered map on disk: LMDB, in one file. The data consists of a table of rows, an index of expiries (time, key),
- * and the parts of large collections. There are two places for it, so that a restore can fill one while the other is
+ * The ordered map on disk: LMDB, in one file. The data consists of a table of rows, the parts of large collections,
+ * and an index of expiries (time, key) for each. There are two places for it, so that a restore can fill one while the other is
  * read. One more table holds a few facts, such as which of the two places is live.
  *
  * Durability: a transaction returns once it is on disk. If the process is killed or the power fails, the file holds the
@@ -57,8 +57,7 @@ export type Place = 0 | 1;
 export interface Content {
   /** The rows have checksums (seal.ts): read them by `get` and `rows`, write them by `put`. */
   readonly data: Table;
-  /** Absent in tables whose rows never expire. */
-  readonly expiries?: Table | undefined;
+  readonly expiries: Table;
   get(key: Uint8Array): Buffer | undefined;
   /** Like `get`, but of a long string only the tag and the expiry, unchecked. The rest is not even read. */
   outline(key: Uint8Array): Buffer | undefined;
@@ -87,7 +86,7 @@ export interface Tree {
   /** Gives up the view of `renew`, which keeps old pages from being reused. */
   release(): void;
   /** A view that stays the same while writes go on. Release it soon: it keeps old pages from being reused. */
-  freeze(): { readonly facts: ReadableTable; rows(slot: Slot): Iterable<Row>; release(): void };
+  freeze(): { readonly facts: ReadableTable; rows(slot: Slot, query?: RangeQuery): Iterable<Row>; release(): void };
   /**
    * The file's size, and the free room inside it that later writes use before the file grows. Read this right after
    * `renew`.
@@ -108,7 +107,7 @@ export function openTree(dir: string): Tree {
     ...TABLE_OPTIONS,
     path: dir,
     noSubdir: false,
-    maxDbs: 8,
+    maxDbs: 16,
     maxReaders: 64,
   });
   const table = (name: string): Table => env.openDB({ ...TABLE_OPTIONS, name });
@@ -119,7 +118,7 @@ export function openTree(dir: string): Tree {
     return stored;
   };
   let view: View | undefined;
-  const content = (data: Table, expiries?: Table): Content => ({
+  const content = (data: Table, expiries: Table): Content => ({
     data,
     expiries,
     get: (key) => {
@@ -143,10 +142,10 @@ export function openTree(dir: string): Tree {
   const contents = [
     content(table("data"), table("expiries")),
     content(table("data-2"), table("expiries-2")),
-    content(table("parts")),
-    content(table("parts-2")),
+    content(table("parts"), table("parts-expiries")),
+    content(table("parts-2"), table("parts-expiries-2")),
   ] as const;
-  const tables = [facts, ...contents.flatMap(({ data, expiries }) => (expiries ? [data, expiries] : [data]))];
+  const tables = [facts, ...contents.flatMap(({ data, expiries }) => [data, expiries])];
   const renew = (): void => {
     view?.transaction.done();
     env.resetReadTxn();
@@ -176,7 +175,7 @@ export function openTree(dir: string): Tree {
     freeze: () => {
       const transaction = facts.useReadTransaction();
       return {
-        rows: (slot) => contents[slot].rows({}, transaction),
+        rows: (slot, query = {}) => contents[slot].rows(query, transaction),
         facts: { getBinary: (name) => read(facts, name, { transaction }) },
         release: () => transaction.done(),
       };

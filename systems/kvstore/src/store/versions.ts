@@ -8,4 +8,6 @@ export const KNOWS_COLLECTIONS = 2;
 export const KNOWS_NOTES = 3;
 /** Scripts that clients have loaded (notes.ts). */
 export const KNOWS_LOADED_SCRIPTS = 4;
-export const COMMANDS_VERSION = KNOWS_LOADED_SCRIPTS;
+/** Databases other than 0 (databases/directory.ts). */
+export const KNOWS_DATABASES = 5;
+export const COMMANDS_VERSION = KNOWS_DATABASES;

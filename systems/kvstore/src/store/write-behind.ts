@@ -24,6 +24,7 @@ import type { Position } from "@coracle/lease-log";
 import type { KvStoreError } from "../errors.ts";
 import type { Progress } from "./applier.ts";
 import type { DiskGuard } from "./disk-guard.ts";
+import type { Features } from "./facts.ts";
 import { dropped } from "./garbage.ts";
 import type { Layer } from "./layer.ts";
 import { Overlay } from "./overlay.ts";
@@ -46,7 +47,7 @@ export interface State {
   readonly position: Position;
   readonly timeMs: number;
   readonly replacement: ReplacementState;
-  readonly hasCollections: boolean;
+  readonly features: Features;
   /** Given if the changes include a part of the entry after `position`. */
   readonly progress?: Progress | undefined;
   /** The number of the `advance` call with this state. */
@@ -198,12 +199,12 @@ export class WriteBehind {
     this.#cancel();
     if (!this.#middle || (this.#top && this.#slots.every(isNeedless))) this.#shift();
     if (!this.#middle) return;
-    const { position, timeMs, replacement, hasCollections, progress } = this.#middle;
+    const { position, timeMs, replacement, features, progress } = this.#middle;
     const changes = this.#slots.map(({ middle: { overlay } }) => ({
       rows: overlay.copy(),
       clears: overlay.hidesBeneath,
     }));
-    this.#writer.write({ changes, position, timeMs, replacement, hasCollections, progress }, (failure) =>
+    this.#writer.write({ changes, position, timeMs, replacement, features, progress }, (failure) =>
       this.#finished(failure),
     );
   }

@@ -38,7 +38,7 @@ export const REFUSED_WRITES = lines(`
   incrby big 1 | decrby big 1 | incrbyfloat big 1 | append big x | setrange new 10000000 x | setbit new 100000000 1
   bitop not new big | bitfield new set u8 100000000 1 | pfadd big x | pfmerge new big
   expire big 100000 | pexpire big 100000000 | expireat big 99999999999 | pexpireat big 99999999999000 | persist big
-  rename big new | renamenx big new | copy list new | spop set 3000
+  rename big new | renamenx big new | copy list new | move big 1 | spop set 3000
   sinterstore new set set | sunionstore new set | sdiffstore new set none
   xadd stream maxlen 0 * a b | xtrim stream maxlen 0 | xautoclaim stream group other 0 0 count 10000
   xgroup destroy stream group | xreadgroup group group reader streams stream 0 | xread streams stream 0
@@ -60,7 +60,7 @@ export const SMALL_WRITES = lines(`
   sadd set a | smove set other a | srem set a | lpush list a | rpush list a | lpushx list a | rpushx list a
   zadd zset 0 a | zincrby zset 1 a | zrem zset a | bzpopmin zset 1 | bzpopmax zset 1 | geoadd geo 1 1 a
   xclaim stream group other 0 1-1 | xack stream group 1-1 | xdel stream 1-1 | xsetid stream 99999-0
-  del list | unlink hash | delete set | flushdb | flushall`);
+  del list | unlink hash | delete set | swapdb 0 1 | flushdb | flushall`);
 
 /** Commands that have a bound of their own. */
 export const BOUNDED_OTHERWISE: Readonly<Record<string, readonly string[]>> = {
@@ -76,6 +76,6 @@ export const BOUNDED_OTHERWISE: Readonly<Record<string, readonly string[]>> = {
 export const WITHOUT_KEYS = `
   subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe pubsub ping echo select auth hello client reset
   quit info lastsave role wait failover time status config slowlog latency acl cluster asking readonly readwrite module
-  move swapdb command`
+  command`
   .trim()
   .split(/\s+/);

@@ -12,6 +12,7 @@ const NOW_SECONDS = 4_000_000_000;
 /** Arguments by kind. Ordinary ones come first, odd ones last. */
 const ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
   key: ["a", "b", "c", "n", "f", "a", "b", "c", "", "key:1", "k\0\xff", "{x}y", "a".repeat(300)],
+  database: ["0", "1", "15", "0", "2", "16", "-1", "x", ""],
   value: [
     ...["1", "x", "hello world", "", "10", "-5", "3.5", "\0\r\n\xff\x80", "é", "y".repeat(50)],
     ...["z".repeat(1500), "inf"],
@@ -141,7 +142,6 @@ const GRAMMAR: Readonly<Record<string, string>> = {
   bitcount: "key range?",
   ping: "value?",
   echo: "value",
-  select: "0",
   multi: "",
   exec: "",
   discard: "",
@@ -164,6 +164,14 @@ const GRAMMAR: Readonly<Record<string, string>> = {
 
   "client list": "word",
 };
+/** Commands that any conversation may have, often enough that its keys get into several databases. */
+const DATABASE_GRAMMAR = [
+  "select database",
+  "move key database",
+  "swapdb database database",
+  "copy key key DB database REPLACE?",
+  "flushdb",
+];
 const THEMES = [{}, ...Object.values(TYPE_GRAMMARS)];
 const NAMES = Object.keys(GRAMMAR);
 
@@ -227,6 +235,9 @@ export function conversation(random: Random, length: number): Words[] {
   const words: Words[] = [];
   const wanted = process.env.REDIS_FUZZ_TYPE;
   const theme = (wanted && TYPE_GRAMMARS[wanted]) || random.pick(THEMES);
-  while (words.length < length) words.push(...(random.chance(0.04) ? watching(random) : [command(random, theme)]));
+  const databaseShare = random.pick([0, 0.15]);
+  while (words.length < length)
+    if (random.chance(databaseShare)) words.push(expand(random, random.pick(DATABASE_GRAMMAR)));
+    else words.push(...(random.chance(0.04) ? watching(random) : [command(random, theme)]));
   return words;
 }

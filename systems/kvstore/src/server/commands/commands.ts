@@ -12,6 +12,7 @@ import { blockingCommands } from "./blocking.ts";
 import { commandCommand } from "./command.ts";
 import { CONFIG_COMMAND } from "./config.ts";
 import { CONNECTION_COMMANDS } from "./connection.ts";
+import { DATABASE_COMMANDS } from "./databases.ts";
 import { dumpCommands } from "./dumps.ts";
 import { EXPIRY_COMMANDS } from "./expiry.ts";
 import { functionCommands } from "./functions.ts";
@@ -44,6 +45,7 @@ const ROWS: readonly Command[] = [
   ...SORTED_SET_COMMANDS,
   ...GEO_COMMANDS,
   ...KEY_COMMANDS,
+  ...DATABASE_COMMANDS,
   ...OBJECT_COMMANDS,
   ...EXPIRY_COMMANDS,
   ...ORIGINAL_COMMANDS,

@@ -3,6 +3,7 @@
  * failover must set them again when they reconnect.
  */
 import { OK, type Reply, ReplyError, ReplyMap, SYNTAX_ERROR } from "../../reply.ts";
+import { DATABASES } from "../../store/databases/directory.ts";
 import type { Args, SessionCommand } from "../command.ts";
 import type { Session } from "../session.ts";
 import { container, type Subcommands } from "./container.ts";
@@ -16,7 +17,7 @@ const fixed = ({ server }: Session): Readonly<Record<string, string>> => ({
   maxclients: String(server.maxClients),
   maxmemory: "0",
   "maxmemory-policy": "noeviction",
-  databases: "1",
+  databases: String(DATABASES),
   port: String(server.port),
   timeout: "0",
 });

@@ -1,6 +1,6 @@
 /** Commands about the connection itself. */
 import { createHash, timingSafeEqual } from "node:crypto";
-import { NO_SUCH_DB, NOT_AN_INTEGER, OK, type Reply, ReplyError, ReplyMap, Status, wrongArity } from "../../reply.ts";
+import { OK, type Reply, ReplyError, ReplyMap, Status, wrongArity } from "../../reply.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { isSubscribed } from "../channels.ts";
 import { DEFAULT_USER } from "../client-state.ts";
@@ -15,12 +15,6 @@ function ping(session: Session, args: Args): Reply {
   if (args.length > 1) return wrongArity("ping");
   if (session.respVersion === 2 && isSubscribed(session)) return ["pong", args[0] ?? ""];
   return args[0] ?? new Status("PONG");
-}
-
-function select(_: Session, args: Args): Reply {
-  const index = parseInteger(at(args, 0));
-  if (index === undefined) return NOT_AN_INTEGER;
-  return index === 0n ? OK : NO_SUCH_DB;
 }
 
 const WRONG_PASSWORD = new ReplyError("WRONGPASS invalid username-password pair or user is disabled.");
@@ -101,6 +95,7 @@ function reset(session: Session): Reply {
   session.client.reset();
   session.transaction.end();
   session.respVersion = 2;
+  session.database = 0;
   session.name = "";
   session.isAuthenticated = session.server.passwords().length === 0;
   return new Status("RESET");
@@ -130,7 +125,6 @@ export const HTTP_REQUEST: SessionCommand = command({
 export const CONNECTION_COMMANDS: readonly SessionCommand[] = [
   command({ name: "ping", arity: -1, summary: "Answers PONG or its argument.", run: ping }),
   command({ name: "echo", arity: 2, summary: "Answers its argument.", run: (_, args) => at(args, 0) }),
-  command({ name: "select", arity: 2, summary: "Selects the database; there is one, 0.", run: select }),
   command({ name: "auth", arity: -2, summary: "Logs in.", run: auth }),
   command({ name: "hello", arity: -1, summary: "Agrees on the protocol's version.", run: hello }),
   CLIENT_COMMAND,

@@ -1,24 +1,12 @@
 /** Commands for keys of any type, and those that list keys. */
 import { isAscii } from "node:buffer";
-import {
-  MAX_REPLY_BYTES,
-  NO_SUCH_DB,
-  NOT_AN_INTEGER,
-  type Reply,
-  ReplyError,
-  replyBytes,
-  Status,
-  SYNTAX_ERROR,
-  TOO_LARGE_A_REPLY,
-} from "../../reply.ts";
+import { MAX_REPLY_BYTES, type Reply, ReplyError, replyBytes, Status, TOO_LARGE_A_REPLY } from "../../reply.ts";
 import { typeOf } from "../../store/collections/head.ts";
 import { MAX_PAGE_BYTES } from "../../store/collections/members.ts";
-import type { Operation } from "../../store/entry.ts";
 import type { RangeQuery, ReadableKeyspace, Row } from "../../store/keyspace.ts";
 import { briefly, hold, OBJECT_BYTES, passing } from "../../store/meter.ts";
-import { parseInteger } from "../../store/numbers.ts";
 import { operation, operationOn } from "../../store/operations.ts";
-import { type Args, at, type Command, keyword, type WriteCommand } from "../command.ts";
+import { type Args, at, type Command, type WriteCommand } from "../command.ts";
 import { positionBetween, type ScanCursors } from "../cursors.ts";
 import { compileGlob, type Glob } from "./glob.ts";
 import { BAD_CURSOR, isCursor, scanOptions } from "./scan-options.ts";
@@ -97,36 +85,6 @@ function scan(space: ReadableKeyspace, args: Args, cursors: ScanCursors): Reply 
 
 const write = (row: Omit<WriteCommand, "kind">): WriteCommand => ({ ...row, kind: "write" });
 
-/** COPY from to [DB 0] [REPLACE] */
-function planCopy(args: Args): Operation | ReplyError {
-  const [from, to] = [at(args, 0), at(args, 1)];
-  let flags = "";
-  for (let i = 2; i < args.length; i++) {
-    const word = keyword(args[i]);
-    if (word === "REPLACE") flags = "R";
-    else if (word === "DB" && i + 1 < args.length) {
-      const index = parseInteger(at(args, ++i));
-      if (index === undefined) return NOT_AN_INTEGER;
-      if (index !== 0n) return NO_SUCH_DB;
-    } else return SYNTAX_ERROR;
-  }
-  return from.equals(to)
-    ? new ReplyError("ERR source and destination objects are the same")
-    : operation("copy", from, to, flags);
-}
-
-const flush = (name: string): WriteCommand =>
-  write({
-    name,
-    arity: -1,
-    frees: "all",
-    summary: "Removes all keys.",
-    plan: (args, _, notes) =>
-      args.length === 0 || (args.length === 1 && ["SYNC", "ASYNC"].includes(keyword(args[0])))
-        ? notes.clearKeys()
-        : SYNTAX_ERROR,
-  });
-
 export const KEY_COMMANDS: readonly Command[] = [
   ...["exists", "touch"].map(
     (name): Command => ({
@@ -183,7 +141,4 @@ export const KEY_COMMANDS: readonly Command[] = [
     summary: "Renames a key to a name that is free.",
     plan: (args) => operation("rename", at(args, 0), at(args, 1), "N"),
   }),
-  write({ name: "copy", arity: -3, keys: [1, 2, 1], summary: "Copies a value and its expiry.", plan: planCopy }),
-  flush("flushdb"),
-  flush("flushall"),
 ];

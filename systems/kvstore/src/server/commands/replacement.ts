@@ -5,6 +5,8 @@
 import { randomBytes } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { NOT_AN_INTEGER, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
+import { AREA_PREFIX_BYTES } from "../../store/databases/area-rows.ts";
+import { DIRECTORY_KEY } from "../../store/databases/directory.ts";
 import { encodeOperation, type Operation } from "../../store/entry.ts";
 import { MAX_KEY_BYTES } from "../../store/keyspace.ts";
 import { isOf, markOf, NOTE_KINDS, type NoteKind, readNotes } from "../../store/notes.ts";
@@ -12,12 +14,13 @@ import { parseInteger } from "../../store/numbers.ts";
 import { replacementOperation } from "../../store/replacement.ts";
 import { MAX_TIME_MS, storedValue } from "../../store/value.ts";
 import { KNOWS_REPLACEMENT } from "../../store/versions.ts";
-import { refuseForOlder, refuseWrite } from "../access.ts";
+import { refuseDatabases, refuseForOlder, refuseWrite } from "../access.ts";
 import { isPrimary } from "../backend.ts";
 import { type Args, at, hasArity, keyword, type SessionCommand } from "../command.ts";
 import type { ServerContext } from "../context.ts";
 import type { Session } from "../session.ts";
 import { container, type Subcommands } from "./container.ts";
+import { selectedBy } from "./databases.ts";
 import { libraryToRestore } from "./functions.ts";
 
 const RETRY_MS = 250;
@@ -53,26 +56,33 @@ function planPart([, id, number, ...rows]: Args): Operation | ReplyError {
 const planRows =
   (name: "add" | "addParts" | "extendPart") =>
   ([, id, ...rest]: Args): Operation | ReplyError => {
-    const isWrong = rest.length % 2 === 0 || rest.some((key, i) => i % 2 === 1 && key.length > MAX_KEY_BYTES);
+    const maxBytes = name === "add" ? MAX_KEY_BYTES : AREA_PREFIX_BYTES + MAX_KEY_BYTES;
+    const isWrong = rest.length % 2 === 0 || rest.some((key, i) => i % 2 === 1 && key.length > maxBytes);
     return isWrong ? SYNTAX_ERROR : replacementOperation(name, String(id), rest);
   };
 
 function perform(session: Session, [, id, number, ...words]: Args): Reply | Promise<Reply> {
   const operations: Buffer[] = [];
+  let database = 0;
   for (let i = 0; i < words.length; ) {
     const count = Number(parseInteger(at(words, i)) ?? 0n);
     const [name, ...args] = words.slice(i + 1, i + 1 + count);
     const command = session.server.findCommand(String(name));
     if (!name || args.length !== count - 1) return SYNTAX_ERROR;
+    i += 1 + count;
+    const selected = command && selectedBy(command, args);
+    database = selected ?? database;
+    if (selected !== undefined) continue;
     const isLibrary = command?.name === "function" && keyword(args[0]) === "LOAD";
     if (!isLibrary && (command?.kind !== "write" || !hasArity(command, count)))
       return new ReplyError(`ERR '${name}' can't be part of a restore`);
     if (isLibrary) sentNotes.get(session)?.add("libraries");
     const planned =
-      command.kind === "write" ? session.planWrite(command, args, Date.now()) : libraryToRestore(session, args);
+      command.kind === "write"
+        ? session.planWrite(command, args, Date.now(), database)
+        : libraryToRestore(session, args);
     if (planned instanceof ReplyError) return planned;
     operations.push(encodeOperation(planned));
-    i += 1 + count;
   }
   return session.commit(replacementOperation("perform", String(id), [String(number), ...operations]));
 }
@@ -121,6 +131,8 @@ const commitParts = write(planRows("addParts"));
 
 function addParts(session: Session, args: Args): Reply | Promise<Reply> {
   const keys = args.slice(3).filter((_, i) => i % 2 === 0);
+  const refusal = keys.some((key) => key.equals(DIRECTORY_KEY)) ? refuseDatabases(session.server.backend) : undefined;
+  if (refusal) return refusal;
   for (const kind of NOTE_KINDS) if (keys.some((key) => isOf(kind, key))) sentNotes.get(session)?.add(kind);
   return commitParts(session, args);
 }
@@ -137,7 +149,7 @@ const ROWS: Subcommands<(session: Session, args: Args) => Reply | Promise<Reply>
   "MORE-PART": { arity: 6, run: write(planRows("extendPart")) },
   /**
    * `id number (count word*)*`: runs write commands on the content sent so far. `count` is the number of words of the
-   * command.
+   * command. They run in database 0, until one of them is a SELECT.
    */
   DO: { arity: -6, run: perform },
   /** `id parts`. A client that lost the answer may repeat this on any connection. */

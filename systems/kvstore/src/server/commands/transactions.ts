@@ -10,7 +10,7 @@ import type { Operation } from "../../store/entry.ts";
 import { MAX_KEY_BYTES } from "../../store/keyspace.ts";
 import { LONG, Meter, metered, unlessLong } from "../../store/meter.ts";
 import { transactionOf } from "../../store/operations.ts";
-import { admitRead } from "../access.ts";
+import { admitRead, refuseDatabases } from "../access.ts";
 import { DEFAULT_USER } from "../client-state.ts";
 import {
   type Args,
@@ -18,6 +18,7 @@ import {
   type Command,
   type LongPlanCommand,
   type Moment,
+  momentIn,
   type Outcome,
   type PlanCommand,
   type SessionCommand,
@@ -26,6 +27,7 @@ import { andThen, queryOf, readAnywhere, runBeside, runPlanned, type Soon, write
 import { answerLongReads } from "../reads/reads.ts";
 import type { Session } from "../session.ts";
 import type { Queued } from "../transaction.ts";
+import { selectedBy } from "./databases.ts";
 
 const command = (row: Omit<SessionCommand, "kind" | "insideMulti">): SessionCommand => ({
   ...row,
@@ -55,14 +57,14 @@ async function watch(session: Session, keys: Args): Promise<Reply> {
   if (refusal) return refusal;
   // Nobody would remove the keys of a client that has disconnected meanwhile.
   if (session.isClosed) return OK;
-  const space = session.server.backend.store.reader();
+  const space = session.server.backend.store.reader().database(session.database);
   const meter = new Meter(session.server.workLimits);
   for (const key of keys) {
     // A key this long cannot exist, so it never changes.
     if (key.length > MAX_KEY_BYTES) continue;
     const stored = space.get(key);
     meter.steps += (stored?.length ?? 0) / DIGESTED_PER_STEP;
-    if (meter.steps > meter.limits.maxSteps || !session.transaction.watch(key, digestOf(stored)))
+    if (meter.steps > meter.limits.maxSteps || !session.transaction.watch(key, digestOf(stored), session.database))
       return TOO_MANY_WATCHED;
   }
   return OK;
@@ -89,7 +91,17 @@ async function exec(session: Session): Promise<Reply> {
 
 const SPOILT = new ReplyError("EXECABORT Transaction discarded because of previous errors.");
 
-function runQueued(session: Session, queued: readonly Queued[], watched: Watched): Reply | Promise<Reply> {
+/** A queued command, and the database that is selected when its turn comes. */
+interface Placed extends Queued {
+  readonly database: number;
+}
+
+function runQueued(session: Session, commands: readonly Queued[], watched: Watched): Reply | Promise<Reply> {
+  let { database } = session;
+  const queued = commands.map(({ command, args }): Placed => {
+    database = selectedBy(command, args) ?? database;
+    return { command, args, database };
+  });
   const isDenied = ({ command, args }: Queued): boolean =>
     session.server.users.denial(session, command, args, "multi") !== undefined;
   if (session.client.user !== DEFAULT_USER && queued.some(isDenied)) return NOT_ALLOWED_NOW;
@@ -117,13 +129,13 @@ const isPlanned = (command: Command): boolean => command.kind === "session" && c
 
 /** For transactions that contain scripts. They run on scratch data first, and the log receives their writes. */
 const planAll =
-  (queued: readonly Queued[], watched: Watched): PlanCommand =>
+  (queued: readonly Placed[], watched: Watched): PlanCommand =>
   (session, _, moment) => {
     if (haveChanged(session, watched, moment)) return asOutcome(NO_LIST);
     const room = new ReplyRoom(session);
     const { workLimits, longScript } = session.server;
     const outcomes = unlessLong(workLimits, () => queued.map((item) => runOne(session, item, moment, room) as Outcome));
-    if (outcomes !== LONG) return together(outcomes);
+    if (outcomes !== LONG) return together(session, outcomes);
     longScript.expect({ name: "exec", isFunction: false, words: [] }, performance.now());
     throw new OutOfTime();
   };
@@ -133,7 +145,7 @@ const TURN_MS = 10;
 
 /** Does the same, for scripts or commands that take long. */
 const planAllLong =
-  (queued: readonly Queued[], watched: Watched): LongPlanCommand =>
+  (queued: readonly Placed[], watched: Watched): LongPlanCommand =>
   async (session, _, moment) => {
     if (haveChanged(session, watched, moment)) return asOutcome(NO_LIST);
     const outcomes: Outcome[] = [];
@@ -141,20 +153,24 @@ const planAllLong =
     let turnEndsAt = performance.now() + TURN_MS;
     for (const item of queued) {
       if (performance.now() > turnEndsAt) turnEndsAt = await nextTurn().then(() => performance.now() + TURN_MS);
-      const { command, args } = item;
+      const { command, args, database } = item;
       const planLong = command.kind === "session" ? command.planLong : undefined;
       outcomes.push(
-        planLong ? room.fitted(await planLong(session, args, moment)) : await runOne(session, item, moment, room),
+        planLong
+          ? room.fitted(await planLong(session, args, momentIn(moment, database)))
+          : await runOne(session, item, moment, room),
       );
       session.server.longScript.check();
     }
-    return together(outcomes);
+    return together(session, outcomes);
   };
 
 const haveChanged = ({ transaction }: Session, watched: Watched, { space }: Moment): boolean =>
-  transaction.hasChanged || watched.some(([key, digest]) => !digestOf(space.get(key)).equals(digest));
+  transaction.hasChanged ||
+  watched.some(([key, digest, database]) => !digestOf(space.database(database).get(key)).equals(digest));
 
-function runOne(session: Session, { command, args }: Queued, moment: Moment, room: ReplyRoom): Soon<Outcome> {
+function runOne(session: Session, { command, args, database }: Placed, around: Moment, room: ReplyRoom): Soon<Outcome> {
+  const moment = momentIn(around, database);
   if (command.kind === "read")
     return andThen(
       room.read(() => readAnywhere(session, command, args, moment)),
@@ -189,17 +205,19 @@ class ReplyRoom {
   }
 }
 
-const together = (outcomes: readonly Outcome[]): Outcome => ({
+const together = (session: Session, outcomes: readonly Outcome[]): Outcome => ({
   reply: outcomes.map(({ reply }) => reply),
   operations: outcomes.flatMap(({ operations }) => operations),
-  afterwards: outcomes.flatMap(({ afterwards = [] }) => afterwards),
+  afterwards: outcomes.flatMap(({ afterwards = [], database }) =>
+    database === undefined ? afterwards : () => Object.assign(session, { database }),
+  ),
 });
 
 /** Commands that may run twice, and on which the reads beside them do not depend. */
 const REPEATABLE = new Set(["ping", "echo", "time", "select"]);
 
 /** A transaction that only reads needs no log entry, since nothing can happen between its reads. */
-async function readAll(session: Session, queued: readonly Queued[]): Promise<Reply> {
+async function readAll(session: Session, queued: readonly Placed[]): Promise<Reply> {
   const refusal = await admitRead(session);
   if (refusal) return refusal;
   const mayMove =
@@ -207,7 +225,9 @@ async function readAll(session: Session, queued: readonly Queued[]): Promise<Rep
   if (!mayMove) return readHere(session, queued);
   const replies = unlessLong(session.server.workLimits, () => readHere(session, queued));
   if (replies !== LONG) return replies;
-  const reads = queued.flatMap(({ command, args }) => (command.kind === "read" ? { name: command.name, args } : []));
+  const reads = queued.flatMap(({ command, args, database }) =>
+    command.kind === "read" ? { name: command.name, args, database } : [],
+  );
   const answers = (await answerLongReads(session, reads))?.values();
   if (!answers) return (await admitRead(session)) ?? readHere(session, queued);
   return Promise.all(
@@ -217,12 +237,12 @@ async function readAll(session: Session, queued: readonly Queued[]): Promise<Rep
   );
 }
 
-function readHere(session: Session, queued: readonly Queued[]): Promise<Reply> {
+function readHere(session: Session, queued: readonly Placed[]): Promise<Reply> {
   const room = new ReplyRoom(session);
-  const replies = queued.map(({ command, args }) => {
+  const replies = queued.map(({ command, args, database }) => {
     if (command.kind === "session") return command.run(session, args);
     if (command.kind === "write") return null;
-    return room.read(() => session.runRead(command, args));
+    return room.read(() => session.runRead(command, args, database));
   });
   return Promise.all(replies);
 }
@@ -231,7 +251,13 @@ function readHere(session: Session, queued: readonly Queued[]): Promise<Reply> {
  * A command that is refused here, because of its arguments or a full disk, returns its error. The others still run, as
  * in Redis.
  */
-async function commit(session: Session, queued: readonly Queued[], watched: Watched): Promise<Reply> {
+async function commit(session: Session, queued: readonly Placed[], watched: Watched): Promise<Reply> {
+  const isElsewhere = queued.some(({ command, database }) => database !== 0 && command.kind !== "session");
+  const refusal =
+    isElsewhere || watched.some(([, , database]) => database !== 0)
+      ? refuseDatabases(session.server.backend)
+      : undefined;
+  if (refusal) return refusal;
   const now = Date.now();
   const planned = queued.map((item) => plan(session, item, now));
   const operations = planned.filter((item): item is Operation => isOperation(item));
@@ -253,9 +279,9 @@ async function commit(session: Session, queued: readonly Queued[], watched: Watc
  * Commands that are not about the data, such as PUBLISH, run after the commit: nobody may receive a message before the
  * transaction's writes are safe.
  */
-function plan(session: Session, { command, args }: Queued, now: number): Planned {
-  if (command.kind === "write") return session.planWrite(command, args, now);
-  return command.kind === "read" ? queryOf(command, args) : () => command.run(session, args);
+function plan(session: Session, { command, args, database }: Placed, now: number): Planned {
+  if (command.kind === "write") return session.planWrite(command, args, now, database);
+  return command.kind === "read" ? queryOf(command, args, database) : () => command.run(session, args);
 }
 
 type Planned = Operation | ReplyError | (() => Reply | Promise<Reply>);

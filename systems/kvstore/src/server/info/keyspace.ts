@@ -1,5 +1,7 @@
 /** INFO's section about keys. */
-import type { ReadableKeyspace, Row } from "../../store/keyspace.ts";
+import { DATABASES } from "../../store/databases/directory.ts";
+import type { ReadableDatabase, ReadableKeyspace, Row } from "../../store/keyspace.ts";
+import type { Store } from "../../store/store.ts";
 import { expiryIn } from "../../store/value.ts";
 import type { ServerContext } from "../context.ts";
 import type { Fields } from "./fields.ts";
@@ -9,13 +11,24 @@ const MAX_LOOKED_AT = 1000;
 const SAMPLES = 64;
 
 export function keyspace({ backend: { store } }: ServerContext): Fields {
-  const space = store.reader();
-  const { expiring } = store;
+  const all = store.reader();
+  const databases = Array.from({ length: all.hasDatabases ? DATABASES : 1 }, (_, index) => all.database(index));
+  return Object.fromEntries(
+    databases.flatMap((space) => {
+      const { index, size, expiring } = space;
+      return size === 0
+        ? []
+        : [[`db${index}`, `keys=${size},expires=${expiring},avg_ttl=${averageTtl(store, space, expiring)}`]];
+    }),
+  );
+}
+
+function averageTtl(store: Pick<Store, "expiries">, space: ReadableDatabase, expiring: number): number {
+  if (expiring === 0) return 0;
   const sampled = expiring > MAX_LOOKED_AT ? sampleOf(space) : [];
-  const expiries = sampled.length > 0 ? sampled : store.expiries(MAX_LOOKED_AT);
+  const expiries = sampled.length > 0 ? sampled : store.expiries(MAX_LOOKED_AT, space.index);
   const sum = expiries.reduce((total, expiresAt) => total + Math.max(0, expiresAt - space.now), 0);
-  const average = expiries.length === 0 ? 0 : Math.round(sum / expiries.length);
-  return space.size === 0 ? {} : { db0: `keys=${space.size},expires=${expiring},avg_ttl=${average}` };
+  return expiries.length === 0 ? 0 : Math.round(sum / expiries.length);
 }
 
 /** The expiries of keys after random positions between the first and the last key. */

@@ -6,7 +6,7 @@ import { MAX_REPLY_BYTES, type Reply, ReplyError, TOO_LARGE_A_REPLY } from "../.
 import { writePlain, writeReply } from "../../resp/encode.ts";
 import { Output } from "../../resp/output.ts";
 import { type DecodedOperation, decodeEntry } from "../../store/entry.ts";
-import type { ReadableKeyspace } from "../../store/keyspace.ts";
+import type { ReadableDatabase, ReadableKeyspace } from "../../store/keyspace.ts";
 import { isTooLarge, Meter, metered } from "../../store/meter.ts";
 import { openTree } from "../../store/tree.ts";
 import { readTree } from "../../store/tree-reader.ts";
@@ -36,7 +36,7 @@ function attempt(job: Job): Answer {
 }
 
 /** The reads share their steps and the room for replies. What one has read is free again when the next begins. */
-function answerAll(space: ReadableKeyspace, { reads, encoding, position }: Job): Answer {
+function answerAll(space: ReadableDatabase, { reads, encoding, position }: Job): Answer {
   const cursors = new ScanCursors();
   if (position !== undefined) cursors.keep(position);
   const meter = new Meter(limits);
@@ -45,7 +45,10 @@ function answerAll(space: ReadableKeyspace, { reads, encoding, position }: Job):
   const replies = decodeEntry(reads).operations.map((read) => {
     const { sizeBytes } = output;
     meter.bytes = 0;
-    const reply = sizeBytes > MAX_REPLY_BYTES ? TOO_LARGE_A_REPLY : answer(space, read, meter, cursors);
+    const reply =
+      sizeBytes > MAX_REPLY_BYTES
+        ? TOO_LARGE_A_REPLY
+        : answer(space.database(read.database ?? 0), read, meter, cursors);
     heldBytes += meter.bytes;
     if (reply instanceof ReplyError) return reply.message;
     if (encoding === "plain") writePlain(output, reply);

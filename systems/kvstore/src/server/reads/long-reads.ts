@@ -8,7 +8,7 @@
 import { KvStoreError, type KvStoreErrorCode } from "../../errors.ts";
 import { Encoded, type Reply, ReplyError } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
-import { encodeEntry } from "../../store/entry.ts";
+import { encodeEntry, inDatabase } from "../../store/entry.ts";
 import type { WorkLimits } from "../../store/meter.ts";
 import type { Store } from "../../store/store.ts";
 import type { Args } from "../command.ts";
@@ -24,6 +24,7 @@ const MIN_HEAP_MIB = 128;
 export interface LongRead {
   readonly name: string;
   readonly args: Args;
+  readonly database: number;
 }
 
 export interface ReadOptions {
@@ -90,7 +91,7 @@ export class LongReads {
     const store = this.#store;
     const reads = encodeEntry(
       0,
-      wanted.map(({ name, args }) => ({ code: 0, args: [Buffer.from(name), ...args] })),
+      wanted.map(({ name, args, database }) => inDatabase({ code: 0, args: [Buffer.from(name), ...args] }, database)),
     );
     // The tree is only not ready if a large entry was applied meanwhile, which the next flush completes.
     while (!this.#isStopped && !store.isRestoring) {

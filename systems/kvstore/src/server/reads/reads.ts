@@ -51,7 +51,7 @@ type Outcome = Reply[] | "long" | "no room";
 
 function inSlice(session: Session, calls: readonly Call[]): Outcome {
   const { cursors, lookups, tracking, outflow, workLimits } = session.server;
-  const space = lookups.reader();
+  const space = lookups.reader(session.database);
   const replies: Reply[] = [];
   const meter = new Meter({ maxBytes: workLimits.maxBytes, maxSteps: Math.min(SLICE_STEPS, workLimits.maxSteps) });
   let sizeBytes = 0;
@@ -80,7 +80,9 @@ async function answerLong(session: Session, { command, name, args, isPlain }: Re
   const options = { encoding: isPlain ? ("plain" as const) : session.respVersion, position };
   // A client that tracks keys would get an invalidation before the reply that it is about, and then cache old data.
   const isTracked = session.client.tracking !== undefined && (command.keys ?? command.keysIn) !== undefined;
-  const reply = isTracked ? undefined : (await longReads.run([{ name, args }], options))?.[0];
+  const reply = isTracked
+    ? undefined
+    : (await longReads.run([{ name, args, database: session.database }], options))?.[0];
   return reply === undefined ? ((await admitRead(session)) ?? session.runRead(command, args)) : reply;
 }
 

@@ -10,7 +10,7 @@ import type { RespVersion } from "../../resp/encode.ts";
 import { ARGUMENT_BYTES } from "../../resp/limits.ts";
 import { type Operation, operationSize } from "../../store/entry.ts";
 import { LONG, unlessLong } from "../../store/meter.ts";
-import type { Args, Command, Moment, Outcome, WriteCommand } from "../command.ts";
+import { type Args, type Command, type Moment, momentIn, type Outcome, type WriteCommand } from "../command.ts";
 import { mayWrite } from "../effects.ts";
 import { andThen, readAnywhere, runBeside, type Soon, writeAnywhere } from "../planned.ts";
 import type { Session } from "../session.ts";
@@ -37,7 +37,8 @@ export class Calls implements Outside {
   /** Whether the script has read any data. */
   hasRead = false;
   readonly #session: Session;
-  readonly #moment: Moment;
+  /** SELECT changes it for the rest of the script. */
+  #moment: Moment;
   readonly #resolve: Resolve;
   readonly #isReadonly: boolean;
   #writtenBytes = 0;
@@ -63,7 +64,7 @@ export class Calls implements Outside {
     const command = this.#resolve(name, args);
     if (command instanceof ReplyError) return toLua(command, this.respVersion);
     const { activity, monitors } = this.#session.server;
-    if (monitors.isOn) monitors.tell("lua", command, name, args);
+    if (monitors.isOn) monitors.tell("lua", this.#moment.space.index, command, name, args);
     const startedAt = performance.now();
     return andThen(this.#run(name, command, args), (reply) => {
       activity.inScript(command, args, reply, performance.now() - startedAt);
@@ -108,11 +109,12 @@ export class Calls implements Outside {
 
   /** Ends a script if this member refuses a part of its writes, as on a full disk. Nothing that it did is kept. */
   #endIfRefused(command: WriteCommand, args: Args): void {
-    const refusal = this.#session.refusal(command, args, this.#moment.now);
+    const refusal = this.#session.refusal(command, args, this.#moment.now, this.#moment.space.index);
     if (refusal) throw new KvStoreError("ended", refusal.message);
   }
 
-  #note({ reply, operations, afterwards = [] }: Outcome): Reply {
+  #note({ reply, operations, afterwards = [], database }: Outcome): Reply {
+    this.#moment = momentIn(this.#moment, database);
     for (const operation of operations) {
       this.#writtenBytes += operationSize(operation);
       this.operations.push(operation);

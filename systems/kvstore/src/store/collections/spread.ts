@@ -119,9 +119,17 @@ export function newSpread(parts: Parts): Spread {
   return new Spread(parts, id);
 }
 
-function nextId(parts: Parts): number {
+export function lastSpreadId(parts: ReadableParts): number {
   const last = new SpreadReader(parts, 0).get(LAST_ID, EMPTY);
-  return (last ? uint48At(last, 0) : 0) + 1;
+  return last ? uint48At(last, 0) : 0;
+}
+
+const nextId = (parts: Parts): number => lastSpreadId(parts) + 1;
+
+/** The lowest id from this one on that has parts. */
+export function firstOwnerFrom(parts: ReadableParts, id: number): number | undefined {
+  const [first] = parts.range({ start: idBytes(id), limit: 1, keysOnly: true });
+  return first && ownerOf(first.key);
 }
 
 /** How much of a collection is read before it is written. */

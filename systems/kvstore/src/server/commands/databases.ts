@@ -1,0 +1,130 @@
+/** Commands that choose one of the sixteen databases, or reach from one into another. */
+import { NO_SUCH_DB, NOT_AN_INTEGER, OK, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
+import { DATABASES } from "../../store/databases/directory.ts";
+import type { Operation } from "../../store/entry.ts";
+import { parseInteger } from "../../store/numbers.ts";
+import { operation } from "../../store/operations.ts";
+import { KNOWS_DATABASES } from "../../store/versions.ts";
+import { type Args, at, type Command, keyword, type WriteCommand } from "../command.ts";
+import type { Session } from "../session.ts";
+
+const SAME_OBJECT = new ReplyError("ERR source and destination objects are the same");
+const NOT_32_BITS = new ReplyError("ERR value is out of range, value must between -2147483648 and 2147483647");
+
+function integerIn(word: Buffer): number | ReplyError {
+  const value = parseInteger(word);
+  if (value === undefined) return NOT_AN_INTEGER;
+  return value === BigInt.asIntN(32, value) ? Number(value) : NOT_32_BITS;
+}
+
+const exists = (index: number): boolean => index >= 0 && index < DATABASES;
+
+export function databaseIn(word: Buffer): number | ReplyError {
+  const index = integerIn(word);
+  return index instanceof ReplyError || exists(index) ? index : NO_SUCH_DB;
+}
+
+/** The database that is selected after this call, if it is a valid SELECT. */
+export function selectedBy({ name }: Pick<Command, "name">, args: Args): number | undefined {
+  const index = name === "select" ? databaseIn(at(args, 0)) : undefined;
+  return index instanceof ReplyError ? undefined : index;
+}
+
+function select(session: Session, args: Args): Reply {
+  const index = databaseIn(at(args, 0));
+  if (index instanceof ReplyError) return index;
+  session.database = index;
+  return OK;
+}
+
+/** MOVE key database */
+function planMove(args: Args, database: number): Operation | ReplyError {
+  const target = databaseIn(at(args, 1));
+  if (target instanceof ReplyError) return target;
+  return target === database ? SAME_OBJECT : operation("move", at(args, 0), String(target));
+}
+
+/** SWAPDB first second */
+function swappedBy(args: Args): readonly [number, number] | ReplyError {
+  const [first, second] = [integerIn(at(args, 0)), integerIn(at(args, 1))];
+  if (first instanceof ReplyError) return new ReplyError("ERR invalid first DB index");
+  if (second instanceof ReplyError) return new ReplyError("ERR invalid second DB index");
+  return exists(first) && exists(second) ? [first, second] : NO_SUCH_DB;
+}
+
+function planSwap(args: Args): Operation | ReplyError {
+  const swapped = swappedBy(args);
+  if (swapped instanceof ReplyError) return swapped;
+  // An empty transaction, which members of every version know.
+  return swapped[0] === swapped[1] ? operation("transaction") : operation("swap", ...swapped.map(String));
+}
+
+/** The options of COPY from to [DB database] [REPLACE]. */
+function copyOptions(args: Args): { readonly target: number | undefined; readonly flags: string } | ReplyError {
+  let [target, flags]: [number | undefined, string] = [undefined, ""];
+  for (let i = 2; i < args.length; i++) {
+    const word = keyword(args[i]);
+    if (word === "REPLACE") flags = "R";
+    else if (word === "DB" && i + 1 < args.length) {
+      const index = databaseIn(at(args, ++i));
+      if (index instanceof ReplyError) return index;
+      target = index;
+    } else return SYNTAX_ERROR;
+  }
+  return { target, flags };
+}
+
+function planCopy(args: Args, database: number): Operation | ReplyError {
+  const options = copyOptions(args);
+  if (options instanceof ReplyError) return options;
+  const [from, to, { target = database, flags }] = [at(args, 0), at(args, 1), options];
+  if (target !== database) return operation("copyInto", from, to, flags, String(target));
+  return from.equals(to) ? SAME_OBJECT : operation("copy", from, to, flags);
+}
+
+const write = (row: Omit<WriteCommand, "kind">): WriteCommand => ({ ...row, kind: "write" });
+
+const flush = (name: string, scope: "database" | "all", summary: string): WriteCommand =>
+  write({
+    name,
+    arity: -1,
+    frees: "all",
+    summary,
+    plan: (args, _, notes) =>
+      args.length === 0 || (args.length === 1 && ["SYNC", "ASYNC"].includes(keyword(args[0])))
+        ? notes.clearKeys(scope)
+        : SYNTAX_ERROR,
+  });
+
+export const DATABASE_COMMANDS: readonly Command[] = [
+  { kind: "session", name: "select", arity: 2, summary: "Selects the database, from 0 to 15.", run: select },
+  write({
+    name: "move",
+    arity: 3,
+    keys: [1, 1, 1],
+    summary: "Moves a key to another database.",
+    since: KNOWS_DATABASES,
+    plan: (args, _, __, database) => planMove(args, database),
+  }),
+  write({
+    name: "swapdb",
+    arity: 3,
+    summary: "Exchanges the keys of two databases.",
+    since: (args) => (at(args, 0).equals(at(args, 1)) ? undefined : KNOWS_DATABASES),
+    plan: planSwap,
+    answer: () => OK,
+  }),
+  write({
+    name: "copy",
+    arity: -3,
+    keys: [1, 2, 1],
+    summary: "Copies a value and its expiry.",
+    since: (args) => {
+      const options = copyOptions(args);
+      return options instanceof ReplyError || !options.target ? undefined : KNOWS_DATABASES;
+    },
+    plan: (args, _, __, database) => planCopy(args, database),
+  }),
+  flush("flushdb", "database", "Removes all keys of the selected database."),
+  flush("flushall", "all", "Removes all keys of all databases."),
+];

@@ -1,0 +1,187 @@
+/** The sixteen databases: beside a real Redis, in backups, and while members of an older version are there. */
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { LogStatus } from "@coracle/lease-log";
+import { program, until } from "@coracle/testing";
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
+import { backup } from "../src/cli/backup.ts";
+import { restore } from "../src/cli/restore.ts";
+import { workLimitsOf } from "../src/server/work-limits.ts";
+import { decodeEntry, encodeEntry } from "../src/store/entry.ts";
+import { operation } from "../src/store/operations.ts";
+import { KNOWS_DATABASES } from "../src/store/versions.ts";
+import { ask, wordsOf } from "./support/beside.ts";
+import { Line } from "./support/line.ts";
+import { type RedisServer, startRedis } from "./support/redis-server.ts";
+import { type SoloServer, startSolo } from "./support/solo-server.ts";
+
+const linesIn = (text: string): string[] => text.split(/\s*[|\n]\s*/).filter(Boolean);
+const say = (port: number, text: string) => ask(port, ...linesIn(text).map(wordsOf));
+const items = (count: number): string => Array.from({ length: count }, (_, n) => `item${n}`).join(" ");
+
+let solo: SoloServer;
+beforeAll(async () => {
+  solo = await startSolo({ workLimits: { ...workLimitsOf(), longSteps: 1000 } });
+});
+afterEach(() => say(solo.server.port, "flushall"));
+afterAll(() => solo[Symbol.asyncDispose]());
+
+/** Each line goes to the client `a`, unless it begins with another's name. With `&`, the client then waits for a key. */
+const CONVERSATIONS: Readonly<Record<string, string>> = {
+  "keys and their numbers": `
+    set k 0 | select 1 | get k | set k 1 ex 1000 | set l 1 | select 15 | rpush k a | keys * | scan 0 | randomkey | dbsize
+    info keyspace | select 1 | persist k | info keyspace | flushdb | dbsize | select 0 | get k | flushdb | info keyspace
+    select 15 | lrange k 0 -1 | client info | b: client list | config get databases | reset | dbsize | flushall | info keyspace`,
+  errors: `
+    select 16 | select -1 | select x | select 9999999999 | move k 0 | move k 16 | move k x | move k 9999999999 | swapdb 0 16
+    swapdb x 0 | swapdb 0 9999999999 | copy k k | copy k k db 0 | copy k k db 16 | copy k k db x | copy k k db 9999999999
+    select 2 | move k 2 | copy k k db 2 | copy k k db 0 | swapdb 2 2`,
+  "MOVE, COPY and SWAPDB": `
+    set k v pxat 4000000000000 | rpush list ${items(600)} | xadd s 1-1 f v | move k 1 | move k 1 | set k w | move k 1
+    move list 1 | copy s s db 1 | xadd s 2-1 f v | copy s s db 1 | swapdb 0 1 | pexpiretime k | lindex list 599 | xlen s
+    select 1 | get k | copy s s db 0 replace | flushdb | select 0 | xlen s | getex k persist | pttl k | move list 1
+    select 1 | llen list`,
+  transactions: `
+    multi | set k 0 | select 3 | set k 3 | get k | select 99 | getex k ex 1000 | exec | get k
+    multi | get k | select 0 | get k | exec | get k | multi | select 3 | discard | get k
+    multi | select 3 | eval "return redis.call('get', 'k')" 0 | incr k | select 4 | exec | dbsize`,
+  WATCH: `
+    select 1 | watch k | select 0 | b: set k 1 | multi | exec
+    select 1 | watch k | select 0 | b: move k 1 | multi | select 5 | exec | client info
+    select 1 | watch k | b: flushdb | multi | get k | exec
+    watch k | b: swapdb 0 1 | b: swapdb 0 1 | multi | exec
+    watch k | b: select 1 | b: flushdb | multi | exec`,
+  scripts: `
+    select 2 | eval "redis.call('set', 'k', 2) redis.call('select', 7) redis.call('set', 'k', 7) return redis.call('dbsize')" 0
+    get k | eval "return redis.pcall('select', 16)" 0 | eval "return redis.call('move', 'k', 0)" 0
+    eval "redis.call('select', 7) return redis.call('get', 'k')" 0 | script load "return 1" | flushdb | b: flushdb
+    evalsha e0e1f9fabfc9d4800c877a703b823ac0578ff8db 0`,
+  "blocked clients": `
+    b: select 1 | b: blpop q 0 & | rpush q 0 | llen q | move q 1 | b: ping
+    b: blpop q 0 & | rpush q 1 | copy q q db 1 | b: ping
+    b: blpop q 0 & | swapdb 0 1 | b: ping
+    b: blmove q r left left 0 & | select 1 | rpush q 2 | b: lrange r 0 -1
+    xgroup create s g 0 mkstream | b: xreadgroup group g c block 0 streams s > & | select 0 | flushdb | select 1 | flushdb | b: ping`,
+  events: `
+    config set notify-keyspace-events KEA | b: psubscribe __key* | select 4 | set k v | move k 5 | select 5 | copy k l db 0
+    del k | b: ping | config set notify-keyspace-events ""`,
+  MONITOR: `b: monitor | select 6 | get k | eval "redis.call('select', 1) return redis.call('get', 'k')" 0 | b: ping`,
+  "long reads and writes": `
+    select 9 | sadd set ${items(600)} | sunionstore union set | sort union alpha | select 0 | rpush l a
+    multi | llen l | select 9 | sort_ro set alpha | exec
+    eval "return {redis.call('sunionstore', 'more', 'set'), #redis.call('smembers', 'more')}" 0 | info keyspace`,
+};
+
+/** Leaves out times, addresses and lengths, and all fields of a client but its database. */
+const comparable = (answer: string): string =>
+  / laddr=/.test(answer)
+    ? String(answer.match(/ db=\d+/g)?.sort())
+    : answer.replace(/^\$\d+ # |avg_ttl=\d+|^\+[\d.]+ (?=\[)| 127[\d.:]+/g, "");
+
+describe.skipIf(!program("redis-server"))("answers as Redis does:", () => {
+  let redis: RedisServer;
+  beforeAll(async () => {
+    redis = await startRedis();
+  });
+  afterEach(() => say(redis.port, "flushall"));
+  afterAll(() => redis[Symbol.asyncDispose]());
+
+  async function transcript(port: number, text: string): Promise<string[]> {
+    using a = await Line.open(port);
+    using b = await Line.open(port);
+    const heard: string[] = [];
+    for (const line of linesIn(text)) {
+      const [client, command] = line.startsWith("b: ") ? [b, line.slice(3)] : [a, line];
+      if (command.endsWith(" &")) {
+        client.send(command.slice(0, -2));
+        await until(async () => /blocked_clients:1/.test(String(await a.say("info clients"))), "the client to wait");
+      } else {
+        const answers = (await client.say(command)).filter((answer) => !/"ping"/.test(answer));
+        heard.push(...answers.map((answer) => `${line.slice(0, 60)} -> ${comparable(answer)}`));
+      }
+    }
+    return heard;
+  }
+
+  it.each(Object.entries(CONVERSATIONS))("%s", async (_, text) => {
+    expect(await transcript(solo.server.port, text)).toEqual(await transcript(redis.port, text));
+  });
+});
+
+it("removes the expired keys of all databases, and tells of them", async () => {
+  await using own = await startSolo();
+  using listener = await Line.open(own.server.port);
+  await say(
+    own.server.port,
+    "config set notify-keyspace-events Ex | set k v ex 1000 | select 3 | set k v ex 500 | set l v",
+  );
+  await listener.say("psubscribe __keyevent*");
+  await own.log.propose(encodeEntry(own.store.nextReap() as number, [operation("reap", "10")]));
+  expect(await listener.say("ping")).toContainEqual(expect.stringMatching(/__keyevent@3__:expired, \$1 k/));
+  expect([own.store.size, own.store.expiring]).toEqual([2, 1]);
+});
+
+it.each(["kvstore", "rdb"] as const)(
+  "a backup in the format %s has all databases, as they were swapped",
+  async (format) => {
+    const dir = await mkdtemp(join(tmpdir(), "kvstore-databases-"));
+    onTestFinished(() => rm(dir, { recursive: true }));
+    const { port } = solo.server;
+    const long = "k".repeat(1900);
+    await say(
+      port,
+      `rpush gone ${items(600)} | select 2 | rpush gone ${items(600)} | flushdb | rpush list ${items(600)} | select 0 | flushdb
+    set k 0 | xadd s 1-1 f v | swapdb 0 7 | set k 7 pxat 4000000000000 | set ${long} v`,
+    );
+    const asked = `get k | pexpiretime k | get ${long} | select 7 | get k | xlen s | select 2 | keys * | lindex list 599`;
+    const before = await say(port, asked);
+    const target = { host: "127.0.0.1", port, timeoutMs: 60_000 };
+    const { file, keys } = await backup({ target, dir, keep: 1, format });
+    await say(port, "flushall | select 9 | set other v");
+    const options = { target, path: file, from: "latest" };
+    await expect(restore({ ...options, replace: false })).rejects.toThrow("The kvstore has 1 keys.");
+    expect(await restore({ ...options, replace: true })).toMatchObject({
+      keys,
+      verified: 5,
+      replaced: expect.any(String),
+    });
+    expect([await say(port, asked), solo.store.size]).toEqual([before, 5]);
+  },
+);
+
+describe("while a member may be of an older version", () => {
+  const member = (state: "streaming" | "connecting", commandsVersion: number): Partial<LogStatus> => ({
+    replicas: [
+      { id: "other", state, commandsVersion, durableIndex: 0, isFull: false, lagEntries: 0, lagBytes: 0, lagMs: 0 },
+    ],
+  });
+  const NEW = [
+    ...["select 1 | set k v", "select 1 | flushdb", "move k 1", "copy k l db 1", "swapdb 0 1", "select 1 | rpush q a"],
+    "multi | set k v | select 1 | get k | exec",
+    "select 1 | watch k | select 0 | multi | set k v | exec",
+    `eval "redis.call('set', 'k', 1) redis.pcall('move', 'k', 1)" 0`,
+  ];
+
+  it.each([
+    ["streaming", KNOWS_DATABASES - 1, /^-ERR older version: other/],
+    ["connecting", 0, /^-TRYAGAIN other must be running/],
+  ] as const)("nothing about other databases is logged: it is %s", async (state, version, refusal) => {
+    await using own = await startSolo();
+    own.log.become(member(state, version));
+    const propose = vi.spyOn(own.log, "propose");
+    for (const text of NEW) expect((await say(own.server.port, text)).at(-1), text).toMatch(refusal);
+    expect(propose).not.toHaveBeenCalled();
+    const answers = await say(own.server.port, "set k v | copy k l db 0 | swapdb 0 0 | flushdb | select 1 | get k");
+    expect(answers).toEqual(["+OK", ":1", "+OK", "+OK", "+OK", "$-1"]);
+    const logged = propose.mock.calls.flatMap(([command]) => decodeEntry(command).operations);
+    expect(logged.filter(({ code, database }) => code > 19 || database !== undefined)).toEqual([]);
+  });
+
+  it("a member that is away stops nothing once they have been used", async () => {
+    await using own = await startSolo();
+    await say(own.server.port, "select 1 | set k v | dbsize | flushall");
+    own.log.become(member("connecting", 0));
+    expect(await say(own.server.port, "select 1 | set k v")).toEqual(["+OK", "+OK"]);
+  });
+});
