@@ -102,10 +102,13 @@ function interrupt(): never {
   throw INTERRUPTION;
 }
 
-/** Gives up after `longSteps`, wherever `run` is then. So it must change nothing but scratch data. */
+/**
+ * Gives up after half of `longSteps`, since an attempt that succeeds may be repeated for real. It stops wherever `run` is
+ * then, so that must change nothing but scratch data.
+ */
 export function unlessLong<T>({ longSteps = Number.POSITIVE_INFINITY }: WorkLimits, run: () => T): T | typeof LONG {
   try {
-    return everySteps(longSteps, interrupt, run);
+    return everySteps(longSteps / 2, interrupt, run);
   } catch (error) {
     if (error === INTERRUPTION) return LONG;
     throw error;
