@@ -58,6 +58,8 @@ function comparable(words: Words, frame: Frame | undefined, other: Frame | undef
     return "sorted";
   // Redis repeats the command's name as it was typed.
   if (frame.text.startsWith("-ERR exactly one of")) return frame.text.toLowerCase();
+  // With ANY, a search may return any of its matches.
+  if (name.startsWith("geo") && words.includes("ANY") && frame.text[0] === "*") return frame.text;
   if (RANDOM.has(name) && frame.text[0] !== "-") return /^\$\d/.test(frame.text) ? "one" : frame.text;
   if (name.startsWith("sort") && isUnsorted(words) && frame.text[0] !== "-") return frame.text;
   if (name in UNORDERED && (isLarge || name[0] === "s" || (name[0] === "g" && !isSorted(words))))
