@@ -1,16 +1,85 @@
-/** Loads the module with which a system describes how to drill it. */
+/** Finds out how to drill a system: from its own module, or from the settings of a user's folder. */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import type { DrillPlugin, ScenarioPlugin } from "@coracle/drill";
+import {
+  type DrillPlugin,
+  protocols,
+  type ScenarioPlugin,
+  type ServiceClient,
+  type ServiceOptions,
+  serviceDrill,
+} from "@coracle/drill";
+import type { StatefulSet } from "kubernetes-types/apps/v1.js";
+import type { Container } from "kubernetes-types/core/v1.js";
 import { CliError } from "./errors.ts";
+import { isProtocol } from "./folder-settings.ts";
+import { type Manifest, readManifests } from "./manifests.ts";
 import type { System } from "./systems.ts";
 
-/** The module is loaded by its path, because the command must not import systems. */
-export async function drillPluginOf({ name, drill }: System): Promise<DrillPlugin | ScenarioPlugin<unknown>> {
+export type Plugin = DrillPlugin | ScenarioPlugin<unknown>;
+
+const settingsFile = ({ name }: System): string => join(name, "package.json");
+const wrong = (message: string): CliError => new CliError(message, { exitCode: 2 });
+
+export async function drillPluginOf(system: System): Promise<Plugin> {
+  const { name, drill } = system;
   if (drill === undefined)
-    throw new CliError(`${name} does not say how to drill it (coracle.drill in its package.json).`);
-  const module = (await import(pathToFileURL(drill).href)) as {
-    drill?: DrillPlugin | ScenarioPlugin<unknown>;
-  };
-  if (!module.drill) throw new CliError(`${drill} exports no drill.`);
-  return module.drill;
+    throw wrong(
+      `${name} does not say how to drill it. Write into ${settingsFile(system)}: { "coracle": { "drill": "redis" } }\n` +
+        'In place of "redis": "etcd", "http", or the file of a module that exports read and write. See docs/guides/testing-failover.md.',
+    );
+  if (isProtocol(drill)) {
+    if (Object.hasOwn(protocols, drill)) return serviceOf(system, drill as keyof typeof protocols);
+    throw wrong(
+      `There is no protocol ${drill}. Use ${Object.keys(protocols).join(", ")}, or a module such as "drill.mjs".`,
+    );
+  }
+  const module = await moduleAt(drill);
+  return module.drill ?? serviceOf(system, module);
+}
+
+/** The module is loaded by its path, because the command must not import systems. */
+async function moduleAt(file: string): Promise<ServiceClient & { readonly drill?: Plugin }> {
+  if (!existsSync(file)) throw wrong(`${file} does not exist. coracle.drill in package.json names it.`);
+  return import(pathToFileURL(file).href).catch((error: unknown) => {
+    throw wrong(`${file} could not be loaded: ${String(error)}`);
+  });
+}
+
+async function serviceOf(system: System, client: ServiceOptions["client"]): Promise<DrillPlugin> {
+  const usual = typeof client === "string" ? protocols[client].port : undefined;
+  const { port, container } = await serverOf(system, usual);
+  if (port === undefined)
+    throw wrong(`The pods declare no port. Add the clients' port to ${settingsFile(system)}: "port": NUMBER`);
+  return serviceDrill({ ...system.service, client, port, container });
+}
+
+/** The members' container, and its port if one is known. */
+export async function serverOf(system: System, usualPort?: number) {
+  const wanted = system.service?.port;
+  const containers = containersOf(workloadOf(system, await readManifests(system.manifests), wanted ?? usualPort));
+  const declared = containers.flatMap(portsOf);
+  const port =
+    wanted ?? (usualPort !== undefined && declared.includes(usualPort) ? usualPort : (declared[0] ?? usualPort));
+  const container = containers.find((each) => port !== undefined && portsOf(each).includes(port)) ?? containers[0];
+  return { port, container: container?.name ?? "" };
+}
+
+const containersOf = (workload: Manifest): readonly Container[] =>
+  (workload as StatefulSet).spec?.template?.spec?.containers ?? [];
+
+const portsOf = ({ ports = [] }: Container): number[] => ports.map(({ containerPort }) => containerPort);
+
+/** The StatefulSet or Deployment whose pods are the members. Throws CliError unless exactly one can be meant. */
+export function workloadOf(system: System, objects: readonly Manifest[], port: number | undefined): Manifest {
+  const all = objects.filter(({ kind }) => kind === "StatefulSet" || kind === "Deployment");
+  if (all.length === 0) throw wrong(`${system.name} has no StatefulSet or Deployment to drill.`);
+  const named = system.service?.workload;
+  const serving = all.filter((each) => port !== undefined && containersOf(each).flatMap(portsOf).includes(port));
+  const candidates = named === undefined ? [serving, all] : [all.filter(({ metadata }) => metadata.name === named)];
+  const [found] = candidates.find(({ length }) => length === 1) ?? [];
+  if (found) return found;
+  const names = all.map(({ metadata }) => metadata.name).join(", ");
+  throw wrong(`Say whose pods are the members, in ${settingsFile(system)}: "workload": NAME. There are: ${names}.`);
 }

@@ -9,9 +9,10 @@ import type { DrillProgress } from "@coracle/drill";
 import type { Counts, DrillRow, MarkRow } from "./dashboard/protocol.ts";
 import { type RowChanges, Rows } from "./dashboard/rows.ts";
 import type { Place } from "./hints.ts";
+import type { System } from "./systems.ts";
 
-export const recordFile = ({ home, context }: Place, system: string): string =>
-  join(home.dir, "drills", "live", `${encodeURIComponent(`${system} ${context ?? ""}`.trim())}.jsonl`);
+export const recordFile = ({ home, context }: Place, { name, folder = name }: System): string =>
+  join(home.dir, "drills", "live", `${encodeURIComponent(`${folder} ${context ?? ""}`.trim())}.jsonl`);
 
 const slicesPerSecond = 10;
 

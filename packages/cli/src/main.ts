@@ -14,7 +14,11 @@ try {
   await createProgram().parseAsync();
 } catch (error) {
   const { name, message, stack, exitCode } = error as Error & { exitCode?: number };
-  const isExpected = /^(Cli|Kube|Drill|Mezo)Error$/.test(name);
+  const isExpected = /^(Cli|Kube|Drill|Mezo|Mojave|Whitewater)Error$/.test(name);
   process.stderr.write(`${isExpected ? message : stack}\n`);
   process.exitCode = exitCode ?? 1;
 }
+
+// These commands run users' modules, whose libraries may keep connections open for ever.
+if (["drill", "status"].includes(process.argv[2] ?? ""))
+  process.stdout.write("", () => setTimeout(() => process.exit(), 200).unref());

@@ -38,6 +38,9 @@ export async function readManifests(path: string): Promise<Manifest[]> {
   return objects;
 }
 
+/** Files that lie beside manifests when the folder has settings or a drill. */
+const ofNodeJs = /^(package(-lock)?\.json|tsconfig.*\.json|pnpm-lock\.yaml)$/;
+
 async function objectsAt(path: string): Promise<Manifest[]> {
   const info = await stat(path).catch(() => undefined);
   if (!info) throw new CliError(`${path} does not exist. Nothing was applied.`);
@@ -45,7 +48,7 @@ async function objectsAt(path: string): Promise<Manifest[]> {
   const names = await readdir(path);
   const kustomization = names.find((name) => /^(kustomization\.ya?ml|Kustomization)$/.test(name));
   if (kustomization) return kustomized(path, join(path, kustomization));
-  const files = names.filter((name) => /\.(ya?ml|json)$/.test(name)).sort();
+  const files = names.filter((name) => /\.(ya?ml|json)$/.test(name) && !ofNodeJs.test(name)).sort();
   return (await Promise.all(files.map((name) => readObjects(join(path, name))))).flat();
 }
 

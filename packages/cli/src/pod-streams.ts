@@ -1,4 +1,5 @@
 /** Runs commands in pods and connects to their ports, through the API server. */
+import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";
 import { PassThrough, type Readable, type Writable } from "node:stream";
 import { setTimeout as delay } from "node:timers/promises";
@@ -18,9 +19,9 @@ export interface PodCommand {
 
 /**
  * Runs a command in a container. Rejects with CliError if it could not be run. If the container ends meanwhile, the
- * exit code is 137.
+ * exit code is 137. `signal` ends the command.
  */
-export async function execInPod(config: OfficialConfig, what: PodCommand): Promise<ExecResult> {
+export async function execInPod(config: OfficialConfig, what: PodCommand, signal?: AbortSignal): Promise<ExecResult> {
   const { Exec } = await import("@kubernetes/client-node/dist/exec.js");
   const { namespace, pod, container, command } = what;
   const sink = new PassThrough();
@@ -40,9 +41,17 @@ export async function execInPod(config: OfficialConfig, what: PodCommand): Promi
     };
     new Exec(config as KubeConfig)
       .exec(namespace, pod, container, [...command], sink, sink, null, false, finish)
-      // If the connection closes without a status, the container has ended, and the command with it. After a status,
-      // this has no effect.
-      .then((socket) => socket.on("close", () => finish({ status: "Failure", details: KILLED })), fail);
+      .then((socket) => {
+        const end = (): void => socket.terminate();
+        if (signal?.aborted) end();
+        signal?.addEventListener("abort", end);
+        // If the connection closes without a status, the container has ended, and the command with it. After a status,
+        // this has no effect.
+        socket.on("close", () => {
+          signal?.removeEventListener("abort", end);
+          finish({ status: "Failure", details: KILLED });
+        });
+      }, fail);
   });
 }
 
@@ -122,7 +131,7 @@ export interface Forwards {
   stop(): void;
 }
 
-/** Opens a listener for each of `pods` in advance, so that `reach` can return at once. */
+/** Opens a listener for each of `pods` in advance, and for any other pod when it is first asked for. */
 export async function forwardPorts(
   config: OfficialConfig,
   namespace: string,
@@ -136,9 +145,20 @@ export async function forwardPorts(
     socket.on("close", () => sockets.delete(socket));
     void forward(config, { namespace, pod, port, socket });
   };
-  for (const pod of pods) listeners.set(pod, await listen(accept(pod)));
+  const listenerOf = (pod: string): Server => {
+    // A listener that fails keeps the port 0.
+    const server =
+      listeners.get(pod) ??
+      createServer(accept(pod))
+        .on("error", () => {})
+        .unref()
+        .listen(0, "127.0.0.1");
+    listeners.set(pod, server);
+    return server;
+  };
+  await Promise.all([...new Set(pods)].map((pod) => once(listenerOf(pod), "listening")));
   return {
-    reach: (pod) => ({ host: "127.0.0.1", port: portOf(listeners.get(pod)) }),
+    reach: (pod) => ({ host: "127.0.0.1", port: portOf(listenerOf(pod)) }),
     stop: () => {
       for (const server of listeners.values()) server.close();
       // Clients keep idle connections for minutes, and their tunnels would keep this process alive.
@@ -147,16 +167,7 @@ export async function forwardPorts(
   };
 }
 
-function listen(onConnection: (socket: Socket) => void): Promise<Server> {
-  const server = createServer(onConnection);
-  server.unref();
-  return new Promise((resolve, reject) => {
-    server.once("error", reject);
-    server.listen(0, "127.0.0.1", () => resolve(server));
-  });
-}
-
-/** Returns 0 if the pod did not exist when the listeners were opened. Connections to port 0 are refused. */
+/** Returns 0 while the listener is being opened. Connections to port 0 are refused. */
 function portOf(server: Server | undefined): number {
   const address = server?.address();
   return typeof address === "object" && address !== null ? address.port : 0;

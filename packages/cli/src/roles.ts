@@ -1,7 +1,9 @@
-/** Determines the role of each pod of a system, either from a label or by asking one of the pods. */
+/** Determines the role of each pod of a system, from a label, by asking one of the pods, or as its drill does. */
 import { isPodReady } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import type { OfficialConfig } from "./connect.ts";
+import { type OfficialConfig, officialConfig } from "./connect.ts";
+import type { Deployment } from "./deployment.ts";
+import type { Place } from "./hints.ts";
 import { execInPod } from "./pod-streams.ts";
 
 /** How the roles of a system's pods are determined. */
@@ -16,6 +18,8 @@ export type RoleRule = {
     }
   /** The command runs in a pod and prints the role of each pod by name, as JSON. `leader` is the role of the leader. */
   | { readonly command: readonly string[]; readonly leader: string }
+  /** For a user's own service, whose settings or drill say who leads. */
+  | { readonly service: true; readonly leader: string }
 );
 
 export type Roles = ReadonlyMap<string, string>;
@@ -24,16 +28,19 @@ export type Roles = ReadonlyMap<string, string>;
 const MAX_ASKED = 3;
 
 /** The roles by pod name. If no pod responds, all have the role `otherwise`. */
-export async function rolesOf(
-  rule: RoleRule | undefined,
-  pods: readonly Pod[],
-  config: () => Promise<OfficialConfig>,
-): Promise<Roles> {
-  if (!rule) return new Map();
-  const told = "label" in rule ? labels(rule.label, pods) : await asked(rule.command, pods, config);
+export async function rolesOf(deployment: Deployment, pods: readonly Pod[], place: Place): Promise<Roles> {
+  const rule = deployment.system.role;
+  if (!rule || pods.length === 0) return new Map();
+  const told = await toldRoles(rule, deployment, pods, place);
   return new Map(
     pods.map(({ metadata }) => metadata?.name ?? "").map((name) => [name, told.get(name) ?? rule.otherwise]),
   );
+}
+
+async function toldRoles(rule: RoleRule, deployment: Deployment, pods: readonly Pod[], place: Place): Promise<Roles> {
+  if ("label" in rule) return labels(rule.label, pods);
+  if ("command" in rule) return asked(rule.command, pods, () => officialConfig(place.home, place.context));
+  return (await import("./drill-site.ts")).serviceRoles(deployment, place);
 }
 
 export const isLeader = (rule: RoleRule, role: string | undefined): boolean =>

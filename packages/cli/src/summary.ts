@@ -65,7 +65,7 @@ export async function summarize(
   config: () => Promise<OfficialConfig>,
 ): Promise<Summary> {
   const found = await podsOf(deployment);
-  const roles = await rolesOf(deployment.system.role, found, config);
+  const roles = await rolesOf(deployment, found, place);
   const rule = deployment.system.details;
   const details = await detailsOf(rule, found, { kube: deployment.kube, config });
   const pods = found.map((pod) => podLine(roles, details, pod));
@@ -86,7 +86,10 @@ export async function summarize(
     tryNext: aligned(hints.map((line) => fillIn(line, { deployment, pods, addresses, place }))),
     missing: await missingParts(deployment),
     ...(rule && { details: rule }),
-    ...(role && switchover && { hasLeader: pods.some((pod) => isLeader(role, pod.role)) }),
+    ...(role &&
+      (switchover || pods.some((pod) => "service" in role && pod.role !== "")) && {
+        hasLeader: pods.some((pod) => isLeader(role, pod.role)),
+      }),
     ...(bridge && { bridge }),
   };
 }

@@ -7,6 +7,7 @@ import { readdir, readFile, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import type { DetailsRule } from "./details.ts";
 import { CliError } from "./errors.ts";
+import { folderSettings, type ServiceSettings } from "./folder-settings.ts";
 import { programsRoot, workspaceRoot } from "./home.ts";
 import type { RoleRule } from "./roles.ts";
 import type { ShellRule } from "./system-command/rule.ts";
@@ -15,6 +16,10 @@ export interface System {
   readonly name: string;
   /** The file or folder with the manifests. */
   readonly manifests: string;
+  /** The same, for a user's own manifests. Unlike `name`, it is an absolute path. */
+  readonly folder?: string;
+  /** Only for a user's own folder that has settings. */
+  readonly service?: ServiceSettings;
   readonly role?: RoleRule;
   readonly details?: DetailsRule;
   /**
@@ -33,13 +38,13 @@ export interface System {
   readonly bin?: string;
   /** The file of the module that creates the objects which differ for each installation; see made-objects.ts. */
   readonly makes?: string;
-  /** The file of the module that describes how to drill the system. */
+  /** The file of the module that describes how to drill the system, or the name of a protocol. */
   readonly drill?: string;
   /** The command for a switchover. It runs in the leader's pod. ` --to POD` is appended if the user names a pod. */
   readonly switchover?: readonly string[];
   /**
    * The file of the module that creates and restores backups, for systems in which each pod has a copy of the data; see
-   * commands/backup-module.ts.
+   * `BackupModule`.
    */
   readonly backup?: string;
   readonly bridge?: BridgeRule;
@@ -113,7 +118,15 @@ async function manifestsOf(system: string, variant: string | undefined): Promise
 
 async function manifestsOnly(path: string): Promise<System> {
   const manifests = resolve(path);
-  if (await stat(manifests).catch(() => undefined)) return { name: path, manifests, tryNext: [], tryElsewhere: [] };
+  if (await stat(manifests).catch(() => undefined))
+    return {
+      name: path,
+      manifests,
+      folder: manifests,
+      tryNext: [],
+      tryElsewhere: [],
+      ...(await folderSettings(manifests)),
+    };
   throw new CliError(`There is no system and no path named ${path}. Systems: ${(await systemNames()).join(", ")}.`);
 }
 

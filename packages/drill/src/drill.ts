@@ -1,6 +1,6 @@
 /** Runs a whole drill: load, one fault after the other, reading back, and the verdict. */
 import { Random } from "@coracle/sim";
-import { DrillError } from "./errors.ts";
+import { DrillError, isDrillError } from "./errors.ts";
 import { FaultRun } from "./fault-run.ts";
 import type { FaultName } from "./faults/faults.ts";
 import { type LoadOptions, readBack, startLoad } from "./load.ts";
@@ -8,7 +8,14 @@ import { followMembers } from "./members.ts";
 import type { Access, DrillPlugin } from "./plugin.ts";
 import { type DrillProgress, followProgress } from "./progress.ts";
 import { Recorder } from "./recorder.ts";
-import { brokenPromises, type DowntimeReport, type DrillReport, type FaultReport } from "./report.ts";
+import {
+  brokenPromises,
+  type DowntimeReport,
+  type DrillReport,
+  type FaultReport,
+  NOTHING_SHOWN,
+  outOfReach,
+} from "./report.ts";
 import type { Site } from "./site.ts";
 import { followTerms } from "./terms.ts";
 import { judge, percentile } from "./verdict.ts";
@@ -26,6 +33,8 @@ export interface DrillOptions {
   readonly mix: Readonly<Record<string, number>>;
   /** Limit for each wait. */
   readonly timeoutMs: number;
+  /** Limit for the system to serve before the first fault, once its pods are ready. Default: `timeoutMs`. */
+  readonly startTimeoutMs?: number;
   /** How long a fault that does not end by itself stays in force. */
   readonly holdMs: number;
   /** Aborts the drill. Injected faults are undone. */
@@ -48,23 +57,24 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
   const startedAt = new Date().toISOString();
   const recorder = new Recorder<unknown, unknown>();
   const members = await followMembers(options.site, options.plugin.port);
-  const terms = await followTerms(options.site, options.plugin.leader, members, () => recorder.now());
+  const terms = await followTerms(options.site, options.plugin, members, () => recorder.now());
+  members.leader = terms.leader;
   try {
     const run = new FaultRun(options, recorder, members, terms);
     const load = loadOf(options, members, recorder, prefixOf(startedAt, options.seed));
-    await run.settled();
+    await run.begin();
     const running = startLoad(load);
     const endProgress = followProgress(options.progress, recorder, run, terms);
-    let gaveUp: string | undefined;
+    let early: EarlyEnd | undefined;
     try {
-      gaveUp = await run.injectAll().then(() => undefined, reasonToGiveUp);
+      early = await run.injectAll().then(() => undefined, earlyEndOf);
     } finally {
       await running.stop();
       endProgress();
     }
     const slices = recorder.slices();
-    if (gaveUp === undefined) options.report("reading back what was written");
-    const unread = gaveUp === undefined ? await readBack(load) : [];
+    if (!early) options.report("reading back what was written");
+    const unread = early ? [] : await readBack(load);
     options.report(`checking ${recorder.history.length} operations`);
     const { system, cluster, seed, clients } = options;
     const facts = {
@@ -79,10 +89,11 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
       skipped: run.skipped,
       downtime: downtimeOf(run.reports),
       operations: recorder.counts,
-      ...judge(recorder.history, options.plugin.model),
+      ...judge(recorder.history, options.plugin, recorder.lastWrites),
       unread,
       slices,
-      ...(gaveUp !== undefined && { gaveUp }),
+      ...(run.reports.length === 0 && run.skipped.length > 0 && { noVerdict: NOTHING_SHOWN }),
+      ...early,
     };
     return { ...facts, broken: brokenPromises(facts) };
   } finally {
@@ -91,9 +102,12 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
   }
 }
 
+type EarlyEnd = Pick<DrillReport, "gaveUp" | "noVerdict">;
+
 /** Returns why the drill ended early. What was done until then still gets a report. */
-function reasonToGiveUp(error: unknown): string {
-  if (error instanceof DrillError && error.code === "not-settled") return error.message;
+function earlyEndOf(error: unknown): EarlyEnd {
+  if (isDrillError(error, "not-settled")) return { gaveUp: error.message };
+  if (isDrillError(error, "unreachable")) return { noVerdict: outOfReach(error.message) };
   throw error;
 }
 

@@ -4,6 +4,8 @@ export type DrillErrorCode =
   | "bad-plan"
   /** The system did not settle: a member did not come back, or nobody leads. */
   | "not-settled"
+  /** A member gave the drill no answer, although Kubernetes calls it ready. */
+  | "unreachable"
   /** This cluster does not support what the fault needs. */
   | "impossible";
 
@@ -16,3 +18,6 @@ export class DrillError extends Error {
     this.code = code;
   }
 }
+
+export const isDrillError = (error: unknown, code: DrillErrorCode): error is DrillError =>
+  error instanceof Error && error.name === "DrillError" && (error as DrillError).code === code;

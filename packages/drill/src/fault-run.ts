@@ -5,20 +5,22 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { Random } from "@coracle/sim";
 import type { DrillOptions } from "./drill.ts";
-import { DrillError } from "./errors.ts";
+import { DrillError, isDrillError } from "./errors.ts";
 import { type FaultName, faults } from "./faults/faults.ts";
+import { hasRestarted } from "./faults/signals.ts";
 import type { Injection, Strike } from "./faults/types.ts";
 import type { Members } from "./members.ts";
 import type { Recorder } from "./recorder.ts";
-import type { FaultReport, SkippedFault } from "./report.ts";
+import { type FaultReport, outOfReach, type SkippedFault, skippedText } from "./report.ts";
 import type { Terms } from "./terms.ts";
 import { unready } from "./unready.ts";
 import { goesOn, longestGap } from "./verdict.ts";
+import { type Missing, waitUntilNone } from "./wait.ts";
 
 /** The options that a run of faults uses. */
 export type FaultRunOptions = Pick<
   DrillOptions,
-  "plugin" | "site" | "faults" | "seed" | "timeoutMs" | "holdMs" | "signal" | "report"
+  "plugin" | "site" | "faults" | "seed" | "timeoutMs" | "startTimeoutMs" | "holdMs" | "signal" | "report"
 >;
 
 /**
@@ -38,6 +40,8 @@ export class FaultRun {
   readonly #skipped: SkippedFault[] = [];
   /** Number of pods when the system was last settled. */
   #size = 0;
+  /** Tells the user what happens, under the title of the current fault. */
+  #say: (line: string) => void;
   /** Reports on the fault that is in force. */
   #current: (() => FaultReport) | undefined;
 
@@ -46,6 +50,7 @@ export class FaultRun {
     this.#recorder = recorder;
     this.#members = members;
     this.#terms = terms;
+    this.#say = options.report;
   }
 
   /** Injects all faults in a random order that the seed determines. */
@@ -55,23 +60,34 @@ export class FaultRun {
     for (const [n, name] of shuffled(names, new Random(seed)).entries()) {
       const title = `${name} ${n + 1}/${names.length}`;
       report(title);
-      await this.#one(name, (line) => report(`${title}: ${line}`));
+      this.#say = (line) => report(`${title}: ${line}`);
+      await this.#one(name, this.#say);
     }
     await this.#pause(CALM_MS);
   }
 
-  /** Waits until every member is ready and holds everything. */
-  async settled(): Promise<void> {
-    const { plugin } = this.#options;
-    let missing = "";
-    await this.#waitFor(
-      () => missing,
-      async () => {
-        missing = this.#unready() ?? (await plugin.unsettled(this.#members, this.#members.pods().length)) ?? "";
-        return missing === "";
-      },
-    );
-    this.#size = this.#members.pods().length;
+  /** Waits until the system is ready for the first fault. */
+  async begin(): Promise<void> {
+    await this.#wait(() => unready(this.#members.pods(), 1));
+    await this.#settled(this.#options.startTimeoutMs).catch((error: unknown) => {
+      if (!(error instanceof DrillError)) throw error;
+      const reason = error.code === "unreachable" ? outOfReach(error.message) : error.message;
+      throw new DrillError(error.code, `${reason} No fault was injected.`, { cause: error });
+    });
+  }
+
+  /** Waits until every member is ready and holds everything, and one of them leads. */
+  async #settled(timeoutMs?: number): Promise<void> {
+    const members = this.#members;
+    await this.#wait(async () => {
+      const pods = members.pods();
+      const missing = unready(pods, this.#size);
+      if (missing !== undefined) return missing;
+      // The plug-in may check the leader. So its answer counts only if that was known before.
+      const before = this.#terms.missing();
+      return (await this.#options.plugin.unsettled(members, pods.length)) ?? before ?? this.#terms.missing();
+    }, timeoutMs);
+    this.#size = members.pods().length;
   }
 
   get reports(): readonly FaultReport[] {
@@ -96,14 +112,14 @@ export class FaultRun {
     try {
       injection = await this.#injected(name, strike, before, report);
     } catch (error) {
-      if (!(error instanceof DrillError) || error.code !== "impossible") throw error;
+      if (!isDrillError(error, "impossible")) throw error;
       this.#current = undefined;
       this.#skipped.push({ fault: name, reason: error.message });
-      report(`skipped: ${error.message}`);
-      return this.settled();
+      report(skippedText("it", error.message));
+      return this.#settled();
     }
-    await this.settled();
-    const done = this.#reportOf(injection.as ?? name, strike, injection, atMs, before);
+    await this.#settled();
+    const done = this.#reportOf(name, strike, injection, atMs, before);
     this.#current = undefined;
     this.#reports.push(done);
     report(`${done.newLeader ?? "no other"} leads; ${Math.round(done.downtimeMs)} ms without a write`);
@@ -115,7 +131,7 @@ export class FaultRun {
     report(injection.how);
     const since = this.#recorder.now();
     try {
-      if (faults[name].endsTerm) await this.#elected(before, () => injection.isCut && this.#checkCut(since));
+      if (faults[name].endsTerm) await this.#elected(strike, before, () => injection.isCut && this.#checkCut(since));
       await injection.completed?.();
       if (injection.heal) await this.#pause(injection.lasts ? this.#options.holdMs : HOLD_MS);
     } finally {
@@ -133,7 +149,7 @@ export class FaultRun {
   }
 
   #strike(before: number, say: Strike["say"]): Strike {
-    const { site, plugin, holdMs } = this.#options;
+    const { site, plugin, holdMs, timeoutMs } = this.#options;
     const name = this.#terms.leader();
     const leader = this.#members.members().find((member) => member.name === name);
     const pod = leader && this.#members.pod(leader.name);
@@ -148,7 +164,8 @@ export class FaultRun {
       leader,
       pod,
       holdMs,
-      waitFor: (what, isSo) => this.#waitFor(() => what, isSo),
+      timeoutMs,
+      waitFor: (what, isSo) => this.#wait(async () => ((await isSo()) ? undefined : what)),
       pods: () => this.#members.pods(),
       newLeaders: () => this.#leadersAfter(before),
       say,
@@ -165,13 +182,15 @@ export class FaultRun {
     const term = this.#terms.after(before);
     const since = (time: number | undefined): number | undefined => (time === undefined ? undefined : time - atMs);
     const until = this.#recorder.now();
-    const firstWrite = writeTimes.find((time) => time >= (term?.atMs ?? atMs));
+    const firstFailure = failureTimes.find((time) => time >= atMs);
+    const outageAt = faults[fault].endsTerm ? firstFailure : undefined;
+    const firstWrite = writeTimes.find((time) => time >= (term?.atMs ?? outageAt ?? atMs));
     return {
       fault,
       target: leader.name,
       how: injection.how,
       atMs,
-      detectedMs: since(failureTimes.find((time) => time >= atMs)),
+      detectedMs: since(firstFailure),
       electedMs: since(term?.atMs),
       firstWriteMs: since(firstWrite),
       newLeader: term?.holder,
@@ -181,30 +200,24 @@ export class FaultRun {
     };
   }
 
-  #elected(before: number, check: () => void): Promise<void> {
-    return this.#waitFor(
-      () => "another term to begin",
-      () => {
-        check();
-        const term = this.#terms.after(before);
-        return term !== undefined && (this.#recorder.writeTimes.at(-1) ?? 0) > term.atMs;
-      },
-    );
+  /**
+   * Waits for a write in the next term. A leader that is back before anybody has missed it may go on without an
+   * election, so a write after its restart counts too.
+   */
+  #elected({ pod, leader, plugin }: Strike, before: number, check: () => void): Promise<void> {
+    let restartedAt: number | undefined;
+    return this.#wait(() => {
+      check();
+      if (hasRestarted({ pod, container: plugin.container }, this.#members.pod(leader.name)))
+        restartedAt ??= this.#recorder.now();
+      const since = this.#terms.after(before)?.atMs ?? restartedAt;
+      if (since === undefined) return `another member to lead in place of ${leader.name}`;
+      return (this.#recorder.writeTimes.at(-1) ?? 0) > since ? undefined : "a write to be acknowledged";
+    });
   }
 
-  #unready(): string | undefined {
-    const missing = unready(this.#members.pods(), this.#size);
-    return missing ?? (this.#terms.leader() === undefined ? "somebody to lead" : undefined);
-  }
-
-  async #waitFor(what: () => string, isSo: () => boolean | Promise<boolean>): Promise<void> {
-    const { timeoutMs } = this.#options;
-    const deadline = performance.now() + timeoutMs;
-    while (!(await isSo())) {
-      if (performance.now() > deadline)
-        throw new DrillError("not-settled", `Waited ${timeoutMs / 1000} s in vain for ${what()}.`);
-      await this.#pause(POLL_MS);
-    }
+  #wait(missing: Missing, timeoutMs = this.#options.timeoutMs): Promise<void> {
+    return waitUntilNone(missing, { timeoutMs, pollMs: POLL_MS, signal: this.#options.signal, say: this.#say });
   }
 
   #pause(forMs: number): Promise<void> {

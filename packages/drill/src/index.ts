@@ -10,15 +10,17 @@
  * await writeFile("drill.html", pageOf(report));
  * ```
  *
- * A system that is not such an object provides whole scenarios instead (`ScenarioPlugin`, `runScenarios`).
+ * `serviceDrill` makes the plug-in from the name of a protocol, or from two functions. A system that is not such an
+ * object provides whole scenarios instead (`ScenarioPlugin`, `runScenarios`). Backups have their contract here too
+ * (`BackupModule`).
  */
 
 export type { Model } from "@coracle/sim";
+export { type BackupModule, type BackupResult, type BackupSite, copyOutput, saveFolder, until } from "./backup.ts";
 export { type DrillOptions, runDrill } from "./drill.ts";
-export { DrillError, type DrillErrorCode } from "./errors.ts";
+export { DrillError, type DrillErrorCode, isDrillError } from "./errors.ts";
 export { type FaultName, faultNames, faults } from "./faults/faults.ts";
 export { injectedNames, injectedSpec, injectFault } from "./faults/injected.ts";
-export { isRolledOut } from "./faults/objects.ts";
 export { amongThemselves, cutOff, selects } from "./faults/partition.ts";
 export { type HeavyRequest, type HeavyResult, heavyVerdict } from "./heavy.ts";
 export { pageOf } from "./page.ts";
@@ -28,6 +30,7 @@ export type {
   DrillPlugin,
   HeavyWork,
   Leader,
+  LeaderRule,
   Member,
   Names,
   OperationKind,
@@ -35,9 +38,26 @@ export type {
 } from "./plugin.ts";
 export type { DrillProgress } from "./progress.ts";
 export { type RegisterInput, type RegisterOutput, registers } from "./register.ts";
-export type { DowntimeReport, DrillReport, FaultReport, SkippedFault } from "./report.ts";
-export { crashPod, replacePods, wipePod } from "./scenarios/pods.ts";
-export { runScenarios, type ScenarioOptions, scenarioSummary } from "./scenarios/run.ts";
+export {
+  type DowntimeReport,
+  type DrillReport,
+  type FaultReport,
+  type LostWrite,
+  type SkippedFault,
+  verdictOf,
+} from "./report.ts";
+export { crashPod, type PodFault, podScenarios, replacePods, wipePod } from "./scenarios/pods.ts";
+export { runScenarios, type ScenarioOptions, scenarioSummary, scenarioVerdict } from "./scenarios/run.ts";
+export {
+  behind,
+  blocksDuring,
+  type Heal,
+  insisting,
+  pausePod,
+  recovery,
+  restartWorkloads,
+  stopWorkload,
+} from "./scenarios/steps.ts";
 export {
   isScenarioPlugin,
   type Scenario,
@@ -47,6 +67,11 @@ export {
   type ScenarioSite,
   type ScenarioVerdict,
 } from "./scenarios/types.ts";
+export type { ServiceClient, ServiceTarget } from "./service/client.ts";
+export { protocols, type ServiceOptions, serviceDrill } from "./service/service.ts";
 export type { ExecResult, Site } from "./site.ts";
 export { summaryOf } from "./summary.ts";
+export { findLeader } from "./terms.ts";
 export { claimOf, volumePodOf } from "./volume-pod.ts";
+export { unreachable } from "./wait.ts";
+export { findWorkload, isRolledOut } from "./workloads.ts";

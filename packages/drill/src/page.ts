@@ -1,11 +1,10 @@
 /** Writes a report as one HTML file that needs no other files: the plot, the faults, and the verdict. */
 import { plot } from "./plot.ts";
-import type { DrillReport, FaultReport } from "./report.ts";
-import { historyLines } from "./summary.ts";
+import { type DrillReport, type FaultReport, skippedText, verdictOf } from "./report.ts";
+import { historyLines, LOST_HEAD, lostCells, lostCount } from "./summary.ts";
 
 export function pageOf(report: DrillReport): string {
-  const passed = report.broken.length === 0;
-  const title = `Drill of ${report.system}: ${passed ? "every promise held" : "a promise broke"}`;
+  const title = `Drill of ${report.system}: ${headlineOf(report)}`;
   return `<!doctype html>
 <html lang="en">
 <head>
@@ -19,7 +18,7 @@ export function pageOf(report: DrillReport): string {
 <main>
 <h1>${escaped(title)}</h1>
 <p class="facts">${escaped(factsOf(report))}</p>
-${report.broken.map((line) => `<p class="broken">${escaped(line)}</p>`).join("\n")}
+${report.broken.map((line) => `<p class="broken">${escaped(line)}</p>`).join("\n") || `<p>${escaped(verdictOf(report))}</p>`}
 ${tiles(report)}
 <h2>Throughput</h2>
 ${plot(report)}
@@ -27,7 +26,8 @@ ${plot(report)}
 ${downtimeTable(report)}
 <h2>Faults</h2>
 ${faultTable(report)}
-${report.skipped.map(({ fault, reason }) => `<p>${escaped(fault)} was skipped: ${escaped(reason)}</p>`).join("\n")}
+${report.skipped.map(({ fault, reason }) => `<p>${escaped(skippedText(fault, reason))}</p>`).join("\n")}
+${lostTable(report)}
 ${badHistory(report)}
 </main>
 </body>
@@ -35,10 +35,16 @@ ${badHistory(report)}
 `;
 }
 
+function headlineOf({ broken, noVerdict, skipped }: DrillReport): string {
+  if (broken.length > 0) return "a promise broke";
+  if (noVerdict !== undefined) return "no verdict";
+  return skipped.length === 0 ? "every promise held" : "every promise held under the faults that took effect";
+}
+
 const STYLE = `
-:root { --ink: #1d2430; --soft: #5b6675; --paper: #ffffff; --card: #f4f6f8; --line: #d9dee4; --write: #2563c9; --read: #7aa7e8; --fail: #c93a3a; --fault: #b26a00; }
+:root { --ink: #1d2430; --soft: #5b6675; --paper: #ffffff; --card: #f4f6f8; --line: #d9dee4; --write: #2563c9; --read: #7aa7e8; --fail: #c93a3a; --fault: #b26a00; --lost: #9b2fae; }
 @media (prefers-color-scheme: dark) {
-  :root { --ink: #e7ebf0; --soft: #9aa6b4; --paper: #12161c; --card: #1b2129; --line: #323b46; --write: #6ea8ff; --read: #35598f; --fail: #ff7a7a; --fault: #f0b04a; }
+  :root { --ink: #e7ebf0; --soft: #9aa6b4; --paper: #12161c; --card: #1b2129; --line: #323b46; --write: #6ea8ff; --read: #35598f; --fail: #ff7a7a; --fault: #f0b04a; --lost: #e08cf0; }
 }
 body { margin: 0; background: var(--paper); color: var(--ink); font: 15px/1.5 system-ui, sans-serif; }
 main { max-width: 72rem; margin: 0 auto; padding: 2rem 1.25rem 4rem; }
@@ -61,10 +67,11 @@ function factsOf({ cluster, startedAt, durationMs, clients, seed, mix }: DrillRe
   return `${cluster}, ${startedAt}, ${(durationMs / 1000).toFixed(1)} s, ${clients} clients, seed ${seed}, mix ${shares.join(", ")}`;
 }
 
-function tiles({ operations, lost, isLinearizable, downtime }: DrillReport): string {
+function tiles(report: DrillReport): string {
+  const { operations, isLinearizable, downtime } = report;
   const facts: readonly (readonly [string, string])[] = [
     ["Acknowledged writes", String(operations.writes)],
-    ["Lost", String(lost.length)],
+    ["Lost", lostCount(report)],
     ["Linearizable", isLinearizable ? "yes" : "NO"],
     ["Longest without a write", downtime.length === 0 ? "-" : ms(Math.max(...downtime.map(({ maxMs }) => maxMs)))],
   ];
@@ -89,6 +96,16 @@ function faultTable({ faults }: DrillReport): string {
     ...[fault.detectedMs, fault.electedMs, fault.firstWriteMs, fault.downtimeMs, fault.recoveredMs].map(ms),
   ];
   return table(head, faults.map(cells));
+}
+
+const MAX_LOST_ROWS = 200;
+
+function lostTable(report: DrillReport): string {
+  const { lostWrites = [] } = report;
+  if (lostWrites.length === 0) return "";
+  const rows = lostWrites.slice(0, MAX_LOST_ROWS).map((write) => lostCells(report, write));
+  const more = lostWrites.length > rows.length ? `<p>The JSON report has all ${lostWrites.length}.</p>` : "";
+  return `<h2>Lost writes</h2>${table(LOST_HEAD, rows)}${more}`;
 }
 
 function table(head: readonly string[], rows: readonly (readonly string[])[]): string {

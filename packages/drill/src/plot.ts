@@ -1,5 +1,5 @@
 /**
- * Draws throughput over time as inline SVG: writes and reads stacked, failures as ticks below, and each fault as a line
+ * Draws throughput over time as inline SVG: writes and reads stacked, failures and lost writes as ticks below, and each fault as a line
  * from its injection to the first write after it.
  */
 import type { Slice } from "./recorder.ts";
@@ -20,7 +20,11 @@ interface Scale {
   y(perSecond: number): string;
 }
 
-export function plot({ slices, faults }: Pick<DrillReport, "slices" | "faults">): string {
+export function plot({
+  slices,
+  faults,
+  lostWrites = [],
+}: Pick<DrillReport, "slices" | "faults" | "lostWrites">): string {
   const { points, widthMs } = thinned(slices);
   const perSecond = 1000 / widthMs;
   const top = roundUp(Math.max(1, ...points.map(({ reads, writes }) => (reads + writes) * perSecond)));
@@ -30,6 +34,8 @@ export function plot({ slices, faults }: Pick<DrillReport, "slices" | "faults">)
     const line = points.map((slice) => `${scale.x(slice.atMs + widthMs / 2)},${scale.y(value(slice) * perSecond)}`);
     return `<polygon fill="var(${colour})" points="${scale.x(0)},${scale.y(0)} ${line.join(" ")} ${scale.x(endMs)},${scale.y(0)}"/>`;
   };
+  const losses = new Set(lostWrites.map(({ acknowledgedAtMs: ms }) => ms - (ms % widthMs)).map(Math.round));
+  const lostKey = losses.size === 0 ? "" : '<span><i style="background:var(--lost)"></i>acknowledged, and lost</span>';
   const named = withRoom(scale, faults);
   return `<div class="scroll"><svg viewBox="0 0 ${SIZE.width} ${SIZE.height}" role="img" aria-label="operations per second over time">
 ${grid(scale, endMs, top)}
@@ -37,11 +43,12 @@ ${area(({ reads, writes }) => reads + writes, "--read")}
 ${area(({ writes }) => writes, "--write")}
 ${points
   .filter(({ failures }) => failures > 0)
-  .map(({ atMs }) => failureTick(scale, atMs, widthMs))
+  .map(({ atMs }) => tick(scale, atMs, widthMs, "fail"))
   .join("")}
+${[...losses].map((atMs) => tick(scale, atMs, widthMs, "lost")).join("")}
 ${faults.map((fault) => mark(scale, fault, named.has(fault))).join("\n")}
 </svg></div>
-<p class="legend"><span><i style="background:var(--write)"></i>writes per second</span><span><i style="background:var(--read)"></i>reads per second</span><span><i style="background:var(--fail)"></i>failed operations</span><span><i style="background:var(--fault)"></i>fault, to the first write after it</span></p>`;
+<p class="legend"><span><i style="background:var(--write)"></i>writes per second</span><span><i style="background:var(--read)"></i>reads per second</span><span><i style="background:var(--fail)"></i>failed operations</span><span><i style="background:var(--fault)"></i>fault, to the first write after it</span>${lostKey}</p>`;
 }
 
 /** Rounds up to a number whose quarters are round, too. */
@@ -86,10 +93,10 @@ function grid(scale: Scale, endMs: number, top: number): string {
   return [...rows, ...columns].join("");
 }
 
-function failureTick(scale: Scale, atMs: number, widthMs: number): string {
-  const y = SIZE.height - SIZE.bottom + 6;
+function tick(scale: Scale, atMs: number, widthMs: number, kind: "fail" | "lost"): string {
+  const y = SIZE.height - SIZE.bottom + (kind === "fail" ? 4 : 12);
   const width = Math.max(1.5, Number(scale.x(widthMs)) - Number(scale.x(0)));
-  return `<rect x="${scale.x(atMs)}" y="${y}" width="${width.toFixed(1)}" height="6" fill="var(--fail)"/>`;
+  return `<rect x="${scale.x(atMs)}" y="${y}" width="${width.toFixed(1)}" height="6" fill="var(--${kind})"/>`;
 }
 
 type Fault = DrillReport["faults"][number];

@@ -2,7 +2,7 @@
  * What a system must provide to be drilled: a client, its operations, and the sequential object that it claims to be.
  * The system's package.json names the module (`coracle.drill`), which exports this as `drill`.
  */
-import type { Model, Random } from "@coracle/sim";
+import type { Model, Operation, Random } from "@coracle/sim";
 import type { HeavyRequest } from "./heavy.ts";
 
 /** A member of the system, and the address at which its client port can be reached from here. */
@@ -18,6 +18,8 @@ export interface Member {
 /** Read this again for each new connection, because pods come, go and change their addresses. */
 export interface Access {
   members(): readonly Member[];
+  /** The member that leads, as far as the drill knows. */
+  leader?(): string | undefined;
   /** Reads a key of a Secret in the system's namespace, as text; undefined if there is none. */
   secret(name: string, key: string): Promise<string | undefined>;
 }
@@ -59,6 +61,17 @@ export interface Leader {
   readonly term: number;
 }
 
+/** How to tell who leads, for systems that do not number their terms. */
+export type LeaderRule =
+  /** The holder of this Lease: a pod's name, which an underscore and an id may follow. */
+  | { readonly lease: string }
+  /** The pod with this label, as `KEY=VALUE` or `KEY`. */
+  | { readonly label: string }
+  /** The pod in which this command exits with 0. */
+  | { readonly command: readonly string[] }
+  /** The member for which this resolves with true. It rejects if the member gives no answer. */
+  | { readonly ask: (access: Access, member: Member) => Promise<boolean> };
+
 export interface HeavyWork {
   /** Sent in this order. */
   readonly requests: readonly HeavyRequest[];
@@ -70,16 +83,26 @@ export interface DrillPlugin<State = unknown, In = unknown, Out = unknown> {
   /** The port of the pods that clients connect to, and the container that listens on it. */
   readonly port: number;
   readonly container: string;
-  /** How to find the leader: the name of the Lease that it holds, or a function that asks the members. */
-  readonly leader: string | ((access: Access) => Promise<Leader | undefined>);
+  /** How to find the leader: the name of the Lease that it holds, a rule, or a function that asks the members. */
+  readonly leader: string | LeaderRule | ((access: Access) => Promise<Leader | undefined>);
   readonly model: Model<State, In, Out>;
   readonly operations: Readonly<Record<string, OperationKind<In>>>;
   /** The operation that reads a key back at the end. */
   readonly readBack: In;
+  /** Rewrites the history of one key into one that allows the same results, and is easier to check. */
+  simplify?(history: readonly Operation<In, Out>[]): readonly Operation<In, Out>[];
+  /**
+   * Finds the lost writes in a key's history that is not linearizable, each with what was read instead. Default: the last
+   * acknowledged write, if only the read at the end can't be explained.
+   */
+  lostWrites?(history: readonly Operation<In, Out>[]): readonly { write: Operation<In, Out>; found: unknown }[];
   connect(access: Access): DrillClient<In, Out>;
-  /** Returns the process id of a member's server, as seen inside its pod. */
-  processId(access: Access, member: Member): Promise<number | undefined>;
-  /** Returns why the system is not ready for the next fault; undefined if all `members` hold everything. */
+  /** Returns the process id of a member's server, as seen inside its pod. Real clusters need it for signals. */
+  processId?(access: Access, member: Member): Promise<number | undefined>;
+  /**
+   * Returns why the system is not ready for the next fault; undefined if all `members` hold everything. Rejects with
+   * `unreachable(member)` if it can't tell because a member gives no answer.
+   */
   unsettled(access: Access, members: number): Promise<string | undefined>;
   /**
    * The largest and slowest legal requests, for the fault `heavy`, which is refused without this. They write only keys

@@ -23,6 +23,8 @@ export const SLICE_MS = 100;
 /** Records operations. Times are milliseconds since `startedAt` on one monotonic clock. */
 export class Recorder<In, Out> {
   readonly history: Operation<In, Out>[] = [];
+  /** The last acknowledged write of each key. */
+  readonly lastWrites = new Map<string, Operation<In, Out>>();
   readonly counts: Counts = { reads: 0, writes: 0, refused: 0, unknown: 0 };
   /** When writes were acknowledged, in ascending order. */
   readonly writeTimes: number[] = [];
@@ -52,8 +54,10 @@ export class Recorder<In, Out> {
     const at = this.now();
     if (outcome.kind === "done") {
       this.#count(at, isWrite ? "writes" : "reads");
+      const operation = { ...call, returnedAt: at, output: outcome.output };
+      this.history.push(operation);
       if (isWrite) this.writeTimes.push(at);
-      this.history.push({ ...call, returnedAt: at, output: outcome.output });
+      if (isWrite) this.lastWrites.set(call.key, operation);
       return;
     }
     this.counts[outcome.kind]++;

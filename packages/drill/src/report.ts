@@ -35,6 +35,14 @@ export interface SkippedFault {
   readonly reason: string;
 }
 
+export interface LostWrite {
+  readonly key: string;
+  readonly input: unknown;
+  readonly acknowledgedAtMs: number;
+  /** What was read afterwards. */
+  readonly found: unknown;
+}
+
 export interface DowntimeReport {
   readonly fault: FaultName;
   readonly count: number;
@@ -58,6 +66,8 @@ export interface DrillReport {
   readonly operations: Readonly<Counts>;
   /** Keys that have lost an acknowledged write. */
   readonly lost: readonly string[];
+  /** Those writes, in the order in which they were acknowledged. Older reports lack them. */
+  readonly lostWrites?: readonly LostWrite[];
   /** Keys that could not be read back. */
   readonly unread: readonly string[];
   readonly isLinearizable: boolean;
@@ -69,21 +79,45 @@ export interface DrillReport {
   readonly slices: readonly Slice[];
   /** Why the drill ended before its last fault, if it did. Keys were not read back then. */
   readonly gaveUp?: string;
-  /** The promises that were broken, as sentences; empty if the system passed. */
+  /** Why the drill could not tell whether the promises held, if it could not. */
+  readonly noVerdict?: string;
+  /** The promises that were broken, as sentences. The system has passed if there are none, and no `noVerdict`. */
   readonly broken: readonly string[];
 }
 
 /** Checks what must hold in every drill. */
 export function brokenPromises(report: Omit<DrillReport, "broken">): string[] {
-  const { lost, unread, isLinearizable, badHistory, faults, skipped, gaveUp } = report;
+  const { lost, unread, isLinearizable, badHistory, faults, gaveUp } = report;
   const electionMissing = faults.filter(({ firstWriteMs }) => firstWriteMs === undefined);
   return [
-    ...(lost.length > 0 ? [`Acknowledged writes are lost on ${lost.length} keys, such as ${lost[0]}.`] : []),
+    ...(lost.length > 0
+      ? [
+          `Acknowledged writes are lost on ${lost.length === 1 ? "the key" : `${lost.length} keys, such as`} ${lost[0]}.`,
+        ]
+      : []),
     ...(unread.length > 0 ? [`${unread.length} keys can't be read back, such as ${unread[0]}.`] : []),
     ...(isLinearizable ? [] : [`The history of ${badHistory[0]?.key} is not linearizable.`]),
     ...electionMissing.map(({ fault, target }) => `After ${fault} of ${target} no write was acknowledged.`),
     ...faults.flatMap(({ fault, broken = [] }) => broken.map((promise) => `Under ${fault}: ${promise}`)),
     ...(gaveUp === undefined ? [] : [`The drill gave up: ${gaveUp}`]),
-    ...(faults.length === 0 && skipped.length > 0 ? ["No fault could be injected, so nothing was shown."] : []),
   ];
+}
+
+export const NOTHING_SHOWN = "No fault could take effect here, so nothing was shown.";
+
+/** The reason for a `noVerdict` after a wait has ended with `unreachable`. */
+export const outOfReach = (waited: string): string =>
+  `${waited} Kubernetes calls it ready: check the port, and the connection from this machine.`;
+
+export const skippedText = (fault: string, reason: string): string => `${fault} can't take effect here: ${reason}`;
+
+/** The verdict in a sentence or two. */
+export function verdictOf({ broken, noVerdict, skipped, operations }: DrillReport): string {
+  if (broken.length > 0) return `BROKEN: ${broken.join(" ")}`;
+  if (noVerdict !== undefined) return `No verdict. ${noVerdict}`;
+  const checked = `${operations.writes.toLocaleString("en")} acknowledged writes were checked`;
+  const untried = [...new Set(skipped.map(({ fault }) => fault))].join(", ");
+  return untried
+    ? `Not tried: ${untried}. Under the other faults every promise held. ${checked}.`
+    : `Every promise held. ${checked}.`;
 }

@@ -11,6 +11,7 @@ export interface ExecResult {
 export interface Site {
   readonly kube: KubeClient;
   readonly namespace: string;
+  /** The name of the members' StatefulSet or Deployment. */
   readonly statefulSet: string;
   /** Selects the members' pods. */
   readonly labels: Readonly<Record<string, string>>;

@@ -1,26 +1,27 @@
 /** Formats a report as lines for the terminal. */
-import type { DrillReport, FaultReport } from "./report.ts";
+import { type DrillReport, type FaultReport, type LostWrite, skippedText, verdictOf } from "./report.ts";
 
 const ms = (value: number | undefined): string => (value === undefined ? "-" : `${Math.round(value)} ms`);
 
 export function summaryOf(report: DrillReport): string {
-  const { operations, lost, isLinearizable, faults, skipped, downtime } = report;
+  const { operations, isLinearizable, faults, skipped, downtime } = report;
   const acknowledged = `${operations.writes} writes and ${operations.reads} reads acknowledged`;
   return [
     columns([["FAULT", "TARGET", "DETECTED", "ELECTED", "FIRST WRITE", "DOWNTIME", "RECOVERED"], ...faults.map(row)]),
-    ...skipped.map(({ fault, reason }) => `  ${fault} skipped: ${reason}`),
+    ...skipped.map(({ fault, reason }) => skippedText(fault, reason)),
     ...faults.flatMap(heavyLines),
     "",
     `Operations     ${acknowledged}, ${operations.refused} refused, ${operations.unknown} without an answer`,
-    `Lost           ${lost.length}`,
+    `Lost           ${lostCount(report)}`,
     `Linearizable   ${isLinearizable ? "yes" : "NO"}`,
     ...downtime.map(
       ({ fault, count, p50Ms, p99Ms, maxMs }) =>
         `Downtime       ${fault} x${count}: p50 ${ms(p50Ms)}, p99 ${ms(p99Ms)}, longest ${ms(maxMs)}`,
     ),
+    ...lostLines(report),
     ...historyLines(report),
     "",
-    report.broken.length === 0 ? "Every promise held." : `BROKEN: ${report.broken.join(" ")}`,
+    verdictOf(report),
   ].join("\n");
 }
 
@@ -40,16 +41,50 @@ function heavyLines({ requests, downtimeMs }: FaultReport): string[] {
   ];
 }
 
+/** A drill that ends early does not read its keys back. */
+export function lostCount({ gaveUp, noVerdict, lost, lostWrites }: DrillReport): string {
+  const { length } = lostWrites ?? lost;
+  return length === 0 && (gaveUp ?? noVerdict) !== undefined ? "not checked" : String(length);
+}
+
+export const LOST_HEAD = ["Key", "Lost write", "Acknowledged", "Read afterwards"];
+
+/** The cells of a lost write. Its time counts from the last fault before it, or up to the first one. */
+export function lostCells({ faults }: DrillReport, { key, input, acknowledgedAtMs, found }: LostWrite): string[] {
+  const fault = faults.findLast(({ atMs }) => atMs <= acknowledgedAtMs) ?? faults[0];
+  const sinceMs = acknowledgedAtMs - (fault?.atMs ?? 0);
+  const event = fault ? `${fault.fault} of ${fault.target}` : "the start";
+  const when = `${(Math.abs(sinceMs) / 1000).toFixed(2)} s ${sinceMs < 0 ? "before" : "after"} ${event}`;
+  return [key, JSON.stringify(input), when, JSON.stringify(found)];
+}
+
+/** So many of the first lost writes are shown, and as many of the last. */
+const LOST_SHOWN = 3;
+
+function lostLines(report: DrillReport): string[] {
+  const rows = (report.lostWrites ?? []).map((write) => lostCells(report, write));
+  if (rows.length === 0) return [];
+  const more = rows.length - 2 * LOST_SHOWN;
+  if (more > 1) rows.splice(LOST_SHOWN, more, [`(${more} more in the report)`]);
+  return ["", columns([LOST_HEAD.map((title) => title.toUpperCase()), ...rows])];
+}
+
+/** The end of a wrong history is what can't be explained. */
+const MAX_HISTORY_LINES = 30;
+
 /** The wrong history, one operation per line, in the order of the calls. */
 export function historyLines({ badHistory }: Pick<DrillReport, "badHistory">): string[] {
   if (badHistory.length === 0) return [];
   const lines = badHistory
     .toSorted((a, b) => a.calledAt - b.calledAt)
+    .slice(-MAX_HISTORY_LINES)
     .map(({ client, input, output, calledAt, returnedAt }) => {
       const span = `${calledAt.toFixed(1)}..${Number.isFinite(returnedAt) ? returnedAt.toFixed(1) : "never"}`;
       return `  ${span.padEnd(24)} ${client.padEnd(7)} ${JSON.stringify(input)} -> ${JSON.stringify(output) ?? "-"}`;
     });
-  return ["", `No order explains this history of ${badHistory[0]?.key}:`, ...lines];
+  const earlier =
+    badHistory.length > lines.length ? [`  (${badHistory.length - lines.length} earlier operations)`] : [];
+  return ["", `No order explains this history of ${badHistory[0]?.key}:`, ...earlier, ...lines];
 }
 
 function columns(rows: readonly (readonly string[])[]): string {

@@ -2,8 +2,11 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { type KubeWatch, resources } from "@coracle/kube";
 import type { Lease } from "kubernetes-types/coordination/v1.js";
-import type { Access, DrillPlugin } from "./plugin.ts";
+import { Claims } from "./claims.ts";
+import { followMembers, type Members } from "./members.ts";
+import type { Access, DrillPlugin, Leader, LeaderRule, Member } from "./plugin.ts";
 import type { Site } from "./site.ts";
+import { reasonOf } from "./wait.ts";
 
 export interface Term {
   readonly holder: string;
@@ -14,6 +17,8 @@ export interface Term {
 export interface Terms {
   /** The member that leads now; undefined while nobody does. */
   leader(): string | undefined;
+  /** What must happen until exactly one member leads, in words that follow "waiting for"; undefined if one does. */
+  missing(): string | undefined;
   /** Number of the newest term seen; rises with every election. */
   newest(): number;
   /** The first term after the one with that number. */
@@ -21,69 +26,104 @@ export interface Terms {
   stop(): void;
 }
 
+/** What the sources of leaders write to. */
+class TermLog implements Terms {
+  readonly #terms: Term[] = [];
+  readonly #now: () => number;
+  readonly #end = new AbortController();
+  holder: string | undefined;
+  missing = (): string | undefined => (this.holder === undefined ? "somebody to lead" : undefined);
+
+  constructor(now: () => number) {
+    this.#now = now;
+  }
+
+  get signal(): AbortSignal {
+    return this.#end.signal;
+  }
+
+  begin(holder: string, transitions = this.newest() + 1): void {
+    this.holder = holder;
+    this.#terms.push({ holder, transitions, atMs: this.#now() });
+  }
+
+  leader = () => this.holder;
+  newest = () => this.#terms.at(-1)?.transitions ?? -1;
+  after = (transitions: number) => this.#terms.find((term) => term.transitions > transitions);
+  stop = () => this.#end.abort();
+
+  /** Calls `look` again and again until `stop`. */
+  async repeat(everyMs: number, look: () => unknown): Promise<void> {
+    for (;;) {
+      await delay(everyMs);
+      if (this.signal.aborted) return;
+      await look();
+    }
+  }
+}
+
+type Leadership = Pick<DrillPlugin, "leader" | "container">;
+
 /** Resolves once it is known which member leads, or that none does. */
-export const followTerms = (
+export async function followTerms(site: Site, plugin: Leadership, members: Members, now: () => number): Promise<Terms> {
+  const log = new TermLog(now);
+  const { leader } = plugin;
+  if (typeof leader === "function") await followNumbered(log, () => leader(members));
+  else if (typeof leader === "string") await followLease(log, site, leader, members);
+  else if ("lease" in leader) await followLease(log, site, leader.lease, members);
+  else await followClaims(log, members, questionOf(leader, site, plugin.container, members));
+  return log;
+}
+
+/** The members' names, and which of them leads now. */
+export async function findLeader(
   site: Site,
-  leader: DrillPlugin["leader"],
-  access: Access,
-  now: () => number,
-): Promise<Terms> => (typeof leader === "string" ? followLease(site, leader, now) : askMembers(leader, access, now));
+  plugin: Leadership & Pick<DrillPlugin, "port">,
+): Promise<{ readonly members: readonly string[]; readonly leader: string | undefined }> {
+  const members = await followMembers(site, plugin.port);
+  try {
+    const terms = await followTerms(site, plugin, members, () => 0);
+    terms.stop();
+    return { members: members.members().map(({ name }) => name), leader: terms.leader() };
+  } finally {
+    members.stop();
+  }
+}
 
 const POLL_MS = 25;
 
-/** Asks the members. A former leader may not know yet that it was replaced, so only a newer term counts. */
-async function askMembers(
-  ask: Exclude<DrillPlugin["leader"], string>,
-  access: Access,
-  now: () => number,
-): Promise<Terms> {
-  const terms: Term[] = [];
-  let leader: string | undefined;
-  let isStopped = false;
+/** A former leader may not know yet that it was replaced, so only a newer term counts. */
+async function followNumbered(log: TermLog, ask: () => Promise<Leader | undefined>): Promise<void> {
   const look = async (): Promise<void> => {
-    const found = await ask(access).catch(() => undefined);
-    const newest = terms.at(-1)?.transitions ?? -1;
-    if (found && found.term >= newest) leader = found.name;
-    if (found && found.term > newest) terms.push({ holder: found.name, transitions: found.term, atMs: now() });
-  };
-  const poll = async (): Promise<void> => {
-    while (!isStopped) {
-      await delay(POLL_MS);
-      await look();
-    }
+    const found = await ask().catch(() => undefined);
+    if (found && found.term > log.newest()) log.begin(found.name, found.term);
   };
   await look();
-  void poll();
-  return {
-    leader: () => leader,
-    newest: () => terms.at(-1)?.transitions ?? -1,
-    after: (transitions) => terms.find((term) => term.transitions > transitions),
-    stop: () => {
-      isStopped = true;
-    },
-  };
+  void log.repeat(POLL_MS, look);
 }
 
-async function followLease(site: Site, lease: string, now: () => number): Promise<Terms> {
-  const terms: Term[] = [];
-  let leader: string | undefined;
+async function followLease(log: TermLog, site: Site, name: string, access: Access): Promise<void> {
   const watch = site.kube.watch(resources.leases, {
     namespace: site.namespace,
-    fieldSelector: `metadata.name=${lease}`,
+    fieldSelector: `metadata.name=${name}`,
   });
+  log.signal.addEventListener("abort", () => watch.stop());
+  let last = "";
   const see = ({ spec }: Lease): void => {
-    leader = spec?.holderIdentity || undefined;
-    const transitions = spec?.leaseTransitions ?? 0;
-    if (leader !== undefined && transitions > (terms.at(-1)?.transitions ?? -1))
-      terms.push({ holder: leader, transitions, atMs: now() });
+    // client-go's holders are the pod's name, an underscore and a random id.
+    const [holder] = (spec?.holderIdentity ?? "").split("_");
+    // Not every program counts transitions.
+    const term = `${spec?.holderIdentity} ${spec?.leaseTransitions}`;
+    log.holder = holder || undefined;
+    if (!holder || term === last) return;
+    last = term;
+    log.begin(holder);
   };
+  log.missing = () =>
+    access.members().some((member) => member.name === log.holder)
+      ? undefined
+      : `a member to hold the Lease ${name}${log.holder ? ` in place of ${log.holder}` : ""}`;
   await new Promise<void>((resolve) => void follow(watch, see, resolve));
-  return {
-    leader: () => leader,
-    newest: () => terms.at(-1)?.transitions ?? -1,
-    after: (transitions) => terms.find((term) => term.transitions > transitions),
-    stop: () => watch.stop(),
-  };
 }
 
 async function follow(watch: KubeWatch<Lease>, see: (lease: Lease) => void, onKnown: () => void): Promise<void> {
@@ -93,4 +133,65 @@ async function follow(watch: KubeWatch<Lease>, see: (lease: Lease) => void, onKn
       onKnown();
     } else if (event.type !== "deleted") see(event.object);
   }
+}
+
+interface Question {
+  /** What a leader does, in words that follow "a member". */
+  readonly sign: string;
+  readonly everyMs: number;
+  /** Rejects if the member gives no answer. */
+  isLeader(member: Member): Promise<boolean>;
+}
+
+function questionOf(
+  rule: Exclude<LeaderRule, { lease: string }>,
+  site: Site,
+  container: string,
+  members: Members,
+): Question {
+  if ("ask" in rule) return { sign: "to say that it leads", everyMs: 100, isLeader: (each) => rule.ask(members, each) };
+  if ("command" in rule) {
+    const isLeader = async ({ name }: Member) => (await site.exec(name, container, rule.command)).code === 0;
+    return { sign: `in which \`${rule.command.join(" ")}\` exits with 0`, everyMs: 250, isLeader };
+  }
+  const [key = "", value] = rule.label.split("=");
+  const isLeader = async ({ name }: Member) => {
+    const found = members.pod(name)?.metadata?.labels?.[key];
+    return value === undefined ? found !== undefined : found === value;
+  };
+  return { sign: `to have the label ${rule.label}`, everyMs: POLL_MS, isLeader };
+}
+
+/** How long the first answers are awaited. A frozen member gives none. */
+const FIRST_ANSWERS_MS = 3000;
+
+/** Asks each member by itself, so that one that hangs does not delay the news from the others. */
+async function followClaims(log: TermLog, access: Access, { sign, everyMs, isLeader }: Question): Promise<void> {
+  const claims = new Claims();
+  const asked = new Set<string>();
+  let failure = "";
+  const note = (name: string, isClaiming: boolean): void => {
+    claims.note(name, isClaiming);
+    if (claims.leader === undefined) log.holder = undefined;
+    else if (claims.leader !== log.holder) log.begin(claims.leader);
+  };
+  const ask = async (member: Member): Promise<void> => {
+    asked.add(member.name);
+    const answer = await isLeader(member).catch((error: unknown) => {
+      failure = ` (${member.name}: ${reasonOf(error)})`;
+    });
+    asked.delete(member.name);
+    if (answer !== undefined) note(member.name, answer);
+  };
+  const look = (): Promise<unknown> => {
+    const all = access.members();
+    for (const name of claims.all) if (!all.some((member) => member.name === name)) note(name, false);
+    return Promise.all(all.filter(({ name }) => !asked.has(name)).map(ask));
+  };
+  log.missing = () => {
+    if (claims.all.length === 0) return `a member ${sign}${failure}`;
+    return claims.all.length > 1 ? `only one of ${claims.all.join(", ")} to lead` : undefined;
+  };
+  await Promise.race([look(), delay(FIRST_ANSWERS_MS, undefined, { ref: false })]);
+  void log.repeat(everyMs, () => void look());
 }

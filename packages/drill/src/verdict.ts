@@ -4,31 +4,53 @@
  */
 import { checkLinearizable, type Model, type Operation, operationsByKey } from "@coracle/sim";
 import { READER } from "./load.ts";
+import type { DrillPlugin } from "./plugin.ts";
+import type { LostWrite } from "./report.ts";
 
 export interface Verdict<In = unknown, Out = unknown> {
   /**
    * Keys that have lost an acknowledged write: the value read at the end can't result from the acknowledged operations.
    */
   readonly lost: readonly string[];
+  /** Those writes, in the order in which they were acknowledged. */
+  readonly lostWrites: readonly LostWrite[];
   readonly isLinearizable: boolean;
   /** The shortest wrong beginning of any key's history. */
   readonly badHistory: readonly Operation<In, Out>[];
 }
 
+type Rules<State, In, Out> = Pick<DrillPlugin<State, In, Out>, "model" | "simplify" | "lostWrites">;
+
+/** `lastWrites` has the last acknowledged write of each key. */
 export function judge<State, In, Out>(
   history: readonly Operation<In, Out>[],
-  model: Model<State, In, Out>,
+  rules: Rules<State, In, Out>,
+  lastWrites: ReadonlyMap<string, Operation<In, Out>>,
 ): Verdict<In, Out> {
-  const lost: string[] = [];
+  const lostWrites: LostWrite[] = [];
   let badHistory: readonly Operation<In, Out>[] = [];
-  for (const [key, operations] of operationsByKey(history)) {
-    const verdict = checkLinearizable(operations, model);
+  for (const [key, all] of operationsByKey(history)) {
+    const operations = rules.simplify?.(all) ?? all;
+    const verdict = checkLinearizable(operations, rules.model);
     if (verdict.isLinearizable) continue;
     if (badHistory.length === 0 || verdict.operations.length < badHistory.length) badHistory = verdict.operations;
-    const before = operations.filter(({ client }) => client !== READER);
-    if (before.length < operations.length && checkLinearizable(before, model).isLinearizable) lost.push(key);
+    for (const { write, found } of rules.lostWrites?.(all) ?? lostAtEnd(operations, rules.model, lastWrites.get(key)))
+      lostWrites.push({ key, input: write.input, acknowledgedAtMs: write.returnedAt, found: found ?? null });
   }
-  return { lost, isLinearizable: badHistory.length === 0, badHistory };
+  lostWrites.sort((a, b) => a.acknowledgedAtMs - b.acknowledgedAtMs);
+  const lost = [...new Set(lostWrites.map(({ key }) => key))];
+  return { lost, lostWrites, isLinearizable: badHistory.length === 0, badHistory };
+}
+
+/** If the history is wrong earlier, a stale read can't be told from a loss. */
+function lostAtEnd<State, In, Out>(
+  operations: readonly Operation<In, Out>[],
+  model: Model<State, In, Out>,
+  write: Operation<In, Out> | undefined,
+) {
+  const last = operations.find(({ client }) => client === READER);
+  const before = operations.filter((operation) => operation !== last);
+  return write && last && checkLinearizable(before, model).isLinearizable ? [{ write, found: last.output }] : [];
 }
 
 /** The longest time without an acknowledged write that overlaps `from`..`to`. `times` must be ascending. */

@@ -2,7 +2,6 @@ import { Random } from "@coracle/sim";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { describe, expect, it } from "vitest";
-import { isRolledOut } from "../src/faults/objects.ts";
 import { selects } from "../src/faults/partition.ts";
 import { picker, readBack, startLoad } from "../src/load.ts";
 import { createNames } from "../src/names.ts";
@@ -13,6 +12,7 @@ import { brokenPromises, type DrillReport } from "../src/report.ts";
 import { summaryOf } from "../src/summary.ts";
 import { unready } from "../src/unready.ts";
 import { judge } from "../src/verdict.ts";
+import { isRolledOut } from "../src/workloads.ts";
 
 type Input = { readonly op: "get" } | { readonly op: "set"; readonly value: string };
 
@@ -61,7 +61,7 @@ async function drilled(forgets: number) {
   await expect.poll(() => recorder.counts.writes, { timeout: 10_000 }).toBeGreaterThan(50);
   await running.stop();
   expect(await readBack(load)).toEqual([]);
-  return judge(recorder.history, plugin.model);
+  return judge(recorder.history, plugin, recorder.lastWrites);
 }
 
 describe("a load", () => {
@@ -71,6 +71,7 @@ describe("a load", () => {
 
   it("finds registers out that forget", async () => {
     const verdict = await drilled(10);
+    expect(verdict.lostWrites[0]).toMatchObject({ key: verdict.lost[0], input: { op: "set" }, found: null });
     expect(verdict.lost.length).toBeGreaterThan(3);
     expect(verdict.isLinearizable).toBe(false);
   });
@@ -186,7 +187,6 @@ describe("a report", () => {
     expect(brokenPromises({ ...report, lost: ["k1"] })).toEqual([expect.stringContaining("k1")]);
     expect(brokenPromises({ ...report, unread: ["k2"] })).toEqual([expect.stringContaining("k2")]);
     expect(brokenPromises({ ...report, isLinearizable: false, badHistory })).toEqual([expect.stringContaining("k9")]);
-    expect(brokenPromises({ ...report, faults: [], skipped: [{ fault: "pause", reason: "" }] })).toHaveLength(1);
     const faults = report.faults.map((fault) => ({ ...fault, broken: ["kv-1 restarted."] }));
     expect(brokenPromises({ ...report, faults })).toEqual(["Under kill: kv-1 restarted."]);
     expect(brokenPromises({ ...report, gaveUp: "Waited in vain." })).toEqual(["The drill gave up: Waited in vain."]);
@@ -206,6 +206,21 @@ describe("a report", () => {
     const page = pageOf({ ...report, faults: faults as DrillReport["faults"], slices });
     expect(page.match(/middle">partition</g)).toHaveLength(3);
     expect(page.match(/<title>partition at /g)).toHaveLength(5);
+  });
+
+  it("never calls a fault held that took no effect, and says how many writes were checked", () => {
+    expect(summaryOf(report)).toMatch(/Every promise held. 4 acknowledged writes were checked.$/);
+    const skipped = [{ fault: "pause", reason: "it is made of stone" }] as const;
+    expect(summaryOf({ ...report, skipped })).toMatch(
+      /pause can't take effect here: it is made of stone.*Not tried: pause/s,
+    );
+    for (const show of [summaryOf, pageOf]) expect(show({ ...report, noVerdict: "Who knows." })).not.toContain("held");
+  });
+
+  it("names lost writes with their time since the fault, and marks them in the plot", () => {
+    const lostWrites = [{ key: "k7", input: "v1", acknowledgedAtMs: 1750, found: null }];
+    expect(summaryOf({ ...report, lostWrites })).toMatch(/k7 +"v1" +1.25 s after kill of kv-0 +null/);
+    expect(pageOf({ ...report, lostWrites })).toMatch(/fill="var\(--lost\)".*<td>k7<\/td>/s);
   });
 
   it("is a table in the terminal", () => {

@@ -1,9 +1,26 @@
 import type { KubeClient } from "@coracle/kube";
 import { describe, expect, it } from "vitest";
-import { DrillError, runScenarios, type Scenario, scenarioSummary } from "../src/index.ts";
+import {
+  behind,
+  DrillError,
+  recovery,
+  replacePods,
+  runScenarios,
+  type Scenario,
+  type ScenarioSite,
+  scenarioSummary,
+} from "../src/index.ts";
 
 const scenario = (run: Scenario["run"]): Scenario => ({ summary: "s", run });
+/** Waits for a member that answers like this to have block 55. */
+const catchingUp = (call: () => Promise<never>) =>
+  scenario(async (site) => {
+    await recovery(site, "the chain", () => behind([{ name: "node-0", call }], 55));
+    return { facts: {}, broken: [] };
+  });
 const scenarios = {
+  silent: catchingUp(() => Promise.reject(new RangeError("timed out"))),
+  late: catchingUp(async () => "0x7" as never),
   good: scenario(async () => ({ facts: { seen: 1 }, broken: [] })),
   bad: scenario(async () => ({ facts: {}, broken: ["it is gone"] })),
   impossible: scenario(async () => Promise.reject(new DrillError("impossible", "no such thing here"))),
@@ -42,7 +59,15 @@ describe("scenarios", () => {
       { scenario: "impossible", skipped: "no such thing here" },
       { scenario: "good", facts: { seen: 1 } },
     ]);
-    expect(scenarioSummary(report)).toMatch(/every promise held\n.*impossible +skipped: no such thing here/s);
+    expect(scenarioSummary(report)).toMatch(/not tried: impossible;.*can't take effect here: no such thing here/s);
+    expect(scenarioSummary(await run("impossible"))).toContain("no verdict. No fault could take effect");
+  });
+
+  it("blame a member that is behind, but not one that the drill can't reach", async () => {
+    expect((await run("late")).broken).toEqual([expect.stringContaining("node-0 has not reached block 55")]);
+    const report = await run("silent");
+    expect(report).toMatchObject({ broken: [], noVerdict: expect.stringContaining("an answer of node-0 (timed out)") });
+    expect(scenarioSummary(report)).not.toContain("held");
   });
 
   it("name what broke, each with its scenario", async () => {
@@ -54,6 +79,24 @@ describe("scenarios", () => {
   it("tell what was finished when one never comes to its end, and run none after it", async () => {
     const report = await run("good", "stuck", "bad");
     expect(report.results.map(({ scenario }) => scenario)).toEqual(["good", "stuck"]);
-    expect(report.broken).toEqual([expect.stringMatching(/^stuck: Gave up after waiting .* for what never comes/)]);
+    expect(report.broken).toEqual([expect.stringMatching(/^stuck: Waited .* in vain for what never comes/)]);
   });
+});
+
+it("counts pods of a Deployment as replaced only when there are as many new ones", async () => {
+  const pod = (uid: string) => ({
+    metadata: { name: uid, uid, ownerReferences: [{ kind: "ReplicaSet", uid: "set" }] },
+  });
+  const stages = [["a", "b", "other"], ["other"], ["other", "c"], ["other", "c", "d"]];
+  const answers: boolean[] = [];
+  const fake = {
+    kube: { delete: async () => {} },
+    say: () => {},
+    pods: async () => stages.shift()?.map(pod),
+    async waitFor(_: string, isSo: () => Promise<boolean>) {
+      while (stages.length > 0) answers.push(await isSo());
+    },
+  };
+  await replacePods(fake as unknown as ScenarioSite, ["a", "b"].map(pod) as never, 0);
+  expect(answers).toEqual([false, false, true]);
 });

@@ -24,6 +24,11 @@ const read = (key: string, output: string | undefined, calledAt: number, client 
 });
 const last = (key: string, output: string | undefined): Op => read(key, output, 1000, READER);
 
+function verdictOf(history: readonly Op[]) {
+  const writes = history.filter(({ output }) => output === "ok");
+  return judge(history, { model: registerModel }, new Map(writes.map((each) => [each.key, each])));
+}
+
 describe("the verdict", () => {
   it("is good for what a register may do, whatever became of a write without an answer", () => {
     const history = [
@@ -32,7 +37,7 @@ describe("the verdict", () => {
       write("b", "1", 0, Number.POSITIVE_INFINITY),
       last("b", undefined),
     ];
-    expect(judge(history, registerModel)).toEqual({ lost: [], isLinearizable: true, badHistory: [] });
+    expect(verdictOf(history)).toEqual({ lost: [], lostWrites: [], isLinearizable: true, badHistory: [] });
   });
 
   it("counts a key whose acknowledged write is not there in the end as lost", () => {
@@ -43,8 +48,9 @@ describe("the verdict", () => {
       write("b", "2", 2, 3),
       last("b", "1"),
     ];
-    const verdict = judge(history, registerModel);
+    const verdict = verdictOf(history);
     expect(verdict.lost).toEqual(["a", "b"]);
+    expect(verdict.lostWrites[1]).toMatchObject({ input: { value: "2" }, acknowledgedAtMs: 3, found: "1" });
     expect(verdict.isLinearizable).toBe(false);
   });
 
@@ -58,7 +64,7 @@ describe("the verdict", () => {
       read("b", undefined, 2),
       last("b", "1"),
     ];
-    const verdict = judge(history, registerModel);
+    const verdict = verdictOf(history);
     expect(verdict.lost).toEqual([]);
     expect(verdict.badHistory.map(({ key }) => key)).toEqual(["b", "b"]);
   });

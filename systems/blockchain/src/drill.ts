@@ -7,10 +7,10 @@
  * - each node's coins and wallet match a replay of that chain;
  * - no payment is lost.
  */
-import type { ScenarioPlugin } from "@coracle/drill";
-import { deleteOne, killAll, killOne, wipe } from "./drill/deletions.ts";
+import { podScenarios, type ScenarioPlugin } from "@coracle/drill";
+import { ofOne, outage, wipe } from "./drill/deletions.ts";
 import { heavy } from "./drill/heavy.ts";
-import { apiAway, clock, crash } from "./drill/injected.ts";
+import { apiAway, clock } from "./drill/injected.ts";
 import { partition } from "./drill/partition.ts";
 import { redisAway } from "./drill/redis.ts";
 import { restart, scale } from "./drill/rollouts.ts";
@@ -19,11 +19,9 @@ import { scenario } from "./drill/scenario.ts";
 export const drill: ScenarioPlugin = {
   usual: ["kill", "partition", "outage", "wipe"],
   scenarios: {
-    kill: scenario("one node killed", killOne),
-    delete: scenario("one node deleted within its grace", deleteOne),
-    crash: scenario("one node's process killed: it starts again under the same name (embedded cluster only)", crash),
+    ...podScenarios("one node's", (summary, fault) => scenario(summary, ofOne(fault))),
     partition: scenario("half of the nodes cut off from the others, then healed", partition),
-    outage: scenario("all nodes killed at once", killAll),
+    outage: scenario("all nodes' pods deleted at once, without grace", outage),
     wipe: scenario("one node's chain wiped: it fetches all from the others", wipe),
     restart: scenario("every node restarted, one after the other", restart),
     scale: scenario("one replica more of each set, then as many as before", scale),

@@ -8,6 +8,7 @@ import {
   type RegisterInput,
   type RegisterOutput,
   registers,
+  unreachable,
 } from "@coracle/drill";
 import type { LogStatus } from "@coracle/lease-log";
 import { Client, following, show, type Target } from "./cli/client.ts";
@@ -40,7 +41,9 @@ export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = 
     if (found.length < members) return `${members} members to have an address`;
     const all = await Promise.all(found.map((member) => statusOf(access, member).catch(() => undefined)));
     const primary = all.find((status) => status?.role === "primary");
-    if (!primary) return "a primary to answer";
+    const silent = found.find((_, n) => all[n] === undefined);
+    if (!primary && silent) throw unreachable(silent.name);
+    if (!primary) return "a member to be the primary";
     if (primary.blocked !== undefined) return `writes to be taken again: ${primary.blocked}`;
     return primary.inSync.length < members ? `all members to be in sync (now ${primary.inSync.join(", ")})` : undefined;
   },

@@ -8,13 +8,13 @@
  * - every deposit and withdrawal arrives, once, and the bridge stays solvent;
  * - after any fault, blocks continue without help.
  */
-import type { ScenarioPlugin } from "@coracle/drill";
+import { podScenarios, type ScenarioPlugin } from "@coracle/drill";
 import { judgeAll } from "./drill/check.ts";
 import { heavy } from "./drill/heavy.ts";
 import { ofApi, ofLeader, partition, partitionNodes, pause } from "./drill/lasting.ts";
 import { PORTS } from "./drill/members.ts";
 import { type Observation, observe } from "./drill/observation.ts";
-import { crash, crashWriting, deleteLeader, kill, killNode, outage, wipe } from "./drill/pods.ts";
+import { deleteAll, endLeader, wipe } from "./drill/pods.ts";
 import { scenario } from "./drill/scenario.ts";
 import { away, restart, scale } from "./drill/workloads.ts";
 
@@ -24,16 +24,13 @@ export const drill: ScenarioPlugin<Observation> = {
   usual: ["kill", "delete", "outage", "wipe"],
   ports: PORTS,
   scenarios: {
-    kill: scenario("the leader killed", kill),
-    delete: scenario("the leader deleted within its grace: it hands over", deleteLeader),
-    pause: scenario(`the leader stopped by SIGSTOP for longer than its Lease, and let go on ${HERE}`, pause),
-    crash: scenario(`the leader's process killed: it starts again under the same name ${HERE}`, crash),
-    "crash-writing": scenario(`the same while it writes to a slow disk ${HERE}`, crashWriting),
-    outage: scenario("all sequencers and nodes killed at once", outage),
+    ...podScenarios("the leader's", (summary, fault) => scenario(summary, endLeader(fault))),
+    pause: scenario("the leader stopped by SIGSTOP for longer than its Lease, and let go on", pause),
+    outage: scenario("the pods of all sequencers and nodes deleted at once, without grace", deleteAll("all")),
     wipe: scenario("the leader deleted together with its disk: it copies everything before it may lead", wipe),
     partition: scenario("the leader cut off from everybody", partition),
     "partition-node": scenario("the nodes cut off: they catch up", partitionNodes),
-    "node-kill": scenario("the nodes killed: wallets find the next ones", killNode),
+    "node-kill": scenario("the nodes' pods deleted without grace: wallets find the next ones", deleteAll("nodes")),
     heavy: scenario("the largest and slowest legal requests: no pod restarts, and the leader stays", heavy),
     restart: scenario("every sequencer restarted, one after the other", restart),
     scale: scenario("one sequencer more, and as many as before", scale),

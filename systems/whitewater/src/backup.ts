@@ -2,27 +2,15 @@
  * Implements `coracle backup whitewater` and `coracle restore whitewater`. A member writes or reads the copy, and the
  * data goes through the Kubernetes API server.
  */
-import { createReadStream, createWriteStream } from "node:fs";
-import { mkdir, open, rename, rm, stat } from "node:fs/promises";
+import { createReadStream } from "node:fs";
+import { stat } from "node:fs/promises";
 import { join } from "node:path";
-import { PassThrough, type Readable, type Writable } from "node:stream";
+import { PassThrough } from "node:stream";
 import { text as textOf } from "node:stream/consumers";
-import { finished } from "node:stream/promises";
-import { isPodReady, type KubeClient, resources } from "@coracle/kube";
+import { type BackupSite, copyOutput, saveFolder } from "@coracle/drill";
+import { isPodReady, resources } from "@coracle/kube";
 import { checkFile, summaryOf } from "./cli/copy-file.ts";
 import { WhitewaterError } from "./errors.ts";
-
-export interface BackupSite {
-  readonly kube: KubeClient;
-  readonly namespace: string;
-  /** Runs a command in a container, connected to its standard streams. `said` is the text from standard error. */
-  pipe(
-    pod: { readonly name: string; readonly container: string },
-    command: readonly string[],
-    streams: { readonly input?: Readable; readonly output: Writable },
-  ): Promise<{ readonly code: number; readonly said: string }>;
-  say(line: string): void;
-}
 
 const CONTAINER = "whitewater";
 /** Name of the file in a backup's folder. */
@@ -30,21 +18,17 @@ const FILE = "store";
 
 /** Writes a backup. The folder appears only once it is complete, and other users can't read it. */
 export async function save(site: BackupSite, { parent }: { readonly parent: string }) {
-  const time = new Date().toISOString().replaceAll(/[-:]|\.\d+/g, "");
-  const draft = join(parent, `.whitewater-${time}.new`);
-  await mkdir(draft, { recursive: true, mode: 0o700 });
-  try {
+  const name = await memberOf(site);
+  const saved = await saveFolder(parent, "whitewater", async (draft) => {
     const file = join(draft, FILE);
-    await copy(site, await memberOf(site), file);
+    const command = ["whitewater", "snapshot", "save", "-"];
+    const { code, said } = await copyOutput(site, { name, container: CONTAINER }, command, file);
+    if (code !== 0) throw new WhitewaterError("refused", `${name} could not be copied: ${said.trim()}`);
+    await checkFile(file);
     const { revision, keys } = await summaryOf(file);
-    const { size: sizeBytes } = await stat(file);
-    const folder = join(parent, `whitewater-${time}-revision-${revision}`);
-    await rename(draft, folder);
-    return { folder, revision, keys, sizeBytes, text: `${keys} keys as of revision ${revision} are in ${folder}.` };
-  } catch (error) {
-    await rm(draft, { recursive: true, force: true });
-    throw error;
-  }
+    return { label: `revision-${revision}`, revision, keys, sizeBytes: (await stat(file)).size };
+  });
+  return { ...saved, text: `${saved.keys} keys as of revision ${saved.revision} are in ${saved.folder}.` };
 }
 
 /** Replaces all keys with those of the backup in one step. If it fails, nothing has changed. */
@@ -75,17 +59,4 @@ async function memberOf({ kube, namespace }: BackupSite): Promise<string> {
   const pod = items.find((each) => isPodReady(each) && each.metadata?.deletionTimestamp === undefined);
   if (pod) return pod.metadata?.name ?? "";
   throw new WhitewaterError("not-found", "No member is ready. See: coracle status whitewater");
-}
-
-async function copy(site: BackupSite, name: string, file: string): Promise<void> {
-  site.say(`copying from ${name}`);
-  const output = createWriteStream(file, { mode: 0o600 });
-  const command = ["whitewater", "snapshot", "save", "-"];
-  const { code, said } = await site.pipe({ name, container: CONTAINER }, command, { output });
-  output.end();
-  await finished(output);
-  if (code !== 0) throw new WhitewaterError("refused", `${name} could not be copied: ${said.trim()}`);
-  await checkFile(file);
-  await using written = await open(file, "r+");
-  await written.sync();
 }

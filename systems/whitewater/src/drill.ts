@@ -9,6 +9,7 @@ import {
   type RegisterInput,
   type RegisterOutput,
   registers,
+  unreachable,
 } from "@coracle/drill";
 import { isKubeError } from "@coracle/kube";
 import type { RaftStatus } from "@coracle/raft";
@@ -113,8 +114,10 @@ async function unsettled(access: Access, pods: number): Promise<string | undefin
   const found = access.members();
   if (found.length < pods) return `${pods} members to have an address`;
   const all = await statuses(access);
-  const silent = found.find((_, n) => all[n]?.raft === undefined);
-  if (silent) return `${silent.name} to take part`;
+  const silent = found.find((_, n) => all[n] === undefined);
+  if (silent) throw unreachable(silent.name);
+  const outside = found.find((_, n) => all[n]?.raft === undefined);
+  if (outside) return `${outside.name} to take part`;
   const rafts = all.flatMap((status) => status?.raft ?? []);
   const leader = rafts.filter(({ role }) => role === "leader").sort((a, b) => b.term - a.term)[0];
   if (!leader) return "a leader to answer";

@@ -41,7 +41,7 @@ export interface Drawing {
 export const markLines = ["Fault", "Noticed", "Elected", "First write"] as const;
 
 const sliceMs = 100;
-/** The axis is never shorter, so that a drill that has just begun does not jump. */
+/** While a drill runs, the axis is never shorter, so that it does not jump at the beginning. */
 const shortestMs = 20_000;
 const pixelsPerPoint = 2;
 const pixelsPerTime = 70;
@@ -51,10 +51,11 @@ export function drawingOf(
   seconds: readonly (readonly [string, readonly Counts[]])[],
   faults: readonly MarkRow[],
   size: Size,
+  isFinished = false,
 ): Drawing {
   const slices = seconds.flatMap(([, counts]) => counts);
   const startMs = Number(seconds[0]?.[0] ?? 0) * 1_000;
-  const lengthMs = Math.max(shortestMs, slices.length * sliceMs);
+  const lengthMs = Math.max(isFinished ? sliceMs : shortestMs, slices.length * sliceMs);
   const width = size.width - size.left;
   const bottom = size.height - size.bottom;
   const x = (ms: number): number => round(size.left + ((ms - startMs) / lengthMs) * width);

@@ -6,6 +6,7 @@ import { h, type Part, svg } from "./dom.ts";
 export interface AxisValue {
   readonly seconds: readonly (readonly [string, readonly Counts[]])[];
   readonly faults: readonly MarkRow[];
+  readonly isFinished: boolean;
 }
 
 const lineHeight = 18;
@@ -18,7 +19,7 @@ export function axis(): Part<AxisValue> {
     const width = element.clientWidth;
     if (!last || width === 0) return;
     const size = { ...layout, width };
-    element.replaceChildren(drawn(drawingOf(last.seconds, last.faults, size), size));
+    element.replaceChildren(drawn(drawingOf(last.seconds, last.faults, size, last.isFinished), size));
   };
   new ResizeObserver(draw).observe(element);
   return {

@@ -70,7 +70,7 @@ export function drill(calls: DrillCalls): Part<State> {
       const faults = state.many("mark").map(([, mark]) => mark);
       const seconds = state.many("second");
       picture.hidden = seconds.length === 0;
-      time.show({ seconds, faults });
+      time.show({ seconds, faults, isFinished: !isRunning });
       showTable(faults);
     },
   };

@@ -1,16 +1,11 @@
 /** `audit` and `transfer` run the system's own commands in a pod, from where both chains can be reached. */
 import { PassThrough } from "node:stream";
 import { type AuditReport, auditText, type Transfer, transferText } from "@coracle/bridge";
-import { isPodReady } from "@coracle/kube";
-import type { Pod } from "kubernetes-types/core/v1.js";
 import { connect, officialConfig } from "../connect.ts";
 import { CliError } from "../errors.ts";
-import { findDeployment } from "../find-deployment.ts";
-import { sameCluster } from "../hints.ts";
+import { leaderPod } from "../leader-pod.ts";
 import { pipeInPod } from "../pod-streams.ts";
-import { isLeader, rolesOf } from "../roles.ts";
 import { type BridgeRule, findSystem } from "../systems.ts";
-import { podsOf } from "../wait.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
 
 export async function audit(call: CommandContext, [name = ""]: readonly string[], options: OptionValues) {
@@ -36,33 +31,22 @@ async function askBridge<Answer>(
 ): Promise<Answer> {
   const context = options.context as string | undefined;
   const system = await findSystem(name);
-  const { bridge, role } = system;
+  const { bridge } = system;
   if (!bridge) throw new CliError(`${name} has no bridge. mezo and mojave have one.`, { exitCode: 2 });
   const kube = await connect(home, context);
   try {
-    const pods = await podsOf(await findDeployment(kube, system));
+    const leader = await leaderPod(kube, system, { home, context }, bridge.container);
     const config = await officialConfig(home, context);
-    const roles = await rolesOf(role, pods, async () => config);
-    const containerOf = ({ spec }: Pod) =>
-      spec?.containers.find((each) => bridge.container === undefined || each.name === bridge.container)?.name;
-    const chosen = pods
-      .filter((pod) => isPodReady(pod) && containerOf(pod))
-      .find(({ metadata }) => !role || isLeader(role, roles.get(metadata?.name ?? "")));
-    if (!chosen)
-      throw new CliError(
-        `${name} has no pod that could answer now. See: coracle status ${name}${sameCluster(context)}`,
-      );
-    const { name: pod = "", namespace = "" } = chosen.metadata ?? {};
     const chunks: Buffer[] = [];
     const output = new PassThrough().on("data", (chunk: Buffer) => chunks.push(chunk));
     const command = [...commandOf(bridge), "--json"];
-    const result = await pipeInPod(config, { namespace, pod, container: containerOf(chosen) ?? "", command, output });
+    const result = await pipeInPod(config, { ...leader, command, output });
     // An audit that finds a difference prints its report and fails, so the exit code does not tell if there is one.
     try {
       return JSON.parse(Buffer.concat(chunks).toString()) as Answer;
     } catch {
       throw new CliError(
-        result.output.trim() || `${command.join(" ")} ended with ${result.code} in ${pod}, without an answer.`,
+        result.output.trim() || `${command.join(" ")} ended with ${result.code} in ${leader.pod}, without an answer.`,
       );
     }
   } finally {

@@ -76,7 +76,7 @@ export const commands: readonly CommandRow[] = [
   {
     usage: "drill <system>",
     summary:
-      "inject faults into a running system under load, and say whether it kept its promises (exit code 1 if not)",
+      "inject faults into a running system (or a folder of manifests) under load, and say whether it kept its promises (exit code 1 if not, 3 without a verdict)",
     options: [
       context,
       {
@@ -113,6 +113,7 @@ export const commands: readonly CommandRow[] = [
       "coracle drill kvstore",
       "coracle drill kvstore --fault kill,partition --repeat 5 --clients 16",
       "coracle drill kvstore --fault api-away,clock-forward,disk-full --hold 60",
+      "coracle drill ./my-manifests --fault kill,pause",
       "coracle drill kvstore --fault delete --context staging",
     ],
     json: true,
@@ -156,7 +157,7 @@ export const commands: readonly CommandRow[] = [
     ],
     examples: ["coracle backup kvstore", "coracle backup mezo --no-keys"],
     json: true,
-    run: async (...call) => (await import("./restore.ts")).backup(...call),
+    run: async (...call) => (await import("./backup.ts")).backup(...call),
   },
   {
     usage: "restore <system>",
@@ -174,7 +175,7 @@ export const commands: readonly CommandRow[] = [
       "coracle restore mezo --only mezo-node-2-0",
     ],
     json: true,
-    run: async (...call) => (await import("./restore.ts")).restore(...call),
+    run: async (...call) => (await import("./backup.ts")).restore(...call),
   },
   {
     usage: "cluster start",

@@ -1,50 +1,48 @@
 import { mkdir, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import {
   type DrillPlugin,
   type DrillProgress,
   type DrillReport,
   type FaultName,
   faultNames,
+  isDrillError,
   isScenarioPlugin,
   pageOf,
   runDrill,
   runScenarios,
-  type ScenarioOptions,
   type ScenarioPlugin,
   type ScenarioReport,
-  type Site,
   scenarioSummary,
+  scenarioVerdict,
   summaryOf,
+  verdictOf,
 } from "@coracle/drill";
-import { isKubeError, type KubeClient, resources } from "@coracle/kube";
-import type { StatefulSet } from "kubernetes-types/apps/v1.js";
-import { connect, type OfficialConfig, officialConfig } from "../connect.ts";
-import { ofKind } from "../deployment.ts";
+import { connect } from "../connect.ts";
 import { drillLine } from "../drill-line.ts";
 import { drillPluginOf } from "../drill-plugin.ts";
 import { DrillRecord, recordFile } from "../drill-record.ts";
+import { type OpenSite, openSite } from "../drill-site.ts";
 import { CliError } from "../errors.ts";
+import { noVerdict } from "../exit-codes.ts";
 import { drillName } from "../fault-names.ts";
 import { findDeployment } from "../find-deployment.ts";
-import { sameCluster } from "../hints.ts";
-import type { Home } from "../home.ts";
+import type { Place } from "../hints.ts";
+import { rememberFolder } from "../known-folders.ts";
 import { folderOf } from "../made-objects.ts";
 import { numberOption } from "../options.ts";
-import { execInPod, type Forwards, forwardPorts } from "../pod-streams.ts";
 import { runSteps } from "../progress.ts";
 import { findSystem, type System } from "../systems.ts";
-import { podsOf } from "../wait.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
 
-/** How many replicas a drill may add. Their ports are forwarded too. */
-const SPARE_REPLICAS = 2;
+/** How long a user's own service may take to serve once its pods are ready. After that, its settings are probably wrong. */
+const START_TIMEOUT_MS = 30_000;
 /** The exit code that shells use for a command ended by SIGINT. */
 const INTERRUPTED = 130;
 
 /**
  * Injects faults under load, or runs the system's own scenarios. Writes a report, and sets the exit code to 1 if a
- * promise was broken.
+ * promise was broken, or to 3 if there is no verdict.
  */
 export async function drill(
   { home, output }: CommandContext,
@@ -61,26 +59,33 @@ export async function drill(
   const interrupt = (): void => breakOff.abort();
   process.once("SIGINT", interrupt);
   const usual = isScenarioPlugin(plugin) ? plugin.usual.join(",") : "kill";
-  const record = new DrillRecord(recordFile({ home, context }, system.name), String(options.fault ?? usual));
+  const record = new DrillRecord(recordFile({ home, context }, system), String(options.fault ?? usual));
+  let site: OpenSite | undefined;
   try {
+    const ports = isScenarioPlugin(plugin) ? (plugin.ports ?? []) : [plugin.port];
+    site = await openSite(await findDeployment(kube, system), { home, context }, ports);
+    await rememberFolder(home, system);
     const cluster = context === undefined ? "embedded cluster" : `context ${context}`;
-    const place: DrillPlace = { kube, system, home, context, cluster, signal: breakOff.signal, record };
-    const done = await run(place);
-    record.end(done.report.broken, done.report.broken.join(" ") || "Every promise held.");
+    const done = await run({ site, system, home, context, cluster, signal: breakOff.signal, record });
+    const { broken } = done.report;
+    const isOpen = broken.length === 0 && done.report.noVerdict !== undefined;
+    record.end(isOpen ? undefined : broken, broken.join(" ") || done.verdict);
     const files = await writeReport(done, (options.out as string | undefined) ?? join(home.dir, "drills"));
     output.result(done.report, () => `${done.summary}\n\nReport  ${files.join("\n        ")}`);
-    if (done.report.broken.length > 0) process.exitCode = 1;
+    if (broken.length > 0 || isOpen) process.exitCode = isOpen ? noVerdict : 1;
   } catch (error) {
     record.end(undefined, (error as Error).message);
+    if (isDrillError(error, "unreachable")) throw new CliError(error.message, { exitCode: noVerdict });
     throw error;
   } finally {
     process.off("SIGINT", interrupt);
+    site?.close();
     kube.close();
   }
 }
 
 interface DrillPlace extends Place {
-  readonly kube: KubeClient;
+  readonly site: OpenSite;
   readonly system: System;
   /** The cluster's name in the report. */
   readonly cluster: string;
@@ -88,9 +93,17 @@ interface DrillPlace extends Place {
   readonly record: DrillRecord;
 }
 
+/** The system's name in reports, and in the names of their files. */
+const shortName = ({ name, folder }: System): string => basename(folder ?? name);
+
+/** Names the namespace, since the system may have been found in another one than that of its manifests. */
+const titleOf = ({ system, site }: DrillPlace, faults: readonly string[], seed: number): string =>
+  `Drill ${shortName(system)} in namespace ${site.namespace}: ${faults.join(", ")} (seed ${seed})`;
+
 interface Done {
   readonly report: DrillReport | ScenarioReport;
   readonly summary: string;
+  readonly verdict: string;
   readonly page?: string;
 }
 
@@ -106,22 +119,18 @@ async function runLoad(
   plugin: DrillPlugin,
   settings: ReturnType<typeof drillSettings>,
 ): Promise<Done> {
-  const { kube, system, cluster, signal, record } = place;
-  const { site, stop } = await siteOf(kube, system, plugin, place);
-  try {
-    const title = `Drill ${system.name}: ${settings.faults.join(", ")} (seed ${settings.seed})`;
-    const lineOf = drillLine();
-    const report = await unlessBrokenOff(place, title, (say, show) => {
-      const progress = (now: DrillProgress): void => {
-        record.progress(now);
-        show(lineOf(now));
-      };
-      return runDrill({ system: system.name, cluster, plugin, site, ...settings, signal, report: say, progress });
-    });
-    return { report, summary: summaryOf(report), page: pageOf(report) };
-  } finally {
-    stop();
-  }
+  const { site, system, cluster, signal, record } = place;
+  const start = system.folder !== undefined && { startTimeoutMs: Math.min(START_TIMEOUT_MS, settings.timeoutMs) };
+  const options = { system: shortName(system), cluster, plugin, site, ...settings, ...start, signal };
+  const lineOf = drillLine();
+  const report = await unlessBrokenOff(place, titleOf(place, settings.faults, settings.seed), (say, show) => {
+    const progress = (now: DrillProgress): void => {
+      record.progress(now);
+      show(lineOf(now));
+    };
+    return runDrill({ ...options, report: say, progress });
+  });
+  return { report, summary: summaryOf(report), verdict: verdictOf(report), page: pageOf(report) };
 }
 
 function scenarioDrill(plugin: ScenarioPlugin<unknown>, options: OptionValues): Run {
@@ -142,46 +151,12 @@ async function runNamed(
   scenarios: readonly string[],
   times: Omit<ReturnType<typeof timesOf>, "repeat">,
 ): Promise<Done> {
-  const { kube, system, home, context, cluster, signal } = place;
-  const { namespace = "" } = (await runningSet(kube, system, context)).metadata ?? {};
-  const config = await officialConfig(home, context);
-  const forwards = context === undefined ? undefined : await forwardAll(config, place, namespace, plugin.ports ?? []);
-  const site: ScenarioOptions["site"] = {
-    kube,
-    namespace,
-    ownFolder: folderOf(system, place),
-    exec: (pod, container, command) => execInPod(config, { namespace, pod, container, command }),
-    reach: (pod, port) => forwards?.reach(pod.name, port) ?? { host: pod.address, port },
-  };
-  const title = `Drill ${system.name}: ${scenarios.join(", ")} (seed ${times.seed})`;
-  try {
-    const report = await unlessBrokenOff(place, title, (say) =>
-      runScenarios({ system: system.name, cluster, plugin, site, scenarios, ...times, signal, report: say }),
-    );
-    return { report, summary: scenarioSummary(report) };
-  } finally {
-    forwards?.stop();
-  }
-}
-
-/**
- * Forwards every port of all current pods of the system. Pods of StatefulSets keep their names, so pods that replace
- * them can be reached too.
- */
-async function forwardAll(
-  config: OfficialConfig,
-  { kube, system }: DrillPlace,
-  namespace: string,
-  ports: readonly number[],
-): Promise<Forwards> {
-  const pods = (await podsOf(await findDeployment(kube, system))).map(({ metadata }) => metadata?.name ?? "");
-  const all = await Promise.all(ports.map((port) => forwardPorts(config, namespace, pods, port)));
-  return {
-    reach: (pod, port) => all[ports.indexOf(port)]?.reach(pod, port) ?? { host: "127.0.0.1", port: 0 },
-    stop: () => {
-      for (const each of all) each.stop();
-    },
-  };
+  const { system, cluster, signal } = place;
+  const site = { ...place.site, ownFolder: folderOf(system, place) };
+  const report = await unlessBrokenOff(place, titleOf(place, scenarios, times.seed), (say) =>
+    runScenarios({ system: shortName(system), cluster, plugin, site, scenarios, ...times, signal, report: say }),
+  );
+  return { report, summary: scenarioSummary(report), verdict: scenarioVerdict(report) };
 }
 
 /**
@@ -256,45 +231,6 @@ function mixOf(shares: readonly string[]): Record<string, number> {
     return [match[1] as string, Number(match[2])] as const;
   });
   return Object.fromEntries(entries);
-}
-
-interface Place {
-  readonly home: Home;
-  readonly context: string | undefined;
-}
-
-/** In the embedded cluster, pods are reached at their own addresses. In other clusters, their ports are forwarded. */
-async function siteOf(
-  kube: KubeClient,
-  system: System,
-  plugin: DrillPlugin,
-  { home, context }: Place,
-): Promise<{ site: Site; stop(): void }> {
-  const set = await runningSet(kube, system, context);
-  const { name = "", namespace = "" } = set.metadata ?? {};
-  const config = await officialConfig(home, context);
-  const names = Array.from({ length: (set.spec?.replicas ?? 1) + SPARE_REPLICAS }, (_, n) => `${name}-${n}`);
-  const forwards = context === undefined ? undefined : await forwardPorts(config, namespace, names, plugin.port);
-  const site: Site = {
-    kube,
-    namespace,
-    statefulSet: name,
-    labels: set.spec?.selector.matchLabels ?? {},
-    exec: (pod, container, command) => execInPod(config, { namespace, pod, container, command }),
-    reach: (pod, port) => forwards?.reach(pod.name, port) ?? { host: pod.address, port },
-  };
-  return { site, stop: () => forwards?.stop() };
-}
-
-async function runningSet(kube: KubeClient, system: System, context: string | undefined): Promise<StatefulSet> {
-  const [item] = ofKind(await findDeployment(kube, system), "StatefulSet");
-  if (!item) throw new CliError(`${system.name} has no StatefulSet to drill.`);
-  try {
-    return await kube.get(resources.statefulSets, item.object.metadata.name, { namespace: item.namespace });
-  } catch (error) {
-    if (!isKubeError(error, "not-found")) throw error;
-    throw new CliError(`${system.name} is not up. Bring it up: coracle up ${system.name}${sameCluster(context)}`);
-  }
 }
 
 async function writeReport({ report, page }: Done, folder: string): Promise<string[]> {

@@ -1,22 +1,21 @@
-import { readdir } from "node:fs/promises";
-import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { KubeClient } from "@coracle/kube";
 import { isKubeError } from "@coracle/kube";
 import { connect, officialConfig } from "../connect.ts";
+import { CliError } from "../errors.ts";
 import { faults, reportOf } from "../faults.ts";
 import { findDeployment } from "../find-deployment.ts";
 import { type Place, sameCluster } from "../hints.ts";
-import { workspaceRoot } from "../home.ts";
+import { knownFolders, rememberFolder } from "../known-folders.ts";
 import { type Summary, summarize, summaryText } from "../summary.ts";
-import { findSystem } from "../systems.ts";
+import { findSystem, systemNames } from "../systems.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
 
 const pauseMs = 2_000;
 /** Moves to the top of the terminal and clears it. */
 const clear = "\u001b[H\u001b[J";
 
-/** Shows one system, or every system that has pods on the cluster. With `--watch`, again and again until Ctrl-C. */
+/** Shows one system, or every system and known folder that has pods on the cluster. With `--watch`, again and again until Ctrl-C. */
 export async function status(
   { home, output }: CommandContext,
   [name]: readonly string[],
@@ -27,10 +26,8 @@ export async function status(
   const kube = await connect(home, context);
   try {
     do {
-      const names = name === undefined ? await readdir(join(workspaceRoot, "systems")) : [name];
-      const summaries = (await Promise.all(names.map((each) => summaryOf(kube, each, { home, context })))).filter(
-        (summary): summary is Summary => summary !== undefined && (name !== undefined || summary.pods.length > 0),
-      );
+      const place = { home, context };
+      const summaries = name === undefined ? await allSummaries(kube, place) : await summariesOf(kube, name, place);
       const inForce = isWatching && context === undefined ? await faultsInForce(kube) : "";
       const start = isWatching && process.stdout.isTTY ? clear : "";
       output.result(
@@ -50,12 +47,34 @@ async function faultsInForce(kube: KubeClient): Promise<string> {
   return lines.length === 0 ? "" : `\n\nFaults in force\n${lines.join("\n")}`;
 }
 
-async function summaryOf(kube: KubeClient, name: string, place: Place): Promise<Summary | undefined> {
+/** A folder is left out if its pods are shown already, as those of a changed copy of a system's manifests are. */
+async function allSummaries(kube: KubeClient, place: Place): Promise<Summary[]> {
+  const systems = (await systemNames()).map((name) => summariesOf(kube, name, place));
+  // One folder whose files are wrong must not hide the others.
+  const folders = (await knownFolders(place.home)).map((folder) =>
+    summariesOf(kube, folder, place).catch((error: Error) => {
+      if (!(error instanceof CliError) && error.name !== "DrillError") throw error;
+      process.stderr.write(`${folder} is left out. ${error.message}\n`);
+      return [];
+    }),
+  );
+  const shown = new Set<string>();
+  return (await Promise.all([...systems, ...folders])).flat().filter(({ pods }) => {
+    const before = shown.size;
+    for (const { namespace, name } of pods) shown.add(`${namespace}/${name}`);
+    return shown.size > before;
+  });
+}
+
+async function summariesOf(kube: KubeClient, name: string, place: Place): Promise<Summary[]> {
   try {
-    const deployment = await findDeployment(kube, await findSystem(name));
-    return await summarize(deployment, place, () => officialConfig(place.home, place.context));
+    const system = await findSystem(name);
+    const deployment = await findDeployment(kube, system);
+    const summary = await summarize(deployment, place, () => officialConfig(place.home, place.context));
+    if (summary.pods.length > 0) await rememberFolder(place.home, system);
+    return [summary];
   } catch (error) {
-    if (isKubeError(error, "not-found")) return undefined;
+    if (isKubeError(error, "not-found")) return [];
     throw error;
   }
 }

@@ -1,11 +1,8 @@
 import { connect, officialConfig } from "../connect.ts";
 import { CliError } from "../errors.ts";
-import { findDeployment } from "../find-deployment.ts";
-import { sameCluster } from "../hints.ts";
+import { leaderPod } from "../leader-pod.ts";
 import { execInPod } from "../pod-streams.ts";
-import { isLeader, rolesOf } from "../roles.ts";
 import { findSystem } from "../systems.ts";
-import { podsOf } from "../wait.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
 
 /**
@@ -22,15 +19,10 @@ export async function switchover(
   if (!role || !command) throw new CliError(`${name} has no switchover (coracle.switchover in its package.json).`);
   const kube = await connect(home, context);
   try {
-    const pods = await podsOf(await findDeployment(kube, system));
-    const config = await officialConfig(home, context);
-    const roles = await rolesOf(role, pods, async () => config);
-    const leader = pods.find(({ metadata }) => isLeader(role, roles.get(metadata?.name ?? "")));
-    if (!leader) throw new CliError(`${name} has no leader now. See: coracle status ${name}${sameCluster(context)}`);
-    const { name: pod = "", namespace = "" } = leader.metadata ?? {};
+    const leader = await leaderPod(kube, system, { home, context });
     const to = typeof options.to === "string" ? ["--to", options.to] : [];
-    const container = leader.spec?.containers[0]?.name ?? "";
-    const result = await execInPod(config, { namespace, pod, container, command: [...command, "--json", ...to] });
+    const config = await officialConfig(home, context);
+    const result = await execInPod(config, { ...leader, command: [...command, "--json", ...to] });
     if (result.code !== 0) throw new CliError(result.output.trim());
     const outcome = JSON.parse(result.output) as Outcome;
     output.result(outcome, () => sentence(outcome));

@@ -5,6 +5,7 @@ import { ensureDaemon } from "../daemon-control.ts";
 import { type Deployment, planDeployment } from "../deployment.ts";
 import { lookAtImages } from "../doctor/cluster-facts.ts";
 import { findingsText } from "../doctor/findings-text.ts";
+import { rememberFolder } from "../known-folders.ts";
 import { createMissing } from "../made-objects.ts";
 import { numberOption } from "../options.ts";
 import { runSteps, type Step } from "../progress.ts";
@@ -58,11 +59,13 @@ export async function up(
     deployment = await planDeployment(kube as KubeClient, system);
     const warnings = context === undefined ? [] : await lookAtImages(deployment);
     if (warnings.length > 0) process.stderr.write(`${findingsText(warnings)}\n`);
+    await rememberFolder(home, system);
     await runSteps(steps);
     const summary = await summarize(deployment, { home, context }, () => officialConfig(home, context));
     const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
-    // Pods of manifests that belong to no system are shown by namespace.
-    const view = system.bin === undefined ? `${summary.namespaces[0] ?? "default"}/` : system.name;
+    // Pods of manifests without settings are shown by namespace.
+    const own = system.service ? encodeURIComponent(system.manifests) : `${summary.namespaces[0] ?? "default"}/`;
+    const view = system.folder === undefined ? system.name : own;
     const dashboard = page === undefined ? "" : `\n\nWatch it\n  ${page.replace("#", `?view=${view}#`)}`;
     output.result(summary, () => `\n${summaryText(summary)}${dashboard}\n\nUp after ${seconds} s.`);
   } finally {

@@ -65,11 +65,13 @@ export const actions: readonly Action[] = [
   },
 ];
 
-/** Other clusters can't inject faults. There, `kill` deletes the pod without grace, which is no crash. */
+/** Other clusters can't inject faults. There, pods are deleted without grace, which is no crash and so not called a kill. */
 export const actionsFor = (place: Place): readonly ActionRow[] =>
   place.context === undefined
     ? actions.map((action) => rowOf(action, embeddedCommand(place, action)))
-    : actions.filter(({ id }) => id === "kill").map((action) => rowOf({ ...action, effect: DELETED }, deletion(place)));
+    : actions
+        .filter(({ id }) => id === "kill")
+        .map((action) => rowOf({ ...action, title: "Delete", effect: DELETED }, deletion(place)));
 
 const DELETED =
   "The pod is deleted without grace. Its programs still get SIGTERM and about two seconds, so this is no crash.";

@@ -8,7 +8,7 @@ import type { Place } from "../hints.ts";
 import { actions } from "./actions.ts";
 import { ClusterState } from "./cluster-state.ts";
 import { DrillStart } from "./drill-start.ts";
-import { type Group, type Members, membersOf, systemGroups, wantedPods } from "./groups.ts";
+import { folderGroups, type Group, type Members, membersOf, systemGroups, wantedPods } from "./groups.ts";
 import type { GroupRow } from "./protocol.ts";
 import { View } from "./view.ts";
 
@@ -19,7 +19,9 @@ export class Dashboard {
   readonly #place: Place;
   readonly #kube: KubeClient;
   readonly #logKube: KubeClient;
-  readonly #systems: readonly Group[];
+  readonly #builtIn: readonly Group[];
+  /** The five systems, and the users' folders. */
+  #systems: readonly Group[];
   readonly #state: ClusterState;
   readonly #views = new Map<string, View>();
   readonly #drill: DrillStart;
@@ -38,6 +40,7 @@ export class Dashboard {
     this.#place = place;
     this.#kube = kube;
     this.#logKube = logKube;
+    this.#builtIn = systems;
     this.#systems = systems;
     this.#drill = new DrillStart(place);
     this.#state = new ClusterState(kube, place.context === undefined, {
@@ -56,7 +59,11 @@ export class Dashboard {
   }
 
   /** Shows a group of pods to a page until the page closes. If there is no such group, shows the first one. */
-  show(id: string, page: Writable): void {
+  async show(id: string, page: Writable): Promise<void> {
+    // Folders come and go while the dashboard runs. While the API does not answer, the known ones stay.
+    const folders = await folderGroups(this.#kube, this.#place.home).catch(() => undefined);
+    if (folders) this.#systems = [...this.#builtIn, ...folders];
+    if (page.destroyed) return;
     const all = membersOf(this.#state.pods, this.#systems);
     const { group, pods } = all.get(id) ?? [...all.values()][0] ?? { group: nothing, pods: [] };
     const line = { kube: this.#kube, config: () => officialConfig(this.#place.home, this.#place.context) };
@@ -85,7 +92,7 @@ export class Dashboard {
   }
 
   startDrill(system: string, fault: string): void {
-    if (!this.#systems.some(({ id, system: known }) => id === system && known?.drill))
+    if (!this.#systems.some(({ id, deployment }) => id === system && deployment?.system.drill))
       throw new CliError(`There is no drill for ${system}.`);
     if (!/^[a-z][a-z-]*$/.test(fault)) throw new CliError(`There is no fault ${fault}.`);
     this.#drill.start(system, fault);

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { faultNames, faults, isScenarioPlugin } from "@coracle/drill";
 import { drillPluginOf } from "../drill-plugin.ts";
 import { CliError } from "../errors.ts";
-import { coracleCommand, type Place, sameCluster } from "../hints.ts";
+import { coracleCommand, type Place, quoted, sameCluster } from "../hints.ts";
 import { programsRoot } from "../home.ts";
 import type { System } from "../systems.ts";
 import type { DrillChoice } from "./protocol.ts";
@@ -22,8 +22,10 @@ export async function drillChoice(system: System, place: Place): Promise<DrillCh
   const plugin = await drillPluginOf(system);
   const known = isScenarioPlugin(plugin)
     ? Object.entries(plugin.scenarios).map(([name, { summary }]) => ({ name, summary }))
-    : faultNames.map((name) => ({ name, summary: faults[name].summary }));
-  const words = [coracleCommand(place.home), ...wordsOf(system.name, "{fault}")];
+    : faultNames
+        .filter((name) => name !== "heavy" || plugin.heavy)
+        .map((name) => ({ name, summary: faults[name].summary }));
+  const words = [coracleCommand(place.home), ...wordsOf(quoted(system.name), "{fault}")];
   return { faults: known, command: `${words.join(" ")}${sameCluster(place.context)}` };
 }
 

@@ -1,10 +1,13 @@
 /** Sorts the pods of a cluster into systems. Pods that belong to no system are grouped by namespace. */
+import { basename } from "node:path";
 import type { KubeClient } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { ofKind, planDeployment } from "../deployment.ts";
+import { type Deployment, ofKind, planDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
-import { findSystem, type System, systemNames } from "../systems.ts";
+import type { Home } from "../home.ts";
+import { knownFolders } from "../known-folders.ts";
+import { findSystem, systemNames } from "../systems.ts";
 
 export interface Workload {
   readonly namespace: string;
@@ -17,7 +20,7 @@ export interface Group {
   readonly id: string;
   readonly title: string;
   /** Undefined for the other pods of a namespace. */
-  readonly system?: System;
+  readonly deployment?: Deployment;
   readonly workloads: readonly Workload[];
 }
 
@@ -25,6 +28,12 @@ export interface Group {
 export async function systemGroups(kube: KubeClient): Promise<readonly Group[]> {
   const groups = await Promise.all((await systemNames()).map((name) => groupOf(kube, name)));
   return groups.filter((group) => group !== undefined);
+}
+
+/** The users' folders that have settings. Their ids are their paths. */
+export async function folderGroups(kube: KubeClient, home: Home): Promise<readonly Group[]> {
+  const groups = await Promise.all((await knownFolders(home)).map((folder) => groupOf(kube, folder)));
+  return groups.flatMap((group) => (group?.deployment?.system.service ? group : []));
 }
 
 async function groupOf(kube: KubeClient, name: string): Promise<Group | undefined> {
@@ -35,15 +44,15 @@ async function groupOf(kube: KubeClient, name: string): Promise<Group | undefine
       name: object.metadata.name,
       labels: (object as StatefulSet).spec?.selector.matchLabels ?? {},
     }));
-    return { id: name, title: name, system: deployment.system, workloads };
+    return { id: name, title: basename(name), deployment, workloads };
   } catch (error) {
-    // The cluster does not have a kind that the system needs, so the system can't run there.
+    // The cluster does not have a kind that the system needs, or the files of a folder are wrong.
     if (error instanceof CliError) return undefined;
     throw error;
   }
 }
 
-/** The group of the pods in a namespace that belong to no system. No system has a slash in its name. */
+/** The group of the pods in a namespace that belong to no system. No other id ends with a slash. */
 const othersIn = (namespace: string): Group => ({
   id: `${namespace}/`,
   title: `other pods in ${namespace}`,

@@ -1,8 +1,9 @@
 /** Asks pods for what only they know, again and again while a page shows them. */
 import type { Pod } from "kubernetes-types/core/v1.js";
+import type { Deployment } from "../deployment.ts";
 import { detailsOf, type Line } from "../details.ts";
+import type { Place } from "../hints.ts";
 import { rolesOf } from "../roles.ts";
-import type { System } from "../systems.ts";
 import type { Told } from "./cards.ts";
 
 /** Asking costs the pods CPU time. So the pauses are much longer than the questions take. */
@@ -13,8 +14,8 @@ const longestMs = 30_000;
 const hurryMs = 500;
 
 export class Probe {
-  readonly #system: System;
-  readonly #line: Line;
+  readonly #deployment: Deployment;
+  readonly #line: Line & Place;
   readonly #pods: () => readonly Pod[];
   readonly #told: (told: Told) => void;
   #timer: NodeJS.Timeout | undefined;
@@ -22,8 +23,8 @@ export class Probe {
   #isAsking = false;
   #isStopped = true;
 
-  constructor(system: System, line: Line, pods: () => readonly Pod[], told: (told: Told) => void) {
-    this.#system = system;
+  constructor(deployment: Deployment, line: Line & Place, pods: () => readonly Pod[], told: (told: Told) => void) {
+    this.#deployment = deployment;
     this.#line = line;
     this.#pods = pods;
     this.#told = told;
@@ -55,10 +56,9 @@ export class Probe {
     this.#isAsking = true;
     const begun = performance.now();
     const pods = this.#pods();
-    const { role, details } = this.#system;
     const told = await Promise.all([
-      rolesOf(role, pods, this.#line.config),
-      detailsOf(details, pods, this.#line),
+      rolesOf(this.#deployment, pods, this.#line),
+      detailsOf(this.#deployment.system.details, pods, this.#line),
     ]).catch(() => undefined);
     this.#isAsking = false;
     if (this.#isStopped) return;

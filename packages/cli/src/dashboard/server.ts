@@ -87,7 +87,7 @@ export class DashboardServer {
   /** One JSON object per line, until the page disconnects. */
   #stream(view: string, response: ServerResponse): void {
     response.writeHead(200, { ...pageHeaders, "content-type": "application/x-ndjson" });
-    this.#dashboard.show(view, response);
+    void this.#dashboard.show(view, response);
   }
 }
 

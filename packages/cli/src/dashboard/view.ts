@@ -33,6 +33,7 @@ export interface ViewOptions extends Line {
 export class View {
   readonly group: Group;
   readonly #state: ClusterState;
+  readonly #place: Place;
   readonly #channel = new Channel();
   readonly #logs: Logs;
   readonly #probe: Probe | undefined;
@@ -47,19 +48,21 @@ export class View {
   constructor({ group, state, place, logKube, ...line }: ViewOptions) {
     this.group = group;
     this.#state = state;
-    const { system } = group;
+    this.#place = place;
+    const { deployment } = group;
+    const system = deployment?.system;
     this.#logs = new Logs(logKube, (each) => this.#channel.tell(each));
-    if (system) {
+    if (deployment) {
       this.#probe = new Probe(
-        system,
-        line,
+        deployment,
+        { ...line, ...place },
         () => this.#pods,
         (told) => {
           this.#told = told;
           void this.#show();
         },
       );
-      this.#drills = new DrillWatch(recordFile(place, system.name), (rows) => this.#channel.put(rows));
+      this.#drills = new DrillWatch(recordFile(place, deployment.system), (rows) => this.#channel.put(rows));
     }
     this.#channel.put({ actions: actionsFor(place) });
     if (system?.drill)
@@ -125,10 +128,11 @@ export class View {
   }
 
   async #show(): Promise<void> {
-    const { system } = this.group;
+    const { deployment } = this.group;
+    const system = deployment?.system;
     // Labels are known at once. Other roles are those that the pods told last.
     const isLabel = system?.role !== undefined && "label" in system.role;
-    const roles = isLabel ? await rolesOf(system.role, this.#pods, unused) : this.#told.roles;
+    const roles = deployment && isLabel ? await rolesOf(deployment, this.#pods, this.#place) : this.#told.roles;
     const pods = this.#pods.map((pod) => podRow(pod, system, { ...this.#told, roles }, this.#state.cuts));
     const faults = this.#state.faults.map((fault) => faultRow(reportOf(fault))).filter((row) => row !== undefined);
     const { trouble } = this.#state;
@@ -142,8 +146,3 @@ export class View {
     this.#channel.put({ ...rows, ...Object.fromEntries(gone) });
   }
 }
-
-/** Labels can be read without asking anybody. */
-const unused = (): never => {
-  throw new TypeError("labels don't need a connection");
-};

@@ -20,6 +20,12 @@ it("places a fault, and what followed it, at their times", () => {
   expect(pauses).toEqual([{ x: 500, width: 60 }]);
 });
 
+it("fills the width with a short drill once that has finished", () => {
+  const fault = { fault: "kill", target: "a-0", atMs: 2_000 };
+  const xOf = (isFinished) => drawingOf(seconds(4), [fault], size, isFinished).marks[0]?.x;
+  expect([xOf(false), xOf(true)]).toEqual([100, 500]);
+});
+
 it("leaves out what has not happened yet", () => {
   const { marks, pauses } = drawingOf(seconds(3), [{ fault: "kill", target: "a-0", atMs: 1_000 }], size);
   expect([marks.length, pauses.length]).toEqual([1, 0]);

@@ -181,7 +181,8 @@ describe("coracle backup and restore kvstore", () => {
     expect(source).toContain("keys");
     expect(source).not.toContain(`from ${await address()}`);
     await kvstore("batchput a,d changed,new");
-    const shown = await coracle.ok("coracle restore kvstore --yes");
+    const { stdout: shown, stderr: steps } = await coracle.sh("coracle restore kvstore --yes");
+    expect(steps).toMatch(/^Restore kvstore in namespace kvstore from latest/);
     expect(shown).toMatch(/(\d+) keys in it, \1 read back and equal/);
     expect(shown).toContain("replaced-");
     expect(await kvstore("read a")).toBe("1\n");

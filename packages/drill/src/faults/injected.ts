@@ -3,9 +3,12 @@
  * and the report says so. Each stays in force for the drill's hold time, under load, and is then removed. Meanwhile,
  * the system must not lose anything.
  */
+import { randomUUID } from "node:crypto";
 import { isKubeError, type KubeClient, resource } from "@coracle/kube";
 import { DrillError } from "../errors.ts";
 import type { Ground } from "../site.ts";
+import { waitUntilNone } from "../wait.ts";
+import { ifFound } from "../workloads.ts";
 import type { Fault, Strike } from "./types.ts";
 
 const HOUR_MS = 3_600_000;
@@ -17,6 +20,7 @@ interface FaultObject {
   readonly kind?: string;
   readonly metadata?: { readonly name?: string };
   readonly spec: Readonly<Record<string, unknown>>;
+  readonly status?: { readonly phase?: string; readonly message?: string };
 }
 
 const API_VERSION = "faults.coracle.dev/v1";
@@ -85,7 +89,7 @@ const injected = (name: string, { on, summary, spec }: Row): Fault => ({
 /**
  * Injects a fault of the embedded cluster, described as `coracle fault kinds` lists them. Returns the function that
  * ends it; if that is never called, the fault ends by itself a minute after `holdMs`. Pass undefined for faults without
- * a duration, such as a kill. Rejects with `impossible` on other clusters.
+ * a duration, such as a kill. Rejects with `impossible` on other clusters, and if the fault can have no effect.
  */
 export async function injectFault(
   { kube }: Pick<Ground, "kube">,
@@ -93,11 +97,23 @@ export async function injectFault(
   spec: Readonly<Record<string, unknown>>,
   holdMs: number | undefined,
 ): Promise<() => Promise<void>> {
-  const metadata = { name: `drill-${name}` };
+  const metadata = { name: `drill-${name}-${randomUUID().slice(0, 5)}` };
   const duration = holdMs !== undefined && { durationMs: holdMs + SPARE_MS };
+  if (!(await canInject({ kube }))) throw new DrillError("impossible", "only the embedded cluster can inject it");
+  const remove = async (): Promise<void> => void (await kube.delete(faultObjects, metadata.name).catch(ifFound));
   await create(kube, { apiVersion: API_VERSION, kind: "Fault", metadata, spec: { ...spec, ...duration } });
-  return () => remove(kube, metadata.name);
+  try {
+    await inForce(kube, metadata.name);
+  } catch (error) {
+    await remove();
+    throw error;
+  }
+  return remove;
 }
+
+/** Whether this is the embedded cluster. Discovery tells, and every user may read it. */
+export const canInject = async ({ kube }: Pick<Ground, "kube">): Promise<boolean> =>
+  (await kube.raw({ method: "GET", path: `/apis/${API_VERSION}` }).catch(ifFound)) !== undefined;
 
 function targetOf({ ground, leader }: Strike, on: Row["on"]): Readonly<Record<string, unknown>> {
   const { namespace, labels } = ground;
@@ -110,16 +126,19 @@ async function create(kube: KubeClient, fault: FaultObject): Promise<void> {
   try {
     await kube.create(faultObjects, fault);
   } catch (error) {
-    if (isKubeError(error, "not-found"))
-      throw new DrillError("impossible", "this cluster can't inject faults: it is not the embedded one");
+    if (isKubeError(error, "invalid")) throw new DrillError("impossible", error.message);
     throw error;
   }
 }
 
-async function remove(kube: KubeClient, name: string): Promise<void> {
-  await kube.delete(faultObjects, name).catch((error: unknown) => {
-    if (!isKubeError(error, "not-found")) throw error;
-  });
+/** The cluster injects a fault a moment after its object was created, and only then knows whether it can. */
+function inForce(kube: KubeClient, name: string): Promise<void> {
+  const missing = async (): Promise<string | undefined> => {
+    const { phase, message = "the cluster refused it" } = (await kube.get(faultObjects, name)).status ?? {};
+    if (phase === "Failed") throw new DrillError("impossible", message);
+    return phase === undefined ? `the fault ${name} to be injected` : undefined;
+  };
+  return waitUntilNone(missing, { timeoutMs: SPARE_MS, pollMs: 5 });
 }
 
 type InjectedName = keyof typeof ROWS;

@@ -12,7 +12,9 @@ import { isKubeError, resource } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { LabelSelector } from "kubernetes-types/meta/v1.js";
 import type { NetworkPolicy, NetworkPolicySpec } from "kubernetes-types/networking/v1.js";
+import { DrillError, isDrillError } from "../errors.ts";
 import type { Ground } from "../site.ts";
+import { canInject, injectFault } from "./injected.ts";
 import type { Fault, Strike } from "./types.ts";
 
 const policies = resource<NetworkPolicy>("networking.k8s.io/v1", "networkpolicies");
@@ -81,7 +83,7 @@ const faultOf = ({ summary, endsTerm, pods, left }: Cut): Fault => ({
 
 /**
  * Restricts the named pods to what `left` permits. `like` are pods selected by the same policies. Returns the function
- * that undoes this.
+ * that undoes this. Rejects with `impossible` if policies can't cut these pods off.
  */
 export async function cutOff(
   site: Pick<Ground, "kube" | "namespace">,
@@ -90,6 +92,7 @@ export async function cutOff(
   left: Omit<NetworkPolicySpec, "podSelector">,
 ): Promise<() => Promise<void>> {
   const { kube, namespace } = site;
+  await checkCuttable(site, names, like);
   const all = (await kube.list(policies, { namespace })).items;
   const affected = all.filter(({ spec }) => like.some((pod) => selects(spec?.podSelector ?? {}, pod)));
   const heal = () => restore(site, affected);
@@ -101,6 +104,22 @@ export async function cutOff(
     throw error;
   }
   return heal;
+}
+
+/**
+ * The embedded cluster enforces policies inside Node.js programs, where it also delays data. It accepts a policy for any
+ * pod, but refuses a delay that would have no effect, and says why. So ask it for the shortest delay.
+ */
+async function checkCuttable(site: Pick<Ground, "kube" | "namespace">, pods: readonly string[], like: readonly Pod[]) {
+  if (like.some(({ metadata }) => metadata?.labels?.[POD_NAME] === undefined))
+    throw new DrillError("impossible", "a NetworkPolicy can select a single pod only in a StatefulSet");
+  if (!(await canInject(site))) return;
+  const delay = { kind: "network-delay", delayMs: 1, namespace: site.namespace, pods };
+  const heal = await injectFault(site, "network", delay, 0).catch((error: unknown) => {
+    if (!isDrillError(error, "impossible")) throw error;
+    throw new DrillError("impossible", error.message.replace(delay.kind, "a partition"));
+  });
+  await heal();
 }
 
 /** What members that are cut off together may still do: connect to each other, and look up names. */

@@ -11,6 +11,8 @@ export interface Strike {
   readonly pod: Pod;
   /** How long a fault that does not end by itself stays in force. */
   readonly holdMs: number;
+  /** The limit of each wait. */
+  readonly timeoutMs: number;
   /**
    * Calls `isSo` again and again until it returns true. Rejects with `not-settled` and the reason if that takes too
    * long.
@@ -27,11 +29,6 @@ export interface Strike {
 export interface Injection {
   /** What was really done, for the report. */
   readonly how: string;
-  /**
-   * The fault that was really injected, if the cluster does not allow the requested one. Results of the two can't be
-   * compared.
-   */
-  readonly as?: "kill-pod";
   /** Undoes the fault; undefined if there is nothing to undo. Always called, even if the drill is aborted. */
   readonly heal?: () => Promise<void>;
   /**

@@ -1,17 +1,17 @@
-/** Operations on pods that the scenarios of all systems share. */
-import { isKubeError, resource, resources } from "@coracle/kube";
-import type { PersistentVolumeClaim, Pod } from "kubernetes-types/core/v1.js";
+/** Faults of single pods. The scenarios of all systems share them, so that a name means the same everywhere. */
+import { resources } from "@coracle/kube";
+import type { Pod } from "kubernetes-types/core/v1.js";
 import { injectFault } from "../faults/injected.ts";
+import { hasRestarted, killProgram, type Target } from "../faults/signals.ts";
+import { deleteClaims, ifFound } from "../workloads.ts";
 import type { ScenarioSite } from "./types.ts";
-
-const claims = resource<PersistentVolumeClaim>("v1", "persistentvolumeclaims");
 
 const nameOf = ({ metadata }: Pod): string => metadata?.name ?? "";
 
-/**
- * Deletes pods and waits for their replacements. Each pod has its grace period to stop; with 0 it dies
- * at once, as in a power failure.
- */
+/** A pod's server is its first container. */
+export const targetOf = (pod: Pod): Target => ({ pod, container: pod.spec?.containers[0]?.name ?? "" });
+
+/** Deletes pods and waits for their replacements. Without `gracePeriodSeconds`, each pod has its own grace period. */
 export async function replacePods(
   site: ScenarioSite,
   pods: readonly Pod[],
@@ -19,26 +19,23 @@ export async function replacePods(
 ): Promise<void> {
   const { kube, namespace } = site;
   const names = pods.map(nameOf);
-  const uids = pods.map(({ metadata }) => metadata?.uid);
+  const known = new Set([...pods, ...(await site.pods())].map(({ metadata }) => metadata?.uid));
   const grace = gracePeriodSeconds !== undefined && { gracePeriodSeconds };
-  await Promise.all(
-    names.map((name) =>
-      kube.delete(resources.pods, name, { namespace, ...grace }).catch((error: unknown) => {
-        // The pod is already gone. Still wait for its replacement.
-        if (!isKubeError(error, "not-found")) throw error;
-      }),
-    ),
-  );
+  // If a pod is already gone, still wait for its replacement.
+  await Promise.all(names.map((name) => kube.delete(resources.pods, name, { namespace, ...grace }).catch(ifFound)));
   site.say(`${names.join(", ")} deleted ${grace ? "without" : "with"} grace`);
   await site.waitFor("new pods", async () => {
-    const now = (await site.pods()).filter(({ metadata }) => !uids.includes(metadata?.uid));
-    return pods.every((old) => now.some((pod) => placeOf(pod) === placeOf(old)));
+    const fresh = (await site.pods()).filter(({ metadata }) => !known.has(metadata?.uid));
+    return pods.every((old) => countLike(old, fresh) >= countLike(old, pods));
   });
 }
 
 /** What a pod shares with its replacement: in a StatefulSet its name, and in a Deployment only its owner. */
-const placeOf = (pod: Pod): string =>
+const lineageOf = (pod: Pod): string =>
   pod.metadata?.ownerReferences?.find(({ kind }) => kind === "ReplicaSet")?.uid ?? nameOf(pod);
+
+const countLike = (pod: Pod, among: readonly Pod[]): number =>
+  among.filter((other) => lineageOf(other) === lineageOf(pod)).length;
 
 /**
  * Deletes a pod together with its claims for which `isWiped` returns true, so that it starts again with empty disks.
@@ -47,48 +44,51 @@ const placeOf = (pod: Pod): string =>
 export async function wipePod(
   site: ScenarioSite,
   pod: Pod,
-  isWiped: (claim: string) => boolean = () => true,
+  isWiped?: (claim: string) => boolean,
 ): Promise<readonly string[]> {
-  const { kube, namespace } = site;
-  const names = (pod.spec?.volumes ?? []).flatMap(({ persistentVolumeClaim: claim }) =>
-    claim && isWiped(claim.claimName) ? [claim.claimName] : [],
-  );
-  const uidOf = async (name: string): Promise<string | undefined> => {
-    try {
-      return (await kube.get(claims, name, { namespace })).metadata?.uid;
-    } catch (error) {
-      if (isKubeError(error, "not-found")) return undefined;
-      throw error;
-    }
-  };
-  const before = await Promise.all(names.map(uidOf));
-  for (const name of names) await kube.delete(claims, name, { namespace });
+  const { names, renewed } = await deleteClaims(site, pod, isWiped);
   await replacePods(site, [pod], 0);
-  await site.waitFor("new claims", async () => {
-    const now = await Promise.all(names.map(uidOf));
-    return now.every((uid, n) => uid !== undefined && uid !== before[n]);
-  });
+  await renewed();
   site.say(`${nameOf(pod)} begins anew, without ${names.join(", ")}`);
   return names;
 }
 
 /**
- * Sends SIGKILL to the pod's programs. They start again in the same pod, on the same disk. Works only on the embedded
- * cluster.
+ * Sends SIGKILL to the pod's server, and waits until it has started again in the same pod, on the same disk. Rejects
+ * with `impossible` where the signal can't be sent.
  */
 export async function crashPod(site: ScenarioSite, pod: Pod): Promise<void> {
-  const name = nameOf(pod);
-  const restarts = async (): Promise<number> => {
-    const now = (await site.pods()).find((each) => nameOf(each) === name);
-    return now?.status?.containerStatuses?.[0]?.restartCount ?? 0;
-  };
-  const before = await restarts();
-  const forget = await injectFault(site, "crash", { kind: "kill", namespace: site.namespace, pods: [name] }, undefined);
+  const current = async () => (await site.pods()).find((each) => nameOf(each) === nameOf(pod));
+  const target = targetOf((await current()) ?? pod);
+  await killProgram(site, target);
+  site.say(`SIGKILL in ${nameOf(pod)}`);
+  await site.waitFor("the container to start again", async () => hasRestarted(target, await current()));
+}
+
+const SLOW_SYNC_MS = 400;
+
+/** With a slow disk, the server spends nearly all its time waiting for writes, so the kill interrupts one. */
+async function crashWriting(site: ScenarioSite, pod: Pod): Promise<void> {
+  const slow = { kind: "fsync-delay", delayMs: SLOW_SYNC_MS, namespace: site.namespace, pods: [nameOf(pod)] };
+  const heal = await injectFault(site, "slow-disk", slow, site.holdMs);
   try {
-    site.say(`SIGKILL in ${name}`);
-    await site.waitFor("the container to start again", async () => (await restarts()) > before);
+    await site.pause(SLOW_SYNC_MS * (5 + 5 * site.random()));
+    await crashPod(site, pod);
   } finally {
-    // Remove the fault now: it would stay listed for a minute, and the next one has the same name.
-    await forget();
+    await heal();
   }
 }
+
+export type PodFault = (site: ScenarioSite, pod: Pod) => Promise<void>;
+
+/**
+ * The scenarios that end one pod, by name. `whose` says which, as in "the leader's". `scenarioOf` chooses the pod, calls
+ * `fault`, and judges.
+ */
+export const podScenarios = <S>(whose: string, scenarioOf: (summary: string, fault: PodFault) => S) => ({
+  kill: scenarioOf(`SIGKILL to ${whose} process: it starts again on the same disk`, crashPod),
+  crash: scenarioOf("another name for kill", crashPod),
+  "crash-writing": scenarioOf("a kill while it writes to a slow disk (embedded cluster only)", crashWriting),
+  "kill-pod": scenarioOf(`${whose} pod deleted without grace`, (site, pod) => replacePods(site, [pod], 0)),
+  delete: scenarioOf(`${whose} pod deleted with its grace period`, (site, pod) => replacePods(site, [pod])),
+});

@@ -2,7 +2,9 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { resources } from "@coracle/kube";
 import { Random } from "@coracle/sim";
-import { DrillError } from "../errors.ts";
+import { DrillError, isDrillError } from "../errors.ts";
+import { NOTHING_SHOWN, outOfReach, skippedText } from "../report.ts";
+import { waitUntilNone } from "../wait.ts";
 import type { ScenarioPlugin, ScenarioReport, ScenarioResult, ScenarioSite, ScenarioVerdict } from "./types.ts";
 
 export interface ScenarioOptions {
@@ -56,7 +58,9 @@ export async function runScenarios(options: ScenarioOptions): Promise<ScenarioRe
     await (isOver ? ending : ending?.catch(() => undefined));
   }
   const broken = results.flatMap(({ scenario, broken: promises }) => promises.map((text) => `${scenario}: ${text}`));
-  return { system, cluster, startedAt, seed, results, broken };
+  const isNothingShown = results.every(({ scenario, skipped }) => skipped !== undefined || scenario === IN_THE_END);
+  const noVerdict = results.find((each) => each.noVerdict)?.noVerdict ?? (isNothingShown ? NOTHING_SHOWN : undefined);
+  return { system, cluster, startedAt, seed, results, broken, ...(noVerdict !== undefined && { noVerdict }) };
 }
 
 /** If this cluster does not support a scenario, that is not a broken promise: the report says that it was skipped. */
@@ -64,10 +68,10 @@ async function judged(run: () => Promise<ScenarioVerdict>): Promise<ScenarioVerd
   try {
     return await run();
   } catch (error) {
-    if (error instanceof DrillError && error.code === "impossible")
-      return { facts: {}, broken: [], skipped: error.message };
-    if (error instanceof DrillError && error.code === "not-settled")
-      return { facts: {}, broken: [error.message], gaveUp: true };
+    if (isDrillError(error, "impossible")) return { facts: {}, broken: [], skipped: error.message };
+    if (isDrillError(error, "not-settled")) return { facts: {}, broken: [error.message], gaveUp: true };
+    if (isDrillError(error, "unreachable"))
+      return { facts: {}, broken: [], noVerdict: outOfReach(error.message), gaveUp: true };
     throw error;
   }
 }
@@ -85,27 +89,35 @@ function siteOf(options: ScenarioOptions, random: Random, say: (line: string) =>
       const { items } = await site.kube.list(resources.pods, { namespace: site.namespace });
       return items.filter(({ metadata }) => metadata?.deletionTimestamp === undefined);
     },
-    async waitFor(what, isSo) {
-      const deadline = performance.now() + timeoutMs;
-      while (!(await isSo())) {
-        if (performance.now() > deadline)
-          throw new DrillError("not-settled", `Gave up after waiting ${timeoutMs / 1000} s for ${what}.`);
-        await pause(POLL_MS);
-      }
-    },
+    waitFor: (what, isSo) =>
+      waitUntilNone(async () => ((await isSo()) ? undefined : what), { timeoutMs, pollMs: POLL_MS, signal, say }),
   };
 }
 
 /** Formats the results for people. */
-export function scenarioSummary({ system, cluster, seed, results, broken }: ScenarioReport): string {
-  const lines = results.flatMap(({ scenario, durationMs, facts, broken: promises, skipped }) => [
-    `  ${scenario.padEnd(14)} ${wordFor(promises, skipped)}  ${(durationMs / 1000).toFixed(1)} s`,
-    ...Object.entries(facts).map(([name, value]) => `    ${name}: ${value}`),
-    ...promises.map((promise) => `    BROKEN: ${promise}`),
+export function scenarioSummary(report: ScenarioReport): string {
+  const { system, cluster, seed, results } = report;
+  const lines = results.flatMap((result) => [
+    `  ${result.scenario.padEnd(14)} ${wordFor(result)}  ${(result.durationMs / 1000).toFixed(1)} s`,
+    ...Object.entries(result.facts).map(([name, value]) => `    ${name}: ${value}`),
+    ...result.broken.map((promise) => `    BROKEN: ${promise}`),
+    ...(result.skipped === undefined ? [] : [`    ${skippedText("it", result.skipped)}`]),
   ]);
-  const verdict = broken.length === 0 ? "every promise held" : `${broken.length} promises broken`;
-  return [`${system} on ${cluster}, seed ${seed}: ${verdict}`, "", ...lines].join("\n");
+  return [`${system} on ${cluster}, seed ${seed}: ${scenarioVerdict(report)}`, "", ...lines].join("\n");
 }
 
-const wordFor = (broken: readonly string[], skipped: string | undefined): string =>
-  skipped === undefined ? (broken.length === 0 ? "held" : "BROKEN") : `skipped: ${skipped}`;
+/** The verdict in a few words. */
+export function scenarioVerdict({ broken, noVerdict, results }: ScenarioReport): string {
+  if (broken.length > 0) return `${broken.length} promises broken`;
+  if (noVerdict !== undefined) return `no verdict. ${noVerdict}`;
+  const untried = new Set(results.filter(({ skipped }) => skipped !== undefined).map(({ scenario }) => scenario));
+  return untried.size === 0
+    ? "every promise held"
+    : `not tried: ${[...untried].join(", ")}; under the others every promise held`;
+}
+
+function wordFor({ broken, skipped, noVerdict }: ScenarioResult): string {
+  if (broken.length > 0) return "BROKEN";
+  if (noVerdict !== undefined) return "no verdict";
+  return skipped === undefined ? "held" : "skipped";
+}

@@ -20,7 +20,7 @@ export interface ScenarioSite extends Pick<Site, "kube" | "namespace" | "exec" |
   pods(): Promise<readonly Pod[]>;
   /**
    * Calls `isSo` again and again until it returns true. Rejects with `not-settled` and the reason if that takes too
-   * long.
+   * long. `isSo` may reject with `unreachable(member)`; if it does so to the end, the drill has no verdict.
    */
   waitFor(what: string, isSo: () => boolean | Promise<boolean>): Promise<void>;
   pause(forMs: number): Promise<void>;
@@ -34,6 +34,8 @@ export interface ScenarioVerdict {
   readonly broken: readonly string[];
   /** Why it was not run, if this cluster does not support it. */
   readonly skipped?: string;
+  /** Why it could not be judged, if the drill could not reach a member. */
+  readonly noVerdict?: string;
 }
 
 /** `Shared` is what continues during all scenarios of a drill, such as load; see `ScenarioPlugin.begin`. */
@@ -69,6 +71,8 @@ export interface ScenarioReport {
   readonly startedAt: string;
   readonly seed: number;
   readonly results: readonly ScenarioResult[];
+  /** Why the drill could not tell whether the promises held, if it could not. */
+  readonly noVerdict?: string;
   /** The broken promises of all scenarios, each with the scenario's name before it. */
   readonly broken: readonly string[];
 }

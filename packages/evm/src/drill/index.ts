@@ -5,4 +5,4 @@
 export { Chronicle, type SeenBlock } from "./chronicle.ts";
 export { HeavyCalls } from "./heavy.ts";
 export { type PaymentOptions, Payments } from "./payments.ts";
-export { type ChainPeer, callAt, type PeerPlace, peerAt, quantity } from "./peer.ts";
+export { type ChainPeer, type CheckedPeer, callAt, type PeerPlace, peerAt, quantity } from "./peer.ts";

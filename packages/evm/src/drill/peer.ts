@@ -6,17 +6,28 @@ export interface ChainPeer {
   ask<T>(method: string, ...params: readonly unknown[]): Promise<T | undefined>;
 }
 
+/** A node that checks can ask too. */
+export interface CheckedPeer extends ChainPeer {
+  /** Like `ask`, but waits long enough for a forwarded port to open on a busy machine, and rejects without an answer. */
+  call<T>(method: string, ...params: readonly unknown[]): Promise<T | undefined>;
+}
+
 export interface PeerPlace {
   readonly host: string;
   readonly port: number;
 }
 
 const ANSWER_MS = 2000;
+const CHECK_MS = 20_000;
 
 /** `placeOf` is called for each request, because restarted pods have new addresses. */
-export const peerAt = (name: string, placeOf: () => PeerPlace | undefined): ChainPeer => ({
+export const peerAt = (name: string, placeOf: () => PeerPlace | undefined): CheckedPeer => ({
   name,
   ask: (method, ...params) => ask(placeOf(), method, params),
+  async call<T>(method: string, ...params: readonly unknown[]) {
+    const place = placeOf();
+    return place && (await callAt<T>(place, method, params, CHECK_MS)).result;
+  },
 });
 
 async function ask<T>(

@@ -2,7 +2,7 @@
 
 import type { ScenarioSite, ScenarioVerdict } from "@coracle/drill";
 import { isPodReady } from "@coracle/kube";
-import { type DrillNode, isAnswer, nodesOf } from "./nodes.ts";
+import { checkedNodesOf, type DrillNode, isAnswer, nodesOf } from "./nodes.ts";
 import type { Payments } from "./payments.ts";
 
 /** A block that all nodes had before the fault. */
@@ -15,7 +15,7 @@ export interface Agreed {
 export async function agreement(site: ScenarioSite, least = 0): Promise<Agreed> {
   let agreed: Agreed | undefined;
   await site.waitFor("the nodes to agree on a chain", async () => {
-    agreed = await agreedNow(await nodesOf(site), least);
+    agreed = await agreedNow(await checkedNodesOf(site), least);
     return agreed !== undefined;
   });
   return agreed as Agreed;
@@ -36,7 +36,7 @@ export async function judge(site: ScenarioSite, before: Agreed, payments: Paymen
   const begun = performance.now();
   const after = await agreement(site, before.height);
   const agreedMs = Math.round(performance.now() - begun);
-  const nodes = await nodesOf(site);
+  const nodes = await checkedNodesOf(site);
   site.say(`${nodes.length} nodes agree on block ${after.height}`);
   const broken = [
     ...(await kept(nodes, before)),

@@ -1,21 +1,19 @@
-/** Deletes pods and volumes. */
-import { replacePods, type ScenarioSite, wipePod } from "@coracle/drill";
-import type { DrillNode } from "./nodes.ts";
+/** Ends pods, and deletes volumes. */
+import { type PodFault, replacePods, wipePod } from "@coracle/drill";
 import type { Act } from "./scenario.ts";
 
-const replace = (site: ScenarioSite, nodes: readonly DrillNode[], gracePeriodSeconds?: number): Promise<undefined> =>
-  replacePods(
-    site,
-    nodes.map(({ pod }) => pod),
-    gracePeriodSeconds,
-  ).then(() => undefined);
+export const ofOne =
+  (fault: PodFault): Act =>
+  async ({ site, node }) => {
+    await fault(site, node.pod);
+    return undefined;
+  };
 
-export const deleteOne: Act = ({ site, node }) => replace(site, [node]);
-export const killOne: Act = ({ site, node }) => replace(site, [node], 0);
-export const killAll: Act = ({ site, nodes }) => replace(site, nodes, 0);
-
-/** Deletes only the volume with the chain. The wallet's keys exist nowhere else. */
-export const wipe: Act = async ({ site, node }) => {
-  await wipePod(site, node.pod, (claim) => claim.includes("-data-"));
+export const outage: Act = async ({ site, nodes }) => {
+  const pods = nodes.map(({ pod }) => pod);
+  await replacePods(site, pods, 0);
   return undefined;
 };
+
+/** Deletes only the volume with the chain. The wallet's keys exist nowhere else. */
+export const wipe = ofOne(async (site, pod) => void (await wipePod(site, pod, (claim) => claim.includes("-data-"))));

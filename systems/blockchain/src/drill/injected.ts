@@ -1,13 +1,7 @@
 /** Faults that only the embedded cluster can inject. */
-import { crashPod, injectedSpec, injectFault } from "@coracle/drill";
+import { injectedSpec, injectFault } from "@coracle/drill";
 import { type DrillNode, isAnswer } from "./nodes.ts";
 import type { Act } from "./scenario.ts";
-
-/** Kills the container's process. It starts again in the same pod, on the same disk. */
-export const crash: Act = async ({ site, node }) => {
-  await crashPod(site, node.pod);
-  return undefined;
-};
 
 /** The nodes that mine, or all nodes if none does. A wrong clock matters most to miners. */
 async function minersAmong(nodes: readonly DrillNode[]): Promise<readonly DrillNode[]> {

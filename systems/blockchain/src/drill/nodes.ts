@@ -1,5 +1,5 @@
 /** The nodes of a deployment. They are asked by running their own command in their pods. */
-import type { ScenarioSite } from "@coracle/drill";
+import { type ScenarioSite, unreachable } from "@coracle/drill";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { BlockchainError } from "../errors.ts";
 
@@ -20,6 +20,21 @@ export async function nodesOf(site: ScenarioSite): Promise<readonly DrillNode[]>
   const pods = (await site.pods()).filter(isNode);
   return ordered(pods).map((pod) => ({ name: nameOf(pod), pod, ask: (...call) => ask(site, nameOf(pod), ...call) }));
 }
+
+/** The nodes for checks. Each is asked until its command could be run, because no answer is not a wrong answer. */
+export const checkedNodesOf = async (site: ScenarioSite): Promise<readonly DrillNode[]> =>
+  (await nodesOf(site)).map((node) => ({
+    ...node,
+    async ask<T>(...call: Parameters<DrillNode["ask"]>) {
+      let answer: unknown;
+      await site.waitFor(`an answer of ${node.name}`, async () => {
+        answer = await node.ask(...call);
+        if (answer instanceof BlockchainError && answer.code === "connection") throw unreachable(node.name, answer);
+        return true;
+      });
+      return answer as T | BlockchainError;
+    },
+  }));
 
 const ordered = (pods: readonly Pod[]): readonly Pod[] => [...pods].sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
 

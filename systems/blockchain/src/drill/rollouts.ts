@@ -1,5 +1,5 @@
 /** Restarts and scales the sets of nodes, as an operator or an autoscaler does. */
-import { isRolledOut, type ScenarioSite } from "@coracle/drill";
+import { isRolledOut, restartWorkloads, type ScenarioSite } from "@coracle/drill";
 import { resource, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { HorizontalPodAutoscaler } from "kubernetes-types/autoscaling/v2.js";
@@ -30,15 +30,8 @@ const rolledOut = (site: ScenarioSite, what: string, isSized: (set: StatefulSet)
     return sets.every((set) => isSized(set) && isRolledOut(set));
   });
 
-/** Restarts every pod of every set, one after the other, like kubectl rollout restart. */
-export const restart: Act = async ({ site }) => {
-  const annotations = { "kubectl.kubernetes.io/restartedAt": new Date().toISOString() };
-  for (const set of await setsOf(site))
-    await patchSet(site, nameOf(set), { spec: { template: { metadata: { annotations } } } });
-  site.say("all sets restart pod by pod");
-  await rolledOut(site, "the rolling restart to end");
-  return undefined;
-};
+/** Restarts every pod of every set, one after the other. */
+export const restart: Act = async ({ site }) => restartWorkloads(site, (await setsOf(site)).map(nameOf));
 
 /**
  * Adds one replica to each set, then removes it. If a set has an autoscaler, this changes the autoscaler's bounds

@@ -1,11 +1,13 @@
 /** Restores the objects that validators need: the genesis, the settings and the keys. Begins a new revision. */
+
+import type { BackupSite } from "@coracle/drill";
 import { isKubeError } from "@coracle/kube";
 import type { ConfigMap } from "kubernetes-types/core/v1.js";
 import { type LastBlock, nextRevision, notBefore } from "../genesis/beginning.ts";
 import type { Genesis } from "../genesis/types.ts";
 import { genesisOf } from "../genesis/validate.ts";
 import { withValue } from "../toml/edit.ts";
-import { type BackupSite, configMaps, GENESIS, nameOf, type Objects, SETTINGS, secrets } from "./site.ts";
+import { configMaps, GENESIS, nameOf, type Objects, SETTINGS, secrets } from "./site.ts";
 
 /**
  * Restores genesis, settings and, if the backup contains them, keys. With the keys of another chain, validators could

@@ -8,7 +8,7 @@ import { createReadStream } from "node:fs";
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
-import { claimOf, volumePodOf } from "@coracle/drill";
+import { type BackupSite, claimOf, until, volumePodOf } from "@coracle/drill";
 import { isKubeError, isPodReady, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { MezoError } from "../errors.ts";
@@ -16,8 +16,7 @@ import { readJson } from "../files.ts";
 import type { LastBlock } from "../genesis/beginning.ts";
 import { beginRevision, putObjects, putUnchanged, unlessThere } from "./objects.ts";
 import { objectsOf } from "./save.ts";
-import { type BackupSite, claims, FILES, HOME, nameOf, type Objects, statefulSets, validatorSets } from "./site.ts";
-import { until } from "./until.ts";
+import { claims, FILES, HOME, nameOf, type Objects, statefulSets, validatorSets } from "./site.ts";
 
 export interface Restored extends Pick<LastBlock, "height" | "hash"> {
   readonly validators: readonly string[];

@@ -1,26 +1,14 @@
 /**
  * Creates a backup: a folder with the chain, as `mezod backup` writes it, and the objects that are needed to run it.
  */
-import { createWriteStream } from "node:fs";
-import { mkdir, open, rename, rm, stat, writeFile } from "node:fs/promises";
+import { stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { finished } from "node:stream/promises";
+import { type BackupSite, copyOutput, saveFolder } from "@coracle/drill";
 import { isPodReady, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { MezoError } from "../errors.ts";
 import { jsonText } from "../files.ts";
-import {
-  type BackupSite,
-  CONTAINER,
-  configMaps,
-  FILES,
-  GENESIS,
-  HOME,
-  nameOf,
-  type Objects,
-  SETTINGS,
-  secrets,
-} from "./site.ts";
+import { CONTAINER, configMaps, FILES, GENESIS, HOME, nameOf, type Objects, SETTINGS, secrets } from "./site.ts";
 
 export interface Saved {
   readonly folder: string;
@@ -37,25 +25,14 @@ export async function save(
   { parent, withKeys }: { readonly parent: string; readonly withKeys: boolean },
 ): Promise<Saved> {
   const pod = await sourceOf(site);
-  const time = new Date().toISOString().replaceAll(/[-:]|\.\d+/g, "");
-  const draft = join(parent, `.mezo-${time}.new`);
-  await mkdir(draft, { recursive: true, mode: 0o700 });
-  try {
-    await writeFile(join(draft, FILES.objects), jsonText(await objectsOf(site, withKeys)), {
-      mode: 0o600,
-      flush: true,
-    });
-    site.say(`copying the chain of ${nameOf(pod)}`);
-    const height = await copyChain(site, nameOf(pod), join(draft, FILES.chain));
-    const { size: sizeBytes } = await stat(join(draft, FILES.chain));
-    const folder = join(parent, `mezo-${time}-block-${height}`);
-    await rename(draft, folder);
-    const keys = withKeys ? "It has the validators' keys: keep it secret." : "It has no keys.";
-    return { folder, height, sizeBytes, withKeys, text: `The chain up to block ${height} is in ${folder}. ${keys}` };
-  } catch (error) {
-    await rm(draft, { recursive: true, force: true });
-    throw error;
-  }
+  const saved = await saveFolder(parent, "mezo", async (draft) => {
+    await writeFile(join(draft, FILES.objects), jsonText(await objectsOf(site, withKeys)), { mode: 0o600 });
+    const file = join(draft, FILES.chain);
+    const height = await copyChain(site, nameOf(pod), file);
+    return { label: `block-${height}`, height, sizeBytes: (await stat(file)).size };
+  });
+  const keys = withKeys ? "It has the validators' keys: keep it secret." : "It has no keys.";
+  return { ...saved, withKeys, text: `The chain up to block ${saved.height} is in ${saved.folder}. ${keys}` };
 }
 
 /** Returns a validator that follows the chain, if there is one, because the others have fewer blocks. */
@@ -70,15 +47,10 @@ async function sourceOf({ kube, namespace }: BackupSite): Promise<Pod> {
 }
 
 async function copyChain(site: BackupSite, name: string, file: string): Promise<number> {
-  const output = createWriteStream(file, { mode: 0o600 });
   const command = ["mezod", "backup", "--home", HOME];
-  const { code, said } = await site.pipe({ name, container: CONTAINER }, command, { output });
-  output.end();
-  await finished(output);
+  const { code, said } = await copyOutput(site, { name, container: CONTAINER }, command, file);
   const { height } = code === 0 ? (JSON.parse(said) as { readonly height: number }) : {};
   if (height === undefined) throw new MezoError("invalid", `The chain of ${name} could not be copied: ${said.trim()}`);
-  await using written = await open(file);
-  await written.sync();
   return height;
 }
 

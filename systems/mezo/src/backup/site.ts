@@ -1,23 +1,8 @@
-/** The interface through which `coracle backup` and `coracle restore` call this system, and what both of them need. */
-import type { Readable, Writable } from "node:stream";
-import { type KubeClient, resource } from "@coracle/kube";
+/** What backups and restores both need. */
+import type { BackupSite } from "@coracle/drill";
+import { resource } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { ConfigMap, PersistentVolumeClaim, Secret } from "kubernetes-types/core/v1.js";
-
-export interface BackupSite {
-  readonly kube: KubeClient;
-  readonly namespace: string;
-  /**
-   * Runs a command in a container and connects its standard input and output. `said` is what it wrote to standard
-   * error.
-   */
-  pipe(
-    pod: { readonly name: string; readonly container: string },
-    command: readonly string[],
-    streams: { readonly input?: Readable; readonly output: Writable },
-  ): Promise<{ readonly code: number; readonly said: string }>;
-  say(line: string): void;
-}
 
 export const CONTAINER = "mezo-node";
 export const HOME = "/mnt/.mezod";

@@ -27,7 +27,7 @@ export const scenario = (summary: string, act: Act): Scenario<Observation> => ({
     const seen = await act({ site, watch, validators });
     const recoveredMs = await recovered(site, watch, all.length);
     const pause = watch.chronicle.longestPause(begun, performance.now());
-    const verdict = await judge(watch);
+    const verdict = await judge(site, watch);
     site.say(`all signed again after ${seconds(recoveredMs)}`);
     return {
       facts: {

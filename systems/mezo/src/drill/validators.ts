@@ -3,7 +3,7 @@
  * unavailable.
  */
 import type { ScenarioSite } from "@coracle/drill";
-import { type ChainPeer, type PeerPlace, peerAt } from "@coracle/evm/drill";
+import { type CheckedPeer, type PeerPlace, peerAt } from "@coracle/evm/drill";
 import type { Pod } from "kubernetes-types/core/v1.js";
 
 export const RPC_PORT = 8545;
@@ -11,7 +11,7 @@ const PEER_PORT = 26656;
 export const PORTS = [RPC_PORT, PEER_PORT];
 export const CONTAINER = "mezo-node";
 
-export interface Validator extends ChainPeer {
+export interface Validator extends CheckedPeer {
   readonly pod: Pod;
 }
 

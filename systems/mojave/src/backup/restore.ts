@@ -8,13 +8,13 @@ import { createReadStream } from "node:fs";
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
-import { claimOf, volumePodOf } from "@coracle/drill";
+import { type BackupSite, claimOf, until, volumePodOf } from "@coracle/drill";
 import { isKubeError, type KubeObject, type Resource, resource, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
 import { MojaveError, messageOf } from "../errors.ts";
 import { type LastBlock, untilServed } from "./served.ts";
-import { type BackupSite, CONTAINER, FILE, LEASE, SEQUENCERS, until } from "./site.ts";
+import { CONTAINER, FILE, LEASE, SEQUENCERS } from "./site.ts";
 import {
   ifThere,
   isInRestore,

@@ -1,10 +1,10 @@
 /** Checks that the restored chain is the one that wallets get. */
 import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
+import { type BackupSite, until } from "@coracle/drill";
 import { isPodReady } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { MojaveError } from "../errors.ts";
-import { type BackupSite, until } from "./site.ts";
 import { nameOf, podsOf, replicasOf, type Workload } from "./workloads.ts";
 
 /** The newest block of a backup. */

@@ -1,8 +1,10 @@
 /** Stops and starts the StatefulSets and Deployments whose pods have a copy of the chain. */
+
+import { type BackupSite, until } from "@coracle/drill";
 import { isKubeError, type KubeObject, type Resource, resource, resources } from "@coracle/kube";
 import type { Deployment, StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { type BackupSite, NODES, until } from "./site.ts";
+import { NODES } from "./site.ts";
 
 export interface Workload<T extends StatefulSet | Deployment = StatefulSet | Deployment> {
   readonly kind: Resource<T>;

@@ -1,5 +1,5 @@
 /** Checks what must be true once a fault is over: there is one chain without gaps, and every pod follows it. */
-import type { ScenarioSite, ScenarioVerdict } from "@coracle/drill";
+import { behind, insisting, recovery, type ScenarioSite, type ScenarioVerdict } from "@coracle/drill";
 import type { SeenBlock } from "@coracle/evm/drill";
 import { isPodReady } from "@coracle/kube";
 import type { Observation } from "./observation.ts";
@@ -17,20 +17,12 @@ export interface Size {
  * Waits until every pod is ready and has a block that was made from now on, and all sequencers are in sync. Resolves
  * with how long that took.
  */
-export async function recovered(site: ScenarioSite, watch: Observation, size: Size): Promise<number> {
-  const begun = performance.now();
+export function recovered(site: ScenarioSite, watch: Observation, size: Size): Promise<number> {
   const goal = watch.chronicle.height + FURTHER;
-  let missing = "";
-  const isWell = async (): Promise<boolean> => {
+  return recovery(site, "the rollup to go on", async () => {
     await watch.members.refresh();
-    missing = lacking(watch, size) ?? (await lagging(watch, goal)) ?? (await outOfSync(site, watch, size)) ?? "";
-    return missing === "";
-  };
-  await site.waitFor("the rollup to go on", isWell).catch((error: unknown) => {
-    site.say(missing);
-    throw error;
+    return lacking(watch, size) ?? (await behind(watch.members.all, goal)) ?? (await outOfSync(site, watch, size));
   });
-  return Math.round(performance.now() - begun);
 }
 
 function lacking({ members }: Observation, size: Size): string | undefined {
@@ -40,12 +32,6 @@ function lacking({ members }: Observation, size: Size): string | undefined {
   return now.sequencers === size.sequencers && now.nodes === size.nodes
     ? undefined
     : `there are ${now.sequencers} of ${size.sequencers} sequencers and ${now.nodes} of ${size.nodes} nodes`;
-}
-
-async function lagging({ members }: Observation, goal: number): Promise<string | undefined> {
-  const heights = await Promise.all(members.all.map(({ ask }) => ask<string>("eth_blockNumber")));
-  const late = members.all.find((_, n) => Number(heights[n] ?? 0) < goal);
-  return late && `${late.name} has not reached block ${goal}`;
 }
 
 interface Status {
@@ -63,13 +49,17 @@ async function outOfSync(site: ScenarioSite, { members }: Observation, size: Siz
 }
 
 /** Judges everything since the last verdict. */
-export async function judge(watch: Observation): Promise<ScenarioVerdict> {
+export async function judge(site: ScenarioSite, watch: Observation): Promise<ScenarioVerdict> {
   const { chronicle, members, payments } = watch;
   const [first, last] = [watch.judged + 1, chronicle.height];
   const broken = [
     ...chronicle.problems.splice(0),
     ...epochsThatFall(Array.from({ length: last + 1 - first }, (_, n) => chronicle.at(first + n))),
-    ...(await chronicle.differences(members.all, first, last)),
+    ...(await chronicle.differences(
+      members.all.map((member) => insisting(site, member)),
+      first,
+      last,
+    )),
     ...payments.overdue.map((hash) => `payment ${hash} was accepted, and is in no block`),
   ];
   watch.judged = last;
@@ -99,10 +89,10 @@ async function judgePayments(site: ScenarioSite, watch: Observation): Promise<Sc
   const { payments, chronicle, members } = watch;
   watch.stopPaying();
   await site.waitFor("the last payments", () => payments.waiting === 0 || payments.overdue.length > 0);
-  if (payments.overdue.length > 0) return judge(watch);
+  if (payments.overdue.length > 0) return judge(site, watch);
   const goal = chronicle.height;
-  await site.waitFor("everybody to have them", async () => (await lagging(watch, goal)) === undefined);
-  const problems = await Promise.all(members.all.map((member) => payments.problemsAt(member, goal)));
+  await recovery(site, "everybody to have them", () => behind(members.all, goal));
+  const problems = await Promise.all(members.all.map((member) => payments.problemsAt(insisting(site, member), goal)));
   return { facts: { payments: `${payments.final}, each once at everybody` }, broken: problems.flat() };
 }
 

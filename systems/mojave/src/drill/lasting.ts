@@ -1,8 +1,6 @@
 /** Faults that last for a while. Blocks must continue meanwhile, from this leader or another one. */
-import { amongThemselves, cutOff, injectedSpec, injectFault } from "@coracle/drill";
+import { amongThemselves, blocksDuring, cutOff, type Heal, injectedSpec, injectFault, pausePod } from "@coracle/drill";
 import type { Act, Scene } from "./scenario.ts";
-
-type Heal = () => Promise<void>;
 
 /** Added to the Lease's duration, so that another leader has time to take over. */
 const SPARE_MS = 3000;
@@ -11,29 +9,14 @@ const SPARE_MS = 3000;
 const lasting =
   (begin: (scene: Scene) => Promise<Heal>, forMs: (scene: Scene) => number = () => 0): Act =>
   async (scene) => {
-    const { site, watch } = scene;
-    const holdMs = Math.max(site.holdMs, forMs(scene));
-    const heal = await begin({ ...scene, site: { ...site, holdMs } });
-    const before = watch.chronicle.height;
-    try {
-      site.say(`lasts for ${holdMs / 1000} s`);
-      await site.pause(holdMs);
-    } finally {
-      await heal();
-    }
-    const blocks = watch.chronicle.height - before;
-    const broken = blocks === 0 ? [`no block came for ${holdMs / 1000} s`] : [];
-    return { facts: { "blocks meanwhile": blocks }, broken };
+    const site = { ...scene.site, holdMs: Math.max(scene.site.holdMs, forMs(scene)) };
+    return blocksDuring(site, scene.watch.chronicle, await begin({ ...scene, site }));
   };
 
 /** Long enough for the Lease to expire and for another sequencer to take it. */
 const pastTheLease = ({ leader }: Scene): number => leader.leaseMs + SPARE_MS;
 
-export const pause: Act = lasting(
-  ({ site, leader }) =>
-    injectFault(site, "pause", { kind: "pause", namespace: site.namespace, pods: [leader.name] }, site.holdMs),
-  pastTheLease,
-);
+export const pause: Act = lasting(({ site, leader }) => pausePod(site, leader.pod), pastTheLease);
 
 /** Separates the leader from everybody, including the API server. */
 export const partition: Act = lasting(

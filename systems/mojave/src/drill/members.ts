@@ -3,7 +3,7 @@
  * unavailable.
  */
 import { DrillError, type ScenarioSite } from "@coracle/drill";
-import { type ChainPeer, type PeerPlace, peerAt } from "@coracle/evm/drill";
+import { type ChainPeer, type CheckedPeer, type PeerPlace, peerAt } from "@coracle/evm/drill";
 import { resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 
@@ -15,7 +15,7 @@ export const PORTS = Object.values(RPC_PORTS);
 const LEASE = "sequencer-leader";
 const SERVICE = "mojave-node";
 
-export interface Member extends ChainPeer {
+export interface Member extends CheckedPeer {
   readonly pod: Pod;
 }
 

@@ -27,7 +27,7 @@ export const scenario = (summary: string, act: Act): Scenario<Observation> => ({
     const recoveredMs = await recovered(site, watch, size);
     const next = chronicle.at(height + 1)?.seenAt ?? performance.now();
     const pause = chronicle.longestPause(begun, performance.now());
-    const verdict = await judge(watch);
+    const verdict = await judge(site, watch);
     const now = await members.leader();
     site.say(`the longest pause between blocks was ${seconds(pause)}`);
     return {

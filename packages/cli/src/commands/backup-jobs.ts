@@ -2,61 +2,19 @@
  * Creates and restores backups with jobs that are made from the system's own CronJob, because its pods have access to
  * the volume.
  */
-import { createInterface } from "node:readline/promises";
 import { setTimeout as delay } from "node:timers/promises";
+import type { BackupSite } from "@coracle/drill";
 import { isKubeError, type KubeClient, resource, resources } from "@coracle/kube";
 import type { CronJob, Job } from "kubernetes-types/batch/v1.js";
-import { connect } from "../connect.ts";
-import { ofKind } from "../deployment.ts";
 import { CliError } from "../errors.ts";
-import { findDeployment } from "../find-deployment.ts";
-import { sameCluster } from "../hints.ts";
 import { numberOption } from "../options.ts";
-import { runSteps } from "../progress.ts";
-import { findSystem } from "../systems.ts";
-import { restoreFromHere, saveHere } from "./backup-module.ts";
-import type { CommandContext, OptionValues } from "./types.ts";
+import type { System } from "../systems.ts";
+import type { Backups } from "./backup.ts";
+import type { OptionValues } from "./types.ts";
 
 const cronJobs = resource<CronJob>("batch/v1", "cronjobs");
 const jobs = resource<Job>("batch/v1", "jobs");
 const POLL_MS = 200;
-
-export async function backup(
-  call: CommandContext,
-  [name = ""]: readonly string[],
-  options: OptionValues,
-): Promise<void> {
-  const system = await findSystem(name);
-  if (system.backup) await saveHere(call, system, options);
-  else await runJob(call, name, options, { title: `Back up ${name}`, verb: "backup" });
-}
-
-/** Replaces all data. Asks for confirmation, unless `--yes` is given. */
-export async function restore(
-  call: CommandContext,
-  [name = ""]: readonly string[],
-  options: OptionValues,
-): Promise<void> {
-  const from = (options.from as string | undefined) ?? "latest";
-  if (options.yes !== true && !(await confirmed(name, from)))
-    throw new CliError(
-      `Nothing was changed. To replace all data of ${name} without a question: coracle restore ${name}${sameCluster(options.context as string | undefined)} --yes`,
-      {
-        exitCode: 2,
-      },
-    );
-  const system = await findSystem(name);
-  if (system.backup) await restoreFromHere(call, system, from, options);
-  else await runJob(call, name, options, { title: `Restore ${name} from ${from}`, verb: "restore", from });
-}
-
-async function confirmed(name: string, from: string): Promise<boolean> {
-  if (!process.stdin.isTTY) return false;
-  const questions = createInterface({ input: process.stdin, output: process.stderr });
-  const answer = await questions.question(`Replace all data of ${name} by the backup ${from}? Type yes: `);
-  questions.close();
-  return answer.trim() === "yes";
-}
 
 interface Work {
   readonly title: string;
@@ -65,35 +23,26 @@ interface Work {
   readonly from?: string;
 }
 
-async function runJob(
-  { home, output }: CommandContext,
-  name: string,
-  options: OptionValues,
-  work: Work,
-): Promise<void> {
+export function jobBackups({ name, restore: rules }: System, options: OptionValues): Backups {
   const timeoutMs = numberOption("--timeout", options.timeout, { min: 1, max: 86_400, otherwise: 600 }) * 1000;
-  const system = await findSystem(name);
-  const { restore: rules } = system;
-  if (!rules) throw new CliError(`${name} has no backups (coracle.restore in its package.json).`);
-  const kube = await connect(home, options.context as string | undefined);
-  try {
-    const [item] = ofKind(await findDeployment(kube, system), "CronJob").filter(
-      ({ object }) => object.metadata.name === rules.cronJob,
-    );
-    const namespace = item?.namespace ?? kube.namespace;
+  if (!rules) throw new CliError(`${name} has no backups (coracle.backup or coracle.restore in its package.json).`);
+  if (options.only !== undefined)
+    throw new CliError(`${name} can only be restored as a whole. Nothing was changed.`, { exitCode: 2 });
+  const run = async ({ kube, namespace, say }: BackupSite, work: Work) => {
     const cronJob = await kube.get(cronJobs, rules.cronJob, { namespace });
-    const job = jobFrom(cronJob, work, rules.args);
-    let log = "";
-    const run = async (report: (line: string) => void): Promise<void> => {
-      const created = await kube.create(jobs, job, { namespace });
-      report(`job/${created.metadata?.name}`);
-      log = await outcomeOf(kube, namespace, created.metadata?.name ?? "", timeoutMs);
-    };
-    await runSteps([{ title: work.title, run }]);
-    output.result({ system: name, ...work, log }, () => log);
-  } finally {
-    kube.close();
-  }
+    const created = await kube.create(jobs, jobFrom(cronJob, work, rules.args), { namespace });
+    say(`job/${created.metadata?.name}`);
+    const log = await outcomeOf(kube, namespace, created.metadata?.name ?? "", timeoutMs);
+    return { system: name, ...work, log, text: log };
+  };
+  return {
+    save: (site) => run(site, { title: `Back up ${name}`, verb: "backup" }),
+    // Only the job sees the volume with the backups.
+    find: async (from) => ({
+      name: from,
+      restore: (site) => run(site, { title: `Restore ${name} from ${from}`, verb: "restore", from }),
+    }),
+  };
 }
 
 /** The job makes a single attempt. If a restore fails, it reports why, and the user decides what to do next. */

@@ -1,0 +1,82 @@
+/** `backup` and `restore`: they find the system, and hand it to its way of making backups. */
+import { createInterface } from "node:readline/promises";
+import type { BackupResult, BackupSite } from "@coracle/drill";
+import { connect, officialConfig } from "../connect.ts";
+import { ofKind } from "../deployment.ts";
+import { CliError } from "../errors.ts";
+import { findDeployment } from "../find-deployment.ts";
+import { quoted, sameCluster } from "../hints.ts";
+import { pipeInPod } from "../pod-streams.ts";
+import { runSteps } from "../progress.ts";
+import { findSystem } from "../systems.ts";
+import { folderBackups } from "./backup-folders.ts";
+import { jobBackups } from "./backup-jobs.ts";
+import type { CommandContext, OptionValues } from "./types.ts";
+
+/** A system's backups, with the user's options applied. */
+export interface Backups {
+  save(site: BackupSite): Promise<BackupResult>;
+  /** Finds the backup that the user means, and changes nothing yet. */
+  find(from: string): Promise<{ readonly name: string; restore(site: BackupSite): Promise<BackupResult> }>;
+}
+
+interface Work {
+  readonly title: string;
+  readonly run: (site: BackupSite) => Promise<BackupResult>;
+}
+
+export const backup = (call: CommandContext, [name = ""]: readonly string[], options: OptionValues): Promise<void> =>
+  perform(call, name, options, async ({ save }, where) => ({ title: `Back up ${name} ${where}`, run: save }));
+
+/** Replaces all data. Asks for confirmation, unless `--yes` is given. */
+export async function restore(call: CommandContext, [name = ""]: readonly string[], options: OptionValues) {
+  const command = `coracle restore ${quoted(name)}${sameCluster(options.context as string | undefined)} --yes`;
+  const refusal = new CliError(`Nothing was changed. To replace all data of ${name} without a question: ${command}`, {
+    exitCode: 2,
+  });
+  if (options.yes !== true && !process.stdin.isTTY) throw refusal;
+  await perform(call, name, options, async (backups, where) => {
+    const found = await backups.find((options.from as string | undefined) ?? "latest");
+    const what = `${options.only ?? name} ${where}`;
+    if (options.yes !== true && !(await isConfirmed(`Replace all data of ${what} by the backup ${found.name}?`)))
+      throw refusal;
+    return { title: `Restore ${what} from ${found.name}`, run: found.restore };
+  });
+}
+
+async function isConfirmed(question: string): Promise<boolean> {
+  const questions = createInterface({ input: process.stdin, output: process.stderr });
+  const answer = await questions.question(`${question} Type yes: `);
+  questions.close();
+  return answer.trim() === "yes";
+}
+
+/** `where` names the namespace, since the system may have been found in another one than that of its manifests. */
+async function perform(
+  { home, output }: CommandContext,
+  name: string,
+  options: OptionValues,
+  plan: (backups: Backups, where: string) => Promise<Work>,
+): Promise<void> {
+  const context = options.context as string | undefined;
+  const system = await findSystem(name);
+  const backups = system.backup ? await folderBackups(system, home, options) : jobBackups(system, options);
+  const kube = await connect(home, context);
+  try {
+    const config = await officialConfig(home, context);
+    const namespace = ofKind(await findDeployment(kube, system), "StatefulSet")[0]?.namespace ?? kube.namespace;
+    const pipe: BackupSite["pipe"] = async ({ name: pod, container }, command, streams) => {
+      const ended = await pipeInPod(config, { namespace, pod, container, command, ...streams });
+      return { code: ended.code, said: ended.output };
+    };
+    const { title, run } = await plan(backups, `in namespace ${namespace}`);
+    let result: BackupResult = { text: "" };
+    const step = async (say: (line: string) => void): Promise<void> => {
+      result = await run({ kube, namespace, pipe, say });
+    };
+    await runSteps([{ title, run: step }]);
+    output.result(result, () => result.text);
+  } finally {
+    kube.close();
+  }
+}

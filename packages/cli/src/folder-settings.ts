@@ -1,0 +1,79 @@
+/** Reads what a user says about a folder of manifests: the settings under `coracle` in its package.json. */
+import { existsSync } from "node:fs";
+import { join, resolve } from "node:path";
+import type { LeaderRule } from "@coracle/drill";
+import { readText } from "@coracle/kube/text";
+import { CliError } from "./errors.ts";
+import type { System } from "./systems.ts";
+
+/** How to find the members of a user's own service, and talk to them. */
+export interface ServiceSettings {
+  readonly leader?: Exclude<LeaderRule, { ask: unknown }>;
+  /** The members' StatefulSet or Deployment. Default: the only one, or the only one that declares the port. */
+  readonly workload?: string;
+  /** Default: the protocol's usual port, or the first that the pods declare. */
+  readonly port?: number;
+  readonly path?: string;
+  readonly password?: { readonly secret: string; readonly key: string };
+}
+
+const isText = (value: unknown): value is string => typeof value === "string" && value !== "";
+const isWords = (value: unknown): boolean => Array.isArray(value) && value.length > 0 && value.every(isText);
+const isObject = (value: unknown): value is Record<string, unknown> =>
+  typeof value === "object" && value !== null && !Array.isArray(value);
+
+const isLeaderRule = (rule: unknown): boolean =>
+  isObject(rule) &&
+  Object.keys(rule).length === 1 &&
+  (isText(rule.lease) || isText(rule.label) || isWords(rule.command));
+
+/** Each setting with what it must be. Those from `role` on are the ones that the five systems use. */
+const SETTINGS: Readonly<Record<string, readonly [string, (value: unknown) => boolean]>> = {
+  drill: ['"redis", "etcd", "http", or the file of a module', isText],
+  leader: ['{ "lease": NAME }, { "label": "KEY=VALUE" } or { "command": [WORDS] }', isLeaderRule],
+  workload: ["the name of a StatefulSet or Deployment", isText],
+  port: ["a number from 1 to 65535", (port) => Number.isInteger(port) && Number(port) >= 1 && Number(port) <= 65_535],
+  path: ['a path with {key} in it, such as "/kv/{key}"', (path) => isText(path) && /^\/.*\{key\}/.test(path)],
+  password: ['{ "secret": NAME, "key": KEY }', (value) => isObject(value) && isText(value.secret) && isText(value.key)],
+  backup: ["the file of a module", isText],
+  role: ["an object with label or command", (role) => isObject(role) && (isText(role.label) || isWords(role.command))],
+  details: ["an object with columns", (details) => isObject(details) && isObject(details.columns)],
+  switchover: ["a command, as a list of words", isWords],
+  restore: ["an object with cronJob and args", (rule) => isObject(rule) && isText(rule.cronJob) && isWords(rule.args)],
+  tryNext: ["a list of lines", isWords],
+  tryElsewhere: ["a list of lines", isWords],
+};
+
+/** Names of protocols are single words, which files of modules are not. */
+export const isProtocol = (drill: string): boolean => /^\w+$/.test(drill);
+
+/** Undefined if the folder has no settings. Rejects with CliError if one is unknown or wrong. */
+export async function folderSettings(folder: string): Promise<Partial<System> | undefined> {
+  const file = join(folder, "package.json");
+  const found = existsSync(file) ? await settingsIn(file) : undefined;
+  if (found === undefined) return undefined;
+  const { leader, workload, port, path, password, drill, backup, ...others } = found as Partial<System> &
+    ServiceSettings;
+  return {
+    ...((drill ?? leader) && { role: { service: true, leader: "leader", otherwise: "" } }),
+    ...others,
+    service: { leader, workload, port, path, password },
+    ...(drill && { drill: isProtocol(drill) ? drill : resolve(folder, drill) }),
+    ...(backup && { backup: resolve(folder, backup) }),
+  };
+}
+
+async function settingsIn(file: string): Promise<object | undefined> {
+  const wrong = (what: string): CliError => new CliError(`${file}: ${what}`, { exitCode: 2 });
+  const { coracle } = await readText(file)
+    .then((text) => (JSON.parse(text) ?? {}) as { readonly coracle?: unknown })
+    .catch((error: Error) => Promise.reject(wrong(error.message)));
+  if (coracle === undefined) return undefined;
+  if (!isObject(coracle)) throw wrong('"coracle" must be an object, such as { "drill": "redis" }.');
+  for (const [name, value] of Object.entries(coracle)) {
+    const [form, isValid] = (Object.hasOwn(SETTINGS, name) && SETTINGS[name]) || [];
+    if (!isValid) throw wrong(`there is no setting coracle.${name}. Settings: ${Object.keys(SETTINGS).join(", ")}.`);
+    if (!isValid(value)) throw wrong(`coracle.${name} must be ${form}, not ${JSON.stringify(value)}.`);
+  }
+  return coracle;
+}

@@ -1,0 +1,37 @@
+/** Finds the pod in which commands run a system's own program. */
+import { isPodReady, type KubeClient } from "@coracle/kube";
+import type { Pod } from "kubernetes-types/core/v1.js";
+import { CliError } from "./errors.ts";
+import { findDeployment } from "./find-deployment.ts";
+import { type Place, sameCluster } from "./hints.ts";
+import type { PodCommand } from "./pod-streams.ts";
+import { isLeader, rolesOf } from "./roles.ts";
+import type { System } from "./systems.ts";
+import { podsOf } from "./wait.ts";
+
+/**
+ * The leader's pod, or any ready one if the system has no roles. It must have the `container`, by default its first.
+ * Rejects with CliError if there is none.
+ */
+export async function leaderPod(
+  kube: KubeClient,
+  system: System,
+  place: Place,
+  container?: string,
+): Promise<Omit<PodCommand, "command">> {
+  const { name, role } = system;
+  const deployment = await findDeployment(kube, system);
+  const pods = await podsOf(deployment);
+  const roles = await rolesOf(deployment, pods, place);
+  const containerOf = ({ spec }: Pod) => spec?.containers.find((each) => (container ?? each.name) === each.name)?.name;
+  const leaders = pods.filter(
+    (pod) => containerOf(pod) && (!role || isLeader(role, roles.get(pod.metadata?.name ?? ""))),
+  );
+  // A deposed leader may keep its label for a while, but is not ready.
+  const pod = leaders.find(isPodReady) ?? (role && leaders[0]);
+  if (!pod)
+    throw new CliError(
+      `${name} has no ${role ? "leader" : "pod that could answer"} now. See: coracle status ${name}${sameCluster(place.context)}`,
+    );
+  return { namespace: pod.metadata?.namespace ?? "", pod: pod.metadata?.name ?? "", container: containerOf(pod) ?? "" };
+}

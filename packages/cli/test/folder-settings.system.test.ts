@@ -1,0 +1,52 @@
+/** What users say about their own folders, and what they are told if it is wrong. */
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
+import { drillPluginOf } from "../src/drill-plugin.ts";
+import { findSystem } from "../src/systems.ts";
+
+const workload = (kind: string, name: string, ...ports: number[]) => {
+  const containers = [{ name: "sidecar" }, { name, ports: ports.map((containerPort) => ({ containerPort })) }];
+  return { apiVersion: "apps/v1", kind, metadata: { name }, spec: { template: { spec: { containers } } } };
+};
+const [store, web] = [workload("StatefulSet", "store", 16_379, 6379), workload("Deployment", "web", 8080)];
+
+async function pluginOf(coracle: unknown, items = [web, store], module = "") {
+  const folder = await mkdtemp(join(tmpdir(), "coracle-folder-"));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  await writeFile(join(folder, "package.json"), JSON.stringify({ coracle }));
+  await writeFile(join(folder, "all.json"), JSON.stringify({ kind: "List", items }));
+  await writeFile(join(folder, "drill.mjs"), module);
+  return drillPluginOf(await findSystem(folder));
+}
+
+const leader = { lease: "leader" };
+
+it("finds the members by the protocol's port, or by the name of their workload", async () => {
+  expect(await pluginOf({ drill: "redis" })).toMatchObject({ port: 6379, container: "store" });
+  expect(await pluginOf({ drill: "http", leader, workload: "web" })).toMatchObject({
+    port: 8080,
+    container: "web",
+    leader,
+  });
+});
+
+it("takes a module of two functions, or one with a whole drill as the five systems have", async () => {
+  const settings = { drill: "drill.mjs", leader };
+  expect(await pluginOf(settings, [web], "export const read = () => 0, add = read;")).toMatchObject({ port: 8080 });
+  expect(await pluginOf(settings, [web], "export const drill = { port: 7 };")).toEqual({ port: 7 });
+});
+
+it.each([
+  [undefined, 'package.json: { "coracle": { "drill": "redis" } }'],
+  [{ dril: "redis" }, "there is no setting coracle.dril. Settings: drill, leader"],
+  [{ drill: "mysql" }, "There is no protocol mysql. Use redis, etcd, http"],
+  [{ drill: "other.mjs" }, "other.mjs does not exist"],
+  [{ drill: "redis", leader: "store-0" }, 'coracle.leader must be { "lease": NAME }'],
+  [{ drill: "redis", port: "6379" }, "coracle.port must be a number"],
+  [{ drill: "http", leader }, '"workload": NAME. There are: web, store'],
+  [{ drill: "http", port: 8080 }, "Say who leads"],
+])("names the remedy for %j", async (settings, remedy) => {
+  await expect(pluginOf(settings)).rejects.toThrow(remedy);
+});

@@ -1,0 +1,88 @@
+/**
+ * What a system provides for `coracle backup` and `coracle restore`, and the steps that all such modules take. The
+ * system's package.json names the module (`coracle.backup`).
+ */
+import { createWriteStream } from "node:fs";
+import { mkdir, open, readdir, rename, rm } from "node:fs/promises";
+import { join } from "node:path";
+import type { Readable, Writable } from "node:stream";
+import { finished } from "node:stream/promises";
+import type { KubeClient } from "@coracle/kube";
+import { waitUntilNone } from "./wait.ts";
+
+export interface BackupSite {
+  readonly kube: KubeClient;
+  readonly namespace: string;
+  /** Runs a command in a container and connects its standard streams. `said` is its output on stderr. */
+  pipe(
+    pod: { readonly name: string; readonly container: string },
+    command: readonly string[],
+    streams: { readonly input?: Readable; readonly output: Writable },
+  ): Promise<{ readonly code: number; readonly said: string }>;
+  say(line: string): void;
+}
+
+/** `--json` prints all of it, and otherwise only `text` is printed. */
+export interface BackupResult {
+  readonly text: string;
+}
+
+export interface BackupModule {
+  /** Creates the backup as a folder in `parent`; see `saveFolder`. */
+  save(site: BackupSite, options: { readonly parent: string; readonly withKeys: boolean }): Promise<BackupResult>;
+  /** `only` is the name of a pod, if only that one is to be restored. */
+  restore(
+    site: BackupSite,
+    options: { readonly folder: string; readonly only: string | undefined },
+  ): Promise<BackupResult>;
+}
+
+/**
+ * Creates the folder of a backup, completely or not at all, even if the power fails. Only its owner can read it. `fill`
+ * writes the files, and returns the `label` that ends the folder's name, such as `block-7`.
+ */
+export async function saveFolder<T extends { readonly label: string }>(
+  parent: string,
+  system: string,
+  fill: (draft: string) => Promise<T>,
+): Promise<Omit<T, "label"> & { readonly folder: string }> {
+  const name = `${system}-${new Date().toISOString().replaceAll(/[-:]|\.\d+/g, "")}`;
+  const draft = join(parent, `.${name}.new`);
+  await mkdir(draft, { recursive: true, mode: 0o700 });
+  try {
+    const { label, ...facts } = await fill(draft);
+    for (const file of [...(await readdir(draft)), "."]) await sync(join(draft, file));
+    const folder = join(parent, `${name}-${label}`);
+    await rename(draft, folder);
+    await sync(parent);
+    return { folder, ...facts };
+  } catch (error) {
+    await rm(draft, { recursive: true, force: true });
+    throw error;
+  }
+}
+
+async function sync(path: string): Promise<void> {
+  const file = await open(path);
+  await file.sync().finally(() => file.close());
+}
+
+/** Writes the output of a command in a container to a file. */
+export async function copyOutput(
+  site: BackupSite,
+  pod: Parameters<BackupSite["pipe"]>[0],
+  command: readonly string[],
+  file: string,
+): ReturnType<BackupSite["pipe"]> {
+  site.say(`copying from ${pod.name}`);
+  const output = createWriteStream(file, { mode: 0o600 });
+  const [ended] = await Promise.all([
+    site.pipe(pod, command, { output }).finally(() => output.end()),
+    finished(output),
+  ]);
+  return ended;
+}
+
+/** Waits for a step of a restore. Rejects with `not-settled` after five minutes. */
+export const until = (what: string, isSo: () => Promise<boolean>): Promise<void> =>
+  waitUntilNone(async () => ((await isSo()) ? undefined : what), { timeoutMs: 300_000, pollMs: 250 });

@@ -1,0 +1,22 @@
+/**
+ * Decides who leads where members only say whether they do, without the number of a term. A deposed leader goes on
+ * saying so until it learns of its successor, and a frozen one says nothing new. So the newest claim counts. Pure.
+ */
+export class Claims {
+  /** In the order in which they began to claim. */
+  readonly #claimants = new Set<string>();
+
+  /** Notes a member's answer. One that gives none keeps its last. */
+  note(member: string, isClaiming: boolean): void {
+    if (isClaiming) this.#claimants.add(member);
+    else this.#claimants.delete(member);
+  }
+
+  get all(): readonly string[] {
+    return [...this.#claimants];
+  }
+
+  get leader(): string | undefined {
+    return this.all.at(-1);
+  }
+}

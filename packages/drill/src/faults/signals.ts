@@ -1,0 +1,83 @@
+/**
+ * Kills and freezes a pod's programs, on any cluster where that is possible.
+ *
+ * The embedded cluster does it on request. Elsewhere the signal must come from inside the container, because a kubelet
+ * sends SIGTERM first even to a pod that is deleted without grace, and the program can then hand over and flush. But the
+ * kernel protects a container's first process from signals sent from inside. So one of these must hold:
+ *
+ * - the system knows the process of its server, and that is not the first one;
+ * - the pod's containers share a process namespace, whose first process is the sandbox;
+ * - for a kill: the image has `prlimit`. The kernel itself sends SIGKILL to a process whose CPU time is used up.
+ */
+import type { Pod } from "kubernetes-types/core/v1.js";
+import { DrillError } from "../errors.ts";
+import type { Site } from "../site.ts";
+import { canInject, injectFault } from "./injected.ts";
+
+type Signal = "KILL" | "STOP" | "CONT";
+type SignalSite = Pick<Site, "kube" | "namespace" | "exec">;
+
+export interface Target {
+  readonly pod: Pod;
+  readonly container: string;
+  /** The server's process, as seen inside the pod. */
+  readonly processId?: (() => Promise<number | undefined>) | undefined;
+}
+
+const FIRST_PROCESS = 1;
+/** The command that sends the signal is killed together with its container. */
+const KILLED = 137;
+
+/** The processes of this container are those that have its mounts. */
+const ALL_OF_CONTAINER = `for p in /proc/[0-9]*; do
+  n=\${p#/proc/}
+  if [ "$n" != $$ ] && [ "$p/ns/mnt" -ef /proc/$$/ns/mnt ] && kill -s "$0" "$n"; then hit=1; fi
+done
+[ "$hit" ] || { echo "no process of the container may be signalled"; exit 1; }`;
+
+/** The command that sends the signal inside the container; undefined if none can. */
+export function signalCommand({ spec }: Pod, signal: Signal, pid: number | undefined): readonly string[] | undefined {
+  if (pid !== undefined && pid !== FIRST_PROCESS) return ["node", "-e", `process.kill(${pid}, "SIG${signal}")`];
+  // The first process is the node's own.
+  if (spec?.hostPID) return undefined;
+  if (spec?.shareProcessNamespace) return ["sh", "-c", ALL_OF_CONTAINER, signal];
+  return signal === "KILL" ? ["prlimit", `--pid=${FIRST_PROCESS}`, "--cpu=0"] : undefined;
+}
+
+const nameOf = ({ pod }: Target): string => pod.metadata?.name ?? "";
+
+async function send(site: SignalSite, target: Target, signal: Signal, pid: number | undefined): Promise<void> {
+  const command = signalCommand(target.pod, signal, pid);
+  const { code, output } = command
+    ? await site.exec(nameOf(target), target.container, command)
+    : { code: 1, output: "" };
+  if (code === 0 || code === KILLED) return;
+  const why = `SIG${signal} can't be sent inside ${nameOf(target)}${output.trim() && ` (${output.trim()})`}`;
+  const otherwise = signal === "KILL" ? "; or use kill-pod, which lets the program stop cleanly" : "";
+  throw new DrillError("impossible", `${why}. Give its pods \`shareProcessNamespace: true\` and a shell${otherwise}`);
+}
+
+/** Sends SIGKILL. Rejects with `impossible` if it can't; nothing was changed then. */
+export async function killProgram(site: SignalSite, target: Target): Promise<void> {
+  if (!(await canInject(site))) return send(site, target, "KILL", await target.processId?.());
+  const spec = { kind: "kill", namespace: site.namespace, pods: [nameOf(target)], container: target.container };
+  const forget = await injectFault(site, "kill", spec, undefined);
+  // It would stay listed for a minute.
+  await forget();
+}
+
+/** Sends SIGSTOP, and returns the function that sends SIGCONT. Rejects like `killProgram`. */
+export async function pauseProgram(site: SignalSite, target: Target, forMs: number): Promise<() => Promise<void>> {
+  if (await canInject(site))
+    return injectFault(site, "pause", { kind: "pause", namespace: site.namespace, pods: [nameOf(target)] }, forMs);
+  const pid = await target.processId?.();
+  await send(site, target, "STOP", pid);
+  return () => send(site, target, "CONT", pid);
+}
+
+/** Whether the container has started again since `before`, in the same pod or in one that has replaced it. */
+export function hasRestarted({ pod: before, container }: Target, now: Pod | undefined): boolean {
+  const restarts = ({ status }: Pod): number =>
+    status?.containerStatuses?.find(({ name }) => name === container)?.restartCount ?? 0;
+  return now !== undefined && (now.metadata?.uid !== before.metadata?.uid || restarts(now) > restarts(before));
+}

@@ -1,0 +1,109 @@
+/** Steps that the scenarios of several systems take: faults that last, and waiting for members. */
+import type { Pod } from "kubernetes-types/core/v1.js";
+import { DrillError, isDrillError } from "../errors.ts";
+import { pauseProgram } from "../faults/signals.ts";
+import { unreachable } from "../wait.ts";
+import { findWorkload } from "../workloads.ts";
+import { targetOf } from "./pods.ts";
+import type { ScenarioSite, ScenarioVerdict } from "./types.ts";
+
+/** Ends a fault. */
+export type Heal = () => Promise<void>;
+
+/** Sends SIGSTOP to the pod's server. Rejects with `impossible` where the signal can't be sent. */
+export const pausePod = (site: ScenarioSite, pod: Pod): Promise<Heal> => pauseProgram(site, targetOf(pod), site.holdMs);
+
+/** Scales a StatefulSet or Deployment to zero. Healing waits until it is back. */
+export async function stopWorkload(site: ScenarioSite, name: string): Promise<Heal> {
+  const { replicas, scaleTo, rolledOut } = await findWorkload(site, name);
+  await scaleTo(0);
+  site.say(`${name} is gone`);
+  return async () => {
+    await scaleTo(replicas);
+    await rolledOut(`${name} to be back`);
+  };
+}
+
+/** Restarts the pods of StatefulSets or Deployments, one workload after the other. */
+export async function restartWorkloads(site: ScenarioSite, names: readonly string[]): Promise<undefined> {
+  for (const name of names) {
+    const { restart, rolledOut } = await findWorkload(site, name);
+    await restart();
+    await rolledOut(`${name} to be restarted`);
+    site.say(`${name} restarted`);
+  }
+}
+
+/** Keeps a fault in force for the hold time, and then heals it. The chain must grow meanwhile. */
+export async function blocksDuring(
+  site: ScenarioSite,
+  chain: { readonly height: number },
+  heal: Heal,
+): Promise<ScenarioVerdict> {
+  const before = chain.height;
+  try {
+    site.say(`lasts for ${site.holdMs / 1000} s`);
+    await site.pause(site.holdMs);
+    const blocks = chain.height - before;
+    return {
+      facts: { "blocks meanwhile": blocks },
+      broken: blocks === 0 ? [`no block came for ${site.holdMs / 1000} s`] : [],
+    };
+  } finally {
+    await heal();
+  }
+}
+
+/**
+ * Waits until `missing` returns undefined, and resolves with the milliseconds that this took. Until then it returns what
+ * is wrong, which the error names.
+ */
+export async function recovery(
+  site: ScenarioSite,
+  what: string,
+  missing: () => Promise<string | undefined>,
+): Promise<number> {
+  const begun = performance.now();
+  let last: string | undefined;
+  try {
+    await site.waitFor(what, async () => {
+      last = await missing();
+      return last === undefined;
+    });
+  } catch (error) {
+    if (!isDrillError(error, "not-settled")) throw error;
+    throw new DrillError("not-settled", `${error.message} In the end, ${last}.`, { cause: error });
+  }
+  return Math.round(performance.now() - begun);
+}
+
+/** A member that is asked by JSON-RPC. */
+export interface Callee {
+  readonly name: string;
+  /** Rejects if there is no answer. Resolves with undefined if the call was refused. */
+  call<T>(method: string, ...params: readonly unknown[]): Promise<T | undefined>;
+}
+
+/** For use in a wait, which asks again if the member gives no answer. */
+const answerOf = <T>({ name, call }: Callee, method: string, params: readonly unknown[]) =>
+  call<T>(method, ...params).catch((error: unknown) => Promise.reject(unreachable(name, error)));
+
+/** For use in a wait: names a member of an EVM chain that lacks a block. Rejects with `unreachable` for a silent one. */
+export async function behind(members: readonly Callee[], height: number): Promise<string | undefined> {
+  const heights = await Promise.all(members.map((member) => answerOf<string>(member, "eth_blockNumber", [])));
+  const late = members.find((_, n) => Number(heights[n] ?? 0) < height);
+  return late && `${late.name} has not reached block ${height}`;
+}
+
+/** The member for checks: it is asked until it answers, because no answer is not a wrong answer. */
+export const insisting = (site: ScenarioSite, member: Callee) => ({
+  name: member.name,
+  async ask<T>(method: string, ...params: readonly unknown[]): Promise<T | undefined> {
+    let answer: T | undefined;
+    await site.waitFor(`an answer of ${member.name}`, async () => {
+      answer = await answerOf<T>(member, method, params);
+      return true;
+    });
+    return answer;
+  },
+});

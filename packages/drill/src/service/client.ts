@@ -1,0 +1,47 @@
+/** How the drill of a user's own service reads and writes. */
+import type { Access, Member } from "../plugin.ts";
+
+/** The member that one call goes to. */
+export interface ServiceTarget extends Member, Pick<Access, "secret"> {
+  /** `http://HOST:PORT` */
+  readonly url: string;
+  /** Aborts when the drill has stopped waiting for this call. */
+  readonly signal: AbortSignal;
+}
+
+/**
+ * The exports of a user's module: `write` and `read` for a store, or `add` and `read` for a counter. A call that rejects
+ * may have taken effect or not. It must not be repeated.
+ */
+export interface ServiceClient {
+  /** Resolves with the key's value, or with null or undefined if it has none. A counter resolves with its number. */
+  read(target: ServiceTarget, key: string): Promise<unknown>;
+  /** Resolves once the service has acknowledged the write. */
+  write?(target: ServiceTarget, key: string, value: string): Promise<unknown>;
+  /** Adds one, and resolves with the new number. */
+  add?(target: ServiceTarget): Promise<unknown>;
+  /** Whether this member says that it leads. */
+  isLeader?(target: ServiceTarget): Promise<boolean>;
+  /** Whether this member has caught up, so that the next fault may come. */
+  isInSync?(target: ServiceTarget): Promise<boolean>;
+}
+
+/** A client that stays with one member. It is closed after a call has failed. */
+export interface Connection extends ServiceClient {
+  close?(): void;
+}
+
+export interface ProtocolSettings {
+  /** For `http`: where a key's value is. `{key}` stands for the key. Default: `/{key}`. */
+  readonly path?: string | undefined;
+  /** For `redis`: the Secret with the password, and its key. */
+  readonly password?: { readonly secret: string; readonly key: string } | undefined;
+}
+
+export interface Protocol {
+  /** The usual port. */
+  readonly port?: number;
+  /** Set if followers promise the same as the leader. Clients then use all members. */
+  readonly isServedByAll?: true;
+  open(settings: ProtocolSettings): Connection;
+}

@@ -1,0 +1,202 @@
+/** Makes a whole `DrillPlugin` from the little that users say about their own service. */
+import { randomUUID } from "node:crypto";
+import { DrillError, isDrillError } from "../errors.ts";
+import type { Access, DrillClient, DrillPlugin, LeaderRule, Member, Outcome } from "../plugin.ts";
+import type { RegisterOutput } from "../register.ts";
+import { reasonOf, unreachable } from "../wait.ts";
+import type { Connection, Protocol, ProtocolSettings, ServiceClient, ServiceTarget } from "./client.ts";
+import { etcd } from "./etcd.ts";
+import { http } from "./http.ts";
+import { counter, type ServiceInput, store } from "./models.ts";
+import { redis } from "./redis.ts";
+
+/** The protocols that need no module. */
+export const protocols = { redis, etcd, http } satisfies Readonly<Record<string, Protocol>>;
+
+export interface ServiceOptions extends ProtocolSettings, Pick<DrillPlugin, "port" | "container"> {
+  readonly client: keyof typeof protocols | ServiceClient;
+  /** Default: the member for which the client's `isLeader` is true. */
+  readonly leader?: LeaderRule | undefined;
+}
+
+/**
+ * Every second client gives up early, and so finds the next leader soon. The others wait as applications without a
+ * timeout do. They are still connected when a deposed leader wakes up, and see what it then acknowledges.
+ */
+const TIMEOUTS_MS = [1000, 20_000] as const;
+/** For the drill's own questions. A forwarded port may take seconds to open. */
+const QUESTION_MS = 5000;
+
+/** Throws `bad-plan` if the client lacks a function, or nothing says who leads. */
+export function serviceDrill(options: ServiceOptions): DrillPlugin<unknown, ServiceInput, RegisterOutput> {
+  const { client, port, container } = options;
+  // A module serves all connections, so a `close` of its own is not called.
+  const protocol: Protocol = typeof client === "string" ? protocols[client] : { open: () => functionsOf(client) };
+  const can = protocol.open(options);
+  if (!can.read || !(can.write ?? can.add))
+    throw new DrillError("bad-plan", "The drill's module must export read and write, or read and add for a counter.");
+  const sessionWith = (access: Access, member: Member) => new Session(protocol.open(options), access, member);
+  const once = async <T>(access: Access, member: Member, work: (session: Session) => Promise<T>): Promise<T> => {
+    const session = sessionWith(access, member);
+    return work(session).finally(() => session.close());
+  };
+  const ask = (access: Access, member: Member) => once(access, member, (session) => session.isLeader(QUESTION_MS));
+  const leader = options.leader ?? (can.isLeader && { ask });
+  if (!leader)
+    throw new DrillError(
+      "bad-plan",
+      'Say who leads, under "coracle" in package.json: "leader": { "lease": NAME }, { "label": "KEY=VALUE" } or { "command": [...] }.',
+    );
+  let clients = 0;
+  return {
+    port,
+    container,
+    leader,
+    ...(can.write ? store : counter),
+    connect: (access) => clientOf(protocol, access, clients++, (member) => sessionWith(access, member)),
+    async unsettled(access, members) {
+      if (access.members().length < members) return `${members} members to have an address`;
+      for (const member of access.members()) {
+        const missing = await once(access, member, (session) => session.missing(member.name === access.leader?.()));
+        if (missing !== undefined) return missing;
+      }
+      return undefined;
+    },
+  };
+}
+
+function functionsOf({ read, write, add, isLeader, isInSync }: ServiceClient): Connection {
+  return {
+    read,
+    ...(write && { write }),
+    ...(add && { add }),
+    ...(isLeader && { isLeader }),
+    ...(isInSync && { isInSync }),
+  };
+}
+
+/** Stays with one member until a call fails. Then goes to the one that leads, or to the next if all of them serve. */
+function clientOf(
+  { isServedByAll }: Protocol,
+  access: Access,
+  number: number,
+  sessionWith: (member: Member) => Session,
+): DrillClient<ServiceInput, RegisterOutput> {
+  const timeoutMs = TIMEOUTS_MS[number % TIMEOUTS_MS.length] as number;
+  let turn = number;
+  let session: Session | undefined;
+  const close = (): void => {
+    session?.close();
+    session = undefined;
+  };
+  const open = async (): Promise<Session> => {
+    const all = access.members();
+    const member = isServedByAll ? all[turn++ % all.length] : all.find(({ name }) => name === access.leader?.());
+    if (!member) throw new DrillError("not-settled", "nobody leads");
+    session = sessionWith(member);
+    // It may have come back as a replica, whose old values would break no promise.
+    if (isServedByAll || (await session.isLeader(timeoutMs))) return session;
+    throw new DrillError("not-settled", `${member.name} does not lead`);
+  };
+  const perform = async (key: string, input: ServiceInput): Promise<Outcome<RegisterOutput>> => {
+    let kind: "refused" | "unknown" = "refused";
+    try {
+      const current = session ?? (await open());
+      kind = "unknown";
+      return { kind: "done", output: await current.perform(key, input, timeoutMs) };
+    } catch (error) {
+      close();
+      return { kind, reason: reasonOf(error) };
+    }
+  };
+  return { perform, close };
+}
+
+/** A connection to one member, with a time limit for each call. */
+class Session {
+  readonly #connection: Connection;
+  readonly #target: Omit<ServiceTarget, "signal">;
+
+  constructor(connection: Connection, access: Access, member: Member) {
+    const host = member.host.includes(":") ? `[${member.host}]` : member.host;
+    this.#connection = connection;
+    this.#target = { ...member, url: `http://${host}:${member.port}`, secret: (name, key) => access.secret(name, key) };
+  }
+
+  /** True if the client can't tell. */
+  isLeader(timeoutMs: number): Promise<boolean> {
+    return this.#within(timeoutMs, async (target) =>
+      this.#connection.isLeader ? this.#connection.isLeader(target) : true,
+    );
+  }
+
+  perform(key: string, input: ServiceInput, timeoutMs: number): Promise<RegisterOutput> {
+    const connection = this.#connection;
+    return this.#within(timeoutMs, async (target) => {
+      if (input.op === "set") {
+        await connection.write?.(target, key, input.value);
+        return "OK";
+      }
+      const value = await (input.op === "add" ? connection.add?.(target) : connection.read(target, key));
+      if (connection.write) return value === undefined || value === null ? null : String(value);
+      if (/^\d+$/.test(String(value).trim())) return Number(value);
+      throw new DrillError("bad-plan", `a counter's read and add must return its number, not ${JSON.stringify(value)}`);
+    });
+  }
+
+  /**
+   * What the member lacks for the next fault. The leader must return what was just written: so a mistake in the settings
+   * or the module shows before any fault, and not as lost writes.
+   */
+  async missing(isLeader: boolean): Promise<string | undefined> {
+    const { name } = this.#target;
+    try {
+      const isInSync = await this.#within(QUESTION_MS, async (target) => this.#connection.isInSync?.(target));
+      if (isInSync === false) return `${name} to catch up`;
+      if (isLeader) await this.#probe();
+      return undefined;
+    } catch (error) {
+      if (isSilence(error)) throw unreachable(name, error);
+      return `${name} to serve (${reasonOf(error)})`;
+    }
+  }
+
+  close(): void {
+    this.#connection.close?.();
+  }
+
+  async #probe(): Promise<void> {
+    const key = `drill:probe:${randomUUID()}`;
+    const read = () => this.perform(key, { op: "get" }, QUESTION_MS);
+    const before = await read();
+    if (!this.#connection.write) return;
+    if (before !== null)
+      throw new DrillError("bad-plan", `a new key was read as ${JSON.stringify(before)}, not as null`);
+    await this.perform(key, { op: "set", value: "probe" }, QUESTION_MS);
+    const after = await read();
+    if (after !== "probe")
+      throw new DrillError("bad-plan", `"probe" was written, and read as ${JSON.stringify(after)}`);
+  }
+
+  #within<T>(timeoutMs: number, call: (target: ServiceTarget) => Promise<T>): Promise<T> {
+    const end = new AbortController();
+    return new Promise((resolve, reject) => {
+      const timer = setTimeout(() => {
+        reject(new DrillError("unreachable", `no answer within ${timeoutMs} ms`));
+        end.abort();
+      }, timeoutMs);
+      call({ ...this.#target, signal: end.signal })
+        .then(resolve, reject)
+        .finally(() => clearTimeout(timer));
+    });
+  }
+}
+
+/** Whether the member gave no answer at all, as opposed to a wrong one. */
+const isSilence = (error: unknown): boolean =>
+  isDrillError(error, "unreachable") ||
+  (error instanceof Error &&
+    (/^(ECONN|EPIPE|EHOST|ENET|EADDR|ETIMEDOUT|UND_ERR_|ERR_STREAM_PREMATURE)/.test(
+      String((error as NodeJS.ErrnoException).code),
+    ) ||
+      isSilence(error.cause)));

@@ -1,0 +1,53 @@
+/** Waiting for a system, with a limit. */
+import { setTimeout as delay } from "node:timers/promises";
+import { DrillError, isDrillError } from "./errors.ts";
+
+export interface WaitLimits {
+  readonly timeoutMs: number;
+  readonly pollMs: number;
+  readonly signal?: AbortSignal | undefined;
+  /** Told every few seconds what a long wait is for. */
+  readonly say?: (line: string) => void;
+}
+
+/** Returns what is still missing, in words that follow "waiting for"; undefined if nothing is. */
+export type Missing = () => string | undefined | Promise<string | undefined>;
+
+const SAY_MS = 5000;
+
+/**
+ * Calls `missing` until nothing is. It may reject with `unreachable`, and is then called again. When the time is over,
+ * its last result decides: the wait rejects with that error, or with `not-settled`.
+ */
+export async function waitUntilNone(missing: Missing, { timeoutMs, pollMs, signal, say }: WaitLimits): Promise<void> {
+  const begun = performance.now();
+  let saidAt = begun;
+  for (;;) {
+    let code: "not-settled" | "unreachable" = "not-settled";
+    let what: string | undefined;
+    try {
+      what = await missing();
+    } catch (error) {
+      if (!isDrillError(error, "unreachable")) throw error;
+      [code, what] = ["unreachable", error.message];
+    }
+    if (what === undefined) return;
+    const now = performance.now();
+    if (now - begun > timeoutMs) throw new DrillError(code, `Waited ${timeoutMs / 1000} s in vain for ${what}.`);
+    if (now - saidAt > SAY_MS) {
+      saidAt = now;
+      say?.(`waiting for ${what}`);
+    }
+    await delay(pollMs, undefined, signal && { signal });
+  }
+}
+
+/** For waits: a member that Kubernetes calls ready gave the drill no answer. That says nothing about its promises. */
+export const unreachable = (member: string, cause?: unknown): DrillError =>
+  new DrillError("unreachable", `an answer of ${member}${cause === undefined ? "" : ` (${reasonOf(cause)})`}`, {
+    cause,
+  });
+
+/** `fetch` has the reason in the cause of its errors. */
+export const reasonOf = (error: unknown): string =>
+  error instanceof Error ? (error.cause instanceof Error ? error.cause : error).message : String(error);

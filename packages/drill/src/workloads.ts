@@ -1,0 +1,87 @@
+/** What operators do to StatefulSets, Deployments and claims. Faults and scenarios share it. */
+import { isKubeError, type KubeClient, type Resource, resource } from "@coracle/kube";
+import type { Deployment, StatefulSet } from "kubernetes-types/apps/v1.js";
+import type { PersistentVolumeClaim, Pod } from "kubernetes-types/core/v1.js";
+import { DrillError } from "./errors.ts";
+
+export interface WorkloadSite {
+  readonly kube: KubeClient;
+  readonly namespace: string;
+  waitFor(what: string, isSo: () => boolean | Promise<boolean>): Promise<void>;
+}
+
+export interface Workload {
+  /** As `kind/name`. */
+  readonly title: string;
+  /** How many replicas it had when it was found. */
+  readonly replicas: number;
+  scaleTo(replicas: number): Promise<void>;
+  /** Begins a rolling restart, as `kubectl rollout restart` does. */
+  restart(): Promise<void>;
+  /** Waits until its controller has done all that was asked. */
+  rolledOut(what: string): Promise<void>;
+}
+
+const KINDS: Readonly<Record<string, Resource<StatefulSet | Deployment>>> = {
+  statefulset: resource("apps/v1", "statefulsets"),
+  deployment: resource("apps/v1", "deployments"),
+};
+
+export const ifFound = (error: unknown): undefined => {
+  if (!isKubeError(error, "not-found")) throw error;
+};
+
+/** Finds a StatefulSet or Deployment. Rejects with `impossible` if there is none. */
+export async function findWorkload({ kube, namespace, waitFor }: WorkloadSite, name: string): Promise<Workload> {
+  for (const [kind, type] of Object.entries(KINDS)) {
+    const current = () => kube.get(type, name, { namespace });
+    const patch = async (spec: object): Promise<void> => void (await kube.patch(type, name, { spec }, { namespace }));
+    const found = await current().catch(ifFound);
+    if (!found) continue;
+    const stamp = () => ({ "kubectl.kubernetes.io/restartedAt": new Date().toISOString() });
+    return {
+      title: `${kind}/${name}`,
+      replicas: found.spec?.replicas ?? 1,
+      scaleTo: (replicas) => patch({ replicas }),
+      restart: () => patch({ template: { metadata: { annotations: stamp() } } }),
+      rolledOut: (what) => waitFor(what, async () => isRolledOut(await current())),
+    };
+  }
+  throw new DrillError("impossible", `${name} is not running here`);
+}
+
+/** Whether the controller has finished everything that the object asks for. */
+export function isRolledOut({ metadata, spec, status }: StatefulSet | Deployment): boolean {
+  const wanted = spec?.replicas ?? 1;
+  return (
+    status?.observedGeneration === metadata?.generation &&
+    (status?.replicas ?? 0) === wanted &&
+    (status?.readyReplicas ?? 0) === wanted &&
+    (status?.updatedReplicas ?? 0) === wanted
+  );
+}
+
+const claims = resource<PersistentVolumeClaim>("v1", "persistentvolumeclaims");
+
+/**
+ * Deletes a pod's claims; they go once the pod has. `renewed` waits for the new ones. Rejects with `impossible` if the
+ * pod has none, or no StatefulSet would make them again.
+ */
+export async function deleteClaims(
+  { kube, namespace, waitFor }: WorkloadSite,
+  { metadata, spec }: Pod,
+  isWiped: (claim: string) => boolean = () => true,
+): Promise<{ readonly names: readonly string[]; renewed(): Promise<void> }> {
+  // A StatefulSet names its claims after the pod. Others are shared, or the user's own.
+  const names = (spec?.volumes ?? [])
+    .flatMap(({ persistentVolumeClaim: claim }) => claim?.claimName ?? [])
+    .filter((name) => name.endsWith(`-${metadata?.name}`) && isWiped(name));
+  if (names.length === 0)
+    throw new DrillError("impossible", `${metadata?.name} has no claim from a volumeClaimTemplate`);
+  const uids = () =>
+    Promise.all(names.map(async (name) => (await kube.get(claims, name, { namespace }).catch(ifFound))?.metadata?.uid));
+  const before = await uids();
+  for (const name of names) await kube.delete(claims, name, { namespace });
+  const areNew = async () => (await uids()).every((uid, n) => uid !== undefined && uid !== before[n]);
+  return { names, renewed: () => waitFor("new claims", areNew) };
+}

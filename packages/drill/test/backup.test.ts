@@ -1,0 +1,23 @@
+import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { basename, join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
+import { saveFolder } from "../src/index.ts";
+
+it("leaves a whole backup under its label, or nothing", async () => {
+  const parent = await mkdtemp(join(tmpdir(), "coracle-backup-"));
+  onTestFinished(() => rm(parent, { recursive: true }));
+  const fill = (end: () => { label: string }) => (draft: string) => writeFile(join(draft, "data"), "x").then(end);
+  const fail = (): never => {
+    throw new RangeError("cut off");
+  };
+  await expect(saveFolder(parent, "notes", fill(fail))).rejects.toThrow("cut off");
+  expect(await readdir(parent)).toEqual([]);
+  const { folder } = await saveFolder(
+    parent,
+    "notes",
+    fill(() => ({ label: "block-7" })),
+  );
+  expect(basename(folder)).toMatch(/^notes-\d{8}T\d{6}Z-block-7$/);
+  expect(await readdir(parent, { recursive: true })).toEqual([basename(folder), join(basename(folder), "data")]);
+});

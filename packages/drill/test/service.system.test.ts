@@ -1,0 +1,101 @@
+/** The drill of a user's own service, against small servers of the test. */
+import { createServer, type RequestListener } from "node:http";
+import type { AddressInfo } from "node:net";
+import type { Operation } from "@coracle/sim";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { Claims } from "../src/claims.ts";
+import { serviceDrill } from "../src/index.ts";
+import { READER } from "../src/load.ts";
+import { counter, type ServiceInput, store } from "../src/service/models.ts";
+import { replyOf } from "../src/service/redis.ts";
+import { judge } from "../src/verdict.ts";
+
+async function serving(listener: RequestListener) {
+  const server = createServer(listener);
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  onTestFinished(() => void server.close().closeAllConnections());
+  const member = { name: "a-0", host: "127.0.0.1", port: (server.address() as AddressInfo).port };
+  return { members: () => [member], leader: () => "a-0", secret: async () => undefined };
+}
+
+const settings = { port: 1, container: "a", leader: { label: "leads" } };
+const http = serviceDrill({ ...settings, client: "http", path: "/kv/{key}" });
+
+describe("a service over HTTP", () => {
+  it("is read and written at its path, and a failed write may have happened", async () => {
+    const values = new Map<string | undefined, string>();
+    const access = await serving(async (request, response) => {
+      if (request.url === "/kv/bad") return void response.writeHead(500).end("no");
+      if (request.method === "PUT") values.set(request.url, (await request.toArray()).join(""));
+      response.writeHead(values.has(request.url) ? 200 : 404).end(values.get(request.url));
+    });
+    expect(await http.unsettled(access, 1)).toBeUndefined();
+    const { perform } = http.connect(access);
+    expect(await perform("a", { op: "get" })).toEqual({ kind: "done", output: null });
+    await perform("a", { op: "set", value: "1" });
+    expect([await perform("a", { op: "get" }), values.get("/kv/a")]).toEqual([{ kind: "done", output: "1" }, "1"]);
+    expect(await perform("bad", { op: "set", value: "1" })).toMatchObject({ kind: "unknown" });
+  });
+
+  it.each<[RequestListener, string]>([
+    [(_, response) => response.end("hello"), 'a new key was read as "hello"'],
+    [(_, response) => response.writeHead(404).end(), "PUT /kv/{key} was answered with 404"],
+    [({ method }, response) => response.writeHead(method === "GET" ? 404 : 200).end(), "and read as null"],
+  ])("shows a mistake in the settings before any fault: %#", async (listener, reason) => {
+    expect(await http.unsettled(await serving(listener), 1)).toContain(reason);
+  });
+
+  it("is unreachable, not wrong, if connections end without an answer", async () => {
+    const access = await serving(({ socket }) => socket.destroy());
+    await expect(http.unsettled(access, 1)).rejects.toMatchObject({ code: "unreachable" });
+  });
+});
+
+it("says what a module or its settings lack", () => {
+  const read = async () => null;
+  expect(() => serviceDrill({ ...settings, client: { read } })).toThrow("must export read and write");
+  expect(() => serviceDrill({ ...settings, leader: undefined, client: "http" })).toThrow("Say who leads");
+});
+
+it("reads Redis' replies only when they are whole", () => {
+  const texts = ["+OK\r\n", "$-1\r\n", "$4\r\na\r\nb\r\n", "$4\r\na\r\nb\r", "+O"];
+  expect(texts.map(replyOf)).toEqual(["OK", null, "a\r\nb", undefined, undefined]);
+  expect(() => replyOf("-NOAUTH Authentication required.\r\n")).toThrow('Add "password"');
+  expect(() => replyOf("HTTP/1.1 400\r\n")).toThrow("not Redis' protocol");
+});
+
+it("takes the newest claim for the leader, also while a deposed one repeats its own", () => {
+  const claims = new Claims();
+  const after = (member: string, isClaiming: boolean) => {
+    claims.note(member, isClaiming);
+    return claims.leader;
+  };
+  const leaders = [after("a", true), after("b", true), after("a", true), after("b", false), after("a", false)];
+  expect(leaders).toEqual(["a", "b", "b", "a", undefined]);
+});
+
+describe("a history with a thousand failed writes", () => {
+  type Op = Operation<ServiceInput, string | number | null>;
+  const op = (input: ServiceInput, output: Op["output"], calledAt: number, client = "c"): Op => {
+    return { client, key: "k", input, output, calledAt, returnedAt: output === undefined ? Infinity : calledAt + 1 };
+  };
+  const failed = (input: (n: number) => ServiceInput) =>
+    Array.from({ length: 1000 }, (_, n) => op(input(n), undefined, 10 + n));
+
+  it("of a store may show one of them, but not lose an acknowledged one", () => {
+    const first = op({ op: "set", value: "first" }, "OK", 0);
+    const history = [first, ...failed((n) => ({ op: "set", value: `v${n}` }))];
+    const verdictFor = (last: string | null) =>
+      judge([...history, op({ op: "get" }, last, 5000, READER)], store, new Map([["k", first]]));
+    expect(["first", "v7", "other"].map((last) => verdictFor(last).isLinearizable)).toEqual([true, true, false]);
+    expect(verdictFor(null).lostWrites).toEqual([{ key: "k", input: first.input, acknowledgedAtMs: 1, found: null }]);
+  });
+
+  it("of a counter may count any number of them, but no more, and never go back", () => {
+    const history = [op({ op: "add" }, 6, 0), op({ op: "add" }, 7, 2), ...failed(() => ({ op: "add" }))];
+    const verdictFor = (last: number) => judge([...history, op({ op: "get" }, last, 5000)], counter, new Map());
+    expect([7, 500, 1007, 1008].map((last) => verdictFor(last).isLinearizable)).toEqual([true, true, true, false]);
+    expect(verdictFor(1008).lostWrites).toEqual([]);
+    expect(verdictFor(6).lostWrites).toMatchObject([{ acknowledgedAtMs: 3, found: 6 }]);
+  });
+});

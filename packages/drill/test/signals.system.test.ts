@@ -1,0 +1,47 @@
+/** Signals on a cluster that is not the embedded one. A PID namespace of the test's own stands for the container. */
+import { spawnSync } from "node:child_process";
+import { type KubeClient, KubeError } from "@coracle/kube";
+import type { Pod } from "kubernetes-types/core/v1.js";
+import { expect, it } from "vitest";
+import { killProgram, pauseProgram, signalCommand } from "../src/faults/signals.ts";
+
+const podOf = (spec: object): Pod => ({ metadata: { name: "a-0" }, spec: { containers: [], ...spec } });
+
+/** Runs a script as the first process of a container. `"$@"` is the command under test. */
+const inContainer = (script: string, command: readonly string[] = []) =>
+  spawnSync("unshare", ["-rpf", "--kill-child", "--mount-proc", "sh", "-c", script, "sh", ...command], {
+    encoding: "utf8",
+    timeout: 30_000,
+    killSignal: "SIGKILL",
+  });
+const hasNamespaces = inContainer("command -v prlimit").status === 0;
+if (!hasNamespaces) console.warn("the tests of signals are skipped: they need user namespaces, unshare and prlimit");
+
+it.runIf(hasNamespaces)("kills a container's first process, which no signal from inside can", () => {
+  const { stdout, status, error } = inContainer(
+    'trap "echo TERM" TERM; kill -s KILL 1; echo alive; "$@"; while :; do :; done',
+    signalCommand(podOf({}), "KILL", 1),
+  );
+  expect([stdout, error]).toEqual(["alive\n", undefined]);
+  expect(status).not.toBe(0);
+});
+
+it.runIf(hasNamespaces)("kills the processes of its own container in a shared namespace, and no others", () => {
+  // The first process stands for the sandbox, and the first sleep for a sidecar.
+  const script = `sleep 60 & sidecar=$!
+    unshare -m sh -c 'sleep 60 & echo $! $$; exec "$@"' sh "$@" | { read -r server _; cat; echo sent; }
+    kill -s 0 $sidecar && echo sidecar lives`;
+  // The pipe ends only when the server, which has it as its output, has ended.
+  const { stdout } = inContainer(script, signalCommand(podOf({ shareProcessNamespace: true }), "KILL", undefined));
+  expect(stdout).toBe("sent\nsidecar lives\n");
+});
+
+it("refuses with the remedy where no signal can be sent, and deletes nothing in its place", async () => {
+  const kube = { raw: () => Promise.reject(new KubeError("not-found", "no")) } as unknown as KubeClient;
+  const site = { kube, namespace: "n", exec: async () => ({ code: 127, output: "prlimit: not found\n" }) };
+  const refusal = (text: RegExp) => ({ code: "impossible", message: expect.stringMatching(text) });
+  const target = { pod: podOf({}), container: "a" };
+  await expect(killProgram(site, target)).rejects.toMatchObject(refusal(/prlimit: not found.*shareProcessNamespace/));
+  await expect(pauseProgram(site, target, 1)).rejects.toMatchObject(refusal(/SIGSTOP.*shareProcessNamespace/));
+  expect(signalCommand(podOf({ hostPID: true }), "KILL", undefined)).toBeUndefined();
+});
