@@ -2,15 +2,19 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { text } from "node:stream/consumers";
 import { ownProgram } from "@coracle/testing";
-import { afterAll, expect, it } from "vitest";
+import { afterAll, expect, it, onTestFinished } from "vitest";
 import { deployBridge } from "../../src/bridge/deploy.ts";
 import { connectEthereum } from "../../src/bridge/ethereum-node.ts";
+import { LockedEvents } from "../../src/bridge/events.ts";
+import { serveSidecar } from "../../src/bridge/service.ts";
 import { runProgram } from "../../src/cli/program.ts";
+import { sidecarOf } from "../../src/node/settings.ts";
 import { bridge, fakeEthereum } from "./fake-ethereum.ts";
 
 const ethereum = await fakeEthereum();
 afterAll(() => ethereum.stop());
 const prefix = "--ethereum-sidecar.server";
+const SOON = { timeout: 60_000, interval: 50 };
 
 it("the program takes its settings from flags and variables, and ends on the wrong network", async () => {
   const args = [`${prefix}.ethereum-node-address`, `ws://${ethereum.host}/secret`, `${prefix}.address`, "127.0.0.1:0"];
@@ -24,6 +28,50 @@ it("the program takes its settings from flags and variables, and ends on the wro
   );
   expect(output).not.toContain("secret");
 });
+
+it("a validator with payout-server-address hears from that sidecar that its provider stands still", async () => {
+  const stopped = await fakeEthereum();
+  stopped.chainId = 1;
+  const settings = { network: "mainnet", "ethereum-node-address": `http://${stopped.host}`, "bridge-address": bridge };
+  const args = Object.entries({ ...settings, address: "127.0.0.1:0" }).flatMap(([name, value]) => [
+    `${prefix}.${name}`,
+    value,
+  ]);
+  const child = spawn(process.execPath, [ownProgram("systems/mezo/bin/mezod.js"), "ethereum-sidecar", ...args], {
+    env: { ...process.env, HEALTH_PORT: "0", LOG_LEVEL: "info" },
+  });
+  const ended = once(child, "exit");
+  let output = "";
+  child.stdout.on("data", (chunk) => {
+    output += chunk;
+  });
+  const events = new LockedEvents();
+  events.add([{ sequence: 1n, recipient: "ab".repeat(20), amount: 7n, block: 1 }]);
+  const unused = () => Promise.reject(new Error("the node's own sidecar was asked about payouts"));
+  const payouts = { terms: unused, offer: unused, exchange: () => ({ statuses: [], problems: [] }) };
+  const own = await serveSidecar({ events, payouts, notReady: () => undefined, version: "1", address: "127.0.0.1:0" });
+  onTestFinished(async () => {
+    child.kill();
+    await Promise.all([ended, own.stop(), stopped.stop()]);
+  });
+  const portOf = () => /serving.*?port\W+(\d+)|"port":(\d+).*"serving"/.exec(output)?.slice(1).find(Boolean);
+  await expect.poll(portOf, SOON).toBeDefined();
+  const sidecar = sidecarOf({
+    "ethereum-sidecar.client.server-address": `127.0.0.1:${own.port}`,
+    "ethereum-sidecar.client.payout-server-address": `127.0.0.1:${portOf()}`,
+    "ethereum-sidecar.client.request-timeout": 60_000,
+  });
+  onTestFinished(() => sidecar.close());
+
+  expect(await sidecar.locksFrom(1n, 1)).toMatchObject([{ amount: 7n }]);
+  expect(await sidecar.report(1n, 1)).toBeUndefined();
+  const problems = async () => (await sidecar.payouts({ validators: [], withdrawals: [] }))?.problems.join();
+  await expect.poll(problems, SOON).toContain("newest final block, 100, is of 2023");
+  // Its Ethereum is too simple for payouts, so it has no terms to tell.
+  const withdrawal = { sequence: 1n, recipient: new Uint8Array(20), amount: 1n };
+  for (const ask of [() => sidecar.payer(), () => sidecar.attest(withdrawal, new Uint8Array(65))])
+    await expect(ask()).rejects.toThrow(`The Ethereum sidecar at 127.0.0.1:${portOf()} `);
+}, 90_000);
 
 it.each([
   [[], `${prefix}.bridge-address must be an address, 0x and 40 digits, and is not given`],
