@@ -72,6 +72,7 @@ export const faultTable = {
       from: texts("names of the pods from which to cut them off (default: everybody)"),
       fromSelector: text("a label selector instead of those names"),
       keepApi: boolean("whether pods that are cut off from everybody can still reach the API server (default false)"),
+      reset: boolean("whether open connections are reset instead of going silent (default false)"),
     },
     inject: partition,
   }),
@@ -79,7 +80,7 @@ export const faultTable = {
     aim: "pods",
     needsNodeJs: true,
     summary: "delay the data that pods receive",
-    means: `${viaPreload}. Data for HTTP servers is not delayed, data for HTTP clients is`,
+    means: `${viaPreload}. Data of node:http2 is not delayed`,
     undone: fileGone,
     parameters: {
       ...podParameters,

@@ -14,6 +14,8 @@ import type { LiveFaults } from "./live-faults.ts";
 
 export const faultResource = "faults.faults.coracle.dev";
 export const faultApiVersion = "faults.coracle.dev/v1";
+/** Is "true" on the NetworkPolicy of a partition that resets open connections. */
+export const resetAnnotation = "faults.coracle.dev/reset";
 
 /**
  * `Active`: the fault is in effect. `Over`: it has done its work, or its time is over; it stays listed for another

@@ -1,6 +1,10 @@
 /** Tests what faults of pods do to the programs in them. */
-import { poll } from "@coracle/testing";
+import { once } from "node:events";
+import net from "node:net";
+import tls from "node:tls";
+import { eventually, poll } from "@coracle/testing";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { openPki } from "../../src/apiserver/pki/pki.ts";
 import type { Cluster, FaultSpec } from "../../src/index.ts";
 import { hasProc, processesOf, statOf } from "../../src/kubelet/process/proc.ts";
 import { type Agent, openCluster, startAgent, until } from "./agent.ts";
@@ -77,6 +81,80 @@ test("a partition is a NetworkPolicy that cuts pods off, and goes with the fault
   );
 });
 
+/** Isolates the first pod, and resolves when its program has noticed that. */
+async function isolateFirst(settings: { readonly reset?: boolean } = {}): Promise<string> {
+  const { id } = await cluster.faults.add({ kind: "partition", pods: ["first"], ...settings });
+  await poll(
+    () => dial(first, second),
+    (answer) => answer === "lost",
+  );
+  return id;
+}
+
+/**
+ * Connects the first pod to a server of this process, which stands for a peer that enforces nothing, as the API server
+ * is. Both sides note all that they see.
+ */
+async function connectOutside(protocol: "net" | "tls") {
+  const { certificatePem: cert, keyPem: key } = (await openPki({})).issue(["peer"]);
+  const seen: string[] = [];
+  const server = protocol === "tls" ? tls.createServer({ cert, key }) : net.createServer();
+  const accepted = once(server, protocol === "tls" ? "secureConnection" : "connection");
+  await once(server.listen(0, second.ip), "listening");
+  const { port } = server.address() as net.AddressInfo;
+  await first.run(`const seen = (kept.seen = []);
+    kept.socket = require("${protocol}").connect({ host: "${second.ip}", port: ${port}, rejectUnauthorized: false });
+    kept.socket.on("data", (bytes) => seen.push(String(bytes))).on("end", () => seen.push("<end>"));
+    kept.socket.on("error", ({ code }) => seen.push("<" + code + ">"));
+    await require("events").once(kept.socket, "${protocol === "tls" ? "secureConnect" : "connect"}");`);
+  const [socket] = (await accepted) as [net.Socket];
+  server.close();
+  socket.on("data", (bytes) => seen.push(String(bytes))).on("end", () => seen.push("<end>"));
+  socket.on("error", ({ code }: NodeJS.ErrnoException) => seen.push(`<${code}>`));
+  const bothSaw = async () => ({ pod: await first.run(`return kept.seen.join("")`), peer: seen.join("") });
+  return { socket, bothSaw };
+}
+
+test.each(["net", "tls"] as const)(
+  "a partition is silent for %s, and what was written arrives after it",
+  async (protocol) => {
+    const { socket, bothSaw } = await connectOutside(protocol);
+    const id = await isolateFirst();
+    socket.write("down");
+    await first.run(`await new Promise((resolve) => kept.socket.write("up ", resolve));
+    kept.socket.cork(); kept.socket.write("and "); kept.socket.write(Buffer.from("on")); kept.socket.end();
+    kept.socket._handle.readStop(); kept.socket._handle.readStart();`);
+    expect(await dial(first, second)).toBe("lost");
+    expect(await bothSaw()).toEqual({ pod: "", peer: "" });
+    await cluster.faults.clear(id);
+    await eventually(async () => expect(await bothSaw()).toEqual({ pod: "down<end>", peer: "up and on<end>" }));
+  },
+);
+
+test("a peer learns only after the partition that a connection was given up, and an attempt to connect goes on", async () => {
+  const { bothSaw } = await connectOutside("net");
+  const id = await isolateFirst();
+  await first.run(`kept.socket.write("never"); await require("events").once(kept.socket.destroy(), "close");
+    kept.socket = require("net").connect(7000, "${second.ip}");
+    kept.attempt = require("events").once(kept.socket, "connect");`);
+  expect(await dial(first, second)).toBe("lost");
+  expect(await bothSaw()).toEqual({ pod: "", peer: "" });
+  await cluster.faults.clear(id);
+  await eventually(async () => expect(await bothSaw()).toEqual({ pod: "", peer: "<ECONNRESET>" }));
+  await first.run("await kept.attempt; kept.socket.destroy()");
+});
+
+test("a partition with reset tells both sides at once", async () => {
+  const { bothSaw } = await connectOutside("net");
+  const id = await isolateFirst({ reset: true });
+  await eventually(async () => expect(await bothSaw()).toEqual({ pod: "<ECONNRESET>", peer: "<ECONNRESET>" }));
+  await cluster.faults.clear(id);
+  await poll(
+    () => dial(first, second),
+    (answer) => answer === "connected",
+  );
+});
+
 test("a one-way partition leaves the other way open", async () => {
   await first.run(`require("net").createServer((socket) => socket.on("error", () => {})).listen(7000)`);
   const { id } = await cluster.faults.add({ kind: "partition", selector: "name=first", direction: "in" });
@@ -106,6 +184,17 @@ test("network-delay keeps what is received back, in order", async () => {
   expect(late.text).toBe(words);
   await cluster.faults.clear(id);
   await poll(exchange, ({ firstMs }) => firstMs < 299);
+});
+
+test("network-delay also reaches an HTTP server", async () => {
+  const { id } = await cluster.faults.add({ kind: "network-delay", pods: ["second"], delayMs: 100 });
+  const tookMs = async () => {
+    const began = performance.now();
+    await second.run("");
+    return performance.now() - began;
+  };
+  await poll(tookMs, (ms) => ms >= 99);
+  await cluster.faults.clear(id);
 });
 
 test("clock-skew moves Date, also one that the program has kept, and leaves monotonic time alone", async () => {

@@ -12,15 +12,16 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type Cluster, startCluster } from "../../src/cluster.ts";
 import { isolationLevels } from "../kubelet/cluster-fixture.ts";
 
-/** Keeps one connection to the server, prints what happens to it, and reconnects when it ends. */
+/** Keeps one connection to the server, prints what happens to it, and reconnects when it is silent. */
 const dialer = `
   const net = require("net");
   function dial() {
     const socket = net.connect({ host: "echo", port: 7000 });
     const late = setTimeout(() => { console.log("no answer"); socket.destroy(); }, 300);
     socket.once("connect", () => socket.write("hello"));
-    socket.once("data", () => { clearTimeout(late); console.log("connected"); });
-    socket.on("error", (error) => console.log("lost: " + error.code));
+    socket.once("data", () => console.log("connected"));
+    socket.on("data", () => { late.refresh(); setTimeout(() => socket.write("hello"), 20); });
+    socket.on("error", () => {});
     socket.on("close", () => setTimeout(dial, 50));
   }
   dial();`;
@@ -95,7 +96,7 @@ describe.each(isolationLevels)("isolation %s", (isolation) => {
   const running = (name: string) =>
     eventually(() => expect(cluster.registry.get("pods", "default", name)?.status?.phase).toBe("Running"));
 
-  test("NetworkPolicy cuts a live connection, keeps new ones out, lets the kubelet's probes in, and goes", async () => {
+  test("NetworkPolicy silences a live connection, keeps new ones out, lets the kubelet's probes in, and goes", async () => {
     await running("dialer");
     const says = follow();
     await says("connected");
@@ -103,7 +104,8 @@ describe.each(isolationLevels)("isolation %s", (isolation) => {
       metadata: { name: "closed", namespace: "default" },
       spec: { podSelector: { matchLabels: { app: "echo" } }, ingress: [{ ports: [{ port: "p8080" }] }] },
     });
-    await says("lost: ECONNRESET");
+    // First on the open connection, then on a new one.
+    await says("no answer");
     await says("no answer");
     const ready = cluster.registry
       .get("pods", "default", "echo")

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { eventually } from "@coracle/testing";
 import type { NetworkPolicy } from "kubernetes-types/networking/v1.js";
 import { afterAll, beforeAll, expect } from "vitest";
+import { faultApiVersion, resetAnnotation } from "../../src/faults/types.ts";
 import { addressPlan } from "../../src/network/addresses.ts";
 import { claimNetwork, type NetworkClaim } from "../../src/network/claim.ts";
 import { type NetworkPolicies, startNetworkPolicies } from "../../src/network/policy/network-policies.ts";
@@ -88,13 +89,18 @@ const client = (host: string) => `
   }
   dial();`;
 
-test("a partition ends live connections, drops new ones, and heals", async () => {
+test("a partition with reset ends live connections, drops new ones, and heals", async () => {
   const peer = start(0, server);
   await peer.says("listening");
   const caller = start(1, client(plan.pods.at(0)));
   await caller.says("connected");
   registry.put("networkpolicies.networking.k8s.io", {
-    metadata: { name: "partition", namespace: "default" },
+    metadata: {
+      name: "partition",
+      namespace: "default",
+      annotations: { [resetAnnotation]: "true" },
+      ownerReferences: [{ apiVersion: faultApiVersion, kind: "Fault", name: "partition", uid: "1" }],
+    },
     spec: { podSelector: { matchLabels: { ordinal: "0" } }, policyTypes: ["Ingress", "Egress"] },
   });
   await caller.says("client saw ECONNRESET");
@@ -102,6 +108,21 @@ test("a partition ends live connections, drops new ones, and heals", async () =>
   registry.drop("networkpolicies.networking.k8s.io", "default", "partition");
   await caller.says("connected");
   expect(await readdir(dir)).toEqual([]);
+});
+
+test("a connection to a pod that is deleted is reset, although the policy alone would silence it", async () => {
+  registry.put("pods", podNamed(2));
+  registry.put("networkpolicies.networking.k8s.io", {
+    metadata: { name: "members", namespace: "default" },
+    spec: { podSelector: { matchLabels: { ordinal: "1" } }, egress: [{ to: [{ podSelector: {} }] }] },
+  });
+  await eventually(async () => expect(await readdir(dir)).toEqual(["policies.json"]));
+  await start(2, server).says("listening");
+  const caller = start(1, client(plan.pods.at(2)));
+  await caller.says("connected");
+  registry.drop("pods", "default", "node-2");
+  await caller.says("client saw ECONNRESET");
+  registry.drop("networkpolicies.networking.k8s.io", "default", "members");
 });
 
 /** Answers every datagram, and prints what it received. */

@@ -8,6 +8,14 @@ import type { Act, Seen } from "./scenario.ts";
 
 type Side = readonly DrillNode[];
 
+interface PeerInfo {
+  readonly addr: string;
+  readonly pingwait?: number;
+}
+
+/** A partition is silent, and a node keeps a silent peer for a minute. One that owes a pong this long is not heard. */
+const SILENT_SECONDS = 2;
+
 /** Takes every second node, so that both sides have miners if there are several. */
 export const partition: Act = async ({ site, nodes, before }) => {
   const cut = nodes.filter((_, n) => n % 2 === 0);
@@ -46,13 +54,16 @@ async function apart(site: ScenarioSite, [one, two]: readonly [Side, Side]): Pro
 }
 
 /**
- * Whether a node of the first side has a peer on the second. Callers check both directions: if a connection goes
+ * Whether a node of the first side hears a peer on the second. Callers check both directions: if a connection goes
  * through a Service, only one end sees the other's address.
  */
 async function hears(side: Side, other: Side): Promise<boolean> {
   const addresses = new Set(other.map(({ pod }) => pod.status?.podIP));
-  const lists = await Promise.all(side.map((node) => node.ask<readonly { readonly addr: string }[]>("getpeerinfo")));
-  return lists.filter(isAnswer).some((peers) => peers.some(({ addr }) => addresses.has(addr.replace(/:\d+$/, ""))));
+  const lists = await Promise.all(side.map((node) => node.ask<readonly PeerInfo[]>("getpeerinfo")));
+  await Promise.all(side.map((node) => node.ask<null>("ping")));
+  const isHeard = ({ addr, pingwait = 0 }: PeerInfo): boolean =>
+    addresses.has(addr.replace(/:\d+$/, "")) && pingwait < SILENT_SECONDS;
+  return lists.filter(isAnswer).some((peers) => peers.some(isHeard));
 }
 
 const isNotSettled = (error: unknown): boolean => error instanceof DrillError && error.code === "not-settled";

@@ -9,13 +9,14 @@ import { parseSelector } from "../../machinery/selectors.ts";
 import type { Registry, Stored } from "../../machinery/types.ts";
 import { FaultError } from "../errors.ts";
 import { isAimedAtPods, labelOf, namespaceOf, type PodTarget, podFilter, podsOf } from "../targets.ts";
-import { type FaultWorld, faultApiVersion, type Injected, type Named } from "../types.ts";
+import { type FaultWorld, faultApiVersion, type Injected, type Named, resetAnnotation } from "../types.ts";
 
 export interface PartitionTarget extends PodTarget {
   readonly direction?: "both" | "in" | "out" | undefined;
   readonly from?: readonly string[] | undefined;
   readonly fromSelector?: string | undefined;
   readonly keepApi?: boolean | undefined;
+  readonly reset?: boolean | undefined;
 }
 
 const policies = "networkpolicies.networking.k8s.io";
@@ -98,7 +99,7 @@ function peersBut(
 
 function policyOf(
   name: string,
-  { namespace, direction = "both" }: PartitionTarget,
+  { namespace, direction = "both", reset }: PartitionTarget,
   podSelector: LabelSelector,
   peers: NetworkPolicyPeer[],
   fault: Named,
@@ -111,6 +112,7 @@ function policyOf(
     metadata: {
       name,
       namespace: namespaceOf({ namespace }),
+      ...(reset && { annotations: { [resetAnnotation]: "true" } }),
       ownerReferences: [{ apiVersion: faultApiVersion, kind: "Fault", name: fault.name, uid: fault.uid }],
     },
     spec: {

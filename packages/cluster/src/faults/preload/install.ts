@@ -11,8 +11,9 @@ import { wrapReceiving } from "./receiving.ts";
 /** Without a file, nothing is changed. */
 export function installFaults(file: string | undefined): void {
   if (!file) return;
-  const { current } = followFile<PodFaults>(file, {});
+  const followed = followFile<PodFaults>(file, {});
+  const { current } = followed;
   wrapClock(() => current().clock);
   wrapDisk(() => current().disk);
-  wrapReceiving(() => current().network);
+  wrapReceiving(followed);
 }

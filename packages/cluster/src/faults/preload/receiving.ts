@@ -1,10 +1,12 @@
 /**
  * Simulates a slow network: received data is passed on later and in order, without blocking the data behind it. This
- * wraps `push`, which makes the data of a socket readable, after decryption. HTTP servers read the data at a lower
- * level, so they are not delayed, but their clients are.
+ * wraps `push`, which makes the data of a socket readable, after decryption. node:http2 reads the data at a lower
+ * level, so it is not delayed.
  */
 import net from "node:net";
-import { type DelayFault, delayFrom } from "../pod-faults.ts";
+import type { FollowedFile } from "../../network/preload/follow-file.ts";
+import { type DelayFault, delayFrom, type PodFaults } from "../pod-faults.ts";
+import { wrap } from "./wrap.ts";
 
 /** When this much data of a socket is delayed, the sender must wait. */
 const maxInFlightBytes = 4 * 1024 * 1024;
@@ -51,7 +53,49 @@ class Flight {
   }
 }
 
-export function wrapReceiving(faults: () => readonly DelayFault[] | undefined): void {
+export function wrapReceiving(file: FollowedFile<PodFaults>): void {
+  wrapPush(() => file.current().network);
+  wrapHttpServers(file);
+}
+
+/**
+ * An HTTP server lets its parser read directly from the handle, past `push`, until somebody listens for the socket's
+ * data. That is slower, so the listener is only added under a fault.
+ */
+function wrapHttpServers({ current, onChange }: FollowedFile<PodFaults>): void {
+  const direct = new Set<net.Socket>();
+  const divert = (): void => {
+    if (current().network === undefined) return;
+    for (const socket of direct) readThroughPush(socket);
+    direct.clear();
+  };
+  onChange(divert);
+  wrap(
+    net.Server.prototype,
+    "emit",
+    (emit) =>
+      function (...args) {
+        const hadListeners = emit.apply(this, args);
+        const [event, socket] = args;
+        const isNew = event === "connection" || event === "secureConnection";
+        if (isNew && socket instanceof net.Socket && Reflect.get(socket, "parser")) {
+          direct.add(socket.once("close", () => direct.delete(socket)));
+          divert();
+        }
+        return hadListeners;
+      },
+  );
+}
+
+function readThroughPush(socket: net.Socket): void {
+  // A socket that was upgraded has no parser any more, and its data belongs to the program.
+  if (!Reflect.get(socket, "parser")) return;
+  // If the server has stopped the handle, it must start it again itself: the stream does not know of the stop.
+  if (socket.isPaused()) socket.once("resume", () => readThroughPush(socket));
+  else socket.on("data", () => {});
+}
+
+function wrapPush(faults: () => readonly DelayFault[] | undefined): void {
   const flights = new WeakMap<net.Socket, Flight>();
   const push: Push = net.Socket.prototype.push;
   const late: Push = function (chunk, encoding) {

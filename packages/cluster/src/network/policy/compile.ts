@@ -5,10 +5,11 @@
  */
 import type { Namespace, Pod } from "kubernetes-types/core/v1.js";
 import type { NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from "kubernetes-types/networking/v1.js";
-import { faultApiVersion } from "../../faults/types.ts";
+import { faultApiVersion, resetAnnotation } from "../../faults/types.ts";
 import { type Labels, matchesSelector, selectorOf } from "../../machinery/selectors.ts";
 import {
   type Direction,
+  type FaultPolicy,
   matchesPeer,
   type PodPolicy,
   type PolicyRule,
@@ -46,7 +47,7 @@ export function policyPod({ metadata, spec, status }: Pod, address = status?.pod
   return { namespace: metadata?.namespace ?? "", address, labels: metadata?.labels ?? {}, ports };
 }
 
-type Compiled = { -readonly [D in Direction]?: number[] };
+type Compiled = { -readonly [D in Direction]?: number[] } & { faults?: FaultPolicy[] };
 
 /** Whether a fault has created the policy, to separate pods. */
 const isFault = ({ metadata }: NetworkPolicy): boolean =>
@@ -55,11 +56,12 @@ const isFault = ({ metadata }: NetworkPolicy): boolean =>
 
 export function compilePolicies({ policies, pods, namespaces }: PolicyInputs): Pick<PolicyTable, "rules" | "pods"> {
   const rules: PolicyRule[] = [];
-  const compiled: Record<string, Compiled & { faults?: Compiled[] }> = {};
+  const compiled: Record<string, Compiled> = {};
   const scope = { pods, labels: new Map(namespaces.map(({ metadata }) => [metadata?.name, metadata?.labels ?? {}])) };
   for (const policy of policies)
     for (const direction of directionsOf(policy)) {
       const selected = select(policy, pods);
+      const resets = policy.metadata?.annotations?.[resetAnnotation] === "true" && ({ resets: true } as const);
       const shared = new Map<PolicyRule, number>();
       const indexOf = (rule: PolicyRule): number => {
         const index = shared.get(rule) ?? rules.push(rule) - 1;
@@ -69,9 +71,9 @@ export function compilePolicies({ policies, pods, namespaces }: PolicyInputs): P
       const rulesFor = direction === "ingress" ? ingressRules(policy, scope) : egressRules(policy, scope);
       for (const pod of selected) {
         compiled[pod.address] ??= {};
-        const all = compiled[pod.address] as Compiled & { faults?: Compiled[] };
+        const all = compiled[pod.address] as Compiled;
         const indices = rulesFor(pod).map(indexOf);
-        if (isFault(policy)) all.faults = [...(all.faults ?? []), { [direction]: indices }];
+        if (isFault(policy)) all.faults = [...(all.faults ?? []), { [direction]: indices, ...resets }];
         else all[direction] = [...(all[direction] ?? []), ...indices];
       }
     }

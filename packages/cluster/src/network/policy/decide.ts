@@ -34,7 +34,12 @@ export interface PodPolicy {
    * What each fault leaves open. Faults separate pods that ordinary policies let connect, so a connection needs the
    * policies and every fault to allow it.
    */
-  readonly faults?: readonly Pick<PodPolicy, Direction>[];
+  readonly faults?: readonly FaultPolicy[];
+}
+
+export interface FaultPolicy extends Pick<PodPolicy, Direction> {
+  /** Whether the open connections that it forbids are reset instead of going silent. */
+  readonly resets?: true;
 }
 
 /**
@@ -52,6 +57,8 @@ export interface PolicyTable {
   readonly services?: Readonly<Record<string, readonly string[]>>;
   /** Addresses of nodes. Connections from a node itself (probes, port-forward, Ingress) are always allowed. */
   readonly nodeAddresses?: readonly string[];
+  /** Addresses of all pods, isolated or not. */
+  readonly podAddresses?: readonly string[];
 }
 
 export const noPolicy: PolicyTable = { rules: [], pods: {} };
@@ -72,21 +79,26 @@ export interface Flow {
  * of its endpoints is. The proxy then chooses the endpoint, so that endpoint checks again whether the client may
  * connect.
  */
-export function permits(table: PolicyTable, own: string, flow: Flow): boolean {
+export const permits = (table: PolicyTable, own: string, flow: Flow): boolean =>
+  allows(table, own, flow, (pod) => [pod, ...(pod.faults ?? [])]);
+
+/** Whether a fault forbids the connection that resets what it forbids. */
+export const resets = (table: PolicyTable, own: string, flow: Flow): boolean =>
+  !allows(table, own, flow, ({ faults = [] }) => faults.filter((fault) => fault.resets));
+
+/** Chooses the policies of a pod that count. */
+type Choice = (pod: PodPolicy) => readonly FaultPolicy[];
+
+function allows(table: PolicyTable, own: string, flow: Flow, choose: Choice): boolean {
   const { peer, direction } = flow;
   if (table.nodeAddresses?.includes(peer)) return true;
-  if (direction === "ingress") return passes(table, flow, peer, own);
+  const passes = (from: string, to: string): boolean =>
+    choose(table.pods[to] ?? {}).every(({ ingress }) => opens(table, ingress, flow, from)) &&
+    choose(table.pods[from] ?? {}).every(({ egress }) => opens(table, egress, flow, to));
+  if (direction === "ingress") return passes(peer, own);
   const endpoints = table.services?.[`${peer}:${flow.port}`];
-  if (endpoints) return endpoints.length === 0 || endpoints.some((endpoint) => permits(table, own, at(flow, endpoint)));
-  return passes(table, flow, own, peer);
-}
-
-function passes(table: PolicyTable, flow: Flow, from: string, to: string): boolean {
-  const [source, target] = [table.pods[from], table.pods[to]];
-  return (
-    [target, ...(target?.faults ?? [])].every((policy) => opens(table, policy?.ingress, flow, from)) &&
-    [source, ...(source?.faults ?? [])].every((policy) => opens(table, policy?.egress, flow, to))
-  );
+  if (endpoints === undefined) return passes(own, peer);
+  return endpoints.length === 0 || endpoints.some((endpoint) => allows(table, own, at(flow, endpoint), choose));
 }
 
 /** Whether one of the rules allows `peer` and the port. If there is no list of rules, everything is allowed. */

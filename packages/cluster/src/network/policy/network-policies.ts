@@ -113,6 +113,7 @@ function policyTable(
   return {
     ...compilePolicies({ policies, pods, namespaces: registry.list("namespaces") }),
     services: serviceEndpoints(registry, slices),
+    podAddresses: pods.map(({ address }) => address),
     nodeAddresses: ["127.0.0.1", ...registry.list("nodes").flatMap(addressesOf)],
   };
 }

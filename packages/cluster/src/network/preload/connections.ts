@@ -1,17 +1,15 @@
-/** Tracks the open TCP connections of this process, so that they can be closed when a new policy forbids them. */
+/** Tracks the open TCP connections of this process, so that they follow when the policies change. */
 import { constants } from "node:os";
 import { SystemError } from "../errors.ts";
 import type { Flow } from "../policy/decide.ts";
 import type { PolicyGuard } from "./guard.ts";
+import { ownerOf, type TcpHandle } from "./handles.ts";
+import type { Silences } from "./silences.ts";
 
-/**
- * The parts of `net.Socket` that are used here. `resetAndDestroy` sets `resetAndClosing` before it destroys the socket.
- */
-interface Owner {
-  destroy(error: Error): void;
-  readonly destroyed: boolean;
-  readonly writableEnded: boolean;
-  resetAndClosing?: boolean;
+interface Connection {
+  readonly flow: Flow;
+  /** Whether the policies have ever known the peer as a pod. */
+  isWithPod: boolean;
 }
 
 /** After this many new connections, entries of closed sockets are removed. */
@@ -19,48 +17,68 @@ const sweepEvery = 256;
 
 /** Holds sockets weakly, since nothing here notices when they are closed. */
 export class Connections {
-  readonly #flows = new Map<WeakRef<object>, Flow>();
+  readonly #connections = new Map<WeakRef<TcpHandle>, Connection>();
+  readonly #guard: PolicyGuard;
+  readonly #silences: Silences;
   #sinceSweep = 0;
 
-  constructor(guard: PolicyGuard) {
-    guard.onChange(() => this.#enforce(guard));
+  constructor(guard: PolicyGuard, silences: Silences) {
+    this.#guard = guard;
+    this.#silences = silences;
+    guard.onChange(() => {
+      for (const [handle, connection] of this.#sweep()) this.#enforce(handle, connection);
+    });
   }
 
-  add(handle: object, flow: Flow): void {
-    this.#flows.set(new WeakRef(handle), flow);
-    if (++this.#sinceSweep < sweepEvery) return;
-    this.#sinceSweep = 0;
-    for (const ref of this.#flows.keys()) if (!ownerOf(ref.deref())) this.#flows.delete(ref);
+  add(handle: TcpHandle, flow: Flow): void {
+    if (++this.#sinceSweep >= sweepEvery) this.#sweep();
+    this.#connections.set(new WeakRef(handle), { flow, isWithPod: this.#guard.isPod(flow.peer) });
   }
 
-  #enforce(guard: PolicyGuard): void {
-    for (const [ref, flow] of this.#flows) {
-      if (guard.permits(flow)) continue;
-      this.#flows.delete(ref);
-      const handle = ref.deref();
-      const owner = ownerOf(handle);
-      if (handle && owner) cut(handle, owner);
+  /**
+   * Turns away a connection that the kernel has accepted although it is forbidden. The peer hears nothing while it
+   * stays forbidden, and the program never sees it.
+   */
+  turnAway(handle: TcpHandle, flow: Flow): void {
+    if (!this.#guard.resets(flow)) {
+      this.#silences.begin(handle);
+      this.add(handle, flow);
     }
+    handle.reset();
+  }
+
+  /** Returns the connections that are left. */
+  #sweep(): (readonly [TcpHandle, Connection])[] {
+    this.#sinceSweep = 0;
+    return [...this.#connections].flatMap(([ref, connection]) => {
+      const handle = ref.deref();
+      if (handle && (ownerOf(handle) || this.#silences.of(handle))) return [[handle, connection] as const];
+      this.#connections.delete(ref);
+      return [];
+    });
+  }
+
+  #enforce(handle: TcpHandle, connection: Connection): void {
+    const { flow } = connection;
+    const isPod = this.#guard.isPod(flow.peer);
+    // Policies forget a deleted pod within milliseconds. Silence would then hide that its programs have ended.
+    const isPeerGone = connection.isWithPod && !isPod;
+    connection.isWithPod ||= isPod;
+    if (this.#guard.permits(flow)) this.#silences.of(handle)?.end();
+    else if (isPeerGone || this.#guard.resets(flow)) this.#cut(handle);
+    else if (ownerOf(handle)) this.#silences.begin(handle);
+  }
+
+  /**
+   * Closes a connection so that both sides see an error. Closing it normally would send FIN, which means success. The
+   * handle of a TLS socket can't be reset; there, the peer notices that the closing alert is missing.
+   */
+  #cut(handle: TcpHandle): void {
+    this.#silences.of(handle)?.abandon();
+    const owner = ownerOf(handle);
+    if (owner === undefined) return;
+    const isPlain = Reflect.get(owner, "_handle") === handle;
+    if (isPlain && !owner.writableEnded) owner.resetAndClosing = true;
+    owner.destroy(new SystemError("read", "ECONNRESET", -constants.errno.ECONNRESET));
   }
 }
-
-/**
- * Closes a connection so that both sides see an error. Closing it normally would send FIN, which means success. The
- * handle of a TLS socket can't be reset; there, the peer notices that the closing alert is missing.
- */
-function cut(handle: object, owner: Owner): void {
-  const isPlain = Reflect.get(owner, "_handle") === handle;
-  if (isPlain && !owner.writableEnded) owner.resetAndClosing = true;
-  owner.destroy(connectionReset());
-}
-
-/** The open socket that belongs to a handle. Node.js stores it under a symbol that it does not export. */
-export function ownerOf(handle: object | undefined): Owner | undefined {
-  const key = handle && Object.getOwnPropertySymbols(handle).find(({ description }) => description === "owner_symbol");
-  const owner: unknown = key && Reflect.get(handle, key);
-  const isOwner = typeof owner === "object" && owner !== null && "destroy" in owner && "destroyed" in owner;
-  return isOwner && !owner.destroyed ? (owner as Owner) : undefined;
-}
-
-/** The error that a program sees if the network loses its connection. */
-const connectionReset = (): SystemError => new SystemError("read", "ECONNRESET", -constants.errno.ECONNRESET);

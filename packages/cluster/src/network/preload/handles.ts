@@ -28,6 +28,41 @@ export interface TcpHandle extends Handle {
   /** Closes the connection with RST. */
   reset(...args: unknown[]): unknown;
   onconnection(status: number, client?: TcpHandle): void;
+  readStart(): number;
+  readStop(): number;
+  hasRef(): boolean;
+  /** Whether the socket wants to read. `net` sets this, not the handle. */
+  readonly reading?: boolean;
+  readonly writeQueueSize: number;
+  /** Only the handle of a TLS socket has this: the TCP handle below it. */
+  readonly _parent?: TcpHandle;
+}
+
+/**
+ * The parts of `net.Socket` that are used here. `resetAndDestroy` sets `resetAndClosing` before it destroys the socket.
+ */
+export interface Owner {
+  destroy(error: Error): void;
+  readonly destroyed: boolean;
+  readonly writableEnded: boolean;
+  resetAndClosing?: boolean;
+}
+
+/** The TCP handle of a socket, with or without TLS. */
+export function tcpHandleOf(socket: object): TcpHandle | undefined {
+  const handle = (socket as { readonly _handle?: TcpHandle | null })._handle;
+  return handle?._parent ?? handle ?? undefined;
+}
+
+/**
+ * The open socket that belongs to a handle. Node.js stores it under a symbol that it does not export. A socket that
+ * tries several addresses closes a handle for each.
+ */
+export function ownerOf(handle: object | undefined): Owner | undefined {
+  const key = handle && Object.getOwnPropertySymbols(handle).find(({ description }) => description === "owner_symbol");
+  const owner: unknown = key && Reflect.get(handle, key);
+  const isOwner = typeof owner === "object" && owner !== null && "destroy" in owner && "destroyed" in owner;
+  return isOwner && !owner.destroyed && tcpHandleOf(owner) === handle ? (owner as Owner) : undefined;
 }
 
 export interface ConnectRequest {
@@ -90,7 +125,7 @@ const addressMethods = ["bind", "bind6", "connect", "connect6", "getsockname", "
 export function tcpPrototype(): TcpHandle {
   const create: unknown = "_createServerHandle" in net ? net._createServerHandle : undefined;
   const handle: unknown = typeof create === "function" ? create("127.0.0.1", 0, 4) : undefined;
-  const prototype = checkedPrototype(handle, [...addressMethods, "listen", "reset"]);
+  const prototype = checkedPrototype(handle, [...addressMethods, "listen", "reset", "readStart", "readStop", "hasRef"]);
   (handle as TcpHandle).close();
   return prototype as TcpHandle;
 }

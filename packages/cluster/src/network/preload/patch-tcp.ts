@@ -1,9 +1,10 @@
 /** TCP in pods; see handles.ts. */
 import { constants } from "node:os";
 import type { Flow } from "../policy/decide.ts";
-import { Connections, ownerOf } from "./connections.ts";
+import { Connections } from "./connections.ts";
 import type { PolicyGuard } from "./guard.ts";
-import { type ConnectRequest, type Handle, ownTarget, patchBind, type TcpHandle, tcpPrototype } from "./handles.ts";
+import { type ConnectRequest, ownerOf, ownTarget, patchBind, type TcpHandle, tcpPrototype } from "./handles.ts";
+import { Silences } from "./silences.ts";
 
 /** libuv's error code for a timeout. */
 const timedOut = -constants.errno.ETIMEDOUT;
@@ -11,20 +12,23 @@ const timedOut = -constants.errno.ETIMEDOUT;
 export function patchTcp(podIp: string, guard: PolicyGuard): void {
   const prototype = tcpPrototype();
   const bound = patchBind(prototype, podIp);
-  const connections = new Connections(guard);
+  const connections = new Connections(guard, new Silences(prototype));
   const { connect, connect6, listen } = prototype;
-  const connectTo = function (this: Handle, request: ConnectRequest, peer: string, port: number): number {
+  const connectTo = function (this: TcpHandle, request: ConnectRequest, peer: string, port: number): number {
     const flow: Flow = { direction: "egress", peer, port, protocol: "TCP" };
-    if (!guard.permits(flow)) return drop(this, request);
-    if (peer.startsWith("127.") && !bound.has(this)) this.bind(podIp, 0);
-    connections.add(this, flow);
-    return connect.call(this, request, peer, port);
+    const attempt = (): number | undefined => {
+      if (!guard.permits(flow)) return undefined;
+      if (peer.startsWith("127.") && !bound.has(this)) this.bind(podIp, 0);
+      connections.add(this, flow);
+      return connect.call(this, request, peer, port);
+    };
+    return attempt() ?? retry(this, request, attempt);
   };
   Object.assign(prototype, {
-    connect(this: Handle, request: ConnectRequest, address: string, port: number): number {
+    connect(this: TcpHandle, request: ConnectRequest, address: string, port: number): number {
       return connectTo.call(this, request, ownTarget(address, podIp), port);
     },
-    connect6(this: Handle, request: ConnectRequest, address: string, port: number): number {
+    connect6(this: TcpHandle, request: ConnectRequest, address: string, port: number): number {
       const target = ownTarget(address, podIp);
       return target === podIp
         ? connectTo.call(this, request, target, port)
@@ -34,10 +38,11 @@ export function patchTcp(podIp: string, guard: PolicyGuard): void {
       const accept = this.onconnection;
       this.onconnection = function (this: TcpHandle, status: number, client?: TcpHandle): void {
         const flow = client && incoming(client);
-        const isPermitted = !flow || guard.permits(flow);
-        if (!isPermitted) client?.close();
-        else accept.call(this, status, client);
-        if (isPermitted && client && flow) connections.add(client, flow);
+        if (flow && !guard.permits(flow)) connections.turnAway(client, flow);
+        else {
+          accept.call(this, status, client);
+          if (flow) connections.add(client, flow);
+        }
       };
       return listen.call(this, backlog);
     },
@@ -57,19 +62,20 @@ function incoming(client: TcpHandle): Flow | undefined {
  * minutes.
  */
 const dropMs = 120_000;
-/** How often to check whether the program has given up. */
-const checkMs = 250;
+/** How often it is repeated. */
+const retryMs = 250;
 
 /**
- * Behaves as if packets were lost: the attempt is not refused, but times out in the end. As with a real attempt, this
- * keeps the process alive.
+ * Behaves as if packets were lost: the attempt is not refused, but repeated until it is permitted or times out. As with
+ * a real attempt, this keeps the process alive. `attempt` returns libuv's status, or undefined while it is forbidden.
  */
-function drop(handle: Handle, request: ConnectRequest): number {
+function retry(handle: TcpHandle, request: ConnectRequest, attempt: () => number | undefined): number {
   const until = performance.now() + dropMs;
   const timer = setInterval(() => {
-    const isOver = performance.now() >= until;
-    if (isOver || !ownerOf(handle)) clearInterval(timer);
-    if (isOver) request.oncomplete(timedOut, handle, request, true, true);
-  }, checkMs);
+    // Without an owner, the program has given up.
+    const status = ownerOf(handle) ? (attempt() ?? (performance.now() >= until ? timedOut : undefined)) : 0;
+    if (status !== undefined) clearInterval(timer);
+    if (status) request.oncomplete(status, handle, request, true, true);
+  }, retryMs);
   return 0;
 }
