@@ -43,9 +43,9 @@ describe("StatefulSet", () => {
     });
     expect(spec).toMatchObject({ hostname: "web-1", subdomain: "web" });
     expect(world.events("web")).toEqual([
-      "SuccessfulCreate: create Pod web-0 in StatefulSet web successful",
-      "SuccessfulCreate: create Pod web-1 in StatefulSet web successful",
-      "SuccessfulCreate: create Pod web-2 in StatefulSet web successful",
+      "SuccessfulCreate: Create Pod web-0 in StatefulSet web successful",
+      "SuccessfulCreate: Create Pod web-1 in StatefulSet web successful",
+      "SuccessfulCreate: Create Pod web-2 in StatefulSet web successful",
     ]);
     expect(world.failures).toEqual([]);
   });
@@ -137,7 +137,7 @@ describe("StatefulSet", () => {
       persistentVolumeClaim: { claimName: "data-web-0" },
     });
     expect(world.events("web")).toContain(
-      "SuccessfulCreate: create Claim data-web-0 Pod web-0 in StatefulSet web success",
+      "SuccessfulCreate: Create Claim data-web-0 Pod web-0 in StatefulSet web success",
     );
     await scale(world, 1);
     await world.settle();
@@ -162,7 +162,7 @@ describe("StatefulSet", () => {
     await world.settle();
     expect(world.podNames()).toEqual([]);
     expect(world.events("web")).toContain(
-      "FailedCreate: create Claim data-web-0 Pod web-0 in StatefulSet web failed error: pvc data-web-0 is being deleted",
+      "FailedCreate: Create Claim data-web-0 for Pod web-0 in StatefulSet web failed error: pvc data-web-0 is being deleted",
     );
     await setFinalizers([]);
     await world.settle();

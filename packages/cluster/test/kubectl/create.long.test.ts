@@ -109,7 +109,7 @@ PolicyRule:
   ["create configmap cm1 --from-literal=k=v", "configmap/cm1 created"],
   ["create configmap cm1 --from-literal=k=v", 'error: failed to create configmap: configmaps "cm1" already exists', 1],
   ["create serviceaccount sa1", "serviceaccount/sa1 created"],
-  ["get sa sa1", "NAME   SECRETS   AGE\nsa1    0         {age}"],
+  ["get sa sa1", "NAME   AGE\nsa1    {age}"],
   ["create token sa1", "{hash}.{any}.{any}".replace("{hash}", "{any}")],
   ["create token nosuch", 'error: failed to create token: serviceaccounts "nosuch" not found', 1],
   ["autoscale deployment d1 --min=1 --max=3 --cpu-percent=50", "horizontalpodautoscaler.autoscaling/d1 autoscaled"],

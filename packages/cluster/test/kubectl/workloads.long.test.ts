@@ -107,7 +107,7 @@ kubectlRows("kubectl rollout, set, scale and the workloads", { "web.yaml": web, 
   ],
   [
     "get events --field-selector involvedObject.kind=StatefulSet -o custom-columns=R:.reason,M:.message --no-headers",
-    "SuccessfulCreate   create Claim data-db-0 Pod db-0 in StatefulSet db success\nSuccessfulCreate   create Pod db-0 in StatefulSet db successful\nSuccessfulCreate   create Claim data-db-1 Pod db-1 in StatefulSet db success\nSuccessfulCreate   create Pod db-1 in StatefulSet db successful",
+    "SuccessfulCreate   Create Claim data-db-0 Pod db-0 in StatefulSet db success\nSuccessfulCreate   Create Pod db-0 in StatefulSet db successful\nSuccessfulCreate   Create Claim data-db-1 Pod db-1 in StatefulSet db success\nSuccessfulCreate   Create Pod db-1 in StatefulSet db successful",
   ],
   ["rollout history sts/db", "statefulset.apps/db\nREVISION  CHANGE-CAUSE\n1         <none>"],
   ["rollout history ds/ds", "daemonset.apps/ds\nREVISION  CHANGE-CAUSE\n1         <none>"],

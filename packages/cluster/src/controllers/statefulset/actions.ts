@@ -46,7 +46,7 @@ async function createPod(context: ControllerContext, view: SetWithHistory, { ord
   await createClaims(context, set, ordinal);
   const kept = revisions.find(({ metadata }) => metadata.name === revision);
   const template = kept ? templateOf(kept) : set.spec!.template;
-  const about = `create Pod ${podNameOf(set, ordinal)} in StatefulSet ${set.metadata.name}`;
+  const about = `Create Pod ${podNameOf(set, ordinal)} in StatefulSet ${set.metadata.name}`;
   try {
     await registry.create("pods", newPod(set, template, ordinal, revision), { fieldManager: name });
     record(set, "Normal", "SuccessfulCreate", `${about} successful`, name);
@@ -65,7 +65,7 @@ async function deletePod(context: ControllerContext, { set }: SetWithHistory, { 
     set,
     "Normal",
     "SuccessfulDelete",
-    `delete Pod ${podName} in StatefulSet ${set.metadata.name} successful`,
+    `Delete Pod ${podName} in StatefulSet ${set.metadata.name} successful`,
     name,
   );
 }

@@ -50,16 +50,17 @@ async function createClaim(
   podName: string,
 ): Promise<void> {
   const { name = "", namespace = "" } = claim.metadata ?? {};
-  const about = `create Claim ${name} Pod ${podName} in StatefulSet ${set.metadata.name}`;
+  const pod = `Pod ${podName} in StatefulSet ${set.metadata.name}`;
   const present = registry.get("persistentvolumeclaims", namespace, name);
   if (present && !isDeleting(present)) return;
   try {
     if (present) throw new StatusError("Conflict", `pvc ${name} is being deleted`);
     await registry.create("persistentvolumeclaims", claim, { fieldManager: component });
-    record(set, "Normal", "SuccessfulCreate", `${about} success`, component);
+    record(set, "Normal", "SuccessfulCreate", `Create Claim ${name} ${pod} success`, component);
   } catch (error) {
     if (isStatus(error, "AlreadyExists")) return;
-    record(set, "Warning", "FailedCreate", `${about} failed error: ${(error as Error).message}`, component);
+    const message = `Create Claim ${name} for ${pod} failed error: ${(error as Error).message}`;
+    record(set, "Warning", "FailedCreate", message, component);
     throw error;
   }
 }

@@ -1,5 +1,5 @@
 import type { ServiceAccount } from "kubernetes-types/core/v1.js";
-import { ageColumn, count, nameColumn, printer } from "../print/columns.ts";
+import { ageColumn, nameColumn, printer } from "../print/columns.ts";
 import { listBy } from "../shape/shape.ts";
 import type { Kind } from "./kind.ts";
 
@@ -11,9 +11,5 @@ export const serviceAccount: Kind = {
   shortNames: ["sa"],
   subresources: ["token"],
   shape: { secrets: listBy(["name"]) },
-  printer: printer<ServiceAccount>(
-    nameColumn,
-    count("Secrets", ({ secrets }) => secrets?.length ?? 0),
-    ageColumn,
-  ),
+  printer: printer<ServiceAccount>(nameColumn, ageColumn),
 };
