@@ -34,11 +34,16 @@ describe.runIf(isAllowed)("a container in a user namespace", () => {
   });
   afterAll(() => rmSync(dir, { recursive: true, maxRetries: 5 }));
 
-  it("has its volumes, files and host name, and can be entered", async () => {
-    const isolation = namespaceIsolation({ stage: join(dir, "root"), inUserNamespace: true, hasPidNamespace: true });
+  const other = { uid: 999, gid: 998, groups: [998] };
+
+  it.each([undefined, other])("has its volumes, files, host name and user %j, and can be entered", async (user) => {
+    const options = { inUserNamespace: true, hasPidNamespace: true, mapsUsers: true };
+    const isolation = namespaceIsolation({ stage: join(dir, "root"), ...options });
+    const ids = `${user?.uid ?? 0}:${user?.gid ?? 0}`;
+    rmSync(join(dir, "volume", "file"), { force: true });
     const spec: ContainerSpec = {
       hostname: "inside",
-      command: ["sh", "-c", "echo kept > /data/file; trap 'exit 3' TERM; while :; do sleep 0.05; done"],
+      command: ["sh", "-c", "echo $(id -u):$(id -g) > /data/file; trap 'exit 3' TERM; while :; do sleep 0.05; done"],
       env: { PATH: "/usr/bin:/bin" },
       workingDir: "/data",
       mounts: [
@@ -48,6 +53,7 @@ describe.runIf(isAllowed)("a container in a user namespace", () => {
       hostDirs: [],
       isRootReadOnly: true,
       hasTty: false,
+      ...(user && { user }),
     };
     const result = await spawnContainer(await isolation.launch(spec, dir), {
       containerID: "user-namespace-test",
@@ -59,13 +65,19 @@ describe.runIf(isAllowed)("a container in a user namespace", () => {
     });
     if (!result.ok) expect.fail(result.message);
     const { process: running } = result;
-    await expect.poll(() => readFileSync(join(dir, "volume", "file"), { encoding: "utf8", flag: "a+" })).toBe("kept\n");
-    const command = ["sh", "-c", "hostname; pwd; cat /etc/hosts file; touch /etc/x || echo sealed"];
+    await expect
+      .poll(() => readFileSync(join(dir, "volume", "file"), { encoding: "utf8", flag: "a+" }))
+      .toBe(`${ids}\n`);
+    const command = [
+      "sh",
+      "-c",
+      "hostname; pwd; cat /etc/hosts; stat -c %u:%g file; grep CapAmb /proc/1/status; touch /etc/x || echo sealed",
+    ];
     const { output } = await runToEnd(
       await isolation.enter(spec, running.identity.pid, command),
       AbortSignal.timeout(10_000),
     );
-    expect(output).toContain("inside\n/data\n127.1.1.1 me\nkept\n");
+    expect(output).toContain(`inside\n/data\n127.1.1.1 me\n${ids}\nCapAmb:\t0000000000000000\n`);
     expect(output).toContain("sealed");
     running.terminate();
     expect(await running.exit).toEqual({ exitCode: 3, wasKilled: false });

@@ -29,11 +29,12 @@ export async function chooseIsolation(
   mkdirSync(stage, { recursive: true });
   const inUserNamespace = process.getuid?.() !== 0;
   let refusal = "";
-  for (const hasPidNamespace of [true, false]) {
-    const candidate = namespaceIsolation({ stage, inUserNamespace, hasPidNamespace });
-    refusal = await tryOut(candidate, dir);
-    if (refusal === "") return candidate;
-  }
+  for (const hasPidNamespace of [true, false])
+    for (const mapsUsers of inUserNamespace ? [true, false] : [false]) {
+      const candidate = namespaceIsolation({ stage, inUserNamespace, hasPidNamespace, mapsUsers });
+      refusal = await tryOut(candidate, dir);
+      if (refusal === "") return candidate;
+    }
   if (wanted === "auto") return plainIsolation;
   const hint = "allow unprivileged user namespaces, run as root, or choose isolation `plain` or `auto`";
   throw new ContainerError("CreateContainerError", `this machine does not allow namespaces (${refusal}): ${hint}`);
@@ -54,7 +55,8 @@ const trialLimitMs = 10_000;
 
 /** Runs `true` in a container. Returns an empty text if that worked, otherwise the error. */
 async function tryOut(isolation: Isolation, dir: string): Promise<string> {
-  const { file, args, env, cwd } = await isolation.launch(trial, dir);
+  const spec = isolation.users === "mapped" ? { ...trial, user: { uid: 1, gid: 1, groups: [1] } } : trial;
+  const { file, args, env, cwd } = await isolation.launch(spec, dir);
   return await new Promise((resolve) => {
     const child = spawn(file, args, {
       env,

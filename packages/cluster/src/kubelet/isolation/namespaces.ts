@@ -17,6 +17,8 @@ export interface NamespaceOptions {
   readonly stage: string;
   readonly inUserNamespace: boolean;
   readonly hasPidNamespace: boolean;
+  /** Whether the user namespace can show other users than root. That takes util-linux 2.36. */
+  readonly mapsUsers?: boolean;
 }
 
 export function namespaceIsolation(options: NamespaceOptions): Isolation {
@@ -29,19 +31,20 @@ export function namespaceIsolation(options: NamespaceOptions): Isolation {
   };
   return {
     level: "namespaces",
-    mayChangeUser: !options.inUserNamespace && findProgram("setpriv", hostPath) !== undefined,
+    users: usersOf(options),
     async launch(spec, folder) {
       entries ??= prepare();
       const plan = planRoot(spec, { ...options, entries });
       await writeFile(`${folder}/fstab`, plan.fstab);
-      const script = setupScript(spec, plan, { stage: options.stage, template, fstab: `${folder}/fstab` });
-      const args = [...unshareFlags(options), "--", ...shellFor(spec.env), "-c", script];
+      const paths = { stage: options.stage, template, fstab: `${folder}/fstab` };
+      const script = setupScript(spec, plan, paths, becoming(spec.user, options));
+      const args = [...unshareFlags(options, spec.user), "--", ...shellFor(spec.env), "-c", script];
       return { file: hostTool("unshare"), args, env: spec.env, cwd: "/" };
     },
     async enter(spec, pid, command) {
       const inner = options.hasPidNamespace ? await firstProcess(pid) : pid;
       const flags = [`--target=${inner}`, ...nsenterFlags(options)];
-      const args = [...flags, "--", ...becoming(spec.user), ...shellFor(spec.env), ...enterArgs(command)];
+      const args = [...flags, "--", ...becoming(spec.user, options), ...shellFor(spec.env), ...enterArgs(command)];
       const { [containerMark]: _, ...unmarked } = spec.env;
       // The mark serves to find a process when its container ends. With a PID namespace it is not needed.
       const env = options.hasPidNamespace ? unmarked : spec.env;
@@ -55,12 +58,20 @@ export function namespaceIsolation(options: NamespaceOptions): Isolation {
 const hostTool = (name: string): string => findProgram(name, hostPath) ?? name;
 const hostPath = "/usr/bin:/bin:/usr/sbin:/sbin";
 
+function usersOf({ inUserNamespace, mapsUsers }: NamespaceOptions): Isolation["users"] {
+  if (findProgram("setpriv", hostPath) === undefined) return "ignored";
+  if (!inUserNamespace) return "switched";
+  return mapsUsers ? "mapped" : "ignored";
+}
+
 /**
  * Words to put before a command that runs as another user in the private root. Like other container runtimes, lets that
- * user open ports below 1024.
+ * user open ports below 1024. A user namespace has that user from the start, and can grant no ports of this machine;
+ * there, only the capabilities that built the root are dropped.
  */
-function becoming(user: ProcessUser | undefined): readonly string[] {
+function becoming(user: ProcessUser | undefined, { inUserNamespace }: NamespaceOptions): readonly string[] {
   if (user === undefined) return [];
+  if (inUserNamespace) return [hostTool("setpriv"), "--inh-caps=-all", "--ambient-caps=-all"];
   const ports = user.uid === 0 ? [] : ["--inh-caps=+net_bind_service", "--ambient-caps=+net_bind_service"];
   return [
     hostTool("setpriv"),
@@ -80,8 +91,15 @@ const nsenterFlags = ({ inUserNamespace, hasPidNamespace }: NamespaceOptions): r
   "--wd",
 ];
 
-const unshareFlags = ({ inUserNamespace, hasPidNamespace }: NamespaceOptions): readonly string[] => [
-  ...(inUserNamespace ? ["--user", "--map-root-user"] : []),
+/** The user is mapped before the root is built, because the kernel makes no second user namespace after chroot(2). */
+const mapping = (user: ProcessUser | undefined): readonly string[] =>
+  user ? [`--map-user=${user.uid}`, `--map-group=${user.gid}`, "--keep-caps"] : ["--map-root-user"];
+
+const unshareFlags = (
+  { inUserNamespace, hasPidNamespace }: NamespaceOptions,
+  user?: ProcessUser,
+): readonly string[] => [
+  ...(inUserNamespace ? ["--user", ...mapping(user)] : []),
   "--mount",
   "--uts",
   "--propagation=private",
@@ -98,7 +116,12 @@ interface SetupPaths {
  * Builds the private root, then becomes the shim inside it. Errors are written to descriptor 3, which the shim's
  * handshake uses.
  */
-function setupScript(spec: ContainerSpec, plan: RootPlan, { stage, template, fstab }: SetupPaths): string {
+function setupScript(
+  spec: ContainerSpec,
+  plan: RootPlan,
+  { stage, template, fstab }: SetupPaths,
+  become: readonly string[],
+): string {
   const root = quote(`${stage}/root`);
   const shim = shimArgs(spec.workingDir, spec.hasTty, spec.command).map(quote).join(" ");
   return [
@@ -116,7 +139,7 @@ function setupScript(spec: ContainerSpec, plan: RootPlan, { stage, template, fst
     "chroot=$(command -v chroot)",
     "exec 2>&5 5>&-",
     `PATH=${quote(spec.env.PATH ?? "")}`,
-    `exec "$chroot" ${root} ${[...becoming(spec.user), ...shellFor(spec.env)].map(quote).join(" ")} ${shimPath} ${shim}`,
+    `exec "$chroot" ${root} ${[...become, ...shellFor(spec.env)].map(quote).join(" ")} ${shimPath} ${shim}`,
   ].join("\n");
 }
 

@@ -7,7 +7,7 @@ import type { ContainerSpec, Isolation, Launch, Mount } from "./types.ts";
 
 export const plainIsolation: Isolation = {
   level: "plain",
-  mayChangeUser: false,
+  users: "ignored",
   async launch(spec, folder) {
     const cwd = `${folder}/root`;
     await mkdir(cwd, { recursive: true });

@@ -38,9 +38,7 @@ export interface ContainerSpec {
   readonly hostDirs: readonly string[];
   readonly isRootReadOnly: boolean;
   readonly hasTty: boolean;
-  /**
-   * If absent, the container runs as its default user. Only works with a private root and if the cluster runs as root.
-   */
+  /** If absent, the container runs as its default user. See `Isolation.users`. */
   readonly user?: ProcessUser;
 }
 
@@ -54,8 +52,11 @@ export interface Launch {
 
 export interface Isolation {
   readonly level: IsolationLevel;
-  /** Whether `ContainerSpec.user` has an effect. */
-  readonly mayChangeUser: boolean;
+  /**
+   * What `ContainerSpec.user` does. `switched`: the processes run as that user of the machine. `mapped`: they run as the
+   * cluster's user, and see that user and group in its place, also as the owner of files.
+   */
+  readonly users: "switched" | "mapped" | "ignored";
   /**
    * The process to start as the container's main process. It follows the shim's protocol (shim.ts) on descriptors 3 and
    * 4. `folder` belongs to the container; the launch can put files there.

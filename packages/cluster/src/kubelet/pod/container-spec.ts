@@ -77,7 +77,9 @@ export async function containerSpec(container: Container, context: SpecContext):
     hasTty: container.tty ?? false,
   };
   const user = wantedUser(pod, container, program);
-  if (user === undefined || !host.isolation.mayChangeUser) return spec;
+  const { users } = host.isolation;
+  if (user === undefined || users === "ignored") return spec;
+  if (users === "mapped") return { ...spec, user };
   return asUser(spec, user, host.options.dir) ?? spec;
 }
 

@@ -121,7 +121,7 @@ export class PodRuntime {
     const plain = await isolation.launch(spec, folder.path);
     const launch = spec.hasTty ? ptyLaunch(plain) : plain;
     // The program must be able to open /dev/stdout, so its user needs to own the log.
-    if (spec.user) {
+    if (spec.user && isolation.users === "switched") {
       await writeFile(folder.log(attempt), "", { flag: "a", mode: 0o640 });
       await chown(folder.log(attempt), spec.user.uid, spec.user.gid);
       await chmod(folder.terminationMessage, 0o666);
