@@ -5,6 +5,7 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 import type { Deployment } from "./deployment.ts";
 import { podsOfJobs } from "./jobs.ts";
 import { podPending } from "./readiness.ts";
+import { addressAdvice } from "./shared-socket.ts";
 import { podsOf } from "./wait.ts";
 
 const eventsPerPod = 5;
@@ -20,10 +21,6 @@ export async function diagnose(deployment: Deployment): Promise<string> {
   const advice = shown.some((text) => /address (already )?in use/i.test(text)) ? [addressAdvice] : [];
   return [...shown, ...more, ...advice].join("\n");
 }
-
-const addressAdvice =
-  "On the embedded cluster, a program that is not Node.js takes its port for all pods if it listens on 0.0.0.0. " +
-  "Let it listen on its pod's address: a variable from the field status.podIP.";
 
 async function diagnosePod(deployment: Deployment, pod: Pod): Promise<string> {
   const { name = "", namespace = "" } = pod.metadata ?? {};

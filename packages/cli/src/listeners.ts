@@ -38,12 +38,13 @@ export async function isListening(host: string, port: number): Promise<boolean> 
 
 const listening = "0A";
 
+const hex = (value: number, digits: number): string => value.toString(16).toUpperCase().padStart(digits, "0");
+
 /**
  * `table` is the content of /proc/net/tcp. It contains addresses in the machine's byte order, which is little-endian on
  * all platforms of Node.js.
  */
 export function listens(table: string, host: string, port: number): boolean {
-  const hex = (value: number, digits: number): string => value.toString(16).toUpperCase().padStart(digits, "0");
   const address = host
     .split(".")
     .reverse()
@@ -51,3 +52,7 @@ export function listens(table: string, host: string, port: number): boolean {
     .join("");
   return table.includes(` ${address}:${hex(port, 4)} 00000000:0000 ${listening} `);
 }
+
+/** Whether a program listens on the port at all addresses. `table` may also contain /proc/net/tcp6. */
+export const listensEverywhere = (table: string, port: number): boolean =>
+  new RegExp(` 0+:${hex(port, 4)} 0+:0000 ${listening} `).test(table);

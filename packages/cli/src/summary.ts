@@ -132,13 +132,16 @@ function firstOpenPort({ spec, status }: Pod): string {
 
 /**
  * The addresses of load balancers. Their usual ports on 127.0.0.1 are never used, since another program or cluster may
- * listen there. With `onThisMachine`, addresses that the cluster could not open are omitted.
+ * listen there. With `onThisMachine`, addresses that the cluster could not open are omitted, and a system with neither
+ * load balancer nor Ingress shows the cluster addresses of its Services, which this machine reaches too.
  */
 async function serviceAddresses(deployment: Deployment, onThisMachine: boolean): Promise<AddressLine[]> {
-  const balancers = ofKind(deployment, "Service").filter(
-    ({ object }) => (object as Service).spec?.type === "LoadBalancer",
-  );
-  const services = await thoseThatExist<Service>(deployment, balancers);
+  const all = ofKind(deployment, "Service");
+  const balancers = all.filter(({ object }) => (object as Service).spec?.type === "LoadBalancer");
+  const isInternal = onThisMachine && balancers.length + ofKind(deployment, "Ingress").length === 0;
+  // A Service that also leads to unready pods is meant for peers.
+  const forClients = all.filter(({ object }) => !(object as Service).spec?.publishNotReadyAddresses);
+  const services = await thoseThatExist<Service>(deployment, isInternal ? forClients : balancers);
   const lines = [...(await ingressAddresses(deployment)), ...services.flatMap(addressesOf)];
   const open = lines.map(async (line): Promise<AddressLine[]> => {
     const isName = isTranslated(line.host);
@@ -171,8 +174,8 @@ async function thoseThatExist<T>({ kube }: Deployment, items: readonly Item[]): 
 
 function addressesOf(service: Service): AddressLine[] {
   const [ingress] = service.status?.loadBalancer?.ingress ?? [];
-  const host = ingress?.ip ?? ingress?.hostname;
-  if (!host) return [];
+  const host = service.spec?.type === "LoadBalancer" ? (ingress?.ip ?? ingress?.hostname) : service.spec?.clusterIP;
+  if (!host || host === "None") return [];
   return (service.spec?.ports ?? []).map(({ port }) => ({ service: service.metadata?.name ?? "", host, port }));
 }
 

@@ -17,6 +17,7 @@ import {
   unprobed,
   workloadPending,
 } from "./readiness.ts";
+import { sharedSocket, socketTable } from "./shared-socket.ts";
 
 /** The pauses between checks. They get longer, since each check asks for every workload. */
 const pauses = { firstMs: 100, growth: 1.15, longestMs: 500 };
@@ -34,20 +35,23 @@ export interface WaitOptions {
   readonly timeoutMs: number;
   /** Called with what is still missing, whenever that changes. */
   readonly report: (pending: string) => void;
+  /** Whether the pods are processes of this machine. */
+  readonly isEmbedded?: boolean;
 }
 
 /**
  * Rejects with CliError if the time is over or a pod can't start. The message contains the pods' events and last log
  * lines.
  */
-export async function waitUntilServing(deployment: Deployment, { timeoutMs, report }: WaitOptions): Promise<void> {
+export async function waitUntilServing(deployment: Deployment, options: WaitOptions): Promise<void> {
+  const { timeoutMs } = options;
   const deadline = performance.now() + timeoutMs;
   const required = deployment.items.filter(({ object }) => optionalNote(object) === undefined);
-  await waitFor({ ...deployment, items: required }, deadline, report, async (reason) => {
+  await waitFor({ ...deployment, items: required }, deadline, options, async (reason) => {
     throw new CliError(`${deployment.system.name} is not up: ${reason}\n${await diagnose(deployment)}`);
   });
   const patience = Math.min(deadline, performance.now() + optionalPatienceMs);
-  await waitFor(optionalPart(deployment), patience, report, async () => undefined);
+  await waitFor(optionalPart(deployment), patience, options, async () => undefined);
 }
 
 /** Only the objects that the system does not strictly need. */
@@ -62,18 +66,21 @@ const optionalPart = (deployment: Deployment): Deployment => ({
 async function waitFor(
   deployment: Deployment,
   deadline: number,
-  report: (pending: string) => void,
+  { report, isEmbedded }: WaitOptions,
   giveUp: (reason: string) => Promise<void>,
 ): Promise<void> {
   let last: string | undefined;
   let settling = { containers: "", since: 0 };
   const jobsNow = followJobs(deployment, report);
-  const mustSettle = deployment.system.bin === undefined ? containerStates : unprobed;
+  const isUsersOwn = deployment.system.bin === undefined;
+  const mustSettle = isUsersOwn ? containerStates : unprobed;
   for (let pauseMs = pauses.firstMs; ; pauseMs = Math.min(pauseMs * pauses.growth, pauses.longestMs)) {
     const jobs = await jobsNow();
     if (jobs.failure) return giveUp(jobs.failure);
     const unready = (await firstPending(deployment)) ?? jobs.pending;
     const pods = await podsOf(deployment);
+    const shared = isEmbedded && isUsersOwn && sharedSocket(pods, await socketTable());
+    if (shared) return giveUp(shared);
     const containers = pods.flatMap(mustSettle).join();
     if (containers !== settling.containers) settling = { containers, since: performance.now() };
     const isSettled = containers === "" || performance.now() - settling.since >= settleMs;

@@ -6,12 +6,13 @@ import { runningDaemon } from "../daemon-record.ts";
 import { lookAtCluster } from "../doctor/cluster-facts.ts";
 import { clusterRules } from "../doctor/cluster-rules.ts";
 import { findingsText } from "../doctor/findings-text.ts";
+import { lowestPortOf, lowPorts } from "../doctor/low-ports.ts";
 import { lookAtMachine } from "../doctor/machine-facts.ts";
 import { machineRules } from "../doctor/machine-rules.ts";
 import type { Finding, Rule } from "../doctor/types.ts";
 import { kubectlCommand } from "../hints.ts";
-import { readManifests } from "../manifests.ts";
-import { findSystem, type System, systemNames } from "../systems.ts";
+import { type Manifest, readManifests } from "../manifests.ts";
+import { findSystem, systemNames } from "../systems.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
 
 /** Sets the exit code to 1 if something will not work. */
@@ -25,9 +26,13 @@ export async function doctor(
     (name === undefined ? await systemNames() : [name]).map((each) => findSystem(each)),
   );
   const running = context === undefined ? await runningDaemon(home) : undefined;
+  const objects = (await Promise.all(systems.map(({ manifests }) => readManifests(manifests)))).flat();
   const findings: Finding[] = [];
-  if (context === undefined)
-    findings.push(...judge(machineRules, await lookAtMachine(home, running ? [] : await shownPorts(systems), running)));
+  if (context === undefined) {
+    const machine = await lookAtMachine(home, running ? [] : shownPorts(objects), running);
+    const lowestPort = machine.hasLoopbackRange ? await lowestPortOf(running ?? { pid: process.pid }) : 0;
+    findings.push(...judge(machineRules, machine), ...lowPorts(objects, lowestPort));
+  }
   if (context !== undefined || running) {
     const kube = await connect(home, context);
     try {
@@ -47,8 +52,7 @@ export const judge = <Facts>(rules: Readonly<Record<string, Rule<Facts>>>, facts
     .sort((a, b) => Number(b.level === "fault") - Number(a.level === "fault"));
 
 /** The ports of the systems' load balancers. */
-async function shownPorts(systems: readonly System[]): Promise<readonly number[]> {
-  const objects = (await Promise.all(systems.map(({ manifests }) => readManifests(manifests)))).flat();
+function shownPorts(objects: readonly Manifest[]): readonly number[] {
   const services = objects.filter(({ kind }) => kind === "Service") as Service[];
   const balancers = services.filter(({ spec }) => spec?.type === "LoadBalancer");
   return [...new Set(balancers.flatMap(({ spec }) => (spec?.ports ?? []).map(({ port }) => port)))];

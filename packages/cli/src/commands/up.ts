@@ -5,6 +5,7 @@ import { ensureDaemon } from "../daemon-control.ts";
 import { type Deployment, planDeployment } from "../deployment.ts";
 import { lookAtImages } from "../doctor/cluster-facts.ts";
 import { findingsText } from "../doctor/findings-text.ts";
+import { lowestPortOf, lowPorts } from "../doctor/low-ports.ts";
 import { rememberFolder } from "../known-folders.ts";
 import { createMissing } from "../made-objects.ts";
 import { numberOption } from "../options.ts";
@@ -29,13 +30,15 @@ export async function up(
   let kube: KubeClient | undefined;
   let deployment: Deployment | undefined;
   let page: string | undefined;
+  let lowestPort = 0;
   const startedAt = performance.now();
   const connecting: Step = {
     title: context === undefined ? "Cluster on this machine" : `Cluster of context ${context}`,
     run: async (report) => {
       if (context === undefined) {
-        const { url, started, dashboard } = await ensureDaemon(home);
+        const { url, started, dashboard, ...daemon } = await ensureDaemon(home);
         page = dashboard;
+        lowestPort = await lowestPortOf(daemon);
         report(started ? `started at ${url}` : `runs at ${url}`);
       }
       kube = await connect(home, context);
@@ -51,13 +54,15 @@ export async function up(
     },
     {
       title: "Wait until it serves",
-      run: (report) => waitUntilServing(deployment as Deployment, { timeoutMs, report }),
+      run: (report) =>
+        waitUntilServing(deployment as Deployment, { timeoutMs, report, isEmbedded: context === undefined }),
     },
   ];
   try {
     await runSteps([connecting]);
     deployment = await planDeployment(kube as KubeClient, system);
-    const warnings = context === undefined ? [] : await lookAtImages(deployment);
+    const objects = deployment.items.map(({ object }) => object);
+    const warnings = context === undefined ? lowPorts(objects, lowestPort) : await lookAtImages(deployment);
     if (warnings.length > 0) process.stderr.write(`${findingsText(warnings)}\n`);
     await rememberFolder(home, system);
     await runSteps(steps);

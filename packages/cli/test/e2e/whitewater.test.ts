@@ -57,7 +57,9 @@ async function clear(): Promise<void> {
 
 describe.runIf(kubectl)("discovery by DNS", () => {
   it("comes up with one leader and four followers; names, log and roles are the guide's", async () => {
-    const roles = (await up("dns-srv")).pods.map(({ role }) => role).sort();
+    const summary = await up("dns-srv");
+    expect(summary.addresses.map(({ service }) => service)).toEqual(["whitewater-service", "whitewater-etcd"]);
+    const roles = summary.pods.map(({ role }) => role).sort();
     expect(roles).toEqual(["follower", "follower", "follower", "follower", "leader"]);
     await pods.voting(0, 1, 2, 3, 4);
     // If it asked DNS before the service's records existed, it hears of them only after half a minute.
@@ -75,7 +77,7 @@ describe.runIf(kubectl)("discovery by DNS", () => {
   it(
     "shows lines that reach it as they stand",
     async () => {
-      expect(await typeHints(coracle, "whitewater")).toMatch(/leader/);
+      expect(await typeHints(coracle, "whitewater")).toMatch(/ACTIVE\n(whitewater-\d .* yes\n){5}/);
       await pods.voting(0, 1, 2, 3, 4);
       expect(await typeHintsByContext(coracle, "whitewater")).toMatch(/leader/);
       await pods.voting(0, 1, 2, 3, 4);

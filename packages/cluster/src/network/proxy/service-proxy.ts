@@ -61,7 +61,7 @@ function reportRefusal({ id, at, code }: Extract<FromWorker, { type: "refused" }
     code === "EADDRINUSE"
       ? `${where} is taken by another program; the Service stays reachable at its other addresses, and ${where} follows when it is free`
       : code === "EACCES"
-        ? `${where} may not be bound by this user (ports below 1024 need a privilege)`
+        ? `${where} may not be bound by this user: choose a port from 1024 on, or run: sudo sysctl net.ipv4.ip_unprivileged_port_start=0`
         : `cannot listen on ${where} (${code})`;
   report({ namespace, name }, code === "EADDRINUSE" ? "PortTaken" : "CannotListen", message);
 }
