@@ -7,11 +7,12 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { emptyLayout, layerOf, run, writeArchive } from "./images/archive.mjs";
-import { images, root } from "./images/names.mjs";
+import { images, root, systemsNeededBy } from "./images/names.mjs";
 import { prepare } from "./prepare.mjs";
 
 const help = `node scripts/images.mjs [SYSTEM...] [--arch amd64|arm64] [--out FOLDER]
-  writes FOLDER/SYSTEM-ARCH.tar for containerd, podman, kind and Docker; without SYSTEM, for all. Takes mmdebstrap and micromamba.
+  writes FOLDER/SYSTEM-ARCH.tar for containerd, podman, kind and Docker; also for the systems whose images it runs; without SYSTEM, for all.
+  Takes mmdebstrap and micromamba.
 node scripts/images.mjs [SYSTEM...] --bake [--registry NAME] [--tag TAG] | docker buildx bake -f - [--push]
   builds by Docker for amd64 and arm64. With --registry, images are NAME/COMMAND:TAG; else they are called as the manifests call them.`;
 
@@ -39,7 +40,7 @@ if (unknown.length > 0) {
   console.error(`There is no system named ${unknown.join(", ")}. Systems: ${known.join(", ")}.\n\n${help}`);
   process.exit(2);
 }
-const wanted = positionals.length > 0 ? positionals : known;
+const wanted = positionals.length > 0 ? systemsNeededBy(positionals, all) : known;
 if (values.bake) console.log(JSON.stringify(bakePlan(), undefined, 2));
 else await writeArchives();
 

@@ -32,9 +32,16 @@ export async function images() {
   return [...found.values()].sort((a, b) => (a.names[0] < b.names[0] ? -1 : 1));
 }
 
-function namedInManifests() {
+/** The systems among `all` whose images the manifests of `systems` name. mojave also runs blockchain's, for example. */
+export function systemsNeededBy(systems, all) {
+  const named = namedInManifests(systems);
+  const needed = all.filter(({ names }) => names.some((name) => named.includes(name)));
+  return [...new Set(needed.map(({ system }) => system))].sort();
+}
+
+function namedInManifests(systems = readdirSync(join(root, "systems"))) {
   const names = new Set();
-  for (const system of readdirSync(join(root, "systems")))
+  for (const system of systems)
     for (const file of readdirSync(join(root, "systems", system, "k8s"), { recursive: true }))
       if (file.endsWith(".yaml"))
         for (const [, name] of readFileSync(join(root, "systems", system, "k8s", file), "utf8").matchAll(

@@ -19,7 +19,7 @@ import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { emptyLayout, layerOf, writeArchive } from "../images/archive.mjs";
-import { images } from "../images/names.mjs";
+import { images, systemsNeededBy } from "../images/names.mjs";
 
 /** Only GNU tar has the options that make archives reproducible. */
 const isGnu = execFileSync("tar", ["--version"], { encoding: "utf8" }).includes("GNU");
@@ -85,4 +85,10 @@ it("knows the program behind every name in the manifests", async () => {
     "mojave mojave-sequencer coracle/mojave-sequencer:0.1.0",
     "whitewater whitewater whitewater:1",
   ]);
+});
+
+it("makes every image that a system runs, also that of another system", async () => {
+  const all = await images();
+  expect(systemsNeededBy(["mojave"], all)).toEqual(["blockchain", "mojave"]);
+  expect(systemsNeededBy(["kvstore"], all)).toEqual(["kvstore"]);
 });

@@ -1,4 +1,7 @@
 /** Tests what the doctor reports when a cluster or machine lacks something, and that it reports nothing otherwise. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { root } from "@coracle/testing";
 import { expect, it } from "vitest";
 import { judge } from "../src/commands/doctor.ts";
 import type { Item } from "../src/deployment.ts";
@@ -6,6 +9,9 @@ import { clusterRules } from "../src/doctor/cluster-rules.ts";
 import { machineRules } from "../src/doctor/machine-rules.ts";
 import { quantity } from "../src/doctor/quantity.ts";
 import type { ClusterFacts, MachineFacts, SystemFacts } from "../src/doctor/types.ts";
+import { roomFor } from "../src/doctor/workload-rules.ts";
+import { readManifests } from "../src/manifests.ts";
+import { findSystem, systemNames } from "../src/systems.ts";
 
 const item = (kind: string, spec: object): Item =>
   ({ object: { kind, metadata: { name: "db" }, spec }, resource: { plural: "x" }, namespace: "db" }) as unknown as Item;
@@ -65,16 +71,21 @@ const running = (image: string, imagePullPolicy?: string) => {
 };
 
 it.each(["coracle/mezo:0.1.0", "blockchain-node:latest", "docker.io/starkgiwook/mojave-sequencer:latest"])(
-  "warns that %s would come from Docker Hub",
+  "says that %s would come from Docker Hub",
   (image) => {
     const systems = running(image);
     const warning = { level: "warning", means: expect.stringContaining("Docker Hub") };
     expect(judge(clusterRules, { ...good, systems })).toMatchObject([
-      { ...warning, what: `node n does not list the image ${image.replace("docker.io/", "")}` },
+      { ...warning, level: "fault", what: `node n does not list the image ${image.replace("docker.io/", "")}` },
     ]);
+    const [hasIt, listsNotAll] = [[image], Array.from({ length: 50 }, String)].map((images) => ({ ...node, images }));
+    expect(judge(clusterRules, { ...good, systems, nodes: [node, hasIt] })).toMatchObject([warning]);
+    expect(judge(clusterRules, { ...good, systems, nodes: [listsNotAll] })).toMatchObject([warning]);
     expect(judge(clusterRules, { ...good, systems, nodes: undefined })).toMatchObject([warning]);
     expect(judge(clusterRules, { ...good, systems, isEmbedded: true })).toEqual([]);
-    expect(judge(clusterRules, { ...good, systems: running(image, "Never") })).toEqual([]);
+    expect(judge(clusterRules, { ...good, systems: running(image, "Never") })).toMatchObject([
+      { level: "fault", means: expect.stringContaining("imagePullPolicy is Never") },
+    ]);
   },
 );
 
@@ -169,3 +180,12 @@ it.each([
   [undefined, 0],
   ["many", 0],
 ])("reads the quantity %s", (text, value) => expect(quantity(text)).toBe(value));
+
+it.each(await systemNames())("the guide gives the CPU and memory that %s requests", async (name) => {
+  const objects = await readManifests((await findSystem(name)).manifests);
+  const { cpu, memoryBytes } = roomFor({ items: objects.map((object) => ({ object }) as Item) });
+  const guide = readFileSync(join(root, "docs/guides/real-cluster.md"), "utf8");
+  const [, cores, gib] = new RegExp(`^\\| ${name} \\| \\d+ \\| (\\S+) \\| (\\S+) GiB`, "m").exec(guide) ?? [];
+  expect(Number(cores)).toBeCloseTo(cpu / 1000, 1);
+  expect(Number(gib)).toBeCloseTo(memoryBytes / 2 ** 30, 1);
+});

@@ -3,40 +3,49 @@
  * lacks such an image pulls it from Docker Hub, where these names are not the user's. Whoever owns them there would get
  * the pods' secrets and volumes.
  */
-import type { PodSpec } from "kubernetes-types/core/v1.js";
 import type { Item } from "../deployment.ts";
+import { podSpecOf } from "./pod-spec.ts";
 import type { Finding, NodeFacts } from "./types.ts";
 
 /** The repositories of our manifests, with those that mojave's had before. */
 const SHIPPED = /^(coracle\/[^/]+|(starkgiwook|1sixtech)\/mojave-[^/]+|(whitewater|blockchain-node)([:@].*)?)$/;
 
-/** Warns of each such image that a node lacks which takes pods. `nodes` is undefined if the user may not read them. */
+/** A kubelet lists only this many of its images, the largest. */
+const MAX_LISTED_IMAGES = 50;
+
+/**
+ * Finds each such image, and each that may not be pulled, that a node lacks which takes pods. It is a fault if no node
+ * has it for certain. `nodes` is undefined if the user may not read them.
+ */
 export function publicImages(items: readonly Item[], nodes: readonly NodeFacts[] | undefined): Finding[] {
   const containers = items
-    .flatMap(({ object }) => podOf(object as Workload) ?? [])
-    .flatMap((pod) => [...(pod.initContainers ?? []), ...pod.containers]);
-  const pulled = containers.filter(({ imagePullPolicy }) => imagePullPolicy !== "Never");
-  const images = new Set(pulled.map(({ image = "" }) => shortName(image)).filter((image) => SHIPPED.test(image)));
+    .flatMap(({ object }) => podSpecOf(object) ?? [])
+    .flatMap((pod) => [...(pod.initContainers ?? []), ...pod.containers])
+    .map(({ image = "", imagePullPolicy }) => ({ image: shortName(image), isPulled: imagePullPolicy !== "Never" }));
+  const images = new Set(
+    containers.filter((each) => !each.isPulled || SHIPPED.test(each.image)).map(({ image }) => image),
+  );
+  const open = nodes?.filter(({ isOpen }) => isOpen);
   return [...images].flatMap((image): Finding[] => {
-    const lacking = nodes?.filter((node) => node.isOpen && !node.images.some((name) => shortName(name) === image));
+    const lacking = open?.filter((node) => !node.images.some((name) => isNamed(name, image)));
     if (lacking?.length === 0) return [];
+    const isNowhere =
+      lacking?.length === open?.length && lacking?.every((node) => node.images.length < MAX_LISTED_IMAGES);
     return [
       {
-        level: "warning",
+        level: isNowhere ? "fault" : "warning",
         what: `${lacking ? `${listed(lacking)} not list` : "the nodes may lack"} the image ${image}`,
-        means:
-          "it would be pulled from Docker Hub, where this name is not yours: the pull fails, or somebody else's program gets the pod's secrets",
+        means: containers.some((each) => each.image === image && each.isPulled)
+          ? "it would be pulled from Docker Hub, where this name is not yours: the pull fails, or somebody else's program gets the pod's secrets"
+          : "its pods don't start there, because their imagePullPolicy is Never",
         fix: "load the image into each node, or name your own registry (docs/guides/real-cluster.md)",
       },
     ];
   });
 }
 
-interface Workload {
-  readonly spec?: { readonly template?: { readonly spec?: PodSpec }; readonly jobTemplate?: Workload };
-}
-
-const podOf = ({ spec }: Workload): PodSpec | undefined => (spec?.jobTemplate?.spec ?? spec)?.template?.spec;
+const isNamed = (listedName: string, image: string): boolean =>
+  [image, `${image}:latest`].includes(shortName(listedName));
 
 /** Container runtimes report `whitewater:1` as `docker.io/library/whitewater:1`. */
 const shortName = (image: string): string => image.replace(/^docker\.io\/(library\/)?/, "");

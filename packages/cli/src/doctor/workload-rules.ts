@@ -62,7 +62,7 @@ const told = ({ cpu, memoryBytes }: Room): string =>
   `${(cpu / 1000).toFixed(1)} cores and ${Math.round(memoryBytes / 2 ** 20)} MiB`;
 
 /** The sum of what all its pods request. */
-function roomFor({ items }: Pick<SystemFacts, "items">): Room {
+export function roomFor({ items }: Pick<SystemFacts, "items">): Room {
   return items
     .filter(({ object }) => ["StatefulSet", "Deployment"].includes(object.kind))
     .map(({ object }) => {
