@@ -1,6 +1,6 @@
 /** `status`, `members`, `move-leader`, `roles`. */
 import type { Command } from "commander";
-import { askJson } from "./client.ts";
+import { askJson, type Target } from "./client.ts";
 import { type Globals, print } from "./shared.ts";
 import { type ClusterAnswer, clusterText, type MemberLine, membersText } from "./text.ts";
 
@@ -10,18 +10,25 @@ interface Moved {
   readonly pauseMs: number;
 }
 
+/** A member that does not answer must not hold up what is known already. */
+const LEADER_TIMEOUT_MS = 2000;
+
+const knowsActive = (members: readonly MemberLine[]): boolean => members.some(({ isActive }) => isActive !== undefined);
+
 /**
- * Lists the members. Only the leader knows which ones are active, so if another member answers, the leader is asked,
- * too.
+ * Only the leader knows which members are active. If another member has answered with `seen`, the leader is looked for
+ * among the endpoints, and then at its own address, whose name may only resolve inside the cluster.
  */
-async function members({ target }: Globals): Promise<readonly MemberLine[]> {
-  const { members: seen } = await askJson<ClusterAnswer>(target, { path: "/v1/members" });
+async function withActivity(target: Target, seen: readonly MemberLine[]): Promise<readonly MemberLine[]> {
   const leader = seen.find(({ role }) => role === "leader");
-  if (!leader || seen.some(({ isActive }) => isActive !== undefined)) return seen;
-  return askJson<ClusterAnswer>({ ...target, endpoints: [leader.address] }, { path: "/v1/members" }).then(
-    (answer) => answer.members,
-    () => seen,
-  );
+  if (!leader || knowsActive(seen)) return seen;
+  const timeoutMs = Math.min(target.timeoutMs, LEADER_TIMEOUT_MS);
+  for (const endpoint of [...target.endpoints.slice(1), leader.address]) {
+    const one = { ...target, endpoints: [endpoint], timeoutMs };
+    const answer = await askJson<ClusterAnswer>(one, { path: "/v1/members" }).catch(() => undefined);
+    if (answer && knowsActive(answer.members)) return answer.members;
+  }
+  return seen;
 }
 
 export function addClusterCommands(program: Command, globals: () => Globals): void {
@@ -35,7 +42,9 @@ export function addClusterCommands(program: Command, globals: () => Globals): vo
       "\nExamples:\n  whitewater status\n  whitewater status --endpoint whitewater-0.whitewater-headless:8090 --json",
     )
     .action(async () => {
-      const answer = await askJson<ClusterAnswer>(globals().target, { path: "/v1/cluster" });
+      const { target } = globals();
+      const told = await askJson<ClusterAnswer>(target, { path: "/v1/cluster" });
+      const answer = { ...told, members: await withActivity(target, told.members) };
       show(answer, () => clusterText(answer));
     });
 
@@ -52,7 +61,8 @@ export function addClusterCommands(program: Command, globals: () => Globals): vo
     .command("list", { isDefault: true })
     .description("list the members")
     .action(async () => {
-      const all = await members(globals());
+      const { target } = globals();
+      const all = await withActivity(target, (await askJson<ClusterAnswer>(target, { path: "/v1/members" })).members);
       show(all, () => membersText(all));
     });
   group

@@ -49,7 +49,7 @@ export const membersText = (members: readonly MemberLine[]): string =>
       role,
       id,
       address,
-      isActive === undefined ? "" : isActive ? "yes" : "NO",
+      isActive === undefined ? "unknown" : isActive ? "yes" : "NO",
     ]),
   ]);
 

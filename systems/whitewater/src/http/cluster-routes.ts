@@ -17,7 +17,7 @@ export interface ShownMember {
 }
 
 function shownMembers(raft: Pick<Raft, "status">): ShownMember[] {
-  const { members, leader, progress } = raft.status();
+  const { id: self, members, leader, progress } = raft.status();
   return members.map(({ id, name, address, isLearner }) => {
     const own = progress.find((each) => each.id === id);
     return {
@@ -25,6 +25,7 @@ function shownMembers(raft: Pick<Raft, "status">): ShownMember[] {
       name,
       address,
       role: id === leader ? "leader" : isLearner ? "learner" : "follower",
+      ...(id === self && id === leader && { isActive: true }),
       ...(own && { matchIndex: own.matchIndex, isActive: own.isActive }),
     };
   });
