@@ -58,7 +58,9 @@ const absentPods: Check = (settings, { registry, machines }) => {
   });
   const [own, other] = sides.map((side) => podsOf(registry, side));
   const isAlone = own?.length === 1 && other?.every(podFilter(settings)) === true;
-  return absent.length === 0 && isAlone ? ["A pod always reaches itself. Name other pods in from."] : absent;
+  return absent.length === 0 && isAlone
+    ? ["A pod always reaches itself. Name other pods in from."]
+    : absent.slice(0, 1);
 };
 
 const containersOf = ({ spec }: Pod) => [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
