@@ -17,15 +17,23 @@ done
 
 mirror=${DEBIAN_MIRROR:-http://deb.debian.org/debian}
 security=${DEBIAN_SECURITY_MIRROR:-http://deb.debian.org/debian-security}
+
+# unpack PACKAGES TAR_ARGUMENT...: extracts files of these packages and of those that they depend on.
+unpack() {
+  mmdebstrap --quiet --variant=extract --mode=chrootless --architectures="$arch" --format=tar --include="$1" "" "$folder.tar" \
+    "deb $mirror trixie main" "deb $mirror trixie-updates main" "deb $security trixie-security main"
+  shift
+  tar -xf "$folder.tar" -C "$folder" "$@"
+  rm "$folder.tar"
+}
+
+mkdir -p "$folder"
 # Use dash, which runs the programs on the PATH. In some builds of busybox, the shell prefers its own nc, which lacks
 # -z.
-mmdebstrap --quiet --variant=extract --mode=chrootless --architectures="$arch" --format=tar \
-  --include=dash,busybox,netcat-openbsd,libstdc++6 "" "$folder.tar" \
-  "deb $mirror trixie main" "deb $mirror trixie-updates main" "deb $security trixie-security main"
-mkdir -p "$folder"
-tar -xf "$folder.tar" -C "$folder" --exclude='./dev/*' --exclude='./etc/*' --exclude='./var/*' \
+unpack dash,busybox,netcat-openbsd,libstdc++6,libsmartcols1 --exclude='./dev/*' --exclude='./etc/*' --exclude='./var/*' \
   --exclude='./usr/share/*' --exclude='./usr/lib/*/gconv/*' --exclude='./usr/sbin/*'
-rm "$folder.tar"
+# Drills kill a container's first process with prlimit, which needs libsmartcols.
+unpack util-linux ./usr/bin/prlimit
 
 micromamba create --yes --quiet --always-copy --platform "$platform" --relocate-prefix /opt/node \
   --prefix "$folder/opt/node" --override-channels --channel conda-forge "nodejs=${NODE_VERSION:-26}" curl ca-certificates >&2
