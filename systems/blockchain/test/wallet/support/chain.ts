@@ -59,7 +59,7 @@ export class TestChain implements WalletChain {
 
   /** Adds a block whose reward goes to this script. */
   mine(to: Buffer, transactions: readonly Transaction[] = [], pool?: TestPool): Block {
-    const block = this.#block([coinbase(to, ++this.#nonce), ...transactions]);
+    const block = this.#block([coinbase(to, ++this.#nonce), ...parentsFirst(transactions)]);
     this.blocks.push(block);
     const poolFirst = this.#nonce % 3 === 0;
     if (poolFirst) pool?.confirm(block);
@@ -93,6 +93,19 @@ export class TestChain implements WalletChain {
     const header = { version: 4, previous, merkleRoot: txid(transactions[0]!), time, bits: 0, nonce: ++this.#nonce };
     return { header, transactions };
   }
+}
+
+/** After a reorganisation the pool has children before their parents, as no valid block does. */
+function parentsFirst(transactions: readonly Transaction[]): readonly Transaction[] {
+  const byId = new Map(transactions.map((one) => [hashKey(txid(one)), one]));
+  const sorted = new Set<Transaction>();
+  const add = (one: Transaction | undefined): void => {
+    if (!one || sorted.has(one)) return;
+    for (const { prevout } of one.inputs) add(byId.get(hashKey(prevout.hash)));
+    sorted.add(one);
+  };
+  for (const one of transactions) add(one);
+  return [...sorted];
 }
 
 function indexOf(blocks: readonly Block[]): ReadonlyMap<string, Placed[]> {
