@@ -151,7 +151,7 @@ export interface Mempool {
   forgetOrphansOf(sender: number): void;
   /** All entries, in the order in which they came. */
   entries(): IterableIterator<MempoolEntry>;
-  /** All entries, the best ancestor fee rate first. Does not build a list of all. */
+  /** All entries, the best ancestor fee rate first, as they were at the first step. Does not sort all. */
   byAncestorRate(): IterableIterator<MempoolEntry>;
   /** The transaction in the pool that spends the output. */
   spender(outpoint: OutPoint): MempoolEntry | undefined;

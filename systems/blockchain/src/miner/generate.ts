@@ -4,6 +4,7 @@ import { targetOf, workOf } from "../consensus/target.ts";
 import { BlockchainError } from "../errors.ts";
 import { type Block, blockHash, encodeHeader } from "../primitives/block.ts";
 import { outPointKey, type Transaction, txid } from "../primitives/transaction.ts";
+import type { Steps } from "../turns.ts";
 import { createScanner, type Scanner } from "./hash/scanner.ts";
 import type { Hashers } from "./threads/hashers.ts";
 
@@ -94,10 +95,10 @@ export async function requireValid(chain: Chain, block: Block): Promise<void> {
  * The total fees of transactions that a block will contain. Unknown outputs count as 0: the chain will refuse whatever
  * spends them.
  */
-export function feesOf(
+export function* feesOf(
   transactions: readonly Transaction[],
   coin: (outpoint: { hash: Buffer; index: number }) => Coin | undefined,
-): number {
+): Steps<number> {
   const made = new Map<string, number>();
   let fees = 0;
   for (const tx of transactions) {
@@ -107,6 +108,7 @@ export function feesOf(
       fees -= value;
       made.set(outPointKey({ hash, index }), value);
     }
+    yield;
   }
   return Math.max(0, fees);
 }

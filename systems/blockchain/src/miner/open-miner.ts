@@ -11,6 +11,7 @@ import type { Mempool } from "../mempool/types.ts";
 import { type Block, blockHash } from "../primitives/block.ts";
 import { hashText } from "../primitives/hash.ts";
 import type { Transaction } from "../primitives/transaction.ts";
+import { inSlices } from "../turns.ts";
 import { feesOf, NonceFinder, requireValid, submit } from "./generate.ts";
 import { HashRate } from "./hash-rate.ts";
 import { type MinerOptions, type ResolvedMinerOptions, resolve } from "./options.ts";
@@ -101,15 +102,15 @@ class NodeMiner implements Miner {
     this.#round.abort();
   }
 
-  template(): BlockTemplate {
+  template(): Promise<BlockTemplate> {
     const { chain, mempool } = this.#options;
     return this.#templateOf(this.#mistrusted?.equals(chain.tip.hash) ? undefined : mempool);
   }
 
-  #templateOf(pool: Mempool | undefined): BlockTemplate {
+  async #templateOf(pool: Mempool | undefined): Promise<BlockTemplate> {
     const { chain, clock, minFeeRate } = this.#options;
     const nowSeconds = Math.floor(clock.wallMs() / 1000);
-    const template = createTemplate({ chain, pool, nowSeconds, minFeeRate });
+    const template = await createTemplate({ chain, pool, nowSeconds, minFeeRate });
     this.#lastTemplate = { weight: template.weight, transactionCount: template.entries.length };
     return template;
   }
@@ -126,14 +127,16 @@ class NodeMiner implements Miner {
   generateBlock(script: Buffer, transactions: readonly Transaction[], { submit = true } = {}): Promise<Block> {
     return this.#inTurn(async (signal) => {
       const { chain } = this.#options;
-      const { height, version, previous, time, bits } = this.#templateOf(undefined);
-      const fees = feesOf(transactions, (outpoint) => chain.coin(outpoint));
-      const body = createBody({
-        height,
-        transactions,
-        coinbaseValue: blockSubsidy(chain.network, height) + fees,
-        allowsWitness: isActiveAt(chain.network.softForks, "segwit", height),
-      });
+      const { height, version, previous, time, bits } = await this.#templateOf(undefined);
+      const fees = await inSlices(feesOf(transactions, (outpoint) => chain.coin(outpoint)));
+      const body = await inSlices(
+        createBody({
+          height,
+          transactions,
+          coinbaseValue: blockSubsidy(chain.network, height) + fees,
+          allowsWitness: isActiveAt(chain.network.softForks, "segwit", height),
+        }),
+      );
       const blockOf = (extraNonce: number): Block => {
         const { merkleRoot, transactions: all } = body.of(script, extraNonce);
         return { header: { version, previous, merkleRoot, time, bits, nonce: 0 }, transactions: all };
@@ -163,7 +166,7 @@ class NodeMiner implements Miner {
       try {
         this.#waitingFor = this.#obstacle();
         if (this.#waitingFor) await this.#pause(TICK_MS, round);
-        else await this.#mineOne(this.template(), this.#script as Buffer, round);
+        else await this.#mineOne(await this.template(), this.#script as Buffer, round);
       } catch (error) {
         logger.error("mining failed and is tried again", { error });
         await this.#pause(RETRY_MS, signal);
@@ -196,16 +199,24 @@ class NodeMiner implements Miner {
     const begun = clock.now();
     let seen = mempool.sequence;
     let cancel = (): void => undefined;
-    const again = (): void => {
+    let isStopped = false;
+    const paysMore = async (): Promise<boolean> => (await this.template()).fees > template.fees;
+    const again = async (): Promise<void> => {
       this.#rate.record(this.#hashers.hashes, clock.now());
       const isOld = clock.now() - begun > MAX_AGE_MS;
       const isPoolNew = mempool.sequence !== seen;
       seen = mempool.sequence;
-      if (isOld || this.#obstacle() || (isPoolNew && this.template().fees > template.fees)) this.#round.abort();
+      // If no template can be made, the next round reports why.
+      const isOutdated = isOld || this.#obstacle() || (isPoolNew && (await paysMore().catch(() => true)));
+      if (isStopped) return;
+      if (isOutdated) this.#round.abort();
       else cancel = clock.after(TICK_MS, again);
     };
     cancel = clock.after(TICK_MS, again);
-    return () => cancel();
+    return () => {
+      isStopped = true;
+      cancel();
+    };
   }
 
   /** Why the miner can't or shouldn't mine now. */
@@ -236,7 +247,7 @@ class NodeMiner implements Miner {
     let left = maxTries ?? Number.MAX_SAFE_INTEGER;
     try {
       while (hashes.length < count && left > 0 && !signal.aborted) {
-        const template = this.template();
+        const template = await this.template();
         const blockOf = (extraNonce: number): Block => template.block(script, extraNonce);
         const found = await this.#finder.find({ blockOf, maxHashes: left, signal });
         left -= found.hashes;

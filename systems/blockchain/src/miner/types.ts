@@ -58,7 +58,7 @@ export interface Miner {
   stop(): Promise<void>;
   /** Sets the script that blocks pay from now on. */
   setScript(script: Buffer): void;
-  template(): BlockTemplate;
+  template(): Promise<BlockTemplate>;
   /**
    * Mines `count` blocks now, whatever the policy. Rejects if the chain refuses one. After `maxTries` hashes in total,
    * it resolves with the blocks found so far.

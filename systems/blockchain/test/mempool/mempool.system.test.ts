@@ -233,7 +233,7 @@ describe("reorganisations", () => {
     );
     expect(mempool.get(txid(grandchild))!.ancestors).toMatchObject({ count: 3, fees: 3000 });
     expect(mempool.get(txid(parent))!.descendants.count).toBe(3);
-    const template = node.miner.template();
+    const template = await node.miner.template();
     expect(template.entries.map(({ tx }) => tx)).toEqual([parent, child, grandchild]);
   });
 
@@ -343,7 +343,7 @@ describe("fee estimates", () => {
     }
     const { feeRate, blocks } = node.mempool.estimateFee(1);
     expect(blocks).toBe(2);
-    const paid = (10_000 * 1000) / node.miner.template().coinbase(scriptOf(0), 0).outputs.length;
+    const paid = (10_000 * 1000) / (await node.miner.template()).coinbase(scriptOf(0), 0).outputs.length;
     expect(feeRate).toBeGreaterThan(50_000);
     expect(feeRate).toBeLessThan(paid);
     const { rate, pass, fail } = node.mempool.explainFee(2, 0.85);

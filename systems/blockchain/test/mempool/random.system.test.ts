@@ -144,7 +144,7 @@ describe("a random history of the pool", () => {
         expect(node.mempool.size).toBe(before);
       }
       assertConsistent(node);
-      const block = node.miner.template().block(scriptOf(0), 0);
+      const block = (await node.miner.template()).block(scriptOf(0), 0);
       expect(await node.chain.testBlock(block)).toEqual({ ok: true });
     }
   });

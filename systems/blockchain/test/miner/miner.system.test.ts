@@ -12,9 +12,11 @@ import { blockHash } from "../../src/primitives/block.ts";
 import { hashText } from "../../src/primitives/hash.ts";
 import { merkleRoot } from "../../src/primitives/merkle.ts";
 import { txid } from "../../src/primitives/transaction.ts";
+import { atOnce } from "../../src/turns.ts";
 import { genesis, simpleRules } from "../chain/support/blocks.ts";
 import { network, outputOf, scriptOf, spend, TestNode } from "../chain/support/node.ts";
 import { Random } from "../chain/support/random.ts";
+import { shortSlices, turnsDuring } from "../rpc/support/turns.ts";
 
 const SOON = { timeout: 20_000, interval: 20 };
 const sha256 = (bytes: Buffer): Buffer => createHash("sha256").update(bytes).digest();
@@ -56,7 +58,7 @@ describe("the scanner", () => {
 describe("a merkle branch", () => {
   it.each([1, 2, 3, 4, 5, 8, 9, 31])("leads from the first of %i leaves to the root", (count) => {
     const leaves = Array.from({ length: count }, (_, i) => sha256(Buffer.from([i])));
-    expect(rootOver(leaves[0]!, merkleBranch(leaves.slice(1)))).toEqual(merkleRoot(leaves).root);
+    expect(rootOver(leaves[0]!, atOnce(merkleBranch(leaves.slice(1))))).toEqual(merkleRoot(leaves).root);
   });
 });
 
@@ -140,7 +142,7 @@ describe("a miner", () => {
     const middle = spend([b!], [{ value: 50e8 - 20_000, owner: 1 }]);
     const low = spend([c!], [{ value: 50e8 - 500, owner: 1 }]);
     for (const tx of [low, poor, middle, rich]) expect(node.mempool.accept(tx)).toMatchObject({ ok: true });
-    const template = node.miner.template();
+    const template = await node.miner.template();
     expect(template.entries.map(({ tx }) => tx)).toEqual([poor, rich, middle, low]);
     expect(template.fees).toBe(121_500);
     await node.mine(1, 7);
@@ -148,17 +150,29 @@ describe("a miner", () => {
     expect(node.mempool.size).toBe(0);
   });
 
+  it("selects in slices, and again if a selected transaction is replaced meanwhile", async () => {
+    await using node = await TestNode.open();
+    const coins = await node.ripe(5);
+    const pay = (at: number, fee: number) => spend([coins[at]!], [{ value: 50e8 - fee, owner: 1 }]);
+    for (const at of coins.keys()) node.mempool.accept(pay(at, 9_000 - at));
+    shortSlices();
+    const replace = (turn: number) => turn === 3 && node.mempool.accept(pay(0, 20_000));
+    const { value } = await turnsDuring(() => node.miner.template(), replace);
+    expect(value.entries.map(({ fee }) => fee)).toEqual([20_000, 8_999, 8_998, 8_997, 8_996]);
+  });
+
   it("leaves as much space for a pool's coinbase as Bitcoin Core", async () => {
     await using node = await TestNode.open();
     const [coin] = await node.ripe(1);
     node.mempool.accept(spend([coin!], [{ value: 49e8, owner: 1 }]));
     const [entry] = node.mempool.entries();
-    const countOf = (weight: number): number => {
+    const countOf = async (weight: number): Promise<number> => {
       const heavy = Object.create(entry!, { weight: { value: weight } });
       const pool = { byAncestorRate: () => [heavy].values(), ancestorsOf: () => [], descendantsOf: () => [] };
-      return createTemplate({ chain: node.chain, pool: pool as never, minFeeRate: 0, nowSeconds: 0 }).entries.length;
+      return (await createTemplate({ chain: node.chain, pool: pool as never, minFeeRate: 0, nowSeconds: 0 })).entries
+        .length;
     };
-    expect([countOf(3_992_000), countOf(3_992_001)]).toEqual([1, 0]);
+    expect([await countOf(3_992_000), await countOf(3_992_001)]).toEqual([1, 0]);
   });
 
   it("mines in the background, begins anew on another tip, and waits for what its policy says", async () => {

@@ -103,40 +103,10 @@ export class PoolEntry implements MempoolEntry {
   }
 }
 
-/**
- * Compares fees per size without dividing. The products stay below 2^53 for all realistic fees and sizes, which is
- * accurate enough for ranking.
- */
-const isHigherRate = (feeA: number, sizeA: number, feeB: number, sizeB: number): number => feeA * sizeB - feeB * sizeA;
+/** What counts for mining: the fee rate of the entry with its ancestors in the pool, or its own if that is lower. */
+export const minedRate = ({ modifiedFee, vsize, ancestors }: PoolEntry): number =>
+  Math.min(modifiedFee / vsize, ancestors.fees / ancestors.vsize);
 
-/**
- * Ranks entries for mining by fee rate: that of the entry together with its ancestors in the pool, or that of the entry
- * alone if it is lower.
- */
-export function byAncestorRate(a: PoolEntry, b: PoolEntry): boolean {
-  const [x, y] = [minedRate(a), minedRate(b)];
-  const difference = isHigherRate(x.fees, x.vsize, y.fees, y.vsize);
-  return difference > 0 || (difference === 0 && a.key < b.key);
-}
-
-function minedRate(entry: PoolEntry): { readonly fees: number; readonly vsize: number } {
-  const own = { fees: entry.modifiedFee, vsize: entry.vsize };
-  return isHigherRate(own.fees, own.vsize, entry.ancestors.fees, entry.ancestors.vsize) < 0 ? own : entry.ancestors;
-}
-
-/**
- * Ranks entries for eviction, the least valuable first: by the fee rate of the entry together with its descendants, or
- * that of the entry alone if it is higher.
- */
-export function byWorth(a: PoolEntry, b: PoolEntry): boolean {
-  const [x, y] = [worth(a), worth(b)];
-  const difference = isHigherRate(x.fees, x.vsize, y.fees, y.vsize);
-  return difference < 0 || (difference === 0 && a.time > b.time);
-}
-
-function worth(entry: PoolEntry): { readonly fees: number; readonly vsize: number } {
-  const own = { fees: entry.modifiedFee, vsize: entry.vsize };
-  return isHigherRate(own.fees, own.vsize, entry.descendants.fees, entry.descendants.vsize) > 0
-    ? own
-    : entry.descendants;
-}
+/** What counts for eviction: the fee rate of the entry with its descendants, or its own if that is higher. */
+export const worth = ({ modifiedFee, vsize, descendants }: PoolEntry): number =>
+  Math.max(modifiedFee / vsize, descendants.fees / descendants.vsize);

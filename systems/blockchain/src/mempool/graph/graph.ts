@@ -9,7 +9,7 @@
  */
 import { hashKey } from "../../primitives/hash.ts";
 import { type OutPoint, outPointKey } from "../../primitives/transaction.ts";
-import { byAncestorRate, byWorth, type MutableRelatives, type PoolEntry } from "./entry.ts";
+import { type MutableRelatives, minedRate, type PoolEntry, worth } from "./entry.ts";
 import { IndexedHeap } from "./heap.ts";
 
 export class PoolGraph {
@@ -17,8 +17,11 @@ export class PoolGraph {
   readonly #byWtxid = new Map<string, PoolEntry>();
   /** By the output that they spend. */
   readonly #spenders = new Map<string, PoolEntry>();
-  readonly #mining = new IndexedHeap<PoolEntry>(byAncestorRate);
-  readonly #eviction = new IndexedHeap<PoolEntry>(byWorth);
+  readonly #mining = new IndexedHeap<PoolEntry>(minedRate, (a, b) => a.key < b.key);
+  readonly #eviction = new IndexedHeap<PoolEntry>(
+    (entry) => -worth(entry),
+    (a, b) => a.time > b.time,
+  );
   vbytes = 0;
   usageBytes = 0;
   totalFee = 0;
@@ -84,15 +87,7 @@ export class PoolGraph {
 
   /** Removes an entry but not its descendants. */
   remove(entry: PoolEntry): void {
-    const ancestors = this.withAncestors(entry);
-    const descendants = this.withDescendants([entry]);
-    for (const other of descendants) if (other !== entry) this.#adjust(other, "ancestors", entry, -1);
-    for (const other of ancestors) if (other !== entry) this.#adjust(other, "descendants", entry, -1);
-    // Entries that were related only through this one are no longer related, so their totals must be counted again.
-    this.#unlink(entry);
-    if (ancestors.size > 1 && descendants.size > 1) {
-      for (const other of [...ancestors, ...descendants]) if (other !== entry) this.#recount(other);
-    }
+    if (entry.parents.size + entry.children.size > 0) this.#unrelate(entry);
     this.entries.delete(entry.key);
     this.#byWtxid.delete(hashKey(entry.wtxid));
     for (const { prevout } of entry.tx.inputs) this.#spenders.delete(outPointKey(prevout));
@@ -127,6 +122,18 @@ export class PoolGraph {
     for (const other of ancestors) if (other !== entry) this.#recountOrAdd(other, entry);
     if (entry.children.size === 0) return;
     for (const other of this.withDescendants([entry])) if (other !== entry) this.#recount(other);
+  }
+
+  #unrelate(entry: PoolEntry): void {
+    const ancestors = this.withAncestors(entry);
+    const descendants = this.withDescendants([entry]);
+    for (const other of descendants) if (other !== entry) this.#adjust(other, "ancestors", entry, -1);
+    for (const other of ancestors) if (other !== entry) this.#adjust(other, "descendants", entry, -1);
+    // Entries that were related only through this one are no longer related, so their totals must be counted again.
+    this.#unlink(entry);
+    if (ancestors.size > 1 && descendants.size > 1) {
+      for (const other of [...ancestors, ...descendants]) if (other !== entry) this.#recount(other);
+    }
   }
 
   /** Updates an ancestor of a new entry. If the new entry has no descendants, adding it to the totals is enough. */

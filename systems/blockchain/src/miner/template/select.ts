@@ -7,6 +7,7 @@ import { IndexedHeap } from "../../mempool/graph/heap.ts";
 import { feeAt } from "../../mempool/policy/policy.ts";
 import type { Mempool, MempoolEntry } from "../../mempool/types.ts";
 import { hasWitness } from "../../primitives/transaction.ts";
+import type { Steps } from "../../turns.ts";
 
 export interface Room {
   readonly weight: number;
@@ -38,20 +39,21 @@ interface Package {
 
 const isHigher = (a: Package, b: Package): boolean => a.fees * b.vsize > b.fees * a.vsize;
 
-export function selectTransactions(
+/** If the pool changes between two steps, the selection is valid only if tip and selected entries are still there. */
+export function* selectTransactions(
   pool: Pick<Mempool, "byAncestorRate" | "ancestorsOf" | "descendantsOf">,
   room: Room,
-): Selection {
+): Steps<Selection> {
   const taken = new Set<MempoolEntry>();
   const unfit = new Set<MempoolEntry>();
   const changed = new Map<MempoolEntry, Package>();
-  const best = new IndexedHeap<Package>(isHigher);
+  const best = new IndexedHeap<Package>(({ fees, vsize }) => fees / vsize);
   const fresh = pool.byAncestorRate();
   const total = { fees: 0, weight: 0, sigopCost: 0 };
   const isOpen = (entry: MempoolEntry): boolean => !taken.has(entry) && !unfit.has(entry);
   let next = nextFresh();
   let misfits = 0;
-  while (next || best.first) {
+  for (; next || best.first; yield) {
     const chosen = best.first && (!next || isHigher(best.first, next)) ? best.first : (next as Package);
     if (chosen.fees < feeAt(room.minFeeRate, chosen.vsize)) break;
     best.remove(chosen);

@@ -10,6 +10,7 @@ import { zeroHash } from "../../primitives/hash.ts";
 import { witnessCommitment, witnessCommitmentScript } from "../../primitives/merkle.ts";
 import { type Transaction, txid } from "../../primitives/transaction.ts";
 import { pushNumber, pushOf } from "../../script/parse.ts";
+import { atOnce, inSlices, type Steps } from "../../turns.ts";
 import type { BlockTemplate } from "../types.ts";
 import { merkleBranch, rootOver } from "./merkle-branch.ts";
 import { selectTransactions } from "./select.ts";
@@ -33,7 +34,22 @@ export interface TemplateParts {
   readonly minFeeRate: number | undefined;
 }
 
-export function createTemplate({ chain, pool, nowSeconds, minFeeRate }: TemplateParts): BlockTemplate {
+/** If the pool loses selected transactions faster than it can be read, the last attempt makes no pause. */
+const MAX_SLICED_ATTEMPTS = 3;
+
+/** Works in slices, and begins again if the tip moves or a selected transaction leaves the pool meanwhile. */
+export async function createTemplate(parts: TemplateParts): Promise<BlockTemplate> {
+  const { chain, pool } = parts;
+  for (let attempt = 0; attempt < MAX_SLICED_ATTEMPTS; attempt++) {
+    const [{ tip }, sequence] = [chain, pool?.sequence];
+    const template = await inSlices(templateSteps(parts));
+    const isIntact = pool?.sequence === sequence || template.entries.every((entry) => pool?.get(entry.txid) === entry);
+    if (chain.tip === tip && isIntact) return template;
+  }
+  return atOnce(templateSteps(parts));
+}
+
+function* templateSteps({ chain, pool, nowSeconds, minFeeRate }: TemplateParts): Steps<BlockTemplate> {
   const allowsWitness = isActiveAt(chain.network.softForks, "segwit", chain.tip.height + 1);
   const room = {
     weight: maxBlockWeight - RESERVED_WEIGHT,
@@ -42,12 +58,12 @@ export function createTemplate({ chain, pool, nowSeconds, minFeeRate }: Template
     minFeeRate: minFeeRate ?? Math.min(USUAL_MIN_FEE_RATE, pool?.info().minRelayFeeRate ?? 0),
   };
   const none = { entries: [], fees: 0, weight: 0, sigopCost: 0 };
-  const selection = pool ? selectTransactions(pool, room) : none;
+  const selection = pool ? yield* selectTransactions(pool, room) : none;
   const { tip, network } = chain;
   const height = tip.height + 1;
   const coinbaseValue = blockSubsidy(network, height) + selection.fees;
   const transactions = selection.entries.map(({ tx }) => tx);
-  const body = createBody({ height, coinbaseValue, transactions, allowsWitness });
+  const body = yield* createBody({ height, coinbaseValue, transactions, allowsWitness });
   const minTime = chain.medianTimePast(tip) + 1;
   const time = Math.max(minTime, nowSeconds);
   const header = { version: VERSION, previous: tip.hash, time, bits: nextBits(network, tip), nonce: 0 };
@@ -82,11 +98,11 @@ export interface BodyParts {
 }
 
 /** The transactions of a block and the coinbases for it. */
-export function createBody({ height, coinbaseValue, transactions, allowsWitness = true }: BodyParts) {
+export function* createBody({ height, coinbaseValue, transactions, allowsWitness = true }: BodyParts) {
   // The witness commitment counts the coinbase as zero, so any coinbase will do to compute it.
   const any = coinbaseOf(height, [], 0);
   const commitmentScript = witnessCommitmentScript(witnessCommitment([any, ...transactions]));
-  const branch = merkleBranch(transactions.map(txid));
+  const branch = yield* merkleBranch(transactions.map(txid));
   const coinbase = (script: Buffer, extraNonce: number): Transaction =>
     coinbaseOf(
       height,

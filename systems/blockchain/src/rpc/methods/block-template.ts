@@ -31,7 +31,7 @@ export async function blockTemplate(context: RpcContext, request: TemplateReques
       'getblocktemplate must be called with the segwit rule set (call with {"rules": ["segwit"]})',
     );
   if (typeof longpollid === "string") await waitForChange(context, longpollid, call);
-  return templateView(context, context.miner.template());
+  return templateView(context, await context.miner.template());
 }
 
 async function propose({ chain }: RpcContext, data: unknown): Promise<string | null> {
