@@ -46,7 +46,11 @@ export interface SidecarClient extends ReaderClient {
  * of app.toml.
  */
 export function connectSidecar(address: string, timeoutMs: number): SidecarClient {
-  const client = new Client(address, credentials.createInsecure(), { "grpc.max_receive_message_length": 1024 * 1024 });
+  const client = new Client(address, credentials.createInsecure(), {
+    "grpc.max_receive_message_length": 1024 * 1024,
+    // gRPC's pauses grow to two minutes, for which transfers would wait after the sidecar is back.
+    "grpc.max_reconnect_backoff_ms": 3000,
+  });
   const ask = async <T>(name: keyof typeof METHODS, request: object): Promise<T> => {
     const { path, requestSerialize, responseDeserialize } = METHODS[name];
     const options = { deadline: Date.now() + timeoutMs };
