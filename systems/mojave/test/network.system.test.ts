@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ForkSchedule, openChain } from "@coracle/evm";
 import { expect, it, onTestFinished } from "vitest";
+import { epochOf } from "../src/leader/epoch.ts";
 import { readNetwork } from "../src/network/network.ts";
 
 it("a name chooses a new rollup's rules, and can't change those of an existing one", async () => {
@@ -20,4 +21,9 @@ it("a name chooses a new rollup's rules, and can't change those of an existing o
   await open(1);
   await open(2);
   await expect(open(3)).rejects.toMatchObject({ code: "invalid-genesis" });
+});
+
+it("the `extraData` of a genesis file is no epoch, or nodes would refuse the first leader's blocks", () => {
+  const extraData = Buffer.from("rollup");
+  expect([0n, 1n].map((number) => epochOf({ number, extraData }))).toEqual([0, extraData.readUIntBE(0, 6)]);
 });

@@ -2,7 +2,7 @@
  * The chain that a rollup begins with: a genesis file in geth's format, with mojave's own settings in `config.mojave`.
  */
 
-import { developmentGenesis, type Genesis, type GenesisAllocation, toHex } from "@coracle/evm";
+import { developmentGenesis, type Genesis, type GenesisAllocation, keccak256, toHex } from "@coracle/evm";
 import { parseJson, readText } from "@coracle/kube/text";
 import { WITHDRAWALS_ADDRESS, withWithdrawals } from "../bridge/withdrawals.ts";
 import { MojaveError, messageOf } from "../errors.ts";
@@ -42,7 +42,7 @@ const GAS_LIMIT = 150_000_000n;
 function builtIn(chainId: bigint, fork: "prague" | "osaka"): Genesis {
   const genesis = developmentGenesis({ chainId, accounts: [], balance: 0n, gasLimit: GAS_LIMIT, timestamp: 0n, fork });
   // The two forks would have the same first block, and a node could not notice that it has the wrong rules.
-  return withWithdrawals(fork === "prague" ? genesis : { ...genesis, extraData: toHex(Buffer.from(fork)) });
+  return withWithdrawals(fork === "prague" ? genesis : { ...genesis, mixHash: toHex(keccak256(Buffer.from(fork))) });
 }
 
 /**

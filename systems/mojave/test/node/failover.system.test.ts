@@ -16,7 +16,9 @@ afterEach(async () => {
 
 it("a node goes on with the next leader's blocks, and hands it what came meanwhile, once", async () => {
   const { privateKey: key } = payer!;
-  const group = await TestSequencers.create({ key });
+  // All other tests have the default rules.
+  const network = await readNetwork("testnet:osaka");
+  const group = await TestSequencers.create({ key, network });
   ends.push(() => group[Symbol.asyncDispose]());
   await group.start("sequencer-0");
   await group.start("sequencer-1");
@@ -25,7 +27,7 @@ it("a node goes on with the next leader's blocks, and hands it what came meanwhi
   ends.push(() => Promise.all([...feeds.values()].map((feed) => feed.stop())));
   const node = await openNode({
     dir: group.dirOf("node"),
-    network: await readNetwork(),
+    network,
     bootnodes: [...feeds.values()].map(({ port }) => ({ host: HOST, port })),
     logger: silentLogger,
   });
