@@ -67,11 +67,12 @@ export class OldBlocks {
 
   /** The next blocks to fetch, lowest first. */
   missing(limit: number): Entry[] {
-    const { base } = this.#parts;
+    const { base, tree } = this.#parts;
     const found: Entry[] = [];
     const end = Math.min(base.height, this.#checked.height + WINDOW);
     for (let height = this.#checked.height + 1; height <= end && found.length < limit; height++) {
-      const entry = base.ancestor(height) as Entry;
+      // The snapshot's block stays on the active branch, where finding an entry takes one step instead of dozens.
+      const entry = tree.at(height) as Entry;
       if (!entry.hasBlock) found.push(entry);
     }
     return found;
