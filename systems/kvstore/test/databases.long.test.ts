@@ -9,7 +9,9 @@ import { backup } from "../src/cli/backup.ts";
 import { restore } from "../src/cli/restore.ts";
 import { workLimitsOf } from "../src/server/work-limits.ts";
 import { decodeEntry, encodeEntry } from "../src/store/entry.ts";
-import { operation } from "../src/store/operations.ts";
+import { operation, operationOn } from "../src/store/operations.ts";
+import { TreeKeyspace } from "../src/store/tree-keyspace.ts";
+import { storedValue } from "../src/store/value.ts";
 import { KNOWS_DATABASES } from "../src/store/versions.ts";
 import { ask, wordsOf } from "./support/beside.ts";
 import { Line } from "./support/line.ts";
@@ -119,7 +121,7 @@ it("removes the expired keys of all databases, and tells of them", async () => {
   await listener.say("psubscribe __keyevent*");
   await own.log.propose(encodeEntry(own.store.nextReap() as number, [operation("reap", "10")]));
   expect(await listener.say("ping")).toContainEqual(expect.stringMatching(/__keyevent@3__:expired, \$1 k/));
-  expect([own.store.size, own.store.expiring]).toEqual([2, 1]);
+  expect([own.store.count().size, own.store.expiring]).toEqual([2, 1]);
 });
 
 it.each(["kvstore", "rdb"] as const)(
@@ -146,7 +148,7 @@ it.each(["kvstore", "rdb"] as const)(
       verified: 5,
       replaced: expect.any(String),
     });
-    expect([await say(port, asked), solo.store.size]).toEqual([before, 5]);
+    expect([await say(port, asked), solo.store.count().size]).toEqual([before, 5]);
   },
 );
 
@@ -184,4 +186,14 @@ describe("while a member may be of an older version", () => {
     own.log.become(member("connecting", 0));
     expect(await say(own.server.port, "select 1 | set k v")).toEqual(["+OK", "+OK"]);
   });
+});
+
+it("counts very many changes for DBSIZE on another thread, and not at all for INFO", async () => {
+  await using own = await startSolo();
+  const pairs = Array.from({ length: 20_000 }, (_, n) => [Buffer.from(`k${n}`), storedValue(Buffer.of(1))]);
+  const peek = vi.spyOn(TreeKeyspace.prototype, "peek");
+  onTestFinished(() => peek.mockRestore());
+  await own.log.propose(encodeEntry(1, [operationOn("put", pairs.flat())]));
+  expect((await say(own.server.port, "info keyspace | status | dbsize")).at(-1)).toBe(":20000");
+  expect(peek).not.toHaveBeenCalled();
 });

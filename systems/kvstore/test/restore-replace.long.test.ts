@@ -93,7 +93,11 @@ describe("on one server", () => {
   it("says that the outcome is not known when the answer to the last step is lost for good", async () => {
     await using solo = await startSolo();
     const { file } = await backup({ target: at(solo.server.port), dir, keep: 3 });
-    const answers = { BEGIN: "*2\r\n$2\r\nid\r\n:1000\r\n", INFO: "$0\r\n\r\n" };
+    const answers = {
+      BEGIN: "*2\r\n$2\r\nid\r\n:1000\r\n",
+      SELECT: "-ERR DB index is out of range\r\n",
+      DBSIZE: ":0\r\n",
+    };
     const server = createServer((socket) => {
       socket.on("data", (request) => {
         const answer = Object.entries(answers).find(([word]) => String(request).includes(word));

@@ -3,6 +3,7 @@ import { connect, type Socket } from "node:net";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { type Reply, ReplyError, Status } from "../reply.ts";
 import { ReplyParser } from "../resp/replies.ts";
+import { DATABASES } from "../store/databases/directory.ts";
 
 export interface Target {
   readonly host: string;
@@ -119,10 +120,16 @@ export async function following<T>(target: Target, work: (client: Client, at: Ta
   }
 }
 
-/** The number of keys in all databases. */
+/** The number of keys in all databases. INFO would leave out the newest ones. Selects database 0. */
 export async function countKeys(client: Client): Promise<number> {
-  const counts = show(await client.ask("INFO", "keyspace")).matchAll(/^db\d+:keys=(\d+)/gm);
-  return [...counts].reduce((sum, [, keys]) => sum + Number(keys), 0);
+  const hasOthers = await client.ask("SELECT", "1").then(
+    () => true,
+    (error: unknown) => (messageOf(error).startsWith("ERR DB index") ? false : Promise.reject(error)),
+  );
+  if (!hasOthers) return Number(await client.ask("DBSIZE"));
+  const commands = Array.from({ length: DATABASES }, (_, n) => [["SELECT", String(DATABASES - 1 - n)], ["DBSIZE"]]);
+  const replies = await client.askAll(commands.flat());
+  return replies.reduce((sum: number, reply) => sum + (typeof reply === "number" ? reply : 0), 0);
 }
 
 function dial(target: Target): Promise<Socket> {

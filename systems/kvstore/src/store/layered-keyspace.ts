@@ -17,7 +17,7 @@ import {
 } from "./databases/directory.ts";
 import { disposeMarked, dropRow, flushed, hasLeftovers, reclaim, spareUntilFlush } from "./databases/reclaim.ts";
 import { type Doing, type Keyspace, MAX_KEY_BYTES, type RangeQuery, type Row, type Runner } from "./keyspace.ts";
-import { heldBy, type KeyRows, type LayeredRows, ROW_STEPS } from "./layered-rows.ts";
+import { type Counts, heldBy, type KeyRows, type LayeredRows, ROW_STEPS } from "./layered-rows.ts";
 import { held, spend } from "./meter.ts";
 import type { OverlayImage } from "./overlay.ts";
 import { isCollection, isExpired } from "./value.ts";
@@ -101,10 +101,20 @@ export class LayeredKeyspace implements Keyspace {
     return area === MAIN_AREA ? this.#rows : new AreaRows(this.parts, area);
   }
 
-  /** The keys of all databases. `main` may stand in for the table of keys, which takes long to count. */
-  total(what: "size" | "expiring", main: Pick<KeyRows, "size" | "expiring"> = this.#rows): number {
-    const others = this.#directory?.areas.filter((area) => area !== MAIN_AREA) ?? [];
-    return others.reduce((sum, area) => sum + new AreaRows(this.parts, area)[what], main[what]);
+  /** The keys of a database, or of all. `main` may stand in for the table of keys, which takes long to count. */
+  count(database?: number, main: Counts = this.#rows): Counts {
+    const areas = this.#directory?.areas ?? [MAIN_AREA];
+    const tables = areas
+      .filter((_, index) => index === (database ?? index))
+      .map((area) => (area === MAIN_AREA ? main : new AreaRows(this.parts, area)));
+    return {
+      get size() {
+        return tables.reduce((sum, { size }) => sum + size, 0);
+      },
+      get expiring() {
+        return tables.reduce((sum, { expiring }) => sum + expiring, 0);
+      },
+    };
   }
 
   /** The memory that the changes of the newest layer take. */

@@ -19,11 +19,14 @@ export const ROW_STEPS = 3;
 
 export const heldBy = ({ key, stored }: Row): number => OBJECT_BYTES + key.length + stored.length;
 
-/** The keys of a database, including expired ones. */
-export interface KeyRows {
+export interface Counts {
   readonly size: number;
   /** The number of keys with an expiry. */
   readonly expiring: number;
+}
+
+/** The keys of a database, including expired ones. */
+export interface KeyRows extends Counts {
   get(key: Uint8Array): Buffer | undefined;
   outline(key: Uint8Array): Buffer | undefined;
   /** This charges the meter nothing, and takes no `limit`. */

@@ -16,6 +16,8 @@ import { expiryIn } from "./value.ts";
 const CHANGE_BYTES = 120;
 /** New keys are inserted one by one while they are fewer than one in this many. */
 const FEW = 8;
+/** What it takes to find out whether a changed key is new. */
+const PEEK_STEPS = 3;
 
 /** An overlay on its way to another thread. */
 export interface OverlayImage extends RowImage {
@@ -74,6 +76,7 @@ export class Overlay {
    * `peek` returns what was beneath.
    */
   balance(peek: (key: Uint8Array) => Presence): { readonly size: number; readonly expiring: number } {
+    spend(this.#rows.count / 2 + PEEK_STEPS * (this.#hidesBeneath ? 0 : this.#rows.count - this.#before.size));
     let [size, expiring] = [0, this.#expiring];
     for (const place of this.#rows.places()) {
       const before = this.#beforeOf(place, peek);

@@ -166,14 +166,14 @@ export class Replacement {
   perform(id: string, number: number, operations: Args): Reply {
     const staged = this.#expect(id, number);
     if (staged instanceof ReplyError) return staged;
-    const before = this.#next.total("size");
+    const before = this.#next.count().size;
     // At time 0 no restored key counts as expired before everything is restored.
     this.#next.now = 0;
     for (const operation of operations) {
       const reply = runOperation(this.#next, decodeOperation(operation), NO_QUERIES);
       if (reply instanceof ReplyError) return reply;
     }
-    return this.#took({ ...staged, keys: staged.keys + this.#next.total("size") - before });
+    return this.#took({ ...staged, keys: staged.keys + this.#next.count().size - before });
   }
 
   finish(id: string, parts: number): Reply {

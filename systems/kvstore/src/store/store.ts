@@ -9,6 +9,7 @@ import type { DiskGuard, DiskUse } from "./disk-guard.ts";
 import { watchStart } from "./early-ends.ts";
 import type { Keyspace, ReadableDatabase } from "./keyspace.ts";
 import type { ChangeListener, LayeredKeyspace } from "./layered-keyspace.ts";
+import type { Counts } from "./layered-rows.ts";
 import type { Query } from "./operations.ts";
 import type { FileUse } from "./pages.ts";
 import type { Base, Prepared } from "./prepared.ts";
@@ -61,16 +62,19 @@ export interface Store extends StateMachine {
   expiries(limit: number, database?: number): readonly number[];
   /** The time at which the operation `reap` has something to do; undefined if it never will. */
   nextReap(): number | undefined;
-  /** The number of keys in all databases. */
-  readonly size: number;
+  /**
+   * The keys of a database, or of all, for reports. It never takes long: while very many changes are in memory, it leaves
+   * them out as `written` does.
+   */
+  count(database?: number): Counts;
   /** Whether the data has had databases other than 0 at any time since the store was opened. */
   readonly hasHadDatabases: boolean;
   /** The number of keys with an expiry, in all databases. */
   readonly expiring: number;
   /** Why changes can't be written to the tree at present, if so. They are safe in the log and kept in memory. */
   readonly problem: KvStoreError | undefined;
-  /** The same two without the newest changes. Costs next to nothing, whereas `size` looks at every change. */
-  readonly written: { readonly size: number; readonly expiring: number };
+  /** The keys of all databases without the newest changes. Costs next to nothing, whereas `reader().size` looks at every change. */
+  readonly written: Counts;
   /** How full the buffer of unwritten changes is. Slow down new writes from 0.5 on, and hold them back at 1. */
   readonly fill: number;
   /** How many operations one entry should hold at most. */

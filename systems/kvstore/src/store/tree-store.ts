@@ -17,7 +17,7 @@ import { keepingLast } from "./kept-replies.ts";
 import type { ReadableDatabase } from "./keyspace.ts";
 import { Layer } from "./layer.ts";
 import { type ChangeListener, LayeredKeyspace } from "./layered-keyspace.ts";
-import { LayeredRows } from "./layered-rows.ts";
+import { type Counts, LayeredRows } from "./layered-rows.ts";
 import { type Query, runOperation } from "./operations.ts";
 import { copyOfOverlay, Overlay } from "./overlay.ts";
 import type { FileUse } from "./pages.ts";
@@ -39,7 +39,7 @@ const WRITE_DELAY_MS = 500;
 /** More than write-behind.ts lets gather between entries, so that only a large entry is written in parts. */
 const SPILL_BYTES = 96 * 1024 * 1024;
 
-/** With more from one long entry, writers will soon wait for the tree. */
+/** With more from one long entry, writers will soon wait for the tree. Counting their keys takes long too. */
 const MANY_CHANGES = 16_384;
 
 const ROOMY = {
@@ -131,12 +131,13 @@ export class TreeStore implements Store {
     return this.#timeMs;
   }
 
-  get size(): number {
-    return this.#space.total("size");
+  count(database?: number): Counts {
+    const { top, middle, tree } = this.#slots[this.#replacement.state.live];
+    return this.#space.count(database, top.overlay.count + middle.overlay.count > MANY_CHANGES ? tree : undefined);
   }
 
   get expiring(): number {
-    return this.#space.total("expiring");
+    return this.#space.count().expiring;
   }
 
   nextExpiry(): number | undefined {
@@ -216,9 +217,8 @@ export class TreeStore implements Store {
     return this.#behind.problem;
   }
 
-  get written(): { readonly size: number; readonly expiring: number } {
-    const main = this.#spaces[this.#replacement.state.live];
-    return { size: this.#space.total("size", main), expiring: this.#space.total("expiring", main) };
+  get written(): Counts {
+    return this.#space.count(undefined, this.#spaces[this.#replacement.state.live]);
   }
 
   get fill(): number {

@@ -80,7 +80,7 @@ const STATUS_FIELDS = ({ server }: Session): Reply =>
   JSON.stringify({
     ...server.backend.log.status(),
     blocked: writesBlocked(server.backend),
-    keys: server.backend.store.size,
+    keys: server.backend.store.count().size,
     pid: process.pid,
   });
 

@@ -15,7 +15,8 @@ export function keyspace({ backend: { store } }: ServerContext): Fields {
   const databases = Array.from({ length: all.hasDatabases ? DATABASES : 1 }, (_, index) => all.database(index));
   return Object.fromEntries(
     databases.flatMap((space) => {
-      const { index, size, expiring } = space;
+      const { index } = space;
+      const { size, expiring } = store.count(index);
       return size === 0
         ? []
         : [[`db${index}`, `keys=${size},expires=${expiring},avg_ttl=${averageTtl(store, space, expiring)}`]];
