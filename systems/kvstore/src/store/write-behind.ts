@@ -127,7 +127,11 @@ export class WriteBehind {
   advance(state: Omit<State, "step">): void {
     this.#top = { ...state, step: ++this.#step };
     if (this.#isLarge) this.#attempt();
-    while (this.#gathered.sizeBytes >= LIMIT_BYTES && this.#writer.isBusy) this.#writer.finish();
+    while (this.#gathered.sizeBytes >= LIMIT_BYTES && this.#writer.isBusy) {
+      // A member that replays a long log serves nobody meanwhile, not even its probes.
+      this.#writer.hurry();
+      this.#writer.finish();
+    }
     const isFull = this.#gathered.sizeBytes >= LIMIT_BYTES;
     if (this.#problem && (this.#problem.code !== "disk-full" || isFull)) throw this.#problem;
     this.#schedule();
