@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import {
   type DrillPlugin,
+  isDrillError,
   protocols,
   type ScenarioPlugin,
   type ServiceClient,
@@ -39,6 +40,16 @@ export async function drillPluginOf(system: System): Promise<Plugin> {
   return module.drill ?? serviceOf(system, module);
 }
 
+/** What to check if a user's own service does not serve before the first fault. */
+export function startRemedy(system: System): string {
+  const { drill = "" } = system;
+  const own = drill === "http" ? ', "path"' : drill === "redis" ? ', "password"' : "";
+  const module = isProtocol(drill)
+    ? "If it speaks another protocol, write a module: see docs/guides/testing-failover.md."
+    : `Check ${drill} too.`;
+  return `If the service works, check "leader", "port"${own} in ${settingsFile(system)}. ${module}`;
+}
+
 /** The module is loaded by its path, because the command must not import systems. */
 async function moduleAt(file: string): Promise<ServiceClient & { readonly drill?: Plugin }> {
   if (!existsSync(file)) throw wrong(`${file} does not exist. coracle.drill in package.json names it.`);
@@ -52,7 +63,11 @@ async function serviceOf(system: System, client: ServiceOptions["client"]): Prom
   const { port, container } = await serverOf(system, usual);
   if (port === undefined)
     throw wrong(`The pods declare no port. Add the clients' port to ${settingsFile(system)}: "port": NUMBER`);
-  return serviceDrill({ ...system.service, client, port, container });
+  try {
+    return serviceDrill({ ...system.service, client, port, container });
+  } catch (error) {
+    throw isDrillError(error, "bad-plan") ? wrong(error.message) : error;
+  }
 }
 
 /** The members' container, and its port if one is known. */

@@ -62,6 +62,9 @@ async function membersOf(deployment: Deployment, { context }: Place, port: numbe
   }
 }
 
+const roleOf = (leads: boolean | undefined): string =>
+  leads === undefined ? "unknown" : leads ? "leader" : "follower";
+
 /** The roles in a user's own service, found as its drill would find them. Pods that are not members have none. */
 export async function serviceRoles(deployment: Deployment, place: Place): Promise<Roles> {
   const { system } = deployment;
@@ -73,7 +76,7 @@ export async function serviceRoles(deployment: Deployment, place: Place): Promis
   const site = await openSite(deployment, place, [port]);
   try {
     const found = await findLeader(site, { ...plugin, port });
-    return new Map(found.members.map((name) => [name, name === found.leader ? "leader" : "follower"]));
+    return new Map([...found.leads].map(([name, leads]) => [name, roleOf(leads)]));
   } finally {
     site.close();
   }

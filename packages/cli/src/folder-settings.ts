@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { LeaderRule } from "@coracle/drill";
-import { readText } from "@coracle/kube/text";
+import { parseJson, readText } from "@coracle/kube/text";
 import { CliError } from "./errors.ts";
 import type { System } from "./systems.ts";
 
@@ -66,14 +66,16 @@ export async function folderSettings(folder: string): Promise<Partial<System> | 
 async function settingsIn(file: string): Promise<object | undefined> {
   const wrong = (what: string): CliError => new CliError(`${file}: ${what}`, { exitCode: 2 });
   const { coracle } = await readText(file)
-    .then((text) => (JSON.parse(text) ?? {}) as { readonly coracle?: unknown })
+    .then((text) => (parseJson(text) ?? {}) as { readonly coracle?: unknown })
     .catch((error: Error) => Promise.reject(wrong(error.message)));
   if (coracle === undefined) return undefined;
   if (!isObject(coracle)) throw wrong('"coracle" must be an object, such as { "drill": "redis" }.');
   for (const [name, value] of Object.entries(coracle)) {
     const [form, isValid] = (Object.hasOwn(SETTINGS, name) && SETTINGS[name]) || [];
     if (!isValid) throw wrong(`there is no setting coracle.${name}. Settings: ${Object.keys(SETTINGS).join(", ")}.`);
-    if (!isValid(value)) throw wrong(`coracle.${name} must be ${form}, not ${JSON.stringify(value)}.`);
+    // People write the password itself there, and messages end up in logs.
+    const given = name === "password" ? "which names a Secret" : `not ${JSON.stringify(value)}`;
+    if (!isValid(value)) throw wrong(`coracle.${name} must be ${form}, ${given}.`);
   }
   return coracle;
 }

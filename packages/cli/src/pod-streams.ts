@@ -33,7 +33,7 @@ export async function execInPod(config: OfficialConfig, what: PodCommand, signal
     const timer = setTimeout(() => reject(failed(`no end within ${EXEC_TIMEOUT_MS / 1000} s`)), EXEC_TIMEOUT_MS);
     const finish = (status: V1Status): void => {
       clearTimeout(timer);
-      resolve({ code: exitCodeOf(status), output: Buffer.concat(chunks).toString() });
+      resolve(resultOf(status, Buffer.concat(chunks).toString()));
     };
     const fail = (error: { readonly message?: string }): void => {
       clearTimeout(timer);
@@ -120,6 +120,17 @@ export function exitCodeOf({ status, details }: V1Status): number {
   if (status === "Success") return 0;
   const cause = details?.causes?.find(({ reason }) => reason === "ExitCode");
   return Number(cause?.message ?? 1);
+}
+
+/** What a shell exits with if it can't execute a program. */
+const NOT_EXECUTED = 126;
+
+/** A command that did not start has no exit code, and only the status says why. */
+export function resultOf(status: V1Status, output: string): ExecResult {
+  const hasRun = status.status === "Success" || status.details?.causes?.some(({ reason }) => reason === "ExitCode");
+  return hasRun
+    ? { code: exitCodeOf(status), output }
+    : { code: NOT_EXECUTED, output: output + (status.message ?? "") };
 }
 
 export interface Forwards {

@@ -223,9 +223,7 @@ export function summaryText(summary: Summary): string {
     `${summary.system}: ${summary.ready}/${summary.pods.length} pods ready in namespace ${summary.namespaces.join(", ")}`,
     "",
     table([head, ...rows]),
-    ...(summary.hasLeader === false
-      ? ["", `No pod leads at the moment. If that lasts, see: coracle logs ${summary.system}`]
-      : []),
+    ...(summary.hasLeader === false ? ["", noLeaderLine(summary)] : []),
     ...(summary.bridge ? ["", "Bridge", ...healthLines(summary.bridge).map((line) => `  ${line}`)] : []),
     ...(summary.missing.length > 0 ? ["", "Without", ...summary.missing.map((line) => `  ${line}`)] : []),
     ...(connect.length > 0 ? ["", "Connect", ...connect] : []),
@@ -246,3 +244,8 @@ function connectLines(addresses: readonly AddressLine[]): string[] {
     return `  ${host}:${lines.map(({ port }) => port).join(", ")}  (${service}${own && `:${own}`})`;
   });
 }
+
+const noLeaderLine = ({ system, pods }: Summary): string =>
+  pods.some(({ role }) => role === "unknown")
+    ? `No pod is known to lead, and not all could be asked. If that lasts, check the settings in ${system}/package.json`
+    : `No pod leads at the moment. If that lasts, see: coracle logs ${system}`;

@@ -3,8 +3,8 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { drillPluginOf } from "../src/drill-plugin.ts";
-import { findSystem } from "../src/systems.ts";
+import { drillPluginOf, startRemedy } from "../src/drill-plugin.ts";
+import { findSystem, type System } from "../src/systems.ts";
 
 const workload = (kind: string, name: string, ...ports: number[]) => {
   const containers = [{ name: "sidecar" }, { name, ports: ports.map((containerPort) => ({ containerPort })) }];
@@ -12,10 +12,14 @@ const workload = (kind: string, name: string, ...ports: number[]) => {
 };
 const [store, web] = [workload("StatefulSet", "store", 16_379, 6379), workload("Deployment", "web", 8080)];
 
+/** With a byte-order mark, CRLF and a comma after the last item. */
+const asSaved = (json: object): string =>
+  `\uFEFF{\r\n"private": true,\r\n${JSON.stringify({ ...json, name: "a" }).slice(1, -1)},\r\n}`;
+
 async function pluginOf(coracle: unknown, items = [web, store], module = "") {
   const folder = await mkdtemp(join(tmpdir(), "coracle-folder-"));
   onTestFinished(() => rm(folder, { recursive: true }));
-  await writeFile(join(folder, "package.json"), JSON.stringify({ coracle }));
+  await writeFile(join(folder, "package.json"), asSaved({ coracle }));
   await writeFile(join(folder, "all.json"), JSON.stringify({ kind: "List", items }));
   await writeFile(join(folder, "drill.mjs"), module);
   return drillPluginOf(await findSystem(folder));
@@ -45,8 +49,19 @@ it.each([
   [{ drill: "other.mjs" }, "other.mjs does not exist"],
   [{ drill: "redis", leader: "store-0" }, 'coracle.leader must be { "lease": NAME }'],
   [{ drill: "redis", port: "6379" }, "coracle.port must be a number"],
+  [{ drill: "redis", password: "hunter2" }, /"key": KEY }, which names a Secret.$/],
   [{ drill: "http", leader }, '"workload": NAME. There are: web, store'],
   [{ drill: "http", port: 8080 }, "Say who leads"],
 ])("names the remedy for %j", async (settings, remedy) => {
-  await expect(pluginOf(settings)).rejects.toThrow(remedy);
+  const refused = pluginOf(settings);
+  await expect(refused).rejects.toThrow(remedy);
+  await expect(refused).rejects.toMatchObject({ exitCode: 2 });
+});
+
+it.each([
+  ["http", /"path" in notes.package.json. If it speaks another protocol, write a module/],
+  ["redis", /"password" in notes.package.json/],
+  ["/notes/drill.mjs", /"port" in notes.package.json. Check .notes.drill.mjs/],
+])("names what to check if a service drilled by %s does not serve", (drill, remedy) => {
+  expect(startRemedy({ name: "notes", drill } as System)).toMatch(remedy);
 });

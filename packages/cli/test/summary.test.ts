@@ -5,6 +5,17 @@ const EMPTY = { system: "mojave", namespaces: ["x"], ready: 0, pods: [], address
 
 it("warns if no pod leads, and only then", () => {
   expect(summaryText({ ...EMPTY, hasLeader: false })).toContain("No pod leads");
+  const silent = {
+    name: "a-0",
+    ready: true,
+    namespace: "n",
+    phase: "Running",
+    role: "unknown",
+    restarts: 0,
+    address: "",
+    node: "",
+  };
+  expect(summaryText({ ...EMPTY, hasLeader: false, pods: [silent] })).toContain("not all could be asked");
   expect(summaryText({ ...EMPTY, hasLeader: true })).not.toContain("No pod leads");
   expect(summaryText(EMPTY)).not.toContain("No pod leads");
 });

@@ -5,11 +5,18 @@
 export class Claims {
   /** In the order in which they began to claim. */
   readonly #claimants = new Set<string>();
+  readonly #heard = new Set<string>();
 
   /** Notes a member's answer. One that gives none keeps its last. */
   note(member: string, isClaiming: boolean): void {
+    this.#heard.add(member);
     if (isClaiming) this.#claimants.add(member);
     else this.#claimants.delete(member);
+  }
+
+  /** The member's last answer; undefined if it has given none. */
+  answerOf(member: string): boolean | undefined {
+    return this.#heard.has(member) ? this.#claimants.has(member) : undefined;
   }
 
   get all(): readonly string[] {

@@ -112,14 +112,14 @@ function earlyEndOf(error: unknown): EarlyEnd {
 }
 
 function loadOf(
-  { plugin, clients, seed, mix }: DrillOptions,
+  { plugin, clients, seed, mix, signal }: DrillOptions,
   access: Access,
   recorder: Recorder<unknown, unknown>,
   prefix: string,
 ): LoadOptions<unknown, unknown, unknown> {
   const shares = Object.entries(plugin.operations).map(([name, { weight }]) => [name, weight] as const);
   const chosen = Object.keys(mix).length > 0 ? mix : Object.fromEntries(shares);
-  return { plugin, access, recorder, random: new Random(seed), clients, mix: chosen, prefix };
+  return { plugin, access, recorder, random: new Random(seed), clients, mix: chosen, prefix, signal };
 }
 
 export function downtimeOf(reports: readonly FaultReport[]): DowntimeReport[] {

@@ -85,7 +85,8 @@ export class FaultRun {
       if (missing !== undefined) return missing;
       // The plug-in may check the leader. So its answer counts only if that was known before.
       const before = this.#terms.missing();
-      return (await this.#options.plugin.unsettled(members, pods.length)) ?? before ?? this.#terms.missing();
+      const unsettled = await this.#options.plugin.unsettled(members, pods.length);
+      return before ?? unsettled ?? this.#terms.missing();
     }, timeoutMs);
     this.#size = members.pods().length;
   }

@@ -23,6 +23,7 @@ export interface LoadOptions<State, In, Out> {
   /** Shares of the operations, by name. */
   readonly mix: Readonly<Record<string, number>>;
   readonly prefix: string;
+  readonly signal?: AbortSignal | undefined;
 }
 
 export interface Load {
@@ -58,7 +59,7 @@ export function startLoad<State, In, Out>(options: LoadOptions<State, In, Out>):
 
 /**
  * Returns a function that draws operations by their shares. Throws `bad-plan` for an operation that the system does not
- * have.
+ * have, and for a mix without writes.
  */
 export function picker<In>(
   operations: Readonly<Record<string, OperationKind<In>>>,
@@ -75,6 +76,11 @@ export function picker<In>(
   });
   const total = shares.reduce((sum, { share }) => sum + share, 0);
   if (!(total > 0)) throw new DrillError("bad-plan", "The mix of operations is empty.");
+  // Recovery is measured by writes, so the drill would call the system broken.
+  if (!shares.some(({ operation, share }) => operation.isWrite && share > 0)) {
+    const writes = Object.keys(operations).filter((name) => operations[name]?.isWrite);
+    throw new DrillError("bad-plan", `The mix of operations has no write. Add one of: ${writes.join(", ")}.`);
+  }
   return (random) => {
     let left = random.next() * total;
     for (const { operation, share } of shares) {
@@ -87,17 +93,17 @@ export function picker<In>(
 
 /**
  * Reads every key that was written, so that the final state of each is known. Resolves with the keys that could not be
- * read.
+ * read. Rejects if `signal` aborts.
  */
 export async function readBack<State, In, Out>(options: LoadOptions<State, In, Out>): Promise<string[]> {
-  const { plugin, access, recorder, clients } = options;
+  const { plugin, access, recorder, clients, signal } = options;
   const keys = [...new Set(recorder.history.map(({ key }) => key))];
   const unread: string[] = [];
   const run = async (): Promise<void> => {
-    const client = plugin.connect(access);
-    for (let key = keys.pop(); key !== undefined; key = keys.pop()) {
+    const client = plugin.connect(access, "read-back");
+    for (let key = keys.pop(); key !== undefined && !signal?.aborted; key = keys.pop()) {
       const calledAt = recorder.now();
-      const outcome = await insist(() => client.perform(key as string, plugin.readBack));
+      const outcome = await insist(() => client.perform(key as string, plugin.readBack), signal);
       if (outcome.kind !== "done") unread.push(key);
       else
         recorder.history.push({
@@ -112,16 +118,17 @@ export async function readBack<State, In, Out>(options: LoadOptions<State, In, O
     client.close();
   };
   await Promise.all(Array.from({ length: clients }, run));
+  signal?.throwIfAborted();
   return unread;
 }
 
 /** Name of the client that reads everything back. */
 export const READER = "reader";
 
-async function insist<Out>(ask: () => Promise<Outcome<Out>>): Promise<Outcome<Out>> {
+async function insist<Out>(ask: () => Promise<Outcome<Out>>, signal: AbortSignal | undefined): Promise<Outcome<Out>> {
   for (let left = MAX_READ_BACK_TRIES; ; left--) {
     const outcome = await ask();
-    if (outcome.kind === "done" || left === 0) return outcome;
+    if (outcome.kind === "done" || left === 0 || signal?.aborted) return outcome;
     await delay(RETRY_MS);
   }
 }

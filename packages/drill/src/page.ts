@@ -1,10 +1,11 @@
 /** Writes a report as one HTML file that needs no other files: the plot, the faults, and the verdict. */
 import { plot } from "./plot.ts";
-import { type DrillReport, type FaultReport, skippedText, verdictOf } from "./report.ts";
+import { type DrillReport, type FaultReport, skippedText, verdictOf, withoutFailover } from "./report.ts";
 import { historyLines, LOST_HEAD, lostCells, lostCount } from "./summary.ts";
 
 export function pageOf(report: DrillReport): string {
   const title = `Drill of ${report.system}: ${headlineOf(report)}`;
+  const notes = [...report.skipped.map(({ fault, reason }) => skippedText(fault, reason)), ...withoutFailover(report)];
   return `<!doctype html>
 <html lang="en">
 <head>
@@ -26,7 +27,7 @@ ${plot(report)}
 ${downtimeTable(report)}
 <h2>Faults</h2>
 ${faultTable(report)}
-${report.skipped.map(({ fault, reason }) => `<p>${escaped(skippedText(fault, reason))}</p>`).join("\n")}
+${notes.map((note) => `<p>${escaped(note)}</p>`).join("\n")}
 ${lostTable(report)}
 ${badHistory(report)}
 </main>

@@ -96,7 +96,8 @@ export interface DrillPlugin<State = unknown, In = unknown, Out = unknown> {
    * acknowledged write, if only the read at the end can't be explained.
    */
   lostWrites?(history: readonly Operation<In, Out>[]): readonly { write: Operation<In, Out>; found: unknown }[];
-  connect(access: Access): DrillClient<In, Out>;
+  /** A client that reads back at the end should wait for slow answers: a key that it can't read is a broken promise. */
+  connect(access: Access, purpose?: "read-back"): DrillClient<In, Out>;
   /** Returns the process id of a member's server, as seen inside its pod. Real clusters need it for signals. */
   processId?(access: Access, member: Member): Promise<number | undefined>;
   /**

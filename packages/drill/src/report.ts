@@ -111,6 +111,16 @@ export const outOfReach = (waited: string): string =>
 
 export const skippedText = (fault: string, reason: string): string => `${fault} can't take effect here: ${reason}`;
 
+/** Names the kills whose victim was back in time to lead again. A short downtime would otherwise pass for a failover. */
+export function withoutFailover({ faults }: Pick<DrillReport, "faults">): string[] {
+  const same = faults.filter(
+    ({ fault, target, newLeader = target }) => (fault === "kill" || fault === "kill-pod") && newLeader === target,
+  );
+  return [...new Set(same.map(({ fault, target }) => `${fault} of ${target}`))].map(
+    (what) => `After ${what}, no other member took over: that tested a restart. For a failover, use --fault pause.`,
+  );
+}
+
 /** The verdict in a sentence or two. */
 export function verdictOf({ broken, noVerdict, skipped, operations }: DrillReport): string {
   if (broken.length > 0) return `BROKEN: ${broken.join(" ")}`;

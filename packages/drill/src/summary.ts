@@ -1,5 +1,12 @@
 /** Formats a report as lines for the terminal. */
-import { type DrillReport, type FaultReport, type LostWrite, skippedText, verdictOf } from "./report.ts";
+import {
+  type DrillReport,
+  type FaultReport,
+  type LostWrite,
+  skippedText,
+  verdictOf,
+  withoutFailover,
+} from "./report.ts";
 
 const ms = (value: number | undefined): string => (value === undefined ? "-" : `${Math.round(value)} ms`);
 
@@ -9,6 +16,7 @@ export function summaryOf(report: DrillReport): string {
   return [
     columns([["FAULT", "TARGET", "DETECTED", "ELECTED", "FIRST WRITE", "DOWNTIME", "RECOVERED"], ...faults.map(row)]),
     ...skipped.map(({ fault, reason }) => skippedText(fault, reason)),
+    ...withoutFailover(report),
     ...faults.flatMap(heavyLines),
     "",
     `Operations     ${acknowledged}, ${operations.refused} refused, ${operations.unknown} without an answer`,

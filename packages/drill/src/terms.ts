@@ -3,6 +3,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { type KubeWatch, resources } from "@coracle/kube";
 import type { Lease } from "kubernetes-types/coordination/v1.js";
 import { Claims } from "./claims.ts";
+import { DrillError } from "./errors.ts";
 import { followMembers, type Members } from "./members.ts";
 import type { Access, DrillPlugin, Leader, LeaderRule, Member } from "./plugin.ts";
 import type { Site } from "./site.ts";
@@ -17,6 +18,8 @@ export interface Term {
 export interface Terms {
   /** The member that leads now; undefined while nobody does. */
   leader(): string | undefined;
+  /** Whether this member is said to lead, which may be true of several. Undefined if it has not answered. */
+  leads(member: string): boolean | undefined;
   /** What must happen until exactly one member leads, in words that follow "waiting for"; undefined if one does. */
   missing(): string | undefined;
   /** Number of the newest term seen; rises with every election. */
@@ -33,6 +36,7 @@ class TermLog implements Terms {
   readonly #end = new AbortController();
   holder: string | undefined;
   missing = (): string | undefined => (this.holder === undefined ? "somebody to lead" : undefined);
+  leads = (member: string): boolean | undefined => member === this.holder;
 
   constructor(now: () => number) {
     this.#now = now;
@@ -75,16 +79,22 @@ export async function followTerms(site: Site, plugin: Leadership, members: Membe
   return log;
 }
 
+export interface Leaders {
+  readonly members: readonly string[];
+  /** The member that clients would go to. */
+  readonly leader: string | undefined;
+  /** Whether each member is said to lead, which may be true of several. Undefined if it has not answered. */
+  readonly leads: ReadonlyMap<string, boolean | undefined>;
+}
+
 /** The members' names, and which of them leads now. */
-export async function findLeader(
-  site: Site,
-  plugin: Leadership & Pick<DrillPlugin, "port">,
-): Promise<{ readonly members: readonly string[]; readonly leader: string | undefined }> {
+export async function findLeader(site: Site, plugin: Leadership & Pick<DrillPlugin, "port">): Promise<Leaders> {
   const members = await followMembers(site, plugin.port);
   try {
     const terms = await followTerms(site, plugin, members, () => 0);
     terms.stop();
-    return { members: members.members().map(({ name }) => name), leader: terms.leader() };
+    const names = members.members().map(({ name }) => name);
+    return { members: names, leader: terms.leader(), leads: new Map(names.map((name) => [name, terms.leads(name)])) };
   } finally {
     members.stop();
   }
@@ -143,6 +153,9 @@ interface Question {
   isLeader(member: Member): Promise<boolean>;
 }
 
+/** The exit codes for a program that can't be executed, or is not found. */
+const NOT_RUN = [126, 127];
+
 function questionOf(
   rule: Exclude<LeaderRule, { lease: string }>,
   site: Site,
@@ -151,7 +164,12 @@ function questionOf(
 ): Question {
   if ("ask" in rule) return { sign: "to say that it leads", everyMs: 100, isLeader: (each) => rule.ask(members, each) };
   if ("command" in rule) {
-    const isLeader = async ({ name }: Member) => (await site.exec(name, container, rule.command)).code === 0;
+    const isLeader = async ({ name }: Member) => {
+      const { code, output } = await site.exec(name, container, rule.command);
+      if (!NOT_RUN.includes(code)) return code === 0;
+      // Container runtimes put a long chain of their own causes first.
+      throw new DrillError("bad-plan", `it could not be run: ${output.split("exec: ").at(-1)?.trim() || code}`);
+    };
     return { sign: `in which \`${rule.command.join(" ")}\` exits with 0`, everyMs: 250, isLeader };
   }
   const [key = "", value] = rule.label.split("=");
@@ -188,6 +206,7 @@ async function followClaims(log: TermLog, access: Access, { sign, everyMs, isLea
     for (const name of claims.all) if (!all.some((member) => member.name === name)) note(name, false);
     return Promise.all(all.filter(({ name }) => !asked.has(name)).map(ask));
   };
+  log.leads = (member) => claims.answerOf(member);
   log.missing = () => {
     if (claims.all.length === 0) return `a member ${sign}${failure}`;
     return claims.all.length > 1 ? `only one of ${claims.all.join(", ")} to lead` : undefined;

@@ -60,6 +60,7 @@ async function drilled(forgets: number) {
   const running = startLoad(load);
   await expect.poll(() => recorder.counts.writes, { timeout: 10_000 }).toBeGreaterThan(50);
   await running.stop();
+  await expect(readBack({ ...load, signal: AbortSignal.abort() })).rejects.toMatchObject({ name: "AbortError" });
   expect(await readBack(load)).toEqual([]);
   return judge(recorder.history, plugin, recorder.lastWrites);
 }
@@ -85,6 +86,7 @@ describe("a load", () => {
     expect(drawn).toBeLessThan(140);
     expect(() => picker(operations, { push: 1 })).toThrow(/no operation push.*get, set/);
     expect(() => picker(operations, {})).toThrow(/empty/);
+    expect(() => picker(operations, { get: 1, set: 0 })).toThrow(/no write. Add one of: set/);
   });
 
   it("names the same keys for the same seed, and leaves shared ones after a while", () => {
@@ -215,6 +217,14 @@ describe("a report", () => {
       /pause can't take effect here: it is made of stone.*Not tried: pause/s,
     );
     for (const show of [summaryOf, pageOf]) expect(show({ ...report, noVerdict: "Who knows." })).not.toContain("held");
+  });
+
+  it("says if a killed leader came back before another member took over", () => {
+    for (const show of [summaryOf, pageOf]) {
+      const tells = (newLeader: string | undefined) =>
+        show({ ...report, faults: report.faults.map((fault) => ({ ...fault, newLeader })) }).includes("a restart");
+      expect(["kv-1", "kv-0", undefined].map(tells)).toEqual([false, true, true]);
+    }
   });
 
   it("names lost writes with their time since the fault, and marks them in the plot", () => {

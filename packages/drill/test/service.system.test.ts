@@ -2,12 +2,15 @@
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Operation } from "@coracle/sim";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { Claims } from "../src/claims.ts";
 import { serviceDrill } from "../src/index.ts";
 import { READER } from "../src/load.ts";
+import type { Members } from "../src/members.ts";
 import { counter, type ServiceInput, store } from "../src/service/models.ts";
 import { replyOf } from "../src/service/redis.ts";
+import type { Site } from "../src/site.ts";
+import { followTerms } from "../src/terms.ts";
 import { judge } from "../src/verdict.ts";
 
 async function serving(listener: RequestListener) {
@@ -39,6 +42,7 @@ describe("a service over HTTP", () => {
 
   it.each<[RequestListener, string]>([
     [(_, response) => response.end("hello"), 'a new key was read as "hello"'],
+    [(_, response) => response.end("x".repeat(5000)), `read as "${"x".repeat(79)}..., not as null`],
     [(_, response) => response.writeHead(404).end(), "PUT /kv/{key} was answered with 404"],
     [({ method }, response) => response.writeHead(method === "GET" ? 404 : 200).end(), "and read as null"],
   ])("shows a mistake in the settings before any fault: %#", async (listener, reason) => {
@@ -49,6 +53,24 @@ describe("a service over HTTP", () => {
     const access = await serving(({ socket }) => socket.destroy());
     await expect(http.unsettled(access, 1)).rejects.toMatchObject({ code: "unreachable" });
   });
+});
+
+it("waits for a slow service: when it reads back, and once it has seen how slow", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const read = () => new Promise((resolve) => setTimeout(resolve, 1500, 7));
+  const slow = serviceDrill({ ...settings, client: { read, add: read } });
+  const member = { name: "a-0", host: "a-0", port: 1 };
+  const access = { members: () => [member], leader: () => "a-0", secret: async () => undefined };
+  const finished = async <T>(work: Promise<T>) => (await Promise.all([work, vi.runAllTimersAsync()]))[0];
+  const twoClients = async (purpose?: "read-back") => {
+    const reads = [1, 2].map(() => slow.connect(access, purpose).perform("k", { op: "get" }));
+    return (await finished(Promise.all(reads))).map(({ kind }) => kind);
+  };
+  expect(await twoClients()).toEqual(["unknown", "done"]);
+  expect(await twoClients("read-back")).toEqual(["done", "done"]);
+  await finished(slow.unsettled(access, 1));
+  expect(await twoClients()).toEqual(["done", "done"]);
 });
 
 it("says what a module or its settings lack", () => {
@@ -72,6 +94,26 @@ it("takes the newest claim for the leader, also while a deposed one repeats its 
   };
   const leaders = [after("a", true), after("b", true), after("a", true), after("b", false), after("a", false)];
   expect(leaders).toEqual(["a", "b", "b", "a", undefined]);
+});
+
+describe("a command that says who leads", () => {
+  async function termsOf(codes: Record<string, number>) {
+    const exec = async (pod: string) => ({ code: codes[pod], output: "nosuch: not found\n" });
+    const members = { members: () => Object.keys(codes).map((name) => ({ name })) } as unknown as Members;
+    const plugin = { container: "a", leader: { command: ["nosuch"] } };
+    const terms = await followTerms({ exec } as unknown as Site, plugin, members, () => 0);
+    terms.stop();
+    return terms;
+  }
+
+  it("shows every member that claims to, and takes none for a follower that gave no answer", async () => {
+    const { leads } = await termsOf({ a: 0, b: 0, c: 1, d: 127 });
+    expect(["a", "b", "c", "d"].map(leads)).toEqual([true, true, false, undefined]);
+  });
+
+  it("is named with the reason if it can't be run", async () => {
+    expect((await termsOf({ a: 127 })).missing()).toContain("(a: it could not be run: nosuch: not found)");
+  });
 });
 
 describe("a history with a thousand failed writes", () => {

@@ -20,7 +20,7 @@ import {
 } from "@coracle/drill";
 import { connect } from "../connect.ts";
 import { drillLine } from "../drill-line.ts";
-import { drillPluginOf } from "../drill-plugin.ts";
+import { drillPluginOf, startRemedy } from "../drill-plugin.ts";
 import { DrillRecord, recordFile } from "../drill-record.ts";
 import { type OpenSite, openSite } from "../drill-site.ts";
 import { CliError } from "../errors.ts";
@@ -39,6 +39,8 @@ import type { CommandContext, OptionValues } from "./types.ts";
 const START_TIMEOUT_MS = 30_000;
 /** The exit code that shells use for a command ended by SIGINT. */
 const INTERRUPTED = 130;
+/** A CI job that is cancelled gets SIGTERM, and must not leave the leader frozen or cut off. */
+const STOP_SIGNALS = ["SIGINT", "SIGTERM"] as const;
 
 /**
  * Injects faults under load, or runs the system's own scenarios. Writes a report, and sets the exit code to 1 if a
@@ -57,7 +59,7 @@ export async function drill(
   const kube = await connect(home, context);
   const breakOff = new AbortController();
   const interrupt = (): void => breakOff.abort();
-  process.once("SIGINT", interrupt);
+  for (const signal of STOP_SIGNALS) process.once(signal, interrupt);
   const usual = isScenarioPlugin(plugin) ? plugin.usual.join(",") : "kill";
   const record = new DrillRecord(recordFile({ home, context }, system), String(options.fault ?? usual));
   let site: OpenSite | undefined;
@@ -76,9 +78,12 @@ export async function drill(
   } catch (error) {
     record.end(undefined, (error as Error).message);
     if (isDrillError(error, "unreachable")) throw new CliError(error.message, { exitCode: noVerdict });
+    // After the first fault, a wait in vain is in the report instead.
+    if (isDrillError(error, "not-settled") && system.folder !== undefined && !isScenarioPlugin(plugin))
+      throw new CliError(`${error.message}\n${startRemedy(system)}`);
     throw error;
   } finally {
-    process.off("SIGINT", interrupt);
+    for (const signal of STOP_SIGNALS) process.off(signal, interrupt);
     site?.close();
     kube.close();
   }

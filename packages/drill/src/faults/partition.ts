@@ -6,7 +6,7 @@
  * Traffic from the node itself (probes, port-forwards) passes on every cluster. So clients on a forwarded port still
  * reach the isolated leader, which is the harder case. Some network plug-ins don't close connections that are already
  * open. The leader then keeps its followers, and nothing fails over. The drill notices that because writes continue,
- * and says so.
+ * and says so. A cut that need not end a term shows nothing of the kind, so a witness checks it.
  */
 import { isKubeError, resource } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
@@ -16,6 +16,7 @@ import { DrillError, isDrillError } from "../errors.ts";
 import type { Ground } from "../site.ts";
 import { canInject, injectFault } from "./injected.ts";
 import type { Fault, Strike } from "./types.ts";
+import { findWitness, type WitnessSite } from "./witness.ts";
 
 const policies = resource<NetworkPolicy>("networking.k8s.io/v1", "networkpolicies");
 const ISOLATION = "coracle-drill-isolation";
@@ -75,7 +76,8 @@ const faultOf = ({ summary, endsTerm, pods, left }: Cut): Fault => ({
   summary,
   async inject(strike) {
     const cut = pods(strike);
-    const heal = await cutOff(strike.ground, cut, [strike.pod], left(cut));
+    // A failover is proof enough, and the witness would add to the times that are measured.
+    const heal = await (endsTerm ? restrict : cutOff)(strike.ground, cut, [strike.pod], left(cut));
     const kind = endsTerm ? { isCut: true as const } : { lasts: true as const };
     return { how: `${cut.join(", ")} isolated by NetworkPolicy`, heal, ...kind };
   },
@@ -83,9 +85,27 @@ const faultOf = ({ summary, endsTerm, pods, left }: Cut): Fault => ({
 
 /**
  * Restricts the named pods to what `left` permits. `like` are pods selected by the same policies. Returns the function
- * that undoes this. Rejects with `impossible` if policies can't cut these pods off.
+ * that undoes this. Rejects with `impossible` if policies can't cut these pods off. With `exec`, it also checks that
+ * another pod can no longer connect, unless this is the embedded cluster, which says itself what it enforces.
  */
 export async function cutOff(
+  site: Pick<Ground, "kube" | "namespace"> | WitnessSite,
+  names: readonly string[],
+  like: readonly Pod[],
+  left: Omit<NetworkPolicySpec, "podSelector">,
+): Promise<() => Promise<void>> {
+  const witness = "exec" in site && !(await canInject(site)) ? await findWitness(site, names) : undefined;
+  const heal = await restrict(site, names, like, left);
+  try {
+    await witness?.confirmCut();
+  } catch (error) {
+    await heal();
+    throw error;
+  }
+  return heal;
+}
+
+async function restrict(
   site: Pick<Ground, "kube" | "namespace">,
   names: readonly string[],
   like: readonly Pod[],

@@ -12,7 +12,7 @@ export const http: Protocol = {
       if (method === "GET" && response.status === 404) return null;
       throw new DrillError(
         "bad-plan",
-        `${method} ${path} was answered with ${response.status} ${text.slice(0, 80).trim()}`,
+        `${method} ${path} was answered with ${response.status} ${text.slice(0, 80).replace(/\s+/g, " ").trim()}`,
       );
     };
     return {

@@ -23,7 +23,10 @@ export interface ServiceOptions extends ProtocolSettings, Pick<DrillPlugin, "por
  * Every second client gives up early, and so finds the next leader soon. The others wait as applications without a
  * timeout do. They are still connected when a deposed leader wakes up, and see what it then acknowledges.
  */
-const TIMEOUTS_MS = [1000, 20_000] as const;
+const SHORT_TIMEOUT_MS = 1000;
+const LONG_TIMEOUT_MS = 20_000;
+/** With a slow service, the short timeout is so many times as long as a read without load. */
+const SHORT_TIMEOUT_READS = 3;
 /** For the drill's own questions. A forwarded port may take seconds to open. */
 const QUESTION_MS = 5000;
 
@@ -48,16 +51,26 @@ export function serviceDrill(options: ServiceOptions): DrillPlugin<unknown, Serv
       'Say who leads, under "coracle" in package.json: "leader": { "lease": NAME }, { "label": "KEY=VALUE" } or { "command": [...] }.',
     );
   let clients = 0;
+  let readMs = 0;
   return {
     port,
     container,
     leader,
     ...(can.write ? store : counter),
-    connect: (access) => clientOf(protocol, access, clients++, (member) => sessionWith(access, member)),
+    connect(access, purpose) {
+      const number = clients++;
+      const waitsLong = purpose === "read-back" || number % 2 === 1;
+      const timeoutMs = waitsLong ? LONG_TIMEOUT_MS : Math.max(SHORT_TIMEOUT_MS, SHORT_TIMEOUT_READS * readMs);
+      return clientOf(protocol, access, { number, timeoutMs }, (member) => sessionWith(access, member));
+    },
     async unsettled(access, members) {
       if (access.members().length < members) return `${members} members to have an address`;
       for (const member of access.members()) {
-        const missing = await once(access, member, (session) => session.missing(member.name === access.leader?.()));
+        const missing = await once(access, member, async (session) => {
+          const lack = await session.missing(member.name === access.leader?.());
+          readMs = session.readMs ?? readMs;
+          return lack;
+        });
         if (missing !== undefined) return missing;
       }
       return undefined;
@@ -79,10 +92,9 @@ function functionsOf({ read, write, add, isLeader, isInSync }: ServiceClient): C
 function clientOf(
   { isServedByAll }: Protocol,
   access: Access,
-  number: number,
+  { number, timeoutMs }: { readonly number: number; readonly timeoutMs: number },
   sessionWith: (member: Member) => Session,
 ): DrillClient<ServiceInput, RegisterOutput> {
-  const timeoutMs = TIMEOUTS_MS[number % TIMEOUTS_MS.length] as number;
   let turn = number;
   let session: Session | undefined;
   const close = (): void => {
@@ -116,6 +128,8 @@ function clientOf(
 class Session {
   readonly #connection: Connection;
   readonly #target: Omit<ServiceTarget, "signal">;
+  /** How long the last read of `missing` took; undefined if it made none. */
+  readMs: number | undefined;
 
   constructor(connection: Connection, access: Access, member: Member) {
     const host = member.host.includes(":") ? `[${member.host}]` : member.host;
@@ -140,7 +154,7 @@ class Session {
       const value = await (input.op === "add" ? connection.add?.(target) : connection.read(target, key));
       if (connection.write) return value === undefined || value === null ? null : String(value);
       if (/^\d+$/.test(String(value).trim())) return Number(value);
-      throw new DrillError("bad-plan", `a counter's read and add must return its number, not ${JSON.stringify(value)}`);
+      throw new DrillError("bad-plan", `a counter's read and add must return its number, not ${excerpt(value)}`);
     });
   }
 
@@ -167,15 +181,18 @@ class Session {
 
   async #probe(): Promise<void> {
     const key = `drill:probe:${randomUUID()}`;
-    const read = () => this.perform(key, { op: "get" }, QUESTION_MS);
+    const read = async (): Promise<RegisterOutput> => {
+      const begun = performance.now();
+      const value = await this.perform(key, { op: "get" }, QUESTION_MS);
+      this.readMs = Math.ceil(performance.now() - begun);
+      return value;
+    };
     const before = await read();
     if (!this.#connection.write) return;
-    if (before !== null)
-      throw new DrillError("bad-plan", `a new key was read as ${JSON.stringify(before)}, not as null`);
+    if (before !== null) throw new DrillError("bad-plan", `a new key was read as ${excerpt(before)}, not as null`);
     await this.perform(key, { op: "set", value: "probe" }, QUESTION_MS);
     const after = await read();
-    if (after !== "probe")
-      throw new DrillError("bad-plan", `"probe" was written, and read as ${JSON.stringify(after)}`);
+    if (after !== "probe") throw new DrillError("bad-plan", `"probe" was written, and read as ${excerpt(after)}`);
   }
 
   #within<T>(timeoutMs: number, call: (target: ServiceTarget) => Promise<T>): Promise<T> {
@@ -190,6 +207,14 @@ class Session {
         .finally(() => clearTimeout(timer));
     });
   }
+}
+
+const MAX_EXCERPT_LENGTH = 80;
+
+/** A wrong path may be answered with a whole web page. */
+function excerpt(value: unknown): string {
+  const text = String(JSON.stringify(value));
+  return text.length > MAX_EXCERPT_LENGTH ? `${text.slice(0, MAX_EXCERPT_LENGTH)}...` : text;
 }
 
 /** Whether the member gave no answer at all, as opposed to a wrong one. */
