@@ -6,6 +6,7 @@ import { Client, credentials, type ServiceError, status } from "@grpc/grpc-js";
 import { MezoError } from "../errors.ts";
 import { addressOf } from "../keys/names.ts";
 import type { Payer, Withdrawal } from "./attestation.ts";
+import { callError } from "./call-error.ts";
 import type { PayoutsReport, PayoutsRequest } from "./payout-report.ts";
 import { type ReportMessage, reportOf, requestMessage, withdrawalMessage } from "./payout-wire.ts";
 import { METHODS } from "./protocol.ts";
@@ -57,12 +58,7 @@ export function connectSidecar(address: string, timeoutMs: number): SidecarClien
     const answer = await new Promise<object>((resolve, reject) => {
       client.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, options, (error, value) => {
         if (value) resolve(value);
-        else
-          reject(
-            new MezoError("unreachable", `The Ethereum sidecar at ${address} gave no answer: ${error?.details}`, {
-              cause: error,
-            }),
-          );
+        else reject(callError(error, address));
       });
     });
     return answer as T;

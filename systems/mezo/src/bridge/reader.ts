@@ -5,6 +5,7 @@
  */
 import { type Client, type handleUnaryCall, type Server, type ServiceError, status } from "@grpc/grpc-js";
 import { codeOf, MezoError, messageOf } from "../errors.ts";
+import { callError } from "./call-error.ts";
 import { type Deposit, type DepositReport, type DepositSource, isHash } from "./deposits.ts";
 import type { EthereumNode } from "./ethereum-node.ts";
 import { isIdentity } from "./identity.ts";
@@ -86,9 +87,7 @@ export function readerClient(client: Client, address: string, timeoutMs: number)
 function errorOf(cause: ServiceError | null, address: string): MezoError {
   if (cause?.code === status.INVALID_ARGUMENT || cause?.code === status.RESOURCE_EXHAUSTED)
     return new MezoError("invalid", cause.details, { cause });
-  return new MezoError("unreachable", `The Ethereum sidecar at ${address} gave no answer: ${cause?.details}`, {
-    cause,
-  });
+  return callError(cause, address);
 }
 
 /** The deposits become part of votes, so everything that can be checked is checked. */

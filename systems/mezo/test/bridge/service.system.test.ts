@@ -82,7 +82,7 @@ describe("a validator's client", () => {
 
   it("rejects when the sidecar is not ready, is away, or answers other locks", async () => {
     notReady.reason = "nothing read yet";
-    await expect(validator.locksFrom(1n, 10)).rejects.toThrow("gave no answer: nothing read yet");
+    await expect(validator.locksFrom(1n, 10)).rejects.toThrow("reports: nothing read yet");
     notReady.reason = undefined;
     const lying = await serveSidecar({
       ...options,
@@ -101,5 +101,8 @@ describe("a validator's client", () => {
     await lying.stop();
     await expect(deceived.locksFrom(5n, 2)).rejects.toMatchObject({ code: "unreachable" });
     deceived.close();
+    const late = connectSidecar(`127.0.0.1:${lying.port}`, 5000);
+    await expect(late.find("1")).rejects.toThrow(/gave no answer: connect ECONNREFUSED 127\.0\.0\.1:\d+$/);
+    late.close();
   });
 });
