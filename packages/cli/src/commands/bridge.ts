@@ -8,8 +8,14 @@ import { pipeInPod } from "../pod-streams.ts";
 import { type BridgeRule, findSystem } from "../systems.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
 
+/** The exit code of an audit that could not be made. 1 means that it has found a difference. */
+const NOT_READ = 3;
+
 export async function audit(call: CommandContext, [name = ""]: readonly string[], options: OptionValues) {
-  const report = await askBridge<AuditReport>(call, name, options, (rule) => rule.audit);
+  const report = await askBridge<AuditReport>(call, name, options, (rule) => rule.audit).catch((error: Error) => {
+    const isUsage = error instanceof CliError && error.exitCode === 2;
+    throw isUsage ? error : Object.assign(error, { exitCode: NOT_READ });
+  });
   call.output.result(report, () => auditText(report));
   if (!report.isClean) process.exitCode = 1;
 }

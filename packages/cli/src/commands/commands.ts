@@ -137,7 +137,7 @@ export const commands: readonly CommandRow[] = [
   },
   {
     usage: "audit <system>",
-    summary: "compare both chains of a bridge (exit code 1 if they differ, or can't be read)",
+    summary: "compare both chains of a bridge (exit code 1 if they differ, 3 if one can't be read)",
     options: [context],
     examples: ["coracle audit mezo", "coracle audit mojave --context staging --json"],
     json: true,

@@ -1,13 +1,14 @@
 /** `mojave-sequencer audit`. */
 import type { Command } from "commander";
 import { BITCOIN_OPTIONS, bitcoinAddress } from "../bitcoin/access.ts";
+import { BitcoinError } from "../bitcoin/errors.ts";
 import { MojaveError } from "../errors.ts";
 import { DATADIR, NETWORK, type SequencerSettings } from "../sequencer/settings.ts";
 import { folderOf } from "./operator-commands.ts";
 import { addOptions } from "./options.ts";
 
 const ABOUT = `Reads Bitcoin's blocks and the rollup's, and checks that every deposit and withdrawal has ended at most once, and that the
-bridge's coins cover the rollup's. Exits with 1 if not. The sequencer goes on meanwhile.`;
+bridge's coins cover the rollup's. Exits with 1 if not, and with 3 if Bitcoin can't be read. The sequencer goes on meanwhile.`;
 
 export function addAuditCommand(root: Command): void {
   const command = root.command("audit").summary("compares the bridge's transfers on both chains").description(ABOUT);
@@ -21,7 +22,11 @@ export function addAuditCommand(root: Command): void {
       const { auditFolder } = await import("../audit/folder.ts");
       const { readNetwork } = await import("../network/network.ts");
       const network = await readNetwork(settings.network);
-      const report = await auditFolder(folderOf(root) ?? settings.datadir, network, address);
+      const report = await auditFolder(folderOf(root) ?? settings.datadir, network, address).catch((cause: unknown) => {
+        // The node's refusal must not end with the exit code of a difference.
+        if (!(cause instanceof BitcoinError && cause.trouble === "error")) throw cause;
+        throw new MojaveError("unreachable", `The audit could not be made. ${cause.message}`, { cause });
+      });
       process.stdout.write(`${settings.json ? JSON.stringify(report) : auditText(report)}\n`);
       if (!report.isClean) process.exitCode = 1;
     });
