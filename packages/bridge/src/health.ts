@@ -6,6 +6,8 @@ export interface BridgeHealth {
   readonly waiting: number;
   /** The oldest of them. */
   readonly oldest?: Transfer;
+  /** A line about stuck transfers that anybody can cause. They are no problem, and don't count as waiting. */
+  readonly stuck?: string;
   /** What the bridge lacks on the outer chain, in 1e-18 BTC, as a decimal number. Undefined if it was not checked. */
   readonly shortfall?: string;
   /** Why transfers don't go on, and what to do. Empty if nothing is known to be wrong. */

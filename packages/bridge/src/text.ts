@@ -20,17 +20,20 @@ const printable = (text: string): string =>
 const aligned = (rows: readonly (readonly [string, string | undefined])[]): string[] =>
   rows.flatMap(([name, value]) => (value === undefined ? [] : [`  ${name.padEnd(12)} ${printable(value)}`]));
 
-export const transferText = ({ direction, id, state, amount, to, waitsFor, since, transactions }: Transfer): string =>
-  [
+export function transferText(transfer: Transfer): string {
+  const { direction, id, state, amount, to, waitsFor, reason, since, transactions } = transfer;
+  return [
     `${direction} ${id}: ${state}`,
     ...aligned([
       ["amount", btc(amount)],
-      ["to", to],
+      ["to", to || "(none)"],
       ["since", since],
       ["waits for", waitsFor],
+      ["reason", reason],
       ...Object.entries(transactions ?? {}),
     ]),
   ].join("\n");
+}
 
 export function auditText(report: AuditReport): string {
   const { isClean, deposits, withdrawals, waiting, held, circulating, unbacked, owed, shortfall, differences } = report;
@@ -59,10 +62,12 @@ export function auditText(report: AuditReport): string {
   ].join("\n");
 }
 
-/** One line about the waiting transfers, and one for each thing that is wrong. */
-export function healthLines({ waiting, oldest, shortfall, problems }: BridgeHealth): readonly string[] {
-  const count = ["no transfer waits", "1 transfer waits"][waiting] ?? `${waiting} transfers wait`;
+/** Lines about the transfers that have not ended, and one for each thing that is wrong. */
+export function healthLines({ waiting, oldest, stuck, shortfall, problems }: BridgeHealth): readonly string[] {
+  const transfer = stuck ? "other transfer" : "transfer";
+  const count = waiting > 1 ? `${waiting} ${transfer}s wait` : `${waiting || "no"} ${transfer} waits`;
   return [
+    ...(stuck ? [stuck] : []),
     oldest ? `${count}; the oldest is ${oldestText(oldest)}` : count,
     ...(shortfall === undefined ? ["its coins have not been checked"] : []),
     ...(shortfall === undefined || shortfall === "0" ? [] : [`it lacks ${btc(shortfall)}`]),

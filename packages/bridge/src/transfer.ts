@@ -31,6 +31,8 @@ export interface Transfer {
   readonly to: string;
   /** What must happen next, as words that follow "waits for". Every transfer that has not ended has this. */
   readonly waitsFor?: string;
+  /** Why it was returned. */
+  readonly reason?: string;
   /** When it began, in ISO 8601, if that is known. */
   readonly since?: string;
   /** The hashes of its transactions, by the names of their chains. */

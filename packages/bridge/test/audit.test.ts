@@ -58,3 +58,13 @@ it("coins that nobody has checked are not reported as whole", () => {
   expect(healthLines(health)).toEqual(["no transfer waits", "its coins have not been checked"]);
   expect(bridgeGauges.bridge_shortfall_btc[1](health, 0)).toBeNaN();
 });
+
+it("stuck transfers are named before those that wait", () => {
+  const health = { waiting: 0, stuck: "1 deposit is stuck", shortfall: "0", problems: [] };
+  expect(healthLines(health)).toEqual(["1 deposit is stuck", "no other transfer waits"]);
+});
+
+it("a transfer says that it has no recipient, and why it was returned", () => {
+  const text = transferText({ id: "1", direction: "withdrawal", state: "returned", amount: "1", to: "", reason: "x" });
+  expect(text).toMatch(/to +\(none\)\n +reason +x$/);
+});

@@ -25,10 +25,11 @@ export const createTestCoins = (
 ): LeaderTask => ({
   name: "test coins",
   isVital: false,
-  run: async (term) => {
+  run: async (term, onWorking) => {
     const { chain } = (await call("getblockchaininfo", [], term.signal)) as { readonly chain: string };
     while (!term.signal.aborted) {
       if (chain === "regtest" && (await lacksCoins(call, term))) await fund(call, term);
+      onWorking?.();
       await wait(lookMs, term.signal);
     }
   },

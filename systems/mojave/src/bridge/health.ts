@@ -16,12 +16,20 @@ import { isRescanning } from "./rescan.ts";
 import { type BridgeView, depositTransfer, WEI_PER_SATOSHI, withdrawalTransfer } from "./transfers.ts";
 
 const CONFIRMING = recordNames.uncredited("confirming", "");
+const UNNAMED = recordNames.uncredited("unnamed", "");
 const UNDONE = recordNames.uncredited("undone", "");
+/** Anybody can add deposits without an account, so a status does not count them all. */
+const MAX_UNNAMED = 1_000;
 
 /** Deposits that name no account don't count as waiting: anybody could raise an alarm with one, for ever. */
 export function bridgeHealth(view: BridgeView): BridgeHealth {
   const { records } = view;
-  const confirming = confirmingDeposits(records);
+  const seen = confirmingDeposits(records);
+  const confirming = seen.filter(({ to }) => to !== "").map(({ id }) => id);
+  const unnamed = [
+    ...Array.from(records.list(UNNAMED, { limit: MAX_UNNAMED }), ([name]) => name.slice(UNNAMED.length)),
+    ...seen.filter(({ to }) => to === "").map(({ id }) => id),
+  ];
   const credits = Number(freeCredit(records) - nextCredit(records));
   const first = firstWithdrawal(view);
   const deposit = confirming[0] === undefined ? undefined : depositTransfer(records, confirming[0]);
@@ -33,6 +41,7 @@ export function bridgeHealth(view: BridgeView): BridgeHealth {
   return {
     waiting: confirming.length + credits + countWithdrawals(view),
     ...(oldest && { oldest }),
+    ...(unnamed.length > 0 && { stuck: unnamedText(unnamed) }),
     ...(lacking !== undefined && { shortfall: String(lacking) }),
     problems: [
       ...problemsIn(records),
@@ -40,6 +49,12 @@ export function bridgeHealth(view: BridgeView): BridgeHealth {
       ...(lacking ? [shortfallProblem(records, lacking)] : []),
     ],
   };
+}
+
+function unnamedText(ids: readonly string[]): string {
+  if (ids.length === 1) return `1 deposit is stuck because it names no account: ${ids[0]}`;
+  const count = ids.length < MAX_UNNAMED ? ids.length : `at least ${MAX_UNNAMED}`;
+  return `${count} deposits are stuck because they name no account, such as ${ids[0]}`;
 }
 
 const timeOf = ({ since }: Transfer): number => (since ? Date.parse(since) : Number.MAX_SAFE_INTEGER);
@@ -69,15 +84,14 @@ function shortfallProblem(records: Records, lacking: bigint): string {
   return `the bridge lacks ${btc(lacking)}: ${cause}. A deposit for the address of the withdrawal contract makes up for it`;
 }
 
-/** The ids of the deposits that will be credited once they have their confirmations, oldest first. */
-const confirmingDeposits = (records: Records): readonly string[] =>
+/** The deposits that lack confirmations, oldest first. */
+const confirmingDeposits = (records: Records): readonly (SeenDeposit & { readonly id: string })[] =>
   Array.from(records.list(CONFIRMING), ([name, value]) => ({
     id: name.slice(CONFIRMING.length),
     ...decodeJson<SeenDeposit>(value),
   }))
-    .filter(({ id, to }) => to !== "" && !records.get(recordNames.deposit(id)))
-    .sort((a, b) => a.height - b.height)
-    .map(({ id }) => id);
+    .filter(({ id }) => !records.get(recordNames.deposit(id)))
+    .sort((a, b) => a.height - b.height);
 
 function firstCredit(view: BridgeView): Transfer | undefined {
   const credit = creditIn(view.records, nextCredit(view.records));

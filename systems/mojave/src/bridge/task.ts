@@ -35,7 +35,7 @@ export interface BridgeOptions extends Backing {
 export const createBridge = (options: BridgeOptions): LeaderTask => ({
   name: "bridge",
   isVital: false,
-  run: async (term) => {
+  run: async (term, onWorking) => {
     const { everyMs = 5_000, confirmations = DEFAULT_CONFIRMATIONS, settled = settledHeight } = options;
     const { maxFeeRate = DEFAULT_MOST_FEE_RATE, maxInputs = MAX_INPUTS, startHeight } = options;
     const { records, record, logger, signal } = term;
@@ -50,7 +50,11 @@ export const createBridge = (options: BridgeOptions): LeaderTask => ({
       settled: () => settled(records),
     });
     try {
-      while (!signal.aborted) if (!(await bridge.round())) await term.news(everyMs);
+      while (!signal.aborted) {
+        if (await bridge.round()) continue;
+        onWorking?.();
+        await term.news(everyMs);
+      }
     } catch (error) {
       if (!signal.aborted) throw error;
     }

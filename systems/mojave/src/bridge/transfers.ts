@@ -22,7 +22,7 @@ export interface BridgeView {
   readonly settled?: bigint;
 }
 
-type Progress = Pick<Transfer, "state" | "waitsFor"> & { readonly bitcoin?: string | undefined };
+type Progress = Pick<Transfer, "state" | "waitsFor" | "reason"> & { readonly bitcoin?: string | undefined };
 
 const WEI_PER_GWEI = 10n ** 9n;
 export const WEI_PER_SATOSHI = 10n ** 10n;
@@ -111,12 +111,22 @@ function withdrawalProgress({ records, settled }: BridgeView, { number, height }
   if (ending?.state === "paid" && ending.isUnchecked)
     return { state: "sent", waitsFor: "the bridge to find its payment in Bitcoin's blocks, after an upgrade" };
   if (ending?.state === "paid") return { state: "paid", bitcoin: ending.transaction };
-  if (ending && BigInt(ending.credit) < nextCredit(records)) return { state: "returned" };
+  if (ending && BigInt(ending.credit) < nextCredit(records))
+    return { state: "returned", reason: whyReturned(records, number) };
   if (ending) return { state: "waiting", waitsFor: `${NEXT_BLOCK}, which returns its coins` };
   if (height > (settled ?? settledHeight(records) ?? -1n))
     return { state: "confirming", waitsFor: `the commitment of block ${height} to be confirmed on Bitcoin` };
   if (!totalsIn(records).isCurrent) throw notKnownYet();
   return dueProgress(records, number);
+}
+
+function whyReturned(records: Records, number: bigint): string {
+  const withdrawal = withdrawalIn(records, number);
+  if (!withdrawal) return "not known until the leader has recorded this withdrawal";
+  const own = Buffer.from(records.get(recordNames.bridgeAddress) ?? []).toString();
+  if (withdrawal.script.length === 0) return "the address is not valid on this Bitcoin network";
+  if (withdrawal.to.toLowerCase() === own) return "the address is the bridge's own";
+  return "the amount did not cover its fees, or the bridge had too few coins";
 }
 
 function dueProgress(records: Records, number: bigint): Progress {

@@ -29,6 +29,8 @@ interface Member {
   readonly lagEntries?: number | null;
 }
 
+const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? "" : "s"}`;
+
 const REASONS = ({ problems, paused }: SequencerStatus): readonly string[] => [
   ...problems,
   ...(paused === undefined ? [] : [`paused: ${paused}`]),
@@ -97,7 +99,7 @@ const ROWS: readonly Row[] = [
         `deposits      ${address}, with the account as 20 bytes behind OP_RETURN`,
         `withdrawals   withdraw(string address) of ${rest.withdrawals}`,
         `coins         ${rest.satoshis} satoshis on Bitcoin`,
-        `waiting       ${rest.creditsWaiting} credits for a block, ${rest.withdrawalsWaiting} withdrawals for Bitcoin`,
+        `waiting       ${counted(rest.creditsWaiting, "credit")} for a block, ${counted(rest.withdrawalsWaiting, "withdrawal")} for Bitcoin`,
         ...healthLines(rest).map((line, index) => `${(index === 0 ? "health" : "").padEnd(14)}${line}`),
       ].join("\n"),
   },

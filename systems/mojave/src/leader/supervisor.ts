@@ -18,6 +18,8 @@ export interface Failure {
 const FIRST_BLOCK_MS = 2_000;
 const FIRST_PAUSE_MS = 250;
 const LONGEST_PAUSE_MS = 30_000;
+/** After a failure for lack of an answer, so that the end of an outage is noticed soon. */
+const UNREACHABLE_PAUSE_MS = 5_000;
 /** A task that has run for this long counts as recovered. */
 const STEADY_MS = 60_000;
 
@@ -50,11 +52,12 @@ export class Supervisor {
   async #supervise(task: LeaderTask, term: Term): Promise<void> {
     const { signal, logger, epoch } = term;
     for (let pauseMs = FIRST_PAUSE_MS; !signal.aborted; pauseMs = Math.min(pauseMs * 2, LONGEST_PAUSE_MS)) {
-      const steady = setTimeout(() => {
+      const recover = () => {
         this.#failures.delete(task.name);
         pauseMs = FIRST_PAUSE_MS / 2;
-      }, STEADY_MS);
-      const error = await task.run(term).then(
+      };
+      const steady = setTimeout(recover, STEADY_MS);
+      const error = await task.run(term, recover).then(
         () => new MojaveError("refused", "it ended"),
         (reason: unknown) => reason,
       );
@@ -62,6 +65,7 @@ export class Supervisor {
       // The term's signal may abort a moment after the error.
       if (codeOf(error) === "not-leader") await wait(pauseMs, signal);
       if (signal.aborted) return;
+      if (codeOf(error) === "unreachable") pauseMs = Math.min(pauseMs, UNREACHABLE_PAUSE_MS);
       const reason = messageOf(error);
       const before = this.#failures.get(task.name);
       const since = before?.since ?? performance.now();

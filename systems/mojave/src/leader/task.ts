@@ -15,8 +15,9 @@ export interface LeaderTask {
    * any work that was not recorded is lost.
    *
    * If this returns earlier or throws, that is a failure. The supervisor then starts it again after a growing pause.
+   * The failure is reported until the task calls `onWorking`, or has run for a minute.
    */
-  run(term: Term): Promise<void>;
+  run(term: Term, onWorking?: () => void): Promise<void>;
 }
 
 /** One term of leadership, as tasks see it. */

@@ -1,9 +1,19 @@
 import { expect } from "vitest";
+import { afterCredits, creditsDue } from "../../src/bridge/credits.ts";
 import { bridgeHealth } from "../../src/bridge/health.ts";
 import { firstNeededHeight, nextChange } from "../../src/bridge/progress.ts";
 import { rollupOf } from "../../src/bridge/rollup.ts";
+import { createBridge } from "../../src/bridge/task.ts";
+import { withdrawalTransfer } from "../../src/bridge/transfers.ts";
+import { Supervisor } from "../../src/leader/supervisor.ts";
 import { withdraw } from "../../src/testing/withdraw.ts";
 import { CONFIRMATIONS, it, payer, someone } from "./site.js";
+
+/** Withdrawal 0, after the block that gives its coins back. */
+function returned({ node, term: { records } }) {
+  records.write(afterCredits(node.mine({ withdrawals: creditsDue(records) }).block, records));
+  return withdrawalTransfer({ records, rollup: rollupOf(node.chain) }, 0n);
+}
 
 it("a withdrawal that is stuck behind one that waits for lower fees is a problem", async ({ site }) => {
   await site.credited(500_000n);
@@ -30,6 +40,7 @@ it("a withdrawal that was returned for lack of coins is a problem for a day", as
   site.bitcoin.mine(143);
   await site.look();
   expect(site.status.problem).toContain("0 was returned");
+  expect(returned(site).reason).toContain("too few coins");
   site.bitcoin.mine();
   await site.look();
   expect(site.status.problems).toEqual([]);
@@ -40,6 +51,7 @@ it("a withdrawal to the bridge's own address is returned", async ({ site }) => {
   withdraw(site.node, payer, 100_000n, site.status.address);
   await site.look();
   expect([site.bitcoin.waiting, site.amounts]).toEqual([[], [5_000_000n, 1_000_000n]]);
+  expect(returned(site).reason).toContain("the bridge's own");
 });
 
 it("nothing is paid while the node is behind, and the status says so", async ({ site }) => {
@@ -66,4 +78,18 @@ it("no block is pruned before its withdrawals have records, and one that was is 
   const term = site.term.next();
   await site.lead({ ...term, chain: { head: chain.head, state: chain.state, reader: { hashAt: () => undefined } } });
   expect(site.status.problem).toContain("number 0 has not ended");
+});
+
+it("an outage of Bitcoin is no longer reported once the bridge works again", async ({ site }) => {
+  await site.stop();
+  const { bitcoin } = site;
+  bitcoin.isAway = true;
+  const supervisor = new Supervisor([createBridge({ bitcoin, everyMs: 5 })]);
+  site.term = site.term.next();
+  site.running = supervisor.run(site.term);
+  site.node.mine({});
+  const reasons = () => supervisor.failures.map(({ reason }) => reason);
+  await expect.poll(reasons, { timeout: 10_000 }).toEqual(["No Bitcoin node answers."]);
+  bitcoin.isAway = false;
+  await expect.poll(reasons, { timeout: 10_000 }).toEqual([]);
 });

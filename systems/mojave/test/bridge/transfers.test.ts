@@ -17,10 +17,13 @@ it("a deposit can be followed from its first block, and one without an account s
     { id, direction: "deposit", state: "confirming", amount: wei(50_000n), to: toChecksumAddress(account) },
   ]);
   expect(site.status).toMatchObject({ waiting: 1, oldest: { id }, shortfall: "0", problems: [] });
+  expect(site.status.stuck).toBe(`1 deposit is stuck because it names no account: ${unnamed}`);
+  site.bitcoin.pay([{ satoshis: 2_000n, script: site.script }]);
   site.bitcoin.mine(CONFIRMATIONS - 1);
   await site.look();
   expect(statesOf(site, id, unnamed, "ab".repeat(32), "0")).toEqual(["waiting", "stuck", undefined, undefined]);
   expect(site.transfers(unnamed)[0].waitsFor).toContain("does not name exactly one account");
+  expect(site.status).toMatchObject({ stuck: expect.stringMatching(/^2 deposits are stuck/), problems: [] });
   expect(() => site.transfers("what")).toThrow("hash of its transaction");
 });
 
