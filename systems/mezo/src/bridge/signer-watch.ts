@@ -80,8 +80,8 @@ export class SignerWatch {
     // Signers that never change may be too few already, and then nothing is gained by a refusal.
     if (!this.#canFollow && this.problem(pool) && unheard.every((account) => this.#silent.includes(account)))
       return undefined;
-    // Only those that are known to sign can replace one that may.
-    const absent = this.#silent.includes(operator) ? [] : unheard.filter((account) => account !== operator);
+    // Only those that are known to sign can replace it, even if it is silent itself: it may be the one that comes back.
+    const absent = unheard.filter((account) => account !== operator);
     const staying = pool.validators.filter((validator) => validator !== operator && !absent.includes(validator));
     const coming = this.#canFollow ? [...this.#proposed.values(), signersOf(pool.privileged)] : [];
     const broken = [latest, this.#final ?? latest, ...coming].find(

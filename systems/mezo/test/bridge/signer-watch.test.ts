@@ -16,6 +16,11 @@ it("a signer that is silent can't replace one that leaves, and may go itself", (
   expect(watch.leaveRefusal("f", poolOf("abcdef"))).toBeUndefined();
 });
 
+it("a silent signer must stay while too few others sign, since it may be the one that comes back", () => {
+  const watch = watching({ active: [..."abcd"], silent: [..."ef"] });
+  expect(watch.leaveRefusal("f", poolOf("abcdef"))).toContain("Not heard from: e.");
+});
+
 it("after the sidecar's start, a signer counts only once it was heard from", () => {
   expect(watching({ active: [..."abcde"] }).leaveRefusal("a", poolOf("abcdef"))).toContain("Not heard from: f.");
   // A former validator may be signing too, so it is not known that they are too few already.

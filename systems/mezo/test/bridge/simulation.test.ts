@@ -11,7 +11,7 @@ import { MezoWorld, run } from "./sim/world.ts";
 const ONLY = process.env.SIM_SEED;
 const COUNT = ONLY === undefined ? seedCount(250) : 1;
 const FROM = Number(ONLY ?? process.env.SIM_FROM ?? 1);
-const FAILED_SEEDS = [8, 18, 26, 31, 43, 57, 268, 360, 485];
+const FAILED_SEEDS = [8, 18, 26, 31, 43, 57, 268, 360, 485, 313_190];
 
 async function check(seed: number) {
   const result = await run(seed);
@@ -91,7 +91,7 @@ describe.skipIf(isQuickRun)("the simulation finds a bridge that is broken on pur
     ["queues a copy", "payout-sender.ts", "{ nonce: account.nonce, gas", "{ nonce: account.nonce + (old ? 1 : 0), gas"],
     ["has signers that don't follow the pool", "payouts.ts", "if (handover) return { handover };", ""],
     ["lets every validator leave", "signer-watch.ts", "if (!broken) return undefined;", "return undefined;", 14],
-    ["counts on signers that it has not heard from", "signer-watch.ts", "? [] : unheard.", "? [] : this.#silent.", 485],
+    ["counts on signers that it has not heard from", "signer-watch.ts", "= unheard.", "= this.#silent.", 485],
     ["keeps what an older sidecar has called paid", "withdrawal-watch.ts", "||= isPaid", "||= false", 26],
     ["gives up a search for old logs", "payout-search.ts", "this.#now() + search.pauseMs", "Infinity"],
     ["mints deposits that are not final", "follower.ts", '"finalized", signal', '"latest", signal', 15],
