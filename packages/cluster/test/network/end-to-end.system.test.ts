@@ -22,7 +22,7 @@ const dialer = `
     socket.once("data", () => console.log("connected"));
     socket.on("data", () => { late.refresh(); setTimeout(() => socket.write("hello"), 20); });
     socket.on("error", () => {});
-    socket.on("close", () => setTimeout(dial, 50));
+    socket.on("close", () => { clearTimeout(late); setTimeout(dial, 50); });
   }
   dial();`;
 

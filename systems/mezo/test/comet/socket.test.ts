@@ -1,7 +1,7 @@
 /** Tests a client that does not read. */
 import { EventEmitter } from "node:events";
 import { Backlog } from "@coracle/evm";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { serveSocket } from "../../src/comet/socket.ts";
 
 /** A socket that keeps everything that is sent until a test reads it. */
@@ -48,6 +48,8 @@ function serve(closesSlow, backlog = new Backlog(1 << 20)) {
   };
   const limits = { waitingEvents: 3, waitingAnswers: 2, closesSlow, backlog };
   serveSocket(socket as never, dispatch as never, limits, (client) => left.push(client));
+  // Its pings would go on while other files run in this process.
+  onTestFinished(() => void socket.emit("close"));
   return { socket, asked, left };
 }
 
