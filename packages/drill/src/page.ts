@@ -1,7 +1,7 @@
 /** Writes a report as one HTML file that needs no other files: the plot, the faults, and the verdict. */
 import { plot } from "./plot.ts";
 import { type DrillReport, type FaultReport, skippedText, verdictOf, withoutFailover } from "./report.ts";
-import { historyLines, LOST_HEAD, lostCells, lostCount } from "./summary.ts";
+import { historyLines, LOST_HEAD, linearizableText, lostCells, lostCount } from "./summary.ts";
 
 export function pageOf(report: DrillReport): string {
   const title = `Drill of ${report.system}: ${headlineOf(report)}`;
@@ -69,11 +69,11 @@ function factsOf({ cluster, startedAt, durationMs, clients, seed, mix }: DrillRe
 }
 
 function tiles(report: DrillReport): string {
-  const { operations, isLinearizable, downtime } = report;
+  const { operations, downtime } = report;
   const facts: readonly (readonly [string, string])[] = [
     ["Acknowledged writes", String(operations.writes)],
     ["Lost", lostCount(report)],
-    ["Linearizable", isLinearizable ? "yes" : "NO"],
+    ["Linearizable", linearizableText(report)],
     ["Longest without a write", downtime.length === 0 ? "-" : ms(Math.max(...downtime.map(({ maxMs }) => maxMs)))],
   ];
   const cells = facts.map(([name, value]) => `<div><dt>${escaped(name)}</dt><dd>${escaped(value)}</dd></div>`);

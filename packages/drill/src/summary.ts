@@ -11,7 +11,7 @@ import {
 const ms = (value: number | undefined): string => (value === undefined ? "-" : `${Math.round(value)} ms`);
 
 export function summaryOf(report: DrillReport): string {
-  const { operations, isLinearizable, faults, skipped, downtime } = report;
+  const { operations, faults, skipped, downtime } = report;
   const acknowledged = `${operations.writes} writes and ${operations.reads} reads acknowledged`;
   return [
     columns([["FAULT", "TARGET", "DETECTED", "ELECTED", "FIRST WRITE", "DOWNTIME", "RECOVERED"], ...faults.map(row)]),
@@ -21,7 +21,7 @@ export function summaryOf(report: DrillReport): string {
     "",
     `Operations     ${acknowledged}, ${operations.refused} refused, ${operations.unknown} without an answer`,
     `Lost           ${lostCount(report)}`,
-    `Linearizable   ${isLinearizable ? "yes" : "NO"}`,
+    `Linearizable   ${linearizableText(report)}`,
     ...downtime.map(
       ({ fault, count, p50Ms, p99Ms, maxMs }) =>
         `Downtime       ${fault} x${count}: p50 ${ms(p50Ms)}, p99 ${ms(p99Ms)}, longest ${ms(maxMs)}`,
@@ -53,6 +53,11 @@ function heavyLines({ requests, downtimeMs }: FaultReport): string[] {
 export function lostCount({ gaveUp, noVerdict, lost, lostWrites }: DrillReport): string {
   const { length } = lostWrites ?? lost;
   return length === 0 && (gaveUp ?? noVerdict) !== undefined ? "not checked" : String(length);
+}
+
+export function linearizableText({ gaveUp, noVerdict, isLinearizable }: DrillReport): string {
+  if (!isLinearizable) return "NO";
+  return (gaveUp ?? noVerdict) === undefined ? "yes" : "as far as the drill got";
 }
 
 export const LOST_HEAD = ["Key", "Lost write", "Acknowledged", "Read afterwards"];

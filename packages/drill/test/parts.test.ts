@@ -217,6 +217,8 @@ describe("a report", () => {
       /pause can't take effect here: it is made of stone.*Not tried: pause/s,
     );
     for (const show of [summaryOf, pageOf]) expect(show({ ...report, noVerdict: "Who knows." })).not.toContain("held");
+    for (const show of [summaryOf, pageOf])
+      expect(show({ ...report, gaveUp: "Waited in vain." })).toContain("as far as the drill got");
   });
 
   it("says if a killed leader came back before another member took over", () => {
