@@ -1,15 +1,19 @@
 import { openChain } from "@coracle/evm";
 import { lockFolder } from "@coracle/wal";
 import { type Command, Option } from "commander";
+import { MezoError } from "../errors.ts";
 import { jsonText, replaceFile } from "../files.ts";
 import { exportGenesis } from "../genesis/export.ts";
 import { readGenesis } from "../genesis/node.ts";
 import { HARDFORKS, type Hardfork } from "../genesis/types.ts";
 import { operatorOrAccount } from "../keys/names.ts";
 import { chainOptions } from "../node/evm-genesis.ts";
+import { readSettings } from "../toml/read.ts";
 import { collected, type Globals } from "./shared.ts";
 
 const ABOUT = `Writes the state of this node as the genesis of a new chain. Stop the node first.
+
+The old chain must make no further block, or its later withdrawals are paid twice. So unless it stands still for good, first set halt-height on all validators.
 
 The new chain has the next revision in its id, and goes on with all accounts, contracts and validators at the next height. Every node makes the same file from the same block.`;
 
@@ -38,6 +42,7 @@ export function addExportCommand(program: Command, { home, print }: Globals): vo
       try {
         const chain = await openChain({ dir: `${dir}/data/evm`, ...chainOptions(genesis) });
         try {
+          if (hardfork) await requireHalted(dir, chain.head.number);
           const text = jsonText(exportGenesis(genesis, chain, removeValidator.map(operatorOrAccount), hardfork));
           if (outputDocument === undefined) print(text.trimEnd());
           else await replaceFile(outputDocument, text);
@@ -48,4 +53,14 @@ export function addExportCommand(program: Command, { home, print }: Globals): vo
         await unlock();
       }
     });
+}
+
+/** A chain that only wants later rules is healthy, and would go on without this node. */
+async function requireHalted(home: string, height: bigint): Promise<void> {
+  const { settings } = await readSettings(home);
+  if (height > 0n && BigInt(settings["halt-height"]) === height) return;
+  throw new MezoError(
+    "config",
+    `Nothing was exported: this node's last block, ${height}, is not its halt-height. If the other validators go on, their later withdrawals are paid twice. Set the same halt-height in app.toml on all validators, and export when they have reached it.`,
+  );
 }

@@ -45,6 +45,9 @@ it("mezod export founds a chain with the same accounts, which can go on without 
   expect(same.app_state.evm.state.root).toBe(toHex(stateRoot));
   expect(same.app_state.poa.validators).toHaveLength(2);
 
+  await expect(exported("--hardfork", "osaka")).rejects.toThrow("is not its halt-height");
+  await writeFile(join(config, "app.toml"), `halt-height = ${number}\n`);
+
   // With both validators, the remaining one could not decide alone and the chain would stand still.
   after = new Network(await exported("--remove-validator", operatorName(lost.operator), "--hardfork", "osaka"));
   const { node } = await after.start(staying);
