@@ -7,19 +7,33 @@ import { type LastBlock, nextRevision, notBefore } from "../genesis/beginning.ts
 import type { Genesis } from "../genesis/types.ts";
 import { genesisOf } from "../genesis/validate.ts";
 import { withValue } from "../toml/edit.ts";
+import { keepSecrets, keepSettled } from "./kept.ts";
 import { configMaps, GENESIS, nameOf, type Objects, SETTINGS, secrets } from "./site.ts";
 
 /**
  * Restores genesis, settings and, if the backup contains them, keys. With the keys of another chain, validators could
- * not sign. The genesis keeps the revision of the chain that is here, if that is higher than the backup's.
+ * not sign. The genesis keeps the revision of the chain that is here, if that is higher than the backup's. Replaced keys
+ * and settled withdrawals are kept too. Returns what the operator must know about these.
  */
-export async function putObjects(site: BackupSite, objects: Objects): Promise<void> {
-  const id = await currentChainId(site);
+export async function putObjects(site: BackupSite, objects: Objects): Promise<readonly string[]> {
+  const { items } = await site.kube.list(configMaps, { namespace: site.namespace });
+  const present = (name: string) => items.find((map) => nameOf(map) === name);
+  const id = chainIdIn(present(GENESIS.map));
+  const notes: string[] = [];
   const maps = objects.configMaps.map((saved) => {
+    if (nameOf(saved) === SETTINGS.map) {
+      const { map, note } = keepSettled(saved, present(SETTINGS.map));
+      if (note) notes.push(note);
+      return map;
+    }
     const hasRevision = id !== undefined && nameOf(saved) === GENESIS.map;
     return hasRevision ? { ...saved, data: dataOf(notBefore(genesisIn(saved), id)) } : saved;
   });
+  // Said at once, because the restore may fail later.
+  for (const note of notes) site.say(note);
+  const copies = await keepSecrets(site, objects.secrets);
   await putUnchanged(site, { ...objects, configMaps: maps });
+  return copies ? [...notes, copies] : notes;
 }
 
 export async function putUnchanged({ kube, namespace }: BackupSite, objects: Objects): Promise<void> {
@@ -36,9 +50,8 @@ export async function putUnchanged({ kube, namespace }: BackupSite, objects: Obj
 }
 
 /** Returns undefined if there is no chain here. Reads only the id, because the file may be damaged. */
-async function currentChainId({ kube, namespace }: BackupSite): Promise<string | undefined> {
-  const { items } = await kube.list(configMaps, { namespace });
-  const text = items.find((map) => nameOf(map) === GENESIS.map)?.data?.[GENESIS.file] ?? "";
+function chainIdIn(map: ConfigMap | undefined): string | undefined {
+  const text = map?.data?.[GENESIS.file] ?? "";
   return /"chain_id":\s*"(\w+-\d{1,9})"/.exec(text)?.[1];
 }
 

@@ -39,8 +39,9 @@ export async function restore(
   const before = only === undefined ? await objectsHere(site) : undefined;
   const blocks: LastBlock[] = [];
   const changed = new Set<StatefulSet>();
+  const notes: string[] = [];
   try {
-    if (only === undefined) await putObjects(site, objects);
+    if (only === undefined) notes.push(...(await putObjects(site, objects)));
     await Promise.all(sets.map((set) => stop(site, set)));
     for (const set of sets) blocks.push(await fill(site, set, join(folder, FILES.chain), changed));
   } catch (error) {
@@ -60,7 +61,7 @@ export async function restore(
   return {
     ...last,
     validators: sets.map(nameOf),
-    text: `${sets.map(nameOf).join(", ")}: block ${last.height}. ${how}`,
+    text: [`${sets.map(nameOf).join(", ")}: block ${last.height}. ${how}`, ...notes].join("\n"),
   };
 }
 

@@ -79,9 +79,9 @@ function clusterThat(accepts: (count: number) => boolean | undefined) {
   return { objects, replicas, isReady, site: { kube, namespace: "default", pipe, say: () => undefined } as never };
 }
 
-async function backup() {
+async function backup(maps: object[] = [], secrets: object[] = []) {
   const other = mapOf(GENESIS, JSON.stringify(genesisOf(1)));
-  await writeFile(join(folder, FILES.objects), JSON.stringify({ configMaps: [other], secrets: [] }));
+  await writeFile(join(folder, FILES.objects), JSON.stringify({ configMaps: [other, ...maps], secrets }));
   await writeFile(join(folder, FILES.chain), "");
 }
 
@@ -116,4 +116,44 @@ it("leaves them stopped if it can't know whether the first one has the backup's 
   await restore(site, { folder, only: undefined });
   expect(replicas()).toEqual([1, 1]);
   expect(["mezo-node-0-0", "mezo-node-1-0"].map(isReady)).toEqual([true, true]);
+});
+
+const KEYSTORE = "mezo-node-0-keystore";
+const keystoreOf = (key, name = KEYSTORE) => ({ metadata: { name, labels: { app: "mezo" } }, data: { key } });
+const entryOf = (number) => `${number}:0x${"ab".repeat(20)}:5`;
+const appOf = (...numbers) => `[bridge]\nsettled-withdrawals = [${numbers.map((n) => `"${entryOf(n)}"`).join(", ")}]\n`;
+const settingsOf = (text) => mapOf({ map: SETTINGS.map, file: "app.toml" }, text);
+const PLAIN = "mezo-node-0, mezo-node-1: block 7. The chain goes on after it as mezo_31611-2.";
+
+it("copies the keys that it replaces to a Secret with a free name, and says so", async () => {
+  await backup([], [keystoreOf("b2xk")]);
+  const { objects, site } = clusterThat(() => true);
+  objects.set(`secrets/${KEYSTORE}`, keystoreOf("bmV3"));
+  objects.set(`secrets/${KEYSTORE}-replaced-1`, keystoreOf("b3RoZXI=", `${KEYSTORE}-replaced-1`));
+  const { text } = await restore(site, { folder, only: undefined });
+  const keys = ["", "-replaced-1", "-replaced-2"].map((end) => objects.get(`secrets/${KEYSTORE}${end}`)?.data.key);
+  expect(keys).toEqual(["b2xk", "b3RoZXI=", "bmV3"]);
+  expect(objects.get(`secrets/${KEYSTORE}-replaced-2`).metadata).toEqual({ name: `${KEYSTORE}-replaced-2` });
+  expect(text).toContain(`${KEYSTORE}-replaced-2. Save them`);
+});
+
+it.each([
+  ["keeps newer settled withdrawals", appOf(1, 2), appOf(1, 2), `were made after the backup: ${entryOf(2)}.`],
+  ["names the settled withdrawals of damaged settings", `${appOf(1, 2)}[`, appOf(1), `again: ${entryOf(2)}.`],
+])("%s", async (_title, present, restored, note) => {
+  await backup([settingsOf(`# saved\n${appOf(1)}`)]);
+  const { objects, site } = clusterThat(() => true);
+  objects.set(`configmaps/${SETTINGS.map}`, settingsOf(present));
+  const { text } = await restore(site, { folder, only: undefined });
+  expect(objects.get(`configmaps/${SETTINGS.map}`).data["app.toml"]).toBe(`# saved\n${restored}`);
+  expect(text).toContain(note);
+});
+
+it("copies and adds nothing if keys and settled withdrawals are the backup's", async () => {
+  await backup([settingsOf(appOf(1))], [keystoreOf("b2xk"), keystoreOf("bG9zdA==", "mezo-node-1-keystore")]);
+  const { objects, site } = clusterThat(() => true);
+  objects.set(`secrets/${KEYSTORE}`, keystoreOf("b2xk"));
+  objects.set(`configmaps/${SETTINGS.map}`, settingsOf(`# newer\n${appOf(1)}`));
+  expect((await restore(site, { folder, only: undefined })).text).toBe(PLAIN);
+  expect([...objects.keys()].filter((key) => key.startsWith("secrets/"))).toHaveLength(2);
 });

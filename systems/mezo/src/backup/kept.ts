@@ -1,0 +1,77 @@
+/** Keeps what is newer than a backup and is recorded nowhere else: keys, and the withdrawals that were paid by hand. */
+import type { BackupSite } from "@coracle/drill";
+import { isKubeError } from "@coracle/kube";
+import type { ConfigMap, Secret } from "kubernetes-types/core/v1.js";
+import { settledOf } from "../bridge/settled.ts";
+import { withValue } from "../toml/edit.ts";
+import { flatKeys } from "../toml/parse.ts";
+import { list } from "../toml/rows.ts";
+import { nameOf, secrets } from "./site.ts";
+
+const APP = "app.toml";
+const SETTLED = "bridge.settled-withdrawals";
+
+/** Copies each Secret in which `saved` would replace a value. Returns what the operator must know, if it copied any. */
+export async function keepSecrets(site: BackupSite, saved: readonly Secret[]): Promise<string | undefined> {
+  if (saved.length === 0) return undefined;
+  const { items } = await site.kube.list(secrets, { namespace: site.namespace });
+  const copies: string[] = [];
+  for (const secret of saved) {
+    const present = items.find((one) => nameOf(one) === nameOf(secret))?.data ?? {};
+    if (Object.entries(secret.data ?? {}).every(([key, value]) => (present[key] ?? value) === value)) continue;
+    const copy = await createCopy(site, nameOf(secret), present);
+    // Said at once, because the restore may fail, and the next one then finds no difference.
+    site.say(`the keys of ${nameOf(secret)} are not the backup's: keeping them in the Secret ${copy}`);
+    copies.push(copy);
+  }
+  if (copies.length === 0) return undefined;
+  return `The backup's keys have replaced others, which are now in these Secrets: ${copies.join(", ")}. Save them: no backup has these Secrets, and if the bridge's contract knows their accounts, it pays nothing without them.`;
+}
+
+/** The copy has no labels, annotations or owners, so nothing uses or deletes it. Returns its name. */
+async function createCopy(site: BackupSite, original: string, data: Record<string, string>): Promise<string> {
+  for (let number = 1; ; number++) {
+    const name = `${original}-replaced-${number}`;
+    try {
+      const copy: Secret = { apiVersion: "v1", kind: "Secret", metadata: { name }, data };
+      await site.kube.create(secrets, copy, { namespace: site.namespace });
+      return name;
+    } catch (error) {
+      if (!isKubeError(error, "already-exists")) throw error;
+    }
+  }
+}
+
+/** Adds the settled withdrawals of the `present` settings to the `saved` ones. `note` is for the operator. */
+export function keepSettled(
+  saved: ConfigMap,
+  present: ConfigMap | undefined,
+): { readonly map: ConfigMap; readonly note?: string } {
+  const [old, now] = [saved.data?.[APP], present?.data?.[APP]];
+  if (old === undefined || now === undefined || old === now) return { map: saved };
+  const known = settledIn(old) ?? [];
+  const entries = settledIn(now);
+  // A restore must be able to replace damaged settings. Then anything that looks like an entry is only reported.
+  const added = (entries ?? now.toLowerCase().match(/\d+:0x\w+:\d+/g) ?? []).filter((one) => !known.includes(one));
+  if (added.length === 0) return { map: saved };
+  if (!entries)
+    return {
+      map: saved,
+      note: `The replaced ${APP} was damaged. Add those of its entries that you have paid to ${SETTLED} again: ${added.join(", ")}.`,
+    };
+  const text = withValue(old, SETTLED, [...known, ...added], `the backup's ${APP}`);
+  return {
+    map: { ...saved, data: { ...saved.data, [APP]: text } },
+    note: `${SETTLED} keeps the entries that were made after the backup: ${added.join(", ")}.`,
+  };
+}
+
+/** Returns undefined if the text or an entry is damaged. */
+function settledIn(text: string): readonly string[] | undefined {
+  try {
+    const entries = list([], "").read(flatKeys(text, APP).get(SETTLED) ?? []);
+    return entries && [...settledOf(entries)];
+  } catch {
+    return undefined;
+  }
+}
