@@ -92,8 +92,12 @@ export async function nextBlocks(bitcoin: Source, trail: Trail, most = MOST_BLOC
   return { ...(undoneAbove !== undefined && { undoneAbove }), blocks, trail: next };
 }
 
-/** Whether the node's tip lies between two places of a thinned trail, and it agrees with the lower one. */
-async function isBehind(bitcoin: Source, trail: Trail, tip: Place): Promise<boolean> {
+/**
+ * Whether the node's tip lies between two places of a thinned trail, and it agrees with the lower one; or below all of
+ * them, unless it has a chain that may begin anew.
+ */
+async function isBehind(bitcoin: Source, trail: Trail, tip: Awaited<ReturnType<Source["tip"]>>): Promise<boolean> {
+  if (tip.height < (trail.at(-1) as Place).height) return tip.chain !== "regtest";
   const below = tip.height < trail[0].height && trail.find(({ height }) => height <= tip.height);
   return below ? (await bitcoin.hashAt(below.height)) === below.hash : false;
 }

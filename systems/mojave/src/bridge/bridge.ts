@@ -58,7 +58,7 @@ export class Bridge {
     if (await this.#readBlock(trail)) return true;
     if (await this.#isNodeBehind(trail[0])) return false;
     await this.#arrivals.update(trail[0]);
-    await this.#payer.pay();
+    if (!(await this.#awaitsUpgrade())) await this.#payer.pay();
     return this.#rescan(trail[0]);
   }
 
@@ -68,6 +68,14 @@ export class Bridge {
     const problem = `the Bitcoin node lacks block ${read.height}, which the bridge has read. Transfers wait until it has caught up`;
     await report(this.#context, "behind", isBehind ? problem : undefined);
     return isBehind;
+  }
+
+  /** The first version can misread a payout of this one, and would then pay again. */
+  async #awaitsUpgrade(): Promise<boolean> {
+    const isMixed = this.#context.hasOlderStandby?.() ?? false;
+    const problem = "they wait until all sequencers are upgraded, because the first version could pay them twice";
+    await report(this.#context, "upgrade", isMixed ? problem : undefined);
+    return isMixed;
   }
 
   /** A node that lacks old blocks stops only the rescan. */

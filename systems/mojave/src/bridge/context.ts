@@ -20,6 +20,8 @@ export interface Context extends Pick<Term, "records" | "record" | "logger"> {
   readonly maxInputs: number;
   /** The first block that a new bridge reads, if the operator names one. */
   readonly startHeight?: number | undefined;
+  /** Whether a sequencer of the first version follows, and could take over. */
+  readonly hasOlderStandby?: (() => boolean) | undefined;
 }
 
 /** Records a draft, unless it changes nothing. */

@@ -12,6 +12,8 @@ const SUBJECTS = {
   rescan: "bridge",
   /** The next payout does not get to Bitcoin. */
   payout: "withdrawals",
+  /** A sequencer of the first version could take over. */
+  upgrade: "withdrawals",
   returned: "withdrawals",
   missing: "withdrawals",
 } as const;

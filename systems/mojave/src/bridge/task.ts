@@ -29,6 +29,8 @@ export interface BridgeOptions extends Backing {
   readonly maxInputs?: number;
   /** The first block that a new bridge reads. Default: a day before the rollup's oldest block. */
   readonly startHeight?: number | undefined;
+  /** Whether a sequencer of the first version follows, and could take over. Default: none does. */
+  readonly hasOlderStandby?: () => boolean;
 }
 
 /** Converts deposits to credits, and pays withdrawals on Bitcoin. */
@@ -48,6 +50,7 @@ export const createBridge = (options: BridgeOptions): LeaderTask => ({
       rollup: rollupOf(term.chain),
       wallet: openWallet(term.key, chain, pause),
       settled: () => settled(records),
+      hasOlderStandby: options.hasOlderStandby,
     });
     try {
       while (!signal.aborted) {

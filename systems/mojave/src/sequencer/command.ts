@@ -14,6 +14,8 @@ export type Command =
  * commands only once all sequencers know them.
  */
 export const COMMANDS_VERSION = 1;
+/** What a sequencer tells its leader. From 2 on, it can take over payouts that have markers, merges and raised fees. */
+export const SEQUENCER_VERSION = 2;
 
 const KINDS = ["transactions", "block", "records"] as const;
 

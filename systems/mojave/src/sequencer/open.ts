@@ -27,7 +27,7 @@ import type { FeedSource, Submitted } from "../feed/source.ts";
 import type { Network } from "../network/network.ts";
 import type { RecordStore } from "../records/records.ts";
 import { openRecords } from "../records/store.ts";
-import { COMMANDS_VERSION } from "./command.ts";
+import { SEQUENCER_VERSION } from "./command.ts";
 import { logSink } from "./log-sink.ts";
 import { submissionMethods } from "./methods.ts";
 import { propose } from "./propose.ts";
@@ -131,7 +131,7 @@ export async function openSequencer(options: SequencerOptions): Promise<Sequence
       mode: "sync",
       minInSync: options.minInSync,
       fastFailover: options.fastFailover,
-      commandsVersion: COMMANDS_VERSION,
+      commandsVersion: SEQUENCER_VERSION,
       isFull: options.isFull,
       cluster: lease,
       host,

@@ -12,6 +12,7 @@ import { createYielding, type YieldingOptions } from "../leader/yielding.ts";
 import { hasGenesisCoins, type Network } from "../network/network.ts";
 import { proofTask } from "../prover/task.ts";
 import { createCommitter } from "../settlement/committer.ts";
+import { SEQUENCER_VERSION } from "./command.ts";
 import { chainDirIn, type Sequencer } from "./open.ts";
 import type { SequencerSettings } from "./settings.ts";
 
@@ -41,12 +42,12 @@ export function leaderTasks(sources: TaskSources): readonly LeaderTask[] {
       checkpoints: sequencer.state.checkpoints,
       network,
     }),
-    ...bitcoinTasks(settings, network, logger),
+    ...bitcoinTasks(sources),
   ];
 }
 
 /** Empty if no Bitcoin node is configured. Proven batches then wait. */
-function bitcoinTasks(settings: SequencerSettings, network: Network, logger: Logger): readonly LeaderTask[] {
+function bitcoinTasks({ sequencer, settings, network, logger }: TaskSources): readonly LeaderTask[] {
   const address = bitcoinAddress(settings);
   if (!address) {
     logger.warn("batches are not committed, and the bridge is off, because BITCOIN_URL is not set");
@@ -62,6 +63,7 @@ function bitcoinTasks(settings: SequencerSettings, network: Network, logger: Log
       confirmations,
       maxFeeRate: mostFeeRate,
       hasGenesisCoins: hasGenesisCoins(network),
+      hasOlderStandby: () => sequencer.log.commandsVersion() < SEQUENCER_VERSION,
       allowsUnbacked: settings["bridge.allowUnbacked"],
       startHeight: settings["bridge.startHeight"],
     }),

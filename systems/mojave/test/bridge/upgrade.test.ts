@@ -163,6 +163,20 @@ it("a deposit without an account is known after the upgrade, and is owed once", 
   expect(site.status).toMatchObject({ satoshis: "501000", shortfall: "0" });
 });
 
+it("withdrawals wait while a sequencer of the released version could take over, and deposits don't", async ({
+  site,
+}) => {
+  let isMixed = true;
+  await site.succeed({ hasOlderStandby: () => isMixed });
+  await site.credited(900_000n);
+  withdraw(site.node, payer, 100_000n, someone.address);
+  await site.look();
+  expect([site.bitcoin.waiting, site.status.problem]).toEqual([[], expect.stringContaining("are upgraded")]);
+  isMixed = false;
+  await site.payAll();
+  expect([paidIn(site), site.status.problems]).toEqual([[10], []]);
+});
+
 describe("after the released version has led in between", () => {
   /** The change of this version's payout is smaller than another coin, and a second withdrawal is due. */
   async function payOnce(site) {

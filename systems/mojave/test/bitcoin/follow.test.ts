@@ -1,0 +1,17 @@
+import { expect, it } from "vitest";
+import { nextBlocks, type Trail } from "../../src/bitcoin/follow.ts";
+
+const trail: Trail = [
+  { height: 101, hash: "b" },
+  { height: 100, hash: "a" },
+];
+const wiped = (chain: string) => ({
+  tip: async () => ({ height: 0, hash: "genesis", chain }),
+  hashAt: async (height: number) => (height === 0 ? "genesis" : undefined),
+  block: async () => undefined,
+});
+
+it("a wiped node undoes nothing, unless its chain is one for tests, which may begin anew", async () => {
+  expect(await nextBlocks(wiped("signet") as never, trail)).toEqual({ blocks: [], trail });
+  expect(await nextBlocks(wiped("regtest") as never, trail)).toMatchObject({ undoneAbove: -1 });
+});
