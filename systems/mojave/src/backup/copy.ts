@@ -14,6 +14,7 @@ import type { Network } from "../network/network.ts";
 import { openRecords } from "../records/store.ts";
 import { chainDirIn, logDirIn, recordsDirIn, type Sequencer } from "../sequencer/open.ts";
 import { SequencerState } from "../sequencer/state.ts";
+import { mayHaveOtherKey } from "./other-key.ts";
 
 const FORMAT = "mojave backup 1";
 const LONGEST_HEAD = 1024;
@@ -41,6 +42,8 @@ export interface RestoreOptions {
   readonly network: Network;
   /** Called with the hash of the backup's newest block. */
   readonly filled?: (hash: Bytes) => void;
+  /** Called with the folder in which `replaceByBackup` has kept the former data. */
+  readonly kept?: (dir: string) => void;
 }
 
 /**
@@ -62,7 +65,7 @@ export async function restoreBackup(options: RestoreOptions, chunks: AsyncIterab
 
 /**
  * As `restoreBackup`, for a folder with data that no sequencer is using. That data stays until the whole backup has
- * been checked.
+ * been checked. If it may be another rollup's, it is kept beside the folder, because of its key.
  */
 export async function replaceByBackup(options: RestoreOptions, chunks: AsyncIterable<Bytes>): Promise<number> {
   const { dir } = options;
@@ -71,9 +74,11 @@ export async function replaceByBackup(options: RestoreOptions, chunks: AsyncIter
   const height = await restoreBackup({ ...options, dir: draft }, chunks);
   await rm(old, { recursive: true, force: true });
   await mkdir(dir, { recursive: true });
-  await rename(dir, old);
+  const aside = (await mayHaveOtherKey(dir, draft)) ? `${dir}.kept-${Date.now()}` : old;
+  await rename(dir, aside);
   await rename(draft, dir);
   await rm(old, { recursive: true, force: true });
+  if (aside !== old) options.kept?.(aside);
   return height;
 }
 

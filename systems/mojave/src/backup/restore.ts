@@ -75,8 +75,13 @@ export async function restore(
   await resumeAll();
   site.say("waiting for the other sequencers and the nodes");
   await untilServed(site, all, last);
-  const { height } = last;
-  return { height, text: `The rollup goes on after block ${height}. Blocks that came after the backup are gone.` };
+  const { height, keptIn } = last;
+  const lines = [
+    `The rollup goes on after block ${height}. Blocks that came after the backup are gone.`,
+    keptIn &&
+      `${FIRST} did not have the backup's key. Its former data is in ${keptIn}: delete that if its key holds no coins.`,
+  ];
+  return { height, text: lines.filter(Boolean).join("\n") };
 }
 
 const halfDone = (cause: unknown): MojaveError =>

@@ -34,7 +34,7 @@ export function addBackupCommands(root: Command): void {
   const restore = root.command("restore").summary("fills an empty folder from a backup").description(ABOUT_RESTORE);
   addOptions(restore, [DATADIR, NETWORK])
     .option("--id <pod>", "name of the sequencer that will run on the folder", "standalone")
-    .option("--replace", "first removes everything in the folder")
+    .option("--replace", "replaces the folder; one with another rollup's key is kept beside it")
     .action(async () => {
       const { datadir, network, id, replace } = restore.opts<RestoreSettings>();
       const { replaceByBackup, restoreBackup } = await import("../backup/copy.ts");
@@ -43,9 +43,13 @@ export function addBackupCommands(root: Command): void {
       const filled = (newest: Uint8Array) => {
         hash = `0x${Buffer.from(newest).toString("hex")}`;
       };
-      const options = { dir: folderOf(root) ?? datadir, id, network: await readNetwork(network), filled };
+      let keptIn: string | undefined;
+      const kept = (dir: string) => {
+        keptIn = dir;
+      };
+      const options = { dir: folderOf(root) ?? datadir, id, network: await readNetwork(network), filled, kept };
       const height = await (replace ? replaceByBackup : restoreBackup)(options, process.stdin);
-      process.stdout.write(`${JSON.stringify({ height, hash })}\n`);
+      process.stdout.write(`${JSON.stringify({ height, hash, keptIn })}\n`);
       // An open pipe would keep the program from ending.
       process.stdin.destroy();
     });

@@ -9,6 +9,7 @@ import { replaceByBackup, restoreBackup, writeBackup } from "../../src/backup/co
 import { readNetwork } from "../../src/network/network.ts";
 import { pay } from "../../src/operator/pay.ts";
 import { recordNames } from "../../src/records/names.ts";
+import { openRecords } from "../../src/records/store.ts";
 import { TestSequencers } from "../../src/testing/sequencers.ts";
 
 const SOON = { timeout: 15_000 };
@@ -32,6 +33,24 @@ afterAll(() => rm(work, { recursive: true, force: true }));
 async function* stream(parts: readonly Bytes[]): AsyncGenerator<Bytes> {
   yield* parts;
 }
+
+it("keeps the folder of another rollup, whose key may hold coins, and not one of its own", async () => {
+  const kept: string[] = [];
+  const options = { dir: join(work, "two"), id: "a", network: await readNetwork(), kept: (dir) => kept.push(dir) };
+  await replaceByBackup(options, stream(chunks));
+  await replaceByBackup(options, stream(chunks));
+  expect(kept).toEqual([]);
+
+  const other = { ...options, dir: join(work, "other") };
+  const otherKey = new Uint8Array(32).fill(7);
+  const records = openRecords(join(other.dir, "records"));
+  records.write([[recordNames.key, otherKey]]);
+  await records.close();
+  await replaceByBackup(other, stream(chunks));
+  const former = openRecords(join(kept[0], "records"));
+  expect(former.get(recordNames.key)).toEqual(otherKey);
+  await former.close();
+});
 
 it("leads a new group, from which an empty disk copies", async () => {
   await using second = await TestSequencers.create();
