@@ -5,7 +5,7 @@
  *     a snapshot, as sequencers send it to one whose disk is empty
  */
 import { mkdir, readdir, rename, rm } from "node:fs/promises";
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { type Bytes, ChainNode, openChain } from "@coracle/evm";
 import { beginLog, type Position } from "@coracle/lease-log";
 import { privateFolder } from "@coracle/pod";
@@ -42,7 +42,7 @@ export interface RestoreOptions {
   readonly network: Network;
   /** Called with the hash of the backup's newest block. */
   readonly filled?: (hash: Bytes) => void;
-  /** Called with the folder in which `replaceByBackup` has kept the former data. */
+  /** Called with each folder in which `replaceByBackup` has kept former data, now or earlier. */
   readonly kept?: (dir: string) => void;
 }
 
@@ -78,7 +78,9 @@ export async function replaceByBackup(options: RestoreOptions, chunks: AsyncIter
   await rename(dir, aside);
   await rename(draft, dir);
   await rm(old, { recursive: true, force: true });
-  if (aside !== old) options.kept?.(aside);
+  // Also those of an earlier attempt, which may have ended before anybody was told.
+  for (const name of await readdir(dirname(dir)))
+    if (name.startsWith(`${basename(dir)}.kept-`)) options.kept?.(join(dirname(dir), name));
   return height;
 }
 

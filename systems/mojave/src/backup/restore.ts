@@ -75,13 +75,12 @@ export async function restore(
   await resumeAll();
   site.say("waiting for the other sequencers and the nodes");
   await untilServed(site, all, last);
-  const { height, keptIn } = last;
+  const { height, keptIn = [] } = last;
   const lines = [
     `The rollup goes on after block ${height}. Blocks that came after the backup are gone.`,
-    keptIn &&
-      `${FIRST} did not have the backup's key. Its former data is in ${keptIn}: delete that if its key holds no coins.`,
+    ...keptIn.map((dir) => `${dir} on ${FIRST} may have another rollup's key. Delete it if that key holds no coins.`),
   ];
-  return { height, text: lines.filter(Boolean).join("\n") };
+  return { height, text: lines.join("\n") };
 }
 
 const halfDone = (cause: unknown): MojaveError =>

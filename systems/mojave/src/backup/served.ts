@@ -9,8 +9,8 @@ import { nameOf, podsOf, replicasOf, type Workload } from "./workloads.ts";
 
 /** The newest block of a backup. */
 export interface LastBlock {
-  /** Where the former data was kept, if it may have another key. */
-  readonly keptIn?: string;
+  /** The folders with former data that may have another key. */
+  readonly keptIn?: readonly string[];
   readonly height: number;
   /** Sequencers of version 0.1.0 don't print it. */
   readonly hash?: string;

@@ -43,13 +43,11 @@ export function addBackupCommands(root: Command): void {
       const filled = (newest: Uint8Array) => {
         hash = `0x${Buffer.from(newest).toString("hex")}`;
       };
-      let keptIn: string | undefined;
-      const kept = (dir: string) => {
-        keptIn = dir;
-      };
+      const keptIn: string[] = [];
+      const kept = (dir: string) => keptIn.push(dir);
       const options = { dir: folderOf(root) ?? datadir, id, network: await readNetwork(network), filled, kept };
       const height = await (replace ? replaceByBackup : restoreBackup)(options, process.stdin);
-      process.stdout.write(`${JSON.stringify({ height, hash, keptIn })}\n`);
+      process.stdout.write(`${JSON.stringify({ height, hash, ...(keptIn.length > 0 && { keptIn }) })}\n`);
       // An open pipe would keep the program from ending.
       process.stdin.destroy();
     });

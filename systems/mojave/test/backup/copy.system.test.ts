@@ -47,6 +47,8 @@ it("keeps the folder of another rollup, whose key may hold coins, and not one of
   records.write([[recordNames.key, otherKey]]);
   await records.close();
   await replaceByBackup(other, stream(chunks));
+  await replaceByBackup(other, stream(chunks));
+  expect(kept, "a second attempt names it again").toEqual([kept[0], kept[0]]);
   const former = openRecords(join(kept[0], "records"));
   expect(former.get(recordNames.key)).toEqual(otherKey);
   await former.close();
