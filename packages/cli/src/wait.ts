@@ -29,7 +29,7 @@ const pauses = { firstMs: 100, growth: 1.15, longestMs: 500 };
  */
 const settleMs = 1_000;
 /** How long to wait for optional parts once everything else is serving. This is enough for a small program to start. */
-const optionalPatienceMs = 20_000;
+const OPTIONAL_TIMEOUT_MS = 20_000;
 
 export interface WaitOptions {
   readonly timeoutMs: number;
@@ -50,8 +50,8 @@ export async function waitUntilServing(deployment: Deployment, options: WaitOpti
   await waitFor({ ...deployment, items: required }, deadline, options, async (reason) => {
     throw new CliError(`${deployment.system.name} is not up: ${reason}\n${await diagnose(deployment)}`);
   });
-  const patience = Math.min(deadline, performance.now() + optionalPatienceMs);
-  await waitFor(optionalPart(deployment), patience, options, async () => undefined);
+  const optionalDeadline = Math.min(deadline, performance.now() + OPTIONAL_TIMEOUT_MS);
+  await waitFor(optionalPart(deployment), optionalDeadline, options, async () => undefined);
 }
 
 /** Only the objects that the system does not strictly need. */

@@ -4,11 +4,11 @@
  */
 import { type Bytes, fromInteger, type Header, toInteger } from "@coracle/evm";
 
-const MOST_BYTES = 6;
+const MAX_BYTES = 6;
 
 /** The `extraData` for a new block. */
 export const epochData = (epoch: number): Bytes => fromInteger(BigInt(epoch));
 
 /** 0 for blocks that name no epoch, such as genesis, whose `extraData` may be anything. */
 export const epochOf = ({ number, extraData }: Pick<Header, "number" | "extraData">): number =>
-  number > 0n && extraData.length <= MOST_BYTES ? Number(toInteger(extraData)) : 0;
+  number > 0n && extraData.length <= MAX_BYTES ? Number(toInteger(extraData)) : 0;
