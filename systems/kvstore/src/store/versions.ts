@@ -10,4 +10,6 @@ export const KNOWS_NOTES = 3;
 export const KNOWS_LOADED_SCRIPTS = 4;
 /** Databases other than 0 (databases/directory.ts). */
 export const KNOWS_DATABASES = 5;
-export const COMMANDS_VERSION = KNOWS_DATABASES;
+/** The commands of Redis 7.4, eviction, and slots that belong to shards. */
+export const KNOWS_SHARDS = 6;
+export const COMMANDS_VERSION = KNOWS_SHARDS;
