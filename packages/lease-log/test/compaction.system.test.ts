@@ -25,7 +25,10 @@ function compactionOf() {
   return { compaction, flushes };
 }
 
-it("on a disk that is short of room keeps the newest entry only, for which it may need another one", async () => {
+it.each([
+  ["is short of room", 2 ** 21, false],
+  ["is too full for the writes that would make the log longer", 2 ** 19, true],
+])("on a disk that %s keeps the newest entry only, for which it may need another one", async (_, sizeBytes, isFull) => {
   const calls: string[] = [];
   let last = 5;
   const storage = {
@@ -34,10 +37,16 @@ it("on a disk that is short of room keeps the newest entry only, for which it ma
     dropBefore: async (index: number) => void calls.push(`drop before ${index}`),
     roll: async () => void calls.push("roll"),
     firstIndex: 1,
-    sizeBytes: 2 ** 21,
+    sizeBytes,
   };
   const stateMachine = { applied: () => ({ epoch: 1, index: last }), flush: async () => void calls.push("flush") };
-  const settings = { stateMachine, limits: { retainBytes: 2 ** 30 }, isShort: () => true, clock: systemClock };
+  const settings = {
+    stateMachine,
+    limits: { retainBytes: 2 ** 30 },
+    isShort: () => true,
+    isFull: () => isFull,
+    clock: systemClock,
+  };
   const compaction = new Compaction(CORE, storage, settings, async ({ length }) => {
     calls.push(`propose ${length} bytes`);
     last++;

@@ -1,6 +1,6 @@
 /** Tests a disk that is really full: a small tmpfs, which only root may mount. */
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, rm, statfs, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -75,6 +75,26 @@ it("filled by kvstore itself takes removals to the last key, also after a crash,
   expect(again.count).toBeGreaterThan(count * 0.8);
   expect(await client.ask("FLUSHALL").then(show)).toBe("OK");
   await expect.poll(() => client.ask("SET", "after", "1").then(show, String), SOON).toBe("OK");
+});
+
+it("that is almost all taken by a data file with free pages goes on taking writes", {
+  timeout: 60_000,
+}, async (context) => {
+  if (!isMounted) return context.skip();
+  server = await startProcess(join(disk, "data"));
+  const client = await open(server.port);
+  const accepted = (key: string) =>
+    expect.poll(() => client.ask("SET", key, "x".repeat(50_000)).then(show, String), SOON).toBe("OK");
+  for (let i = 0; i < 350; i++) await accepted(`old:${i}`);
+  for (let i = 0; i < 350; i++) await client.ask("DEL", `old:${i}`);
+  // The freed pages can be reused two transactions later.
+  for (let i = 0; i < 40; i++) await accepted("first");
+  // Less is left than the log takes before it is cut for its length.
+  const logKib = () => Number.parseInt(execFileSync("du", ["-sk", join(disk, "data", "log")]).toString(), 10);
+  await expect.poll(logKib, SOON).toBeLessThan(1300);
+  const { bavail, bsize } = await statfs(disk);
+  await writeFile(join(disk, "filler"), Buffer.alloc(bavail * bsize - (1400 - logKib()) * 1024));
+  for (let i = 0; i < 40; i++) await accepted(`new:${i}`);
 });
 
 it("met without warning makes writes wait or be refused, never lost, and they go on once there is room", {

@@ -16,13 +16,18 @@ const FLUSH_BYTES = 128 << 20;
 const SHORT_LOG_BYTES = 1 << 20;
 /** ... and this often for as long as it is longer than that. */
 const SHORT_LOG_MS = 1000;
+/**
+ * While writes are refused, the log does not grow to that size. But its room may be just what they lack, so it is cut
+ * from this size on.
+ */
+const FULL_LOG_BYTES = 64 << 10;
 const NOTHING = new Uint8Array(0);
 
 type Shortened = Pick<Storage, "bytesAfter" | "indexOfLast" | "dropBefore" | "firstIndex" | "sizeBytes" | "roll">;
 type Needs = Pick<Core, "base" | "neededAfter">;
 type Flushed = Pick<StateMachine, "applied" | "flush">;
 
-type CompactionSettings = Pick<Settings, "isShort" | "clock"> & {
+type CompactionSettings = Pick<Settings, "isShort" | "isFull" | "clock"> & {
   readonly stateMachine: Flushed;
   readonly limits: Pick<LogLimits, "retainBytes">;
 };
@@ -61,7 +66,8 @@ export class Compaction {
 
   /** Whether the log is longer than a disk that is short of room allows. */
   get #isTooLong(): boolean {
-    return this.#settings.isShort() && this.#storage.sizeBytes > SHORT_LOG_BYTES;
+    const { isShort, isFull } = this.#settings;
+    return isShort() && this.#storage.sizeBytes > (isFull() ? FULL_LOG_BYTES : SHORT_LOG_BYTES);
   }
 
   /**
