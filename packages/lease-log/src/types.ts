@@ -184,7 +184,10 @@ export interface ReplicatedLog {
    * Resolves when a read of the local state is linearizable; rejects with `not-primary`. Cheap while the term is valid.
    */
   readBarrier(): Promise<void>;
-  /** On the primary: the lowest `commandsVersion` among the connected replicas; Infinity if there are none. Cheap. */
+  /**
+   * On the primary: the lowest `commandsVersion` among the connected replicas; Infinity if there are none. One that has
+   * told its version and lost its connection counts while it is in sync, because it may still take over. Cheap.
+   */
   commandsVersion(): number;
   /** The election must call this before it takes the Lease. */
   candidacy(record: ArbiterRecord | undefined): Candidacy;

@@ -309,6 +309,21 @@ it("a replica says which commands it knows, the primary tells it, and one of an 
   ]);
 });
 
+it.each([
+  ["counts while it is in sync", ["a", "b", "c"], 1],
+  ["does not count if it can't take over", ["a", "b"], 3],
+])("the commands version of a replica that has lost its connection %s", (_, members, lowest) => {
+  const node = new Stepper();
+  node.lead(5, members);
+  const shape = { base: { epoch: 0, index: 0 }, runs: [{ epoch: 4, first: 1 }], last: 10 };
+  const state = { type: "state", epoch: 5, session: 1, shape, applied: 0, isLeaving: false } as const;
+  node.receive("b", { ...state, commandsVersion: 3 });
+  node.receive("c", { ...state, commandsVersion: 1 });
+  expect(node.core.commandsVersion).toBe(1);
+  node.step({ type: "peer-down", id: "c" });
+  expect(node.core.commandsVersion).toBe(lowest);
+});
+
 describe("a switchover", () => {
   it("waits until everything is committed, and the successor has it", () => {
     const node = opened();

@@ -149,11 +149,15 @@ export class Core {
     return this.#node.leading?.hasOpened ?? false;
   }
 
-  /** The lowest commands version among the connected replicas; Infinity if there are none. */
+  /** See `ReplicatedLog.commandsVersion`. */
   get commandsVersion(): number {
+    const { leading } = this.#node;
     let lowest = Infinity;
-    for (const { state, downSince, commandsVersion } of this.#node.leading?.replicas.values() ?? [])
-      if (state !== "probing" && downSince === undefined) lowest = Math.min(lowest, commandsVersion);
+    for (const { id, state, downSince, commandsVersion } of leading?.replicas.values() ?? []) {
+      const isConnected = state !== "probing" && downSince === undefined;
+      if (isConnected || (commandsVersion > 0 && leading?.awaited.includes(id)))
+        lowest = Math.min(lowest, commandsVersion);
+    }
     return lowest;
   }
 

@@ -42,7 +42,7 @@ export function refuseForOlder({ log }: Backend, version: number): ReplyError | 
   if (log.commandsVersion() >= version) return undefined;
   const older = log
     .status()
-    .replicas.filter(({ state, commandsVersion }) => state !== "connecting" && commandsVersion < version);
+    .replicas.filter(({ state, commandsVersion: told }) => told < version && (state !== "connecting" || told > 0));
   const names = older.map(({ id }) => id).join(", ");
   return new ReplyError(`ERR older version: ${names} can't do this; upgrade all members first. Nothing was changed`);
 }

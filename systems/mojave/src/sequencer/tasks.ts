@@ -63,16 +63,9 @@ function bitcoinTasks({ sequencer, settings, network, logger }: TaskSources): re
       confirmations,
       maxFeeRate: mostFeeRate,
       hasGenesisCoins: hasGenesisCoins(network),
-      hasOlderStandby: () => hasOlderStandby(sequencer),
+      hasOlderStandby: () => sequencer.log.commandsVersion() < SEQUENCER_VERSION,
       allowsUnbacked: settings["bridge.allowUnbacked"],
       startHeight: settings["bridge.startHeight"],
     }),
   ];
-}
-
-/** Also one that has only just lost its connection: it may take over as long as it is in sync. */
-function hasOlderStandby({ log }: Sequencer): boolean {
-  const { replicas, inSync } = log.status();
-  const older = replicas.filter(({ commandsVersion }) => commandsVersion > 0 && commandsVersion < SEQUENCER_VERSION);
-  return log.commandsVersion() < SEQUENCER_VERSION || older.some(({ id }) => inSync.includes(id));
 }
