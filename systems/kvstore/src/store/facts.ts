@@ -20,13 +20,14 @@ const REPLACEMENT = Buffer.from("replacement");
  * The format of the rows, with one number for each place that may be live. It is stored with the position, so all data
  * has it. Programs that only know the first place refuse data whose second place is live. Programs that only know
  * strings refuse data with collections. Programs that only know whole entries refuse data with a part of one, and those
- * that only know database 0 refuse data with others.
+ * that only know database 0 refuse data with others. The last pair is for data with the mark of format-mark.ts.
  */
 const FORMATS = [2, 3] as const;
 const COLLECTION_FORMATS = [4, 5] as const;
 const PARTIAL_FORMATS = [6, 7] as const;
 const DATABASE_FORMATS = [8, 9] as const;
-const KNOWN: readonly number[] = [...FORMATS, ...COLLECTION_FORMATS, ...PARTIAL_FORMATS, ...DATABASE_FORMATS];
+const SHARDS_FORMATS = [10, 11] as const;
+const KNOWN: readonly number[] = [FORMATS, COLLECTION_FORMATS, PARTIAL_FORMATS, DATABASE_FORMATS, SHARDS_FORMATS].flat();
 const POSITION_BYTES = 13;
 
 /** Throws `damaged` when the data was written in another format. */
@@ -43,8 +44,10 @@ export const readHasCollections = (facts: ReadableTable): boolean => formatIn(fa
 
 const formatIn = (facts: ReadableTable): number => facts.getBinary(APPLIED)?.[12] ?? FORMATS[0];
 
-/** What the data may have beside strings in database 0. */
-export type Features = "none" | "collections" | "databases";
+/** What the data may have beside strings in database 0. Each includes those before it. */
+export type Features = "none" | "collections" | "databases" | "shards";
+
+const FORMATS_OF = { none: FORMATS, collections: COLLECTION_FORMATS, databases: DATABASE_FORMATS, shards: SHARDS_FORMATS };
 
 /** `progress` is given if the data has a part of the entry after the position too. */
 export function writePosition(
@@ -57,8 +60,7 @@ export function writePosition(
   const bytes = Buffer.allocUnsafe(POSITION_BYTES);
   bytes.writeUIntBE(epoch, 0, 6);
   bytes.writeUIntBE(index, 6, 6);
-  const whole = features === "collections" ? COLLECTION_FORMATS : FORMATS;
-  bytes[12] = (features === "databases" ? DATABASE_FORMATS : progress ? PARTIAL_FORMATS : whole)[live];
+  bytes[12] = Math.max(FORMATS_OF[features][live], progress ? PARTIAL_FORMATS[live] : 0);
   facts.putSync(APPLIED, bytes);
   if (progress) facts.putSync(PROGRESS, Buffer.from(JSON.stringify(progress)));
   else facts.removeSync(PROGRESS);

@@ -38,7 +38,8 @@ export async function restoreTree(
     for await (const part of decodeSnapshot(chunks)) {
       if ("header" in part) {
         ({ timeMs, replacement = NONE } = part.header);
-        if (part.header.areas) features = "databases";
+        if (part.header.hasShardsFormat) features = "shards";
+        else if (part.header.areas) features = "databases";
       } else if (tree.isFull) throw diskFull(dir);
       else {
         if (features === "none" && ("parts" in part || "stagedParts" in part)) features = "collections";

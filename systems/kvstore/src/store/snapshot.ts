@@ -11,7 +11,8 @@
  *
  * Only members need to know of restores. In the header that they send each other, the state of restores follows as
  * length-prefixed JSON. If there are databases other than 0, the version is 2, and before that comes the area of each
- * database (databases/directory.ts) in the same form.
+ * database (databases/directory.ts) in the same form. Version 3 is for data with the mark of format-mark.ts; it always
+ * has that item, which may be null.
  */
 import { crc32 } from "node:zlib";
 import { KvStoreError } from "../errors.ts";
@@ -22,6 +23,7 @@ import { isCollection } from "./value.ts";
 
 const MAGIC = Buffer.from("KVSTORE\x01");
 const DATABASES_MAGIC = Buffer.from("KVSTORE\x02");
+const SHARDS_MAGIC = Buffer.from("KVSTORE\x03");
 const PREFIX_BYTES = 8;
 const TAG = { header: 0x48, rows: 0x52, parts: 0x50, staged: 0x53, stagedParts: 0x51, end: 0x45 } as const;
 const ROWS_TAGS = new Map<number | undefined, keyof RowsOf>([
@@ -44,6 +46,7 @@ export interface SnapshotHeader {
   readonly replacement?: ReplacementState | undefined;
   /** Only with databases other than 0: the area of each. Area 0 has the `rows`; the others are among the `parts`. */
   readonly areas?: readonly number[] | undefined;
+  readonly hasShardsFormat?: boolean;
 }
 
 /** The keys and the parts of their collections. */
@@ -102,13 +105,15 @@ function* rowsFrames(tag: number, rows: Iterable<Row>): Generator<Buffer, number
   return count;
 }
 
-function headerFrame({ epoch, index, timeMs, replacement, areas }: SnapshotHeader): Buffer {
-  const more = [areas, replacement].flatMap((value) => (value ? [Buffer.from(JSON.stringify(value))] : []));
+function headerFrame({ epoch, index, timeMs, replacement, areas, hasShardsFormat }: SnapshotHeader): Buffer {
+  const magic = hasShardsFormat ? SHARDS_MAGIC : areas ? DATABASES_MAGIC : MAGIC;
+  const items = [...(magic === MAGIC ? [] : [areas ?? null]), ...(replacement ? [replacement] : [])];
+  const more = items.map((value) => Buffer.from(JSON.stringify(value)));
   const frame = Buffer.alloc(
     PREFIX_BYTES + 1 + MAGIC.length + 18 + more.reduce((sum, text) => sum + sizedLength(text), 0),
   );
   frame[PREFIX_BYTES] = TAG.header;
-  let at = PREFIX_BYTES + 1 + (areas ? DATABASES_MAGIC : MAGIC).copy(frame, PREFIX_BYTES + 1);
+  let at = PREFIX_BYTES + 1 + magic.copy(frame, PREFIX_BYTES + 1);
   for (const value of [epoch, index, timeMs]) at = frame.writeUIntBE(value, at, 6);
   for (const text of more) at = writeSized(frame, text, at);
   return sealed(frame);
@@ -174,12 +179,13 @@ export async function* decodeSnapshot(chunks: AsyncIterable<Uint8Array>): AsyncG
 
 function readHeader(payload: Buffer): SnapshotHeader {
   const magic = payload.subarray(1, 1 + MAGIC.length);
-  if (!magic.equals(MAGIC) && !magic.equals(DATABASES_MAGIC))
+  if (![MAGIC, DATABASES_MAGIC, SHARDS_MAGIC].some((known) => known.equals(magic)))
     throw bad("it is not a snapshot of this version of kvstore");
   const reader = new ByteReader(payload, 1 + MAGIC.length);
   const json = () => JSON.parse(reader.sized().toString());
   const start = { epoch: reader.uint48(), index: reader.uint48(), timeMs: reader.uint48() };
-  const header = magic.equals(MAGIC) ? start : { ...start, areas: json() };
+  const areas = magic.equals(MAGIC) ? null : json();
+  const header = { ...start, ...(areas && { areas }), ...(magic.equals(SHARDS_MAGIC) && { hasShardsFormat: true }) };
   return reader.atEnd ? header : { ...header, replacement: json() };
 }
 

@@ -2,6 +2,7 @@
 import type { Position } from "@coracle/lease-log";
 import { DIRECTORY_KEY, directoryIn, FIRST_DIRECTORY } from "./databases/directory.ts";
 import { readPosition, readReplacement, readTime } from "./facts.ts";
+import { FORMAT_MARK_KEY } from "./format-mark.ts";
 import { otherPlace } from "./replacement.ts";
 import { encodeSnapshot, type SnapshotContent } from "./snapshot.ts";
 import { type Place, partsOf, type Tree } from "./tree.ts";
@@ -17,13 +18,15 @@ export function copyOf(
   const at = readPosition(frozen.facts, dir);
   const replacement = readReplacement(frozen.facts);
   const { live } = replacement;
-  const areasIn = (place: Place): readonly number[] | undefined => {
-    const [row] = frozen.rows(partsOf(place), { start: DIRECTORY_KEY, end: DIRECTORY_KEY });
-    return row && directoryIn(valueIn(row.stored)).areas;
+  const partIn = (place: Place, key: Buffer): Buffer | undefined => {
+    const [row] = frozen.rows(partsOf(place), { start: key, end: key });
+    return row && valueIn(row.stored);
   };
-  const hasStagedAreas = isForMember && replacement.staged && areasIn(otherPlace(live));
-  const areas = areasIn(live) ?? (hasStagedAreas ? FIRST_DIRECTORY.areas : undefined);
-  const header = { ...at, timeMs: readTime(frozen.facts), areas };
+  const places = isForMember && replacement.staged ? [live, otherPlace(live)] : [live];
+  const hasPart = (key: Buffer): boolean => places.some((place) => partIn(place, key) !== undefined);
+  const directory = partIn(live, DIRECTORY_KEY);
+  const areas = directory ? directoryIn(directory).areas : hasPart(DIRECTORY_KEY) ? FIRST_DIRECTORY.areas : undefined;
+  const header = { ...at, timeMs: readTime(frozen.facts), areas, hasShardsFormat: hasPart(FORMAT_MARK_KEY) };
   const contentOf = (place: Place): SnapshotContent => ({
     rows: frozen.rows(place),
     parts: frozen.rows(partsOf(place)),

@@ -13,6 +13,7 @@ import {
   readReplacement,
   readTime,
 } from "./facts.ts";
+import { hasShardsFormat } from "./format-mark.ts";
 import { keepingLast } from "./kept-replies.ts";
 import type { ReadableDatabase } from "./keyspace.ts";
 import { Layer } from "./layer.ts";
@@ -292,8 +293,8 @@ export class TreeStore implements Store {
     this.#replacement.run(operation) ?? runOperation(this.#space, operation, this.#query);
 
   get #state(): Omit<State, "step"> {
-    const features = featuresOf(this.#space, this.#next);
-    this.hasHadDatabases ||= features === "databases";
+    const features = featuresOf(this.#space, this.#next, this.staged !== undefined);
+    this.hasHadDatabases ||= this.#space.hasDatabases || this.#next.hasDatabases;
     return { position: this.#applied, timeMs: this.#timeMs, replacement: this.#replacement.state, features };
   }
 
@@ -373,7 +374,8 @@ function layersOver([keys, otherKeys, parts, otherParts]: Spaces): Slots<Layers>
   return [over(keys), over(otherKeys), over(parts), over(otherParts)];
 }
 
-function featuresOf(live: LayeredKeyspace, next: LayeredKeyspace): Features {
+function featuresOf(live: LayeredKeyspace, next: LayeredKeyspace, isStaged: boolean): Features {
+  if (hasShardsFormat(live.parts) || (isStaged && hasShardsFormat(next.parts))) return "shards";
   if (live.hasDatabases || next.hasDatabases) return "databases";
   return live.hasCollections || next.hasCollections ? "collections" : "none";
 }
