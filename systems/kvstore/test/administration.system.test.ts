@@ -226,7 +226,7 @@ describe("INFO", () => {
       (await here("info all"))[0],
     );
     expect([keyspace_hits, keyspace_misses]).toEqual(["2", "1"]);
-    expect(db0).toMatch(/^keys=2,expires=1,avg_ttl=\d{5}$/);
+    expect(db0).toMatch(/^keys=2,expires=1,avg_ttl=\d{5},subexpiry=0$/);
     expect(cmdstat_get).toMatch(/^calls=3,usec=\d+,usec_per_call=\d+\.\d\d,rejected_calls=0,failed_calls=0$/);
     expect(errorstat_ERR).toBe("count=1");
     expect(fields.cmdstat_incr).toMatch(/calls=0,.*rejected_calls=1/);

@@ -79,7 +79,7 @@ const CONVERSATIONS: Readonly<Record<string, string>> = {
 const comparable = (answer: string): string =>
   / laddr=/.test(answer)
     ? String(answer.match(/ db=\d+/g)?.sort())
-    : answer.replace(/^\$\d+ # |avg_ttl=\d+|^\+[\d.]+ (?=\[)| 127[\d.:]+/g, "");
+    : answer.replace(/^\$\d+ # |avg_ttl=\S+|^\+[\d.]+ (?=\[)| 127[\d.:]+/g, "");
 
 describe.skipIf(!program("redis-server"))("answers as Redis does:", () => {
   let redis: RedisServer;

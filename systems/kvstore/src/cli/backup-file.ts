@@ -64,6 +64,8 @@ export interface CheckedBackup {
   readonly hasCollections: boolean;
   /** Whether it is of a store that has used databases other than 0. */
   readonly hasDatabases: boolean;
+  /** Whether it has version 3 (store/format-mark.ts). */
+  readonly hasShardsFormat: boolean;
   /** When the newest entry in it was written, milliseconds since 1970. */
   readonly timeMs: number;
 }
@@ -75,7 +77,7 @@ export interface CheckedBackup {
 export async function checkBackup(file: string): Promise<CheckedBackup> {
   const hash = createHash("sha256");
   let [keys, sizeBytes, timeMs] = [0, 0, 0];
-  let [hasCollections, hasDatabases] = [false, false];
+  let [hasCollections, hasDatabases, hasShardsFormat] = [false, false, false];
   const tee = async function* (): AsyncGenerator<Buffer> {
     for await (const chunk of createReadStream(file)) {
       hash.update(chunk);
@@ -89,7 +91,10 @@ export async function checkBackup(file: string): Promise<CheckedBackup> {
         keys += part.rows.length;
         hasCollections ||= part.rows.some(({ stored }) => isCollection(stored));
       } else if ("parts" in part) hasCollections ||= part.parts.length > 0;
-      else [timeMs, hasDatabases] = [part.header.timeMs, part.header.areas !== undefined];
+      else {
+        ({ timeMs, hasShardsFormat = false } = part.header);
+        hasDatabases = part.header.areas !== undefined;
+      }
   } catch (error) {
     throw refused(file, messageOf(error), error);
   }
@@ -97,7 +102,7 @@ export async function checkBackup(file: string): Promise<CheckedBackup> {
   const noted = await notedSum(file);
   if (noted !== undefined && noted !== sha256)
     throw refused(file, `its SHA-256 is ${sha256}, but was ${noted} when it was written: the file has changed since`);
-  return { file, keys, sizeBytes, sha256, timeMs, hasCollections, hasDatabases };
+  return { file, keys, sizeBytes, sha256, timeMs, hasCollections, hasDatabases, hasShardsFormat };
 }
 
 const refused = (file: string, why: string, cause?: unknown): KvStoreError =>

@@ -65,10 +65,12 @@ async function forget(kept: string | undefined): Promise<void> {
 
 /** Sends a checked backup row by row, without expired keys. */
 export const sendBackup =
-  (file: string, now: () => number, hasDatabases = false): ReplaceOptions["send"] =>
+  (file: string, now: () => number, hasDatabases = false, hasShardsFormat = false): ReplaceOptions["send"] =>
   async (say, maxBytes) => {
     // An older primary refuses this. It would take the rows of the other databases, and never show them.
     if (hasDatabases) await say("DO", "2", "SELECT", "0");
+    // This changes nothing, and is refused while any member would misread hashes in which fields expire.
+    if (hasShardsFormat) await say("DO", "5", "HPERSIST", "", "FIELDS", "1", "");
     for await (const part of backupContent(file)) {
       if ("parts" in part) {
         if (part.parts.length > 0)
@@ -126,6 +128,7 @@ const sentence = (error: unknown): string => `${messageOf(error).replace(/\.$/, 
 const LACKS = {
   "ERR unknown command": "can't replace everything in one step",
   "ERR 'SELECT' can't": "has only database 0",
+  "ERR 'HPERSIST' can't": "can't read backups of version 3",
 };
 
 function unchanged(cause: unknown): KvStoreError {

@@ -11,7 +11,7 @@ import { spreadIdIn } from "../store/collections/head.ts";
 import { ownerOf } from "../store/collections/spread.ts";
 import type { Row } from "../store/keyspace.ts";
 import { isStoreNote } from "../store/notes.ts";
-import { expiryIn, isExpired, valueIn } from "../store/value.ts";
+import { dueIn, expiryIn, hasFieldTimes, isExpired, valueIn } from "../store/value.ts";
 import { chunksFrom } from "./backup.ts";
 import { backupContent, type CheckedBackup, checkBackup, findBackup } from "./backup-file.ts";
 import { type Client, countKeys, following, type Target } from "./client.ts";
@@ -61,7 +61,11 @@ export async function restore({ target, path, from, replace, now = Date.now }: R
   // Collections and databases can only be restored row by row, which needs a replacement.
   const replaced =
     replace || checked.hasCollections || checked.hasDatabases
-      ? await replaceAll({ target, send: sendBackup(checked.file, now, checked.hasDatabases), dir })
+      ? await replaceAll({
+          target,
+          send: sendBackup(checked.file, now, checked.hasDatabases, checked.hasShardsFormat),
+          dir,
+        })
       : await fill(target, checked, now);
   const verified = await onPrimary(target, (client) => compare(client, checked, now)).catch((error: unknown) => {
     throw notEqual(error, replace, replaced);
@@ -120,9 +124,10 @@ const PROBE_KEY = "kvstore:restore:probe";
 
 async function compare(client: Client, { file }: CheckedBackup, now: () => number): Promise<number> {
   const cutoff = now() + SOON_MS;
+  const changing = new Set<string>();
   const [wanted, found] = [
-    await digest(keysIn(createReadStream(file)), cutoff),
-    await digest(liveContent(client), cutoff),
+    await digest(keysIn(createReadStream(file)), cutoff, changing),
+    await digest(liveContent(client), cutoff, changing),
   ];
   if (wanted.sum !== found.sum)
     throw new KvStoreError(
@@ -149,8 +154,21 @@ async function* liveContent(client: Client): AsyncGenerator<Found> {
   yield* keysIn(chunksFrom(client));
 }
 
-/** A digest of the content. It can be compared because rows always arrive in the order of their keys. */
-async function digest(content: AsyncIterable<Found>, cutoff: number): Promise<{ sum: string; count: number }> {
+/**
+ * A digest of the content. It can be compared because rows always arrive in the order of their keys. `changing` collects
+ * the hashes in which a field expires soon: once it is removed, their rows no longer show why they were left out.
+ */
+async function digest(
+  content: AsyncIterable<Found>,
+  cutoff: number,
+  changing: Set<string>,
+): Promise<{ sum: string; count: number }> {
+  const changesSoon = (database: number, { key, stored }: Row): boolean => {
+    const isDue = (dueIn(stored) ?? Number.POSITIVE_INFINITY) <= cutoff;
+    const id = (): string => `${database}:${key.toString("latin1")}`;
+    if (isDue && hasFieldTimes(stored)) changing.add(id());
+    return isDue || (changing.size > 0 && changing.has(id()));
+  };
   const hash = createHash("sha256");
   const soonGone = new Set<number>();
   let count = 0;
@@ -159,7 +177,9 @@ async function digest(content: AsyncIterable<Found>, cutoff: number): Promise<{ 
     const isKeys = "rows" in part;
     for (const { key, stored } of isKeys ? part.rows : part.parts) {
       // Leave out users and function libraries, which may be those from before the restore.
-      const isLeftOut = isKeys ? isExpired(stored, cutoff) : soonGone.has(ownerOf(key)) || isStoreNote(key);
+      const isLeftOut = isKeys
+        ? changesSoon(part.database, { key, stored })
+        : soonGone.has(ownerOf(key)) || isStoreNote(key);
       if (isLeftOut) soonGone.add(spreadIdIn(stored) ?? -1);
       else
         hash

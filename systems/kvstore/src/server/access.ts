@@ -16,7 +16,7 @@
 import { LeaseLogError } from "@coracle/lease-log";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { ReplyError } from "../reply.ts";
-import { KNOWS_DATABASES } from "../store/versions.ts";
+import { KNOWS_DATABASES, KNOWS_SHARDS } from "../store/versions.ts";
 import type { Backend } from "./backend.ts";
 import type { Frees } from "./command.ts";
 import type { Session } from "./session.ts";
@@ -53,15 +53,25 @@ export function refuseForOlder({ log }: Backend, version: number): ReplyError | 
  * take part anyway.
  */
 export function refuseDatabases(backend: Backend): ReplyError | undefined {
-  const { log, store } = backend;
+  const { store } = backend;
   if (store.reader().hasDatabases) return undefined;
   const older = refuseForOlder(backend, KNOWS_DATABASES);
   if (older || store.hasHadDatabases) return older;
-  const away = log.status().replicas.filter(({ commandsVersion }) => commandsVersion < KNOWS_DATABASES);
+  return refuseForAbsent(backend, KNOWS_DATABASES, "a database other than 0");
+}
+
+/** The same for what older programs can't read because of store/format-mark.ts. */
+export function refuseShardsFormat(backend: Backend): ReplyError | undefined {
+  const older = refuseForOlder(backend, KNOWS_SHARDS);
+  return older || backend.store.hasHadShardsFormat ? older : refuseForAbsent(backend, KNOWS_SHARDS, "this command");
+}
+
+function refuseForAbsent({ log }: Backend, version: number, what: string): ReplyError | undefined {
+  const away = log.status().replicas.filter(({ commandsVersion }) => commandsVersion < version);
   if (away.length === 0) return undefined;
   const names = away.map(({ id }) => id).join(", ");
   return new ReplyError(
-    `TRYAGAIN ${names} must be running before a database other than 0 is first used, to show that it is upgraded. Nothing was changed`,
+    `TRYAGAIN ${names} must be running before ${what} is first used, to show that it is upgraded. Nothing was changed`,
   );
 }
 

@@ -37,6 +37,7 @@ export interface ServerStats {
   bytesIn: number;
   bytesOut: number;
   expiredKeys: number;
+  expiredFields: number;
 }
 
 export interface ClientConnection {

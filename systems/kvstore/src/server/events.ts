@@ -54,6 +54,9 @@ const behindKeys = (args: Args): Buffer | undefined => args[1 + Number(args[0])]
 const EDIT_NAMES: Readonly<Record<string, Name>> = {
   hmset: "hset",
   hsetnx: "hset",
+  hpexpire: "hexpire",
+  hexpireat: "hexpire",
+  hpexpireat: "hexpire",
   zincrby: "zincr",
   rpushx: "rpush",
   lpushx: "lpush",
@@ -81,7 +84,7 @@ const EDIT_NAMES: Readonly<Record<string, Name>> = {
  * too, and both events are published.
  */
 const TAKING: Readonly<Record<string, string>> = {
-  ...{ hdel: "h", srem: "s", spop: "s", lpop: "l", rpop: "l", lrem: "l", ltrim: "l" },
+  ...{ hdel: "h", hexpired: "h", srem: "s", spop: "s", lpop: "l", rpop: "l", lrem: "l", ltrim: "l" },
   ...{ zrem: "z", zpopmin: "z", zpopmax: "z", zremrangebyrank: "z", zremrangebyscore: "z", zremrangebylex: "z" },
 };
 
@@ -109,10 +112,10 @@ function eventsOf(
 ): readonly KeyEvent[] {
   const operation = doing && BY_CODE.get(doing.code);
   if (!operation) return [];
-  const name = operation === "edit" ? editName(doing, key) : (NAMES[operation] ?? operation);
+  const name = operation === "edit" ? editName(doing, key) : (doing.event ?? NAMES[operation] ?? operation);
   if (!stored) {
-    if (operation === "reap") return [{ letter: "x", name: "expired" }];
-    const taken = operation === "edit" ? TAKING[name] : undefined;
+    if (name === "reap") return [{ letter: "x", name: "expired" }];
+    const taken = TAKING[name];
     const gone = { letter: "g", name: operation === "rename" || operation === "move" ? `${operation}_from` : "del" };
     return taken ? [{ letter: taken, name }, gone] : [gone];
   }

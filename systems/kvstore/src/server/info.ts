@@ -148,6 +148,7 @@ function stats({ growth, lookups, channels, tracking, activity, users }: ServerC
     instantaneous_input_kbps: (perSecond.bytesIn / 1024).toFixed(2),
     instantaneous_output_kbps: (perSecond.bytesOut / 1024).toFixed(2),
     rejected_connections: total.rejectedConnections,
+    expired_subkeys: total.expiredFields,
     expired_keys: total.expiredKeys,
     evicted_keys: 0,
     keyspace_hits: lookups.hits,

@@ -83,6 +83,16 @@ export interface KvServer {
   stop(drainMs?: number): Promise<void>;
 }
 
+const NO_STATS: ServerStats = {
+  connections: 0,
+  rejectedConnections: 0,
+  commands: 0,
+  bytesIn: 0,
+  bytesOut: 0,
+  expiredKeys: 0,
+  expiredFields: 0,
+};
+
 const DEFAULT_DRAIN_MS = 1000;
 const UNBLOCKED = new ReplyError(
   "UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)",
@@ -137,7 +147,7 @@ function contextOf(
   const passwords = options.passwords ?? (() => passwordsIn(options.password ?? ""));
   const tuning = new Tuning();
   const tracking = new Tracking(tuning);
-  const stats = { connections: 0, rejectedConnections: 0, commands: 0, bytesIn: 0, bytesOut: 0, expiredKeys: 0 };
+  const stats = { ...NO_STATS };
   const channels = new Channels();
   const events = new KeyEvents(channels);
   const waiters = new Waiters();
@@ -165,8 +175,9 @@ function contextOf(
       tracking.changedAll();
       return;
     }
-    if (isReaped) stats.expiredKeys++;
-    else watchers.changed(database, key);
+    if (doing?.expiredFields) stats.expiredFields += doing.expiredFields;
+    else if (isReaped) stats.expiredKeys++;
+    if (!isReaped) watchers.changed(database, key);
     if (tracking.isOn) tracking.changed(key, isReaped ? undefined : proposer.authorAt(backend.store.place));
     if (events.isOn) events.tell(key, stored, doing, isNew, database);
   };

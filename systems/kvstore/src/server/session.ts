@@ -3,8 +3,8 @@ import { KvStoreError } from "../errors.ts";
 import { QUEUED, type Reply, ReplyError } from "../reply.ts";
 import type { RespVersion } from "../resp/encode.ts";
 import { inDatabase, type Operation } from "../store/entry.ts";
-import { KNOWS_DATABASES } from "../store/versions.ts";
-import { failureReply, refuseDatabases, refuseForOlder, refuseWrite } from "./access.ts";
+import { KNOWS_DATABASES, KNOWS_SHARDS } from "../store/versions.ts";
+import { failureReply, refuseDatabases, refuseForOlder, refuseShardsFormat, refuseWrite } from "./access.ts";
 import type { Call } from "./calls.ts";
 import { ClientState } from "./client-state.ts";
 import { answerInPlace, type ReadCommand, type WriteCommand } from "./command.ts";
@@ -173,6 +173,7 @@ export class Session {
     );
     if (refusal) return refusal;
     const since = typeof command.since === "function" ? command.since(args) : command.since;
+    if (since === KNOWS_SHARDS) return refuseShardsFormat(backend);
     if (database !== 0 || since === KNOWS_DATABASES) return refuseDatabases(backend);
     return since === undefined ? undefined : refuseForOlder(backend, since);
   }

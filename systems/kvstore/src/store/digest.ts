@@ -1,7 +1,18 @@
 /** Fingerprints of stored values, for WATCH: equal digests mean an unchanged value. */
 import { createHash } from "node:crypto";
+import { nextExpiry } from "./collections/fields/expiries.ts";
+import { decode } from "./collections/head.ts";
+import type { ReadableKeyspace } from "./keyspace.ts";
+import { fieldTimesIn, MAX_TIME_MS } from "./value.ts";
 
 const ABSENT = Buffer.alloc(0);
 
 export const digestOf = (stored: Uint8Array | undefined): Buffer =>
   stored ? createHash("sha256").update(stored).digest() : ABSENT;
+
+/** The digest of a key's value. It changes as soon as a field expires, though the row only changes when it is removed. */
+export function digestAt(space: ReadableKeyspace, key: Uint8Array, stored = space.get(key)): Buffer {
+  const digest = digestOf(stored);
+  if (!stored || (fieldTimesIn(stored)?.first ?? MAX_TIME_MS) > space.now) return digest;
+  return Buffer.concat([digest, Buffer.from(`until ${nextExpiry(space.parts, decode(stored), space.now)}`)]);
+}

@@ -31,7 +31,7 @@ const OF_OPERATIONS: Readonly<Record<Exclude<OperationName, "edit" | "query" | "
 
 const OF_EDITS: ReadonlyMap<string, Bound> = new Map([
   ...`hset hmset hsetnx hdel hincrby hincrbyfloat sadd srem smove lpush rpush lpushx rpushx zadd zincrby zrem geoadd
-    xack xdel xsetid note clear-keys`
+    xack xdel xsetid note clear-keys hexpire hpexpire hexpireat hpexpireat hpersist`
     .split(/\s+/)
     .map((name) => [name, "request"] as const),
   ["pfadd", "value"],

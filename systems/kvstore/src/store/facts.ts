@@ -27,7 +27,13 @@ const COLLECTION_FORMATS = [4, 5] as const;
 const PARTIAL_FORMATS = [6, 7] as const;
 const DATABASE_FORMATS = [8, 9] as const;
 const SHARDS_FORMATS = [10, 11] as const;
-const KNOWN: readonly number[] = [FORMATS, COLLECTION_FORMATS, PARTIAL_FORMATS, DATABASE_FORMATS, SHARDS_FORMATS].flat();
+const KNOWN: readonly number[] = [
+  FORMATS,
+  COLLECTION_FORMATS,
+  PARTIAL_FORMATS,
+  DATABASE_FORMATS,
+  SHARDS_FORMATS,
+].flat();
 const POSITION_BYTES = 13;
 
 /** Throws `damaged` when the data was written in another format. */
@@ -47,7 +53,12 @@ const formatIn = (facts: ReadableTable): number => facts.getBinary(APPLIED)?.[12
 /** What the data may have beside strings in database 0. Each includes those before it. */
 export type Features = "none" | "collections" | "databases" | "shards";
 
-const FORMATS_OF = { none: FORMATS, collections: COLLECTION_FORMATS, databases: DATABASE_FORMATS, shards: SHARDS_FORMATS };
+const FORMATS_OF = {
+  none: FORMATS,
+  collections: COLLECTION_FORMATS,
+  databases: DATABASE_FORMATS,
+  shards: SHARDS_FORMATS,
+};
 
 /** `progress` is given if the data has a part of the entry after the position too. */
 export function writePosition(

@@ -3,8 +3,9 @@
  * format 10 or 11 (facts.ts) and its snapshots have version 3, so older programs refuse both. It lies among the parts of
  * collections, so the log, snapshots and restores carry it. FLUSHALL removes it.
  */
-import type { LayeredRows } from "./layered-rows.ts";
+
 import type { Parts } from "./keyspace.ts";
+import type { LayeredRows } from "./layered-rows.ts";
 
 /** Table 9 of id 0 (collections/spread.ts). */
 export const FORMAT_MARK_KEY = Buffer.of(0, 0, 0, 0, 0, 0, 9);

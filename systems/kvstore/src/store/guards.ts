@@ -2,7 +2,7 @@
  * The watched keys of a transaction. Those of each database are encoded as one operation, whose arguments alternate key
  * and digest. Those of database 0 come first, even if there are none.
  */
-import { digestOf } from "./digest.ts";
+import { digestAt } from "./digest.ts";
 import { type DecodedOperation, decodeOperation, encodeOperation, inDatabase } from "./entry.ts";
 import type { ReadableDatabase } from "./keyspace.ts";
 import { briefly } from "./meter.ts";
@@ -23,7 +23,7 @@ export function encodeGuards(guards: readonly Guard[]): readonly Buffer[] {
 export function hold(around: ReadableDatabase, { args, database = around.index }: DecodedOperation): boolean {
   const space = around.database(database);
   for (let i = 0; i + 1 < args.length; i += 2)
-    if (!briefly(() => digestOf(space.get(args[i] as Buffer))).equals(args[i + 1] as Buffer)) return false;
+    if (!briefly(() => digestAt(space, args[i] as Buffer)).equals(args[i + 1] as Buffer)) return false;
   return true;
 }
 

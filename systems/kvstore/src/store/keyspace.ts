@@ -57,6 +57,8 @@ export interface Parts extends ReadableParts {
 export interface Doing extends DecodedOperation {
   /** The event to report, where the operation's name does not tell it. */
   readonly event?: string;
+  /** How many fields of a hash this change removes because they have expired. */
+  readonly expiredFields?: number;
 }
 
 /** Invariant: an expired key is not visible, even if it has not been removed yet (`size` may still count it). */
@@ -107,7 +109,10 @@ export interface Keyspace extends ReadableDatabase {
   swap(first: number, second: number): void;
   /** Removes the keys of all databases, and all parts. */
   clear(): void;
-  /** Frees the room of expired and removed keys of all databases, about `limit` of each kind. Returns how many expired. */
+  /**
+   * Frees the room of expired keys, expired fields and removed keys of all databases, about `limit` of each kind. Returns
+   * how many keys were due.
+   */
   reap(limit: number): number;
 }
 

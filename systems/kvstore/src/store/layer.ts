@@ -1,13 +1,13 @@
 /**
  * A layer of changes in memory over the tree or another layer. Expired keys are still visible here; the keyspace on top
- * hides them.
+ * hides them. Here, as in the overlay and the tree, a hash's expiry is that of its first field if that is earlier (`dueIn`).
  */
 import type { Span } from "./bytes.ts";
 import { hashOf } from "./key-hash.ts";
 import type { RangeQuery, Row } from "./keyspace.ts";
 import type { Overlay } from "./overlay.ts";
 import type { SetRow } from "./row-format.ts";
-import { expiryIn } from "./value.ts";
+import { dueIn } from "./value.ts";
 
 /** A key and its expiry. */
 export interface Expiring {
@@ -125,7 +125,7 @@ export class Layer implements Beneath {
   }
 }
 
-const presenceOf = (stored: Buffer | undefined): Presence => (stored ? { expiresAt: expiryIn(stored) } : "absent");
+const presenceOf = (stored: Buffer | undefined): Presence => (stored ? { expiresAt: dueIn(stored) } : "absent");
 
 const isRow = (change: SetRow): change is SetRow & Row => change.stored !== undefined;
 

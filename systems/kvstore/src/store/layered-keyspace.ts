@@ -3,6 +3,7 @@
  * keys. It is database 0, and does the work of the others too, which pass their index (databases/database.ts).
  */
 import { KvStoreError, newerVersion } from "../errors.ts";
+import { clearHashCounts, countHashes, hashCountsOf, MAIN_COUNTS_KEY } from "./collections/fields/counts.ts";
 import { spreadIdIn } from "./collections/head.ts";
 import { dispose, hasDisposed, reapDisposed } from "./collections/spread.ts";
 import { AreaRows, areaOf, keyIn } from "./databases/area-rows.ts";
@@ -16,11 +17,12 @@ import {
   writeDirectory,
 } from "./databases/directory.ts";
 import { disposeMarked, dropRow, flushed, hasLeftovers, reclaim, spareUntilFlush } from "./databases/reclaim.ts";
+import { expireAll } from "./expiry.ts";
 import { type Doing, type Keyspace, MAX_KEY_BYTES, type RangeQuery, type Row, type Runner } from "./keyspace.ts";
 import { type Counts, heldBy, type KeyRows, type LayeredRows, ROW_STEPS } from "./layered-rows.ts";
 import { held, spend } from "./meter.ts";
 import type { OverlayImage } from "./overlay.ts";
-import { isCollection, isExpired } from "./value.ts";
+import { hasFieldTimes, isCollection, isExpired } from "./value.ts";
 
 /**
  * `stored` is the key's new value; undefined when it was removed. Without a `key`, all keys of the database were removed
@@ -72,7 +74,7 @@ export class LayeredKeyspace implements Keyspace {
   }
 
   get expiring(): number {
-    return this.rowsOf(0).expiring;
+    return this.count(0).expiring;
   }
 
   get hasDatabases(): boolean {
@@ -97,8 +99,17 @@ export class LayeredKeyspace implements Keyspace {
 
   /** Where the keys of a database are, until the next swap or flush. */
   rowsOf(database: number): KeyRows {
-    const area = this.#directory?.areas[database] ?? database;
+    const area = this.#areaOf(database);
     return area === MAIN_AREA ? this.#rows : new AreaRows(this.parts, area);
+  }
+
+  #areaOf(database: number): number {
+    return this.#directory?.areas[database] ?? database;
+  }
+
+  /** How many hashes of a database have fields that expire. */
+  countExpiringHashes(database: number): number {
+    return hashCountsOf(this.parts, this.#areaOf(database)).all;
   }
 
   /** The keys of a database, or of all. `main` may stand in for the table of keys, which takes long to count. */
@@ -107,12 +118,13 @@ export class LayeredKeyspace implements Keyspace {
     const tables = areas
       .filter((_, index) => index === (database ?? index))
       .map((area) => (area === MAIN_AREA ? main : new AreaRows(this.parts, area)));
+    const hashes = !this.parts.isUnused && tables.includes(main) ? hashCountsOf(this.parts, MAIN_AREA) : undefined;
     return {
       get size() {
         return tables.reduce((sum, { size }) => sum + size, 0);
       },
       get expiring() {
-        return tables.reduce((sum, { expiring }) => sum + expiring, 0);
+        return Math.max(0, tables.reduce((sum, { expiring }) => sum + expiring, 0) - (hashes?.withoutExpiry ?? 0));
       },
     };
   }
@@ -165,6 +177,7 @@ export class LayeredKeyspace implements Keyspace {
     const kept = Buffer.from(stored);
     // `remove` would also dispose of the parts, which the other key needs.
     this.rowsOf(source).remove(from, kept);
+    countHashes(this.parts, this.#areaOf(source), kept, undefined);
     this.onChange?.(from, undefined, this.doing, false, source);
     this.put(to, kept, undefined, target);
     const id = source !== target && this.rowsOf(target) === this.#rows ? spreadIdIn(kept) : undefined;
@@ -173,6 +186,7 @@ export class LayeredKeyspace implements Keyspace {
 
   flush(database = 0): void {
     const rows = this.rowsOf(database);
+    clearHashCounts(this.parts, this.#areaOf(database));
     if (rows === this.#rows) this.#rows.clear();
     if (rows === this.#rows || rows.size > 0)
       this.#directory = flushed(this.parts, this.#directory ?? FIRST_DIRECTORY, database);
@@ -242,7 +256,8 @@ export class LayeredKeyspace implements Keyspace {
   /** Stores a row of the parts as a backup has it. */
   restorePart(key: Uint8Array, stored: Uint8Array): void {
     this.#knownDirectory = null;
-    this.parts.put(key, stored);
+    // The table of keys is restored by `put`, which counts, and without the keys that have expired since.
+    if (!MAIN_COUNTS_KEY.equals(key)) this.parts.put(key, stored);
   }
 
   /** Drops the changes in memory. Call `clear` before the rows are read again. */
@@ -258,12 +273,13 @@ export class LayeredKeyspace implements Keyspace {
     const areas = (directory ?? FIRST_DIRECTORY).areas;
     const due = this.#due(this.#rows, limit);
     const dueElsewhere = directory ? this.#due(this.parts, limit) : [];
-    for (const key of due) this.#expire(areas.indexOf(MAIN_AREA), key);
+    const keys = due.map((key) => [areas.indexOf(MAIN_AREA), key] as const);
     for (const rowKey of dueElsewhere) {
       const database = areas.indexOf(areaOf(rowKey) as number);
-      if (database >= 0) this.#expire(database, keyIn(rowKey));
+      if (database >= 0) keys.push([database, keyIn(rowKey)]);
       else dropRow(this.parts, rowKey);
     }
+    expireAll(this, keys, limit);
     if (directory && hasLeftovers(directory)) {
       this.#directory = reclaim(this.parts, directory, limit);
       this.#noteDisposed();
@@ -279,12 +295,6 @@ export class LayeredKeyspace implements Keyspace {
       due.push(key);
     }
     return due;
-  }
-
-  #expire(database: number, key: Buffer): void {
-    this.#replace(database, key, undefined);
-    // Tell the listener here: `#replace` does not, because an expired key is already invisible to `get`.
-    this.onChange?.(key, undefined, this.doing, false, database);
   }
 
   /** The time at which there is something to reap; undefined if there never will be. */
@@ -329,6 +339,8 @@ export class LayeredKeyspace implements Keyspace {
     const isRemoval = !stored && this.#isVisible(old);
     const isNew = this.tellsNew && stored !== undefined && !this.#isVisible(old);
     if (stored && isCollection(stored)) this.hasCollections = true;
+    if ((stored && hasFieldTimes(stored)) || (old && hasFieldTimes(old)))
+      countHashes(this.parts, this.#areaOf(database), old, stored);
     if (stored) rows.put(key, stored, old);
     else rows.remove(key, old);
     if (stored || isRemoval) this.onChange?.(key, stored, this.doing, isNew, database);

@@ -10,7 +10,7 @@ import { hold, OBJECT_BYTES, spend } from "./meter.ts";
 import { copyOfImage, type RowCopy, type RowImage, type SetRow } from "./row-format.ts";
 import { RowLog } from "./row-log.ts";
 import { SortedIds } from "./sorted-ids.ts";
-import { expiryIn } from "./value.ts";
+import { dueIn } from "./value.ts";
 
 /** The approximate cost of a change beyond its bytes, in memory and in the tree. */
 const CHANGE_BYTES = 120;
@@ -247,7 +247,7 @@ function chargeChange(bytes: number): void {
   hold(OBJECT_BYTES + 2 * bytes);
 }
 
-const expiryOf = (stored: Uint8Array | undefined): number | undefined => stored && expiryIn(stored as Buffer);
+const expiryOf = (stored: Uint8Array | undefined): number | undefined => stored && dueIn(stored as Buffer);
 
 const keyOf = (id: string): Buffer => Buffer.from(id, "latin1");
 

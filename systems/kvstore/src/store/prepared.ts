@@ -12,7 +12,7 @@ import type { Doing } from "./keyspace.ts";
 import type { ChangeListener, KeyspaceChanges } from "./layered-keyspace.ts";
 import { OPERATIONS, operation } from "./operations.ts";
 import type { Place } from "./tree.ts";
-import { OUTLINE_BYTES } from "./value.ts";
+import { FIELD_TIMES_BYTES, OUTLINE_BYTES } from "./value.ts";
 
 /** The first operation of a long entry. It removes no keys, in all versions, and no client can send it. */
 export const LONG_MARK: Operation = operation("remove");
@@ -43,7 +43,7 @@ export interface Prepared extends Pick<Base, "version" | "timeMs" | "tellsNew"> 
 const [OPERATION, ALL, REMOVED, CHANGED, NEW, DATABASE] = [0, 1, 2, 3, 4, 5];
 const CHUNK_BYTES = 256 * 1024;
 /** Enough of a value to tell its expiry and its type. */
-const TOLD_BYTES = OUTLINE_BYTES + 1;
+const TOLD_BYTES = OUTLINE_BYTES + FIELD_TIMES_BYTES + 1;
 const NOTHING = Buffer.alloc(0);
 
 /**

@@ -56,7 +56,7 @@ export interface Store extends StateMachine {
   readonly isRestoring: boolean;
   /** The time of the newest applied entry. Later entries never get an earlier time. */
   readonly timeMs: number;
-  /** The time at which the next key expires. */
+  /** The time at which the next key or field expires. */
   nextExpiry(): number | undefined;
   /** The times at which the next keys of a database expire, the earliest first. It may find fewer than there are. */
   expiries(limit: number, database?: number): readonly number[];
@@ -67,8 +67,12 @@ export interface Store extends StateMachine {
    * them out as `written` does.
    */
   count(database?: number): Counts;
+  /** How many hashes of a database have fields that expire. */
+  countExpiringHashes(database: number): number;
   /** Whether the data has had databases other than 0 at any time since the store was opened. */
   readonly hasHadDatabases: boolean;
+  /** The same for the mark of format-mark.ts. */
+  readonly hasHadShardsFormat: boolean;
   /** The number of keys with an expiry, in all databases. */
   readonly expiring: number;
   /** Why changes can't be written to the tree at present, if so. They are safe in the log and kept in memory. */

@@ -8,7 +8,7 @@ import type { Overlay } from "./overlay.ts";
 import type { FileUse } from "./pages.ts";
 import { RowCache } from "./row-cache.ts";
 import { type Content, rowsOf, type Slot, type Slots, type Tree } from "./tree.ts";
-import { expiryIn } from "./value.ts";
+import { dueIn } from "./value.ts";
 
 const TIME_BYTES = 6;
 /** What a row costs more if it is not cached. */
@@ -69,7 +69,7 @@ export class TreeKeyspace implements Beneath {
 
   peek(key: Uint8Array): Presence {
     const stored = this.#content.outline(key);
-    return stored ? { expiresAt: expiryIn(stored) } : "absent";
+    return stored ? { expiresAt: dueIn(stored) } : "absent";
   }
 
   rows(query: RangeQuery): Iterable<Row> {
@@ -80,7 +80,7 @@ export class TreeKeyspace implements Beneath {
     this.#cache.drop(key);
     this.#unindex(key);
     this.#content.put(key, stored);
-    const expiresAt = expiryIn(stored);
+    const expiresAt = dueIn(stored);
     if (expiresAt === undefined) return;
     this.#content.expiries.putSync(indexKey(expiresAt, key), EMPTY);
     this.#expiring++;
@@ -146,7 +146,7 @@ export class TreeKeyspace implements Beneath {
   #unindex(key: Uint8Array): void {
     if (this.#expiring === 0) return;
     const old = this.#content.outline(key);
-    const expiresAt = old && expiryIn(old);
+    const expiresAt = old && dueIn(old);
     if (expiresAt === undefined) return;
     this.#content.expiries.removeSync(indexKey(expiresAt, key));
     this.#expiring--;

@@ -16,11 +16,10 @@ import {
 import { hasShardsFormat } from "./format-mark.ts";
 import { keepingLast } from "./kept-replies.ts";
 import type { ReadableDatabase } from "./keyspace.ts";
-import { Layer } from "./layer.ts";
 import { type ChangeListener, LayeredKeyspace } from "./layered-keyspace.ts";
-import { type Counts, LayeredRows } from "./layered-rows.ts";
+import type { Counts } from "./layered-rows.ts";
 import { type Query, runOperation } from "./operations.ts";
-import { copyOfOverlay, Overlay } from "./overlay.ts";
+import { copyOfOverlay } from "./overlay.ts";
 import type { FileUse } from "./pages.ts";
 import { type Base, type Prepared, tell } from "./prepared.ts";
 import { otherPlace, Replacement, type Staged } from "./replacement.ts";
@@ -28,7 +27,8 @@ import { finishCutOffRestore, restoreTree } from "./restore.ts";
 import type { Scratch, Store, StoreOptions } from "./store.ts";
 import { type Place, partsOf, type Slots, type Tree } from "./tree.ts";
 import { copyOf } from "./tree-copy.ts";
-import { renew, type Spaces, spacesOf, type TreeKeyspace } from "./tree-keyspace.ts";
+import { renew, type Spaces, spacesOf } from "./tree-keyspace.ts";
+import { layersOver, rowsOver } from "./tree-layers.ts";
 import { TreeWriter } from "./tree-writer.ts";
 import { type Layers, type State, WriteBehind } from "./write-behind.ts";
 
@@ -54,6 +54,7 @@ const NO_QUERIES: Query = (_, name) => new ReplyError(`ERR '${name}' can't be pa
 export class TreeStore implements Store {
   readonly dir: string;
   hasHadDatabases: boolean;
+  hasHadShardsFormat: boolean;
   isListening = (): boolean => true;
   readonly #tree: Tree;
   readonly #spaces: Spaces;
@@ -110,6 +111,7 @@ export class TreeStore implements Store {
     this.#next = keyspace(otherPlace(state.live));
     this.#space.hasCollections = readHasCollections(tree.facts);
     this.hasHadDatabases = this.#space.hasDatabases;
+    this.hasHadShardsFormat = hasShardsFormat(this.#space.parts);
     this.#replacement = new Replacement(this.#space, this.#next, state);
     this.#writer = new TreeWriter(dir);
     const pace = { delayMs: writeDelayMs, disk };
@@ -135,6 +137,10 @@ export class TreeStore implements Store {
   count(database?: number): Counts {
     const { top, middle, tree } = this.#slots[this.#replacement.state.live];
     return this.#space.count(database, top.overlay.count + middle.overlay.count > MANY_CHANGES ? tree : undefined);
+  }
+
+  countExpiringHashes(database: number): number {
+    return this.#space.countExpiringHashes(database);
   }
 
   get expiring(): number {
@@ -295,6 +301,7 @@ export class TreeStore implements Store {
   get #state(): Omit<State, "step"> {
     const features = featuresOf(this.#space, this.#next, this.staged !== undefined);
     this.hasHadDatabases ||= this.#space.hasDatabases || this.#next.hasDatabases;
+    this.hasHadShardsFormat ||= features === "shards";
     return { position: this.#applied, timeMs: this.#timeMs, replacement: this.#replacement.state, features };
   }
 
@@ -366,21 +373,11 @@ export class TreeStore implements Store {
   }
 }
 
-function layersOver([keys, otherKeys, parts, otherParts]: Spaces): Slots<Layers> {
-  const over = (tree: TreeKeyspace): Layers => {
-    const middle = new Layer(new Overlay(), tree);
-    return { tree, middle, top: new Layer(new Overlay(), middle) };
-  };
-  return [over(keys), over(otherKeys), over(parts), over(otherParts)];
-}
-
 function featuresOf(live: LayeredKeyspace, next: LayeredKeyspace, isStaged: boolean): Features {
   if (hasShardsFormat(live.parts) || (isStaged && hasShardsFormat(next.parts))) return "shards";
   if (live.hasDatabases || next.hasDatabases) return "databases";
   return live.hasCollections || next.hasCollections ? "collections" : "none";
 }
-
-const rowsOver = ({ top, tree }: Layers): LayeredRows => new LayeredRows(top, tree);
 
 function decodedOrError(command: Uint8Array): ReturnType<typeof decodeEntry> | ReplyError {
   try {

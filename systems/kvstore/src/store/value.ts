@@ -5,14 +5,25 @@
  *     0 | bytes                  a string that never expires
  *     1 | expiry (48 bit) | bytes
  *     2, 3                       the same for a collection; collections/head.ts describes its bytes
+ *     6, 7                       the same for a hash in which fields expire; its bytes begin with `FieldTimes`
  */
 import { WRONG_TYPE } from "../errors.ts";
 
 const EXPIRES = 1;
 const IS_COLLECTION = 2;
+const HAS_FIELD_TIMES = 4;
 const EXPIRY_BYTES = 6;
+export const FIELD_TIMES_BYTES = 2 * EXPIRY_BYTES;
 
-/** The most bytes before the value itself. */
+/** When the fields of a hash expire, in milliseconds since 1970 (48 bit each). */
+export interface FieldTimes {
+  /** The earliest expiry of a field that is stored. */
+  readonly first: number;
+  /** When no field is left, and so the key is gone. `MAX_TIME_MS` if a field has no expiry. */
+  readonly last: number;
+}
+
+/** The most bytes before a string. */
 export const OUTLINE_BYTES = 1 + EXPIRY_BYTES;
 
 /** The latest expiry that 48 bits can hold (the year 10889). */
@@ -33,11 +44,16 @@ export function storedPadded(start: Uint8Array, length: number, expiresAt?: numb
 export const LASTING = 0;
 
 /** The stored form of a collection, whose body the caller must write into the last `length` bytes. */
-export const collectionOf = (length: number, expiresAt?: number): Buffer => roomFor(IS_COLLECTION, length, expiresAt);
+export function collectionOf(length: number, expiresAt?: number, times?: FieldTimes): Buffer {
+  if (!times) return roomFor(IS_COLLECTION, length, expiresAt);
+  const stored = roomFor(IS_COLLECTION | HAS_FIELD_TIMES, FIELD_TIMES_BYTES + length, expiresAt);
+  stored.writeUIntBE(times.last, stored.writeUIntBE(times.first, bodyAt(stored), EXPIRY_BYTES), EXPIRY_BYTES);
+  return stored;
+}
 
 /** The same value or collection with another expiry, or none. */
 export const withExpiry = (stored: Buffer, expiresAt?: number): Buffer =>
-  tagged(tagOf(stored) & IS_COLLECTION, bodyOf(stored), expiresAt);
+  tagged(tagOf(stored) & ~EXPIRES, bodyOf(stored), expiresAt);
 
 function tagged(tag: number, body: Uint8Array, expiresAt: number | undefined): Buffer {
   const stored = roomFor(tag, body.length, expiresAt);
@@ -65,17 +81,32 @@ export const isCollection = (stored: Buffer): boolean => tagOf(stored) >= IS_COL
 /** The offset at which a collection's own data begins. Throws `wrong-type` for a string. */
 export function collectionAt(stored: Buffer): number {
   if (!isCollection(stored)) throw WRONG_TYPE;
-  return bodyAt(stored);
+  return bodyAt(stored) + (hasFieldTimes(stored) ? FIELD_TIMES_BYTES : 0);
 }
 
 export const expiryIn = (stored: Buffer): number | undefined =>
   hasExpiry(stored) ? stored.readUIntBE(1, EXPIRY_BYTES) : undefined;
 
-/** Whether the value has expired at `now`, even if it was not removed yet. */
+export const hasFieldTimes = (stored: Buffer): boolean => (tagOf(stored) & HAS_FIELD_TIMES) !== 0;
+
+export const fieldTimesIn = (stored: Buffer): FieldTimes | undefined =>
+  hasFieldTimes(stored) ? { first: firstIn(stored), last: lastIn(stored) } : undefined;
+
+/**
+ * When the key, or the first of its fields, expires. The index of expiries lists the row under this time. So fields need
+ * no index of their own, which RENAME, MOVE, SWAPDB and FLUSHDB would have to keep up.
+ */
+export const dueIn = (stored: Buffer): number | undefined =>
+  hasFieldTimes(stored) ? Math.min(firstIn(stored), expiryIn(stored) ?? MAX_TIME_MS) : expiryIn(stored);
+
+/** Whether the value, or every one of its fields, has expired at `now`, even if it was not removed yet. */
 export function isExpired(stored: Buffer, now: number): boolean {
   const expiresAt = expiryIn(stored);
-  return expiresAt !== undefined && expiresAt <= now;
+  return (expiresAt !== undefined && expiresAt <= now) || (hasFieldTimes(stored) && lastIn(stored) <= now);
 }
+
+const firstIn = (stored: Buffer): number => stored.readUIntBE(bodyAt(stored), EXPIRY_BYTES);
+const lastIn = (stored: Buffer): number => stored.readUIntBE(bodyAt(stored) + EXPIRY_BYTES, EXPIRY_BYTES);
 
 const tagOf = (stored: Buffer): number => stored[0] as number;
 const hasExpiry = (stored: Buffer): boolean => (tagOf(stored) & EXPIRES) !== 0;

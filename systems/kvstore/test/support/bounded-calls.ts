@@ -28,6 +28,8 @@ export const SMALL_READS = lines(`
   bitfield_ro big get u8 0 | pfcount none | type big | ttl big | pttl big | expiretime big | pexpiretime big
   object encoding big
   dbsize | hget hash small | hmget hash small small | hexists hash small | hstrlen hash small | hlen hash
+  httl hash fields 1 small | hpttl hash fields 1 small | hexpiretime hash fields 1 small
+  hpexpiretime hash fields 1 small
   sismember set small | smismember set small | scard set | xlen stream | llen list | lindex list 2000
   zcount zset -inf +inf | zlexcount zset - + | zrank zset small | zrevrank zset small | zscore zset small
   zmscore zset small | zcard zset | geopos geo small | geohash geo small | geodist geo small small`);
@@ -57,6 +59,8 @@ export const REFUSED_WRITES = lines(`
 export const SMALL_WRITES = lines(`
   put a x | setex a 100000 x | psetex a 100000000 x | mset a x b y | batchput a x b y
   hset hash a 1 | hmset hash a 1 | hsetnx hash b 1 | hincrby hash a 1 | hincrbyfloat hash a 1 | hdel hash a
+  hexpire hash 100000 fields 1 b | hpexpire hash 100000000 fields 1 b | hexpireat hash 9999999999 fields 1 b
+  hpexpireat hash 9999999999000 fields 1 b | hpersist hash fields 1 b
   sadd set a | smove set other a | srem set a | lpush list a | rpush list a | lpushx list a | rpushx list a
   zadd zset 0 a | zincrby zset 1 a | zrem zset a | bzpopmin zset 1 | bzpopmax zset 1 | geoadd geo 1 1 a
   xclaim stream group other 0 1-1 | xack stream group 1-1 | xdel stream 1-1 | xsetid stream 99999-0

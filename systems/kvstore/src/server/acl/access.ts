@@ -23,7 +23,7 @@ const COMMANDS_BY_ACCESS: Readonly<Record<string, string>> = {
     append del delete expire expireat geoadd hdel hmset hset hsetnx linsert lpush lpushx lrem lset ltrim mset msetnx
     persist pexpire pexpireat pfadd psetex put restore rpush rpushx sadd setex setnx setrange srem unlink xack xadd
     xautoclaim xclaim xdel xgroup|create xgroup|createconsumer xgroup|delconsumer xgroup|destroy xgroup|setid xsetid
-    xtrim zadd zrem zremrangebylex zremrangebyrank zremrangebyscore`,
+    xtrim zadd zrem zremrangebylex zremrangebyrank zremrangebyscore hexpire hexpireat hpersist hpexpire hpexpireat`,
   "-": `
     exists hexists hlen hstrlen llen memory|usage object|encoding object|freq object|idletime object|refcount scard
     sismember strlen touch type watch xlen zcard`,

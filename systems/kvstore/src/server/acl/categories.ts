@@ -13,7 +13,8 @@ const NAMES: Readonly<Record<string, string>> = {
     pttl randomkey read readrange scan scard sdiff sinter sintercard sismember smembers smismember snapshot sort_ro
     srandmember sscan strlen substr sunion touch ttl type xinfo|consumers xinfo|groups xinfo|stream xlen xpending
     xrange xread xrevrange zcard zcount zdiff zinter zintercard zlexcount zmscore zrandmember zrange zrangebylex
-    zrangebyscore zrank zrevrange zrevrangebylex zrevrangebyscore zrevrank zscan zscore zunion`,
+    zrangebyscore zrank zrevrange zrevrangebylex zrevrangebyscore zrevrank zscan zscore zunion
+    hexpiretime hpexpiretime hpttl httl`,
   write: `
     append batchput bitfield bitop blmove blmpop blpop brpop brpoplpush bzmpop bzpopmax bzpopmin copy decr decrby del
     delete expire expireat flushall flushdb function|delete function|flush function|load function|restore geoadd
@@ -24,7 +25,8 @@ const NAMES: Readonly<Record<string, string>> = {
     restore rpop rpoplpush rpush rpushx sadd sdiffstore set setbit setex setnx setrange sinterstore smove sort spop
     srem sunionstore swapdb unlink xack xadd xautoclaim xclaim xdel xgroup|create xgroup|createconsumer
     xgroup|delconsumer xgroup|destroy xgroup|setid xreadgroup xsetid xtrim zadd zdiffstore zincrby zinterstore zmpop
-    zpopmax zpopmin zrangestore zrem zremrangebylex zremrangebyrank zremrangebyscore zunionstore`,
+    zpopmax zpopmin zrangestore zrem zremrangebylex zremrangebyrank zremrangebyscore zunionstore
+    hexpire hexpireat hpersist hpexpire hpexpireat`,
   set: `
     sadd scard sdiff sdiffstore sinter sintercard sinterstore sismember smembers smismember smove sort sort_ro spop
     srandmember srem sscan sunion sunionstore`,
@@ -37,7 +39,8 @@ const NAMES: Readonly<Record<string, string>> = {
     blmove blmpop blpop brpop brpoplpush lindex linsert llen lmove lmpop lpop lpos lpush lpushx lrange lrem lset ltrim
     rpop rpoplpush rpush rpushx sort sort_ro`,
   hash: `
-    hdel hexists hget hgetall hincrby hincrbyfloat hkeys hlen hmget hmset hrandfield hscan hset hsetnx hstrlen hvals`,
+    hdel hexists hget hgetall hincrby hincrbyfloat hkeys hlen hmget hmset hrandfield hscan hset hsetnx hstrlen hvals
+    hexpire hexpireat hexpiretime hpersist hpexpire hpexpireat hpexpiretime hpttl httl`,
   string: `
     append batchput decr decrby get getdel getex getrange getset incr incrby incrbyfloat lcs mget mset msetnx psetex
     put read readrange set setex setnx setrange strlen substr`,
@@ -67,7 +70,7 @@ const NAMES: Readonly<Record<string, string>> = {
     pfadd ping pttl publish quit readonly readwrite renamenx reset role rpop rpush rpushx sadd scard select setnx
     sismember smismember smove spop spublish srem strlen swapdb time touch ttl type unlink unwatch watch xack xadd
     xautoclaim xclaim xdel xlen xsetid zadd zcard zcount zincrby zlexcount zmscore zpopmax zpopmin zrank zrem zrevrank
-    zscore`,
+    zscore hexpire hexpireat hexpiretime hpersist hpexpire hpexpireat hpexpiretime hpttl httl`,
   blocking: "blmove blmpop blpop brpop brpoplpush bzmpop bzpopmax bzpopmin xread xreadgroup",
   dangerous: `
     acl|deluser acl|dryrun acl|getuser acl|list acl|load acl|log acl|save acl|setuser acl|users client|kill

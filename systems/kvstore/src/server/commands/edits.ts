@@ -4,7 +4,7 @@ import { operationOn } from "../../store/operations.ts";
 import { KNOWS_COLLECTIONS } from "../../store/versions.ts";
 import { type Args, at, keyword, type ReadCommand, type WriteCommand } from "../command.ts";
 
-type EditRow = Omit<WriteCommand, "kind" | "plan" | "since"> & {
+type EditRow = Omit<WriteCommand, "kind" | "plan"> & {
   /**
    * Turns the arguments into those for the log, for commands that depend on chance or the clock. Returns an error if
    * they are invalid.
@@ -17,9 +17,9 @@ export const edit = ({ prepare, ...row }: EditRow): WriteCommand => {
   const name = Buffer.from(row.name);
   return {
     keys: [1, 1, 1],
+    since: KNOWS_COLLECTIONS,
     ...row,
     kind: "write",
-    since: KNOWS_COLLECTIONS,
     plan: (args, now) => {
       const prepared = prepare ? prepare(args, now) : args;
       return "message" in prepared ? prepared : operationOn("edit", [name, ...prepared]);

@@ -1,13 +1,37 @@
 /** Commands on hashes. */
 import { ReplyMap, wrongArity } from "../../reply.ts";
 import { gathered } from "../../store/collections/bounds.ts";
-import { type Args, at, type Command } from "../command.ts";
+import { fieldsIn, NO_EXPIRY, NO_FIELD } from "../../store/collections/fields/edits.ts";
+import { readHash } from "../../store/collections/hash-reader.ts";
+import { briefly } from "../../store/meter.ts";
+import { KNOWS_SHARDS } from "../../store/versions.ts";
+import { type Args, at, type Command, type ReadCommand } from "../command.ts";
 import { edit } from "./edits.ts";
 import { randomOf, readerOf, scanOf } from "./members.ts";
 
 const read = readerOf("hash");
 
 const pairsFor = (name: string) => (args: Args) => (args.length % 2 === 1 ? args : wrongArity(name));
+
+const expireCommand = (name: string, summary: string): Command =>
+  edit({ name, arity: -6, since: KNOWS_SHARDS, frees: "later", summary });
+
+/** key FIELDS numfields field... Unlike TTL, these commands round seconds up. */
+const timeCommand = (name: string, unitMs: number, isRelative: boolean, summary: string): ReadCommand => ({
+  kind: "read",
+  name,
+  arity: -5,
+  keys: [1, 1, 1],
+  summary,
+  run: (space, args) => {
+    const hash = readHash(space, at(args, 0));
+    return fieldsIn(args.slice(1)).map((field) => {
+      if (!briefly(() => hash.get(field))) return NO_FIELD;
+      const expiresAt = hash.expiryOf(field);
+      return expiresAt === undefined ? NO_EXPIRY : Math.ceil((expiresAt - (isRelative ? space.now : 0)) / unitMs);
+    });
+  },
+});
 
 export const HASH_COMMANDS: readonly Command[] = [
   edit({ name: "hset", arity: -4, summary: "Sets fields of a hash.", prepare: pairsFor("hset") }),
@@ -16,6 +40,15 @@ export const HASH_COMMANDS: readonly Command[] = [
   edit({ name: "hdel", arity: -3, frees: "now", summary: "Removes fields of a hash." }),
   edit({ name: "hincrby", arity: 4, summary: "Adds to a number in a hash." }),
   edit({ name: "hincrbyfloat", arity: 4, summary: "Adds to a decimal number in a hash." }),
+  expireCommand("hexpire", "Sets the time to live of fields in seconds."),
+  expireCommand("hpexpire", "Sets the time to live of fields in milliseconds."),
+  expireCommand("hexpireat", "Sets the second since 1970 at which fields expire."),
+  expireCommand("hpexpireat", "Sets the millisecond since 1970 at which fields expire."),
+  edit({ name: "hpersist", arity: -5, since: KNOWS_SHARDS, summary: "Removes the expiry of fields." }),
+  timeCommand("httl", 1000, true, "Tells the time to live of fields in seconds."),
+  timeCommand("hpttl", 1, true, "Tells the time to live of fields in milliseconds."),
+  timeCommand("hexpiretime", 1000, false, "Tells the second since 1970 at which fields expire."),
+  timeCommand("hpexpiretime", 1, false, "Tells the millisecond since 1970 at which fields expire."),
   read({
     name: "hget",
     arity: 3,
@@ -58,7 +91,14 @@ export const HASH_COMMANDS: readonly Command[] = [
     summary: "Returns the length of a field's value.",
     run: (hash, args) => hash.get(at(args, 0))?.length ?? 0,
   }),
-  read({ name: "hlen", arity: 2, summary: "Counts the fields of a hash.", run: (hash) => hash.size }),
+  {
+    kind: "read",
+    name: "hlen",
+    arity: 2,
+    keys: [1, 1, 1],
+    summary: "Counts the fields of a hash.",
+    run: (space, args) => readHash(space, at(args, 0)).length,
+  },
   scanOf("hash", "hscan", (member) => member),
   randomOf("hash", "hrandfield", "WITHVALUES"),
 ];

@@ -3,14 +3,19 @@ import { type Reply, ReplyPairs } from "../../reply.ts";
 import { randomCount } from "../../store/collections/arguments.ts";
 import { checkWork, gathered } from "../../store/collections/bounds.ts";
 import { chosen } from "../../store/collections/chance.ts";
-import type { Kind } from "../../store/collections/head.ts";
+import { readHash } from "../../store/collections/hash-reader.ts";
+import { headAt, type Kind } from "../../store/collections/head.ts";
 import { type Member, type ReadableMembers, readMembers } from "../../store/collections/members.ts";
+import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { type Args, at, type ReadCommand } from "../command.ts";
 import { BAD_CURSOR, isCursor, scanOptions } from "./scan-options.ts";
 
 type ReadRow = Omit<ReadCommand, "kind" | "run" | "keys"> & {
   readonly run: (members: ReadableMembers, args: Args) => Reply;
 };
+
+const membersAt = (space: ReadableKeyspace, key: Buffer, kind: Kind): ReadableMembers =>
+  kind === "hash" ? readHash(space, key) : readMembers(space, key, kind);
 
 /** `run` receives the key's members and the arguments after the key. */
 export const readerOf =
@@ -19,7 +24,7 @@ export const readerOf =
     ...row,
     kind: "read",
     keys: [1, 1, 1],
-    run: (space, args) => run(readMembers(space, at(args, 0), kind), args.slice(1)),
+    run: (space, args) => run(membersAt(space, at(args, 0), kind), args.slice(1)),
   });
 
 type Show = (member: Member) => readonly Reply[];
@@ -34,8 +39,8 @@ export const scanOf = (kind: Kind, name: string, show: Show): ReadCommand => ({
   run: (space, args) => {
     const cursor = at(args, 1).toString("latin1");
     if (!isCursor(cursor)) return BAD_CURSOR;
-    const members = readMembers(space, at(args, 0), kind);
-    if (members.size === 0) return ["0", []];
+    if (!headAt(space, at(args, 0), kind)) return ["0", []];
+    const members = membersAt(space, at(args, 0), kind);
     const options = scanOptions(args.slice(2), false);
     if (!("count" in options)) return options;
     const page = members.page(Number(cursor), options.count);
@@ -58,7 +63,7 @@ export const randomOf = (
   summary: "Returns random members.",
   run: (space, [key, ...words]) => {
     const { count, withValues } = randomCount(words, word);
-    const members = readMembers(space, key as Buffer, kind);
+    const members = membersAt(space, key as Buffer, kind);
     if (count === undefined) return members.any(Math.random())?.[0] ?? null;
     checkWork(count < 0 ? -count : Math.min(count, members.size));
     const found = chosen(members, count, Math.random);

@@ -5,7 +5,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { OutOfTime } from "../../lua/machine.ts";
 import { MAX_REPLY_BYTES, NO_LIST, OK, type Reply, ReplyError, replyBytes, TOO_LARGE_A_REPLY } from "../../reply.ts";
-import { digestOf } from "../../store/digest.ts";
+import { digestAt } from "../../store/digest.ts";
 import type { Operation } from "../../store/entry.ts";
 import { MAX_KEY_BYTES } from "../../store/keyspace.ts";
 import { LONG, Meter, metered, unlessLong } from "../../store/meter.ts";
@@ -64,7 +64,10 @@ async function watch(session: Session, keys: Args): Promise<Reply> {
     if (key.length > MAX_KEY_BYTES) continue;
     const stored = space.get(key);
     meter.steps += (stored?.length ?? 0) / DIGESTED_PER_STEP;
-    if (meter.steps > meter.limits.maxSteps || !session.transaction.watch(key, digestOf(stored), session.database))
+    if (
+      meter.steps > meter.limits.maxSteps ||
+      !session.transaction.watch(key, digestAt(space, key, stored), session.database)
+    )
       return TOO_MANY_WATCHED;
   }
   return OK;
@@ -167,7 +170,7 @@ const planAllLong =
 
 const haveChanged = ({ transaction }: Session, watched: Watched, { space }: Moment): boolean =>
   transaction.hasChanged ||
-  watched.some(([key, digest, database]) => !digestOf(space.database(database).get(key)).equals(digest));
+  watched.some(([key, digest, database]) => !digestAt(space.database(database), key).equals(digest));
 
 function runOne(session: Session, { command, args, database }: Placed, around: Moment, room: ReplyRoom): Soon<Outcome> {
   const moment = momentIn(around, database);

@@ -17,9 +17,9 @@ export function keyspace({ backend: { store } }: ServerContext): Fields {
     databases.flatMap((space) => {
       const { index } = space;
       const { size, expiring } = store.count(index);
-      return size === 0
-        ? []
-        : [[`db${index}`, `keys=${size},expires=${expiring},avg_ttl=${averageTtl(store, space, expiring)}`]];
+      if (size === 0) return [];
+      const [ttl, hashes] = [averageTtl(store, space, expiring), store.countExpiringHashes(index)];
+      return [[`db${index}`, `keys=${size},expires=${expiring},avg_ttl=${ttl},subexpiry=${hashes}`]];
     }),
   );
 }

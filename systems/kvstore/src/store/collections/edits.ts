@@ -8,6 +8,7 @@ import { BIT_EDITS } from "../bit-edits.ts";
 import { HYPERLOGLOG_EDITS } from "../hyperloglog.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { NOTE_EDITS } from "../notes.ts";
+import { FIELD_EXPIRY_EDITS } from "./fields/edits.ts";
 import { GEO_EDITS } from "./geo-edits.ts";
 import { HASH_EDITS } from "./hashes.ts";
 import { LIST_EDITS } from "./lists.ts";
@@ -24,6 +25,7 @@ export const EDITS: ReadonlyMap<string, Edit> = new Map(
   [
     // One per line.
     HASH_EDITS,
+    FIELD_EXPIRY_EDITS,
     SET_EDITS,
     LIST_EDITS,
     SORTED_SET_EDITS,

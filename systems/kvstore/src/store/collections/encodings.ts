@@ -29,6 +29,7 @@ export function encodingOf(stored: Buffer): string {
     return parseInteger(value) !== undefined ? "int" : value.length <= LONGEST_EMBEDDED ? "embstr" : "raw";
   }
   const head = decode(stored);
+  if (isPacked(head) && head.fieldTimes) return "listpackex";
   const isLarge =
     !isPacked(head) || (kind === "set" && !itemsIn(head.run).every((name, i) => i % 2 === 1 || isInteger(name)));
   return NAMES[kind][isLarge ? 1 : 0];

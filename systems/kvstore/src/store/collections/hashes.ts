@@ -4,24 +4,23 @@ import type { Keyspace } from "../keyspace.ts";
 import { addFloats, parseInteger } from "../numbers.ts";
 import { type Args, at } from "./arguments.ts";
 import type { Edit } from "./edits.ts";
-import { Members, type PackingLimits } from "./members.ts";
+import { openHash } from "./fields/hash.ts";
 
-const LIMITS: PackingLimits = { members: 512, bytes: 64 };
 const NOTHING = Buffer.alloc(0);
 
-const openHash = (space: Keyspace, key: Buffer | undefined): Members =>
-  new Members(space, key ?? NOTHING, "hash", LIMITS);
-
-/** Arguments: the key, then fields and values in turn. Returns how many fields are new. */
-const setFields: Edit = (space, [key, ...pairs]) => {
+/** Arguments: the key, then fields and values in turn. The fields lose their expiries. Returns how many are new. */
+const setFields: Edit = (space, [key = NOTHING, ...pairs]) => {
   const hash = openHash(space, key);
   let added = 0;
-  for (let i = 0; i + 1 < pairs.length; i += 2) if (hash.set(pairs[i] as Buffer, pairs[i + 1] as Buffer)) added++;
+  for (let i = 0; i + 1 < pairs.length; i += 2) {
+    if (hash.set(pairs[i] as Buffer, pairs[i + 1] as Buffer)) added++;
+    else hash.persist?.(pairs[i] as Buffer);
+  }
   hash.save();
   return added;
 };
 
-const setIfAbsent: Edit = (space, [key, field = NOTHING, value = NOTHING]) => {
+const setIfAbsent: Edit = (space, [key = NOTHING, field = NOTHING, value = NOTHING]) => {
   const hash = openHash(space, key);
   if (hash.get(field)) return 0;
   hash.set(field, value);
@@ -29,7 +28,7 @@ const setIfAbsent: Edit = (space, [key, field = NOTHING, value = NOTHING]) => {
   return 1;
 };
 
-const removeFields: Edit = (space, [key, ...fields]) => {
+const removeFields: Edit = (space, [key = NOTHING, ...fields]) => {
   const hash = openHash(space, key);
   const removed = fields.filter((field) => hash.delete(field)).length;
   if (removed > 0) hash.save();
@@ -37,7 +36,7 @@ const removeFields: Edit = (space, [key, ...fields]) => {
 };
 
 /** Adds to a field. `by` is a valid number. `sum` receives the old value as text, if there is one. */
-function add(space: Keyspace, [key, field = NOTHING]: Args, sum: (old: Buffer | undefined) => Reply): Reply {
+function add(space: Keyspace, [key = NOTHING, field = NOTHING]: Args, sum: (old: Buffer | undefined) => Reply): Reply {
   const hash = openHash(space, key);
   const result = sum(hash.get(field));
   if (result instanceof ReplyError) return result;

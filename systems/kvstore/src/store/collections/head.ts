@@ -4,13 +4,15 @@
  *
  *     kind (8 bit) | 0 | (length (varint) | bytes)*                                          packed
  *     kind (8 bit) | 1 | id (48 bit) | size (48 bit) | changes (48 bit) | facts              spread
+ *     kind (8 bit) | 2 | length (varint) | facts | (length (varint) | bytes)*                packed, with facts
  *
  * `changes` counts the changes, so that each one alters the row: WATCH compares rows.
  */
 import { KvStoreError, WRONG_TYPE } from "../../errors.ts";
-import { setUint48, uint48At } from "../bytes.ts";
+import { setUint48, sizedLength, uint48At, writeSized } from "../bytes.ts";
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
-import { collectionAt, collectionOf, expiryIn, isCollection } from "../value.ts";
+import { collectionAt, collectionOf, expiryIn, type FieldTimes, fieldTimesIn, isCollection } from "../value.ts";
+import { endOf, itemAt } from "./runs.ts";
 
 /** These numbers are stored in every row and must never change. */
 const KINDS = { hash: 1, set: 2, zset: 3, list: 4, stream: 5 } as const;
@@ -19,6 +21,9 @@ export type Kind = keyof typeof KINDS;
 export interface Packed {
   /** The items one after another (runs.ts); the kind decides what they mean. A view of the row. */
   readonly run: Buffer;
+  /** Only for a hash in which fields expire, like `fieldTimes`. */
+  readonly facts?: Buffer | undefined;
+  readonly fieldTimes?: FieldTimes | undefined;
 }
 
 export interface SpreadHead {
@@ -28,6 +33,7 @@ export interface SpreadHead {
   readonly changes: number;
   /** Data that the kind needs without reading the parts. */
   readonly facts: Buffer;
+  readonly fieldTimes?: FieldTimes | undefined;
 }
 
 export type Head = Packed | SpreadHead;
@@ -36,6 +42,7 @@ export const isPacked = (head: Head): head is Packed => "run" in head;
 
 const PACKED = 0;
 const SPREAD = 1;
+const PACKED_WITH_FACTS = 2;
 /** Where the items of a packed collection begin. */
 const RUN_OFFSET = 2;
 const SPREAD_BYTES = 20;
@@ -85,12 +92,15 @@ export function spreadIdIn(stored: Buffer): number | undefined {
 
 /** The stored form of a collection. */
 export function encode(kind: Kind, head: Head, expiresAt: number | undefined): Buffer {
-  const length = isPacked(head) ? RUN_OFFSET + head.run.length : SPREAD_BYTES + head.facts.length;
-  const stored = collectionOf(length, expiresAt);
+  const length = isPacked(head)
+    ? RUN_OFFSET + (head.facts ? sizedLength(head.facts) : 0) + head.run.length
+    : SPREAD_BYTES + head.facts.length;
+  const stored = collectionOf(length, expiresAt, head.fieldTimes);
   const at = stored.length - length;
   stored[at] = KINDS[kind];
-  stored[at + 1] = isPacked(head) ? PACKED : SPREAD;
-  if (isPacked(head)) stored.set(head.run, at + RUN_OFFSET);
+  stored[at + 1] = !isPacked(head) ? SPREAD : head.facts ? PACKED_WITH_FACTS : PACKED;
+  if (isPacked(head))
+    stored.set(head.run, head.facts ? writeSized(stored, head.facts, at + RUN_OFFSET) : at + RUN_OFFSET);
   else {
     setUint48(stored, head.id, at + 2);
     setUint48(stored, head.size, at + 8);
@@ -104,12 +114,16 @@ export function encode(kind: Kind, head: Head, expiresAt: number | undefined): B
 export function decode(stored: Buffer): Head {
   const at = collectionAt(stored);
   if (stored[at + 1] === PACKED) return { run: stored.subarray(at + RUN_OFFSET) };
+  const fieldTimes = fieldTimesIn(stored);
+  if (stored[at + 1] === PACKED_WITH_FACTS)
+    return { run: stored.subarray(endOf(stored, at + RUN_OFFSET)), facts: itemAt(stored, at + RUN_OFFSET), fieldTimes };
   if (stored[at + 1] !== SPREAD || stored.length < at + SPREAD_BYTES) throw unknownForm();
   return {
     id: uint48At(stored, at + 2),
     size: uint48At(stored, at + 8),
     changes: uint48At(stored, at + 14),
     facts: stored.length === at + SPREAD_BYTES ? NO_FACTS : stored.subarray(at + SPREAD_BYTES),
+    fieldTimes,
   };
 }
 

@@ -11,9 +11,10 @@ import { createHash } from "node:crypto";
 import { ByteReader, setUint32, sizedLength, writeSized } from "../bytes.ts";
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
 import { checksum } from "../seal.ts";
-import { type Head, headAt, headIn, isPacked, type Kind, putHead, type SpreadHead } from "./head.ts";
-import { countIn, endOf, isItemAt, itemAt, itemsIn, spliced } from "./runs.ts";
-import { newSpread, type Part, Spread, SpreadReader } from "./spread.ts";
+import type { FieldTimes } from "../value.ts";
+import { type Head, headAt, headIn, isPacked, type Kind, putHead } from "./head.ts";
+import { countIn, endOf, isItemAt, itemAt, itemsIn, spliced, startOf } from "./runs.ts";
+import { newSpread, type Part, PREFIX_BYTES, Spread, SpreadReader } from "./spread.ts";
 
 /** The table of parts that holds the members. Each kind may define further tables. */
 export const MEMBERS = 0;
@@ -60,8 +61,11 @@ const NO_MEMBERS: ReadableMembers = {
   any: () => undefined,
 };
 
-export function readMembers(space: ReadableKeyspace, key: Uint8Array, kind: Kind): ReadableMembers {
-  const head = headAt(space, key, kind);
+/** For a hash, this includes expired fields; hash-reader.ts leaves them out. */
+export const readMembers = (space: ReadableKeyspace, key: Uint8Array, kind: Kind): ReadableMembers =>
+  membersIn(space, headAt(space, key, kind));
+
+export function membersIn(space: ReadableKeyspace, head: Head | undefined): ReadableMembers {
   if (!head) return NO_MEMBERS;
   return isPacked(head)
     ? new PackedMembers(head.run)
@@ -70,6 +74,8 @@ export function readMembers(space: ReadableKeyspace, key: Uint8Array, kind: Kind
 
 /** The members of a key, for changes. Nothing is stored until `save`. */
 export class Members implements ReadableMembers {
+  /** As it was when the members were opened. */
+  readonly head: Head;
   readonly #space: Keyspace;
   readonly #key: Uint8Array;
   readonly #kind: Kind;
@@ -77,7 +83,6 @@ export class Members implements ReadableMembers {
   #before: Buffer | undefined;
   #packed: Buffer | undefined;
   #spread: Spread | undefined;
-  #head: SpreadHead | undefined;
   #size: number;
   /** The last name that was used and its key among the parts: most changes begin with a look-up. */
   #last: readonly [name: Uint8Array, partKey: Buffer] | undefined;
@@ -89,11 +94,9 @@ export class Members implements ReadableMembers {
     this.#limits = limits;
     this.#before = space.get(key);
     const head: Head = headIn(this.#before, kind) ?? { run: NOTHING };
+    this.head = head;
     if (isPacked(head)) this.#packed = head.run;
-    else {
-      this.#head = head;
-      this.#spread = new Spread(space.parts, head.id);
-    }
+    else this.#spread = new Spread(space.parts, head.id);
     this.#size = isPacked(head) ? countIn(head.run) / 2 : head.size;
   }
 
@@ -113,7 +116,7 @@ export class Members implements ReadableMembers {
 
   /** The kind's own data in the head of a collection with parts. */
   get facts(): Buffer {
-    return this.#head?.facts ?? NOTHING;
+    return this.head.facts ?? NOTHING;
   }
 
   get(name: Uint8Array): Buffer | undefined {
@@ -152,12 +155,28 @@ export class Members implements ReadableMembers {
     return true;
   }
 
-  /** Writes the key's row. `facts` is the kind's own data in the head of a collection with parts. */
-  save(facts: Buffer = this.facts): void {
+  /** Removes a member that is among the parts. `id` is from `memberIdOf`. */
+  deleteById(id: Buffer): void {
+    this.#size--;
+    this.#spread?.remove(MEMBERS, id);
+  }
+
+  /** Moves a packed member, so that `index` others come before it. */
+  reorder(name: Buffer, index: number): void {
+    const run = this.#packed as Buffer;
+    const others = without(run, name);
+    const at = startOf(others, 2 * index);
+    this.#packed = spliced(others, at, at, [name, valueIn(run, name) as Buffer]);
+  }
+
+  /** Writes the key's row. `facts` is the kind's own data. Packed members only have it together with `fieldTimes`. */
+  save(facts: Buffer = this.facts, fieldTimes?: FieldTimes): void {
     let head: Head | undefined;
-    if (this.#packed) head = { run: this.#packed };
-    else if (this.#spread)
-      head = { id: this.#spread.id, size: this.#size, changes: (this.#head?.changes ?? 0) + 1, facts };
+    if (this.#packed) head = fieldTimes ? { run: this.#packed, facts, fieldTimes } : { run: this.#packed };
+    else if (this.#spread) {
+      const changes = (isPacked(this.head) ? 0 : this.head.changes) + 1;
+      head = { id: this.#spread.id, size: this.#size, changes, facts, fieldTimes };
+    }
     putHead(this.#space, this.#key, this.#kind, this.#size > 0 ? head : undefined, this.#before);
     // The members may be changed and saved again.
     this.#before = undefined;
@@ -312,6 +331,16 @@ function partKeyOf(spread: SpreadReader, name: Uint8Array): Buffer {
   key[at - 1] = isLong ? LONG : SHORT;
   key.set(rest, at);
   return key;
+}
+
+/** The member's key in its table. It has a bounded length, so other tables can refer to the member by it. */
+export const memberIdOf = (spread: SpreadReader, name: Uint8Array): Buffer =>
+  partKeyOf(spread, name).subarray(PREFIX_BYTES);
+
+/** How many members come before this one in a run; -1 if it is not there. */
+export function indexIn(run: Buffer, name: Uint8Array): number {
+  const at = pairOf(run, name);
+  return at < 0 ? at : countIn(run.subarray(0, at)) / 2;
 }
 
 function readMember(spread: SpreadReader, name: Uint8Array, partKey = partKeyOf(spread, name)): Buffer | undefined {

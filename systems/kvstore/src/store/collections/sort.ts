@@ -7,6 +7,7 @@ import { isCollection, valueIn } from "../value.ts";
 import { type Args, at, integer, readOptions, refusal } from "./arguments.ts";
 import { checkWork, gathered } from "./bounds.ts";
 import type { Edit } from "./edits.ts";
+import { readHash } from "./hash-reader.ts";
 import { typeOf } from "./head.ts";
 import { readList } from "./list.ts";
 import { storeList } from "./lists.ts";
@@ -74,7 +75,7 @@ function lookedUp(space: ReadableKeyspace, pattern: Buffer, member: Buffer): Buf
   const key = Buffer.concat([pattern.subarray(0, star), member, pattern.subarray(star + 1, end)]);
   const stored = space.get(key);
   if (!stored || (hasField ? typeOf(stored) !== "hash" : isCollection(stored))) return undefined;
-  return hasField ? readMembers(space, key, "hash").get(pattern.subarray(arrow + 2)) : valueIn(stored);
+  return hasField ? readHash(space, key).get(pattern.subarray(arrow + 2)) : valueIn(stored);
 }
 
 interface Weighed {

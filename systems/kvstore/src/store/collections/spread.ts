@@ -13,7 +13,8 @@ import { OBJECT_BYTES, passing } from "../meter.ts";
 import { valueIn } from "../value.ts";
 
 const ID_BYTES = 6;
-const PREFIX_BYTES = ID_BYTES + 1;
+/** The bytes before the key of a part in its table. */
+export const PREFIX_BYTES = ID_BYTES + 1;
 const EMPTY = Buffer.alloc(0);
 
 /** The tables of id 0. */

@@ -20,7 +20,7 @@ export class Database implements Keyspace {
   }
 
   get expiring(): number {
-    return this.#all.rowsOf(this.index).expiring;
+    return this.#all.count(this.index).expiring;
   }
 
   get hasDatabases(): boolean {

@@ -1,0 +1,96 @@
+/** Commands that change when the fields of a hash expire. Times to live count from the time of the log's entry. */
+import type { Doing, Keyspace } from "../../keyspace.ts";
+import { type Args, at, integer, integerFrom, keyword, refusal } from "../arguments.ts";
+import type { Edit } from "../edits.ts";
+import { type ExpiringHash, openExpiringHash } from "./hash.ts";
+
+/** Redis' limit, which is in the year 4199. */
+const MAX_FIELD_TIME_MS = 2 ** 46 - 1;
+
+/** The answers for one field. */
+export const NO_FIELD = -2;
+export const NO_EXPIRY = -1;
+const UNCHANGED = 0;
+const CHANGED = 1;
+const DELETED = 2;
+
+type Condition = (present: number | undefined, wanted: number) => boolean;
+
+/** A field without an expiry counts as expiring last. */
+const CONDITIONS: ReadonlyMap<string, Condition> = new Map<string, Condition>([
+  ["NX", (present) => present === undefined],
+  ["XX", (present) => present !== undefined],
+  ["GT", (present, wanted) => present !== undefined && wanted > present],
+  ["LT", (present, wanted) => present === undefined || wanted < present],
+]);
+
+/** Reads FIELDS numfields field... */
+export function fieldsIn(
+  [word, number, ...fields]: Args,
+  ifNone = "Number of fields must be a positive integer",
+): Args {
+  if (keyword(word) !== "FIELDS") throw refusal("Mandatory argument FIELDS is missing or not at the right position");
+  if (integerFrom(1, number, ifNone) !== fields.length)
+    throw refusal("The `numfields` parameter must match the number of arguments");
+  return fields;
+}
+
+/** Arguments: key time [NX|XX|GT|LT] FIELDS numfields field... They are checked in the same order as in Redis. */
+const expire =
+  (name: string, unitMs: number, isRelative: boolean): Edit =>
+  (space, args) => {
+    const hash = openExpiringHash(space, at(args, 0));
+    const time = integer(args[1]);
+    if (time < 0) throw refusal("invalid expire time, must be >= 0");
+    const expiresAt = time * unitMs + (isRelative ? space.now : 0);
+    if (expiresAt > MAX_FIELD_TIME_MS) throw refusal(`invalid expire time in '${name}' command`);
+    const condition = CONDITIONS.get(keyword(args[2]));
+    const fields = fieldsIn(args.slice(condition ? 3 : 2), "Parameter `numFields` should be greater than 0");
+    const answers = fields.map((field) => {
+      if (!hash.get(field)) return NO_FIELD;
+      if (condition && !condition(hash.expiryOf(field), expiresAt)) return UNCHANGED;
+      if (expiresAt <= space.now) return hash.delete(field) ? DELETED : NO_FIELD;
+      hash.expire(field, expiresAt);
+      return CHANGED;
+    });
+    if (answers.includes(CHANGED)) hash.save();
+    else saveExpired(space, hash, "hdel", answers.filter((answer) => answer === DELETED).length);
+    return answers;
+  };
+
+/** Arguments: key FIELDS numfields field... */
+const persist: Edit = (space, args) => {
+  const hash = openExpiringHash(space, at(args, 0));
+  const answers = fieldsIn(args.slice(1)).map((field) => {
+    if (!hash.get(field)) return NO_FIELD;
+    if (hash.expiryOf(field) === undefined) return NO_EXPIRY;
+    hash.persist(field);
+    return CHANGED;
+  });
+  if (answers.includes(CHANGED)) hash.save();
+  return answers;
+};
+
+/** Removes up to `limit` expired fields of a hash that has others left. Returns how many. */
+export function reapFields(space: Keyspace, key: Buffer, limit: number): number {
+  const hash = openExpiringHash(space, key);
+  const count = hash.reap(limit);
+  saveExpired(space, hash, "hexpired", count);
+  return count;
+}
+
+function saveExpired(space: Keyspace, hash: ExpiringHash, event: string, expiredFields: number): void {
+  if (expiredFields === 0) return;
+  const { doing } = space;
+  space.doing = { ...(doing as Doing), event, expiredFields };
+  hash.save();
+  space.doing = doing;
+}
+
+export const FIELD_EXPIRY_EDITS = {
+  hexpire: expire("hexpire", 1000, true),
+  hpexpire: expire("hpexpire", 1, true),
+  hexpireat: expire("hexpireat", 1000, false),
+  hpexpireat: expire("hpexpireat", 1, false),
+  hpersist: persist,
+} as const satisfies Record<string, Edit>;

@@ -1,0 +1,105 @@
+/** Reads a hash without its expired fields. */
+import type { ReadableKeyspace } from "../keyspace.ts";
+import { briefly, passing } from "../meter.ts";
+import { MAX_TIME_MS } from "../value.ts";
+import { expiredKeys, packedTimeAt, packedTimes, spreadExpiry } from "./fields/expiries.ts";
+import { type Head, headAt, isPacked } from "./head.ts";
+import { indexIn, type Member, membersIn, type ReadableMembers } from "./members.ts";
+import { startOf } from "./runs.ts";
+import { SpreadReader } from "./spread.ts";
+
+/** The most expired fields that `length` looks at. */
+const MAX_UNCOUNTED = 1000;
+/** Among how many adjacent fields `any` looks for one that has not expired, before it goes on. */
+const PAGE_FIELDS = 16;
+const CURSORS = 2 ** 32;
+
+export const readHash = (space: ReadableKeyspace, key: Uint8Array): HashReader =>
+  new HashReader(space, headAt(space, key, "hash"));
+
+export class HashReader implements ReadableMembers {
+  readonly #space: ReadableKeyspace;
+  readonly #head: Head | undefined;
+  readonly #fields: ReadableMembers;
+  /** Whether `#fields` includes expired ones. */
+  readonly #hasExpired: boolean;
+  #size: number | undefined;
+
+  constructor(space: ReadableKeyspace, head: Head | undefined) {
+    this.#space = space;
+    this.#head = head;
+    const isDue = head?.fieldTimes !== undefined && head.fieldTimes.first <= space.now;
+    this.#hasExpired = isDue && !isPacked(head);
+    if (isDue && isPacked(head)) {
+      const expired = packedTimes(head.facts as Buffer).filter((time) => time <= space.now).length;
+      this.#fields = membersIn(space, { run: head.run.subarray(startOf(head.run, 2 * expired)) });
+    } else this.#fields = membersIn(space, head);
+  }
+
+  /** Whether a field that is stored has an expiry. */
+  get hasExpiries(): boolean {
+    return this.#head?.fieldTimes !== undefined;
+  }
+
+  /** This walks over all expired fields that are not removed yet. */
+  get size(): number {
+    this.#size ??= this.#fields.size - this.#countExpired(Number.POSITIVE_INFINITY);
+    return this.#size;
+  }
+
+  /** Like `size` at a bounded cost. While many fields wait for their removal, it counts most of them, as Redis does. */
+  get length(): number {
+    return this.#fields.size - this.#countExpired(MAX_UNCOUNTED);
+  }
+
+  /** In milliseconds since 1970; undefined if the field has no expiry, or is not stored. */
+  expiryOf(field: Uint8Array): number | undefined {
+    const head = this.#head;
+    if (!head?.fieldTimes) return undefined;
+    if (isPacked(head)) return packedTimeAt(head.facts as Buffer, indexIn(head.run, field));
+    return spreadExpiry(new SpreadReader(this.#space.parts, head.id), field);
+  }
+
+  get(field: Uint8Array): Buffer | undefined {
+    return this.#isLive(field) ? this.#fields.get(field) : undefined;
+  }
+
+  all(): Iterable<Member> {
+    return this.#hasExpired ? this.#live() : this.#fields.all();
+  }
+
+  page(cursor: number, count: number): ReturnType<ReadableMembers["page"]> {
+    const page = this.#fields.page(cursor, count);
+    return this.#hasExpired ? { ...page, members: page.members.filter(([field]) => this.#isLive(field)) } : page;
+  }
+
+  any(chance: number): Member | undefined {
+    if (!this.#hasExpired) return this.#fields.any(chance);
+    const position = chance * CURSORS;
+    // A hash that can be read has a field that has not expired, so the second walk finds one.
+    for (let cursor of [Math.floor(position), 0])
+      do {
+        const { next, members } = briefly(() => this.page(cursor, PAGE_FIELDS));
+        if (members.length > 0) return members[Math.floor((position % 1) * members.length)];
+        cursor = next;
+      } while (cursor !== 0);
+    return undefined;
+  }
+
+  *#live(): Generator<Member> {
+    for (const member of this.#fields.all()) if (this.#isLive(member[0])) yield member;
+  }
+
+  #isLive(field: Uint8Array): boolean {
+    return !this.#hasExpired || (this.expiryOf(field) ?? MAX_TIME_MS) > this.#space.now;
+  }
+
+  #countExpired(limit: number): number {
+    const head = this.#head;
+    if (!this.#hasExpired || !head || isPacked(head)) return 0;
+    let count = 0;
+    const spread = new SpreadReader(this.#space.parts, head.id);
+    for (const _ of passing(expiredKeys(spread, head.facts, this.#space.now, limit))) count++;
+    return count;
+  }
+}

@@ -1,0 +1,38 @@
+/** What the operation `reap` does with the keys that the index of expiries lists as due. */
+import { reapFields } from "./collections/fields/edits.ts";
+import { headIn } from "./collections/head.ts";
+import { membersIn } from "./collections/members.ts";
+import type { Doing } from "./keyspace.ts";
+import type { LayeredKeyspace } from "./layered-keyspace.ts";
+import { expiryIn, hasFieldTimes, isExpired, MAX_TIME_MS } from "./value.ts";
+
+/** Writing this much of a hash's row counts as removing one field. */
+const BYTES_PER_FIELD = 1024;
+
+/**
+ * Removes the keys that have expired, and about `maxFields` expired fields of the others. A hash that keeps some stays
+ * due, and is first in the next entry.
+ */
+export function expireAll(
+  space: LayeredKeyspace,
+  due: readonly (readonly [database: number, key: Buffer])[],
+  maxFields: number,
+): void {
+  let left = maxFields;
+  for (const [database, key] of due) {
+    const stored = space.rowsOf(database).outline(key) as Buffer;
+    if (isExpired(stored, space.now)) {
+      const doing = doingFor(space, stored);
+      space.remove(key, database);
+      // `remove` tells nobody, because an expired key is already invisible.
+      space.onChange?.(key, undefined, doing, false, database);
+    } else if (left > 0)
+      left -= reapFields(space.database(database), key, left) + Math.floor(stored.length / BYTES_PER_FIELD);
+  }
+}
+
+/** Listeners must know whether the key has expired itself, or goes with its last fields. */
+function doingFor(space: LayeredKeyspace, stored: Buffer): Doing | undefined {
+  if (!hasFieldTimes(stored) || (expiryIn(stored) ?? MAX_TIME_MS) <= space.now) return space.doing;
+  return { ...(space.doing as Doing), event: "hexpired", expiredFields: membersIn(space, headIn(stored, "hash")).size };
+}
