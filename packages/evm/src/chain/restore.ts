@@ -2,6 +2,7 @@
  * Fills a chain from a copy of another one (copy.ts). Nothing in the copy is trusted: each item is checked by hashes
  * that lead back to the newest block.
  */
+import { setImmediate as turn } from "node:timers/promises";
 import { decodeBlock } from "../block/block.ts";
 import { decodeHeader, type Header, hashHeader } from "../block/header.ts";
 import { bodyRootsOf, requireSame } from "../block/process.ts";
@@ -13,17 +14,27 @@ import { EvmError } from "../errors.ts";
 import { asRlpBytes, asRlpList, decodeRlp, type Rlp } from "../rlp/decode.ts";
 import type { Restore } from "../state/restore.ts";
 import type { StateStore } from "../state/store.ts";
+import { recoverSenders } from "../transaction/senders.ts";
 import type { Bytes, Hash } from "../types.ts";
-import { type ExecutedBlock, packBlock, unpackReceipts } from "./codec.ts";
+import { packBlock, unpackReceipts } from "./codec.ts";
 import { COPY_NAME, COPY_VERSION } from "./copy.ts";
 import { rlpItems } from "./import.ts";
-import type { ChainStore, ChainWriter } from "./store.ts";
+import type { ChainStore, ChainWriter, StoredBlock } from "./store.ts";
 
 /**
- * How many blocks are written in one transaction, because a transaction per block would cost more than writing the
- * block.
+ * Blocks are written in one transaction once they have this size, because a transaction per block would cost more than
+ * writing the block.
  */
-const BLOCKS_AT_ONCE = 64;
+const WRITE_BYTES = 256 << 10;
+/** An empty block takes about as long as finding the sender of a transaction: a tenth of a millisecond. */
+const STEPS_IN_TURN = 256;
+
+/** A block that waits to be written. Decoded, it would take ten times the memory. */
+interface CheckedBlock {
+  readonly number: bigint;
+  readonly packed: StoredBlock;
+  readonly transactions: readonly Hash[];
+}
 
 export interface RestoreParts {
   readonly store: ChainStore;
@@ -44,7 +55,7 @@ export async function restoreChain(
   await store.flush();
   const restoring = new Restoring(store, states, expected);
   for await (const item of rlpItems(chunks)) {
-    if (!restoring.take(item)) break;
+    if (!(await restoring.take(item))) break;
     // The disk sets the pace, or the whole copy would wait in memory.
     await store.queue?.settled();
   }
@@ -90,7 +101,10 @@ class Restoring {
   #next: Hash | undefined;
   #head: { readonly hash: Hash; readonly header: Header } | undefined;
   #oldest: { readonly hash: Hash; readonly header: Header } | undefined;
-  #waiting: ExecutedBlock[] = [];
+  #waiting: CheckedBlock[] = [];
+  #waitingBytes = 0;
+  /** The blocks and transactions since the event loop last had a turn. */
+  #steps = 0;
   #state: Restore | undefined;
 
   constructor(store: ChainStore, states: StateStore, expected: Hash | undefined) {
@@ -101,13 +115,13 @@ class Restoring {
   }
 
   /** Takes one item. Returns whether more must follow. */
-  take(item: Bytes): boolean {
+  async take(item: Bytes): Promise<boolean> {
     const parts = asRlpList(decodeRlp(item));
     if (parts.length === 0) this.#isOver = true;
     else if (!this.#hasBegun) this.#begin(parts);
     else if (parts.length === 1 && Array.isArray(parts[0])) this.#takeHeader(asRlpBytes(parts[0][0]));
     else if (parts.length === 2 && !this.#state && !this.#isPruned)
-      this.#takeBlock(asRlpBytes(parts[0]), asRlpBytes(parts[1]));
+      await this.#takeBlock(asRlpBytes(parts[0]), asRlpBytes(parts[1]));
     else if (parts.length === 1) this.#stateAfterHead().add(asRlpBytes(parts[0]));
     else throw new EvmError("malformed", "This copy of a chain has an item that does not belong there.");
     return !this.#isOver;
@@ -121,9 +135,9 @@ class Restoring {
     this.#hasBegun = true;
   }
 
-  #takeBlock(encoded: Bytes, packedReceipts: Bytes): void {
+  async #takeBlock(encoded: Bytes, packedReceipts: Bytes): Promise<void> {
     const block = decodeBlock(encoded);
-    const { header } = block;
+    const { header, transactions } = block;
     const hash = hashHeader(header);
     this.#requireNext(hash);
     const receipts = unpackReceipts(packedReceipts);
@@ -132,8 +146,24 @@ class Restoring {
     this.#head ??= { hash, header };
     this.#oldest = { hash, header };
     this.#next = header.parentHash;
-    this.#waiting.push({ block, receipts });
-    if (this.#waiting.length >= BLOCKS_AT_ONCE) this.#write();
+    for (let at = 0; at < transactions.length; at += STEPS_IN_TURN) {
+      const slice = transactions.slice(at, at + STEPS_IN_TURN);
+      await this.#step(slice.length);
+      recoverSenders(slice);
+    }
+    const packed = packBlock({ block, receipts });
+    this.#waiting.push({ number: header.number, packed, transactions: transactions.map(({ hash }) => hash) });
+    this.#waitingBytes += encoded.length + packedReceipts.length;
+    await this.#step(1);
+    if (this.#waitingBytes >= WRITE_BYTES) this.#write();
+  }
+
+  /** Chunks that have arrived are read without a pause, and the thread must answer probes and peers meanwhile. */
+  async #step(count: number): Promise<void> {
+    this.#steps += count;
+    if (this.#steps < STEPS_IN_TURN) return;
+    this.#steps = 0;
+    await turn();
   }
 
   #takeHeader(encoded: Bytes): void {
@@ -172,8 +202,9 @@ class Restoring {
 
   #write(): void {
     const blocks = this.#waiting.splice(0);
+    this.#waitingBytes = 0;
     this.#store.write((writer) => {
-      for (const executed of blocks) writeBlock(writer, executed);
+      for (const block of blocks) writeBlock(writer, block);
     });
   }
 
@@ -195,10 +226,8 @@ class Restoring {
   }
 }
 
-function writeBlock(writer: ChainWriter, executed: ExecutedBlock): void {
-  const packed = packBlock(executed);
-  const { header, transactions } = executed.block;
+function writeBlock(writer: ChainWriter, { number, packed, transactions }: CheckedBlock): void {
   writer.block(packed);
-  writer.canonical(header.number, packed.hash);
-  for (const [index, { hash }] of transactions.entries()) writer.position(hash, { block: packed.hash, index });
+  writer.canonical(number, packed.hash);
+  for (const [index, hash] of transactions.entries()) writer.position(hash, { block: packed.hash, index });
 }

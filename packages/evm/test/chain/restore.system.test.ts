@@ -1,0 +1,47 @@
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
+import { openCopy } from "../../src/chain/copy.ts";
+import { ChainNode } from "../../src/chain/node.ts";
+import { openChain } from "../../src/chain/open.ts";
+import { accounts, folder, genesis, transfer } from "./support.ts";
+
+const TRANSFERS = 800;
+const home = folder();
+let items: Uint8Array[];
+
+/** The second of two blocks has all transfers. A copy begins with it. */
+beforeAll(async () => {
+  const source = await openChain({ dir: join(home.path, "source"), genesis, isTemporary: true });
+  const node = new ChainNode(source);
+  node.mine({});
+  for (let nonce = 0; nonce < TRANSFERS; nonce++)
+    node.submit(transfer(accounts[0], nonce).encoded, accounts[0].address);
+  expect(node.mine({}).block.transactions).toHaveLength(TRANSFERS);
+  const copy = openCopy(join(home.path, "source"));
+  items = [...copy.items()];
+  await copy.close();
+  await source.close();
+});
+afterAll(() => home.remove());
+
+it("a large block of a copy leaves the event loop turns, and is written before the next one is read", async () => {
+  const chain = await openChain({ dir: join(home.path, "copy"), genesis, isTemporary: true });
+  onTestFinished(() => chain.close());
+  const seen = { turns: 0, isWritten: false };
+  async function* chunks() {
+    let ticker = setImmediate(function tick() {
+      seen.turns++;
+      ticker = setImmediate(tick);
+    });
+    yield* items.slice(0, 2);
+    clearImmediate(ticker);
+    seen.isWritten = chain.reader.hashAt(2n) !== undefined;
+    yield* items.slice(2);
+  }
+  await chain.restore(chunks());
+  expect(seen.turns).toBeGreaterThanOrEqual(2);
+  expect(seen.isWritten).toBe(true);
+  const last = chain.reader.block(chain.headHash).transactions.at(-1);
+  expect(Buffer.from(last.sender)).toEqual(Buffer.from(accounts[0].address));
+  expect(chain.reader.position(last.hash).index).toBe(TRANSFERS - 1);
+});
