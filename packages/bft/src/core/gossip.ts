@@ -15,7 +15,7 @@ import type { VoteSet } from "./votes.ts";
 type MessageOf<Type extends Message["type"]> = Extract<Message, { readonly type: Type }>;
 
 /** How many decided blocks of later heights may wait for their turn. */
-const MAX_FETCHED = 64;
+export const MAX_FETCHED = 64;
 const MAX_FETCHED_BYTES = 32 << 20;
 /** If an answer has not come after this many ticks, another peer is asked. */
 const PATIENCE_TICKS = 3;

@@ -58,9 +58,9 @@ export class BlockStore {
   }
 
   /** Reads blocks from this height on: at least one, if there is any. */
-  async read(height: number, maxBytes: number): Promise<readonly StoredBlock[]> {
+  async read(height: number, maxBytes: number, maxBlocks?: number): Promise<readonly StoredBlock[]> {
     if (height < this.firstHeight || height > this.lastHeight) return [];
-    const records = await this.#wal.read(height, maxBytes);
+    const records = (await this.#wal.read(height, maxBytes)).slice(0, maxBlocks);
     return records.map((record) => unpack(Buffer.from(record.buffer, record.byteOffset, record.length)) as StoredBlock);
   }
 

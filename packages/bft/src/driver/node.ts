@@ -3,6 +3,7 @@
  * is durable before any other part of the batch is carried out.
  */
 import type { Core } from "../core/core.ts";
+import { MAX_FETCHED } from "../core/gossip.ts";
 import type { Batch, ChainState, DurableState, HeightState, Input, Message } from "../core/types.ts";
 import { BftError } from "../errors.ts";
 import type { Settings } from "../options.ts";
@@ -82,7 +83,7 @@ export interface Parts {
  */
 const MAX_WAITING = 10_000;
 const MAX_WAITING_BYTES = 64 << 20;
-/** The size of the decided blocks in one answer to a peer. */
+/** The size of the decided blocks in one answer to a peer. It would drop those beyond `MAX_FETCHED`. */
 const SERVED_BYTES = 4 << 20;
 const FULL_DISK_RETRY_MS = 250;
 
@@ -308,7 +309,7 @@ export class BftNode implements Bft {
 
   async #serve(to: string, from: number): Promise<void> {
     this.#parts.store.joiners.asked(to, from);
-    for (const { block, commit } of await this.#parts.store.read(from, SERVED_BYTES))
+    for (const { block, commit } of await this.#parts.store.read(from, SERVED_BYTES, MAX_FETCHED))
       if (!this.#peers.send(to, { type: "decided", block, commit })) return;
   }
 
