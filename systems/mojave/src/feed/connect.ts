@@ -4,8 +4,8 @@ import { type Bytes, EMPTY, fromInteger } from "@coracle/evm";
 import { createEndpoint, type WireEndpoint } from "@coracle/wire";
 import { MojaveError, messageOf } from "../errors.ts";
 import type { Finality } from "../settlement/finality.ts";
+import { CopyDeadline } from "./copy-deadline.ts";
 import {
-  COPY_MS,
   type CopyHead,
   decodeCopyHead,
   decodeFinality,
@@ -56,6 +56,7 @@ export type TakeCopy = (head: CopyHead, chunks: AsyncIterable<Bytes>) => Promise
 const PATIENCE_MS = 3 * NEWS_MS;
 const PACE_MS = 100;
 const SUBMIT_MS = 5000;
+const MAX_TIMER_MS = 2 ** 31 - 1;
 const RETRY_MS = { retryMinMs: 50, retryMaxMs: 1000 };
 
 /**
@@ -97,11 +98,11 @@ export function connectFeed({ host, port }: FeedPlace, network: FeedNetwork): Fe
     waiting.clear();
   };
   endpoint.setPeers([{ id: SOURCE, host, port }]);
-  const ask = async (method: string, payload: Bytes, timeoutMs: number): Promise<Bytes> => {
+  const ask = async (method: string, payload: Bytes, timeoutMs: number, signal?: AbortSignal): Promise<Bytes> => {
     try {
       if (!endpoint.isConnected(SOURCE))
         await new Promise<void>((resolve, reject) => void waiting.add({ resolve, reject }));
-      return await endpoint.request(SOURCE, method, payload, { timeoutMs });
+      return await endpoint.request(SOURCE, method, payload, { timeoutMs, ...(signal && { signal }) });
     } catch (error) {
       throw new MojaveError("unreachable", `${host}:${port}: ${messageOf(error)}`, { cause: error });
     }
@@ -129,8 +130,10 @@ export function connectFeed({ host, port }: FeedPlace, network: FeedNetwork): Fe
       }),
     seals: async (from) => decodeSeals(await ask(methods.seals, fromInteger(from), PATIENCE_MS)),
     copy: async (take) => {
-      taking = take;
-      await ask(methods.copy, EMPTY, COPY_MS).finally(() => {
+      const deadline = new CopyDeadline();
+      taking = (head, chunks) => take(head, deadline.counted(chunks));
+      await ask(methods.copy, EMPTY, MAX_TIMER_MS, deadline.signal).finally(() => {
+        deadline.stop();
         taking = undefined;
       });
     },

@@ -7,7 +7,8 @@ import { setTimeout as wait } from "node:timers/promises";
 import { type Bytes, type ChainCopy, encodeRlp, openCopy } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
 import { recordNames } from "../records/names.ts";
-import { COPY_MS, encodeCopyHead } from "./protocol.ts";
+import { CopyDeadline } from "./copy-deadline.ts";
+import { encodeCopyHead } from "./protocol.ts";
 import type { FeedSource } from "./source.ts";
 
 /** The most copies to send at the same time. */
@@ -38,15 +39,14 @@ export class Copies {
       );
     this.#count++;
     const copy = openCopy(dir);
-    const end = new AbortController();
-    const timer = setTimeout(() => end.abort(), COPY_MS);
+    const deadline = new CopyDeadline();
     try {
       const { number, hash } = copy.newest;
       const seal = records.get(recordNames.seal(number));
       if (!seal) throw new MojaveError("refused", "The newest block has no seal yet. Ask again.");
-      await send(encodeCopyHead({ number, hash, seal }), inTurns(copy), end.signal);
+      await send(encodeCopyHead({ number, hash, seal }), deadline.counted(inTurns(copy)), deadline.signal);
     } finally {
-      clearTimeout(timer);
+      deadline.stop();
       this.#count--;
       await copy.close();
     }

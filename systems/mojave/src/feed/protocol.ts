@@ -41,8 +41,6 @@ export const methods = {
 export const NEWS_MS = 1000;
 /** Longer than for blocks, since most blocks are empty. */
 export const WAITING_MS = 15_000;
-/** The time limit for a copy. While a copy is being sent, the source's files can't reuse the space that they free. */
-export const COPY_MS = 3_600_000;
 /** The most transactions in one request. */
 export const MOST_SUBMITTED = 1000;
 /** The most bytes in one request. Transactions with blobs are the longest. */

@@ -1,0 +1,55 @@
+/**
+ * The time limit for a copy of the chain. There must be one: while a copy is being sent, the source's files can't reuse
+ * the space that they free. But a copy that is cut off begins anew, so with a fixed limit no node could ever join a chain
+ * that has outgrown it. Each byte that moves therefore extends the limit.
+ */
+import type { Bytes } from "@coracle/evm";
+
+export const COPY_MS = 3_600_000;
+/** A copy that is at least this fast is never cut off. It amounts to 200 empty blocks a second. */
+export const MIN_BYTES_PER_SECOND = 128 << 10;
+
+/** Calls back after `ms`, unless the returned function is called first. */
+type After = (ms: number, callback: () => void) => () => void;
+
+const afterTimeout: After = (ms, callback) => {
+  const timer = setTimeout(callback, ms);
+  return () => clearTimeout(timer);
+};
+
+export class CopyDeadline {
+  readonly #end = new AbortController();
+  readonly #after: After;
+  #cancel: () => void;
+  #earnedMs = 0;
+
+  /** Runs until `stop` is called. */
+  constructor(after = afterTimeout) {
+    this.#after = after;
+    this.#cancel = after(COPY_MS, () => this.#extend());
+  }
+
+  /** Aborts when the time is up. */
+  get signal(): AbortSignal {
+    return this.#end.signal;
+  }
+
+  async *counted(chunks: AsyncIterable<Bytes>): AsyncGenerator<Bytes> {
+    for await (const chunk of chunks) {
+      this.#earnedMs += (chunk.length / MIN_BYTES_PER_SECOND) * 1000;
+      yield chunk;
+    }
+  }
+
+  stop(): void {
+    this.#cancel();
+  }
+
+  #extend(): void {
+    // Saving up more than this would let a large copy stand still for days.
+    const ms = Math.min(this.#earnedMs, COPY_MS);
+    this.#earnedMs = 0;
+    if (ms >= 1000) this.#cancel = this.#after(ms, () => this.#extend());
+    else this.#end.abort();
+  }
+}
