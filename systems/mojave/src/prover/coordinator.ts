@@ -1,4 +1,5 @@
 /** The leader's task that has each batch executed by a prover and records the proof. Blocks never wait for it. */
+import { setImmediate as turn } from "node:timers/promises";
 import { type Address, toHex } from "@coracle/evm";
 import { type Batch, batchOf } from "../batch/batch.ts";
 import { encodeProof, lastProven, type Proof, proverOf } from "../batch/proof.ts";
@@ -28,6 +29,8 @@ export interface ProofCoordinatorOptions {
 /** The most batches that provers have at the same time. */
 const WINDOW = 4n;
 const IDLE_MS = 10_000;
+/** Without a prover, a day adds 864 batches to those that a new leader reads. */
+const BATCHES_IN_TURN = 1000;
 
 /** Throws `config` if an address is invalid. */
 export function createProofCoordinator(options: ProofCoordinatorOptions): LeaderTask {
@@ -107,14 +110,17 @@ class Coordination {
 
   /** Creates the witness of each batch early, even if there are no provers. */
   async #prepare(): Promise<void> {
-    const { records, news, logger } = this.#term;
+    const { records, news, logger, chain } = this.#term;
     const { witnesses } = this.#attempts;
     const signal = this.#signal;
     const open: Batch[] = [];
     let number = lastProven(records) + 1n;
     for (let batch = batchOf(records, number); batch; batch = batchOf(records, number + BigInt(open.length)))
-      open.push(batch);
+      if (open.push(batch) % BATCHES_IN_TURN === 0) await turn();
     await witnesses.keepOnly(open);
+    // Each attempt starts a thread. Those for states that are gone would delay the others until theirs are gone too.
+    const { oldest } = chain.stateHistory;
+    number += BigInt(open.findLastIndex(({ first }) => first <= oldest) + 1);
     while (!signal.aborted) {
       const batch = batchOf(records, number);
       if (!batch) {

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { RpcError } from "@coracle/evm";
-import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
+import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from "vitest";
 import { batchOf } from "../../src/batch/batch.ts";
 import { prover, rollup } from "./support.ts";
 
@@ -103,4 +103,20 @@ it("asks elsewhere when a prover lies, refuses, forgets or does not count", asyn
   const right = await started();
   await lead([stranger, ...others, right], { accounts: [right.account, ...others.map(({ account }) => account)] });
   expect(site.proven()).toEqual(all.map(() => right.name));
+});
+
+it("without a prover, a new leader makes witnesses only of the batches whose state it still has", async () => {
+  const old = await rollup();
+  onTestFinished(() => old.close());
+  old.batches(old.chain.stateHistory.limit + 3);
+  const made: bigint[] = [];
+  const makeWitness = async ({ first }) => {
+    made.push(first);
+    old.term.end();
+    return old.witnessOf(first);
+  };
+  await old
+    .coordinator([{ address: "http://prover.test:3900" }], { makeWitness, resolve: async () => [] })
+    .run(old.term);
+  expect(made).toEqual([4n]);
 });
