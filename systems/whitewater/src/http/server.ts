@@ -89,7 +89,7 @@ class Listener implements HttpServer {
   /** Clients need no certificate. The paths for members check whether there is one. */
   #secured(tls: TlsFiles, http: ServerOptions): Server {
     const server = createTlsServer({ ...http, ...readTls(tls), requestCert: true, rejectUnauthorized: false });
-    this.#unfollow = followTls(tls, (renewed) => server.setSecureContext(renewed));
+    this.#unfollow = followTls(tls, this.#options.logger, (renewed) => server.setSecureContext(renewed));
     return server;
   }
 

@@ -1,15 +1,16 @@
 /** TLS files. They are read each time they are used, so that renewed files take effect without a restart. */
-import { readFileSync, statSync } from "node:fs";
 import type { SecureContextOptions } from "node:tls";
+import type { Logger } from "@coracle/pod";
+import {
+  followTlsFiles,
+  readTlsFiles,
+  type TlsFiles as ServerFiles,
+  type TlsCredentials,
+} from "@coracle/pod/tls-files";
 import { messageOf, WhitewaterError } from "../errors.ts";
 import { type AllowedNames, allowedNames } from "./allowed-names.ts";
 
-export interface ServerFiles {
-  readonly certFile: string;
-  readonly keyFile: string;
-  /** The CA whose certificates the other side must have. */
-  readonly caFile: string | undefined;
-}
+export type { ServerFiles };
 
 /** What a member needs to speak TLS with the others. */
 export interface TlsFiles extends ServerFiles {
@@ -18,44 +19,31 @@ export interface TlsFiles extends ServerFiles {
   readonly allowed?: AllowedNames | undefined;
 }
 
-export function readTls({ certFile, keyFile, caFile }: ServerFiles): SecureContextOptions {
+const withVersion = (read: TlsCredentials): SecureContextOptions => ({ ...read, minVersion: "TLSv1.3" });
+
+export function readTls(files: ServerFiles): SecureContextOptions {
   try {
-    return {
-      cert: readFileSync(certFile),
-      key: readFileSync(keyFile),
-      ...(caFile !== undefined && { ca: readFileSync(caFile) }),
-      minVersion: "TLSv1.3",
-    };
+    return withVersion(readTlsFiles(files));
   } catch (cause) {
-    throw new WhitewaterError("config", `The files of TLS can't be read: ${messageOf(cause)}`, { cause });
+    throw new WhitewaterError("config", messageOf(cause), { cause });
   }
 }
-
-const LOOK_MS = 1000;
 
 /**
  * Calls `use` whenever the files have been renewed, until the returned function is called. Listeners need this, because
  * they keep the files that they were created with.
  */
-export function followTls(files: ServerFiles, use: (renewed: SecureContextOptions) => void): () => void {
-  let version = versionOf(files);
-  const look = (): void => {
-    try {
-      const current = versionOf(files);
-      if (current === version) return;
-      use(readTls(files));
-      version = current;
-    } catch {
-      // The files are being replaced: keep the old ones until the next check.
-    }
-  };
-  const timer = setInterval(look, LOOK_MS);
-  timer.unref();
-  return () => clearInterval(timer);
-}
-
-const versionOf = ({ certFile, keyFile, caFile }: ServerFiles): string =>
-  [certFile, keyFile, caFile].map((file) => file && statSync(file).mtimeMs).join();
+export const followTls = (
+  files: ServerFiles,
+  logger: Pick<Logger, "warn">,
+  use: (renewed: SecureContextOptions) => void,
+): (() => void) =>
+  followTlsFiles(files, {
+    current: readTlsFiles(files),
+    onRenewed: (renewed) => use(withVersion(renewed)),
+    onProblem: (problem) =>
+      problem && logger.warn("the new files of TLS can't be used; a port keeps the former ones", { problem }),
+  });
 
 interface Settings {
   readonly tlsCertFile: string | undefined;

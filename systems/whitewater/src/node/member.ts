@@ -143,7 +143,8 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
     namesClients: settings.clientCertAuth,
     ...(clientTls && { tls: clientTls.adapt(readTls(clientTls.files)) }),
   });
-  const unfollowTls = clientTls && followTls(clientTls.files, (renewed) => etcd.setTls(clientTls.adapt(renewed)));
+  const unfollowTls =
+    clientTls && followTls(clientTls.files, logger, (renewed) => etcd.setTls(clientTls.adapt(renewed)));
   ownPort = etcd.port;
   disk.start(raft);
   keeper.start();
