@@ -24,3 +24,7 @@ data:
   # Whether replicas answer reads: never, stale, or bounded (by MAX_STALENESS_MS).
   READ_FROM_REPLICA: "never"
   MAX_STALENESS_MS: "1000"
+  # These have no value here, so that applying this file again never turns off what you have set. Read at start.
+  # TLS_REQUIRED: "true"              refuses plain clients; needs the Secret kvstore-tls
+  # TLS_AUTH_CLIENTS: "yes"           clients need a certificate of its ca.crt; or "optional"
+  # SENTINEL_MASTER_NAME: "mymaster"  the name by which Sentinel's clients ask for the primary

@@ -44,6 +44,8 @@ spec:
                       name: kvstore-auth
                       key: password
                       optional: true
+                - name: KVSTORE_TLS_DIR
+                  value: /tls
               resources:
                 requests:
                   cpu: 50m
@@ -58,7 +60,14 @@ spec:
               volumeMounts:
                 - name: backup
                   mountPath: /backup
+                - name: tls
+                  mountPath: /tls
+                  readOnly: true
           volumes:
             - name: backup
               persistentVolumeClaim:
                 claimName: backup-pvc
+            - name: tls
+              secret:
+                secretName: kvstore-tls
+                optional: true

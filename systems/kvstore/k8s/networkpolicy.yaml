@@ -15,6 +15,8 @@ spec:
     - ports:
         - port: 5555
           protocol: TCP
+        - port: 26379
+          protocol: TCP
     # Replication, only between members.
     - from:
         - podSelector:

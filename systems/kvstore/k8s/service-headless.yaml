@@ -21,3 +21,6 @@ spec:
     - name: health
       port: 8080
       targetPort: health
+    - name: sentinel
+      port: 26379
+      targetPort: sentinel

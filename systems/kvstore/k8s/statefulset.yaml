@@ -79,6 +79,8 @@ spec:
               containerPort: 5556
             - name: health
               containerPort: 8080
+            - name: sentinel
+              containerPort: 26379
           env:
             - name: POD_NAME
               valueFrom:
@@ -162,6 +164,31 @@ spec:
                   name: kvstore-auth
                   key: password
                   optional: true
+            # Once the Secret kvstore-tls exists, clients can speak TLS. It is created and renewed without a restart.
+            - name: KVSTORE_TLS_DIR
+              value: /tls
+            - name: TLS_REQUIRED
+              valueFrom:
+                configMapKeyRef:
+                  name: kvstore-config
+                  key: TLS_REQUIRED
+                  optional: true
+            - name: TLS_AUTH_CLIENTS
+              valueFrom:
+                configMapKeyRef:
+                  name: kvstore-config
+                  key: TLS_AUTH_CLIENTS
+                  optional: true
+            - name: SENTINEL_PORT
+              value: "26379"
+            - name: SENTINEL_PASSWORDS_FILE
+              value: /auth/sentinel-password
+            - name: SENTINEL_MASTER_NAME
+              valueFrom:
+                configMapKeyRef:
+                  name: kvstore-config
+                  key: SENTINEL_MASTER_NAME
+                  optional: true
           startupProbe:
             tcpSocket:
               port: client
@@ -206,6 +233,9 @@ spec:
             - name: auth
               mountPath: /auth
               readOnly: true
+            - name: tls
+              mountPath: /tls
+              readOnly: true
             - name: pod-info
               mountPath: /pod-info
               readOnly: true
@@ -215,6 +245,10 @@ spec:
         - name: auth
           secret:
             secretName: kvstore-auth
+            optional: true
+        - name: tls
+          secret:
+            secretName: kvstore-tls
             optional: true
         - name: config
           configMap:

@@ -63,3 +63,17 @@ groups:
         annotations:
           summary: Connections over MAX_CLIENTS were refused.
           action: "Raise MAX_CLIENTS, or find the client that opens connections and keeps them."
+      - alert: KvstoreCertificateExpires
+        expr: min(kvstore_tls_certificate_expiry_timestamp_seconds > 0) - time() < 7 * 86400
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The certificate for clients expires within seven days; from then on, they can't connect.
+          action: "Renew the Secret kvstore-tls; no restart is needed. If cert-manager should: kubectl describe certificate -n kvstore."
+      - alert: KvstoreTlsFilesRejected
+        expr: max(kvstore_tls_files_rejected) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The files in the Secret kvstore-tls can't be used. Members keep the former ones, but one that restarts may stay down.
+          action: "kubectl logs -n kvstore -l app=kvstore --tail=-1 | grep 'TLS for clients' says what is wrong with them."

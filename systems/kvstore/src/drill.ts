@@ -15,11 +15,13 @@ import { Client, following, show, type Target } from "./cli/client.ts";
 import { heavyWork } from "./drill-heavy.ts";
 import { KvStoreError, messageOf } from "./errors.ts";
 import type { Reply } from "./reply.ts";
+import { SECRET_FILES } from "./tls/policy.ts";
 
 const PORT = 5555;
 const TIMEOUT_MS = 1000;
 const HEAVY_MS = 120_000;
 const AUTH_SECRET = { name: "kvstore-auth", key: "password" } as const;
+const TLS_SECRET = "kvstore-tls";
 
 /**
  * Errors that guarantee that nothing was done. After any other error, the outcome is unknown. See the table in the
@@ -59,7 +61,10 @@ const open = async (access: Access, member: Member): Promise<Client> => Client.o
 async function targetOf(access: Access, { host, port }: Member): Promise<Target> {
   // There may be several passwords, one per line.
   const password = (await access.secret(AUTH_SECRET.name, AUTH_SECRET.key))?.split(/\r?\n/)[0];
-  return { host, port, timeoutMs: TIMEOUT_MS, password };
+  const read = (file: keyof typeof SECRET_FILES) => access.secret(TLS_SECRET, SECRET_FILES[file]);
+  const cert = await read("cert");
+  const tls = cert === undefined ? undefined : { members: { cert, key: await read("key"), ca: await read("ca") } };
+  return { host, port, timeoutMs: TIMEOUT_MS, password, tls };
 }
 
 /**

@@ -4,6 +4,7 @@ import { KvStoreError, messageOf } from "../errors.ts";
 import { type Reply, ReplyError, Status } from "../reply.ts";
 import { ReplyParser } from "../resp/replies.ts";
 import { DATABASES } from "../store/databases/directory.ts";
+import type { TlsTarget } from "./tls-target.ts";
 
 export interface Target {
   readonly host: string;
@@ -12,6 +13,8 @@ export interface Target {
   readonly timeoutMs: number;
   /** The database to select. Default: 0. */
   readonly database?: number | undefined;
+  /** Default: a plain connection. */
+  readonly tls?: TlsTarget | undefined;
 }
 
 type Word = string | Uint8Array;
@@ -132,22 +135,37 @@ export async function countKeys(client: Client): Promise<number> {
   return replies.reduce((sum: number, reply) => sum + (typeof reply === "number" ? reply : 0), 0);
 }
 
-function dial(target: Target): Promise<Socket> {
+async function dial(target: Target): Promise<Socket> {
+  const { host, port, tls } = target;
+  const socket = tls
+    ? (await import("./tls-connect.ts")).connectTls(host, port, tls)
+    : connect({ host, port, noDelay: true });
   return new Promise((resolve, reject) => {
-    const socket = connect({ host: target.host, port: target.port, noDelay: true });
+    let isReached = false;
     const fail = (why: string): void => {
       socket.destroy();
-      reject(unreachable(target, why));
+      reject(isReached ? noTls(target, why) : unreachable(target, why));
     };
     socket.setTimeout(target.timeoutMs, () => fail(`no answer within ${target.timeoutMs} ms`));
-    socket.once("error", (error) => fail(messageOf(error) || "connection refused"));
+    socket.once("error", (error: Error & { reason?: string }) =>
+      fail(error.reason ?? (messageOf(error) || "connection refused")),
+    );
     socket.once("connect", () => {
+      isReached = true;
+    });
+    socket.once(tls ? "secureConnect" : "connect", () => {
       socket.removeAllListeners("error");
       socket.removeAllListeners("timeout");
       resolve(socket);
     });
   });
 }
+
+const noTls = (target: Target, why: string): KvStoreError =>
+  new KvStoreError(
+    "connection",
+    `No TLS with ${addressOf(target)}: ${why}. No command was sent. Does the server have a certificate? --cacert names its CA, and --sni the name in it.`,
+  );
 
 const addressOf = ({ host, port }: Target): string => `${host}:${port}`;
 

@@ -37,7 +37,8 @@ async function membersOf(target: Target): Promise<Found[]> {
   const addresses = await lookup(target.host, { all: true }).catch((cause: unknown) => {
     throw new KvStoreError("connection", `The name ${target.host} can't be resolved.`, { cause });
   });
-  const targets = addresses.slice(0, MAX_MEMBERS).map(({ address }) => ({ ...target, host: address }));
+  const tls = target.tls && { ...target.tls, name: target.tls.name ?? target.host };
+  const targets = addresses.slice(0, MAX_MEMBERS).map(({ address }) => ({ ...target, host: address, tls }));
   const answers = await Promise.allSettled(
     targets.map(async (each) => ({ target: each, status: await readStatus(each) })),
   );

@@ -3,8 +3,9 @@ import { Command, CommanderError, InvalidArgumentError, Option } from "commander
 import { VERSION } from "../server/version.ts";
 import { askOnce, type Target } from "./client.ts";
 import { DATA_COMMANDS } from "./data-commands.ts";
+import { type TlsFlags, tlsTargetOf } from "./tls-target.ts";
 
-interface GlobalOptions {
+interface GlobalOptions extends TlsFlags {
   readonly host: string;
   readonly port: number;
   readonly timeout: number;
@@ -38,6 +39,15 @@ function program(): Command {
     .option("--host <host>", "server to connect to", process.env.KVSTORE_HOST ?? "127.0.0.1")
     .option("--port <port>", "the server's port", positive, Number(process.env.KVSTORE_PORT ?? 5555))
     .option("--timeout <ms>", "how long to wait for an answer", positive, 10_000)
+    .option(
+      "--tls",
+      "connect with TLS (default: with one of the next options, or if KVSTORE_TLS_DIR has a certificate)",
+    )
+    .option("--cacert <file>", "CA of the server's certificate (default: those that Node.js trusts)")
+    .option("--sni <name>", "name that the server's certificate must have (default: the host)")
+    .option("--cert <file>", "client certificate")
+    .option("--key <file>", "its key")
+    .option("--no-tls", "connect without TLS")
     .addHelpText("after", EXAMPLES)
     .exitOverride();
   // Only listed for the help. `main` runs the server itself, since the server has its own flags.
@@ -174,8 +184,9 @@ function addInitRole(command: Command): void {
 }
 
 function targetOf(command: Command): Target {
-  const { host, port, timeout } = command.opts<GlobalOptions>();
-  return { host, port, timeoutMs: timeout, password: process.env.KVSTORE_PASSWORD?.split(/\r?\n/)[0] };
+  const { host, port, timeout, ...flags } = command.opts<GlobalOptions>();
+  const tls = tlsTargetOf(flags, process.env);
+  return { host, port, timeoutMs: timeout, tls, password: process.env.KVSTORE_PASSWORD?.split(/\r?\n/)[0] };
 }
 
 const print = (text: string): void => void process.stdout.write(`${text}\n`);

@@ -18,6 +18,7 @@ import {
   serveHealth,
 } from "@coracle/pod";
 import { parseSecrets } from "@coracle/wire";
+import { locateInCluster } from "./addresses.ts";
 import { Admission } from "./admission.ts";
 import { liveness, readiness } from "./health.ts";
 import { registerMetrics } from "./metrics.ts";
@@ -72,6 +73,7 @@ export async function runInKubernetes(settings: ServerSettings, logger: Logger):
     proof: admission.proof,
     logger,
     clientAddress: addressesOf(settings, identity.namespace),
+    locate: locateInCluster(addressesOf(settings, identity.namespace), settings.sentinelPort ?? 0, peers),
     metrics: metrics.log,
   });
   replica = started;

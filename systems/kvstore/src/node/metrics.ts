@@ -29,6 +29,18 @@ const GAUGES: readonly (readonly [string, string, (replica: Replica) => number])
   ["kvstore_keys", "Keys stored, about a second ago", ({ store }) => store.written.size],
   ["kvstore_keys_expiring", "Keys with an expiry, about a second ago", ({ store }) => store.written.expiring],
   ["kvstore_clients", "Client connections", ({ server }) => server.clients],
+  ["kvstore_tls_clients", "Client connections with TLS", ({ server }) => server.tlsClients],
+  ["kvstore_sentinel_clients", "Connections to Sentinel's port", ({ sentinel }) => sentinel?.clients ?? 0],
+  [
+    "kvstore_tls_certificate_expiry_timestamp_seconds",
+    "When the certificate for clients expires; 0 without one",
+    ({ gate }) => (gate?.certificate.expiresAtMs ?? 0) / 1000,
+  ],
+  [
+    "kvstore_tls_files_rejected",
+    "1 while the present files of TLS can't be used",
+    ({ gate }) => (gate?.certificate.problem === undefined ? 0 : 1),
+  ],
   ["kvstore_disk_free_bytes", "Room on the data disk", ({ disk }) => disk.freeBytes],
 ];
 
@@ -40,6 +52,7 @@ const TOTALS: readonly (readonly [string, string, (replica: Replica) => number])
     "Connections over the limit",
     ({ server }) => server.stats.rejectedConnections,
   ],
+  ["kvstore_tls_refusals_total", "Failed handshakes, and plain clients refused", ({ gate }) => gate?.refusals ?? 0],
   ["kvstore_received_bytes_total", "Bytes from clients", ({ server }) => server.stats.bytesIn],
   ["kvstore_sent_bytes_total", "Bytes to clients", ({ server }) => server.stats.bytesOut],
 ];

@@ -13,17 +13,21 @@ import {
 } from "@coracle/lease-log";
 import { type Logger, privateFolder } from "@coracle/pod";
 import { DEFAULT_REQUEST_LIMITS, type RequestLimits } from "../resp/limits.ts";
+import type { Locate } from "../sentinel/group.ts";
+import type { Sentinel } from "../sentinel/sentinel.ts";
 import { queriesWith } from "../server/commands/commands.ts";
 import { ScanCursors } from "../server/cursors.ts";
-import { type Passwords, passwordsFrom, passwordsIn } from "../server/passwords.ts";
+import { passwordsOf } from "../server/passwords.ts";
 import { type KvServer, startServer } from "../server/server.ts";
 import { workLimitsOf } from "../server/work-limits.ts";
 import { LongWrites } from "../server/writes/long-writes.ts";
 import { createDiskGuard, type DiskGuard } from "../store/disk-guard.ts";
 import { openStore, type Store } from "../store/store.ts";
 import { COMMANDS_VERSION } from "../store/versions.ts";
+import { openGate, type TlsGate } from "../tls/gate.ts";
 import { handOverAfterHang, keepDiskChecked, reapExpired } from "./chores.ts";
 import { logSink } from "./log-sink.ts";
+import { startSentinel } from "./sentinel.ts";
 import { mibToBytes, type ServerSettings } from "./settings.ts";
 
 export interface ReplicaOptions {
@@ -37,6 +41,8 @@ export interface ReplicaOptions {
   readonly proof?: ReplicatedLogOptions["proof"];
   readonly logger: Logger;
   readonly clientAddress: (id: string) => string | undefined;
+  /** The addresses for Sentinel's clients. Default: only this member's, as the client has reached it. */
+  readonly locate?: Locate;
   readonly metrics?: Parameters<typeof openReplicatedLog>[0]["metrics"];
   readonly timing?: Parameters<typeof openReplicatedLog>[0]["timing"];
 }
@@ -46,6 +52,8 @@ export interface Replica {
   readonly log: ReplicatedLog;
   readonly disk: DiskGuard;
   readonly server: KvServer;
+  readonly gate: TlsGate | undefined;
+  readonly sentinel: Sentinel | undefined;
   /** The port on which other members reach this one; 0 if it runs alone. */
   readonly replicationPort: number;
   /** Stops the server, then the log (which hands over if this is the primary), then the store. Idempotent. */
@@ -81,6 +89,9 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
   let isServingAsPrimary = false;
   let changedAt = performance.now();
   try {
+    const gate = openGate(settings, logger);
+    closers.push(() => gate?.certificate.stop());
+    const passwords = passwordsOf(settings.password, settings.passwordsFile);
     log = await openReplicatedLog({
       id,
       dir: join(settings.dataDir, "log"),
@@ -134,12 +145,15 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
       maxClients: settings.maxClients,
       idleTimeoutMs: settings.idleTimeoutSeconds * 1000,
       limits,
-      passwords: passwordsOf(settings),
+      passwords,
+      gate,
     });
     // These are stopped in reverse order. So the server still runs while the log hands over, and can tell clients where
     // the new primary is.
+    let sentinel: Sentinel | undefined;
     closers.push(
       () => server.stop(),
+      () => sentinel?.stop(),
       log.subscribe(({ role }) => {
         changedAt = performance.now();
         const isPrimary = role === "primary";
@@ -149,7 +163,9 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
       () => log.stop(),
       reapExpired(store, log, logger, () => server.isHolding),
     );
-    return { store, log, disk, server, replicationPort: log.port, stop: once(() => closeAll(closers)) };
+    const parts = { log, peers: peers ?? NOBODY, gate, clientPort: server.port, storePasswords: passwords };
+    sentinel = await startSentinel(options, parts);
+    return { store, log, disk, server, gate, sentinel, replicationPort: log.port, stop: once(() => closeAll(closers)) };
   } catch (error) {
     await closeAll(closers);
     throw error;
@@ -172,9 +188,4 @@ function once(action: () => Promise<void>): () => Promise<void> {
     done ??= action();
     return done;
   };
-}
-
-function passwordsOf({ password = "", passwordsFile }: ServerSettings): Passwords {
-  const fixed = passwordsIn(password);
-  return passwordsFile === undefined ? () => fixed : passwordsFrom(passwordsFile, fixed);
 }

@@ -88,6 +88,33 @@ export const SETTINGS = {
     help: "file with passwords, one a line, instead of KVSTORE_PASSWORD; it may be created and changed while the server runs",
     env: "KVSTORE_PASSWORDS_FILE",
   }),
+  tlsDir: setting.string({
+    help: "folder with tls.crt, tls.key and ca.crt for clients' TLS; it may be filled and changed while the server runs",
+    env: "KVSTORE_TLS_DIR",
+  }),
+  tlsCertFile: setting.string({
+    help: "certificate for clients' TLS (PEM), instead of tls.crt; changes apply at once",
+  }),
+  tlsKeyFile: setting.string({ help: "its key, instead of tls.key" }),
+  tlsCaFile: setting.string({ help: "CAs of the clients' certificates, instead of ca.crt" }),
+  tlsRequired: setting.boolean({
+    help: "refuse clients without TLS (default: true with TLS_CERT_FILE or TLS_AUTH_CLIENTS=yes, else false)",
+  }),
+  tlsAuthClients: setting.oneOf({
+    help: "whether clients need a certificate of the CA; optional verifies those that show one",
+    values: ["no", "optional", "yes"],
+    default: "no",
+  }),
+  sentinelPort: setting.integer({
+    help: "port for clients that are set up for Redis Sentinel, usually 26379 (default: none)",
+    min: 0,
+    max: 65_535,
+  }),
+  sentinelMasterName: setting.string({ help: "name by which they ask for the primary", default: "mymaster" }),
+  sentinelPassword: setting.secret({ help: "password that they must send to that port; may be several, one a line" }),
+  sentinelPasswordsFile: setting.string({
+    help: "file with such passwords, instead of SENTINEL_PASSWORD; it may be created and changed while the server runs",
+  }),
   membersSecret: setting.string({
     help: "Kubernetes Secret by which members recognize each other; the first member fills in its empty key `secret` (default: anybody can connect as a member)",
   }),

@@ -38,6 +38,7 @@ export async function runStandalone(settings: ServerSettings, logger: Logger): P
     reason: "standalone",
     host,
     port: replica.server.port,
+    ...(replica.sentinel && { sentinelPort: replica.sentinel.port }),
     dataDir: settings.dataDir,
   });
 }

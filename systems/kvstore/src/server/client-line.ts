@@ -58,6 +58,7 @@ export function clientLine(session: Session): string {
     "lib-name": session.library,
     "lib-ver": session.libraryVersion,
     resp: session.respVersion,
+    ...(session.server.hasTls && { tls: session.isEncrypted ? 1 : 0 }),
   };
   return `${Object.entries(fields)
     .map(([key, value]) => `${key}=${value}`)

@@ -134,7 +134,8 @@ export class Connection {
     if (this.#socket.destroyed) return;
     const before = this.#output.sizeBytes;
     writeReply(this.#output, reply, this.session.respVersion);
-    this.#sharers = this.#output.sizeBytes - before > LARGE_BYTES ? sharers : 1;
+    // TLS encrypts a copy for each client.
+    this.#sharers = this.#output.sizeBytes - before > LARGE_BYTES && !this.session.isEncrypted ? sharers : 1;
     if (this.unsentBytes > MAX_PUSHED_BYTES) this.destroy();
     else if (this.#output.sizeBytes >= BEHIND_BYTES) this.#send();
     else this.#sendSoon();

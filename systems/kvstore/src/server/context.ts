@@ -91,6 +91,8 @@ export interface ServerContext {
   readonly startedAt: number;
   readonly runId: string;
   readonly port: number;
+  /** Whether the server has a certificate for its clients. */
+  readonly hasTls: boolean;
   readonly maxClients: number;
   /** The longest argument that a request may have. */
   readonly maxBulkBytes: number;

@@ -1,4 +1,5 @@
 /** The passwords by which clients may log in. Several are valid at once while one replaces another. */
+import { createHash, timingSafeEqual } from "node:crypto";
 import { readTextSync } from "@coracle/kube/text";
 
 /** If there are none, clients need not log in. */
@@ -29,4 +30,18 @@ export function passwordsFrom(file: string, otherwise: readonly string[]): Passw
     }
     return passwords;
   };
+}
+
+/** The passwords of a setting, and of the file that takes its place. */
+export function passwordsOf(text: string | undefined, file: string | undefined): Passwords {
+  const fixed = passwordsIn(text ?? "");
+  return file === undefined ? () => fixed : passwordsFrom(file, fixed);
+}
+
+const sha256 = (bytes: Uint8Array): Buffer => createHash("sha256").update(bytes).digest();
+
+/** Takes the same time for every password. */
+export function isOneOf(passwords: readonly string[], password: Uint8Array): boolean {
+  const given = sha256(password);
+  return passwords.map((one) => timingSafeEqual(given, sha256(Buffer.from(one)))).includes(true);
 }

@@ -7,6 +7,7 @@ import { DEFAULT_REQUEST_LIMITS, type RequestLimits } from "../resp/limits.ts";
 import type { ChangeListener } from "../store/layered-keyspace.ts";
 import type { WorkLimits } from "../store/meter.ts";
 import { OPERATIONS } from "../store/operations.ts";
+import type { TlsGate } from "../tls/gate.ts";
 import { Users } from "./acl/users.ts";
 import { Activity } from "./activity/activity.ts";
 import { Growth } from "./activity/growth.ts";
@@ -33,6 +34,7 @@ import { Libraries } from "./scripts/libraries.ts";
 import { LongScript } from "./scripts/long-script.ts";
 import { Session } from "./session.ts";
 import { onSharedBuffer } from "./shared-buffer.ts";
+import { isEncrypted, listen, turnAway } from "./sockets.ts";
 import { Tracking } from "./tracking.ts";
 import { Tuning } from "./tuning.ts";
 import { Waiters } from "./waiters.ts";
@@ -66,12 +68,16 @@ export interface ServerOptions {
   readonly maxIntakeBytes?: number;
   /** Clients that have not logged in after this time are disconnected. Default: 60 s. */
   readonly loginTimeoutMs?: number;
+  /** Without it, there is no TLS. */
+  readonly gate?: TlsGate | undefined;
 }
 
 export interface KvServer {
   readonly port: number;
   readonly stats: Readonly<ServerStats>;
   readonly clients: number;
+  /** Those of the clients that speak TLS. */
+  readonly tlsClients: number;
   /** Whether no data may change now, not even by the removal of expired keys: a script or write takes long, or writes are paused. */
   readonly isHolding: boolean;
   /**
@@ -105,11 +111,13 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
   const connections = new Map<Session, Connection>();
   const { workLimits = workLimitsOf(), longWrites = new LongWrites(options.backend.store, workLimits) } = options;
   const context = contextOf({ ...options, workLimits, longWrites }, connections);
+  const { gate } = options;
+  const accepted = (socket: Socket): void => accept(socket, options, context, connections);
   const server = createServer({ noDelay: true, allowHalfOpen: true, pauseOnConnect: true }, (socket) =>
-    accept(onSharedBuffer(socket), options, context, connections),
+    gate ? gate.admit(onSharedBuffer(socket), accepted) : accepted(onSharedBuffer(socket)),
   );
-  await listen(server, options.host, options.port);
-  Object.assign(context, { port: portOf(server) });
+  const port = await listen(server, options.host, options.port);
+  Object.assign(context, { port });
   let stopped: Promise<void> | undefined;
   const retireClients = (): void => {
     for (const session of connections.keys()) session.isDeposed = true;
@@ -119,10 +127,13 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
     for (const connection of connections.values()) connection.retire();
   };
   return {
-    port: portOf(server),
+    port,
     stats: context.stats,
     get clients() {
       return connections.size;
+    },
+    get tlsClients() {
+      return [...connections.keys()].filter((session) => session.isEncrypted).length;
     },
     get isHolding() {
       return context.longScript.isRunning || context.proposer.hasLongWrite || context.pause.isOn;
@@ -130,6 +141,7 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
     retireClients,
     stop: (drainMs = DEFAULT_DRAIN_MS) => {
       context.growth.stop();
+      gate?.drop(accepted);
       stopped ??= stop(server, connections, retireClients, drainMs).then(async () => {
         await Promise.all([context.longReads.stop(), longWrites.stop()]);
       });
@@ -219,6 +231,9 @@ function contextOf(
     startedAt: Date.now(),
     runId: randomBytes(20).toString("hex"),
     port: options.port,
+    get hasTls() {
+      return options.gate?.certificate.credentials !== undefined;
+    },
     maxClients: options.maxClients ?? 10_000,
     maxBulkBytes: (options.limits ?? DEFAULT_REQUEST_LIMITS).maxBulkBytes,
     passwords,
@@ -235,14 +250,14 @@ function accept(
   context.stats.connections++;
   if (connections.size >= context.maxClients && !makePlace(connections)) {
     context.stats.rejectedConnections++;
-    turnAway(socket);
+    turnAway(socket, "ERR max number of clients reached");
     return;
   }
   const addresses = [
     `${socket.remoteAddress}:${socket.remotePort}`,
     `${socket.localAddress}:${socket.localPort}`,
   ] as const;
-  const session = new Session(context.stats.connections, addresses, context);
+  const session = new Session(context.stats.connections, addresses, context, isEncrypted(socket));
   const connection = new Connection(socket, session, limits);
   connections.set(session, connection);
   const deadline = setTimeout(() => {
@@ -272,17 +287,6 @@ function accept(
 }
 
 /**
- * Sends an error and closes the socket. The client's data must be read, or the socket would stay open for ever; but not
- * for long.
- */
-function turnAway(socket: Socket): void {
-  socket.resume();
-  socket.end("-ERR max number of clients reached\r\n");
-  const deadline = setTimeout(() => socket.destroy(), DEFAULT_DRAIN_MS).unref();
-  socket.on("close", () => clearTimeout(deadline));
-}
-
-/**
  * Disconnects the client that has waited longest without logging in. So strangers cannot keep out clients that have the
  * password.
  */
@@ -294,18 +298,6 @@ function makePlace(connections: Map<Session, Connection>): boolean {
     return true;
   }
   return false;
-}
-
-function listen(server: Server, host: string, port: number): Promise<void> {
-  return new Promise((resolve, reject) => {
-    server.once("error", reject);
-    server.listen({ host, port, backlog: 511 }, resolve);
-  });
-}
-
-function portOf(server: Server): number {
-  const address = server.address();
-  return typeof address === "object" && address ? address.port : 0;
 }
 
 async function stop(

@@ -20,6 +20,8 @@ export class Session {
   /** The server's address, `host:port`. */
   readonly localAddress: string;
   readonly server: ServerContext;
+  /** Whether the client speaks TLS. */
+  readonly isEncrypted: boolean;
   readonly connectedAt = Date.now();
   readonly transaction: Transaction;
   readonly client = new ClientState();
@@ -46,11 +48,17 @@ export class Session {
   /** If set, the connection sends this stream (SNAPSHOT) after the reply. */
   takeOver: (() => AsyncIterable<Uint8Array>) | undefined;
 
-  constructor(id: number, [address, localAddress]: readonly [string, string], server: ServerContext) {
+  constructor(
+    id: number,
+    [address, localAddress]: readonly [string, string],
+    server: ServerContext,
+    isEncrypted = false,
+  ) {
     this.id = id;
     this.address = address;
     this.localAddress = localAddress;
     this.server = server;
+    this.isEncrypted = isEncrypted;
     this.transaction = new Transaction(server.watchers);
     this.isAuthenticated = server.passwords().length === 0;
   }

@@ -79,6 +79,11 @@ export class Group implements AsyncDisposable {
       proof: this.proof,
       logger: silentLogger,
       clientAddress: (other) => this.#addressOf(other),
+      locate: (other, kind) => {
+        const { server, sentinel } = this.#members.get(other)?.replica ?? {};
+        const port = (kind === "client" ? server : sentinel)?.port;
+        return port === undefined ? undefined : { host: HOST, port };
+      },
       timing: { bootstrapWaitMs: 200 },
     });
     const suspended = (ms: number): void => {

@@ -1,10 +1,10 @@
 /** Commands about the connection itself. */
-import { createHash, timingSafeEqual } from "node:crypto";
 import { OK, type Reply, ReplyError, ReplyMap, Status, wrongArity } from "../../reply.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { isSubscribed } from "../channels.ts";
 import { DEFAULT_USER } from "../client-state.ts";
 import { type Args, at, keyword, type SessionCommand } from "../command.ts";
+import { isOneOf } from "../passwords.ts";
 import type { Session } from "../session.ts";
 import { VERSION } from "../version.ts";
 import { CLIENT_COMMAND, setName } from "./client.ts";
@@ -18,8 +18,6 @@ function ping(session: Session, args: Args): Reply {
 }
 
 const WRONG_PASSWORD = new ReplyError("WRONGPASS invalid username-password pair or user is disabled.");
-
-const sha256 = (bytes: Uint8Array): Buffer => createHash("sha256").update(bytes).digest();
 
 /** The check takes the same time for every password. */
 function logIn(session: Session, user: Buffer | undefined, password: Buffer): Reply {
@@ -39,9 +37,7 @@ function logInDefault(session: Session, user: Buffer | undefined, password: Buff
     return new ReplyError(
       "ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?",
     );
-  const given = sha256(password);
-  const isRight = expected.map((one) => timingSafeEqual(given, sha256(Buffer.from(one)))).includes(true);
-  if (!isRight && expected.length > 0) return undefined;
+  if (expected.length > 0 && !isOneOf(expected, password)) return undefined;
   session.client.user = DEFAULT_USER;
   session.isAuthenticated = true;
   return OK;

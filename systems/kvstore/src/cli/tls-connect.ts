@@ -1,0 +1,49 @@
+/** Opens a TLS connection to a member. Loaded only when it is needed, since loading TLS would slow every command. */
+import { X509Certificate } from "node:crypto";
+import { isIP } from "node:net";
+import { type ConnectionOptions, checkServerIdentity, connect, rootCertificates, type TLSSocket } from "node:tls";
+import { KvStoreError, messageOf } from "../errors.ts";
+import type { Pem, TlsTarget } from "./tls-target.ts";
+
+/** The extended key usage of clients (RFC 5280, 4.2.1.12). */
+const CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
+
+/** The server's certificate is always verified. Throws `bad-config` for certificates or keys that can't be used. */
+export function connectTls(host: string, port: number, { members, name, ...given }: TlsTarget): TLSSocket {
+  try {
+    const expected = name ?? host;
+    return connect({
+      host,
+      port,
+      ...(isIP(expected) === 0 && { servername: expected }),
+      checkServerIdentity: (_, peer) => checkServerIdentity(expected, peer),
+      ...(members && asMember(members, expected)),
+      ...(given.ca !== undefined && { ca: given.ca }),
+      ...(given.cert !== undefined && { cert: given.cert, key: given.key }),
+    }).setNoDelay(true);
+  } catch (cause) {
+    throw new KvStoreError("bad-config", `The certificate or key for TLS can't be used: ${messageOf(cause)}`, {
+      cause,
+    });
+  }
+}
+
+function asMember({ cert, key, ca }: Pem, expected: string): ConnectionOptions {
+  if (cert === undefined) return ca ? { ca } : {};
+  const { subjectAltName, keyUsage } = new X509Certificate(cert);
+  const [first] = namesIn(subjectAltName);
+  const mayBeClient = keyUsage === undefined || keyUsage.includes(CLIENT_AUTH);
+  return {
+    // The very same certificate is trusted even if its CA is not at hand.
+    allowPartialTrustChain: true,
+    ca: [cert, ...(ca ? [ca] : rootCertificates)],
+    checkServerIdentity: (_, peer) =>
+      first !== undefined && namesIn(peer.subjectaltname).includes(first)
+        ? undefined
+        : checkServerIdentity(expected, peer),
+    ...(key !== undefined && mayBeClient && { cert, key }),
+  };
+}
+
+/** Node.js escapes commas within a name. */
+const namesIn = (altNames: string | undefined): readonly string[] => altNames?.split(", ") ?? [];

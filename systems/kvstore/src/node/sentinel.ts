@@ -1,0 +1,69 @@
+/** Opens Sentinel's port of a member, as its settings say. */
+import type { PeerDirectory, ReplicatedLog } from "@coracle/lease-log";
+import { askOnce } from "../cli/client.ts";
+import { tlsTargetOf } from "../cli/tls-target.ts";
+import { KvStoreError } from "../errors.ts";
+import type { Group, Locate } from "../sentinel/group.ts";
+import { Sentinel } from "../sentinel/sentinel.ts";
+import { split } from "../server/info/replication.ts";
+import { type Passwords, passwordsOf } from "../server/passwords.ts";
+import type { TlsGate } from "../tls/gate.ts";
+import type { ReplicaOptions } from "./replica.ts";
+
+interface Parts {
+  readonly log: ReplicatedLog;
+  readonly peers: PeerDirectory;
+  readonly gate: TlsGate | undefined;
+  readonly clientPort: number;
+  readonly storePasswords: Passwords;
+}
+
+const SWITCHOVER_TIMEOUT_MS = 30_000;
+
+/** Undefined without SENTINEL_PORT. */
+export async function startSentinel(options: ReplicaOptions, parts: Parts): Promise<Sentinel | undefined> {
+  const { id, settings, host, logger } = options;
+  if (settings.sentinelPort === undefined) return undefined;
+  // Sentinel's events separate their words by blanks, and its INFO by commas.
+  if (!/^[\w.:-]+$/.test(settings.sentinelMasterName))
+    throw new KvStoreError("bad-config", "SENTINEL_MASTER_NAME may have only letters, digits, and . : - _");
+  const alone: Locate = (member, port, { reachedHost }) =>
+    member === id ? { host: reachedHost, port: port === "client" ? parts.clientPort : sentinel.port } : undefined;
+  const group: Group = {
+    masterName: settings.sentinelMasterName,
+    log: parts.log,
+    peers: parts.peers,
+    locate: options.locate ?? alone,
+    replicasAnswerReads: settings.readFromReplica !== "never",
+    refusal: () => undefined,
+    switchover: () => switchover(options, parts),
+  };
+  const sentinel: Sentinel = new Sentinel({
+    group,
+    passwords: passwordsOf(settings.sentinelPassword, settings.sentinelPasswordsFile),
+    storePasswords: parts.storePasswords,
+    gate: parts.gate,
+    maxClients: settings.maxClients,
+    logger,
+  });
+  await sentinel.start(host, settings.sentinelPort);
+  return sentinel;
+}
+
+/** A replica asks the primary, as a client with the members' own password and certificate. */
+async function switchover({ clientAddress, settings }: ReplicaOptions, parts: Parts): Promise<void> {
+  const { log, gate, storePasswords } = parts;
+  const { id, primary, inSync } = log.status();
+  if (primary === id) {
+    const to = inSync.find((member) => member !== id);
+    if (to === undefined) throw new KvStoreError("refused", "there is no in-sync replica to hand over to");
+    return log.switchover(to);
+  }
+  const address = primary === undefined ? undefined : clientAddress(primary);
+  if (address === undefined) throw new KvStoreError("refused", "there is no primary now; one is being elected");
+  const own = gate?.certificate.credentials;
+  // The server reads the CA only if it verifies clients.
+  const members = own && { ...tlsTargetOf({}, { KVSTORE_TLS_DIR: settings.tlsDir })?.members, ...own };
+  const login = { password: storePasswords()[0], tls: members && { members } };
+  await askOnce({ ...split(address), ...login, timeoutMs: SWITCHOVER_TIMEOUT_MS }, "FAILOVER");
+}

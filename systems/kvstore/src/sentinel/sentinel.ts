@@ -1,0 +1,156 @@
+/**
+ * A port on which a member answers like a Redis Sentinel, so that clients which are set up for Sentinel find the primary
+ * and follow it.
+ *
+ * It is not the port of the data, because to clients a Sentinel is another server: most send it no password or another
+ * one, they subscribe to it also when it is a replica, Lettuce to all of its channels, and they must stay connected
+ * through a failover to hear of it.
+ */
+import { createServer, type Socket } from "node:net";
+import type { Logger } from "@coracle/pod";
+import type { Passwords } from "../server/passwords.ts";
+import { listen, turnAway } from "../server/sockets.ts";
+import type { TlsGate } from "../tls/gate.ts";
+import type { Group } from "./group.ts";
+import { SentinelSession } from "./session.ts";
+import { eventsBetween, isDown, nextView, type Primary, type View } from "./view.ts";
+
+export interface SentinelOptions {
+  readonly group: Group;
+  /** If there are any, clients must log in before they ask. */
+  readonly passwords: Passwords;
+  /** These are accepted too. */
+  readonly storePasswords: Passwords;
+  readonly gate?: TlsGate | undefined;
+  readonly maxClients: number;
+  readonly logger: Pick<Logger, "error">;
+  /** In milliseconds. Default: `performance.now`. */
+  readonly now?: () => number;
+}
+
+const LOGIN_TIMEOUT_MS = 60_000;
+/** How long a primary that is unsure of its role may take to confirm it. */
+const CONFIRM_MS = 1000;
+
+export class Sentinel {
+  readonly group: Group;
+  readonly passwords: Passwords;
+  readonly storePasswords: Passwords;
+  readonly logger: SentinelOptions["logger"];
+  view: View;
+  /** 0 until it listens. */
+  port = 0;
+  readonly #options: SentinelOptions;
+  readonly #now: () => number;
+  /** The oldest comes first. */
+  readonly #sessions = new Set<SentinelSession>();
+  readonly #server = createServer({ noDelay: true, allowHalfOpen: true }, (socket) => this.#admit(socket));
+  readonly #unsubscribe: (() => void)[] = [];
+  #lastId = 0;
+  #confirming: Promise<boolean> | undefined;
+  #stopped: Promise<void> | undefined;
+
+  constructor(options: SentinelOptions) {
+    this.#options = options;
+    this.#now = options.now ?? (() => performance.now());
+    this.group = options.group;
+    this.passwords = options.passwords;
+    this.storePasswords = options.storePasswords;
+    this.logger = options.logger;
+    this.view = this.#viewAfter(undefined);
+  }
+
+  get clients(): number {
+    return this.#sessions.size;
+  }
+
+  /** `port` 0 selects a free one. */
+  async start(host: string, port: number): Promise<void> {
+    this.port = await listen(this.#server, host, port);
+    const { log, peers } = this.group;
+    this.#unsubscribe.push(log.subscribe(this.#review), peers.subscribe(this.#review));
+    this.#review();
+  }
+
+  /** Idempotent. */
+  stop(): Promise<void> {
+    this.#stopped ??= new Promise((resolve) => {
+      for (const unsubscribe of this.#unsubscribe) unsubscribe();
+      this.#server.close(() => resolve());
+      this.#options.gate?.drop(this.#accept);
+      for (const session of this.#sessions) session.end();
+    });
+    return this.#stopped;
+  }
+
+  /** A primary that is cut off may have been replaced. So it names itself only if it could answer a read. */
+  async primary(): Promise<(Primary & { readonly isDown: boolean }) | undefined> {
+    const { log } = this.group;
+    const isConfirmed = log.status().role !== "primary" || log.canRead() || (await this.#confirm());
+    const { primary } = this.view;
+    const { role, staleMs } = log.status();
+    const isUnsure = role === "primary" && !isConfirmed;
+    return primary && { ...primary, isDown: isUnsure || isDown(primary, staleMs, this.#now()) };
+  }
+
+  /** All who ask meanwhile share one barrier. */
+  #confirm(): Promise<boolean> {
+    this.#confirming ??= new Promise<boolean>((resolve) => {
+      const deadline = setTimeout(resolve, CONFIRM_MS, false).unref();
+      void this.group.log
+        .readBarrier()
+        .then(
+          () => resolve(true),
+          () => resolve(false),
+        )
+        .finally(() => {
+          clearTimeout(deadline);
+          this.#confirming = undefined;
+        });
+    });
+    return this.#confirming;
+  }
+
+  #viewAfter(before: View | undefined): View {
+    return nextView(before, this.group.log.status(), this.group.peers.peers(), this.#now());
+  }
+
+  readonly #review = (): void => {
+    const before = this.view;
+    this.view = this.#viewAfter(before);
+    if (this.group.refusal() !== undefined) return;
+    for (const event of eventsBetween(before, this.view)) for (const session of this.#sessions) session.tell(event);
+  };
+
+  #admit(socket: Socket): void {
+    const { gate } = this.#options;
+    if (gate) gate.admit(socket, this.#accept);
+    else this.#accept(socket);
+  }
+
+  readonly #accept = (socket: Socket): void => {
+    socket.on("error", () => socket.destroy());
+    if (this.#sessions.size >= this.#options.maxClients && !this.#makeRoom()) {
+      turnAway(socket, "ERR max number of clients reached");
+      return;
+    }
+    const session = new SentinelSession(++this.#lastId, socket, this);
+    this.#sessions.add(session);
+    const deadline = setTimeout(() => session.mayAsk || session.destroy(), LOGIN_TIMEOUT_MS).unref();
+    socket.setKeepAlive(true, 60_000).on("close", () => {
+      clearTimeout(deadline);
+      this.#sessions.delete(session);
+    });
+  };
+
+  /** The oldest client that has given no password gives way. So strangers can't keep others from finding the primary. */
+  #makeRoom(): boolean {
+    for (const session of this.#sessions) {
+      if (session.isLoggedIn) continue;
+      this.#sessions.delete(session);
+      session.destroy();
+      return true;
+    }
+    return false;
+  }
+}

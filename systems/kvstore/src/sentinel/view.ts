@@ -1,0 +1,79 @@
+/**
+ * What a member tells as a Sentinel: how it sees its group, and the events between two such views. Pure.
+ *
+ * Members don't watch each other as Sentinels do: the Lease decides who is the primary, and a member only tells what it
+ * knows of that. Like a Sentinel, it goes on naming the last primary while the next one is being chosen.
+ */
+import type { LogStatus, PeerDirectory } from "@coracle/lease-log";
+
+/** A member that has had no word from a primary for this long names none, since it may be the one that is cut off. */
+export const DOWN_AFTER_MS = 5000;
+
+export interface Primary {
+  readonly id: string;
+  readonly epoch: number;
+  /** When this member last learned of a change of the primary, or of its end. */
+  readonly changedAtMs: number;
+  /** False once it has given up, until there is another. */
+  readonly isLeading: boolean;
+}
+
+export interface View {
+  /** The member that has this view. */
+  readonly self: string;
+  /** Undefined until this member has known one. */
+  readonly primary: Primary | undefined;
+  /** Whether each member is ready, by id. */
+  readonly members: ReadonlyMap<string, boolean>;
+}
+
+export const CHANNELS = ["+switch-master", "+slave", "+sentinel", "+sdown", "-sdown"] as const;
+
+export type SentinelEvent =
+  | { readonly channel: "+switch-master"; readonly from: string }
+  | {
+      readonly channel: Exclude<(typeof CHANNELS)[number], "+switch-master">;
+      readonly kind: "slave" | "sentinel";
+      readonly id: string;
+    };
+
+type Status = Pick<LogStatus, "id" | "primary" | "epoch">;
+type Peer = ReturnType<PeerDirectory["peers"]>[number] & { readonly ready?: boolean; readonly terminating?: boolean };
+
+export function nextView(before: View | undefined, status: Status, peers: readonly Peer[], nowMs: number): View {
+  const members = new Map(peers.map(({ id, ready, terminating }) => [id, ready !== false && !terminating]));
+  if (!members.has(status.id)) members.set(status.id, true);
+  return { self: status.id, primary: nextPrimary(before?.primary, status, nowMs), members };
+}
+
+function nextPrimary(last: Primary | undefined, { primary: id, epoch }: Status, nowMs: number): Primary | undefined {
+  if (id === undefined) return last?.isLeading ? { ...last, isLeading: false, changedAtMs: nowMs } : last;
+  const isSame = last?.isLeading && last.id === id;
+  return { id, epoch, isLeading: true, changedAtMs: isSame ? last.changedAtMs : nowMs };
+}
+
+/** `staleMs` is the time since the primary last confirmed this member's data. */
+export const isDown = ({ changedAtMs, isLeading }: Primary, staleMs: number, nowMs: number): boolean =>
+  nowMs - changedAtMs > DOWN_AFTER_MS && (!isLeading || staleMs > DOWN_AFTER_MS);
+
+/**
+ * After `+switch-master`, a Sentinel finds the new primary's replicas, and reports each with `+slave`. node-redis
+ * listens only to these.
+ */
+export function eventsBetween(before: View, after: View): readonly SentinelEvent[] {
+  const { primary, members, self } = after;
+  if (!primary) return [];
+  const isSwitch = before.primary?.id !== primary.id;
+  const events: SentinelEvent[] = [];
+  if (isSwitch) events.push({ channel: "+switch-master", from: before.primary?.id ?? primary.id });
+  // A former primary may have left already.
+  for (const id of new Set([...members.keys(), ...before.members.keys()])) {
+    const [was, is] = [before.members.get(id), members.get(id) ?? false];
+    const change = was === undefined || was === is ? undefined : is ? "-sdown" : "+sdown";
+    const ofReplica = isSwitch || was === undefined ? "+slave" : change;
+    const ofSentinel = was === undefined ? "+sentinel" : change;
+    if (ofReplica && id !== primary.id) events.push({ channel: ofReplica, kind: "slave", id });
+    if (ofSentinel && id !== self) events.push({ channel: ofSentinel, kind: "sentinel", id });
+  }
+  return events;
+}

@@ -1,0 +1,28 @@
+/** What the listeners for clients have in common. */
+import type { Server, Socket } from "node:net";
+
+const LINGER_MS = 1000;
+
+/** Resolves with the port. */
+export function listen(server: Server, host: string, port: number): Promise<number> {
+  return new Promise((resolve, reject) => {
+    server.once("error", reject);
+    server.listen({ host, port, backlog: 511 }, () => {
+      const address = server.address();
+      resolve(typeof address === "object" && address ? address.port : 0);
+    });
+  });
+}
+
+/**
+ * Sends an error and closes the socket. The client's data must be read, or the socket would stay open for ever; but not
+ * for long.
+ */
+export function turnAway(socket: Socket, error: string): void {
+  socket.resume();
+  socket.end(`-${error}\r\n`);
+  const deadline = setTimeout(() => socket.destroy(), LINGER_MS).unref();
+  socket.on("close", () => clearTimeout(deadline));
+}
+
+export const isEncrypted = (socket: Socket): boolean => "encrypted" in socket;
