@@ -25,6 +25,8 @@ export type KvStoreErrorCode =
   | "bad-config"
   /** A command does not fit the type of the key's value; nothing was done. */
   | "wrong-type"
+  /** A key is in a slot that this shard does not serve now; it was not touched. */
+  | "wrong-slot"
   /** A command's arguments are invalid, or ask for too much at once; nothing was done. */
   | "bad-arguments"
   /** A command needs more memory or work than one may have; nothing was done. */

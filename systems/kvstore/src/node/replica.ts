@@ -21,6 +21,11 @@ import { passwordsOf } from "../server/passwords.ts";
 import { type KvServer, startServer } from "../server/server.ts";
 import { workLimitsOf } from "../server/work-limits.ts";
 import { LongWrites } from "../server/writes/long-writes.ts";
+import { WireBus } from "../shards/bus.ts";
+import { MemberShards } from "../shards/member.ts";
+import type { ShardBackend } from "../shards/obstacles.ts";
+import type { Topology } from "../shards/topology.ts";
+import type { Shards } from "../shards/types.ts";
 import { createDiskGuard, type DiskGuard } from "../store/disk-guard.ts";
 import { openStore, type Store } from "../store/store.ts";
 import { COMMANDS_VERSION } from "../store/versions.ts";
@@ -39,6 +44,8 @@ export interface ReplicaOptions {
   readonly peers: PeerDirectory | undefined;
   /** How members prove who they are. Without it, everyone who reaches the port counts as a member. */
   readonly proof?: ReplicatedLogOptions["proof"];
+  /** Without it, the member can't have shards. */
+  readonly topology?: Topology | undefined;
   readonly logger: Logger;
   readonly clientAddress: (id: string) => string | undefined;
   /** The addresses for Sentinel's clients. Default: only this member's, as the client has reached it. */
@@ -54,6 +61,7 @@ export interface Replica {
   readonly server: KvServer;
   readonly gate: TlsGate | undefined;
   readonly sentinel: Sentinel | undefined;
+  readonly shards: Shards | undefined;
   /** The port on which other members reach this one; 0 if it runs alone. */
   readonly replicationPort: number;
   /** Stops the server, then the log (which hands over if this is the primary), then the store. Idempotent. */
@@ -121,11 +129,13 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
     longWrites.onHang = () => void handOverAfterHang(log, logger);
     closers.push(await keepDiskChecked(disk, logger));
     await log.start();
+    const shards = shardsOf(options, { store, log, disk });
     const server = await startServer({
       backend: {
         store,
         log,
         disk,
+        shards,
         // Answer no reads as a replica until all clients that connected to the primary have been disconnected.
         get reads() {
           return isServingAsPrimary ? "never" : settings.readFromReplica;
@@ -162,14 +172,41 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
       }),
       () => log.stop(),
       reapExpired(store, log, logger, () => server.isHolding),
+      () => shards?.stop(),
     );
+    await shards?.start(server.proposer);
     const parts = { log, peers: peers ?? NOBODY, gate, clientPort: server.port, storePasswords: passwords };
     sentinel = await startSentinel(options, parts);
-    return { store, log, disk, server, gate, sentinel, replicationPort: log.port, stop: once(() => closeAll(closers)) };
+    return {
+      store,
+      log,
+      disk,
+      server,
+      gate,
+      sentinel,
+      shards,
+      replicationPort: log.port,
+      stop: once(() => closeAll(closers)),
+    };
   } catch (error) {
     await closeAll(closers);
     throw error;
   }
+}
+
+function shardsOf(
+  { id, host, settings, topology, proof, logger }: ReplicaOptions,
+  backend: ShardBackend,
+): MemberShards | undefined {
+  if (!topology) return undefined;
+  const bus = new WireBus({
+    ...{ id, host, port: settings.busPort, logger },
+    // Only connections between replicas tell whether a shard's members have proven themselves.
+    proof: proof && { ...proof, dialled: undefined },
+    tls: settings.membersTls ? undefined : false,
+    maxMessageBytes: limitsOf(settings).maxRequestBytes + COMMAND_MARGIN_BYTES,
+  });
+  return new MemberShards({ ...backend, id, topology, bus, logger });
 }
 
 function limitsOf(settings: ServerSettings): RequestLimits {

@@ -10,6 +10,12 @@ export const SETTINGS = {
   host: setting.string({ help: "address to listen on (default: every address in Kubernetes, else 127.0.0.1)" }),
   port: setting.integer({ help: "port for clients", default: 5555, min: 0, max: 65_535 }),
   replicationPort: setting.integer({ help: "port for replicas", default: 5556, min: 0, max: 65_535 }),
+  busPort: setting.integer({
+    help: "port for members of other shards; closed without shards",
+    default: 5557,
+    min: 0,
+    max: 65_535,
+  }),
   healthPort: setting.integer({ help: "port for probes and metrics", default: 8080, min: 0, max: 65_535 }),
   replicationMode: setting.oneOf({
     help: "when a write is acknowledged: once all in-sync replicas have it on disk (sync), or once the primary has (async)",

@@ -1,5 +1,6 @@
 /** What the Redis server needs from the replica in which it runs. */
 import type { LogStatus, ReplicatedLog } from "@coracle/lease-log";
+import type { Shards } from "../shards/types.ts";
 import type { DiskGuard } from "../store/disk-guard.ts";
 import type { Store } from "../store/store.ts";
 
@@ -13,6 +14,8 @@ export interface Backend {
     "propose" | "refusal" | "canRead" | "readBarrier" | "commandsVersion" | "status" | "switchover"
   >;
   readonly disk: Pick<DiskGuard, "refusal" | "freeBytes">;
+  /** Absent for a member that can't have shards. */
+  readonly shards?: Shards | undefined;
   readonly reads: ReplicaReads;
   readonly maxStalenessMs: number;
   /**

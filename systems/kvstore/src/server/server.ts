@@ -78,6 +78,8 @@ export interface KvServer {
   readonly clients: number;
   /** Those of the clients that speak TLS. */
   readonly tlsClients: number;
+  /** For the member's own writes, which must not come between the planning and the entry of a round. */
+  readonly proposer: Pick<Proposer, "propose">;
   /** Whether no data may change now, not even by the removal of expired keys: a script or write takes long, or writes are paused. */
   readonly isHolding: boolean;
   /**
@@ -129,6 +131,7 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
   return {
     port,
     stats: context.stats,
+    proposer: context.proposer,
     get clients() {
       return connections.size;
     },

@@ -89,6 +89,8 @@ export interface Shards {
   route(slot: number, isWrite: boolean): Route;
   /** Whether a handover is under way here. FLUSHALL and the end of a restore are refused meanwhile, so let them wait. */
   readonly isHandingOver: boolean;
+  /** How many slots the shard of this member owns. */
+  readonly ownedSlots: number;
   /** The best-known owners, in order of the slots. Slots without one are left out. The same array until it changes. */
   map(): readonly Claim[];
   progress(): Progress;

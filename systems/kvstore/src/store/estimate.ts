@@ -23,7 +23,7 @@ import { isReplacementOperation, REPLACEMENT_OPERATIONS } from "./replacement.ts
 export type Bound = "request" | "value" | "items" | "trimming" | "trial";
 
 const OF_OPERATIONS: Readonly<Record<Exclude<OperationName, "edit" | "query" | "transaction">, Bound>> = {
-  ...{ put: "request", remove: "request", clear: "request", reap: "request" },
+  ...{ put: "request", remove: "request", clear: "request", reap: "request", slots: "request" },
   ...{ putIf: "value", increment: "value", incrementFloat: "value", append: "value", overwrite: "value" },
   ...{ expireAt: "value", persist: "value", take: "value", setBit: "value" },
   ...{ putAllIfAbsent: "trial", rename: "trial", copy: "trial", copyInto: "trial", move: "trial", swap: "trial" },

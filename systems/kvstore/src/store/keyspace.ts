@@ -3,6 +3,7 @@
 import type { Reply } from "../reply.ts";
 import type { Span } from "./bytes.ts";
 import type { DecodedOperation } from "./entry.ts";
+import type { Fence } from "./slots/fence.ts";
 
 /** The longest key in bytes. LMDB's pages of 4 KiB allow 1978; the rest is reserved for index prefixes. */
 export const MAX_KEY_BYTES = 1900;
@@ -98,6 +99,7 @@ export interface Keyspace extends ReadableDatabase {
   readonly runner: Runner | undefined;
   doing: Doing | undefined;
   readonly parts: Parts;
+  readonly fence: Fence;
   /** `before` is the key's present value, if known, which saves reading it again. */
   put(key: Uint8Array, stored: Uint8Array, before?: Buffer): void;
   /** Returns whether the key existed. */

@@ -22,6 +22,7 @@ import { type Doing, type Keyspace, MAX_KEY_BYTES, type RangeQuery, type Row, ty
 import { type Counts, heldBy, type KeyRows, type LayeredRows, ROW_STEPS } from "./layered-rows.ts";
 import { held, spend } from "./meter.ts";
 import type { OverlayImage } from "./overlay.ts";
+import { Fence } from "./slots/fence.ts";
 import { hasFieldTimes, isCollection, isExpired } from "./value.ts";
 
 /**
@@ -57,6 +58,7 @@ export class LayeredKeyspace implements Keyspace {
   /** Whether there has been a collection since the keyspace was last empty. */
   hasCollections = false;
   readonly parts: LayeredRows;
+  readonly fence: Fence;
   readonly #rows: LayeredRows;
   /** Whether there may be parts of removed collections. Looking for them sorts all recent changes. */
   #mayHaveDisposed = true;
@@ -67,10 +69,11 @@ export class LayeredKeyspace implements Keyspace {
   constructor(rows: LayeredRows, parts: LayeredRows) {
     this.#rows = rows;
     this.parts = parts;
+    this.fence = new Fence(this, rows);
   }
 
   get size(): number {
-    return this.rowsOf(0).size;
+    return this.fence.visible(this.rowsOf(0).size);
   }
 
   get expiring(): number {
@@ -119,9 +122,10 @@ export class LayeredKeyspace implements Keyspace {
       .filter((_, index) => index === (database ?? index))
       .map((area) => (area === MAIN_AREA ? main : new AreaRows(this.parts, area)));
     const hashes = !this.parts.isUnused && tables.includes(main) ? hashCountsOf(this.parts, MAIN_AREA) : undefined;
+    const { fence } = this;
     return {
       get size() {
-        return tables.reduce((sum, { size }) => sum + size, 0);
+        return fence.visible(tables.reduce((sum, { size }) => sum + size, 0));
       },
       get expiring() {
         return Math.max(0, tables.reduce((sum, { expiring }) => sum + expiring, 0) - (hashes?.withoutExpiry ?? 0));
@@ -136,6 +140,7 @@ export class LayeredKeyspace implements Keyspace {
 
   get(key: Uint8Array, database = 0): Buffer | undefined {
     if (key.length > MAX_KEY_BYTES) return undefined;
+    this.fence.checkRead(key);
     const stored = this.rowsOf(database).get(key);
     if (!this.#isVisible(stored)) return undefined;
     held(stored.length);
@@ -149,9 +154,10 @@ export class LayeredKeyspace implements Keyspace {
   *range({ limit, ...span }: RangeQuery, database = 0): Generator<Row> {
     let left = limit ?? Number.POSITIVE_INFINITY;
     if (left <= 0) return;
+    const { hasHidden } = this.fence;
     for (const row of this.rowsOf(database).rows(span)) {
       spend(ROW_STEPS, row.stored.length);
-      if (isExpired(row.stored, this.now)) continue;
+      if (isExpired(row.stored, this.now) || (hasHidden && this.fence.isForeign(row.key))) continue;
       held(heldBy(row));
       yield row;
       if (--left <= 0) return;
@@ -160,11 +166,18 @@ export class LayeredKeyspace implements Keyspace {
 
   put(key: Uint8Array, stored: Uint8Array, before?: Buffer, database = 0): void {
     if (key.length > MAX_KEY_BYTES) throw new KvStoreError("corrupt", `a key is longer than ${MAX_KEY_BYTES} bytes`);
+    this.fence.checkWrite(key, database);
     this.#replace(database, key, stored as Buffer, before);
+  }
+
+  /** For a key of another shard's slot. `onChange` is not told. */
+  replaceHidden(key: Uint8Array, stored: Buffer | undefined, before: Buffer | undefined): void {
+    this.#replace(0, key, stored, before, true);
   }
 
   remove(key: Uint8Array, database = 0): boolean {
     if (key.length > MAX_KEY_BYTES) return false;
+    this.fence.checkWrite(key, database);
     const before = this.rowsOf(database).outline(key);
     const isVisible = this.#isVisible(before);
     this.#replace(database, key, undefined, before);
@@ -175,6 +188,8 @@ export class LayeredKeyspace implements Keyspace {
     const stored = this.get(from, source);
     if (!stored || (source === target && Buffer.compare(from, to) === 0)) return;
     const kept = Buffer.from(stored);
+    this.fence.checkWrite(to, target);
+    this.fence.checkWrite(from, source);
     // `remove` would also dispose of the parts, which the other key needs.
     this.rowsOf(source).remove(from, kept);
     countHashes(this.parts, this.#areaOf(source), kept, undefined);
@@ -194,6 +209,7 @@ export class LayeredKeyspace implements Keyspace {
   }
 
   swap(first: number, second: number): void {
+    this.fence.checkDatabases();
     const directory = this.#directory ?? FIRST_DIRECTORY;
     const { areas } = directory;
     this.#directory = {
@@ -208,6 +224,7 @@ export class LayeredKeyspace implements Keyspace {
     this.#knownDirectory = undefined;
     this.#rows.clear();
     this.parts.clear();
+    this.fence.forget();
     this.onChange?.(undefined, undefined, this.doing, false);
   }
 
@@ -220,6 +237,7 @@ export class LayeredKeyspace implements Keyspace {
     other.#mayHaveDisposed = true;
     this.#knownDirectory = null;
     other.#knownDirectory = null;
+    for (const { fence } of [this, other]) fence.forget();
     this.onChange?.(undefined, undefined, this.doing, false);
   }
 
@@ -227,6 +245,7 @@ export class LayeredKeyspace implements Keyspace {
   scratch(): LayeredKeyspace {
     const scratch = new LayeredKeyspace(this.#rows.scratch(), this.parts.scratch());
     scratch.#knownDirectory = this.#directory;
+    scratch.fence.inherit(this.fence);
     return scratch;
   }
 
@@ -240,6 +259,7 @@ export class LayeredKeyspace implements Keyspace {
   absorb({ rows, parts, hasCollections, hasDisposed }: KeyspaceChanges): void {
     this.#rows.absorb(rows);
     this.parts.absorb(parts);
+    this.fence.forget();
     this.hasCollections = hasCollections || (this.hasCollections && !parts.hidesBeneath);
     this.#knownDirectory = null;
     this.#mayHaveDisposed ||= hasDisposed;
@@ -251,6 +271,7 @@ export class LayeredKeyspace implements Keyspace {
     this.#mayHaveDisposed = true;
     this.#knownDirectory = null;
     this.parts.renew();
+    this.fence.forget();
   }
 
   /** Stores a row of the parts as a backup has it. */
@@ -264,6 +285,7 @@ export class LayeredKeyspace implements Keyspace {
   abandon(): void {
     this.#rows.abandon();
     this.parts.abandon();
+    this.fence.abandon();
     this.#knownDirectory = undefined;
   }
 
@@ -290,7 +312,7 @@ export class LayeredKeyspace implements Keyspace {
 
   #due(rows: LayeredRows, limit: number): readonly Buffer[] {
     const due: Buffer[] = [];
-    for (const { key } of rows.byExpiry(this.now + 1)) {
+    for (const { key } of this.fence.reapable(rows.byExpiry(this.now + 1))) {
       if (due.length >= limit) break;
       due.push(key);
     }
@@ -315,7 +337,8 @@ export class LayeredKeyspace implements Keyspace {
 
   /** The time at which the next key of any database expires, if any does. */
   nextExpiry(): number | undefined {
-    const times = [...this.#rows.expiries(1), ...(this.hasDatabases ? this.parts.expiries(1) : [])];
+    const [first] = this.fence.reapable(this.#rows.byExpiry());
+    const times = [...(first ? [first.expiresAt] : []), ...(this.hasDatabases ? this.parts.expiries(1) : [])];
     return times.length === 0 ? undefined : Math.min(...times);
   }
 
@@ -323,7 +346,7 @@ export class LayeredKeyspace implements Keyspace {
    * Stores or removes the value, and disposes of the parts of a collection that it replaces. While no collection has
    * parts, the table of keys need not read the old value. The other areas count their keys by it, so they always read it.
    */
-  #replace(database: number, key: Uint8Array, stored: Buffer | undefined, before?: Buffer): void {
+  #replace(database: number, key: Uint8Array, stored: Buffer | undefined, before?: Buffer, isHidden = false): void {
     const rows = this.rowsOf(database);
     const isMain = rows === this.#rows;
     if (!isMain && stored && !this.hasDatabases) this.#directory = FIRST_DIRECTORY;
@@ -343,6 +366,6 @@ export class LayeredKeyspace implements Keyspace {
       countHashes(this.parts, this.#areaOf(database), old, stored);
     if (stored) rows.put(key, stored, old);
     else rows.remove(key, old);
-    if (stored || isRemoval) this.onChange?.(key, stored, this.doing, isNew, database);
+    if ((stored || isRemoval) && !isHidden) this.onChange?.(key, stored, this.doing, isNew, database);
   }
 }

@@ -5,6 +5,7 @@ import type { Parts, RangeQuery, Row } from "./keyspace.ts";
 import { type Expiring, Layer } from "./layer.ts";
 import { hold, OBJECT_BYTES, spend } from "./meter.ts";
 import { Overlay, type OverlayImage } from "./overlay.ts";
+import { keysIn } from "./row-format.ts";
 import type { TreeKeyspace } from "./tree-keyspace.ts";
 import { MAX_TIME_MS } from "./value.ts";
 
@@ -39,6 +40,8 @@ export interface KeyRows extends Counts {
 }
 
 export class LayeredRows implements Parts, KeyRows {
+  /** Told the key of each row that changes, unless all do at once. The key is only valid during the call. */
+  onWrite: ((key: Uint8Array) => void) | undefined;
   #layer: Layer;
   #tree: Beneath;
   #isUnused: boolean;
@@ -105,6 +108,7 @@ export class LayeredRows implements Parts, KeyRows {
   }
 
   put(key: Uint8Array, stored: Uint8Array): void {
+    this.onWrite?.(key);
     this.#isUnused = false;
     this.#layer.overlay.set(key, stored);
   }
@@ -117,6 +121,7 @@ export class LayeredRows implements Parts, KeyRows {
   }
 
   roomFor(key: Uint8Array, length: number): Buffer {
+    this.onWrite?.(key);
     this.#isUnused = false;
     return this.#layer.overlay.room(key, length, hashOf(key));
   }
@@ -128,6 +133,7 @@ export class LayeredRows implements Parts, KeyRows {
   }
 
   own(key: Uint8Array): Span | undefined {
+    this.onWrite?.(key);
     const hash = hashOf(key);
     const { overlay } = this.#layer;
     const place = overlay.placeOf(key, hash);
@@ -140,6 +146,7 @@ export class LayeredRows implements Parts, KeyRows {
   }
 
   splice(key: Uint8Array, from: number, to: number, length: number): Span {
+    this.onWrite?.(key);
     this.#isUnused = false;
     const hash = hashOf(key);
     const { overlay } = this.#layer;
@@ -154,6 +161,7 @@ export class LayeredRows implements Parts, KeyRows {
   }
 
   remove(key: Uint8Array): void {
+    this.onWrite?.(key);
     this.#layer.overlay.set(key, undefined);
   }
 
@@ -165,6 +173,7 @@ export class LayeredRows implements Parts, KeyRows {
 
   /** Takes over the changes that were made on a scratch copy. */
   absorb(changes: OverlayImage): void {
+    if (this.onWrite) for (const key of keysIn(changes)) this.onWrite(key);
     if (changes.hidesBeneath) this.clear();
     if (changes.count > 0) this.#isUnused = false;
     this.#layer.overlay.absorb(changes);

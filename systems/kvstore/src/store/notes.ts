@@ -85,14 +85,14 @@ const note: Edit = (space, [kind, mark, ...changes]) => {
 /** Removes all keys but keeps the texts. */
 function clearKeys(space: Keyspace, args: readonly Buffer[]): Reply {
   if (clearsOneDatabase(space, args)) {
-    space.flush();
+    space.fence.keepThrough(() => space.flush());
     return OK;
   }
   const reader = new SpreadReader(space.parts, OF_NOBODY);
   const kept = Object.values(KINDS).flatMap((table) =>
     [...reader.range(table)].map(({ key, value }) => [table, Buffer.from(key), Buffer.from(value)] as const),
   );
-  space.clear();
+  space.fence.keepThrough(() => space.clear());
   const notes = new Spread(space.parts, OF_NOBODY);
   for (const [table, key, value] of kept) notes.put(table, key, value);
   return OK;

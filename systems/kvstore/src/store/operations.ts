@@ -21,6 +21,7 @@ import { encodeGuards, GUARDS_CODE, type Guard, hold } from "./guards.ts";
 import { clearsOneDatabase, type Keyspace, type ReadableKeyspace } from "./keyspace.ts";
 import { briefly } from "./meter.ts";
 import { addFloats, parseInteger } from "./numbers.ts";
+import { changeSlots } from "./slots/change.ts";
 import { expiryIn, isCollection, storedPadded, storedValue, valueIn, withExpiry } from "./value.ts";
 
 type Args = readonly Buffer[];
@@ -208,8 +209,7 @@ function setBit(space: Keyspace, args: Args): Reply {
 }
 
 function clear(space: Keyspace, args: Args): Reply {
-  if (clearsOneDatabase(space, args)) space.flush();
-  else space.clear();
+  space.fence.keepThrough(() => (clearsOneDatabase(space, args) ? space.flush() : space.clear()));
   return OK;
 }
 
@@ -278,6 +278,7 @@ export const OPERATIONS = {
   swap: { code: 22, run: swap },
   /** Like `copy`, with the database of `to` as a further argument. */
   copyInto: { code: 23, run: (space, args) => copy(space, args, space.database(Number(text(args, 3)))) },
+  slots: { code: 48, run: (space, args) => changeSlots(space.fence, args) },
 } as const satisfies Record<string, OperationRow>;
 
 export type OperationName = keyof typeof OPERATIONS;
@@ -329,6 +330,7 @@ function perform(space: Keyspace, operation: DecodedOperation, query: Query): Re
  */
 export function refusalOf(error: unknown): ReplyError | undefined {
   if (!(error instanceof KvStoreError)) return undefined;
-  if (error.code === "wrong-type" || error.code === "bad-arguments") return new ReplyError(error.message);
+  if (error.code === "wrong-type" || error.code === "bad-arguments" || error.code === "wrong-slot")
+    return new ReplyError(error.message);
   return error.code === "corrupt" ? new ReplyError(`ERR ${error.message}`) : undefined;
 }

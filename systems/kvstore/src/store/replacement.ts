@@ -10,6 +10,7 @@ import { OK, type Reply, ReplyError } from "../reply.ts";
 import { type DecodedOperation, decodeOperation, type Operation } from "./entry.ts";
 import type { LayeredKeyspace } from "./layered-keyspace.ts";
 import { MAX_VALUE_BYTES, type Query, runOperation } from "./operations.ts";
+import { HANDING_OVER, isSlotsRow, whyNotOneDatabase } from "./slots/fence.ts";
 import type { Place } from "./tree.ts";
 import { valueIn } from "./value.ts";
 
@@ -149,7 +150,8 @@ export class Replacement {
   addParts(id: string, number: number, rows: Args): Reply {
     const staged = this.#expect(id, number);
     if (staged instanceof ReplyError) return staged;
-    for (let i = 0; i + 1 < rows.length; i += 2) this.#next.restorePart(rows[i] as Buffer, rows[i + 1] as Buffer);
+    for (let i = 0; i + 1 < rows.length; i += 2)
+      if (!isSlotsRow(rows[i] as Buffer)) this.#next.restorePart(rows[i] as Buffer, rows[i + 1] as Buffer);
     return this.#took(staged);
   }
 
@@ -181,7 +183,9 @@ export class Replacement {
     if (done) return done.keys;
     const staged = this.#expect(id, parts);
     if (staged instanceof ReplyError) return staged;
-    this.#live.exchange(this.#next);
+    const refusal = this.#refusalOfShard();
+    if (refusal) return refusal;
+    this.#live.fence.keepThrough(() => this.#live.exchange(this.#next), true);
     const replaced = [...this.#state.replaced, { id, keys: staged.keys }].slice(-REMEMBERED);
     this.#state = { live: otherPlace(this.#state.live), replaced };
     this.#forget();
@@ -191,6 +195,13 @@ export class Replacement {
   drop(id: string): Reply {
     if (this.#state.staged?.id === id) this.#forget();
     return OK;
+  }
+
+  #refusalOfShard(): ReplyError | undefined {
+    const { record } = this.#live.fence;
+    if (record?.incoming?.isSealed) return new ReplyError(HANDING_OVER.message);
+    const reason = record && whyNotOneDatabase(this.#next);
+    return reason === undefined ? undefined : new ReplyError(`ERR this data can't be restored here: ${reason}`);
   }
 
   #expect(id: string, parts: number): Staged | ReplyError {

@@ -67,6 +67,15 @@ export function* newestRows({ parts, places }: RowCopy): Generator<SetRow> {
   for (const { bytes, at } of found) yield { key: keyIn(bytes, at), stored: storedIn(bytes, at) };
 }
 
+/** The keys of all rows, as views, in no order. */
+export function* keysIn({ parts, table }: RowImage): Generator<Buffer> {
+  const buffers = parts.map(({ bytes }) => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
+  for (let at = 1; at < table.length; at += 2) {
+    const place = (table[at] as number) - 1;
+    if (place >= 0) yield keyIn(buffers[place >>> PART_BITS] as Buffer, place & (PART_BYTES - 1));
+  }
+}
+
 export function keyIn(bytes: Buffer, at: number): Buffer {
   const start = behindVarint(bytes, behindVarint(bytes, at));
   return bytes.subarray(start, start + varintAt(bytes, at));

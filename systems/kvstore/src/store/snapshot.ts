@@ -16,6 +16,7 @@
  */
 import { crc32 } from "node:zlib";
 import { KvStoreError } from "../errors.ts";
+import type { SnapshotSlots } from "../shards/types.ts";
 import { ByteReader, sizedLength, writeSized } from "./bytes.ts";
 import type { Row } from "./keyspace.ts";
 import type { ReplacementState } from "./replacement.ts";
@@ -47,7 +48,12 @@ export interface SnapshotHeader {
   /** Only with databases other than 0: the area of each. Area 0 has the `rows`; the others are among the `parts`. */
   readonly areas?: readonly number[] | undefined;
   readonly hasShardsFormat?: boolean;
+  /** Only in the backup of a shard. It is the header's last JSON. */
+  readonly slots?: SnapshotSlots | undefined;
 }
+
+/** Not a row: it ends the frame, so that other work runs while many rows are left out. */
+export const PAUSE: Row = { key: Buffer.alloc(0), stored: Buffer.alloc(0) };
 
 /** The keys and the parts of their collections. */
 export interface SnapshotContent {
@@ -93,10 +99,12 @@ function* rowsFrames(tag: number, rows: Iterable<Row>): Generator<Buffer, number
   let gathered: Row[] = [];
   let size = 0;
   for (const row of rows) {
-    gathered.push(row);
-    count++;
-    size += sizedLength(row.key) + sizedLength(row.stored);
-    if (size < FRAME_BYTES) continue;
+    if (row !== PAUSE) {
+      gathered.push(row);
+      count++;
+      size += sizedLength(row.key) + sizedLength(row.stored);
+      if (size < FRAME_BYTES) continue;
+    }
     yield rowsFrame(tag, gathered, size);
     gathered = [];
     size = 0;
@@ -105,9 +113,12 @@ function* rowsFrames(tag: number, rows: Iterable<Row>): Generator<Buffer, number
   return count;
 }
 
-function headerFrame({ epoch, index, timeMs, replacement, areas, hasShardsFormat }: SnapshotHeader): Buffer {
+function headerFrame({ epoch, index, timeMs, replacement, areas, hasShardsFormat, slots }: SnapshotHeader): Buffer {
   const magic = hasShardsFormat ? SHARDS_MAGIC : areas ? DATABASES_MAGIC : MAGIC;
-  const items = [...(magic === MAGIC ? [] : [areas ?? null]), ...(replacement ? [replacement] : [])];
+  const items = [
+    ...(magic === MAGIC ? [] : [areas ?? null]),
+    ...(slots ? [null, slots] : replacement ? [replacement] : []),
+  ];
   const more = items.map((value) => Buffer.from(JSON.stringify(value)));
   const frame = Buffer.alloc(
     PREFIX_BYTES + 1 + MAGIC.length + 18 + more.reduce((sum, text) => sum + sizedLength(text), 0),
@@ -186,7 +197,9 @@ function readHeader(payload: Buffer): SnapshotHeader {
   const start = { epoch: reader.uint48(), index: reader.uint48(), timeMs: reader.uint48() };
   const areas = magic.equals(MAGIC) ? null : json();
   const header = { ...start, ...(areas && { areas }), ...(magic.equals(SHARDS_MAGIC) && { hasShardsFormat: true }) };
-  return reader.atEnd ? header : { ...header, replacement: json() };
+  if (reader.atEnd) return header;
+  const replacement = json();
+  return replacement ? { ...header, replacement } : { ...header, slots: json() };
 }
 
 function readRows(payload: Buffer): Row[] {

@@ -14,6 +14,7 @@ import type { Query } from "./operations.ts";
 import type { FileUse } from "./pages.ts";
 import type { Base, Prepared } from "./prepared.ts";
 import type { Staged } from "./replacement.ts";
+import type { Fence } from "./slots/fence.ts";
 import { openTree } from "./tree.ts";
 import { TreeStore } from "./tree-store.ts";
 
@@ -46,6 +47,10 @@ export interface Store extends StateMachine {
   keep(prepared: Prepared): void;
   /** Called for each key that changes while entries are applied. */
   onChange: ChangeListener | undefined;
+  /** Which slots the data is of. Don't use it while `isRestoring`. */
+  readonly fence: Fence;
+  /** Called at once after entries or a snapshot have changed `fence.record`. */
+  onRecord: (() => void) | undefined;
   /** Whether `onChange` has anything to do now. If not, it is spared the changes of a long entry. */
   isListening: () => boolean;
   /** Whether to tell `onChange` which keys are new. */

@@ -4,6 +4,8 @@ import { DIRECTORY_KEY, directoryIn, FIRST_DIRECTORY } from "./databases/directo
 import { readPosition, readReplacement, readTime } from "./facts.ts";
 import { FORMAT_MARK_KEY } from "./format-mark.ts";
 import { otherPlace } from "./replacement.ts";
+import { ownContent, slotsIn } from "./slots/backup.ts";
+import { RECORD_KEY, recordIn } from "./slots/fence.ts";
 import { encodeSnapshot, type SnapshotContent } from "./snapshot.ts";
 import { type Place, partsOf, type Tree } from "./tree.ts";
 import { valueIn } from "./value.ts";
@@ -32,9 +34,14 @@ export function copyOf(
     parts: frozen.rows(partsOf(place)),
   });
   const isTold = isForMember && (replacement.staged !== undefined || replacement.replaced.length > 0);
+  const text = isForMember ? undefined : partIn(live, RECORD_KEY);
+  const record = text && recordIn(text);
   const frames = isTold
     ? encodeSnapshot({ ...header, replacement }, contentOf(live), replacement.staged && contentOf(otherPlace(live)))
-    : encodeSnapshot(header, contentOf(live));
+    : encodeSnapshot(
+        { ...header, slots: record && slotsIn(record) },
+        record ? ownContent(record, contentOf(live)) : contentOf(live),
+      );
   return { at, chunks: releasing(frames, frozen.release) };
 }
 

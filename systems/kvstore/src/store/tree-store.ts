@@ -24,6 +24,7 @@ import type { FileUse } from "./pages.ts";
 import { type Base, type Prepared, tell } from "./prepared.ts";
 import { otherPlace, Replacement, type Staged } from "./replacement.ts";
 import { finishCutOffRestore, restoreTree } from "./restore.ts";
+import type { Fence } from "./slots/fence.ts";
 import type { Scratch, Store, StoreOptions } from "./store.ts";
 import { type Place, partsOf, type Slots, type Tree } from "./tree.ts";
 import { copyOf } from "./tree-copy.ts";
@@ -55,6 +56,7 @@ export class TreeStore implements Store {
   readonly dir: string;
   hasHadDatabases: boolean;
   hasHadShardsFormat: boolean;
+  onRecord: (() => void) | undefined;
   isListening = (): boolean => true;
   readonly #tree: Tree;
   readonly #spaces: Spaces;
@@ -128,6 +130,10 @@ export class TreeStore implements Store {
 
   get isRestoring(): boolean {
     return this.#isRestoring || this.#resumed !== undefined;
+  }
+
+  get fence(): Fence {
+    return this.#space.fence;
   }
 
   get timeMs(): number {
@@ -258,10 +264,12 @@ export class TreeStore implements Store {
 
   readonly #applyEntry = (entry: Entry): readonly Reply[] => {
     if (this.#resumed && (this.#resumed.epoch !== entry.epoch || this.#resumed.index !== entry.index)) this.#giveUp();
+    const before = this.#resumed ? undefined : this.fence.record;
     const replies = this.#run(entry);
     this.#resumed = undefined;
     this.#applied = { epoch: entry.epoch, index: entry.index };
     this.#behind.advance(this.#state);
+    if (this.fence.record !== before) this.onRecord?.();
     return replies;
   };
 
@@ -350,6 +358,7 @@ export class TreeStore implements Store {
       this.#isRestoring = false;
       this.#version++;
       this.onChange?.(undefined, undefined, undefined, false);
+      this.onRecord?.();
     }
   }
 

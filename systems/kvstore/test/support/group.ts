@@ -17,6 +17,7 @@ import {
 } from "@coracle/pod";
 import { type Replica, startReplica } from "../../src/node/replica.ts";
 import { SETTINGS } from "../../src/node/settings.ts";
+import type { Topology } from "../../src/shards/topology.ts";
 
 export interface Member {
   readonly id: string;
@@ -38,6 +39,8 @@ export class Group implements AsyncDisposable {
   readonly #argv: readonly string[];
   /** How members that are started from now on prove themselves to each other. */
   proof: ReplicatedLogOptions["proof"];
+  /** What members that are started from now on know of shards. */
+  topology: Topology | undefined;
   /** The duration of the Lease for members that are started from now on. */
   leaseMs = 1000;
   /** Ports at which others reach a member, if they differ from its own. */
@@ -77,6 +80,7 @@ export class Group implements AsyncDisposable {
       arbiter: election,
       peers: this.#directory(),
       proof: this.proof,
+      topology: this.topology,
       logger: silentLogger,
       clientAddress: (other) => this.#addressOf(other),
       locate: (other, kind) => {

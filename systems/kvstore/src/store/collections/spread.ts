@@ -12,7 +12,7 @@ import type { Parts, RangeQuery, ReadableParts, Row } from "../keyspace.ts";
 import { OBJECT_BYTES, passing } from "../meter.ts";
 import { valueIn } from "../value.ts";
 
-const ID_BYTES = 6;
+export const ID_BYTES = 6;
 /** The bytes before the key of a part in its table. */
 export const PREFIX_BYTES = ID_BYTES + 1;
 const EMPTY = Buffer.alloc(0);
@@ -196,7 +196,7 @@ export const isNote = (key: Buffer): boolean => ownerOf(key) === 0;
 export const isDisposedMark = (key: Buffer): number | undefined =>
   isNote(key) && key[ID_BYTES] === DISPOSED ? key.readUIntBE(PREFIX_BYTES, ID_BYTES) : undefined;
 
-function idBytes(id: number): Buffer {
+export function idBytes(id: number): Buffer {
   const bytes = Buffer.allocUnsafe(ID_BYTES);
   setUint48(bytes, id, 0);
   return bytes;

@@ -1,6 +1,7 @@
 /** A database other than 0 as a keyspace. It keeps no state, so it stays valid through SWAPDB and FLUSHDB. */
 import type { Doing, Keyspace, Parts, RangeQuery, Row, Runner } from "../keyspace.ts";
 import type { LayeredKeyspace } from "../layered-keyspace.ts";
+import type { Fence } from "../slots/fence.ts";
 
 export class Database implements Keyspace {
   readonly index: number;
@@ -29,6 +30,10 @@ export class Database implements Keyspace {
 
   get parts(): Parts {
     return this.#all.parts;
+  }
+
+  get fence(): Fence {
+    return this.#all.fence;
   }
 
   get runner(): Runner | undefined {

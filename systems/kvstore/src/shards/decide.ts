@@ -1,0 +1,29 @@
+/**
+ * The steps that one shard takes because of another's record. Each rests on a fact that stays true once it is committed,
+ * so it does not matter how old the record is.
+ */
+import { type Change, hasAccepted, type Incoming, type Outgoing, type ShardRecord } from "./record.ts";
+import type { Statuses } from "./status.ts";
+
+/** What the source does once the target has sealed or accepted. */
+export function sourceStep({ move, stage }: Outgoing, target: ShardRecord | undefined): Change | undefined {
+  if (!target) return undefined;
+  if (stage === "released") return hasAccepted(target, move) ? { type: "finish", id: move.id } : undefined;
+  const isSealed = target.incoming?.move.id === move.id && target.incoming.isSealed;
+  return stage === "frozen" && isSealed ? { type: "release", id: move.id, keys: target.hiddenKeys } : undefined;
+}
+
+/** What the target does once the source has decided. A source forgets a released move only after it was accepted. */
+export function targetStep({ move, isSealed }: Incoming, source: ShardRecord | undefined): Change | undefined {
+  if (source?.incarnation !== move.source || source.version < move.begunIn) return undefined;
+  if (source.outgoing?.move.id !== move.id) return { type: "discard", id: move.id };
+  return source.outgoing.stage === "released" && isSealed ? { type: "accept", id: move.id } : undefined;
+}
+
+/**
+ * Whether shard 0, which has no record, is really the first: all of `others` have said in this `term` that they have none
+ * either. Otherwise it has lost its data, and others own slots.
+ */
+export const isFirst = (statuses: Statuses, others: readonly number[], term: string): boolean =>
+  statuses.all().every(({ record }) => record === undefined) &&
+  others.every((shard) => statuses.of(shard)?.heardTerm === term);

@@ -1,0 +1,272 @@
+/**
+ * What a shard's primary does about slots, for as long as it leads. It has no clock, socket or disk of its own, so the
+ * simulator runs it as it is. All that it must not forget is in the record; what is here is lost in a failover, and the
+ * next primary gives up a copy that it has not begun.
+ */
+import { isFirst, sourceStep, targetStep } from "./decide.ts";
+import { planMoves } from "./plan.ts";
+import {
+  applyChange,
+  type Change,
+  type Incoming,
+  type Move,
+  type Outgoing,
+  ownClaims,
+  type ShardRecord,
+} from "./record.ts";
+import { type Copy, Sender } from "./sender.ts";
+import { countSlots, SLOTS, type SlotRanges } from "./slot.ts";
+import { type Message, type Obstacles, type Order, STATUS_EVERY_MS, type Status, type Statuses } from "./status.ts";
+
+/** Finds the leftovers, a slice at a time. */
+export type Sweep = () => { readonly keys: Uint8Array; readonly isLast: boolean };
+
+export interface MoverPorts {
+  readonly shard: number;
+  readonly member: string;
+  /** Never used before, by any member. */
+  readonly term: string;
+  readonly statuses: Statuses;
+  /** Monotonic, in milliseconds. */
+  now(): number;
+  /** Whether `record` has all that any primary of this shard has committed. */
+  isCurrent(): boolean;
+  record(): ShardRecord | undefined;
+  /** Logs the change, and later tells `done` whether it is known to have fitted. */
+  commit(change: Change, rows: Uint8Array | undefined, done: (hasFitted: boolean) => void): void;
+  /** To the primary of another shard. */
+  send(shard: number, message: Message, rows?: Uint8Array): void;
+  /** To all other members. */
+  broadcast(message: Message): void;
+  wanted(): number | undefined;
+  /** The shards that must be heard before shard 0 takes all slots; undefined while it may not take them at all. */
+  witnesses(): readonly number[] | undefined;
+  obstacles(): Obstacles;
+  countKeys(): number;
+  startCopy(slots: SlotRanges, withNotes: boolean): Copy;
+  startSweep(): Sweep;
+  /** For the member's log. */
+  report(event: "begun" | "moved" | "aborted", move: Move, reason?: string): void;
+}
+
+/** How often `tick` must be called. */
+export const TICK_MS = 100;
+/** A target withdraws if no batch comes for so long. */
+const IMPORT_TIMEOUT_MS = 30_000;
+const RETRY_MS = 250;
+const MAX_RETRY_MS = 300_000;
+const KEPT_PAUSES = 16;
+
+type Step = { readonly change: Change; readonly rows?: Uint8Array | undefined } | undefined;
+
+const stepOf = (change: Change | undefined): Step => change && { change };
+
+export class Mover {
+  readonly #ports: MoverPorts;
+  #isCommitting = false;
+  #isStopped = false;
+  #announced = { summary: "", at: Number.NEGATIVE_INFINITY };
+  #moves = 0;
+  #order: Order | undefined;
+  #sender: Sender | undefined;
+  #frozenAt: number | undefined;
+  #maxSlots = SLOTS;
+  #failure: string | undefined;
+  #retry = { at: Number.NEGATIVE_INFINITY, delayMs: RETRY_MS };
+  #pausesMs: readonly number[] = [];
+  /** A batch that waits for its turn. */
+  #batch: { readonly change: Change & { type: "stage" }; readonly rows: Uint8Array | undefined } | undefined;
+  #batchAt: number;
+  #sweep: { readonly next: Sweep; version: number } | undefined;
+
+  constructor(ports: MoverPorts) {
+    this.#ports = ports;
+    this.#batchAt = ports.now();
+  }
+
+  /** The slots whose writers must wait for the copy. */
+  get throttled(): SlotRanges | undefined {
+    return this.#sender?.copy.isBehind ? this.#sender.move.slots : undefined;
+  }
+
+  /** A status must be in `statuses` by now. `rows` is kept. */
+  receive(message: Message, rows?: Uint8Array): void {
+    if (message.type === "order") this.#order = message;
+    if (message.type === "stage") this.#batch = { change: message, rows };
+    this.step();
+  }
+
+  tick(): void {
+    this.step();
+    const { shard, statuses } = this.#ports;
+    const [record, wanted] = [this.#ports.record(), this.#ports.wanted()];
+    if (this.#isStopped || shard !== 0 || !record || wanted === undefined) return;
+    for (const order of planMoves(record.storeId, statuses, wanted)) {
+      const message = { type: "order", ...order } as const;
+      if (order.from === shard) this.receive(message);
+      else this.#ports.send(order.from, message);
+    }
+  }
+
+  /** Does what there is to do now. */
+  step(): void {
+    if (this.#isStopped || !this.#ports.isCurrent()) return;
+    const record = this.#ports.record();
+    if (this.#sender && this.#sender.move.id !== record?.outgoing?.move.id) this.#endCopy();
+    this.#announce(record);
+    const step = this.#isCommitting ? undefined : this.#nextStep(record);
+    if (!step) return;
+    this.#isCommitting = true;
+    this.#ports.commit(step.change, step.rows, (hasFitted) => {
+      this.#isCommitting = false;
+      if (!hasFitted) this.#sweep = undefined;
+      if (step.change.type === "stage") this.#answer(step.change.move);
+      // A log that refuses everything must not be asked in a loop, so the next tick tries again.
+      if (hasFitted) this.step();
+    });
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#endCopy();
+  }
+
+  #nextStep(record: ShardRecord | undefined): Step {
+    const [batch, order] = [this.#batch, this.#order];
+    this.#batch = undefined;
+    this.#order = undefined;
+    if (!record) return stepOf(this.#join());
+    const { obstacle, noRoom } = this.#ports.obstacles();
+    const mayTake = (obstacle ?? noRoom) === undefined;
+    if (batch && mayTake && applyChange(record, batch.change)) {
+      this.#batchAt = this.#ports.now();
+      return batch;
+    }
+    if (batch) this.#answer(batch.change.move);
+    if (record.outgoing) return stepOf(this.#give(record.outgoing, obstacle));
+    if (record.incoming) return stepOf(this.#take(record.incoming, mayTake));
+    if (record.hasLeftovers) return this.#sweepOn(record.version);
+    return order && obstacle === undefined ? stepOf(this.#begin(record, order)) : undefined;
+  }
+
+  #join(): Change | undefined {
+    const { shard, term, statuses } = this.#ports;
+    const join = (storeId: string): Change => ({ type: "join", storeId, shard, incarnation: term });
+    if (shard === 0) {
+      const witnesses = this.#ports.witnesses();
+      return witnesses && isFirst(statuses, witnesses, term) ? join(term) : undefined;
+    }
+    const first = statuses.isReachable(0) ? statuses.of(0)?.record : undefined;
+    return first && this.#ports.obstacles().obstacle === undefined ? join(first.storeId) : undefined;
+  }
+
+  #begin({ storeId, version }: ShardRecord, order: Order): Change | undefined {
+    const target = this.#ports.statuses.of(order.to)?.record;
+    if (order.version !== version || target?.storeId !== storeId || this.#ports.now() < this.#retry.at)
+      return undefined;
+    this.#moves++;
+    const count = Math.min(order.count, this.#maxSlots);
+    return { type: "begin", version, count, id: this.#moveId, to: order.to, target: target.incarnation };
+  }
+
+  /** The id of the last move that this primary has begun. */
+  get #moveId(): string {
+    return `${this.#ports.term}-${this.#moves}`;
+  }
+
+  #give(outgoing: Outgoing, obstacle: string | undefined): Change | undefined {
+    const { move, stage } = outgoing;
+    const target = this.#ports.statuses.of(move.to);
+    const decided = sourceStep(outgoing, target?.record);
+    if (decided?.type === "finish") this.#succeeded(move);
+    if (decided || stage === "released") return decided;
+    if (move.id !== this.#moveId) return this.#abort(move, "the move was interrupted");
+    if (obstacle !== undefined) return this.#abort(move, obstacle);
+    this.#sender ??= this.#startCopy(move, target);
+    if (this.#sender.copy.isTooLarge && countSlots(move.slots) > 1) {
+      this.#maxSlots = Math.ceil(countSlots(move.slots) / 2);
+      return this.#abort(move, "its slots have too many large collections for one move, so fewer are moved at a time");
+    }
+    const verdict = this.#sender.step(stage, target, this.#ports.now());
+    if (verdict.kind === "abort") return this.#abort(move, verdict.reason, verdict.isLasting);
+    if (verdict.kind === "wait") return undefined;
+    this.#frozenAt = this.#ports.now();
+    return { type: "freeze", id: move.id };
+  }
+
+  #startCopy(move: Move, target: Status | undefined): Sender {
+    const isNew = target?.record !== undefined && ownClaims(target.record).length === 0;
+    this.#ports.report("begun", move);
+    const copy = this.#ports.startCopy(move.slots, isNew);
+    return new Sender(move, copy, (message, rows) => this.#ports.send(move.to, message, rows));
+  }
+
+  #endCopy(): void {
+    this.#sender?.copy.stop();
+    this.#sender = undefined;
+    this.#frozenAt = undefined;
+  }
+
+  #abort(move: Move, reason: string, isLasting = false): Change {
+    // Its id is never used for a copy again, even if the log refuses this step.
+    if (move.id === this.#moveId) this.#moves++;
+    this.#endCopy();
+    const delayMs = isLasting ? Math.min(4 * this.#retry.delayMs, MAX_RETRY_MS) : RETRY_MS;
+    this.#retry = { at: this.#ports.now() + delayMs, delayMs };
+    this.#failure = reason;
+    this.#ports.report("aborted", move, reason);
+    return { type: "abort", id: move.id };
+  }
+
+  #succeeded(move: Move): void {
+    if (this.#frozenAt !== undefined)
+      this.#pausesMs = [...this.#pausesMs, Math.round(this.#ports.now() - this.#frozenAt)].slice(-KEPT_PAUSES);
+    this.#endCopy();
+    this.#failure = undefined;
+    this.#retry = { at: Number.NEGATIVE_INFINITY, delayMs: RETRY_MS };
+    this.#ports.report("moved", move);
+  }
+
+  #take(incoming: Incoming, mayTake: boolean): Change | undefined {
+    const decided = targetStep(incoming, this.#ports.statuses.of(incoming.move.from)?.record);
+    if (decided || incoming.isSealed) return decided;
+    const isSilent = this.#ports.now() - this.#batchAt > IMPORT_TIMEOUT_MS;
+    return isSilent || !mayTake ? { type: "withdraw", id: incoming.move.id } : undefined;
+  }
+
+  /** Starts again after any other change of the record, and after a slice that was not logged. */
+  #sweepOn(version: number): Step {
+    if (this.#sweep?.version !== version) this.#sweep = { next: this.#ports.startSweep(), version };
+    const { keys, isLast } = this.#sweep.next();
+    this.#sweep.version++;
+    return { change: { type: "sweep", version, isLast }, rows: keys };
+  }
+
+  #answer({ from }: Move): void {
+    if (!this.#isStopped && this.#ports.isCurrent()) this.#ports.send(from, this.#statusMessage());
+  }
+
+  /** Tells all members at once of each step, but not of each batch. */
+  #announce(record: ShardRecord | undefined): void {
+    const { outgoing, incoming, hasLeftovers } = record ?? {};
+    const heard = record ? "" : this.#ports.statuses.of(0)?.term;
+    const summary = `${outgoing?.move.id} ${outgoing?.stage} ${incoming?.move.id} ${hasLeftovers} ${heard}`;
+    const now = this.#ports.now();
+    const isOwnOld = this.#ports.statuses.of(this.#ports.shard)?.record?.version !== record?.version;
+    const isDue = summary !== this.#announced.summary || now - this.#announced.at >= STATUS_EVERY_MS;
+    if (!isDue && !(isOwnOld && !incoming && !hasLeftovers)) return;
+    this.#announced = { summary, at: now };
+    this.#ports.broadcast(this.#statusMessage());
+  }
+
+  #statusMessage(): Message {
+    const { shard, member, term, statuses } = this.#ports;
+    const status: Status = {
+      ...{ shard, member, term, heardTerm: statuses.of(0)?.term, record: this.#ports.record() },
+      ...{ keys: this.#ports.countKeys(), keysCopied: this.#sender?.copy.keys ?? 0 },
+      ...{ failure: this.#failure, pausesMs: this.#pausesMs, ...this.#ports.obstacles() },
+    };
+    statuses.hear(status);
+    return { type: "status", status };
+  }
+}

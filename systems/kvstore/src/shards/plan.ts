@@ -1,0 +1,54 @@
+/** The coordinator's decisions: which shard gives how many slots to which. */
+import { hasAccepted, isBusy, ownSlots, type ShardRecord } from "./record.ts";
+import { countSlots, SLOTS } from "./slot.ts";
+import type { Order, Status, Statuses } from "./status.ts";
+
+/** How many slots the shard should own. */
+export const quotaOf = (shard: number, wanted: number): number =>
+  shard >= wanted ? 0 : Math.floor(SLOTS / wanted) + (shard < SLOTS % wanted ? 1 : 0);
+
+export type Joined = Status & { readonly record: ShardRecord };
+
+export const joinedTo = (storeId: string | undefined, statuses: Statuses): readonly Joined[] =>
+  statuses
+    .all()
+    .filter((status): status is Joined => status.record !== undefined && status.record.storeId === storeId)
+    .sort((a, b) => a.shard - b.shard);
+
+/** How many slots each shard has once the moves under way are done. */
+export function slotsAfterMoves(records: readonly ShardRecord[]): ReadonlyMap<number, number> {
+  const counts = new Map(records.map((record) => [record.shard, countSlots(ownSlots(record))]));
+  const add = (shard: number, count: number): void => void counts.set(shard, (counts.get(shard) ?? 0) + count);
+  for (const { outgoing } of records) {
+    if (!outgoing) continue;
+    const { move, stage } = outgoing;
+    if (stage !== "released") add(move.from, -countSlots(move.slots));
+    if (!records.some((record) => hasAccepted(record, move))) add(move.to, countSlots(move.slots));
+  }
+  return counts;
+}
+
+/**
+ * The moves to begin now. Slots only go from shards above their quota to shards below it, so none moves twice. There are
+ * no orders while the records don't add up, because some are old or missing.
+ */
+export function planMoves(storeId: string, statuses: Statuses, wanted: number): readonly Order[] {
+  const joined = joinedTo(storeId, statuses);
+  const counts = slotsAfterMoves(joined.map(({ record }) => record));
+  if ([...counts.values()].reduce((sum, count) => sum + count, 0) !== SLOTS) return [];
+  const awaited = new Set(joined.map(({ record }) => record.outgoing?.move.to));
+  const idle = joined
+    .filter(({ shard, record, obstacle }) => statuses.isReachable(shard) && !isBusy(record) && obstacle === undefined)
+    .filter(({ shard }) => !awaited.has(shard))
+    .map((status) => ({ ...status, surplus: (counts.get(status.shard) ?? 0) - quotaOf(status.shard, wanted) }));
+  const sources = idle.filter(({ surplus }) => surplus > 0).sort((a, b) => b.surplus - a.surplus);
+  const targets = idle
+    .filter(({ surplus, noRoom }) => surplus < 0 && noRoom === undefined)
+    .sort((a, b) => a.surplus - b.surplus);
+  return sources.flatMap(({ shard, surplus, record }, i) => {
+    const target = targets[i];
+    return target
+      ? [{ from: shard, to: target.shard, count: Math.min(surplus, -target.surplus), version: record.version }]
+      : [];
+  });
+}

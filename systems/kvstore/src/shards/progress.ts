@@ -1,0 +1,87 @@
+/** How far the store is from the wanted number of shards, for operators. */
+import { type Joined, joinedTo, quotaOf, slotsAfterMoves } from "./plan.ts";
+import { isBusy, ownSlots } from "./record.ts";
+import { countSlots, SLOTS } from "./slot.ts";
+import type { Statuses } from "./status.ts";
+import type { MoveProgress, Progress, ShardProgress } from "./types.ts";
+
+const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0);
+
+/** `present` are the shards that have members. */
+export function progressOf(
+  storeId: string | undefined,
+  statuses: Statuses,
+  wanted: number | undefined,
+  present: readonly number[],
+): Progress {
+  const joined = joinedTo(storeId, statuses);
+  const numbers = new Set([...Array(wanted ?? 0).keys(), ...present, ...joined.map(({ shard }) => shard)]);
+  const shards = [...numbers]
+    .sort((a, b) => a - b)
+    .map((shard) => rowOf(shard, joined, statuses))
+    .filter(({ shard, slots, isBusy }) => shard < (wanted ?? 0) || present.includes(shard) || slots > 0 || isBusy);
+  const moves = joined.flatMap(moveOf);
+  const counts = slotsAfterMoves(joined.map(({ record }) => record));
+  const surplusOf = (shard: number): number =>
+    wanted === undefined ? 0 : Math.max(0, (counts.get(shard) ?? 0) - quotaOf(shard, wanted));
+  const slotsLeft = sum(shards.map(({ shard }) => surplusOf(shard))) + sum(moves.map(({ slots }) => slots));
+  const keysLeftIn = ({ shard, slots, keys }: ShardProgress): number => {
+    const copying = moves.find(({ from, stage }) => from === shard && stage !== "released");
+    const share = (surplusOf(shard) + (copying?.slots ?? 0)) / Math.max(1, slots);
+    return Math.max(0, Math.round(keys * share) - (copying?.keysCopied ?? 0));
+  };
+  const served = sum(shards.filter(({ isReachable }) => isReachable).map(({ slots }) => slots));
+  const isDone = ({ shard, slots, isReachable, isBusy }: ShardProgress): boolean =>
+    wanted !== undefined && slots === quotaOf(shard, wanted) && !isBusy && (isReachable || shard >= wanted);
+  const isBalanced = served === SLOTS && shards.every(isDone);
+  const unheard = SLOTS - sum([...counts.values()]);
+  const waitsFor = [
+    ...shards.flatMap(({ shard }) => problemsOf(shard, storeId, statuses)),
+    ...(joined.length > 0 && unheard > 0 && moves.length === 0
+      ? [`no shard has said that it owns ${unheard} slots`]
+      : []),
+  ];
+  return {
+    ...{ wanted: wanted ?? null, isBalanced, shards, moves, slotsLeft, keysLeft: sum(shards.map(keysLeftIn)) },
+    slotsUnavailable: Math.max(0, SLOTS - served),
+    waitsFor: isBalanced ? [] : waitsFor,
+    pausesMs: joined.flatMap(({ pausesMs }) => pausesMs),
+  };
+}
+
+function rowOf(shard: number, joined: readonly Joined[], statuses: Statuses): ShardProgress {
+  const status = joined.find((other) => other.shard === shard);
+  // A target that has sealed needs its source's word.
+  const isNeeded = joined.some(({ record }) => record.incoming?.move.from === shard);
+  return {
+    shard,
+    slots: status ? countSlots(ownSlots(status.record)) : 0,
+    keys: statuses.of(shard)?.keys ?? 0,
+    isReachable: statuses.isReachable(shard),
+    isBusy: isNeeded || (status !== undefined && isBusy(status.record)),
+  };
+}
+
+function moveOf({ record: { outgoing }, keysCopied }: Joined): readonly MoveProgress[] {
+  if (!outgoing) return [];
+  const { from, to, slots } = outgoing.move;
+  return [{ from, to, slots: countSlots(slots), stage: outgoing.stage, keysCopied }];
+}
+
+function problemsOf(shard: number, storeId: string | undefined, statuses: Statuses): readonly string[] {
+  const status = statuses.of(shard);
+  if (!status || !statuses.isReachable(shard)) return [`shard ${shard} has no primary that can be reached`];
+  const { record, obstacle, noRoom, failure } = status;
+  const move = (record?.outgoing ?? record?.incoming)?.move;
+  const [partner, incarnation] = move?.from === shard ? [move.to, move.target] : [move?.from, move?.source];
+  const other = partner === undefined ? undefined : statuses.of(partner);
+  const problems = [
+    obstacle && `moves no slots: ${obstacle}`,
+    noRoom && `takes no slots: ${noRoom}`,
+    failure && `gave up its last move: ${failure}`,
+    record && record.storeId !== storeId && "has the disks of another store; it stays out until they are emptied",
+    other && other.record?.incarnation !== incarnation && `is in a move with shard ${partner}, which has lost its data`,
+    shard === 0 && !record && storeId !== undefined && "has lost its data, and takes no slots that others may own",
+  ];
+  return problems.flatMap((problem) => (problem ? [`shard ${shard} ${problem}`] : []));
+}

@@ -1,0 +1,169 @@
+/**
+ * What a shard has written in its log about slots, and the only ways in which that changes. Every member applies the same
+ * changes, so a change that no longer fits, because it was delayed or is repeated, must do nothing.
+ *
+ * Invariants, which `applyChange` keeps:
+ * 1. A shard's claims are only of moves that it took part in, and a slot's epoch never falls.
+ * 2. A shard is in at most one move, and begins none while it has leftovers. So all its hidden keys are of one kind.
+ * 3. A released move is never given up, and a sealed one only on its source's word.
+ */
+import { countSlots, highestSlots, intersection, SLOTS, type SlotRanges, without } from "./slot.ts";
+import type { Claim } from "./types.ts";
+
+export interface Move {
+  /** Never used again. */
+  readonly id: string;
+  readonly from: number;
+  readonly to: number;
+  readonly slots: SlotRanges;
+  /** The epoch that the slots have afterwards. */
+  readonly epoch: number;
+  /** The incarnations of the two shards. */
+  readonly source: string;
+  readonly target: string;
+  /** The first version of the source's record that has the move. */
+  readonly begunIn: number;
+}
+
+export interface Outgoing {
+  readonly move: Move;
+  readonly stage: "copying" | "frozen" | "released";
+}
+
+export interface Incoming {
+  readonly move: Move;
+  /** How many batches of rows are stored. */
+  readonly batches: number;
+  readonly isSealed: boolean;
+}
+
+export interface ShardRecord {
+  readonly storeId: string;
+  readonly shard: number;
+  /** Tells this record from that of a shard with the same number on other disks. */
+  readonly incarnation: string;
+  /** Grows with each change. */
+  readonly version: number;
+  /** The slots that the shard owns or has given away, in order. */
+  readonly claims: readonly Claim[];
+  readonly outgoing?: Outgoing | undefined;
+  readonly incoming?: Incoming | undefined;
+  /** Whether there may be keys of other shards' slots, apart from those of `incoming`. */
+  readonly hasLeftovers: boolean;
+  /** How many keys are incoming or left over. Not known after a restore. */
+  readonly hiddenKeys: number;
+}
+
+export type Change =
+  /** Shard 0 takes all slots with this; any other shard takes none. */
+  | { readonly type: "join"; readonly storeId: string; readonly shard: number; readonly incarnation: string }
+  // The source's steps:
+  | ({ readonly type: "begin"; readonly version: number; readonly count: number } & Pick<Move, "id" | "to" | "target">)
+  | { readonly type: "freeze" | "abort" | "finish"; readonly id: string }
+  | { readonly type: "release"; readonly id: string; readonly keys: number }
+  // The target's steps. It withdraws of its own accord, and discards what the source has given up.
+  | { readonly type: "stage"; readonly move: Move; readonly batch: number; readonly isLast: boolean }
+  | { readonly type: "withdraw" | "discard" | "accept"; readonly id: string }
+  // Removes some leftovers.
+  | { readonly type: "sweep"; readonly version: number; readonly isLast: boolean };
+
+export const ownClaims = ({ claims, shard }: ShardRecord): readonly Claim[] =>
+  claims.filter((claim) => claim.shard === shard);
+
+const slotsOf = (claims: readonly Claim[]): SlotRanges => claims.map(({ first, last }) => [first, last]);
+
+export const ownSlots = (record: ShardRecord): SlotRanges => slotsOf(ownClaims(record));
+
+export const isBusy = ({ outgoing, incoming, hasLeftovers }: ShardRecord): boolean =>
+  outgoing !== undefined || incoming !== undefined || hasLeftovers;
+
+/** Whether the move's target has owned the slots since. Only one move can have given them this epoch. */
+export const hasAccepted = ({ claims, incarnation }: ShardRecord, move: Move): boolean =>
+  incarnation === move.target && latestEpoch(claims, move.slots) >= move.epoch;
+
+const latestEpoch = (claims: readonly Claim[], slots: SlotRanges): number =>
+  claims
+    .filter(({ first, last }) => intersection([[first, last]], slots).length > 0)
+    .reduce((latest, { epoch }) => Math.max(latest, epoch), 0);
+
+/** Returns undefined if the change does not fit. */
+export function applyChange(record: ShardRecord | undefined, change: Change): ShardRecord | undefined {
+  if (change.type === "join") return record ? undefined : joined(change);
+  const fields = record && changedFields(record, change);
+  return record && fields && { ...record, ...fields, version: record.version + 1 };
+}
+
+function joined({ storeId, shard, incarnation }: Change & { type: "join" }): ShardRecord {
+  const claims = shard === 0 ? [{ first: 0, last: SLOTS - 1, shard, epoch: 1 }] : [];
+  return { storeId, shard, incarnation, version: 1, claims, hasLeftovers: false, hiddenKeys: 0 };
+}
+
+type Fields = Partial<ShardRecord> | undefined;
+
+function changedFields(record: ShardRecord, change: Exclude<Change, { type: "join" }>): Fields {
+  if (change.type === "begin") return begun(record, change);
+  if (change.type === "stage") return staged(record, change);
+  if (change.type === "sweep") {
+    if (change.version !== record.version || !record.hasLeftovers) return undefined;
+    return change.isLast ? { hasLeftovers: false, hiddenKeys: 0 } : {};
+  }
+  const { outgoing, incoming, claims } = record;
+  if (outgoing?.move.id === change.id) {
+    const { move, stage } = outgoing;
+    if (change.type === "freeze" && stage === "copying") return { outgoing: { move, stage: "frozen" } };
+    if (change.type === (stage === "released" ? "finish" : "abort")) return { outgoing: undefined };
+    if (change.type === "release" && stage === "frozen") {
+      const leftovers = { hasLeftovers: change.keys > 0, hiddenKeys: change.keys };
+      return { outgoing: { move, stage: "released" }, claims: claimsAfter(claims, move), ...leftovers };
+    }
+  }
+  if (incoming?.move.id !== change.id) return undefined;
+  if (change.type === "accept" && incoming.isSealed)
+    return { incoming: undefined, claims: claimsAfter(claims, incoming.move), hiddenKeys: 0 };
+  const mayDrop = change.type === "discard" || (change.type === "withdraw" && !incoming.isSealed);
+  return mayDrop ? { incoming: undefined, hasLeftovers: true } : undefined;
+}
+
+function begun(record: ShardRecord, { version, count, id, to, target }: Change & { type: "begin" }): Fields {
+  const slots = highestSlots(ownSlots(record), count);
+  if (version !== record.version || isBusy(record) || to === record.shard || countSlots(slots) === 0) return undefined;
+  const epoch = latestEpoch(record.claims, slots) + 1;
+  const move = { id, from: record.shard, to, slots, epoch, source: record.incarnation, target, begunIn: version + 1 };
+  return { outgoing: { move, stage: "copying" } };
+}
+
+function staged(record: ShardRecord, { move, batch, isLast }: Change & { type: "stage" }): Fields {
+  const { incoming } = record;
+  const fits =
+    batch === 0
+      ? !isBusy(record) && mayTake(record, move)
+      : incoming?.move.id === move.id && incoming.batches === batch && !incoming.isSealed;
+  return fits ? { incoming: { move, batches: batch + 1, isSealed: isLast } } : undefined;
+}
+
+const mayTake = (record: ShardRecord, move: Move): boolean =>
+  move.target === record.incarnation &&
+  !hasAccepted(record, move) &&
+  intersection(ownSlots(record), move.slots).length === 0;
+
+function claimsAfter(claims: readonly Claim[], { slots, to, epoch }: Move): readonly Claim[] {
+  const kept = claims.flatMap((claim) =>
+    without([[claim.first, claim.last]], slots).map(([first, last]) => ({ ...claim, first, last })),
+  );
+  const merged: Claim[] = [];
+  for (const [first, last] of slots) {
+    const start = merged.at(-1)?.last === first - 1 ? (merged.pop() as Claim).first : first;
+    merged.push({ first: start, last, shard: to, epoch });
+  }
+  return [...kept, ...merged].sort((a, b) => a.first - b.first);
+}
+
+/**
+ * The record after all keys were removed or replaced, which ends a copy in either direction. Undefined if that must
+ * not happen now: the keys of a sealed move may already be this shard's, or may stay the source's.
+ */
+export function afterWipe(record: ShardRecord, hasLeftovers: boolean): ShardRecord | undefined {
+  if (record.incoming?.isSealed) return undefined;
+  const outgoing = record.outgoing?.stage === "released" ? record.outgoing : undefined;
+  return { ...record, version: record.version + 1, outgoing, incoming: undefined, hasLeftovers, hiddenKeys: 0 };
+}

@@ -1,0 +1,77 @@
+/** The source's side of one move until the target has sealed it: sends batch after batch, and says when to freeze. */
+import { isBusy, type Move, type Outgoing } from "./record.ts";
+import type { Message, Status } from "./status.ts";
+
+/** The rows of some slots, while clients go on writing (store/slots/copy.ts). */
+export interface Copy {
+  /** The next batch. The target must store them all, in order. */
+  next(isFrozen: boolean): Uint8Array;
+  /** Whether all keys were walked, and few changes are left, or they don't get fewer. */
+  readonly isCaughtUp: boolean;
+  /** Whether the batches so far make up the present rows. */
+  readonly isDrained: boolean;
+  /** Whether so many changes wait that writers must wait too. */
+  readonly isBehind: boolean;
+  /** Whether it takes too much memory to follow so many slots at once. */
+  readonly isTooLarge: boolean;
+  readonly keys: number;
+  stop(): void;
+}
+
+export type Verdict =
+  | { readonly kind: "wait" | "freeze" }
+  /** `isLasting`: another attempt would probably end in the same way. */
+  | { readonly kind: "abort"; readonly reason: string; readonly isLasting: boolean };
+
+const WAIT: Verdict = { kind: "wait" };
+const RESEND_MS = 1000;
+/** How long the target may take for a batch. Writers wait while the slots are frozen, so that is given up sooner. */
+const TIMEOUTS_MS = { copying: 15_000, frozen: 2500 };
+
+export class Sender {
+  readonly move: Move;
+  readonly copy: Copy;
+  readonly #send: (message: Message, rows: Uint8Array) => void;
+  #last: { readonly message: Message & { type: "stage" }; readonly rows: Uint8Array; readonly at: number } | undefined;
+  #resendAt = 0;
+
+  constructor(move: Move, copy: Copy, send: (message: Message, rows: Uint8Array) => void) {
+    this.move = move;
+    this.copy = copy;
+    this.#send = send;
+  }
+
+  step(stage: Outgoing["stage"], target: Status | undefined, now: number): Verdict {
+    const { move } = this;
+    const incoming = target?.record?.incoming;
+    const stored = incoming?.move.id === move.id ? incoming.batches : 0;
+    const sent = this.#last ? this.#last.message.batch + 1 : 0;
+    const abort = (why: string, isLasting = false): Verdict => ({
+      kind: "abort",
+      reason: `shard ${move.to} ${why}`,
+      isLasting,
+    });
+    const refusal = target?.obstacle ?? target?.noRoom;
+    if (refusal !== undefined) return abort(`takes no slots: ${refusal}`, target?.noRoom !== undefined);
+    if (stored < sent - 1) return abort("has dropped the keys that it was sent");
+    if (stored === 0 && target?.record && isBusy(target.record)) return abort("was busy with another move");
+    if (!this.#last || stored === sent) return this.#goOn(stage === "frozen", sent, now);
+    if (now - this.#last.at > TIMEOUTS_MS[stage === "frozen" ? "frozen" : "copying"]) return abort("did not answer");
+    if (now >= this.#resendAt) this.#transmit(now);
+    return WAIT;
+  }
+
+  #goOn(isFrozen: boolean, batch: number, now: number): Verdict {
+    if (!isFrozen && batch > 0 && this.copy.isCaughtUp) return { kind: "freeze" };
+    const rows = this.copy.next(isFrozen);
+    const isLast = isFrozen && this.copy.isDrained;
+    this.#last = { message: { type: "stage", move: this.move, batch, isLast }, rows, at: now };
+    this.#transmit(now);
+    return WAIT;
+  }
+
+  #transmit(now: number): void {
+    this.#resendAt = now + RESEND_MS;
+    if (this.#last) this.#send(this.#last.message, this.#last.rows);
+  }
+}

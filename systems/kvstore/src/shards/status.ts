@@ -1,0 +1,75 @@
+/** What the primaries of shards tell each other, and what a member remembers of it. */
+import type { Change, ShardRecord } from "./record.ts";
+
+/** Why a shard takes no part in moves now, as ends of sentences for the operator. */
+export interface Obstacles {
+  /** Keeps it from giving and from taking slots. */
+  readonly obstacle?: string | undefined;
+  /** Keeps it only from taking them. */
+  readonly noRoom?: string | undefined;
+}
+
+export interface Status extends Obstacles {
+  readonly shard: number;
+  /** The primary's id. */
+  readonly member: string;
+  /** Differs each time that a member becomes the primary. */
+  readonly term: string;
+  /** The term of shard 0 that the primary had heard of. It proves to shard 0 that the status is not an old one. */
+  readonly heardTerm: string | undefined;
+  /** Committed. Undefined until the shard has joined the store. */
+  readonly record: ShardRecord | undefined;
+  readonly keys: number;
+  readonly keysCopied: number;
+  /** Why its last move was given up, until one succeeds. */
+  readonly failure: string | undefined;
+  readonly pausesMs: readonly number[];
+}
+
+/** From the coordinator. It only holds for that version of the source's record. */
+export interface Order {
+  readonly from: number;
+  readonly to: number;
+  readonly count: number;
+  readonly version: number;
+}
+
+export type Message =
+  | { readonly type: "status"; readonly status: Status }
+  | ({ readonly type: "order" } & Order)
+  /** The target answers with its status. */
+  | (Change & { readonly type: "stage" });
+
+export const STATUS_EVERY_MS = 1000;
+const SILENCE_MS = 5 * STATUS_EVERY_MS;
+
+export class Statuses {
+  readonly #now: () => number;
+  readonly #known = new Map<number, { readonly status: Status; readonly heardAt: number }>();
+
+  constructor(now: () => number) {
+    this.#now = now;
+  }
+
+  /** Keeps the status unless a newer one is known. The versions of two incarnations tell nothing, so silence decides. */
+  hear(status: Status): void {
+    const [known, heard] = [this.of(status.shard)?.record, status.record];
+    const isNewer =
+      known === undefined ||
+      (heard?.incarnation === known.incarnation ? heard.version >= known.version : !this.isReachable(status.shard));
+    if (isNewer) this.#known.set(status.shard, { status, heardAt: this.#now() });
+  }
+
+  of(shard: number): Status | undefined {
+    return this.#known.get(shard)?.status;
+  }
+
+  all(): readonly Status[] {
+    return Array.from(this.#known.values(), ({ status }) => status);
+  }
+
+  isReachable(shard: number): boolean {
+    const known = this.#known.get(shard);
+    return known !== undefined && this.#now() - known.heardAt < SILENCE_MS;
+  }
+}

@@ -1,0 +1,39 @@
+/** A backup of a shard has the keys of its own slots, and says which these are. It has no record, so it fits any store. */
+import { ownClaims, ownSlots, type ShardRecord } from "../../shards/record.ts";
+import { slotOf, slotTable } from "../../shards/slot.ts";
+import type { SnapshotSlots } from "../../shards/types.ts";
+import { spreadIdIn } from "../collections/head.ts";
+import { ownerOf } from "../collections/spread.ts";
+import type { Row } from "../keyspace.ts";
+import { PAUSE, type SnapshotContent } from "../snapshot.ts";
+import { SLICE_BYTES, SLICE_ROWS } from "./copy.ts";
+import { isSlotsRow } from "./fence.ts";
+
+export const slotsIn = (record: ShardRecord): SnapshotSlots => ({
+  storeId: record.storeId,
+  shard: record.shard,
+  claims: ownClaims(record),
+});
+
+/** Walk the rows before the parts. */
+export function ownContent(record: ShardRecord, { rows, parts }: SnapshotContent): SnapshotContent {
+  const owned = slotTable(ownSlots(record));
+  const hidden = new Set<number | undefined>();
+  const isOwn = ({ key, stored }: Row): boolean => {
+    if (owned[slotOf(key)] === 1) return true;
+    hidden.add(spreadIdIn(stored));
+    return false;
+  };
+  return { rows: only(rows, isOwn), parts: only(parts, ({ key }) => !isSlotsRow(key) && !hidden.has(ownerOf(key))) };
+}
+
+function* only(rows: Iterable<Row>, isWanted: (row: Row) => boolean): Generator<Row> {
+  let passed = 0;
+  for (const row of rows) {
+    if (isWanted(row)) yield row;
+    else passed += 1 / SLICE_ROWS + row.stored.length / SLICE_BYTES;
+    if (passed < 1) continue;
+    passed = 0;
+    yield PAUSE;
+  }
+}

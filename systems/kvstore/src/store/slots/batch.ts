@@ -1,0 +1,96 @@
+/**
+ * The rows of a move, as they go to the target and into its log.
+ *
+ *     batch = (kind (8 bit) | length (varint) | key | length (varint) | value)*
+ *
+ * A long value is cut. Each piece but the last ends a batch, and the last comes with the row's own kind plus `IS_JOINED`.
+ */
+import { ByteReader, sizedLength, writeSized } from "../bytes.ts";
+
+/** These numbers are stored in logs and must never change. */
+export const ITEMS = {
+  /** A key and its stored value. If that is the head of a large collection, its parts follow. */
+  key: 1,
+  /** The new head of a large collection whose parts the target has. */
+  head: 2,
+  removeKey: 3,
+  /** The key whose collection the next parts belong to, if it has not come in this batch. */
+  owner: 4,
+  /** Its key is without the collection's id, which differs between shards. */
+  part: 5,
+  removePart: 6,
+  piece: 7,
+  /** The key is a kind of notes (notes.ts). */
+  removeNotes: 8,
+  /** The key is the kind, a space, and the name. */
+  note: 9,
+} as const;
+
+export const IS_JOINED = 0x80;
+
+export interface Item {
+  readonly kind: number;
+  readonly key: Buffer;
+  readonly value: Buffer;
+}
+
+/** A batch takes the target some milliseconds, and fits into an entry at the lowest MAX_VALUE_MIB. */
+const MAX_ITEMS = 4096;
+const BATCH_BYTES = 512 * 1024;
+const NOTHING = Buffer.alloc(0);
+
+export function* itemsIn(batch: Uint8Array): Generator<Item> {
+  for (const reader = new ByteReader(batch); !reader.atEnd; )
+    yield { kind: reader.byte(), key: reader.sized(), value: reader.sized() };
+}
+
+export class BatchWriter {
+  readonly #complete: Buffer[] = [];
+  #bytes = Buffer.allocUnsafe(BATCH_BYTES);
+  #at = 0;
+  #items = 0;
+  #owner: Uint8Array | undefined;
+
+  get isEmpty(): boolean {
+    return this.#complete.length === 0 && this.#items === 0;
+  }
+
+  /** How full the next batch is; 1 or more when it is complete. */
+  get fill(): number {
+    return this.#complete.length + Math.max(this.#at / BATCH_BYTES, this.#items / MAX_ITEMS);
+  }
+
+  /** Copies the bytes. For a part, `owner` is the key of its collection. */
+  add(kind: number, key: Uint8Array, value: Uint8Array = NOTHING, owner?: Uint8Array): void {
+    let rest = value;
+    for (; rest.length > BATCH_BYTES; rest = rest.subarray(BATCH_BYTES)) {
+      this.#write(ITEMS.piece, NOTHING, rest.subarray(0, BATCH_BYTES));
+      this.#cut();
+    }
+    if (owner && owner !== this.#owner) this.#write(ITEMS.owner, owner, NOTHING);
+    this.#write(rest === value ? kind : kind | IS_JOINED, key, rest);
+    this.#owner = owner ?? key;
+    if (this.#at >= BATCH_BYTES || this.#items >= MAX_ITEMS) this.#cut();
+  }
+
+  /** The next batch, which may be empty. */
+  take(): Buffer {
+    if (this.#complete.length === 0) this.#cut();
+    return this.#complete.shift() as Buffer;
+  }
+
+  #write(kind: number, key: Uint8Array, value: Uint8Array): void {
+    const end = this.#at + 1 + sizedLength(key) + sizedLength(value);
+    if (end > this.#bytes.length) this.#bytes = Buffer.concat([this.#bytes], end);
+    this.#bytes[this.#at] = kind;
+    this.#at = writeSized(this.#bytes, value, writeSized(this.#bytes, key, this.#at + 1));
+    this.#items++;
+  }
+
+  #cut(): void {
+    this.#complete.push(Buffer.from(this.#bytes.subarray(0, this.#at)));
+    this.#at = 0;
+    this.#items = 0;
+    this.#owner = undefined;
+  }
+}

@@ -1,0 +1,22 @@
+/** The operation by which a shard's record changes. No client can send it. */
+import { applyChange, type Change } from "../../shards/record.ts";
+import type { Fence } from "./fence.ts";
+import { Import } from "./import.ts";
+
+const NOTHING = Buffer.alloc(0);
+
+/** Arguments: the change as JSON, and its batch, if it has one. Answers 1 if the change has fitted, else 0. */
+export function changeSlots(fence: Fence, [text, batch = NOTHING]: readonly Buffer[]): number {
+  const change = JSON.parse(String(text)) as Change;
+  const record = applyChange(fence.record, change);
+  if (!record || (change.type === "join" && fence.whyNotJoin(change.shard) !== undefined)) return 0;
+  const rows = new Import(fence, record.version);
+  try {
+    rows.run(batch);
+  } catch (error) {
+    fence.write({ ...record, incoming: undefined, hasLeftovers: true });
+    throw error;
+  }
+  fence.write({ ...record, hiddenKeys: Math.max(0, record.hiddenKeys + rows.addedKeys) });
+  return 1;
+}

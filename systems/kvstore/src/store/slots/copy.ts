@@ -1,0 +1,225 @@
+/**
+ * Copies the rows of some slots while clients go on writing. It walks the live keys in slices, and notes which rows change
+ * behind the walk; those are sent again, as they are by then. So no view of the tree stays open, a hot key costs one note,
+ * and the target has the source's rows whenever no note is left.
+ */
+import type { Copy } from "../../shards/sender.ts";
+import { type SlotRanges, slotOf, slotTable } from "../../shards/slot.ts";
+import { spreadIdIn } from "../collections/head.ts";
+import { ID_BYTES, idBytes, ownerOf } from "../collections/spread.ts";
+import { markOf, type NoteKind, walkNotes } from "../notes.ts";
+import { BatchWriter, ITEMS } from "./batch.ts";
+import type { Fence } from "./fence.ts";
+
+/** A slice of the walk ends after so many rows or bytes, whoever's they are. */
+export const SLICE_ROWS = 16_384;
+export const SLICE_BYTES = 8 * 1024 * 1024;
+/** With more changed rows, they take turns with the walk. */
+const MANY_CHANGES = 16_384;
+/** With more, writers wait. */
+const MAX_CHANGES = 131_072;
+/** The slots are frozen once so few are left, or after so many batches of changes. */
+const FEW_CHANGES = 1024;
+const MAX_CATCH_UPS = 64;
+const MAX_COLLECTIONS = 200_000;
+/** Users go first, so that they are replaced in one batch. */
+const NOTE_ORDER: readonly NoteKind[] = ["users", "libraries", "scripts"];
+
+/** A large collection whose head was sent. Keys are Latin-1 text here, which sorts as their bytes do. */
+interface Collection {
+  readonly name: string;
+  readonly id: number;
+  /** The last part that was walked; undefined once all were. */
+  cursor: string | undefined;
+  changed: Set<string> | undefined;
+}
+
+const textOf = (key: Uint8Array): string => (key as Buffer).toString("latin1");
+const bytesOf = (text: string): Buffer => Buffer.from(text, "latin1");
+
+export class SlotCopy implements Copy {
+  keys = 0;
+  readonly #fence: Fence;
+  readonly #slots: Uint8Array;
+  readonly #writer = new BatchWriter();
+  /** The last key that was walked. */
+  #cursor: Buffer | undefined;
+  #isWalked = false;
+  /** The key at the cursor, while its collection is not sent entirely. */
+  #unfinished: string | undefined;
+  readonly #changed = new Set<string>();
+  #changedParts = 0;
+  #catchUps = 0;
+  readonly #byName = new Map<string, Collection>();
+  readonly #byId = new Map<number, Collection>();
+  /** The marks of the notes that were sent, until they were compared for the last time. */
+  #marks: Map<NoteKind, string | undefined> | undefined;
+
+  /** One copy may run on a store at a time. `withNotes`: the target gets the users, libraries and scripts too. */
+  constructor(fence: Fence, slots: SlotRanges, withNotes: boolean) {
+    this.#fence = fence;
+    this.#slots = slotTable(slots);
+    fence.keys.onWrite = (key) => this.#noteKey(key);
+    fence.space.parts.onWrite = (key) => this.#notePart(key as Buffer);
+    this.#marks = withNotes ? new Map() : undefined;
+    this.#sendNotes();
+  }
+
+  get #backlog(): number {
+    return this.#changed.size + this.#changedParts;
+  }
+
+  get isCaughtUp(): boolean {
+    if (!this.#isWalked || !this.#writer.isEmpty) return false;
+    return this.#backlog <= FEW_CHANGES || this.#catchUps >= MAX_CATCH_UPS;
+  }
+
+  get isDrained(): boolean {
+    return this.#isWalked && this.#changed.size === 0 && this.#writer.isEmpty;
+  }
+
+  get isBehind(): boolean {
+    return this.#backlog > MAX_CHANGES;
+  }
+
+  get isTooLarge(): boolean {
+    return this.#byName.size > MAX_COLLECTIONS;
+  }
+
+  next(isFrozen: boolean): Uint8Array {
+    if (isFrozen) {
+      this.#sendNotes();
+      this.#marks = undefined;
+    }
+    if (this.#isWalked) {
+      this.#catchUps++;
+      this.#sendChanged(1);
+    } else {
+      if (this.#backlog > MANY_CHANGES) this.#sendChanged(0.5);
+      this.#walk();
+    }
+    return this.#writer.take();
+  }
+
+  stop(): void {
+    this.#fence.keys.onWrite = undefined;
+    this.#fence.space.parts.onWrite = undefined;
+  }
+
+  #noteKey(key: Uint8Array): void {
+    if (this.#slots[slotOf(key)] === 0) return;
+    if (this.#isWalked || (this.#cursor && Buffer.compare(key, this.#cursor) <= 0)) this.#changed.add(textOf(key));
+  }
+
+  /** Not every change of a part changes its head too. */
+  #notePart(key: Buffer): void {
+    const collection = this.#byId.get(ownerOf(key));
+    if (!collection) return;
+    const text = textOf(key);
+    if (collection.cursor !== undefined && text > collection.cursor) return;
+    collection.changed ??= new Set();
+    if (!collection.changed.has(text)) this.#changedParts++;
+    collection.changed.add(text);
+    this.#changed.add(collection.name);
+  }
+
+  #walk(): void {
+    if (this.#unfinished !== undefined && !this.#sendAgain(this.#unfinished, 1)) return;
+    this.#unfinished = undefined;
+    let [rows, sizeBytes] = [0, 0];
+    let last: Buffer | undefined;
+    this.#isWalked = true;
+    for (const { key, stored } of this.#fence.keys.rows(
+      this.#cursor ? { start: this.#cursor, afterStart: true } : {},
+    )) {
+      if (this.#writer.fill >= 1 || ++rows > SLICE_ROWS || sizeBytes > SLICE_BYTES || this.#unfinished !== undefined) {
+        this.#isWalked = false;
+        break;
+      }
+      last = key;
+      sizeBytes += stored.length;
+      if (this.#slots[slotOf(key)] === 0) continue;
+      this.keys++;
+      if (spreadIdIn(stored) === undefined) this.#writer.add(ITEMS.key, key, stored);
+      else if (!this.#send(textOf(key), key, stored, 1)) this.#unfinished = textOf(key);
+    }
+    this.#isWalked &&= this.#unfinished === undefined;
+    if (last) this.#cursor = Buffer.from(last);
+  }
+
+  #sendChanged(maxFill: number): void {
+    for (const name of this.#changed) {
+      if (this.#writer.fill >= maxFill) return;
+      this.#changed.delete(name);
+      if (!this.#sendAgain(name, maxFill)) this.#changed.add(name);
+    }
+  }
+
+  #sendAgain(name: string, maxFill: number): boolean {
+    if (this.#writer.fill >= maxFill) return false;
+    const key = bytesOf(name);
+    return this.#send(name, key, this.#fence.keys.get(key), maxFill);
+  }
+
+  /** Returns whether all that the target lacks of this key has fitted. */
+  #send(name: string, key: Buffer, stored: Buffer | undefined, maxFill: number): boolean {
+    const id = stored && spreadIdIn(stored);
+    const sent = this.#byName.get(name);
+    // If the collection was sent under another name meanwhile, the changes since were noted for that one.
+    const isKnown = sent !== undefined && sent.id === id && this.#byId.get(id) === sent;
+    if (sent && !isKnown) this.#drop(sent);
+    this.#writer.add(!stored ? ITEMS.removeKey : isKnown ? ITEMS.head : ITEMS.key, key, stored);
+    return id === undefined || this.#sendParts(isKnown ? sent : this.#follow(name, id), key, maxFill);
+  }
+
+  #follow(name: string, id: number): Collection {
+    const collection = { name, id, cursor: textOf(idBytes(id)), changed: undefined };
+    this.#byName.set(name, collection);
+    this.#byId.set(id, collection);
+    return collection;
+  }
+
+  #drop(collection: Collection): void {
+    this.#changedParts -= collection.changed?.size ?? 0;
+    this.#byName.delete(collection.name);
+    if (this.#byId.get(collection.id) === collection) this.#byId.delete(collection.id);
+  }
+
+  #sendParts(collection: Collection, owner: Buffer, maxFill: number): boolean {
+    const { parts } = this.#fence.space;
+    const writer = this.#writer;
+    const add = (key: Buffer, stored: Buffer | undefined): void =>
+      writer.add(stored ? ITEMS.part : ITEMS.removePart, key.subarray(ID_BYTES), stored, owner);
+    // While the walk goes on, changes take at most half of the room, or it might never end.
+    const changesFill = collection.cursor === undefined ? maxFill : (writer.fill + maxFill) / 2;
+    for (const text of collection.changed ?? []) {
+      if (writer.fill >= changesFill) break;
+      collection.changed?.delete(text);
+      this.#changedParts--;
+      add(bytesOf(text), parts.get(bytesOf(text)));
+    }
+    if (collection.changed?.size === 0) collection.changed = undefined;
+    else if (collection.changed) this.#changed.add(collection.name);
+    if (collection.cursor === undefined) return true;
+    const span = { start: bytesOf(collection.cursor), afterStart: true, end: idBytes(collection.id + 1) };
+    for (const { key, stored } of parts.rows({ ...span, includeEnd: false })) {
+      add(key, stored);
+      if (writer.fill < maxFill) continue;
+      collection.cursor = textOf(key);
+      return false;
+    }
+    collection.cursor = undefined;
+    return true;
+  }
+
+  #sendNotes(): void {
+    const { parts } = this.#fence.space;
+    for (const kind of NOTE_ORDER) {
+      const mark = markOf(parts, kind)?.toString("hex");
+      if (!this.#marks || (this.#marks.has(kind) && this.#marks.get(kind) === mark)) continue;
+      this.#marks.set(kind, mark);
+      this.#writer.add(ITEMS.removeNotes, bytesOf(kind));
+      for (const [name, text] of walkNotes(parts, kind)) this.#writer.add(ITEMS.note, bytesOf(`${kind} ${name}`), text);
+    }
+  }
+}

@@ -1,0 +1,101 @@
+/** Stores a batch (batch.ts) among the hidden keys. Nobody is told of the changes. */
+import { KvStoreError, newerVersion } from "../../errors.ts";
+import { decode, encode, spreadIdIn, typeOf } from "../collections/head.ts";
+import { idBytes, newSpread, Spread } from "../collections/spread.ts";
+import { markOf, NOTE_EDITS, type NoteChange, type NoteKind, noteArguments, walkNotes } from "../notes.ts";
+import { expiryIn } from "../value.ts";
+import { IS_JOINED, ITEMS, itemsIn } from "./batch.ts";
+import { type Fence, PIECES } from "./fence.ts";
+
+export class Import {
+  /** How many more keys there are than before. */
+  addedKeys = 0;
+  readonly #fence: Fence;
+  readonly #version: number;
+  readonly #pieces: Spread;
+  /** The start of the keys of the parts that come next. */
+  #prefix: Buffer | undefined;
+
+  /** `version` is that of the record, which differs for each batch. */
+  constructor(fence: Fence, version: number) {
+    this.#fence = fence;
+    this.#version = version;
+    this.#pieces = new Spread(fence.space.parts, 0);
+  }
+
+  /** Throws `corrupt` for a batch that does not fit the ones before. Some of its rows may be stored by then. */
+  run(batch: Uint8Array): void {
+    for (const { kind, key, value } of itemsIn(batch))
+      this.#store(kind & ~IS_JOINED, key, kind & IS_JOINED ? this.#joined(value) : value);
+  }
+
+  #store(kind: number, key: Buffer, value: Buffer): void {
+    const { space, keys } = this.#fence;
+    if (kind === ITEMS.key || kind === ITEMS.head) this.#replace(key, value, kind === ITEMS.head);
+    else if (kind === ITEMS.removeKey) this.#replace(key, undefined, false);
+    else if (kind === ITEMS.owner) this.#prefix = idBytes(idIn(keys.outline(this.#foreign(key))));
+    else if (kind === ITEMS.part) space.parts.put(this.#partKey(key), value);
+    else if (kind === ITEMS.removePart) space.parts.remove(this.#partKey(key));
+    else if (kind === ITEMS.piece) this.#pieces.put(PIECES, this.#version, value);
+    else if (kind === ITEMS.removeNotes) this.#removeNotes(key.toString() as NoteKind);
+    else if (kind === ITEMS.note) this.#addNote(key.toString("latin1"), value);
+    else throw newerVersion(`a moved row of kind ${kind}`);
+  }
+
+  #replace(key: Buffer, value: Buffer | undefined, hasParts: boolean): void {
+    const { space, keys } = this.#fence;
+    const old = keys.outline(this.#foreign(key));
+    const isSpread = value !== undefined && spreadIdIn(value) !== undefined;
+    const id = !isSpread ? undefined : hasParts ? idIn(old) : newSpread(space.parts).id;
+    this.#prefix = id === undefined ? undefined : idBytes(id);
+    if (value || old) space.replaceHidden(key, value && id !== undefined ? withId(value, id) : value, old);
+    this.addedKeys += (value ? 1 : 0) - (old ? 1 : 0);
+  }
+
+  #foreign(key: Buffer): Buffer {
+    if (!this.#fence.isForeign(key)) throw misfit("a key of one of this shard's own slots");
+    return key;
+  }
+
+  #partKey(rest: Buffer): Buffer {
+    if (!this.#prefix) throw misfit("a part without its collection");
+    return Buffer.concat([this.#prefix, rest]);
+  }
+
+  #joined(last: Buffer): Buffer {
+    const pieces = [...this.#pieces.range(PIECES)];
+    const value = Buffer.concat([...pieces.map((piece) => piece.value), last]);
+    for (const { key } of pieces) this.#pieces.remove(PIECES, key);
+    return value;
+  }
+
+  #removeNotes(kind: NoteKind): void {
+    const { parts } = this.#fence.space;
+    if (markOf(parts, kind) === undefined) return;
+    const removals = Array.from(walkNotes(parts, kind), ([name]): NoteChange => [name, undefined]);
+    this.#changeNotes(kind, removals);
+  }
+
+  #addNote(key: string, text: Buffer): void {
+    const space = key.indexOf(" ");
+    this.#changeNotes(key.slice(0, space) as NoteKind, [[key.slice(space + 1), text]]);
+  }
+
+  #changeNotes(kind: NoteKind, changes: readonly NoteChange[]): void {
+    const mark = Buffer.from(`${this.#fence.record?.incarnation} ${this.#version}`);
+    NOTE_EDITS.note(this.#fence.space, noteArguments(kind, mark, changes) as readonly Buffer[]);
+  }
+}
+
+function idIn(stored: Buffer | undefined): number {
+  const id = stored && spreadIdIn(stored);
+  if (id === undefined) throw misfit("changes of a collection that is not here");
+  return id;
+}
+
+function withId(stored: Buffer, id: number): Buffer {
+  const kind = typeOf(stored);
+  return kind === "string" ? stored : encode(kind, { ...decode(stored), id }, expiryIn(stored));
+}
+
+const misfit = (what: string): KvStoreError => new KvStoreError("corrupt", `A move has sent ${what}.`);

@@ -1,0 +1,21 @@
+/** Finds the keys of other shards' slots that a shard still has. Only the primary walks; the log has just their names. */
+import type { Sweep } from "../../shards/mover.ts";
+import { BatchWriter, ITEMS } from "./batch.ts";
+import { SLICE_ROWS } from "./copy.ts";
+import type { Fence } from "./fence.ts";
+
+export function startSweep(fence: Fence): Sweep {
+  const writer = new BatchWriter();
+  let from = {};
+  return () => {
+    let rows = 0;
+    for (const { key } of fence.keys.rows({ ...from, keysOnly: true })) {
+      if (writer.fill >= 1 || ++rows > SLICE_ROWS) {
+        from = { start: Buffer.from(key) };
+        return { keys: writer.take(), isLast: false };
+      }
+      if (fence.isForeign(key)) writer.add(ITEMS.removeKey, key);
+    }
+    return { keys: writer.take(), isLast: true };
+  };
+}

@@ -1,0 +1,105 @@
+/** Shards of real members in this process: how a store becomes sharded, grows and shrinks, and when it refuses to. */
+import { until } from "@coracle/testing";
+import { expect, it } from "vitest";
+import type { Group, Member } from "./support/group.ts";
+import { askOf, connectTo, Sharded, shardsOf } from "./support/shards.ts";
+
+const KEYS = Array.from({ length: 300 }, (_, i) => `key-${i}`);
+const LIBRARY = "#!lua name=lib\nredis.register_function('answer', function() return 42 end)";
+
+const slotsOf = (member: Member): number[] =>
+  shardsOf(member)
+    .progress()
+    .shards.map(({ slots }) => slots);
+
+const saysSoon = (member: Member, sentence: RegExp): Promise<void> =>
+  until(() => sentence.test(shardsOf(member).progress().waitsFor.join("\n")), String(sentence));
+
+it("turns a running store into shard 0, and spreads its keys, users and functions, and gathers them again", async () => {
+  await using store = await Sharded.create({ shards: 1 });
+  const first = await store.primary(0);
+  await using client = await connectTo(first);
+  await client.askAll(KEYS.map((key) => ["SET", key, key]));
+  await client.ask("FUNCTION", "LOAD", LIBRARY);
+  await client.ask("ACL", "SETUSER", "ann", "on", ">secret", "+get", "~*");
+  const sha = String(await client.ask("SCRIPT", "LOAD", "return 7"));
+  expect([shardsOf(first).isOn, shardsOf(first).busPort]).toEqual([false, 0]);
+
+  await Promise.all([store.addShard(1), store.addShard(2)]);
+  store.want(3);
+  await store.balanced();
+  expect(slotsOf(first)).toEqual([5462, 5461, 5461]);
+  const third = await store.primary(2);
+  expect(shardsOf(third).map()).toEqual(shardsOf(first).map());
+  expect(await askOf(third, "FCALL", "answer", "0")).toBe(42);
+  expect(await askOf(third, "EVALSHA", sha, "0")).toBe(7);
+  expect(String(await askOf(third, "ACL", "USERS"))).toBe("ann,default");
+  const sizes = await Promise.all([0, 1, 2].map(async (shard) => askOf(await store.primary(shard), "DBSIZE")));
+  expect((sizes as number[]).reduce((sum, size) => sum + size)).toBe(KEYS.length);
+  for (const key of KEYS.slice(0, 12)) expect(String(await askOf(await store.ownerOf(key), "GET", key))).toBe(key);
+
+  const left: unknown[] = [];
+  shardsOf(third).onSlotsLeft((slots) => left.push(...slots));
+  const [{ first: from, last } = { first: 0, last: 0 }] = shardsOf(third)
+    .map()
+    .filter(({ shard }) => shard === 2);
+  store.want(1);
+  await store.balanced();
+  expect([slotsOf(third), left]).toEqual([[16_384, 0, 0], [[from, last]]]);
+  expect(shardsOf(third).route(from, false)).toEqual({ kind: "moved", shard: 0 });
+  expect((await client.askAll(KEYS.map((key) => ["GET", key]))).map(String)).toEqual(KEYS);
+  expect(third.replica.store.fence.keys.size).toBe(0);
+});
+
+it("keeps a shard 0 that has lost its disks from taking any slot", async () => {
+  await using store = await Sharded.create({ shards: 2, wanted: 2 });
+  await store.balanced();
+  await (store.groups[0] as Group)[Symbol.asyncDispose]();
+  await store.addShard(0);
+  const emptied = await store.primary(0);
+  await saysSoon(emptied, /shard 0 has lost its data/);
+  expect(emptied.replica.store.fence.record).toBeUndefined();
+  expect([0, 16_383].map((slot) => shardsOf(emptied).route(slot, true).kind)).toEqual(["unknown", "moved"]);
+});
+
+it("moves no slots in async mode, and says so", async () => {
+  await using store = await Sharded.create({ shards: 2, wanted: 2, argv: ["--replication-mode", "async"] });
+  const first = await store.primary(0);
+  await saysSoon(first, /shard 1 moves no slots: REPLICATION_MODE is async/);
+  await until(() => slotsOf(first)[0] === 16_384);
+  expect(shardsOf(first).progress()).toMatchObject({ isBalanced: false, slotsLeft: 8192, moves: [] });
+});
+
+it("stays without shards while another database has keys, and says so", async () => {
+  await using store = await Sharded.create({ shards: 1 });
+  const first = await store.primary(0);
+  await using client = await connectTo(first);
+  await client.askAll([
+    ["SELECT", "3"],
+    ["SET", "key", "value"],
+  ]);
+  store.want(1);
+  await saysSoon(first, /shards have only database 0, and others hold 1 keys/);
+  expect(shardsOf(first).isOn).toBe(false);
+  await client.ask("FLUSHDB");
+  await store.balanced();
+  await expect(client.ask("SET", "key", "value")).rejects.toThrow(/database 0/);
+});
+
+it("moves no slots to a full disk, nor while they are held, and goes on afterwards", async () => {
+  await using store = await Sharded.create({ shards: 1, wanted: 1 });
+  const first = await store.primary(0);
+  const full = await store.addShard(1);
+  Object.assign((await full.primary()).replica.disk, { refusal: () => "the disk is full" });
+  store.want(2);
+  await saysSoon(first, /shard 1 takes no slots: the disk is full/);
+  const hold = new AbortController();
+  await shardsOf(first).holdMoves(hold.signal);
+  Object.assign((await full.primary()).replica.disk, { refusal: () => undefined });
+  await until(
+    () => shardsOf(first).progress().waitsFor.join() === "shard 0 moves no slots: a backup or restore is under way",
+  );
+  expect(slotsOf(first)).toEqual([16_384, 0]);
+  hold.abort();
+  await store.balanced();
+});

@@ -1,0 +1,261 @@
+/** The steps of a move on two real stores, one at a time, with whatever clients may do between them. */
+import { Random } from "@coracle/sim";
+import { testSeed } from "@coracle/testing";
+import { expect, it } from "vitest";
+import { Client } from "../src/cli/client.ts";
+import type { Change, Move } from "../src/shards/record.ts";
+import { SLOTS, slotOf } from "../src/shards/slot.ts";
+import { spreadIdIn } from "../src/store/collections/head.ts";
+import { idBytes, isNote, ownerOf } from "../src/store/collections/spread.ts";
+import { encodeEntry, type Operation } from "../src/store/entry.ts";
+import { operation } from "../src/store/operations.ts";
+import { SlotCopy } from "../src/store/slots/copy.ts";
+import { startSweep } from "../src/store/slots/sweep.ts";
+import { decodeSnapshot } from "../src/store/snapshot.ts";
+import { expiryIn } from "../src/store/value.ts";
+import { startSolo } from "./support/solo-server.ts";
+
+/** The upper half of the slots moves. */
+const moves = (key: string): boolean => slotOf(Buffer.from(key)) >= SLOTS / 2;
+const [LEAVING, STAYING] = ["{a}", "{b}"];
+const count = (length: number, prefix: string): string[] => Array.from({ length }, (_, i) => prefix + i);
+
+async function startShard(shard: number) {
+  const solo = await startSolo();
+  const client = await Client.open({ host: "127.0.0.1", port: solo.server.port, timeoutMs: 60_000 });
+  const { fence } = solo.store;
+  const run = async (one: Operation, now = Date.now()) =>
+    ((await solo.log.propose(encodeEntry(now, [one]))) as unknown[])[0];
+  const change = async (wanted: Change, rows: Uint8Array = Buffer.alloc(0)) =>
+    run(operation("slots", JSON.stringify(wanted), rows));
+  await change({ type: "join", storeId: "store", shard, incarnation: `shard-${shard}` });
+  const sweep = async () => {
+    for (const next = startSweep(fence); fence.record?.hasLeftovers; ) {
+      const { keys, isLast } = next();
+      await change({ type: "sweep", version: fence.record.version, isLast }, keys);
+    }
+    while (solo.store.nextReap() === 0) await run(operation("reap", "5000"));
+  };
+  const stop = async () => {
+    await client[Symbol.asyncDispose]();
+    await solo[Symbol.asyncDispose]();
+  };
+  return { ...solo, fence, client, run, change, sweep, [Symbol.asyncDispose]: stop };
+}
+
+type Shard = Awaited<ReturnType<typeof startShard>>;
+
+async function begin(source: Shard, target: Shard) {
+  const version = source.fence.record?.version ?? 0;
+  await source.change({ type: "begin", id: "m", version, count: SLOTS / 2, to: 1, target: "shard-1" });
+  const move = source.fence.record?.outgoing?.move as Move;
+  const copy = new SlotCopy(source.fence, move.slots, true);
+  let batch = 0;
+  const send = async (isFrozen = false) => {
+    const rows = copy.next(isFrozen);
+    const isLast = isFrozen && copy.isDrained;
+    expect(await target.change({ type: "stage", move, batch: batch++, isLast }, rows)).toBe(1);
+  };
+  const seal = async () => {
+    while (!copy.isCaughtUp) await send();
+    await source.change({ type: "freeze", id: "m" });
+    while (!target.fence.record?.incoming?.isSealed) await send(true);
+    copy.stop();
+  };
+  const release = () => source.change({ type: "release", id: "m", keys: target.fence.record?.hiddenKeys ?? 0 });
+  const handOver = async () => {
+    await release();
+    await target.change({ type: "accept", id: "m" });
+    await source.change({ type: "finish", id: "m" });
+  };
+  return { copy, send, seal, release, handOver };
+}
+
+/** The stored rows of the keys that move, without the ids of collections. */
+function rowsOf({ fence }: Shard): Map<string, string> {
+  const found = new Map<string, string>();
+  for (const { key, stored } of fence.keys.rows({})) {
+    if (!moves(String(key))) continue;
+    const id = spreadIdIn(stored);
+    const hex = stored.toString("hex");
+    if (id === undefined) found.set(String(key), hex);
+    else {
+      const parts = fence.space.parts.rows({ start: idBytes(id), end: idBytes(id + 1) });
+      const texts = Array.from(parts, (part) => part.key.toString("hex", 6) + part.stored.toString("hex"));
+      found.set(
+        String(key),
+        `${expiryIn(stored)} ${hex.slice(hex.indexOf(idBytes(id).toString("hex")) + 12)} ${texts}`,
+      );
+    }
+  }
+  return found;
+}
+
+function orphansIn({ fence }: Shard): number {
+  const ids = new Set(Array.from(fence.keys.rows({}), ({ stored }) => spreadIdIn(stored)));
+  return [...fence.space.parts.rows({})].filter(({ key }) => !isNote(key) && !ids.has(ownerOf(key))).length;
+}
+
+function randomWrite(random: Random): string[] {
+  const tag = random.chance(0.8) ? LEAVING : STAYING;
+  const name = (type: string): string => `${tag}${type}${random.int(3)}`;
+  const type = random.pick(["hash", "list", "zset", "set", "stream"]);
+  const items = (length: number): string[] => Array.from({ length }, () => `item-${random.int(6000)}`);
+  const pairs = (length: number): string[] => items(length).flatMap((item) => [String(random.int(1000)), item]);
+  const writes: (() => string[])[] = [
+    () => ["SET", `key-${random.int(12_000)}`, `${random.int(100)}`, "EX", "9000"],
+    () => ["DEL", `key-${random.int(12_000)}`],
+    () => ["HSET", name("hash"), ...pairs(300).reverse()],
+    () => ["HDEL", name("hash"), ...items(100)],
+    () => ["HEXPIRE", name("hash"), "9000", "FIELDS", "50", ...items(50)],
+    () => ["RPUSH", name("list"), ...items(500)],
+    () => ["LPOP", name("list"), "100"],
+    () => ["ZADD", name("zset"), ...pairs(300)],
+    () => ["SADD", name("set"), ...items(400)],
+    () => ["SUNIONSTORE", name("set"), name("set"), name("set")],
+    () => ["XADD", name("stream"), "*", "field", "value"],
+    () => ["XREADGROUP", "GROUP", "g", `c${random.int(3)}`, "COUNT", "1", "STREAMS", name("stream"), ">"],
+    () => ["XGROUP", "CREATE", name("stream"), "g", "0", "MKSTREAM"],
+    () => ["RENAME", name(type), name(type)],
+    () => ["COPY", name(type), name(type), "REPLACE"],
+    () => [random.pick(["PERSIST", "PERSIST", "DEL"]), name(type)],
+    () => ["EXPIRE", name(type), "9000"],
+  ];
+  return random.pick(writes)();
+}
+
+it("gives the target the source's rows, whatever is written between the batches", async () => {
+  await using source = await startShard(0);
+  await using target = await startShard(1);
+  const random = new Random(testSeed);
+  const write = (length: number) =>
+    source.client.askAll(Array.from({ length }, () => randomWrite(random))).catch(() => {});
+  await source.client.askAll(count(12_000, "key-").map((key) => ["SET", key, "v"]));
+  await source.client.ask("SET", `${LEAVING}long`, Buffer.alloc(1_300_000, "0123456789"));
+  await source.client.ask("RPUSH", `${LEAVING}long items`, "first", Buffer.alloc(700_000, "abc"), "last");
+  await source.client.ask("HSET", `${LEAVING}hash0`, ...count(6000, "item-").flatMap((item) => [item, "1"]));
+  await source.client.ask("ZADD", `${LEAVING}zset0`, ...count(6000, "item-").flatMap((item) => ["1", item]));
+  await write(60);
+  const move = await begin(source, target);
+  for (let batches = 0; batches < 25; batches++) {
+    await move.send();
+    await write(random.int(20));
+  }
+  // So many arguments are prepared on another thread.
+  await source.client.ask("SADD", `${LEAVING}wide`, ...count(300, "item-"));
+  await move.send();
+  await source.client.ask("SADD", `${LEAVING}wide`, ...count(40_000, "more-"));
+  await move.seal();
+  const rows = rowsOf(source);
+  const size = (await source.client.ask("DBSIZE")) as number;
+  await move.handOver();
+  const arrived = rowsOf(target);
+  expect([...rows.keys()].filter((key) => rows.get(key) !== arrived.get(key))).toEqual([]);
+  expect([arrived.size, await target.client.ask("DBSIZE")]).toEqual([rows.size, rows.size]);
+  expect(await source.client.ask("DBSIZE")).toBe(size - rows.size);
+  await Promise.all([source.sweep(), target.sweep()]);
+  expect([rowsOf(source).size, orphansIn(source), orphansIn(target)]).toEqual([0, 0, 0]);
+  expect(await source.client.ask("DBSIZE")).toBe(size - rows.size);
+});
+
+async function backupOf({ store }: Shard) {
+  const found = { keys: [] as string[], owners: new Set<number>(), claims: [] as unknown };
+  for await (const part of decodeSnapshot((await store.backup()).chunks)) {
+    if ("header" in part) found.claims = part.header.slots?.claims;
+    if ("rows" in part) found.keys.push(...part.rows.map(({ key }) => String(key)));
+    if ("parts" in part) for (const { key } of part.parts) if (!isNote(key)) found.owners.add(ownerOf(key));
+  }
+  return { ...found, owners: found.owners.size };
+}
+
+it("shows a key only in the shard that owns its slot", async () => {
+  await using source = await startShard(0);
+  await using target = await startShard(1);
+  await source.client.ask("XADD", LEAVING, "*", "f", "v");
+  await source.client.ask("XADD", STAYING, "*", "f", "v");
+  const changed: unknown[] = [];
+  const shown = async (shard: Shard) => [String(await shard.client.ask("KEYS", "*")), await shard.client.ask("DBSIZE")];
+  const move = await begin(source, target);
+  source.store.onChange = (key) => changed.push(key);
+  target.store.onChange = (key) => changed.push(key);
+  await move.seal();
+  expect([await shown(source), await shown(target)]).toEqual([
+    ["{a},{b}", 2],
+    ["", 0],
+  ]);
+  expect(await source.client.ask("XLEN", LEAVING)).toBe(1);
+  expect(await target.client.ask("RANDOMKEY")).toBeNull();
+  expect(await backupOf(target)).toEqual({ keys: [], owners: 0, claims: [] });
+  await expect(target.client.ask("XLEN", LEAVING)).rejects.toThrow(/^TRYAGAIN slot 15495/);
+  await move.handOver();
+  expect([await shown(source), await shown(target)]).toEqual([
+    [STAYING, 1],
+    [LEAVING, 1],
+  ]);
+  const claims = [{ first: 0, last: 8191, shard: 0, epoch: 1 }];
+  expect(await backupOf(source)).toEqual({ keys: [STAYING], owners: 1, claims });
+  for (const words of [
+    ["XLEN", LEAVING],
+    ["SET", LEAVING, "late"],
+    ["DEL", LEAVING],
+  ])
+    await expect(source.client.ask(...words)).rejects.toThrow(/^TRYAGAIN slot 15495/);
+  await source.sweep();
+  expect([changed, source.fence.keys.size]).toEqual([[], 1]);
+});
+
+it("does not reap a key on its way, which the source may have renewed", async () => {
+  await using source = await startShard(0);
+  await using target = await startShard(1);
+  await source.client.ask("XADD", LEAVING, "*", "f", "v");
+  await source.client.ask("EXPIRE", LEAVING, "1000");
+  const move = await begin(source, target);
+  await move.send();
+  await source.client.ask("PERSIST", LEAVING);
+  expect(target.store.nextReap()).toBeUndefined();
+  await target.run(operation("reap", "10"), Date.now() + 2_000_000);
+  await move.seal();
+  await move.handOver();
+  expect(await target.client.ask("XLEN", LEAVING)).toBe(1);
+});
+
+it("gives a move up if a write reaches a frozen slot", async () => {
+  await using source = await startShard(0);
+  await using target = await startShard(1);
+  const move = await begin(source, target);
+  await move.seal();
+  await source.client.ask("SET", STAYING, "other slots go on");
+  expect(source.fence.record?.outgoing?.stage).toBe("frozen");
+  await source.client.ask("SET", LEAVING, "kept");
+  expect(await move.release()).toBe(0);
+  expect(String(await source.client.ask("GET", LEAVING))).toBe("kept");
+});
+
+async function restore({ client }: Shard, ...keys: string[]): Promise<void> {
+  const [id] = (await client.ask("REPLACEMENT", "BEGIN")) as [Buffer];
+  await client.ask("REPLACEMENT", "PART", id, "0", ...keys.flatMap((key) => [key, "", "restored"]));
+  await client.ask("REPLACEMENT", "FINISH", id, "1");
+}
+
+it.each([
+  ["FLUSHALL", (shard: Shard) => shard.client.ask("FLUSHALL")],
+  ["a restore", (shard: Shard) => restore(shard, STAYING)],
+])("keeps the slots through %s, which ends a copy and is refused once the target has sealed", async (_, wipe) => {
+  await using source = await startShard(0);
+  await using target = await startShard(1);
+  await source.client.ask("SET", LEAVING, "v");
+  const first = await begin(source, target);
+  await first.send();
+  await Promise.all([wipe(source), wipe(target)]);
+  first.copy.stop();
+  expect([source.fence.record?.outgoing, target.fence.record?.incoming]).toEqual([undefined, undefined]);
+  expect(String(await target.client.ask("KEYS", "*"))).toBe("");
+  await Promise.all([source.sweep(), target.sweep()]);
+  expect(target.fence.keys.size).toBe(0);
+  await source.client.ask("SET", LEAVING, "again");
+  const second = await begin(source, target);
+  await second.seal();
+  await expect(wipe(target)).rejects.toThrow(/^TRYAGAIN slots are being handed over/);
+  await second.handOver();
+  expect(String(await target.client.ask("GET", LEAVING))).toBe("again");
+});
