@@ -22,6 +22,10 @@ export function program(name: string): string | undefined {
   );
 }
 
+/** Like `program`, for a certain version, whose path must be in this environment variable. */
+export const programIn = (variable: string, what: string): string | undefined =>
+  process.env[variable] || missing(what, `${variable} does not name it`);
+
 /**
  * Loads npm packages that are installed outside of this tree, in a `node_modules` folder beside the programs on the
  * PATH. If one is missing, does the same as `program`.
@@ -37,10 +41,10 @@ export function libraries(...names: readonly string[]): NodeJS.Require | undefin
 
 const pathFolders = (): readonly string[] => (process.env.PATH ?? "").split(delimiter);
 
-function missing(what: string): undefined {
+function missing(what: string, why = "not on the PATH"): undefined {
   if (process.env.CORACLE_REQUIRE_PROGRAMS)
-    throw new TypeError(`${what}: not on the PATH, and CORACLE_REQUIRE_PROGRAMS says that no test may skip`);
-  console.warn(`SKIPPED: ${what}: not on the PATH; the tests that drive it do not run.`);
+    throw new TypeError(`${what}: ${why}, and CORACLE_REQUIRE_PROGRAMS says that no test may skip`);
+  console.warn(`SKIPPED: ${what}: ${why}; the tests that drive it do not run.`);
   return undefined;
 }
 

@@ -7,11 +7,11 @@ import { mkdir, open, readdir, rename, rm, stat, writeFile } from "node:fs/promi
 import { basename, join } from "node:path";
 import { KvStoreError } from "../errors.ts";
 import { itemsIn } from "../rdb/content.ts";
-import { dumpOf } from "../rdb/writer.ts";
+import { dumpOf, type RdbTarget } from "../rdb/writer.ts";
 import { type Reply, Status } from "../reply.ts";
 import { type BackupFormat, type BackupKind, backupName, listBackups, PARTIAL } from "./backup-file.ts";
 import { Client, type Target } from "./client.ts";
-import { checkDump } from "./from-redis.ts";
+import { checkDumps } from "./from-redis.ts";
 import { findReplica } from "./members.ts";
 import { keysIn } from "./snapshot-keys.ts";
 
@@ -24,6 +24,8 @@ export interface BackupOptions {
   readonly fromReplica?: boolean;
   /** `rdb` makes a dump for Redis. Default: `kvstore`. */
   readonly format?: BackupFormat;
+  /** Which servers a dump is for. */
+  readonly rdbFor?: RdbTarget | undefined;
   /** Default `kvstore`. */
   readonly kind?: BackupKind;
   readonly now?: Date;
@@ -52,7 +54,7 @@ export async function backup(options: BackupOptions): Promise<BackupResult> {
   const file = join(dir, backupName(kind, now, epoch, index, format));
   const partial = `${file}${PARTIAL}`;
   try {
-    const written = await (format === "rdb" ? writeDump : writeChecked)(partial, chunksFrom(client));
+    const written = await (format === "rdb" ? writeDump : writeChecked)(partial, chunksFrom(client), options.rdbFor);
     // Write the checksum first, so that every backup with its final name has one.
     await writeFile(`${file}.sha256`, `${written.sha256}  ${basename(file)}\n`, { flush: true });
     await rename(partial, file);
@@ -114,12 +116,16 @@ async function writeChecked(
  * Writes the same data as a dump for Redis. The snapshot is checked as it arrives, and the dump is read back before it
  * gets its final name.
  */
-async function writeDump(path: string, chunks: AsyncIterable<Buffer>): ReturnType<typeof writeChecked> {
+async function writeDump(
+  path: string,
+  chunks: AsyncIterable<Buffer>,
+  target?: RdbTarget,
+): ReturnType<typeof writeChecked> {
   const file = await open(path, "wx");
   const hash = createHash("sha256");
   let sizeBytes = 0;
   try {
-    for await (const chunk of dumpOf(itemsIn(keysIn(chunks)))) {
+    for await (const chunk of dumpOf(itemsIn(keysIn(chunks), `${path}.parts`), target)) {
       await file.writeFile(chunk);
       hash.update(chunk);
       sizeBytes += chunk.length;
@@ -128,7 +134,7 @@ async function writeDump(path: string, chunks: AsyncIterable<Buffer>): ReturnTyp
   } finally {
     await file.close();
   }
-  const { keys } = await checkDump(path);
+  const { keys } = await checkDumps([path], { skipsUnsupported: true });
   return { keys, sizeBytes, sha256: hash.digest("hex") };
 }
 

@@ -37,6 +37,8 @@ export class Client implements AsyncDisposable {
     this.#timeoutMs = target.timeoutMs;
     socket.on("data", (chunk) => {
       this.#parser.push(chunk);
+      // A snapshot may come faster than it is used.
+      if (!this.#wake) socket.pause();
       this.#wake?.();
     });
     socket.on("close", () => this.#fail(`${addressOf(target)} closed the connection.`));
@@ -82,10 +84,11 @@ export class Client implements AsyncDisposable {
       if (reply !== undefined) return reply;
       if (this.#failure) throw this.#failure;
       // The time-out only applies while a reply is expected.
-      this.#socket.setTimeout(this.#timeoutMs);
+      this.#socket.setTimeout(this.#timeoutMs).resume();
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
       });
+      this.#wake = undefined;
       this.#socket.setTimeout(0);
     }
   }

@@ -1,158 +1,251 @@
 /**
- * `kvstore restore` with data of Redis: from a dump file (RDB), or from a running Redis, which sends its dump as it
- * would to a replica.
+ * `kvstore restore` with data of Redis or Valkey. The dumps are read twice: once to find all that can't be kept, before
+ * anything is sent, and once to send them.
  */
-import { createReadStream } from "node:fs";
-import { mkdir, open, rename, rm } from "node:fs/promises";
-import { connect, type Socket } from "node:net";
+import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { connect as connectTls } from "node:tls";
 import { KvStoreError, messageOf } from "../errors.ts";
-import { commandsFor, type Words } from "../rdb/commands.ts";
-import { rdbItems } from "../rdb/reader.ts";
+import { bytesOf, KeyCommands, type Words } from "../rdb/commands.ts";
+import { isDump, piecesInFile } from "../rdb/files.ts";
+import { shown } from "../rdb/format.ts";
+import { type DumpLimits, problemOf } from "../rdb/limits.ts";
+import { unsupported } from "../rdb/primitives.ts";
+import type { KeyName, Piece, Unsupported } from "../rdb/types.ts";
+import { DEFAULT_REQUEST_LIMITS } from "../resp/limits.ts";
 import { DATABASES } from "../store/databases/directory.ts";
-import { MAX_KEY_BYTES } from "../store/keyspace.ts";
-import { encodeRequest } from "./client.ts";
+import { findBackup } from "./backup-file.ts";
+import type { Client } from "./client.ts";
+import { fetchDumps } from "./fetch-dumps.ts";
+import type { ReplaceOptions } from "./replace.ts";
 
-const MAGIC = "REDIS";
-const BATCH_BYTES = 256 * 1024;
-const SILENCE_MS = 60_000;
-
-/** Whether the file is a Redis dump. */
-export async function isDump(path: string): Promise<boolean> {
-  const file = await open(path, "r");
-  try {
-    const start = Buffer.alloc(MAGIC.length);
-    await file.read(start, 0, MAGIC.length, 0);
-    return start.toString("latin1") === MAGIC;
-  } finally {
-    await file.close();
-  }
+export interface Source {
+  /** A file or a folder. */
+  readonly path: string;
+  /** Further dumps, such as those of a cluster's other nodes. */
+  readonly more?: readonly string[] | undefined;
+  /** Which file of the folder, or `latest`. Or the URL of a Redis, whose dumps are first stored in the folder. */
+  readonly from: string;
 }
 
-export interface CheckedDump {
-  readonly file: string;
+/** The dumps that the source stands for; undefined if it is a backup of kvstore. */
+export async function findDumps({ path, more = [], from }: Source): Promise<readonly string[] | undefined> {
+  const isUrl = /^rediss?:/.test(from);
+  if (isUrl && more.length > 0) throw wrong("With the address of a Redis, name only the folder for its dumps");
+  if (isUrl) return fetchDumps(from, path);
+  const first = (await dumpInFolder(path, from)) ?? (await findBackup(path, from));
+  if (more.length === 0) return (await isDump(first)) ? [first] : undefined;
+  for (const file of [first, ...more])
+    if (!(await isDump(file))) throw wrong(`${file} is no dump of Redis, and only those can be restored together`);
+  return [first, ...more];
+}
+
+const wrong = (why: string): KvStoreError => new KvStoreError("bad-config", `${why}. Nothing was changed.`);
+
+/** For a folder of Redis, such as its `/data`. */
+async function dumpInFolder(path: string, from: string): Promise<string | undefined> {
+  if (!(await stat(path).catch(() => undefined))?.isDirectory()) return undefined;
+  const names = await readdir(path);
+  const dumps = names.filter((name) => /\.rdb(\.gz)?$/.test(name));
+  if (dumps.includes(from)) return join(path, from);
+  if (from !== "latest" || names.some((name) => name.endsWith(".kvbackup"))) return undefined;
+  const manifest = names.find((name) => name.endsWith(".manifest"));
+  if (manifest) return join(path, manifest);
+  if (dumps.length === 0) return undefined;
+  throw wrong(`${path} has no backup, but dumps of Redis. Name the files that you mean: ${dumps.join(", ")}`);
+}
+
+/** The longest word that the server takes. Older versions don't tell. */
+export async function askMaxWordBytes(client: Client): Promise<number> {
+  const [, bytes] = (await client.ask("CONFIG", "GET", "proto-max-bulk-len")) as readonly Buffer[];
+  return bytes ? Number(String(bytes)) : DEFAULT_REQUEST_LIMITS.maxBulkBytes;
+}
+
+export interface CheckOptions extends Partial<DumpLimits> {
+  /** Go on without what can't be kept. */
+  readonly skipsUnsupported?: boolean | undefined;
+  readonly now?: number;
+}
+
+export interface CheckedDumps {
+  readonly files: readonly string[];
+  /** All keys in the files, also expired and skipped ones. */
   readonly keys: number;
+  /** What is left out, as lines for people. */
+  readonly skipped: readonly string[];
+  readonly limits: DumpLimits;
 }
 
-/** Reads the whole dump before anything is changed. Rejects with `bad-snapshot` and the reason. */
-export async function checkDump(file: string): Promise<CheckedDump> {
-  let keys = 0;
-  for await (const item of rdbItems(createReadStream(file))) {
-    if ("library" in item) continue;
-    const { database, key } = item;
-    if (database >= DATABASES)
-      throw refused(`it has keys in database ${database}, but there are only 0 to ${DATABASES - 1} here`);
-    if (key.length > MAX_KEY_BYTES)
-      throw refused(`it has a key of ${key.length} bytes, but at most ${MAX_KEY_BYTES} are allowed here`);
-    keys++;
+/** The most keys that are named. */
+const MAX_NAMED = 100;
+
+/** Reads the whole dumps. Rejects with `bad-snapshot` if one is damaged, or has something that can't be kept. */
+export async function checkDumps(files: readonly string[], options: CheckOptions = {}): Promise<CheckedDumps> {
+  const { maxWordBytes = DEFAULT_REQUEST_LIMITS.maxBulkBytes, databases = DATABASES, now = Date.now() } = options;
+  const limits = { maxWordBytes, databases };
+  const skipped: string[] = [];
+  const libraries = new Map<string, Buffer>();
+  let [keys, problems] = [0, 0];
+  for (const file of files) {
+    /** Undefined once nothing more is to be said about the key. */
+    let name: KeyName | undefined;
+    const note = (piece: Piece): void => {
+      if (piece.kind === "key") [name, keys] = [isLive(piece, now) ? piece : undefined, keys + 1];
+      const { scope, reason } = problemOf(piece, limits) ?? conflictOf(piece, libraries) ?? {};
+      const subject = scope === "dump" ? file : scope && name && `the key ${describe(name)}`;
+      if (!subject) return;
+      if (++problems <= MAX_NAMED) skipped.push(`${subject} ${reason}${scope === "extra" ? WITHOUT : ""}`);
+      if (scope === "key") name = undefined;
+    };
+    for await (const pieces of piecesInFile(file)) pieces.forEach(note);
   }
-  return { file, keys };
+  if (problems > MAX_NAMED) skipped.push(`and ${problems - MAX_NAMED} more`);
+  if (problems > 0 && !options.skipsUnsupported) throw cannotKeep(skipped);
+  return { files, keys, skipped, limits };
 }
 
-const refused = (why: string): KvStoreError =>
-  new KvStoreError("bad-snapshot", `The dump can't be restored: ${why}. Nothing was changed.`);
+/** The nodes of a cluster each have their own libraries, usually the same. `known` gets those that are seen. */
+function conflictOf(piece: Piece, known: Map<string, Buffer>): Unsupported | undefined {
+  if (piece.kind !== "library") return undefined;
+  const name = /\bname=(\w+)/i.exec(piece.code.toString("latin1"))?.[1] ?? "";
+  const isSame = known.get(name)?.equals(piece.code) ?? true;
+  known.set(name, Buffer.from(piece.code));
+  return isSame ? undefined : unsupported("dump", `replaces the library ${name} of an earlier dump by other code`);
+}
 
-/** Yields batches of commands that create all keys, except for expired ones. Each begins in database 0. */
-export async function* dumpCommands(file: string, now: () => number): AsyncGenerator<readonly Words[]> {
-  let [batch, sizeBytes, database]: [Words[], number, number] = [[], 0, 0];
-  for await (const found of rdbItems(createReadStream(file))) {
-    if ("key" in found && found.expiresAt !== undefined && found.expiresAt <= now()) continue;
-    const commands: Iterable<Words> = "key" in found ? commandsFor(found) : [["FUNCTION", "LOAD", found.library]];
-    for (const words of commands) {
-      if ("key" in found && found.database !== database) {
-        database = found.database;
-        batch.push(["SELECT", String(database)]);
+const WITHOUT = " (the key itself can be restored)";
+
+const isLive = ({ expiresAt }: KeyName, now: number): boolean => expiresAt === undefined || expiresAt > now;
+
+const describe = ({ key, database }: KeyName): string => `${shown(key)}${database ? ` of database ${database}` : ""}`;
+
+const cannotKeep = (lines: readonly string[]): KvStoreError =>
+  new KvStoreError(
+    "bad-snapshot",
+    `Not all of the dump can be kept:\n${lines.map((line) => `  ${line}\n`).join("")}` +
+      "Nothing was changed. To restore the rest without these, add --skip-unsupported.",
+  );
+
+/** Whether a key is to be sent. */
+type Keeps = (database: number, key: Buffer) => boolean;
+
+/** Sends checked dumps, without expired keys and what can't be kept. */
+export const sendDumps =
+  ({ files, limits }: CheckedDumps, now: () => number, keeps: Keeps = () => true): ReplaceOptions["send"] =>
+  async (say) => {
+    const batches = new Batches();
+    const sendReady = async (): Promise<void> => {
+      for (const { words, subject } of batches.takeReady())
+        await say("DO", ...words).catch((error: unknown) => Promise.reject(about(subject, error)));
+    };
+    for (const [index, file] of files.entries()) {
+      const converter = new Converter(batches, { limits, now, keeps, isFirst: index === 0 });
+      for await (const pieces of piecesInFile(file)) {
+        for (const piece of pieces) converter.add(piece);
+        await sendReady();
       }
-      batch.push(words);
-      sizeBytes += words.reduce((sum, word) => sum + word.length + 16, 0);
-      if (sizeBytes < BATCH_BYTES) continue;
-      yield batch;
-      [batch, sizeBytes, database] = [[], 0, 0];
+      converter.endKey();
     }
-  }
-  if (batch.length > 0) yield batch;
+    batches.close();
+    await sendReady();
+  };
+
+/** Only the server knows what is too large for its memory, and which libraries it can compile. */
+const about = (subject: string | undefined, cause: unknown): unknown =>
+  subject !== undefined && messageOf(cause).startsWith("ERR")
+    ? new KvStoreError("refused", `${messageOf(cause)} (at ${subject})`, { cause })
+    : cause;
+
+interface Conversion {
+  readonly limits: DumpLimits;
+  readonly now: () => number;
+  readonly keeps: Keeps;
+  /** Whether no other dump was sent before. */
+  readonly isFirst: boolean;
 }
 
-/**
- * Fetches the dump of a running Redis into the folder, and resolves with the file's path. `url` is
- * `redis://[user:password@]host[:port]`, or `rediss://` for TLS.
- */
-export async function fetchDump(url: string, dir: string, now = new Date()): Promise<string> {
-  const { hostname, port, username, password, protocol } = parseUrl(url);
-  await mkdir(dir, { recursive: true });
-  const file = join(dir, `redis-${now.toISOString().replaceAll(/[-:]|\.\d+/g, "")}.rdb`);
-  const to = { host: hostname.replace(/^\[|\]$/g, ""), port: Number(port || 6379) };
-  const socket = protocol === "rediss:" ? connectTls({ ...to, servername: to.host }) : connect(to);
-  const output = await open(`${file}.partial`, "wx", 0o600);
-  try {
-    const login = password === "" ? [] : [["AUTH", ...[username, password].filter(Boolean).map(decodeURIComponent)]];
-    for (const words of [...login, ["SYNC"]]) socket.write(encodeRequest(words));
-    for await (const bytes of dumpIn(socket, login.length)) await output.writeFile(bytes);
-    await output.sync();
-    await rename(`${file}.partial`, file);
-    return file;
-  } catch (error) {
-    await rm(`${file}.partial`, { force: true });
-    if (error instanceof KvStoreError) throw error;
-    throw new KvStoreError("connection", `No dump came from the Redis at ${to.host}:${to.port}: ${messageOf(error)}`, {
-      cause: error,
-    });
-  } finally {
-    await output.close();
-    socket.destroy();
+/** Turns the pieces of one dump into commands. */
+class Converter {
+  readonly #batches: Batches;
+  readonly #options: Conversion;
+  /** Undefined while a key is left out. */
+  #open: { readonly name: KeyName; readonly commands: KeyCommands } | undefined;
+
+  constructor(batches: Batches, options: Conversion) {
+    this.#batches = batches;
+    this.#options = options;
+  }
+
+  add(piece: Piece): void {
+    const isLost = problemOf(piece, this.#options.limits)?.scope === "key";
+    if (piece.kind === "library") this.#batches.addLibrary(piece.code);
+    else if (piece.kind === "key") {
+      this.endKey();
+      if (!isLost) this.#begin(piece);
+    } else if (this.#open && isLost) {
+      // Its first elements may have been sent by now.
+      this.#send([["DEL", this.#open.name.key]]);
+      this.#open = undefined;
+    } else if (this.#open) this.#send(this.#open.commands.add(piece));
+  }
+
+  endKey(): void {
+    if (this.#open) this.#send(this.#open.commands.end());
+    this.#open = undefined;
+  }
+
+  #begin(name: KeyName): void {
+    const { limits, keeps, isFirst } = this.#options;
+    const now = this.#options.now();
+    if (!isLive(name, now) || !keeps(name.database, name.key)) return;
+    this.#open = { name, commands: new KeyCommands(name, now, limits.maxWordBytes) };
+    if (!isFirst) this.#send([["RESTORE-NEW", name.key]]);
+  }
+
+  #send(commands: readonly Words[]): void {
+    for (const words of commands) this.#batches.add(words, this.#open?.name.database);
   }
 }
 
-function parseUrl(text: string): URL {
-  const url = URL.canParse(text) ? new URL(text) : undefined;
-  if (url && /^rediss?:$/.test(url.protocol) && url.hostname !== "") return url;
-  throw new KvStoreError(
-    "bad-config",
-    `"${text}" is not an address of a Redis. Expected: redis://[user:password@]host[:port]`,
-  );
+/** A batch ends before it has more bytes than this, unless one command is larger. */
+const BATCH_BYTES = 256 * 1024;
+const WORD_BYTES = 16;
+
+interface Batch {
+  readonly words: Words;
+  /** What it is about, if it has only one command. */
+  readonly subject: string | undefined;
 }
 
-const MARK_BYTES = 40;
+/** Gathers commands into the arguments of REPLACEMENT DO. Each batch begins in database 0. */
+class Batches {
+  readonly #ready: Batch[] = [];
+  #words: Words[number][] = [];
+  #sizeBytes = 0;
+  #database = 0;
 
-/**
- * The dump as Redis sends it to replicas, after the replies to `skipped` other commands. It begins either with
- * `$length`, or with `$EOF:mark`, and then ends with that mark.
- */
-async function* dumpIn(socket: Socket, skipped: number): AsyncGenerator<Buffer> {
-  socket.setTimeout(SILENCE_MS, () =>
-    socket.destroy(new KvStoreError("connection", `no data came for ${SILENCE_MS / 1000} s`)),
-  );
-  let held: Buffer = Buffer.alloc(0);
-  let [left, lines]: [number | undefined, number] = [undefined, skipped];
-  let mark: Buffer | undefined;
-  for await (const chunk of socket) {
-    held = Buffer.concat([held, chunk as Buffer]);
-    while (left === undefined && !mark) {
-      const end = held.indexOf("\n");
-      if (end < 0) break;
-      const line = held.toString("latin1", 0, end).trim();
-      held = held.subarray(end + 1);
-      // Redis sends blank lines while it is still writing the dump.
-      if (line === "") continue;
-      if (line.startsWith("-")) throw new KvStoreError("refused", `It refused: ${line.slice(1)}`);
-      if (lines-- > 0) continue;
-      if (line.startsWith("$EOF:")) mark = Buffer.from(line.slice(5), "latin1");
-      else left = Number(line.slice(1));
-    }
-    if (mark) {
-      const isLast = held.length >= MARK_BYTES && held.subarray(-MARK_BYTES).equals(mark);
-      const ready = held.subarray(0, Math.max(0, held.length - MARK_BYTES));
-      if (ready.length > 0) yield ready;
-      held = held.subarray(ready.length);
-      if (isLast) return;
-    } else if (left !== undefined) {
-      const ready = held.subarray(0, left);
-      left -= ready.length;
-      held = held.subarray(ready.length);
-      if (ready.length > 0) yield ready;
-      if (left === 0) return;
-    }
+  add(command: Words, database = 0): void {
+    const sizeBytes = bytesOf(command) + WORD_BYTES * command.length;
+    if (this.#sizeBytes + sizeBytes > BATCH_BYTES) this.close();
+    if (database !== this.#database) this.#words.push("2", "SELECT", String(database));
+    this.#database = database;
+    this.#words.push(String(command.length));
+    for (const word of command) this.#words.push(word);
+    this.#sizeBytes += sizeBytes;
+    if (sizeBytes > BATCH_BYTES) this.close(`the key ${shown(command[1] as Buffer)}`);
   }
-  throw new KvStoreError("connection", "the connection ended before the dump did");
+
+  addLibrary(code: Buffer): void {
+    this.close();
+    this.add(["FUNCTION", "LOAD", code]);
+    this.close(`the library ${shown(code)}`);
+  }
+
+  close(subject?: string): void {
+    if (this.#words.length > 0) this.#ready.push({ words: this.#words, subject });
+    [this.#words, this.#sizeBytes, this.#database] = [[], 0, 0];
+  }
+
+  takeReady(): readonly Batch[] {
+    return this.#ready.splice(0);
+  }
 }

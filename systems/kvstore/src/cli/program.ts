@@ -113,6 +113,11 @@ function addBackup(command: Command): void {
         .choices(["kvstore", "rdb"])
         .default("kvstore"),
     )
+    .addOption(
+      new Option("--rdb-for <server>", "the oldest server that is to load the dump (default: redis5)")
+        .choices(["redis5", "redis7", "redis7.4", "valkey9"])
+        .implies({ format: "rdb" }),
+    )
     .addHelpText("after", "\nExample:\n  kvstore backup /backup --keep 7 --from-replica --host kvstore-headless")
     .action(async (dir: string, options: { keep: number; fromReplica?: boolean; format: "kvstore" | "rdb" }) => {
       const { backup } = await import("./backup.ts");
@@ -125,28 +130,38 @@ function addBackup(command: Command): void {
 interface RestoreFlags {
   readonly from: string;
   readonly replace?: boolean;
+  readonly skipUnsupported?: boolean;
   readonly dataDir?: string;
 }
 
 function addRestore(command: Command): void {
   command
-    .command("restore <path>")
-    .description("load a backup or a dump of Redis, and verify it; the path is a file or a folder of backups")
+    .command("restore <path> [more...]")
+    .description("load a backup, or dumps of Redis or Valkey, and verify them; the path may be a folder of backups")
     .option(
       "--from <name>",
       "which backup of the folder; or redis://host:port, whose dump is first saved at the path",
       "latest",
     )
     .option("--replace", "first remove all present keys; a copy of them is saved beside the backup")
+    .option("--skip-unsupported", "go on without the keys of a dump that can't be kept, and name them")
     .option("--data-dir <folder>", "load into this empty data folder while no server uses it; not in Kubernetes")
     .addHelpText("after", "\nExample:\n  kvstore restore /backup --replace --host kvstore-master")
-    .action(async (path: string, { from, replace = false, dataDir }: RestoreFlags) => {
-      const { keys, verified, file, sha256, replaced } =
-        dataDir === undefined
-          ? await (await import("./restore.ts")).restore({ target: targetOf(command), path, from, replace })
-          : await (await import("./restore-offline.ts")).restoreOffline({ dataDir, path, from });
+    .action(async (path: string, more: string[], { from, replace = false, skipUnsupported, dataDir }: RestoreFlags) => {
+      const source = { path, more, from, skipsUnsupported: skipUnsupported };
+      const {
+        keys,
+        verified,
+        file,
+        sha256,
+        replaced,
+        skipped = [],
+      } = dataDir === undefined
+        ? await (await import("./restore.ts")).restore({ ...source, target: targetOf(command), replace })
+        : await (await import("./restore-offline.ts")).restoreOffline({ ...source, dataDir });
       const proof = sha256 === undefined ? "are there" : `read back and equal (SHA-256 of the file ${sha256})`;
       print(`${file}: ${keys} keys in it, ${verified} ${proof}`);
+      if (skipped.length > 0) print(`Left out:\n  ${skipped.join("\n  ")}`);
       if (replaced !== undefined) print(`What was there before: ${replaced}`);
     });
 }

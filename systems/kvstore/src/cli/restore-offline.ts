@@ -3,39 +3,40 @@
  * into that.
  */
 import { readdir, rm } from "node:fs/promises";
+import { join } from "node:path";
 import { loadConfig, silentLogger } from "@coracle/pod";
 import { KvStoreError } from "../errors.ts";
 import { createLocalArbiter } from "../node/local-arbiter.ts";
 import { startReplica } from "../node/replica.ts";
 import { SETTINGS } from "../node/settings.ts";
 import { STANDALONE_ID } from "../node/standalone.ts";
-import { checkBackup, findBackup } from "./backup-file.ts";
-import { type RestoreResult, restore } from "./restore.ts";
+import { type RestoreOptions, type RestoreResult, restore } from "./restore.ts";
 
 const HOST = "127.0.0.1";
 const TIMEOUT_MS = 60_000;
 
-export interface OfflineOptions {
+export interface OfflineOptions extends Omit<RestoreOptions, "target" | "replace"> {
   /** Must be empty or not exist yet. */
   readonly dataDir: string;
-  readonly path: string;
-  readonly from: string;
 }
 
 /** For a server without Kubernetes. Leaves the folder empty when it rejects. */
-export async function restoreOffline({ dataDir, path, from }: OfflineOptions): Promise<RestoreResult> {
-  if ((await readdir(dataDir).catch(() => [])).length > 0)
+export async function restoreOffline(options: OfflineOptions): Promise<RestoreResult> {
+  const { dataDir } = options;
+  const names = await readdir(dataDir).catch(() => undefined);
+  if (names && names.length > 0)
     throw new KvStoreError("bad-config", `${dataDir} is not empty. Nothing was changed; choose another folder.`);
-  await checkBackup(await findBackup(path, from));
   try {
-    return await restoreInto({ dataDir, path, from });
+    return await restoreInto(options);
   } catch (error) {
-    await rm(dataDir, { recursive: true, force: true });
+    // A folder that was there may be a mount point.
+    const made = names ? (await readdir(dataDir)).map((name) => join(dataDir, name)) : [dataDir];
+    for (const path of made) await rm(path, { recursive: true, force: true });
     throw error;
   }
 }
 
-async function restoreInto({ dataDir, path, from }: OfflineOptions): Promise<RestoreResult> {
+async function restoreInto({ dataDir, ...source }: OfflineOptions): Promise<RestoreResult> {
   const argv = ["--data-dir", dataDir, "--port", "0", "--replication-port", "0"];
   const arbiter = createLocalArbiter(STANDALONE_ID);
   const replica = await startReplica({
@@ -50,7 +51,7 @@ async function restoreInto({ dataDir, path, from }: OfflineOptions): Promise<Res
   try {
     await arbiter.start((record) => replica.log.candidacy(record));
     const target = { host: HOST, port: replica.server.port, timeoutMs: TIMEOUT_MS };
-    return await restore({ target, path, from, replace: false });
+    return await restore({ ...source, target, replace: false });
   } finally {
     await arbiter.stop();
     await replica.stop();

@@ -15,19 +15,14 @@ import { dueIn, expiryIn, hasFieldTimes, isExpired, valueIn } from "../store/val
 import { chunksFrom } from "./backup.ts";
 import { backupContent, type CheckedBackup, checkBackup, findBackup } from "./backup-file.ts";
 import { type Client, countKeys, following, type Target } from "./client.ts";
-import { checkDump, dumpCommands, fetchDump, isDump } from "./from-redis.ts";
-import { type ReplaceOptions, replaceAll, sendBackup } from "./replace.ts";
+import { askMaxWordBytes, checkDumps, findDumps, type Source, sendDumps } from "./from-redis.ts";
+import { replaceAll, sendBackup } from "./replace.ts";
 import { type Found, keysIn } from "./snapshot-keys.ts";
 
-export interface RestoreOptions {
+export interface RestoreOptions extends Source {
   readonly target: Target;
-  /** A backup, or a folder of backups. */
-  readonly path: string;
-  /**
-   * Which backup of the folder, or `latest`. Alternatively the URL of a Redis, whose dump is first stored in the
-   * folder.
-   */
-  readonly from: string;
+  /** Go on without what a dump of Redis has, but kvstore can't keep. */
+  readonly skipsUnsupported?: boolean | undefined;
   /** Replace all present keys. Otherwise the kvstore must be empty. */
   readonly replace: boolean;
   readonly now?: () => number;
@@ -42,6 +37,8 @@ export interface RestoreResult {
   readonly verified: number;
   /** The copy of the replaced data; undefined if there was none. */
   readonly replaced: string | undefined;
+  /** What was left out of a dump of Redis. */
+  readonly skipped?: readonly string[];
 }
 
 /** Keys that expire within this time are not compared, since they may disappear while they are read. */
@@ -51,11 +48,11 @@ const SOON_MS = 60_000;
  * Rejects with `bad-snapshot` before anything is changed, and with `refused` if the kvstore is not empty or if the data
  * that was read back differs.
  */
-export async function restore({ target, path, from, replace, now = Date.now }: RestoreOptions): Promise<RestoreResult> {
-  if (/^rediss?:/.test(from)) return restoreDump({ target, replace, now }, await fetchDump(from, path), path);
-  const found = await findBackup(path, from);
-  if (await isDump(found)) return restoreDump({ target, replace, now }, found, dirname(found));
-  const checked = await checkBackup(found);
+export async function restore(options: RestoreOptions): Promise<RestoreResult> {
+  const { target, path, from, replace, now = Date.now } = options;
+  const dumps = await findDumps(options);
+  if (dumps) return restoreDumps(options, dumps);
+  const checked = await checkBackup(await findBackup(path, from));
   const dir = path.endsWith(".kvbackup") ? dirname(path) : path;
   if (!replace) await onPrimary(target, refuseIfNotEmpty);
   // Collections and databases can only be restored row by row, which needs a replacement.
@@ -73,21 +70,17 @@ export async function restore({ target, path, from, replace, now = Date.now }: R
   return { ...checked, verified, replaced };
 }
 
-/** Restores a Redis dump. Its data cannot be compared with that of kvstore, so only the number of keys is read back. */
-async function restoreDump(
-  { target, replace, now }: Required<Pick<RestoreOptions, "target" | "replace" | "now">>,
-  file: string,
-  dir: string,
+/** The data of Redis cannot be compared with that of kvstore, so only the number of keys is read back. */
+async function restoreDumps(
+  { target, replace, skipsUnsupported, now = Date.now }: RestoreOptions,
+  files: readonly string[],
 ): Promise<RestoreResult> {
-  const checked = await checkDump(file);
   if (!replace) await onPrimary(target, refuseIfNotEmpty);
-  const send: ReplaceOptions["send"] = async (say) => {
-    for await (const commands of dumpCommands(file, now))
-      await say("DO", ...commands.flatMap((words) => [String(words.length), ...words]));
-  };
-  const replaced = await replaceAll({ target, send, dir });
+  const maxWordBytes = await onPrimary(target, askMaxWordBytes);
+  const checked = await checkDumps(files, { maxWordBytes, skipsUnsupported, now: now() });
+  const replaced = await replaceAll({ target, send: sendDumps(checked, now), dir: dirname(files[0] as string) });
   const verified = await onPrimary(target, countKeys);
-  return { ...checked, verified, replaced };
+  return { file: files.join(", "), keys: checked.keys, skipped: checked.skipped, verified, replaced };
 }
 
 /** Writes the keys into an empty kvstore with ordinary commands. */

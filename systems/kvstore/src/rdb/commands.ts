@@ -1,55 +1,123 @@
-/** Converts a key of a Redis dump into commands that create it. */
+/** Converts the pieces of a dump into commands that create its keys. */
 import { textOfId } from "../store/collections/streams/ids.ts";
-import type { RdbKey, RdbValue, StreamGroupValue } from "./types.ts";
+import type { KeyName, Piece } from "./types.ts";
 
 type Word = string | Buffer;
 export type Words = readonly Word[];
 
-/** The most members in one command. */
-const AT_ONCE = 256;
+/** A command ends before it has more elements or bytes than this, unless one element is larger. */
+const MAX_ELEMENTS = 256;
+const MAX_BYTES = 128 * 1024;
+/** The latest expiry of a field, in the year 4199. Valkey allows later ones. */
+const MAX_FIELD_TIME_MS = 2 ** 46 - 1;
 
-export function* commandsFor({ key, expiresAt, value }: RdbKey): Generator<Words> {
-  yield* valueCommands(key, value);
-  if (expiresAt !== undefined) yield ["PEXPIREAT", key, String(expiresAt)];
-}
+export const bytesOf = (words: Words): number => words.reduce((sum, word) => sum + word.length, 0);
 
-function* some(command: string, key: Buffer, words: readonly Word[], each: number): Generator<Words> {
-  for (let at = 0; at < words.length; at += AT_ONCE * each)
-    yield [command, key, ...words.slice(at, at + AT_ONCE * each)];
-}
+/** Creates one key. Elements that follow each other share a command. */
+export class KeyCommands {
+  readonly #key: Buffer;
+  readonly #expiresAt: number | undefined;
+  readonly #now: number;
+  readonly #maxWordBytes: number;
+  #open: { readonly words: Word[]; elements: number; sizeBytes: number } | undefined;
+  /** The fields of the open command that expire, by their time. */
+  readonly #expiring = new Map<number, Buffer[]>();
+  #hasExpiry = false;
 
-function* valueCommands(key: Buffer, value: RdbValue): Generator<Words> {
-  if (value.type === "string") yield ["SET", key, value.value];
-  else if (value.type === "list") yield* some("RPUSH", key, value.items, 1);
-  else if (value.type === "set") yield* some("SADD", key, value.items, 1);
-  else if (value.type === "hash") yield* some("HSET", key, value.pairs.flat(), 2);
-  else if (value.type === "zset") {
-    const words = value.pairs.flatMap(([member, score]): Word[] => [score, member]);
-    yield* some("ZADD", key, words, 2);
-  } else yield* streamCommands(key, value);
-}
-
-function* streamCommands(key: Buffer, value: Extract<RdbValue, { type: "stream" }>): Generator<Words> {
-  for (const { id, fields } of value.entries) yield ["XADD", key, textOfId(id), ...fields];
-  if (value.entries.length === 0) {
-    // Adding an entry and removing it again creates an empty stream.
-    yield ["XADD", key, "0-1", "x", "x"];
-    yield ["XDEL", key, "0-1"];
+  /** Fields that have expired by `now` are left out. Strings longer than `maxWordBytes` are created in parts. */
+  constructor({ key, expiresAt }: KeyName, now: number, maxWordBytes: number) {
+    this.#key = key;
+    this.#expiresAt = expiresAt;
+    this.#now = now;
+    this.#maxWordBytes = maxWordBytes;
   }
-  const more = ["ENTRIESADDED", String(value.added), "MAXDELETEDID", textOfId(value.maxDeletedId)];
-  yield ["XSETID", key, textOfId(value.lastId), ...more];
-  for (const group of value.groups) yield* groupCommands(key, group);
+
+  /** The commands that are complete with this piece of the key's value. */
+  add(piece: Piece): readonly Words[] {
+    switch (piece.kind) {
+      case "string":
+        return this.#string(piece.value);
+      case "item":
+        return this.#gather(["RPUSH"], [piece.value]);
+      case "member":
+        return this.#gather(["SADD"], [piece.value]);
+      case "scored":
+        return this.#gather(["ZADD"], [piece.score, piece.member]);
+      case "field":
+        return this.#field(piece);
+      case "pending": {
+        const { group, consumer, id, deliveredAt, deliveries } = piece;
+        return this.#gather(["RESTORE-PENDING", group, consumer], [textOfId(id), `${deliveredAt}`, `${deliveries}`]);
+      }
+      default:
+        return [...this.#close(), ...streamCommands(this.#key, piece)];
+    }
+  }
+
+  /** The last commands. */
+  end(): readonly Words[] {
+    const needsExpiry = this.#expiresAt !== undefined && !this.#hasExpiry;
+    return [...this.#close(), ...(needsExpiry ? [["PEXPIREAT", this.#key, String(this.#expiresAt)]] : [])];
+  }
+
+  #string(value: Buffer): readonly Words[] {
+    const step = this.#maxWordBytes;
+    const expiry = this.#expiresAt === undefined ? [] : ["PXAT", String(this.#expiresAt)];
+    const commands: Words[] = [["SET", this.#key, value.subarray(0, step), ...expiry]];
+    for (let at = step; at < value.length; at += step)
+      commands.push(["APPEND", this.#key, value.subarray(at, at + step)]);
+    this.#hasExpiry = true;
+    return commands;
+  }
+
+  #field({ field, value, expiresAt }: Piece & { kind: "field" }): readonly Words[] {
+    if (expiresAt !== undefined && expiresAt <= this.#now) return [];
+    const complete = this.#gather(["HSET"], [field, value]);
+    if (expiresAt === undefined) return complete;
+    const time = Math.min(expiresAt, MAX_FIELD_TIME_MS);
+    if (!this.#expiring.get(time)?.push(field)) this.#expiring.set(time, [field]);
+    return complete;
+  }
+
+  #gather([name = "", ...before]: Words, element: Words): readonly Words[] {
+    const sizeBytes = bytesOf(element);
+    const isFull = this.#open && (this.#open.elements >= MAX_ELEMENTS || this.#open.sizeBytes + sizeBytes > MAX_BYTES);
+    const complete = isFull ? this.#close() : [];
+    this.#open ??= { words: [name, this.#key, ...before], elements: 0, sizeBytes: 0 };
+    this.#open.words.push(...element);
+    this.#open.elements++;
+    this.#open.sizeBytes += sizeBytes;
+    return complete;
+  }
+
+  #close(): readonly Words[] {
+    if (!this.#open) return [];
+    const commands: Words[] = [this.#open.words];
+    for (const [time, fields] of this.#expiring)
+      commands.push(["HPEXPIREAT", this.#key, String(time), "FIELDS", String(fields.length), ...fields]);
+    this.#open = undefined;
+    this.#expiring.clear();
+    return commands;
+  }
 }
 
-function* groupCommands(
-  key: Buffer,
-  { name, lastId, entriesRead, pending, consumers }: StreamGroupValue,
-): Generator<Words> {
-  const read = entriesRead === undefined ? [] : ["ENTRIESREAD", String(entriesRead)];
-  yield ["XGROUP", "CREATE", key, name, textOfId(lastId), ...read];
-  for (const consumer of consumers) yield ["XGROUP", "CREATECONSUMER", key, name, consumer];
-  for (const { id, consumer, deliveredAt, deliveries } of pending) {
-    const options = ["TIME", String(deliveredAt), "RETRYCOUNT", String(deliveries), "FORCE", "JUSTID"];
-    yield ["XCLAIM", key, name, consumer, "0", textOfId(id), ...options];
+function streamCommands(key: Buffer, piece: Piece): readonly Words[] {
+  switch (piece.kind) {
+    case "entry":
+      return [["XADD", key, textOfId(piece.id), ...piece.fields]];
+    case "stream": {
+      const counters = ["ENTRIESADDED", String(piece.added), "MAXDELETEDID", textOfId(piece.maxDeletedId)];
+      // An entry that is trimmed at once leaves an empty stream.
+      const create = piece.isEmpty ? [["XADD", key, "MAXLEN", "0", "0-1", "x", "x"]] : [];
+      return [...create, ["XSETID", key, textOfId(piece.lastId), ...counters]];
+    }
+    case "group":
+      return [
+        ["XGROUP", "CREATE", key, piece.name, textOfId(piece.lastId), "ENTRIESREAD", `${piece.entriesRead ?? -1}`],
+      ];
+    case "consumer":
+      return [["RESTORE-CONSUMER", key, piece.group, piece.name, `${piece.seenAt}`, `${piece.activeAt}`]];
+    default:
+      return [];
   }
 }

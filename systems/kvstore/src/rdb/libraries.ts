@@ -2,8 +2,9 @@
  * Function libraries in the format of FUNCTION DUMP and FUNCTION RESTORE: the content as in a dump file, then the
  * version and a checksum.
  */
+import { badDump, OPCODE } from "./format.ts";
 import { openPayload, parsed, sealedPayload } from "./payload.ts";
-import { badDump, OPCODE, readString } from "./reader.ts";
+import { type Parser, readByte, readName } from "./primitives.ts";
 import { libraryParts } from "./writer.ts";
 
 /** The first dump version with function libraries, of Redis 7.0. */
@@ -14,14 +15,15 @@ export const payloadOfLibraries = (codes: readonly Buffer[]): Buffer =>
 
 /** Undefined if the payload is invalid or its version unknown. Throws `bad-snapshot` if it has other content. */
 export function librariesIn(payload: Buffer): readonly Buffer[] | undefined {
-  const content = openPayload(payload);
-  if (!content) return undefined;
-  const codes: Buffer[] = [];
-  for (let at = 0; at < content.length; ) {
-    if (content[at] !== OPCODE.function2) throw badDump("it has more than functions");
-    const [code, end] = parsed(readString(), content, at + 1);
-    codes.push(code);
-    at = end;
+  const opened = openPayload(payload);
+  if (!opened) return undefined;
+  const pieces = [...parsed(readLibraries(), Buffer.concat([opened.content, Buffer.of(OPCODE.end)]))];
+  return pieces.flatMap((piece) => (piece.kind === "library" ? [piece.code] : []));
+}
+
+function* readLibraries(): Parser {
+  for (let code = yield* readByte(); code !== OPCODE.end; code = yield* readByte()) {
+    if (code !== OPCODE.function2) throw badDump("has more than functions");
+    yield { kind: "library", code: yield* readName() };
   }
-  return codes;
 }

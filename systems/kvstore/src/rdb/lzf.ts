@@ -1,10 +1,13 @@
 /** LZF, the compression that Redis uses for long strings. */
-import { KvStoreError } from "../errors.ts";
+import { damaged } from "./format.ts";
 
 /** A byte below this value begins a run of literal bytes. */
 const LITERALS = 32;
+/** Three bytes stand for at most 264. */
+const MAX_RATIO = 88;
 
 export function decompress(input: Buffer, length: number): Buffer {
+  if (length > input.length * MAX_RATIO) throw bad();
   const output = Buffer.allocUnsafe(length);
   let [from, to] = [0, 0];
   while (from < input.length) {
@@ -28,4 +31,4 @@ export function decompress(input: Buffer, length: number): Buffer {
   return output;
 }
 
-const bad = (): KvStoreError => new KvStoreError("bad-snapshot", "A compressed string in the dump is damaged.");
+const bad = (): Error => damaged("a compressed string that can't be unpacked");

@@ -1,8 +1,8 @@
 /** Reads the items of Redis' packed collections: listpacks, the older ziplists and zipmaps, and sets of integers. */
-import { KvStoreError } from "../errors.ts";
 import { hold, OBJECT_BYTES } from "../store/meter.ts";
+import { damaged } from "./format.ts";
 
-const bad = (): KvStoreError => new KvStoreError("bad-snapshot", "A packed list in the dump is damaged.");
+const bad = (): Error => damaged("a packed collection that can't be read");
 
 /** Reads values from a string. Throws at its end. */
 class Cursor {
@@ -35,22 +35,27 @@ const text = (value: number | bigint): Buffer => Buffer.from(String(value));
 const LISTPACK_HEADER = 6;
 const END = 0xff;
 
-export function listpackItems(bytes: Buffer): Buffer[] {
+export function* listpackItems(bytes: Buffer): Generator<Buffer> {
   const cursor = new Cursor(bytes, LISTPACK_HEADER);
-  const items: Buffer[] = [];
   for (;;) {
     const start = cursor.at;
     const tag = cursor.byte();
-    if (tag === END) return items;
+    if (tag === END) return;
     hold(OBJECT_BYTES);
-    items.push(listpackItem(cursor, tag));
-    cursor.take(backLength(cursor.at - start));
+    yield listpackItem(cursor, tag);
+    skipBackLength(cursor, cursor.at - start);
   }
 }
 
 /** The size of the field after an item that holds the item's length, for reading backwards. */
 const backLength = (length: number): number =>
   length <= 127 ? 1 : length < 16_383 ? 2 : length < 2_097_151 ? 3 : length < 268_435_455 ? 4 : 5;
+
+/** Where a length just fills its bytes, some servers write a zero before them and others do not. */
+function skipBackLength(cursor: Cursor, length: number): void {
+  const size = Math.ceil((32 - Math.clz32(length)) / 7);
+  cursor.take(cursor.byte() === 0 ? size : size - 1);
+}
 
 function listpackItem(cursor: Cursor, tag: number): Buffer {
   if (tag < 0x80) return text(tag);
@@ -69,15 +74,14 @@ function listpackItem(cursor: Cursor, tag: number): Buffer {
 const ZIPLIST_HEADER = 10;
 const LONG_BEFORE = 0xfe;
 
-export function ziplistItems(bytes: Buffer): Buffer[] {
+export function* ziplistItems(bytes: Buffer): Generator<Buffer> {
   const cursor = new Cursor(bytes, ZIPLIST_HEADER);
-  const items: Buffer[] = [];
   for (;;) {
     const before = cursor.byte();
-    if (before === END) return items;
+    if (before === END) return;
     if (before === LONG_BEFORE) cursor.take(4);
     hold(OBJECT_BYTES);
-    items.push(ziplistItem(cursor, cursor.byte()));
+    yield ziplistItem(cursor, cursor.byte());
   }
 }
 
@@ -92,35 +96,34 @@ function ziplistItem(cursor: Cursor, tag: number): Buffer {
 }
 
 /** The form of small hashes before Redis 2.6. */
-export function zipmapItems(bytes: Buffer): Buffer[] {
+export function* zipmapItems(bytes: Buffer): Generator<Buffer> {
   const cursor = new Cursor(bytes, 1);
   const length = (first: number): number => (first < 254 ? first : cursor.take(4).readUInt32LE());
-  const items: Buffer[] = [];
   for (;;) {
     const first = cursor.byte();
-    if (first === END) return items;
+    if (first === END) return;
     hold(2 * OBJECT_BYTES);
-    items.push(cursor.take(length(first)));
+    yield cursor.take(length(first));
     const size = length(cursor.byte());
     const unused = cursor.byte();
-    items.push(cursor.take(size));
+    yield cursor.take(size);
     cursor.take(unused);
   }
 }
 
-export function intsetItems(bytes: Buffer): Buffer[] {
+export function* intsetItems(bytes: Buffer): Generator<Buffer> {
   const cursor = new Cursor(bytes, 0);
   const size = cursor.take(4).readUInt32LE();
   const count = cursor.take(4).readUInt32LE();
   if (![2, 4, 8].includes(size) || count * size > bytes.length) throw bad();
   hold(count * OBJECT_BYTES);
-  return Array.from({ length: count }, () => cursor.signed(size));
+  for (let left = count; left > 0; left--) yield cursor.signed(size);
 }
 
 /** Writes a listpack of strings and numbers. Streams in a dump consist of these. */
-export function listpackOf(items: readonly (Buffer | number)[]): Buffer {
+export function listpackOf(items: readonly (Buffer | number | bigint)[]): Buffer {
   const parts = items.map((item) => {
-    const entry = typeof item === "number" ? numberEntry(item) : stringEntry(item);
+    const entry = typeof item === "object" ? stringEntry(item) : numberEntry(item);
     return Buffer.concat([entry, backOf(entry.length)]);
   });
   const body = Buffer.concat([...parts, Buffer.of(END)]);
@@ -138,10 +141,10 @@ function stringEntry(bytes: Buffer): Buffer {
   return Buffer.concat([head, bytes]);
 }
 
-function numberEntry(value: number): Buffer {
-  if (value >= 0 && value < 128) return Buffer.of(value);
+function numberEntry(value: number | bigint): Buffer {
+  if (value >= 0 && value < 128) return Buffer.of(Number(value));
   const entry = Buffer.alloc(9, 0xf4);
-  entry.writeBigInt64LE(BigInt(value), 1);
+  entry.writeBigInt64LE(BigInt.asIntN(64, BigInt(value)), 1);
   return entry;
 }
 

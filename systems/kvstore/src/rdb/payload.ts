@@ -4,27 +4,30 @@
  */
 import { hold, OBJECT_BYTES, spend } from "../store/meter.ts";
 import { Crc64 } from "./crc64.ts";
-import { badDump, type Parser } from "./reader.ts";
-import type { RdbValue } from "./types.ts";
+import { badDump, type Dialect, dialectOf, OPCODE } from "./format.ts";
+import { type Parser, readByte, readKeyMetadata } from "./primitives.ts";
+import type { Piece, RdbValue } from "./types.ts";
 import { readValue } from "./values.ts";
-import { DUMP_VERSION, typedValue } from "./writer.ts";
+import { encoded } from "./writer.ts";
 
 const FOOTER_BYTES = 10;
-/** The newest version that can be read. */
-const MAX_VERSION = 12;
+/** Of Redis 7.0, the first that keeps the counters of a stream. */
+const PAYLOAD_VERSION = 10;
 
 /** The checksum is slow: this many bytes take a step of the meter. */
 const STEP_BYTES = 128;
 
+/** It has the lowest version that knows its encoding, so that older servers take it too. */
 export function payloadOf(value: RdbValue): Buffer {
-  const pieces: Uint8Array[] = [];
-  for (const piece of typedValue(value)) {
-    spend(0.25 + piece.length / STEP_BYTES);
-    // The piece, and the copies in which the pieces are joined and sealed.
-    hold(OBJECT_BYTES / 2 + 3 * piece.length);
-    pieces.push(piece);
+  const { code, version, parts } = encoded(value, PAYLOAD_VERSION);
+  const all: Uint8Array[] = [Buffer.of(code)];
+  for (const part of parts) {
+    spend(0.25 + part.length / STEP_BYTES);
+    // The part, and the copies in which the parts are joined and sealed.
+    hold(OBJECT_BYTES / 2 + 3 * part.length);
+    all.push(part);
   }
-  return sealedPayload(Buffer.concat(pieces), DUMP_VERSION);
+  return sealedPayload(Buffer.concat(all), version);
 }
 
 export function sealedPayload(content: Buffer, version: number): Buffer {
@@ -40,30 +43,37 @@ function checksumOf(body: Buffer): Buffer {
   return crc.bytes;
 }
 
-/** Undefined if the payload is invalid or its version unknown. */
-export function valueInPayload(payload: Buffer): RdbValue | undefined {
-  const content = openPayload(payload);
-  if (!content || content.length === 0) return undefined;
-  return parsed(readValue(content[0] as number, Buffer.alloc(0)), content, 1)[0];
+/** Undefined if the payload is invalid or its version unknown. The walk throws `bad-snapshot` if the value is damaged. */
+export function piecesInPayload(payload: Buffer): Iterable<Piece> | undefined {
+  const opened = openPayload(payload);
+  return opened && opened.content.length > 0 ? parsed(readTyped(opened.dialect), opened.content) : undefined;
+}
+
+function* readTyped(dialect: Dialect): Parser {
+  const code = yield* readByte();
+  if (dialect === "redis" && code === OPCODE.keyMetadata) yield yield* readKeyMetadata();
+  else yield* readValue(code, dialect);
 }
 
 /** The content before the version and the checksum. Undefined if the payload is invalid or its version unknown. */
-export function openPayload(payload: Buffer): Buffer | undefined {
+export function openPayload(payload: Buffer): { readonly content: Buffer; readonly dialect: Dialect } | undefined {
   if (payload.length < FOOTER_BYTES) return undefined;
   const body = payload.subarray(0, -8);
-  const isWhole = checksumOf(body).equals(payload.subarray(-8));
-  return isWhole && body.readUInt16LE(body.length - 2) <= MAX_VERSION ? body.subarray(0, -2) : undefined;
+  const dialect = dialectOf(body.readUInt16LE(body.length - 2));
+  return dialect && checksumOf(body).equals(payload.subarray(-8))
+    ? { content: body.subarray(0, -2), dialect }
+    : undefined;
 }
 
-/** Runs the parser on bytes that are all present, beginning at `start`. Returns its result and where it ended. */
-export function parsed<T>(parser: Parser<T>, bytes: Buffer, start: number): readonly [T, end: number] {
-  let at = start;
-  let next = parser.next();
-  while (!next.done) {
-    const end = at + next.value;
-    if (end > bytes.length) throw badDump("a value in it is cut short");
-    next = parser.next(bytes.subarray(at, end));
-    at = end;
+/** Runs the parser on bytes that are all present. */
+export function* parsed(parser: Parser, bytes: Buffer): Generator<Piece> {
+  let at = 0;
+  for (let next = parser.next(); !next.done; ) {
+    const start = at;
+    if (typeof next.value === "number") at += next.value;
+    else yield next.value;
+    if (at > bytes.length) throw badDump("is cut short");
+    spend(0.25);
+    next = parser.next(bytes.subarray(start, at));
   }
-  return [next.value, at];
 }

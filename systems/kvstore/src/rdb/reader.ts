@@ -1,147 +1,215 @@
-/**
- * Reads a Redis dump (versions 1 to 12) key by key. The parser is a generator that yields how many bytes it needs, and
- * continues when it receives them. So it is written as if all data were there, but holds only one key in memory.
- */
+/** Reads a dump of Redis or Valkey, piece by piece. */
 import { KvStoreError } from "../errors.ts";
-import { hold, OBJECT_BYTES } from "../store/meter.ts";
 import { Crc64 } from "./crc64.ts";
-import { decompress } from "./lzf.ts";
-import type { RdbKey, RdbLibrary } from "./types.ts";
-import { readValue } from "./values.ts";
+import {
+  AOF_ADVICE,
+  badDump,
+  type Dialect,
+  dialectOf,
+  HEADER_BYTES,
+  OPCODE,
+  READABLE,
+  shown,
+  versionIn,
+} from "./format.ts";
+import {
+  type Parser,
+  readByte,
+  readKeyMetadata,
+  readLength,
+  readModuleName,
+  readName,
+  readTime,
+  skipLengths,
+  skipModuleData,
+  unsupported,
+} from "./primitives.ts";
+import type { Piece, Unsupported } from "./types.ts";
+import { readFieldNames, readValue } from "./values.ts";
 
-/** Yields the number of bytes that it needs, and receives them. */
-export type Parser<T> = Generator<number, T, Buffer>;
-
-/** The newest version that can be read, of Redis 7.4. */
-const MAX_VERSION = 12;
-/** Redis allows no longer strings. */
-const MAX_STRING = 512 * 1024 * 1024;
-
-export const OPCODE = {
-  function2: 0xf5,
-  moduleAux: 0xf7,
-  idle: 0xf8,
-  frequency: 0xf9,
-  aux: 0xfa,
-  resize: 0xfb,
-  expiryMs: 0xfc,
-  expiryS: 0xfd,
-  select: 0xfe,
-  end: 0xff,
-} as const;
-
-export const badDump = (why: string): KvStoreError =>
-  new KvStoreError("bad-snapshot", `The dump can't be used: ${why}.`);
-
-/** Reads a length. With `isEncoding`, the value says instead how a string is encoded. */
-function* lengthOrEncoding(): Parser<{ readonly value: number; readonly isEncoding: boolean }> {
-  const first = (yield 1)[0] as number;
-  const kind = first >> 6;
-  if (kind === 0) return { value: first & 63, isEncoding: false };
-  if (kind === 1) return { value: ((first & 63) << 8) | ((yield 1)[0] as number), isEncoding: false };
-  if (kind === 3) return { value: first & 63, isEncoding: true };
-  if (first === 0x80) return { value: (yield 4).readUInt32BE(), isEncoding: false };
-  if (first === 0x81) return { value: Number((yield 8).readBigUInt64BE()), isEncoding: false };
-  throw badDump("it has a length of no known form");
+/** What the opcodes so far have said about the keys that follow. */
+interface State {
+  database: number;
+  expiresAt?: number | undefined;
+  metadata?: Unsupported | undefined;
+  readonly templates: Map<number, readonly Buffer[]>;
 }
 
-export function* readLength(): Parser<number> {
-  const { value, isEncoding } = yield* lengthOrEncoding();
-  if (isEncoding) throw badDump("it has an encoding in the place of a length");
-  return value;
-}
+type Opcodes = Readonly<Record<number, (state: State) => Parser>>;
 
-export function* readString(): Parser<Buffer> {
-  const { value, isEncoding } = yield* lengthOrEncoding();
-  if (!isEncoding) {
-    if (value > MAX_STRING) throw badDump(`it has a string of ${value} bytes`);
-    hold(OBJECT_BYTES + value);
-    return Buffer.from(yield value);
+const SHARED: Opcodes = {
+  *[OPCODE.select](state) {
+    state.database = yield* readLength();
+  },
+  *[OPCODE.expiryMs](state) {
+    state.expiresAt = yield* readTime();
+  },
+  *[OPCODE.expiryS](state) {
+    state.expiresAt = (yield 4).readInt32LE() * 1000;
+  },
+  *[OPCODE.frequency]() {
+    yield 1;
+  },
+  [OPCODE.idle]: () => skipLengths(1),
+  [OPCODE.resize]: () => skipLengths(2),
+  [OPCODE.slotInfo]: () => skipLengths(3),
+  *[OPCODE.function2]() {
+    yield { kind: "library", code: yield* readName() };
+  },
+  *[OPCODE.aux]() {
+    const [name, value] = [String(yield* readName()), String(yield* readName())];
+    if (name === "aof-base" && value === "1")
+      yield unsupported("dump", "is the base of an append-only file, and lacks the writes in the files *.incr.aof");
+  },
+  *[OPCODE.moduleAux]() {
+    yield unsupported("dump", `has data of the module type ${yield* readModuleName()}`);
+    yield* skipModuleData();
+  },
+};
+
+const OPCODES: Readonly<Record<Dialect, Opcodes>> = {
+  redis: {
+    ...SHARED,
+    *[OPCODE.keyMetadata](state) {
+      state.metadata = yield* readKeyMetadata();
+    },
+    *[OPCODE.hashTemplate]({ templates }) {
+      templates.set(yield* readLength(), yield* readFieldNames());
+    },
+  },
+  valkey: {
+    ...SHARED,
+    [OPCODE.slotImport]: () => {
+      throw badDump("was saved while its node imported slots, so it has only some of their keys. Save it again");
+    },
+  },
+};
+
+/** Returns the version. */
+function* readDump(): Parser<number> {
+  const version = versionIn(yield HEADER_BYTES);
+  if (version === undefined) throw badDump("does not begin as one of Redis does");
+  const dialect = dialectOf(version);
+  if (!dialect) throw badDump(`is of version ${version}, and this program reads ${READABLE}`);
+  const state: State = { database: 0, templates: new Map() };
+  for (let code = yield* readByte(); code !== OPCODE.end; code = yield* readByte()) {
+    const read = OPCODES[dialect][code];
+    yield* read ? read(state) : readKey(code, dialect, state);
   }
-  hold(OBJECT_BYTES);
-  if (value === 0) return Buffer.from(String((yield 1).readInt8()));
-  if (value === 1) return Buffer.from(String((yield 2).readInt16LE()));
-  if (value === 2) return Buffer.from(String((yield 4).readInt32LE()));
-  if (value !== 3) throw badDump("it has a string of no known encoding");
-  const compressed = yield* readLength();
-  const length = yield* readLength();
-  if (compressed > MAX_STRING || length > MAX_STRING) throw badDump("it has a string that is too long");
-  hold(length);
-  return decompress(yield compressed, length);
+  return version;
 }
 
-type Found = (item: RdbKey | RdbLibrary) => void;
-
-/** Calls `found` for each key and library as soon as it is read. */
-function* readDump(found: Found): Parser<number> {
-  const magic = (yield 9).toString("latin1");
-  const version = Number(magic.slice(5));
-  if (!/^REDIS\d{4}$/.test(magic)) throw badDump("it does not begin as one of Redis does");
-  if (version > MAX_VERSION) throw badDump(`it is of version ${version}, and this program reads up to ${MAX_VERSION}`);
-  let database = 0;
-  let expiresAt: number | undefined;
-  for (;;) {
-    const code = (yield 1)[0] as number;
-    if (code === OPCODE.end) return version;
-    if (code === OPCODE.select) database = yield* readLength();
-    else if (code === OPCODE.expiryMs) expiresAt = Number((yield 8).readBigInt64LE());
-    else if (code === OPCODE.expiryS) expiresAt = (yield 4).readInt32LE() * 1000;
-    else if (code === OPCODE.frequency) yield 1;
-    else if (code === OPCODE.idle) yield* readLength();
-    else if (code === OPCODE.function2) found({ library: yield* readString() });
-    else if (code === OPCODE.resize || code === OPCODE.aux) {
-      const read = code === OPCODE.aux ? readString : readLength;
-      yield* read();
-      yield* read();
-    } else if (code === OPCODE.moduleAux)
-      throw badDump("it has data of a module, which only Redis with that module reads");
-    else {
-      const key = yield* readString();
-      found({ database, key, expiresAt, value: yield* readValue(code, key) });
-      expiresAt = undefined;
-    }
-  }
+function* readKey(code: number, dialect: Dialect, state: State): Parser {
+  const { database, expiresAt, metadata, templates } = state;
+  [state.expiresAt, state.metadata] = [undefined, undefined];
+  yield { kind: "key", database, key: yield* readName(), expiresAt };
+  if (metadata) yield metadata;
+  yield* readValue(code, dialect, templates);
 }
 
-/** Rejects with `bad-snapshot` if the dump is damaged, cut short, or contains data that only Redis can use. */
-export async function* rdbItems(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<RdbKey | RdbLibrary> {
-  let items: (RdbKey | RdbLibrary)[] = [];
-  const parser = readDump((item) => items.push(item));
-  const crc = new Crc64();
-  const feed = new Feed();
-  let next = parser.next();
+/** The first version that ends with a checksum. */
+const HAS_CHECKSUM = 5;
+const CHECKSUM_BYTES = 8;
+/** The mark that ends a dump on its way to a replica. `redis-cli --rdb -` leaves it there. */
+const END_MARK = /^[0-9a-f]{40}$/;
+const TAIL_BYTES = 64;
+/** Awaiting each piece would take longer than reading it. */
+const MAX_PIECES = 1024;
+
+/**
+ * Yields some pieces at a time. Rejects with `bad-snapshot` if the dump is damaged or cut short, which may show only at
+ * its end. The message continues "The dump ...".
+ */
+export async function* piecesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<readonly Piece[]> {
+  const reader = new DumpReader();
   for await (const chunk of chunks) {
-    feed.push(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength));
-    while (!next.done) {
-      const bytes = feed.take(next.value);
-      if (!bytes) break;
-      crc.add(bytes);
-      next = parser.next(bytes);
-    }
-    yield* items;
-    items = [];
+    reader.push(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength));
+    for (let pieces = reader.read(); pieces.length > 0; pieces = reader.read()) yield pieces;
+    if (reader.hasTail) break;
   }
-  if (!next.done) throw badDump("it is cut short");
-  const sum = next.value >= 5 ? feed.take(8) : undefined;
-  // Redis writes zeros if checksums are turned off.
-  if (sum?.some((byte) => byte !== 0) && !sum.equals(crc.bytes)) throw badDump("its checksum does not match");
+  reader.end();
 }
+
+class DumpReader {
+  readonly #parser = readDump();
+  readonly #crc = new Crc64();
+  readonly #feed = new Feed();
+  #next = this.#parser.next();
+  #readBytes = 0;
+  #lastKey: Buffer | undefined;
+
+  /** Whether so much follows the end that the rest need not be read. */
+  get hasTail(): boolean {
+    return this.#next.done === true && this.#feed.size > CHECKSUM_BYTES + TAIL_BYTES;
+  }
+
+  push(chunk: Buffer): void {
+    this.#feed.push(chunk);
+  }
+
+  /** Returns no pieces if it needs more bytes. */
+  read(): readonly Piece[] {
+    const pieces: Piece[] = [];
+    while (!this.#next.done && pieces.length < MAX_PIECES) {
+      const wanted = this.#next.value;
+      if (typeof wanted === "number") {
+        const bytes = this.#feed.take(wanted);
+        if (!bytes) break;
+        this.#crc.add(bytes);
+        this.#readBytes += wanted;
+        this.#resume(bytes);
+      } else {
+        pieces.push(wanted);
+        if (wanted.kind === "key") this.#lastKey = wanted.key;
+        this.#resume(NOTHING);
+      }
+    }
+    return pieces;
+  }
+
+  end(): void {
+    if (!this.#next.done) throw badDump(`is cut short${this.#where}`);
+    const sum = this.#feed.take(this.#next.value >= HAS_CHECKSUM ? CHECKSUM_BYTES : 0);
+    if (!sum) throw badDump("is cut short: its checksum is missing");
+    // Redis writes zeros if checksums are turned off.
+    if (sum.some((byte) => byte !== 0) && !sum.equals(this.#crc.bytes))
+      throw badDump("is damaged: its checksum does not match");
+    const tail = this.#feed.take(Math.min(TAIL_BYTES, this.#feed.size))?.toString("latin1") ?? "";
+    if (/^[*#]/.test(tail)) throw badDump(`is an append-only file: commands follow the keys. ${AOF_ADVICE}`);
+    if (tail !== "" && !END_MARK.test(tail))
+      throw badDump("has more bytes after its end. If it was joined from several dumps, name each of them instead");
+  }
+
+  #resume(bytes: Buffer): void {
+    try {
+      this.#next = this.#parser.next(bytes);
+    } catch (error) {
+      throw error instanceof KvStoreError ? badDump(`${error.message}${this.#where}`) : error;
+    }
+  }
+
+  get #where(): string {
+    return this.#lastKey ? ` (at byte ${this.#readBytes}; the last key was ${shown(this.#lastKey)})` : "";
+  }
+}
+
+const NOTHING = Buffer.alloc(0);
 
 /** Holds the received bytes, and returns them in the sizes that the parser needs. */
 class Feed {
+  size = 0;
   #held: Buffer[] = [];
-  #size = 0;
 
   push(chunk: Buffer): void {
     this.#held.push(chunk);
-    this.#size += chunk.length;
+    this.size += chunk.length;
   }
 
   take(length: number): Buffer | undefined {
-    if (length > this.#size) return undefined;
-    this.#size -= length;
+    if (length > this.size) return undefined;
+    this.size -= length;
     const [first] = this.#held;
-    if (length === 0 || !first) return Buffer.alloc(0);
+    if (length === 0 || !first) return NOTHING;
     if (first.length >= length) {
       this.#held[0] = first.subarray(length);
       if (first.length === length) this.#held.shift();

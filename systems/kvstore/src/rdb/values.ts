@@ -1,181 +1,206 @@
 /** Reads the values in a dump, by the number of their encoding. */
-import { type Id, idIn, idOf, msOf, numberOf } from "../store/collections/streams/ids.ts";
-import { countAt } from "../store/collections/streams/progress.ts";
+import { MAX_TIME_MS } from "../store/value.ts";
+import { badDump, type Dialect, damaged } from "./format.ts";
 import { intsetItems, listpackItems, ziplistItems, zipmapItems } from "./packed.ts";
-import { badDump, type Parser, readLength, readString } from "./reader.ts";
-import type { RdbValue, StreamGroupValue } from "./types.ts";
+import {
+  type Parser,
+  readByte,
+  readLength,
+  readModuleName,
+  readName,
+  readPacked,
+  readString,
+  readTime,
+  skipModuleData,
+  skipString,
+  unsupported,
+} from "./primitives.ts";
+import { readStream } from "./streams.ts";
+import type { Piece } from "./types.ts";
 
-type Read = () => Parser<RdbValue>;
+/** Redis 8.10 can store the names of fields once for many hashes. These are the lists of names, by their id. */
+export type Templates = ReadonlyMap<number, readonly Buffer[]>;
 
-function* strings(count: number): Parser<Buffer[]> {
-  const items: Buffer[] = [];
-  for (let i = 0; i < count; i++) items.push(yield* readString());
-  return items;
-}
+type Read = (templates: Templates) => Parser;
+type Unpack = (bytes: Buffer) => Iterable<Buffer>;
 
-const pairsOf = (items: readonly Buffer[]): [Buffer, Buffer][] =>
-  Array.from({ length: Math.floor(items.length / 2) }, (_, i) => [items[2 * i] as Buffer, items[2 * i + 1] as Buffer]);
+/** How many items of a packed collection make one element, and which. */
+type Element = readonly [items: number, make: (...items: Buffer[]) => Piece];
 
-const hashOf = (items: readonly Buffer[]): RdbValue => ({ type: "hash", pairs: pairsOf(items) });
-const zsetOf = (items: readonly Buffer[]): RdbValue => ({
-  type: "zset",
-  pairs: pairsOf(items).map(([member, score]) => [member, String(score)]),
+const field = (name: Buffer, value: Buffer, expiresAt?: number): Piece => ({
+  kind: "field",
+  field: name,
+  value,
+  expiresAt: expiresAt === undefined ? undefined : Math.min(expiresAt, MAX_TIME_MS),
 });
 
-const scoreText = (score: number): string => (Number.isFinite(score) ? String(score) : score > 0 ? "inf" : "-inf");
+function scored(member: Buffer, score: number): Piece {
+  if (Number.isNaN(score)) throw damaged("a score that is not a number");
+  return { kind: "scored", member, score: Object.is(score, -0) ? "-0" : String(score).replace("Infinity", "inf") };
+}
+
+const scoreIn = (text: Buffer): number => Number(text.toString("latin1").replace("inf", "Infinity"));
+
+const ITEM: Element = [1, (value) => ({ kind: "item", value })];
+const MEMBER: Element = [1, (value) => ({ kind: "member", value })];
+const FIELD: Element = [2, (name, value) => field(name, value)];
+const SCORED: Element = [2, (member, score) => scored(member, scoreIn(score))];
+/** The time is 0 for a field that never expires. */
+const EXPIRING_FIELD: Element = [3, (name, value, time) => field(name, value, Number(String(time)) || undefined)];
+
+/** A count, then so many elements. */
+const each = (read: () => Parser<Piece>): Read =>
+  function* () {
+    for (let left = yield* readLength(); left > 0; left--) yield yield* read();
+  };
+
+const plain = ([size, make]: Element): Read =>
+  each(function* () {
+    const first = yield* readString();
+    return size === 1 ? make(first) : make(first, yield* readString());
+  });
+
+function* packed(unpack: Unpack, [size, make]: Element): Parser {
+  const some: Buffer[] = [];
+  for (const item of yield* readPacked(unpack)) if (some.push(item) === size) yield make(...some.splice(0));
+  if (some.length > 0) throw damaged("a packed collection with an incomplete element");
+}
 
 /** Old dumps have scores as text with a length before it. The highest lengths stand for values that are not finite. */
-function* textScore(): Parser<string> {
-  const length = (yield 1)[0] as number;
-  if (length >= 253) return ["nan", "inf", "-inf"][length - 253] as string;
-  return (yield length).toString("latin1");
+function* textScore(): Parser<number> {
+  const length = yield* readByte();
+  if (length < 253) return scoreIn(yield length);
+  return [Number.NaN, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY][length - 253] as number;
 }
 
-const list = (type: "list" | "set"): Read =>
-  function* () {
-    return { type, items: yield* strings(yield* readLength()) };
-  };
-
-const packed = (unpack: (bytes: Buffer) => Buffer[], make: (items: Buffer[]) => RdbValue): Read =>
-  function* () {
-    return make(unpack(yield* readString()));
-  };
-
-const itemsOf =
-  (type: "list" | "set") =>
-  (items: Buffer[]): RdbValue => ({ type, items });
-
-function* quicklist(hasKinds: boolean): Parser<RdbValue> {
-  const items: Buffer[] = [];
+function* quicklist(hasKinds: boolean): Parser {
   for (let nodes = yield* readLength(); nodes > 0; nodes--) {
     // A long item is stored alone and unpacked, as a node of its own.
-    const isPlain = hasKinds && (yield* readLength()) === 1;
-    const node = yield* readString();
-    if (isPlain) items.push(node);
-    else for (const item of hasKinds ? listpackItems(node) : ziplistItems(node)) items.push(item);
+    if (hasKinds && (yield* readLength()) === 1) yield { kind: "item", value: yield* readString() };
+    else yield* packed(hasKinds ? listpackItems : ziplistItems, ITEM);
   }
-  return { type: "list", items };
 }
 
-/**
- * Reads the entries of one node. Their ids are stored as differences from the node's id. An entry omits its field names
- * if they are those of the node's first entry.
- */
-function streamEntries(nodeId: Id, items: readonly Buffer[]): { id: Id; fields: Buffer[] }[] {
-  let at = 0;
-  const next = (): Buffer => {
-    const item = items[at++];
-    if (!item) throw badDump("a stream in it is damaged");
-    return item;
-  };
-  const number = (): number => Number(next());
-  const total = number() + number();
-  const names = Array.from({ length: number() }, next);
-  next();
-  const entries: { id: Id; fields: Buffer[] }[] = [];
-  for (let i = 0; i < total; i++) {
-    const flags = number();
-    const id = idOf(msOf(nodeId) + BigInt(String(next())), numberOf(nodeId) + BigInt(String(next())));
-    const fields = flags & 2 ? names.flatMap((name) => [name, next()]) : Array.from({ length: 2 * number() }, next);
-    next();
-    if ((flags & 1) === 0) entries.push({ id, fields });
-  }
-  return entries;
-}
-
-function* halves(): Parser<Id> {
-  const ms = BigInt(yield* readLength());
-  return idOf(ms, BigInt(yield* readLength()));
-}
-
-/** `version` is 1 for Redis 5, 2 for 7.0 and 3 for 7.2. */
-function* stream(version: number): Parser<RdbValue> {
-  const entries: { id: Id; fields: Buffer[] }[] = [];
-  for (let nodes = yield* readLength(); nodes > 0; nodes--) {
-    const key = yield* readString();
-    for (const entry of streamEntries(idIn(key), listpackItems(yield* readString()))) entries.push(entry);
-  }
-  const length = yield* readLength();
-  const lastId = yield* halves();
-  let [maxDeletedId, added] = [0n, length];
-  if (version >= 2) {
-    yield* halves();
-    maxDeletedId = yield* halves();
-    added = yield* readLength();
-  }
-  const extent = { size: length, facts: { lastId, maxDeletedId, added }, oldest: entries[0]?.id ?? 0n };
-  const groups: StreamGroupValue[] = [];
+/** The earliest expiry comes first. Each field has its distance from that plus 1, or 0 if it never expires. */
+function* hashWithExpiries(): Parser {
+  const earliest = yield* readTime();
   for (let left = yield* readLength(); left > 0; left--) {
-    const known = yield* group(version);
-    // Redis 5 and 6 did not store how many entries a group has read.
-    groups.push(version === 1 ? { ...known, entriesRead: countAt(extent, known.lastId) } : known);
+    const distance = yield* readLength();
+    yield field(yield* readString(), yield* readString(), distance === 0 ? undefined : earliest + distance - 1);
   }
-  return { type: "stream", entries, lastId, maxDeletedId, added, groups };
 }
 
-function* group(version: number): Parser<StreamGroupValue> {
-  const name = yield* readString();
-  const lastId = yield* halves();
-  const read = version >= 2 ? yield* readLength() : -1;
-  const waiting = new Map<Id, { deliveredAt: number; deliveries: number }>();
-  for (let left = yield* readLength(); left > 0; left--) {
-    const id = idIn(Buffer.from(yield 16));
-    const deliveredAt = Number((yield 8).readBigInt64LE());
-    waiting.set(id, { deliveredAt, deliveries: yield* readLength() });
-  }
-  const consumers: Buffer[] = [];
-  const pending: StreamGroupValue["pending"][number][] = [];
-  for (let left = yield* readLength(); left > 0; left--) {
-    const consumer = yield* readString();
-    consumers.push(consumer);
-    yield version >= 3 ? 16 : 8;
-    for (let owned = yield* readLength(); owned > 0; owned--) {
-      const id = idIn(Buffer.from(yield 16));
-      pending.push({ id, consumer, ...(waiting.get(id) ?? { deliveredAt: 0, deliveries: 1 }) });
-    }
-  }
-  // An unknown count is stored as -1 in 64 bits.
-  return { name, lastId, entriesRead: read >= 0 && read < 2 ** 53 ? read : undefined, pending, consumers };
+export function* readFieldNames(): Parser<readonly Buffer[]> {
+  const names: Buffer[] = [];
+  for (let left = yield* readLength(); left > 0; left--) names.push(Buffer.from(yield* readName()));
+  return names;
 }
 
-const READERS: Readonly<Record<number, Read>> = {
+/** A payload of DUMP has its template with it: first 0 for a listpack of the names, or 1 for a plain list. */
+function* ownTemplate(): Parser<readonly Buffer[]> {
+  return (yield* readLength()) === 0 ? [...listpackItems(yield* readName())] : yield* readFieldNames();
+}
+
+function templateOf(templates: Templates, id: number): readonly Buffer[] {
+  const names = templates.get(id);
+  if (!names) throw damaged("a hash whose template is missing");
+  return names;
+}
+
+function* plainValuesOf(names: readonly Buffer[]): Parser {
+  for (const name of names) yield field(name, yield* readString());
+}
+
+/** The listpack has the template's id, then the values. */
+function* packedValuesOf(namesOf: (id: number) => readonly Buffer[]): Parser {
+  const [id, ...values] = yield* readPacked(listpackItems);
+  if (!id) return;
+  const names = namesOf(Number(String(id)));
+  if (names.length !== values.length) throw damaged("a hash that does not fit its template");
+  for (const [i, name] of names.entries()) yield field(name, values[i] as Buffer);
+}
+
+function* moduleValue(): Parser {
+  yield unsupported("key", `has a value of the module type ${yield* readModuleName()}`);
+  yield* skipModuleData();
+}
+
+function* array(): Parser {
+  yield unsupported("key", "holds an array, a type of Redis 8.8");
+  const count = yield* readLength();
+  if ((yield* readLength()) === 1) yield* readLength();
+  for (let left = count; left > 0; left--) {
+    yield* readLength();
+    const tag = yield* readLength();
+    if (tag === 1 || tag === 2) yield 8;
+    else yield* skipString();
+  }
+}
+
+const SHARED: Readonly<Record<number, Read>> = {
   0: function* () {
-    return { type: "string", value: yield* readString() };
+    yield { kind: "string", value: yield* readString() };
   },
-  1: list("list"),
-  2: list("set"),
-  3: function* () {
-    const pairs: [Buffer, string][] = [];
-    for (let left = yield* readLength(); left > 0; left--) pairs.push([yield* readString(), yield* textScore()]);
-    return { type: "zset", pairs };
-  },
-  4: function* () {
-    return hashOf(yield* strings(2 * (yield* readLength())));
-  },
-  5: function* () {
-    const pairs: [Buffer, string][] = [];
-    for (let left = yield* readLength(); left > 0; left--)
-      pairs.push([yield* readString(), scoreText((yield 8).readDoubleLE())]);
-    return { type: "zset", pairs };
-  },
-  9: packed(zipmapItems, hashOf),
-  10: packed(ziplistItems, itemsOf("list")),
-  11: packed(intsetItems, itemsOf("set")),
-  12: packed(ziplistItems, zsetOf),
-  13: packed(ziplistItems, hashOf),
+  1: plain(ITEM),
+  2: plain(MEMBER),
+  3: each(function* () {
+    return scored(yield* readString(), yield* textScore());
+  }),
+  4: plain(FIELD),
+  5: each(function* () {
+    return scored(yield* readString(), (yield 8).readDoubleLE());
+  }),
+  7: moduleValue,
+  9: () => packed(zipmapItems, FIELD),
+  10: () => packed(ziplistItems, ITEM),
+  11: () => packed(intsetItems, MEMBER),
+  12: () => packed(ziplistItems, SCORED),
+  13: () => packed(ziplistItems, FIELD),
   14: () => quicklist(false),
-  15: () => stream(1),
-  16: packed(listpackItems, hashOf),
-  17: packed(listpackItems, zsetOf),
+  15: () => readStream(1),
+  16: () => packed(listpackItems, FIELD),
+  17: () => packed(listpackItems, SCORED),
   18: () => quicklist(true),
-  19: () => stream(2),
-  20: packed(listpackItems, itemsOf("set")),
-  21: () => stream(3),
+  19: () => readStream(2),
+  20: () => packed(listpackItems, MEMBER),
+  21: () => readStream(3),
 };
 
-export function readValue(code: number, key: Buffer): Parser<RdbValue> {
-  const read = READERS[code];
-  if (read) return read();
-  const shown = key.toString("utf8").slice(0, 100);
-  throw badDump(`the key ${JSON.stringify(shown)} has a value of kind ${code}, which only Redis and its modules know`);
+const READERS: Readonly<Record<Dialect, Readonly<Record<number, Read>>>> = {
+  redis: {
+    ...SHARED,
+    24: hashWithExpiries,
+    25: function* () {
+      yield* readTime();
+      yield* packed(listpackItems, EXPIRING_FIELD);
+    },
+    26: () => readStream(4),
+    27: () => readStream(5),
+    28: array,
+    29: function* () {
+      const names = yield* ownTemplate();
+      yield* packedValuesOf(() => names);
+    },
+    30: (templates) => packedValuesOf((id) => templateOf(templates, id)),
+    31: function* () {
+      yield* plainValuesOf(yield* ownTemplate());
+    },
+    32: function* (templates) {
+      yield* plainValuesOf(templateOf(templates, yield* readLength()));
+    },
+  },
+  valkey: {
+    ...SHARED,
+    22: each(function* () {
+      const [name, value, time] = [yield* readString(), yield* readString(), yield* readTime()];
+      return field(name, value, time === -1 ? undefined : time);
+    }),
+  },
+};
+
+/** Yields the pieces of one value. Throws for an unknown encoding, since nothing tells where that ends. */
+export function readValue(code: number, dialect: Dialect, templates: Templates = new Map()): Parser {
+  const read = READERS[dialect][code];
+  if (!read) throw badDump(`has a value of kind ${code}, which this program can neither read nor pass over`);
+  return read(templates);
 }

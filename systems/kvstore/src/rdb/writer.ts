@@ -1,88 +1,130 @@
-/**
- * Writes a dump that Redis 5 and later can load. Collections are written unpacked; Redis packs them itself when it
- * loads them.
- */
+/** Writes dumps for Redis and Valkey. Collections are written unpacked; the server packs them itself when it loads them. */
 import { type Id, idBytes, msOf, numberOf } from "../store/collections/streams/ids.ts";
+import type { StreamEntry } from "../store/collections/streams/stream.ts";
+import { bytesOf } from "./commands.ts";
 import { Crc64 } from "./crc64.ts";
+import { dialectOf, OPCODE } from "./format.ts";
 import { listpackOf } from "./packed.ts";
-import type { RdbKey, RdbLibrary, RdbValue, StreamGroupValue } from "./types.ts";
+import type { HashField, RdbKey, RdbLibrary, RdbValue, StreamGroupValue } from "./types.ts";
 
-export const DUMP_VERSION = 9;
-/** Function libraries. Only Redis 7.0 and later load dumps that contain them. */
-const LIBRARY = 0xf5;
-const EXPIRY_MS = 0xfc;
-const SELECT = 0xfe;
-const END = 0xff;
-const CODES = { string: 0, list: 1, set: 2, hash: 4, zset: 5, stream: 15 } as const;
-/** The most stream entries in one node. */
+/** The version of the dumps that each kind of server and its successors load. */
+export const RDB_TARGETS = { redis5: 9, redis7: 10, "redis7.4": 12, valkey9: 80 } as const;
+export type RdbTarget = keyof typeof RDB_TARGETS;
+
+const OLDEST = RDB_TARGETS.redis5;
+/** A node of a stream ends when it has this many entries or bytes. */
 const NODE_ENTRIES = 100;
+const NODE_BYTES = 4096;
 /** Output is gathered until it reaches this size. */
 const CHUNK_BYTES = 64 * 1024;
 
-export async function* dumpOf(items: AsyncIterable<RdbKey | RdbLibrary>): AsyncGenerator<Buffer> {
+/**
+ * What the target does not know is written all the same: function libraries as Redis 7.0 does, and expiries of fields as
+ * Redis 7.4 does. An older server then refuses the file, instead of loading it without them.
+ */
+export async function* dumpOf(
+  items: AsyncIterable<RdbKey | RdbLibrary>,
+  target: RdbTarget = "redis5",
+): AsyncGenerator<Buffer> {
+  const version = RDB_TARGETS[target];
+  const magic = dialectOf(version) === "valkey" ? "VALKEY" : "REDIS";
   const crc = new Crc64();
-  let [parts, size]: [Buffer[], number] = [
-    [Buffer.from(`REDIS${String(DUMP_VERSION).padStart(4, "0")}`), Buffer.of(SELECT, 0)],
-    0,
-  ];
+  let parts: Buffer[] = [Buffer.from(magic + String(version).padStart(9 - magic.length, "0")), select(0)];
+  let [size, database] = [0, 0];
   const flush = (): Buffer => {
     const chunk = Buffer.concat(parts);
     crc.add(chunk);
     [parts, size] = [[], 0];
     return chunk;
   };
-  let database = 0;
   for await (const item of items) {
     if ("key" in item && item.database !== database) {
       database = item.database;
-      parts.push(Buffer.of(SELECT, database));
+      parts.push(select(database));
     }
-    for (const part of "library" in item ? libraryParts(item.library) : keyParts(item)) {
+    for (const part of "library" in item ? libraryParts(item.library) : keyParts(item, version)) {
       parts.push(part);
       size += part.length;
       if (size > CHUNK_BYTES) yield flush();
     }
   }
-  parts.push(Buffer.of(END));
+  parts.push(Buffer.of(OPCODE.end));
   yield flush();
   yield crc.bytes;
 }
 
+const select = (database: number): Buffer => Buffer.of(OPCODE.select, database);
+
 export function* libraryParts(code: Buffer): Generator<Buffer> {
-  yield Buffer.of(LIBRARY);
+  yield Buffer.of(OPCODE.function2);
   yield* text(code);
 }
 
-function* keyParts({ key, expiresAt, value }: RdbKey): Generator<Buffer> {
-  if (expiresAt !== undefined) {
-    yield Buffer.of(EXPIRY_MS);
-    yield long(BigInt(expiresAt));
-  }
-  yield Buffer.of(CODES[value.type]);
+function* keyParts({ key, expiresAt, value }: RdbKey, version: number): Generator<Buffer> {
+  if (expiresAt !== undefined) yield* [Buffer.of(OPCODE.expiryMs), time(expiresAt)];
+  const { code, parts } = encoded(value, version);
+  yield Buffer.of(code);
   yield* text(key);
-  yield* valueParts(value);
+  yield* parts;
 }
 
-/** The number of the value's type, then the value, as in DUMP. */
-export function* typedValue(value: RdbValue): Generator<Buffer> {
-  yield Buffer.of(CODES[value.type]);
-  yield* valueParts(value);
+interface Encoded {
+  /** The number of the encoding. */
+  readonly code: number;
+  /** The first version of dumps that has it. */
+  readonly version: number;
+  readonly parts: Iterable<Buffer>;
 }
 
-function* valueParts(value: RdbValue): Generator<Buffer> {
-  if (value.type === "string") yield* text(value.value);
-  else if (value.type === "stream") yield* streamParts(value);
-  else if (value.type === "list" || value.type === "set") {
-    yield length(value.items.length);
-    for (const item of value.items) yield* text(item);
-  } else {
-    yield length(value.pairs.length);
-    for (const [name, other] of value.pairs) {
-      yield* text(name);
-      if (typeof other === "string") yield double(other);
-      else yield* text(other);
+/** Chooses the encoding for a dump of this version. */
+export function encoded(value: RdbValue, version: number): Encoded {
+  switch (value.type) {
+    case "string":
+      return { code: 0, version: OLDEST, parts: text(value.value) };
+    case "list":
+    case "set":
+      return { code: value.type === "list" ? 1 : 2, version: OLDEST, parts: counted(value.size, value.items, text) };
+    case "zset":
+      return { code: 5, version: OLDEST, parts: counted(value.size, value.scored, scoredParts) };
+    case "hash":
+      return encodedHash(value.fields, version);
+    case "stream": {
+      const [code, first] = version >= 11 ? [21, 11] : version === 10 ? [19, 10] : [15, OLDEST];
+      return { code, version: first, parts: streamParts(value, first) };
     }
   }
+}
+
+function* counted<T>(count: number, items: Iterable<T>, partsOf: (item: T) => Iterable<Buffer>): Generator<Buffer> {
+  yield length(count);
+  for (const item of items) yield* partsOf(item);
+}
+
+function countOf(items: Iterable<unknown>): number {
+  let count = 0;
+  for (const _ of items) count++;
+  return count;
+}
+
+function scoredParts({ name, score }: { readonly name: Buffer; readonly score: number }): readonly Buffer[] {
+  const bytes = Buffer.alloc(8);
+  bytes.writeDoubleLE(score);
+  return [...text(name), bytes];
+}
+
+/** values.ts describes the two encodings for fields that expire. */
+function encodedHash(fields: Iterable<HashField>, version: number): Encoded {
+  let [count, earliest] = [0, Number.POSITIVE_INFINITY];
+  for (const { expiresAt = earliest } of fields) [count, earliest] = [count + 1, Math.min(earliest, expiresAt)];
+  const pair = ({ field, value }: HashField): readonly Buffer[] => [...text(field), ...text(value)];
+  if (earliest === Number.POSITIVE_INFINITY) return { code: 4, version: OLDEST, parts: counted(count, fields, pair) };
+  if (dialectOf(version) === "valkey")
+    return { code: 22, version, parts: counted(count, fields, (one) => [...pair(one), time(one.expiresAt ?? -1)]) };
+  const parts = function* (): Generator<Buffer> {
+    yield time(earliest);
+    yield* counted(count, fields, (one) => [length(one.expiresAt ? one.expiresAt - earliest + 1 : 0), ...pair(one)]);
+  };
+  return { code: 24, version: RDB_TARGETS["redis7.4"], parts: parts() };
 }
 
 function length(value: number | bigint): Buffer {
@@ -95,69 +137,59 @@ function length(value: number | bigint): Buffer {
   return bytes;
 }
 
-function* text(bytes: Buffer): Generator<Buffer> {
-  yield length(bytes.length);
-  yield bytes;
-}
+const text = (bytes: Buffer): readonly Buffer[] => [length(bytes.length), bytes];
 
-function long(value: bigint): Buffer {
+function time(ms: number): Buffer {
   const bytes = Buffer.alloc(8);
-  bytes.writeBigInt64LE(value);
-  return bytes;
-}
-
-function double(score: string): Buffer {
-  const bytes = Buffer.alloc(8);
-  bytes.writeDoubleLE(Number(score.replace("inf", "Infinity")));
+  bytes.writeBigInt64LE(BigInt(ms));
   return bytes;
 }
 
 const halves = (id: Id): Buffer => Buffer.concat([length(msOf(id)), length(numberOf(id))]);
 
-type StreamValue = Extract<RdbValue, { type: "stream" }>;
+function* streamParts(stream: RdbValue & { type: "stream" }, version: number): Generator<Buffer> {
+  const { entries, size, lastId, oldest, maxDeletedId, added, groups } = stream;
+  yield* counted(countOf(nodesOf(entries)), nodesOf(entries), nodeParts);
+  yield* [length(size), halves(lastId)];
+  if (version >= 10) yield* [halves(oldest), halves(maxDeletedId), length(added)];
+  yield* counted(groups.length, groups, (group) => groupParts(group, version));
+}
 
-function* streamParts({ entries, lastId, groups }: StreamValue): Generator<Buffer> {
-  yield length(Math.ceil(entries.length / NODE_ENTRIES));
-  for (let at = 0; at < entries.length; at += NODE_ENTRIES) {
-    const some = entries.slice(at, at + NODE_ENTRIES);
-    const first = some[0]?.id ?? 0n;
-    yield* text(idBytes(first));
-    yield* text(nodeOf(first, some));
+function* nodesOf(entries: Iterable<StreamEntry>): Generator<readonly StreamEntry[]> {
+  let [node, sizeBytes]: [StreamEntry[], number] = [[], 0];
+  for (const entry of entries) {
+    sizeBytes += bytesOf(entry.fields);
+    if (node.push(entry) < NODE_ENTRIES && sizeBytes < NODE_BYTES) continue;
+    yield node;
+    [node, sizeBytes] = [[], 0];
   }
-  yield length(entries.length);
-  yield halves(lastId);
-  yield length(groups.length);
-  for (const group of groups) yield* groupParts(group);
+  if (node.length > 0) yield node;
 }
 
 /**
- * Writes a node of stream entries. It begins with the number of entries, the number of removed ones, and the field
- * names that the entries share, which are none here. Each entry ends with the number of items that it consists of.
+ * A node begins with the number of entries, the number of removed ones, and the field names that the entries share,
+ * which are none here. Each entry ends with the number of items that it consists of.
  */
-function nodeOf(first: Id, entries: StreamValue["entries"]): Buffer {
-  const items: (Buffer | number)[] = [entries.length, 0, 0, 0];
-  for (const { id, fields } of entries) {
-    const difference = [msOf(id) - msOf(first), numberOf(id) - numberOf(first)].map(Number);
-    items.push(0, ...difference, fields.length / 2, ...fields, fields.length + 4);
-  }
-  return listpackOf(items);
+function nodeParts(entries: readonly StreamEntry[]): readonly Buffer[] {
+  const first = entries[0]?.id ?? 0n;
+  const items = entries.flatMap(({ id, fields }) => {
+    const difference = [msOf(id) - msOf(first), numberOf(id) - numberOf(first)];
+    return [0, ...difference, fields.length / 2, ...fields, fields.length + 4];
+  });
+  return [...text(idBytes(first)), ...text(listpackOf([entries.length, 0, 0, 0, ...items]))];
 }
 
-function* groupParts({ name, lastId, pending, consumers }: StreamGroupValue): Generator<Buffer> {
-  yield* text(name);
-  yield halves(lastId);
-  yield length(pending.length);
-  for (const { id, deliveredAt, deliveries } of pending) {
-    yield idBytes(id);
-    yield long(BigInt(deliveredAt));
-    yield length(deliveries);
-  }
-  yield length(consumers.length);
-  for (const consumer of consumers) {
-    const owned = pending.filter((entry) => entry.consumer.equals(consumer));
-    yield* text(consumer);
-    yield long(BigInt(Math.max(0, ...owned.map(({ deliveredAt }) => deliveredAt))));
-    yield length(owned.length);
-    for (const { id } of owned) yield idBytes(id);
-  }
+/** Stands for an unknown count. */
+const MINUS_ONE = 2n ** 64n - 1n;
+
+function* groupParts(group: StreamGroupValue, version: number): Generator<Buffer> {
+  const { name, lastId, entriesRead, pending, consumers } = group;
+  yield* [...text(name), halves(lastId)];
+  if (version >= 10) yield length(entriesRead ?? MINUS_ONE);
+  yield* counted(countOf(pending), pending, (one) => [idBytes(one.id), time(one.deliveredAt), length(one.deliveries)]);
+  yield* counted(consumers.length, consumers, function* ({ name, seenAt, activeAt, owned }) {
+    yield* [...text(name), time(seenAt)];
+    if (version >= 11) yield time(activeAt || -1);
+    yield* counted(countOf(owned), owned, (id) => [idBytes(id)]);
+  });
 }

@@ -34,6 +34,7 @@ const OF_EDITS: ReadonlyMap<string, Bound> = new Map([
     xack xdel xsetid note clear-keys hexpire hpexpire hexpireat hpexpireat hpersist`
     .split(/\s+/)
     .map((name) => [name, "request"] as const),
+  ...["restore-consumer", "restore-pending", "restore-new"].map((name) => [name, "request"] as const),
   ["pfadd", "value"],
   ["lpop", "items"],
   ["rpop", "items"],

@@ -3,19 +3,24 @@ import { spawn } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePort } from "@coracle/testing";
+import { freePort, programIn } from "@coracle/testing";
 
 export interface RedisServer extends AsyncDisposable {
   readonly port: number;
 }
 
-export async function startRedis(...flags: string[]): Promise<RedisServer> {
+/** The version whose answers kvstore gives. Others differ in error texts, numbers and more. */
+export const redis74 = (): string | undefined => programIn("REDIS_7_4", "redis-server 7.4");
+
+export const startRedis74 = (...flags: string[]): Promise<RedisServer> => start(redis74() as string, flags);
+
+/** Whichever version is on the PATH. */
+export const startRedis = (...flags: string[]): Promise<RedisServer> => start("redis-server", flags);
+
+async function start(path: string, flags: readonly string[]): Promise<RedisServer> {
   const port = await freePort();
   const dir = await mkdtemp(join(tmpdir(), "kvstore-redis-"));
-  const child = spawn("redis-server", [
-    ...["--port", String(port), "--bind", "127.0.0.1", "--save", "", "--dir", dir],
-    ...flags,
-  ]);
+  const child = spawn(path, [...["--port", String(port), "--bind", "127.0.0.1", "--save", "", "--dir", dir], ...flags]);
   await new Promise<void>((resolve) => {
     child.stdout.on("data", (text) => String(text).includes("Ready to accept") && resolve());
   });
@@ -27,3 +32,6 @@ export async function startRedis(...flags: string[]): Promise<RedisServer> {
   };
   return { port, [Symbol.asyncDispose]: stop };
 }
+
+/** For another version, or Valkey. */
+export const startRedisAt = (path: string, ...flags: string[]): Promise<RedisServer> => start(path, flags);

@@ -13,7 +13,7 @@ import { commandCommand } from "./command.ts";
 import { CONFIG_COMMAND } from "./config.ts";
 import { CONNECTION_COMMANDS } from "./connection.ts";
 import { DATABASE_COMMANDS } from "./databases.ts";
-import { dumpCommands } from "./dumps.ts";
+import { DUMP_COMMANDS } from "./dumps.ts";
 import { EXPIRY_COMMANDS } from "./expiry.ts";
 import { functionCommands } from "./functions.ts";
 import { GEO_COMMANDS } from "./geo.ts";
@@ -54,7 +54,7 @@ const ROWS: readonly Command[] = [
   ...blockingCommands((name) => findCommand(name)),
   ...scriptCommands((name) => findCommand(name)),
   ...functionCommands((name) => findCommand(name)),
-  ...dumpCommands((name) => findCommand(name)),
+  ...DUMP_COMMANDS,
   ...CONNECTION_COMMANDS,
   ...SERVER_COMMANDS,
   CONFIG_COMMAND,

@@ -19,6 +19,7 @@ const fixed = ({ server }: Session): Readonly<Record<string, string>> => ({
   "maxmemory-policy": "noeviction",
   databases: String(DATABASES),
   port: String(server.port),
+  "proto-max-bulk-len": String(server.maxBulkBytes),
   timeout: "0",
 });
 

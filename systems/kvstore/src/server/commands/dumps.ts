@@ -1,20 +1,24 @@
 /** DUMP and RESTORE: a single value in Redis' serialization format, for moving it between servers. */
 import { KvStoreError } from "../../errors.ts";
-import { commandsFor } from "../../rdb/commands.ts";
+import { KeyCommands, type Words } from "../../rdb/commands.ts";
 import { valueFor } from "../../rdb/content.ts";
-import { payloadOf, valueInPayload } from "../../rdb/payload.ts";
-import type { RdbKey } from "../../rdb/types.ts";
+import { payloadOf, piecesInPayload } from "../../rdb/payload.ts";
 import { OK, ReplyError } from "../../reply.ts";
-import { count, readOptions } from "../../store/collections/arguments.ts";
-import type { Operation } from "../../store/entry.ts";
+import { at, integer, readOptions, refusal } from "../../store/collections/arguments.ts";
+import { type Operation, operationSize } from "../../store/entry.ts";
 import { Meter, metered } from "../../store/meter.ts";
 import { refusalOf } from "../../store/operations.ts";
-import type { Args, Command, Moment, Outcome, PlanCommand, ReadCommand } from "../command.ts";
+import { MAX_TIME_MS } from "../../store/value.ts";
+import { KNOWS_SHARDS } from "../../store/versions.ts";
+import type { Args, Command, Moment, Outcome, PlanCommand, ReadCommand, WriteCommand } from "../command.ts";
 import { runPlanned, writeNow } from "../planned.ts";
+import type { Session } from "../session.ts";
+import { edit } from "./edits.ts";
 
 const BUSY = new ReplyError("BUSYKEY Target key name already exists.");
 const BAD = new ReplyError("ERR Bad data format");
 const WRONG = new ReplyError("ERR DUMP payload version or checksum are wrong");
+const TOO_LARGE = new ReplyError("ERR the value is too large for one write (twice MAX_VALUE_MIB); use kvstore restore");
 
 const dump: ReadCommand = {
   kind: "read",
@@ -28,72 +32,100 @@ const dump: ReadCommand = {
   },
 };
 
+/** The rows for store/collections/restore-edits.ts. They are not among the commands of clients. */
+const RESTORE_STEPS: ReadonlyMap<string, WriteCommand> = new Map(
+  Object.entries({ "restore-consumer": 6, "restore-pending": -7, "restore-new": 2 }).map(([name, arity]) => [
+    name.toUpperCase(),
+    { ...edit({ name, arity, summary: "" }), since: KNOWS_SHARDS },
+  ]),
+);
+
+/** A command that the pieces of a dump may become. */
+export const findRestoreCommand = ({ server }: Session, name: string): Command | undefined =>
+  RESTORE_STEPS.get(name) ?? server.findCommand(name);
+
 interface Options {
-  replaces: boolean;
-  isAbsolute: boolean;
+  replaces?: true;
+  isAbsolute?: true;
+  idleSeconds?: number;
+  frequency?: number;
 }
 
 /** [REPLACE] [ABSTTL] [IDLETIME s] [FREQ f] */
 function optionsIn(words: Args): Options {
-  const options = { replaces: false, isAbsolute: false };
-  const ignored = [1, (word: Buffer) => void count(word)] as const;
-  const set = (name: keyof Options) =>
-    [
-      0,
-      () => {
-        options[name] = true;
-      },
-    ] as const;
-  readOptions(words, { REPLACE: set("replaces"), ABSTTL: set("isAbsolute"), IDLETIME: ignored, FREQ: ignored });
+  const options: Options = {};
+  const set = (more: Options): void => void Object.assign(options, more);
+  readOptions(words, {
+    REPLACE: [0, () => set({ replaces: true })],
+    ABSTTL: [0, () => set({ isAbsolute: true })],
+    IDLETIME: [1, (word) => set({ idleSeconds: within(word, Infinity, "Invalid IDLETIME value, must be >= 0") })],
+    FREQ: [1, (word) => set({ frequency: within(word, 255, "Invalid FREQ value, must be >= 0 and <= 255") })],
+  });
   return options;
 }
 
-/** RESTORE key ttl payload [options]. The arguments are checked in the same order as in Redis. */
-function read([key, ttl, payload, ...words]: Args, { space, now }: Moment): RdbKey | ReplyError {
-  const { replaces, isAbsolute } = optionsIn(words);
-  if (space.get(key as Buffer) && !replaces) return BUSY;
-  const time = count(ttl);
-  const value = valueInPayload(payload as Buffer);
-  if (!value) return WRONG;
-  const expiresAt = time === 0 ? undefined : isAbsolute ? time : now + time;
-  return { database: 0, key: key as Buffer, expiresAt, value };
+function within(word: Buffer | undefined, max: number, otherwise: string): number {
+  const value = integer(word);
+  if (value < 0 || value > max) throw refusal(otherwise);
+  return value;
 }
 
-/** Returns the error if an argument is invalid. */
-function readOrRefuse(args: Args, moment: Moment): RdbKey | ReplyError {
+/** The commands that RESTORE stands for. The arguments are checked in the same order as in Redis. */
+function commandsFor(args: Args, { replaces, isAbsolute }: Options, { space, now }: Moment): readonly Words[] {
+  const key = at(args, 0);
+  if (space.get(key) && !replaces) throw refusal(BUSY);
+  const ttl = within(args[1], Number.POSITIVE_INFINITY, "Invalid TTL value, must be >= 0");
+  const pieces = piecesInPayload(at(args, 2));
+  if (!pieces) throw refusal(WRONG);
+  const expiresAt = ttl === 0 ? undefined : Math.min(MAX_TIME_MS, isAbsolute ? ttl : now + ttl);
+  const maker = new KeyCommands({ database: space.index, key, expiresAt }, now, Number.POSITIVE_INFINITY);
+  const commands: Words[] = [["DEL", key]];
+  let isEmpty = true;
+  for (const piece of pieces) {
+    if (piece.kind === "unsupported") throw refusal(`the payload ${piece.reason}; that can't be kept here`);
+    commands.push(...maker.add(piece));
+    isEmpty = false;
+  }
+  if (isEmpty) throw refusal(BAD);
+  return expiresAt !== undefined && expiresAt <= now ? [["DEL", key]] : [...commands, ...maker.end()];
+}
+
+/** Runs the commands on the moment's data, all or none of them. */
+function perform(session: Session, commands: readonly Words[], moment: Moment): Outcome {
+  const operations: Operation[] = [];
+  for (const [name, ...rest] of commands) {
+    const words = rest.map((word) => (typeof word === "string" ? Buffer.from(word) : word));
+    const outcome = writeNow(session, findRestoreCommand(session, String(name)) as WriteCommand, words, moment);
+    // The data has the commands before it by now, so the plan must fail as a whole.
+    if (outcome.reply instanceof ReplyError) throw new KvStoreError("ended", outcome.reply.message);
+    operations.push(...outcome.operations);
+  }
+  const sizeBytes = operations.reduce((sum, operation) => sum + operationSize(operation), 0);
+  if (sizeBytes > 2 * session.server.maxBulkBytes) throw new KvStoreError("too-large", TOO_LARGE.message);
+  return { reply: OK, operations };
+}
+
+/** RESTORE key ttl payload [options] */
+const plan: PlanCommand = (session, args, moment) => {
   try {
-    return read(args, moment);
+    const options = optionsIn(args.slice(3));
+    const commands = metered(new Meter(session.server.workLimits), () => commandsFor(args, options, moment));
+    return perform(session, commands, moment);
   } catch (error) {
-    if (error instanceof KvStoreError && error.code === "bad-snapshot") return BAD;
-    const refusal = refusalOf(error);
-    if (refusal) return refusal;
+    const reply = error instanceof KvStoreError && error.code === "bad-snapshot" ? BAD : refusalOf(error);
+    if (reply) return { reply, operations: [] };
     throw error;
   }
-}
+};
 
-export function dumpCommands(find: (name: string) => Command | undefined): readonly Command[] {
-  const plan: PlanCommand = (session, args, moment): Outcome => {
-    const wanted = metered(new Meter(session.server.workLimits), () => readOrRefuse(args, moment));
-    if (wanted instanceof ReplyError) return { reply: wanted, operations: [] };
-    const operations: Operation[] = [];
-    for (const [name, ...rest] of [["DEL", wanted.key], ...commandsFor(wanted)]) {
-      const command = find(String(name));
-      if (command?.kind !== "write") return { reply: BAD, operations: [] };
-      const words = rest.map((word) => Buffer.from(word as string));
-      const outcome = writeNow(session, command, words, moment);
-      if (outcome.reply instanceof ReplyError) return { reply: outcome.reply, operations: [] };
-      operations.push(...outcome.operations);
-    }
-    return { reply: OK, operations };
-  };
-  const restore: Command = {
-    kind: "session",
-    name: "restore",
-    arity: -4,
-    keys: [1, 1, 1],
-    summary: "Makes a key from what DUMP has returned.",
-    plan,
-    run: (session, args) => runPlanned(plan, session, args),
-  };
-  return [dump, restore];
-}
+const restore: Command = {
+  kind: "session",
+  name: "restore",
+  arity: -4,
+  keys: [1, 1, 1],
+  summary: "Makes a key from what DUMP has returned.",
+  plan,
+  run: (session, args) => runPlanned(plan, session, args),
+};
+
+export const DUMP_COMMANDS: readonly Command[] = [dump, restore];

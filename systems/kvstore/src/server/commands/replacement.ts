@@ -21,6 +21,7 @@ import type { ServerContext } from "../context.ts";
 import type { Session } from "../session.ts";
 import { container, type Subcommands } from "./container.ts";
 import { selectedBy } from "./databases.ts";
+import { findRestoreCommand } from "./dumps.ts";
 import { libraryToRestore } from "./functions.ts";
 
 const RETRY_MS = 250;
@@ -67,7 +68,7 @@ function perform(session: Session, [, id, number, ...words]: Args): Reply | Prom
   for (let i = 0; i < words.length; ) {
     const count = Number(parseInteger(at(words, i)) ?? 0n);
     const [name, ...args] = words.slice(i + 1, i + 1 + count);
-    const command = session.server.findCommand(String(name));
+    const command = findRestoreCommand(session, String(name));
     if (!name || args.length !== count - 1) return SYNTAX_ERROR;
     i += 1 + count;
     const selected = command && selectedBy(command, args);

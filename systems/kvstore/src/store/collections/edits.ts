@@ -12,6 +12,7 @@ import { FIELD_EXPIRY_EDITS } from "./fields/edits.ts";
 import { GEO_EDITS } from "./geo-edits.ts";
 import { HASH_EDITS } from "./hashes.ts";
 import { LIST_EDITS } from "./lists.ts";
+import { RESTORE_EDITS } from "./restore-edits.ts";
 import { SET_EDITS } from "./sets.ts";
 import { SORT_EDITS } from "./sort.ts";
 import { SORTED_SET_EDITS } from "./sorted-edits.ts";
@@ -36,5 +37,6 @@ export const EDITS: ReadonlyMap<string, Edit> = new Map(
     STREAM_EDITS,
     GROUP_EDITS,
     NOTE_EDITS,
+    RESTORE_EDITS,
   ].flatMap((edits) => Object.entries(edits)),
 );

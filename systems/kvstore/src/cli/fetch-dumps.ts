@@ -1,0 +1,177 @@
+/** Fetches the dump of a running Redis or Valkey, which sends it as it would to a replica. */
+import { mkdir, open, rename, rm } from "node:fs/promises";
+import { connect, isIP, type Socket } from "node:net";
+import { join } from "node:path";
+import { connect as connectTls } from "node:tls";
+import { KvStoreError, messageOf } from "../errors.ts";
+import { itemsOf, type Reply, ReplyError } from "../reply.ts";
+import { ReplyParser } from "../resp/replies.ts";
+import { encodeRequest } from "./client.ts";
+
+const SILENCE_MS = 60_000;
+
+interface Node {
+  readonly host: string;
+  readonly port: number;
+}
+
+interface Redis extends Node {
+  readonly hasTls: boolean;
+  /** The command that logs in, if there is a password. */
+  readonly login: readonly (readonly string[])[];
+}
+
+/**
+ * Stores the dump in the folder, and resolves with its path. Of a cluster, it fetches the dump of every primary. `url` is
+ * `redis://[user:password@]host[:port]`, or `rediss://` for TLS.
+ */
+export async function fetchDumps(url: string, dir: string, now = new Date()): Promise<readonly string[]> {
+  const redis = parseUrl(url);
+  const primaries = await talkTo(redis, (socket) => primariesOf(redis, socket));
+  await mkdir(dir, { recursive: true });
+  const name = `redis-${now.toISOString().replaceAll(/[-:]|\.\d+/g, "")}`;
+  const files: string[] = [];
+  for (const [index, node] of primaries.entries()) {
+    const file = join(dir, `${name}${primaries.length > 1 ? `-${index}` : ""}.rdb`);
+    await talkTo({ ...redis, ...node }, (socket) => {
+      socket.write(encodeRequest(["SYNC"]));
+      return save(dumpIn(socket, redis.login.length), file);
+    });
+    files.push(file);
+  }
+  return files;
+}
+
+function parseUrl(text: string): Redis {
+  const url = URL.canParse(text) ? new URL(text) : undefined;
+  if (!url || !/^rediss?:$/.test(url.protocol) || url.hostname === "")
+    throw new KvStoreError(
+      "bad-config",
+      "That is no address of a Redis. Expected: redis://[user:password@]host[:port]",
+    );
+  const { hostname, port, username, password, protocol } = url;
+  return {
+    host: hostname.replace(/^\[|\]$/g, ""),
+    port: Number(port || 6379),
+    hasTls: protocol === "rediss:",
+    login: password === "" ? [] : [["AUTH", ...[username, password].filter(Boolean).map(decodeURIComponent)]],
+  };
+}
+
+/** Connects and sends the log-in, whose reply is the first that `work` reads. */
+async function talkTo<T>({ host, port, hasTls, login }: Redis, work: (socket: Socket) => Promise<T>): Promise<T> {
+  const socket = hasTls
+    ? connectTls({ host, port, ...(!isIP(host) && { servername: host }) })
+    : connect({ host, port });
+  // Whoever reads the socket gets its error, even if that came earlier.
+  socket.on("error", () => {});
+  socket.setTimeout(SILENCE_MS, () =>
+    socket.destroy(new KvStoreError("connection", `no data came for ${SILENCE_MS / 1000} s`)),
+  );
+  try {
+    for (const words of login) socket.write(encodeRequest(words));
+    return await work(socket);
+  } catch (cause) {
+    const code = cause instanceof KvStoreError ? cause.code : "connection";
+    const why = messageOf(cause).replace(/\.$/, "");
+    throw new KvStoreError(code, `No dump came from the Redis at ${host}:${port}: ${why}. Nothing was changed.`, {
+      cause,
+    });
+  } finally {
+    socket.destroy();
+  }
+}
+
+const refused = (why: string): KvStoreError => new KvStoreError("refused", `it refused: ${why}`);
+
+/** The server itself, unless it is a node of a cluster. HELLO tells that even to a user who may not ask for the slots. */
+async function primariesOf(redis: Redis, socket: Socket): Promise<readonly Node[]> {
+  socket.write(
+    Buffer.concat(
+      [
+        ["HELLO", "2"],
+        ["CLUSTER", "SLOTS"],
+      ].map(encodeRequest),
+    ),
+  );
+  const replies = await repliesFrom(socket, redis.login.length + 2);
+  const [slots = null, hello = null, login] = replies.toReversed();
+  if (login instanceof ReplyError) throw refused(login.message);
+  if (slots instanceof ReplyError) {
+    if (itemsOf(hello).some((word) => String(word) === "cluster")) throw refused(slots.message);
+    return [redis];
+  }
+  const nodes = itemsOf(slots).map((range): Node => {
+    const [host, port] = itemsOf(itemsOf(range)[2] ?? null);
+    // A node that does not know its address leaves it out.
+    return { host: String(host ?? "") || redis.host, port: Number(port) };
+  });
+  if (nodes.length === 0) throw new KvStoreError("refused", "its cluster has no slots");
+  return [...new Map(nodes.map((node) => [`${node.host}:${node.port}`, node])).values()];
+}
+
+async function repliesFrom(socket: Socket, count: number): Promise<readonly Reply[]> {
+  const [parser, replies]: [ReplyParser, Reply[]] = [new ReplyParser(), []];
+  for await (const chunk of socket) {
+    parser.push(chunk as Buffer);
+    for (let reply = parser.next(); reply !== undefined; reply = parser.next()) replies.push(reply);
+    if (replies.length >= count) return replies;
+  }
+  const error = replies.find((reply) => reply instanceof ReplyError);
+  throw error ? refused(error.message) : new KvStoreError("connection", "it closed the connection");
+}
+
+async function save(chunks: AsyncIterable<Buffer>, file: string): Promise<void> {
+  const output = await open(`${file}.partial`, "wx", 0o600);
+  try {
+    for await (const bytes of chunks) await output.writeFile(bytes);
+    await output.sync();
+    await rename(`${file}.partial`, file);
+  } catch (error) {
+    await rm(`${file}.partial`, { force: true });
+    throw error;
+  } finally {
+    await output.close();
+  }
+}
+
+const MARK_BYTES = 40;
+
+/**
+ * The dump as Redis sends it to replicas, after the replies to `skipped` other commands. It begins either with
+ * `$length`, or with `$EOF:mark`, and then ends with that mark.
+ */
+async function* dumpIn(socket: Socket, skipped: number): AsyncGenerator<Buffer> {
+  let held: Buffer = Buffer.alloc(0);
+  let [left, lines]: [number | undefined, number] = [undefined, skipped];
+  let mark: Buffer | undefined;
+  for await (const chunk of socket) {
+    held = Buffer.concat([held, chunk as Buffer]);
+    while (left === undefined && !mark) {
+      const end = held.indexOf("\n");
+      if (end < 0) break;
+      const line = held.toString("latin1", 0, end).trim();
+      held = held.subarray(end + 1);
+      // Redis sends blank lines while it is still writing the dump.
+      if (line === "") continue;
+      if (line.startsWith("-")) throw refused(line.slice(1));
+      if (lines-- > 0) continue;
+      if (line.startsWith("$EOF:")) mark = Buffer.from(line.slice(5), "latin1");
+      else left = Number(line.slice(1));
+    }
+    if (mark) {
+      const isLast = held.length >= MARK_BYTES && held.subarray(-MARK_BYTES).equals(mark);
+      const ready = held.subarray(0, Math.max(0, held.length - MARK_BYTES));
+      if (ready.length > 0) yield ready;
+      held = held.subarray(ready.length);
+      if (isLast) return;
+    } else if (left !== undefined) {
+      const ready = held.subarray(0, left);
+      left -= ready.length;
+      held = held.subarray(ready.length);
+      if (ready.length > 0) yield ready;
+      if (left === 0) return;
+    }
+  }
+  throw new KvStoreError("connection", "the connection ended before the dump did");
+}

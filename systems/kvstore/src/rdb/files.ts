@@ -1,0 +1,75 @@
+/** The files that people have of a Redis: dumps, dumps packed by gzip, and others that are taken for dumps. */
+import { createReadStream } from "node:fs";
+import { pipeline } from "node:stream";
+import { createGunzip } from "node:zlib";
+import { KvStoreError, messageOf, systemCode } from "../errors.ts";
+import { AOF_ADVICE, badDump } from "./format.ts";
+import { piecesOf } from "./reader.ts";
+import type { Piece } from "./types.ts";
+
+const GZIP = "\x1f\x8b";
+/** Enough for the mark of a tar archive. */
+const START_BYTES = 512;
+
+const packedBy =
+  (program: string, mark: string) =>
+  (start: string): string | undefined =>
+    start.startsWith(mark) ? `is packed by ${program}. Unpack it first; only gzip is read as it is` : undefined;
+
+/** Each tells by the start of a file why it is no dump. */
+const MISTAKES: readonly ((start: string) => string | undefined)[] = [
+  (start) => (start === "" ? "is empty" : undefined),
+  (start) => (/^(\*\d+\r\n|#TS:)/.test(start) ? `is an append-only file, not a dump. ${AOF_ADVICE}` : undefined),
+  (start) => (/^file .* seq \d+/.test(start) ? `is the manifest of an append-only file. ${AOF_ADVICE}` : undefined),
+  (start) => (start.startsWith("ustar", 257) ? "is a tar archive. Unpack it first" : undefined),
+  packedBy("zstd", "\x28\xb5\x2f\xfd"),
+  packedBy("xz", "\xfd7zXZ"),
+  packedBy("bzip2", "BZh"),
+  packedBy("lz4", "\x04\x22\x4d\x18"),
+  packedBy("zip", "PK\x03\x04"),
+];
+
+/** Whether the file is a dump. Rejects with `bad-snapshot` if it is something else that can be named. */
+export async function isDump(file: string): Promise<boolean> {
+  try {
+    const isPacked = await isGzip(file);
+    const start = await startOf(chunksOf(file, isPacked));
+    if (/^(REDIS|VALKEY)/.test(start)) return true;
+    const mistake = MISTAKES.map((tell) => tell(start)).find(Boolean);
+    if (mistake ?? isPacked) throw badDump(mistake ?? "is packed by gzip, but holds no dump of Redis. Unpack it first");
+    return false;
+  } catch (error) {
+    throw refusal(file, error);
+  }
+}
+
+/** Yields some pieces at a time. Rejects with `bad-snapshot`, the file's name and the reason. */
+export async function* piecesInFile(file: string): AsyncGenerator<readonly Piece[]> {
+  try {
+    yield* piecesOf(chunksOf(file, await isGzip(file)));
+  } catch (error) {
+    throw refusal(file, error);
+  }
+}
+
+const isGzip = async (file: string): Promise<boolean> => (await startOf(createReadStream(file))).startsWith(GZIP);
+
+/** An error of either stream reaches the reader of the last one. */
+const chunksOf = (file: string, isPacked: boolean): AsyncIterable<Buffer> =>
+  isPacked ? pipeline(createReadStream(file), createGunzip(), () => {}) : createReadStream(file);
+
+async function startOf(chunks: AsyncIterable<Buffer>): Promise<string> {
+  for await (const chunk of chunks) return chunk.toString("latin1", 0, START_BYTES);
+  return "";
+}
+
+function refusal(file: string, cause: unknown): KvStoreError {
+  const code = systemCode(cause) ?? "";
+  const why =
+    cause instanceof KvStoreError
+      ? cause.message
+      : code.startsWith("Z_")
+        ? `is ${code === "Z_BUF_ERROR" ? "cut short" : "damaged"} (gzip: ${messageOf(cause)})`
+        : `can't be read: ${messageOf(cause)}`;
+  return new KvStoreError("bad-snapshot", `${file} ${why}. Nothing was changed.`, { cause });
+}

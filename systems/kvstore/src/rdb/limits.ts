@@ -1,0 +1,61 @@
+/** What a dump may hold, but kvstore can't keep. */
+import { MAX_NAME_BYTES } from "../store/collections/streams/groups.ts";
+import { MAX_KEY_BYTES } from "../store/keyspace.ts";
+import { bytesOf } from "./commands.ts";
+import { unsupported } from "./primitives.ts";
+import type { Piece, Unsupported } from "./types.ts";
+
+export interface DumpLimits {
+  /** The longest word that the server takes in a command. */
+  readonly maxWordBytes: number;
+  readonly databases: number;
+}
+
+/** What a request needs beside one element: the key, other words, and a few bytes for each word. */
+const REQUEST_BYTES = 8192;
+const WORD_BYTES = 8;
+const MAX_ENTRY_FIELDS = 32_768;
+
+/** Undefined if the piece can be kept. */
+export function problemOf(piece: Piece, limits: DumpLimits): Unsupported | undefined {
+  if (piece.kind === "unsupported") return piece;
+  const reason = reasonOf(piece, limits);
+  return reason === undefined ? undefined : unsupported("key", reason);
+}
+
+function reasonOf(piece: Piece, { maxWordBytes, databases }: DumpLimits): string | undefined {
+  switch (piece.kind) {
+    case "key":
+      if (piece.database >= databases) return `is beyond the last database here, which is ${databases - 1}`;
+      return tooLong("a name", piece.key.length, MAX_KEY_BYTES);
+    case "item":
+    case "member":
+      return tooLarge([piece.value], maxWordBytes);
+    case "scored":
+      return tooLarge([piece.member], maxWordBytes);
+    case "field":
+      return tooLarge([piece.field, piece.value], maxWordBytes);
+    case "entry":
+      return tooLarge(piece.fields, maxWordBytes);
+    case "group":
+    case "consumer":
+      return tooLong(`a ${piece.kind} with a name`, piece.name.length, MAX_NAME_BYTES);
+    default:
+      return undefined;
+  }
+}
+
+const tooLong = (what: string, sizeBytes: number, maxBytes: number, setting = ""): string | undefined =>
+  sizeBytes > maxBytes ? `has ${what} of ${sizeBytes} bytes, and at most ${maxBytes} are allowed${setting}` : undefined;
+
+/** An element must fit into one request, which may have twice the longest word. */
+function tooLarge(words: readonly Buffer[], maxWordBytes: number): string | undefined {
+  if (words.length > 2 * MAX_ENTRY_FIELDS)
+    return `has an entry of ${words.length / 2} fields, and at most ${MAX_ENTRY_FIELDS} are allowed`;
+  const longest = words.reduce((length, word) => Math.max(length, word.length), 0);
+  const maxBytes = 2 * maxWordBytes - REQUEST_BYTES - WORD_BYTES * words.length;
+  return (
+    tooLong("an element", longest, maxWordBytes, " (MAX_VALUE_MIB)") ??
+    tooLong("an element", bytesOf(words), maxBytes, " (twice MAX_VALUE_MIB)")
+  );
+}

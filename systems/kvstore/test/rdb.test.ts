@@ -1,0 +1,170 @@
+/** The parser of Redis dumps, on bytes that are put together here. */
+import fc from "fast-check";
+import { describe, expect, it } from "vitest";
+import { KvStoreError } from "../src/errors.ts";
+import { listpackOf } from "../src/rdb/packed.ts";
+import { piecesOf } from "../src/rdb/reader.ts";
+import type { Piece, RdbKey, RdbValue } from "../src/rdb/types.ts";
+import { dumpOf, type RdbTarget } from "../src/rdb/writer.ts";
+
+async function* streamOf<T>(items: Iterable<T>): AsyncGenerator<T> {
+  yield* items;
+}
+
+async function read(chunks: Iterable<Buffer>): Promise<Piece[]> {
+  const pieces: Piece[] = [];
+  for await (const some of piecesOf(streamOf(chunks))) pieces.push(...some);
+  return pieces;
+}
+
+const linesOf = async (bytes: Buffer): Promise<string[]> =>
+  (await read([...bytes].map((byte) => Buffer.of(byte)))).map((piece) => Object.values(piece).join(" ").trim());
+
+type Part = string | Buffer | number;
+
+/** A string gets its length before it. */
+const bytesOf = (...parts: Part[]): Buffer =>
+  Buffer.concat(
+    parts.map((part) =>
+      typeof part === "number" ? Buffer.of(part) : Buffer.from([part.length, ...Buffer.from(part)]),
+    ),
+  );
+
+/** Without a checksum, so that damage reaches every part of the parser. */
+const dump = (header: string, ...parts: Part[]): Buffer =>
+  Buffer.concat([Buffer.from(header), bytesOf(...parts, 0xff), Buffer.alloc(Number(header.slice(6)) < 5 ? 0 : 8)]);
+
+const listpack = (...items: (string | number)[]): Buffer =>
+  listpackOf(items.map((item) => (typeof item === "string" ? Buffer.from(item) : item)));
+
+const ZIPLIST = Buffer.of(16, 0, 0, 0, 13, 0, 0, 0, 2, 0, 0, 1, 0x61, 3, 0xf3, 0xff);
+const ZIPMAP = Buffer.of(1, 1, 0x66, 1, 0, 0x76, 0xff);
+const OLD = dump("REDIS0003", 10, "l", ZIPLIST, 9, "m", ZIPMAP, 3, "z", 2, "a", "1.5", "b", 254);
+
+const MODULE_ID = [0x81, 0x45, 0xe2, 0x52, 0x38, 0xdf, 0x91, 0x2c, 0x03];
+const MODULE_DATA = [2, 7, 5, "text", 3, 0, 0, 0, 0, 0];
+const OF_MODULES = dump(
+  "REDIS0013",
+  ...[0xf7, ...MODULE_ID, 2, 1, ...MODULE_DATA],
+  ...[7, "doc", ...MODULE_ID, ...MODULE_DATA],
+  ...[0xf3, 1, 0, 0, 0, 0, ...MODULE_DATA, 0, "tagged", "v"],
+);
+
+const WITH_TEMPLATES = dump(
+  "REDIS0015",
+  ...[0xf2, 4, 2, "age", "name"],
+  ...[30, "packed", listpack(4, 30, "Ann")],
+  ...[32, "plain", 4, "31", "Bob"],
+);
+
+const PACKED = dump(
+  "REDIS0012",
+  ...[0xf4, 5, 1, 0, 0xfe, 2, 0xf9, 9, 0xf8, 1],
+  ...[18, "list", 2, 2, listpack("a", 1, -5000), 1, "plain"],
+  ...[17, "scores", listpack("a", "-inf", "b", 2)],
+  ...[11, "numbers", Buffer.of(2, 0, 0, 0, 1, 0, 0, 0, 7, 0)],
+  ...[25, "fields", 1, 0, 0, 0, 0, 0, 0, 0, listpack("f", "v", 1, "g", "w", 0)],
+  ...[0, "compressed", 0xc3, 5, 10, 0, 0x61, 0xe0, 0, 0],
+);
+
+const [b, LAST] = [(text: string) => Buffer.from(text), 2n ** 128n - 1n];
+const consumer = { name: b("c"), seenAt: 5, activeAt: 4, pending: 1, owned: [LAST - 1n] };
+const pending = [{ id: LAST - 1n, consumer: b("c"), deliveredAt: 3, deliveries: 2 }];
+const VALUES: readonly RdbValue[] = [
+  { type: "hash", fields: [9, undefined, 7].map((expiresAt, i) => ({ field: b(`f${i}`), value: b("v"), expiresAt })) },
+  { type: "zset", size: 1, scored: [{ name: b("m"), score: 0.1 }] },
+  {
+    type: "stream",
+    ...{ size: 2, oldest: 1n, lastId: LAST, maxDeletedId: LAST - 1n, added: 3 },
+    entries: [1n, LAST].map((id) => ({ id, fields: [b("f"), b("v")] })),
+    groups: [{ name: b("g"), lastId: LAST, entriesRead: 3, pending, consumers: [consumer] }],
+  },
+];
+
+async function written(target: RdbTarget): Promise<Buffer> {
+  const keys = VALUES.map((value): RdbKey => ({ database: 1, key: b(value.type), expiresAt: 99, value }));
+  const chunks: Buffer[] = [];
+  for await (const chunk of dumpOf(streamOf(keys), target)) chunks.push(chunk);
+  return Buffer.concat(chunks);
+}
+
+describe("a dump", () => {
+  it("of an old version is read: ziplists, zipmaps, scores as text", async () => {
+    expect(await linesOf(OLD)).toEqual([
+      ...["key 0 l", "item a", "item 2"],
+      ...["key 0 m", "field f v"],
+      ...["key 0 z", "scored a 1.5", "scored b inf"],
+    ]);
+  });
+
+  it("is read on behind the data of modules", async () => {
+    expect(await linesOf(OF_MODULES)).toEqual([
+      "unsupported dump has data of the module type ReJSON-RL",
+      ...["key 0 doc", "unsupported key has a value of the module type ReJSON-RL"],
+      ...["key 0 tagged", "unsupported extra has metadata of a module", "string v"],
+    ]);
+  });
+
+  it("has ordinary hashes where Redis used templates", async () => {
+    expect(await linesOf(WITH_TEMPLATES)).toEqual([
+      ...["key 0 packed", "field age 30", "field name Ann"],
+      ...["key 0 plain", "field age 31", "field name Bob"],
+    ]);
+  });
+
+  it.each(["redis7.4", "valkey9"] as const)("for %s keeps expiries of fields, and all bits of ids", async (target) => {
+    expect(await linesOf(await written(target))).toEqual([
+      ...["key 1 hash 99", "field f0 v 9", "field f1 v", "field f2 v 7", "key 1 zset 99", "scored m 0.1"],
+      ...["key 1 stream 99", "entry 1 f,v", `entry ${LAST} f,v`, `stream false ${LAST} ${LAST - 1n} 3`],
+      ...[`group g ${LAST} 3`, "consumer g c 5 4", `pending g c ${LAST - 1n} 3 2`],
+    ]);
+  });
+
+  it("yields the elements of a collection before its end has come", async () => {
+    const endless = function* (): Generator<Buffer> {
+      yield Buffer.concat([b("REDIS0009"), bytesOf(1, "list", 0x80, 0xff, 0xff, 0xff, 0xff)]);
+      for (;;) yield bytesOf("item");
+    };
+    let count = 0;
+    for await (const pieces of piecesOf(streamOf(endless()))) {
+      count += pieces.length;
+      if (count > 100) break;
+    }
+    expect(count).toBe(101);
+  });
+
+  it.each([
+    [dump("REDIS0099"), /version 99/],
+    [dump("VALKEY081"), /version 81/],
+    [b("not a dump at all"), /does not begin/],
+    [dump("REDIS0009", 6, "k"), /value of kind 6.*the last key was "k"/],
+    [dump("VALKEY080", 24, "k"), /value of kind 24/],
+    [dump("VALKEY080", 0xf3), /imported slots/],
+    [dump("REDIS0009", 0, "k", 0xc3, 1, 0x7f, 0xff, 0), /damaged: it has a compressed string/],
+    [dump("REDIS0009", 0, "k", 60), /cut short/],
+    [dump("REDIS0009").subarray(0, -1), /checksum is missing/],
+    [Buffer.concat([dump("REDIS0009"), b("*1\r\n$4\r\nPING\r\n")]), /append-only file/],
+    [Buffer.concat([dump("REDIS0009"), dump("REDIS0009")]), /more bytes after its end/],
+  ])("that can't be read is refused by its reason (%#)", async (bytes, reason) => {
+    await expect(read([bytes])).rejects.toThrow(reason);
+  });
+
+  it("with any damage is read or refused, the same in chunks of any size", async () => {
+    const made = await Promise.all((["redis5", "redis7.4", "valkey9"] as const).map(written));
+    const sound = [OLD, OF_MODULES, WITH_TEMPLATES, PACKED, ...made.map((bytes) => bytes.fill(0, bytes.length - 8))];
+    for (const bytes of sound) await read([bytes]);
+    const refusal = (error: unknown): string => {
+      if (error instanceof KvStoreError && error.code === "bad-snapshot") return error.message;
+      throw error;
+    };
+    const changes = fc.array(fc.tuple(fc.noBias(fc.nat()), fc.nat(255)), { minLength: 1, maxLength: 3 });
+    const property = fc.asyncProperty(fc.constantFrom(...sound), changes, fc.nat(), async (start, changed, cut) => {
+      const bytes = Buffer.from(start);
+      for (const [at, byte] of changed) bytes[9 + (at % (bytes.length - 17))] = byte;
+      const halves = [bytes.subarray(0, cut % bytes.length), bytes.subarray(cut % bytes.length)];
+      const outcome = (chunks: Buffer[]) => read(chunks).then((pieces) => pieces.length, refusal);
+      return (await outcome(halves)) === (await outcome([bytes]));
+    });
+    await fc.assert(property, { numRuns: 600 });
+  });
+});
