@@ -4,7 +4,8 @@
  *
  * This is a hash table with linear probing, outside the JavaScript heap. A `Map` with an object for each key takes a
  * third of the store's heap, can't hold more than 2^24 keys, and reads every key again when it grows, which at millions
- * of keys takes longer than an election timeout.
+ * of keys takes longer than an election timeout. For the same reason there are many tables, each of which grows by
+ * itself: all members would otherwise stand still at the same entry of the log.
  */
 import { randomInt } from "node:crypto";
 import type { KeyVersion } from "./version.ts";
@@ -12,8 +13,12 @@ import type { KeyVersion } from "./version.ts";
 /** Slots are kept in pages, so that no long array is ever copied. */
 const PAGE_BITS = 12;
 const PAGE_MASK = (1 << PAGE_BITS) - 1;
-const FIRST_BUCKETS = 64;
+/** The highest bits of a hash choose the table, and the lowest the bucket. */
+const TABLE_BITS = 6;
+const FIRST_BUCKETS = 8;
 const EMPTY = 0;
+
+const tableOf = (hash: number): number => hash >>> (32 - TABLE_BITS);
 
 export class KeyIndex {
   /** Random, so that no set of keys collides on every member. Nothing that is stored or sent depends on it. */
@@ -22,10 +27,14 @@ export class KeyIndex {
   readonly #freeSlots: number[] = [];
   #slots = 0;
   /** Two numbers for each bucket: the slot plus one, and the key's hash. At most half of the buckets are used. */
-  #buckets = new Int32Array(2 * FIRST_BUCKETS);
+  readonly #tables = Array.from({ length: 1 << TABLE_BITS }, () => new Int32Array(2 * FIRST_BUCKETS));
+  /** The keys in each table. */
+  readonly #counts = new Int32Array(1 << TABLE_BITS);
 
   get(key: string): KeyVersion | undefined {
-    const held = this.#buckets[this.#find(key, this.#hash(key))]!;
+    const hash = this.#hash(key);
+    const buckets = this.#tables[tableOf(hash)]!;
+    const held = buckets[this.#find(buckets, key, hash)]!;
     return held === EMPTY ? undefined : this.at(held - 1);
   }
 
@@ -41,20 +50,24 @@ export class KeyIndex {
   /** The key's slot. If it has none, it gets one, which the caller must `set` before any other call. */
   slotOf(key: string): number {
     const hash = this.#hash(key);
-    const at = this.#find(key, hash);
-    if (this.#buckets[at] !== EMPTY) return this.#buckets[at]! - 1;
+    const table = tableOf(hash);
+    const buckets = this.#tables[table]!;
+    const at = this.#find(buckets, key, hash);
+    if (buckets[at] !== EMPTY) return buckets[at]! - 1;
     const slot = this.#freeSlots.pop() ?? this.#newSlot();
-    this.#buckets[at] = slot + 1;
-    this.#buckets[at + 1] = hash;
-    if (this.#slots * 4 > this.#buckets.length) this.#grow();
+    buckets[at] = slot + 1;
+    buckets[at + 1] = hash;
+    if (++this.#counts[table]! * 4 > buckets.length) this.#tables[table] = grown(buckets);
     return slot;
   }
 
   /** Removes a key that exists. Later keys of its probe sequence move up, so that no marker stays behind. */
   remove(key: string): void {
-    const buckets = this.#buckets;
+    const hash = this.#hash(key);
+    const buckets = this.#tables[tableOf(hash)]!;
+    this.#counts[tableOf(hash)]!--;
     const mask = buckets.length - 1;
-    let gap = this.#find(key, this.#hash(key));
+    let gap = this.#find(buckets, key, hash);
     this.set(buckets[gap]! - 1, undefined);
     this.#freeSlots.push(buckets[gap]! - 1);
     for (let at = (gap + 2) & mask; buckets[at] !== EMPTY; at = (at + 2) & mask) {
@@ -68,8 +81,7 @@ export class KeyIndex {
   }
 
   /** The position of the key's bucket, or of the empty one that it would get. */
-  #find(key: string, hash: number): number {
-    const buckets = this.#buckets;
+  #find(buckets: Int32Array, key: string, hash: number): number {
     const mask = buckets.length - 1;
     for (let at = (hash << 1) & mask; ; at = (at + 2) & mask) {
       const held = buckets[at]!;
@@ -80,20 +92,6 @@ export class KeyIndex {
   #newSlot(): number {
     if ((this.#slots & PAGE_MASK) === 0) this.#pages.push(new Array(PAGE_MASK + 1).fill(undefined));
     return this.#slots++;
-  }
-
-  #grow(): void {
-    const old = this.#buckets;
-    const buckets = new Int32Array(2 * old.length);
-    const mask = buckets.length - 1;
-    for (let from = 0; from < old.length; from += 2) {
-      if (old[from] === EMPTY) continue;
-      let at = (old[from + 1]! << 1) & mask;
-      while (buckets[at] !== EMPTY) at = (at + 2) & mask;
-      buckets[at] = old[from]!;
-      buckets[at + 1] = old[from + 1]!;
-    }
-    this.#buckets = buckets;
   }
 
   /** Mixes in three characters at a time, with the multipliers of MurmurHash3's finalizer. */
@@ -108,6 +106,19 @@ export class KeyIndex {
     hash = Math.imul(hash, 0xc2b2ae35);
     return hash ^ (hash >>> 16);
   }
+}
+
+function grown(old: Int32Array): Int32Array<ArrayBuffer> {
+  const buckets = new Int32Array(2 * old.length);
+  const mask = buckets.length - 1;
+  for (let from = 0; from < old.length; from += 2) {
+    if (old[from] === EMPTY) continue;
+    let at = (old[from + 1]! << 1) & mask;
+    while (buckets[at] !== EMPTY) at = (at + 2) & mask;
+    buckets[at] = old[from]!;
+    buckets[at + 1] = old[from + 1]!;
+  }
+  return buckets;
 }
 
 function mix(value: number): number {

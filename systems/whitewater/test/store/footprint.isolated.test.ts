@@ -3,6 +3,7 @@ import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { expect, it } from "vitest";
 import { type CommandName, encodeCommand } from "../../src/store/commands.ts";
+import { KeyIndex } from "../../src/store/key-index.ts";
 import { createStore } from "../../src/store/store.ts";
 
 setFlagsFromString("--expose-gc");
@@ -55,4 +56,18 @@ it("values that stay don't keep the slabs of those that many small compactions h
   const realBytes = [...slabs].reduce((sum, { length }) => sum + length, 0);
   expect(store.liveKeys).toBe(100);
   expect(realBytes).toBeLessThan(store.footprint.bufferBytes * 1.5);
+});
+
+it("the index of keys grows in small parts, since each is copied without a pause", () => {
+  const index = new KeyIndex();
+  let [bytes, largestStep] = [process.memoryUsage().arrayBuffers, 0];
+  for (let at = 0; at < 70_000; at++) {
+    index.set(index.slotOf(`k${at}`), { key: `k${at}` });
+    if (at % 100 !== 0) continue;
+    const before = bytes;
+    bytes = process.memoryUsage().arrayBuffers;
+    largestStep = Math.max(largestStep, bytes - before);
+  }
+  // All buckets together have 2 MiB by now.
+  expect(largestStep).toBeLessThan(1 << 20);
 });
