@@ -5,6 +5,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
 import { connect as connectTls } from "node:tls";
 import { promisify } from "node:util";
 import { loadConfig, silentLogger } from "@coracle/pod";
@@ -32,7 +33,7 @@ const policyOf = (env: Record<string, string>) => tlsPolicyOf(loadConfig(SETTING
 function secret(name?: string) {
   const path = mkdtempSync(join(dir, "secret-"));
   const write = (files: Record<string, string>) => {
-    for (const [file, text] of Object.entries(files)) writeFileSync(join(path, file), text);
+    for (const [file, content] of Object.entries(files)) writeFileSync(join(path, file), content);
   };
   const fill = (which: string) =>
     write({ "tls.crt": pem(`${which}.crt`), "tls.key": pem(`${which}.key`), "ca.crt": pem("ca.crt") });
@@ -221,6 +222,26 @@ describe.runIf(program("openssl"))("with certificates", () => {
     await expect(running.ping({ name, members: app })).rejects.toThrow(/^No TLS.*altnames/);
   });
 
+  it("answers a TLS client that ends its side first", async () => {
+    await using running = await serve(secret("first").path);
+    const socket = connectTls({ host: HOST, port: running.port, ca: trusting.ca });
+    await once(socket, "secureConnect");
+    socket.end(Buffer.concat([resp("SET", "a", "1"), resp("GET", "a")]));
+    expect(await text(socket)).toBe("+OK\r\n$1\r\n1\r\n");
+  });
+
+  it("counts each broken handshake once, and names its client", async () => {
+    await using running = await serve(secret("first").path);
+    await talk(running.port, Buffer.of(0x16, 3, 1, 0, 4, 9, 0, 0, 0));
+    expect(running.logger.warn.mock.calls[0]?.[1]).toEqual({
+      client: HOST,
+      reason: "unexpected message",
+      sinceStart: 1,
+    });
+    expect(await running.ping(trusting)).toBe("PONG");
+    expect(running.gate.refusals).toBe(1);
+  });
+
   it("ends handshakes that take too long, and takes a silent client for a plain one", async () => {
     await using running = await serve(secret("first").path, {}, { timeoutMs: 20 });
     expect(await talk(running.port, Buffer.of(0x16, 3, 1))).toBe("");
@@ -230,6 +251,7 @@ describe.runIf(program("openssl"))("with certificates", () => {
     silent.write(resp("PING"));
     expect(String(await once(silent, "data"))).toBe("+PONG\r\n");
     silent.destroy();
+    expect(running.gate.refusals).toBe(1);
   });
 
   it("drops the oldest handshake if there are too many, and the others when it stops", async () => {

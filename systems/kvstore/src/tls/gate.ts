@@ -23,7 +23,7 @@ export interface GateLimits {
 }
 
 const DEFAULT_LIMITS: GateLimits = { timeoutMs: 10_000, maxPending: 2048 };
-/** A handshake takes up to two milliseconds of processor time. */
+/** A handshake takes milliseconds of processor time. */
 const HANDSHAKES_PER_TURN = 8;
 /** The type of TLS' first record (RFC 8446, 5.1). No request of Redis begins with this byte. */
 const HANDSHAKE_RECORD = 0x16;
@@ -56,6 +56,8 @@ export class TlsGate {
   readonly #pending = new Map<string, Pending>();
   /** Sockets whose handshake has yet to begin. */
   readonly #queue = new Set<Socket>();
+  /** Ending a handshake makes it fail, which must not count again. */
+  readonly #refused = new WeakSet<Socket>();
   #isScheduled = false;
   #server: { readonly credentials: TlsCredentials; readonly tls: Server } | undefined;
   #warnedAt = Number.NEGATIVE_INFINITY;
@@ -182,10 +184,14 @@ export class TlsGate {
   }
 
   #refuse(socket: Socket, reason: string, reply?: string): void {
+    // A TLS socket that is closed no longer knows its client, but the socket below it does.
+    const below = (socket as { _parent?: Socket })._parent ?? socket;
+    if (this.#refused.has(below)) return;
+    this.#refused.add(below);
     this.refusals++;
     if (performance.now() - this.#warnedAt >= WARN_EVERY_MS) {
       this.#warnedAt = performance.now();
-      const facts = { client: socket.remoteAddress, reason, sinceStart: this.refusals };
+      const facts = { client: below.remoteAddress, reason, sinceStart: this.refusals };
       this.#logger.warn("TLS for clients: a connection was refused", facts);
     }
     if (reply === undefined) socket.destroy();
