@@ -186,3 +186,25 @@ it("gives stable names to all but a program beside the embedded cluster", () => 
   expect(at("127.10.16.1", "127.10.16.9")).toEqual({ host: "a.kv", port: 26379 });
   expect(at("10.0.0.1", HOST)).toEqual({ host: "a.kv", port: 26379 });
 });
+
+it("answers every short mix of its words, without an internal error", async () => {
+  const error = vi.fn();
+  await using member = await start({ logger: { error } });
+  const names = [
+    "sentinel",
+    "auth",
+    "hello",
+    "client",
+    "info",
+    "role",
+    "ping",
+    "psubscribe",
+    "unsubscribe",
+    "toString",
+  ];
+  const words = ["", "2", "auth", "setname", "master", "failover", "help", "mymaster", "__proto__", "[\r\n"];
+  const tails = [[], ...words.flatMap((first) => [[first], ...words.map((second) => [first, second])])];
+  const requests = names.flatMap((name) => tails.map((tail) => resp(name, ...tail)));
+  expect(await talk(member.sentinel.port, Buffer.concat([...requests, resp("QUIT")]))).toMatch(/\r\n\+OK\r\n$/);
+  expect(error).not.toHaveBeenCalled();
+});

@@ -7,18 +7,21 @@ import type { Group, Locate } from "../sentinel/group.ts";
 import { Sentinel } from "../sentinel/sentinel.ts";
 import { split } from "../server/info/replication.ts";
 import { type Passwords, passwordsOf } from "../server/passwords.ts";
+import type { Shards } from "../shards/types.ts";
 import type { TlsGate } from "../tls/gate.ts";
 import type { ReplicaOptions } from "./replica.ts";
 
 interface Parts {
   readonly log: ReplicatedLog;
   readonly peers: PeerDirectory;
+  readonly shards: Pick<Shards, "isOn"> | undefined;
   readonly gate: TlsGate | undefined;
   readonly clientPort: number;
   readonly storePasswords: Passwords;
 }
 
 const SWITCHOVER_TIMEOUT_MS = 30_000;
+const HAS_SHARDS = "this store has shards (SHARDS), so no single primary has all keys: use a client in cluster mode";
 
 /** Undefined without SENTINEL_PORT. */
 export async function startSentinel(options: ReplicaOptions, parts: Parts): Promise<Sentinel | undefined> {
@@ -35,7 +38,7 @@ export async function startSentinel(options: ReplicaOptions, parts: Parts): Prom
     peers: parts.peers,
     locate: options.locate ?? alone,
     replicasAnswerReads: settings.readFromReplica !== "never",
-    refusal: () => undefined,
+    refusal: () => (parts.shards?.isOn ? HAS_SHARDS : undefined),
     switchover: () => switchover(options, parts),
   };
   const sentinel: Sentinel = new Sentinel({

@@ -128,7 +128,10 @@ function checkKeys({ keys }: Command, args: Args): ReplyError | undefined {
 /** The most bytes that an error quotes of a name, or of the arguments, as in Redis. */
 const QUOTED_BYTES = 128;
 
+const NO_SENTINEL = new ReplyError("ERR unknown command 'sentinel' on this port: ask at SENTINEL_PORT, usually 26379");
+
 function unknownCommand(name: string, args: Args): ReplyError {
+  if (name.toLowerCase() === "sentinel") return NO_SENTINEL;
   let list = "";
   for (const arg of args) {
     const room = QUOTED_BYTES - Buffer.byteLength(list);
