@@ -33,10 +33,14 @@ export const unless =
   (args) =>
     args.some((arg) => words.includes(keyword(arg))) ? undefined : read;
 
-/** A `keysIn` for the first key and the key after one of these words. If there are several, the last one counts. */
+/**
+ * A `keysIn` for the first key and the key after one of these options, which begin at the argument `from`. If there are
+ * several, the last one counts.
+ */
 export const keysWith =
-  (words: readonly string[]) =>
+  (options: readonly string[], from: number) =>
   (args: Args): Args => {
-    const store = args.findLastIndex((arg, i) => i > 0 && i + 1 < args.length && words.includes(keyword(arg)));
-    return store < 0 ? args.slice(0, 1) : [at(args, 0), at(args, store + 1)];
+    let stored: Args = [];
+    for (let i = from; i + 1 < args.length; i++) if (options.includes(keyword(args[i]))) stored = [at(args, ++i)];
+    return [at(args, 0), ...stored];
   };

@@ -36,7 +36,7 @@ const STORING = ["STORE", "STOREDIST"];
 
 const radius = (name: string, arity: number, form: SearchForm, summary: string): readonly Command[] => {
   const read = search(`${name}_ro`, arity, form);
-  return [edit({ name, arity, keysIn: keysWith(STORING), summary, asRead: unless(STORING, read) }), read];
+  return [edit({ name, arity, keysIn: keysWith(STORING, -arity - 1), summary, asRead: unless(STORING, read) }), read];
 };
 
 export const GEO_COMMANDS: readonly Command[] = [

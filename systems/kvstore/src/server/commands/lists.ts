@@ -8,7 +8,8 @@ import { readSortedBy } from "../../store/collections/sort.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { passing } from "../../store/meter.ts";
 import { type Args, at, type Command, keysCounted, type ReadCommand } from "../command.ts";
-import { edit, keysWith, unless } from "./edits.ts";
+import { keysOfSort } from "../keys-of.ts";
+import { edit, unless } from "./edits.ts";
 
 const read = (row: Omit<ReadCommand, "kind" | "keys">): ReadCommand => ({ ...row, kind: "read", keys: [1, 1, 1] });
 
@@ -89,7 +90,7 @@ export const LIST_COMMANDS: readonly Command[] = [
   edit({
     name: "sort",
     arity: -2,
-    keysIn: keysWith(["STORE"]),
+    keysIn: keysOfSort,
     summary: "Sorts the members of a value, and stores them if wanted.",
     asRead: unless(["STORE"], SORT_RO),
   }),

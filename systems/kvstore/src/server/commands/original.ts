@@ -27,6 +27,12 @@ function planBatch(args: Args): Operation | ReplyError {
   return planPairs(pairs.map((text) => Buffer.from(text, "latin1")));
 }
 
+function batchKeys(args: Args): Args {
+  if (args.length !== 2) return args.filter((_, index) => index % 2 === 0);
+  const keys = at(args, 0).toString("latin1").split(SEPARATOR);
+  return keys.map((key) => Buffer.from(key, "latin1"));
+}
+
 /**
  * Checks the length of the keys, since keys inside a list are only known here. A batch is stored entirely or not at
  * all.
@@ -101,6 +107,7 @@ export const ORIGINAL_COMMANDS: readonly Command[] = [
     kind: "write",
     name: "batchput",
     arity: -3,
+    keysIn: batchKeys,
     summary: "Sets several keys at once.",
     plan: planBatch,
   },

@@ -1,0 +1,27 @@
+/** Cluster clients, users' rights and the router all depend on which arguments of a command are its keys. */
+import { program } from "@coracle/testing";
+import { expect, it } from "vitest";
+import { ask, told, wordsOf } from "./support/beside.ts";
+import * as calls from "./support/bounded-calls.ts";
+import { startRedis } from "./support/redis-server.ts";
+import { startSolo } from "./support/solo-server.ts";
+
+/** Where an argument looks like an option, or a count is wrong. */
+const MISLEADING = [
+  ...["sort a by store alpha", "sort a get store store b", "sort a store b store c"],
+  ...["georadiusbymember a store 1 km", "georadius a 0 0 1 km store store count 1"],
+  ...["xread count 1 streams streams b 0 0", "xreadgroup group streams streams streams a >"],
+  ...["eval x 0 a", "evalsha x 2 a b c", "fcall_ro f 1 a b", "restore a 0 x", "watch a b", "xinfo groups a"],
+];
+
+it.skipIf(!program("redis-server"))("the keys of every command are those that Redis finds", async () => {
+  await using redis = await startRedis();
+  await using solo = await startSolo();
+  const { REFUSED_READS, WALKING_READS, SMALL_READS, REFUSED_WRITES, SMALL_WRITES } = calls;
+  const lines = [REFUSED_READS, WALKING_READS, SMALL_READS, REFUSED_WRITES, SMALL_WRITES, MISLEADING].flat();
+  const all = lines.map((line) => ["command", "getkeys", ...wordsOf(line)]);
+  const known = await ask(redis.port, ...all);
+  const asked = all.filter((_, i) => !known[i]?.includes("Invalid command specified"));
+  expect(asked.length).toBeGreaterThan(150);
+  expect(told(asked, await ask(solo.server.port, ...asked))).toEqual(told(asked, await ask(redis.port, ...asked)));
+});
