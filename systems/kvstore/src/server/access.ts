@@ -17,7 +17,7 @@ import { LeaseLogError } from "@coracle/lease-log";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { ReplyError } from "../reply.ts";
 import { KNOWS_DATABASES, KNOWS_SHARDS } from "../store/versions.ts";
-import type { Backend } from "./backend.ts";
+import { activeShards, type Backend, type ReplicaReads } from "./backend.ts";
 import type { Frees } from "./command.ts";
 import type { Session } from "./session.ts";
 
@@ -86,19 +86,26 @@ export const canReadNow = ({ log, store }: Backend): boolean => log.canRead() &&
  * Refuses a read that this member may not answer. The primary answers reads, and replicas do if configured so. Resolves
  * with undefined once the read may run.
  */
-export async function admitRead({ server, isDeposed }: Session): Promise<ReplyError | undefined> {
-  const { backend } = server;
+export async function admitRead(session: Session): Promise<ReplyError | undefined> {
+  const { backend } = session.server;
   if (backend.store.isRestoring) return LOADING;
   const { role, primary, staleMs } = backend.log.status();
   if (role === "primary") return barrier(backend);
-  if (isDeposed) return elsewhere(backend, primary);
-  if (backend.reads === "stale") return undefined;
-  if (backend.reads === "bounded" && staleMs <= backend.maxStalenessMs) return undefined;
-  if (primary === undefined && backend.reads === "bounded")
+  const reads = replicaReadsOf(session);
+  if (reads === "stale" || (reads === "bounded" && staleMs <= backend.maxStalenessMs)) return undefined;
+  if (primary === undefined && reads === "bounded")
     return new ReplyError(
       `MASTERDOWN this replica's data is ${staleText(staleMs)} and there is no primary now; try again`,
     );
   return elsewhere(backend, primary);
+}
+
+/** In cluster mode the client decides, by READONLY. The setting only says whether the data may be of any age. */
+function replicaReadsOf({ server: { backend }, client, isDeposed }: Session): ReplicaReads {
+  if (isDeposed) return "never";
+  if (!activeShards(backend)) return backend.reads;
+  if (!client.isReadonly) return "never";
+  return backend.reads === "stale" ? "stale" : "bounded";
 }
 
 /** Refuses commands that only the primary may run. For commands that do not use the log. */
@@ -109,6 +116,8 @@ export function refuseElsewhere(backend: Backend): ReplyError | undefined {
 
 /** Errors that say that this member is not the primary, or has just ceased to be. */
 const NOT_PRIMARY = /^(MOVED|CLUSTERDOWN|UNCERTAIN|UNBLOCKED force) /;
+/** Those of them on which cluster clients act by themselves. */
+const REDIRECTS = /^(MOVED|CLUSTERDOWN) /;
 
 /**
  * Whether to end the connection instead of giving this answer.
@@ -121,7 +130,10 @@ const NOT_PRIMARY = /^(MOVED|CLUSTERDOWN|UNCERTAIN|UNBLOCKED force) /;
  * otherwise a program that is set up to write to a replica would try for ever.
  */
 export const isLeftUnanswered = ({ library, server }: Session, { message }: ReplyError): boolean =>
-  library !== "" && server.backend.isSettling && NOT_PRIMARY.test(message);
+  library !== "" &&
+  server.backend.isSettling &&
+  NOT_PRIMARY.test(message) &&
+  !(activeShards(server.backend) && REDIRECTS.test(message));
 
 const staleText = (staleMs: number): string =>
   Number.isFinite(staleMs) ? `${Math.round(staleMs)} ms old` : "of unknown age";
@@ -145,7 +157,7 @@ function elsewhere(backend: Backend, primary: string | undefined): ReplyError {
 /** The error for a client whose command the log refused or lost. */
 export function failureReply(backend: Backend, error: unknown): ReplyError {
   if (error instanceof KvStoreError && error.code === "disk-full") return new ReplyError(`MISCONF ${error.message}`);
-  if (error instanceof KvStoreError && ["ended", "busy", "too-large"].includes(error.code))
+  if (error instanceof KvStoreError && ["ended", "busy", "too-large", "wrong-slot"].includes(error.code))
     return new ReplyError(error.message);
   if (!(error instanceof LeaseLogError)) return new ReplyError(`ERR internal error: ${messageOf(error)}`);
   switch (error.code) {

@@ -32,3 +32,7 @@ export const writesBlocked = ({ log, disk, store }: Pick<Backend, "log" | "disk"
   log.status().blocked ?? disk.refusal(false) ?? store.problem?.message;
 
 export const isPrimary = (status: LogStatus): boolean => status.role === "primary";
+
+/** Undefined outside of cluster mode. */
+export const activeShards = ({ shards }: Pick<Backend, "shards">): Shards | undefined =>
+  shards?.isOn ? shards : undefined;

@@ -1,6 +1,6 @@
 /**
  * Publish and subscribe. Messages reach the clients that are connected to this member, which is the primary. They are
- * not stored.
+ * not stored. In cluster mode they travel on to other members (cluster/messages.ts).
  */
 import { Push, type Reply } from "../reply.ts";
 import { compileGlob, type Glob } from "./commands/glob.ts";

@@ -13,6 +13,7 @@ function flagsOf(session: Session): string {
     tracking && "t",
     tracking?.isBroken && "R",
     tracking?.prefixes && "B",
+    session.client.isReadonly && "r",
     isKept && "e",
   ];
   return flags.filter(Boolean).join("") || "N";

@@ -9,6 +9,8 @@ export const REPLIES = { ON: 0, SKIP: 2, OFF: Number.POSITIVE_INFINITY } as cons
 export class ClientState {
   user = DEFAULT_USER;
   isKept = false;
+  /** Whether the client has sent READONLY, and so accepts the data of a replica. */
+  isReadonly = false;
   /** How many replies to leave out, counted from the command that set this; undefined if nothing has changed. */
   #silence: number | undefined;
   #isMute = false;
@@ -44,6 +46,7 @@ export class ClientState {
   reset(): void {
     this.user = DEFAULT_USER;
     this.isKept = false;
+    this.isReadonly = false;
     this.setSilence("ON");
     this.tracking = undefined;
   }

@@ -24,6 +24,8 @@ interface CommandBase {
   readonly keys?: readonly [first: number, last: number, step: number];
   /** Returns the keys among the arguments, for commands whose other arguments decide where they are. */
   readonly keysIn?: (args: Args) => Args;
+  /** Like `keys`, for shard channels. They belong to slots as keys do. */
+  readonly channels?: readonly [first: number, last: number, step: number];
   /** One sentence for COMMAND DOCS. */
   readonly summary: string;
   /** The subcommands in upper case. Absent: the command has none. */
@@ -71,6 +73,8 @@ export interface SessionCommand extends CommandBase {
   readonly plan?: PlanCommand;
   /** Does the same as `plan`, for when that takes too long. Other work runs meanwhile, but no data changes. */
   readonly planLong?: LongPlanCommand;
+  /** The read that `run` hands to the thread for long reads, which finds it by this name. */
+  asRead?(args: Args): ReadCommand | undefined;
   /** Whether the command certainly changes nothing, such as a script that says so. */
   readonly onlyReads?: (session: Session, args: Args) => boolean;
 }
@@ -159,13 +163,14 @@ export const keyword = (arg: Buffer | undefined): string => arg?.toString("latin
 
 /**
  * The keys after the argument that gives their number. The `before` keys in front of it, such as a destination, come
- * first.
+ * first. A number that the command will refuse counts as 0.
  */
 export const keysCounted =
   (before = 0) =>
   (args: Args): Args => {
     const count = Number(args[before]?.toString("latin1"));
-    return [...args.slice(0, before), ...args.slice(before + 1, before + 1 + (count || 0))];
+    const isValid = count > 0 && before + count < args.length;
+    return [...args.slice(0, before), ...(isValid ? args.slice(before + 1, before + 1 + count) : [])];
   };
 
 export const EMPTY_ARG = Buffer.alloc(0);

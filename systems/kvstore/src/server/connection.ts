@@ -124,7 +124,7 @@ export class Connection {
 
   /**
    * Clients that do not understand MOVED would ask the same member for ever. After a disconnect they connect again and
-   * so reach the primary.
+   * so reach the primary. In cluster mode, all clients understand it.
    */
   #retireSoon(): void {
     this.#farewell ??= setTimeout(() => this.retire(), FAREWELL_MS).unref();
@@ -262,7 +262,7 @@ export class Connection {
           this.session.isEnding = true;
           return;
         }
-        if (reply.message.startsWith("MOVED ")) this.#retireSoon();
+        if (reply.message.startsWith("MOVED ") && !this.session.server.router?.isOn) this.#retireSoon();
       }
       // A CLIENT REPLY command is always the last one of its row.
       if (i === calls.length - 1) this.#silence = this.session.client.takeSilence() ?? this.#silence;

@@ -8,6 +8,7 @@ import type { Activity } from "./activity/activity.ts";
 import type { Growth } from "./activity/growth.ts";
 import type { Backend } from "./backend.ts";
 import type { Channels } from "./channels.ts";
+import type { Router } from "./cluster/router.ts";
 import type { Command } from "./command.ts";
 import type { ScanCursors } from "./cursors.ts";
 import type { KeyEvents } from "./events.ts";
@@ -57,6 +58,8 @@ export interface ClientConnection {
 
 export interface ServerContext {
   readonly backend: Backend;
+  /** Undefined for a member that can't have shards. */
+  readonly router: Router | undefined;
   readonly proposer: Proposer;
   readonly flusher: Flusher;
   readonly intake: Intake;

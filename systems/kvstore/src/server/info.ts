@@ -13,10 +13,10 @@ import { replication } from "./info/replication.ts";
 import { VERSION } from "./version.ts";
 
 const SECTIONS: Readonly<Record<string, (server: ServerContext) => Fields>> = {
-  server: ({ runId, port, startedAt }) => ({
+  server: ({ runId, port, startedAt, router }) => ({
     redis_version: VERSION.redis,
     kvstore_version: VERSION.kvstore,
-    redis_mode: "standalone",
+    redis_mode: router?.isOn ? "cluster" : "standalone",
     os: `${process.platform} ${process.arch}`,
     arch_bits: 64,
     process_id: process.pid,
@@ -36,7 +36,7 @@ const SECTIONS: Readonly<Record<string, (server: ServerContext) => Fields>> = {
   commandstats: commandStats,
   errorstats: errorStats,
   latencystats: latencyStats,
-  cluster: () => ({ cluster_enabled: 0 }),
+  cluster: ({ router }) => ({ cluster_enabled: router?.isOn ? 1 : 0 }),
   keyspace,
 };
 

@@ -73,6 +73,7 @@ export function runPlanned(
 /** A proposal that answers with the outcome once its operations are safe. */
 export const proposalOf = (session: Session, outcome: () => Outcome, answer: (reply: Reply) => void): Proposal => ({
   author: session,
+  obstacle: session.obstacle,
   acknowledged: () => {
     const { reply, afterwards } = outcome();
     for (const act of afterwards ?? []) act();

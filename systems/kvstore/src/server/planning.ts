@@ -121,3 +121,14 @@ export function refuse(proposal: Proposal, error: unknown): void {
   if (proposal.isDivisible && isTooLarge(error)) proposal.acknowledged([new ReplyError(error.message)], 0, 1);
   else proposal.failed(error);
 }
+
+/** The proposals that have no obstacle. The others are handed to `requeue` once theirs is gone. */
+export const withoutObstacles = (waiting: readonly Waiting[], requeue: (item: Waiting) => void): readonly Waiting[] =>
+  waiting.filter((item) => {
+    const obstacle = item.proposal.obstacle?.();
+    obstacle?.then(
+      () => requeue(item),
+      (error: unknown) => item.proposal.failed(error),
+    );
+    return obstacle === undefined;
+  });

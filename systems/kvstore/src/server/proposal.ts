@@ -5,6 +5,8 @@ import type { Operation } from "../store/entry.ts";
 import type { Keyspace } from "../store/keyspace.ts";
 import type { ChangeListener } from "../store/layered-keyspace.ts";
 
+export type Obstacle = () => Promise<void> | undefined;
+
 /** Receives the outcome of its operations: `count` answers from `first` on in `replies`, or the log's error. */
 export interface Proposal {
   /** Who proposed the operations, so that others can be told whose change it was. */
@@ -16,6 +18,13 @@ export interface Proposal {
   readonly isDivisible?: boolean;
   /** Asked when the operations' turn has come, after all writes before them. If it returns true, none of them runs. */
   readonly isCalledOff?: (() => boolean) | undefined;
+  /**
+   * Asked just before the operations join a round. If it returns a promise, they stay out: they queue again when it
+   * resolves, and fail with its error.
+   */
+  readonly obstacle?: Obstacle | undefined;
+  /** Whether later proposals must wait for the next round, so that their `obstacle` sees what this one changes. */
+  readonly endsRound?: boolean;
   /** If given, large answers to the reads of a transaction may come encoded in this version. */
   readonly respVersion?: RespVersion | undefined;
   acknowledged(replies: readonly Reply[], first: number, count: number): void;

@@ -14,7 +14,7 @@ import { LONG_MARK } from "../store/prepared.ts";
 import type { Store } from "../store/store.ts";
 import { ENTRY_SHARE, Trial } from "../store/trial.ts";
 import { Gathering } from "./gathering.ts";
-import { MAX_ENTRY_BYTES, planRound, refuse } from "./planning.ts";
+import { MAX_ENTRY_BYTES, planRound, refuse, withoutObstacles } from "./planning.ts";
 import type { Aside, Followers, LongPlan, LongWaiting, Plan, Planned, Proposal, Waiting } from "./proposal.ts";
 import type { LongWrites, Replies } from "./writes/long-writes.ts";
 
@@ -180,8 +180,9 @@ export class Proposer {
 
   #send(): void {
     while ((this.#waiting.length > 0 || this.#long) && this.#rounds < MAX_ROUNDS) {
+      const round = this.#long ? [] : withoutObstacles(this.#takeRound(), (item) => this.#enqueue(item));
       if (this.#long) this.#sendLong(this.#long);
-      else this.#sendRound(this.#takeRound());
+      else if (round.length > 0) this.#sendRound(round);
     }
   }
 
@@ -238,6 +239,7 @@ export class Proposer {
       if (count > 0 && (operations > maxOperations || sizeBytes > MAX_ENTRY_BYTES)) break;
       count++;
       this.#waitingBytes -= item.sizeBytes;
+      if (item.proposal.endsRound) break;
     }
     if (count < this.#waiting.length) return this.#waiting.splice(0, count);
     const all = this.#waiting;

@@ -13,6 +13,9 @@ import { Activity } from "./activity/activity.ts";
 import { Growth } from "./activity/growth.ts";
 import type { Backend } from "./backend.ts";
 import { Channels, isSubscribed } from "./channels.ts";
+import { receiveMessages } from "./cluster/messages.ts";
+import { Router } from "./cluster/router.ts";
+import { tellSlotsLeft } from "./cluster/slots-left.ts";
 import { COMMANDS, findCommand, queriesWith } from "./commands/commands.ts";
 import { dropReplacement } from "./commands/replacement.ts";
 import { Connection } from "./connection.ts";
@@ -120,6 +123,9 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
   );
   const port = await listen(server, options.host, options.port);
   Object.assign(context, { port });
+  const { shards } = options.backend;
+  shards?.onSlotsLeft((slots) => tellSlotsLeft(context, slots));
+  if (shards) receiveMessages(shards, context.channels);
   let stopped: Promise<void> | undefined;
   const retireClients = (): void => {
     for (const session of connections.keys()) session.isDeposed = true;
@@ -198,6 +204,7 @@ function contextOf(
   };
   return {
     backend,
+    router: backend.shards && new Router(backend.shards),
     query,
     findCommand,
     proposer,
@@ -278,6 +285,7 @@ function accept(
     // An EXEC that is under way must still learn of changes; it ends the watching itself.
     if (!session.transaction.isExecuting) session.transaction.unwatch();
     if (session.client.tracking) context.tracking.stop(session);
+    session.heldMoves?.abort();
     if (session.replacement !== undefined) void dropReplacement(context, session.replacement);
   });
   socket.setKeepAlive(true, 60_000);

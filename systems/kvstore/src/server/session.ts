@@ -9,7 +9,7 @@ import type { Call } from "./calls.ts";
 import { ClientState } from "./client-state.ts";
 import { answerInPlace, type ReadCommand, type WriteCommand } from "./command.ts";
 import type { ServerContext } from "./context.ts";
-import type { Proposal } from "./proposal.ts";
+import type { Obstacle, Proposal } from "./proposal.ts";
 import { answerReads, replyOf } from "./reads/reads.ts";
 import { Transaction } from "./transaction.ts";
 
@@ -45,6 +45,10 @@ export class Session {
   readonly subscriptions = { channel: new Set<string>(), pattern: new Set<string>(), shard: new Set<string>() };
   /** The id of the replacement content that this client is sending (commands/replacement.ts). */
   replacement: string | undefined;
+  /** In cluster mode: keeps the writes of the present calls out of the log while one of their slots is frozen. */
+  obstacle: Obstacle | undefined;
+  /** Set while this client keeps the shard's slots from moving, for a restore. */
+  heldMoves: AbortController | undefined;
   /** If set, the connection sends this stream (SNAPSHOT) after the reply. */
   takeOver: (() => AsyncIterable<Uint8Array>) | undefined;
 
@@ -83,15 +87,20 @@ export class Session {
    * If the calls cost much, only the first ones are returned, and the rest must be executed again.
    */
   execute(kind: Call["kind"], calls: readonly Call[], answer: Done): void {
-    const { pause, activity, tracking, monitors } = this.server;
+    const { pause, router } = this.server;
     if (pause.isOn && pause.holds(this, calls)) {
       // Do nothing for a client that has disconnected meanwhile.
       this.server.connectionOf(this)?.keepReading();
       pause.wait(this, () => {
         if (!this.isClosed) this.execute(kind, calls, answer);
       });
-      return;
-    }
+    } else if (router?.isOn) router.execute(this, kind, calls, answer);
+    else this.run(kind, calls, answer);
+  }
+
+  /** Like `execute`, for calls that nothing holds back or sends elsewhere. */
+  run(kind: Call["kind"], calls: readonly Call[], answer: Done): void {
+    const { activity, tracking, monitors } = this.server;
     this.lastActiveAt = Date.now();
     this.server.stats.commands += calls.length;
     const told = monitors.isOn ? monitors.watch(this, kind, calls, answer) : answer;
@@ -107,6 +116,9 @@ export class Session {
   }
 
   #unexpected(calls: readonly Call[], error: unknown): readonly Reply[] {
+    // WATCH reads its keys after a wait, in which their slot may leave.
+    if (error instanceof KvStoreError && error.code === "wrong-slot")
+      return calls.map(() => new ReplyError(error.message));
     this.server.logger.error("a command failed unexpectedly", { error });
     const isDamage = error instanceof KvStoreError && error.code === "damaged";
     const reply = new ReplyError(
@@ -148,6 +160,7 @@ export class Session {
     }
     this.server.proposer.propose(operations, {
       author: this,
+      obstacle: this.obstacle,
       isDivisible: true,
       acknowledged: (replies, first, count) => {
         const answers: Reply[] = [];
@@ -199,6 +212,7 @@ export class Session {
     return new Promise((resolve) => {
       this.server.proposer.propose(operations, {
         author: this,
+        obstacle: this.obstacle,
         isCalledOff: options?.isCalledOff,
         respVersion: options?.respVersion,
         acknowledged: (replies, first, count) => resolve(replies.slice(first, first + count)),

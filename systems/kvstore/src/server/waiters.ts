@@ -70,6 +70,11 @@ export class Waiters implements Omit<Followers, "touched"> {
     return this.#bySession.has(session);
   }
 
+  /** The keys for which the client waits. */
+  keysOf(session: Session): readonly Buffer[] {
+    return this.#bySession.get(session)?.call.keys ?? [];
+  }
+
   wait(call: WaitingCall): Promise<Reply> {
     return new Promise((resolve) => {
       const ids = [...new Set(call.keys.map((key) => idOf(call.session.database, key)))];

@@ -278,6 +278,7 @@ export class MemberShards implements Shards {
         const end = (hasFitted: boolean): void => void setImmediate(() => this.#safely(() => done(hasFitted)));
         const step = operation("slots", JSON.stringify(change), rows ?? NOTHING);
         proposer.propose([step], {
+          endsRound: change.type === "freeze",
           acknowledged: (replies, first) => end(replies[first] === 1),
           failed: () => end(false),
         });

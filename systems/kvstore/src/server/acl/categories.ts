@@ -21,7 +21,7 @@ const NAMES: Readonly<Record<string, string>> = {
     georadius georadiusbymember geosearchstore getdel getex getset hdel hincrby hincrbyfloat hmset hset hsetnx incr
     incrby incrbyfloat linsert lmove lmpop lpop lpush lpushx lrem lset ltrim move mset msetnx persist pexpire
     pexpireat pfadd pfmerge psetex put rename renamenx replacement replacement|begin replacement|do replacement|finish
-    replacement|help replacement|more replacement|more-part replacement|part replacement|parts replacement|rows
+    replacement|help replacement|hold replacement|more replacement|more-part replacement|part replacement|parts replacement|rows
     restore rpop rpoplpush rpush rpushx sadd sdiffstore set setbit setex setnx setrange sinterstore smove sort spop
     srem sunionstore swapdb unlink xack xadd xautoclaim xclaim xdel xgroup|create xgroup|createconsumer
     xgroup|delconsumer xgroup|destroy xgroup|setid xreadgroup xsetid xtrim zadd zdiffstore zincrby zinterstore zmpop
@@ -60,7 +60,7 @@ const NAMES: Readonly<Record<string, string>> = {
     acl|deluser acl|dryrun acl|getuser acl|list acl|load acl|log acl|save acl|setuser acl|users client|kill
     client|list client|no-evict client|pause client|unblock client|unpause config|get config|resetstat config|rewrite
     config|set failover lastsave latency|doctor latency|histogram latency|history latency|latest latency|reset
-    module|list monitor replacement replacement|begin replacement|do replacement|finish replacement|help
+    module|list monitor replacement replacement|begin replacement|do replacement|finish replacement|help replacement|hold
     replacement|more replacement|more-part replacement|part replacement|parts replacement|rows role slowlog|get
     slowlog|len slowlog|reset snapshot status`,
   fast: `
@@ -77,7 +77,7 @@ const NAMES: Readonly<Record<string, string>> = {
     client|list client|no-evict client|pause client|unblock client|unpause config|get config|resetstat config|rewrite
     config|set failover flushall flushdb info keys lastsave latency|doctor latency|histogram latency|history
     latency|latest latency|reset module|list monitor replacement replacement|begin replacement|do replacement|finish
-    replacement|help replacement|more replacement|more-part replacement|part replacement|parts replacement|rows
+    replacement|help replacement|hold replacement|more replacement|more-part replacement|part replacement|parts replacement|rows
     restore role slowlog|get slowlog|len slowlog|reset snapshot sort sort_ro status swapdb`,
   connection: `
     asking auth client|caching client|getname client|getredir client|help client|id client|info client|kill

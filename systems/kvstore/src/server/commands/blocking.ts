@@ -6,9 +6,16 @@ import { itemsOf, NO_LIST, type Reply, ReplyError } from "../../reply.ts";
 import { type Kind, typeOf } from "../../store/collections/head.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { Meter, metered } from "../../store/meter.ts";
-import { parseInteger } from "../../store/numbers.ts";
 import { refusalOf } from "../../store/operations.ts";
-import { type Args, at, type Command, type Moment, type Outcome, type SessionCommand } from "../command.ts";
+import {
+  type Args,
+  at,
+  type Command,
+  keysCounted,
+  type Moment,
+  type Outcome,
+  type SessionCommand,
+} from "../command.ts";
 import { runPlanned, writeNow } from "../planned.ts";
 import type { Session } from "../session.ts";
 
@@ -186,7 +193,7 @@ const MOVE = {
   only: (args: Args): Args => args,
 } as const;
 
-const counted = (args: Args): Args => args.slice(1, 1 + Number(parseInteger(at(args, 0)) ?? 0n));
+const counted = keysCounted();
 const ONE = Buffer.from("1");
 
 /** These commands name any number of keys, after their count. */

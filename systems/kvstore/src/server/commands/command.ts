@@ -78,8 +78,10 @@ const FLAGS: Readonly<Record<Command["kind"], readonly string[]>> = {
 
 function row(command: Command | undefined): Reply {
   if (!command) return null;
-  const { name, arity, kind, keys = [0, 0, 0], keysIn } = command;
-  const flags = [...FLAGS[kind], ...(keysIn ? ["movablekeys"] : [])].map((flag) => new Status(flag));
+  const { name, arity, kind, channels, keys = channels ?? [0, 0, 0], keysIn } = command;
+  // Cluster clients look for channels in place of keys if a command has the flag `pubsub`.
+  const more = [...(isIn("pubsub", name) ? ["pubsub"] : []), ...(keysIn ? ["movablekeys"] : [])];
+  const flags = [...FLAGS[kind], ...more].map((flag) => new Status(flag));
   return [name, arity, new ReplySet(flags), ...keys, categoriesOf(name), [], [], innerOf(command).map(row)];
 }
 

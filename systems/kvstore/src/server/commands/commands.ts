@@ -9,6 +9,7 @@ import { ABSENT_COMMANDS } from "./absent.ts";
 import { ACL_COMMAND } from "./acl.ts";
 import { BIT_COMMANDS } from "./bits.ts";
 import { blockingCommands } from "./blocking.ts";
+import { CLUSTER_COMMANDS } from "./cluster.ts";
 import { commandCommand } from "./command.ts";
 import { CONFIG_COMMAND } from "./config.ts";
 import { CONNECTION_COMMANDS } from "./connection.ts";
@@ -60,6 +61,7 @@ const ROWS: readonly Command[] = [
   CONFIG_COMMAND,
   ...SLOWNESS_COMMANDS,
   ACL_COMMAND,
+  ...CLUSTER_COMMANDS,
   ...ABSENT_COMMANDS,
   REPLACEMENT_COMMAND,
   commandCommand(() => COMMANDS),

@@ -79,7 +79,7 @@ const greeting = (session: Session): Reply =>
     ["version", VERSION.redis],
     ["proto", session.respVersion],
     ["id", session.id],
-    ["mode", "standalone"],
+    ["mode", session.server.router?.isOn ? "cluster" : "standalone"],
     ["role", session.server.backend.log.status().role === "primary" ? "master" : "replica"],
     ["modules", []],
   ]);

@@ -9,6 +9,7 @@ import { refusal } from "../../store/collections/arguments.ts";
 import type { Operation } from "../../store/entry.ts";
 import type { NoteChange } from "../../store/notes.ts";
 import { refusalOf } from "../../store/operations.ts";
+import { callCheckOf } from "../cluster/scripts.ts";
 import {
   type Args,
   asOutcome,
@@ -243,7 +244,9 @@ const prepareCall =
     const { library, callee } = found;
     const onlyReads = callee.flags.includes("no-writes");
     if (isReadonly && !onlyReads) return error("Can not execute a script with write flag using *_ro command.");
-    const outside = new Calls(session, moment, resolver(find), onlyReads);
+    const check = callCheckOf(session.server.backend, given.keys, callee.flags);
+    if (check instanceof ReplyError) return check;
+    const outside = new Calls(session, moment, resolver(find), onlyReads, check);
     return {
       name: callee.name,
       isFunction: true,

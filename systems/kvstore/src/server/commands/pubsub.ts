@@ -1,7 +1,9 @@
 /** SUBSCRIBE, PUBLISH and related commands. */
 import { Push, type Reply, ReplyError, Several } from "../../reply.ts";
 import { refuseElsewhere } from "../access.ts";
+import { activeShards } from "../backend.ts";
 import { type ChannelKind, countOf } from "../channels.ts";
+import { forward } from "../cluster/messages.ts";
 import { type Args, at, type SessionCommand } from "../command.ts";
 import type { Session } from "../session.ts";
 import { container, type Subcommands } from "./container.ts";
@@ -12,10 +14,14 @@ const TOO_MANY = new ReplyError("ERR too many subscriptions on one connection");
 const total = (session: Session, kind: ChannelKind): number =>
   kind === "shard" ? session.subscriptions.shard.size : countOf(session);
 
+/** In cluster mode, messages reach the replicas too. Some clients subscribe at any member. */
+const refuseOnReplica = ({ server: { backend } }: Session): ReplyError | undefined =>
+  activeShards(backend) ? undefined : refuseElsewhere(backend);
+
 const subscribe =
   (word: string, kind: ChannelKind) =>
   (session: Session, names: Args): Reply => {
-    const refusal = refuseElsewhere(session.server.backend);
+    const refusal = refuseOnReplica(session);
     if (refusal) return refusal;
     const replies = names.map((name) =>
       session.server.channels.subscribe(session, kind, name)
@@ -42,9 +48,12 @@ const unsubscribe =
 
 const publish =
   (kind: "channel" | "shard") =>
-  ({ server }: Session, args: Args): Reply =>
-    refuseElsewhere(server.backend) ??
-    server.channels.publish(kind, Buffer.from(at(args, 0)), Buffer.from(at(args, 1)));
+  (session: Session, args: Args): Reply => {
+    const { backend, channels } = session.server;
+    const shards = activeShards(backend);
+    if (shards) forward(shards, backend, kind, at(args, 0), at(args, 1));
+    return refuseOnReplica(session) ?? channels.publish(kind, Buffer.from(at(args, 0)), Buffer.from(at(args, 1)));
+  };
 
 type Row = (session: Session, args: Args) => Reply;
 
@@ -81,6 +90,7 @@ export const PUBSUB_COMMANDS: readonly SessionCommand[] = [
   command({
     name: "ssubscribe",
     arity: -2,
+    channels: [1, -1, 1],
     summary: "Listens to shard channels.",
     run: subscribe("ssubscribe", "shard"),
   }),
@@ -99,10 +109,17 @@ export const PUBSUB_COMMANDS: readonly SessionCommand[] = [
   command({
     name: "sunsubscribe",
     arity: -1,
+    channels: [1, -1, 1],
     summary: "Stops listening to shard channels.",
     run: unsubscribe("sunsubscribe", "shard"),
   }),
   command({ name: "publish", arity: 3, summary: "Sends a message to a channel.", run: publish("channel") }),
-  command({ name: "spublish", arity: 3, summary: "Sends a message to a shard channel.", run: publish("shard") }),
+  command({
+    name: "spublish",
+    arity: 3,
+    channels: [1, 1, 1],
+    summary: "Sends a message to a shard channel.",
+    run: publish("shard"),
+  }),
   command({ name: "pubsub", arity: -2, summary: "Tells about channels.", ...container("pubsub", PUBSUB) }),
 ];

@@ -4,6 +4,7 @@
  */
 import { randomBytes } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
+import { messageOf } from "../../errors.ts";
 import { NOT_AN_INTEGER, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
 import { AREA_PREFIX_BYTES } from "../../store/databases/area-rows.ts";
 import { DIRECTORY_KEY } from "../../store/databases/directory.ts";
@@ -15,7 +16,8 @@ import { replacementOperation } from "../../store/replacement.ts";
 import { MAX_TIME_MS, storedValue } from "../../store/value.ts";
 import { KNOWS_REPLACEMENT } from "../../store/versions.ts";
 import { refuseDatabases, refuseForOlder, refuseWrite } from "../access.ts";
-import { isPrimary } from "../backend.ts";
+import { activeShards, isPrimary } from "../backend.ts";
+import { servedRanges } from "../cluster/layout.ts";
 import { type Args, at, hasArity, keyword, type SessionCommand } from "../command.ts";
 import type { ServerContext } from "../context.ts";
 import type { Session } from "../session.ts";
@@ -28,11 +30,30 @@ const RETRY_MS = 250;
 const IN_MULTI = new ReplyError("ERR REPLACEMENT inside MULTI is not allowed");
 const KEY_TOO_LONG = new ReplyError(`ERR key is longer than ${MAX_KEY_BYTES} bytes`);
 
+const NOT_HELD = new ReplyError(
+  "ERR this kvstore has shards, which must be restored together: use `kvstore restore` of its version. Nothing was changed",
+);
+
+/** Keeps this shard's slots as they are until the client disconnects. Answers them, as JSON. */
+async function hold(session: Session): Promise<Reply> {
+  const { backend } = session.server;
+  const shards = activeShards(backend);
+  if (!shards) return new ReplyError("ERR this kvstore has no shards");
+  const refusal = refuseWrite(backend, undefined);
+  if (refusal) return refusal;
+  session.heldMoves ??= new AbortController();
+  return shards.holdMoves(session.heldMoves.signal).then(
+    () => JSON.stringify(servedRanges(shards)),
+    (error: unknown) => new ReplyError(`TRYAGAIN the slots of this shard could not be held: ${messageOf(error)}`),
+  );
+}
+
 /** Answers the id and the largest argument that the server accepts. */
 async function begin(session: Session): Promise<Reply> {
   const { backend } = session.server;
   const refusal = refuseWrite(backend, undefined) ?? refuseForOlder(backend, KNOWS_REPLACEMENT);
   if (refusal) return refusal;
+  if (activeShards(backend) && !session.heldMoves) return NOT_HELD;
   const id = randomBytes(8).toString("hex");
   session.replacement = id;
   sentNotes.set(session, new Set());
@@ -139,6 +160,8 @@ function addParts(session: Session, args: Args): Reply | Promise<Reply> {
 }
 
 const ROWS: Subcommands<(session: Session, args: Args) => Reply | Promise<Reply>> = {
+  /** In cluster mode, this comes first. */
+  HOLD: { arity: 2, run: hold },
   BEGIN: { arity: 2, run: begin },
   PART: { arity: -4, run: write(planPart) },
   /** `id number key bytes`: appends to the value of a key from an earlier part. */

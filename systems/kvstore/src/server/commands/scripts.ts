@@ -1,6 +1,7 @@
 /** EVAL and related commands: Lua scripts, each of which runs as a whole at one moment. */
 import { NOT_AN_INTEGER, OK, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
 import { parseInteger } from "../../store/numbers.ts";
+import { callCheckOf } from "../cluster/scripts.ts";
 import {
   type Args,
   asOutcome,
@@ -8,6 +9,7 @@ import {
   type Command,
   EMPTY_ARG,
   hasArity,
+  keysCounted,
   keyword,
   type Moment,
   type Outcome,
@@ -36,7 +38,7 @@ export function keysAndArguments(
   return { keys: words.slice(0, Number(keys)), args: words.slice(Number(keys)) };
 }
 
-export const countedKeysIn = (args: Args): Args => args.slice(2, 2 + Number(parseInteger(at(args, 1)) ?? 0n));
+export const countedKeysIn = (args: Args): Args => keysCounted()(args.slice(1));
 
 const UNKNOWN = new ReplyError("ERR Unknown Redis command called from script");
 const WRONG_ARITY = new ReplyError("ERR Wrong number of args calling Redis command from script");
@@ -90,7 +92,9 @@ export function scriptCommands(find: Find): readonly Command[] {
         ? (scripts.find(String(word), moment.space.parts) ?? NO_SCRIPT)
         : scripts.add(word as Buffer);
       if (script instanceof ReplyError) return script;
-      const outside = new Calls(session, moment, resolver(find), isReadonly || script.isReadonly);
+      const check = callCheckOf(session.server.backend, given.keys, script.flags);
+      if (check instanceof ReplyError) return check;
+      const outside = new Calls(session, moment, resolver(find), isReadonly || script.isReadonly, check);
       return {
         name: script.sha,
         isFunction: false,

@@ -12,6 +12,7 @@ import { LONG, Meter, metered, unlessLong } from "../../store/meter.ts";
 import { transactionOf } from "../../store/operations.ts";
 import { admitRead, refuseDatabases } from "../access.ts";
 import { DEFAULT_USER } from "../client-state.ts";
+import { endIfFenced } from "../cluster/fence.ts";
 import {
   type Args,
   asOutcome,
@@ -208,13 +209,16 @@ class ReplyRoom {
   }
 }
 
-const together = (session: Session, outcomes: readonly Outcome[]): Outcome => ({
-  reply: outcomes.map(({ reply }) => reply),
-  operations: outcomes.flatMap(({ operations }) => operations),
-  afterwards: outcomes.flatMap(({ afterwards = [], database }) =>
-    database === undefined ? afterwards : () => Object.assign(session, { database }),
-  ),
-});
+function together(session: Session, outcomes: readonly Outcome[]): Outcome {
+  if (session.server.router?.isOn) for (const { reply } of outcomes) endIfFenced(reply);
+  return {
+    reply: outcomes.map(({ reply }) => reply),
+    operations: outcomes.flatMap(({ operations }) => operations),
+    afterwards: outcomes.flatMap(({ afterwards = [], database }) =>
+      database === undefined ? afterwards : () => Object.assign(session, { database }),
+    ),
+  };
+}
 
 /** Commands that may run twice, and on which the reads beside them do not depend. */
 const REPEATABLE = new Set(["ping", "echo", "time", "select"]);

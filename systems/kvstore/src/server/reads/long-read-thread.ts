@@ -65,7 +65,7 @@ function answer(
   cursors: ScanCursors,
 ): Reply {
   const found = findCommand(String(name));
-  const command = (found?.kind === "write" ? found.asRead?.(args) : found) as ReadCommand;
+  const command = (found?.kind === "read" ? found : found?.asRead?.(args)) as ReadCommand;
   try {
     return metered(meter, () => answerRead(command, space, args, cursors));
   } catch (error) {

@@ -10,6 +10,8 @@ import type { RespVersion } from "../../resp/encode.ts";
 import { ARGUMENT_BYTES } from "../../resp/limits.ts";
 import { type Operation, operationSize } from "../../store/entry.ts";
 import { LONG, unlessLong } from "../../store/meter.ts";
+import { endIfFenced } from "../cluster/fence.ts";
+import type { CallCheck } from "../cluster/scripts.ts";
 import { type Args, type Command, type Moment, momentIn, type Outcome, type WriteCommand } from "../command.ts";
 import { mayWrite } from "../effects.ts";
 import { andThen, readAnywhere, runBeside, type Soon, writeAnywhere } from "../planned.ts";
@@ -41,14 +43,17 @@ export class Calls implements Outside {
   #moment: Moment;
   readonly #resolve: Resolve;
   readonly #isReadonly: boolean;
+  /** Only in cluster mode. */
+  readonly #check: CallCheck | undefined;
   #writtenBytes = 0;
   #lines = 0;
 
-  constructor(session: Session, moment: Moment, resolve: Resolve, isReadonly: boolean) {
+  constructor(session: Session, moment: Moment, resolve: Resolve, isReadonly: boolean, check?: CallCheck) {
     this.#session = session;
     this.#moment = moment;
     this.#resolve = resolve;
     this.#isReadonly = isReadonly;
+    this.#check = check;
   }
 
   /** For a program on this thread. A long command moves it to a thread of its own, as a long loop does. */
@@ -67,6 +72,7 @@ export class Calls implements Outside {
     if (monitors.isOn) monitors.tell("lua", this.#moment.space.index, command, name, args);
     const startedAt = performance.now();
     return andThen(this.#run(name, command, args), (reply) => {
+      if (this.#check) endIfFenced(reply);
       activity.inScript(command, args, reply, performance.now() - startedAt);
       return toLua(reply, this.respVersion);
     });
@@ -87,7 +93,7 @@ export class Calls implements Outside {
   }
 
   #run(name: string, command: Command, args: Args): Soon<Reply> {
-    const denial = this.#session.server.users.denialInScript(this.#session, name, args);
+    const denial = this.#session.server.users.denialInScript(this.#session, name, args) ?? this.#check?.(command, args);
     if (denial) return denial;
     if (this.#isReadonly && mayWrite(this.#session, command, args)) return READONLY;
     if (command.kind === "read") {

@@ -13,6 +13,7 @@ export class Script {
   readonly sha: string;
   readonly source: Buffer;
   readonly isReadonly: boolean;
+  readonly flags: readonly string[];
   readonly #program = new Program("user_script");
   readonly #globals: LuaTable;
   readonly #main: LuaFunction;
@@ -23,6 +24,8 @@ export class Script {
     // A copy, because the source is a view of the client's request, which would otherwise stay in memory.
     this.source = Buffer.from(source);
     this.isReadonly = flags.has("no-writes");
+    // As in Redis, a script without a first line of flags may use any slot of its shard.
+    this.flags = length === 0 ? ["allow-cross-slot-keys"] : [...flags];
     const { machine, redis } = this.#program;
     this.#globals = globalsFor(machine, { redis, server: redis });
     // Keep the line break of the first line, so that the numbers of the other lines stay right.

@@ -1,0 +1,77 @@
+/** The shards, their slots and their members, as one member knows them. */
+import type { SlotRange, SlotRanges } from "../../shards/slot.ts";
+import type { ShardGroup, ShardMember } from "../../shards/topology.ts";
+import type { Claim, Shards } from "../../shards/types.ts";
+import type { Session } from "../session.ts";
+
+export interface ShardLayout extends ShardGroup {
+  readonly slots: SlotRanges;
+  /** That of its latest slots. */
+  readonly epoch: number;
+}
+
+/** The reply to CLUSTER LAYOUT. */
+export interface Layout {
+  /** The member that was asked, and its shard. */
+  readonly id: string;
+  readonly shard: number;
+  /** The slots whose keys that member has now. Unlike the rest, this is never out of date. */
+  readonly served: SlotRanges;
+  /** The shards that have slots or members, in order. */
+  readonly shards: readonly ShardLayout[];
+}
+
+export function layoutOf(shards: Shards, session: Session): Layout {
+  const { topology } = shards;
+  const claims = new Map<number, Claim[]>(topology.groups().map(({ shard }) => [shard, []]));
+  for (const claim of shards.map()) {
+    if (!claims.has(claim.shard)) claims.set(claim.shard, []);
+    claims.get(claim.shard)?.push(claim);
+  }
+  const all = [...claims].map(
+    ([shard, own]): ShardLayout => ({
+      shard,
+      primary: primaryOf(shards, session, shard)?.id,
+      members: groupOf(shards, shard)?.members.map((member) => announced(member, session)) ?? [],
+      slots: rangesOf(own),
+      epoch: own.reduce((latest, { epoch }) => Math.max(latest, epoch), 0),
+    }),
+  );
+  const { id } = session.server.backend.log.status();
+  return { id, shard: topology.shard, served: servedRanges(shards), shards: all.sort((a, b) => a.shard - b.shard) };
+}
+
+export const groupOf = ({ topology }: Shards, shard: number): ShardGroup | undefined =>
+  topology.groups().find((group) => group.shard === shard);
+
+/** Of its own shard, a member's log knows this earlier than Kubernetes tells it. */
+export function primaryOf(shards: Shards, session: Session, shard: number): ShardMember | undefined {
+  const group = groupOf(shards, shard);
+  const id = shard === shards.topology.shard ? session.server.backend.log.status().primary : group?.primary;
+  const member = group?.members.find((one) => one.id === id);
+  return member && announced(member, session);
+}
+
+/**
+ * A client with TLS is told the stable name, which a certificate can have. The exception is a program that runs beside
+ * the embedded cluster, in no pod: it comes from 127.0.0.1, and can't resolve those names.
+ */
+function announced(member: ShardMember, { isEncrypted, address }: Session): ShardMember {
+  const { client, hostname } = member;
+  if (!isEncrypted || hostname === undefined || address.startsWith("127.0.0.1:")) return member;
+  return { ...member, client: { host: hostname, port: client.port } };
+}
+
+export const servedRanges = (shards: Shards): SlotRanges =>
+  rangesOf(shards.map().filter(({ first }) => shards.route(first, false).kind === "serve"));
+
+/** Joins neighbours. */
+function rangesOf(claims: readonly Claim[]): SlotRanges {
+  const ranges: SlotRange[] = [];
+  for (const { first, last } of claims) {
+    const before = ranges.at(-1);
+    if (before?.[1] === first - 1) ranges[ranges.length - 1] = [before[0], last];
+    else ranges.push([first, last]);
+  }
+  return ranges;
+}

@@ -1,0 +1,142 @@
+/** CLUSTER, READONLY and related commands. Without the setting SHARDS, they answer like a Redis without cluster mode. */
+import { MAX_REPLY_BYTES, NOT_AN_INTEGER, OK, type Reply, ReplyError, Report, TOO_LARGE_A_REPLY } from "../../reply.ts";
+import { SLOTS, slotOf } from "../../shards/slot.ts";
+import type { Shards } from "../../shards/types.ts";
+import type { ReadableKeyspace } from "../../store/keyspace.ts";
+import { hold, OBJECT_BYTES, passing } from "../../store/meter.ts";
+import { parseInteger } from "../../store/numbers.ts";
+import { activeShards } from "../backend.ts";
+import { type Layout, layoutOf } from "../cluster/layout.ts";
+import { infoText, nodeIdOf, nodeLine, nodesOf, shardIdOf, shardsReply, slotsReply } from "../cluster/reports.ts";
+import { type Args, at, keyword, type ReadCommand, type SessionCommand } from "../command.ts";
+import { answerReads } from "../reads/reads.ts";
+import type { Session } from "../session.ts";
+import { container, type Subcommands } from "./container.ts";
+
+const NO_CLUSTER = new ReplyError("ERR This instance has cluster support disabled");
+
+type Row = (session: Session, args: Args, shards: Shards) => Reply | Promise<Reply>;
+
+const ofLayout =
+  (reply: (layout: Layout, session: Session, args: Args, shards: Shards) => Reply): Row =>
+  (session, args, shards) =>
+    reply(layoutOf(shards, session), session, args, shards);
+
+const nodesText = ({ id, shards }: Layout): Reply =>
+  new Report(shards.flatMap((shard) => nodesOf(shard).map((node) => `${nodeLine(node, id)}\n`)).join(""));
+
+function replicas({ id, shards }: Layout, _: Session, [, wanted]: Args): Reply {
+  const nodes = shards.flatMap(nodesOf);
+  const found = nodes.find((node) => node.id === String(wanted));
+  if (!found) return new ReplyError(`ERR Unknown node ${wanted?.toString("utf8", 0, 128)}`);
+  if (found.master !== undefined) return new ReplyError("ERR The specified node is not a master");
+  return nodes.filter(({ master }) => master === found.id).map((node) => nodeLine(node, id));
+}
+
+function walkSlot(space: ReadableKeyspace, args: Args): Reply {
+  const [slot, limit] = [Number(String(args[1])), args[2] && Number(String(args[2]))];
+  const keys: Buffer[] = [];
+  let [count, sizeBytes] = [0, 0];
+  for (const { key } of passing(space.range({}))) {
+    if (count === limit) break;
+    if (slotOf(key) !== slot) continue;
+    count++;
+    if (limit === undefined) continue;
+    sizeBytes += key.length;
+    if (sizeBytes > MAX_REPLY_BYTES) return TOO_LARGE_A_REPLY;
+    hold(key.length + OBJECT_BYTES);
+    keys.push(Buffer.from(key));
+  }
+  return limit === undefined ? count : keys;
+}
+
+/** Keys are not stored by their slots, so this walks over all of them, as KEYS does. */
+const SLOT_WALK: ReadCommand = { kind: "read", name: "cluster", arity: -3, summary: "", run: walkSlot };
+
+/** COUNTKEYSINSLOT slot, or GETKEYSINSLOT slot count */
+const keysInSlot: Row = (session, args, shards) => {
+  const isCount = args.length === 2;
+  const [slot, limit] = [parseInteger(at(args, 1)), isCount ? 0n : parseInteger(at(args, 2))];
+  if (slot === undefined || limit === undefined) return NOT_AN_INTEGER;
+  if (slot < 0n || slot >= SLOTS || limit < 0n)
+    return new ReplyError(isCount ? "ERR Invalid slot" : "ERR Invalid slot or number of keys");
+  if (shards.route(Number(slot), false).kind !== "serve") return isCount ? 0 : [];
+  const call = { kind: "read", command: SLOT_WALK, name: SLOT_WALK.name, args, isPlain: false } as const;
+  return new Promise((resolve, reject) => answerReads(session, [call], ([reply]) => resolve(reply ?? null), reject));
+};
+
+const ANSWERED: Subcommands<Row> = {
+  COUNTKEYSINSLOT: { arity: 3, run: keysInSlot },
+  GETKEYSINSLOT: { arity: 4, run: keysInSlot },
+  INFO: {
+    arity: 2,
+    run: ofLayout((layout, _, __, shards) => new Report(infoText(layout, shards.progress().slotsUnavailable))),
+  },
+  KEYSLOT: { arity: 3, run: (_, args) => slotOf(at(args, 1)) },
+  MYID: { arity: 2, run: ({ server }) => nodeIdOf(server.backend.log.status().id) },
+  MYSHARDID: { arity: 2, run: (_, __, { topology }) => shardIdOf(topology.shard) },
+  NODES: { arity: 2, run: ofLayout(nodesText) },
+  REPLICAS: { arity: 3, run: ofLayout(replicas) },
+  SHARDS: {
+    arity: 2,
+    run: ofLayout((layout, { server }) => shardsReply(layout, server.backend.log.status().applied.index)),
+  },
+  SLAVES: { arity: 3, run: ofLayout(replicas) },
+  SLOTS: { arity: 2, run: ofLayout(slotsReply) },
+  // Only kvstore has these two.
+  LAYOUT: { arity: 2, run: ofLayout((layout) => JSON.stringify(layout)) },
+  PROGRESS: { arity: 2, run: (_, __, shards) => JSON.stringify(shards.progress()) },
+};
+
+/** What to do instead, and the subcommands with their number of words. */
+const REFUSED: Readonly<Record<string, Readonly<Record<string, number>>>> = {
+  "kvstore assigns and moves slots itself. Change the setting SHARDS, or run: coracle scale kvstore --shards N": {
+    ...{ ADDSLOTS: -3, ADDSLOTSRANGE: -4, DELSLOTS: -3, DELSLOTSRANGE: -4, FLUSHSLOTS: 2, SETSLOT: -4 },
+  },
+  "members find each other through Kubernetes. Add or remove their pods": {
+    ...{ FORGET: 3, MEET: -4, REPLICATE: 3, RESET: -2 },
+  },
+  "send FAILOVER to the shard's primary, or run: kvstore switchover --to POD": { FAILOVER: -2 },
+  "the owners of slots and their epochs are written in the shards' logs, and need no care": {
+    ...{ BUMPEPOCH: 2, SAVECONFIG: 2, "SET-CONFIG-EPOCH": 3 },
+  },
+  "there is no gossip. CLUSTER PROGRESS tells which shards are reachable": { "COUNT-FAILURE-REPORTS": 3, LINKS: 2 },
+};
+
+const refusals: Subcommands<Row> = Object.fromEntries(
+  Object.entries(REFUSED).flatMap(([advice, arities]) =>
+    Object.entries(arities).map(([name, arity]) => {
+      const refusal = new ReplyError(`ERR CLUSTER ${name} is not supported: ${advice}`);
+      return [name, { arity, run: () => refusal }];
+    }),
+  ),
+);
+
+/** HELP lists only those that are answered. */
+const subcommands: Subcommands<Row> = { ...container("cluster", ANSWERED).subcommands, ...refusals };
+
+const command = (row: Omit<SessionCommand, "kind" | "run">, run: Row): SessionCommand => ({
+  ...row,
+  kind: "session",
+  run: (session, args) => {
+    const shards = activeShards(session.server.backend);
+    return shards ? run(session, args, shards) : NO_CLUSTER;
+  },
+});
+
+const setReadonly =
+  (isReadonly: boolean): Row =>
+  ({ client }) => {
+    client.isReadonly = isReadonly;
+    return OK;
+  };
+
+export const CLUSTER_COMMANDS: readonly SessionCommand[] = [
+  command(
+    { name: "cluster", arity: -2, summary: "Tells about shards and slots.", subcommands, asRead: () => SLOT_WALK },
+    (session, args, shards) => subcommands[keyword(args[0])]?.run(session, args, shards) ?? null,
+  ),
+  command({ name: "asking", arity: 1, summary: "Does nothing, since no reply is ever ASK." }, () => OK),
+  command({ name: "readonly", arity: 1, summary: "Lets a replica answer this connection's reads." }, setReadonly(true)),
+  command({ name: "readwrite", arity: 1, summary: "Ends READONLY." }, setReadonly(false)),
+];

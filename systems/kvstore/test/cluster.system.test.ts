@@ -1,0 +1,177 @@
+/** What clients see of two shards whose slots stay where they are. */
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+import { program, until } from "@coracle/testing";
+import { Cluster } from "ioredis";
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { ask, wordsOf } from "./support/beside.ts";
+import { Line } from "./support/line.ts";
+import { Sharded } from "./support/shards.ts";
+
+const HOST = "127.0.0.1";
+const CROSSSLOT = "-CROSSSLOT Keys in request don't hash to the same slot";
+
+let sharded: Sharded;
+/** The first has the keys `b` (slot 3300) and `c` (7365), the second `a` (15495). */
+let ports: [number, number];
+
+beforeAll(async () => {
+  sharded = await Sharded.create({ shards: 2, wanted: 2 });
+  await sharded.balanced();
+  ports = [(await sharded.primary(0)).replica.server.port, (await sharded.primary(1)).replica.server.port];
+}, 120_000);
+beforeEach(() => Promise.all(ports.map((port) => ask(port, ["flushall"]))));
+afterAll(() => sharded[Symbol.asyncDispose]());
+
+const say = (...lines: string[]): Promise<string[]> => ask(ports[0], ...lines.map(wordsOf));
+const moved = (): string => `-MOVED 15495 ${HOST}:${ports[1]}`;
+
+describe("a command", () => {
+  it("runs where its slot is, and the connection stays for the next", async () => {
+    expect(await say("set b 1", "set a 1", "incr b", "get a", "get b", "blpop a 0", "watch a", "spublish a x")).toEqual(
+      [...["+OK", moved(), ":2", moved(), "$1 2"], ...[moved(), moved(), moved()]],
+    );
+  });
+
+  it("may have several keys only if they are in one slot", async () => {
+    const refused = [
+      "mset b 1 c 2",
+      "del a b",
+      "rename b c",
+      "zunionstore b 1 c",
+      "batchput b||c 1||2",
+      "ssubscribe b c",
+    ];
+    expect(await say(...refused)).toEqual(refused.map(() => CROSSSLOT));
+    expect(await say("mset {b}1 1 x{b}{c} 2", "mget {b}1 x{b}{c}")).toEqual(["+OK", "*2 [$1 1, $1 2]"]);
+  });
+
+  it("can't reach another database", async () => {
+    expect(await say("select 0", "select 1", "move b 1", "swapdb 0 1", "copy b {b}2 db 1", "copy b {b}2 db 0")).toEqual(
+      [
+        "+OK",
+        "-ERR SELECT is not allowed in cluster mode",
+        "-ERR MOVE is not allowed in cluster mode",
+        "-ERR SWAPDB is not allowed in cluster mode",
+        "-ERR Copying to another database is not allowed in cluster mode",
+        ":0",
+      ],
+    );
+  });
+
+  it("sorts by other keys only if their pattern has the same hash tag", async () => {
+    await say("rpush b 1 2", "mset {b}1 9 {b}2 8");
+    const [sorted, unsorted, ...refused] = await say(
+      ...["sort b by {b}* get # get {b}*", "sort b by nosort"],
+      ...["sort b by w*", "sort_ro b get *{b}", "sort b get {c}* store {b}s"],
+    );
+    expect([sorted, unsorted]).toEqual(["*4 [$1 2, $1 8, $1 1, $1 9]", "*2 [$1 1, $1 2]"]);
+    expect(refused.map((error) => /^-ERR (\w+) option of SORT denied/.exec(error)?.[1])).toEqual(["BY", "GET", "GET"]);
+  });
+
+  it("without keys sees those of its own shard", async () => {
+    await Promise.all([say("set b 1"), ask(ports[1], ["set", "a", "1"])]);
+    expect(await say("keys *", "dbsize", "randomkey", "readrange a z")).toEqual([
+      ...["*1 [$1 b]", ":1", "$1 b"],
+      "*2 [$1 b, $1 1]",
+    ]);
+  });
+});
+
+describe("a transaction", () => {
+  it("fails if one of its commands belongs elsewhere", async () => {
+    const answers = await say("multi", "set b 1", "set a 1", "exec", "get b");
+    expect(answers).toEqual(["+OK", "+QUEUED", moved(), expect.stringMatching(/^-EXECABORT/), "$-1"]);
+  });
+
+  it("must keep to one slot, and is over if it does not", async () => {
+    expect((await say("multi", "set b 1", "set c 1", "exec", "get b")).slice(3)).toEqual([CROSSSLOT, "$-1"]);
+    expect((await say("multi", "set b 1", "incr {b}n", "exec")).at(-1)).toBe("*2 [+OK, :1]");
+  });
+});
+
+describe("a script", () => {
+  const run = async (flags: string | undefined, body: string): Promise<string | undefined> =>
+    (await ask(ports[0], ["eval", `${flags === undefined ? "" : `#!lua ${flags}\n`}${body}`, "1", "b"]))[0];
+
+  it.each([
+    [undefined, "return redis.call('incr', 'c')", ":1"],
+    ["flags=allow-cross-slot-keys", "return redis.call('incr', 'c')", ":1"],
+    ["", "return redis.call('incr', '{b}2')", ":1"],
+    ["", "return redis.call('incr', 'c')", "keys that do not hash to the same slot"],
+    [undefined, "return redis.call('get', 'a')", "a non local key in a cluster node"],
+    [undefined, "return redis.call('mget', 'b', 'c')", "Command 'mget' in script attempted to access keys that don't"],
+    [undefined, "return redis.call('select', 1)", "SELECT is not allowed in cluster mode"],
+    ["flags=no-cluster", "return 1", "Can not run script on cluster"],
+  ])("with the flags %j: %s", async (flags, body, answer) => {
+    expect(await run(flags, body)).toContain(answer);
+  });
+
+  it("goes where the keys are that it names, and a function keeps to their slot", async () => {
+    const library = "#!lua name=l\nredis.register_function('f', function() return redis.call('incr', 'c') end)";
+    await ask(ports[0], ["function", "load", library]);
+    expect(await say('eval "return 1" 1 a', "fcall f 1 a", "fcall f 1 b", "fcall f 1 c")).toEqual([
+      ...[moved(), moved(), expect.stringContaining("do not hash to the same slot")],
+      ":1",
+    ]);
+  });
+});
+
+describe("CLUSTER", () => {
+  it("tells the slots and nodes", async () => {
+    const ids = await Promise.all(ports.map(async (port) => (await ask(port, ["cluster", "myid"]))[0]?.slice(4)));
+    const node = (i: number): string => `*4 [$9 ${HOST}, :${ports[i]}, $40 ${ids[i]}, *0]`;
+    const [slots, shards, nodes, info, server] = await say(
+      ...["slots", "shards", "nodes", "info"].map((word) => `cluster ${word}`),
+      "info",
+    );
+    expect(slots).toBe(`*2 [*3 [:0, :8191, ${node(0)}], *3 [:8192, :16383, ${node(1)}]]`);
+    expect(shards).toContain(`$5 slots, *2 [:8192, :16383], $5 nodes, *1 [*14 [$2 id, $40 ${ids[1]}, $4 port`);
+    expect(nodes).toMatch(new RegExp(`${ids[0]} ${HOST}:${ports[0]}@\\d+ myself,master - 0 0 \\d+ connected 0-8191\n`));
+    expect(info).toMatch(/cluster_state:ok\r\n.*slots_ok:16384\r\n.*known_nodes:2\r\ncluster_size:2\r\n/s);
+    expect(server).toMatch(/redis_mode:cluster\r\n.*cluster_enabled:1\r\n/s);
+  });
+
+  it("finds the keys of a slot", async () => {
+    await say("mset {b}1 x {b}2 x {b}3 x", "set c x");
+    const asked = ["keyslot {b}1", "countkeysinslot 3300", "getkeysinslot 3300 2", "countkeysinslot 15495"];
+    expect(await say(...[...asked, "countkeysinslot 16384"].map((words) => `cluster ${words}`))).toEqual([
+      ...[":3300", ":3", "*2 [$4 {b}1, $4 {b}2]", ":0"],
+      "-ERR Invalid slot",
+    ]);
+  });
+
+  it("refuses to assign slots, and says what to do instead", async () => {
+    expect((await say("cluster setslot 1 stable"))[0]).toMatch(/^-ERR CLUSTER SETSLOT is not supported: .* SHARDS/);
+  });
+});
+
+it("a message reaches the subscribers of all shards, and one of a shard channel only those of its own", async () => {
+  using here = await Line.open(ports[0]);
+  using there = await Line.open(ports[1]);
+  await here.say("ssubscribe b");
+  await there.say("psubscribe *");
+  expect(await say("spublish b first", "publish b second")).toEqual([":1", ":0"]);
+  const heard: string[] = [];
+  await until(async () => heard.push(...(await there.say("ping")).filter((frame) => frame.includes("message"))) > 0);
+  expect(heard).toEqual(["*4 [$8 pmessage, $1 *, $1 b, $6 second]"]);
+  expect(await here.say("ping")).toContain("*3 [$8 smessage, $1 b, $5 first]");
+});
+
+it("ioredis finds both shards", async () => {
+  const client = new Cluster([{ host: HOST, port: ports[0] }]);
+  try {
+    await Promise.all(["a", "b", "c"].map((key) => client.set(key, key)));
+    expect(await Promise.all(["a", "b", "c"].map((key) => client.get(key)))).toEqual(["a", "b", "c"]);
+    expect((await Promise.all(client.nodes("master").map((node) => node.dbsize()))).sort()).toEqual([1, 2]);
+  } finally {
+    client.disconnect();
+  }
+});
+
+it.skipIf(!program("redis-cli"))("redis-cli follows redirections, and finds nothing wrong", async () => {
+  const cli = async (...args: string[]) => (await promisify(execFile)("redis-cli", args)).stdout;
+  expect(await cli("-c", "-h", HOST, "-p", String(ports[0]), "incr", "a")).toMatch(/^1$/m);
+  const report = await cli("--cluster", "check", `${HOST}:${ports[0]}`);
+  expect(report).toMatch(/1 keys in 2 masters.*All nodes agree about slots configuration.*All 16384 slots covered/s);
+});
