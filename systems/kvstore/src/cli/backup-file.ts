@@ -4,6 +4,7 @@ import { createReadStream } from "node:fs";
 import { readdir, readFile, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { KvStoreError, messageOf, systemCode } from "../errors.ts";
+import { countSlots, SLOTS } from "../shards/slot.ts";
 import { keptParts } from "../store/collections/kept.ts";
 import type { Row } from "../store/keyspace.ts";
 import { decodeSnapshot } from "../store/snapshot.ts";
@@ -58,6 +59,8 @@ export async function findBackup(path: string, from: string): Promise<string> {
 export interface CheckedBackup {
   readonly file: string;
   readonly keys: number;
+  /** How many of them are in other databases than 0. */
+  readonly keysElsewhere: number;
   readonly sizeBytes: number;
   readonly sha256: string;
   /** Whether the backup has anything besides keys that hold strings. */
@@ -76,7 +79,7 @@ export interface CheckedBackup {
  */
 export async function checkBackup(file: string): Promise<CheckedBackup> {
   const hash = createHash("sha256");
-  let [keys, sizeBytes, timeMs] = [0, 0, 0];
+  let [keys, keysElsewhere, sizeBytes, timeMs] = [0, 0, 0, 0];
   let [hasCollections, hasDatabases, hasShardsFormat] = [false, false, false];
   const tee = async function* (): AsyncGenerator<Buffer> {
     for await (const chunk of createReadStream(file)) {
@@ -89,9 +92,12 @@ export async function checkBackup(file: string): Promise<CheckedBackup> {
     for await (const part of keysIn(tee()))
       if ("rows" in part) {
         keys += part.rows.length;
+        if (part.database !== 0) keysElsewhere += part.rows.length;
         hasCollections ||= part.rows.some(({ stored }) => isCollection(stored));
       } else if ("parts" in part) hasCollections ||= part.parts.length > 0;
       else {
+        if (part.header.slots && countSlots(part.header.slots.claims.map(({ first, last }) => [first, last])) < SLOTS)
+          throw new KvStoreError("bad-snapshot", `It has only shard ${part.header.slots.shard} of a store.`);
         ({ timeMs, hasShardsFormat = false } = part.header);
         hasDatabases = part.header.areas !== undefined;
       }
@@ -102,7 +108,7 @@ export async function checkBackup(file: string): Promise<CheckedBackup> {
   const noted = await notedSum(file);
   if (noted !== undefined && noted !== sha256)
     throw refused(file, `its SHA-256 is ${sha256}, but was ${noted} when it was written: the file has changed since`);
-  return { file, keys, sizeBytes, sha256, timeMs, hasCollections, hasDatabases, hasShardsFormat };
+  return { file, keys, keysElsewhere, sizeBytes, sha256, timeMs, hasCollections, hasDatabases, hasShardsFormat };
 }
 
 const refused = (file: string, why: string, cause?: unknown): KvStoreError =>

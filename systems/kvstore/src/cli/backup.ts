@@ -10,9 +10,11 @@ import { itemsIn } from "../rdb/content.ts";
 import { dumpOf, type RdbTarget } from "../rdb/writer.ts";
 import { type Reply, Status } from "../reply.ts";
 import { type BackupFormat, type BackupKind, backupName, listBackups, PARTIAL } from "./backup-file.ts";
-import { Client, type Target } from "./client.ts";
+import { Client, chunksFrom, type Target } from "./client.ts";
 import { checkDumps } from "./from-redis.ts";
 import { findReplica } from "./members.ts";
+import { snapshotOfShards } from "./shards/backup.ts";
+import { readLayout } from "./shards/layout.ts";
 import { keysIn } from "./snapshot-keys.ts";
 
 export interface BackupOptions {
@@ -33,12 +35,20 @@ export interface BackupOptions {
 
 export interface BackupResult {
   readonly file: string;
-  /** Address of the member that was copied. */
+  /** Address of the member that was copied, or of one for each shard. */
   readonly from: string;
   readonly keys: number;
   readonly sizeBytes: number;
   readonly sha256: string;
   readonly removed: readonly string[];
+}
+
+/** All data, in the format of store/snapshot.ts. */
+export interface Snapshot extends AsyncDisposable {
+  readonly epoch: number;
+  readonly index: number;
+  readonly from: string;
+  readonly chunks: AsyncIterable<Buffer>;
 }
 
 /** A partial file that is older than this is left over from an interrupted backup. */
@@ -49,19 +59,33 @@ export async function backup(options: BackupOptions): Promise<BackupResult> {
   const { dir, keep, fromReplica = false, kind = "kvstore", format = "kvstore", now = new Date() } = options;
   const target = fromReplica ? await findReplica(options.target) : options.target;
   await mkdir(dir, { recursive: true });
-  await using client = await Client.open(target);
-  const [, epoch = "", index = ""] = position(await client.ask("SNAPSHOT"));
-  const file = join(dir, backupName(kind, now, epoch, index, format));
+  await using source = (await readLayout(target))
+    ? await snapshotOfShards(target, dir, fromReplica)
+    : await snapshotOf(target);
+  const file = join(dir, backupName(kind, now, String(source.epoch), String(source.index), format));
   const partial = `${file}${PARTIAL}`;
   try {
-    const written = await (format === "rdb" ? writeDump : writeChecked)(partial, chunksFrom(client), options.rdbFor);
+    const written = await (format === "rdb" ? writeDump : writeChecked)(partial, source.chunks, options.rdbFor);
     // Write the checksum first, so that every backup with its final name has one.
     await writeFile(`${file}.sha256`, `${written.sha256}  ${basename(file)}\n`, { flush: true });
     await rename(partial, file);
     await syncFolder(dir);
-    return { file, from: target.host, ...written, removed: await prune(dir, keep, kind, format) };
+    return { file, from: source.from, ...written, removed: await prune(dir, keep, kind, format) };
   } catch (error) {
     await rm(partial, { force: true });
+    throw error;
+  }
+}
+
+async function snapshotOf(target: Target): Promise<Snapshot> {
+  const client = await Client.open(target);
+  const close = () => client[Symbol.asyncDispose]();
+  try {
+    const [, epoch, index] = position(await client.ask("SNAPSHOT"));
+    const at = { epoch: Number(epoch), index: Number(index) };
+    return { ...at, from: target.host, chunks: chunksFrom(client), [Symbol.asyncDispose]: close };
+  } catch (error) {
+    await close();
     throw error;
   }
 }
@@ -75,16 +99,6 @@ function position(reply: Reply): RegExpExecArray {
   const match = reply instanceof Status && /^SNAPSHOT (\d+) (\d+)$/.exec(reply.text);
   if (!match) throw new KvStoreError("protocol", "The server does not know SNAPSHOT. Is it a kvstore of this version?");
   return match;
-}
-
-/** The data that follows the reply to SNAPSHOT. */
-export async function* chunksFrom(client: Client): AsyncGenerator<Buffer> {
-  for (;;) {
-    const chunk = await client.next();
-    if (!(chunk instanceof Uint8Array)) throw new KvStoreError("protocol", "The server ended the snapshot early.");
-    if (chunk.length === 0) return;
-    yield Buffer.from(chunk);
-  }
 }
 
 async function writeChecked(

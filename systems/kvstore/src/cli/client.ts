@@ -192,3 +192,13 @@ export function show(reply: Reply): string {
   if (reply instanceof Uint8Array) return Buffer.from(reply).toString("utf8");
   return String(reply);
 }
+
+/** The data that follows the reply to SNAPSHOT. */
+export async function* chunksFrom(client: Client): AsyncGenerator<Buffer> {
+  for (;;) {
+    const chunk = await client.next();
+    if (!(chunk instanceof Uint8Array)) throw new KvStoreError("protocol", "The server ended the snapshot early.");
+    if (chunk.length === 0) return;
+    yield Buffer.from(chunk);
+  }
+}

@@ -2,7 +2,8 @@
 
 import { KvStoreError } from "../errors.ts";
 import type { Reply } from "../reply.ts";
-import { show } from "./client.ts";
+import { show, type Target } from "./client.ts";
+import { putBatch, readRange } from "./shards/data.ts";
 
 export interface Outcome {
   readonly output: string;
@@ -19,6 +20,8 @@ export interface DataCommand {
   readonly example: string;
   /** The words to send to the server. */
   words(args: readonly string[]): readonly string[];
+  /** Replaces the one command on a kvstore with shards, if its keys may be in several. */
+  acrossShards?(target: Target, words: readonly string[]): Promise<Reply>;
   outcome(reply: Reply): Outcome;
 }
 
@@ -68,14 +71,17 @@ export const DATA_COMMANDS: readonly DataCommand[] = [
     description: "print all keys from start to end, inclusive, and their values",
     example: "kvstore readrange a z",
     words: ([start = "", end = ""]) => ["READRANGE", start, end],
+    acrossShards: readRange,
     outcome: pairs,
   },
   {
     name: "batchput",
     usage: "<keys> <values>",
-    description: "set several keys at once; write keys and values as two lists, separated by commas",
+    description:
+      "set several keys at once (with shards: slot by slot); write keys and values as two lists, separated by commas",
     example: "kvstore batchput k1,k2 v1,v2",
     words: batch,
+    acrossShards: putBatch,
     outcome: (reply) => ok(show(reply)),
   },
   {

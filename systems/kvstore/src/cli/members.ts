@@ -17,8 +17,12 @@ interface Found {
  * may stand for any number of members, like the name of a headless Service. Rejects with `connection` if no member
  * answers.
  */
-export async function findReplica(target: Target): Promise<Target> {
-  const found = await membersOf(target);
+export const findReplica = async (target: Target): Promise<Target> =>
+  replicaAmong(await targetsBehind(target), `behind ${target.host}`);
+
+/** The same among these members. `where` describes them in the error. */
+export async function replicaAmong(targets: readonly Target[], where: string): Promise<Target> {
+  const found = await answering(targets);
   const replicas = found
     .filter(({ status }) => status.role === "replica" && status.inSync.includes(status.id))
     .sort((a, b) => staleness(a) - staleness(b));
@@ -26,19 +30,22 @@ export async function findReplica(target: Target): Promise<Target> {
   if (chosen) return chosen.target;
   throw new KvStoreError(
     "connection",
-    `No member behind ${target.host} is the primary or in sync with it. Try again when kvstore status names a primary.`,
+    `No member ${where} is the primary or in sync with it. Try again when kvstore status names a primary.`,
   );
 }
 
 /** JSON has no Infinity, so an unknown staleness arrives as null. */
 const staleness = ({ status }: Found): number => status.staleMs ?? Number.POSITIVE_INFINITY;
 
-async function membersOf(target: Target): Promise<Found[]> {
+async function targetsBehind(target: Target): Promise<Target[]> {
   const addresses = await lookup(target.host, { all: true }).catch((cause: unknown) => {
     throw new KvStoreError("connection", `The name ${target.host} can't be resolved.`, { cause });
   });
   const tls = target.tls && { ...target.tls, name: target.tls.name ?? target.host };
-  const targets = addresses.slice(0, MAX_MEMBERS).map(({ address }) => ({ ...target, host: address, tls }));
+  return addresses.slice(0, MAX_MEMBERS).map(({ address }) => ({ ...target, host: address, tls }));
+}
+
+async function answering(targets: readonly Target[]): Promise<Found[]> {
   const answers = await Promise.allSettled(
     targets.map(async (each) => ({ target: each, status: await readStatus(each) })),
   );

@@ -3,6 +3,7 @@ import { Command, CommanderError, InvalidArgumentError, Option } from "commander
 import { VERSION } from "../server/version.ts";
 import { askOnce, type Target } from "./client.ts";
 import { DATA_COMMANDS } from "./data-commands.ts";
+import { readLayout } from "./shards/layout.ts";
 import { type TlsFlags, tlsTargetOf } from "./tls-target.ts";
 
 interface GlobalOptions extends TlsFlags {
@@ -67,6 +68,11 @@ function positive(text: string): number {
   return value;
 }
 
+function shardNumber(text: string): number {
+  if (!/^\d+$/.test(text)) throw new InvalidArgumentError("expected a whole number from 0 on");
+  return Number(text);
+}
+
 function database(text: string): number {
   if (!/^(\d|1[0-5])$/.test(text)) throw new InvalidArgumentError("expected a whole number from 0 to 15");
   return Number(text);
@@ -83,7 +89,11 @@ function addDataCommands(command: Command): void {
       .action(async (...parameters: unknown[]) => {
         // Commander passes the options and the command after the arguments.
         const target = { ...targetOf(command), database: (parameters.at(-2) as { db: number }).db };
-        const reply = await askOnce(target, ...row.words(parameters.slice(0, -2) as string[]));
+        const words = row.words(parameters.slice(0, -2) as string[]);
+        const reply =
+          row.acrossShards && (await readLayout(target))
+            ? await row.acrossShards(target, words)
+            : await askOnce(target, ...words);
         const { output, exitCode } = row.outcome(reply);
         if (output !== "") print(output);
         process.exitCode = exitCode;
@@ -93,12 +103,15 @@ function addDataCommands(command: Command): void {
 function addStatus(command: Command): void {
   command
     .command("status")
-    .description("show the server's role, the primary, the epoch and the replicas")
+    .description("show the server's role, the primary, the epoch, the replicas and the shards")
     .option("--json", "print JSON")
     .action(async ({ json }: { json?: boolean }) => {
       const { readStatus, statusText } = await import("./status.ts");
-      const status = await readStatus(targetOf(command));
-      print(json ? JSON.stringify(status, undefined, 2) : statusText(status));
+      const { readShardsStatus, shardsText } = await import("./shards/status.ts");
+      const target = targetOf(command);
+      const [status, shards] = [await readStatus(target), await readShardsStatus(target)];
+      if (json) print(JSON.stringify({ ...status, shards: shards?.progress }, undefined, 2));
+      else print([statusText(status), ...(shards ? [shardsText(shards)] : [])].join("\n"));
     });
 }
 
@@ -171,11 +184,12 @@ function addSwitchover(command: Command): void {
     .command("switchover")
     .description("make another member the primary without losing a write")
     .option("--to <id>", "the next primary (default: an in-sync replica)")
+    .option("--shard <n>", "the shard (default: that of --to, or of the server that is asked)", shardNumber)
     .option("--json", "print JSON")
     .addHelpText("after", "\nExample:\n  kvstore switchover --to kvstore-1")
-    .action(async ({ to, json }: { to?: string; json?: boolean }) => {
+    .action(async ({ to, shard, json }: { to?: string; shard?: number; json?: boolean }) => {
       const { switchover } = await import("./switchover.ts");
-      const result = await switchover(targetOf(command), to);
+      const result = await switchover(targetOf(command), to, shard);
       print(
         json
           ? JSON.stringify(result)

@@ -9,7 +9,7 @@ import { KvStoreError, messageOf } from "../errors.ts";
 import type { Row } from "../store/keyspace.ts";
 import { expiryIn, isCollection, isExpired, valueIn } from "../store/value.ts";
 import { backup } from "./backup.ts";
-import { backupContent } from "./backup-file.ts";
+import { backupContent, type Content } from "./backup-file.ts";
 import { askOnce, type Client, countKeys, following, type Target } from "./client.ts";
 
 /** Sends one part of the data to restore. */
@@ -39,13 +39,11 @@ export async function replaceAll(options: ReplaceOptions): Promise<string | unde
   let kept: string | undefined;
   try {
     await following(options.target, async (client, primary) => {
-      const [id, maxBytes] = (await client.ask("REPLACEMENT", "BEGIN")) as [Uint8Array, number];
-      let parts = 0;
-      await options.send((word, ...words) => client.ask("REPLACEMENT", word, id, String(parts++), ...words), maxBytes);
+      const lastStep = await stage(client, options.send);
       // Make the copy as late as possible, so that it includes what others have written meanwhile.
       await forget(kept);
       kept = (await countKeys(client)) > 0 ? await keep(primary, options.dir) : undefined;
-      await finish(client, ["REPLACEMENT", "FINISH", id, String(parts)], options);
+      await finish(client, lastStep, () => askOnce(options.target, ...lastStep), options.patienceMs);
     });
     return kept;
   } catch (error) {
@@ -55,11 +53,22 @@ export async function replaceAll(options: ReplaceOptions): Promise<string | unde
   }
 }
 
-const keep = async (target: Target, dir: string): Promise<string> =>
+/** The command that puts what was sent in the place of all keys. */
+export type LastStep = readonly (string | Uint8Array)[];
+
+/** Sends everything but the last step. The server drops it if the connection ends before that. */
+export async function stage(client: Client, send: ReplaceOptions["send"]): Promise<LastStep> {
+  const [id, maxBytes] = (await client.ask("REPLACEMENT", "BEGIN")) as [Uint8Array, number];
+  let parts = 0;
+  await send((word, ...words) => client.ask("REPLACEMENT", word, id, String(parts++), ...words), maxBytes);
+  return ["REPLACEMENT", "FINISH", id, String(parts)];
+}
+
+export const keep = async (target: Target, dir: string): Promise<string> =>
   (await backup({ target, dir, keep: KEEP_REPLACED, kind: "replaced" })).file;
 
 /** Removes the copy, if the data was not replaced after all. */
-async function forget(kept: string | undefined): Promise<void> {
+export async function forget(kept: string | undefined): Promise<void> {
   for (const file of kept === undefined ? [] : [kept, `${kept}.sha256`]) await rm(file, { force: true });
 }
 
@@ -71,7 +80,13 @@ export const sendBackup =
     if (hasDatabases) await say("DO", "2", "SELECT", "0");
     // This changes nothing, and is refused while any member would misread hashes in which fields expire.
     if (hasShardsFormat) await say("DO", "5", "HPERSIST", "", "FIELDS", "1", "");
-    for await (const part of backupContent(file)) {
+    await sendContent(() => backupContent(file), now)(say, maxBytes);
+  };
+
+export const sendContent =
+  (content: () => AsyncIterable<Content>, now: () => number): ReplaceOptions["send"] =>
+  async (say, maxBytes) => {
+    for await (const part of content()) {
       if ("parts" in part) {
         if (part.parts.length > 0)
           await say("PARTS", ...part.parts.flatMap(({ key, stored }) => [key, stored.subarray(0, maxBytes)]));
@@ -103,12 +118,18 @@ function* restOf(value: Buffer, maxBytes: number): Generator<Buffer> {
 }
 
 /**
- * Sends the last step, and repeats it until a member tells the outcome. Rejects with `uncertain` if none does in time.
+ * Sends the last step, and repeats it by `again` until a member tells the outcome. Rejects with `uncertain` if none does
+ * in time.
  */
-async function finish(client: Client, words: readonly (string | Uint8Array)[], options: ReplaceOptions): Promise<void> {
-  const deadline = performance.now() + (options.patienceMs ?? 60_000);
+export async function finish(
+  client: Client,
+  lastStep: LastStep,
+  again: () => Promise<unknown>,
+  timeoutMs = 60_000,
+): Promise<void> {
+  const deadline = performance.now() + timeoutMs;
   let isOpen = false;
-  for (let ask = () => client.ask(...words); ; ask = () => askOnce(options.target, ...words)) {
+  for (let ask = (): Promise<unknown> => client.ask(...lastStep); ; ask = again) {
     try {
       await ask();
       return;
@@ -122,7 +143,7 @@ async function finish(client: Client, words: readonly (string | Uint8Array)[], o
   }
 }
 
-const sentence = (error: unknown): string => `${messageOf(error).replace(/\.$/, "")}.`;
+export const sentence = (error: unknown): string => `${messageOf(error).replace(/\.$/, "")}.`;
 
 /** What the errors of older versions mean. */
 const LACKS = {
@@ -131,7 +152,7 @@ const LACKS = {
   "ERR 'HPERSIST' can't": "can't read backups of version 3",
 };
 
-function unchanged(cause: unknown): KvStoreError {
+export function unchanged(cause: unknown): KvStoreError {
   const lack = Object.entries(LACKS).find(([error]) => messageOf(cause).startsWith(error))?.[1];
   const why = lack
     ? `This kvstore is of an older version, which ${lack}: upgrade it first.`

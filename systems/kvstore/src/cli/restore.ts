@@ -12,11 +12,20 @@ import { ownerOf } from "../store/collections/spread.ts";
 import type { Row } from "../store/keyspace.ts";
 import { isStoreNote } from "../store/notes.ts";
 import { dueIn, expiryIn, hasFieldTimes, isExpired, valueIn } from "../store/value.ts";
-import { chunksFrom } from "./backup.ts";
 import { backupContent, type CheckedBackup, checkBackup, findBackup } from "./backup-file.ts";
-import { type Client, countKeys, following, type Target } from "./client.ts";
+import { type Client, chunksFrom, countKeys, following, type Target } from "./client.ts";
 import { askMaxWordBytes, checkDumps, findDumps, type Source, sendDumps } from "./from-redis.ts";
-import { replaceAll, sendBackup } from "./replace.ts";
+import { type ReplaceOptions, replaceAll, sendBackup, sendContent } from "./replace.ts";
+import { allEnded, readLayout } from "./shards/layout.ts";
+import {
+  contentOfShard,
+  countKeysOf,
+  type HeldShard,
+  keysOfShard,
+  type Owns,
+  replaceInShards,
+  withHeldShards,
+} from "./shards/restore.ts";
 import { type Found, keysIn } from "./snapshot-keys.ts";
 
 export interface RestoreOptions extends Source {
@@ -51,9 +60,10 @@ const SOON_MS = 60_000;
 export async function restore(options: RestoreOptions): Promise<RestoreResult> {
   const { target, path, from, replace, now = Date.now } = options;
   const dumps = await findDumps(options);
-  if (dumps) return restoreDumps(options, dumps);
+  if (dumps) return (await readLayout(target)) ? restoreDumpsInShards(options, dumps) : restoreDumps(options, dumps);
   const checked = await checkBackup(await findBackup(path, from));
   const dir = path.endsWith(".kvbackup") ? dirname(path) : path;
+  if (await readLayout(target)) return restoreBackupInShards(options, checked, dir);
   if (!replace) await onPrimary(target, refuseIfNotEmpty);
   // Collections and databases can only be restored row by row, which needs a replacement.
   const replaced =
@@ -64,7 +74,9 @@ export async function restore(options: RestoreOptions): Promise<RestoreResult> {
           dir,
         })
       : await fill(target, checked, now);
-  const verified = await onPrimary(target, (client) => compare(client, checked, now)).catch((error: unknown) => {
+  const verified = await onPrimary(target, (client) =>
+    compare(client, keysIn(createReadStream(checked.file)), now),
+  ).catch((error: unknown) => {
     throw notEqual(error, replace, replaced);
   });
   return { ...checked, verified, replaced };
@@ -83,6 +95,51 @@ async function restoreDumps(
   return { file: files.join(", "), keys: checked.keys, skipped: checked.skipped, verified, replaced };
 }
 
+async function restoreBackupInShards(
+  options: RestoreOptions,
+  checked: CheckedBackup,
+  dir: string,
+): Promise<RestoreResult> {
+  const { now = Date.now } = options;
+  if (checked.keysElsewhere > 0)
+    throw new KvStoreError(
+      "refused",
+      `A kvstore with shards has only database 0, and the backup has ${checked.keysElsewhere} keys in others. Nothing was changed.`,
+    );
+  const outcome = await intoShards(options, dir, {
+    sendOf: (owns) => sendContent(() => contentOfShard(checked, owns), now),
+    verify: ({ client, owns }) => compare(client, keysOfShard(checked.file, owns), now),
+  });
+  return { ...checked, ...outcome };
+}
+
+async function restoreDumpsInShards(options: RestoreOptions, files: readonly string[]): Promise<RestoreResult> {
+  const { target, skipsUnsupported, now = Date.now } = options;
+  const maxWordBytes = await following(target, askMaxWordBytes);
+  const checked = await checkDumps(files, { maxWordBytes, databases: 1, skipsUnsupported, now: now() });
+  const outcome = await intoShards(options, dirname(files[0] as string), {
+    sendOf: (owns) => sendDumps(checked, now, (_, key) => owns(key)),
+    verify: (shard) => countKeysOf([shard]),
+  });
+  return { file: files.join(", "), keys: checked.keys, skipped: checked.skipped, ...outcome };
+}
+
+interface ShardSteps {
+  sendOf(owns: Owns): ReplaceOptions["send"];
+  /** Resolves with the number of keys that were read back. */
+  verify(shard: HeldShard): Promise<number>;
+}
+
+const intoShards = ({ target, replace }: RestoreOptions, dir: string, { sendOf, verify }: ShardSteps) =>
+  withHeldShards(target, async (shards) => {
+    if (!replace) refuseIfAny(await countKeysOf(shards));
+    const replaced = await replaceInShards(shards, sendOf, { target, dir });
+    const counts = await allEnded(shards.map(verify)).catch((error: unknown) => {
+      throw notEqual(error, false, replaced);
+    });
+    return { verified: counts.reduce((sum, count) => sum + count, 0), replaced };
+  });
+
 /** Writes the keys into an empty kvstore with ordinary commands. */
 function fill(target: Target, { file }: CheckedBackup, now: () => number): Promise<undefined> {
   return onPrimary(target, async (client) => {
@@ -97,8 +154,9 @@ function fill(target: Target, { file }: CheckedBackup, now: () => number): Promi
   });
 }
 
-async function refuseIfNotEmpty(client: Client): Promise<void> {
-  const present = await countKeys(client);
+const refuseIfNotEmpty = async (client: Client): Promise<void> => refuseIfAny(await countKeys(client));
+
+function refuseIfAny(present: number): void {
   if (present > 0) throw notEmpty(present);
 }
 
@@ -115,11 +173,11 @@ const onPrimary = <T>(target: Target, work: (client: Client) => Promise<T>): Pro
 /** This key is never set. */
 const PROBE_KEY = "kvstore:restore:probe";
 
-async function compare(client: Client, { file }: CheckedBackup, now: () => number): Promise<number> {
+async function compare(client: Client, content: AsyncIterable<Found>, now: () => number): Promise<number> {
   const cutoff = now() + SOON_MS;
   const changing = new Set<string>();
   const [wanted, found] = [
-    await digest(keysIn(createReadStream(file)), cutoff, changing),
+    await digest(content, cutoff, changing),
     await digest(liveContent(client), cutoff, changing),
   ];
   if (wanted.sum !== found.sum)

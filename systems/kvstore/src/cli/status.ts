@@ -43,7 +43,11 @@ function replicaTable({ replicas, inSync }: MemberStatus): string[] {
     `${replica.lagBytes}`,
     `${Math.round(replica.lagMs)} ms`,
   ]);
-  const table = [["REPLICA", "STATE", "IN SYNC", "LAG ENTRIES", "LAG BYTES", "LAG TIME"], ...rows];
+  return tableOf([["REPLICA", "STATE", "IN SYNC", "LAG ENTRIES", "LAG BYTES", "LAG TIME"], ...rows]);
+}
+
+/** A blank line, then the rows in columns. */
+export function tableOf(table: readonly (readonly string[])[]): string[] {
   const widths = table[0]?.map((_, column) => Math.max(...table.map((row) => row[column]?.length ?? 0))) ?? [];
   return [
     "",

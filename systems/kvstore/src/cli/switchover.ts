@@ -5,7 +5,9 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { KvStoreError } from "../errors.ts";
+import { hasSlot, slotOf } from "../shards/slot.ts";
 import { askOnce, type Target } from "./client.ts";
+import { primaryTarget, readLayout } from "./shards/layout.ts";
 import { readStatus } from "./status.ts";
 
 export interface SwitchoverResult {
@@ -19,28 +21,45 @@ const PROBE_MS = 2;
 const MAX_WAIT_MS = 30_000;
 
 /**
- * `target` must be the primary. If the switchover is impossible, rejects with `refused` and the reason, and nothing has
- * changed.
+ * `asked` must be the primary; with shards, it may be any member. If the switchover is impossible, rejects with `refused`
+ * and the reason, and nothing has changed.
  */
-export async function switchover(target: Target, to: string | undefined): Promise<SwitchoverResult> {
+export async function switchover(asked: Target, to: string | undefined, shard?: number): Promise<SwitchoverResult> {
+  const { target, key } = await findGroup(asked, to, shard);
   const { id: from, role, primary, epoch } = await readStatus(target);
   if (role !== "primary")
     throw new KvStoreError("refused", `${from} is a replica. Ask the primary, ${primary ?? "once there is one"}.`);
   if (to === from) return { from, to, pauseMs: 0 };
-  const prober = probe(target);
+  const prober = key === undefined ? undefined : probe(target, key);
   try {
-    await prober.succeeded();
+    await prober?.succeeded();
     await askOnce(target, "FAILOVER", ...(to === undefined ? [] : ["TO", to])).catch(unlessCut);
-    await prober.succeeded();
-    return { from, to: await newPrimary(target, from, epoch), pauseMs: Math.ceil(prober.longestGapMs()) };
+    await prober?.succeeded();
+    return { from, to: await newPrimary(target, from, epoch), pauseMs: Math.ceil(prober?.longestGapMs() ?? 0) };
   } finally {
-    await prober.stop();
+    await prober?.stop();
   }
 }
 
+/** The member to ask, and a key of its group that does not exist. A shard without slots has none, and no writes to pause. */
+async function findGroup(
+  target: Target,
+  to: string | undefined,
+  shard: number | undefined,
+): Promise<{ readonly target: Target; readonly key: string | undefined }> {
+  const layout = await readLayout(target);
+  const newKey = (): string => `kvstore:switchover:${randomUUID()}`;
+  if (!layout && !shard) return { target, key: newKey() };
+  const ofMember = layout?.shards.find(({ members }) => members.some(({ id }) => id === to));
+  const found = layout?.shards.find((one) => one.shard === (shard ?? ofMember?.shard ?? layout.shard));
+  if (!found) throw new KvStoreError("refused", `There is no shard ${shard}. See: kvstore status`);
+  let key = found.slots.length > 0 ? newKey() : undefined;
+  while (key !== undefined && !hasSlot(found.slots, slotOf(Buffer.from(key)))) key = newKey();
+  return { target: primaryTarget(target, found), key };
+}
+
 /** Repeatedly removes a key that does not exist, on whichever member is the primary. */
-function probe(target: Target) {
-  const key = `kvstore:switchover:${randomUUID()}`;
+function probe(target: Target, key: string) {
   const waiting: (() => void)[] = [];
   let isStopping = false;
   let last: number | undefined;

@@ -53,6 +53,9 @@ export const libraryIn = ({ key, stored }: Row): Buffer | undefined =>
 export const isOf = (kind: NoteKind, key: Buffer): boolean =>
   key.length >= PREFIX_BYTES && isNote(key) && key[PREFIX_BYTES - 1] === KINDS[kind];
 
+/** Whether the row of a text is the mark of its kind. */
+export const isMark = (key: Buffer): boolean => key.length === PREFIX_BYTES;
+
 export const isStoreNote = (key: Buffer): boolean => NOTE_KINDS.some((kind) => isOf(kind, key));
 
 /** A name and its new text; undefined removes it. Names have at least one byte. */

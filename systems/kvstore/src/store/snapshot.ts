@@ -86,6 +86,23 @@ export function* encodeSnapshot(
   yield endFrame(count);
 }
 
+/** Like `encodeSnapshot`, for content that comes piece by piece. All rows of keys must come before the parts. */
+export async function* encodeInPieces(
+  header: SnapshotHeader,
+  content: AsyncIterable<Pick<RowsOf, "rows"> | Pick<RowsOf, "parts">>,
+): AsyncGenerator<Buffer> {
+  yield headerFrame(header);
+  const noted = { hasCollections: false };
+  let count = 0;
+  for await (const piece of content) {
+    const [tag, rows] = "rows" in piece ? [TAG.rows, piece.rows] : [TAG.parts, piece.parts];
+    for (const frame of rowsFrames(tag, tag === TAG.rows ? noting(rows, noted) : rows)) yield frame;
+    count += rows.length;
+  }
+  if (noted.hasCollections) yield rowsFrame(TAG.parts, [], 0);
+  yield endFrame(count);
+}
+
 function* noting(rows: Iterable<Row>, noted: { hasCollections: boolean }): Generator<Row> {
   for (const row of rows) {
     noted.hasCollections ||= isCollection(row.stored);

@@ -1,0 +1,118 @@
+/**
+ * Joins the snapshots of all shards into one, as a store without shards would have made it. So a backup has one format,
+ * and goes into any number of shards.
+ *
+ * Each shard numbers its large collections from 1 (store/collections/spread.ts). They get new ids without gaps, in the
+ * order of the shards and the old ids, so that the parts stay sorted.
+ */
+import { randomBytes } from "node:crypto";
+import { createReadStream } from "node:fs";
+import { decode, encode, type Kind, spreadIdIn, typeOf } from "../../store/collections/head.ts";
+import { isNote, ownerOf } from "../../store/collections/spread.ts";
+import { FORMAT_MARK_KEY } from "../../store/format-mark.ts";
+import type { Row } from "../../store/keyspace.ts";
+import { isMark } from "../../store/notes.ts";
+import { encodeInPieces, type SnapshotHeader } from "../../store/snapshot.ts";
+import { expiryIn, storedValue } from "../../store/value.ts";
+import type { Content } from "../backup-file.ts";
+import { type Found, keysIn } from "../snapshot-keys.ts";
+
+const ID_BYTES = 6;
+const MARK_BYTES = 8;
+
+interface Survey {
+  /** Those of the large collections, in order. */
+  readonly ids: readonly number[];
+  /** Users, function libraries and loaded scripts. */
+  readonly notes: readonly Row[];
+}
+
+export interface ShardCopy extends Survey {
+  readonly file: string;
+  readonly header: SnapshotHeader;
+}
+
+/** Reads a snapshot to its end. */
+export async function surveyOf(content: AsyncIterable<Found>): Promise<Survey> {
+  const ids: number[] = [];
+  const notes: Row[] = [];
+  for await (const part of content) {
+    if ("parts" in part) for (const row of part.parts) if (isNote(row.key)) notes.push(row);
+    if ("rows" in part) ids.push(...part.rows.flatMap(({ stored }) => spreadIdIn(stored) ?? []));
+  }
+  return { ids: ids.sort((a, b) => a - b), notes };
+}
+
+/** The header has the position of the first shard, and the time of the newest entry of any. */
+export function mergeCopies(copies: readonly ShardCopy[]): AsyncGenerator<Buffer> {
+  const headers = copies.map(({ header }) => header);
+  const { epoch, index } = headers[0] as SnapshotHeader;
+  const timeMs = Math.max(...headers.map((header) => header.timeMs));
+  const hasShardsFormat = headers.some((header) => header.hasShardsFormat);
+  return encodeInPieces({ epoch, index, timeMs, hasShardsFormat }, mergedContent(copies, hasShardsFormat));
+}
+
+async function* mergedContent(copies: readonly ShardCopy[], hasShardsFormat: boolean): AsyncGenerator<Content> {
+  let lastId = 0;
+  const renumbered = copies.map(({ file, ids }) => ({ file, newIds: new Map(ids.map((id) => [id, ++lastId])) }));
+  for await (const rows of inKeyOrder(renumbered.map(({ file, newIds }) => rowsIn(file, newIds)))) yield { rows };
+  yield { parts: [...ownRows(lastId, hasShardsFormat), ...mergedNotes(copies)].sort(byKey) };
+  for (const { file, newIds } of renumbered)
+    for await (const part of keysIn(createReadStream(file)))
+      if ("parts" in part) yield { parts: part.parts.flatMap((row) => partWith(newIds.get(ownerOf(row.key)), row)) };
+}
+
+/** The rows that the store keeps about its collections and its format, and that `keysIn` leaves out. */
+export function ownRows(lastId: number, hasShardsFormat: boolean): readonly Row[] {
+  const id = Buffer.alloc(ID_BYTES);
+  id.writeUIntBE(lastId, 0, ID_BYTES);
+  return [
+    ...(lastId > 0 ? [{ key: Buffer.alloc(ID_BYTES + 1), stored: storedValue(id) }] : []),
+    ...(hasShardsFormat ? [{ key: FORMAT_MARK_KEY, stored: storedValue(Buffer.alloc(0)) }] : []),
+  ];
+}
+
+/** Of texts with the same name, that of the lowest shard is kept. The marks are new, since no shard may have had this set. */
+function mergedNotes(copies: readonly ShardCopy[]): readonly Row[] {
+  const notes = copies.toReversed().flatMap((copy) => copy.notes);
+  const byName = new Map(notes.map((row) => [row.key.toString("latin1"), row]));
+  return [...byName.values()].map((row) =>
+    isMark(row.key) ? { key: row.key, stored: storedValue(randomBytes(MARK_BYTES)) } : row,
+  );
+}
+
+async function* rowsIn(file: string, newIds: ReadonlyMap<number, number>): AsyncGenerator<readonly Row[]> {
+  for await (const part of keysIn(createReadStream(file)))
+    if ("rows" in part && part.rows.length > 0)
+      yield part.rows.map(({ key, stored }) => {
+        const id = newIds.get(spreadIdIn(stored) ?? 0);
+        if (id === undefined) return { key, stored };
+        return { key, stored: encode(typeOf(stored) as Kind, { ...decode(stored), id }, expiryIn(stored)) };
+      });
+}
+
+function partWith(id: number | undefined, { key, stored }: Row): readonly Row[] {
+  if (id === undefined) return [];
+  const newKey = Buffer.from(key);
+  newKey.writeUIntBE(id, 0, ID_BYTES);
+  return [{ key: newKey, stored }];
+}
+
+const byKey = (a: Row, b: Row): number => Buffer.compare(a.key, b.key);
+
+/** Merges sorted sources. No source can bring a key any more that is below the last one of each present batch. */
+async function* inKeyOrder(sources: readonly AsyncGenerator<readonly Row[]>[]): AsyncGenerator<readonly Row[]> {
+  let open = sources.map((source) => ({ source, rows: [] as Row[] }));
+  try {
+    for (;;) {
+      for (const one of open) if (one.rows.length === 0) one.rows = [...((await one.source.next()).value ?? [])];
+      open = open.filter(({ rows }) => rows.length > 0);
+      const [bound] = open.map(({ rows }) => rows.at(-1) as Row).sort(byKey);
+      if (!bound) return;
+      const ready = open.flatMap(({ rows }) => rows.splice(0, rows.findLastIndex((row) => byKey(row, bound) <= 0) + 1));
+      yield ready.sort(byKey);
+    }
+  } finally {
+    for (const source of sources) await source.return(undefined);
+  }
+}

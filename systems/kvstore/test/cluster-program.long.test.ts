@@ -1,0 +1,155 @@
+/** The commands of the program `kvstore` on a store with shards. */
+import { mkdtemp, readdir, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from "vitest";
+import { backup } from "../src/cli/backup.ts";
+import { checkBackup } from "../src/cli/backup-file.ts";
+import { askOnce, show, type Target } from "../src/cli/client.ts";
+import { runProgram } from "../src/cli/program.ts";
+import { restore } from "../src/cli/restore.ts";
+import { Sharded } from "./support/shards.ts";
+import { startSolo } from "./support/solo-server.ts";
+
+vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
+
+let sharded: Sharded;
+let target: Target;
+let dir: string;
+
+const targetAt = (port: number): Target => ({ host: "127.0.0.1", port, timeoutMs: 60_000 });
+const primaryOf = async (shard: number): Promise<Target> =>
+  targetAt((await sharded.primary(shard)).replica.server.port);
+
+async function resize(shards: number): Promise<void> {
+  sharded.want(shards);
+  await sharded.balanced();
+}
+
+const flush = () => Promise.all([0, 1, 2].map(async (shard) => askOnce(await primaryOf(shard), "FLUSHALL")));
+
+beforeAll(async () => {
+  sharded = await Sharded.create({ shards: 3, wanted: 2 });
+  target = await primaryOf(0);
+});
+beforeEach(async () => {
+  dir = await mkdtemp(join(tmpdir(), "kvstore-shards-"));
+  await resize(2);
+  await flush();
+});
+afterEach(() => rm(dir, { recursive: true }));
+afterAll(() => sharded[Symbol.asyncDispose]());
+
+/** Resolves with what the program prints. */
+async function kvstore(...words: string[]): Promise<string> {
+  const write = vi.spyOn(process.stdout, "write").mockReturnValue(true);
+  try {
+    await runProgram([...words, "--host", target.host, "--port", String(target.port), "--timeout", "60000"]);
+    return write.mock.calls.map(([text]) => text).join("");
+  } finally {
+    write.mockRestore();
+  }
+}
+
+const NAMES = ["a", "b", "c", "d", "e", "f"];
+const KEYS = 4 * NAMES.length;
+const LIBRARY = "#!lua name=l\nredis.register_function('one', function() return 1 end)";
+
+/** Both shards get large collections, which have the same ids there. The strings fill several frames. */
+async function fill(at: Target): Promise<void> {
+  for (const name of NAMES) {
+    await askOnce(at, "HSET", name, ...Array.from({ length: 1000 }, (_, n) => `${name}${n}`));
+    await askOnce(at, "RPUSH", `{${name}}list`, ...Array.from({ length: 1000 }, (_, n) => name.repeat(50) + n));
+    await askOnce(at, "SET", `${name}:text`, name.repeat(150_000), "EX", "100000");
+    await askOnce(at, "SADD", `${name}:set`, name);
+  }
+}
+
+async function expectFilled(at: Target): Promise<void> {
+  for (const name of NAMES) {
+    // A new large collection must not take the id of a restored one.
+    await askOnce(at, "HSET", `{${name}}new`, ...Array.from({ length: 1000 }, (_, n) => `new${n}`));
+    expect(await askOnce(at, "HLEN", `{${name}}new`)).toBe(500);
+    await askOnce(at, "DEL", `{${name}}new`);
+    expect((await askOnce(at, "HGETALL", name)) as unknown[]).toHaveLength(1000);
+    expect(show(await askOnce(at, "HGET", name, `${name}998`))).toBe(`${name}999`);
+    expect(show(await askOnce(at, "LINDEX", `{${name}}list`, "700"))).toBe(name.repeat(50) + 700);
+    expect(show(await askOnce(at, "GET", `${name}:text`))).toBe(name.repeat(150_000));
+    expect(Number(await askOnce(at, "TTL", `${name}:text`))).toBeGreaterThan(90_000);
+  }
+}
+
+it("writes and reads keys of all shards, and shows them", async () => {
+  expect(await kvstore("batchput", "d,c,b,e", "4,3,2,5")).toBe("OK\n");
+  expect(await kvstore("put", "a", "1")).toBe("OK\n");
+  expect(await kvstore("delete", "e")).toBe("OK\n");
+  expect(await kvstore("read", "d")).toBe("4\n");
+  expect(await kvstore("readrange", "a", "z")).toBe("a: 1\nb: 2\nc: 3\nd: 4\n");
+  expect(await kvstore("status")).toMatch(/SHARD +PRIMARY.*\n0 +kvstore-0 +1\/1 +8192 .*\n1 +kvstore-1 +1\/1 +8192 /);
+});
+
+it("a backup goes into another number of shards, and into a store without shards", async () => {
+  await fill(target);
+  await askOnce(await primaryOf(1), "FUNCTION", "LOAD", "REPLACE", LIBRARY);
+  const { file, keys } = await backup({ target, dir, keep: 1 });
+  expect(keys).toBe(KEYS);
+  expect(await readdir(dir)).toHaveLength(2);
+  await resize(3);
+  await askOnce(target, "SET", "since", "1");
+  await askOnce(target, "DEL", "a");
+  await expect(restore({ target, path: dir, from: "latest", replace: false })).rejects.toThrow(`has ${KEYS} keys`);
+
+  const { verified, replaced } = await restore({ target, path: dir, from: "latest", replace: true });
+  expect(verified).toBe(KEYS);
+  expect((await checkBackup(replaced as string)).keys).toBe(KEYS);
+  expect(await askOnce(target, "EXISTS", "since")).toBe(0);
+  await expectFilled(target);
+  for (const name of NAMES) expect(await askOnce(target, "FCALL", "one", "1", name)).toBe(1);
+
+  await using solo = await startSolo();
+  const alone = targetAt(solo.server.port);
+  expect((await restore({ target: alone, path: file, from: "latest", replace: false })).verified).toBe(KEYS);
+  await expectFilled(alone);
+});
+
+it("backups, ranges and a restore have every key once while slots move", async () => {
+  await fill(target);
+  let isMoving = true;
+  const moved = resize(3)
+    .then(() => resize(1))
+    .finally(() => {
+      isMoving = false;
+    });
+  for (let n = 0; isMoving; n++) {
+    expect((await backup({ target, dir, keep: 1, now: new Date(n * 1000) })).keys).toBe(KEYS);
+    expect((await kvstore("readrange", "a", "z")).match(/^.:text/gm)).toEqual(NAMES.map((name) => `${name}:text`));
+    if (n === 0) expect((await restore({ target, path: dir, from: "latest", replace: true })).verified).toBe(KEYS);
+  }
+  await moved;
+  await expectFilled(target);
+});
+
+it("a dump for Redis has all shards, and comes back into them", async () => {
+  await fill(target);
+  const { file } = await backup({ target, dir, keep: 1, format: "rdb" });
+  await flush();
+  expect((await restore({ target, path: file, from: "latest", replace: false })).verified).toBe(KEYS);
+  await expectFilled(target);
+});
+
+it("a backup with keys in another database is refused, but not one whose other databases are empty", async () => {
+  await using solo = await startSolo();
+  const alone = targetAt(solo.server.port);
+  await fill({ ...alone, database: 1 });
+  await backup({ target: alone, dir, keep: 1, now: new Date(0) });
+  const again = () => restore({ target, path: dir, from: "latest", replace: true });
+  await expect(again()).rejects.toThrow(/only database 0.*Nothing was changed/);
+  await askOnce(alone, "SWAPDB", "0", "1");
+  await backup({ target: alone, dir, keep: 1 });
+  expect((await again()).verified).toBe(KEYS);
+  await expectFilled(target);
+});
+
+it("a program that knows no shards can't replace the keys of one", async () => {
+  await expect(askOnce(target, "REPLACEMENT", "BEGIN")).rejects.toThrow("must be restored together");
+});
