@@ -24,6 +24,11 @@ data:
   # Whether replicas answer reads: never, stale, or bounded (by MAX_STALENESS_MS).
   READ_FROM_REPLICA: "never"
   MAX_STALENESS_MS: "1000"
+  # A bound on the data of each shard, such as 2gb; 0 for none. At the bound, noeviction refuses writes, and Redis' other
+  # policies, such as allkeys-lru, evict keys. Read at start.
+  MAXMEMORY: "0"
+  MAXMEMORY_POLICY: "noeviction"
+  MAXMEMORY_SAMPLES: "5"
   # These have no value here, so that applying this file again never turns off what you have set. Read at start.
   # TLS_REQUIRED: "true"              refuses plain clients; needs the Secret kvstore-tls
   # TLS_AUTH_CLIENTS: "yes"           clients need a certificate of its ca.crt; or "optional"

@@ -153,6 +153,24 @@ spec:
                   name: kvstore-config
                   key: MAX_STALENESS_MS
                   optional: true
+            - name: MAXMEMORY
+              valueFrom:
+                configMapKeyRef:
+                  name: kvstore-config
+                  key: MAXMEMORY
+                  optional: true
+            - name: MAXMEMORY_POLICY
+              valueFrom:
+                configMapKeyRef:
+                  name: kvstore-config
+                  key: MAXMEMORY_POLICY
+                  optional: true
+            - name: MAXMEMORY_SAMPLES
+              valueFrom:
+                configMapKeyRef:
+                  name: kvstore-config
+                  key: MAXMEMORY_SAMPLES
+                  optional: true
             # Once this Secret exists, clients must log in with AUTH:
             #   printf PASSWORD | kubectl create secret generic kvstore-auth -n kvstore --from-file=password=/dev/stdin
             # The file may have several passwords, one a line. Changes to the Secret apply without a restart.

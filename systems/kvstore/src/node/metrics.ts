@@ -28,6 +28,12 @@ const GAUGES: readonly (readonly [string, string, (replica: Replica) => number])
   ["kvstore_staleness_seconds", "Age of a replica's data", ({ log }) => log.status().staleMs / 1000],
   ["kvstore_keys", "Keys stored, about a second ago", ({ store }) => store.written.size],
   ["kvstore_keys_expiring", "Keys with an expiry, about a second ago", ({ store }) => store.written.expiring],
+  ["kvstore_maxmemory_bytes", "The bound on the data; 0 for none", ({ server }) => server.eviction.settings.maxmemory],
+  [
+    "kvstore_data_bytes",
+    "What counts towards that bound; -1 without one",
+    ({ server }) => server.eviction.evictor?.usedBytes ?? -1,
+  ],
   ["kvstore_clients", "Client connections", ({ server }) => server.clients],
   ["kvstore_tls_clients", "Client connections with TLS", ({ server }) => server.tlsClients],
   ["kvstore_sentinel_clients", "Connections to Sentinel's port", ({ sentinel }) => sentinel?.clients ?? 0],
@@ -46,6 +52,11 @@ const GAUGES: readonly (readonly [string, string, (replica: Replica) => number])
 
 const TOTALS: readonly (readonly [string, string, (replica: Replica) => number])[] = [
   ["kvstore_commands_total", "Commands executed", ({ server }) => server.stats.commands],
+  [
+    "kvstore_evicted_keys_total",
+    "Keys that this member has evicted as the primary",
+    ({ server }) => server.stats.evictedKeys,
+  ],
   ["kvstore_connections_total", "Connections accepted", ({ server }) => server.stats.connections],
   [
     "kvstore_rejected_connections_total",

@@ -153,6 +153,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
       host,
       port: settings.port,
       maxClients: settings.maxClients,
+      eviction: settings,
       idleTimeoutMs: settings.idleTimeoutSeconds * 1000,
       limits,
       passwords,

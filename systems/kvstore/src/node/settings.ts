@@ -2,6 +2,7 @@
  * All settings of `kvstore server`. A flag such as `--data-dir` has priority over the environment variable `DATA_DIR`.
  */
 import { type ConfigOf, setting } from "@coracle/pod";
+import { MAX_SAMPLES, NO_EVICTION, POLICY_NAMES, parseBytes } from "../server/eviction/settings.ts";
 
 const MIB = 1024 * 1024;
 
@@ -79,6 +80,22 @@ export const SETTINGS = {
     default: 0,
     min: 0,
     max: 4096,
+  }),
+  maxmemory: {
+    ...setting.integer({ help: "bound on the data of a shard, in bytes or as 100mb or 2gb; 0 means none", default: 0 }),
+    type: "size",
+    parse: parseBytes,
+  },
+  maxmemoryPolicy: setting.oneOf({
+    help: "which keys are evicted at that bound; with noeviction, writes are refused",
+    values: POLICY_NAMES,
+    default: NO_EVICTION.maxmemoryPolicy,
+  }),
+  maxmemorySamples: setting.integer({
+    help: "how many keys are looked at for each one that is evicted",
+    default: NO_EVICTION.maxmemorySamples,
+    min: 1,
+    max: MAX_SAMPLES,
   }),
   diskReserveMib: setting.integer({
     help: "refuse writes while less disk space is free",

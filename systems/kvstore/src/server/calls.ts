@@ -101,6 +101,8 @@ function checkCall(command: Command, args: Args, session: Session): ReplyError |
     );
   const busy = session.server.longScript.refusal;
   if (busy && isRefusedWhileBusy(command, args)) return busy;
+  const full = session.server.eviction.refusal(session, command, args);
+  if (full) return full;
   // Commands that only remove keys or set an expiry need no check: a key that is too long simply does not exist.
   return command.kind === "write" && command.frees === undefined ? checkKeys(command, args) : undefined;
 }

@@ -12,6 +12,7 @@ import type { Router } from "./cluster/router.ts";
 import type { Command } from "./command.ts";
 import type { ScanCursors } from "./cursors.ts";
 import type { KeyEvents } from "./events.ts";
+import type { Eviction } from "./eviction/eviction.ts";
 import type { Flusher } from "./flusher.ts";
 import type { Intake } from "./intake.ts";
 import type { Lookups } from "./lookups.ts";
@@ -39,6 +40,7 @@ export interface ServerStats {
   bytesOut: number;
   expiredKeys: number;
   expiredFields: number;
+  evictedKeys: number;
 }
 
 export interface ClientConnection {
@@ -72,6 +74,7 @@ export interface ServerContext {
   readonly waiters: Waiters;
   readonly watchers: Watchers;
   readonly events: KeyEvents;
+  readonly eviction: Eviction;
   readonly tuning: Tuning;
   readonly activity: Activity;
   readonly growth: Growth;

@@ -92,6 +92,9 @@ const BY_CODE = new Map<number, OperationName>(
   Object.entries(OPERATIONS).map(([name, { code }]) => [code, name as OperationName]),
 );
 
+/** Stands for a removal that was an eviction, which the log does not tell. */
+export const EVICTED: Doing = { code: OPERATIONS.remove.code, args: [], event: "evicted" };
+
 export interface KeyEvent {
   readonly letter: string;
   readonly name: string;
@@ -114,6 +117,7 @@ function eventsOf(
   if (!operation) return [];
   const name = operation === "edit" ? editName(doing, key) : (doing.event ?? NAMES[operation] ?? operation);
   if (!stored) {
+    if (doing === EVICTED) return [{ letter: "e", name }];
     if (name === "reap") return [{ letter: "x", name: "expired" }];
     const taken = TAKING[name];
     const gone = { letter: "g", name: operation === "rename" || operation === "move" ? `${operation}_from` : "del" };

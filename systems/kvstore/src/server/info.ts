@@ -82,8 +82,9 @@ function clients({ sessions, maxClients, waiters, pause, tracking, connectionOf 
   };
 }
 
-function memory({ growth, sessions, connectionOf, scripts, libraries, backend }: ServerContext): Fields {
+function memory({ growth, sessions, connectionOf, scripts, libraries, backend, eviction }: ServerContext): Fields {
   const [used, peak, rss] = [usedBytes(), growth.peakBytes, process.memoryUsage.rss()];
+  const { evictor, settings } = eviction;
   let ofClients = 0;
   for (const session of sessions) {
     const { pendingBytes = 0, unsentBytes = 0 } = connectionOf(session) ?? {};
@@ -103,9 +104,10 @@ function memory({ growth, sessions, connectionOf, scripts, libraries, backend }:
     number_of_cached_scripts: scripts.count,
     number_of_functions: functionCount,
     number_of_libraries: libraryCount,
-    maxmemory: 0,
-    maxmemory_human: humanBytes(0),
-    maxmemory_policy: "noeviction",
+    ...(evictor && { used_memory_dataset: evictor.usedBytes, dataset_counting: Number(evictor.isCounting) }),
+    maxmemory: settings.maxmemory,
+    maxmemory_human: humanBytes(settings.maxmemory),
+    maxmemory_policy: settings.maxmemoryPolicy,
     mem_fragmentation_ratio: (rss / used).toFixed(2),
     mem_fragmentation_bytes: rss - used,
     mem_clients_normal: ofClients,
@@ -150,7 +152,7 @@ function stats({ growth, lookups, channels, tracking, activity, users }: ServerC
     rejected_connections: total.rejectedConnections,
     expired_subkeys: total.expiredFields,
     expired_keys: total.expiredKeys,
-    evicted_keys: 0,
+    evicted_keys: total.evictedKeys,
     keyspace_hits: lookups.hits,
     keyspace_misses: lookups.misses,
     pubsub_channels: channels.names("channel").length,

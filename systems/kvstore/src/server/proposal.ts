@@ -53,6 +53,12 @@ export interface Waiting {
   readonly proposal: Proposal;
 }
 
+/** What the member itself puts before the clients' writes of a round. */
+export interface Opening extends Waiting {
+  /** Whether those must wait for a later round. */
+  readonly isAlone: boolean;
+}
+
 /** What has a round of its own: a long plan, or a long write (writes/long-writes.ts). */
 export interface LongWaiting {
   readonly work: LongPlan | Operation;

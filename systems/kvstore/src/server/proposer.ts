@@ -15,7 +15,7 @@ import type { Store } from "../store/store.ts";
 import { ENTRY_SHARE, Trial } from "../store/trial.ts";
 import { Gathering } from "./gathering.ts";
 import { MAX_ENTRY_BYTES, planRound, refuse, withoutObstacles } from "./planning.ts";
-import type { Aside, Followers, LongPlan, LongWaiting, Plan, Planned, Proposal, Waiting } from "./proposal.ts";
+import type { Aside, Followers, LongPlan, LongWaiting, Opening, Plan, Planned, Proposal, Waiting } from "./proposal.ts";
 import type { LongWrites, Replies } from "./writes/long-writes.ts";
 
 const MAX_ENTRY_OPERATIONS = 4096;
@@ -44,6 +44,8 @@ type ProposerStore = Pick<
 >;
 
 export class Proposer {
+  /** Asked before each round of ordinary writes, when the store shows the data that the round will find. */
+  open: (() => Opening | undefined) | undefined;
   readonly #log: Pick<ReplicatedLog, "propose" | "readBarrier">;
   readonly #now: () => number;
   readonly #store: ProposerStore;
@@ -180,7 +182,9 @@ export class Proposer {
 
   #send(): void {
     while ((this.#waiting.length > 0 || this.#long) && this.#rounds < MAX_ROUNDS) {
-      const round = this.#long ? [] : withoutObstacles(this.#takeRound(), (item) => this.#enqueue(item));
+      const opening = this.#long ? undefined : this.open?.();
+      const taken = this.#long || opening?.isAlone ? [] : this.#takeRound();
+      const round = withoutObstacles(opening ? [opening, ...taken] : taken, (item) => this.#enqueue(item));
       if (this.#long) this.#sendLong(this.#long);
       else if (round.length > 0) this.#sendRound(round);
     }

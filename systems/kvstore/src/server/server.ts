@@ -21,7 +21,9 @@ import { dropReplacement } from "./commands/replacement.ts";
 import { Connection } from "./connection.ts";
 import type { ServerContext, ServerStats } from "./context.ts";
 import type { ScanCursors } from "./cursors.ts";
-import { KeyEvents } from "./events.ts";
+import { EVICTED, KeyEvents } from "./events.ts";
+import { Eviction } from "./eviction/eviction.ts";
+import { type EvictionSettings, NO_EVICTION } from "./eviction/settings.ts";
 import { Flusher } from "./flusher.ts";
 import { defaultIntakeBytes, Intake } from "./intake.ts";
 import { Lookups } from "./lookups.ts";
@@ -61,6 +63,8 @@ export interface ServerOptions {
   readonly workLimits?: WorkLimits;
   /** The one that the log has for its long entries. The server stops it. Default: one of its own. */
   readonly longWrites?: LongWrites;
+  /** Default: no bound on the data. */
+  readonly eviction?: EvictionSettings;
   readonly password?: string | undefined;
   /** Returns the passwords that are valid now. Replaces `password`. */
   readonly passwords?: Passwords | undefined;
@@ -79,6 +83,7 @@ export interface KvServer {
   readonly port: number;
   readonly stats: Readonly<ServerStats>;
   readonly clients: number;
+  readonly eviction: Pick<Eviction, "settings" | "evictor">;
   /** Those of the clients that speak TLS. */
   readonly tlsClients: number;
   /** For the member's own writes, which must not come between the planning and the entry of a round. */
@@ -102,6 +107,7 @@ const NO_STATS: ServerStats = {
   bytesOut: 0,
   expiredKeys: 0,
   expiredFields: 0,
+  evictedKeys: 0,
 };
 
 const DEFAULT_DRAIN_MS = 1000;
@@ -137,6 +143,7 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
   return {
     port,
     stats: context.stats,
+    eviction: context.eviction,
     proposer: context.proposer,
     get clients() {
       return connections.size;
@@ -150,6 +157,7 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
     retireClients,
     stop: (drainMs = DEFAULT_DRAIN_MS) => {
       context.growth.stop();
+      context.eviction.stop();
       gate?.drop(accepted);
       stopped ??= stop(server, connections, retireClients, drainMs).then(async () => {
         await Promise.all([context.longReads.stop(), longWrites.stop()]);
@@ -185,9 +193,16 @@ function contextOf(
     follow: (space, now, round) => waiters.follow(space, now, round),
     followLater: () => waiters.followLater(),
   });
-  backend.store.isListening = () => waiters.count > 0 || !watchers.isEmpty || tracking.isOn || events.isOn;
+  const pause = new Pause();
+  const eviction = new Eviction(
+    { backend, proposer, maxAccessBytes: workLimits.maxBytes / 4, isPaused: () => pause.isOn },
+    options.eviction ?? NO_EVICTION,
+  );
+  backend.store.isListening = () =>
+    waiters.count > 0 || !watchers.isEmpty || tracking.isOn || events.isOn || eviction.evictor !== undefined;
   backend.store.onChange = (key, stored, doing, isNew, database) => {
     const isReaped = doing?.code === OPERATIONS.reap.code;
+    const isEvicted = eviction.changed(key, stored, doing, database);
     // Waiting clients learn of other clients' writes earlier, while the round is planned, unless it is a long write.
     if (proposer.hasLongWrite && !isReaped) touched(key, stored, doing, isNew, database);
     else if (!key || isReaped) waiters.changed(database, key, stored === undefined);
@@ -198,9 +213,10 @@ function contextOf(
     }
     if (doing?.expiredFields) stats.expiredFields += doing.expiredFields;
     else if (isReaped) stats.expiredKeys++;
+    else if (isEvicted) stats.evictedKeys++;
     if (!isReaped) watchers.changed(database, key);
     if (tracking.isOn) tracking.changed(key, isReaped ? undefined : proposer.authorAt(backend.store.place));
-    if (events.isOn) events.tell(key, stored, doing, isNew, database);
+    if (events.isOn) events.tell(key, stored, isEvicted ? EVICTED : doing, isNew, database);
   };
   return {
     backend,
@@ -225,8 +241,9 @@ function contextOf(
     tracking,
     activity: new Activity(tuning),
     growth: new Growth(stats),
-    lookups: new Lookups(backend.store),
-    pause: new Pause(),
+    lookups: new Lookups(backend.store, eviction),
+    pause,
+    eviction,
     monitors: new Monitors(),
     longScript: new LongScript(tuning, (reason) => proposer.refuseWaiting(reason)),
     notes: new Notes(backend),

@@ -135,6 +135,7 @@ export class Session {
 
   #queue(call: Call & { kind: "queue" }): Reply {
     this.transaction.queue(call.command, call.args);
+    this.server.eviction.used(this, call.command, call.args);
     return QUEUED;
   }
 

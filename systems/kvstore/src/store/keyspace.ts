@@ -20,6 +20,8 @@ export interface RangeQuery {
   readonly isReverse?: boolean;
   /** For parts whose keys alone matter. What is read from the disk then has no value, and is not checked. */
   readonly keysOnly?: boolean;
+  /** For `rows` only: also yields the keys that were removed a moment ago, with `REMOVED` (layer.ts) as their value. */
+  readonly withRemoved?: boolean;
 }
 
 /** A row as stored; value.ts describes the format of `stored`. */

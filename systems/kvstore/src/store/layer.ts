@@ -18,6 +18,9 @@ export interface Expiring {
 /** Whether a key exists, and its expiry if it has one. */
 export type Presence = "absent" | { readonly expiresAt: number | undefined };
 
+/** See `RangeQuery.withRemoved`. */
+export const REMOVED = Buffer.alloc(0);
+
 export interface Beneath {
   readonly size: number;
   /** The number of keys with an expiry. */
@@ -28,6 +31,8 @@ export interface Beneath {
   find(key: Uint8Array, hash: number, skipped: number): Span | undefined;
   /** Like `get`, but a long string may be cut behind its expiry. It costs the same for any value. */
   outline(key: Uint8Array, hash: number): Buffer | undefined;
+  /** The length of what `get` would return. It costs the same for any value. */
+  lengthOf(key: Uint8Array, hash: number): number | undefined;
   /** Tells what `get` would find, but does not cache the row. */
   peek(key: Uint8Array): Presence;
   /** Rows in key order, or in reverse. */
@@ -74,6 +79,13 @@ export class Layer implements Beneath {
     return this.overlay.hidesBeneath ? undefined : this.#beneath.outline(key, hash);
   }
 
+  lengthOf(key: Uint8Array, hash: number): number | undefined {
+    const place = this.overlay.placeOf(key, hash);
+    if (place < 0) return this.overlay.hidesBeneath ? undefined : this.#beneath.lengthOf(key, hash);
+    const span = this.overlay.spanAt(place);
+    return span && span.end - span.start;
+  }
+
   peek(key: Uint8Array): Presence {
     const place = this.overlay.placeOf(key, hashOf(key));
     if (place >= 0) return presenceOf(this.overlay.storedAt(place));
@@ -89,10 +101,13 @@ export class Layer implements Beneath {
     for (const row of this.overlay.hidesBeneath ? [] : this.#beneath.rows(query)) {
       for (; change && direction * Buffer.compare(change.key, row.key) < 0; change = changes.next().value)
         if (isRow(change)) yield change;
+        else if (query.withRemoved) yield { key: change.key, stored: REMOVED };
       // Skip the row when a change replaces it.
       if (!change || Buffer.compare(change.key, row.key) !== 0) yield row;
     }
-    for (; change; change = changes.next().value) if (isRow(change)) yield change;
+    for (; change; change = changes.next().value)
+      if (isRow(change)) yield change;
+      else if (query.withRemoved) yield { key: change.key, stored: REMOVED };
   }
 
   /**

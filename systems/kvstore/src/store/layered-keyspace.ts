@@ -270,6 +270,7 @@ export class LayeredKeyspace implements Keyspace {
     this.hasCollections = hasCollections;
     this.#mayHaveDisposed = true;
     this.#knownDirectory = null;
+    this.#rows.renew();
     this.parts.renew();
     this.fence.forget();
   }

@@ -6,6 +6,7 @@ import { type Expiring, Layer } from "./layer.ts";
 import { hold, OBJECT_BYTES, spend } from "./meter.ts";
 import { Overlay, type OverlayImage } from "./overlay.ts";
 import { keysIn } from "./row-format.ts";
+import { rowBytes, type Tally } from "./tally.ts";
 import type { TreeKeyspace } from "./tree-keyspace.ts";
 import { MAX_TIME_MS } from "./value.ts";
 
@@ -30,6 +31,8 @@ export interface Counts {
 export interface KeyRows extends Counts {
   get(key: Uint8Array): Buffer | undefined;
   outline(key: Uint8Array): Buffer | undefined;
+  /** What the key's row counts in a tally; 0 if there is none. */
+  bytesOf(key: Uint8Array): number;
   /** This charges the meter nothing, and takes no `limit`. */
   rows(query: RangeQuery): Iterable<Row>;
   /** The times at which the next keys expire, the earliest first. */
@@ -42,6 +45,8 @@ export interface KeyRows extends Counts {
 export class LayeredRows implements Parts, KeyRows {
   /** Told the key of each row that changes, unless all do at once. The key is only valid during the call. */
   onWrite: ((key: Uint8Array) => void) | undefined;
+  /** Set while the bytes of the rows are counted. */
+  tally: Tally | undefined;
   #layer: Layer;
   #tree: Beneath;
   #isUnused: boolean;
@@ -96,6 +101,10 @@ export class LayeredRows implements Parts, KeyRows {
     return this.#layer.outline(key, hashOf(key));
   }
 
+  bytesOf(key: Uint8Array): number {
+    return rowBytes(key, this.#layer.lengthOf(key, hashOf(key)));
+  }
+
   *range({ limit = Number.POSITIVE_INFINITY, ...span }: RangeQuery): Generator<Row> {
     let left = limit;
     if (left <= 0) return;
@@ -110,6 +119,7 @@ export class LayeredRows implements Parts, KeyRows {
   put(key: Uint8Array, stored: Uint8Array): void {
     this.onWrite?.(key);
     this.#isUnused = false;
+    this.tally?.replace(key, stored.length);
     this.#layer.overlay.set(key, stored);
   }
 
@@ -123,6 +133,7 @@ export class LayeredRows implements Parts, KeyRows {
   roomFor(key: Uint8Array, length: number): Buffer {
     this.onWrite?.(key);
     this.#isUnused = false;
+    this.tally?.replace(key, TAG_BYTES + length);
     return this.#layer.overlay.room(key, length, hashOf(key));
   }
 
@@ -149,6 +160,7 @@ export class LayeredRows implements Parts, KeyRows {
     this.onWrite?.(key);
     this.#isUnused = false;
     const hash = hashOf(key);
+    this.tally?.replace(key, (this.#layer.lengthOf(key, hash) ?? TAG_BYTES) - (to - from) + length);
     const { overlay } = this.#layer;
     const place = overlay.placeOf(key, hash);
     const changed = place < 0 ? undefined : overlay.splice(place, from, to, length);
@@ -162,6 +174,7 @@ export class LayeredRows implements Parts, KeyRows {
 
   remove(key: Uint8Array): void {
     this.onWrite?.(key);
+    this.tally?.replace(key, undefined);
     this.#layer.overlay.set(key, undefined);
   }
 
@@ -169,6 +182,7 @@ export class LayeredRows implements Parts, KeyRows {
     this.#isUnused = true;
     this.#tree.forgetAll();
     this.#layer.overlay.clear();
+    this.tally?.restart(true);
   }
 
   /** Takes over the changes that were made on a scratch copy. */
@@ -176,7 +190,9 @@ export class LayeredRows implements Parts, KeyRows {
     if (this.onWrite) for (const key of keysIn(changes)) this.onWrite(key);
     if (changes.hidesBeneath) this.clear();
     if (changes.count > 0) this.#isUnused = false;
+    this.tally?.add(keysIn(changes), -1);
     this.#layer.overlay.absorb(changes);
+    this.tally?.add(keysIn(changes), 1);
   }
 
   /** The same rows, for trial changes that nobody else sees. */
@@ -188,6 +204,7 @@ export class LayeredRows implements Parts, KeyRows {
   /** Call this after something else has written to the tree. */
   renew(): void {
     this.#isUnused = this.#tree.size === 0 && this.#layer.overlay.isEmpty;
+    this.tally?.restart(false);
   }
 
   /** Exchanges all rows with the other table. */
@@ -195,6 +212,7 @@ export class LayeredRows implements Parts, KeyRows {
     [this.#layer, other.#layer] = [other.#layer, this.#layer];
     [this.#tree, other.#tree] = [other.#tree, this.#tree];
     [this.#isUnused, other.#isUnused] = [other.#isUnused, this.#isUnused];
+    this.tally?.restart(false);
   }
 
   /** Drops the changes in memory. Call `clear` before the rows are read again. */

@@ -5,7 +5,7 @@
  */
 import { crc32 } from "node:zlib";
 
-const SEAL_BYTES = 4;
+export const SEAL_BYTES = 4;
 
 /** Up to this many bytes, JavaScript is faster than two calls into native code. */
 const SHORT_BYTES = 200;

@@ -67,6 +67,10 @@ export class TreeKeyspace implements Beneath {
     return this.#cache.get(key, NOT_READ, hash) ?? this.#content.outline(key);
   }
 
+  lengthOf(key: Uint8Array, hash: number): number | undefined {
+    return this.#cache.get(key, NOT_READ, hash)?.length ?? this.#content.lengthOf(key);
+  }
+
   peek(key: Uint8Array): Presence {
     const stored = this.#content.outline(key);
     return stored ? { expiresAt: dueIn(stored) } : "absent";

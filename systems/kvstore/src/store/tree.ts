@@ -13,7 +13,7 @@ import { corrupt } from "./datafile.ts";
 import { asDiskError, HARDLY_ANY_BYTES, isNearlyFull } from "./disk.ts";
 import { MAX_KEY_BYTES, type RangeQuery, type Row } from "./keyspace.ts";
 import { type FileUse, useOf } from "./pages.ts";
-import { sealed, unsealed } from "./seal.ts";
+import { SEAL_BYTES, sealed, unsealed } from "./seal.ts";
 import { isCollection, OUTLINE_BYTES } from "./value.ts";
 
 type Table = Database<Buffer, Buffer>;
@@ -61,6 +61,8 @@ export interface Content {
   get(key: Uint8Array): Buffer | undefined;
   /** Like `get`, but of a long string only the tag and the expiry, unchecked. The rest is not even read. */
   outline(key: Uint8Array): Buffer | undefined;
+  /** The length of what `get` would return, unchecked. */
+  lengthOf(key: Uint8Array): number | undefined;
   rows(query: RangeQuery, transaction?: ReadTransaction): Iterable<Row>;
   put(key: Uint8Array, stored: Uint8Array): void;
 }
@@ -132,6 +134,10 @@ export function openTree(dir: string): Tree {
       const isCut = bytes.length > LONG_BYTES && !isCollection(bytes);
       const row = Buffer.from(bytes.subarray(0, isCut ? OUTLINE_BYTES : bytes.length));
       return isCut ? row : opened(key, row);
+    },
+    lengthOf: (key) => {
+      const bytes = (data.getBinaryFast as unknown as Read).call(data, key, view);
+      return bytes && bytes.length - SEAL_BYTES;
     },
     *rows(query, transaction = view?.transaction) {
       if (query.keysOnly) for (const key of keysOf(data, query, transaction)) yield { key, stored: NOTHING };

@@ -5,6 +5,7 @@
 import { OK, type Reply, ReplyError, ReplyMap, SYNTAX_ERROR } from "../../reply.ts";
 import { DATABASES } from "../../store/databases/directory.ts";
 import type { Args, SessionCommand } from "../command.ts";
+import { EVICTION_CONFIG } from "../eviction/settings.ts";
 import type { Session } from "../session.ts";
 import { container, type Subcommands } from "./container.ts";
 import { compileGlob } from "./glob.ts";
@@ -15,8 +16,6 @@ const fixed = ({ server }: Session): Readonly<Record<string, string>> => ({
   appendonly: "yes",
   appendfsync: "always",
   maxclients: String(server.maxClients),
-  maxmemory: "0",
-  "maxmemory-policy": "noeviction",
   databases: String(DATABASES),
   port: String(server.port),
   "proto-max-bulk-len": String(server.maxBulkBytes),
@@ -29,6 +28,9 @@ const all = (session: Session): Readonly<Record<string, string>> => ({
   ...fixed(session),
   [EVENTS]: session.server.events.flags,
   ...session.server.tuning.texts,
+  ...Object.fromEntries(
+    [...EVICTION_CONFIG].map(([name, [key]]) => [name, `${session.server.eviction.settings[key]}`]),
+  ),
 });
 
 function get(session: Session, args: Args): Reply {
@@ -51,6 +53,7 @@ function setOne(session: Session, name: string, text: string): string | undefine
     session.server.backend.store.tellsNew = events.tellsNew;
     return undefined;
   }
+  if (EVICTION_CONFIG.has(name)) return session.server.eviction.set(name, text);
   if (tuning.has(name)) return tuning.set(name, text);
   return fixed(session)[name] === text.toLowerCase() ? undefined : FIXED;
 }

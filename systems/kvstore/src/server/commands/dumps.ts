@@ -47,7 +47,7 @@ export const findRestoreCommand = ({ server }: Session, name: string): Command |
 interface Options {
   replaces?: true;
   isAbsolute?: true;
-  idleSeconds?: number;
+  idleMs?: number;
   frequency?: number;
 }
 
@@ -58,7 +58,7 @@ function optionsIn(words: Args): Options {
   readOptions(words, {
     REPLACE: [0, () => set({ replaces: true })],
     ABSTTL: [0, () => set({ isAbsolute: true })],
-    IDLETIME: [1, (word) => set({ idleSeconds: within(word, Infinity, "Invalid IDLETIME value, must be >= 0") })],
+    IDLETIME: [1, (word) => set({ idleMs: 1000 * within(word, Infinity, "Invalid IDLETIME value, must be >= 0") })],
     FREQ: [1, (word) => set({ frequency: within(word, 255, "Invalid FREQ value, must be >= 0 and <= 255") })],
   });
   return options;
@@ -110,7 +110,9 @@ const plan: PlanCommand = (session, args, moment) => {
   try {
     const options = optionsIn(args.slice(3));
     const commands = metered(new Meter(session.server.workLimits), () => commandsFor(args, options, moment));
-    return perform(session, commands, moment);
+    const [database, hasAccess] = [moment.space.index, (options.idleMs ?? options.frequency) !== undefined];
+    const setAccess = (): void => session.server.eviction.setAccess(database, at(args, 0), options);
+    return { ...perform(session, commands, moment), ...(hasAccess && { afterwards: [setAccess] }) };
   } catch (error) {
     const reply = error instanceof KvStoreError && error.code === "bad-snapshot" ? BAD : refusalOf(error);
     if (reply) return { reply, operations: [] };

@@ -246,7 +246,9 @@ const prepareCall =
     if (isReadonly && !onlyReads) return error("Can not execute a script with write flag using *_ro command.");
     const check = callCheckOf(session.server.backend, given.keys, callee.flags);
     if (check instanceof ReplyError) return check;
-    const outside = new Calls(session, moment, resolver(find), onlyReads, check);
+    const full = session.server.eviction.refusalByFlags(callee.flags);
+    if (full) return full;
+    const outside = new Calls(session, moment, resolver(find), onlyReads, callee.flags, check);
     return {
       name: callee.name,
       isFunction: true,

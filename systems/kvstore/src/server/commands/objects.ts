@@ -4,6 +4,8 @@ import { encodingOf, usageOf } from "../../store/collections/encodings.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { type Args, at, type Command, keyword, type ReadCommand } from "../command.ts";
+import type { Access } from "../eviction/accesses.ts";
+import { Lookups } from "../lookups.ts";
 import { container, type Subcommands } from "./container.ts";
 
 type Run = ReadCommand["run"];
@@ -15,13 +17,26 @@ const ofValue =
     return stored ? tell(stored) : null;
   };
 
-const NOT_TRACKED = new ReplyError("ERR nothing is evicted here, so neither idle time nor access frequency is tracked");
+const NOT_TRACKED = new ReplyError("ERR idle time and access frequency are tracked only while maxmemory is set");
+const NOT_HERE = new ReplyError(
+  "ERR idle time and access frequency can't be read in a script, or beside writes in MULTI",
+);
+
+/** Each member has its own record of accesses, so what goes through the log can't use it. */
+const ofAccess =
+  (tell: (access: Access) => number): Run =>
+  (space, args) => {
+    if (!space.get(at(args, 1))) return null;
+    if (!(space instanceof Lookups)) return NOT_HERE;
+    const access = space.accessOf(at(args, 1));
+    return access ? tell(access) : NOT_TRACKED;
+  };
 
 const OBJECT: Subcommands<Run> = {
   ENCODING: { arity: 3, run: ofValue(encodingOf) },
   REFCOUNT: { arity: 3, run: ofValue(() => 1) },
-  IDLETIME: { arity: 3, run: ofValue(() => NOT_TRACKED) },
-  FREQ: { arity: 3, run: ofValue(() => NOT_TRACKED) },
+  IDLETIME: { arity: 3, run: ofAccess(({ idleMs }) => Math.floor(idleMs / 1000)) },
+  FREQ: { arity: 3, run: ofAccess(({ frequency }) => frequency) },
 };
 
 /** MEMORY USAGE key [SAMPLES n]. With n = 0 all parts are measured. */

@@ -94,7 +94,9 @@ export function scriptCommands(find: Find): readonly Command[] {
       if (script instanceof ReplyError) return script;
       const check = callCheckOf(session.server.backend, given.keys, script.flags);
       if (check instanceof ReplyError) return check;
-      const outside = new Calls(session, moment, resolver(find), isReadonly || script.isReadonly, check);
+      const full = script.declaresFlags && session.server.eviction.refusalByFlags(script.flags);
+      if (full) return full;
+      const outside = new Calls(session, moment, resolver(find), isReadonly || script.isReadonly, script.flags, check);
       return {
         name: script.sha,
         isFunction: false,

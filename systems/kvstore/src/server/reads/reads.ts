@@ -50,7 +50,7 @@ async function answerLater(session: Session, calls: readonly Call[], done: Done,
 type Outcome = Reply[] | "long" | "no room";
 
 function inSlice(session: Session, calls: readonly Call[]): Outcome {
-  const { cursors, lookups, tracking, outflow, workLimits } = session.server;
+  const { cursors, lookups, tracking, outflow, workLimits, eviction } = session.server;
   const space = lookups.reader(session.database);
   const replies: Reply[] = [];
   const meter = new Meter({ maxBytes: workLimits.maxBytes, maxSteps: Math.min(SLICE_STEPS, workLimits.maxSteps) });
@@ -60,6 +60,7 @@ function inSlice(session: Session, calls: readonly Call[]): Outcome {
       for (const call of calls) {
         const reply = call.kind === "read" ? answerRead(call.command, space, call.args, cursors) : replyOf(call);
         replies.push(reply);
+        if (call.kind === "read") eviction.used(session, call.command, call.args);
         sizeBytes += replyBytes(reply);
         if (sizeBytes > PART_BYTES) break;
       }
@@ -75,7 +76,8 @@ function inSlice(session: Session, calls: readonly Call[]): Outcome {
 
 async function answerLong(session: Session, { command, name, args, isPlain }: Read): Promise<Reply> {
   if (session.isClosed) return null;
-  const { longReads, cursors } = session.server;
+  const { longReads, cursors, eviction } = session.server;
+  eviction.used(session, command, args);
   const position = command.name === "scan" ? cursors.known(String(args[0])) : undefined;
   const options = { encoding: isPlain ? ("plain" as const) : session.respVersion, position };
   // A client that tracks keys would get an invalidation before the reply that it is about, and then cache old data.

@@ -43,16 +43,25 @@ export class Calls implements Outside {
   #moment: Moment;
   readonly #resolve: Resolve;
   readonly #isReadonly: boolean;
+  readonly #allowsOom: boolean;
   /** Only in cluster mode. */
   readonly #check: CallCheck | undefined;
   #writtenBytes = 0;
   #lines = 0;
 
-  constructor(session: Session, moment: Moment, resolve: Resolve, isReadonly: boolean, check?: CallCheck) {
+  constructor(
+    session: Session,
+    moment: Moment,
+    resolve: Resolve,
+    isReadonly: boolean,
+    flags: readonly string[],
+    check?: CallCheck,
+  ) {
     this.#session = session;
     this.#moment = moment;
     this.#resolve = resolve;
     this.#isReadonly = isReadonly;
+    this.#allowsOom = flags.includes("allow-oom");
     this.#check = check;
   }
 
@@ -96,10 +105,16 @@ export class Calls implements Outside {
     const denial = this.#session.server.users.denialInScript(this.#session, name, args) ?? this.#check?.(command, args);
     if (denial) return denial;
     if (this.#isReadonly && mayWrite(this.#session, command, args)) return READONLY;
+    const { eviction } = this.#session.server;
     if (command.kind === "read") {
       this.hasRead = true;
+      eviction.used(this.#session, command, args, this.#moment.space.index);
       return readAnywhere(this.#session, command, args, this.#moment);
     }
+    // As in Redis, a script that has begun to write is not stopped halfway.
+    const full =
+      this.#allowsOom || this.operations.length > 0 ? undefined : eviction.refusal(this.#session, command, args);
+    if (full) return full;
     if (this.#writtenBytes > MAX_WRITTEN_BYTES && mayWrite(this.#session, command, args)) return TOO_MUCH;
     if (command.kind === "session") {
       const outcome = runBeside(this.#session, command, args, this.#moment);

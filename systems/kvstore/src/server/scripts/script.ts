@@ -14,6 +14,7 @@ export class Script {
   readonly source: Buffer;
   readonly isReadonly: boolean;
   readonly flags: readonly string[];
+  readonly declaresFlags: boolean;
   readonly #program = new Program("user_script");
   readonly #globals: LuaTable;
   readonly #main: LuaFunction;
@@ -24,6 +25,7 @@ export class Script {
     // A copy, because the source is a view of the client's request, which would otherwise stay in memory.
     this.source = Buffer.from(source);
     this.isReadonly = flags.has("no-writes");
+    this.declaresFlags = length > 0;
     // As in Redis, a script without a first line of flags may use any slot of its shard.
     this.flags = length === 0 ? ["allow-cross-slot-keys"] : [...flags];
     const { machine, redis } = this.#program;

@@ -56,6 +56,10 @@ export class AreaRows implements KeyRows {
     return this.#parts.outline(rowKeyOf(this.#area, key));
   }
 
+  bytesOf(key: Uint8Array): number {
+    return this.#parts.bytesOf(rowKeyOf(this.#area, key));
+  }
+
   *rows({ start, end, includeEnd = true, ...query }: RangeQuery): Generator<Row> {
     // A longer bound selects the same keys, and the tree could not take it.
     const bound = (key: Uint8Array): Buffer => rowKeyOf(this.#area, key.subarray(0, MAX_KEY_BYTES + 1));

@@ -1,0 +1,26 @@
+/** What commands mean for eviction: which need room, and which count as a use of their keys. */
+import { ReplyError } from "../../reply.ts";
+import { type Args, type Command, fullNameOf } from "../command.ts";
+
+export const OUT_OF_MEMORY = new ReplyError("OOM command not allowed when used memory > 'maxmemory'.");
+
+/** Writes that free nothing, but that Redis takes when it is full. Without some of them, no queue could be emptied. */
+const NEED_NO_ROOM = new Set([
+  ...["persist", "hpersist", "rename", "renamenx", "move", "swapdb", "smove"],
+  ...["xreadgroup", "xack", "xclaim", "xautoclaim", "xgroup|destroy", "xgroup|delconsumer", "xgroup|setid"],
+]);
+
+/** Commands that write without being of that kind. Scripts are judged by what they call. */
+const NEED_ROOM = new Set(["restore", "blmove", "brpoplpush", "function|load", "function|restore"]);
+
+/** Whether the command is refused while the data is above its bound and nothing can be evicted. */
+export function needsRoom(command: Command, args: Args): boolean {
+  const name = fullNameOf(command, args);
+  if (command.kind !== "write") return NEED_ROOM.has(name);
+  return command.frees === undefined && !NEED_NO_ROOM.has(name) && !command.asRead?.(args);
+}
+
+const ONLY_LOOK = new Set(["exists", "type", "ttl", "pttl", "expiretime", "pexpiretime", "object", "memory"]);
+
+/** Writes count when they change a key. */
+export const usesKeys = ({ kind, name }: Command): boolean => kind === "read" && !ONLY_LOOK.has(name);

@@ -1,0 +1,233 @@
+/**
+ * Keeps the data within `maxmemory`. It exists only while there is a bound.
+ *
+ * Every member counts the bytes and notes the accesses that it sees. The primary alone decides: it opens each round of
+ * writes with plain removals, chosen from the data as it is then. So nothing comes between the choice and the removal,
+ * and the replicas need to know nothing of eviction.
+ *
+ * Clients' writes join a round only if its removals bring the data within the bound, or at least below where it was at
+ * their last turn. So no writer can outrun eviction, and lowering the bound does not stop writes.
+ */
+import { inDatabase, type Operation, operationSize } from "../../store/entry.ts";
+import { type Doing, MAX_KEY_BYTES } from "../../store/keyspace.ts";
+import { OPERATIONS, operation, operationOn } from "../../store/operations.ts";
+import { Tally } from "../../store/tally.ts";
+import { refuseWrite } from "../access.ts";
+import type { Backend } from "../backend.ts";
+import type { Opening } from "../proposal.ts";
+import type { Proposer } from "../proposer.ts";
+import { Accesses, idOf } from "./accesses.ts";
+import { Sampler } from "./sampler.ts";
+import { type EvictionSettings, POLICIES } from "./settings.ts";
+import { Victims } from "./victims.ts";
+
+/** How often the primary looks at the bound while nobody writes. */
+const CHECK_MS = 100;
+/** The rows of one slice of the first count, which takes about a hundredth of a second. */
+const COUNT_ROWS = 4096;
+/** The most that one round removes, and the time for choosing it. */
+const MAX_VICTIMS = 4096;
+const MAX_KEYS_BYTES = 128 * 1024;
+const CHOOSING_MS = 20;
+/** Frees so many rows of removed collections and flushed databases. */
+const REAP = operation("reap", "2000");
+/** By how much the data must have shrunk for each turn of the writers, while it is far above the bound. */
+const PROGRESS_BYTES = 16 * 1024;
+/** After one very large write, the others get a turn after so many rounds. */
+const MAX_ROUNDS_ALONE = 64;
+
+export interface EvictorOptions {
+  readonly backend: Backend;
+  readonly proposer: Pick<Proposer, "propose">;
+  /** The memory for the table of accesses. */
+  readonly maxAccessBytes: number;
+  /** Whether no data may change now. */
+  readonly isPaused: () => boolean;
+}
+
+interface Step {
+  readonly operations: readonly Operation[];
+  readonly freedBytes: number;
+}
+
+export class Evictor {
+  readonly accesses: Accesses;
+  readonly #options: EvictorOptions;
+  readonly #store: Backend["store"];
+  readonly #sampler: Sampler;
+  readonly #tallies: readonly [keys: Tally, parts: Tally];
+  #maxBytes = 0;
+  #victims: Victims | undefined;
+  #timer: NodeJS.Timeout | undefined;
+  /** Above this, writers wait. It is the bound, unless the data is on its way down from far above. */
+  #ceilingBytes = Number.POSITIVE_INFINITY;
+  #roundsAlone = 0;
+  /** Whether the last round found nothing to evict. */
+  #isStuck = false;
+  /** The store's version for which `isFull` was last decided, and the answer. */
+  #known: readonly [version: number, isFull: boolean] | undefined;
+  /** How many operations at the start of the round under way are evictions. */
+  #removals = 0;
+  #hasAskedForRound = false;
+
+  constructor(options: EvictorOptions, settings: EvictionSettings) {
+    const { store } = options.backend;
+    const { keys, space } = store.fence;
+    this.#options = options;
+    this.#store = store;
+    this.accesses = new Accesses(options.maxAccessBytes);
+    this.#sampler = new Sampler(space);
+    this.#tallies = [new Tally(keys), new Tally(space.parts)];
+    [keys.tally, space.parts.tally] = this.#tallies;
+    this.configure(settings);
+    this.#check();
+  }
+
+  configure({ maxmemory, maxmemoryPolicy, maxmemorySamples }: EvictionSettings): void {
+    const policy = POLICIES[maxmemoryPolicy];
+    const sources = { accesses: this.accesses, sampler: this.#sampler };
+    this.#maxBytes = maxmemory;
+    this.#victims = policy && new Victims(this.#store, sources, policy, maxmemorySamples);
+    [this.#ceilingBytes, this.#isStuck, this.#known] = [Number.POSITIVE_INFINITY, false, undefined];
+  }
+
+  stop(): void {
+    const { keys, space } = this.#store.fence;
+    [keys.tally, space.parts.tally] = [undefined, undefined];
+    clearTimeout(this.#timer);
+    // A round may still be under way.
+    this.#maxBytes = Number.POSITIVE_INFINITY;
+  }
+
+  /** The bytes that count towards the bound; only a part of them while `isCounting`. */
+  get usedBytes(): number {
+    return this.#tallies[0].bytes + this.#tallies[1].bytes;
+  }
+
+  get isCounting(): boolean {
+    return !this.#tallies.every(({ isComplete }) => isComplete);
+  }
+
+  /** Whether this is the primary, the data is above the bound, and nothing can be evicted. */
+  get isFull(): boolean {
+    if (this.usedBytes <= this.#maxBytes || this.#options.backend.log.refusal()) return false;
+    const { version } = this.#store;
+    if (this.#known?.[0] !== version)
+      this.#known = [version, !this.#victims?.hasAny && (this.#isStuck || !this.#hasGarbage)];
+    return this.#known[1];
+  }
+
+  get #hasGarbage(): boolean {
+    return (this.#store.nextReap() ?? Number.POSITIVE_INFINITY) <= Date.now();
+  }
+
+  /** Notes that a client reads the key. */
+  read(database: number, key: Uint8Array): void {
+    const id = idOf(database, key);
+    if (!this.accesses.touch(id) && this.#exists(database, key)) this.accesses.set(id);
+  }
+
+  #exists(database: number, key: Uint8Array): boolean {
+    const { isRestoring, fence } = this.#store;
+    return !isRestoring && key.length <= MAX_KEY_BYTES && fence.space.rowsOf(database).bytesOf(key) > 0;
+  }
+
+  written(database: number, key: Uint8Array): void {
+    const id = idOf(database, key);
+    if (this.accesses.touch(id)) return;
+    this.accesses.set(id);
+    this.#sampler.added(database, key);
+  }
+
+  /** Returns whether the key was evicted. */
+  removed(database: number, key: Uint8Array, doing: Doing | undefined): boolean {
+    this.accesses.forget(idOf(database, key));
+    return doing?.code === OPERATIONS.remove.code && this.#store.place < this.#removals;
+  }
+
+  /** Call this when the keys of a database, or of all, were removed or replaced at once. */
+  replaced(database: number | undefined): void {
+    if (database === undefined) this.accesses.clear();
+    this.#sampler.restart();
+  }
+
+  /** What goes before the writes of the next round. Call this only while no round is under way. */
+  open(): Opening | undefined {
+    const excessBytes = this.usedBytes - this.#maxBytes;
+    if (this.isCounting) this.#ceilingBytes = Number.POSITIVE_INFINITY;
+    else if (excessBytes <= 0) [this.#ceilingBytes, this.#isStuck] = [this.#maxBytes, false];
+    if (excessBytes <= 0 || refuseWrite(this.#options.backend, "now")) return undefined;
+    const { operations, freedBytes } = this.#step(excessBytes);
+    const isAlone = this.#holdsWriters(this.usedBytes - freedBytes);
+    if (operations.length === 0) return undefined;
+    this.#removals = operations.length;
+    const ended = (isDone: boolean): void => {
+      this.#removals = 0;
+      // The proposal that has led to this round is answered after this one.
+      if (isDone && freedBytes < excessBytes && (!this.#isStuck || this.#store.nextReap() === 0))
+        queueMicrotask(() => this.#askForRound());
+    };
+    const sizeBytes = operations.reduce((sum, one) => sum + operationSize(one), 0);
+    return {
+      operations,
+      sizeBytes,
+      isAlone,
+      proposal: { acknowledged: () => ended(true), failed: () => ended(false) },
+    };
+  }
+
+  #step(excessBytes: number): Step {
+    // The parts of removed collections still count. Evicting more keys meanwhile would take too many.
+    const hasLeftovers = this.#store.nextReap() === 0;
+    const step = hasLeftovers ? undefined : this.#choose(excessBytes);
+    this.#isStuck = hasLeftovers ? this.#isStuck : !step;
+    return step ?? { operations: this.#hasGarbage ? [REAP] : [], freedBytes: 0 };
+  }
+
+  /** Undefined if no key may be evicted. */
+  #choose(excessBytes: number): Step | undefined {
+    const keys = new Map<number, Buffer[]>();
+    const deadline = performance.now() + CHOOSING_MS;
+    let [freedBytes, keysBytes, left] = [0, 0, Math.min(MAX_VICTIMS, this.#store.maxOperations)];
+    for (const { database, key, sizeBytes } of this.#victims?.take() ?? []) {
+      if (!keys.get(database)?.push(key)) keys.set(database, [key]);
+      freedBytes += sizeBytes;
+      keysBytes += key.length;
+      if (freedBytes >= excessBytes || --left <= 0 || keysBytes > MAX_KEYS_BYTES || performance.now() > deadline) break;
+    }
+    const operations = [...keys].map(([database, some]) => inDatabase(operationOn("remove", some), database));
+    return operations.length === 0 ? undefined : { operations, freedBytes };
+  }
+
+  /** `levelBytes` is what will be left after this round's removals. */
+  #holdsWriters(levelBytes: number): boolean {
+    if (!this.#isStuck && levelBytes > this.#ceilingBytes && this.#roundsAlone++ < MAX_ROUNDS_ALONE) return true;
+    this.#ceilingBytes = Math.max(this.#maxBytes, levelBytes - PROGRESS_BYTES);
+    this.#roundsAlone = 0;
+    return false;
+  }
+
+  #check(): void {
+    const store = this.#store;
+    if (!store.isRestoring) {
+      this.#sampler.expect(Math.max(store.written.size, this.accesses.size));
+      this.#sampler.survey(COUNT_ROWS);
+      for (const tally of this.#tallies) tally.advance(COUNT_ROWS);
+      this.#askForRound();
+    }
+    const hasMore = !store.isRestoring && (this.isCounting || this.#sampler.isSurveying);
+    this.#timer = setTimeout(() => this.#check(), hasMore ? 0 : CHECK_MS).unref();
+  }
+
+  /** If there is something to do: an empty proposal leads to a round, which `open` then fills. */
+  #askForRound(): void {
+    const { backend, proposer, isPaused } = this.#options;
+    if (this.usedBytes <= this.#maxBytes || this.#hasAskedForRound || isPaused() || refuseWrite(backend, "now")) return;
+    if (this.isFull && !this.#hasGarbage) return;
+    this.#hasAskedForRound = true;
+    const ended = (): void => {
+      this.#hasAskedForRound = false;
+    };
+    proposer.propose([], { acknowledged: ended, failed: ended });
+  }
+}

@@ -1,0 +1,135 @@
+/**
+ * Draws keys from all over the data. A B-tree can't give a random key: random bytes mostly lead to the few keys behind
+ * large gaps. One walk through all keys won't do either, since neighbours are alike: it would pass long stretches that are
+ * all in use, and have to evict some of them.
+ *
+ * So the keys are divided into segments of about equal size, each with a walk of its own, and a draw takes the next few
+ * keys of a random segment. The first borders come from a survey of all keys, and later ones from random new keys. A
+ * segment that turns out too large is split, and one that is too small joins its neighbour.
+ */
+import { firstPlace } from "../../store/collections/runs.ts";
+import { DATABASES } from "../../store/databases/directory.ts";
+import { REMOVED } from "../../store/layer.ts";
+import type { LayeredKeyspace } from "../../store/layered-keyspace.ts";
+
+/** The database as one character, then the key. These sort as the keys of one database after the other do. */
+export type Position = string;
+
+export const positionOf = (database: number, key: Uint8Array): Position =>
+  String.fromCharCode(database) + (key as Buffer).toString("latin1");
+
+export interface FoundKey {
+  readonly database: number;
+  readonly key: Buffer;
+}
+
+export const keyAt = (position: Position): FoundKey => ({
+  database: position.charCodeAt(0),
+  key: Buffer.from(position.slice(1), "latin1"),
+});
+
+/** Keys that were just removed count as rows, so that no walk has to pass an unknown number of them. */
+interface FoundRow extends FoundKey {
+  readonly isRemoved: boolean;
+}
+
+interface Segment {
+  readonly start: Position;
+  /** Where its walk goes on. */
+  next: Position;
+  /** The rows that the walk has passed since the start. */
+  passed: number;
+}
+
+const FIRST: Position = "\0";
+const DRAW_ROWS = 32;
+const WANTED_SEGMENTS = 1024;
+const MAX_SEGMENTS = 4 * WANTED_SEGMENTS;
+const MIN_SEGMENT_ROWS = 2 * DRAW_ROWS;
+
+const randomBelow = (count: number): number => Math.floor(Math.random() * count);
+
+export class Sampler {
+  readonly #space: Pick<LayeredKeyspace, "rowsOf" | "hasDatabases">;
+  #segments: Segment[] = [];
+  #segmentRows = MIN_SEGMENT_ROWS;
+  /** Where the survey goes on; undefined once it has ended. */
+  #surveyed: Position | undefined;
+
+  constructor(space: Pick<LayeredKeyspace, "rowsOf" | "hasDatabases">) {
+    this.#space = space;
+    this.restart();
+  }
+
+  get isSurveying(): boolean {
+    return this.#surveyed !== undefined;
+  }
+
+  /** Tells about how many keys there are. */
+  expect(keys: number): void {
+    this.#segmentRows = Math.max(MIN_SEGMENT_ROWS, keys / WANTED_SEGMENTS);
+  }
+
+  /** Call this when all keys were replaced. */
+  restart(): void {
+    this.#segments = [{ start: FIRST, next: FIRST, passed: 0 }];
+    this.#surveyed = FIRST;
+  }
+
+  /** Goes on with the survey for so many rows. */
+  survey(limit: number): void {
+    if (this.#surveyed === undefined) return;
+    const [rows, next] = this.#walk(this.#surveyed, undefined, limit);
+    for (const { database, key } of rows) this.added(database, key);
+    this.#surveyed = next;
+  }
+
+  /** Call this for each new key. */
+  added(database: number, key: Uint8Array): void {
+    if (Math.random() * this.#segmentRows < 1) this.#divideAt(positionOf(database, key));
+  }
+
+  /** A few neighbouring keys, or none. */
+  draw(): readonly FoundKey[] {
+    const index = randomBelow(this.#segments.length);
+    const segment = this.#segments[index] as Segment;
+    const [rows, next] = this.#walk(segment.next, this.#segments[index + 1]?.start, DRAW_ROWS);
+    const passed = segment.passed + rows.length;
+    const goesOn = next !== undefined && passed < 2 * this.#segmentRows;
+    Object.assign(segment, goesOn ? { next, passed } : { next: segment.start, passed: 0 });
+    if (next !== undefined && !goesOn) this.#divideAt(next);
+    if (next === undefined && passed < this.#segmentRows / 2) this.#segments.splice(Math.max(1, index), 1);
+    return rows.filter(({ isRemoved }) => !isRemoved);
+  }
+
+  /** The first keys, if there are any. */
+  first(limit: number): readonly FoundKey[] {
+    return this.#walk(FIRST, undefined, limit, false)[0];
+  }
+
+  #divideAt(start: Position): void {
+    const segments = this.#segments;
+    if (segments.length >= MAX_SEGMENTS) segments.splice(1 + randomBelow(segments.length - 1), 1);
+    const index = firstPlace(segments.length, (i) => (segments[i] as Segment).start >= start);
+    if (segments[index]?.start !== start) segments.splice(index, 0, { start, next: start, passed: 0 });
+  }
+
+  /** Up to `limit` rows before `end`, and the position of the next one if there are more. */
+  #walk(from: Position, end: Position | undefined, limit: number, withRemoved = true): [FoundRow[], Position?] {
+    const rows: FoundRow[] = [];
+    if (end !== undefined && from >= end) return [rows];
+    const [first, last] = [keyAt(from), end === undefined ? undefined : keyAt(end)];
+    const lastDatabase = Math.min(last?.database ?? DATABASES, this.#space.hasDatabases ? DATABASES - 1 : 0);
+    for (let database = first.database; database <= lastDatabase; database++) {
+      const query = {
+        ...(database === first.database && { start: first.key }),
+        ...(database === last?.database && { end: last.key, includeEnd: false }),
+      };
+      for (const { key, stored } of this.#space.rowsOf(database).rows({ ...query, keysOnly: true, withRemoved })) {
+        if (rows.length === limit) return [rows, positionOf(database, key)];
+        rows.push({ database, key, isRemoved: stored === REMOVED });
+      }
+    }
+    return [rows];
+  }
+}

@@ -1,0 +1,182 @@
+/**
+ * Chooses the keys to evict, as Redis does: it looks at a few keys for each one that it takes, and keeps the best of them
+ * in a pool. The keys come from the sampler in runs of neighbours, so the pool is larger than Redis' and is filled from
+ * many runs at once.
+ */
+import { KvStoreError } from "../../errors.ts";
+import { usageOf } from "../../store/collections/encodings.ts";
+import { decode, isPacked } from "../../store/collections/head.ts";
+import { areaOf, keyIn } from "../../store/databases/area-rows.ts";
+import { FIRST_DIRECTORY, MAIN_AREA, readDirectory } from "../../store/databases/directory.ts";
+import type { Store } from "../../store/store.ts";
+import { ROW_BYTES } from "../../store/tally.ts";
+import { expiryIn, isCollection, isExpired } from "../../store/value.ts";
+import { type Accesses, idOf } from "./accesses.ts";
+import { type FoundKey, keyAt, type Position, positionOf, type Sampler } from "./sampler.ts";
+import type { Policy } from "./settings.ts";
+
+export interface Victim extends FoundKey {
+  /** About what its removal frees. */
+  readonly sizeBytes: number;
+}
+
+type Candidate = readonly [position: Position, rank: number];
+
+const POOL_KEYS = 1024;
+/** The most rows and draws for filling the pool once, which takes some milliseconds. */
+const MAX_ROWS = 8192;
+const MAX_DRAWS = 256;
+/** If fewer keys than one in this many expire, they are found by the index of expiries. */
+const SPARSE = 8;
+/** The most that a member of a collection takes beside its bytes. Too high an estimate only leads to another step. */
+const MEMBER_BYTES = 2 * ROW_BYTES;
+
+export class Victims {
+  readonly #store: Pick<Store, "fence" | "reader" | "written" | "nextExpiry">;
+  readonly #accesses: Accesses;
+  readonly #sampler: Sampler;
+  readonly #policy: Policy;
+  readonly #samples: number;
+  /** The best candidate is last. */
+  #pool: Candidate[] = [];
+  /** How many of the keys that were looked at are not yet paid for by evictions. */
+  #credit = 0;
+  /** Taken in this step, but still in the data. */
+  readonly #taken = new Set<Position>();
+
+  constructor(
+    store: Pick<Store, "fence" | "reader" | "written" | "nextExpiry">,
+    { accesses, sampler }: { readonly accesses: Accesses; readonly sampler: Sampler },
+    policy: Policy,
+    samples: number,
+  ) {
+    this.#store = store;
+    this.#accesses = accesses;
+    this.#sampler = sampler;
+    this.#policy = policy;
+    this.#samples = samples;
+    accesses.order = policy.order === "lfu" ? "lfu" : "lru";
+  }
+
+  /** Whether the policy allows any key to be evicted. */
+  get hasAny(): boolean {
+    return this.#best() !== undefined;
+  }
+
+  /** Yields keys until there are no more. The data must not change meanwhile. */
+  *take(): Generator<Victim> {
+    try {
+      for (let found = this.#best(); found; found = this.#best()) {
+        this.#taken.add((this.#pool.pop() as Candidate)[0]);
+        this.#credit -= this.#samples;
+        yield { database: found.database, key: found.key, sizeBytes: this.#sizeOf(found) };
+      }
+    } finally {
+      this.#taken.clear();
+    }
+  }
+
+  /** Leaves it at the end of the pool. */
+  #best(): (FoundKey & { readonly stored: Buffer }) | undefined {
+    const best = this.#credit > 0 ? this.#bestOfPool() : undefined;
+    if (best) return best;
+    this.#fill();
+    return this.#bestOfPool();
+  }
+
+  /** Drops the candidates before it that were removed, used or changed since they were drawn. */
+  #bestOfPool(): (FoundKey & { readonly stored: Buffer }) | undefined {
+    const { now } = this.#store.reader();
+    for (let last = this.#pool.at(-1); last; last = this.#pool.at(-1)) {
+      const { database, key } = keyAt(last[0]);
+      const stored = this.#outlineOf({ database, key });
+      const rank = stored && !isExpired(stored, now) ? this.#rankOf({ database, key }, stored) : undefined;
+      if (rank !== undefined && (rank <= last[1] || this.#policy.order === "random"))
+        return { database, key, stored: stored as Buffer };
+      this.#pool.pop();
+    }
+    return undefined;
+  }
+
+  /** The lower, the sooner the key goes. Undefined if it may not be evicted. */
+  #rankOf({ database, key }: FoundKey, known?: Buffer): number | undefined {
+    const { isVolatile, order } = this.#policy;
+    if (!this.#store.fence.isOpen(key)) return undefined;
+    const stored = isVolatile ? (known ?? this.#outlineOf({ database, key })) : undefined;
+    const expiresAt = stored && expiryIn(stored);
+    if (isVolatile && expiresAt === undefined) return undefined;
+    if (order === "ttl") return expiresAt;
+    return order === "random" ? Math.random() : this.#accesses.rankOf(idOf(database, key));
+  }
+
+  #outlineOf({ database, key }: FoundKey): Buffer | undefined {
+    return unlessDamaged(() => this.#store.fence.space.rowsOf(database).outline(key));
+  }
+
+  #fill(): void {
+    const fresh = new Map<Position, number>();
+    for (const source of this.#sources()) if (fresh.size === 0) this.#rank(source(), fresh);
+    const older = this.#pool.filter(([position]) => !fresh.has(position));
+    this.#pool = [...older, ...fresh].sort((a, b) => b[1] - a[1]).slice(-POOL_KEYS);
+    this.#credit = fresh.size;
+  }
+
+  /** The second is for when the first has no key that may be evicted. Of few keys, all are looked at. */
+  #sources(): readonly (() => Iterable<FoundKey>)[] {
+    const { size, expiring } = this.#store.written;
+    const [first, soonest] = [() => this.#sampler.first(MAX_ROWS), () => this.#soonest()];
+    const drawn = Math.max(size, this.#accesses.size) > POOL_KEYS ? () => this.#drawn() : first;
+    if (!this.#policy.isVolatile) return [drawn, first];
+    if (this.#store.nextExpiry() === undefined) return [];
+    return this.#policy.order === "ttl" || expiring * SPARSE < size ? [soonest, drawn] : [drawn, soonest];
+  }
+
+  #rank(keys: Iterable<FoundKey>, ranks: Map<Position, number>): void {
+    let left = POOL_KEYS;
+    for (const found of keys) {
+      const position = positionOf(found.database, found.key);
+      const rank = this.#taken.has(position) ? undefined : this.#rankOf(found);
+      if (rank === undefined) continue;
+      ranks.set(position, rank);
+      if (--left === 0) return;
+    }
+  }
+
+  *#drawn(): Generator<FoundKey> {
+    for (let left = MAX_DRAWS; left > 0; left--) yield* this.#sampler.draw();
+  }
+
+  /** The keys that expire first, in all databases. */
+  *#soonest(): Generator<FoundKey> {
+    const { keys, space } = this.#store.fence;
+    const { areas } = readDirectory(space.parts) ?? FIRST_DIRECTORY;
+    const found: (FoundKey & { readonly expiresAt: number })[] = [];
+    for (const table of space.hasDatabases ? [keys, space.parts] : [keys]) {
+      const end = found.length + POOL_KEYS + this.#taken.size;
+      for (const { key, expiresAt } of table.byExpiry()) {
+        const database = areas.indexOf(table === keys ? MAIN_AREA : (areaOf(key) as number));
+        if (found.push({ database, key: table === keys ? key : keyIn(key), expiresAt }) === end) break;
+      }
+    }
+    yield* found.filter(({ database }) => database >= 0).sort((a, b) => a.expiresAt - b.expiresAt);
+  }
+
+  #sizeOf({ database, key, stored }: FoundKey & { readonly stored: Buffer }): number {
+    const { space } = this.#store.fence;
+    const sizeBytes = space.rowsOf(database).bytesOf(key);
+    const head = isCollection(stored) ? decode(stored) : undefined;
+    if (!head || isPacked(head)) return sizeBytes;
+    const partsBytes = unlessDamaged(() => usageOf(space.database(database), key, stored)) ?? 0;
+    return sizeBytes + partsBytes + head.size * MEMBER_BYTES;
+  }
+}
+
+/** A damaged row that nobody has asked for must not end the primary. */
+function unlessDamaged<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof KvStoreError && error.code === "damaged") return undefined;
+    throw error;
+  }
+}

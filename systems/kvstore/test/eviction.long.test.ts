@@ -1,0 +1,181 @@
+/** Eviction under load, in a group, and the count of bytes that it relies on. */
+import { until } from "@coracle/testing";
+import fc from "fast-check";
+import { describe, expect, it } from "vitest";
+import { Accesses } from "../src/server/eviction/accesses.ts";
+import { NO_EVICTION } from "../src/server/eviction/settings.ts";
+import { workLimitsOf } from "../src/server/work-limits.ts";
+import { applyChange, type ShardRecord } from "../src/shards/record.ts";
+import { slotOf } from "../src/shards/slot.ts";
+import type { Store } from "../src/store/store.ts";
+import { ROW_BYTES, Tally } from "../src/store/tally.ts";
+import { ask, type Words, wordsOf } from "./support/beside.ts";
+import { Group } from "./support/group.ts";
+import { type SoloServer, startSolo } from "./support/solo-server.ts";
+
+const KIB = 1024;
+const many = <T>(length: number, make: (i: number) => T): T[] => Array.from({ length }, (_, i) => make(i));
+const lru = (maxmemory: number) => ({
+  eviction: { ...NO_EVICTION, maxmemory, maxmemoryPolicy: "allkeys-lru" as const },
+});
+const usedBy = ({ server }: Pick<SoloServer, "server">): number => server.eviction.evictor?.usedBytes ?? Number.NaN;
+
+/** Reads all rows. */
+function bytesIn({ fence }: Store): number {
+  const rows = [...fence.keys.rows({}), ...fence.space.parts.rows({})];
+  return rows.reduce((sum, { key, stored }) => sum + ROW_BYTES + key.length + stored.length, 0);
+}
+
+describe("the count of bytes", () => {
+  const members = (key: number, count: number) => many(count, (i) => `${key} member ${i}`);
+  const changes = fc
+    .tuple(fc.nat(3), fc.integer({ min: 1, max: 700 }), fc.nat(13))
+    .map(
+      ([key, n, kind]): Words =>
+        [
+          ["set", `text${key}`, "v".repeat(n * 150), "ex", "1000"],
+          ["rpush", `list${key}`, ...members(key, n)],
+          ["lpop", `list${key}`, `${n}`],
+          ["lset", `list${key}`, "0", "v".repeat(n)],
+          ["zadd", `sorted${key}`, ...members(key, n).flatMap((name, i) => [`${(i * n) % 97}`, name])],
+          ["zremrangebyrank", `sorted${key}`, "0", `${n}`],
+          ["zunionstore", `sorted${key}`, "2", "sorted0", "sorted1"],
+          ["hset", `hash${key}`, ...members(key, 2 * n)],
+          ["hexpire", `hash${key}`, "1000", "fields", "1", `${key} member 0`],
+          ["xadd", `stream${key}`, "maxlen", "3", "*", "f", "v".repeat(n)],
+          ["del", `text${key}`, `list${key}`, `hash${key}`],
+          ["move", `list${key}`, "1"],
+          ["swapdb", "0", "1"],
+          [n % 4 === 0 ? "flushall" : "flushdb"],
+        ][kind] as Words,
+    );
+
+  it("is exact after any changes, also those during its walk and those of long writes", async () => {
+    await using solo = await startSolo({ workLimits: { ...workLimitsOf(), longSteps: 5000 } });
+    const { keys, space } = solo.store.fence;
+    for (const commands of fc.sample(fc.array(changes, { minLength: 20, maxLength: 20 }), 6)) {
+      const tallies = [new Tally(keys), new Tally(space.parts)] as const;
+      [keys.tally, space.parts.tally] = tallies;
+      for (const [i, words] of commands.entries()) {
+        await ask(solo.server.port, words);
+        if (i % 7 === 0) await solo.store.flush();
+        for (const tally of tallies) tally.advance(tally === keys.tally ? 1 : 100);
+      }
+      for (const tally of tallies) tally.advance(Number.POSITIVE_INFINITY);
+      expect(tallies[0].bytes + tallies[1].bytes).toBe(bytesIn(solo.store));
+    }
+  });
+});
+
+describe("the table of accesses", () => {
+  it("stays within its memory, and forgets the keys that were used longest ago", () => {
+    const accesses = new Accesses(256 * KIB, () => 1000);
+    const idOf = (i: number): number => Math.imul(i, 0x9e3779b1);
+    for (let i = 0; i < 100_000; i++) accesses.set(idOf(i));
+    expect(accesses.sizeBytes).toBeLessThanOrEqual(256 * KIB);
+    const known = (from: number): number => many(1000, (i) => accesses.rankOf(idOf(from + i))).filter(Boolean).length;
+    expect([known(0), known(99_000)]).toEqual([0, 1000]);
+  });
+
+  it("lets a frequency fall by one in each idle minute", () => {
+    let now = 60_000;
+    const accesses = new Accesses(KIB, () => now);
+    accesses.set(1, { frequency: 20 });
+    now += 3 * 60_000;
+    expect(accesses.of(1)).toEqual({ idleMs: 180_000, frequency: 17 });
+  });
+});
+
+describe("eviction", () => {
+  it("keeps up with writers that never pause, and spares the keys in use", async () => {
+    await using solo = await startSolo(lru(512 * KIB));
+    const { port } = solo.server;
+    const hot = many(200, (i) => `a-hot:${i}`);
+    let peakBytes = 0;
+    const listener = solo.store.onChange;
+    solo.store.onChange = (...change) => {
+      peakBytes = Math.max(peakBytes, usedBy(solo));
+      listener?.(...change);
+    };
+    await ask(port, ...hot.map((key) => ["set", key, "v"]));
+    for (let round = 0; round < 20; round++) {
+      const writes = (writer: number) => many(200, (i) => ["set", `new:${round}:${writer}:${i}`, "v".repeat(100)]);
+      await Promise.all(many(4, (writer) => ask(port, ["mget", ...hot], ...writes(writer))));
+    }
+    // Each write of 15 times the others' size needs as many evictions.
+    await ask(port, ...many(20, (i) => ["set", `wide:${i}`, "v".repeat(2000)]));
+    expect(await ask(port, ["exists", ...hot])).toEqual([":200"]);
+    // The bound, and one round of writes.
+    expect(peakBytes).toBeLessThan((512 + 128) * KIB);
+    await until(() => usedBy(solo) <= 512 * KIB);
+    expect(usedBy(solo)).toBeGreaterThan(500 * KIB);
+  });
+
+  it("holds back writers whose values each need more than one round of evictions", async () => {
+    await using solo = await startSolo(lru(1024 * KIB));
+    const small = (from: number): Words => ["mset", ...many(10_000, (i) => [`${from + i}`, "v"]).flat()];
+    await ask(solo.server.port, ...[0, 10_000, 20_000, 30_000].map(small));
+    for (const key of ["a", "b", "c"]) {
+      expect(await ask(solo.server.port, ["set", key, "v".repeat(250 * KIB)])).toEqual(["+OK"]);
+      expect(usedBy(solo)).toBeLessThan((1024 + 260) * KIB);
+    }
+  });
+
+  it("frees a large collection in slices, and takes no other key meanwhile", async () => {
+    await using solo = await startSolo(lru(1024 * KIB));
+    const { port } = solo.server;
+    await ask(
+      port,
+      ["sadd", "large", ...many(10_000, (i) => `member ${i}`)],
+      ...many(100, (i) => ["set", `${i}`, "v"]),
+    );
+    const before = solo.log.entries;
+    await ask(port, wordsOf("config set maxmemory 10kb"));
+    await until(() => usedBy(solo) <= 10 * KIB);
+    expect(await ask(port, ["exists", "large"], ["dbsize"])).toEqual([":0", ":100"]);
+    expect(solo.log.entries - before).toBeGreaterThan(4);
+  });
+
+  it("spares the keys of slots that are being handed over", async () => {
+    await using solo = await startSolo(lru(1024 * KIB));
+    const keys = many(200, (i) => `key:${i}`);
+    await ask(solo.server.port, ...keys.map((key) => ["set", key, "v"]));
+    const record = applyChange(undefined, { type: "join", storeId: "s", shard: 0, incarnation: "a" }) as ShardRecord;
+    const move = {
+      id: "m",
+      from: 0,
+      to: 1,
+      slots: [[0, 8191]],
+      epoch: 2,
+      source: "a",
+      target: "b",
+      begunIn: 2,
+    } as const;
+    solo.store.fence.write({ ...record, outgoing: { move, stage: "frozen" } });
+    await ask(solo.server.port, wordsOf("config set maxmemory 1"));
+    await until(() => solo.server.eviction.evictor?.isFull);
+    const left = [...solo.store.fence.keys.rows({})].map(({ key }) => String(key));
+    expect(left).toEqual(keys.filter((key) => slotOf(Buffer.from(key)) <= 8191).sort());
+    expect(solo.store.fence.record?.outgoing?.stage).toBe("frozen");
+  });
+
+  it("leaves all members with the same keys, and goes on after a failover", async () => {
+    await using group = await Group.create("--maxmemory", "64kb", "--maxmemory-policy", "allkeys-lru");
+    group.leaseMs = 30_000;
+    for (const id of ["kv-0", "kv-1", "kv-2"]) await group.start(id);
+    const keysOf = ({ fence }: Store): string => [...fence.keys.rows({})].map(({ key }) => key).join();
+    for (const prefix of ["first", "second"]) {
+      const primary = await group.primary();
+      const { log, store, server } = primary.replica;
+      await until(() => log.status().inSync.length >= group.members.length);
+      for (let part = 0; part < 10; part++)
+        await ask(server.port, ...many(100, (i) => ["set", `${prefix}:${part}:${i}`, "v".repeat(100)]));
+      await until(() => usedBy(primary.replica) <= 64 * KIB);
+      await until(() => group.members.every(({ replica }) => keysOf(replica.store) === keysOf(store)));
+      expect(group.members.map(({ replica }) => usedBy(replica))).toEqual(group.members.map(() => bytesIn(store)));
+      expect(await ask(server.port, ["exists", ...many(100, (i) => `${prefix}:9:${i}`)])).toEqual([":100"]);
+      expect(server.stats.evictedKeys).toBeGreaterThan(400);
+      await primary.stop();
+    }
+  });
+});

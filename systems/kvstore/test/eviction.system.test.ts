@@ -1,0 +1,167 @@
+/** `maxmemory`: what is counted, which keys go, and what is refused. */
+import { until } from "@coracle/testing";
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { ask, type Words, wordsOf } from "./support/beside.ts";
+import { Line } from "./support/line.ts";
+import { type SoloServer, startSolo } from "./support/solo-server.ts";
+
+const OOM = "-OOM command not allowed when used memory > 'maxmemory'.";
+const VALUE = "v".repeat(100);
+
+let solo: SoloServer;
+beforeAll(async () => {
+  solo = await startSolo();
+});
+afterAll(() => solo[Symbol.asyncDispose]());
+beforeEach(() => say("config set maxmemory 0 maxmemory-policy noeviction", "flushall", "config resetstat"));
+
+const say = (...lines: string[]): Promise<string[]> => ask(solo.server.port, ...lines.map(wordsOf));
+const names = (prefix: string, count: number): string[] =>
+  Array.from({ length: count }, (_, i) => `${prefix}:${String(i).padStart(4, "0")}`);
+const each = (keys: readonly string[], make: (key: string, i: number) => Words) =>
+  ask(solo.server.port, ...keys.map(make));
+const existing = async (keys: readonly string[]): Promise<number> =>
+  Number((await ask(solo.server.port, ["exists", ...keys]))[0]?.slice(1));
+
+async function info(field: string): Promise<number> {
+  return Number(new RegExp(`\\n${field}:(\\d+)`).exec(String(await say("info")))?.[1]);
+}
+
+/** Lowers the bound to this share of the data, and waits until the data is within it. */
+async function shrinkTo(share: number): Promise<void> {
+  const bound = Math.floor((await info("used_memory_dataset")) * share);
+  await say(`config set maxmemory ${bound}`);
+  await until(async () => (await info("used_memory_dataset")) <= bound, "eviction");
+}
+
+describe("the settings", () => {
+  it("take Redis' notation, and refuse what it refuses", async () => {
+    expect(
+      await say(
+        "config set maxmemory 2mb maxmemory-policy ALLKEYS-LRU maxmemory-samples 10",
+        "config set maxmemory 3k maxmemory-samples 65",
+        "config set maxmemory 2Gi",
+        "config set maxmemory-policy lru",
+        "config get maxmemory*",
+        "config set maxmemory-samples 5",
+      ),
+    ).toEqual([
+      "+OK",
+      expect.stringMatching(/'maxmemory-samples'\) - argument must be between 1 and 64/),
+      expect.stringMatching(/argument must be a memory value/),
+      expect.stringMatching(/must be one of the following: volatile-lru/),
+      "*6 [$9 maxmemory, $7 2097152, $16 maxmemory-policy, $11 allkeys-lru, $17 maxmemory-samples, $2 10]",
+      "+OK",
+    ]);
+  });
+
+  it("count keys, values and 17 bytes for each, and nothing without a bound", async () => {
+    await say("set key value");
+    expect([await info("used_memory_dataset"), solo.store.fence.keys.tally]).toEqual([Number.NaN, undefined]);
+    expect((await say("object freq key"))[0]).toMatch(/only while maxmemory is set/);
+    await say("config set maxmemory 1mb", "set other 12", "append key s");
+    expect(await info("used_memory_dataset")).toBe(3 + 6 + 17 + (5 + 2 + 17));
+  });
+});
+
+describe("a policy", () => {
+  const [hot, cold, lasting] = [names("hot", 50), names("cold", 450), names("lasting", 100)];
+  const fill = async (policy: string): Promise<void> => {
+    await say(`config set maxmemory 1gb maxmemory-policy ${policy}`);
+    await each(lasting, (key) => ["set", key, VALUE]);
+    await each([...hot, ...cold], (key, i) => ["set", key, VALUE, "ex", `${100_000 - i}`]);
+  };
+
+  it.each(["allkeys-lru", "volatile-lru"])("%s keeps what was read last, also by scripts", async (policy) => {
+    await fill(policy);
+    await each(hot, (key, i) => (i % 2 ? ["get", key] : ["eval", "return redis.call('get', KEYS[1])", "1", key]));
+    // Looking at a key is no use of it.
+    await each(cold, (key) => ["ttl", key]);
+    await shrinkTo(0.5);
+    expect(await existing(hot)).toBe(50);
+    expect(await existing(lasting)).toBe(policy === "volatile-lru" ? 100 : 0);
+    expect(await info("evicted_keys")).toBe(600 - (await existing([...hot, ...cold, ...lasting])));
+  });
+
+  it.each(["allkeys-lfu", "volatile-lfu"])("%s keeps what is read often, though others came later", async (policy) => {
+    await fill(policy);
+    const payload = String((await say("dump hot:0000"))[0]).replace(/^\$\d+ /, "");
+    await each(hot, (key) => ["restore", key, "100000000", payload, "replace", "freq", "50"]);
+    await each([...cold, ...lasting], (key) => ["get", key]);
+    await shrinkTo(0.5);
+    expect(await existing(hot)).toBe(50);
+    expect(await existing(policy === "volatile-lfu" ? cold : [...cold, ...lasting])).toBeLessThan(260);
+  });
+
+  it("volatile-ttl takes those that expire first", async () => {
+    await fill("volatile-ttl");
+    await shrinkTo(0.5);
+    expect([await existing([...hot, ...lasting, ...cold.slice(0, 100)]), await existing(cold.slice(200))]).toEqual([
+      250, 0,
+    ]);
+  });
+
+  it.each(["allkeys-random", "volatile-random"])("%s takes no more than it must", async (policy) => {
+    await fill(policy);
+    await shrinkTo(0.5);
+    expect(await existing([...hot, ...cold, ...lasting])).toBeGreaterThan(290);
+    expect((await existing(lasting)) === 100).toBe(policy === "volatile-random");
+  });
+
+  it.each(["allkeys-lru", "volatile-ttl"])("%s evicts in all databases, and tells listeners", async (policy) => {
+    using listener = await Line.open(solo.server.port);
+    await listener.say("psubscribe __keyevent@*__:*");
+    await say(`config set maxmemory 1gb maxmemory-policy ${policy}`);
+    await say("select 15", `set old ${VALUE.repeat(10)} ex 1000`, "select 0", "set new v ex 2000", "set gone v");
+    await say("config set notify-keyspace-events Eeg", "del gone");
+    await shrinkTo(0.5);
+    await say("config set notify-keyspace-events g");
+    const events = (await listener.say("ping")).flatMap((line) => /__keyevent@\d.*/.exec(line) ?? []);
+    expect(events).toEqual(["__keyevent@0__:del, $4 gone]", "__keyevent@15__:evicted, $3 old]"]);
+  });
+});
+
+describe("OBJECT", () => {
+  it("tells idle time and frequency, without changing them", async () => {
+    await say("config set maxmemory 1gb", "set key v");
+    const payload = String((await say("dump key"))[0]).replace(/^\$\d+ /, "");
+    await ask(solo.server.port, ["restore", "idle", "0", payload, "idletime", "1000000"]);
+    const number = async (line: string): Promise<number> => Number((await say(line))[0]?.slice(1));
+    for (const _ of [1, 2]) expect(await number("object idletime idle")).toBeGreaterThanOrEqual(1_000_000);
+    await say(...Array.from({ length: 500 }, () => "get idle"));
+    expect(await number("object idletime idle")).toBeLessThan(1000);
+    expect(await number("object freq idle")).toBeGreaterThan(7);
+    expect(await say("object freq missing")).toEqual(["$-1"]);
+  });
+});
+
+describe.each(["noeviction", "volatile-lru"])("a store that is full under %s", (policy) => {
+  beforeEach(() =>
+    say(`set big ${VALUE.repeat(100)}`, "rpush jobs 1 2 3", `config set maxmemory 5000 maxmemory-policy ${policy}`),
+  );
+
+  it("refuses what needs room, and takes reads and removals", async () => {
+    expect(await say("set a 1", "lpush jobs 0", "blmove jobs other left left 1")).toEqual([OOM, OOM, OOM]);
+    expect(await say("llen jobs", "blpop jobs 1", "rename jobs work", "del big")).toEqual([
+      ...[":3", "*2 [$4 jobs, $1 1]", "+OK", ":1"],
+    ]);
+    expect(await say("set a 1")).toEqual(["+OK"]);
+  });
+
+  it("runs no part of a transaction that needs room", async () => {
+    expect(await say("multi", "lpop jobs", "set a 1", "exec", "llen jobs")).toEqual([
+      ...["+OK", "+QUEUED", OOM, expect.stringMatching(/^-EXECABORT/), ":3"],
+    ]);
+  });
+
+  it("refuses a script's first write, but does not stop one halfway", async () => {
+    const script = (text: string): Words => ["eval", text, "0"];
+    const set = "return redis.call('set', 'a', 1)";
+    expect(
+      await ask(
+        solo.server.port,
+        ...[set, `redis.call('lpop', 'jobs') ${set}`, `#!lua\nreturn 1`, `#!lua flags=allow-oom\n${set}`].map(script),
+      ),
+    ).toEqual([expect.stringContaining(OOM), "+OK", OOM, "+OK"]);
+  });
+});
