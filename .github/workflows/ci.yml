@@ -61,6 +61,10 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
+      # .ci/run installs versions of Redis and Valkey with it that Debian does not have.
+      - run: |
+          docker run --rm --entrypoint cat mambaorg/micromamba:2 /bin/micromamba >"$RUNNER_TEMP/micromamba"
+          chmod +x "$RUNNER_TEMP/micromamba"
       # Runs in Debian, because .ci/run installs Debian's packages. kubectl and helm come from the runner. The container
       # is privileged, because pods of the embedded cluster get mount and host-name namespaces.
       - run: >
@@ -68,6 +72,7 @@ jobs:
           --volume "$PWD:/src" --workdir /src
           --volume "$(command -v kubectl):/usr/local/bin/kubectl:ro"
           --volume "$(command -v helm):/usr/local/bin/helm:ro"
+          --volume "$RUNNER_TEMP/micromamba:/usr/local/bin/micromamba:ro"
           "node:$NODE_VERSION-bookworm"
           sh -c 'git config --global --add safe.directory /src && .ci/run'
         env:

@@ -9,8 +9,9 @@ beforeAll(async () => {
 });
 afterAll(() => solo[Symbol.asyncDispose]());
 
-const DENIED_KEY = "-NOPERM this user has no permissions to access one of the keys used as arguments";
-const deniedCommand = (name: string) => `-NOPERM this user has no permissions to run the '${name}' command`;
+const DENIED_KEY = "-NOPERM No permissions to access a key";
+const deniedCommand = (user: string, name: string) =>
+  `-NOPERM User ${user} has no permissions to run the '${name}' command`;
 
 /** Opens a connection of the administrator, and one of a user with these rights. */
 async function withUser(name: string, rules: string): Promise<{ admin: Line; user: Line }> {
@@ -28,7 +29,7 @@ it("may name its keys and run its commands, and no others", async () => {
   expect(await user.say("set shared:1 x")).toEqual([DENIED_KEY]);
   expect(await user.say("copy shared:1 own:2")).toEqual([":1"]);
   expect(await user.say("copy own:1 shared:2")).toEqual([DENIED_KEY]);
-  expect(await user.say("del own:1")).toEqual([deniedCommand("del")]);
+  expect(await user.say("del own:1")).toEqual([deniedCommand("reader", "del")]);
   // These commands have keys in unusual places, or affect keys that they don't name.
   expect(await user.say("sort own:list store secret")).toEqual([DENIED_KEY]);
   expect(await user.say("sort own:list by secret*")).toEqual([
@@ -55,11 +56,13 @@ it("hears of the right that came furthest, if none is enough", async () => {
 
 it("is held to its rights in scripts, functions and transactions", async () => {
   const { admin, user } = await withUser("scripter", "~own:* +@scripting +get +set +@transaction");
-  const denied = "The user executing the script can't access at least one of the keys";
+  const denied = "ACL failure in script: No permissions to access a key";
   for (const name of ["get", "GET"])
     expect((await user.say(`eval "return redis.call('${name}', 'secret')" 0`))[0]).toContain(denied);
   expect((await user.say(`eval "return redis.call('get', KEYS[1])" 1 secret`))[0]).toBe(DENIED_KEY);
-  expect((await user.say(`eval "return redis.call('del', 'own:1')" 0`))[0]).toContain("can't run this command");
+  expect((await user.say(`eval "return redis.call('del', 'own:1')" 0`))[0]).toContain(
+    "no permissions to run the 'del' command",
+  );
   expect(await user.say(`eval "return redis.call('set', 'own:1', 1)" 0`)).toEqual(["+OK"]);
   await user.say("multi");
   await user.say("set own:1 2");
@@ -71,9 +74,7 @@ it("is held to its rights in scripts, functions and transactions", async () => {
 
 it("is cut off from channels that it may not hear any more, and when it is removed", async () => {
   const { admin, user } = await withUser("listener", "&news:* +@pubsub");
-  expect(await user.say("subscribe secret")).toEqual([
-    "-NOPERM this user has no permissions to access one of the channels used as arguments",
-  ]);
+  expect(await user.say("subscribe secret")).toEqual(["-NOPERM No permissions to access a channel"]);
   expect((await user.say("psubscribe news:*"))[0]).toContain("psubscribe");
   await admin.say("acl setuser listener resetchannels &other:*");
   await user.closed();
@@ -86,9 +87,18 @@ it("loses its rights at the next command, whoever is told", async () => {
   const { admin, user } = await withUser("worker", "~* +@all");
   expect(await user.say("set x 1")).toEqual(["+OK"]);
   await admin.say("acl setuser worker -@all +ping");
-  expect(await user.say("set x 2")).toEqual([deniedCommand("set")]);
+  expect(await user.say("set x 2")).toEqual([deniedCommand("worker", "set")]);
   expect((await admin.say("acl log 1"))[0]).toMatch(/command.*toplevel.*\$3 set.*worker/);
   await admin.say("acl setuser worker off");
   using other = await Line.open(solo.server.port);
   expect((await other.say("auth worker secret"))[0]).toContain("-WRONGPASS");
+});
+
+it("takes nothing if it has lost its rights while it waited", async () => {
+  const { admin, user } = await withUser("waiter", "~jobs +blpop");
+  const answer = user.say("blpop jobs 0");
+  await expect.poll(async () => (await admin.say("info clients"))[0]).toContain("blocked_clients:1");
+  await admin.say("acl setuser waiter resetkeys");
+  await admin.say("rpush jobs one");
+  expect([await answer, await admin.say("llen jobs")]).toEqual([[DENIED_KEY], [":1"]]);
 });

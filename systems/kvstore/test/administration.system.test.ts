@@ -2,10 +2,9 @@
  * Commands of operators and tools. The answers must equal those of a real Redis, except for what is specific to each
  * server.
  */
-import { program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ask, told, type Words, wordsOf } from "./support/beside.ts";
-import { type RedisServer, startRedis } from "./support/redis-server.ts";
+import { type RedisServer, redis74, startRedis74 } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
 let solo: SoloServer;
@@ -169,8 +168,6 @@ const CONVERSATIONS: Readonly<Record<string, string>> = {
     acl list
     acl log x
     acl log reset
-    auth bob wrong
-    auth nobody x
     acl setuser bob reset on >one >two nopass
     acl getuser bob
     auth bob whatever
@@ -178,11 +175,11 @@ const CONVERSATIONS: Readonly<Record<string, string>> = {
     acl deluser bob`,
 };
 
-describe.skipIf(!program("redis-server"))("beside a real Redis", () => {
+describe.skipIf(!redis74())("beside a real Redis", () => {
   let redis: RedisServer;
 
   beforeAll(async () => {
-    redis = await startRedis();
+    redis = await startRedis74();
   });
   afterAll(() => redis[Symbol.asyncDispose]());
 

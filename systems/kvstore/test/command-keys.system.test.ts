@@ -1,9 +1,8 @@
 /** Cluster clients, users' rights and the router all depend on which arguments of a command are its keys. */
-import { program } from "@coracle/testing";
 import { expect, it } from "vitest";
 import { ask, told, wordsOf } from "./support/beside.ts";
 import * as calls from "./support/bounded-calls.ts";
-import { startRedis } from "./support/redis-server.ts";
+import { redis74, startRedis74 } from "./support/redis-server.ts";
 import { startSolo } from "./support/solo-server.ts";
 
 /** Where an argument looks like an option, or a count is wrong. */
@@ -14,8 +13,8 @@ const MISLEADING = [
   ...["eval x 0 a", "evalsha x 2 a b c", "fcall_ro f 1 a b", "restore a 0 x", "watch a b", "xinfo groups a"],
 ];
 
-it.skipIf(!program("redis-server"))("the keys of every command are those that Redis finds", async () => {
-  await using redis = await startRedis();
+it.skipIf(!redis74())("the keys of every command are those that Redis finds", async () => {
+  await using redis = await startRedis74();
   await using solo = await startSolo();
   const { REFUSED_READS, WALKING_READS, SMALL_READS, REFUSED_WRITES, SMALL_WRITES } = calls;
   const lines = [REFUSED_READS, WALKING_READS, SMALL_READS, REFUSED_WRITES, SMALL_WRITES, MISLEADING].flat();

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { LogStatus } from "@coracle/lease-log";
-import { program, until } from "@coracle/testing";
+import { until } from "@coracle/testing";
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { restore } from "../src/cli/restore.ts";
@@ -15,7 +15,7 @@ import { storedValue } from "../src/store/value.ts";
 import { KNOWS_DATABASES } from "../src/store/versions.ts";
 import { ask, wordsOf } from "./support/beside.ts";
 import { Line } from "./support/line.ts";
-import { type RedisServer, startRedis } from "./support/redis-server.ts";
+import { type RedisServer, redis74, startRedis74 } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
 const linesIn = (text: string): string[] => text.split(/\s*[|\n]\s*/).filter(Boolean);
@@ -81,10 +81,10 @@ const comparable = (answer: string): string =>
     ? String(answer.match(/ db=\d+/g)?.sort())
     : answer.replace(/^\$\d+ # |avg_ttl=\S+|^\+[\d.]+ (?=\[)| 127[\d.:]+/g, "");
 
-describe.skipIf(!program("redis-server"))("answers as Redis does:", () => {
+describe.skipIf(!redis74())("answers as Redis does:", () => {
   let redis: RedisServer;
   beforeAll(async () => {
-    redis = await startRedis();
+    redis = await startRedis74();
   });
   afterEach(() => say(redis.port, "flushall"));
   afterAll(() => redis[Symbol.asyncDispose]());

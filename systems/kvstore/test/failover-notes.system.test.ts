@@ -32,6 +32,6 @@ it("functions and users outlive the primary, and clients that track keys don't g
   expect(await ask(portOf(next), ["auth", "bob", "secret"], ["fcall", "double", "0", "21"], ["get", "x"])).toEqual([
     "+OK",
     ":42",
-    "-NOPERM this user has no permissions to run the 'get' command",
+    "-NOPERM User bob has no permissions to run the 'get' command",
   ]);
 });

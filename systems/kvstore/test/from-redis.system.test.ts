@@ -2,13 +2,12 @@
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import { program } from "@coracle/testing";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { restore } from "../src/cli/restore.ts";
 import { ask, told } from "./support/beside.ts";
 import { ASKED, MADE } from "./support/every-type.ts";
-import { type RedisServer, startRedis } from "./support/redis-server.ts";
+import { type RedisServer, redis74, startRedis74 } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
 let dir: string;
@@ -17,11 +16,11 @@ beforeEach(async () => {
 });
 afterEach(() => rm(dir, { recursive: true, force: true }));
 
-describe.skipIf(!program("redis-server"))("all types of a Redis", () => {
+describe.skipIf(!redis74())("all types of a Redis", () => {
   let redis: RedisServer;
   let solo: SoloServer;
   beforeAll(async () => {
-    [redis, solo] = await Promise.all([startRedis(), startSolo()]);
+    [redis, solo] = await Promise.all([startRedis74(), startSolo()]);
     await ask(redis.port, ...MADE);
   });
   afterAll(async () => {
@@ -48,7 +47,7 @@ describe.skipIf(!program("redis-server"))("all types of a Redis", () => {
     await restore({ target, path: dir, replace: true, from: `redis://127.0.0.1:${redis.port}` });
     const { file, keys } = await backup({ target, dir, keep: 2, format: "rdb" });
     expect(keys).toBe(15);
-    await using other = await startRedis("--dir", dir, "--dbfilename", basename(file));
+    await using other = await startRedis74("--dir", dir, "--dbfilename", basename(file));
     const [before, after] = [await ask(redis.port, ...ASKED), await ask(other.port, ...ASKED)];
     // Every Redis since version 5 can read this version of dumps, but it doesn't contain the count of entries read.
     const shown = (answers: string[]) =>

@@ -2,13 +2,12 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { restore } from "../src/cli/restore.ts";
 import { payloadOfLibraries } from "../src/rdb/libraries.ts";
 import { ask, told, type Words } from "./support/beside.ts";
-import { type RedisServer, startRedis } from "./support/redis-server.ts";
+import { type RedisServer, redis74, startRedis74 } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
 let solo: SoloServer;
@@ -121,11 +120,11 @@ const CONVERSATIONS: Readonly<Record<string, readonly Words[]>> = {
   ],
 };
 
-describe.skipIf(!program("redis-server"))("beside a real Redis", () => {
+describe.skipIf(!redis74())("beside a real Redis", () => {
   let redis: RedisServer;
 
   beforeAll(async () => {
-    redis = await startRedis();
+    redis = await startRedis74();
   });
   afterAll(() => redis[Symbol.asyncDispose]());
 

@@ -1,11 +1,10 @@
 /** MONITOR shows what a real Redis shows. */
-import { program } from "@coracle/testing";
 import { Redis } from "ioredis";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { withoutSecrets } from "../src/server/activity/secrets.ts";
 import { ask, wordsOf } from "./support/beside.ts";
 import { Line } from "./support/line.ts";
-import { startRedis } from "./support/redis-server.ts";
+import { redis74, startRedis74 } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
 let solo: SoloServer;
@@ -48,8 +47,8 @@ async function shownBy(port: number): Promise<string[]> {
 }
 
 describe("MONITOR", () => {
-  it.skipIf(!program("redis-server"))("shows the same as Redis", async () => {
-    await using redis = await startRedis();
+  it.skipIf(!redis74())("shows the same as Redis", async () => {
+    await using redis = await startRedis74();
     const shown = await shownBy(solo.server.port);
     expect(shown).toContain(' "auth" "(redacted)"');
     expect(shown).toContain('lua "get" "a"');

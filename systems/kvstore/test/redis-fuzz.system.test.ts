@@ -1,12 +1,12 @@
 /** Random conversations must get the same answers from kvstore and from a real Redis, error texts included. */
 import { Random } from "@coracle/sim";
-import { program, testSeed } from "@coracle/testing";
+import { testSeed } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { differences } from "./support/alike.ts";
 import { framesIn } from "./support/frames.ts";
 import { conversation, type Words } from "./support/random-commands.ts";
 import { resp, talk } from "./support/raw.ts";
-import { type RedisServer, startRedis } from "./support/redis-server.ts";
+import { type RedisServer, redis74, startRedis74 } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
 /**
@@ -17,12 +17,12 @@ const RUNS = Number(process.env.REDIS_FUZZ_RUNS ?? 40);
 const SEED = Number(process.env.REDIS_FUZZ_SEED ?? testSeed);
 const LENGTH = 60;
 
-describe.skipIf(!program("redis-server"))("beside a real Redis", () => {
+describe.skipIf(!redis74())("beside a real Redis", () => {
   let redis: RedisServer;
   let solo: SoloServer;
 
   beforeAll(async () => {
-    redis = await startRedis();
+    redis = await startRedis74();
     solo = await startSolo();
   });
 

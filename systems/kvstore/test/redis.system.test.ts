@@ -1,9 +1,8 @@
 /** The same commands to kvstore and to a real Redis must get the same answers, byte for byte. */
-import { program } from "@coracle/testing";
 import { Redis } from "ioredis";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { resp, talk } from "./support/raw.ts";
-import { type RedisServer, startRedis } from "./support/redis-server.ts";
+import { type RedisServer, redis74, startRedis74 } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
 const MANY = Array.from({ length: 300 }, (_, i) => i);
@@ -42,7 +41,8 @@ const CONVERSATIONS: Readonly<Record<string, string>> = {
     MULTI | NOPE | EXEC | WATCH a | SET a 9 | MULTI | SET a 3 | EXEC | GET a | WATCH a | UNWATCH | SET a 4 | MULTI | GET a | EXEC
     MULTI | SET s x | INCR s | GET s | EXEC | MULTI | EXEC | WATCH | MULTI | WATCH a | DISCARD | MULTI | PING | ECHO hi | EXEC`,
   connection: `PING | PING hi | PING a b | ECHO hi | ECHO | SELECT 0 | SELECT 99 | SELECT x | CLIENT GETNAME | CLIENT SETNAME me | CLIENT GETNAME
-    NOSUCH | NOSUCH a b | GET | GET a b | HELLO 4 | HELLO x | AUTH x | AUTH a b | AUTH a b c | HELLO 3 AUTH nobody x | HELLO 3 FOO`,
+    NOSUCH | NOSUCH a b | GET | GET a b | HELLO 4 | HELLO x | AUTH x | AUTH a b c | HELLO 3 FOO
+    HELLO 3 SETNAME other FOO | CLIENT GETNAME | CLIENT SETINFO lib-name é | CLIENT KILL MAXAGE 0 | CLIENT KILL MAXAGE 99999`,
   clients: `CLIENT KILL 1.2.3.4:5 | CLIENT KILL ID x | CLIENT KILL ID 0 | CLIENT KILL ID 99999 | CLIENT KILL TYPE foo | CLIENT KILL USER foo
     CLIENT KILL SKIPME maybe | CLIENT KILL ADDR | CLIENT KILL FOO bar | CLIENT KILL TYPE normal | CLIENT KILL a b c | CLIENT LIST ID x
     CLIENT LIST TYPE | CLIENT LIST TYPE foo | CLIENT LIST TYPE master | CLIENT LIST ID | CLIENT LIST ID 99999 | CLIENT LIST FOO | CLIENT
@@ -64,14 +64,14 @@ const CONVERSATIONS: Readonly<Record<string, string>> = {
     BITFIELD b GET u8 0`,
   "a refused EXEC": `EXEC x | MULTI | SET a 1 | EXEC x | GET a | MULTI | CLIENT FOO | EXEC | MULTI | GET a | EXEC`,
 };
-const hasRedis = program("redis-server") !== undefined;
+const hasRedis = redis74() !== undefined;
 
 describe.skipIf(!hasRedis)("beside a real Redis", () => {
   let redis: RedisServer;
   let solo: SoloServer;
 
   beforeAll(async () => {
-    redis = await startRedis();
+    redis = await startRedis74();
     solo = await startSolo();
   });
 

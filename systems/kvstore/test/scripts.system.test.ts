@@ -1,13 +1,12 @@
 /** Scripts are compared with a real Redis: the language, the conversions and the errors. */
 import { createHash } from "node:crypto";
-import { program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { changesToLoad } from "../src/server/scripts/loaded.ts";
 import { NOTE_EDITS, noteArguments, readNote, readNotes } from "../src/store/notes.ts";
 import { flat, framesIn } from "./support/frames.ts";
 import { MemoryParts } from "./support/parts.ts";
 import { resp, talk } from "./support/raw.ts";
-import { type RedisServer, startRedis } from "./support/redis-server.ts";
+import { type RedisServer, redis74, startRedis74 } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
 type Words = readonly string[];
@@ -196,11 +195,11 @@ const ALIKE: Readonly<Record<string, readonly string[]>> = {
   ],
 };
 
-describe.skipIf(!program("redis-server"))("beside a real Redis", () => {
+describe.skipIf(!redis74())("beside a real Redis", () => {
   let redis: RedisServer;
 
   beforeAll(async () => {
-    redis = await startRedis();
+    redis = await startRedis74();
   });
   afterAll(async () => {
     await redis[Symbol.asyncDispose]();

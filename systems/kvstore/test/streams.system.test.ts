@@ -1,8 +1,7 @@
 /** Streams and their groups are compared with a real Redis. */
-import { program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ask, told, type Words, wordsOf } from "./support/beside.ts";
-import { type RedisServer, startRedis } from "./support/redis-server.ts";
+import { type RedisServer, redis74, startRedis74 } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
 let solo: SoloServer;
@@ -215,10 +214,10 @@ it("counts of any size are taken, and leave the server running", async () => {
   expect(answers.at(-1)).toBe(":3");
 });
 
-describe.skipIf(!program("redis-server"))("beside a real Redis", () => {
+describe.skipIf(!redis74())("beside a real Redis", () => {
   let redis: RedisServer;
   beforeAll(async () => {
-    redis = await startRedis();
+    redis = await startRedis74();
   });
   afterAll(async () => {
     await redis[Symbol.asyncDispose]();

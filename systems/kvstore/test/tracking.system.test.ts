@@ -1,11 +1,10 @@
 /** Clients that cache what they read are told when it changes. Also pauses, and answers that are turned off. */
 import { once } from "node:events";
 import { connect } from "node:net";
-import { program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { Line } from "./support/line.ts";
 import { resp, talk } from "./support/raw.ts";
-import { type RedisServer, startRedis } from "./support/redis-server.ts";
+import { type RedisServer, redis74, startRedis74 } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
 let solo: SoloServer;
@@ -23,14 +22,15 @@ const CONVERSATIONS: Readonly<Record<string, string>> = {
     | b set z 1 | a | a get x | b del x y | a | a hgetall h | b hset h f v | a | a type x | a exists x | b set x 1 | a`,
   "one's own changes": `a hello 3 | a client tracking on | a get x | a set x 1 | a | a client tracking on noloop | a get x | a set x 2 | a
     | a get y | b set y 1 | a`,
-  "everything removed": `a hello 3 | a client tracking on | a get x | b flushall | a | b hello 3 | b client tracking on | b flushall | a`,
+  "everything removed": `a hello 3 | a client tracking on | a get x | b flushall | a | b hello 3 | b client tracking on | b flushall async | a`,
   "only what is marked": `a hello 3 | a client tracking on optin | a get x | b set x 1 | a | a client caching yes | a get x | a get y | b set x 2 | b set y 2
     | a | a client caching yes | a ping | a get x | b set x 3 | a`,
   "all but what is marked": `a hello 3 | a client tracking on optout | a get x | b set x 1 | a | a client caching no | a get x | a get y | b set x 2 | b set y 2 | a`,
   beginnings: `a hello 3 | a client tracking on bcast prefix user: prefix item: | b set user:1 x | a | b set other x | a
     | b mset user:2 x item:3 y other z | a | a client tracking off | b set user:1 x | a`,
+  "a message to oneself": `a hello 3 | a subscribe c | a publish c 1 | a multi | a publish c 2 | a ping | a exec`,
   "a transaction": `a hello 3 | a client tracking on optin | a client caching yes | a multi | a get x | a get y | a exec | b set x 1 | b set y 1 | a`,
-  "keys of scripts": `a hello 3 | a client tracking on | a eval "return redis.call('get', 'z')" 2 x y | b set y 1 | a | b set x 1 | a
+  "keys of scripts": `a hello 3 | a client tracking on | a eval "return redis.call('get', 'z')" 2 x y | b set y 1 | a | b set z 1 | a
     | a eval "return redis.call('set', KEYS[1], 1)" 1 x | b set x 2 | a | a eval_ro "return redis.call('get', KEYS[1])" 1 x | b set x 3 | a`,
   "in RESP2": `a client tracking on | a get x | b set x 1 | a`,
 };
@@ -50,11 +50,11 @@ async function run(port: number, script: string): Promise<string[]> {
   return heard;
 }
 
-describe.skipIf(!program("redis-server"))("beside a real Redis", () => {
+describe.skipIf(!redis74())("beside a real Redis", () => {
   let redis: RedisServer;
 
   beforeAll(async () => {
-    redis = await startRedis();
+    redis = await startRedis74();
   });
   afterAll(() => redis[Symbol.asyncDispose]());
 

@@ -6,6 +6,8 @@ import { Redis } from "ioredis";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
+const NO_GROUP = "NOGROUP No such key 's' or consumer group 'g' in XREADGROUP with GROUP option";
+
 let solo: SoloServer;
 const clients: Redis[] = [];
 
@@ -150,14 +152,14 @@ describe("who waits", () => {
   });
 
   it.each([
-    ["its stream is gone", ["del", "s"], "UNBLOCKED the stream key no longer exists"],
-    ["all keys are gone", ["flushall"], "UNBLOCKED the stream key no longer exists"],
-    ["its stream is something else", ["set", "s", "text"], "UNBLOCKED the stream key no longer exists"],
+    ["its stream is gone", ["del", "s"], NO_GROUP],
+    ["all keys are gone", ["flushall"], NO_GROUP],
     [
-      "its group is gone",
-      ["xgroup", "destroy", "s", "g"],
-      "NOGROUP the consumer group this client was blocked on no longer exists",
+      "its stream is something else",
+      ["set", "s", "text"],
+      "WRONGTYPE Operation against a key holding the wrong kind of value",
     ],
+    ["its group is gone", ["xgroup", "destroy", "s", "g"], NO_GROUP],
   ])("for a group is told when %s", async (_, [command, ...args], reason) => {
     const [waiter, sender] = [client(), client()];
     await sender.xgroup("CREATE", "s", "g", "$", "MKSTREAM");

@@ -57,11 +57,11 @@ function resolve(name: string, args: Args, session: Session, isPlain: boolean): 
   const command = findCommand(name);
   if (!command && HTTP_WORDS.has(name.toLowerCase()))
     return { kind: "session", command: HTTP_REQUEST, name, args, isPlain };
+  if (command) session.lastCommand = command.subcommands ? fullNameOf(command, args) : command.name;
   const refusal = command ? checkCall(command, args, session) : unknownCommand(name, args);
   if (command && refusal) session.server.activity.rejected(command, args);
   if (refusal) return refuse(command, refusal, session, isPlain);
   const found = command as Command;
-  session.lastCommand = found.subcommands ? fullNameOf(found, args) : found.name;
   const isQueued = session.transaction.isOpen && !(found.kind === "session" && found.insideMulti);
   const used = (!isQueued && found.kind === "write" && found.asRead?.(args)) || found;
   // Use a single object literal, so that V8 gives all calls the same hidden class.

@@ -4,7 +4,7 @@ import type { Session } from "./session.ts";
 
 /** The flags of a client in Redis' letters; `N` for none. */
 function flagsOf(session: Session): string {
-  const { tracking, isKept } = session.client;
+  const { tracking, isKept, isNoTouch } = session.client;
   const flags = [
     isSubscribed(session) && "P",
     session.transaction.isOpen && "x",
@@ -15,6 +15,7 @@ function flagsOf(session: Session): string {
     tracking?.prefixes && "B",
     session.client.isReadonly && "r",
     isKept && "e",
+    isNoTouch && "T",
   ];
   return flags.filter(Boolean).join("") || "N";
 }
@@ -42,6 +43,7 @@ export function clientLine(session: Session): string {
     psub: session.subscriptions.pattern.size,
     ssub: session.subscriptions.shard.size,
     multi: isOpen ? queued.length : -1,
+    watch: session.transaction.watchedCount,
     qbuf: pendingBytes,
     "qbuf-free": 0,
     "argv-mem": 0,
@@ -56,9 +58,9 @@ export function clientLine(session: Session): string {
     cmd: session.lastCommand,
     user,
     redir: tracking ? (tracking.target?.id ?? 0) : -1,
+    resp: session.respVersion,
     "lib-name": session.library,
     "lib-ver": session.libraryVersion,
-    resp: session.respVersion,
     ...(session.server.hasTls && { tls: session.isEncrypted ? 1 : 0 }),
   };
   return `${Object.entries(fields)

@@ -1,4 +1,4 @@
-/** A connection's settings: CLIENT REPLY, NO-EVICT and TRACKING, and the user that it logged in as. */
+/** A connection's settings: CLIENT REPLY, NO-EVICT, NO-TOUCH and TRACKING, and the user that it logged in as. */
 import type { TrackingMode } from "./tracking.ts";
 
 export const DEFAULT_USER = "default";
@@ -11,6 +11,8 @@ export class ClientState {
   isKept = false;
   /** Whether the client has sent READONLY, and so accepts the data of a replica. */
   isReadonly = false;
+  /** Whether the client's commands, except TOUCH, don't count as uses of their keys. */
+  isNoTouch = false;
   /** How many replies to leave out, counted from the command that set this; undefined if nothing has changed. */
   #silence: number | undefined;
   #isMute = false;
@@ -47,6 +49,7 @@ export class ClientState {
     this.user = DEFAULT_USER;
     this.isKept = false;
     this.isReadonly = false;
+    this.isNoTouch = false;
     this.setSilence("ON");
     this.tracking = undefined;
   }

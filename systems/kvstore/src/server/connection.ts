@@ -136,8 +136,10 @@ export class Connection {
     writeReply(this.#output, reply, this.session.respVersion);
     // TLS encrypts a copy for each client.
     this.#sharers = this.#output.sizeBytes - before > LARGE_BYTES && !this.session.isEncrypted ? sharers : 1;
-    if (this.unsentBytes > MAX_PUSHED_BYTES) this.destroy();
-    else if (this.#output.sizeBytes >= BEHIND_BYTES) this.#send();
+    if (this.unsentBytes > MAX_PUSHED_BYTES) {
+      this.session.server.stats.slowReaders++;
+      this.destroy();
+    } else if (this.#output.sizeBytes >= BEHIND_BYTES) this.#send();
     else this.#sendSoon();
   }
 
@@ -229,6 +231,7 @@ export class Connection {
     let isAnswered = false;
     this.session.execute(row.kind, row.calls, (replies) => {
       this.#answer(row, replies);
+      this.session.pushHeld();
       isAnswered = true;
       if (isWaiting && this.#follow()) this.#run();
     });

@@ -41,6 +41,8 @@ export interface ServerStats {
   expiredKeys: number;
   expiredFields: number;
   evictedKeys: number;
+  /** Clients that were disconnected because they did not read their replies or messages. */
+  slowReaders: number;
 }
 
 export interface ClientConnection {

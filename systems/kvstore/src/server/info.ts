@@ -63,13 +63,14 @@ function section(name: string, fields: Fields): string {
   return `# ${title}\r\n${lines.join("")}`;
 }
 
-function clients({ sessions, maxClients, waiters, pause, tracking, connectionOf }: ServerContext): Fields {
-  let [input, output, listening] = [0, 0, 0];
+function clients({ sessions, maxClients, waiters, watchers, pause, tracking, connectionOf }: ServerContext): Fields {
+  let [input, output, listening, watching] = [0, 0, 0, 0];
   for (const session of sessions) {
     const { pendingBytes = 0, unsentBytes = 0 } = connectionOf(session) ?? {};
     input = Math.max(input, pendingBytes);
     output = Math.max(output, unsentBytes);
     if (isSubscribed(session)) listening++;
+    if (session.transaction.watchedCount > 0) watching++;
   }
   return {
     connected_clients: sessions.size,
@@ -79,6 +80,10 @@ function clients({ sessions, maxClients, waiters, pause, tracking, connectionOf 
     blocked_clients: waiters.count + pause.count,
     tracking_clients: tracking.clients,
     pubsub_clients: listening,
+    watching_clients: watching,
+    total_watched_keys: watchers.keyCount,
+    total_blocking_keys: waiters.keyCount,
+    total_blocking_keys_on_nokey: waiters.removalKeyCount,
   };
 }
 
@@ -162,6 +167,7 @@ function stats({ growth, lookups, channels, tracking, activity, users }: ServerC
     tracking_total_items: tracking.items,
     tracking_total_prefixes: tracking.prefixes,
     total_error_replies: activity.errorCount,
+    client_output_buffer_limit_disconnections: total.slowReaders,
     ...users.denialCounts,
   };
 }

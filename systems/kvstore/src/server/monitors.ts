@@ -59,6 +59,8 @@ export class Monitors {
       // The commands of a transaction are shown when it is executed.
       if (call.kind === "reply" || call.kind === "queue" || this.#shown.has(call)) continue;
       this.#shown.add(call);
+      // The reply to RESET must be the next thing that its client reads.
+      if (call.command.name === "reset") this.remove(session);
       let { database } = session;
       for (const { command, args } of call.command.name === "exec" ? session.transaction.queued : []) {
         this.tell(session.address, database, command, command.name, args);

@@ -108,6 +108,7 @@ const NO_STATS: ServerStats = {
   expiredKeys: 0,
   expiredFields: 0,
   evictedKeys: 0,
+  slowReaders: 0,
 };
 
 const DEFAULT_DRAIN_MS = 1000;
@@ -226,9 +227,10 @@ function contextOf(
     proposer,
     flusher: new Flusher(),
     intake: new Intake(options.maxIntakeBytes ?? defaultIntakeBytes()),
-    outflow: new Outflow(workLimits.maxBytes / 2, () =>
-      logger.warn("unread replies took too much memory: disconnected the client that was behind longest"),
-    ),
+    outflow: new Outflow(workLimits.maxBytes / 2, () => {
+      stats.slowReaders++;
+      logger.warn("unread replies took too much memory: disconnected the client that was behind longest");
+    }),
     workLimits,
     longReads: new LongReads(backend.store, options.cursors, workLimits),
     cursors: options.cursors,

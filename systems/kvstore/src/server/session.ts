@@ -52,6 +52,8 @@ export class Session {
   /** If set, the connection sends this stream (SNAPSHOT) after the reply. */
   takeOver: (() => AsyncIterable<Uint8Array>) | undefined;
 
+  #held: Reply[] | undefined;
+
   constructor(
     id: number,
     [address, localAddress]: readonly [string, string],
@@ -69,7 +71,20 @@ export class Session {
 
   /** Sends a message that the client has not asked for. `sharers` is how many clients get the same one. */
   push(reply: Reply, sharers?: number): void {
-    this.server.connectionOf(this)?.push(reply, sharers);
+    if (this.#held) this.#held.push(reply);
+    else this.server.connectionOf(this)?.push(reply, sharers);
+  }
+
+  /** Holds messages back until the command under way is answered, as Redis does for a client that publishes to itself. */
+  holdPushes(): void {
+    this.#held ??= [];
+  }
+
+  pushHeld(): void {
+    const held = this.#held;
+    if (!held) return;
+    this.#held = undefined;
+    for (const reply of held) this.push(reply);
   }
 
   get isClosed(): boolean {

@@ -96,11 +96,16 @@ export class Tracking {
   }
 
   read(session: Session, command: Pick<Command, "name" | "keys" | "keysIn">, args: Args): void {
+    this.readInScript(session, command, args);
+    this.#passed(session, command);
+  }
+
+  /** Like `read`, but CLIENT CACHING goes on to apply to the rest of the script. */
+  readInScript(session: Session, command: Pick<Command, "keys" | "keysIn">, args: Args): void {
     const mode = session.client.tracking;
     if (!mode || mode.prefixes) return;
     const counts = mode.opt === undefined || (mode.opt === "in") === mode.isMarked;
     if (counts) for (const key of keysOf(command, args)) this.#remember(session.id, key.toString("latin1"));
-    this.#passed(session, command);
     this.trim();
   }
 

@@ -62,6 +62,10 @@ export class Transaction {
     return [...this.#watched.values()];
   }
 
+  get watchedCount(): number {
+    return this.#watched.size;
+  }
+
   open(): void {
     this.#isOpen = true;
   }

@@ -23,6 +23,8 @@ const KEEPING: readonly (readonly [name: string, older: string | undefined, valu
   ["list-max-listpack-size", "list-max-ziplist-size", -2],
   ["list-compress-depth", undefined, 0],
   ["set-max-intset-entries", undefined, 512],
+  ["set-max-listpack-entries", undefined, 128],
+  ["set-max-listpack-value", undefined, 64],
   ["stream-node-max-entries", undefined, 100],
   ["stream-node-max-bytes", undefined, 4096],
   ["hll-sparse-max-bytes", undefined, 3000],

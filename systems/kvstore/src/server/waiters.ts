@@ -66,6 +66,16 @@ export class Waiters implements Omit<Followers, "touched"> {
     return this.#bySession.size;
   }
 
+  get keyCount(): number {
+    return this.#byKey.size;
+  }
+
+  /** How many keys have a client that waits for their removal too. */
+  get removalKeyCount(): number {
+    const calls = [...this.#bySession.values()].filter(({ call }) => call.noticesRemoval);
+    return new Set(calls.flatMap(({ ids }) => ids)).size;
+  }
+
   isWaiting(session: Session): boolean {
     return this.#bySession.has(session);
   }

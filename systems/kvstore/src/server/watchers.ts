@@ -17,6 +17,10 @@ export class Watchers {
     return this.#byKey.size === 0;
   }
 
+  get keyCount(): number {
+    return this.#byKey.size;
+  }
+
   add(id: string, watch: Watch): void {
     const watches = this.#byKey.get(id);
     if (watches) watches.add(watch);

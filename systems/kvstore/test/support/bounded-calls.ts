@@ -79,7 +79,7 @@ export const BOUNDED_OTHERWISE: Readonly<Record<string, readonly string[]>> = {
 /** Commands that touch no keys. They cost what their request does, or walk over the clients, users or settings. */
 export const WITHOUT_KEYS = `
   subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe pubsub ping echo select auth hello client reset
-  quit info lastsave role wait failover time status config slowlog latency acl cluster asking readonly readwrite module
+  quit info lastsave role wait waitaof failover time status config slowlog latency acl cluster asking readonly readwrite module
   command`
   .trim()
   .split(/\s+/);

@@ -61,6 +61,9 @@ const ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
   atms: [`${NOW_SECONDS}123`, `${NOW_SECONDS}999`, "1", "0", "-1", "x"],
   flagOption: ["NX", "XX", "nx", "FOO", "", "NXX"],
   expireOption: ["NX", "XX", "GT", "LT", "nx", "FOO", "", "NXX"],
+  attribute: ["LIB-NAME", "lib-ver", "FOO"],
+  // Redis checks a name only up to a zero byte.
+  clientName: ["a", "key:1", "", "two words", "\xff", "a\n"],
   bit: ["0", "1", "0", "1", "2", "-1", "x", ""],
   bitOffset: ["0", "7", "8", "100", "-1", "x", "4294967296", ""],
   word: ["FOO", "", "*", "get", "TYPE", "string", "MATCH", "COUNT"],
@@ -148,7 +151,7 @@ const GRAMMAR: Readonly<Record<string, string>> = {
   unwatch: "",
   nosuchcommand: "word* glob*",
   "client getname": "",
-  "client setname": "key",
+  "client setname": "clientName",
   "client nosuch": "key?",
   "object encoding": "none",
   "object refcount": "none",
@@ -160,6 +163,10 @@ const GRAMMAR: Readonly<Record<string, string>> = {
   "memory nosuch": "key",
   hello: "nover",
   "client no-evict": "on",
+  "client no-touch": "switch",
+  "client setinfo": "attribute clientName",
+  "client kill id 999999999 maxage": "int",
+  "waitaof 0 -1": "int",
   "client kill": "value",
 
   "client list": "word",
@@ -230,6 +237,12 @@ function watching(random: Random): Words[] {
   return [["discard"], ["watch", key, "n"], ...change, ["multi"], ["get", key], ["set", key, "new"], ["exec"]];
 }
 
+/** Redis creates the consumer even if it claims nothing, and kvstore does not. So it exists before. */
+function withConsumer(words: Words): Words[] {
+  const [name = "", key = "", group = "", consumer = ""] = words;
+  return /^x(auto)?claim$/i.test(name) ? [["xgroup", "createconsumer", key, group, consumer], words] : [words];
+}
+
 /** Returns `length` commands, or a few more. */
 export function conversation(random: Random, length: number): Words[] {
   const words: Words[] = [];
@@ -238,6 +251,6 @@ export function conversation(random: Random, length: number): Words[] {
   const databaseShare = random.pick([0, 0.15]);
   while (words.length < length)
     if (random.chance(databaseShare)) words.push(expand(random, random.pick(DATABASE_GRAMMAR)));
-    else words.push(...(random.chance(0.04) ? watching(random) : [command(random, theme)]));
+    else words.push(...(random.chance(0.04) ? watching(random) : withConsumer(command(random, theme))));
   return words;
 }

@@ -21,8 +21,25 @@ const HASHES: Grammar = {
   hstrlen: "key field",
   hincrby: "key field int",
   hincrbyfloat: "key field float",
-  hscan: "key 0 scanOption?",
+  hscan: "key 0 scanOption? NOVALUES?",
   hrandfield: "key random?",
+};
+
+/** Times to live are 0 or invalid: the order of a small hash would depend on the millisecond. */
+const EXPIRING_FIELDS: Grammar = {
+  ...HASHES,
+  hexpireat: "key at expireOption? fields",
+  hpexpireat: "key atms expireOption? fields",
+  "hpexpireat a": "fieldTime fields",
+  "hpexpireat b": "fieldTime fields",
+  hexpire: "key noLife expireOption? fields",
+  hpexpire: "key noLife expireOption? fields",
+  hpersist: "key fields",
+  httl: "key fields",
+  hpttl: "key fields",
+  hexpiretime: "key fields",
+  hpexpiretime: "key fields",
+  copy: "key key REPLACE",
 };
 
 const SETS: Grammar = {
@@ -55,7 +72,8 @@ const LISTS: Grammar = {
   lmpop: "keys side COUNT? some?",
   lmove: "key key side side",
   rpoplpush: "key key",
-  lset: "key offset member",
+  // Not `offset`: for the lowest one, Redis overflows and sets an item.
+  lset: "key some member",
   linsert: "key beside member member",
   lrem: "key some member",
   ltrim: "key offset offset",
@@ -72,8 +90,8 @@ const SORTED_SETS: Grammar = {
   zcard: "key",
   zscore: "key member",
   zmscore: "key member member*",
-  zrank: "key member",
-  zrevrank: "key member",
+  zrank: "key member WITHSCORE?",
+  zrevrank: "key member WITHSCORE?",
   zcount: "key bound bound",
   zrange: "key rangeForm",
   zrevrange: "key offset offset WITHSCORES?",
@@ -180,6 +198,7 @@ const COUNTS: Grammar = {
 export const TYPE_GRAMMARS: Readonly<Record<string, Grammar>> = {
   administration: ADMINISTRATION,
   hashes: HASHES,
+  fields: EXPIRING_FIELDS,
   sets: SETS,
   lists: LISTS,
   zsets: SORTED_SETS,
@@ -211,6 +230,8 @@ export const TYPE_ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
     "\xff",
     "-0",
   ],
+  fieldTime: ["4000000000001", "4000000000002", "4000000000999", "70368744177663", "70368744177664"],
+  noLife: ["0", "0", "-1", "x", "70368744177664", "9223372036854775807"],
   pattern: ["*", "a*", "?", "[a-c]", "[^a]", "x*", "*x", "\\*", "[0-9]*"],
   scanned: ["1000", "500", "0", "-1", "x", ""],
   some: ["1", "2", "0", "-1", "-2", "10", "x", "", "9223372036854775807"],
@@ -228,6 +249,7 @@ export const TYPE_ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
   score: [
     ...["1", "2", "0", "-1.5", "3", "0.1", "1e20", "inf", "-inf", "2.5", "0.30000000000000004", "", "x", "nan"],
     ...["1e400", "3.0e-7", " 1", "1e-5", "12345.678", "2.98023223876953125e-8"],
+    ...["1e18", "123456789012345e7", "0.000123456789", "12345.67890123", "0.000001", "5e18"],
   ],
   bound: ["0", "-inf", "+inf", "(1", "2", "(2", "(-1.5", "inf", "3", "", "(", "x", "(x", "1e400", "nan", "0.1"],
   name: ["-", "+", "[a", "(a", "[c", "(c", "[1", "[", "(", "[\xff", "a", "", "++", "-x"],
@@ -237,7 +259,7 @@ export const TYPE_ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
     ...["-", "+", "$", "1-", "-1", "+2", " 3", "1-2-3", "01", "18446744073709551616", "18446744073709551615-*"],
   ],
   edge: ["-", "+", "0", "2", "1-1", "(1-1", "(3-5", "5", "$", ">", "(", "(-", "(0-0", "x", "18446744073709551615"],
-  readFrom: [">", ">", ">", "0", "2", "$", "x", "-", "99"],
+  readFrom: [">", ">", ">", "0", "2", "$", "x", "-", "+", "99"],
   group: ["g", "g", "h", "none", ""],
   consumer: ["one", "two", "one", "three", ""],
   minIdle: ["0", "0", "0", "99999999", "-1", "x"],
@@ -247,7 +269,11 @@ export const TYPE_ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
 /** Phrases by name. One of them is chosen, and each of its words is expanded. */
 export const TYPE_PHRASES: Readonly<Record<string, readonly string[]>> = {
   ...ADMINISTRATION_PHRASES,
-  pairs: ["field value", "field value field value", "field value field int field float", "field"],
+  fields: [
+    ...["FIELDS 1 field", "FIELDS 2 field field", "fields 3 f g h", "FIELDS 4 n h g f", "FIELDS 2 f f"],
+    ...["FIELDS int field", "FIELD 1 field"],
+  ],
+  pairs: ["field value", "field value field value", "field value field some field float", "field"],
   keys: ["1 key", "2 key key", "2 key key", "3 key key key", "3 key", "0 key", "int key"],
   placeOption: ["RANK some", "COUNT some", "MAXLEN some", "rank 1", "COUNT", "FOO"],
   addOption: ["NX", "XX", "GT", "LT", "CH", "INCR", "XX CH", "GT CH", "NX GT", "nx xx", "CH INCR", "XX INCR", "GT LT"],
@@ -337,5 +363,13 @@ export const TYPE_PHRASES: Readonly<Record<string, readonly string[]>> = {
   autoClaimOption: ["COUNT 1", "COUNT 10", "JUSTID", "COUNT some", "COUNT", "FOO"],
   fullOption: ["FULL", "FULL COUNT 1", "FULL COUNT some", "FULL COUNT", "FOO", "FULL FOO 1"],
   random: ["int", "int WITHVALUES", "int WITHSCORES", "int int", "3 withvalues", "-5", "100 WITHVALUES"],
-  scanOption: ["MATCH pattern", "COUNT scanned", "COUNT 1000", "TYPE string", "MATCH", "match pattern COUNT 500"],
+  scanOption: [
+    "MATCH pattern",
+    "COUNT scanned",
+    "COUNT 1000",
+    "TYPE string",
+    "MATCH",
+    "match pattern COUNT 500",
+    "novalues",
+  ],
 };

@@ -71,7 +71,7 @@ const NAMES: Readonly<Record<string, string>> = {
     sismember smismember smove spop spublish srem strlen swapdb time touch ttl type unlink unwatch watch xack xadd
     xautoclaim xclaim xdel xlen xsetid zadd zcard zcount zincrby zlexcount zmscore zpopmax zpopmin zrank zrem zrevrank
     zscore hexpire hexpireat hexpiretime hpersist hpexpire hpexpireat hpexpiretime hpttl httl`,
-  blocking: "blmove blmpop blpop brpop brpoplpush bzmpop bzpopmax bzpopmin xread xreadgroup",
+  blocking: "blmove blmpop blpop brpop brpoplpush bzmpop bzpopmax bzpopmin wait waitaof xread xreadgroup",
   dangerous: `
     acl|deluser acl|dryrun acl|getuser acl|list acl|load acl|log acl|save acl|setuser acl|users client|kill
     client|list client|no-evict client|pause client|unblock client|unpause config|get config|resetstat config|rewrite
@@ -83,7 +83,8 @@ const NAMES: Readonly<Record<string, string>> = {
     asking auth client|caching client|getname client|getredir client|help client|id client|info client|kill
     client|list client|no-evict client|no-touch client|pause client|reply client|setinfo client|setname
     client|tracking client|trackinginfo client|unblock client|unpause command command|count command|docs
-    command|getkeys command|help command|info command|list echo hello ping quit readonly readwrite reset select wait`,
+    command|getkeys command|help command|info command|list echo hello ping quit readonly readwrite reset select wait
+    waitaof`,
   transaction: "discard exec multi unwatch watch",
   scripting: `
     eval eval_ro evalsha evalsha_ro fcall fcall_ro function|delete function|dump function|flush function|help

@@ -16,12 +16,15 @@ export interface DeniedCall {
 
 export interface LoggedDenial extends DeniedCall {
   readonly count: number;
+  readonly id: number;
+  readonly firstAtMs: number;
   readonly atMs: number;
 }
 
 export class Denials {
   /** The newest entry comes first. */
   #entries: readonly LoggedDenial[] = [];
+  #nextId = 0;
   readonly #counts = { auth: 0, command: 0, key: 0, channel: 0 };
 
   get entries(): readonly LoggedDenial[] {
@@ -47,7 +50,8 @@ export class Denials {
     const same = this.#entries
       .slice(0, LOOKED_AT)
       .find((entry) => atMs - entry.atMs <= TOGETHER_MS && titleOf(entry) === titleOf(call));
-    const entry = { ...call, count: (same?.count ?? 0) + 1, atMs };
+    const { id, firstAtMs, count } = same ?? { id: this.#nextId++, firstAtMs: atMs, count: 0 };
+    const entry = { ...call, id, firstAtMs, count: count + 1, atMs };
     this.#entries = [entry, ...this.#entries.filter((other) => other !== same)].slice(0, limit);
   }
 

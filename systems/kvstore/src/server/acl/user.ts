@@ -25,7 +25,7 @@ export class User {
   readonly #universe: Universe;
   #isOn = false;
   #needsNoPassword = false;
-  #sanitizes: "sanitize-payload" | "skip-sanitize-payload" | undefined = undefined;
+  #sanitizes: "sanitize-payload" | "skip-sanitize-payload" = "sanitize-payload";
   #hashes = new Set<string>();
   #selectors: [Selector, ...Selector[]];
 

@@ -80,7 +80,7 @@ export class Users {
   deniedLogIn(session: Session, user: string): void {
     this.#log(
       session,
-      { reason: "auth", object: session.lastCommand },
+      { reason: "auth", object: session.lastCommand.toUpperCase() },
       session.transaction.isOpen ? "multi" : "toplevel",
       user,
     );
@@ -98,7 +98,7 @@ export class Users {
     this.#log(session, denial, context);
     const pattern = command.name.startsWith("sort") && denial.object === "*" && args.map(keyword).find(namesKeys);
     if (pattern) return new ReplyError(`ERR ${pattern} option of SORT denied due to insufficient ACL permissions.`);
-    return new ReplyError(`NOPERM this user has no permissions to ${TEXTS[denial.reason](denial.object)}`);
+    return new ReplyError(`NOPERM ${textOf(denial, session.client.user)}`);
   }
 
   /** Like `denial`, for a command in a script. `name` must be in lower case. */
@@ -108,7 +108,7 @@ export class Users {
     const denial = command && this.#look(session, command, args);
     if (!denial || denial instanceof ReplyError) return denial;
     this.#log(session, denial, "lua");
-    return new ReplyError(`ERR The user executing the script ${SCRIPT_TEXTS[denial.reason]}`);
+    return new ReplyError(`ERR ACL failure in script: ${textOf(denial, session.client.user)}`);
   }
 
   #look(session: Session, command: Command, args: Args): Denial | ReplyError | undefined {
@@ -170,14 +170,8 @@ export class Users {
 /** The form in which a user is stored. */
 export const textOfUser = ({ words }: User): Buffer => Buffer.from(JSON.stringify(words));
 
-const TEXTS: Readonly<Record<Denial["reason"], (object: string) => string>> = {
-  command: (name) => `run the '${name}' command`,
-  key: () => "access one of the keys used as arguments",
-  channel: () => "access one of the channels used as arguments",
-};
-
-const SCRIPT_TEXTS: Readonly<Record<Denial["reason"], string>> = {
-  command: "can't run this command or subcommand",
-  key: "can't access at least one of the keys mentioned in the command arguments",
-  channel: "can't publish to the channel mentioned in the command",
-};
+/** As in Redis, the error does not repeat the key or the channel. */
+const textOf = ({ reason, object }: Denial, user: string): string =>
+  reason === "command"
+    ? `User ${user} has no permissions to run the '${object}' command`
+    : `No permissions to access a ${reason}`;

@@ -74,15 +74,21 @@ const planSet: PlanCommand = (session, [, ...words], moment) => {
  * Disconnects subscribers that the user's new rights no longer allow. All other clients are checked at their next
  * command.
  */
-function cutOffListeners({ server }: Session, user: User): void {
-  for (const other of server.sessions) {
+function cutOffListeners(session: Session, user: User): void {
+  for (const other of session.server.sessions) {
     if (other.client.user !== user.name) continue;
     const { channel, pattern, shard } = other.subscriptions;
     const mayGoOn =
       [...channel, ...shard].every((name) => user.mayListen(name, false)) &&
       [...pattern].every((name) => user.mayListen(name, true));
-    if (!mayGoOn) server.connectionOf(other)?.destroy();
+    if (!mayGoOn) disconnect(session, other);
   }
+}
+
+/** The caller's own connection only ends after its reply was sent. */
+function disconnect(caller: Session, other: Session): void {
+  if (other === caller) other.isEnding = true;
+  else caller.server.connectionOf(other)?.destroy();
 }
 
 /** ACL DELUSER name ... */
@@ -104,11 +110,7 @@ const planRemove: PlanCommand = (session, [, ...words], moment) => {
 };
 
 function cutOff(session: Session, users: ReadonlySet<string>): void {
-  for (const other of session.server.sessions) {
-    if (!users.has(other.client.user)) continue;
-    if (other === session) other.isEnding = true;
-    else session.server.connectionOf(other)?.destroy();
-  }
+  for (const other of session.server.sessions) if (users.has(other.client.user)) disconnect(session, other);
 }
 
 const describeSelector = ({ commandWords, keyWords, channelWords }: Selector): (readonly [Reply, Reply])[] => [
@@ -169,7 +171,7 @@ const log: Row = ({ server: { users } }, args) => {
   if (count === undefined) return NOT_AN_INTEGER;
   const shown = users.denials.slice(0, Math.max(0, Number(count)));
   return shown.map(
-    ({ count, reason, context, object, user, atMs, client }) =>
+    ({ count, reason, context, object, user, id, firstAtMs, atMs, client }) =>
       new ReplyMap([
         ["count", count],
         ["reason", reason],
@@ -178,6 +180,9 @@ const log: Row = ({ server: { users } }, args) => {
         ["username", bytesOf(user)],
         ["age-seconds", new Decimal(String((Date.now() - atMs) / 1000))],
         ["client-info", bytesOf(client)],
+        ["entry-id", id],
+        ["timestamp-created", firstAtMs],
+        ["timestamp-last-updated", atMs],
       ]),
   );
 };
@@ -196,7 +201,7 @@ const tryOut: Row = ({ server }, [, name, word, ...args]) => {
   if (!denial) return OK;
   const what =
     denial.reason === "command" ? `run the '${full}' command` : `access the '${denial.object}' ${denial.reason}`;
-  return bytesOf(`This user has no permissions to ${what}`);
+  return bytesOf(`User ${user.name} has no permissions to ${what}`);
 };
 
 const NO_FILE = new ReplyError(

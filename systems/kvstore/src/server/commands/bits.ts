@@ -6,7 +6,6 @@ import { countSeen } from "../../store/hyperloglog.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { MAX_VALUE_BYTES, operation } from "../../store/operations.ts";
-import { valueIn } from "../../store/value.ts";
 import { type Args, at, type Command, EMPTY_ARG, keyword, type ReadCommand, type WriteCommand } from "../command.ts";
 import { edit, unless } from "./edits.ts";
 import { valueAt } from "./strings.ts";
@@ -36,16 +35,13 @@ const bitOf = (value: Buffer, offset: number): number => ((value[offset >> 3] ??
 
 /** BITCOUNT key [start end [BYTE|BIT]] */
 function countBits(space: ReadableKeyspace, args: Args): Reply {
-  const value = valueAt(space, at(args, 0));
-  // As in Redis, the other arguments are not checked if the key does not exist.
-  if (!value) return 0;
-  if (args.length === 1) return countIn(value, 0, value.length * 8);
-  if (args.length !== 3 && args.length !== 4) return SYNTAX_ERROR;
-  const [start, end] = [parseInteger(at(args, 1)), parseInteger(at(args, 2))];
+  if (args.length === 2 || args.length > 4) return SYNTAX_ERROR;
+  const [start, end] = args.length === 1 ? [0n, -1n] : [parseInteger(at(args, 1)), parseInteger(at(args, 2))];
   if (start === undefined || end === undefined) return NOT_AN_INTEGER;
-  if (start < 0n && end < 0n && start > end) return 0;
-  const unit = args.length === 3 ? 8 : { BYTE: 8, BIT: 1 }[keyword(args[3])];
+  const unit = args[3] ? { BYTE: 8, BIT: 1 }[keyword(args[3])] : 8;
   if (unit === undefined) return SYNTAX_ERROR;
+  const value = valueAt(space, at(args, 0));
+  if (!value || (start < 0n && end < 0n && start > end)) return 0;
   const total = (value.length * 8) / unit;
   const position = (index: bigint): number => Math.max(0, Number(index < 0n ? index + BigInt(total) : index));
   return countIn(value, position(start) * unit, Math.min(total, position(end) + 1) * unit);
@@ -55,15 +51,14 @@ function countBits(space: ReadableKeyspace, args: Args): Reply {
 function findBit(space: ReadableKeyspace, [key, word, ...range]: Args): Reply {
   const wanted = integer(word);
   if (wanted !== 0 && wanted !== 1) throw refusal("The bit argument must be 1 or 0.");
-  const stored = space.get(key as Buffer);
-  if (!stored) return wanted === 1 ? -1 : 0;
-  const value = valueIn(stored);
   if (range.length > 3) throw refusal(SYNTAX_ERROR);
   const start = range[0] ? integer(range[0]) : 0;
   const unit = range[2] ? { BYTE: 8, BIT: 1 }[keyword(range[2])] : 8;
   if (unit === undefined) throw refusal(SYNTAX_ERROR);
+  const end = range[1] ? integer(range[1]) : -1;
+  const value = valueAt(space, key as Buffer);
+  if (!value) return wanted === 1 ? -1 : 0;
   const total = (value.length * 8) / unit;
-  const end = range[1] ? integer(range[1]) : total - 1;
   const position = (index: number): number => Math.max(0, index < 0 ? index + total : index);
   const [from, to] = [position(start) * unit, Math.min(total, position(end) + 1) * unit];
   if (from >= to) return -1;

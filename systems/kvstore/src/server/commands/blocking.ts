@@ -7,6 +7,7 @@ import { type Kind, typeOf } from "../../store/collections/head.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { Meter, metered } from "../../store/meter.ts";
 import { refusalOf } from "../../store/operations.ts";
+import { DEFAULT_USER } from "../client-state.ts";
 import {
   type Args,
   at,
@@ -50,7 +51,7 @@ export function blocking({ read, ...row }: BlockingRow): SessionCommand {
       throw error;
     }
   };
-  return {
+  const command: SessionCommand = {
     ...row,
     kind: "session",
     plan: (session, args, moment) => {
@@ -63,12 +64,16 @@ export function blocking({ read, ...row }: BlockingRow): SessionCommand {
       const first = await runPlanned((_, __, moment) => once(wanted, session, moment), session, args);
       if (first !== wanted.nothing || wanted.timeoutMs < 0 || session.hasLeft) return first;
       const look = (moment: Moment): Outcome | undefined => {
+        // The user may have lost its rights while it waited.
+        const denial = session.client.user !== DEFAULT_USER && session.server.users.denial(session, command, args);
+        if (denial) return { reply: denial, operations: [] };
         const outcome = once(wanted, session, moment, true);
         return outcome.reply === wanted.nothing ? undefined : outcome;
       };
       return session.server.waiters.wait({ rivals: undefined, noticesRemoval: false, ...wanted, session, look });
     },
   };
+  return command;
 }
 
 export function isOfKind(space: ReadableKeyspace, key: Buffer, kind: Kind): boolean {

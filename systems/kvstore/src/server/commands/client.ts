@@ -12,21 +12,25 @@ import { TRACKING } from "./tracking.ts";
 const MAX_NAME_BYTES = 1024;
 const NAME_TOO_LONG = new ReplyError(`ERR names of clients have at most ${MAX_NAME_BYTES} bytes`);
 
-export function setName(session: Session, name: Buffer): Reply {
+/** Refuses a name that would break the lines of CLIENT LIST. */
+export function refuseName(name: Buffer, what = "Client names"): ReplyError | undefined {
   if (!/^[!-~]*$/.test(name.toString("latin1")))
-    return new ReplyError("ERR Client names cannot contain spaces, newlines or special characters.");
-  if (name.length > MAX_NAME_BYTES) return NAME_TOO_LONG;
-  session.name = name.toString("latin1");
-  return OK;
+    return new ReplyError(`ERR ${what} cannot contain spaces, newlines or special characters.`);
+  return name.length > MAX_NAME_BYTES ? NAME_TOO_LONG : undefined;
+}
+
+function setName(session: Session, name: Buffer): Reply {
+  const refusal = refuseName(name);
+  if (!refusal) session.name = name.toString("latin1");
+  return refusal ?? OK;
 }
 
 function setInfo(session: Session, args: Args): Reply {
-  const [attribute, value] = [keyword(args[1]), at(args, 2).toString("latin1")];
-  if (value.length > MAX_NAME_BYTES) return NAME_TOO_LONG;
-  if (attribute === "LIB-NAME") session.library = value;
-  else if (attribute === "LIB-VER") session.libraryVersion = value;
-  else return new ReplyError(`ERR Unrecognized option '${args[1]}'`);
-  return OK;
+  const field = ({ "LIB-NAME": "library", "LIB-VER": "libraryVersion" } as const)[keyword(args[1])];
+  if (!field) return new ReplyError(`ERR Unrecognized option '${args[1]}'`);
+  const refusal = refuseName(at(args, 2), String(args[1]));
+  if (!refusal) session[field] = at(args, 2).toString("latin1");
+  return refusal ?? OK;
 }
 
 type Filter = (session: Session) => boolean;
@@ -65,6 +69,12 @@ const KILL_FILTERS: Readonly<Record<string, (value: Buffer, asker: Session) => F
     return ({ id }) => BigInt(id) === wanted;
   },
   TYPE: typeFilter,
+  MAXAGE: (value) => {
+    const seconds = parseInteger(value);
+    if (seconds === undefined) return new ReplyError("ERR maxage is not an integer or out of range");
+    if (seconds < 1n) return new ReplyError("ERR maxage should be greater than 0");
+    return ({ connectedAt }) => Date.now() - connectedAt >= Number(seconds) * 1000;
+  },
   ADDR: (value) => {
     const wanted = value.toString();
     return ({ address }) => address === wanted;
@@ -130,6 +140,12 @@ function keep({ client }: Session, args: Args): Reply {
   return OK;
 }
 
+function setNoTouch({ client }: Session, args: Args): Reply {
+  if (!isOnOff(args[1])) return SYNTAX_ERROR;
+  client.isNoTouch = keyword(args[1]) === "ON";
+  return OK;
+}
+
 /** CLIENT REPLY ON|OFF|SKIP: connection.ts leaves out the replies. */
 function setReplies({ client }: Session, args: Args): Reply {
   const word = keyword(args[1]);
@@ -181,8 +197,7 @@ const CLIENT: Subcommands<(session: Session, args: Args) => Reply> = {
   PAUSE: { arity: -3, run: pause },
   UNPAUSE: { arity: 2, run: unpause },
   "NO-EVICT": { arity: 3, run: keep },
-  // Reads never affect how long a key is kept, so there is nothing to switch off.
-  "NO-TOUCH": { arity: 3, run: (_, args) => (isOnOff(args[1]) ? OK : SYNTAX_ERROR) },
+  "NO-TOUCH": { arity: 3, run: setNoTouch },
   ...TRACKING,
 };
 

@@ -15,7 +15,7 @@ export function commandCommand(all: All): SessionCommand {
     COUNT: { arity: 2, run: () => all().length },
     LIST: { arity: -2, run: (_: Session, args: Args) => list(all(), args) },
     INFO: { arity: -2, run: (_: Session, [, ...names]: Args) => info(all(), names) },
-    GETKEYS: { arity: -4, run: (_: Session, args: Args) => keysAmong(all(), args.slice(1)) },
+    GETKEYS: { arity: -3, run: (_: Session, args: Args) => keysAmong(all(), args.slice(1)) },
     DOCS: { arity: -2, run: (_: Session, [, ...names]: Args) => docs(all(), names) },
   });
   return {

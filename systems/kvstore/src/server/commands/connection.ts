@@ -7,7 +7,7 @@ import { type Args, at, keyword, type SessionCommand } from "../command.ts";
 import { isOneOf } from "../passwords.ts";
 import type { Session } from "../session.ts";
 import { VERSION } from "../version.ts";
-import { CLIENT_COMMAND, setName } from "./client.ts";
+import { CLIENT_COMMAND, refuseName } from "./client.ts";
 
 const command = (row: Omit<SessionCommand, "kind">): SessionCommand => ({ ...row, kind: "session" });
 
@@ -48,27 +48,31 @@ function auth(session: Session, args: Args): Reply {
   return args.length === 2 ? logIn(session, args[0], at(args, 1)) : logIn(session, undefined, at(args, 0));
 }
 
-/** HELLO [2|3 [AUTH user password] [SETNAME name]] */
+/** HELLO [2|3 [AUTH user password] [SETNAME name]]. It changes nothing unless it succeeds. */
 function hello(session: Session, args: Args): Reply {
   const version = args[0] ? parseInteger(args[0]) : BigInt(session.respVersion);
   if (version === undefined) return new ReplyError("ERR Protocol version is not an integer or out of range");
   if (version !== 2n && version !== 3n) return new ReplyError("NOPROTO unsupported protocol version");
+  let [login, name]: [Args | undefined, Buffer | undefined] = [undefined, undefined];
   for (let i = 1; i < args.length; ) {
     const option = keyword(args[i]);
     if (option === "AUTH" && i + 2 < args.length) {
-      const reply = logIn(session, args[i + 1], at(args, i + 2));
-      if (reply instanceof ReplyError) return reply;
+      login = args.slice(i + 1, i + 3);
       i += 3;
     } else if (option === "SETNAME" && i + 1 < args.length) {
-      const reply = setName(session, at(args, i + 1));
-      if (reply instanceof ReplyError) return reply;
+      name = at(args, i + 1);
+      const refusal = refuseName(name);
+      if (refusal) return refusal;
       i += 2;
     } else return new ReplyError(`ERR Syntax error in HELLO option '${args[i]}'`);
   }
+  const reply = login && logIn(session, login[0], at(login, 1));
+  if (reply instanceof ReplyError) return reply;
   if (!session.isAuthenticated)
     return new ReplyError(
       "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time",
     );
+  if (name) session.name = name.toString("latin1");
   session.respVersion = version === 3n ? 3 : 2;
   return greeting(session);
 }

@@ -1,6 +1,13 @@
 /** Commands on lists. */
 import { type Reply, wrongArity } from "../../reply.ts";
-import { integer, integerFrom, placesWithin, readOptions, refusal } from "../../store/collections/arguments.ts";
+import {
+  integer,
+  integerFrom,
+  negatable,
+  placesWithin,
+  readOptions,
+  refusal,
+} from "../../store/collections/arguments.ts";
 import { gathered } from "../../store/collections/bounds.ts";
 import { readList } from "../../store/collections/list.ts";
 import { upTo } from "../../store/collections/lists.ts";
@@ -38,7 +45,7 @@ function placeOf(space: ReadableKeyspace, [key, item, ...words]: Args): Reply {
     RANK: [
       1,
       (word) => {
-        rank = integer(word);
+        rank = Number(negatable(word));
         if (rank === 0) throw refusal(NO_RANK);
       },
     ],

@@ -41,11 +41,11 @@ export const scanOf = (kind: Kind, name: string, show: Show): ReadCommand => ({
     if (!isCursor(cursor)) return BAD_CURSOR;
     if (!headAt(space, at(args, 0), kind)) return ["0", []];
     const members = membersAt(space, at(args, 0), kind);
-    const options = scanOptions(args.slice(2), false);
+    const options = scanOptions(args.slice(2), kind);
     if (!("count" in options)) return options;
     const page = members.page(Number(cursor), options.count);
     const found = page.members.filter(([name]) => options.match?.matches(name.toString("latin1")) ?? true);
-    return [String(page.next), gathered(found.flatMap(show))];
+    return [String(page.next), gathered(options.withValues ? found.flatMap(show) : found.map(([name]) => name))];
   },
 });
 

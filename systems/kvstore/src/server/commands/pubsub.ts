@@ -2,7 +2,7 @@
 import { Push, type Reply, ReplyError, Several } from "../../reply.ts";
 import { refuseElsewhere } from "../access.ts";
 import { activeShards } from "../backend.ts";
-import { type ChannelKind, countOf } from "../channels.ts";
+import { type ChannelKind, countOf, isSubscribed } from "../channels.ts";
 import { forward } from "../cluster/messages.ts";
 import { type Args, at, type SessionCommand } from "../command.ts";
 import type { Session } from "../session.ts";
@@ -52,6 +52,7 @@ const publish =
     const { backend, channels } = session.server;
     const shards = activeShards(backend);
     if (shards) forward(shards, backend, kind, at(args, 0), at(args, 1));
+    if (isSubscribed(session)) session.holdPushes();
     return refuseOnReplica(session) ?? channels.publish(kind, Buffer.from(at(args, 0)), Buffer.from(at(args, 1)));
   };
 

@@ -1,5 +1,6 @@
 /** The options of SCAN, HSCAN, SSCAN and ZSCAN. */
 import { NOT_AN_INTEGER, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
+import type { Kind } from "../../store/collections/head.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { type Args, keyword } from "../command.ts";
 import { compileGlob, type Glob } from "./glob.ts";
@@ -18,16 +19,25 @@ export interface ScanOptions {
   match: Glob | undefined;
   count: number;
   type: string | undefined;
+  withValues: boolean;
 }
 
-export function scanOptions(args: Args, hasTypes = true): ScanOptions | ReplyError {
-  const options: ScanOptions = { match: undefined, count: DEFAULT_COUNT, type: undefined };
-  for (let i = 0; i < args.length; i += 2) {
-    const value = args[i + 1];
+const ONLY_HSCAN = new ReplyError("ERR NOVALUES option can only be used in HSCAN");
+
+/** `kind` is that of the collection; absent for SCAN. */
+export function scanOptions(args: Args, kind?: Kind): ScanOptions | ReplyError {
+  const options: ScanOptions = { match: undefined, count: DEFAULT_COUNT, type: undefined, withValues: true };
+  for (let i = 0; i < args.length; i++) {
     const word = keyword(args[i]);
+    if (word === "NOVALUES") {
+      if (kind !== "hash") return ONLY_HSCAN;
+      options.withValues = false;
+      continue;
+    }
+    const value = args[++i];
     if (!value) return SYNTAX_ERROR;
     if (word === "MATCH") options.match = compileGlob(latin1(value));
-    else if (word === "TYPE" && hasTypes) options.type = latin1(value).toLowerCase();
+    else if (word === "TYPE" && !kind) options.type = latin1(value).toLowerCase();
     else if (word === "COUNT") {
       const count = parseInteger(value);
       if (count === undefined) return NOT_AN_INTEGER;

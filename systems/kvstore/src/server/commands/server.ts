@@ -1,12 +1,12 @@
 /** Commands about the server, for clients that connect and for operators. */
 import type { LogStatus } from "@coracle/lease-log";
-import { NOT_AN_INTEGER, OK, type Reply, ReplyError, Report, Status } from "../../reply.ts";
-import { parseInteger } from "../../store/numbers.ts";
+import { OK, type Reply, ReplyError, Report, Status } from "../../reply.ts";
 import { writesBlocked } from "../backend.ts";
-import { type Args, at, keyword, type SessionCommand } from "../command.ts";
+import { type Args, keyword, type SessionCommand } from "../command.ts";
 import { split } from "../info/replication.ts";
 import { infoText, lastSaveSeconds } from "../info.ts";
 import type { Session } from "../session.ts";
+import { WAIT_COMMANDS } from "./wait.ts";
 
 const command = (row: Omit<SessionCommand, "kind">): SessionCommand => ({ ...row, kind: "session" });
 
@@ -24,33 +24,6 @@ const replicaRows = (status: LogStatus, addressOf: (id: string) => string | unde
     const { host, port } = split(addressOf(id) ?? id);
     return [host, String(port), String(durableIndex)];
   });
-
-const MAX_WAIT_MS = 60_000;
-const WAIT_STEP_MS = 5;
-
-/**
- * WAIT n timeout: answers how many replicas have this connection's writes on disk. In sync mode, all in-sync replicas
- * have them before the write is acknowledged.
- */
-async function wait({ server, client }: Session, args: Args): Promise<Reply> {
-  const [wanted, timeout] = [parseInteger(at(args, 0)), parseInteger(at(args, 1))];
-  if (wanted === undefined || timeout === undefined) return NOT_AN_INTEGER;
-  if (timeout < 0n) return new ReplyError("ERR timeout is negative");
-  const status = server.backend.log.status();
-  if (status.role !== "primary")
-    return new ReplyError(
-      "ERR WAIT cannot be used with replica instances. Please also note that since Redis 4.0 if a replica is configured to be writable (which is not the default) writes to replicas are just local and are not propagated.",
-    );
-  const target = status.last.index;
-  const startedAt = performance.now();
-  const until = Date.now() + (timeout === 0n ? MAX_WAIT_MS : Math.min(Number(timeout), MAX_WAIT_MS));
-  const holders = (): number =>
-    server.backend.log.status().replicas.filter(({ durableIndex }) => durableIndex >= target).length;
-  while (holders() < Number(wanted) && Date.now() < until)
-    await new Promise((resolve) => setTimeout(resolve, WAIT_STEP_MS));
-  client.waited(performance.now() - startedAt);
-  return holders();
-}
 
 /** Answers OK and the log position, then streams the snapshot as bulk strings. An empty one marks the end. */
 async function snapshot(session: Session): Promise<Reply> {
@@ -112,7 +85,7 @@ export const SERVER_COMMANDS: readonly SessionCommand[] = [
     run: ({ server }) => lastSaveSeconds(server),
   }),
   command({ name: "role", arity: 1, summary: "Tells the role and the other side of replication.", run: role }),
-  command({ name: "wait", arity: 3, summary: "Waits until replicas hold all writes so far.", run: wait }),
+  ...WAIT_COMMANDS,
   command({ name: "failover", arity: -1, summary: "Hands over to a replica.", run: failover }),
   command({
     name: "monitor",

@@ -1,5 +1,5 @@
 /** Commands on sorted sets. */
-import { type Reply, ReplyPairs, SYNTAX_ERROR } from "../../reply.ts";
+import { NO_LIST, type Reply, ReplyPairs, SYNTAX_ERROR, wrongArity } from "../../reply.ts";
 import { gathered } from "../../store/collections/bounds.ts";
 import { readMembers } from "../../store/collections/members.ts";
 import { type RangeForm, type RangeKind, rangeOf, selectionOf } from "../../store/collections/ranges.ts";
@@ -8,7 +8,7 @@ import { nameIn, readSorted, type Scored, scoredIn } from "../../store/collectio
 import { type Combination, combined, inOrder } from "../../store/collections/sorted-algebra.ts";
 import { scoreReply } from "../../store/collections/sorted-edits.ts";
 import { passing } from "../../store/meter.ts";
-import { type Args, at, type Command, keysCounted, type ReadCommand } from "../command.ts";
+import { type Args, at, type Command, keysCounted, keyword, type ReadCommand } from "../command.ts";
 import { edit } from "./edits.ts";
 import { randomOf, readerOf, scanOf } from "./members.ts";
 
@@ -47,15 +47,19 @@ const counted = (name: string, summary: string, kind: RangeKind): ReadCommand =>
 const rank = (name: string, summary: string, isReverse: boolean): ReadCommand => ({
   kind: "read",
   name,
-  arity: 3,
+  arity: -3,
   keys: [1, 1, 1],
   summary,
   run: (space, args) => {
+    if (args.length > 3) return wrongArity(name);
+    const withScore = args.length === 3;
+    if (withScore && keyword(args[2]) !== "WITHSCORE") return SYNTAX_ERROR;
     const score = readMembers(space, at(args, 0), "zset").get(at(args, 1));
-    if (!score) return null;
+    if (!score) return withScore ? NO_LIST : null;
     const sorted = readSorted(space, at(args, 0));
     const place = sorted.placeOf(Buffer.concat([score, at(args, 1)]));
-    return isReverse ? sorted.size - 1 - place : place;
+    const index = isReverse ? sorted.size - 1 - place : place;
+    return withScore ? [index, scoreReply(scoreIn(score))] : index;
   },
 });
 
@@ -141,13 +145,9 @@ export const SORTED_SET_COMMANDS: readonly Command[] = [
     run: (set, names) => names.map((name) => scoreOrNull(set.get(name))),
   }),
   read({ name: "zcard", arity: 2, summary: "Counts the members of a sorted set.", run: (set) => set.size }),
-  scanOf("zset", "zscan", ([name, score]) => [name, scannedScore(scoreIn(score))]),
+  scanOf("zset", "zscan", ([name, score]) => [name, formatScore(scoreIn(score))]),
   randomOf("zset", "zrandmember", "WITHSCORES", (score) => scoreReply(scoreIn(score))),
 ];
-
-/** Unlike other commands, ZSCAN prints large whole numbers with all digits. */
-const scannedScore = (score: number): string =>
-  Number.isInteger(score) && Math.abs(score) < 2 ** 62 ? String(BigInt(score)) : formatScore(score);
 
 function scoreOrNull(score: Buffer | undefined): Reply {
   return score ? scoreReply(scoreIn(score)) : null;

@@ -116,11 +116,12 @@ const first = (stream: StreamReader, isReverse: boolean) => [...stream.range({ l
 
 function fullGroup(stream: StreamReader, groups: GroupsReader, group: Group, limit: number): Reply {
   const waiting = [...groups.pending(group.name)];
-  const consumers = groups.consumers(group.name).map(({ name, seenAt, pending: owned }): Reply => {
+  const consumers = groups.consumers(group.name).map(({ name, seenAt, activeAt, pending: owned }): Reply => {
     const entries = waiting.filter(({ consumer }) => consumer.equals(name)).slice(0, limit);
     return new ReplyMap([
       ["name", name],
       ["seen-time", seenAt],
+      ["active-time", activeAt || -1],
       ["pel-count", owned],
       ["pending", entries.map(({ id, deliveredAt, deliveries }) => [textOfId(id), deliveredAt, deliveries])],
     ]);
@@ -164,11 +165,12 @@ const infoConsumers: Info = (space, [, key, name]) => {
   const groups = new GroupsReader(stream.spread);
   if (!groups.get(name as Buffer)) throw noGroupOf(key, name);
   return groups.consumers(name as Buffer).map(
-    ({ name: who, pending: owned, seenAt }): Reply =>
+    ({ name: who, pending: owned, seenAt, activeAt }): Reply =>
       new ReplyMap([
         ["name", who],
         ["pending", owned],
         ["idle", space.now - seenAt],
+        ["inactive", activeAt ? space.now - activeAt : -1],
       ]),
   );
 };

@@ -2,10 +2,11 @@
 import { NO_LIST, type Reply, ReplyByKey, ReplyError } from "../../reply.ts";
 import { type Args, integer, keyword, readOptions, refusal } from "../../store/collections/arguments.ts";
 import { GroupsReader } from "../../store/collections/streams/groups.ts";
-import { type Id, LAST_ID } from "../../store/collections/streams/ids.ts";
+import { type Id, LAST_ID, textOfId } from "../../store/collections/streams/ids.ts";
 import { boundIn, IN_XREADGROUP, idIn, noGroup } from "../../store/collections/streams/options.ts";
 import { entryReply } from "../../store/collections/streams/replies.ts";
 import { readStream, type StreamReader } from "../../store/collections/streams/stream.ts";
+import type { Operation } from "../../store/entry.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { refusalOf } from "../../store/operations.ts";
 import type { Command, Moment, Outcome, ReadCommand, WriteCommand } from "../command.ts";
@@ -65,9 +66,10 @@ function readWords(isGroup: boolean, words: Args): ReadWords {
     if (option === "BLOCK" && more > 0) {
       blockMs = integer(words[++i], "timeout is not an integer or out of range");
       if (blockMs < 0) throw refusal("timeout is negative");
+      if (blockMs + Date.now() >= 2 ** 63) throw refusal("timeout is out of range");
     } else if (option === "COUNT" && more > 0) limit = Math.max(0, integer(words[++i]));
     else if (option === "STREAMS" && more > 0) {
-      if (more % 2 !== 0) throw refusal(UNBALANCED);
+      if (more % 2 !== 0) throw refusal(isGroup ? unbalanced("xreadgroup", ">") : unbalanced("xread", "$"));
       if (isGroup && !group) throw refusal("Missing GROUP option for XREADGROUP");
       const [keys, ids] = [words.slice(i + 1, i + 1 + more / 2), words.slice(i + 1 + more / 2)];
       return { count: limit || undefined, blockMs, group, noAck, keys, ids };
@@ -82,7 +84,8 @@ function readWords(isGroup: boolean, words: Args): ReadWords {
   throw refusal("syntax error");
 }
 
-const UNBALANCED = "Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.";
+const unbalanced = (name: string, symbol: string): string =>
+  `Unbalanced '${name}' list of streams: for each stream key an ID or '${symbol}' must be specified.`;
 
 /** Returns the error if `take` finds an invalid argument. */
 const attempted = (take: () => Wanted): Wanted | ReplyError => {
@@ -112,10 +115,12 @@ function streamKeys(args: Args): Args {
 const ONLY_WITH_GROUP =
   "The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.";
 
-/** The id behind which XREAD begins. `$` means the present last entry. */
+/** The id behind which XREAD begins. `$` means the present last entry, and `+` the id before that. */
 function startIn(word: Buffer | undefined, stream: StreamReader | undefined): Id {
   if (String(word) === ">") throw refusal(ONLY_WITH_GROUP);
-  return String(word) === "$" ? (stream?.facts.lastId ?? 0n) : idIn(word);
+  const lastId = stream?.facts.lastId ?? 0n;
+  if (String(word) === "+") return lastId > 0n ? lastId - 1n : 0n;
+  return String(word) === "$" ? lastId : idIn(word);
 }
 
 const xread = blocking({
@@ -150,29 +155,49 @@ const xread = blocking({
     }),
 });
 
-const STREAM_GONE = new ReplyError("UNBLOCKED the stream key no longer exists");
-const GROUP_GONE = new ReplyError("NOGROUP the consumer group this client was blocked on no longer exists");
-
-/** Why waiting for this group is pointless: the stream or the group no longer exists. */
-function endOfWaiting(space: ReadableKeyspace, key: Buffer, group: Buffer | undefined): ReplyError | undefined {
-  const stream = isOfKind(space, key, "stream") ? readStream(space, key) : undefined;
-  if (!stream) return STREAM_GONE;
-  return new GroupsReader(stream.spread).get(group as Buffer) ? undefined : GROUP_GONE;
-}
-
-const NO_LAST =
-  "The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The $ ID would just return an empty result set.";
+const meaningless = (id: string): string =>
+  `The ${id} ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The ${id} ID would just return an empty result set.`;
 
 /** Throws if the consumer cannot read the stream, before anything has changed. */
 function checkGroup(space: ReadableKeyspace, key: Buffer, group: Buffer | undefined, id: Buffer | undefined): void {
   const stream = readStream(space, key);
   if (!stream || !new GroupsReader(stream.spread).get(group as Buffer)) throw noGroup(key, group, IN_XREADGROUP);
-  if (String(id) === "$") throw refusal(NO_LAST);
+  if (String(id) === "$" || String(id) === "+") throw refusal(meaningless(String(id)));
   if (String(id) !== ">") idIn(id);
 }
 
 /** The command is logged as one edit for each stream. */
 const groupCommand = edit({ name: "xreadgroup", arity: -4, summary: "" });
+
+/** A read that finds nothing is logged only this often. Otherwise consumers that poll would keep the disks busy. */
+const SEEN_EVERY_MS = 1000;
+/** Reading a consumer's history behind this id returns nothing, but notes that the consumer was seen. */
+const BEHIND_ALL = Buffer.from(textOfId(LAST_ID));
+
+function wasSeenLately(space: ReadableKeyspace, key: Buffer, group: Buffer, consumer: Buffer): boolean {
+  const known = new GroupsReader((readStream(space, key) as StreamReader).spread).consumer(group, consumer);
+  return known !== undefined && space.now - known.seenAt < SEEN_EVERY_MS;
+}
+
+function readForGroup(words: ReadWords, session: Session, moment: Moment, isWaiting: boolean): Outcome {
+  const [group, consumer] = words.group as NonNullable<ReadWords["group"]>;
+  const options = [Buffer.from(String(words.count ?? 0)), Buffer.from(words.noAck ? "NOACK" : "")];
+  const read = (key: Buffer, id: Buffer): Outcome =>
+    writeNow(session, groupCommand, [key, group, consumer, id, ...options], moment);
+  for (const [i, key] of words.keys.entries()) checkGroup(moment.space, key, group, words.ids[i]);
+  const found: [Reply, Reply][] = [];
+  const operations: Operation[] = [];
+  for (const [i, key] of words.keys.entries()) {
+    const { reply, operations: logged } = read(key, words.ids[i] as Buffer);
+    if (reply instanceof ReplyError) return { reply, operations: [] };
+    if (reply !== NO_LIST) {
+      found.push([key, reply]);
+      operations.push(...logged);
+    } else if (!isWaiting && !wasSeenLately(moment.space, key, group, consumer))
+      operations.push(...read(key, BEHIND_ALL).operations);
+  }
+  return { reply: found.length > 0 ? new ReplyByKey(found) : NO_LIST, operations };
+}
 
 const xreadgroup = blocking({
   name: "xreadgroup",
@@ -182,30 +207,7 @@ const xreadgroup = blocking({
   read: (args) =>
     attempted(() => {
       const words = readWords(true, args);
-      const [group, consumer] = words.group ?? [];
-      const take = (session: Session, moment: Moment, isWaiting: boolean): Outcome | undefined => {
-        const reason = isWaiting && words.keys.map((key) => endOfWaiting(moment.space, key, group)).find(Boolean);
-        if (reason) return { reply: reason, operations: [] };
-        for (const [i, key] of words.keys.entries()) checkGroup(moment.space, key, group, words.ids[i]);
-        const outcomes = words.keys.map((key, i) => {
-          const rest = [
-            group,
-            consumer,
-            words.ids[i],
-            Buffer.from(String(words.count ?? 0)),
-            Buffer.from(words.noAck ? "NOACK" : ""),
-          ];
-          return writeNow(session, groupCommand, [key, ...(rest as Buffer[])], moment);
-        });
-        const failed = outcomes.find(({ reply }) => reply instanceof ReplyError);
-        if (failed) return { reply: failed.reply, operations: [] };
-        const found = words.keys.flatMap((key, i): [Reply, Reply][] => {
-          const reply = outcomes[i]?.reply ?? NO_LIST;
-          return reply === NO_LIST ? [] : [[key, reply]];
-        });
-        if (found.length === 0) return undefined;
-        return { reply: new ReplyByKey(found), operations: outcomes.flatMap(({ operations }) => operations) };
-      };
+      const take: Wanted["take"] = (session, moment, isWaiting) => readForGroup(words, session, moment, isWaiting);
       const isNew = words.ids.every((id) => String(id) === ">");
       const timeoutMs = isNew ? timeoutOf(words) : -1;
       return { keys: words.keys, timeoutMs, nothing: NO_LIST, noticesRemoval: true, take };

@@ -36,8 +36,6 @@ export class Calls implements Outside {
   readonly operations: Operation[] = [];
   readonly afterwards: (() => void)[] = [];
   respVersion: RespVersion = 2;
-  /** Whether the script has read any data. */
-  hasRead = false;
   readonly #session: Session;
   /** SELECT changes it for the rest of the script. */
   #moment: Moment;
@@ -107,8 +105,8 @@ export class Calls implements Outside {
     if (this.#isReadonly && mayWrite(this.#session, command, args)) return READONLY;
     const { eviction } = this.#session.server;
     if (command.kind === "read") {
-      this.hasRead = true;
       eviction.used(this.#session, command, args, this.#moment.space.index);
+      this.#session.server.tracking.readInScript(this.#session, command, args);
       return readAnywhere(this.#session, command, args, this.#moment);
     }
     // As in Redis, a script that has begun to write is not stopped halfway.

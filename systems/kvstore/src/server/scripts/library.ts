@@ -75,8 +75,7 @@ export function redisLibrary(machine: Machine, outside: () => Outside): LuaTable
     log: ({ values: [level, ...texts] }) => {
       if (texts.length === 0) throw refused(machine, "redis.log() requires two arguments or more.");
       if (typeof level !== "number") throw refused(machine, "First argument must be a number (log level).");
-      if (level < LOG_LEVELS.LOG_DEBUG || level > LOG_LEVELS.LOG_WARNING)
-        throw refused(machine, "Invalid debug level.");
+      if (level < LOG_LEVELS.LOG_DEBUG || level > LOG_LEVELS.LOG_WARNING) throw refused(machine, "Invalid log level.");
       outside().log(level, texts.map((text) => toText(text) ?? "").join(" "));
       return [];
     },

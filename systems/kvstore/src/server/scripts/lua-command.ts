@@ -29,18 +29,12 @@ export function luaCommand(
   row: Omit<SessionCommand, "kind" | "run" | "plan" | "planLong">,
   prepare: Prepare,
 ): SessionCommand {
-  const done = (session: Session, args: Args, { calls }: Prepared, result: Result): Outcome => {
-    // As in Redis, a script that reads counts as reading all keys that the client has named.
-    if (calls.hasRead && session.client.tracking) session.server.tracking.read(session, row, args);
-    const reply = result instanceof ReplyError ? result : toReply(result);
-    return { reply, operations: calls.operations, afterwards: calls.afterwards };
-  };
   const plan: PlanCommand = (session, args, moment) => {
     const prepared = prepare(session, args, moment);
     if (prepared instanceof ReplyError) return refused(prepared);
     const startedAt = performance.now();
     try {
-      return done(session, args, prepared, prepared.run(moment.deadline - startedAt));
+      return outcomeOf(prepared, prepared.run(moment.deadline - startedAt));
     } catch (error) {
       const { name, isFunction } = prepared;
       const words = [Buffer.from(row.name), ...args];
@@ -52,9 +46,14 @@ export function luaCommand(
     const prepared = prepare(session, args, moment);
     if (prepared instanceof ReplyError) return refused(prepared);
     const { longScript, workLimits } = session.server;
-    return done(session, args, prepared, await longScript.run(jobOf(prepared), prepared.calls, workLimits.maxBytes));
+    return outcomeOf(prepared, await longScript.run(jobOf(prepared), prepared.calls, workLimits.maxBytes));
   };
   return { ...row, kind: "session", plan, planLong, run: (session, args) => runPlanned(plan, session, args, planLong) };
+}
+
+function outcomeOf({ calls }: Prepared, result: Result): Outcome {
+  const reply = result instanceof ReplyError ? result : toReply(result);
+  return { reply, operations: calls.operations, afterwards: calls.afterwards };
 }
 
 const refused = (reply: ReplyError): Outcome => ({ reply, operations: [] });

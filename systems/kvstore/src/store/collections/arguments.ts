@@ -79,6 +79,14 @@ export function countOption(words: Args): number {
   return many ?? 1;
 }
 
+/** Parses an integer whose sign can be changed within 64 bits. */
+export function negatable(word: Buffer): bigint {
+  const value = parseInteger(word);
+  if (value === undefined) throw refusal(NOT_AN_INTEGER);
+  if (value < -MAX_LONG) throw refusal(`value is out of range, value must between -${MAX_LONG} and ${MAX_LONG}`);
+  return value;
+}
+
 export interface RandomCount {
   /** Negative: that many members, with repetitions. Undefined: a single member, not in a list. */
   readonly count: number | undefined;
@@ -89,9 +97,7 @@ export interface RandomCount {
 export function randomCount(words: Args, valuesWord?: string): RandomCount {
   if (words.length === 0) return { count: undefined, withValues: false };
   if (!valuesWord && words.length > 1) throw refusal(SYNTAX_ERROR);
-  const value = parseInteger(words[0] as Buffer);
-  if (value === undefined) throw refusal(NOT_AN_INTEGER);
-  if (value < -MAX_LONG) throw refusal(`value is out of range, value must between -${MAX_LONG} and ${MAX_LONG}`);
+  const value = negatable(words[0] as Buffer);
   const withValues = words.length > 1;
   if (withValues && (words.length > 2 || keyword(words[1]) !== valuesWord)) throw refusal(SYNTAX_ERROR);
   if (withValues && (value < -MAX_LONG / 2n || value > MAX_LONG / 2n)) throw refusal("value is out of range");

@@ -1,4 +1,4 @@
-/** The encoding name that Redis 7.0 would report for a value, and an estimate of its memory. */
+/** The encoding name that Redis 7.4 would report for a value, and an estimate of its memory. */
 import type { ReadableKeyspace } from "../keyspace.ts";
 import { passing } from "../meter.ts";
 import { parseInteger } from "../numbers.ts";
@@ -6,19 +6,21 @@ import { valueIn } from "../value.ts";
 import { decode, isPacked, typeOf } from "./head.ts";
 import { isInteger } from "./integers.ts";
 import { readList } from "./list.ts";
-import { MEMBERS } from "./members.ts";
-import { itemsIn } from "./runs.ts";
+import { MEMBERS, pairsIn } from "./members.ts";
 import { SpreadReader } from "./spread.ts";
 
 /** The longest string that Redis stores in one allocation with its header. */
 const LONGEST_EMBEDDED = 44;
 
+/** Redis' default `set-max-listpack-entries`. */
+const MAX_PACKED_SET = 128;
+
 /** The names for a packed collection, and for one stored in parts. */
 const NAMES = {
   hash: ["listpack", "hashtable"],
-  set: ["intset", "hashtable"],
+  set: ["listpack", "hashtable"],
   zset: ["listpack", "skiplist"],
-  list: ["quicklist", "quicklist"],
+  list: ["listpack", "quicklist"],
   stream: ["stream", "stream"],
 } as const;
 
@@ -30,9 +32,9 @@ export function encodingOf(stored: Buffer): string {
   }
   const head = decode(stored);
   if (isPacked(head) && head.fieldTimes) return "listpackex";
-  const isLarge =
-    !isPacked(head) || (kind === "set" && !itemsIn(head.run).every((name, i) => i % 2 === 1 || isInteger(name)));
-  return NAMES[kind][isLarge ? 1 : 0];
+  if (kind !== "set" || !isPacked(head)) return NAMES[kind][isPacked(head) ? 0 : 1];
+  const members = pairsIn(head.run);
+  return members.every(([name]) => isInteger(name)) ? "intset" : NAMES.set[members.length > MAX_PACKED_SET ? 1 : 0];
 }
 
 /** How many members are measured to estimate the size of all, unless the client gives a number. */

@@ -7,7 +7,6 @@ import { setUint32, uint32At } from "../bytes.ts";
 const DECIMAL = /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i;
 const INFINITE = /^([+-]?)inf(inity)?$/i;
 export const SCORE_BYTES = 8;
-const DIGITS = 17;
 
 /** Integers with up to this many digits are exact. */
 const SHORT_DIGITS = 15;
@@ -44,31 +43,24 @@ export function parseBound(text: string): number | undefined {
     : (parseDecimal(Buffer.from(text, "latin1")) ?? (DECIMAL.test(text) ? Number(text) : undefined));
 }
 
-/** Formats like C's `%.17g`: 17 significant digits without trailing zeros. */
+/** Whole numbers up to this one are printed with all their digits. */
+const MAX_PLAIN = 2 ** 62;
+
+/** Formats as Redis does since 7.2: the fewest digits that give the same number, laid out by its `fpconv_dtoa`. */
 export function formatScore(value: number): string {
   if (!Number.isFinite(value)) return value > 0 ? "inf" : "-inf";
-  if (Object.is(value, -0)) return "-0";
-  if (Number.isSafeInteger(value)) return String(value);
-  const [mantissa = "", power = ""] = rounded(Math.abs(value)).split("e");
+  if (Number.isSafeInteger(value)) return Object.is(value, -0) ? "-0" : String(value);
+  if (value < 0) return `-${formatScore(-value)}`;
+  if (Number.isInteger(value) && value <= MAX_PLAIN) return String(BigInt(value));
+  const text = value.toExponential();
+  const [mantissa = "", power = ""] = text.split("e");
   const digits = mantissa.replace(".", "");
   const exponent = Number(power);
-  const sign = value < 0 ? "-" : "";
-  if (exponent < -4 || exponent >= DIGITS) {
-    const shown = `${Math.abs(exponent)}`.padStart(2, "0");
-    return `${sign}${withoutZeros(mantissa)}e${exponent < 0 ? "-" : "+"}${shown}`;
-  }
-  if (exponent < 0) return `${sign}${withoutZeros(`0.${"0".repeat(-exponent - 1)}${digits}`)}`;
-  return `${sign}${withoutZeros(`${digits.slice(0, exponent + 1)}.${digits.slice(exponent + 1)}`)}`;
+  const zeros = exponent + 1 - digits.length;
+  if (zeros >= 0) return zeros <= 7 ? digits + "0".repeat(zeros) : text;
+  if (zeros <= -7 && Math.abs(exponent) >= 4) return text;
+  return exponent < 0 ? `0.${"0".repeat(-exponent - 1)}${digits}` : String(value);
 }
-
-/** At a tie, JavaScript rounds up, while C rounds to the even digit. */
-function rounded(value: number): string {
-  const text = value.toExponential(DIGITS - 1);
-  const exact = /^(.{17}[02468])50*e(.*)$/.exec(value.toExponential(DIGITS + 25));
-  return exact ? `${exact[1]}e${exact[2]}` : text;
-}
-
-const withoutZeros = (text: string): string => text.replace(/\.?0+$/, "");
 
 /** Converts between a number and its two halves. */
 const SCRATCH = new DataView(new ArrayBuffer(SCORE_BYTES));

@@ -1,0 +1,105 @@
+/**
+ * WAIT and WAITAOF: how many members have this connection's writes. A member confirms an entry only once it is on its
+ * disk, so both count the same replicas. In sync mode, all in-sync replicas have a write before it is acknowledged.
+ */
+import { setTimeout as delay } from "node:timers/promises";
+import { type Reply, ReplyError } from "../../reply.ts";
+import { count, integer, refusal } from "../../store/collections/arguments.ts";
+import { refusalOf } from "../../store/operations.ts";
+import type { Args, SessionCommand } from "../command.ts";
+import type { Session } from "../session.ts";
+
+const MAX_WAIT_MS = 60_000;
+const STEP_MS = 5;
+
+interface Wish {
+  readonly replicas: number;
+  readonly timeoutMs: number;
+}
+
+interface WaitRow extends Pick<SessionCommand, "name" | "arity" | "summary"> {
+  /** Throws for invalid arguments. */
+  readonly read: (args: Args) => Wish;
+  readonly answer: (replicas: number) => Reply;
+  readonly onReplica: string;
+}
+
+function timeoutIn(word: Buffer | undefined): number {
+  const ms = integer(word, "timeout is not an integer or out of range");
+  if (ms < 0) throw refusal("timeout is negative");
+  if (ms + Date.now() >= 2 ** 63) throw refusal("timeout is out of range");
+  return Math.min(ms || MAX_WAIT_MS, MAX_WAIT_MS);
+}
+
+/** Returns a function that counts the replicas which have every write that is acknowledged by now. */
+function counterFor({ server }: Session): () => number {
+  const { log } = server.backend;
+  const { commitIndex, epoch } = log.status();
+  return () => {
+    const status = log.status();
+    // In async mode, a later primary may have other entries at the same indexes.
+    return status.epoch === epoch
+      ? status.replicas.filter(({ durableIndex }) => durableIndex >= commitIndex).length
+      : 0;
+  };
+}
+
+async function waitFor(session: Session, { replicas, timeoutMs }: Wish): Promise<number> {
+  const holders = counterFor(session);
+  const startedAt = performance.now();
+  while (holders() < replicas && performance.now() - startedAt < timeoutMs && !session.isClosed) await delay(STEP_MS);
+  session.client.waited(performance.now() - startedAt);
+  return holders();
+}
+
+/** In a transaction or a script the command does not wait, and the writes beside it are not made yet. */
+function waiting({ read, answer, onReplica, ...row }: WaitRow): SessionCommand {
+  const wishOf = ({ server }: Session, args: Args): Wish | ReplyError => {
+    try {
+      const wish = read(args);
+      return server.backend.log.status().role === "primary" ? wish : new ReplyError(onReplica);
+    } catch (error) {
+      const reason = refusalOf(error);
+      if (reason) return reason;
+      throw error;
+    }
+  };
+  return {
+    ...row,
+    kind: "session",
+    onlyReads: () => true,
+    run: async (session, args) => {
+      const wish = wishOf(session, args);
+      return wish instanceof ReplyError ? wish : answer(await waitFor(session, wish));
+    },
+    plan: (session, args) => {
+      const wish = wishOf(session, args);
+      return { reply: wish instanceof ReplyError ? wish : answer(counterFor(session)()), operations: [] };
+    },
+  };
+}
+
+export const WAIT_COMMANDS: readonly SessionCommand[] = [
+  waiting({
+    name: "wait",
+    arity: 3,
+    summary: "Waits until replicas hold all writes so far.",
+    read: ([replicas, timeout]) => ({ replicas: integer(replicas), timeoutMs: timeoutIn(timeout) }),
+    answer: (replicas) => replicas,
+    onReplica:
+      "ERR WAIT cannot be used with replica instances. Please also note that since Redis 4.0 if a replica is configured to be writable (which is not the default) writes to replicas are just local and are not propagated.",
+  }),
+  waiting({
+    name: "waitaof",
+    arity: 4,
+    summary: "Waits until all writes so far are on the disks of the primary and of replicas.",
+    read: ([local, replicas, timeout]) => {
+      if (![0, 1].includes(integer(local))) throw refusal("value is out of range, value must between 0 and 1");
+      return { replicas: count(replicas), timeoutMs: timeoutIn(timeout) };
+    },
+    // In every mode, a write is on the primary's disk before it is acknowledged.
+    answer: (replicas) => [1, replicas],
+    onReplica:
+      "ERR WAITAOF cannot be used with replica instances. Please also note that writes to replicas are just local and are not propagated.",
+  }),
+];

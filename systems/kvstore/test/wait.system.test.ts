@@ -1,0 +1,42 @@
+/** WAIT and WAITAOF count the replicas that have all acknowledged writes on their disks. */
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { ask, wordsOf } from "./support/beside.ts";
+import { Line } from "./support/line.ts";
+import { type SoloServer, startSolo } from "./support/solo-server.ts";
+
+let solo: SoloServer;
+beforeAll(async () => {
+  solo = await startSolo();
+});
+afterAll(() => solo[Symbol.asyncDispose]());
+
+const say = (...lines: string[]) => ask(solo.server.port, ...lines.map(wordsOf));
+
+/** Entry 7 is acknowledged, and entry 8 is on its way. */
+function withReplicasAt(...indexes: number[]): void {
+  const rest = { state: "streaming", commandsVersion: 0, isFull: false, lagEntries: 0, lagBytes: 0, lagMs: 0 } as const;
+  const replicas = indexes.map((durableIndex, n) => ({ id: `other-${n}`, durableIndex, ...rest }));
+  solo.log.become({ role: "primary", commitIndex: 7, last: { epoch: 1, index: 8 }, replicas });
+}
+
+it("answer how many there are when the time is over, and at once in transactions and scripts", async () => {
+  withReplicasAt(7, 6);
+  const script = `eval "return redis.call('waitaof', 1, 2, 0)" 0`;
+  const answers = await say("wait 1 0", "waitaof 0 0 0", "waitaof 1 2 1", script, "multi", "wait 2 0", "exec");
+  expect(answers).toEqual([":1", "*2 [:1, :1]", "*2 [:1, :1]", "*2 [:1, :1]", "+OK", "+QUEUED", "*1 [:1]"]);
+});
+
+it("wait until enough replicas have caught up", async () => {
+  withReplicasAt(7, 6);
+  using line = await Line.open(solo.server.port);
+  const { commands } = solo.server.stats;
+  const answer = line.say("waitaof 1 2 0");
+  await expect.poll(() => solo.server.stats.commands).toBeGreaterThan(commands);
+  withReplicasAt(7, 7);
+  expect(await answer).toEqual(["*2 [:1, :2]"]);
+});
+
+it("are refused by a replica", async () => {
+  solo.log.become({ role: "replica", primary: "other-0" });
+  expect(await say("waitaof 1 0 0")).toEqual([expect.stringMatching(/^-ERR WAITAOF cannot be used with replica/)]);
+});
