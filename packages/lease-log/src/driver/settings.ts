@@ -15,6 +15,8 @@ import {
 import type { Arbiter, LongEntries, PeerDirectory, ReplicationMode, StateMachine } from "../types.ts";
 import { silent, systemClock } from "./clock.ts";
 
+export const DEFAULT_ANNOTATION = "coracle.dev/in-sync";
+
 /** The options with every default filled in. */
 export interface Settings {
   readonly id: string;
@@ -78,7 +80,7 @@ export function resolveSettings(options: ReplicatedLogOptions): Settings {
     isFull: options.isFull ?? (() => false),
     isShort: options.isShort ?? (() => false),
     hasRoomFor: options.hasRoomFor ?? (() => true),
-    annotation: options.annotation ?? "coracle.dev/in-sync",
+    annotation: options.annotation ?? DEFAULT_ANNOTATION,
     commandsVersion: options.commandsVersion ?? 0,
     clock: offset(options.clock ?? clockOf(options.arbiter), options.random ?? Math.random),
     random: options.random ?? Math.random,

@@ -1,0 +1,16 @@
+/** What a program may need to know before it opens a log, or about a group to which it does not belong. */
+import { join } from "node:path";
+import { readRecord } from "./core/record.ts";
+import { readMeta } from "./driver/meta-file.ts";
+import { DEFAULT_ANNOTATION } from "./driver/settings.ts";
+
+/** Which group's data the log in `dir` has; undefined if there is none. Rejects with LeaseLogError `corrupt`. */
+export const dataIdIn = async (dir: string): Promise<string | undefined> =>
+  (await readMeta(join(dir, "meta.json")))?.dataId;
+
+/** The id of a group's data and its in-sync set, from its Lease's annotations; undefined if they have no record. */
+export const inSyncOf = (
+  annotations: Readonly<Record<string, string>> = {},
+  annotation = DEFAULT_ANNOTATION,
+): { readonly dataId: string; readonly members: readonly string[] } | undefined =>
+  readRecord({ holder: undefined, epoch: 0, annotations }, annotation);
