@@ -20,6 +20,10 @@ export interface RoleLabelOptions {
    * keeps its labels, and a Service would send half of all new connections there. RBAC: `list` on pods.
    */
   readonly among?: string | undefined;
+  /** For several groups that `among` can't tell apart: whether a pod belongs to this one. */
+  readonly isInGroup?: (pod: string) => boolean;
+  /** Another word for a leader that should get no clients yet. Call `refresh` after `isIdle` may have changed. */
+  readonly idle?: { readonly word: string; isIdle(): boolean };
   readonly logger?: Logger;
 }
 
@@ -28,7 +32,7 @@ export interface RoleLabelOptions {
  * never the other way round. First clears what an earlier process left. RBAC: `patch` on pods. `stop` resolves once the
  * label is gone, or after two seconds at most.
  */
-export function keepRoleLabel(options: RoleLabelOptions): { stop(): Promise<void> } {
+export function keepRoleLabel(options: RoleLabelOptions): { refresh(): void; stop(): Promise<void> } {
   const keeper = new RoleLabel(options);
   keeper.start();
   return keeper;
@@ -46,6 +50,7 @@ class RoleLabel {
   readonly #logger: Logger;
   readonly #stopping = new AbortController();
   #unsubscribe: () => void = () => undefined;
+  #isLeading = false;
   #wanted: string | null = null;
   /** The value that the API server last acknowledged; undefined if unknown. */
   #written: string | null | undefined;
@@ -60,22 +65,35 @@ class RoleLabel {
   }
 
   start(): void {
-    const { election, word, followerWord = null } = this.#options;
-    this.#unsubscribe = election.subscribe(({ term }) => this.#want(term ? word : followerWord));
+    this.#unsubscribe = this.#options.election.subscribe(({ term }) => {
+      this.#isLeading = term !== undefined;
+      this.#want(this.#word());
+    });
     if (this.#options.among === undefined) return;
     this.#timer = setInterval(() => this.#look(), lookEveryMs);
     this.#timer.unref();
   }
 
+  refresh(): void {
+    if (this.#isLeading && this.#word() !== this.#wanted) this.#want(this.#word());
+  }
+
+  #word(): string | null {
+    const { word, idle, followerWord = null } = this.#options;
+    if (!this.#isLeading) return followerWord;
+    return idle?.isIdle() ? idle.word : word;
+  }
+
   /** While this pod leads, writes the label again, which also checks the other pods. */
   #look(): void {
-    if (this.#wanted !== this.#options.word || this.#isSettling) return;
+    if (!this.#isLeading || this.#isSettling) return;
     this.#written = undefined;
     this.#work = this.#settle();
   }
 
   async stop(): Promise<void> {
     this.#unsubscribe();
+    this.#isLeading = false;
     clearInterval(this.#timer);
     const timer = setTimeout(() => this.#stopping.abort(), stopWithinMs);
     this.#want(null);
@@ -129,16 +147,17 @@ class RoleLabel {
       timeoutMs: 3_000,
     });
     this.#logger.debug("role label written", { [label]: value });
-    if (value === this.#options.word) await this.#relieveOthers();
+    if (this.#isLeading && value === this.#wanted) await this.#relieveOthers();
   }
 
   async #relieveOthers(): Promise<void> {
-    const { kube, identity, among, word, followerWord = null, label = "role" } = this.#options;
+    const { kube, identity, among, isInGroup, word, idle, followerWord = null, label = "role" } = this.#options;
     if (among === undefined) return;
     const access = { namespace: identity.namespace, signal: this.#stopping.signal, timeoutMs: 3_000 };
-    const { items } = await kube.list(resources.pods, { ...access, labelSelector: `${among},${label}=${word}` });
+    const leaders = idle ? `${label} in (${word},${idle.word})` : `${label}=${word}`;
+    const { items } = await kube.list(resources.pods, { ...access, labelSelector: `${among},${leaders}` });
     for (const { metadata = {} } of items) {
-      if (metadata.name === identity.name || this.#wanted !== word) continue;
+      if (metadata.name === identity.name || !this.#isLeading || isInGroup?.(metadata.name ?? "") === false) continue;
       // Include the version that was read: if that pod has begun to lead since, the patch fails and it keeps its word.
       const patch = { metadata: { resourceVersion: metadata.resourceVersion, labels: { [label]: followerWord } } };
       await kube.patch(resources.pods, metadata.name as string, patch, access).catch((error: unknown) => {

@@ -78,3 +78,37 @@ test("takes the word from a pod that leads no more, and leaves it to one that ha
   expect(written[1]).toEqual(["pod-1", { metadata: { resourceVersion: "pod-1's", labels: { role: "replica" } } }]);
   await keeper.stop();
 });
+
+test("has another word while the leader is idle, and leaves the leaders of other groups alone", async () => {
+  const written: [string, unknown][] = [];
+  const patch = async (_: unknown, name: string, body: { metadata: { labels: { role: unknown } } }) =>
+    void written.push([name, body.metadata.labels.role]);
+  const list = async () => ({ items: ["pod-1", "other-0"].map((name) => ({ metadata: { name } })) });
+  let isIdle = true;
+  const label = keepRoleLabel({
+    kube: { patch, list } as unknown as KubeClient,
+    identity: { name: "pod-0", namespace: "blue" },
+    election: {
+      subscribe(listener) {
+        listener({ observed: undefined, term: {} as Term });
+        return () => undefined;
+      },
+    },
+    word: "master",
+    among: "app=x",
+    isInGroup: (pod) => pod.startsWith("pod-"),
+    idle: { word: "idle", isIdle: () => isIdle },
+  });
+  await until(() => written.length === 2, "idle");
+  isIdle = false;
+  label.refresh();
+  await until(() => written.length === 4, "master");
+  await label.stop();
+  expect(written.map((entry) => entry.join(" ").trim())).toEqual([
+    "pod-0 idle",
+    "pod-1",
+    "pod-0 master",
+    "pod-1",
+    "pod-0",
+  ]);
+});

@@ -73,6 +73,7 @@ function peerOf(pod: Pod, options: ApiOptions): Peer | undefined {
     ready: isPodReady(pod),
     terminating: metadata.deletionTimestamp !== undefined,
     labels: metadata.labels ?? {},
+    ...(metadata.annotations && { annotations: metadata.annotations }),
   };
 }
 

@@ -136,16 +136,20 @@ function inOrder(peers: readonly Peer[]): readonly Peer[] {
 }
 
 /** Always writes the same keys in the same order, so that equal sets have equal texts. */
-function canonical({ id, host, port, ready, terminating, labels }: Peer): Peer {
+function canonical({ id, host, port, ready, terminating, labels, annotations }: Peer): Peer {
   return {
     id,
     host,
     port,
     ...(ready !== undefined && { ready }),
     ...(terminating !== undefined && { terminating }),
-    ...(labels && { labels: Object.fromEntries(Object.entries(labels).sort(([a], [b]) => (a < b ? -1 : 1))) }),
+    ...(labels && { labels: byKey(labels) }),
+    ...(annotations && { annotations: byKey(annotations) }),
   };
 }
+
+const byKey = (texts: Readonly<Record<string, string>>): Readonly<Record<string, string>> =>
+  Object.fromEntries(Object.entries(texts).sort(([a], [b]) => (a < b ? -1 : 1)));
 
 /**
  * Which peer is at which address. Only changes of this are logged, because readiness and labels change all the time

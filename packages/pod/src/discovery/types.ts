@@ -11,6 +11,8 @@ export interface Peer {
   readonly terminating?: boolean;
   /** The pod's labels, if the source knows them. */
   readonly labels?: Readonly<Record<string, string>>;
+  /** The pod's annotations, if it has any and the source knows them. */
+  readonly annotations?: Readonly<Record<string, string>>;
 }
 
 export type DiscoverySource = "dns" | "api" | "file";
