@@ -1,11 +1,13 @@
 /** The cluster's side of its port map: it uses the map, and removes what ended processes leave in it. */
 import type { Registry } from "../../machinery/types.ts";
 import type { AddressPlan } from "../types.ts";
+import { announceAddresses } from "./announce.ts";
 import { freePort } from "./free-port.ts";
 import { PortMap, type PortMapLocation } from "./port-map.ts";
 import { translate } from "./translate.ts";
 
 const sweepMs = 10_000;
+const announceMs = 500;
 
 /**
  * Translates the sockets of this thread from now on. The links of an earlier run are kept: its pods may still be
@@ -14,7 +16,7 @@ const sweepMs = 10_000;
 export async function keepPortMap(
   location: PortMapLocation,
   plan: Pick<AddressPlan, "dns" | "dnsPort" | "pods">,
-  registry: Pick<Registry, "list">,
+  registry: Pick<Registry, "list" | "modify">,
 ): Promise<() => void> {
   const map = new PortMap(location);
   // Resolvers use one port for UDP and TCP.
@@ -25,9 +27,11 @@ export async function keepPortMap(
     const ofPods = new Set(registry.list("pods").map(({ status }) => status?.podIP));
     map.sweep((address) => ofPods.has(address) || !plan.pods.contains(address));
   }, sweepMs).unref();
+  const announcing = setInterval(() => void announceAddresses(map, registry), announceMs).unref();
   const leave = translate(location);
   return () => {
     clearInterval(sweeping);
+    clearInterval(announcing);
     leave();
   };
 }

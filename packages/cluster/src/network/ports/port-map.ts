@@ -82,6 +82,14 @@ export class PortMap {
       .filter((name) => this.listener(protocol, name)?.isOpen);
   }
 
+  /** The name whose listener has this port of 127.0.0.1. */
+  nameOf(protocol: Protocol, port: number): Address | undefined {
+    const names = this.#keys().flatMap((key) =>
+      key.startsWith(`${protocol}-`) ? parseAddress(key.slice(protocol.length + 1)) : [],
+    );
+    return names.find((name) => this.portOf(protocol, name) === port && this.listener(protocol, name)?.isOpen);
+  }
+
   open(protocol: Protocol, name: Address, port: number, pid = process.pid): void {
     this.#write(keyOf(protocol, name), port, pid);
   }

@@ -41,3 +41,12 @@ export function actualAddress(target: Address, protocol: Protocol = "tcp"): Addr
   const port = map.portOf(protocol, target);
   return port === undefined ? undefined : { address: localhost, port };
 }
+
+/**
+ * In a pod, 127.0.0.1 means the pod itself. But a port that the pod does not have may be one that another pod has
+ * announced (announce.ts). Returns the name of that port; undefined in all other cases.
+ */
+export function announcedName(own: Address): Address | undefined {
+  const map = findMap(own.address);
+  return map && map.portOf("tcp", own) === undefined ? map.nameOf("tcp", own.port) : undefined;
+}

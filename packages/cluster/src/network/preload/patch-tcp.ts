@@ -1,6 +1,7 @@
 /** TCP in pods; see handles.ts. */
 import { constants } from "node:os";
 import type { Flow } from "../policy/decide.ts";
+import { announcedName } from "../ports/translate.ts";
 import { Connections } from "./connections.ts";
 import type { PolicyGuard } from "./guard.ts";
 import { type ConnectRequest, ownerOf, ownTarget, patchBind, type TcpHandle, tcpPrototype } from "./handles.ts";
@@ -26,7 +27,8 @@ export function patchTcp(podIp: string, guard: PolicyGuard): void {
   };
   Object.assign(prototype, {
     connect(this: TcpHandle, request: ConnectRequest, address: string, port: number): number {
-      return connectTo.call(this, request, ownTarget(address, podIp), port);
+      const other = address === "127.0.0.1" ? announcedName({ address: podIp, port }) : undefined;
+      return connectTo.call(this, request, other?.address ?? ownTarget(address, podIp), other?.port ?? port);
     },
     connect6(this: TcpHandle, request: ConnectRequest, address: string, port: number): number {
       const target = ownTarget(address, podIp);

@@ -1,0 +1,29 @@
+/**
+ * Some servers tell their clients the addresses of other pods, as Redis Cluster does. If those are only names for ports,
+ * the user's programs can't connect to them. So a pod may name a port in an annotation, and gets another annotation with
+ * the address that works for everybody.
+ */
+import type { Registry } from "../../machinery/types.ts";
+import { localhost, type PortMap } from "./port-map.ts";
+
+const portAnnotation = "coracle.dev/announce-port";
+const addressAnnotation = "coracle.dev/announce-address";
+
+/** Never rejects: what could not be written is tried again at the next call. */
+export async function announceAddresses(map: PortMap, registry: Pick<Registry, "list" | "modify">): Promise<void> {
+  for (const { metadata, status } of registry.list("pods")) {
+    const { name = "", namespace = "", annotations = {} } = metadata;
+    const named = annotations[portAnnotation];
+    const port = named && status?.podIP && map.portOf("tcp", { address: status.podIP, port: Number(named) });
+    const address = `${localhost}:${port}`;
+    if (!port || annotations[addressAnnotation] === address) continue;
+    await registry
+      .modify("pods", namespace, name, (draft) => {
+        draft.metadata = {
+          ...draft.metadata,
+          annotations: { ...draft.metadata?.annotations, [addressAnnotation]: address },
+        };
+      })
+      .catch(() => undefined);
+  }
+}
