@@ -37,6 +37,8 @@ export interface DrillOptions {
   readonly startTimeoutMs?: number;
   /** How long a fault that does not end by itself stays in force. */
   readonly holdMs: number;
+  /** The numbers of shards that the fault `reshard` goes through. Default: three more than now, then one more. */
+  readonly shardCounts?: readonly number[] | undefined;
   /** Aborts the drill. Injected faults are undone. */
   readonly signal?: AbortSignal;
   readonly report: (line: string) => void;
@@ -54,6 +56,8 @@ const prefixOf = (startedAt: string, seed: number): string => `drill:${Date.pars
 export async function runDrill(options: DrillOptions): Promise<DrillReport> {
   if (options.faults.includes("heavy") && !options.plugin.heavy)
     throw new DrillError("bad-plan", `There is no fault heavy for ${options.system}: it names no heavy requests.`);
+  if (options.faults.includes("reshard") && !options.plugin.shards)
+    throw new DrillError("bad-plan", `There is no fault reshard for ${options.system}: it has no shards.`);
   const startedAt = new Date().toISOString();
   const recorder = new Recorder<unknown, unknown>();
   const members = await followMembers(options.site, options.plugin.port);

@@ -20,7 +20,16 @@ import { type Missing, waitUntilNone } from "./wait.ts";
 /** The options that a run of faults uses. */
 export type FaultRunOptions = Pick<
   DrillOptions,
-  "plugin" | "site" | "faults" | "seed" | "timeoutMs" | "startTimeoutMs" | "holdMs" | "signal" | "report"
+  | "plugin"
+  | "site"
+  | "faults"
+  | "seed"
+  | "timeoutMs"
+  | "startTimeoutMs"
+  | "holdMs"
+  | "shardCounts"
+  | "signal"
+  | "report"
 >;
 
 /**
@@ -150,7 +159,7 @@ export class FaultRun {
   }
 
   #strike(before: number, say: Strike["say"]): Strike {
-    const { site, plugin, holdMs, timeoutMs } = this.#options;
+    const { site, plugin, holdMs, timeoutMs, shardCounts } = this.#options;
     const name = this.#terms.leader();
     const leader = this.#members.members().find((member) => member.name === name);
     const pod = leader && this.#members.pod(leader.name);
@@ -167,6 +176,8 @@ export class FaultRun {
       holdMs,
       timeoutMs,
       waitFor: (what, isSo) => this.#wait(async () => ((await isSo()) ? undefined : what)),
+      wait: (missing) => this.#wait(missing),
+      shardCounts,
       pods: () => this.#members.pods(),
       newLeaders: () => this.#leadersAfter(before),
       say,

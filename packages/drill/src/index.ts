@@ -35,6 +35,7 @@ export type {
   Names,
   OperationKind,
   Outcome,
+  ShardsPlugin,
 } from "./plugin.ts";
 export type { DrillProgress } from "./progress.ts";
 export { type RegisterInput, type RegisterOutput, registers } from "./register.ts";
@@ -69,9 +70,12 @@ export {
 } from "./scenarios/types.ts";
 export type { ServiceClient, ServiceTarget } from "./service/client.ts";
 export { protocols, type ServiceOptions, serviceDrill } from "./service/service.ts";
+export type { Increment } from "./shards/owners.ts";
+export type { ShardsReport, ShardsRule } from "./shards/report.ts";
+export { scaleShards } from "./shards/scale.ts";
 export type { ExecResult, Site } from "./site.ts";
 export { summaryOf } from "./summary.ts";
 export { findLeader } from "./terms.ts";
 export { claimOf, volumePodOf } from "./volume-pod.ts";
-export { unreachable } from "./wait.ts";
+export { unreachable, waitUntilNone } from "./wait.ts";
 export { findWorkload, isRolledOut } from "./workloads.ts";

@@ -2,6 +2,7 @@
 import { type KubeWatch, resources, servesTls } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { Access, Member } from "./plugin.ts";
+import { shardOfPod } from "./shards/report.ts";
 import type { Site } from "./site.ts";
 
 export interface Members extends Access {
@@ -22,7 +23,9 @@ export async function followMembers(site: Site, port: number): Promise<Members> 
     const { name = "" } = pod.metadata ?? {};
     const address = pod.status?.podIP;
     if (!address || pod.metadata?.deletionTimestamp) return [];
-    return [{ name, ...site.reach({ name, address }, port), servesTls: servesTls(pod, port) }];
+    const aliases = [address, pod.metadata?.annotations?.["coracle.dev/announce-address"] ?? []].flat();
+    const reached = site.reach({ name, address }, port);
+    return [{ name, ...reached, servesTls: servesTls(pod, port), aliases, shard: shardOfPod(pod) }];
   };
   return {
     members: () => [...pods.values()].flatMap(member),

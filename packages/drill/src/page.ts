@@ -5,7 +5,11 @@ import { historyLines, LOST_HEAD, linearizableText, lostCells, lostCount } from 
 
 export function pageOf(report: DrillReport): string {
   const title = `Drill of ${report.system}: ${headlineOf(report)}`;
-  const notes = [...report.skipped.map(({ fault, reason }) => skippedText(fault, reason)), ...withoutFailover(report)];
+  const notes = [
+    ...report.skipped.map(({ fault, reason }) => skippedText(fault, reason)),
+    ...withoutFailover(report),
+    ...report.faults.flatMap((fault) => fault.notes ?? []),
+  ];
   return `<!doctype html>
 <html lang="en">
 <head>

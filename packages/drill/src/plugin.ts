@@ -4,6 +4,8 @@
  */
 import type { Model, Operation, Random } from "@coracle/sim";
 import type { HeavyRequest } from "./heavy.ts";
+import type { Increment } from "./shards/owners.ts";
+import type { ShardsRule } from "./shards/report.ts";
 
 /** A member of the system, and the address at which its client port can be reached from here. */
 export interface Member {
@@ -13,6 +15,10 @@ export interface Member {
   readonly port: number;
   /** Whether the port speaks TLS, according to the pod's probes. Undefined if they don't tell. */
   readonly servesTls?: boolean | undefined;
+  /** The hosts or `host:port` by which other members may name this one, besides its name. */
+  readonly aliases?: readonly string[];
+  /** Only in a system with shards. */
+  readonly shard?: number | undefined;
 }
 
 /** Read this again for each new connection, because pods come, go and change their addresses. */
@@ -25,7 +31,8 @@ export interface Access {
 }
 
 export type Outcome<Out> =
-  | { readonly kind: "done"; readonly output: Out }
+  /** `shard` has answered. Faults hit the leader of shard 0, so only its writes show how long they took. */
+  | { readonly kind: "done"; readonly output: Out; readonly shard?: number | undefined }
   /** The operation certainly has no effect, now or later. */
   | { readonly kind: "refused"; readonly reason: string }
   /** The operation may take effect now, later or never. */
@@ -79,6 +86,15 @@ export interface HeavyWork {
   cleanUp(): Promise<void>;
 }
 
+/** What the fault `reshard` needs. All keys begin with `prefix`. */
+export interface ShardsPlugin {
+  readonly rule: ShardsRule;
+  /** Writes many keys. The function that it returns reads and deletes them, and resolves with what was wrong. */
+  fill(access: Access, prefix: string): Promise<() => Promise<string | undefined>>;
+  /** Asks every primary again and again to increment the same counters. Returns the function that ends this. */
+  count(access: Access, prefix: string, note: (increment: Increment) => void): () => Promise<void>;
+}
+
 export interface DrillPlugin<State = unknown, In = unknown, Out = unknown> {
   /** The port of the pods that clients connect to, and the container that listens on it. */
   readonly port: number;
@@ -110,4 +126,5 @@ export interface DrillPlugin<State = unknown, In = unknown, Out = unknown> {
    * that begin with `prefix`.
    */
   heavy?(access: Access, leader: Member, prefix: string): HeavyWork;
+  readonly shards?: ShardsPlugin;
 }

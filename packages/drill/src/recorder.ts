@@ -26,7 +26,7 @@ export class Recorder<In, Out> {
   /** The last acknowledged write of each key. */
   readonly lastWrites = new Map<string, Operation<In, Out>>();
   readonly counts: Counts = { reads: 0, writes: 0, refused: 0, unknown: 0 };
-  /** When writes were acknowledged, in ascending order. */
+  /** When writes were acknowledged, in ascending order. With shards, only those of shard 0. */
   readonly writeTimes: number[] = [];
   /** When operations failed, in ascending order. */
   readonly failureTimes: number[] = [];
@@ -56,7 +56,7 @@ export class Recorder<In, Out> {
       this.#count(at, isWrite ? "writes" : "reads");
       const operation = { ...call, returnedAt: at, output: outcome.output };
       this.history.push(operation);
-      if (isWrite) this.writeTimes.push(at);
+      if (isWrite && !outcome.shard) this.writeTimes.push(at);
       if (isWrite) this.lastWrites.set(call.key, operation);
       return;
     }

@@ -26,6 +26,8 @@ export interface FaultReport {
   readonly recoveredMs: number;
   /** The requests of the fault `heavy`. */
   readonly requests?: readonly HeavyResult[];
+  /** What else the fault has measured, as sentences. */
+  readonly notes?: readonly string[];
   /** Broken promises that hold only under this fault, as sentences. */
   readonly broken?: readonly string[];
 }

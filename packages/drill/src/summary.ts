@@ -18,6 +18,7 @@ export function summaryOf(report: DrillReport): string {
     ...skipped.map(({ fault, reason }) => skippedText(fault, reason)),
     ...withoutFailover(report),
     ...faults.flatMap(heavyLines),
+    ...faults.flatMap(({ notes }) => (notes ? ["", ...notes] : [])),
     "",
     `Operations     ${acknowledged}, ${operations.refused} refused, ${operations.unknown} without an answer`,
     `Lost           ${lostCount(report)}`,

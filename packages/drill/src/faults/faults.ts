@@ -4,6 +4,7 @@ import { injectedFaults } from "./injected.ts";
 import { objectFaults } from "./objects.ts";
 import { partitionFaults } from "./partition.ts";
 import { kill, killPod, pause } from "./process.ts";
+import { reshard } from "./reshard.ts";
 import type { Fault } from "./types.ts";
 
 export const faults = {
@@ -11,6 +12,7 @@ export const faults = {
   "kill-pod": killPod,
   pause,
   heavy,
+  reshard,
   ...partitionFaults,
   ...objectFaults,
   ...injectedFaults,

@@ -39,8 +39,8 @@ interface Cut {
 function minority({ ground, leader }: Strike): readonly string[] {
   const others = ground.access
     .members()
-    .map(({ name }) => name)
-    .filter((name) => name !== leader.name);
+    .filter(({ name, shard }) => name !== leader.name && shard === leader.shard)
+    .map(({ name }) => name);
   return [leader.name, ...others.slice(0, Math.max(0, Math.floor(others.length / 2) - 1))];
 }
 

@@ -2,6 +2,7 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 import type { DrillPlugin, Member } from "../plugin.ts";
 import type { FaultReport } from "../report.ts";
 import type { Ground } from "../site.ts";
+import type { Missing } from "../wait.ts";
 
 export interface Strike {
   readonly ground: Ground;
@@ -18,6 +19,10 @@ export interface Strike {
    * long.
    */
   waitFor(what: string, isSo: () => boolean | Promise<boolean>): Promise<void>;
+  /** The same, for a wait whose reason changes. */
+  wait(missing: Missing): Promise<void>;
+  /** The numbers of shards that the fault `reshard` goes through, if the user chose them. */
+  readonly shardCounts?: readonly number[] | undefined;
   /** The members' pods as they are now. */
   pods(): readonly Pod[];
   /** Who has led each term that began since the fault did. */
@@ -40,7 +45,7 @@ export interface Injection {
   /** Resolves when the change that makes up the fault is complete. */
   readonly completed?: () => Promise<void>;
   /** What the fault adds to its report. Asked once the system has settled. */
-  readonly findings?: () => Pick<FaultReport, "requests" | "broken">;
+  readonly findings?: () => Pick<FaultReport, "requests" | "broken" | "notes">;
 }
 
 export interface Fault {

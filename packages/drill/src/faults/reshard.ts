@@ -1,0 +1,191 @@
+/**
+ * Changes the number of shards under load, and in the end changes it back. While slots move, the primaries of sources
+ * and targets and the coordinator are killed, paused and cut off.
+ */
+import { randomUUID } from "node:crypto";
+import { DrillError, isDrillError } from "../errors.ts";
+import type { ShardsPlugin } from "../plugin.ts";
+import { type Handover, type Increment, judgeOwners } from "../shards/owners.ts";
+import { readShards, type ShardsReport } from "../shards/report.ts";
+import { scaleShards } from "../shards/scale.ts";
+import { percentile } from "../verdict.ts";
+import { partitionFaults } from "./partition.ts";
+import { kill, pause } from "./process.ts";
+import type { Fault, Strike } from "./types.ts";
+
+const ATTACKS = { killed: kill, paused: pause, "cut off": partitionFaults.partition };
+const ROLES = ["source", "target", "coordinator"] as const;
+
+type Attack = { readonly role: (typeof ROLES)[number]; readonly verb: keyof typeof ATTACKS };
+
+/** Every attack on every role, in an order in which three in a row differ in both. */
+const ROUND: readonly Attack[] = [0, 1, 2].flatMap((shift) =>
+  ROLES.map((role, n) => ({ role, verb: Object.keys(ATTACKS)[(n + shift) % 3] as Attack["verb"] })),
+);
+
+/** Each attack makes a move begin again, so without a limit none would end. */
+const ATTACKS_PER_STEP = 3;
+/** How long a shard's only member stays paused or cut off. */
+const ALONE_MS = 2000;
+
+export const reshard: Fault = {
+  endsTerm: false,
+  summary:
+    "more shards, fewer, then as many as before, while the primaries that move slots are killed, paused and cut off",
+  async inject(strike) {
+    const { shards: plugin } = strike.plugin;
+    if (!plugin) throw new DrillError("impossible", "this system has no shards");
+    const report = await readShards(strike.ground.kube, plugin.rule, strike.pods());
+    // A drill must not change what clients have to speak.
+    if (!report?.layout)
+      throw new DrillError("impossible", "there are no shards yet. Begin with: coracle scale SYSTEM --shards 1");
+    const before = report.layout.shards;
+    const steps = [...(strike.shardCounts ?? [before + 3, before + 1]), before];
+    if (steps.some((count) => count > plugin.rule.maxShards))
+      throw new DrillError("impossible", `there can be at most ${plugin.rule.maxShards} shards`);
+    const run = new Resharding(strike, plugin);
+    return {
+      how: `${before} to ${steps.join(" to ")} shards`,
+      completed: () => run.through(steps),
+      findings: () => run.findings(),
+    };
+  },
+};
+
+class Resharding {
+  readonly #strike: Strike;
+  readonly #plugin: ShardsPlugin;
+  readonly #increments: Increment[] = [];
+  /** The attacks that are still to come, the next first. */
+  readonly #queue = [...ROUND];
+  readonly #done: (Attack & Handover)[] = [];
+  #lostKeys: string | undefined;
+
+  constructor(strike: Strike, plugin: ShardsPlugin) {
+    this.#strike = strike;
+    this.#plugin = plugin;
+  }
+
+  async through(steps: readonly number[]): Promise<void> {
+    const { ground, say } = this.#strike;
+    const prefix = `drill:reshard:${randomUUID().slice(0, 8)}:`;
+    say("writing keys, so that moves take time");
+    const takeBack = await this.#plugin.fill(ground.access, prefix);
+    const stopCounting = this.#plugin.count(ground.access, prefix, (each) => this.#increments.push(each));
+    try {
+      for (const shards of steps) await this.#step(shards);
+    } catch (error) {
+      say(`the number of shards is not as before. To set it: coracle scale SYSTEM --shards ${steps.at(-1)}`);
+      throw error;
+    } finally {
+      await stopCounting();
+    }
+    this.#lostKeys = await takeBack();
+  }
+
+  findings() {
+    const { broken, handovers } = judgeOwners(this.#increments);
+    const isDisturbed = ({ from, to }: Handover) => this.#done.some((attack) => attack.from < to && attack.to > from);
+    const counters = new Set(this.#increments.map(({ key }) => key)).size;
+    const attacks = this.#done.map(({ role, verb }) => `${role} ${verb}`).join(", ");
+    const usualMs = percentile(
+      this.#increments.map(({ calledAt, returnedAt }) => returnedAt - calledAt),
+      0.5,
+    );
+    const unseen = handovers.length === 0 ? ["No counter was seen to change its shard."] : [];
+    return {
+      broken: [...broken, ...unseen, ...(this.#lostKeys === undefined ? [] : [this.#lostKeys])],
+      notes: [
+        `While slots moved: ${attacks || "no attack came in time"}.`,
+        `Owners: all primaries were asked to count in ${counters} slots; ${this.#increments.length} increments, ${broken.length} contradictions.`,
+        `An increment usually took ${Math.round(usualMs)} ms. Each pause below includes two of them.`,
+        pausesText(
+          "without an attack",
+          handovers.filter((each) => !isDisturbed(each)),
+        ),
+        pausesText("during an attack", handovers.filter(isDisturbed)),
+      ].filter((note) => note !== undefined),
+    };
+  }
+
+  async #step(shards: number): Promise<void> {
+    const { ground, pods, wait, say } = this.#strike;
+    say(`setting the number of shards to ${shards}`);
+    let isOver = false;
+    const scaling = scaleShards({ ...ground, pods, wait }, this.#plugin.rule, { shards }).finally(() => {
+      isOver = true;
+    });
+    const attacking = async (): Promise<void> => {
+      for (let left = ATTACKS_PER_STEP; left > 0 && !isOver; left--) await this.#attackNext(() => isOver);
+    };
+    // Both must have ended before anything else happens: an attack is undone only by its own loop.
+    for (const result of await Promise.allSettled([scaling, attacking()]))
+      if (result.status === "rejected") throw result.reason;
+  }
+
+  async #attackNext(isOver: () => boolean): Promise<void> {
+    let chosen: ReturnType<typeof choose>;
+    await this.#strike.wait(async () => {
+      const report = isOver() ? undefined : await this.#report();
+      chosen = report && choose(this.#queue, report);
+      return chosen || isOver() ? undefined : "slots to move";
+    });
+    if (!chosen) return;
+    this.#queue.push(...this.#queue.splice(this.#queue.indexOf(chosen.attack), 1));
+    await this.#attack(chosen).catch((error: unknown) => {
+      if (!isDrillError(error, "impossible")) throw error;
+      this.#strike.say(`left out: ${error.message}`);
+    });
+  }
+
+  async #attack({ attack, shard, primary, isAlone }: Victim): Promise<void> {
+    const { ground, pods, holdMs, waitFor, say } = this.#strike;
+    const leader = ground.access.members().find(({ name }) => name === primary);
+    const pod = pods().find(({ metadata }) => metadata?.name === primary);
+    if (!leader || !pod) return;
+    const from = performance.now();
+    const { heal } = await ATTACKS[attack.verb].inject({ ...this.#strike, leader, pod });
+    say(`${attack.role} ${attack.verb}: ${primary}`);
+    const until = performance.now() + (isAlone ? ALONE_MS : holdMs);
+    const hasSuccessor = (): boolean =>
+      pods().some(({ metadata: { name, labels = {} } = {} }) => {
+        return name !== primary && labels.shard === String(shard) && ["master", "idle"].includes(labels.role ?? "");
+      });
+    try {
+      await waitFor(`a successor of ${primary}`, () => hasSuccessor() || performance.now() > until);
+    } finally {
+      await heal?.();
+      this.#done.push({ ...attack, from, to: performance.now() });
+    }
+  }
+
+  async #report(): Promise<ShardsReport | undefined> {
+    const report = await readShards(this.#strike.ground.kube, this.#plugin.rule, this.#strike.pods());
+    return report?.isCoordinator ? report : undefined;
+  }
+}
+
+interface Victim {
+  readonly attack: Attack;
+  readonly shard: number;
+  readonly primary: string;
+  readonly isAlone: boolean;
+}
+
+/** The first attack for which a shard with all its members takes part in a move now. */
+export function choose(queue: readonly Attack[], { moves, shards, layout }: ShardsReport): Victim | undefined {
+  for (const attack of queue)
+    for (const { from, to } of moves) {
+      const shard = { source: from, target: to, coordinator: 0 }[attack.role];
+      const { primary, readyMembers } = shards.find((each) => each.shard === shard) ?? {};
+      if (primary && readyMembers === layout?.membersPerShard)
+        return { attack, shard, primary, isAlone: readyMembers === 1 };
+    }
+  return undefined;
+}
+
+function pausesText(when: string, handovers: readonly Handover[]): string | undefined {
+  if (handovers.length === 0) return undefined;
+  const pauses = handovers.map(({ from, to }) => Math.round(to - from));
+  return `Writes to a moving slot paused, ${when} (${pauses.length} times): median at most ${percentile(pauses, 0.5)} ms, longest ${Math.max(...pauses)} ms.`;
+}

@@ -1,0 +1,51 @@
+/**
+ * Checks that a slot never has two owners. Every primary is asked all the time to increment the same counters, whether
+ * it owns their slots or not. If two served one, they would both hand out some number, or an older one. Pure.
+ */
+
+/** An acknowledged increment. Times are those of `performance.now()`. */
+export interface Increment {
+  readonly key: string;
+  readonly shard: number;
+  readonly value: number;
+  readonly calledAt: number;
+  readonly returnedAt: number;
+}
+
+/** A counter's way from one shard to another. No write to it can have waited for longer than from `from` to `to`. */
+export interface Handover {
+  readonly from: number;
+  readonly to: number;
+}
+
+export interface OwnersVerdict {
+  /** At most one sentence for each counter. */
+  readonly broken: readonly string[];
+  readonly handovers: readonly Handover[];
+}
+
+export function judgeOwners(increments: readonly Increment[]): OwnersVerdict {
+  const byKey = new Map<string, Increment[]>();
+  for (const each of increments) byKey.get(each.key)?.push(each) ?? byKey.set(each.key, [each]);
+  const counters = [...byKey.values()].map((all) => all.sort((a, b) => a.value - b.value));
+  return { broken: counters.flatMap((all) => contradictionIn(all) ?? []), handovers: counters.flatMap(handoversIn) };
+}
+
+function contradictionIn(byValue: readonly Increment[]): string | undefined {
+  let [previous, calledLast] = [byValue[0], byValue[0]] as [Increment, Increment];
+  for (const next of byValue.slice(1)) {
+    const { key, shard, value } = next;
+    if (value === previous.value) return `Shards ${previous.shard} and ${shard} both counted ${key} up to ${value}.`;
+    if (next.returnedAt < calledLast.calledAt)
+      return `Shard ${calledLast.shard} counted ${key} up to ${calledLast.value} after shard ${shard} had reached ${value}.`;
+    previous = next;
+    if (next.calledAt > calledLast.calledAt) calledLast = next;
+  }
+  return undefined;
+}
+
+const handoversIn = (byValue: readonly Increment[]): Handover[] =>
+  byValue.flatMap((next, n) => {
+    const previous = byValue[n - 1];
+    return previous && previous.shard !== next.shard ? [{ from: previous.calledAt, to: next.returnedAt }] : [];
+  });

@@ -1,0 +1,137 @@
+/**
+ * Changes the number of shards as an operator would: the setting, the pods, and a wait for the slots. Each step starts
+ * from what it finds, so this can be interrupted at any point and run again. The members do the work, and go on
+ * without it.
+ */
+import { type KubeClient, resources } from "@coracle/kube";
+import type { Pod } from "kubernetes-types/core/v1.js";
+import { DrillError } from "../errors.ts";
+import type { Missing } from "../wait.ts";
+import { findWorkload, ifFound } from "../workloads.ts";
+import { askForShards, knowsShards, readShards, type ShardsReport, type ShardsRule } from "./report.ts";
+
+export interface ScaleSite {
+  readonly kube: KubeClient;
+  readonly namespace: string;
+  readonly statefulSet: string;
+  pods(): readonly Pod[] | Promise<readonly Pod[]>;
+  /** Calls `missing` until nothing is, or rejects. */
+  wait(missing: Missing): Promise<void>;
+}
+
+export interface ScaleRequest {
+  readonly shards: number;
+  /** Can only be chosen while there are no shards. */
+  readonly membersPerShard?: number | undefined;
+}
+
+/** Resolves with the last report. Rejects with `impossible` if it can't be done; nothing was changed then. */
+export async function scaleShards(site: ScaleSite, rule: ShardsRule, request: ScaleRequest): Promise<ShardsReport> {
+  const { kube, namespace, statefulSet } = site;
+  const waitFor = (what: string, isSo: () => boolean | Promise<boolean>) =>
+    site.wait(async () => ((await isSo()) ? undefined : what));
+  const workload = await findWorkload({ kube, namespace, waitFor }, statefulSet);
+  if (!(await site.pods()).every(knowsShards))
+    throw new DrillError("impossible", "Not all pods know shards. Apply the manifests of this version first.");
+  const before = await reportWhen(site, rule, () => undefined);
+  const configMap = await kube.get(resources.configMaps, rule.configMap, { namespace });
+  const configured = configMap.data?.MEMBERS_PER_SHARD;
+  const members = membersPerShardOf(rule, { ...request, before, configured, replicas: workload.replicas });
+  const { shards } = request;
+  const replicas = shards * members;
+  await deleteUnusedLeases(site, rule, members, Math.max(workload.replicas, before.minReplicas));
+  const data = { SHARDS: String(shards), MEMBERS_PER_SHARD: String(members) };
+  await kube.patch(resources.configMaps, rule.configMap, { data }, { namespace });
+  await hurrySettings(site, members, shards);
+  // Pods that were scaled away too early must come back, or their slots could never move.
+  await workload.scaleTo(Math.max(workload.replicas, replicas, before.minReplicas));
+  await site.wait(() => laggingMember(site, rule, members, shards));
+  await reportWhen(site, rule, (report) => unfinished(report, shards, replicas));
+  await workload.scaleTo(replicas);
+  await waitFor(
+    `the pods above ${statefulSet}-${replicas - 1} to end`,
+    async () => (await site.pods()).length <= replicas,
+  );
+  await deleteUnusedLeases(site, rule, members, replicas);
+  return reportWhen(site, rule, () => undefined);
+}
+
+interface SizeFacts extends ScaleRequest {
+  readonly before: Pick<ShardsReport, "layout">;
+  /** MEMBERS_PER_SHARD in the ConfigMap. */
+  readonly configured: string | undefined;
+  readonly replicas: number;
+}
+
+/** Throws `impossible` rather than guess: the size of a shard is final, and decides how many failures it survives. */
+export function membersPerShardOf(rule: ShardsRule, facts: SizeFacts): number {
+  const { before, membersPerShard: chosen, configured, replicas } = facts;
+  const fixed = before.layout?.membersPerShard;
+  if (fixed !== undefined && chosen !== undefined && chosen !== fixed)
+    throw new DrillError("impossible", `Each shard has ${fixed} members, and that can't change.`);
+  const members = fixed ?? chosen ?? (configured === undefined ? undefined : Number(configured));
+  if (members === undefined && replicas === rule.defaultMembersPerShard) return replicas;
+  if (members !== undefined && Number.isInteger(members) && members >= 1 && members <= rule.maxMembersPerShard)
+    return members;
+  throw new DrillError(
+    "impossible",
+    `There are ${replicas} pods. Say how many members each shard should have, for good: --members ${rule.defaultMembersPerShard}`,
+  );
+}
+
+/** What is missing until the shards above `shards` may go. */
+export function unfinished(report: ShardsReport, shards: number, replicas: number): string | undefined {
+  const { layout, isBalanced, minReplicas, slotsLeft, moves, problems } = report;
+  if (layout?.shards === shards && isBalanced && minReplicas === replicas) return undefined;
+  const why = problems.length === 0 ? "" : ` (${problems.join(" ")})`;
+  if (layout?.shards !== shards) return `the members to accept ${shards} as the number of shards${why}`;
+  if (slotsLeft === 0) return `the shards to settle${why}`;
+  const ways = moves.map(({ from, to }) => `, from shard ${from} to ${to}`).join("");
+  return `${slotsLeft} slots to move${ways}${why}`;
+}
+
+/** Waits for a report of the coordinator in which nothing is missing. */
+async function reportWhen(site: ScaleSite, rule: ShardsRule, missing: (report: ShardsReport) => string | undefined) {
+  let last: ShardsReport | undefined;
+  await site.wait(async () => {
+    const report = await readShards(site.kube, rule, await site.pods());
+    last = report;
+    return report?.isCoordinator ? missing(report) : "an answer of shard 0's primary";
+  });
+  return last as ShardsReport;
+}
+
+const ordinalOf = ({ metadata }: Pod): number => Number(metadata?.name?.split("-").at(-1));
+const firstShard = async (site: ScaleSite, members: number): Promise<Pod[]> =>
+  (await site.pods()).filter((pod) => ordinalOf(pod) < members);
+
+/** A kubelet updates a mounted ConfigMap about once a minute, and at once when the pod changes. */
+async function hurrySettings(site: ScaleSite, members: number, shards: number): Promise<void> {
+  const { kube, namespace } = site;
+  const patch = { metadata: { annotations: { "coracle.dev/shards-setting": String(shards) } } };
+  for (const { metadata } of await firstShard(site, members))
+    await kube.patch(resources.pods, metadata?.name ?? "", patch, { namespace }).catch(ifFound);
+}
+
+/** A member that still had the old setting would go back to it if it became the coordinator. */
+async function laggingMember(site: ScaleSite, rule: ShardsRule, members: number, shards: number) {
+  for (const pod of await firstShard(site, members)) {
+    const report = await askForShards(site.kube, rule, pod);
+    if (report && report.setting !== shards) return `the setting to reach ${pod.metadata?.name}`;
+  }
+  return undefined;
+}
+
+/**
+ * Deletes the Leases of shards that have neither slots nor pods. If such a shard's claims are deleted later, its Lease
+ * would keep it from starting anew, because it names data that no disk has.
+ */
+async function deleteUnusedLeases(site: ScaleSite, { lease }: ShardsRule, members: number, replicas: number) {
+  const { kube, namespace } = site;
+  const end = Math.max(replicas, ...(await site.pods()).map((pod) => ordinalOf(pod) + 1));
+  for (const { metadata: { name = "" } = {} } of (await kube.list(resources.leases, { namespace })).items) {
+    const number = name.startsWith(`${lease}-`) ? name.slice(lease.length + 1) : "";
+    if (/^[1-9]\d*$/.test(number) && Number(number) * members >= end)
+      await kube.delete(resources.leases, name, { namespace }).catch(ifFound);
+  }
+}

@@ -1,0 +1,74 @@
+import { expect, it } from "vitest";
+import { choose } from "../src/faults/reshard.ts";
+import { judgeOwners } from "../src/shards/owners.ts";
+import type { ShardsReport, ShardsRule } from "../src/shards/report.ts";
+import { membersPerShardOf, unfinished } from "../src/shards/scale.ts";
+
+const increment = (shard: number, value: number, calledAt: number) => ({
+  key: "k",
+  shard,
+  value,
+  calledAt,
+  returnedAt: calledAt + 5,
+});
+
+it("measures a handover from the last call to the old owner to the first answer of the new one", () => {
+  const verdict = judgeOwners([increment(0, 1, 0), increment(1, 4, 50), increment(0, 2, 10), increment(1, 5, 60)]);
+  expect(verdict).toEqual({ broken: [], handovers: [{ from: 10, to: 55 }] });
+});
+
+it("finds two owners by a number that both gave, or by an old one that came late", () => {
+  expect(judgeOwners([increment(0, 1, 0), increment(0, 2, 10), increment(1, 2, 10)]).broken).toEqual([
+    "Shards 0 and 1 both counted k up to 2.",
+  ]);
+  expect(judgeOwners([increment(1, 7, 0), increment(0, 3, 10)]).broken).toEqual([
+    "Shard 0 counted k up to 3 after shard 1 had reached 7.",
+  ]);
+});
+
+it("never guesses the size of a shard, and never changes it", () => {
+  const rule = { defaultMembersPerShard: 3, maxMembersPerShard: 9 } as ShardsRule;
+  const members = (facts: object) =>
+    membersPerShardOf(rule, { shards: 2, before: { layout: null }, configured: undefined, replicas: 3, ...facts });
+  const before = { layout: { membersPerShard: 2, shards: 1 } };
+  const known = [{}, { replicas: 5, membersPerShard: 5 }, { configured: "1" }, { before, configured: "5" }];
+  expect(known.map(members)).toEqual([3, 5, 1, 2]);
+  expect(() => members({ replicas: 5 })).toThrow("--members");
+  expect(() => members({ configured: "many" })).toThrow("--members");
+  expect(() => members({ before, membersPerShard: 3 })).toThrow("can't change");
+});
+
+const report = {
+  layout: { membersPerShard: 3, shards: 2 },
+  isBalanced: true,
+  minReplicas: 6,
+  slotsLeft: 0,
+  moves: [],
+  problems: [],
+} as unknown as ShardsReport;
+
+it("removes pods only when the members have accepted the number, moved the slots and need no more", () => {
+  expect(unfinished(report, 2, 6)).toBeUndefined();
+  expect(unfinished(report, 1, 3)).toContain("accept 1");
+  expect(unfinished({ ...report, minReplicas: 9 }, 2, 6)).toBeDefined();
+  expect(unfinished({ ...report, isBalanced: false, slotsLeft: 9 }, 2, 6)).toBe("9 slots to move");
+});
+
+it("attacks only during a move, and only a shard that has all its members", () => {
+  const queue = [
+    { role: "source", verb: "killed" },
+    { role: "target", verb: "paused" },
+  ] as const;
+  const shards = [2, 3].map((readyMembers, shard) => ({
+    shard,
+    primary: `p${shard}`,
+    readyMembers,
+    slots: 0,
+    keys: 0,
+  }));
+  expect(choose(queue, { ...report, shards })).toBeUndefined();
+  expect(choose(queue, { ...report, shards, moves: [{ from: 0, to: 1, slots: 9 }] })).toMatchObject({
+    attack: queue[1],
+    primary: "p1",
+  });
+});
