@@ -7,7 +7,7 @@ metadata:
     app: kvstore
 data:
   # The number of the pod that should be primary whenever that loses no write. If you edit it, the primary hands over at
-  # once.
+  # once. With shards, it names the same position in each.
   MASTER_ORDINAL: "0"
   # sync: a write is acknowledged when all in-sync replicas have it on disk. async: when the primary has. Read at start.
   REPLICATION_MODE: "sync"
@@ -33,3 +33,8 @@ data:
   # TLS_REQUIRED: "true"              refuses plain clients; needs the Secret kvstore-tls
   # TLS_AUTH_CLIENTS: "yes"           clients need a certificate of its ca.crt; or "optional"
   # SENTINEL_MASTER_NAME: "mymaster"  the name by which Sentinel's clients ask for the primary
+  # Spreads the keys over shards; clients must then speak Redis Cluster's protocol, for good. The StatefulSet needs
+  # SHARDS times MEMBERS_PER_SHARD replicas. `coracle scale kvstore --shards N` sets all three. They are left out here,
+  # so that applying this file again does not change them.
+  # SHARDS: "2"
+  # MEMBERS_PER_SHARD: "3"

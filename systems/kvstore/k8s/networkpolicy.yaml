@@ -17,13 +17,15 @@ spec:
           protocol: TCP
         - port: 26379
           protocol: TCP
-    # Replication, only between members.
+    # Replication and the bus between shards, only between members.
     - from:
         - podSelector:
             matchLabels:
               app: kvstore
       ports:
         - port: 5556
+          protocol: TCP
+        - port: 5557
           protocol: TCP
     # Metrics. The kubelet's probes are always allowed.
     - ports:

@@ -15,6 +15,19 @@ rules:
     resources: ["leases"]
     resourceNames: ["kvstore-leader"]
     verbs: ["get", "list", "watch", "update"]
+  # Each further shard has a Lease of its own. Roles know no patterns, and other Leases must stay out of reach.
+  - apiGroups: ["coordination.k8s.io"]
+    resources: ["leases"]
+    resourceNames:
+      [
+        kvstore-leader-1, kvstore-leader-2, kvstore-leader-3, kvstore-leader-4, kvstore-leader-5, kvstore-leader-6,
+        kvstore-leader-7, kvstore-leader-8, kvstore-leader-9, kvstore-leader-10, kvstore-leader-11,
+        kvstore-leader-12, kvstore-leader-13, kvstore-leader-14, kvstore-leader-15, kvstore-leader-16,
+        kvstore-leader-17, kvstore-leader-18, kvstore-leader-19, kvstore-leader-20, kvstore-leader-21,
+        kvstore-leader-22, kvstore-leader-23, kvstore-leader-24, kvstore-leader-25, kvstore-leader-26,
+        kvstore-leader-27, kvstore-leader-28, kvstore-leader-29, kvstore-leader-30, kvstore-leader-31
+      ]
+    verbs: ["get", "list", "watch", "update"]
   # Members read the secret that they share. The first one fills it in.
   - apiGroups: [""]
     resources: ["secrets"]

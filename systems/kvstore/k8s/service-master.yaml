@@ -25,7 +25,7 @@ spec:
   # The role label already selects the primary. Waiting for readiness would only add a pause. After a long outage of the
   # API all pods count as not ready for a while, and new connections would be refused.
   publishNotReadyAddresses: true
-  # The primary sets this label on its own pod.
+  # The primary sets this label on its own pod. With shards, every primary that has slots does.
   selector:
     app: kvstore
     role: master

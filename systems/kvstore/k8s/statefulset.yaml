@@ -7,6 +7,7 @@ metadata:
     app: kvstore
 spec:
   serviceName: kvstore-headless
+  # With shards: SHARDS times MEMBERS_PER_SHARD. Change it here too before you use `kubectl apply` again.
   replicas: 3
   # Parallel, because after an outage of the whole cluster any member may be the one that can lead. It must not wait for
   # kvstore-0, which may lack the latest writes. Updates still replace one pod at a time.
@@ -18,6 +19,9 @@ spec:
     metadata:
       labels:
         app: kvstore
+      annotations:
+        # Where pods share one address, the embedded cluster notes on the pod how clients reach this port.
+        coracle.dev/announce-port: "5555"
     spec:
       serviceAccountName: kvstore
       terminationGracePeriodSeconds: 30
@@ -81,6 +85,8 @@ spec:
               containerPort: 8080
             - name: sentinel
               containerPort: 26379
+            - name: bus
+              containerPort: 5557
           env:
             - name: POD_NAME
               valueFrom:
@@ -113,6 +119,10 @@ spec:
             # From the mounted ConfigMap, because edits reach a running pod only there, not in its environment.
             - name: MASTER_ORDINAL_FILE
               value: /config/MASTER_ORDINAL
+            - name: SHARDS_FILE
+              value: /config/SHARDS
+            - name: MEMBERS_PER_SHARD_FILE
+              value: /config/MEMBERS_PER_SHARD
             - name: REPLICATION_MODE
               valueFrom:
                 configMapKeyRef:

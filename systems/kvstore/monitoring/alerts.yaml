@@ -3,33 +3,47 @@ groups:
   - name: kvstore
     rules:
       - alert: KvstoreNoPrimary
-        expr: max(kvstore_is_primary) < 1 or absent(kvstore_is_primary)
+        expr: max by (shard) (kvstore_is_primary) < 1 or absent(kvstore_is_primary)
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: No member of kvstore is primary; nothing can be written or read.
+          summary: No member of kvstore, or of one of its shards, is primary; nothing can be written or read.
           action: "kubectl get pods,lease -n kvstore, then kubectl logs -n kvstore -l app=kvstore: each member says why it does not stand."
       - alert: KvstoreTwoPrimaries
-        expr: sum(kvstore_is_primary) > 1
+        expr: sum by (shard) (kvstore_is_primary) > 1
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: Two members count themselves primary for a minute. Only one of them can acknowledge writes, but something is wrong.
-          action: "kubectl get lease -n kvstore kvstore-leader -o yaml names the right one; delete the other pod."
+          action: "kubectl get lease -n kvstore kvstore-leader -o yaml (for shard N: kvstore-leader-N) names the right one; delete the other pod."
       - alert: KvstoreWritesBlocked
-        expr: max(kvstore_writes_blocked * on (instance) (kvstore_is_primary == 1)) > 0
+        expr: max by (shard) (kvstore_writes_blocked * on (instance) (kvstore_is_primary == 1)) > 0
         for: 30s
         labels: { severity: critical }
         annotations:
           summary: The primary refuses writes.
           action: "kvstore status on the primary gives the reason: too few members in sync (MIN_IN_SYNC)."
       - alert: KvstoreOneCopy
-        expr: max(kvstore_in_sync_members * on (instance) (kvstore_is_primary == 1)) < 2
+        expr: max by (shard) (kvstore_in_sync_members * on (instance) (kvstore_is_primary == 1)) < 2
         for: 2m
         labels: { severity: warning }
         annotations:
           summary: Writes are on one disk only; losing the primary now loses the last of them.
           action: "kubectl get pods -n kvstore: bring the replicas back, or set MIN_IN_SYNC to 2 to refuse writes instead."
+      - alert: KvstoreSlotsUnavailable
+        expr: max(kvstore_slots_unavailable) > 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value }} slots have no shard that serves them; their keys can't be written or read."
+          action: "coracle status kvstore names the shard. If its pods were scaled away, scale up again: their claims have the data."
+      - alert: KvstoreShardProblem
+        expr: max(kvstore_shard_problems) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The settings for shards are wrong, or slots can't move.
+          action: "coracle status kvstore, or the log of shard 0's primary, says what to do."
       - alert: KvstoreReplicaBehind
         expr: max by (replica) (kvstore_replica_lag_seconds) > 30
         for: 1m
@@ -38,13 +52,13 @@ groups:
           summary: "Replica {{ $labels.replica }} has not held everything for 30 seconds."
           action: "Look at its disk and its log: kubectl logs -n kvstore {{ $labels.replica }}."
       - alert: KvstoreFailovers
-        expr: sum(increase(kvstore_promotions_total[15m])) > 3
+        expr: sum by (shard) (increase(kvstore_promotions_total[15m])) > 3
         labels: { severity: warning }
         annotations:
           summary: The primary changed more than three times in 15 minutes.
           action: "Look for restarts, slow disks (kvstore_commit_seconds) and a Kubernetes API that answers late."
       - alert: KvstoreSlowCommits
-        expr: histogram_quantile(0.99, sum by (le) (rate(kvstore_commit_seconds_bucket[5m]))) > 0.25
+        expr: histogram_quantile(0.99, sum by (shard, le) (rate(kvstore_commit_seconds_bucket[5m]))) > 0.25
         for: 5m
         labels: { severity: warning }
         annotations:

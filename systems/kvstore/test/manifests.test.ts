@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
 import { SETTINGS } from "../src/node/settings.ts";
+import { leaseOf, MAX_SHARDS } from "../src/node/sharding/layout.ts";
 
 const folder = fileURLToPath(new URL("../k8s/", import.meta.url));
 
@@ -95,7 +96,9 @@ describe("the manifests", () => {
     const named = ["LEASE_NAME", "MEMBERS_SECRET"].map(
       (wanted) => container.env.find(({ name }: Manifest) => name === wanted).value,
     );
-    expect(find("Role", "kvstore").rules.flatMap((rule: Manifest) => rule.resourceNames ?? [])).toEqual(named);
+    const leases = Array.from({ length: MAX_SHARDS }, (_, shard) => leaseOf(named[0], shard));
+    const permitted = find("Role", "kvstore").rules.flatMap((rule: Manifest) => rule.resourceNames ?? []);
+    expect(permitted).toEqual([...leases, named[1]]);
     find("Secret", named[1]);
   });
 

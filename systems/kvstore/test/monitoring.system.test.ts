@@ -5,6 +5,8 @@ import { expect, it } from "vitest";
 import { parse } from "yaml";
 import { registerMetrics } from "../src/node/metrics.ts";
 import type { Replica } from "../src/node/replica.ts";
+import { registerShardMetrics } from "../src/node/sharding/metrics.ts";
+import type { ShardsReport } from "../src/node/sharding/report.ts";
 import { startSolo } from "./support/solo-server.ts";
 
 const read = (name: string): string => readFileSync(new URL(`../monitoring/${name}`, import.meta.url), "utf8");
@@ -13,12 +15,16 @@ const read = (name: string): string => readFileSync(new URL(`../monitoring/${nam
 const metricsIn = (text: string): string[] =>
   [...new Set(text.match(/\bkvstore_\w+/g) ?? [])].map((name) => name.replace(/_(bucket|sum|count)$/, ""));
 
-async function exported(): Promise<{ names: string[]; text: string }> {
+async function exported(shards?: number): Promise<{ names: string[]; text: string }> {
   await using solo = await startSolo();
   const health = await serveHealth({ host: "127.0.0.1", port: 0 });
   const metrics = registerMetrics(health.metrics);
   const log = { status: () => ({ ...solo.log.status(), replicas: [replica] }) };
   metrics.observe({ ...solo, log, disk: { freeBytes: 1e9, refusal: () => "full" } } as unknown as Replica);
+  const layout = shards === undefined ? null : { shards };
+  const report = { layout, isCoordinator: true, slotsLeft: 7, slotsUnavailable: 0, problems: [], shards: [] };
+  const topology = { shard: 0, wanted: () => shards, subscribe: () => () => undefined };
+  registerShardMetrics(health.metrics, topology, () => report as unknown as ShardsReport);
   metrics.log.committed?.(3, 12);
   metrics.log.becamePrimary?.(2);
   const text = await health.metrics.metrics();
@@ -60,4 +66,11 @@ it("tells lag in entries, bytes and seconds, and how long commits took", async (
   expect(text).toMatch(/kvstore_commits_total 3/);
   expect(text).toContain("kvstore_writes_blocked 1");
   expect(text).toMatch(/kvstore_promotions_total 1/);
+});
+
+it("tells of slots, and labels all metrics with the shard, only if there are shards", async () => {
+  expect((await exported()).text).not.toMatch(/^kvstore_slots|shard="/m);
+  const { text } = await exported(2);
+  expect(text).toContain('kvstore_slots_to_move{shard="0"} 7');
+  expect(text).toContain('kvstore_promotions_total{shard="0"} 1');
 });

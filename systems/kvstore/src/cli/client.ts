@@ -69,11 +69,17 @@ export class Client implements AsyncDisposable {
    * the amount of data.
    */
   async askAll(commands: readonly (readonly Word[])[]): Promise<Reply[]> {
+    const replies = await this.askEach(commands);
+    const refusal = replies.find((reply) => reply instanceof ReplyError);
+    if (refusal) throw new KvStoreError("refused", refusal.message);
+    return replies;
+  }
+
+  /** Like `askAll`, but error replies are among the results. */
+  async askEach(commands: readonly (readonly Word[])[]): Promise<Reply[]> {
     this.#socket.write(Buffer.concat(commands.map(encodeRequest)));
     const replies: Reply[] = [];
     while (replies.length < commands.length) replies.push(await this.next());
-    const refusal = replies.find((reply) => reply instanceof ReplyError);
-    if (refusal) throw new KvStoreError("refused", refusal.message);
     return replies;
   }
 

@@ -25,6 +25,8 @@ export interface AdmissionOptions {
   readonly secret: Pick<SharedSecret, "values" | "state">;
   /** A function, because the election is created after this object and needs it for its candidacy. */
   readonly election: () => Pick<Election, "observed" | "term" | "annotate">;
+  /** The lowest number of a pod of this member's shard; default 0. */
+  readonly firstOrdinal?: number;
   readonly peers: () => readonly Pick<Peer, "id">[];
   readonly logger: Logger;
 }
@@ -70,10 +72,10 @@ export class Admission {
 
   /** Checks the members once. Never rejects. */
   async check(): Promise<void> {
-    const { secret, id, set, peers, logger } = this.#options;
+    const { secret, id, set, peers, firstOrdinal, logger } = this.#options;
     const election = this.#options.election();
     const isProven = (name: string): boolean => name === id || this.#proven.get(name) === true;
-    const waitsFor = unprovenMembers(set, [id, ...peers().map((peer) => peer.id)], isProven);
+    const waitsFor = unprovenMembers(set, [id, ...peers().map((peer) => peer.id)], isProven, firstOrdinal);
     const word = nextWord(secret.state(), election.observed, waitsFor);
     // Each member has its own view of the others. Only the primary's view counts.
     if (word === undefined || ((word === "open" || word === "allProven") && !election.term)) return;
@@ -151,11 +153,12 @@ export function unprovenMembers(
   set: string,
   shown: readonly string[],
   isProven: (name: string) => boolean,
+  first = 0,
 ): readonly string[] {
   const numbers = shown.filter((name) => name.startsWith(`${set}-`)).map((name) => Number(name.slice(set.length + 1)));
   const highest = Math.max(...numbers.filter(Number.isInteger), -1);
   const missing: string[] = [];
-  for (let n = 0; n <= highest && missing.length < MAX_NAMED; n++)
+  for (let n = first; n <= highest && missing.length < MAX_NAMED; n++)
     if (!isProven(`${set}-${n}`)) missing.push(`${set}-${n}`);
   return missing;
 }

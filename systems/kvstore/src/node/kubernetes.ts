@@ -26,23 +26,28 @@ import { PreferredPrimary } from "./preferred-primary.ts";
 import { type Replica, startReplica } from "./replica.ts";
 import { announceRoles } from "./roles.ts";
 import type { ServerSettings } from "./settings.ts";
+import { Sharding } from "./sharding/sharding.ts";
 
 /** Retry soon: the reasons that hold back a starting candidate disappear within a second or two. */
 const START_RETRY_MS = 100;
 
-export async function runInKubernetes(settings: ServerSettings, logger: Logger): Promise<void> {
+export async function runInKubernetes(given: ServerSettings, logger: Logger): Promise<void> {
   const identity = podIdentity();
-  const host = listenHost(settings.host);
-  const health = await serveHealth({ port: settings.healthPort });
+  const host = listenHost(given.host);
+  const health = await serveHealth({ port: given.healthPort });
   health.hold("starting");
   const kube = await connectKube();
-  const peers = settings.replicationEnabled ? discover({ kube, logger, port: settings.replicationPort }) : undefined;
-  const secret = sharedSecret(settings, kube, identity.namespace, logger);
+  const pods = given.replicationEnabled ? discover({ kube, logger, port: given.replicationPort }) : undefined;
+  const secret = sharedSecret(given, kube, identity.namespace, logger);
+  const sharding = await Sharding.join({ kube, identity, settings: given, pods, health, logger });
+  const settings = { ...given, leaseName: sharding.leaseName };
+  const peers = pods && sharding.topology.peers;
   const admission = new Admission({
     id: identity.name,
     set: identity.set ?? identity.name,
     secret,
     election: () => election,
+    firstOrdinal: sharding.firstOrdinal,
     peers: () => peers?.peers() ?? [],
     logger,
   });
@@ -55,9 +60,10 @@ export async function runInKubernetes(settings: ServerSettings, logger: Logger):
     // does.
     predecessor: settings.replicationMode === "sync" ? "release" : "succeed",
     candidacy: (record) => {
-      const reason = replica ? (abstention(settings, preferred) ?? admission.abstention(record)) : "still starting";
-      if (reason === undefined && replica) return admission.noted(record, replica.log.candidacy(record));
-      return { abstain: reason ?? "still starting", retryMs: START_RETRY_MS };
+      if (!replica) return { abstain: "still starting", retryMs: START_RETRY_MS };
+      const reason = abstention(settings, preferred) ?? admission.abstention(record) ?? sharding.abstention(record);
+      if (reason !== undefined) return { abstain: reason, retryMs: START_RETRY_MS };
+      return sharding.noted(record, admission.noted(record, replica.log.candidacy(record)));
     },
     logger,
   });
@@ -70,6 +76,7 @@ export async function runInKubernetes(settings: ServerSettings, logger: Logger):
     host,
     arbiter: election,
     peers,
+    topology: sharding.topology,
     proof: admission.proof,
     logger,
     clientAddress: addressesOf(settings, identity.namespace),
@@ -83,6 +90,7 @@ export async function runInKubernetes(settings: ServerSettings, logger: Logger):
     election,
     log: started.log,
     env: { MASTER_ORDINAL: settings.masterOrdinal, MASTER_ORDINAL_FILE: settings.masterOrdinalFile },
+    inShard: sharding.inShard,
     logger,
   });
   metrics.observe(started);
@@ -93,22 +101,24 @@ export async function runInKubernetes(settings: ServerSettings, logger: Logger):
     kube,
     identity,
     election,
-    word: "master",
+    ...sharding.labelOptions(started),
     followerWord: "replica",
     among: process.env.LABEL_SELECTOR,
     logger,
   });
+  started.shards?.subscribe(() => label.refresh());
   await runPod({
     logger,
     health,
     drainMs: 0,
     phases: [
       { name: "health", stop: () => health.stop() },
-      { name: "peers", stop: () => peers?.stop() },
+      { name: "peers", stop: () => pods?.stop() },
       { name: "secret", stop: () => secret.stop() },
       { name: "label", stop: () => label.stop() },
       { name: "election", start: () => election.start(), stop: () => election.stop() },
       { name: "replica", stop: () => started.stop() },
+      sharding.phase(election, started),
       { name: "admission", start: () => admission.start(), stop: () => admission.stop() },
       { name: "preferred-primary", start: () => preferred.start(), stop: () => preferred.stop() },
     ],

@@ -18,6 +18,8 @@ export interface PreferredPrimaryOptions {
   readonly election: Pick<Election, "observed" | "annotate">;
   readonly log: Pick<ReplicatedLog, "status" | "switchover">;
   readonly env: Readonly<Record<string, string | undefined>>;
+  /** Turns the setting into the number of a pod of this member's shard. */
+  readonly inShard?: (ordinal: number) => number;
   readonly logger: Logger;
   readonly now?: () => number;
 }
@@ -102,6 +104,7 @@ export class PreferredPrimary {
 
   async #read(): Promise<void> {
     // The file is small and in memory. Reading it in a thread would wake the process five times instead of once.
-    this.#wanted = await readOrdinal(this.#options.env, async (path) => readFileSync(path, "utf8"));
+    const ordinal = await readOrdinal(this.#options.env, async (path) => readFileSync(path, "utf8"));
+    this.#wanted = ordinal === undefined ? undefined : (this.#options.inShard?.(ordinal) ?? ordinal);
   }
 }

@@ -43,6 +43,10 @@ export const SETTINGS = {
   }),
   masterOrdinal: setting.string({ help: "number of the pod that should be primary whenever that loses no write" }),
   masterOrdinalFile: setting.string({ help: "file with that number; changes apply at once" }),
+  shardsFile: setting.string({
+    help: "file with the number of shards; it may be created and changed while the server runs",
+  }),
+  membersPerShardFile: setting.string({ help: "file with the number of members of each shard (default 3)" }),
   leaseName: setting.string({ help: "name of the Lease that decides who is primary", default: "kvstore-leader" }),
   leaseTtlSeconds: setting.integer({ help: "duration of the Lease in seconds", default: 15, min: 1, max: 3600 }),
   readFromReplica: setting.oneOf({

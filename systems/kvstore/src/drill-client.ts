@@ -1,0 +1,86 @@
+/** A drill's client. It has a connection to each shard's primary, and follows MOVED. */
+import type { Access, Outcome } from "@coracle/drill";
+import type { Client } from "./cli/client.ts";
+import { movedTo, openPrimary } from "./drill-connect.ts";
+import { KvStoreError, messageOf } from "./errors.ts";
+import type { Reply } from "./reply.ts";
+import { slotOf } from "./shards/slot.ts";
+
+/**
+ * Errors that guarantee that nothing was done. After any other error, the outcome is unknown. See the table in the
+ * README.
+ */
+const NOTHING_DONE = /^(MOVED|CLUSTERDOWN|MASTERDOWN|LOADING|NOREPLICAS|TRYAGAIN|MISCONF|NOAUTH|WRONGPASS|ERR) /;
+/** One redirection teaches the client the shard of this many neighbouring slots. */
+const SLOTS_PER_GUESS = 256;
+const MAX_REDIRECTIONS = 3;
+
+export class RoutingClient {
+  readonly #access: Access;
+  readonly #timeoutMs: number | undefined;
+  readonly #clients = new Map<number, Client>();
+  /** The member of each shard to which the last reply pointed. Without one, the members are tried in turn. */
+  readonly #wanted = new Map<number, string>();
+  readonly #guesses = new Map<number, number>();
+  #turn = 0;
+
+  constructor(access: Access, timeoutMs?: number) {
+    this.#access = access;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  /** `words` are a command whose first argument is a key. Never rejects. */
+  async send(words: readonly string[]): Promise<Outcome<Reply>> {
+    const range = Math.floor(slotOf(Buffer.from(words[1] ?? "")) / SLOTS_PER_GUESS);
+    for (let left = MAX_REDIRECTIONS; ; left--) {
+      const shard = this.#guesses.get(range) ?? 0;
+      const outcome = await this.#sendTo(shard, words);
+      if (outcome.kind === "done") return outcome;
+      const member = movedTo(this.#access, outcome.reason);
+      const next = member?.shard ?? (member ? 0 : shard);
+      if (member) this.#wanted.set(next, member.name);
+      if (next === shard) this.#disconnect(shard);
+      this.#guesses.set(range, this.#membersOf(next).length > 0 ? next : 0);
+      if (next === shard || left === 0) return outcome;
+    }
+  }
+
+  close(): void {
+    for (const shard of [...this.#clients.keys()]) this.#disconnect(shard);
+  }
+
+  async #sendTo(shard: number, words: readonly string[]): Promise<Outcome<Reply>> {
+    let isSent = false;
+    try {
+      const client = this.#clients.get(shard) ?? (await this.#open(shard));
+      isSent = true;
+      return { kind: "done", output: await client.ask(...words), shard };
+    } catch (error) {
+      const reason = messageOf(error);
+      const isUndone = !isSent || (error instanceof KvStoreError && NOTHING_DONE.test(reason));
+      return { kind: isUndone ? "refused" : "unknown", reason };
+    }
+  }
+
+  async #open(shard: number): Promise<Client> {
+    const members = this.#membersOf(shard);
+    const member =
+      members.find(({ name }) => name === this.#wanted.get(shard)) ?? members[this.#turn++ % members.length];
+    this.#wanted.delete(shard);
+    if (!member) throw new KvStoreError("connection", "No member has an address.");
+    const client = await openPrimary(this.#access, member, this.#timeoutMs);
+    this.#clients.set(shard, client);
+    return client;
+  }
+
+  #membersOf(shard: number) {
+    const all = this.#access.members();
+    const isSharded = all.some((member) => member.shard !== undefined);
+    return isSharded ? all.filter((member) => member.shard === shard) : all;
+  }
+
+  #disconnect(shard: number): void {
+    void this.#clients.get(shard)?.[Symbol.asyncDispose]();
+    this.#clients.delete(shard);
+  }
+}

@@ -1,0 +1,52 @@
+/** How a drill connects to members. */
+import type { Access, Member } from "@coracle/drill";
+import type { LogStatus } from "@coracle/lease-log";
+import { Client, show, type Target } from "./cli/client.ts";
+import { KvStoreError } from "./errors.ts";
+import { SECRET_FILES } from "./tls/policy.ts";
+
+const TIMEOUT_MS = 1000;
+const AUTH_SECRET = { name: "kvstore-auth", key: "password" } as const;
+const TLS_SECRET = "kvstore-tls";
+
+export async function targetOf(access: Access, { host, port }: Member): Promise<Target> {
+  // There may be several passwords, one per line.
+  const password = (await access.secret(AUTH_SECRET.name, AUTH_SECRET.key))?.split(/\r?\n/)[0];
+  const read = (file: keyof typeof SECRET_FILES) => access.secret(TLS_SECRET, SECRET_FILES[file]);
+  const cert = await read("cert");
+  const tls = cert === undefined ? undefined : { members: { cert, key: await read("key"), ca: await read("ca") } };
+  return { host, port, timeoutMs: TIMEOUT_MS, password, tls };
+}
+
+export async function statusOf(access: Access, member: Member): Promise<LogStatus & { readonly pid: number }> {
+  await using client = await Client.open(await targetOf(access, member));
+  return JSON.parse(show(await client.ask("STATUS")));
+}
+
+/**
+ * Only primaries are asked, since replicas may be configured to answer with old data. When it is no longer the primary,
+ * it ends the connection.
+ */
+export async function openPrimary(access: Access, member: Member, timeoutMs = TIMEOUT_MS): Promise<Client> {
+  const client = await Client.open({ ...(await targetOf(access, member)), timeoutMs });
+  try {
+    const { role, primary }: LogStatus = JSON.parse(show(await client.ask("STATUS")));
+    if (role === "primary") return client;
+    throw new KvStoreError("connection", `MOVED 0 ${primary ?? ""}`);
+  } catch (error) {
+    await client[Symbol.asyncDispose]();
+    throw error;
+  }
+}
+
+/** The member to which an error points. The drill reaches it in its own way, which may be a forwarded port. */
+export function movedTo(access: Access, error: string): Member | undefined {
+  const address = /^MOVED \d+ (.+)$/.exec(error)?.[1];
+  if (address === undefined) return undefined;
+  const host = address.replace(/:\d+$/, "");
+  return access
+    .members()
+    .find(
+      ({ name, aliases = [] }) => name === host.split(".")[0] || aliases.includes(host) || aliases.includes(address),
+    );
+}

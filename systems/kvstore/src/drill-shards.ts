@@ -1,0 +1,112 @@
+/** The keys and counters of `coracle drill kvstore --fault reshard`. */
+import { setTimeout as delay } from "node:timers/promises";
+import { type Access, DrillError, type Increment, type Member, type ShardsPlugin } from "@coracle/drill";
+import { show } from "./cli/client.ts";
+import { RoutingClient } from "./drill-client.ts";
+import { openPrimary } from "./drill-connect.ts";
+import { MAX_MEMBERS_PER_SHARD, MAX_SHARDS } from "./node/sharding/layout.ts";
+import { DEFAULT_MEMBERS_PER_SHARD } from "./node/sharding/shard-settings.ts";
+import type { Reply } from "./reply.ts";
+import { SLOTS, slotOf } from "./shards/slot.ts";
+
+/** Long, since a counter that gave up waiting would add its own delay to the pause that it measures. */
+const TIMEOUT_MS = 10_000;
+
+/** The keys of a batch share a slot, so that one command writes them. */
+const BATCHES = 128;
+const KEYS_PER_BATCH = 400;
+const MAX_TRIES = 200;
+const RETRY_MS = 50;
+
+const COUNTERS = 16;
+const COUNT_EVERY_MS = 10;
+/** How often a member that is no primary is asked whether it has become one. */
+const LOOK_MS = 200;
+
+export const shards: ShardsPlugin = {
+  rule: {
+    configMap: "kvstore-config",
+    lease: "kvstore-leader",
+    port: 8080,
+    maxShards: MAX_SHARDS,
+    maxMembersPerShard: MAX_MEMBERS_PER_SHARD,
+    defaultMembersPerShard: DEFAULT_MEMBERS_PER_SHARD,
+  },
+  fill,
+  count,
+};
+
+/** `count` hash tags, one in each equal part of the slots. */
+export function spreadTags(count: number): string[] {
+  const tags = new Map<number, string>();
+  for (let n = 0; tags.size < count; n++) tags.set(Math.floor((slotOf(Buffer.from(`${n}`)) * count) / SLOTS), `{${n}}`);
+  return [...tags.values()];
+}
+
+async function fill(access: Access, prefix: string): Promise<() => Promise<string | undefined>> {
+  const batches = spreadTags(BATCHES).map((tag) =>
+    Array.from({ length: KEYS_PER_BATCH }, (_, n) => `${prefix}${tag}:${n}`),
+  );
+  await sendAll(access, batches, (keys) => ["MSET", ...keys.flatMap((key) => [key, key])]);
+  return async () => {
+    const values = (await sendAll(access, batches, (keys) => ["MGET", ...keys])).flatMap((reply) => reply as Reply[]);
+    const wrong = batches.flat().filter((key, n) => show(values[n] ?? null) !== key);
+    if (wrong.length > 0)
+      return `${wrong.length} keys that were written before are lost or changed, such as ${wrong[0]}.`;
+    await sendAll(access, batches, (keys) => ["DEL", ...keys]);
+    return undefined;
+  };
+}
+
+/** The commands must be safe to repeat. */
+async function sendAll(access: Access, batches: readonly string[][], commandOf: (keys: string[]) => string[]) {
+  const client = new RoutingClient(access, TIMEOUT_MS);
+  const insist = async (words: readonly string[]): Promise<Reply> => {
+    for (let left = MAX_TRIES; ; left--) {
+      const outcome = await client.send(words);
+      if (outcome.kind === "done") return outcome.output;
+      if (left === 0)
+        throw new DrillError("not-settled", `${words[0]} of ${words[1]} keeps failing: ${outcome.reason}`);
+      await delay(RETRY_MS);
+    }
+  };
+  try {
+    const replies: Reply[] = [];
+    for (const keys of batches) replies.push(await insist(commandOf(keys)));
+    return replies;
+  } finally {
+    client.close();
+  }
+}
+
+/** Each member is asked for as long as it answers as a primary, so one that was deposed is asked too. */
+function count(access: Access, prefix: string, note: (increment: Increment) => void): () => Promise<void> {
+  const keys = spreadTags(COUNTERS).map((tag) => `${prefix}${tag}:counter`);
+  const running = new Map<string, Promise<unknown>>();
+  let isStopping = false;
+  const countAt = async (member: Member, shard: number): Promise<void> => {
+    await using client = await openPrimary(access, member, TIMEOUT_MS);
+    while (!isStopping) {
+      const calledAt = performance.now();
+      const replies = await client.askEach(keys.map((key) => ["INCR", key]));
+      const returnedAt = performance.now();
+      for (const [n, value] of replies.entries())
+        if (typeof value === "number") note({ key: keys[n] as string, shard, value, calledAt, returnedAt });
+      await delay(COUNT_EVERY_MS);
+    }
+  };
+  const look = (): void => {
+    for (const member of access.members()) {
+      if (member.shard === undefined || running.has(member.name)) continue;
+      const end = () => running.delete(member.name);
+      running.set(member.name, countAt(member, member.shard).then(end, end));
+    }
+  };
+  const timer = setInterval(look, LOOK_MS);
+  look();
+  return async () => {
+    isStopping = true;
+    clearInterval(timer);
+    await Promise.all(running.values());
+  };
+}

@@ -1,0 +1,90 @@
+/** Finds this pod's shard before the member starts, and prepares its disk. placement.ts has the rules. */
+import { readFile, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { dataIdIn, inSyncOf } from "@coracle/lease-log";
+import type { HealthServer, kubeLease, Logger } from "@coracle/pod";
+import { replaceFile } from "@coracle/wal";
+import { KvStoreError, systemCode } from "../../errors.ts";
+import type { ServerSettings } from "../settings.ts";
+import { type Layout, layoutFrom, layoutIn } from "./layout.ts";
+import { type FirstLease, type Membership, type Placement, place } from "./placement.ts";
+import { readShardSettings } from "./shard-settings.ts";
+
+const MEMBERSHIP_FILE = "shard.json";
+const RETRY_MS = 500;
+const LEASE_TIMEOUT_MS = 2000;
+
+export interface JoinOptions {
+  readonly set: string;
+  readonly ordinal: number;
+  readonly settings: Pick<ServerSettings, "dataDir" | "shardsFile" | "membersPerShardFile">;
+  readonly firstLease: Pick<ReturnType<typeof kubeLease>, "read">;
+  readonly health: Pick<HealthServer, "hold">;
+  readonly logger: Logger;
+}
+
+export interface Joined {
+  readonly shard: number;
+  /** Undefined while the store has no shards. */
+  readonly layout: Layout | undefined;
+}
+
+/** Waits as long as it must, and says why in the log and to the readiness probe. */
+export async function joinShard(options: JoinOptions): Promise<Joined> {
+  const { settings, health, logger } = options;
+  let lastReason = "";
+  for (;;) {
+    const placement = await decide(options);
+    if (placement.kind === "start-empty") await startEmpty(settings.dataDir, placement, logger);
+    if (placement.kind !== "wait") return placement;
+    if (placement.reason !== lastReason) logger.warn("this member can't start yet", { reason: placement.reason });
+    lastReason = placement.reason;
+    health.hold(placement.reason);
+    await delay(RETRY_MS);
+  }
+}
+
+async function decide({ set, ordinal, settings, firstLease }: JoinOptions): Promise<Placement> {
+  return place({
+    set,
+    ordinal,
+    settings: readShardSettings(settings),
+    membership: await readMembership(settings.dataDir),
+    dataId: await dataIdIn(join(settings.dataDir, "log")),
+    lease: await readLease(firstLease),
+  });
+}
+
+const readLease = (access: JoinOptions["firstLease"]): Promise<FirstLease | undefined> =>
+  access.read(AbortSignal.timeout(LEASE_TIMEOUT_MS)).then(
+    (lease) => ({ layout: layoutIn(lease?.metadata?.annotations), data: inSyncOf(lease?.metadata?.annotations) }),
+    () => undefined,
+  );
+
+/** The membership is written last. So after a crash, what is left of the data is deleted at the next start. */
+async function startEmpty(dataDir: string, { shard, layout }: Joined & { layout: Layout }, logger: Logger) {
+  if ((await dataIdIn(join(dataDir, "log"))) !== undefined)
+    logger.info("deleting this copy of shard 0's data, which all its members have", { shard });
+  for (const folder of ["state", "log"]) await rm(join(dataDir, folder), { recursive: true, force: true });
+  await writeMembership(dataDir, { shard, ...layout });
+}
+
+export const writeMembership = (dataDir: string, membership: Membership): Promise<unknown> =>
+  replaceFile(join(dataDir, MEMBERSHIP_FILE), [Buffer.from(`${JSON.stringify(membership)}\n`)]);
+
+async function readMembership(dataDir: string): Promise<Membership | undefined> {
+  const path = join(dataDir, MEMBERSHIP_FILE);
+  try {
+    const { shard, membersPerShard, shards } = JSON.parse(await readFile(path, "utf8")) as Membership;
+    const layout = layoutFrom(membersPerShard, shards);
+    if (layout && Number.isInteger(shard)) return { shard, ...layout };
+  } catch (error) {
+    if (systemCode(error) === "ENOENT") return undefined;
+    if (!(error instanceof SyntaxError)) throw error;
+  }
+  throw new KvStoreError(
+    "damaged",
+    `${path} is damaged. Nothing was changed; copy it from another member of this shard.`,
+  );
+}

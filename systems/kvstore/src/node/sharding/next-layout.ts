@@ -1,0 +1,72 @@
+/** Decides, on shard 0's primary, whether the settings become the layout. Pure. */
+import type { LogStatus } from "@coracle/lease-log";
+import type { Progress } from "../../shards/types.ts";
+import { KNOWS_SHARDS } from "../../store/versions.ts";
+import { type Layout, podNames } from "./layout.ts";
+import { DEFAULT_MEMBERS_PER_SHARD, type ShardSettings } from "./shard-settings.ts";
+
+export interface LayoutFacts {
+  /** The name of the StatefulSet. */
+  readonly set: string;
+  readonly settings: ShardSettings;
+  /** Undefined while the store has no shards. */
+  readonly layout: Layout | undefined;
+  readonly log: Pick<LogStatus, "mode" | "inSync"> & {
+    readonly replicas: readonly Pick<LogStatus["replicas"][number], "id" | "commandsVersion">[];
+  };
+  readonly minInSync: number;
+  readonly isReplicated: boolean;
+  /** Why the data can't be that of a shard, such as keys in other databases than 0. */
+  readonly whyNotData: () => string | undefined;
+  /** The pods that are ready as members of their shards. */
+  readonly ready: ReadonlySet<string>;
+}
+
+export interface NextLayout {
+  readonly layout: Layout | undefined;
+  /** Why it is not what the settings say. */
+  readonly waitsFor?: string;
+}
+
+export function nextLayout(facts: LayoutFacts): NextLayout {
+  const { set, settings, layout, ready } = facts;
+  const { shards, membersPerShard = DEFAULT_MEMBERS_PER_SHARD } = settings;
+  if (shards === undefined) return { layout };
+  if (layout === undefined) {
+    const obstacle = obstacleOf(facts, shards, membersPerShard);
+    if (obstacle !== undefined) return { layout, waitsFor: `SHARDS is set, but ${obstacle}` };
+    // The pods of other shards wait for a layout, so none of them is ready yet.
+    return { layout: { membersPerShard, shards: 1 } };
+  }
+  // Slots that moved to a shard with a single running member would be on one disk only.
+  const replicas = shards * layout.membersPerShard;
+  const missing = podNames(set, layout.shards * layout.membersPerShard, replicas).filter((name) => !ready.has(name));
+  if (missing.length === 0) return { layout: { ...layout, shards } };
+  const pods = `${missing[0]}${missing.length > 1 ? ` and ${missing.length - 1} more` : ""}`;
+  return { layout, waitsFor: `SHARDS is ${shards}, which takes ${replicas} replicas. Not ready yet: ${pods}.` };
+}
+
+/** The first layout is final, and takes members out of shard 0. So it is only written if shard 0 is well without them. */
+function obstacleOf(facts: LayoutFacts, shards: number, members: number): string | undefined {
+  const { set, log, minInSync, isReplicated } = facts;
+  if (!isReplicated) return "REPLICATION_ENABLED is false. For shards without replicas, set MEMBERS_PER_SHARD to 1.";
+  if (log.mode === "async" && shards > 1) return "slots can't move while REPLICATION_MODE is async.";
+  if (minInSync > members) return `MIN_IN_SYNC is ${minInSync}, and a shard would have only ${members} members.`;
+  const behind = podNames(set, 0, members).filter((name) => !log.inSync.includes(name));
+  if (behind.length > 0) return `shard 0 needs ${behind.join(", ")} in sync first (MEMBERS_PER_SHARD is ${members}).`;
+  const older = log.replicas
+    .filter(({ id, commandsVersion }) => commandsVersion < KNOWS_SHARDS && log.inSync.includes(id))
+    .map(({ id }) => id);
+  return older.length > 0 ? `${older.join(", ")} must run this version first.` : facts.whyNotData()?.concat(".");
+}
+
+/**
+ * How many pods the shards need that own slots or may do so. The number only falls once all is balanced: before that, a
+ * shard that has not reported may own slots.
+ */
+export function neededReplicas(layout: Layout, before: number | undefined, progress: Progress | undefined): number {
+  const wanted = layout.shards * layout.membersPerShard;
+  if (progress?.isBalanced && progress.wanted === layout.shards) return wanted;
+  const inUse = (progress?.shards ?? []).filter(({ slots, isBusy }) => slots > 0 || isBusy);
+  return Math.max(wanted, before ?? 0, ...inUse.map(({ shard }) => (shard + 1) * layout.membersPerShard));
+}

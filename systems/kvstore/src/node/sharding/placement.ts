@@ -1,0 +1,83 @@
+/**
+ * Decides in which shard a pod starts. Pure.
+ *
+ * A pod whose number belongs to a later shard may hold a copy of shard 0's data: it was a replica of a larger store, or
+ * started before there was a layout. That copy is deleted, but only while the Lease shows that every member of shard 0
+ * has the same data and that this pod no longer counts.
+ */
+import { type Layout, podNames, shardOf } from "./layout.ts";
+import { DEFAULT_MEMBERS_PER_SHARD, type ShardSettings } from "./shard-settings.ts";
+
+/** What a member keeps on its disk once it belongs to a shard. */
+export interface Membership extends Layout {
+  readonly shard: number;
+}
+
+/** What shard 0's Lease says. Both fields are undefined if there is none. */
+export interface FirstLease {
+  readonly layout: Layout | undefined;
+  readonly data: { readonly dataId: string; readonly members: readonly string[] } | undefined;
+}
+
+export interface PlacementFacts {
+  readonly set: string;
+  readonly ordinal: number;
+  readonly settings: ShardSettings;
+  readonly membership: Membership | undefined;
+  /** The id of the data on this disk; undefined if it is empty. */
+  readonly dataId: string | undefined;
+  /** Undefined if the Lease could not be read. */
+  readonly lease: FirstLease | undefined;
+}
+
+export type Placement =
+  | { readonly kind: "start"; readonly shard: number; readonly layout: Layout | undefined }
+  /** Whatever is on the disk must be deleted first. */
+  | { readonly kind: "start-empty"; readonly shard: number; readonly layout: Layout }
+  | { readonly kind: "wait"; readonly reason: string };
+
+const wait = (reason: string): Placement => ({ kind: "wait", reason });
+const inFirstShard = (layout: Layout | undefined): Placement => ({ kind: "start", shard: 0, layout });
+
+export function place(facts: PlacementFacts): Placement {
+  const { ordinal, membership, lease } = facts;
+  if (membership) return asBefore(ordinal, membership, lease?.layout);
+  if (!lease?.layout) return withoutLayout(facts);
+  return shardOf(ordinal, lease.layout) === 0 ? inFirstShard(lease.layout) : inLaterShard(facts, lease.layout);
+}
+
+function asBefore(ordinal: number, { shard, ...layout }: Membership, current: Layout | undefined): Placement {
+  if (shardOf(ordinal, layout) === shard)
+    return { kind: "start", shard, layout: { ...layout, shards: (current ?? layout).shards } };
+  return wait(
+    `this disk belongs to shard ${shard}, and this pod to shard ${shardOf(ordinal, layout)}: mount its own claim`,
+  );
+}
+
+function withoutLayout({ set, ordinal, settings, dataId, lease }: PlacementFacts): Placement {
+  const { shards, membersPerShard = DEFAULT_MEMBERS_PER_SHARD } = settings;
+  if (shards === undefined || dataId !== undefined) return inFirstShard(undefined);
+  if (lease === undefined) return wait("SHARDS is set, and the Lease of shard 0 can't be read");
+  // It would copy all of shard 0's data, only to delete it again.
+  if (ordinal >= membersPerShard)
+    return wait(`SHARDS is set, but shard 0 has not begun to use shards. See why: coracle status ${set}`);
+  // A new shard 0 may replace one that was lost. So it must not serve before it has heard from the other shards.
+  return inFirstShard(lease.data === undefined ? { membersPerShard, shards } : undefined);
+}
+
+function inLaterShard({ set, ordinal, dataId, lease }: PlacementFacts, layout: Layout): Placement {
+  const shard = shardOf(ordinal, layout);
+  if (dataId === undefined) return { kind: "start-empty", shard, layout };
+  if (dataId !== lease?.data?.dataId)
+    return wait(
+      `this pod belongs to shard ${shard}, but its disk has data of another store (${dataId}). If nobody needs that data, delete this pod's claim and the pod`,
+    );
+  const { members } = lease.data;
+  const isCounted = members.includes(`${set}-${ordinal}`);
+  if (!isFirstShardComplete(set, layout, members))
+    return isCounted ? inFirstShard(layout) : wait("this disk keeps its copy until all members of shard 0 are in sync");
+  return isCounted ? wait("shard 0 still counts this pod as in sync") : { kind: "start-empty", shard, layout };
+}
+
+export const isFirstShardComplete = (set: string, layout: Layout, inSync: readonly string[]): boolean =>
+  podNames(set, 0, layout.membersPerShard).every((name) => inSync.includes(name));

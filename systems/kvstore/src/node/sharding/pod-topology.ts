@@ -1,0 +1,143 @@
+/**
+ * The shards as pods and Leases show them. The primaries of other shards are known from their pods' labels: a watch on
+ * every Lease would send every renewal to every member.
+ */
+import { inSyncOf, type PeerDirectory } from "@coracle/lease-log";
+import type { Discovery, LeaseRecord, Peer } from "@coracle/pod";
+import type { Endpoint, ShardGroup, ShardMember, Topology } from "../../shards/topology.ts";
+import type { Joined } from "./join.ts";
+import { type Annotations, type Layout, layoutIn, ordinalOf, SHARD_LABEL, shardOf } from "./layout.ts";
+
+/**
+ * The values of the label `role` on a primary. One whose shard has no slots is `idle`, which keeps it out of the Service
+ * `kvstore-master`: plain clients of a store with one shard must not be sent there.
+ */
+export const PRIMARY_ROLES = { serving: "master", idle: "idle" } as const;
+
+/** An annotation of a pod: where clients reach it, as HOST:PORT, if not at the pod's own address. */
+const ADDRESS_ANNOTATION = "coracle.dev/announce-address";
+
+export interface PodTopologyOptions extends Joined {
+  readonly set: string;
+  readonly pods: Pick<Discovery, "peers" | "subscribe">;
+  readonly clientPort: number;
+  readonly busPort: number;
+  readonly hostnameOf: (id: string) => string;
+}
+
+export class PodTopology implements Topology {
+  readonly shard: number;
+  readonly #options: PodTopologyOptions;
+  readonly #listeners = new Set<() => void>();
+  /** The pods that were labelled as primaries at the last update. */
+  readonly #labelled = new Set<string>();
+  #layout: Layout | undefined;
+  #ownLease: Pick<LeaseRecord, "holder" | "annotations"> | undefined;
+  #groups: readonly ShardGroup[] = [];
+  #peers: readonly Peer[] = [];
+  #text = "";
+
+  constructor(options: PodTopologyOptions) {
+    this.#options = options;
+    this.shard = options.shard;
+    this.#layout = options.layout;
+    options.pods.subscribe(() => this.#update());
+    this.#update();
+  }
+
+  /** Undefined while the store has no shards, and never again afterwards. */
+  get layout(): Layout | undefined {
+    return this.#layout;
+  }
+
+  /** The members with which this one replicates. */
+  readonly peers: PeerDirectory = { peers: () => this.#peers, subscribe: (listener) => this.subscribe(listener) };
+
+  wanted(): number | undefined {
+    return this.#layout?.shards;
+  }
+
+  groups(): readonly ShardGroup[] {
+    return this.#groups;
+  }
+
+  subscribe(listener: () => void): () => void {
+    const entry = (): void => listener();
+    this.#listeners.add(entry);
+    return () => void this.#listeners.delete(entry);
+  }
+
+  /** Whether a pod's number belongs to this member's shard. */
+  isOwn(id: string): boolean {
+    return this.#shardOf(id) === this.shard;
+  }
+
+  /** Whether a pod says that it runs in another shard than this member. */
+  get seesOtherShards(): boolean {
+    return this.#options.pods.peers().some(({ labels }) => Number(labels?.[SHARD_LABEL] ?? this.shard) !== this.shard);
+  }
+
+  seeOwnLease(record: Pick<LeaseRecord, "holder" | "annotations"> | undefined): void {
+    this.#ownLease = record;
+    if (this.shard === 0) this.seeFirstLease(record?.annotations);
+    else this.#update();
+  }
+
+  seeFirstLease(annotations: Annotations | undefined): void {
+    const seen = layoutIn(annotations);
+    if (seen) this.#layout = { ...(this.#layout ?? seen), shards: seen.shards };
+    this.#update();
+  }
+
+  #shardOf(id: string): number | undefined {
+    if (!this.#layout) return 0;
+    const ordinal = ordinalOf(this.#options.set, id);
+    return ordinal === undefined ? undefined : shardOf(ordinal, this.#layout);
+  }
+
+  #update(): void {
+    const pods = this.#options.pods.peers();
+    // A member of a larger store stays a replica until it has left by itself. It may be the only one with all data.
+    const inSync = inSyncOf(this.#ownLease?.annotations)?.members ?? [];
+    const peers = pods.filter(({ id }) => this.isOwn(id) || inSync.includes(id));
+    const shards = new Set(pods.flatMap(({ id }) => this.#shardOf(id) ?? []));
+    const groups = [...shards].sort((a, b) => a - b).map((shard) => this.#groupOf(shard, pods));
+    const text = JSON.stringify([this.#layout, groups, peers]);
+    if (text === this.#text) return;
+    [this.#text, this.#groups, this.#peers] = [text, groups, peers];
+    for (const listener of [...this.#listeners]) listener();
+  }
+
+  #groupOf(shard: number, all: readonly Peer[]): ShardGroup {
+    const pods = all.filter(({ id }) => this.#shardOf(id) === shard);
+    const hasJoined = ({ labels }: Peer): boolean => shard === 0 || labels?.[SHARD_LABEL] === String(shard);
+    const members = pods.map((pod) => this.#memberOf(pod, hasJoined(pod)));
+    if (shard === this.shard) return { shard, primary: this.#ownLease?.holder, members };
+    // A new primary labels itself before it removes its predecessor's label.
+    const before = this.#groups.find((group) => group.shard === shard)?.primary;
+    const labelled = pods.filter((pod) => hasJoined(pod) && isLabelledPrimary(pod)).map(({ id }) => id);
+    const newcomer = labelled.find((id) => !this.#labelled.has(id));
+    for (const { id } of pods) this.#labelled.delete(id);
+    for (const id of labelled) this.#labelled.add(id);
+    return { shard, primary: newcomer ?? labelled.find((id) => id === before) ?? labelled[0], members };
+  }
+
+  #memberOf({ id, host, ready, terminating, annotations }: Peer, hasJoined: boolean): ShardMember {
+    const { clientPort, busPort, hostnameOf } = this.#options;
+    return {
+      id,
+      client: endpointIn(annotations?.[ADDRESS_ANNOTATION]) ?? { host, port: clientPort },
+      hostname: hostnameOf(id),
+      bus: { host, port: busPort },
+      isReady: hasJoined && ready === true && terminating !== true,
+    };
+  }
+}
+
+const isLabelledPrimary = ({ labels }: Peer): boolean =>
+  labels?.role === PRIMARY_ROLES.serving || labels?.role === PRIMARY_ROLES.idle;
+
+function endpointIn(text = ""): Endpoint | undefined {
+  const [, host, port] = /^([\w.:-]{1,253}):(\d{1,5})$/.exec(text) ?? [];
+  return host === undefined ? undefined : { host, port: Number(port) };
+}

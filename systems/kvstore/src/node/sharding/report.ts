@@ -1,0 +1,88 @@
+/** What `/shards` on the health port tells `coracle status`, `coracle scale` and drills. Pure. */
+import type { ShardGroup } from "../../shards/topology.ts";
+import type { Progress } from "../../shards/types.ts";
+import type { Layout } from "./layout.ts";
+import type { ShardSettings } from "./shard-settings.ts";
+
+export interface ShardsReport {
+  /** SHARDS as it has reached this pod. */
+  readonly setting: number | null;
+  /** Null while the store has no shards. */
+  readonly layout: Layout | null;
+  /** Whether this is shard 0's primary, whose report is the one that counts. */
+  readonly isCoordinator: boolean;
+  /** Whether the layout's shards own all slots evenly, and the others none. */
+  readonly isBalanced: boolean;
+  /** With fewer pods, slots may be unavailable. */
+  readonly minReplicas: number;
+  readonly shards: readonly ShardRow[];
+  readonly moves: Progress["moves"];
+  readonly slotsLeft: number;
+  readonly slotsUnavailable: number;
+  /** What needs the operator if it lasts, as sentences. */
+  readonly problems: readonly string[];
+}
+
+export interface ShardRow {
+  readonly shard: number;
+  readonly primary: string | null;
+  readonly readyMembers: number;
+  readonly slots: number;
+  readonly keys: number;
+}
+
+export interface ReportFacts {
+  readonly set: string;
+  readonly settings: ShardSettings;
+  readonly layout: Layout | undefined;
+  readonly isCoordinator: boolean;
+  /** Why the settings have not become the layout. Only the coordinator knows. */
+  readonly waitsFor: string | undefined;
+  readonly minReplicas: number;
+  readonly groups: readonly ShardGroup[];
+  readonly progress: Progress | undefined;
+}
+
+export function reportOf(facts: ReportFacts): ShardsReport {
+  const { settings, layout, isCoordinator, minReplicas, progress, waitsFor } = facts;
+  const problems = [settings.problem, waitsFor, ...(layout ? mistakesOf(facts, layout) : [])];
+  return {
+    setting: settings.shards ?? null,
+    layout: layout ?? null,
+    isCoordinator,
+    isBalanced: progress?.isBalanced === true && progress.wanted === layout?.shards,
+    minReplicas,
+    shards: layout ? rowsOf(facts) : [],
+    moves: progress?.moves ?? [],
+    slotsLeft: progress?.slotsLeft ?? 0,
+    slotsUnavailable: progress?.slotsUnavailable ?? 0,
+    problems: [...problems.filter((problem) => problem !== undefined), ...(progress?.waitsFor ?? []).map(sentence)],
+  };
+}
+
+const sentence = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
+
+function rowsOf({ groups, progress }: ReportFacts): ShardRow[] {
+  const numbers = new Set([...groups, ...(progress?.shards ?? [])].map(({ shard }) => shard));
+  return [...numbers]
+    .sort((a, b) => a - b)
+    .map((shard) => {
+      const group = groups.find((each) => each.shard === shard);
+      const { slots = 0, keys = 0 } = progress?.shards.find((each) => each.shard === shard) ?? {};
+      const readyMembers = group?.members.filter(({ isReady }) => isReady).length ?? 0;
+      return { shard, primary: group?.primary ?? null, readyMembers, slots, keys };
+    });
+}
+
+function mistakesOf({ set, settings, groups, minReplicas }: ReportFacts, layout: Layout): (string | undefined)[] {
+  const { membersPerShard = layout.membersPerShard } = settings;
+  const isLastPodThere = groups.some(({ members }) => members.some(({ id }) => id === `${set}-${minReplicas - 1}`));
+  return [
+    membersPerShard === layout.membersPerShard
+      ? undefined
+      : `MEMBERS_PER_SHARD is ${membersPerShard}, but it can't change once there are shards. Set it back to ${layout.membersPerShard}.`,
+    isLastPodThere
+      ? undefined
+      : `The shards need ${minReplicas} pods, and ${set}-${minReplicas - 1} is missing. If it was scaled away, its claim still has the data: kubectl scale statefulset ${set} --replicas=${minReplicas}`,
+  ];
+}

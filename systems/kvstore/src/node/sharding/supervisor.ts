@@ -1,0 +1,149 @@
+/**
+ * Keeps a running member in step with the layout. On shard 0's primary it also writes the layout (next-layout.ts). It
+ * looks once a second, and at once when the pods or the Lease change.
+ */
+import { inSyncOf, type ReplicatedLog } from "@coracle/lease-log";
+import type { Election, Logger } from "@coracle/pod";
+import { messageOf } from "../../errors.ts";
+import type { Progress, Shards } from "../../shards/types.ts";
+import type { ServerSettings } from "../settings.ts";
+import { writeMembership } from "./join.ts";
+import { annotationsOf, type Layout, minReplicasIn, SHARD_LABEL } from "./layout.ts";
+import { type NextLayout, neededReplicas, nextLayout } from "./next-layout.ts";
+import { isFirstShardComplete } from "./placement.ts";
+import type { PodTopology } from "./pod-topology.ts";
+import { reportOf, type ShardsReport } from "./report.ts";
+import { readShardSettings, type ShardSettings } from "./shard-settings.ts";
+
+const LOOK_MS = 1000;
+
+export interface SupervisorOptions {
+  readonly id: string;
+  readonly set: string;
+  readonly settings: ServerSettings;
+  readonly topology: PodTopology;
+  readonly election: Pick<Election, "observed" | "term" | "annotate">;
+  readonly log: Pick<ReplicatedLog, "status">;
+  readonly shards: Pick<Shards, "progress"> | undefined;
+  readonly whyNotData: () => string | undefined;
+  /** Sets labels of this pod. */
+  readonly label: (labels: Readonly<Record<string, string>>) => Promise<unknown>;
+  readonly logger: Logger;
+}
+
+export class ShardSupervisor {
+  readonly #options: SupervisorOptions;
+  #restart: (reason: string) => void = () => undefined;
+  #end: () => void = () => undefined;
+  #checking: Promise<void> | undefined;
+  #isLabelled = false;
+  #stored: Layout | undefined;
+  #logged = new Set<string>();
+  #lastFailure = "";
+
+  constructor(options: SupervisorOptions) {
+    this.#options = options;
+  }
+
+  /** `restart` ends this process, so that the pod starts again in another shard. */
+  start(restart: (reason: string) => void): void {
+    this.#restart = restart;
+    const look = (): void => void this.check();
+    const timer = setInterval(look, LOOK_MS).unref();
+    const unsubscribe = this.#options.topology.subscribe(look);
+    this.#end = () => {
+      clearInterval(timer);
+      unsubscribe();
+    };
+    look();
+  }
+
+  stop(): void {
+    this.#end();
+  }
+
+  /** Checks once, unless a check is under way. Never rejects. */
+  check(): Promise<void> {
+    this.#checking ??= Promise.all([this.#follow(), this.#coordinate()].map((work) => this.#logFailure(work))).then(
+      () => {
+        this.#checking = undefined;
+      },
+    );
+    return this.#checking;
+  }
+
+  report(): ShardsReport {
+    const { set, topology, election } = this.#options;
+    const { layout } = topology;
+    const [settings, progress] = [readShardSettings(this.#options.settings), this.#progress()];
+    const recorded = minReplicasIn(election.observed?.annotations);
+    return reportOf({
+      set,
+      settings,
+      layout,
+      isCoordinator: this.#isCoordinator,
+      waitsFor: this.#isCoordinator ? this.#next(settings).waitsFor : undefined,
+      // Never less than the Lease says, so that nobody is told to remove pods before that number has fallen.
+      minReplicas: layout ? Math.max(recorded ?? 0, neededReplicas(layout, recorded, progress)) : 0,
+      groups: topology.groups(),
+      progress,
+    });
+  }
+
+  get #isCoordinator(): boolean {
+    return this.#options.topology.shard === 0 && this.#options.election.term !== undefined;
+  }
+
+  #progress(): Progress | undefined {
+    const { shards, topology } = this.#options;
+    return topology.layout && shards?.progress();
+  }
+
+  async #follow(): Promise<void> {
+    const { id, set, topology, election, settings, label } = this.#options;
+    const { layout, shard } = topology;
+    if (!layout) return;
+    if (!topology.isOwn(id)) {
+      const inSync = inSyncOf(election.observed?.annotations)?.members ?? [];
+      if (!inSync.includes(id) || isFirstShardComplete(set, layout, inSync))
+        this.#restart("the store has shards now, and this pod belongs to another one than shard 0");
+      return;
+    }
+    if (!this.#isLabelled) await label({ [SHARD_LABEL]: String(shard) });
+    this.#isLabelled = true;
+    if (this.#stored?.shards !== layout.shards) await writeMembership(settings.dataDir, { shard, ...layout });
+    this.#stored = layout;
+  }
+
+  async #coordinate(): Promise<void> {
+    const { election, logger } = this.#options;
+    if (!this.#isCoordinator) return;
+    const { layout } = this.#next(readShardSettings(this.#options.settings));
+    const now = election.observed?.annotations ?? {};
+    const next = layout ? annotationsOf(layout, neededReplicas(layout, minReplicasIn(now), this.#progress())) : {};
+    if (Object.entries(next).some(([key, value]) => now[key] !== value)) {
+      await election.annotate(() => next);
+      logger.info("the layout of the shards has changed", { ...layout, minReplicas: minReplicasIn(next) });
+    }
+    const { problems } = this.report();
+    for (const problem of problems) if (!this.#logged.has(problem)) logger.warn(problem);
+    this.#logged = new Set(problems);
+  }
+
+  #next(settings: ShardSettings): NextLayout {
+    const { set, topology, log, whyNotData } = this.#options;
+    const { minInSync, replicationEnabled: isReplicated } = this.#options.settings;
+    const members = topology.groups().flatMap((group) => group.members);
+    const ready = new Set(members.filter(({ isReady }) => isReady).map(({ id }) => id));
+    const { layout } = topology;
+    return nextLayout({ set, settings, layout, log: log.status(), minInSync, isReplicated, whyNotData, ready });
+  }
+
+  async #logFailure(work: Promise<void>): Promise<void> {
+    await work.catch((error: unknown) => {
+      const reason = messageOf(error);
+      if (reason !== this.#lastFailure) this.#options.logger.warn("could not record the shards; retrying", { reason });
+      this.#lastFailure = reason;
+    });
+  }
+}

@@ -1,0 +1,207 @@
+/** How pods become shards, whatever the operator does and in whatever order. */
+import { readFileSync } from "node:fs";
+import type { Peer } from "@coracle/pod";
+import { describe, expect, it } from "vitest";
+import { shards as drilled } from "../src/drill-shards.ts";
+import { annotationsOf } from "../src/node/sharding/layout.ts";
+import { type LayoutFacts, neededReplicas, nextLayout } from "../src/node/sharding/next-layout.ts";
+import { type PlacementFacts, place } from "../src/node/sharding/placement.ts";
+import { PodTopology } from "../src/node/sharding/pod-topology.ts";
+import { reportOf } from "../src/node/sharding/report.ts";
+import { parseShardSettings } from "../src/node/sharding/shard-settings.ts";
+import type { Progress } from "../src/shards/types.ts";
+import { KNOWS_SHARDS } from "../src/store/versions.ts";
+
+const pods = (...ordinals: number[]): string[] => ordinals.map((n) => `kv-${n}`);
+const layout = { membersPerShard: 3, shards: 2 };
+
+describe("a pod starts", () => {
+  const data = (...inSync: number[]) => ({ dataId: "ours", members: pods(...inSync) });
+  const placed = (facts: Partial<PlacementFacts>) =>
+    place({
+      set: "kv",
+      ordinal: 3,
+      settings: {},
+      membership: undefined,
+      dataId: undefined,
+      lease: { layout, data: data(0, 1, 2) },
+      ...facts,
+    });
+  const waits = (reason: string) => ({ kind: "wait", reason: expect.stringContaining(reason) });
+  const unsharded = { layout: undefined, data: data(0, 1, 2) };
+
+  it("in the one group without shards, also while the API is away", () => {
+    for (const lease of [unsharded, undefined]) expect(placed({ lease })).toEqual({ kind: "start", shard: 0 });
+  });
+
+  it("in its shard by the Lease, even if the settings have not reached it or are wrong", () => {
+    for (const settings of [{}, { shards: 2, membersPerShard: 5 }])
+      expect(placed({ settings })).toEqual({ kind: "start-empty", shard: 1, layout });
+  });
+
+  it("only after shard 0 has a layout, if the setting has reached it first", () => {
+    expect(placed({ settings: { shards: 2 }, lease: unsharded })).toEqual(waits("has not begun"));
+  });
+
+  it("in the shard that its disk names, without the Lease", () => {
+    const membership = { shard: 1, ...layout };
+    expect(placed({ membership, dataId: "own", lease: undefined })).toEqual({ kind: "start", shard: 1, layout });
+    expect(placed({ membership, ordinal: 6 })).toEqual(waits("mount its own claim"));
+  });
+
+  it("a new shard 0 with shards at once, since it may replace a lost one", () => {
+    const facts = { ordinal: 0, settings: { shards: 2 } };
+    const none = { layout: undefined, data: undefined };
+    expect(placed({ ...facts, lease: none })).toEqual({ kind: "start", shard: 0, layout });
+    expect(placed({ ...facts, lease: undefined })).toEqual(waits("can't be read"));
+  });
+
+  it("without its copy of shard 0 only if all members of shard 0 have the data", () => {
+    const withCopy = (...inSync: number[]) => placed({ dataId: "ours", lease: { layout, data: data(...inSync) } });
+    expect(withCopy(0, 1, 2)).toMatchObject({ kind: "start-empty", shard: 1 });
+    expect(withCopy(0, 1, 2, 3)).toEqual(waits("still counts"));
+    expect(withCopy(0, 1)).toEqual(waits("keeps its copy"));
+    expect(withCopy(3)).toEqual({ kind: "start", shard: 0, layout });
+  });
+
+  it("never over data that shard 0 does not have", () => {
+    expect(placed({ dataId: "other" })).toEqual(waits("another store"));
+    expect(placed({ dataId: "ours", lease: { layout, data: undefined } })).toEqual(waits("another store"));
+  });
+});
+
+describe("the settings become the layout", () => {
+  const log = { mode: "sync", inSync: pods(0, 1, 2), replicas: [] } as const;
+  const next = (facts: Partial<LayoutFacts>) =>
+    nextLayout({
+      set: "kv",
+      settings: { shards: 2 },
+      layout: undefined,
+      log,
+      minInSync: 1,
+      isReplicated: true,
+      whyNotData: () => undefined,
+      ready: new Set(),
+      ...facts,
+    });
+
+  it("with one shard at first, and with more once all their pods are ready", () => {
+    const one = { ...layout, shards: 1 };
+    expect(next({})).toEqual({ layout: one });
+    expect(next({ layout: one, ready: new Set(pods(3, 4)) })).toEqual({
+      layout: one,
+      waitsFor: "SHARDS is 2, which takes 6 replicas. Not ready yet: kv-5.",
+    });
+    expect(next({ layout: one, ready: new Set(pods(3, 4, 5)) })).toEqual({ layout });
+    expect(next({ layout, settings: { shards: 1 } })).toEqual({ layout: one });
+  });
+
+  it.each<[string, Partial<LayoutFacts>]>([
+    ["kv-2 in sync first", { log: { ...log, inSync: pods(0, 1, 4) } }],
+    ["kv-1 must run this version", { log: { ...log, replicas: [{ id: "kv-1", commandsVersion: KNOWS_SHARDS - 1 }] } }],
+    ["async", { log: { ...log, mode: "async" } }],
+    ["database 3", { whyNotData: () => "database 3 has keys" }],
+    ["MIN_IN_SYNC is 4", { minInSync: 4 }],
+    ["REPLICATION_ENABLED", { isReplicated: false }],
+  ])("not while it says: %s", (reason, facts) => {
+    expect(next(facts)).toEqual({ layout: undefined, waitsFor: expect.stringContaining(reason) });
+  });
+
+  it("without waiting for pods that wait for it", () => {
+    expect(next({ log: { ...log, replicas: [{ id: "kv-3", commandsVersion: 0 }] } }).layout).toBeDefined();
+  });
+
+  it("not if SHARDS is removed or invalid, or MEMBERS_PER_SHARD changed", () => {
+    const texts = [
+      ["", ""],
+      ["0", ""],
+      ["two", ""],
+      ["33", ""],
+      ["1", "x"],
+      ["2", "5"],
+    ] as const;
+    for (const [shards, members] of texts)
+      expect(next({ layout, settings: parseShardSettings(shards, members) })).toEqual({ layout });
+  });
+});
+
+it("needs the pods of shards that are being drained until all is balanced", () => {
+  const progress = (facts: object) => ({ wanted: 2, isBalanced: false, shards: [], ...facts }) as unknown as Progress;
+  expect(neededReplicas(layout, 12, progress({}))).toBe(12);
+  expect(neededReplicas(layout, 12, progress({ isBalanced: true, wanted: 4 }))).toBe(12);
+  expect(neededReplicas(layout, undefined, progress({ shards: [{ shard: 2, slots: 1 }] }))).toBe(9);
+  expect(neededReplicas(layout, 12, progress({ isBalanced: true }))).toBe(6);
+});
+
+it("reports pods that were scaled away, and settings that are ignored", () => {
+  const facts = { set: "kv", layout, isCoordinator: true, minReplicas: 6, groups: [] };
+  const problemsOf = (shards: string, members: string) =>
+    reportOf({ ...facts, settings: parseShardSettings(shards, members), waitsFor: undefined, progress: undefined })
+      .problems;
+  const missing = expect.stringContaining("kubectl scale statefulset kv --replicas=6");
+  expect(problemsOf("2", "5")).toEqual([expect.stringContaining("Set it back to 3"), missing]);
+  expect(problemsOf("two", "")).toEqual([expect.stringContaining('not "two"'), missing]);
+});
+
+describe("the topology", () => {
+  function topologyOf(first: readonly Partial<Peer>[]) {
+    const listeners: (() => void)[] = [];
+    let peers: Peer[] = [];
+    const show = (all: readonly Partial<Peer>[]): void => {
+      peers = all.map((pod, n) => ({ id: `kv-${n}`, host: `10.0.0.${n}`, port: 5556, ready: true, ...pod }));
+      for (const listener of listeners) listener();
+    };
+    show(first);
+    const subscribe = (listener: () => void) => {
+      listeners.push(listener);
+      return () => undefined;
+    };
+    const topology = new PodTopology({
+      set: "kv",
+      shard: 0,
+      layout: undefined,
+      pods: { peers: () => peers, subscribe },
+      clientPort: 5555,
+      busPort: 5557,
+      hostnameOf: (id) => id,
+    });
+    const seeLease = (...inSync: number[]) => {
+      const record = JSON.stringify({ dataId: "ours", epoch: 1, version: 1, members: pods(...inSync) });
+      const annotations = { ...annotationsOf({ membersPerShard: 2, shards: 2 }), "coracle.dev/in-sync": record };
+      topology.seeOwnLease({ holder: "kv-0", annotations });
+    };
+    return { topology, show, seeLease, peerIds: () => topology.peers.peers().map(({ id }) => id) };
+  }
+
+  it("keeps a replica of a larger store until it has left the in-sync set", () => {
+    const { topology, seeLease, peerIds } = topologyOf([{}, {}, {}, {}]);
+    expect([topology.wanted(), peerIds()]).toEqual([undefined, pods(0, 1, 2, 3)]);
+    seeLease(0, 1, 2);
+    expect([topology.wanted(), peerIds()]).toEqual([2, pods(0, 1, 2)]);
+    expect(topology.groups()[1]?.members.map(({ isReady }) => isReady)).toEqual([false, false]);
+    seeLease(0, 1);
+    expect(peerIds()).toEqual(pods(0, 1));
+    topology.seeOwnLease(undefined);
+    expect(topology.wanted()).toBe(2);
+  });
+
+  it("takes the pod that was labelled last for another shard's primary, at its announced address", () => {
+    const [master, replica] = [{ labels: { shard: "1", role: "master" } }, { labels: { shard: "1", role: "replica" } }];
+    const { topology, show, seeLease } = topologyOf([{}, {}, master, replica]);
+    seeLease(0, 1);
+    expect(topology.groups().map(({ primary }) => primary)).toEqual(pods(0, 2));
+    const announcing = { ...master, annotations: { "coracle.dev/announce-address": "127.0.0.1:4000" } };
+    for (const first of [{}, { ready: false }]) {
+      show([first, {}, master, announcing]);
+      expect(topology.groups()[1]).toMatchObject({
+        primary: "kv-3",
+        members: [{ client: { host: "10.0.0.2", port: 5555 } }, { client: { host: "127.0.0.1", port: 4000 } }],
+      });
+    }
+  });
+});
+
+it("tells the coracle command the limits that the members have", () => {
+  const { coracle } = JSON.parse(readFileSync(new URL("../package.json", import.meta.url), "utf8"));
+  expect(coracle.shards).toEqual(drilled.rule);
+});
