@@ -35,6 +35,7 @@ function writeChart(system) {
   const { files, values } = chartOf(
     objectsIn(join(root, "systems", system, "k8s", manifest.coracle?.variant ?? "")),
     ours,
+    manifest.coracle?.shards,
   );
   values.image.registry = options.registry;
   const version = options.version ?? manifest.version;

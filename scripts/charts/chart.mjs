@@ -16,7 +16,7 @@ const rows = {
     for (const name of ["nodeSelector", "tolerations"]) template.setOptional(pod, name, `.Values.${name}`);
     template.setOptional(pod, "imagePullSecrets", ".Values.image.pullSecrets");
   },
-  workloads({ template, object, values, isScaled }) {
+  workloads({ template, object, values, isScaled, shards }) {
     const { name } = object.metadata;
     const pod = podOf(object);
     const [container] = pod.containers;
@@ -31,11 +31,8 @@ const rows = {
       const wanted = valueAt("workloads", name, "replicas");
       // Keep the present number of replicas, so that an upgrade does not undo the autoscaler's decision.
       const running = `lookup "apps/v1" "${object.kind}" .Release.Namespace "${name}"`;
-      template.set(
-        object.spec,
-        "replicas",
-        isScaled ? `dig "spec" "replicas" ${wanted} (${running})` : `toJson ${wanted}`,
-      );
+      const plain = isScaled ? `dig "spec" "replicas" ${wanted} (${running})` : `toJson ${wanted}`;
+      template.set(object.spec, "replicas", shards ? shardedReplicas(wanted, shards) : plain);
     }
     for (const { metadata, spec } of object.spec.volumeClaimTemplates ?? []) {
       own.storage = { ...own.storage, [metadata.name]: spec.resources.requests.storage };
@@ -79,6 +76,19 @@ const rows = {
   },
 };
 
+/**
+ * With shards, the number follows from SHARDS, and is never below what the Lease says the slots need: an upgrade must not
+ * scale shards away. Only 0, which stops them all, is taken as it is.
+ */
+function shardedReplicas(wanted, { configMap, lease, defaultMembersPerShard }) {
+  const found = `(lookup "coordination.k8s.io/v1" "Lease" .Release.Namespace "${lease}")`;
+  const recorded = (key, otherwise) => `(dig "metadata" "annotations" "coracle.dev/${key}" ${otherwise} ${found})`;
+  const setting = (key, otherwise) => `(get ${valueAt("config", configMap)} "${key}" | default ${otherwise})`;
+  const members = recorded("members-per-shard", setting("MEMBERS_PER_SHARD", defaultMembersPerShard));
+  const needed = `(max (mul ${setting("SHARDS", 0)} ${members}) ${recorded("min-replicas", 0)})`;
+  return `ternary 0 (${needed} | default (int ${wanted})) (eq (int ${wanted}) 0)`;
+}
+
 const put = (values, section, name, value) => {
   values[section] = { ...values[section], [name]: value };
 };
@@ -90,9 +100,9 @@ function claim(template, spec, size) {
 
 /**
  * Returns the templates by file name, and the default values, which result in `objects`. `ours` are the project's own
- * images, which a registry of the user's choice can provide.
+ * images, which a registry of the user's choice can provide. `shards` is `coracle.shards` of the system's package.json.
  */
-export function chartOf(objects, ours) {
+export function chartOf(objects, ours, shards) {
   const values = {
     image: { registry: "", tag: "", pullSecrets: [] },
     images: {},
@@ -108,7 +118,7 @@ export function chartOf(objects, ours) {
   for (const given of objects.filter(({ kind }) => kind !== "Namespace" && kind !== "Secret")) {
     const template = new Template(given);
     const { object } = template;
-    const context = { template, object, values, isScaled: scaled.includes(object.metadata.name) };
+    const context = { template, object, values, shards, isScaled: scaled.includes(object.metadata.name) };
     nameImages(context, ours);
     rows["*"](context);
     if (["StatefulSet", "Deployment"].includes(object.kind)) rows.workloads(context);

@@ -48,6 +48,18 @@ describe.runIf(helm)("the chart of", () => {
     expect(byName(await rendered(system, wanted[0].metadata.namespace))).toEqual(byName(wanted));
   });
 
+  it("kvstore has the pods that SHARDS needs", async () => {
+    const replicasWith = async (values: string) =>
+      byName(await rendered("kvstore", "kvstore", "--set", values))["StatefulSet kvstore"].spec.replicas;
+    const shards = "config.kvstore-config.SHARDS=4";
+    const values = [
+      shards,
+      `${shards},config.kvstore-config.MEMBERS_PER_SHARD=2`,
+      `${shards},workloads.kvstore.replicas=0`,
+    ];
+    expect(await Promise.all(values.map(replicasWith))).toEqual([12, 8, 0]);
+  });
+
   it("kvstore takes what people change, in any namespace", async () => {
     const changes = [
       "image.registry=ghcr.io/me,image.tag=9,storageClassName=fast,nodeSelector.disk=ssd",

@@ -4,6 +4,7 @@
  */
 import { type BridgeHealth, healthLines } from "@coracle/bridge";
 import { isTranslated, reach } from "@coracle/cluster/ports";
+import { type ShardsReport, shardOfPod } from "@coracle/drill/shards";
 import { isKubeError, isPodReady } from "@coracle/kube";
 import type { Pod, Service } from "kubernetes-types/core/v1.js";
 import type { Ingress } from "kubernetes-types/networking/v1.js";
@@ -14,6 +15,7 @@ import { table } from "./format-table.ts";
 import { aligned, coracleCommand, kubectlCommand, type Place } from "./hints.ts";
 import { openAddress } from "./listeners.ts";
 import { isLeader, type Roles, rolesOf } from "./roles.ts";
+import { shardLines, shardsOf } from "./shards.ts";
 import { missingParts, podsOf } from "./wait.ts";
 
 export interface PodLine {
@@ -22,6 +24,7 @@ export interface PodLine {
   readonly ready: boolean;
   readonly phase: string;
   readonly role: string;
+  readonly shard?: number | undefined;
   readonly restarts: number;
   readonly address: string;
   /**
@@ -56,6 +59,7 @@ export interface Summary {
   /** Whether a pod leads. Only set for systems that need a leader. */
   readonly hasLeader?: boolean;
   readonly bridge?: BridgeHealth;
+  readonly shards?: ShardsReport;
 }
 
 /** `config` is only called for systems whose pods must be asked. */
@@ -68,7 +72,8 @@ export async function summarize(
   const roles = await rolesOf(deployment, found, place);
   const rule = deployment.system.details;
   const details = await detailsOf(rule, found, { kube: deployment.kube, config });
-  const pods = found.map((pod) => podLine(roles, details, pod));
+  const shards = await shardsOf(deployment, found);
+  const pods = found.map((pod) => ({ ...podLine(roles, details, pod), ...(shards && { shard: shardOfPod(pod) }) }));
   const isServing = pods.some(({ ready }) => ready);
   const addresses = await serviceAddresses(deployment, isServing && place.context === undefined);
   const { tryNext, tryElsewhere, role, switchover } = deployment.system;
@@ -91,6 +96,7 @@ export async function summarize(
         hasLeader: pods.some((pod) => isLeader(role, pod.role)),
       }),
     ...(bridge && { bridge }),
+    ...(shards && { shards }),
   };
 }
 
@@ -207,11 +213,14 @@ export function summaryText(summary: Summary): string {
   const withRole = summary.pods.some(({ role }) => role !== "");
   const { details } = summary;
   const columns = Object.keys(details?.columns ?? {});
-  const head = ["POD", "READY", "STATUS", ...(withRole ? ["ROLE"] : []), ...columns, "RESTARTS", "ADDRESS", "NODE"];
+  const withShard = summary.pods.some(({ shard }) => shard !== undefined);
+  const titles = [...(withShard ? ["SHARD"] : []), ...(withRole ? ["ROLE"] : []), ...columns];
+  const head = ["POD", "READY", "STATUS", ...titles, "RESTARTS", "ADDRESS", "NODE"];
   const rows = summary.pods.map((pod) => [
     pod.name,
     pod.ready ? "yes" : "no",
     pod.phase,
+    ...(withShard ? [String(pod.shard ?? "")] : []),
     ...(withRole ? [pod.role] : []),
     ...(details ? cellsOf(details, pod.details) : []),
     String(pod.restarts),
@@ -224,6 +233,7 @@ export function summaryText(summary: Summary): string {
     "",
     table([head, ...rows]),
     ...(summary.hasLeader === false ? ["", noLeaderLine(summary)] : []),
+    ...(summary.shards ? ["", ...shardLines(summary.shards)] : []),
     ...(summary.bridge ? ["", "Bridge", ...healthLines(summary.bridge).map((line) => `  ${line}`)] : []),
     ...(summary.missing.length > 0 ? ["", "Without", ...summary.missing.map((line) => `  ${line}`)] : []),
     ...(connect.length > 0 ? ["", "Connect", ...connect] : []),

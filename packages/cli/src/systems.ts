@@ -5,6 +5,7 @@
 import { existsSync } from "node:fs";
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
+import type { ShardsRule } from "@coracle/drill/shards";
 import type { DetailsRule } from "./details.ts";
 import { CliError } from "./errors.ts";
 import { folderSettings, type ServiceSettings } from "./folder-settings.ts";
@@ -48,6 +49,7 @@ export interface System {
    */
   readonly backup?: string;
   readonly bridge?: BridgeRule;
+  readonly shards?: ShardsRule;
   /** The CronJob whose pods can access the backups, and the arguments with which its program restores one. */
   readonly restore?: { readonly cronJob: string; readonly args: readonly string[] };
 }
@@ -91,6 +93,7 @@ export async function findSystem(nameOrPath: string, variant?: string): Promise<
     ...(coracle.details && { details: coracle.details }),
     ...(coracle.switchover && { switchover: coracle.switchover }),
     ...(coracle.bridge && { bridge: coracle.bridge }),
+    ...(coracle.shards && { shards: coracle.shards }),
     ...(coracle.restore && { restore: coracle.restore }),
     ...(coracle.makes && { makes: fileOf(coracle.makes) }),
     ...(coracle.backup && { backup: fileOf(coracle.backup) }),

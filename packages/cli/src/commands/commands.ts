@@ -11,7 +11,7 @@ const variant: CommandOption = {
 };
 
 /** Only the names are listed here. The faults themselves are loaded when a drill runs. */
-const faults = `kill, kill-pod, delete, partition, minority, one-way, pause, restart, scale, resize, outage, wipe, heavy; \
+const faults = `kill, kill-pod, delete, partition, minority, one-way, pause, restart, scale, resize, outage, wipe, heavy, reshard; \
 on the embedded cluster also api-away, api-hang, api-conflict, api-gone, api-lost-answer, watch-drop, dns-away, clock-forward, clock-back, disk-full, disk-slow`;
 
 export const commands: readonly CommandRow[] = [
@@ -85,6 +85,12 @@ export const commands: readonly CommandRow[] = [
         isList: true,
       },
       { flags: "--repeat <count>", description: "how often to inject each fault (default 1)" },
+      {
+        flags: "--shards <counts>",
+        description:
+          "numbers of shards that reshard goes through, such as 4,2 (default: three more than now, then one more)",
+        isList: true,
+      },
       { flags: "--clients <count>", description: "number of clients (default 16)" },
       {
         flags: "--ops <mix>",
@@ -120,9 +126,27 @@ export const commands: readonly CommandRow[] = [
     run: async (...call) => (await import("./drill.ts")).drill(...call),
   },
   {
+    usage: "scale <system>",
+    summary:
+      "change the number of shards while clients go on; they must speak the protocol of Redis Cluster from then on",
+    options: [
+      context,
+      { flags: "--shards <count>", description: "how many shards" },
+      { flags: "--members <count>", description: "pods of each shard; only the first time, and for good (default 3)" },
+      { flags: "--timeout <seconds>", description: "how long to wait for each step (default 3600)" },
+    ],
+    examples: ["coracle scale kvstore --shards 4", "coracle scale kvstore --shards 2 --context staging --json"],
+    json: true,
+    run: async (...call) => (await import("./scale.ts")).scale(...call),
+  },
+  {
     usage: "switchover <system>",
     summary: "hand leadership to another pod without losing a write",
-    options: [context, { flags: "--to <pod>", description: "the next leader (default: an in-sync replica)" }],
+    options: [
+      context,
+      { flags: "--to <pod>", description: "the next leader (default: an in-sync replica)" },
+      { flags: "--shard <number>", description: "in which shard (default: that of --to, or else 0)" },
+    ],
     examples: ["coracle switchover kvstore", "coracle switchover kvstore --to kvstore-1"],
     json: true,
     run: async (...call) => (await import("./switchover.ts")).switchover(...call),

@@ -217,9 +217,12 @@ function drillSettings(options: OptionValues) {
     ...times,
     faults: Array.from({ length: repeat }, () => names).flat(),
     clients: numberOption("--clients", options.clients, { min: 1, max: 1000, otherwise: 16 }),
+    shardCounts: options.shards === undefined ? undefined : listOf(options.shards).map(shardCount),
     mix: mixOf(listOf(options.ops ?? "")),
   };
 }
+
+const shardCount = (text: string): number => numberOption("--shards", text, { min: 1, max: 1000, otherwise: 1 });
 
 const listOf = (text: string | boolean): string[] => String(text).split(",").filter(Boolean);
 

@@ -17,12 +17,14 @@ export async function switchover(
   const system = await findSystem(name);
   const { role, switchover: command } = system;
   if (!role || !command) throw new CliError(`${name} has no switchover (coracle.switchover in its package.json).`);
+  if (options.shard !== undefined && !system.shards) throw new CliError(`${name} has no shards.`, { exitCode: 2 });
   const kube = await connect(home, context);
   try {
     const leader = await leaderPod(kube, system, { home, context });
     const to = typeof options.to === "string" ? ["--to", options.to] : [];
+    const shard = typeof options.shard === "string" ? ["--shard", options.shard] : [];
     const config = await officialConfig(home, context);
-    const result = await execInPod(config, { ...leader, command: [...command, "--json", ...to] });
+    const result = await execInPod(config, { ...leader, command: [...command, "--json", ...to, ...shard] });
     if (result.code !== 0) throw new CliError(result.output.trim());
     const outcome = JSON.parse(result.output) as Outcome;
     output.result(outcome, () => sentence(outcome));

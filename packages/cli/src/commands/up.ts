@@ -10,6 +10,7 @@ import { rememberFolder } from "../known-folders.ts";
 import { createMissing } from "../made-objects.ts";
 import { numberOption } from "../options.ts";
 import { runSteps, type Step } from "../progress.ts";
+import { withShards } from "../shards.ts";
 import { summarize, summaryText } from "../summary.ts";
 import { findSystem } from "../systems.ts";
 import { waitUntilServing } from "../wait.ts";
@@ -60,7 +61,7 @@ export async function up(
   ];
   try {
     await runSteps([connecting]);
-    deployment = await planDeployment(kube as KubeClient, system);
+    deployment = await withShards(await planDeployment(kube as KubeClient, system));
     const objects = deployment.items.map(({ object }) => object);
     const warnings = context === undefined ? lowPorts(objects, lowestPort) : await lookAtImages(deployment);
     if (warnings.length > 0) process.stderr.write(`${findingsText(warnings)}\n`);

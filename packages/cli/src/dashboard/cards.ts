@@ -1,5 +1,6 @@
 /** Turns what is known about pods into the rows that pages show. Pure. */
 import { selects } from "@coracle/drill";
+import { type ShardsReport, shardOfPod } from "@coracle/drill/shards";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { NetworkPolicy } from "kubernetes-types/networking/v1.js";
 import { cellsOf, type Details } from "../details.ts";
@@ -15,6 +16,7 @@ import type { FaultRow, PodRow } from "./protocol.ts";
 export interface Told {
   readonly roles: Roles;
   readonly details: ReadonlyMap<string, Details>;
+  readonly shards?: ShardsReport | undefined;
 }
 
 export function podRow(pod: Pod, system: System | undefined, told: Told, cuts: readonly NetworkPolicy[]): PodRow {
@@ -27,9 +29,17 @@ export function podRow(pod: Pod, system: System | undefined, told: Told, cuts: r
     ...line,
     ...(why !== undefined && { why }),
     leads: role?.leader !== undefined && line.role === role.leader,
-    facts: titles.map((title, n) => [title, cells[n] ?? ""] as const).filter(([, value]) => value !== ""),
+    facts: [
+      ...shardFacts(pod, told.shards),
+      ...titles.map((title, n) => [title, cells[n] ?? ""] as const).filter(([, value]) => value !== ""),
+    ],
     isCut: cuts.some((policy) => isCutBy(policy, pod)),
   };
+}
+
+function shardFacts(pod: Pod, report: ShardsReport | undefined): PodRow["facts"] {
+  const row = report?.shards.find(({ shard }) => shard === shardOfPod(pod));
+  return row ? Object.entries({ SHARD: String(row.shard), SLOTS: String(row.slots) }) : [];
 }
 
 /** The NetworkPolicies of faults and drills. They select the pods that are cut off. */

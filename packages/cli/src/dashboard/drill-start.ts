@@ -23,7 +23,7 @@ export async function drillChoice(system: System, place: Place): Promise<DrillCh
   const known = isScenarioPlugin(plugin)
     ? Object.entries(plugin.scenarios).map(([name, { summary }]) => ({ name, summary }))
     : faultNames
-        .filter((name) => name !== "heavy" || plugin.heavy)
+        .filter((name) => (name !== "heavy" || plugin.heavy) && (name !== "reshard" || plugin.shards))
         .map((name) => ({ name, summary: faults[name].summary }));
   const words = [coracleCommand(place.home), ...wordsOf(quoted(system.name), "{fault}")];
   return { faults: known, command: `${words.join(" ")}${sameCluster(place.context)}` };

@@ -1,17 +1,29 @@
 /** Says in one sentence how a system is. Pure. */
+import type { ShardsReport } from "@coracle/drill/shards";
 import type { Health, PodRow } from "./protocol.ts";
 
 /** `wanted`: how many pods there should be. `elects`: whether one of them should lead. */
-export function healthOf(pods: readonly PodRow[], wanted: number, elects: boolean): Health {
+export function healthOf(pods: readonly PodRow[], wanted: number, elects: boolean, shards?: ShardsReport): Health {
   const unready = pods.filter(({ ready }) => !ready);
   const leader = pods.find(({ leads }) => leads);
   if (pods.length === 0) return { state: "waiting", text: "No pod runs here." };
   if (elects && !leader)
     return { state: "ill", text: `Nobody leads; ${countText(pods.length - unready.length, wanted)}.` };
-  const end = leader ? `, and ${leader.name} leads.` : ".";
+  const trouble = shards && shardsTrouble(shards);
+  if (trouble) return trouble;
+  const count = shards?.layout?.shards ?? 1;
+  const end = count > 1 ? `; there are ${count} shards.` : leader ? `, and ${leader.name} leads.` : ".";
   if (unready.length > 0) return { state: "waiting", text: `${unreadyText(unready)}${end}` };
   if (pods.length < wanted) return { state: "waiting", text: `${countText(pods.length, wanted)}${end}` };
   return { state: "well", text: `${allText(pods.length)}${end}` };
+}
+
+function shardsTrouble({ slotsUnavailable, slotsLeft, shards, problems }: ShardsReport): Health | undefined {
+  const leaderless = shards.find(({ primary, slots }) => primary === null && slots > 0);
+  if (leaderless) return { state: "ill", text: `Nobody leads shard ${leaderless.shard}.` };
+  if (slotsUnavailable > 0) return { state: "ill", text: `${slotsUnavailable} slots are unavailable.` };
+  if (problems[0] !== undefined) return { state: "waiting", text: problems[0] };
+  return slotsLeft > 0 ? { state: "waiting", text: `${slotsLeft} slots are still to move.` } : undefined;
 }
 
 const countText = (ready: number, all: number): string => `${ready} of ${all} pods ${ready === 1 ? "is" : "are"} ready`;

@@ -4,6 +4,7 @@ import type { Deployment } from "../deployment.ts";
 import { detailsOf, type Line } from "../details.ts";
 import type { Place } from "../hints.ts";
 import { rolesOf } from "../roles.ts";
+import { shardsOf } from "../shards.ts";
 import type { Told } from "./cards.ts";
 
 /** Asking costs the pods CPU time. So the pauses are much longer than the questions take. */
@@ -59,10 +60,11 @@ export class Probe {
     const told = await Promise.all([
       rolesOf(this.#deployment, pods, this.#line),
       detailsOf(this.#deployment.system.details, pods, this.#line),
+      shardsOf(this.#deployment, pods),
     ]).catch(() => undefined);
     this.#isAsking = false;
     if (this.#isStopped) return;
-    if (told) this.#told({ roles: told[0], details: told[1] });
+    if (told) this.#told({ roles: told[0], details: told[1], shards: told[2] });
     this.#plan(Math.min(longestMs, Math.max(shortestMs, restFactor * (performance.now() - begun))));
   }
 }

@@ -137,7 +137,7 @@ export class View {
     const faults = this.#state.faults.map((fault) => faultRow(reportOf(fault))).filter((row) => row !== undefined);
     const { trouble } = this.#state;
     const isToldYet = isLabel || this.#told.roles.size > 0;
-    const health = healthOf(pods, this.#wanted, isToldYet && system?.role?.leader !== undefined);
+    const health = healthOf(pods, this.#wanted, isToldYet && system?.role?.leader !== undefined, this.#told.shards);
     const rows: Record<string, unknown> = { health: trouble ? { state: "ill", text: trouble } : health };
     for (const pod of pods) rows[`pod/${pod.namespace}/${pod.name}`] = pod;
     for (const fault of faults) rows[`fault/${fault.name}`] = fault;

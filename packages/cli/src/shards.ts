@@ -1,0 +1,74 @@
+/** The shards of a system in `status` and `up`. */
+import { readShards, type ShardsReport, shardOfPod } from "@coracle/drill/shards";
+import { isKubeError, resources } from "@coracle/kube";
+import type { StatefulSet } from "kubernetes-types/apps/v1.js";
+import type { ConfigMap, Pod } from "kubernetes-types/core/v1.js";
+import { type Deployment, ofKind } from "./deployment.ts";
+import { table } from "./format-table.ts";
+import type { Manifest } from "./manifests.ts";
+
+/** Undefined if there are no shards, and nothing is wrong with the settings for them. */
+export async function shardsOf({ kube, system }: Deployment, pods: readonly Pod[]): Promise<ShardsReport | undefined> {
+  const report = system.shards && (await readShards(kube, system.shards, pods));
+  if (!report || (report.layout === null && report.problems.length === 0)) return undefined;
+  return { ...report, problems: [...report.problems, ...crowdedShards(pods)] };
+}
+
+/** The scheduler spreads the pods, but does not know their shards. */
+export function crowdedShards(pods: readonly Pod[]): string[] {
+  const nodesOf = (some: readonly Pod[]) => new Set(some.flatMap(({ spec }) => spec?.nodeName ?? []));
+  if (nodesOf(pods).size < 2) return [];
+  return [...new Set(pods.flatMap((pod) => shardOfPod(pod) ?? []))].flatMap((shard) => {
+    const members = pods.filter((pod) => shardOfPod(pod) === shard);
+    const [node, other] = nodesOf(members);
+    return members.length > 1 && other === undefined
+      ? `All members of shard ${shard} run on ${node}. Cordon it, delete one of their pods, and uncordon it.`
+      : [];
+  });
+}
+
+export function shardLines(report: ShardsReport): string[] {
+  const { layout, shards, problems } = report;
+  const rows = shards.map(({ shard, primary, readyMembers, slots, keys }) =>
+    [shard, primary ?? "none", `${readyMembers}/${layout?.membersPerShard}`, slots, keys].map(String),
+  );
+  return [
+    `Shards: ${shardsState(report)}`,
+    ...(rows.length > 0 ? [table([["SHARD", "PRIMARY", "READY", "SLOTS", "KEYS"], ...rows])] : []),
+    ...problems.map((problem) => `  ${problem}`),
+  ];
+}
+
+export function shardsState({ layout, isBalanced, slotsLeft, slotsUnavailable, shards }: ShardsReport): string {
+  if (!layout) return "none yet";
+  if (slotsUnavailable > 0) return `${layout.shards} wanted, ${slotsUnavailable} slots unavailable`;
+  if (slotsLeft > 0) return `${layout.shards} wanted, ${slotsLeft} slots to move`;
+  if (!isBalanced) return `${layout.shards} wanted, settling`;
+  const hasSpare = shards.some(({ shard, readyMembers }) => shard >= layout.shards && readyMembers > 0);
+  return `${layout.shards}, balanced${hasSpare ? "; the pods of the others can be scaled away" : ""}`;
+}
+
+/**
+ * Sets the replicas in the manifests to what the shards need. Otherwise applying them again would scale shards away.
+ * The Lease tells the number, because it is still there after `coracle down`.
+ */
+export async function withShards(deployment: Deployment): Promise<Deployment> {
+  const { kube, system, items } = deployment;
+  const [set] = ofKind(deployment, "StatefulSet");
+  if (!system.shards || !set) return deployment;
+  const { lease, configMap, defaultMembersPerShard } = system.shards;
+  const options = { namespace: set.namespace };
+  const ifFound = (error: unknown) => (isKubeError(error, "not-found") ? undefined : Promise.reject(error));
+  const recorded = (await kube.get(resources.leases, lease, options).catch(ifFound))?.metadata?.annotations ?? {};
+  const planned = ofKind(deployment, "ConfigMap").find(({ object }) => object.metadata.name === configMap)?.object;
+  const running = await kube.get(resources.configMaps, configMap, options).catch(ifFound);
+  const settings = { ...running?.data, ...(planned as ConfigMap | undefined)?.data };
+  const members = recorded["coracle.dev/members-per-shard"] ?? settings.MEMBERS_PER_SHARD ?? defaultMembersPerShard;
+  const needed = Math.max(
+    Number(recorded["coracle.dev/min-replicas"]) || 0,
+    Number(settings.SHARDS) <= system.shards.maxShards ? Number(settings.SHARDS) * Number(members) || 0 : 0,
+  );
+  if (needed === 0) return deployment;
+  const object = { ...set.object, spec: { ...(set.object as StatefulSet).spec, replicas: needed } } as Manifest;
+  return { ...deployment, items: items.map((item) => (item === set ? { ...item, object } : item)) };
+}

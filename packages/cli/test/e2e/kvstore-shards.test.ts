@@ -1,0 +1,60 @@
+/**
+ * A store becomes shards, grows and shrinks. 127.0.0.1 is the only loopback address, since announced addresses are
+ * hardest to get right there. Shards have one member each, to keep this small.
+ */
+import type { ShardsReport } from "@coracle/drill";
+import { eventually, poll, program } from "@coracle/testing";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import type { Summary } from "../../src/summary.ts";
+import { type Installation, install } from "./installation.ts";
+
+let coracle: Installation;
+beforeAll(async () => {
+  coracle = await install("", { CORACLE_SINGLE_ADDRESS: "1" });
+  await coracle.ok("coracle up kvstore");
+});
+afterAll(() => coracle?.remove());
+
+const status = async (): Promise<Summary> => JSON.parse(await coracle.ok("coracle status kvstore --json"));
+const kubectl = (words: string): Promise<string> => coracle.ok(`kubectl -n kvstore ${words}`);
+const scale = async (words: string): Promise<ShardsReport> =>
+  JSON.parse(await coracle.ok(`coracle scale kvstore ${words} --json`));
+/** The keys `b` and `a` are in the lower and the upper half of the slots. */
+const redis = async (words: string): Promise<string> =>
+  (await coracle.ok(`redis-cli -c -e -h 127.0.0.1 -p ${(await status()).addresses[0]?.port} ${words}`)).trim();
+
+describe.runIf(program("kubectl") && program("redis-cli"))("kvstore", () => {
+  it("turns replicas into shards, which clients reach from the shell and from pods", async () => {
+    for (const key of ["a", "b"]) await redis(`set ${key} before`);
+    const { shards } = await scale("--shards 2 --members 1");
+    expect(shards.slice(0, 2)).toMatchObject([
+      { primary: "kvstore-0", slots: 8192 },
+      { primary: "kvstore-1", slots: 8192 },
+    ]);
+    expect([await redis("get a"), await redis("get b")]).toEqual(["before", "before"]);
+    expect(await kubectl("exec kvstore-0 -- kvstore read a")).toContain("before");
+    expect(await coracle.ok("coracle status kvstore")).toContain("Shards: 2, balanced");
+    expect(await coracle.sh("coracle scale kvstore --shards 2 --members 3")).toMatchObject({ code: 2 });
+  });
+
+  it("says that a shard was scaled away, and has it back when the manifests are applied", async () => {
+    await kubectl("scale statefulset kvstore --replicas=1");
+    await poll(status, ({ shards }) => shards?.problems.join().includes("--replicas=2") === true, 30_000);
+    await coracle.ok("coracle up kvstore");
+    expect((await status()).pods).toHaveLength(2);
+    expect(await eventually(() => redis("get a"))).toBe("before");
+  });
+
+  it("can be guarded against manifests with too few replicas", async () => {
+    await kubectl("apply -f systems/kvstore/scale-guard.yaml");
+    const refused = await coracle.sh(`kubectl -n kvstore patch sts kvstore -p '{"spec":{"replicas":1}}'`);
+    expect(refused.stderr).toContain("need 2 replicas");
+  });
+
+  it("shrinks, and grows onto the drained disk, under load and faults", async () => {
+    const report = await coracle.ok("coracle drill kvstore --fault reshard --shards 1 --clients 2");
+    expect(report).toContain("Every promise held.");
+    expect(report).toContain(" 0 contradictions");
+    expect(await eventually(() => redis("get a"))).toBe("before");
+  });
+});
