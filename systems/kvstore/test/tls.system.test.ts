@@ -134,6 +134,7 @@ describe.runIf(program("openssl"))("with certificates", () => {
     await using running = await serve(files.path);
     await using early = await Client.open(running.target());
     expect(tlsTargetOf({}, { KVSTORE_TLS_DIR: files.path })).toBeUndefined();
+    expect(running.logger.info.mock.calls[0]?.[0]).toMatch(/off until there is a certificate/);
     files.fill("first");
     await until(() => running.certificate.credentials);
     expect(await running.ping(trusting)).toBe("PONG");

@@ -24,7 +24,8 @@ export class ServerCertificate {
   constructor(policy: TlsPolicy, logger: Pick<Logger, "info" | "warn">, intervalMs?: number) {
     this.policy = policy;
     this.#logger = logger;
-    if (!this.#isAwaited) this.#load();
+    if (this.#isAwaited) logger.info("TLS for clients: off until there is a certificate", { dir: policy.optionalDir });
+    else this.#load();
     this.stop = followTlsFiles(policy.files, {
       current: this.credentials,
       onRenewed: (renewed, valid) => this.#renew(renewed, valid),
