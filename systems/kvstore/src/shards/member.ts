@@ -8,13 +8,12 @@ import { operation } from "../store/operations.ts";
 import { SlotCopy } from "../store/slots/copy.ts";
 import { startSweep } from "../store/slots/sweep.ts";
 import type { WireBus } from "./bus.ts";
-import { SlotMap } from "./map.ts";
 import { Mover, type MoverPorts, TICK_MS } from "./mover.ts";
 import { obstaclesOf, type ShardBackend, whyNotSharded } from "./obstacles.ts";
 import { joinedTo } from "./plan.ts";
 import { progressOf } from "./progress.ts";
 import { ownSlots, type ShardRecord } from "./record.ts";
-import { type Routes, routesOf } from "./routes.ts";
+import { Router } from "./routes.ts";
 import { countSlots, SLOTS, type SlotRanges, without } from "./slot.ts";
 import { type Message, Statuses } from "./status.ts";
 import type { Topology } from "./topology.ts";
@@ -51,9 +50,8 @@ export class MemberShards implements Shards {
   #isStopped = false;
   #wasAlone = false;
   #refusal: string | undefined;
-  #view: { readonly map: SlotMap; readonly routes: Routes } | undefined;
-  /** What `#view` was made from. */
-  #basis = { claims: "", state: "" };
+  /** Undefined while `isOn` is false. */
+  #router: Router | undefined;
   #owned: SlotRanges = [];
 
   constructor(options: ShardMemberOptions) {
@@ -117,12 +115,11 @@ export class MemberShards implements Shards {
   }
 
   route(slot: number, isWrite: boolean): Route {
-    const routes = this.#view?.routes;
-    return (isWrite ? routes?.writes[slot] : routes?.reads[slot]) ?? SERVE;
+    return this.#router?.route(slot, isWrite) ?? SERVE;
   }
 
   map(): readonly Claim[] {
-    return this.#view?.map.claims ?? NO_CLAIMS;
+    return this.#router?.claims ?? NO_CLAIMS;
   }
 
   progress(): Progress {
@@ -191,6 +188,7 @@ export class MemberShards implements Shards {
 
   /** A damaged row must stop the move, and not the member. A new mover gives the move up. */
   #safely(step: () => void): void {
+    if (this.#isStopped) return;
     try {
       step();
     } catch (error) {
@@ -216,26 +214,13 @@ export class MemberShards implements Shards {
 
   /** Brings the routes up to date. Listeners are called later, since an entry may be half applied now. */
   #refresh(): void {
-    if (this.#isStopped || this.#options.store.isRestoring) return;
+    if (this.#options.store.isRestoring) return;
     const record = this.#record;
     for (const check of this.#holds) check();
     this.isOn = record !== undefined || this.#isOnWithoutRecord();
-    if (!this.isOn) {
-      this.#view = undefined;
-      return;
-    }
-    const records = [record, ...joinedTo(this.#storeId, this.#statuses).map((status) => status.record)];
-    const throttled = this.#mover?.throttled;
-    const { outgoing, incoming } = record ?? {};
-    const basis = {
-      claims: records.map((one) => (one ? stampOf(one) : "")).join(),
-      state: `${outgoing?.move.id} ${outgoing?.stage} ${incoming?.move.id} ${incoming?.isSealed} ${throttled?.length}`,
-    };
-    const known = basis.claims === this.#basis.claims ? this.#view?.map : undefined;
-    if (known && basis.state === this.#basis.state) return;
-    const map = known ?? new SlotMap(records.flatMap((one) => one?.claims ?? []));
-    this.#basis = basis;
-    this.#view = { map, routes: routesOf(this.topology.shard, record, map, throttled) };
+    this.#router = this.isOn ? (this.#router ?? new Router(this.topology.shard)) : undefined;
+    const heard = joinedTo(this.#storeId, this.#statuses).map((status) => status.record);
+    if (!this.#router?.update(record, heard, this.#mover?.throttled)) return;
     const owned = record ? ownSlots(record) : [];
     const left = without(this.#owned, owned);
     this.#owned = owned;
@@ -302,10 +287,6 @@ export class MemberShards implements Shards {
 
 const SERVE: Route = { kind: "serve" };
 const NO_CLAIMS: readonly Claim[] = [];
-
-/** Differs whenever a record's claims do, since each change raises the epoch of some slots. */
-const stampOf = ({ incarnation, claims }: ShardRecord): string =>
-  incarnation + claims.reduce((sum, { first, last, epoch }) => sum + (last - first + 1) * epoch, 0);
 
 /** The message as JSON, then the rows, each with its length. */
 function encode(message: Message, rows: Uint8Array = NOTHING): Buffer {

@@ -1,20 +1,58 @@
 /** What a member does with a command for each slot, by its own record and the claims of the others. */
-import type { SlotMap } from "./map.ts";
+import { latestClaims } from "./map.ts";
 import { ownSlots, type ShardRecord } from "./record.ts";
 import { SLOTS, type SlotRanges } from "./slot.ts";
-import type { Route } from "./types.ts";
+import type { Claim, Route } from "./types.ts";
 
 const SERVE: Route = { kind: "serve" };
 const WAIT: Route = { kind: "wait" };
 const UNKNOWN: Route = { kind: "unknown" };
 
-export interface Routes {
+interface Routes {
   readonly reads: readonly Route[];
   readonly writes: readonly Route[];
 }
 
-/** `map` must include the record's claims. `throttled` are slots whose writers wait for a copy. */
-export function routesOf(shard: number, record: ShardRecord | undefined, map: SlotMap, throttled?: SlotRanges): Routes {
+export class Router {
+  /** In order of the slots. */
+  claims: readonly Claim[] = [];
+  readonly #shard: number;
+  #routes: Routes = { reads: [], writes: [] };
+  /** What the claims and the routes were made from. */
+  #basis = { claims: "", moves: "" };
+
+  constructor(shard: number) {
+    this.#shard = shard;
+  }
+
+  route(slot: number, isWrite: boolean): Route {
+    return (isWrite ? this.#routes.writes[slot] : this.#routes.reads[slot]) ?? UNKNOWN;
+  }
+
+  /** `throttled` are slots whose writers wait for a copy. Returns whether anything may have changed. */
+  update(own: ShardRecord | undefined, heard: readonly ShardRecord[], throttled?: SlotRanges): boolean {
+    const records = own ? [own, ...heard] : heard;
+    const { outgoing, incoming } = own ?? {};
+    const claims = records.map(stampOf).join();
+    const moves = `${outgoing?.move.id} ${outgoing?.stage} ${incoming?.move.id} ${incoming?.isSealed} ${!throttled}`;
+    if (claims === this.#basis.claims && moves === this.#basis.moves) return false;
+    if (claims !== this.#basis.claims) this.claims = latestClaims(records.flatMap((record) => record.claims));
+    this.#basis = { claims, moves };
+    this.#routes = routesOf(this.#shard, own, this.claims, throttled);
+    return true;
+  }
+}
+
+/** Differs whenever a record's claims do, since each change raises the epoch of some slots. */
+const stampOf = ({ incarnation, claims }: ShardRecord): string =>
+  incarnation + claims.reduce((sum, { first, last, epoch }) => sum + (last - first + 1) * epoch, 0);
+
+function routesOf(
+  shard: number,
+  record: ShardRecord | undefined,
+  claims: readonly Claim[],
+  throttled?: SlotRanges,
+): Routes {
   const reads = new Array<Route>(SLOTS).fill(UNKNOWN);
   const fill = (routes: Route[], slots: SlotRanges | undefined, route: Route): void => {
     for (const [first, last] of slots ?? []) routes.fill(route, first, last + 1);
@@ -23,13 +61,13 @@ export function routesOf(shard: number, record: ShardRecord | undefined, map: Sl
   // A replica may hear of the release before it has the seal.
   fill(reads, record?.incoming?.move.slots, WAIT);
   // This also overrules the record of a shard that was started from an old copy of its disks.
-  for (const { first, last, shard: owner } of map.claims)
+  for (const { first, last, shard: owner } of claims)
     if (owner !== shard) fill(reads, [[first, last]], { kind: "moved", shard: owner });
   // The source may have released them already, and would send the client back.
   if (record?.incoming?.isSealed) fill(reads, record.incoming.move.slots, WAIT);
-  const writes = reads.slice();
-  const stage = record?.outgoing?.stage;
-  if (stage === "frozen") fill(writes, record?.outgoing?.move.slots, WAIT);
-  if (stage === "copying") fill(writes, throttled, WAIT);
+  const outgoing = record?.outgoing;
+  const held = outgoing?.stage === "frozen" ? outgoing.move.slots : outgoing?.stage === "copying" && throttled;
+  const writes = held ? reads.slice() : reads;
+  if (held) fill(writes, held, WAIT);
   return { reads, writes };
 }

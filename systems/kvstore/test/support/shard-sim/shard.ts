@@ -3,11 +3,10 @@
  * entries under way may or may not survive a failover. Its rows are a map. The record's rules, the mover, the coordinator
  * and the routes are the product's.
  */
-import { SlotMap } from "../../../src/shards/map.ts";
 import { Mover, type MoverPorts, TICK_MS } from "../../../src/shards/mover.ts";
 import { joinedTo } from "../../../src/shards/plan.ts";
 import { afterWipe, applyChange, type Change, ownSlots, type ShardRecord } from "../../../src/shards/record.ts";
-import { type Routes, routesOf } from "../../../src/shards/routes.ts";
+import { Router } from "../../../src/shards/routes.ts";
 import type { Copy } from "../../../src/shards/sender.ts";
 import { hasSlot, type SlotRanges, slotOf } from "../../../src/shards/slot.ts";
 import { type Message, Statuses } from "../../../src/shards/status.ts";
@@ -115,7 +114,7 @@ export class Primary {
   readonly #world: World;
   readonly #mover: Mover;
   #entries: Entry[] = [];
-  #routes: { readonly stamp: string; readonly routes: Routes } | undefined;
+  #router: Router | undefined;
 
   constructor(world: World, shard: number, state: State, term: string) {
     this.#world = world;
@@ -148,13 +147,10 @@ export class Primary {
 
   route(key: string, isWrite: boolean): Route {
     const { record } = this.state;
-    const records = [record, ...joinedTo(record?.storeId, this.statuses).map((status) => status.record)];
-    const stamp = records.map((one) => one?.version).join();
-    if (this.#routes?.stamp !== stamp) {
-      const map = new SlotMap(records.flatMap((one) => one?.claims ?? []));
-      this.#routes = { stamp, routes: routesOf(this.shard, record, map) };
-    }
-    return this.#routes.routes[isWrite ? "writes" : "reads"][slotOfText(key)] as Route;
+    const heard = joinedTo(record?.storeId, this.statuses).map((status) => status.record);
+    this.#router ??= new Router(this.shard);
+    this.#router.update(record, heard);
+    return this.#router.route(slotOfText(key), isWrite);
   }
 
   propose(entry: Entry): void {
