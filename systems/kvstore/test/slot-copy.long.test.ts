@@ -3,6 +3,7 @@ import { Random } from "@coracle/sim";
 import { testSeed } from "@coracle/testing";
 import { expect, it } from "vitest";
 import { Client } from "../src/cli/client.ts";
+import { workLimitsOf } from "../src/server/work-limits.ts";
 import type { Change, Move } from "../src/shards/record.ts";
 import { SLOTS, slotOf } from "../src/shards/slot.ts";
 import { spreadIdIn } from "../src/store/collections/head.ts";
@@ -20,8 +21,8 @@ const moves = (key: string): boolean => slotOf(Buffer.from(key)) >= SLOTS / 2;
 const [LEAVING, STAYING] = ["{a}", "{b}"];
 const count = (length: number, prefix: string): string[] => Array.from({ length }, (_, i) => prefix + i);
 
-async function startShard(shard: number) {
-  const solo = await startSolo();
+async function startShard(shard: number, longSteps = 100_000) {
+  const solo = await startSolo({ workLimits: { ...workLimitsOf(), longSteps } });
   const client = await Client.open({ host: "127.0.0.1", port: solo.server.port, timeoutMs: 60_000 });
   const { fence } = solo.store;
   const run = async (one: Operation, now = Date.now()) =>
@@ -103,8 +104,8 @@ function randomWrite(random: Random): string[] {
   const items = (length: number): string[] => Array.from({ length }, () => `item-${random.int(6000)}`);
   const pairs = (length: number): string[] => items(length).flatMap((item) => [String(random.int(1000)), item]);
   const writes: (() => string[])[] = [
-    () => ["SET", `key-${random.int(12_000)}`, `${random.int(100)}`, "EX", "9000"],
-    () => ["DEL", `key-${random.int(12_000)}`],
+    () => ["SET", `key-${random.int(9000)}`, `${random.int(100)}`, "EX", "9000"],
+    () => ["DEL", `key-${random.int(9000)}`],
     () => ["HSET", name("hash"), ...pairs(300).reverse()],
     () => ["HDEL", name("hash"), ...items(100)],
     () => ["HEXPIRE", name("hash"), "9000", "FIELDS", "50", ...items(50)],
@@ -125,26 +126,26 @@ function randomWrite(random: Random): string[] {
 }
 
 it("gives the target the source's rows, whatever is written between the batches", async () => {
-  await using source = await startShard(0);
+  await using source = await startShard(0, 9000);
   await using target = await startShard(1);
   const random = new Random(testSeed);
   const write = (length: number) =>
     source.client.askAll(Array.from({ length }, () => randomWrite(random))).catch(() => {});
-  await source.client.askAll(count(12_000, "key-").map((key) => ["SET", key, "v"]));
+  await source.client.askAll(count(9000, "key-").map((key) => ["SET", key, "v"]));
   await source.client.ask("SET", `${LEAVING}long`, Buffer.alloc(1_300_000, "0123456789"));
   await source.client.ask("RPUSH", `${LEAVING}long items`, "first", Buffer.alloc(700_000, "abc"), "last");
-  await source.client.ask("HSET", `${LEAVING}hash0`, ...count(6000, "item-").flatMap((item) => [item, "1"]));
-  await source.client.ask("ZADD", `${LEAVING}zset0`, ...count(6000, "item-").flatMap((item) => ["1", item]));
-  await write(60);
+  await source.client.ask("HSET", `${LEAVING}hash0`, ...count(5000, "item-").flatMap((item) => [item, "1"]));
+  await source.client.ask("ZADD", `${LEAVING}zset0`, ...count(1500, "item-").flatMap((item) => ["1", item]));
+  await write(20);
   const move = await begin(source, target);
-  for (let batches = 0; batches < 25; batches++) {
+  for (let batches = 0; batches < 12; batches++) {
     await move.send();
-    await write(random.int(20));
+    await write(random.int(16));
   }
   // So many arguments are prepared on another thread.
   await source.client.ask("SADD", `${LEAVING}wide`, ...count(300, "item-"));
   await move.send();
-  await source.client.ask("SADD", `${LEAVING}wide`, ...count(40_000, "more-"));
+  await source.client.ask("SADD", `${LEAVING}wide`, ...count(3100, "more-"));
   await move.seal();
   const rows = rowsOf(source);
   const size = (await source.client.ask("DBSIZE")) as number;
@@ -156,6 +157,20 @@ it("gives the target the source's rows, whatever is written between the batches"
   await Promise.all([source.sweep(), target.sweep()]);
   expect([rowsOf(source).size, orphansIn(source), orphansIn(target)]).toEqual([0, 0, 0]);
   expect(await source.client.ask("DBSIZE")).toBe(size - rows.size);
+});
+
+it("does not freeze the slots while a large collection that came behind the walk is still to be sent", async () => {
+  await using source = await startShard(0);
+  await using target = await startShard(1);
+  await source.client.ask("SADD", `${LEAVING}set`, ...count(10_000, "item-"));
+  const move = await begin(source, target);
+  while (!move.copy.isCaughtUp) await move.send();
+  await source.client.ask("RENAME", `${LEAVING}set`, `${LEAVING}renamed`);
+  await move.send();
+  expect(move.copy.isCaughtUp).toBe(false);
+  await move.seal();
+  await move.handOver();
+  expect(await target.client.ask("SCARD", `${LEAVING}renamed`)).toBe(10_000);
 });
 
 async function backupOf({ store }: Shard) {

@@ -21,6 +21,8 @@ const MAX_CHANGES = 131_072;
 /** The slots are frozen once so few are left, or after so many batches of changes. */
 const FEW_CHANGES = 1024;
 const MAX_CATCH_UPS = 64;
+/** A batch counts only so much if it is of a new collection, which the freeze should not have to wait for. */
+const WALK_SHARE = 1 / 64;
 const MAX_COLLECTIONS = 200_000;
 /** Users go first, so that they are replaced in one batch. */
 const NOTE_ORDER: readonly NoteKind[] = ["users", "libraries", "scripts"];
@@ -50,6 +52,8 @@ export class SlotCopy implements Copy {
   readonly #changed = new Set<string>();
   #changedParts = 0;
   #catchUps = 0;
+  /** Whether the last batch left no change behind, and whether it ended within the walk of a collection. */
+  #last = { hadAll: false, wasWalking: false };
   readonly #byName = new Map<string, Collection>();
   readonly #byId = new Map<number, Collection>();
   /** The marks of the notes that were sent, until they were compared for the last time. */
@@ -71,7 +75,7 @@ export class SlotCopy implements Copy {
 
   get isCaughtUp(): boolean {
     if (!this.#isWalked || !this.#writer.isEmpty) return false;
-    return this.#backlog <= FEW_CHANGES || this.#catchUps >= MAX_CATCH_UPS;
+    return (this.#last.hadAll && this.#backlog <= FEW_CHANGES) || this.#catchUps >= MAX_CATCH_UPS;
   }
 
   get isDrained(): boolean {
@@ -91,13 +95,15 @@ export class SlotCopy implements Copy {
       this.#sendNotes();
       this.#marks = undefined;
     }
+    this.#last.wasWalking = false;
     if (this.#isWalked) {
-      this.#catchUps++;
       this.#sendChanged(1);
+      this.#catchUps += this.#last.wasWalking ? WALK_SHARE : 1;
     } else {
       if (this.#backlog > MANY_CHANGES) this.#sendChanged(0.5);
       this.#walk();
     }
+    this.#last.hadAll = this.#changed.size === 0;
     return this.#writer.take();
   }
 
@@ -206,6 +212,7 @@ export class SlotCopy implements Copy {
       add(key, stored);
       if (writer.fill < maxFill) continue;
       collection.cursor = textOf(key);
+      this.#last.wasWalking = true;
       return false;
     }
     collection.cursor = undefined;
