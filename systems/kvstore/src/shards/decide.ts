@@ -2,7 +2,7 @@
  * The steps that one shard takes because of another's record. Each rests on a fact that stays true once it is committed,
  * so it does not matter how old the record is.
  */
-import { type Change, hasAccepted, type Incoming, type Outgoing, type ShardRecord } from "./record.ts";
+import { type Change, hasAccepted, hasReleased, type Incoming, type Outgoing, type ShardRecord } from "./record.ts";
 import type { Statuses } from "./status.ts";
 
 /** What the source does once the target has sealed or accepted. */
@@ -13,11 +13,11 @@ export function sourceStep({ move, stage }: Outgoing, target: ShardRecord | unde
   return stage === "frozen" && isSealed ? { type: "release", id: move.id, keys: target.hiddenKeys } : undefined;
 }
 
-/** What the target does once the source has decided. A source forgets a released move only after it was accepted. */
+/** What the target does once the source has decided. */
 export function targetStep({ move, isSealed }: Incoming, source: ShardRecord | undefined): Change | undefined {
   if (source?.incarnation !== move.source || source.version < move.begunIn) return undefined;
-  if (source.outgoing?.move.id !== move.id) return { type: "discard", id: move.id };
-  return source.outgoing.stage === "released" && isSealed ? { type: "accept", id: move.id } : undefined;
+  if (isSealed && hasReleased(source, move)) return { type: "accept", id: move.id };
+  return source.outgoing?.move.id === move.id ? undefined : { type: "discard", id: move.id };
 }
 
 /**

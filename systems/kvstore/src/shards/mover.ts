@@ -56,6 +56,7 @@ const IMPORT_TIMEOUT_MS = 30_000;
 const RETRY_MS = 250;
 const MAX_RETRY_MS = 300_000;
 const KEPT_PAUSES = 16;
+const OVERTAKEN = "a flush, a restore or a write to a frozen slot came in between";
 
 type Step = { readonly change: Change; readonly rows?: Uint8Array | undefined } | undefined;
 
@@ -112,7 +113,7 @@ export class Mover {
   step(): void {
     if (this.#isStopped || !this.#ports.isCurrent()) return;
     const record = this.#ports.record();
-    if (this.#sender && this.#sender.move.id !== record?.outgoing?.move.id) this.#endCopy();
+    if (this.#sender && this.#sender.move.id !== record?.outgoing?.move.id) this.#abort(this.#sender.move, OVERTAKEN);
     this.#announce(record);
     const step = this.#isCommitting ? undefined : this.#nextStep(record);
     if (!step) return;
@@ -179,9 +180,10 @@ export class Mover {
     const target = this.#ports.statuses.of(move.to);
     const decided = sourceStep(outgoing, target?.record);
     if (decided?.type === "finish") this.#succeeded(move);
-    if (decided || stage === "released") return decided;
+    if (stage === "released") return decided;
     if (move.id !== this.#moveId) return this.#abort(move, "the move was interrupted");
     if (obstacle !== undefined) return this.#abort(move, obstacle);
+    if (decided) return decided;
     this.#sender ??= this.#startCopy(move, target);
     if (this.#sender.copy.isTooLarge && countSlots(move.slots) > 1) {
       this.#maxSlots = Math.ceil(countSlots(move.slots) / 2);

@@ -81,6 +81,13 @@ export const isBusy = ({ outgoing, incoming, hasLeftovers }: ShardRecord): boole
 export const hasAccepted = ({ claims, incarnation }: ShardRecord, move: Move): boolean =>
   incarnation === move.target && latestEpoch(claims, move.slots) >= move.epoch;
 
+/** For a move that its target has sealed. While the target is busy with it, no other move can have given it these slots. */
+export const hasReleased = ({ claims }: ShardRecord, { to, slots, epoch }: Move): boolean =>
+  latestEpoch(
+    claims.filter(({ shard }) => shard === to),
+    slots,
+  ) === epoch;
+
 const latestEpoch = (claims: readonly Claim[], slots: SlotRanges): number =>
   claims
     .filter(({ first, last }) => intersection([[first, last]], slots).length > 0)

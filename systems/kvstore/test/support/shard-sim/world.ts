@@ -11,7 +11,7 @@ import {
 } from "@coracle/sim";
 import { quotaOf } from "../../../src/shards/plan.ts";
 import { progressOf } from "../../../src/shards/progress.ts";
-import { ownSlots, type ShardRecord } from "../../../src/shards/record.ts";
+import { applyChange, ownSlots, type ShardRecord } from "../../../src/shards/record.ts";
 import { countSlots, intersection } from "../../../src/shards/slot.ts";
 import type { Message } from "../../../src/shards/status.ts";
 import { Primary, State } from "./shard.ts";
@@ -263,6 +263,6 @@ export class World {
 function releasedEarly(message: Message): Message {
   const record = message.type === "status" ? message.status.record : undefined;
   if (message.type !== "status" || record?.outgoing?.stage !== "frozen") return message;
-  const outgoing = { ...record.outgoing, stage: "released" } as const;
-  return { type: "status", status: { ...message.status, record: { ...record, outgoing } } };
+  const { claims } = applyChange(record, { type: "release", id: record.outgoing.move.id, keys: 0 }) as ShardRecord;
+  return { type: "status", status: { ...message.status, record: { ...record, claims } } };
 }
