@@ -35,7 +35,7 @@ export interface Item {
 }
 
 /** A batch takes the target some milliseconds, and fits into an entry at the lowest MAX_VALUE_MIB. */
-const MAX_ITEMS = 4096;
+const MAX_ITEMS = 2048;
 const BATCH_BYTES = 512 * 1024;
 const NOTHING = Buffer.alloc(0);
 

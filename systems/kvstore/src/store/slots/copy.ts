@@ -12,15 +12,15 @@ import { BatchWriter, ITEMS } from "./batch.ts";
 import type { Fence } from "./fence.ts";
 
 /** A slice of the walk ends after so many rows or bytes, whoever's they are. */
-export const SLICE_ROWS = 16_384;
-export const SLICE_BYTES = 8 * 1024 * 1024;
+export const SLICE_ROWS = 4096;
+export const SLICE_BYTES = 4 * 1024 * 1024;
 /** With more changed rows, they take turns with the walk. */
 const MANY_CHANGES = 16_384;
 /** With more, writers wait. */
 const MAX_CHANGES = 131_072;
 /** The slots are frozen once so few are left, or after so many batches of changes. */
 const FEW_CHANGES = 1024;
-const MAX_CATCH_UPS = 64;
+const MAX_CATCH_UPS = 128;
 /** A batch counts only so much if it is of a new collection, which the freeze should not have to wait for. */
 const WALK_SHARE = 1 / 64;
 const MAX_COLLECTIONS = 200_000;
