@@ -8,7 +8,7 @@ import { joinedTo } from "../../../src/shards/plan.ts";
 import { afterWipe, applyChange, type Change, ownSlots, type ShardRecord } from "../../../src/shards/record.ts";
 import { Router } from "../../../src/shards/routes.ts";
 import type { Copy } from "../../../src/shards/sender.ts";
-import { hasSlot, type SlotRanges, slotOf } from "../../../src/shards/slot.ts";
+import { countSlots, hasSlot, type SlotRanges, slotOf } from "../../../src/shards/slot.ts";
 import { type Message, Statuses } from "../../../src/shards/status.ts";
 import type { Route } from "../../../src/shards/types.ts";
 import type { World } from "./world.ts";
@@ -64,13 +64,13 @@ export class State {
 
 class MapCopy implements Copy {
   keys = 0;
-  readonly isBehind = false;
-  readonly isTooLarge = false;
+  readonly isTooLarge: boolean;
   readonly #state: State;
   readonly #pending: Set<string>;
 
-  constructor(state: State, slots: SlotRanges, followsWrites: boolean) {
+  constructor(state: State, slots: SlotRanges, followsWrites: boolean, maxSlots: number) {
     const moves = (key: string): boolean => hasSlot(slots, slotOfText(key));
+    this.isTooLarge = countSlots(slots) > maxSlots;
     this.#state = state;
     this.#pending = new Set([...state.rows.keys()].filter(moves));
     state.onWrite = (key) => followsWrites && moves(key) && this.#pending.add(key);
@@ -78,6 +78,10 @@ class MapCopy implements Copy {
 
   get isCaughtUp(): boolean {
     return this.#pending.size <= 2 * BATCH_ROWS;
+  }
+
+  get isBehind(): boolean {
+    return this.#pending.size > 4 * BATCH_ROWS;
   }
 
   get isDrained(): boolean {
@@ -149,7 +153,7 @@ export class Primary {
     const { record } = this.state;
     const heard = joinedTo(record?.storeId, this.statuses).map((status) => status.record);
     this.#router ??= new Router(this.shard);
-    this.#router.update(record, heard);
+    this.#router.update(record, heard, this.#mover.throttled);
     return this.#router.route(slotOfText(key), isWrite);
   }
 
@@ -207,7 +211,7 @@ export class Primary {
       witnesses: () => (world.flaw === "shard 0 asks nobody" ? [] : [...world.shards.keys()].slice(1)),
       obstacles: () => ({ obstacle: this.obstacle }),
       countKeys: () => this.state.rows.size,
-      startCopy: (slots) => new MapCopy(this.state, slots, world.flaw !== "the copy misses writes"),
+      startCopy: (slots) => new MapCopy(this.state, slots, world.flaw !== "the copy misses writes", world.maxSlots),
       startSweep: () => () => {
         const foreign = [...this.state.rows.keys()].filter((key) => !this.state.owns(key));
         const keys = encode(foreign.slice(0, 4 * BATCH_ROWS).map((key) => [key, null]));

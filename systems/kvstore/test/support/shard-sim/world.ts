@@ -12,7 +12,7 @@ import {
 import { quotaOf } from "../../../src/shards/plan.ts";
 import { progressOf } from "../../../src/shards/progress.ts";
 import { applyChange, ownSlots, type ShardRecord } from "../../../src/shards/record.ts";
-import { countSlots, intersection } from "../../../src/shards/slot.ts";
+import { countSlots, intersection, SLOTS } from "../../../src/shards/slot.ts";
 import type { Message } from "../../../src/shards/status.ts";
 import { Primary, State } from "./shard.ts";
 
@@ -43,6 +43,8 @@ export class World {
   readonly random: Random;
   readonly flaw: Flaw | undefined;
   readonly shards: Shard[] = [];
+  /** A copy of more slots is too large. */
+  readonly maxSlots: number;
   wanted = 1;
   /** What has happened, so that a test can tell that it was not spared. */
   readonly seen = { movedSlots: 0, abortedMoves: 0, failoversInHandover: 0 };
@@ -58,6 +60,7 @@ export class World {
   constructor(seed: number, flaw?: Flaw) {
     this.random = new Random(seed);
     this.flaw = flaw;
+    this.maxSlots = seed % 4 === 0 ? 3000 : SLOTS;
     this.#prefix = `${seed}:`;
     this.#network = new Network(this.scheduler, this.random.fork(), CALM);
     this.#clients = new RegisterClients<Primary>(
