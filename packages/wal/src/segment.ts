@@ -1,6 +1,6 @@
 /** One file of the log: a 16-byte header (magic, first index), then records. */
 import { constants, write } from "node:fs";
-import { type FileHandle, open, rm } from "node:fs/promises";
+import { type FileHandle, open, rm, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { WalError } from "./errors.ts";
 import { readHeader, readIndex, recordHeaderBytes, verifyRecord, writeIndex } from "./record.ts";
@@ -27,6 +27,7 @@ const AHEAD_MIN_BYTES = 4096;
 const AHEAD_MAX_BYTES = 256 << 10;
 
 const segmentName = (firstIndex: number): string => `${firstIndex.toString(16).padStart(14, "0")}.wal`;
+const firstIndexOf = (path: string): number => Number.parseInt(basename(path), 16);
 
 export class Segment {
   readonly firstIndex: number;
@@ -41,6 +42,9 @@ export class Segment {
   #fileBytes: number;
   /** Bytes of zeros to keep after the records at all times. */
   readonly #reserveBytes: number;
+  /** False until `scan` has found the marks and the end of a segment that was opened without reading it. */
+  #isScanned = true;
+  #scanning: Promise<void> | undefined;
 
   private constructor(
     file: FileHandle,
@@ -92,6 +96,27 @@ export class Segment {
       await file.close();
       throw error;
     }
+  }
+
+  /** Opens a segment without reading it. The file at `nextPath` follows it, so it is complete. */
+  static async openUnscanned(path: string, nextPath: string, reserveBytes = 0): Promise<Segment> {
+    const { size } = await stat(path);
+    const file = await open(path, OPEN);
+    const segment = new Segment(file, path, firstIndexOf(path), firstIndexOf(nextPath), size, [], size, reserveBytes);
+    segment.#isScanned = false;
+    return segment;
+  }
+
+  /** Does once what `openUnscanned` has left out. Rejects with `corrupt`. */
+  async scan(): Promise<void> {
+    if (this.#isScanned) return;
+    this.#scanning ??= this.#window(0, this.end).then((bytes) => {
+      const { nextIndex, end, marks, tail } = scanSegment(bytes, segmentHeaderBytes, this.firstIndex);
+      if (tail !== "clean" || nextIndex !== this.nextIndex)
+        throw corrupt(this.path, end, `record ${nextIndex} is unreadable, or a segment file is missing after it`);
+      [this.end, this.#marks, this.#isScanned] = [end, marks, true];
+    });
+    await this.#scanning;
   }
 
   static async #recover(
@@ -179,6 +204,7 @@ export class Segment {
    * `maxBytes` together with it.
    */
   async read(from: number, maxBytes: number): Promise<Uint8Array[]> {
+    if (!this.#isScanned) await this.scan();
     const start = await this.#offsetOf(from);
     let window = await this.#window(start, maxBytes + recordHeaderBytes);
     const firstBytes = recordHeaderBytes + (readHeader(window, 0)?.length ?? 0);

@@ -17,6 +17,11 @@ export interface WalOptions {
   readonly reserveBytes?: number;
   /** Interval at which a write to a full disk is retried; default 250 ms. */
   readonly retryMs?: number;
+  /**
+   * Whether all but the last two segments are checked when they are first read, instead of when the log is opened. For
+   * logs that grow without end. A read then rejects with `corrupt` if its segment is damaged. Default: false.
+   */
+  readonly scansLazily?: boolean;
 }
 
 /**

@@ -19,24 +19,28 @@ const mebibyte = 1 << 20;
  */
 export async function openWal(options: WalOptions): Promise<Wal> {
   const { dir, segmentBytes = 64 * mebibyte, maxRecordBytes = 64 * mebibyte } = options;
-  const { onFull = () => {}, retryMs = 250, reserveBytes = 0 } = options;
+  const { onFull = () => {}, retryMs = 250, reserveBytes = 0, scansLazily = false } = options;
   await mkdir(dir, { recursive: true, mode: 0o700 });
   const unlock = await lockFolder(dir);
   try {
-    const resolved = { dir, segmentBytes, maxRecordBytes, onFull, retryMs, reserveBytes };
-    return new SegmentedWal(resolved, await recoverSegments(dir, reserveBytes), unlock);
+    const resolved = { dir, segmentBytes, maxRecordBytes, onFull, retryMs, reserveBytes, scansLazily };
+    return new SegmentedWal(resolved, await recoverSegments(resolved), unlock);
   } catch (error) {
     await unlock();
     throw error;
   }
 }
 
-async function recoverSegments(dir: string, reserveBytes: number): Promise<Segment[]> {
+async function recoverSegments({ dir, reserveBytes, scansLazily }: Required<WalOptions>): Promise<Segment[]> {
   const names = (await readdir(dir)).filter((name) => name.endsWith(".wal")).sort();
   const segments: Segment[] = [];
   try {
     for (const [position, name] of names.entries()) {
-      const segment = await Segment.recover(join(dir, name), position === names.length - 1, reserveBytes);
+      // The last file may turn out to be incomplete, and appends then go to the one before it.
+      const segment =
+        scansLazily && position < names.length - 2
+          ? await Segment.openUnscanned(join(dir, name), names[position + 1] as string, reserveBytes)
+          : await Segment.recover(join(dir, name), position === names.length - 1, reserveBytes);
       if (!segment) {
         await rm(join(dir, name));
         continue;
@@ -332,6 +336,7 @@ class SegmentedWal implements Wal {
     // one with a hole.
     while (this.#segments.length > 1 && this.#last.firstIndex > index)
       await this.#remove(this.#segments.pop() as Segment);
+    await this.#last.scan();
     if (this.#last.nextIndex > index + 1) await this.#last.truncateAfter(Math.max(index, this.#last.firstIndex - 1));
   }
 

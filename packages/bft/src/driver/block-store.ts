@@ -30,7 +30,7 @@ export class BlockStore {
 
   /** `retained` is the minimum number of blocks to keep. Older ones are deleted in whole files. */
   static async open(dir: string, firstHeight: number, retained: number, segmentBytes?: number): Promise<BlockStore> {
-    const wal = await openWal({ dir: join(dir, "blocks"), ...(segmentBytes && { segmentBytes }) });
+    const wal = await openWal({ dir: join(dir, "blocks"), scansLazily: true, ...(segmentBytes && { segmentBytes }) });
     if (wal.lastIndex === 0 && firstHeight !== 1) await wal.reset(firstHeight);
     return new BlockStore(wal, retained);
   }

@@ -1,0 +1,59 @@
+import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, it } from "vitest";
+import { openWal, type Wal } from "../src/index.ts";
+
+const RECORDS = ["a", "b", "c", "d", "e"];
+let dir: string;
+/** One file for each record. */
+let files: string[];
+let wal: Wal;
+
+const open = (segmentBytes = 20) => openWal({ dir, segmentBytes, scansLazily: true });
+const recordAt = async (index: number) => String((await wal.read(index, 0))[0]);
+
+beforeEach(async () => {
+  dir = await mkdtemp(join(tmpdir(), "wal-"));
+  wal = await open();
+  for (const record of RECORDS) await wal.append([Buffer.from(record)]);
+  await wal.close();
+  const names = (await readdir(dir)).filter((name) => name.endsWith(".wal"));
+  files = names.sort().map((name) => join(dir, name));
+});
+afterEach(async () => {
+  await wal.close();
+  await rm(dir, { recursive: true });
+});
+
+it("a log that is scanned lazily has all its records", async () => {
+  wal = await open();
+  expect([wal.firstIndex, wal.lastIndex]).toEqual([1, 5]);
+  expect(await Promise.all([1, 1, 2, 3, 4, 5].map(recordAt))).toEqual(["a", ...RECORDS]);
+});
+
+it("damage to an old segment is found when it is read", async () => {
+  await writeFile(files[1], (await readFile(files[1])).fill("x", 36, 37));
+  wal = await open();
+  await expect(recordAt(2)).rejects.toMatchObject({ code: "corrupt" });
+  expect([await recordAt(1), await recordAt(3)]).toEqual(["a", "c"]);
+});
+
+it("a missing segment is found when its records are read", async () => {
+  await rm(files[1]);
+  wal = await open();
+  await expect(recordAt(2)).rejects.toThrow(/a segment file is missing/);
+});
+
+it.each([
+  ["a truncation", 2, async () => {}],
+  ["a crash in the creation of the next one", 4, () => writeFile(files[4], "")],
+])("appends go on in an old segment after %s", async (_, kept, prepare) => {
+  await prepare();
+  wal = await open(1 << 20);
+  await wal.truncateAfter(kept);
+  await wal.append([Buffer.from("new")]);
+  await wal.close();
+  wal = await openWal({ dir });
+  expect([wal.lastIndex, await recordAt(kept + 1)]).toEqual([kept + 1, "new"]);
+});
