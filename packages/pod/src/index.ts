@@ -56,7 +56,6 @@ export type {
 export { ElectionError, PodError, type PodErrorCode } from "./errors.ts";
 export { createHealth, serveHealth } from "./health/server.ts";
 export type { HealthCheck, HealthOptions, HealthReport, HealthServer } from "./health/types.ts";
-export { hostAddress } from "./host-address.ts";
 export {
   type GuardedRequest,
   type RefusedRequest,

@@ -175,18 +175,6 @@ it("ends connections of browsers and of oversized requests, and bounds subscript
   );
 });
 
-it("gives stable names to all but a program beside the embedded cluster", () => {
-  const at = (podAddress: string, address: string) =>
-    locateInCluster((id) => `${id}.kv:5555`, 26379, { peers: () => [{ id: "a", host: podAddress, port: 5556 }] })(
-      "a",
-      "sentinel",
-      { address, reachedHost: podAddress },
-    );
-  expect(at("127.10.16.1", HOST)).toEqual({ host: "127.10.16.1", port: 26379 });
-  expect(at("127.10.16.1", "127.10.16.9")).toEqual({ host: "a.kv", port: 26379 });
-  expect(at("10.0.0.1", HOST)).toEqual({ host: "a.kv", port: 26379 });
-});
-
 it("answers every short mix of its words, without an internal error", async () => {
   const error = vi.fn();
   await using member = await start({ logger: { error } });
@@ -207,4 +195,21 @@ it("answers every short mix of its words, without an internal error", async () =
   const requests = names.flatMap((name) => tails.map((tail) => resp(name, ...tail)));
   expect(await talk(member.sentinel.port, Buffer.concat([...requests, resp("QUIT")]))).toMatch(/\r\n\+OK\r\n$/);
   expect(error).not.toHaveBeenCalled();
+});
+
+it("gives stable names to all but a program beside the embedded cluster", () => {
+  const at = (host: string, address: string, annotations = {}) => {
+    const locate = locateInCluster(
+      (id) => `${id}.kv:5555`,
+      26379,
+      () => [{ id: "a", host, annotations }],
+    );
+    const found = (["client", "sentinel"] as const).map((port) => locate("a", port, { address, reachedHost: host }));
+    return found.map((one) => one && `${one.host}:${one.port}`);
+  };
+  const withOneAddress = { "coracle.dev/announce-address": "127.0.0.1:4000" };
+  expect(at("127.10.16.1", HOST)).toEqual(["127.10.16.1:5555", "127.10.16.1:26379"]);
+  expect(at("127.10.16.1", HOST, withOneAddress)).toEqual(["127.0.0.1:4000", undefined]);
+  expect(at("127.10.16.1", "127.10.16.9", withOneAddress)).toEqual(["a.kv:5555", "a.kv:26379"]);
+  expect(at("10.0.0.1", HOST)).toEqual(["a.kv:5555", "a.kv:26379"]);
 });

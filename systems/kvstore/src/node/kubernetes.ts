@@ -80,7 +80,11 @@ export async function runInKubernetes(given: ServerSettings, logger: Logger): Pr
     proof: admission.proof,
     logger,
     clientAddress: addressesOf(settings, identity.namespace),
-    locate: locateInCluster(addressesOf(settings, identity.namespace), settings.sentinelPort ?? 0, peers),
+    locate: locateInCluster(
+      addressesOf(settings, identity.namespace),
+      settings.sentinelPort ?? 0,
+      () => pods?.peers() ?? [{ id: identity.name, host: identity.ip ?? "" }],
+    ),
     metrics: metrics.log,
   });
   replica = started;

@@ -126,7 +126,7 @@ export class PodTopology implements Topology {
     const { clientPort, busPort, hostnameOf } = this.#options;
     return {
       id,
-      client: endpointIn(annotations?.[ADDRESS_ANNOTATION]) ?? { host, port: clientPort },
+      client: announcedIn(annotations) ?? { host, port: clientPort },
       hostname: hostnameOf(id),
       bus: { host, port: busPort },
       isReady: hasJoined && ready === true && terminating !== true,
@@ -137,7 +137,7 @@ export class PodTopology implements Topology {
 const isLabelledPrimary = ({ labels }: Peer): boolean =>
   labels?.role === PRIMARY_ROLES.serving || labels?.role === PRIMARY_ROLES.idle;
 
-function endpointIn(text = ""): Endpoint | undefined {
-  const [, host, port] = /^([\w.:-]{1,253}):(\d{1,5})$/.exec(text) ?? [];
+export function announcedIn(annotations: Peer["annotations"]): Endpoint | undefined {
+  const [, host, port] = /^([\w.:-]{1,253}):(\d{1,5})$/.exec(annotations?.[ADDRESS_ANNOTATION] ?? "") ?? [];
   return host === undefined ? undefined : { host, port: Number(port) };
 }
