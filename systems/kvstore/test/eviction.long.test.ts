@@ -2,6 +2,7 @@
 import { until } from "@coracle/testing";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { Client } from "../src/cli/client.ts";
 import { Accesses } from "../src/server/eviction/accesses.ts";
 import { NO_EVICTION } from "../src/server/eviction/settings.ts";
 import { workLimitsOf } from "../src/server/work-limits.ts";
@@ -136,6 +137,34 @@ describe("eviction", () => {
     expect(solo.log.entries - before).toBeGreaterThan(4);
   });
 
+  it("finds keys with an expiry in all databases, also those from before the bound", async () => {
+    await using solo = await startSolo();
+    const inEach = (make: (i: number) => Words, count: number) =>
+      ask(solo.server.port, ...["0", "3", "15"].flatMap((database) => [["select", database], ...many(count, make)]));
+    await inEach((i) => ["set", `key:${i}`, "v".repeat(50), ...(i % 10 === 0 ? [] : ["ex", "100000"])], 1000);
+    await solo.store.flush();
+    await ask(solo.server.port, wordsOf("config set maxmemory 1gb maxmemory-policy volatile-lru"));
+    await until(() => solo.server.eviction.evictor?.isCounting === false);
+    await inEach(() => ["mget", ...many(50, (i) => `key:${10 * i + 1}`)], 1);
+    const bound = Math.floor(usedBy(solo) * 0.6);
+    await ask(solo.server.port, ["config", "set", "maxmemory", `${bound}`]);
+    await until(() => usedBy(solo) <= bound);
+    const spared = [...many(50, (i) => `key:${10 * i + 1}`), ...many(100, (i) => `key:${10 * i}`)];
+    expect(await inEach(() => ["exists", ...spared], 1)).toEqual(many(3, () => ["+OK", ":150"]).flat());
+    expect(solo.store.count().size).toBeGreaterThan(1750);
+  });
+
+  it("counts anew after a restore, which the bound does not refuse", async () => {
+    await using solo = await startSolo({ eviction: { ...NO_EVICTION, maxmemory: 10 } });
+    await using client = await Client.open({ host: "127.0.0.1", port: solo.server.port, timeoutMs: 50_000 });
+    await client.ask("set", "before", "v".repeat(1000));
+    const [id] = (await client.ask("replacement", "begin")) as [Uint8Array];
+    await client.ask("replacement", "do", id, "0", "3", "set", "key", "value");
+    await client.ask("replacement", "finish", id, "1");
+    await until(() => solo.server.eviction.evictor?.isCounting === false);
+    expect(usedBy(solo)).toBe(3 + 5 + 17);
+  });
+
   it("spares the keys of slots that are being handed over", async () => {
     await using solo = await startSolo(lru(1024 * KIB));
     const keys = many(200, (i) => `key:${i}`);
@@ -157,6 +186,16 @@ describe("eviction", () => {
     const left = [...solo.store.fence.keys.rows({})].map(({ key }) => String(key));
     expect(left).toEqual(keys.filter((key) => slotOf(Buffer.from(key)) <= 8191).sort());
     expect(solo.store.fence.record?.outgoing?.stage).toBe("frozen");
+  });
+
+  it("does not answer OOM for a key of another shard", async () => {
+    await using solo = await startSolo({ eviction: { ...NO_EVICTION, maxmemory: 1 } });
+    const joined = applyChange(undefined, { type: "join", storeId: "s", shard: 1, incarnation: "a" });
+    solo.store.fence.write(joined as ShardRecord);
+    expect(solo.server.eviction.evictor?.isFull).toBe(true);
+    expect(await ask(solo.server.port, ["set", "key", "v"])).toEqual([
+      expect.stringContaining("is not served by this"),
+    ]);
   });
 
   it("leaves all members with the same keys, and goes on after a failover", async () => {

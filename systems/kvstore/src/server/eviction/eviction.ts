@@ -65,9 +65,12 @@ export class Eviction {
 
   /** Why the command is refused now, if it is. A transaction is refused as a whole, before any of it runs. */
   refusal(session: Session, command: Command, args: Args): ReplyError | undefined {
-    if (!this.#evictor) return undefined;
+    if (!this.#evictor?.isAboveBound) return undefined;
     const calls = command.name === "exec" ? session.transaction.queued : [{ command, args }];
-    return calls.some((call) => needsRoom(call.command, call.args)) && this.#evictor.isFull ? OUT_OF_MEMORY : undefined;
+    if (!calls.some((call) => needsRoom(call.command, call.args)) || !this.#evictor.isFull) return undefined;
+    // A client that has asked the wrong shard must learn the right one, which may have room.
+    const { fence } = this.#options.backend.store;
+    return keysOf(command, args).some((key) => fence.isForeign(key)) ? undefined : OUT_OF_MEMORY;
   }
 
   /** The same for a function, or a script that declares flags. */

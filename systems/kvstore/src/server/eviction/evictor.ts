@@ -108,9 +108,13 @@ export class Evictor {
     return !this.#tallies.every(({ isComplete }) => isComplete);
   }
 
+  get isAboveBound(): boolean {
+    return this.usedBytes > this.#maxBytes;
+  }
+
   /** Whether this is the primary, the data is above the bound, and nothing can be evicted. */
   get isFull(): boolean {
-    if (this.usedBytes <= this.#maxBytes || this.#options.backend.log.refusal()) return false;
+    if (!this.isAboveBound || this.#options.backend.log.refusal()) return false;
     const { version } = this.#store;
     if (this.#known?.[0] !== version)
       this.#known = [version, !this.#victims?.hasAny && (this.#isStuck || !this.#hasGarbage)];
@@ -222,7 +226,7 @@ export class Evictor {
   /** If there is something to do: an empty proposal leads to a round, which `open` then fills. */
   #askForRound(): void {
     const { backend, proposer, isPaused } = this.#options;
-    if (this.usedBytes <= this.#maxBytes || this.#hasAskedForRound || isPaused() || refuseWrite(backend, "now")) return;
+    if (!this.isAboveBound || this.#hasAskedForRound || isPaused() || refuseWrite(backend, "now")) return;
     if (this.isFull && !this.#hasGarbage) return;
     this.#hasAskedForRound = true;
     const ended = (): void => {
