@@ -127,6 +127,7 @@ describe("OBJECT", () => {
     const payload = String((await say("dump key"))[0]).replace(/^\$\d+ /, "");
     await ask(solo.server.port, ["restore", "idle", "0", payload, "idletime", "1000000"]);
     const number = async (line: string): Promise<number> => Number((await say(line))[0]?.slice(1));
+    await say("client no-touch on", "get idle");
     for (const _ of [1, 2]) expect(await number("object idletime idle")).toBeGreaterThanOrEqual(1_000_000);
     await say(...Array.from({ length: 500 }, () => "get idle"));
     expect(await number("object idletime idle")).toBeLessThan(1000);

@@ -11,7 +11,7 @@ export class ClientState {
   isKept = false;
   /** Whether the client has sent READONLY, and so accepts the data of a replica. */
   isReadonly = false;
-  /** Whether the client's commands, except TOUCH, don't count as uses of their keys. */
+  /** Whether the client's reads, except TOUCH, don't count as uses of their keys. */
   isNoTouch = false;
   /** How many replies to leave out, counted from the command that set this; undefined if nothing has changed. */
   #silence: number | undefined;

@@ -83,6 +83,7 @@ export class Eviction {
   /** Notes the keys that a command reads. */
   used(session: Session, command: Command, args: Args, database = session.database): void {
     if (!this.#evictor || !usesKeys(command)) return;
+    if (session.client.isNoTouch && command.name !== "touch") return;
     for (const key of keysOf(command, args)) this.#evictor.read(database, key);
   }
 
