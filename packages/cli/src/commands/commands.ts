@@ -133,7 +133,7 @@ export const commands: readonly CommandRow[] = [
       context,
       { flags: "--shards <count>", description: "how many shards" },
       { flags: "--members <count>", description: "pods of each shard; only the first time, and for good (default 3)" },
-      { flags: "--timeout <seconds>", description: "how long to wait for each step (default 3600)" },
+      { flags: "--timeout <seconds>", description: "how long to wait without progress (default 3600)" },
     ],
     examples: ["coracle scale kvstore --shards 4", "coracle scale kvstore --shards 2 --context staging --json"],
     json: true,

@@ -46,7 +46,7 @@ export async function scaleShards(site: ScaleSite, rule: ShardsRule, request: Sc
   // Pods that were scaled away too early must come back, or their slots could never move.
   await workload.scaleTo(Math.max(workload.replicas, replicas, before.minReplicas));
   await site.wait(() => laggingMember(site, rule, members, shards));
-  await reportWhen(site, rule, (report) => unfinished(report, shards, replicas));
+  await slotsMoved(site, rule, (report) => unfinished(report, shards, replicas));
   await workload.scaleTo(replicas);
   await waitFor(
     `the pods above ${statefulSet}-${replicas - 1} to end`,
@@ -88,6 +88,17 @@ export function unfinished(report: ShardsReport, shards: number, replicas: numbe
   if (slotsLeft === 0) return `the shards to settle${why}`;
   const ways = moves.map(({ from, to }) => `, from shard ${from} to ${to}`).join("");
   return `${slotsLeft} slots to move${ways}${why}`;
+}
+
+/** Moving may take any time. So each wait ends, and with it its limit, when fewer slots are left than ever before. */
+async function slotsMoved(site: ScaleSite, rule: ShardsRule, missing: (report: ShardsReport) => string | undefined) {
+  let fewest = Number.POSITIVE_INFINITY;
+  const hasAdvanced = ({ slotsLeft }: ShardsReport): boolean => slotsLeft > 0 && slotsLeft < fewest;
+  for (;;) {
+    const report = await reportWhen(site, rule, (now) => (hasAdvanced(now) ? undefined : missing(now)));
+    if (missing(report) === undefined) return;
+    fewest = report.slotsLeft;
+  }
 }
 
 /** Waits for a report of the coordinator in which nothing is missing. */
