@@ -8,6 +8,7 @@ import { eventually, makeCertificate, program } from "@coracle/testing";
 import { Redis } from "ioredis";
 import { expect, it, onTestFinished } from "vitest";
 import { Group } from "./support/group.ts";
+import { talk } from "./support/raw.ts";
 
 const HOST = "127.0.0.1";
 const redisCli = program("redis-cli") as string;
@@ -59,4 +60,16 @@ it.runIf(redisCli && program("openssl"))("ioredis follows SENTINEL FAILOVER, and
   expect(await writeOnPrimary("third")).toBe(group.members[0]?.id);
   expect((await client.smembers("written")).sort()).toEqual(["first", "second", "third"]);
   client.disconnect();
+});
+
+it("wrong passwords on Sentinel's port are in ACL LOG and INFO", async () => {
+  const dir = mkdtempSync(join(tmpdir(), "kvstore-sentinel-"));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  writeFileSync(join(dir, "store"), "right");
+  await using group = await Group.create("--sentinel-port", "0", "--passwords-file", join(dir, "store"));
+  const { server, sentinel } = (await group.start("kvstore-0")).replica;
+  await talk(sentinel?.port, "AUTH wrong\r\nHELLO 2 AUTH default guess\r\nAUTH right\r\nQUIT\r\n");
+  const answer = await talk(server.port, "AUTH right\r\nACL LOG\r\nINFO stats\r\nQUIT\r\n");
+  expect(answer).toMatch(new RegExp(`count\r\n:2\r\n.*auth.*laddr=${HOST}:${sentinel?.port}\r\n`, "s"));
+  expect(answer).toContain("acl_access_denied_auth:2\r\n");
 });

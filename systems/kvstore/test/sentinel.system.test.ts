@@ -39,6 +39,7 @@ async function start(options: Partial<SentinelOptions> = {}, group: Partial<Grou
       ...group,
     },
     ...{ passwords: () => [], storePasswords: () => [], maxClients: 10, logger: silentLogger, now: () => state.nowMs },
+    onDeniedLogIn: () => undefined,
     ...options,
   });
   await sentinel.start(HOST, 0);
@@ -212,4 +213,19 @@ it("gives stable names to all but a program beside the embedded cluster", () => 
   expect(at("127.10.16.1", HOST, withOneAddress)).toEqual(["127.0.0.1:4000", undefined]);
   expect(at("127.10.16.1", "127.10.16.9", withOneAddress)).toEqual(["a.kv:5555", "a.kv:26379"]);
   expect(at("10.0.0.1", HOST)).toEqual(["a.kv:5555", "a.kv:26379"]);
+});
+
+it("makes room at the cost of clients that have not subscribed, and then of the newest subscriber", async () => {
+  await using member = await start({ maxClients: 2 });
+  await member.ask("SUBSCRIBE", "+switch-master");
+  await using idle = await member.open();
+  await idle.ask("PING");
+  await using late = await member.open();
+  await late.ask("SUBSCRIBE", "+switch-master");
+  await expect(idle.next()).rejects.toThrow("closed the connection");
+  await using asking = await member.open();
+  expect(textOf(await asking.ask(...ADDRESS))).toBe("b.kv 5555");
+  await expect(late.next()).rejects.toThrow("closed the connection");
+  member.log.become({ primary: "c" });
+  expect(textOf(await member.client.next())).toMatch(/^message \+switch-master/);
 });

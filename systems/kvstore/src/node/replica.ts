@@ -176,7 +176,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
       () => shards?.stop(),
     );
     await shards?.start(server.proposer);
-    const parts = { log, peers: peers ?? NOBODY, shards, gate, clientPort: server.port, storePasswords: passwords };
+    const parts = { log, peers: peers ?? NOBODY, shards, gate, server, storePasswords: passwords };
     sentinel = await startSentinel(options, parts);
     return {
       store,

@@ -7,6 +7,7 @@ import type { Group, Locate } from "../sentinel/group.ts";
 import { Sentinel } from "../sentinel/sentinel.ts";
 import { split } from "../server/info/replication.ts";
 import { type Passwords, passwordsOf } from "../server/passwords.ts";
+import type { KvServer } from "../server/server.ts";
 import type { Shards } from "../shards/types.ts";
 import type { TlsGate } from "../tls/gate.ts";
 import type { ReplicaOptions } from "./replica.ts";
@@ -16,7 +17,7 @@ interface Parts {
   readonly peers: PeerDirectory;
   readonly shards: Pick<Shards, "isOn"> | undefined;
   readonly gate: TlsGate | undefined;
-  readonly clientPort: number;
+  readonly server: Pick<KvServer, "port" | "users">;
   readonly storePasswords: Passwords;
 }
 
@@ -31,7 +32,7 @@ export async function startSentinel(options: ReplicaOptions, parts: Parts): Prom
   if (!/^[\w.:-]+$/.test(settings.sentinelMasterName))
     throw new KvStoreError("bad-config", "SENTINEL_MASTER_NAME may have only letters, digits, and . : - _");
   const alone: Locate = (member, port, { reachedHost }) =>
-    member === id ? { host: reachedHost, port: port === "client" ? parts.clientPort : sentinel.port } : undefined;
+    member === id ? { host: reachedHost, port: port === "client" ? parts.server.port : sentinel.port } : undefined;
   const group: Group = {
     masterName: settings.sentinelMasterName,
     log: parts.log,
@@ -45,6 +46,7 @@ export async function startSentinel(options: ReplicaOptions, parts: Parts): Prom
     group,
     passwords: passwordsOf(settings.sentinelPassword, settings.sentinelPasswordsFile),
     storePasswords: parts.storePasswords,
+    onDeniedLogIn: (client, user) => parts.server.users.deniedLogInElsewhere(client, user),
     gate: parts.gate,
     maxClients: settings.maxClients,
     logger,

@@ -1,5 +1,6 @@
 /** The commands of Sentinel's port: SENTINEL, and what clients send to a Sentinel before and beside it. */
 import { OK, Push, type Reply, ReplyError, ReplyMap, Report, Several, Status, wrongArity } from "../reply.ts";
+import { DEFAULT_USER } from "../server/client-state.ts";
 import { type Args, at, hasArity, keyword } from "../server/command.ts";
 import { compileGlob } from "../server/commands/glob.ts";
 import { VERSION } from "../server/version.ts";
@@ -20,12 +21,14 @@ const MAX_NAME_BYTES = 128;
 
 const NO_AUTH = new ReplyError("NOAUTH Authentication required.");
 const WRONG_PASSWORD = new ReplyError("WRONGPASS invalid username-password pair or user is disabled.");
+const NO_USERS = new ReplyError("WRONGPASS Sentinel's port has only the user default: log in without a user name");
 const TOO_LONG = new ReplyError(`ERR a name may have ${MAX_NAME_BYTES} bytes here`);
 
 function logIn(session: SentinelSession, user: Buffer | undefined, password: Buffer): Reply {
-  if (user && String(user) !== "default")
-    return new ReplyError("WRONGPASS Sentinel's port has only the user default: log in without a user name");
-  return session.logIn(password) ? OK : WRONG_PASSWORD;
+  const name = user?.toString("latin1") ?? DEFAULT_USER;
+  if (name === DEFAULT_USER && session.logIn(password)) return OK;
+  session.sentinel.onDeniedLogIn(session.line, name);
+  return name === DEFAULT_USER ? WRONG_PASSWORD : NO_USERS;
 }
 
 function auth(session: SentinelSession, args: Args): Reply {

@@ -21,6 +21,8 @@ export interface SentinelOptions {
   readonly passwords: Passwords;
   /** These are accepted too. */
   readonly storePasswords: Passwords;
+  /** Called for each wrong password. `client` is in the format of CLIENT INFO. */
+  readonly onDeniedLogIn: (client: string, user: string) => void;
   readonly gate?: TlsGate | undefined;
   readonly maxClients: number;
   readonly logger: Pick<Logger, "error">;
@@ -36,6 +38,7 @@ export class Sentinel {
   readonly group: Group;
   readonly passwords: Passwords;
   readonly storePasswords: Passwords;
+  readonly onDeniedLogIn: SentinelOptions["onDeniedLogIn"];
   readonly logger: SentinelOptions["logger"];
   view: View;
   /** 0 until it listens. */
@@ -56,6 +59,7 @@ export class Sentinel {
     this.group = options.group;
     this.passwords = options.passwords;
     this.storePasswords = options.storePasswords;
+    this.onDeniedLogIn = options.onDeniedLogIn;
     this.logger = options.logger;
     this.view = this.#viewAfter(undefined);
   }
@@ -143,14 +147,18 @@ export class Sentinel {
     });
   };
 
-  /** The oldest client that has given no password gives way. So strangers can't keep others from finding the primary. */
+  /**
+   * A client that has given no password gives way, so that strangers can't keep others from finding the primary: the
+   * oldest that has not subscribed, else the newest. Applications stay subscribed for long, to hear of a failover.
+   */
   #makeRoom(): boolean {
+    let chosen: SentinelSession | undefined;
     for (const session of this.#sessions) {
       if (session.isLoggedIn) continue;
-      this.#sessions.delete(session);
-      session.destroy();
-      return true;
+      chosen = session;
+      if (session.subscriptions === 0) break;
     }
-    return false;
+    chosen?.destroy();
+    return chosen !== undefined && this.#sessions.delete(chosen);
   }
 }

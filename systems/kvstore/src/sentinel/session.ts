@@ -62,6 +62,12 @@ export class SentinelSession {
     socket.on("end", () => void this.#run());
   }
 
+  /** The first fields of CLIENT INFO. */
+  get line(): string {
+    const { remoteAddress, remotePort, localAddress, localPort } = this.#socket;
+    return `id=${this.id} addr=${remoteAddress}:${remotePort} laddr=${localAddress}:${localPort}`;
+  }
+
   get subscriptions(): number {
     return this.channels.size + this.patterns.size;
   }

@@ -86,6 +86,7 @@ export interface KvServer {
   readonly eviction: Pick<Eviction, "settings" | "evictor">;
   /** Those of the clients that speak TLS. */
   readonly tlsClients: number;
+  readonly users: Pick<Users, "deniedLogInElsewhere">;
   /** For the member's own writes, which must not come between the planning and the entry of a round. */
   readonly proposer: Pick<Proposer, "propose">;
   /** Whether no data may change now, not even by the removal of expired keys: a script or write takes long, or writes are paused. */
@@ -144,6 +145,7 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
   return {
     port,
     stats: context.stats,
+    users: context.users,
     eviction: context.eviction,
     proposer: context.proposer,
     get clients() {

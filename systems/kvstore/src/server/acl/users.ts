@@ -86,6 +86,12 @@ export class Users {
     );
   }
 
+  /** For a port with sessions of its own. `client` describes one, in the format of CLIENT INFO. */
+  deniedLogInElsewhere(client: string, user: string): void {
+    const entry = { reason: "auth", context: "toplevel", object: "AUTH", user, client } as const;
+    this.#denials.add(entry, this.#options.tuning.denialsLength);
+  }
+
   /** The error for a command that the client's user may not run; undefined if it may. */
   denial(
     session: Session,
