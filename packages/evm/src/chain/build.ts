@@ -6,7 +6,10 @@ import { type Receipt, receiptsRootOf } from "../block/receipt.ts";
 import type { BlockRun, BlockStart, RunContext } from "../block/run.ts";
 import { EvmError } from "../errors.ts";
 import { InvalidTransaction } from "../execute/errors.ts";
+import type { ChainRules } from "../forks/rules.ts";
 import type { Pool } from "../pool/pool.ts";
+import { checkTransaction } from "../transaction/check.ts";
+import { recoverSenders } from "../transaction/senders.ts";
 import type { SystemCall } from "../transaction/system.ts";
 import type { Transaction } from "../transaction/transaction.ts";
 import type { Address, Bytes, Hash } from "../types.ts";
@@ -26,6 +29,8 @@ export interface BlockTemplate {
   readonly withdrawals?: readonly Withdrawal[];
   /** The chain's own call before all transactions. Allowed only with `ChainOptions.hasSystemTransactions`. */
   readonly systemCall?: SystemCall;
+  /** Exactly these transactions, instead of the pool's. Building throws `invalid-block` if one can't be in the block. */
+  readonly transactions?: readonly Transaction[];
   /** The maximum total size of the transactions from the pool. */
   readonly maxBytes?: number;
   /** Called between transactions. If it returns true, the block ends with the transactions it has. */
@@ -86,6 +91,21 @@ export function fill(
     } else best.skipSender();
   }
   return taken;
+}
+
+/** Executes these transactions in order, and returns them. Throws `invalid-block` unless all are valid. */
+export function transactAll(run: BlockRun, all: readonly Transaction[], rules: ChainRules): readonly Transaction[] {
+  try {
+    recoverSenders(all);
+    for (const transaction of all) {
+      checkTransaction(transaction, rules);
+      run.transact(transaction);
+    }
+    return all;
+  } catch (cause) {
+    if (!(cause instanceof InvalidTransaction || cause instanceof EvmError)) throw cause;
+    throw new EvmError("invalid-block", `A transaction can't be in the block: ${cause.message}`, { cause });
+  }
 }
 
 function isDone(run: BlockRun, transaction: Transaction, pool: Pool<Transaction>): boolean {

@@ -12,7 +12,7 @@ import type { StateStore } from "../state/store.ts";
 import { SYSTEM_SENDER, systemTransaction } from "../transaction/system.ts";
 import type { Transaction } from "../transaction/transaction.ts";
 import type { Address, Hash, StateChanges, StateReader } from "../types.ts";
-import { type BlockTemplate, fill, sealOf, startAfter } from "./build.ts";
+import { type BlockTemplate, fill, sealOf, startAfter, transactAll } from "./build.ts";
 import type { Candidate } from "./chain.ts";
 import type { StoredChain } from "./reader.ts";
 
@@ -54,7 +54,8 @@ export class Executor {
     for (const transaction of own) run.transact(transaction);
     const { isShanghai, isOsaka } = this.#forks.rulesOf(start);
     const maxBytes = Math.min(template.maxBytes ?? Infinity, isOsaka ? MAX_BLOCK_BYTES - OWN_BYTES : Infinity);
-    const transactions = [...own, ...fill(run, start, { ...template, maxBytes }, pool)];
+    const given = template.transactions && transactAll(run, template.transactions, this.#forks.rulesOf(start));
+    const transactions = [...own, ...(given ?? fill(run, start, { ...template, maxBytes }, pool))];
     const withdrawals = isShanghai ? (template.withdrawals ?? []) : undefined;
     const end = run.finish({ withdrawals });
     const draft = state.states.draft(state.root, end.changes);

@@ -46,6 +46,7 @@ const calls = {
     return { pending: packTransactions(pending), queued: packTransactions(queued) };
   },
   pendingBlock: async ({ pool }: NodeService): Promise<StoredBlock> => packBlock(await pool.pendingBlock()),
+  minimumTip: async ({ pool }: NodeService) => (await pool.minimumTip?.()) ?? 0n,
   accounts: async ({ signer }: NodeService) => (await signer?.accounts()) ?? [],
   send: ({ signer }: NodeService, transaction: UnsignedTransaction) => signer?.send(transaction),
   sign: ({ signer }: NodeService, address: Address, digest: Hash) => signer?.sign(address, digest),
@@ -132,6 +133,7 @@ class RemoteError extends Error {
 export interface Offer {
   readonly hasSigner: boolean;
   readonly hasNetwork: boolean;
+  readonly hasMinimumTip?: boolean;
   /** Methods that only this chain has. */
   readonly methods: readonly string[];
 }
@@ -142,7 +144,7 @@ export interface Offer {
  */
 export function connectNode(
   port: MessagePort,
-  { hasSigner, hasNetwork, methods }: Offer,
+  { hasSigner, hasNetwork, hasMinimumTip, methods }: Offer,
   onMessage: () => void,
 ): NodeService {
   const waiting = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>();
@@ -179,6 +181,7 @@ export function connectNode(
       },
       nonce: (address) => ask("nonce", address),
       status: () => ask("status"),
+      ...(hasMinimumTip && { minimumTip: () => ask("minimumTip") }),
       content: async (address) => {
         const { pending, queued } = await ask("content", address);
         return { pending: unpackTransactions(pending), queued: unpackTransactions(queued) };

@@ -39,6 +39,7 @@ export function backendSource(service: NodeService, chain: ThreadChain): Backend
   const offer: Offer = {
     hasSigner: service.signer !== undefined,
     hasNetwork: service.network !== undefined,
+    hasMinimumTip: service.pool.minimumTip !== undefined,
     methods: service.extension?.methods ?? [],
   };
   return {

@@ -122,6 +122,8 @@ export interface PoolAccess {
   content(
     address?: Address,
   ): Promise<{ readonly pending: readonly Transaction[]; readonly queued: readonly Transaction[] }>;
+  /** The lowest tip to suggest to wallets, in wei per unit of gas. Undefined on chains that accept any. */
+  readonly minimumTip?: () => Promise<bigint>;
   /** Returns the block that would be built now, with its receipts. Does not store it. */
   pendingBlock(): Promise<{ readonly block: Block; readonly receipts: readonly Receipt[] }>;
 }

@@ -30,8 +30,14 @@ export function blobBaseFeeAfter(chain: ChainReader, header: Header): bigint {
     : 0n;
 }
 
-/** Suggests a tip that is higher than the cheapest ones of most recent blocks. */
-export function suggestTip(chain: ChainReader): bigint {
+/** Suggests a tip that is higher than the cheapest ones of most recent blocks, and that the pool accepts. */
+export async function suggestTip(chain: ChainReader, pool: Pick<PoolAccess, "minimumTip">): Promise<bigint> {
+  return atLeast((await pool.minimumTip?.()) ?? 0n)(usualTip(chain));
+}
+
+const atLeast = (minimum: bigint) => (tip: bigint) => (tip > minimum ? tip : minimum);
+
+function usualTip(chain: ChainReader): bigint {
   const head = requireHeader(chain, latest).value;
   const tips: bigint[] = [];
   for (let number = head.number; number > 0n && number > head.number - sampledBlocks; number--) {
@@ -88,11 +94,13 @@ export interface FeeHistoryRequest {
 /** Answers `eth_feeHistory`. The list of base fees has one more entry than there are blocks, for the next block. */
 export async function feeHistory(
   chain: ChainReader,
-  pool: Pick<PoolAccess, "pendingBlock">,
+  pool: Pick<PoolAccess, "pendingBlock" | "minimumTip">,
   { count, newest, percentiles, cap, deadline }: FeeHistoryRequest,
 ): Promise<Json> {
   requirePercentiles(percentiles);
   if (count < 1n) return { oldestBlock: "0x0", gasUsedRatio: null };
+  // Wallets such as MetaMask and cast take their tip from the rewards, so none is shown that the pool would refuse.
+  const accepted = atLeast(pool.minimumTip ? await pool.minimumTip() : 0n);
   const head = requireHeader(chain, latest).value.number;
   if ("number" in newest && newest.number > head)
     throw failed(`request beyond head block: requested ${newest.number}, head ${head}`);
@@ -111,7 +119,7 @@ export async function feeHistory(
   const newestRow = rows.at(-1)!;
   return {
     oldestBlock: toQuantity(oldest),
-    ...(percentiles.length > 0 && { reward: rows.map(({ rewards }) => rewards.map(toQuantity)) }),
+    ...(percentiles.length > 0 && { reward: rows.map(({ rewards }) => rewards.map(accepted).map(toQuantity)) }),
     baseFeePerGas: [...rows.map(({ baseFee }) => baseFee), newestRow.nextBaseFee].map(toQuantity),
     gasUsedRatio: rows.map(({ gasUsedRatio }) => gasUsedRatio),
     baseFeePerBlobGas: [...rows.map(({ blobFee }) => blobFee), newestRow.nextBlobFee].map(toQuantity),

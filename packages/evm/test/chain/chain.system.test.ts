@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { decodeBlock } from "../../src/block/block.ts";
+import { hashHeader } from "../../src/block/header.ts";
 import { toHex } from "../../src/bytes/hex.ts";
 import { importBlocks } from "../../src/chain/import.ts";
 import { ChainNode } from "../../src/chain/node.ts";
@@ -35,6 +36,18 @@ describe("a chain", () => {
     expect(copy.state.account(alice!.address)).toEqual(source.state.account(alice!.address));
     expect(copy.state.account(alice!.address)?.nonce).toBe(5n);
     expect(await importBlocks(copy, chunksOf(stream, 1_000))).toEqual({ added: 0, known: 5 });
+  });
+
+  it("builds a block of given transactions, and none if one of them can't be in it", async () => {
+    const { header, transactions } = decodeBlock(mineTransfers(await open(), 1)[0]!);
+    const node = new ChainNode(await open());
+    node.submit(transfer(bob!, 0).encoded);
+    const template = { timestamp: header.timestamp };
+    expect(toHex(hashHeader(node.build({ ...template, transactions }).block.header))).toBe(toHex(hashHeader(header)));
+    for (const wrong of [transfer(alice!, 1), transfer(alice!, 0, { chainId: 8n })])
+      expect(() => node.build({ ...template, transactions: [wrong] })).toThrow("can't be in the block");
+    const tooMuch = { ...template, gasLimit: 30_000n, transactions: [transfer(alice!, 0), transfer(alice!, 1)] };
+    expect(() => node.build(tooMuch)).toThrow("can't be in the block");
   });
 
   it("finds blocks, receipts and transactions", async () => {

@@ -14,11 +14,11 @@ const percent: Parameter<number> = {
 
 /** Methods for gas prices. */
 export const feeMethods: Methods = {
-  eth_gasPrice: method([], ({ chain }) => {
+  eth_gasPrice: method([], async ({ chain, backend }) => {
     const head = requireHeader(chain, latest).value;
-    return toQuantity(suggestTip(chain) + (head.baseFeePerGas ?? 0n));
+    return toQuantity((await suggestTip(chain, backend.pool)) + (head.baseFeePerGas ?? 0n));
   }),
-  eth_maxPriorityFeePerGas: method([], ({ chain }) => toQuantity(suggestTip(chain))),
+  eth_maxPriorityFeePerGas: method([], async ({ chain, backend }) => toQuantity(await suggestTip(chain, backend.pool))),
   eth_baseFee: method([], ({ chain }) => {
     const baseFee = baseFeeAfter(chain, requireHeader(chain, latest).value);
     return baseFee === undefined ? null : toQuantity(baseFee);
