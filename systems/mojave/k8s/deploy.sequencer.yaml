@@ -86,7 +86,7 @@ spec:
             - name: POD_NAMESPACE
               valueFrom:
                 fieldRef: { fieldPath: metadata.namespace }
-            # The blocks of 58 days, which take half of the volume while the rollup is idle.
+            # At least the blocks of 58 days, which take two thirds of the volume if they are empty.
             - { name: MIN_RETAIN_BLOCKS, value: "5000000" }
             - name: POD_UID
               valueFrom:

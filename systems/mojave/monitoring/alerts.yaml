@@ -51,12 +51,19 @@ groups:
           summary: More than three batches wait for a proof. Blocks go on.
           action: "kubectl logs -n 1sixtech mojave-prover-0: it is not there, or batches come faster than it executes them."
       - alert: MojaveCommitmentsWait
-        expr: max(mojave_uncommitted_batches) > 3
+        expr: max(mojave_uncommitted_batches) > 3 unless on () (max(mojave_is_idle) > 0 and max(mojave_settlement_waits) == 0)
         for: 30m
         labels: { severity: warning }
         annotations:
           summary: More than three batches are proven and not on Bitcoin. Blocks go on.
           action: "mojave-sequencer health, in the leader's pod, says why: no coins for the fees, or no Bitcoin node that answers."
+      - alert: MojaveThrottled
+        expr: max(mojave_is_throttled) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: Bitcoin can't keep up with the transactions, so the blocks take only a few.
+          action: "mojave-sequencer settlement says whether commitments wait. If they don't, the load is more than Bitcoin takes: raise DATA_FEE_PERCENT."
       - alert: MojaveWithdrawalsInTrouble
         expr: max(mojave_bridge_problem) > 0
         for: 10m

@@ -105,7 +105,7 @@ it("a new rollup on the main network moves coins both ways, and its audit is cle
 
   const home = await bitcoin.ask("getnewaddress");
   const call = { to: WITHDRAWALS_ADDRESS, value: 2n * 10n ** 17n, data: withdrawalData(onMain(home)) };
-  const gas = { gasLimit: 200_000n, maxFeePerGas: 10n ** 10n, maxPriorityFeePerGas: 0n };
+  const gas = { gasLimit: 200_000n, maxFeePerGas: 10n ** 10n, maxPriorityFeePerGas: 10n ** 9n };
   const { encoded } = signTransaction(
     { type: 2, chainId: BigInt(chainId), nonce: 0n, ...call, ...gas },
     user.privateKey,

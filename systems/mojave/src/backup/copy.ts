@@ -103,7 +103,7 @@ async function fill({ dir, id, network, filled }: RestoreOptions, chunks: AsyncI
   }
 }
 
-async function readHead(
+export async function readHead(
   chunks: AsyncIterable<Bytes>,
 ): Promise<{ readonly head: Position; readonly rest: AsyncIterable<Bytes> }> {
   const source = chunks[Symbol.asyncIterator]();

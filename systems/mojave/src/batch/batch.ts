@@ -1,5 +1,5 @@
-/** A batch: blocks that are proven together and committed to Bitcoin together. */
-import { type Bytes, decodeRlp, encodeRlp, type Hash, keccak256, toInteger } from "@coracle/evm";
+/** A batch: blocks that are proven together. A commitment on Bitcoin covers one or more. */
+import { areEqual, type Bytes, decodeRlp, encodeRlp, type Hash, keccak256, toInteger } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
@@ -43,4 +43,10 @@ export function lastBatch(records: Records): Batch | undefined {
 export function batchOf(records: Records, number: bigint): Batch | undefined {
   const found = records.get(recordNames.batch(number));
   return found && decodeBatch(found);
+}
+
+/** False for a batch of another branch, such as one that was lost when an old backup was restored. */
+export function hasBatch(records: Records, { number, hash }: Batch): boolean {
+  const own = batchOf(records, number);
+  return own !== undefined && areEqual(own.hash, hash);
 }

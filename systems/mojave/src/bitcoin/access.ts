@@ -1,6 +1,6 @@
 /** The address of the Bitcoin node and the credentials for it. */
 import { readText } from "@coracle/kube/text";
-import type { OptionRow } from "../cli/options.ts";
+import { integer, type OptionRow } from "../cli/options.ts";
 import { MojaveError, messageOf } from "../errors.ts";
 import { BitcoinError } from "./errors.ts";
 import type { BitcoinAddress } from "./rpc.ts";
@@ -33,6 +33,12 @@ export const BITCOIN_OPTIONS: readonly OptionRow[] = [
     help: "the .cookie file of a node on this machine, instead of a user",
   },
 ];
+
+export const FROM_HEIGHT: OptionRow = {
+  flags: "--from-height <height>",
+  help: "Bitcoin's height when the rollup began; earlier blocks are not read",
+  parse: integer(0, 2 ** 31),
+};
 
 /** Undefined if no node is configured. Throws `config` if the address is invalid. */
 export function bitcoinAddress(settings: BitcoinSettings, env = process.env): BitcoinAddress | undefined {

@@ -133,3 +133,18 @@ export function decodeTrail(bytes: Bytes): Trail {
     hash: Buffer.from(hash).toString("hex"),
   })) as readonly Place[] as Trail;
 }
+
+/** Presents the node as if its newest blocks, which lack confirmations, did not exist. */
+export function confirmed(bitcoin: Source, confirmations: number): Source {
+  const unconfirmed = confirmations - 1;
+  const lastHeight = async () => (await bitcoin.tip()).height - unconfirmed;
+  return {
+    block: (place: Place) => bitcoin.block(place),
+    async tip() {
+      const tip = await bitcoin.tip();
+      const height = Math.max(0, tip.height - unconfirmed);
+      return { ...tip, height, hash: (await bitcoin.hashAt(height)) ?? tip.hash };
+    },
+    hashAt: async (height) => (height <= (await lastHeight()) || height === 0 ? bitcoin.hashAt(height) : undefined),
+  };
+}

@@ -1,8 +1,9 @@
 /** The leader's work for the bridge, in rounds. It is a single loop, so that nothing else assigns numbers to credits. */
 import { areEqual, type Bytes, EMPTY } from "@coracle/evm";
-import type { Bitcoin, Place } from "../bitcoin/client.ts";
+import type { Place } from "../bitcoin/client.ts";
 import { BitcoinError, isPruned } from "../bitcoin/errors.ts";
 import {
+  confirmed,
   decodeTrail,
   encodeTrail,
   heightAt,
@@ -57,6 +58,7 @@ export class Bridge {
     while (await this.#indexWithdrawals());
     if (await this.#readBlock(trail)) return true;
     if (await this.#isNodeBehind(trail[0])) return false;
+    await report(this.#context, "rebuilt", undefined);
     await this.#arrivals.update(trail[0]);
     if (!(await this.#awaitsUpgrade())) await this.#payer.pay();
     return this.#rescan(trail[0]);
@@ -171,19 +173,4 @@ function notePruned(draft: Draft, first: bigint, end: bigint): void {
     const problem = `number ${number} has not ended, and its block is pruned. It must be paid by hand`;
     if (!endingOf(draft, number)) draft.set(...problemChange(draft, "missing", problem));
   }
-}
-
-/** Presents the node as if its newest blocks, which lack confirmations, did not exist. */
-function confirmed(bitcoin: Bitcoin, confirmations: number): Source {
-  const unconfirmed = confirmations - 1;
-  const lastHeight = async () => (await bitcoin.tip()).height - unconfirmed;
-  return {
-    block: (place: Place) => bitcoin.block(place),
-    async tip() {
-      const tip = await bitcoin.tip();
-      const height = Math.max(0, tip.height - unconfirmed);
-      return { ...tip, height, hash: (await bitcoin.hashAt(height)) ?? tip.hash };
-    },
-    hashAt: async (height) => (height <= (await lastHeight()) || height === 0 ? bitcoin.hashAt(height) : undefined),
-  };
 }

@@ -70,7 +70,7 @@ export function countWithdrawals({ records, rollup }: BridgeView): number {
 /** In wei. Undefined while the totals can't show that nothing is lacking. */
 function shortfallIn(records: Records): bigint | undefined {
   const { isCurrent, held, owed } = totalsIn(records);
-  if (!isCurrent) return undefined;
+  if (!isCurrent || problemIn(records, "rebuilt")) return undefined;
   const lacking = owed > held ? owed - held - advancedFees(records) : 0n;
   if (lacking > 0n) return lacking * WEI_PER_SATOSHI;
   return isRescanning(records) || problemIn(records, "behind") ? undefined : 0n;

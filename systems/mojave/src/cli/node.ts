@@ -10,6 +10,7 @@ In Kubernetes it listens on all addresses, elsewhere on 127.0.0.1 and in the bac
 
 Examples:
   mojave-node --bootnodes 127.0.0.1:30305
+  mojave-node --from-bitcoin --bitcoin.url http://127.0.0.1:18443 --bitcoin.cookie FILE
   mojave-node stop`;
 
 const VERIFY = "verify-l1";

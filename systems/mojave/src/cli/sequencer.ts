@@ -6,6 +6,7 @@ import { addAuditCommand } from "./audit.ts";
 import { addBackupCommands } from "./backup-commands.ts";
 import { addOperatorCommands, folderOf } from "./operator-commands.ts";
 import { addOptions, ignoredOptions } from "./options.ts";
+import { addRebuildCommand } from "./rebuild.ts";
 
 const KEY_WARNING =
   "--private_key can be seen by everybody on this machine: set PRIVATE_KEY or PRIVATE_KEY_FILE instead";
@@ -38,6 +39,7 @@ function program(argv: readonly string[]): Command {
   addRun(root.command("init", { hidden: true }).description("the same as without a command"), argv);
   addOperatorCommands(root);
   addBackupCommands(root);
+  addRebuildCommand(root);
   addAuditCommand(root);
   const stop = addOptions(root.command("stop").description("stops the process that runs in the background"), [DATADIR]);
   stop.action(async () => {

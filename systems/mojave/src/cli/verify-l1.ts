@@ -1,10 +1,11 @@
 /** `mojave-node verify-l1`: compares the commitments on Bitcoin with a node's blocks. */
 import { type Address, fromHex, toChecksumAddress, toQuantity } from "@coracle/evm";
 import { Command } from "commander";
-import { BITCOIN_OPTIONS, type BitcoinSettings, bitcoinAddress } from "../bitcoin/access.ts";
+import { BITCOIN_OPTIONS, type BitcoinSettings, bitcoinAddress, FROM_HEIGHT } from "../bitcoin/access.ts";
 import { MojaveError, messageOf } from "../errors.ts";
-import type { Committed, NodeBlock, RollupNode, Verification } from "../settlement/verify.ts";
-import { addOptions, integer, type OptionRow } from "./options.ts";
+import type { Committed } from "../settlement/reader.ts";
+import type { NodeBlock, RollupNode, Verification } from "../settlement/verify.ts";
+import { addOptions, type OptionRow } from "./options.ts";
 
 interface Settings extends BitcoinSettings {
   readonly node: string;
@@ -21,11 +22,7 @@ const OPTIONS: readonly OptionRow[] = [
     env: "SEQUENCER_ADDRESS",
     help: "the account whose commitments count (default: the signer of the node's first block)",
   },
-  {
-    flags: "--from-height <height>",
-    help: "Bitcoin's height when the rollup began; earlier blocks are not read",
-    parse: integer(0, 2 ** 31),
-  },
+  FROM_HEIGHT,
   { flags: "--json", help: "prints the result as JSON" },
 ];
 
@@ -75,6 +72,7 @@ const viewOf = ({ sequencer, provers, commitments, replaced, difference }: Verif
   lastBatch: Number(commitments.at(-1)?.batch.number ?? 0n),
   lastBlock: Number(commitments.at(-1)?.batch.last ?? 0n),
   lastTransaction: commitments.at(-1)?.txid ?? null,
+  dataFrom: dataFrom(commitments) ?? null,
   replaced: replaced.map(({ batch, txid }) => ({ batch: Number(batch.number), transaction: txid })),
   difference: difference ? { ...difference, batch: Number(difference.batch) } : null,
 });
@@ -89,6 +87,7 @@ function textOf({ sequencer, provers, commitments, replaced, difference, firstHe
       `last transaction     ${last.txid}`,
       `sequencers' account  ${toChecksumAddress(sequencer)}`,
       `provers' accounts    ${provers.map(toChecksumAddress).join(", ")}`,
+      `blocks' data         ${dataText(dataFrom(commitments))}`,
       ...(firstHeight > 1n
         ? [`The node has pruned old blocks, so state roots were compared from block ${firstHeight} on.`]
         : []),
@@ -98,8 +97,21 @@ function textOf({ sequencer, provers, commitments, replaced, difference, firstHe
   return `Batch ${batch} is the first that differs: ${what}\n  on Bitcoin  ${onBitcoin}\n  expected    ${expected}`;
 }
 
+/** The height from which on all commitments have data. Undefined if the last has none. */
+function dataFrom(commitments: readonly Committed[]): number | undefined {
+  const first = commitments[commitments.findLastIndex(({ parts }) => parts.length === 0) + 1];
+  return first?.span && Number(first.span.first);
+}
+
+const dataText = (from: number | undefined): string =>
+  from === undefined
+    ? "not on Bitcoin"
+    : `on Bitcoin from block ${from} on. It was not executed here: mojave-node --from-bitcoin does that`;
+
 function rewritten(replaced: readonly Committed[]): string {
-  const numbers = replaced.map(({ batch }) => Number(batch.number));
+  const numbers = replaced.flatMap(({ batch, span }) =>
+    [span ? span.after + 1n : batch.number, batch.number].map(Number),
+  );
   return `The sequencers replaced blocks: Bitcoin has other commitments, too, to batches ${Math.min(...numbers)} to ${Math.max(...numbers)}. So it is after an old backup was restored.`;
 }
 

@@ -1,6 +1,6 @@
 /** The client of a feed: requests blocks from one source and sends it transactions. */
 import { randomUUID } from "node:crypto";
-import { type Bytes, EMPTY, fromInteger } from "@coracle/evm";
+import { type Bytes, EMPTY, fromInteger, toInteger } from "@coracle/evm";
 import { createEndpoint, type WireEndpoint } from "@coracle/wire";
 import { MojaveError, messageOf } from "../errors.ts";
 import type { Finality } from "../settlement/finality.ts";
@@ -45,6 +45,8 @@ export interface FeedClient {
   /** The seals of the blocks from this height on, as many as fit in one answer. */
   seals(from: bigint): Promise<readonly Bytes[]>;
   finality(): Promise<Finality>;
+  /** The lowest tip to suggest to wallets, in wei. */
+  tip(): Promise<bigint>;
   /** Passes a copy of the source's chain to `take`. Resolves or rejects as `take` does. */
   copy(take: TakeCopy): Promise<void>;
   stop(): Promise<void>;
@@ -108,6 +110,7 @@ export function connectFeed({ host, port }: FeedPlace, network: FeedNetwork): Fe
     }
   };
   return {
+    tip: async () => toInteger((await ask(methods.tip, EMPTY, PATIENCE_MS)).subarray(0, 8)),
     finality: async () => decodeFinality(await ask(methods.finality, new Uint8Array(), PATIENCE_MS)),
     blocks: (from) =>
       paced(async () => {

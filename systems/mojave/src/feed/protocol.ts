@@ -27,6 +27,7 @@ export const networkName = ({ chainId, genesisHash }: FeedNetwork): string =>
  * - `copy`: the whole chain, as a stream.
  * - `seals`: the seals of blocks that came with a copy.
  * - `finality`: how far the blocks are on Bitcoin. Nothing proves the answer; `verify-l1` asks Bitcoin itself.
+ * - `tip`: the lowest tip to suggest to wallets.
  */
 export const methods = {
   blocks: "blocks",
@@ -35,6 +36,7 @@ export const methods = {
   copy: "copy",
   seals: "seals",
   finality: "finality",
+  tip: "tip",
 } as const;
 
 /** A source answers within this time, even if it has nothing new. After a longer silence it counts as gone. */

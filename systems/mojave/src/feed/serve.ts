@@ -2,7 +2,7 @@
  * Serves blocks to followers and accepts transactions from them. Followers send requests and the source answers. So
  * nothing is stored for followers that are gone or slow, and at most one answer is on its way for each request.
  */
-import { type Bytes, EMPTY, encodeBlock, toInteger } from "@coracle/evm";
+import { type Bytes, EMPTY, encodeBlock, fromInteger, toInteger } from "@coracle/evm";
 import { type Logger, silentLogger } from "@coracle/pod";
 import { createEndpoint, type WireEndpoint } from "@coracle/wire";
 import { MojaveError } from "../errors.ts";
@@ -114,6 +114,7 @@ class Feed {
     },
     [methods.submit]: (payload) => this.#submit(decodeTransactions(payload)),
     [methods.finality]: async () => encodeFinality(finalityOf(this.#source.chain)),
+    [methods.tip]: async () => fromInteger(this.#source.minimumTip?.() ?? 0n),
     [methods.seals]: async (payload) => sealsFrom(this.#source, numberIn(payload)),
   };
 

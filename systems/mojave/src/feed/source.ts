@@ -13,6 +13,8 @@ export interface FeedSource {
   readonly node: Pick<ChainNode, "pool" | "service">;
   /** The epoch of the current leader; 0 before there was one. */
   readonly epoch: () => number;
+  /** The lowest tip to suggest to wallets, in wei. Default: 0. */
+  readonly minimumTip?: () => bigint;
   /**
    * Accepts transactions. Resolves once they can no longer be lost, with a result for each. Rejects with `unreachable`
    * while there is no leader.

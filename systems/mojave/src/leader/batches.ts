@@ -3,10 +3,13 @@ import { type Block, type Chain, EMPTY, type Hash, toInteger } from "@coracle/ev
 import { type Batch, encodeBatch, lastBatch } from "../batch/batch.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
+import { isEmpty } from "./pace.ts";
 import type { LeaderTask } from "./task.ts";
 
 export interface BatchLimits {
   readonly blocks: number;
+  /** The blocks that have transactions or credits. */
+  readonly busyBlocks: number;
   readonly gas: bigint;
   /** The size of the transactions. */
   readonly bytes: number;
@@ -18,16 +21,23 @@ export interface BatchOptions {
    * continues the rhythm.
    */
   readonly batchMs: number;
-  readonly limits?: BatchLimits;
+  readonly limits: BatchLimits;
 }
+
+export const MAX_BUSY_BLOCKS = 256;
 
 /**
  * What a prover can handle: these batches have witnesses of at most 256 MiB, whatever the transactions read. A single
- * block above a limit becomes a batch of its own.
+ * block above a limit becomes a batch of its own. Empty blocks add little to a witness, so they never end a batch early.
  */
-const MOST: BatchLimits = { blocks: 256, gas: 450_000_000n, bytes: 8 << 20 };
+export const batchLimits = (batchMs: number, blockMs: number): BatchLimits => ({
+  blocks: Math.max(MAX_BUSY_BLOCKS, Math.ceil(batchMs / blockMs) + 2),
+  busyBlocks: MAX_BUSY_BLOCKS,
+  gas: 450_000_000n,
+  bytes: 8 << 20,
+});
 
-export const createBatchProducer = ({ batchMs, limits = MOST }: BatchOptions): LeaderTask => ({
+export const createBatchProducer = ({ batchMs, limits }: BatchOptions): LeaderTask => ({
   name: "batches",
   isVital: false,
   async run({ signal, chain, records, record, news, logger, epoch }) {
@@ -57,6 +67,7 @@ class Gathering {
   #last = 0n;
   #gas = 0n;
   #bytes = 0;
+  #busy = 0;
 
   constructor(chain: Chain, limits: BatchLimits, before: Batch | undefined) {
     this.#chain = chain;
@@ -70,6 +81,7 @@ class Gathering {
     this.#last = this.#parent;
     this.#gas = 0n;
     this.#bytes = 0;
+    this.#busy = 0;
   }
 
   get #parent(): bigint {
@@ -94,8 +106,10 @@ class Gathering {
   #takes({ header, transactions }: Block): boolean {
     this.#gas += header.gasUsed;
     this.#bytes += transactions.reduce((sum, { encoded }) => sum + encoded.length, 0);
-    const { gas, bytes, blocks } = this.#limits;
-    return this.#gas <= gas && this.#bytes <= bytes && this.#last - this.#parent < BigInt(blocks);
+    if (!isEmpty(header)) this.#busy++;
+    const { gas, bytes, blocks, busyBlocks } = this.#limits;
+    const hasRoom = this.#gas <= gas && this.#bytes <= bytes && this.#busy <= busyBlocks;
+    return hasRoom && this.#last - this.#parent < BigInt(blocks);
   }
 
   #batch(): Batch {

@@ -1,13 +1,20 @@
-/** What the first leader records before anything else: the sequencers' key, the cap on gas, and a test network's coins. */
+/** What the first leader records before anything else: the sequencers' key, the defaults, and a test network's coins. */
 import { addressOfKey, type Bytes, fromInteger, randomAccounts, toHex } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
 import { encodeCredit, origins } from "../bridge/credits.ts";
 import { recordNames } from "../records/names.ts";
+import { DEFAULT_POLICY, policyChange } from "../records/policy.ts";
 import type { RecordChange, Records } from "../records/records.ts";
 
 const GWEI_IN_COIN = 1_000_000_000n;
 /** EIP-7825's cap. Blocks end between transactions when their time is up, so this bounds how late one can be. */
 const MAX_TRANSACTION_GAS = 2n ** 24n;
+
+export const firstRecords = (key: Bytes): readonly RecordChange[] => [
+  [recordNames.key, key],
+  [recordNames.maxTransactionGas, fromInteger(MAX_TRANSACTION_GAS)],
+  policyChange(DEFAULT_POLICY),
+];
 
 export interface BeginningOptions {
   readonly records: Records;
@@ -34,11 +41,7 @@ export async function sequencersKey(options: BeginningOptions): Promise<Bytes> {
   const key = configuredKey ?? (randomAccounts(1)[0]?.privateKey as Bytes);
   const to = addressOfKey(key);
   const coins = encodeCredit({ origin: origins.beginning, to, gwei: testCoins * GWEI_IN_COIN, source: "" });
-  await record([
-    [recordNames.key, key],
-    [recordNames.maxTransactionGas, fromInteger(MAX_TRANSACTION_GAS)],
-    ...(testCoins > 0n ? [[recordNames.credit(0n), coins] as const] : []),
-  ]);
+  await record([...firstRecords(key), ...(testCoins > 0n ? [[recordNames.credit(0n), coins] as const] : [])]);
   logger.info(configuredKey ? "the rollup begins with the Secret's key" : "the rollup begins with a new key", {
     account: toHex(to),
   });

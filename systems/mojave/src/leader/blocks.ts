@@ -1,12 +1,15 @@
-/** The leader's task that makes a block every second. */
-import { addressOfKey, type Candidate, encodeBlock, hashHeader } from "@coracle/evm";
+/** The leader's task that makes a block every second, and fewer while the rollup is idle. */
+import { addressOfKey, type Block, type Candidate, EMPTY, encodeBlock, hashHeader, toInteger } from "@coracle/evm";
 import { creditsDue } from "../bridge/credits.ts";
+import { Throttle } from "../data/backlog.ts";
+import { templateOf } from "../data/blocks.ts";
 import { messageOf } from "../errors.ts";
 import { recordNames } from "../records/names.ts";
 import type { Sequencer } from "../sequencer/open.ts";
 import { Beat } from "./beat.ts";
 import type { ChainClock } from "./clock.ts";
 import { epochData } from "./epoch.ts";
+import type { Pace } from "./pace.ts";
 import { sealBlock } from "./seal.ts";
 import type { LeaderTask, Term } from "./task.ts";
 import { wait } from "./wait.ts";
@@ -24,27 +27,40 @@ export interface BlockOptions {
   readonly blockMs: number;
   /** Default: this machine's clock. */
   readonly clock?: Pick<ChainClock, "next"> | undefined;
+  /** Default: never idle. */
+  readonly pace?: Pick<Pace, "idleMs"> | undefined;
 }
 
-export function createBlockProducer({ sequencer, blockMs, clock }: BlockOptions): LeaderTask {
+export function createBlockProducer({ sequencer, blockMs, clock, pace }: BlockOptions): LeaderTask {
   const beat = new Beat(sequencer.node.chain);
+  const idleLeftMs = (term: Term) => (pace?.idleMs(term.epoch) ?? 0) - beat.sinceMs;
   return {
     name: "blocks",
     isVital: true,
     async run(term) {
+      const throttle = new Throttle();
       // After a failover, the next block comes when the last leader would have made it.
       for (let due = beat.lastAt + blockMs; !term.signal.aborted; ) {
         const now = performance.now();
         if (now < due) await wait(due - now, term.signal);
         else if (term.records.get(recordNames.pause)) await term.news(blockMs);
+        else if (idleLeftMs(term) > 0 && !hasWork(term, sequencer)) await term.news(Math.max(1, idleLeftMs(term)));
         else {
           due = dueAfter(due, now, blockMs);
-          await produce(term, sequencer, { buildMs: blockMs * BUILD_SHARE, timestamp: await clock?.next() });
+          const maxBytes = Math.min(MOST_BYTES, throttle.allowance(term.records, now));
+          const timestamp = await clock?.next();
+          throttle.spend(await produce(term, sequencer, { buildMs: blockMs * BUILD_SHARE, maxBytes, timestamp }));
         }
       }
     },
   };
 }
+
+/** Whether anybody waits for the next block: a sender, a depositor, or an operator who has ended the batch. */
+const hasWork = ({ records, chain }: Term, { node }: BlockOptions["sequencer"]): boolean =>
+  node.hasPending() ||
+  creditsDue(records).length > 0 ||
+  toInteger(records.get(recordNames.batchWanted) ?? EMPTY) > chain.head.number;
 
 /**
  * When the next block is due. Small delays do not accumulate. Larger ones are not made up for, since that would produce
@@ -53,29 +69,28 @@ export function createBlockProducer({ sequencer, blockMs, clock }: BlockOptions)
 export const dueAfter = (due: number, begunAt: number, blockMs: number): number =>
   (begunAt - due > blockMs / 10 ? begunAt : due) + blockMs;
 
-interface Timing {
+interface Bounds {
   readonly buildMs: number;
+  readonly maxBytes: number;
   readonly timestamp: bigint | undefined;
 }
 
 async function produce(
   term: Term,
   { node, addBlock }: BlockOptions["sequencer"],
-  { buildMs, timestamp }: Timing,
-): Promise<void> {
+  { buildMs, maxBytes, timestamp }: Bounds,
+): Promise<Block> {
   const { chain, records, key, logger } = term;
   const end = performance.now() + buildMs;
   const template = {
     ...(timestamp !== undefined && { timestamp }),
-    coinbase: addressOfKey(key),
-    prevRandao: chain.headHash,
-    extraData: epochData(term.epoch),
+    ...templateOf(chain.headHash, addressOfKey(key), epochData(term.epoch)),
     withdrawals: creditsDue(records),
     isTimeUp: () => performance.now() > end,
   };
   let candidate: Candidate;
   try {
-    candidate = node.build({ ...template, maxBytes: MOST_BYTES });
+    candidate = node.build({ ...template, maxBytes });
   } catch (error) {
     // A single transaction must not stop the chain. Continue with an empty block, and log this so that people
     // investigate.
@@ -89,4 +104,5 @@ async function produce(
     epoch: term.epoch,
     transactions: block.transactions.length,
   });
+  return block;
 }

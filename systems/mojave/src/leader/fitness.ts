@@ -16,7 +16,7 @@ export interface GivenUp {
 export interface Standing {
   readonly id: string;
   readonly height: bigint;
-  /** The time since the last block, or since this term began. */
+  /** The time since the last block, or since this term began, without what an idle leader may wait. */
   readonly sinceBlockMs: number;
   readonly blockMs: number;
   /** Why vital tasks are failing, and for how long. */

@@ -6,6 +6,7 @@ import type { Election } from "@coracle/pod";
 import { recordNames } from "../records/names.ts";
 import { Beat } from "./beat.ts";
 import { decodeGivenUp, encodeGivenUp, judge, noteAfter, type Standing } from "./fitness.ts";
+import type { Pace } from "./pace.ts";
 import type { Failure } from "./supervisor.ts";
 import type { LeaderTask, Term } from "./task.ts";
 import { wait } from "./wait.ts";
@@ -16,6 +17,7 @@ export interface YieldingOptions {
   readonly election: Pick<Election, "stepDown">;
   readonly failures: () => readonly Failure[];
   readonly blockMs: number;
+  readonly pace: Pick<Pace, "idleMs">;
   /** The time between two checks. Default: 1 s. */
   readonly lookMs?: number;
   /** The monotonic clock, in milliseconds. */
@@ -43,7 +45,7 @@ export function createYielding(options: YieldingOptions): LeaderTask {
       let lastReason: string | undefined;
       try {
         for (; !term.signal.aborted; await wait(lookMs, term.signal)) {
-          const standing = standingOf(options, term, beat.sinceMs);
+          const standing = standingOf(options, term, beat.sinceMs - options.pace.idleMs(term.epoch));
           const verdict = judge(standing);
           if (verdict.isFit) lastReason = undefined;
           else if (verdict.to !== undefined) await giveUp(options, term, standing, verdict.reason, verdict.to);

@@ -29,8 +29,10 @@ import { OtherBranch, SealedChain } from "./blocks.ts";
 import { followFinality } from "./finality.ts";
 import { Follower, type FollowOptions } from "./follow.ts";
 import { Forwarder, type ForwardOptions } from "./forward.ts";
+import type { BitcoinFollower } from "./from-bitcoin.ts";
 import { lagOf } from "./lag.ts";
 import { type Source, Sources } from "./sources.ts";
+import { MinimumTip } from "./tip.ts";
 import { followWaiting } from "./waiting.ts";
 
 export interface NodeOptions
@@ -41,6 +43,8 @@ export interface NodeOptions
   readonly network: Network;
   /** Sequencers, or other nodes. */
   readonly bootnodes: readonly FeedPlace[];
+  /** Takes the blocks from Bitcoin instead. */
+  readonly fromBitcoin?: ((node: ChainNode, records: RecordStore) => BitcoinFollower) | undefined;
   /** The sequencers' account. Undefined: the account that sealed the first block is remembered. */
   readonly sealer?: Address | undefined;
   /** How many of the newest blocks to keep. Default: all. */
@@ -54,6 +58,7 @@ export interface NodeOptions
 export const chainDirIn = (dir: string): string => join(dir, "chain");
 
 const RECENT_STATES = 128;
+const READ_ONLY = "this node follows Bitcoin alone, and reaches no sequencer. Send the transaction to another node";
 
 function historyOf({ isArchive, retainedBlocks }: NodeOptions): number | undefined {
   if (isArchive === undefined) return undefined;
@@ -72,6 +77,8 @@ export async function openNode(options: NodeOptions): Promise<MojaveNode> {
     queue,
     keepFrom,
     history: historyOf(options),
+    // Each block from Bitcoin is settled when it comes.
+    ...(options.fromBitcoin && { finalityDistance: 0n }),
   });
   const { limit, oldest } = chain.stateHistory;
   options.logger.info("states are kept", { oldest: `${oldest}`, limit: Number.isFinite(limit) ? limit : "all" });
@@ -87,6 +94,8 @@ export class MojaveNode {
   readonly #sources: Sources;
   readonly #following = new Set<Promise<void>>();
   readonly #forwarder: Forwarder;
+  readonly #tip = new MinimumTip();
+  readonly #fromBitcoin: BitcoinFollower | undefined;
   #running: Promise<unknown> = Promise.resolve();
 
   constructor(options: NodeOptions, chain: Chain, records: RecordStore) {
@@ -105,6 +114,7 @@ export class MojaveNode {
     });
     // Use only sources with valid blocks: others would accept transactions too.
     this.#forwarder = new Forwarder({ ...options, clients: () => this.sources.map(({ client }) => client) });
+    this.#fromBitcoin = options.fromBitcoin?.(this.node, records);
   }
 
   /** The sources that answer with valid blocks. */
@@ -126,6 +136,7 @@ export class MojaveNode {
 
   /** Why the node does not follow the chain. Undefined if it does. */
   get lag(): string | undefined {
+    if (this.#fromBitcoin) return this.#fromBitcoin.lag;
     const { number: height, timestamp } = this.node.chain.head;
     const { highest } = this;
     const hasOtherBranch = this.#sources.all.some(({ failure }) => failure instanceof OtherBranch);
@@ -143,6 +154,7 @@ export class MojaveNode {
       dir: chainDirIn(this.#options.dir),
       records: this.#records,
       epoch: () => epochOf(chain.head),
+      minimumTip: () => this.#tip.value,
       submit: (raw) => Promise.all(raw.map((each) => this.#submit(each))),
       subscribe: (listener) => chain.subscribe(listener),
     };
@@ -158,7 +170,7 @@ export class MojaveNode {
     };
     return {
       ...service,
-      pool: { ...service.pool, add },
+      pool: { ...service.pool, add, minimumTip: async () => this.#tip.value },
       network: { peerCount: async () => this.sources.length, syncing: async () => this.#progress },
       subscribe: tellingLag(service.subscribe, () => this.lag),
     };
@@ -166,7 +178,7 @@ export class MojaveNode {
 
   /** Follows the chain until the signal aborts. */
   async run(signal: AbortSignal): Promise<void> {
-    const running = this.#follow(signal);
+    const running = this.#fromBitcoin?.run(signal) ?? this.#follow(signal);
     this.#running = running;
     await running;
   }
@@ -174,7 +186,9 @@ export class MojaveNode {
   async #follow(signal: AbortSignal): Promise<void> {
     const { seals } = await begin({ ...this.#options, chain: this.node.chain, records: this.#records }, signal);
     this.#blocks.resume();
-    await Promise.all([seals, this.#sources.run(signal), followFinality(this.node.chain, () => this.sources, signal)]);
+    const sources = () => this.sources;
+    const asking = [followFinality(this.node.chain, sources, signal), this.#tip.follow(sources, signal)];
+    await Promise.all([seals, this.#sources.run(signal), ...asking]);
     await Promise.all(this.#following);
   }
 
@@ -194,6 +208,7 @@ export class MojaveNode {
   }
 
   async #submit(raw: Bytes, sender?: Address): Promise<Submitted> {
+    if (this.#fromBitcoin) return { error: { code: -32000, message: READ_ONLY } };
     const submitted = await this.#forwarder.submit(raw);
     if ("hash" in submitted) this.#keep(raw, sender);
     return submitted;

@@ -3,6 +3,7 @@ import { type Address, backendSource, fromHex, type RpcServer, serveRpc } from "
 import {
   createLogger,
   type HealthServer,
+  type Logger,
   type LogLevel,
   listenHost,
   type Phase,
@@ -10,6 +11,7 @@ import {
   runPod,
   serveHealth,
 } from "@coracle/pod";
+import { bitcoinAddress } from "../bitcoin/access.ts";
 import { rpcLimits } from "../cli/rpc-options.ts";
 import { MojaveError } from "../errors.ts";
 import { type FeedServer, serveFeed } from "../feed/serve.ts";
@@ -18,7 +20,7 @@ import { parseBootnodes } from "./bootnodes.ts";
 import { keepPeers, knownPeers } from "./config-file.ts";
 import { jwtSecret } from "./jwt-secret.ts";
 import { registerCalls, registerMetrics } from "./metrics.ts";
-import { chainDirIn, type MojaveNode, openNode } from "./open.ts";
+import { chainDirIn, type MojaveNode, type NodeOptions, openNode } from "./open.ts";
 import type { NodeSettings } from "./settings.ts";
 
 /** Kubernetes gives pods 60 s to stop. */
@@ -33,18 +35,19 @@ export async function runNode(settings: NodeSettings, notes: readonly string[]):
   });
   for (const note of notes) logger.warn(note);
   const { datadir: dir } = settings;
-  const peers = settings.bootnodes.length > 0 ? settings.bootnodes : await knownPeers(dir);
-  const bootnodes = parseBootnodes(peers);
-  if (bootnodes.length === 0)
-    throw new MojaveError("usage", "A node must follow others: set --bootnodes, such as 127.0.0.1:30305.");
   const sealer = addressOf(settings["sequencer.address"]);
+  const fromBitcoin = settings.fromBitcoin ? await bitcoinFollower(settings, sealer, logger) : undefined;
+  const peers = fromBitcoin || settings.bootnodes.length > 0 ? settings.bootnodes : await knownPeers(dir);
+  const bootnodes = parseBootnodes(peers);
+  if (bootnodes.length === 0 && !fromBitcoin)
+    throw new MojaveError("usage", "A node must follow others: set --bootnodes, such as 127.0.0.1:30305.");
   const network = await readNetwork(settings.network);
   const host = inKubernetes ? listenHost() : "127.0.0.1";
   const health = await serveHealth({ host: settings["health.addr"] ?? host, port: settings["health.port"] });
   health.hold("starting");
   const { minRetainBlocks: retainedBlocks, archive: isArchive } = settings;
-  const node = await openNode({ dir, network, bootnodes, sealer, retainedBlocks, isArchive, logger });
-  await keepPeers(dir, peers);
+  const node = await openNode({ dir, network, bootnodes, fromBitcoin, sealer, retainedBlocks, isArchive, logger });
+  if (!fromBitcoin) await keepPeers(dir, peers);
   tellOf(node, health);
   let rpc: RpcServer | undefined;
   let feed: FeedServer | undefined;
@@ -67,7 +70,8 @@ export async function runNode(settings: NodeSettings, notes: readonly string[]):
     logger.info("JSON-RPC is served", { http: rpc.http, authrpc: rpc.ws });
   };
   const startFeed = async () => {
-    if (!settings["p2p.enabled"]) return;
+    // Blocks from Bitcoin lack the seals by which other nodes would accept them.
+    if (!settings["p2p.enabled"] || fromBitcoin) return;
     feed = await serveFeed(node.feed, { host: settings["p2p.addr"] ?? host, port: settings["p2p.port"], logger });
     logger.info("other nodes can follow", { port: feed.port });
   };
@@ -79,6 +83,24 @@ export async function runNode(settings: NodeSettings, notes: readonly string[]):
     { name: "json-rpc", start: startRpc, stop: () => rpc?.stop() },
   ];
   await runPod({ logger, health, graceMs: GRACE_MS, phases });
+}
+
+async function bitcoinFollower(
+  settings: NodeSettings,
+  sealer: Address | undefined,
+  logger: Logger,
+): Promise<NodeOptions["fromBitcoin"]> {
+  const address = bitcoinAddress(settings);
+  if (!address)
+    throw new MojaveError("usage", "--from-bitcoin needs a Bitcoin node: set --bitcoin.url, or BITCOIN_URL.");
+  if (settings.bootnodes.length > 0)
+    throw new MojaveError("usage", "A node follows either Bitcoin or others: leave out --from-bitcoin or --bootnodes.");
+  const { "bitcoin.confirmations": confirmations, fromHeight } = settings;
+  // Other nodes do not need the code that reads Bitcoin.
+  const { connectBitcoin } = await import("../bitcoin/client.ts");
+  const { BitcoinFollower } = await import("./from-bitcoin.ts");
+  const options = { bitcoin: connectBitcoin(address), confirmations, fromHeight, sealer, logger };
+  return (node, records) => new BitcoinFollower({ ...options, node, records });
 }
 
 function tellOf(node: MojaveNode, health: HealthServer): void {

@@ -1,19 +1,23 @@
 /** All settings of `mojave-node`. */
 
+import { BITCOIN_OPTIONS, type BitcoinSettings, FROM_HEIGHT } from "../bitcoin/access.ts";
 import { defaultDir } from "../cli/data-dir.ts";
-import { boolean, host, type OptionRow, port } from "../cli/options.ts";
+import { boolean, host, integer, type OptionRow, port } from "../cli/options.ts";
 import { MIN_RETAIN_BLOCKS } from "../cli/retention-option.ts";
 import { namespaces, RPC_OPTIONS, type RpcSettings } from "../cli/rpc-options.ts";
 
 const DEVP2P = "blocks come over the feed, not over Ethereum's network";
 
 /** The result of commander's `opts()`. */
-export interface NodeSettings extends RpcSettings {
+export interface NodeSettings extends RpcSettings, BitcoinSettings {
   readonly datadir: string;
   readonly network: string;
   readonly minRetainBlocks: number;
   readonly archive?: boolean;
   readonly bootnodes: readonly string[];
+  readonly fromBitcoin?: boolean;
+  readonly fromHeight?: number;
+  readonly "bitcoin.confirmations": number;
   readonly "sequencer.address"?: string;
   readonly "http.addr"?: string;
   readonly "http.port": number;
@@ -50,6 +54,19 @@ export const NODE_OPTIONS: readonly OptionRow[] = [
     env: "ETHREX_BOOTNODES",
     help: "sequencers and nodes to follow: enode URLs, or HOST:PORT with their --p2p.port",
     default: [],
+  },
+  {
+    flags: "--from-bitcoin",
+    help: "follow no other node, but execute the blocks that are on Bitcoin; the next five options are for this",
+  },
+  ...BITCOIN_OPTIONS,
+  FROM_HEIGHT,
+  {
+    flags: "--bitcoin.confirmations <blocks>",
+    env: "BITCOIN_CONFIRMATIONS",
+    help: "how many confirmations a commitment needs before its blocks are executed",
+    default: 6,
+    parse: integer(1, 144),
   },
   {
     flags: "--sequencer.address <account>",

@@ -3,6 +3,7 @@
  */
 import { addressOfKey, type Chain, fromHex, type Hash, signTransaction, toHex } from "@coracle/evm";
 import { oneByOne } from "@coracle/pod";
+import { suggestedTip } from "../data/fees.ts";
 import { MojaveError } from "../errors.ts";
 import { wait } from "../leader/wait.ts";
 import { recordNames } from "../records/names.ts";
@@ -38,9 +39,10 @@ export async function pay({ node, records, service }: Sources, to = "", coins = 
     );
   const { chain } = node;
   const from = addressOfKey(key);
+  const tip = TIP + suggestedTip(records);
   const fees = {
-    maxPriorityFeePerGas: TIP,
-    maxFeePerGas: 2n * (chain.head.baseFeePerGas ?? 0n) + TIP,
+    maxPriorityFeePerGas: tip,
+    maxFeePerGas: 2n * (chain.head.baseFeePerGas ?? 0n) + tip,
     gasLimit: GAS_LIMIT,
   };
   const rest = { data: new Uint8Array(), accessList: [] };

@@ -10,6 +10,7 @@ import { epochOf } from "../leader/epoch.ts";
 import type { Failure } from "../leader/supervisor.ts";
 import { lastNumber, recordNames } from "../records/names.ts";
 import type { Sequencer } from "../sequencer/open.ts";
+import { lastCommitted } from "../settlement/status.ts";
 
 export interface SequencerStatus {
   readonly id: string;
@@ -24,6 +25,8 @@ export interface SequencerStatus {
   readonly blockEpoch: number;
   /** How long ago the newest block arrived here, such as `1 s`. */
   readonly blockAge: string;
+  /** Whether the last blocks were all empty, so that blocks and commitments may come less often. */
+  readonly isIdle: boolean;
   /** The number of waiting transactions. */
   readonly pool: number;
   /** The numbers of the last batch, the last proven one, and so on. */
@@ -40,7 +43,7 @@ export interface SequencerStatus {
 }
 
 export interface StatusSources {
-  readonly sequencer: Pick<Sequencer, "id" | "log" | "node" | "records">;
+  readonly sequencer: Pick<Sequencer, "id" | "log" | "node" | "records" | "pace">;
   readonly failures: () => readonly Failure[];
   /** The time since the last block came, or else since the start. */
   readonly sinceBlockMs: () => number;
@@ -54,11 +57,13 @@ export function statusOf({ sequencer, failures, sinceBlockMs, blockMs }: StatusS
   const { role, primary, epoch, inSync, blocked } = log.status();
   const pause = records.get(recordNames.pause);
   const unsettled = records.get(recordNames.settlementProblem);
+  const throttled = records.get(recordNames.throttled);
   const bridge = bridgeHealth({ records, rollup: rollupOf(node.chain) });
   const failed = failures().flatMap(({ task, reason }) => (task === "bridge" ? [reason] : []));
   const { head, headHash } = node.chain;
   const ageMs = sinceBlockMs();
-  const isLate = !pause && ageMs > BLOCKS_MISSED * blockMs;
+  const idleMs = sequencer.pace.idleMs(epoch);
+  const isLate = !pause && ageMs - idleMs > BLOCKS_MISSED * blockMs;
   return {
     id,
     role: role === "primary" ? "leader" : "standby",
@@ -68,10 +73,11 @@ export function statusOf({ sequencer, failures, sinceBlockMs, blockMs }: StatusS
     hash: toHex(headHash),
     blockEpoch: epochOf(head),
     blockAge: secondsOf(ageMs),
+    isIdle: sequencer.pace.isIdle(epoch),
     pool: node.pool.size.all,
     batches: lastNumber(records, "batch"),
     proven: lastNumber(records, "proof"),
-    committed: lastNumber(records, "commitment"),
+    committed: lastCommitted(records),
     inSync,
     ...(pause && { paused: Buffer.from(pause).toString() }),
     bridge: { ...bridge, problems: [...bridge.problems, ...failed] },
@@ -80,6 +86,7 @@ export function statusOf({ sequencer, failures, sinceBlockMs, blockMs }: StatusS
       ...(role !== "primary" || blocked === undefined ? [] : [blocked]),
       ...(isLate ? [`no block for ${secondsOf(ageMs)}`] : []),
       ...(unsettled ? [`commitments wait: ${Buffer.from(unsettled)}`] : []),
+      ...(throttled ? [Buffer.from(throttled).toString()] : []),
       ...bridge.problems,
       ...failures().map(({ task, reason }) => `${task}: ${reason}`),
     ],

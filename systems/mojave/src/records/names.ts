@@ -14,6 +14,8 @@ export const recordNames = {
   key: "key",
   /** The cap on a transaction's gas, recorded with the key. Rollups that began before there was one lack it. */
   maxTransactionGas: "max-transaction-gas",
+  /** The settings of the whole rollup (`records/policy.ts`). */
+  policy: "policy",
   /** Why an operator has paused the sequencer, in UTF-8. Exists only while it is paused. */
   pause: "pause",
   /** The leaders that could not do their work (`leader/fitness.ts`). */
@@ -80,6 +82,12 @@ export const recordNames = {
   testCoins: "test-coins",
   /** A batch's transactions on Bitcoin, by the number of the batch. Written by the committer. */
   commitment: numbered("commitment"),
+  /** The transactions of a commitment to a span, or of a piece of its data, by their position among those. */
+  post: numbered("post"),
+  /** Why the blocks are small, in UTF-8. Exists only while Bitcoin can't keep up (`data/backlog.ts`). */
+  throttled: "throttled",
+  /** The lowest tip that the leader accepts, in wei (`data/fees.ts`). Exists only if there is one. */
+  minimumTip: "minimum-tip",
   /** What the committer has seen on Bitcoin (`settlement/ledger.ts`). */
   settlement: "settlement",
   /** What prevents the committer from committing, in UTF-8. Exists only while there is such a problem. */

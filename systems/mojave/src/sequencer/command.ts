@@ -14,8 +14,11 @@ export type Command =
  * commands only once all sequencers know them.
  */
 export const COMMANDS_VERSION = 1;
-/** What a sequencer tells its leader. From 2 on, it can take over payouts that have markers, merges and raised fees. */
-export const SEQUENCER_VERSION = 2;
+/**
+ * What a sequencer tells its leader. From 2 on, it can take over payouts that have markers, merges and raised fees. From
+ * 3 on, it follows the rollup's policy, and knows commitments to several batches.
+ */
+export const SEQUENCER_VERSION = 3;
 
 const KINDS = ["transactions", "block", "records"] as const;
 

@@ -2,6 +2,7 @@
 import { isIPv6 } from "node:net";
 import type { LogMetrics } from "@coracle/lease-log";
 import type { Logger, Phase } from "@coracle/pod";
+import { batchLimits } from "../leader/batches.ts";
 import type { Network } from "../network/network.ts";
 import { watchDisk } from "./disk.ts";
 import { forwardTo, timesOf } from "./methods.ts";
@@ -46,6 +47,7 @@ export async function openMember({ settings, network, host, metrics, logger }: M
     ...around,
     ...{ dir, host, replicationPort, minInSync, fastFailover, network, logger },
     retainedBlocks: settings.minRetainBlocks,
+    batchBlocks: batchLimits(settings.batch_time, settings.block_time).blocks,
     maxTransactionGas: settings.maxTransactionGas,
     peers: known?.directory,
     tls: membersTls ? undefined : false,

@@ -5,9 +5,10 @@ import { Counter, Gauge, Histogram } from "prom-client";
 import { blocksBehind } from "../leader/batches.ts";
 import type { Beat } from "../leader/beat.ts";
 import { lastNumber, recordNames } from "../records/names.ts";
+import { lastCommitted } from "../settlement/status.ts";
 import type { Sequencer } from "./open.ts";
 
-interface Observed extends Pick<Sequencer, "log" | "node" | "records"> {
+interface Observed extends Pick<Sequencer, "log" | "node" | "records" | "pace"> {
   readonly beat: Pick<Beat, "sinceMs">;
 }
 
@@ -20,9 +21,19 @@ const GAUGES: readonly (readonly [string, string, (observed: Observed) => number
   ["block_age_seconds", "Since the newest block came here", ({ beat }) => beat.sinceMs / 1000],
   ["pool_transactions", "Transactions that wait", ({ node }) => node.pool.size.all],
   ["is_paused", "1 while an operator has paused the blocks", ({ records }) => (records.get(recordNames.pause) ? 1 : 0)],
+  [
+    "is_throttled",
+    "1 while blocks are small because Bitcoin can't keep up",
+    ({ records }) => (records.get(recordNames.throttled) ? 1 : 0),
+  ],
   ["batches", "Number of the last batch", ({ records }) => lastNumber(records, "batch")],
   ["proven_batches", "Number of the last one with a proof", ({ records }) => lastNumber(records, "proof")],
-  ["committed_batches", "Number of the last one for Bitcoin", ({ records }) => lastNumber(records, "commitment")],
+  ["committed_batches", "Number of the last one for Bitcoin", ({ records }) => lastCommitted(records)],
+  [
+    "is_idle",
+    "1 while the last blocks were all empty, so that blocks and commitments come less often",
+    ({ pace, log }) => (pace.isIdle(log.status().epoch) ? 1 : 0),
+  ],
   [
     "unbatched_blocks",
     "Blocks that are in no batch yet",

@@ -22,8 +22,11 @@ import {
 import { type Logger, privateFolder } from "@coracle/pod";
 import { withTransfers } from "../bridge/methods.ts";
 import { rollupOf } from "../bridge/rollup.ts";
+import { suggestedTip } from "../data/fees.ts";
 import { MojaveError } from "../errors.ts";
 import type { FeedSource, Submitted } from "../feed/source.ts";
+import { MAX_BUSY_BLOCKS } from "../leader/batches.ts";
+import { Pace } from "../leader/pace.ts";
 import type { Network } from "../network/network.ts";
 import type { RecordStore } from "../records/records.ts";
 import { openRecords } from "../records/store.ts";
@@ -51,6 +54,8 @@ export interface SequencerOptions
   readonly replicationPort: number;
   /** How many of the newest blocks to keep at least. Default: all. */
   readonly retainedBlocks?: number | undefined;
+  /** The most blocks in a batch. Default: 256. */
+  readonly batchBlocks?: number | undefined;
   readonly pool?: Partial<PoolLimits>;
   /** Whether the data may be lost when the machine stops, as in tests. */
   readonly isTemporary?: boolean;
@@ -63,6 +68,7 @@ export interface Sequencer {
   readonly records: RecordStore;
   readonly log: OpenReplicatedLog;
   readonly state: SequencerState;
+  readonly pace: Pace;
   /** The functions behind JSON-RPC. */
   readonly service: NodeService;
   /** What this sequencer offers to nodes. */
@@ -78,10 +84,10 @@ export interface Sequencer {
 const NOBODY: PeerDirectory = { peers: () => [], subscribe: () => () => undefined };
 
 /**
- * The number of blocks whose state is kept. A proof needs the state before its batch, some time after the batch is
- * complete.
+ * A proof needs the state before its batch, some time after the batch is complete. So the states of a batch's blocks are
+ * kept, and this many more.
  */
-const KEPT_STATES = 1000;
+const SPARE_STATES = 744;
 
 /** The chain's folder in `dir`. */
 export const chainDirIn = (dir: string): string => join(dir, "chain");
@@ -101,7 +107,7 @@ export async function openSequencer(options: SequencerOptions): Promise<Sequence
   const chain = await openChain({
     dir: chainDir,
     genesis,
-    history: KEPT_STATES,
+    history: (options.batchBlocks ?? MAX_BUSY_BLOCKS) + SPARE_STATES,
     isTemporary,
     queue,
     keepFrom,
@@ -149,6 +155,7 @@ export async function openSequencer(options: SequencerOptions): Promise<Sequence
       records,
       log,
       state,
+      pace: new Pace(chain, records),
       service: serviceOf(node, submission, records),
       feed: {
         chain,
@@ -156,6 +163,7 @@ export async function openSequencer(options: SequencerOptions): Promise<Sequence
         dir: chainDir,
         records,
         epoch: () => log.status().epoch,
+        minimumTip: () => suggestedTip(records),
         submit: (raw) => submission.submit(raw),
         subscribe: (listener) => chain.subscribe(listener),
       },
@@ -182,5 +190,5 @@ function serviceOf(node: ChainNode, submission: Submission, records: RecordStore
     throw Object.assign(new MojaveError("refused", submitted?.error.message ?? ""), submitted?.error);
   };
   const extension = withTransfers(submissionMethods(submission), { records, rollup: rollupOf(node.chain) });
-  return { ...service, pool: { ...service.pool, add }, extension };
+  return { ...service, pool: { ...service.pool, add, minimumTip: async () => suggestedTip(records) }, extension };
 }

@@ -1,11 +1,13 @@
-/** Decides which blocks a sequencer with `--min-retain-blocks` may delete: those that no proof and no payout needs. */
+/** Decides which blocks a sequencer with `--min-retain-blocks` may delete: those that no proof, commitment or payout needs. */
 import type { Chain } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
 import { batchOf } from "../batch/batch.ts";
 import { lastProven } from "../batch/proof.ts";
 import { firstNeededHeight } from "../bridge/progress.ts";
+import { firstUnpublished, isPublishing } from "../data/backlog.ts";
 import { messageOf } from "../errors.ts";
 import type { Records } from "../records/records.ts";
+import { settledHeight } from "../settlement/status.ts";
 import type { Checkpoints } from "./checkpoints.ts";
 
 export interface RetentionOptions {
@@ -37,7 +39,10 @@ export class Retention {
     if (newest === base && head - base >= blocks / 2n && head - this.#triedAt >= blocks / 100n) this.#make(head, base);
     const wanted = head - blocks + 1n;
     if (wanted <= 1n) return 0n;
-    return [wanted, base, firstNeededHeight(records, chain.state) ?? head].reduce((a, b) => (a < b ? a : b));
+    const unpublished = isPublishing(records) ? firstUnpublished(records, settledHeight(records) ?? 0n) : head;
+    return [wanted, base, unpublished, firstNeededHeight(records, chain.state) ?? head].reduce((a, b) =>
+      a < b ? a : b,
+    );
   }
 
   async stop(): Promise<void> {

@@ -10,6 +10,8 @@ import { SETTLEMENT_OPTIONS, type SettlementSettings } from "../settlement/setti
 const HOUR_MS = 3_600_000;
 /** Ethereum's timestamps are whole seconds and must increase, so blocks are at least a second apart. */
 const LEAST_BLOCK_MS = 1000;
+/** The alert for a rollup that stands still allows 30 s. */
+const MAX_IDLE_BLOCK_MS = 25_000;
 const DEVP2P = "blocks travel from sequencers and nodes over the feed, not over Ethereum's network";
 
 /** The result of commander's `opts()`. */
@@ -18,6 +20,8 @@ export interface SequencerSettings extends BitcoinSettings, RpcSettings, Settlem
   readonly network: string;
   readonly block_time: number;
   readonly batch_time: number;
+  readonly "idle.blockTime"?: number;
+  readonly "idle.commitTime"?: number;
   readonly minRetainBlocks: number;
   readonly maxTransactionGas?: number;
   readonly minInSync: number;
@@ -60,6 +64,18 @@ export const SEQUENCER_OPTIONS: readonly OptionRow[] = [
     parse: integer(LEAST_BLOCK_MS, HOUR_MS),
   },
   { flags: "--batch_time <ms>", help: "milliseconds between batches", default: 100_000, parse: integer(1000, HOUR_MS) },
+  {
+    flags: "--idle.block-time <ms>",
+    env: "IDLE_BLOCK_TIME",
+    help: "milliseconds between empty blocks after 300 of them; 0: as --block_time (default: as the rollup has it; a new one 15000)",
+    parse: integer(0, MAX_IDLE_BLOCK_MS),
+  },
+  {
+    flags: "--idle.commit-time <ms>",
+    env: "IDLE_COMMIT_TIME",
+    help: "milliseconds between commitments of such blocks; 0: with every batch (default: as the rollup has it; a new one 3600000)",
+    parse: integer(0, 24 * HOUR_MS),
+  },
   MIN_RETAIN_BLOCKS,
   {
     flags: "--max-transaction-gas <gas>",

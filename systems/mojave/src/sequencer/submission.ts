@@ -15,6 +15,7 @@ import {
 import type { ReplicatedLog } from "@coracle/lease-log";
 import { hasContract } from "../bridge/fitness.ts";
 import { WITHDRAWALS_ADDRESS } from "../bridge/withdrawals.ts";
+import { requireTip } from "../data/fees.ts";
 import { codeOf, MojaveError, messageOf } from "../errors.ts";
 import type { Submitted } from "../feed/source.ts";
 import { recordNames } from "../records/names.ts";
@@ -88,7 +89,8 @@ export class Submission {
   }
 
   /** Only the leader checks this, so sequencers of any version and with any setting apply the same log. */
-  readonly #admit = ({ gasLimit, to, value }: Transaction): void => {
+  readonly #admit = (transaction: Transaction): void => {
+    const { gasLimit, to, value } = transaction;
     const { node, records, maxTransactionGas } = this.#options;
     const cap = BigInt(maxTransactionGas ?? toInteger(records.get(recordNames.maxTransactionGas) ?? EMPTY));
     if (cap > 0n && gasLimit > cap) throw new PoolError("GAS_LIMIT_TOO_HIGH", `cap ${cap}, tx ${gasLimit}`);
@@ -97,6 +99,7 @@ export class Submission {
         "invalid-transaction",
         "This rollup has no contract for withdrawals: the coins would be lost.",
       );
+    requireTip(records, transaction, node.poolHead.baseFee);
   };
 
   async #once(raw: readonly Bytes[], senders: Senders): Promise<readonly Submitted[]> {

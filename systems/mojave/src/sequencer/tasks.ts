@@ -4,9 +4,12 @@ import { bitcoinAddress } from "../bitcoin/access.ts";
 import { connectBitcoin } from "../bitcoin/client.ts";
 import { createTestCoins } from "../bitcoin/test-coins.ts";
 import { createBridge } from "../bridge/task.ts";
-import { createBatchProducer } from "../leader/batches.ts";
+import { createBacklogTask } from "../data/backlog.ts";
+import { createDataFeeTask } from "../data/fees.ts";
+import { batchLimits, createBatchProducer } from "../leader/batches.ts";
 import { createBlockProducer } from "../leader/blocks.ts";
 import { ChainClock } from "../leader/clock.ts";
+import { createPolicyTask } from "../leader/policy.ts";
 import type { LeaderTask } from "../leader/task.ts";
 import { createYielding, type YieldingOptions } from "../leader/yielding.ts";
 import { hasGenesisCoins, type Network } from "../network/network.ts";
@@ -31,8 +34,8 @@ export function leaderTasks(sources: TaskSources): readonly LeaderTask[] {
   const { block_time: blockMs, batch_time: batchMs, datadir: dir, "prover.address": provers } = settings;
   const clock = new ChainClock({ chain: sequencer.node.chain, others: times, logger });
   return [
-    createBlockProducer({ sequencer, blockMs, clock }),
-    createBatchProducer({ batchMs }),
+    createBlockProducer({ sequencer, blockMs, clock, pace: sequencer.pace }),
+    createBatchProducer({ batchMs, limits: batchLimits(batchMs, blockMs) }),
     createYielding({ ...sequencer, election, failures, blockMs }),
     proofTask({
       provers,
@@ -42,7 +45,26 @@ export function leaderTasks(sources: TaskSources): readonly LeaderTask[] {
       checkpoints: sequencer.state.checkpoints,
       network,
     }),
+    ...policyTasks(sources),
     ...bitcoinTasks(sources),
+  ];
+}
+
+/** These also run without a Bitcoin node, so that no fee and no slowness stay from a time with one. */
+function policyTasks({ sequencer, settings }: TaskSources): readonly LeaderTask[] {
+  const { "idle.blockTime": idleBlockMs, "idle.commitTime": idleCommitMs, "bitcoin.data": dataFrom } = settings;
+  const address = bitcoinAddress(settings);
+  return [
+    createPolicyTask({
+      wanted: { idleBlockMs, idleCommitMs, dataFrom },
+      hasOlderStandby: () => sequencer.log.commandsVersion() < SEQUENCER_VERSION,
+    }),
+    createBacklogTask({ maxBytes: address ? settings["bitcoin.maxBacklog"] : Number.POSITIVE_INFINITY }),
+    createDataFeeTask({
+      bitcoin: address && connectBitcoin(address),
+      percent: settings.dataFeePercent,
+      maxFeeRate: settings["bitcoin.maxFeeRate"],
+    }),
   ];
 }
 

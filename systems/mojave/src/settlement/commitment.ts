@@ -1,12 +1,15 @@
 /**
- * The commitment to a batch on Bitcoin: a script in the witness of the reveal transaction. The script requires a
+ * A commitment on Bitcoin: a script in the witness of the reveal transaction. The script requires a
  * signature by the committer's key. After that, in a branch that never runs, it has the word `mojave` and the data in
  * pieces of up to 520 bytes:
  *
  *     <key> OP_CHECKSIG OP_0 OP_IF "mojave" <piece> ... OP_ENDIF
  *
- * The data is [content, seal] in RLP, where the content is [chain id, batch, proof]. The seal is the sequencers'
- * signature of the content and the key. So nobody can publish a copy as if it came from the sequencers.
+ * The data is [content, seal] in RLP. The seal is the sequencers' signature of the content and the key. So nobody can
+ * publish a copy as if it came from the sequencers. The content has one of two forms:
+ *
+ *     [chain id, batch, proof]                                               one batch
+ *     [chain id, [batch, proof, after, first, parent hash, [part?]]]         a span of batches
  */
 import {
   type Address,
@@ -19,6 +22,7 @@ import {
   type Rlp,
   recoverAddress,
   sign,
+  toCanonicalInteger,
   toInteger,
   toWord,
 } from "@coracle/evm";
@@ -28,10 +32,36 @@ import { MojaveError } from "../errors.ts";
 
 export interface Commitment {
   readonly chainId: bigint;
+  /** The last batch. Its hash leads to all blocks before it. */
   readonly batch: Batch;
-  /** The proof as the prover returned it. */
+  /** Its proof, as the prover returned it. */
   readonly proof: Bytes;
+  /** Undefined in the form for one batch. */
+  readonly span?: Span;
 }
+
+export interface Span {
+  /** The number of the batch before the first; 0 at the rollup's beginning. */
+  readonly after: bigint;
+  /** The height of the first block, and the hash of the one before it. */
+  readonly first: bigint;
+  readonly parentHash: Hash;
+  /** Undefined if the blocks' data is not published. */
+  readonly part?: Part;
+}
+
+/** The blocks' data may need several reveals. Each has the whole commitment, which counts once the last is there. */
+export interface Part {
+  /** The hash of the data of all parts (`data/payload.ts`). */
+  readonly id: Hash;
+  /** Counted from 0. */
+  readonly index: number;
+  readonly count: number;
+  readonly data: Bytes;
+}
+
+export const spanOf = ({ span, batch }: Commitment): Span =>
+  span ?? { after: batch.number - 1n, first: batch.first, parentHash: batch.parentHash };
 
 export interface FoundCommitment extends Commitment {
   /** The account that sealed it. */
@@ -42,6 +72,9 @@ export const MARKER: Bytes = Buffer.from("mojave");
 const PIECE_BYTES = 520;
 /** Nodes relay transactions of up to 100,000 virtual bytes, and a byte in a witness counts as a quarter of one. */
 const MOST_BYTES = 380_000;
+const MAX_SCRIPT_BYTES = 400_000;
+const MAX_PARTS = 256;
+const RLP_LIMITS = { maxDepth: 3, maxItems: 16 };
 
 const sealed = (content: Bytes, key: Bytes): Hash =>
   keccak256(encodeRlp([Buffer.from("mojave commitment"), key, content]));
@@ -50,8 +83,9 @@ const sealed = (content: Bytes, key: Bytes): Hash =>
  * `key` is the committer's public key, and `sequencersKey` is the private one. Throws `invalid` if the proof is too
  * large for Bitcoin.
  */
-export function commitmentScript({ chainId, batch, proof }: Commitment, key: Bytes, sequencersKey: Bytes): Bytes {
-  const content = encodeRlp([chainId, encodeBatch(batch), proof]);
+export function commitmentScript(commitment: Commitment, key: Bytes, sequencersKey: Bytes): Bytes {
+  const { batch } = commitment;
+  const content = contentOf(commitment);
   const { r, s, yParity } = sign(sealed(content, key), sequencersKey);
   const data = encodeRlp([content, concat(toWord(r), toWord(s), Uint8Array.of(yParity))]);
   if (data.length > MOST_BYTES)
@@ -62,11 +96,22 @@ export function commitmentScript({ chainId, batch, proof }: Commitment, key: Byt
   return Script.encode([key, "CHECKSIG", 0, "IF", MARKER, ...pieces, "ENDIF"]);
 }
 
+function contentOf({ chainId, batch, proof, span }: Commitment): Bytes {
+  if (!span) return encodeRlp([chainId, encodeBatch(batch), proof]);
+  const { after, first, parentHash, part } = span;
+  const data = part ? [part.id, part.index, part.count, part.data] : [];
+  return encodeRlp([chainId, [encodeBatch(batch), proof, after, first, parentHash, data]]);
+}
+
 /** The commitment that an input reveals. Undefined if it reveals none, whatever it contains. */
 export function commitmentIn(witness: readonly Bytes[]): FoundCommitment | undefined {
   const script = witness.at(-2);
   // The witness has a signature, the script, and the script's position in the output's tree.
-  if (witness.length !== 3 || !script || Buffer.from(script).indexOf(MARKER) < 0) return undefined;
+  return witness.length === 3 && script ? commitmentOf(script) : undefined;
+}
+
+export function commitmentOf(script: Bytes): FoundCommitment | undefined {
+  if (script.length > MAX_SCRIPT_BYTES || Buffer.from(script).indexOf(MARKER) < 0) return undefined;
   try {
     return read(script);
   } catch {
@@ -79,17 +124,48 @@ function read(script: Bytes): FoundCommitment | undefined {
   const end = pieces.pop();
   const isOurs = check === "CHECKSIG" && zero === 0 && branch === "IF" && end === "ENDIF";
   if (!isOurs || !isBytes(key) || !isBytes(marker) || !Buffer.from(marker).equals(MARKER)) return undefined;
-  const [content, seal] = decodeRlp(concat(...pieces.map(pieceOf))) as readonly [Bytes, Bytes];
-  const [chainId, batch, proof] = decodeRlp(content) as readonly Rlp[];
-  if (!isBytes(chainId) || !isBytes(batch) || !isBytes(proof)) return undefined;
+  const [content, seal] = listOf(decodeRlp(Buffer.concat(pieces.map(bytesOf)), RLP_LIMITS)).map(bytesOf);
+  if (!content || !seal) return undefined;
   const signature = { r: toInteger(seal.subarray(0, 32)), s: toInteger(seal.subarray(32, 64)), yParity: seal[64] ?? 2 };
   const sequencer = recoverAddress(sealed(content, key), signature);
-  return sequencer && { chainId: toInteger(chainId), batch: decodeBatch(batch), proof, sequencer };
+  return sequencer && { ...readContent(new Uint8Array(content)), sequencer };
 }
+
+function readContent(content: Bytes): Commitment {
+  const [id, ...rest] = listOf(decodeRlp(content, RLP_LIMITS));
+  const [batch, proof, after, first, parentHash, part] = isBytes(rest[0]) ? rest : listOf(rest[0]);
+  const chainId = toCanonicalInteger(bytesOf(id));
+  const single = { chainId, batch: decodeBatch(bytesOf(batch).slice()), proof: bytesOf(proof).slice() };
+  if (isBytes(rest[0])) return single;
+  const span = { after: integerOf(after), first: integerOf(first), parentHash: hashOf(parentHash) };
+  if (span.after >= single.batch.number || span.first < 1n || span.first > single.batch.last) throw malformed();
+  return { ...single, span: listOf(part).length === 0 ? span : { ...span, part: readPart(listOf(part)) } };
+}
+
+function readPart([id, position, length, data]: readonly Rlp[]): Part {
+  const [index, count] = [Number(integerOf(position)), Number(integerOf(length))];
+  if (index >= count || count > MAX_PARTS) throw malformed();
+  return { id: hashOf(id), index, count, data: bytesOf(data) };
+}
+
+const malformed = () => new MojaveError("invalid", "This is not a commitment.");
 
 const isBytes = (item: unknown): item is Bytes => item instanceof Uint8Array;
 
-const pieceOf = (item: unknown): Bytes => {
+const integerOf = (item: unknown): bigint => toCanonicalInteger(bytesOf(item), 8);
+
+function bytesOf(item: unknown): Bytes {
   if (isBytes(item)) return item;
-  throw new MojaveError("invalid", "There is something between the data.");
-};
+  throw malformed();
+}
+
+/** Copies it. A view would keep the whole reveal in memory. */
+function hashOf(item: unknown): Hash {
+  if (bytesOf(item).length === 32) return bytesOf(item).slice();
+  throw malformed();
+}
+
+function listOf(item: unknown): readonly Rlp[] {
+  if (Array.isArray(item)) return item;
+  throw malformed();
+}

@@ -2,10 +2,11 @@
  * Writes each proven batch to Bitcoin exactly once.
  *
  * What counts is the line of transactions in Bitcoin's blocks (see `ledger.ts`). Every version of a commitment spends
- * the same output, so two versions for the same batch can't both be confirmed. It is therefore always safe to sign
+ * the same output, so two versions for the same place can't both be confirmed. It is therefore always safe to sign
  * again. That is how the committer handles low fees, reorganisations, and leaders that died in the middle.
  */
 import { pubSchnorr } from "@scure/btc-signer/utils.js";
+import { lastProven } from "../batch/proof.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
 import { bitcoinKey, taprootOf } from "../bitcoin/keys.ts";
@@ -61,7 +62,7 @@ export function createCommitter(options: CommitterOptions): LeaderTask {
         while (!term.signal.aborted) {
           const problem = await round().catch(whileAway);
           if (!term.signal.aborted) await tell(problem, term);
-          await pause(term, settling?.next, pollMs);
+          await pause(term, pollMs);
         }
       } catch (error) {
         if (!term.signal.aborted) throw error;
@@ -86,12 +87,11 @@ function whileAway(error: unknown): string {
 }
 
 /** Waits until Bitcoin should be checked again, or until the next proof arrives. */
-async function pause(term: Term, next: bigint | undefined, mostMs: number): Promise<void> {
-  const hasProof = () => next !== undefined && term.records.get(recordNames.proof(next)) !== undefined;
-  const hadProof = hasProof();
+async function pause(term: Term, mostMs: number): Promise<void> {
+  const next = recordNames.proof(lastProven(term.records) + 1n);
   const end = performance.now() + mostMs;
   for (let left = mostMs; left > 0 && !term.signal.aborted; left = end - performance.now()) {
     await term.news(left);
-    if (!hadProof && hasProof()) return;
+    if (term.records.get(next)) return;
   }
 }

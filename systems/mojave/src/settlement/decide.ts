@@ -1,7 +1,7 @@
 /** Decides what the committer signs next. Pure: `settle.ts` records the decision first, and then sends it. */
-import type { Bytes } from "@coracle/evm";
+import { areEqual } from "@coracle/evm";
 import { isSame, type Ledger } from "./ledger.ts";
-import { type Entry, type Line, newFunds } from "./line.ts";
+import { type End, type Entry, hasRoom, type Line, newFunds, type Post, type Recorded, sizeOf } from "./line.ts";
 import type { Pair } from "./pair.ts";
 import { commitOutput, type Fee, type Funds, type Signed, signCommit, signReveal, type Wallet } from "./sign.ts";
 
@@ -16,9 +16,10 @@ export interface Situation {
   readonly isStuck: boolean;
   /** The transaction that Bitcoin refuses. */
   readonly refused?: Refusal | undefined;
-  readonly pairOf: (batch: bigint) => Pair | undefined;
-  /** The script of a batch's commitment. Undefined while there is no proof. */
-  readonly scriptOf: (batch: bigint) => Bytes | undefined;
+  /** What to publish after the line's end. Undefined while nothing is due. */
+  readonly next: Post | undefined;
+  /** The pair that is recorded for that place, but does not continue the line. */
+  readonly earlier: Pair | undefined;
   /** The coins that should pay for the first commitment have been missing from the chain for a long time. */
   readonly isFundingLost: boolean;
 }
@@ -30,31 +31,46 @@ export interface Refusal {
 }
 
 /** Undefined if there is nothing to do. */
-export type Decision =
-  | { readonly batch: bigint; readonly pair: Pair }
-  | { readonly problem: string; readonly isFundingAway?: true }
-  | undefined;
+export type Decision = Signing | { readonly problem: string; readonly isFundingAway?: true } | undefined;
 
-/** Bitcoin Core accepts chains of up to 25 unconfirmed transactions. Later versions accept more. */
-const MOST_WAITING = 24;
+export interface Signing extends Recorded {
+  /** The output that the pair continues from. */
+  readonly from: End | undefined;
+}
+
+/** A place on the line, with what is to be published there, and the pair that was signed for it before. */
+interface Slot extends Pick<Signing, "post" | "from"> {
+  readonly pair: Pair | undefined;
+}
+
 /**
  * By how much to raise the fee rate. A replacement must pay the old fee, plus at least one satoshi for each of its own
  * virtual bytes.
  */
 const RAISE = 1.5;
+/** Bitcoin Core takes a transaction that pays over 10,000 satoshis for each virtual byte for a mistake. */
+const MAX_OWN_RATE = 9_000;
+/** The virtual bytes of a pair besides its script, if its commit spends the most coins that it may. */
+const MAX_PAIR_OVERHEAD = 1_500;
 
 export function decide(situation: Situation): Decision {
   if (situation.refused) return afterRefusal(situation, situation.refused);
-  return (situation.isStuck ? raised(situation) : undefined) ?? nextBatch(situation);
+  return (situation.isStuck ? raised(situation) : undefined) ?? nextPost(situation);
 }
+
+/** Whether the line ends with the commit of this post. */
+export const isCommitted = (post: Post, end: End | undefined, wallet: Wallet): boolean =>
+  end?.commits !== undefined && areEqual(commitOutput(post, wallet), end.commits);
 
 const atRate =
   (rate: number): Fee =>
   (size) =>
     BigInt(Math.ceil(size * rate));
 
+const batchOf = ({ post }: Pick<Slot, "post">): bigint => post.commitment.batch.number;
+
 function afterRefusal(situation: Situation, { entry, transaction, reason }: Refusal): Decision {
-  const { batch, pair } = entry;
+  const [batch, { pair }] = [batchOf(entry), entry];
   if (!/fee not met|insufficient fee/.test(reason))
     return { problem: `Bitcoin refuses transaction ${transaction.id} of batch ${batch}: ${reason}` };
   const paid = Number(transaction.fee) / transaction.size;
@@ -63,8 +79,9 @@ function afterRefusal(situation: Situation, { entry, transaction, reason }: Refu
     return {
       problem: `Batch ${batch} waits: Bitcoin wants higher fees than ${situation.mostFeeRate} satoshis for each virtual byte, which is the most allowed.`,
     };
-  if (transaction === pair.commit) return wholePair(situation, batch, entry.from, rate);
-  return withReveal(situation, batch, pair.commit, commitOf(pair.reveal), atRate(rate));
+  // A commit may have to outbid a rival with all that follows it. Its reveal, which is far larger, need not.
+  if (transaction === pair.commit) return wholePair(situation, entry, rate);
+  return withReveal(situation, entry, pair.commit, commitOf(pair.reveal), atRate(rate)) ?? anew(situation, entry);
 }
 
 /**
@@ -77,35 +94,37 @@ function raised(situation: Situation): Decision {
   if (!last) return undefined;
   const { reveal, commit } = last.pair;
   const waiting = line.entries.flatMap((entry) => entry.waiting);
-  const size = waiting.reduce((sum, each) => sum + each.size, 0);
+  const size = sizeOf(waiting);
   const paid = waiting.reduce((sum, each) => sum + each.fee, 0n);
   const rate = Math.min(mostFeeRate, Math.max(feeRate, (Number(paid) / size) * RAISE));
-  const fee = atRate(rate)(size) - paid + reveal.fee;
+  const [wanted, highest] = [atRate(rate)(size) - paid + reveal.fee, atRate(MAX_OWN_RATE)(reveal.size)];
+  const fee = wanted < highest ? wanted : highest;
   if (fee < reveal.fee + BigInt(reveal.size)) return undefined;
-  const decision = withReveal(situation, last.batch, commit, commitOf(reveal), () => fee);
-  return decision && "pair" in decision ? decision : undefined;
+  return withReveal(situation, last, commit, commitOf(reveal), () => fee);
 }
 
-function nextBatch(situation: Situation): Decision {
-  const { line, scriptOf } = situation;
-  const { end, entries } = line;
-  const batch = (end?.batch ?? 0n) + 1n;
-  const script = scriptOf(batch);
-  if (!script || entries.reduce((count, { waiting }) => count + waiting.length, 2) > MOST_WAITING) return undefined;
-  if (!end?.commits) return wholePair(situation, batch, end, situation.feeRate);
-  if (Buffer.from(commitOutput(script)).equals(end.commits))
-    return withReveal(situation, batch, situation.pairOf(batch)?.commit, end, atRate(situation.feeRate));
+function nextPost(situation: Situation): Decision {
+  const { line, next: post, earlier, wallet, feeRate } = situation;
+  const { end } = line;
+  if (!post || !hasRoom(line, post.script.length / 4 + MAX_PAIR_OVERHEAD)) return undefined;
+  const slot = { post, from: end, pair: earlier };
+  if (end && isCommitted(post, end, wallet))
+    return withReveal(situation, slot, earlier?.commit, end, atRate(feeRate)) ?? anew(situation, slot);
+  if (!end?.commits || end.leaf) return wholePair(situation, slot, feeRate);
   return {
     problem: `Transaction ${end.txid} spent the committer's coins, and is none of its own. Another program must have used its key.`,
   };
 }
 
-/** `from` is the output that the commit spends. */
-function wholePair(situation: Situation, batch: bigint, from: Funds | undefined, rate: number): Decision {
-  const { ledger, line, wallet, scriptOf, isFundingLost } = situation;
-  const script = scriptOf(batch);
-  if (!script) return undefined;
-  const before = situation.pairOf(batch)?.commit?.inputs ?? [];
+/** The commit has too few coins for its reveal. Once it is in a block, another commit can spend it, and add coins. */
+const anew = (situation: Situation, slot: Slot): Decision =>
+  slot.from?.leaf ? wholePair(situation, slot, situation.feeRate) : withoutCoins(situation, slot);
+
+/** `rate` is that of the commit. */
+function wholePair(situation: Situation, slot: Slot, rate: number): Decision {
+  const { ledger, line, wallet, feeRate, isFundingLost } = situation;
+  const { from, post, pair } = slot;
+  const before = pair?.commit?.inputs ?? [];
   // Spend the same coins as the earlier version, so that only one of the two can be confirmed.
   const same = ledger.coins.filter((coin) => !coin.spentAt && before.some((input) => isSame(input, coin)));
   if (!from && before.length > 0 && same.length === 0 && !isFundingLost)
@@ -115,21 +134,22 @@ function wholePair(situation: Situation, batch: bigint, from: Funds | undefined,
     };
   const others = newFunds(ledger, line).filter((coin) => !same.some((each) => isSame(each, coin)));
   const funds = [...(from ? [from] : []), ...same, ...others];
-  const commit = funds.length > 0 ? signCommit(funds, script, wallet, atRate(rate)) : undefined;
-  if (!commit) return withoutCoins(situation, batch);
-  return withReveal(situation, batch, commit, { txid: commit.id, index: 0, value: commit.value }, atRate(rate));
+  const commit = funds.length > 0 ? signCommit(funds, post, wallet, atRate(rate)) : undefined;
+  const committed = commit && { txid: commit.id, index: 0, value: commit.value };
+  const signing = committed && withReveal(situation, slot, commit, committed, atRate(feeRate));
+  return signing ?? withoutCoins(situation, slot);
 }
 
+/** Undefined if the commit has too few coins. */
 function withReveal(
-  situation: Situation,
-  batch: bigint,
+  { wallet }: Situation,
+  { post, from }: Slot,
   commit: Signed | undefined,
   committed: Funds,
   fee: Fee,
-): Decision {
-  const script = situation.scriptOf(batch);
-  const reveal = script && signReveal(committed, script, situation.wallet, fee);
-  return reveal ? { batch, pair: { commit, reveal } } : withoutCoins(situation, batch);
+): Signing | undefined {
+  const reveal = signReveal(committed, post, wallet, fee);
+  return reveal && { post, from, pair: { commit, reveal } };
 }
 
 /** The output that the reveal spends. */
@@ -139,9 +159,11 @@ const commitOf = ({ inputs: [input], value, fee }: Signed): Funds => ({
   value: value + fee,
 });
 
-function withoutCoins({ wallet, ledger }: Situation, batch: bigint): Decision {
+function withoutCoins({ wallet, ledger }: Situation, slot: Slot): Decision {
   const hint = ledger.coins.some(({ spentAt }) => !spentAt)
     ? ` Those that came lately count after ${ledger.confirmations} blocks, or after 100 if they were mined.`
     : "";
-  return { problem: `Batch ${batch} waits: the committer has no coins. Send some to ${wallet.address}.${hint}` };
+  return {
+    problem: `Batch ${batchOf(slot)} waits: the committer has no coins. Send some to ${wallet.address}.${hint}`,
+  };
 }

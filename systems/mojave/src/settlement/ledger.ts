@@ -4,7 +4,7 @@
  * Each transaction of the line spends the first output of the previous one. So there is only one line, whoever signed
  * its transactions and however often. Commits and reveals alternate on it.
  */
-import { type Bytes, decodeRlp, encodeRlp, toInteger } from "@coracle/evm";
+import { type Bytes, decodeRlp, EMPTY, encodeRlp, toInteger } from "@coracle/evm";
 import type { Batch } from "../batch/batch.ts";
 import {
   type BitcoinBlock,
@@ -16,6 +16,8 @@ import {
 } from "../bitcoin/block.ts";
 import { decodeTrail, encodeTrail, type Step, type Trail } from "../bitcoin/follow.ts";
 import { commitmentIn } from "./commitment.ts";
+import { advance, NO_PROGRESS, type Progress, progressOf } from "./progress.ts";
+import { leafIn } from "./sign.ts";
 
 export interface Coin extends Outpoint {
   readonly value: bigint;
@@ -25,14 +27,14 @@ export interface Coin extends Outpoint {
   readonly spentAt: number;
 }
 
-export interface Link {
+export interface Link extends Progress {
   readonly txid: string;
   readonly height: number;
   /** The value of the first output, which the next transaction spends. */
   readonly value: bigint;
   readonly script: Bytes;
-  /** The last batch on the line so far that belongs to this rollup's chain; 0 if there is none. */
-  readonly batch: bigint;
+  /** The hash of the script that a commit names, if the committer's key can spend it too (`sign.ts`). */
+  readonly leaf?: Bytes | undefined;
   /** The total fees so far. */
   readonly fees: bigint;
 }
@@ -136,13 +138,15 @@ function nextLink(
   if (!isNext || !output) return undefined;
   const had = spent.reduce((sum, { value }) => sum + value, last?.value ?? 0n);
   const left = outputs.reduce((sum, { value }) => sum + value, 0n);
-  const committed = commitmentIn(input.witness)?.batch;
+  const [before, commitment] = [last ?? NO_PROGRESS, commitmentIn(input.witness)];
   return {
+    ...(commitment ? advance(before, commitment, hasBatch) : progressOf(before)),
     txid: id,
     height,
     value: output.value,
-    script: output.script,
-    batch: committed && hasBatch(committed) ? committed.number : (last?.batch ?? 0n),
+    // A view would keep the whole block in memory.
+    script: Uint8Array.from(output.script),
+    leaf: leafIn(outputs),
     fees: (last?.fees ?? 0n) + had - left,
   };
 }
@@ -181,16 +185,30 @@ export const encodeLedger = ({ chain, confirmations, trail, coins, links }: Ledg
       Number(coin.isCoinbase),
       coin.spentAt,
     ]),
-    links.map((link) => [fromId(link.txid), link.height, link.value, link.script, link.batch, link.fees]),
+    links.map(linkFields),
   ]);
 
-type Row = readonly [Bytes, Bytes, Bytes, Bytes, Bytes, Bytes];
+/** The first version reads only the first six. */
+const linkFields = ({ txid, height, value, script, batch, fees, leaf, posts, hasData, upload }: Link) => [
+  ...[fromId(txid), height, value, script, batch, fees, leaf ?? EMPTY, posts ?? 0, hasData ? 1 : 0],
+  ...(upload ? [upload.id, upload.last, upload.count, upload.done] : []),
+];
+
+const number = (value: Bytes) => Number(toInteger(value));
+
+const spanFields = ([leaf = EMPTY, posts = EMPTY, hasData = EMPTY, id, last, count, done]: readonly Bytes[]) => ({
+  leaf: leaf.length > 0 ? leaf : undefined,
+  posts: number(posts),
+  hasData: hasData.length > 0,
+  upload: id && last && count && done && { id, last: toInteger(last), count: number(count), done: number(done) },
+});
+
+type Row = readonly [Bytes, Bytes, Bytes, Bytes, Bytes, Bytes, ...Bytes[]];
 
 type Fields = readonly [chain: Bytes, confirmations: Bytes, trail: Bytes, coins: readonly Row[], links: readonly Row[]];
 
 export function decodeLedger(bytes: Bytes): Ledger {
   const [chain, confirmations, trail, coins, links] = decodeRlp(bytes) as unknown as Fields;
-  const number = (value: Bytes) => Number(toInteger(value));
   const id = (value: Bytes) => Buffer.from(value).toString("hex");
   return {
     chain: Buffer.from(chain).toString(),
@@ -204,7 +222,8 @@ export function decodeLedger(bytes: Bytes): Ledger {
       isCoinbase: isCoinbase.length > 0,
       spentAt: number(spentAt),
     })),
-    links: links.map(([txid, height, value, script, batch, fees]) => ({
+    links: links.map(([txid, height, value, script, batch, fees, ...rest]) => ({
+      ...spanFields(rest),
       txid: id(txid),
       height: number(height),
       value: toInteger(value),

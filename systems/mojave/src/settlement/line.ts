@@ -4,21 +4,27 @@
  */
 import type { Bytes } from "@coracle/evm";
 import type { Outpoint } from "../bitcoin/block.ts";
+import { recordNames } from "../records/names.ts";
+import type { Commitment } from "./commitment.ts";
 import { type Coin, heightOf, isSame, type Ledger } from "./ledger.ts";
 import type { Pair } from "./pair.ts";
-import type { Funds, Signed } from "./sign.ts";
+import { advance, NO_PROGRESS, type Progress, progressOf } from "./progress.ts";
+import type { Envelope, Funds, Signed } from "./sign.ts";
 
-/** The output that the next transaction spends. */
-export interface End extends Funds {
-  /** The last batch up to here. */
-  readonly batch: bigint;
-  /** The output's script if it belongs to a commit, so that its reveal must come next. Undefined otherwise. */
-  readonly commits: Bytes | undefined;
+/** The output that the next transaction spends. If it belongs to a commit, `commits` is its script. */
+export interface End extends Funds, Progress {}
+
+/** What a pair publishes. */
+export interface Post extends Envelope {
+  readonly commitment: Commitment;
 }
 
-export interface Entry {
-  readonly batch: bigint;
+export interface Recorded {
+  readonly post: Post;
   readonly pair: Pair;
+}
+
+export interface Entry extends Recorded {
   /** The output that the pair continues from. Undefined if it spends only other coins. */
   readonly from: End | undefined;
   /** The transactions of the pair that are not in a block. */
@@ -28,31 +34,60 @@ export interface Entry {
 export interface Line {
   readonly entries: readonly Entry[];
   readonly end: End | undefined;
+  /** Whether further pairs are recorded, for which nodes have no room yet. That happens after a reorganisation. */
+  readonly hasMore: boolean;
 }
 
-/** `wallet` is the committer's script. */
-export function lineOf(ledger: Ledger, pairOf: (batch: bigint) => Pair | undefined, wallet: Bytes): Line {
+/** Bitcoin Core accepts chains of up to 25 unconfirmed transactions and 101,000 virtual bytes. */
+const MAX_WAITING = 24;
+const MAX_WAITING_SIZE = 101_000;
+
+/** Whether nodes accept one more pair of this many virtual bytes. */
+export function hasRoom({ entries }: Pick<Line, "entries">, size: number): boolean {
+  const waiting = entries.flatMap((entry) => entry.waiting);
+  return waiting.length + 2 <= MAX_WAITING && sizeOf(waiting) + size <= MAX_WAITING_SIZE;
+}
+
+export const sizeOf = (transactions: readonly Signed[]): number =>
+  transactions.reduce((sum, { size }) => sum + size, 0);
+
+/** The names of the records that may have the next pair. Recording one of them deletes the other. */
+export const namesAfter = ({ batch, posts = 0 }: Progress = NO_PROGRESS) => ({
+  single: recordNames.commitment(batch + 1n),
+  span: recordNames.post(BigInt(posts + 1)),
+});
+
+/** `recordedAfter` returns what those records have, and `wallet` is the committer's script. */
+export function lineOf(
+  ledger: Ledger,
+  recordedAfter: (end: End | undefined) => readonly Recorded[],
+  wallet: Bytes,
+): Line {
   const entries: Entry[] = [];
-  let end = endOf(ledger, wallet);
-  for (let batch = (end?.batch ?? 0n) + 1n; ; batch++) {
-    const pair = pairOf(batch);
-    const waiting = pair && waitingOf(pair, end, ledger);
-    if (!waiting) return { entries, end };
-    entries.push({ batch, pair, from: end, waiting });
-    end = { txid: pair.reveal.id, index: 0, value: pair.reveal.value, batch, commits: undefined };
+  for (let end = endOf(ledger, wallet); ; ) {
+    const [entry]: readonly Entry[] = recordedAfter(end).flatMap((recorded) => {
+      const waiting = waitingOf(recorded.pair, end, ledger);
+      return waiting ? [{ ...recorded, from: end, waiting }] : [];
+    });
+    if (!entry) return { entries, end, hasMore: false };
+    if (entries.length > 0 && !hasRoom({ entries }, sizeOf(entry.waiting))) return { entries, end, hasMore: true };
+    entries.push(entry);
+    const { id: txid, value } = entry.pair.reveal;
+    end = { txid, index: 0, value, ...advance(end ?? NO_PROGRESS, entry.post.commitment, () => true) };
   }
 }
 
 function endOf({ links }: Ledger, wallet: Bytes): End | undefined {
   const last = links.at(-1);
   if (!last) return undefined;
-  const { txid, value, batch, script } = last;
-  return { txid, index: 0, value, batch, commits: Buffer.from(script).equals(wallet) ? undefined : script };
+  const { txid, value, script, leaf } = last;
+  const isCommit = !Buffer.from(script).equals(wallet);
+  return { txid, index: 0, value, ...progressOf(last), ...(isCommit && { commits: script, leaf }) };
 }
 
 /** Undefined if the pair does not continue from this end. */
 function waitingOf({ commit, reveal }: Pair, end: End | undefined, { coins }: Ledger): readonly Signed[] | undefined {
-  if (end?.commits) return goesOnFrom(reveal, end) ? [reveal] : undefined;
+  if (end?.commits && goesOnFrom(reveal, end)) return [reveal];
   if (!commit || (end && !goesOnFrom(commit, end))) return undefined;
   if (!goesOnFrom(reveal, { txid: commit.id, index: 0 })) return undefined;
   const others = commit.inputs.slice(end ? 1 : 0);

@@ -1,6 +1,4 @@
-/**
- * The two transactions of a batch. They are recorded before they are sent, so that the next leader sends the same ones.
- */
+/** A commit and its reveal. They are recorded before they are sent, so that the next leader sends the same ones. */
 import { type Bytes, decodeRlp, EMPTY, encodeRlp, type Rlp, toInteger } from "@coracle/evm";
 import { readTransaction } from "../bitcoin/block.ts";
 import type { Signed } from "./sign.ts";

@@ -4,6 +4,10 @@ import { boolean, integer, type OptionRow } from "../cli/options.ts";
 export interface SettlementSettings {
   readonly "bitcoin.confirmations": number;
   readonly "bitcoin.maxFeeRate": number;
+  /** The height from which on the blocks' data goes to Bitcoin; 0 if it does not. */
+  readonly "bitcoin.data"?: number;
+  readonly "bitcoin.maxBacklog": number;
+  readonly dataFeePercent?: number;
   readonly "bridge.allowUnbacked": boolean;
   readonly "bridge.startHeight"?: number;
 }
@@ -26,6 +30,25 @@ export const SETTLEMENT_OPTIONS: readonly OptionRow[] = [
     help: "the highest fee for commitments and payouts, in satoshis per virtual byte; while Bitcoin requires more, they wait",
     default: 200,
     parse: integer(1, 500),
+  },
+  {
+    flags: "--bitcoin.data <true|false|height>",
+    env: "BITCOIN_DATA",
+    help: "write the blocks' data to Bitcoin: from now on, from a height on, or only hashes (default: as the rollup has it; a new one true)",
+    parse: (text) => (/^\d+$/.test(text) ? integer(1, Number.MAX_SAFE_INTEGER)(text) : Number(boolean(text))),
+  },
+  {
+    flags: "--bitcoin.max-backlog <bytes>",
+    env: "BITCOIN_MAX_BACKLOG",
+    help: "the size of the transactions that may wait for Bitcoin before the blocks slow down",
+    default: 16_000_000,
+    parse: integer(1, 2 ** 30),
+  },
+  {
+    flags: "--data-fee-percent <percent>",
+    env: "DATA_FEE_PERCENT",
+    help: "the lowest tip, in percent of what pays for a transaction's bytes on Bitcoin (default: 100, but 0 on regtest)",
+    parse: integer(0, 10_000),
   },
   {
     flags: "--bridge.allow-unbacked <boolean>",

@@ -1,39 +1,51 @@
 /**
- * Carries out what `decide.ts` decides: follows Bitcoin, records the decisions and sends the recorded transactions.
- * Lives for one term.
+ * Carries out what `plan.ts` and `decide.ts` decide: follows Bitcoin, records the decisions and sends the recorded
+ * transactions. Lives for one term.
  */
-import { areEqual, type Bytes } from "@coracle/evm";
-import { type Batch, batchOf } from "../batch/batch.ts";
+import type { Bytes } from "@coracle/evm";
+import { hasBatch } from "../batch/batch.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { nextBlocks, startTrail } from "../bitcoin/follow.ts";
 import type { Term } from "../leader/task.ts";
-import { recordNames } from "../records/names.ts";
-import { commitmentScript } from "./commitment.ts";
-import { type Decision, decide, type Refusal } from "./decide.ts";
-import { decodeLedger, encodeLedger, follow, heightOf, type Ledger } from "./ledger.ts";
-import { type Line, lineOf } from "./line.ts";
-import { decodePair, encodePair, type Pair, scriptIn } from "./pair.ts";
+import { numberOf, recordNames } from "../records/names.ts";
+import { commitmentOf } from "./commitment.ts";
+import { type Decision, decide, isCommitted, type Refusal, type Signing } from "./decide.ts";
+import { decodeLedger, encodeLedger, follow, heightOf, type Ledger, type Own } from "./ledger.ts";
+import { type End, type Line, lineOf, namesAfter, type Post, type Recorded } from "./line.ts";
+import { decodePair, encodePair, scriptIn } from "./pair.ts";
+import { Planner } from "./plan.ts";
+import { NO_PROGRESS } from "./progress.ts";
 import type { Wallet } from "./sign.ts";
 
 export interface SettleOptions {
   readonly confirmations: number;
   readonly mostFeeRate: number;
   readonly fromHeight: number | undefined;
+  /** The most bytes of data in one reveal. Default: 96,000. */
+  readonly maxPartBytes?: number | undefined;
 }
 
 /** The fee is estimated for confirmation within this many blocks. If it takes longer, the fee is raised. */
-const SOON_BLOCKS = 3;
+export const SOON_BLOCKS = 3;
 /** How many blocks the first commitment waits for coins that a reorganisation removed. */
 const LOST_BLOCKS = 100;
 const FIRST_LOOK_BLOCKS = 1000;
 /** More decisions than a round ever needs: 12 pairs, each signed again a few times. */
 const MOST_DECISIONS = 64;
+/** The records of posts have the blocks' data a second time, so they go at this depth. They can be signed again. */
+const POST_KEPT_BLOCKS = 100;
+
+const FORMER_ROLLUP =
+  "Bitcoin has the blocks of an earlier rollup with this key, which a commitment of this one would replace. " +
+  "To go on with that rollup, see mojave-sequencer rebuild --help. To begin another, use a new key.";
 
 export class Settling {
   readonly #term: Term;
   readonly #bitcoin: Bitcoin;
   readonly #wallet: Wallet;
   readonly #options: SettleOptions;
+  readonly #planner: Planner;
+  readonly #own: Own;
   #ledger: Ledger | undefined;
   /**
    * The first unconfirmed transaction, and Bitcoin's height when it became the first or when its fee was last raised.
@@ -44,21 +56,24 @@ export class Settling {
   #isChainNew = false;
   /** The ids of transactions that Bitcoin has accepted since its last block. */
   readonly #accepted = new Set<string>();
-  /** Decoded pairs, since decoding one takes a millisecond. */
-  readonly #pairs = new Map<bigint, { readonly recorded: Bytes; readonly pair: Pair }>();
+  /** Decoded records, since decoding one takes a millisecond or more. */
+  readonly #decoded = new Map<string, { readonly bytes: Bytes; readonly recorded: Recorded | undefined }>();
 
   constructor(term: Term, bitcoin: Bitcoin, wallet: Wallet, options: SettleOptions) {
     this.#term = term;
     this.#bitcoin = bitcoin;
     this.#wallet = wallet;
     this.#options = options;
+    this.#planner = new Planner(term, wallet.publicKey, options.maxPartBytes);
+    this.#own = { wallet: wallet.script, hasBatch: (batch) => hasBatch(term.records, batch) };
   }
 
   /** Does everything that is possible now. Resolves with the problem that prevents more, if there is one. */
   async round(): Promise<string | undefined> {
     const ledger = await this.#follow();
+    if (this.#isFormerRollup(ledger)) return FORMER_ROLLUP;
     for (let count = 0; count < MOST_DECISIONS; count++) {
-      const line = lineOf(ledger, this.#pairOf, this.#wallet.script);
+      const line = lineOf(ledger, this.#recordedAfter, this.#wallet.script);
       const refused = await this.#send(line);
       // The node may have forgotten the transaction that this one spends, so send all again in the next round.
       if (refused) this.#accepted.clear();
@@ -72,14 +87,9 @@ export class Settling {
     return undefined;
   }
 
-  /** The next batch that needs a proof. Undefined until Bitcoin has answered. */
-  get next(): bigint | undefined {
-    if (!this.#ledger) return undefined;
-    const { end } = lineOf(this.#ledger, this.#pairOf, this.#wallet.script);
-    return (end?.batch ?? 0n) + 1n;
-  }
-
+  /** The first ledger is recorded only once it has reached Bitcoin's tip, and has shown no earlier rollup. */
   async #follow(): Promise<Ledger> {
+    const isFirst = !this.#term.records.get(recordNames.settlement);
     let ledger = this.#ledger ?? (await this.#recordedLedger());
     for (;;) {
       const step = await nextBlocks(this.#bitcoin, ledger.trail);
@@ -89,11 +99,19 @@ export class Settling {
       if (step.undoneAbove !== undefined && step.undoneAbove <= 0) this.#isChainNew = ledger.chain !== "main";
       // Send everything again after each block, because the node may have restarted without its mempool.
       this.#accepted.clear();
-      ledger = follow(ledger, step, { wallet: this.#wallet.script, hasBatch: this.#hasBatch });
-      await this.#term.record([[recordNames.settlement, encodeLedger(ledger)]]);
+      ledger = follow(ledger, step, this.#own);
+      if (isFirst) this.#ledger = ledger;
+      else await this.#recordLedger(ledger);
     }
+    if (isFirst && !this.#isFormerRollup(ledger)) await this.#recordLedger(ledger);
     this.#ledger = ledger;
     return ledger;
+  }
+
+  /** Sequencers that have lost all their disks begin a new rollup by themselves, with the key from their Secret. */
+  #isFormerRollup({ links }: Ledger): boolean {
+    const last = links.at(-1);
+    return last?.hasData === true && last.batch === 0n && !this.#term.records.get(recordNames.settlement);
   }
 
   async #recordedLedger(): Promise<Ledger> {
@@ -103,6 +121,17 @@ export class Settling {
     const { chain, height } = await this.#bitcoin.tip();
     const from = this.#options.fromHeight ?? height - FIRST_LOOK_BLOCKS;
     return { chain, confirmations, trail: await startTrail(this.#bitcoin, from), coins: [], links: [] };
+  }
+
+  #recordLedger(ledger: Ledger): Promise<void> {
+    const { records, record } = this.#term;
+    const deep = ledger.links.findLast(({ height }) => heightOf(ledger) - height >= POST_KEPT_BLOCKS)?.posts ?? 0;
+    const old: string[] = [];
+    for (const [name] of deep > 0 ? records.list("post/") : []) {
+      if (numberOf(name) > deep) break;
+      old.push(name);
+    }
+    return record([[recordNames.settlement, encodeLedger(ledger)], ...old.map((name) => [name, undefined] as const)]);
   }
 
   /** Sends the transactions in order until one is refused. Those that Bitcoin already has may be sent again. */
@@ -123,13 +152,12 @@ export class Settling {
     const first = line.entries[0]?.waiting[0]?.id ?? "";
     if (this.#first.id !== first) this.#first = { id: first, height };
     const isStuck = height - this.#first.height >= SOON_BLOCKS;
-    const next = (line.end?.batch ?? 0n) + 1n;
-    if (!refused && !isStuck && !this.#scriptOf(next)) return undefined;
+    const next = refused || line.hasMore ? undefined : await this.#next(line);
+    if (!refused && !isStuck && !next) return undefined;
     const decision = decide({
-      ...{ ledger, line, refused, isStuck, mostFeeRate, wallet: this.#wallet },
+      ...{ ledger, line, refused, isStuck, next, mostFeeRate, wallet: this.#wallet },
       feeRate: Math.min(mostFeeRate, await this.#bitcoin.feeRate(SOON_BLOCKS)),
-      pairOf: this.#pairOf,
-      scriptOf: this.#scriptOf,
+      earlier: this.#recordedAfter(line.end)[0]?.pair,
       isFundingLost: this.#isChainNew || (this.#awaySince !== undefined && height - this.#awaySince >= LOST_BLOCKS),
     });
     if (isStuck) this.#first = { id: first, height };
@@ -137,34 +165,42 @@ export class Settling {
     return decision;
   }
 
-  async #record({ batch, pair }: { readonly batch: bigint; readonly pair: Pair }): Promise<void> {
-    await this.#term.record([[recordNames.commitment(batch), encodePair(pair)]]);
-    this.#term.logger.info("commitment signed", { batch: String(batch), transaction: pair.reveal.id });
+  /** If Bitcoin has a commit without its reveal, that reveal comes first, provided that its script is known. */
+  async #next({ end, entries }: Line): Promise<Post | undefined> {
+    const known = end?.commits ? [...this.#recordedAfter(end).map(({ post }) => post), this.#planner.single(end)] : [];
+    const committed = known.find((post) => post && isCommitted(post, end, this.#wallet));
+    return committed ?? this.#planner.next(end ?? NO_PROGRESS, entries.length > 0);
   }
 
-  readonly #hasBatch = ({ number, hash }: Batch): boolean => {
-    const own = batchOf(this.#term.records, number);
-    return own !== undefined && areEqual(own.hash, hash);
-  };
+  async #record({ post, pair, from }: Signing): Promise<void> {
+    const { single, span } = namesAfter(from);
+    const [name, other] = post.isSpan ? [span, single] : [single, span];
+    await this.#term.record([
+      [name, encodePair(pair)],
+      [other, undefined],
+    ]);
+    const part = post.commitment.span?.part;
+    this.#term.logger.info("commitment signed", {
+      batch: String(post.commitment.batch.number),
+      transaction: pair.reveal.id,
+      ...(part && { part: `${part.index + 1} of ${part.count}`, bytes: part.data.length }),
+    });
+  }
 
-  readonly #pairOf = (batch: bigint): Pair | undefined => {
-    const recorded = this.#term.records.get(recordNames.commitment(batch));
-    if (!recorded) return undefined;
-    const known = this.#pairs.get(batch);
-    if (known && areEqual(known.recorded, recorded)) return known.pair;
-    const pair = decodePair(recorded);
-    if (this.#pairs.size >= MOST_DECISIONS) this.#pairs.clear();
-    this.#pairs.set(batch, { recorded, pair });
-    return pair;
-  };
+  readonly #recordedAfter = (end: End | undefined): readonly Recorded[] =>
+    Object.values(namesAfter(end)).flatMap((name) => this.#recorded(name) ?? []);
 
-  /** The script of a batch's commitment. Once a version has been signed, all later ones have the same script. */
-  readonly #scriptOf = (batch: bigint): Bytes | undefined => {
-    const pair = this.#pairOf(batch);
-    if (pair) return scriptIn(pair);
-    const { records, chain, key } = this.#term;
-    const [found, proof] = [batchOf(records, batch), records.get(recordNames.proof(batch))];
-    if (!found || !proof) return undefined;
-    return commitmentScript({ chainId: chain.reader.chainId, batch: found, proof }, this.#wallet.publicKey, key);
-  };
+  #recorded(name: string): Recorded | undefined {
+    const bytes = this.#term.records.get(name);
+    if (!bytes) return undefined;
+    const known = this.#decoded.get(name);
+    if (known && Buffer.compare(known.bytes, bytes) === 0) return known.recorded;
+    const pair = decodePair(bytes);
+    const script = scriptIn(pair);
+    const commitment = commitmentOf(script);
+    const recorded = commitment && { pair, post: { commitment, script, isSpan: commitment.span !== undefined } };
+    if (this.#decoded.size >= MOST_DECISIONS) this.#decoded.clear();
+    this.#decoded.set(name, { bytes, recorded });
+    return recorded;
+  }
 }

@@ -1,20 +1,33 @@
 /**
- * Signs the committer's transactions. Each of them can be replaced (BIP 125), and has a single output, which the next
- * one spends.
+ * Signs the committer's transactions. Each of them can be replaced (BIP 125), and the next one spends its first
+ * output.
+ *
+ * Only its script can spend the commit of a single batch. That script follows from the batch, so it is never lost. The
+ * script of a span is lost with the sequencers' disks, and would end the line for good. So the committer's key can spend
+ * such a commit too. For that it needs the script's hash, which a second output has.
  */
-import type { Bytes } from "@coracle/evm";
+import { areEqual, type Bytes, concat } from "@coracle/evm";
 import { p2tr, Transaction } from "@scure/btc-signer";
-import type { Outpoint } from "../bitcoin/block.ts";
+import type { BitcoinOutput, Outpoint } from "../bitcoin/block.ts";
 
 export interface Funds extends Outpoint {
   readonly value: bigint;
+  /** For the output of a span's commit: its script, and the hash that the commit names. */
+  readonly commits?: Bytes | undefined;
+  readonly leaf?: Bytes | undefined;
+}
+
+/** What a reveal publishes. */
+export interface Envelope {
+  readonly script: Bytes;
+  readonly isSpan: boolean;
 }
 
 export interface Signed {
   readonly raw: Bytes;
   readonly id: string;
   readonly inputs: readonly Outpoint[];
-  /** The value of its output. */
+  /** The value of its first output. */
   readonly value: bigint;
   readonly fee: bigint;
   /** In virtual bytes, on which fees are based. */
@@ -40,43 +53,64 @@ const CONTROL_BLOCK = new Uint8Array(33);
 const REPLACEABLE = 0xfffffffd;
 /** Nodes do not relay a taproot output with a lower value. */
 const LEAST_OUTPUT = 330n;
+/** OP_RETURN and a push of 32 bytes. */
+const LEAF_PREFIX = Uint8Array.of(0x6a, 32);
 
-/** The output of a commit. No key can spend it, only a reveal with this script. */
-const committedTo = (script: Bytes) => p2tr(undefined, { script }, undefined, true);
+const committedTo = ({ script, isSpan }: Envelope, { publicKey }: Wallet) =>
+  p2tr(isSpan ? publicKey : undefined, { script }, undefined, true);
 
-export const commitOutput = (script: Bytes): Bytes => committedTo(script).script;
+export const commitOutput = (envelope: Envelope, wallet: Wallet): Bytes => committedTo(envelope, wallet).script;
 
-/** Undefined if the coins are not sufficient. */
-export function signCommit(funds: readonly Funds[], script: Bytes, wallet: Wallet, fee: Fee): Signed | undefined {
-  const own = { tapInternalKey: wallet.publicKey, script: wallet.script };
-  return signed(funds, own, [SIGNATURE], commitOutput(script), wallet.key, fee);
+/** The hash of the script that a span's commit is for. Undefined for all other transactions of the line. */
+export function leafIn([, second]: readonly BitcoinOutput[]): Bytes | undefined {
+  const isLeaf = second?.script.length === 34 && areEqual(second.script.subarray(0, 2), LEAF_PREFIX);
+  return isLeaf ? Uint8Array.from(second.script.subarray(2)) : undefined;
 }
 
-export function signReveal(commit: Funds, script: Bytes, wallet: Wallet, fee: Fee): Signed | undefined {
-  const { script: spent, tapLeafScript } = committedTo(script);
-  const witness = [SIGNATURE, script, CONTROL_BLOCK];
-  return signed([commit], { tapLeafScript, script: spent }, witness, wallet.script, wallet.key, fee);
+/** Undefined if the coins are not sufficient. */
+export function signCommit(funds: readonly Funds[], envelope: Envelope, wallet: Wallet, fee: Fee): Signed | undefined {
+  const { script, tapMerkleRoot } = committedTo(envelope, wallet);
+  const spent = funds.map(({ commits, leaf, ...coin }) => ({
+    ...coin,
+    script: commits ?? wallet.script,
+    how: { tapInternalKey: wallet.publicKey, ...(leaf && { tapMerkleRoot: leaf }) },
+  }));
+  const scripts = [script, ...(envelope.isSpan ? [concat(LEAF_PREFIX, tapMerkleRoot)] : [])];
+  return signed(spent, [SIGNATURE], scripts, wallet.key, fee);
+}
+
+export function signReveal(commit: Funds, envelope: Envelope, wallet: Wallet, fee: Fee): Signed | undefined {
+  const { script, tapLeafScript } = committedTo(envelope, wallet);
+  const witness = [SIGNATURE, envelope.script, CONTROL_BLOCK];
+  return signed([{ ...commit, script, how: { tapLeafScript } }], witness, [wallet.script], wallet.key, fee);
+}
+
+interface Spent extends Funds {
+  readonly script: Bytes;
+  /** How it is locked. */
+  readonly how: Input;
 }
 
 /**
- * `how` says how the funds are locked. `witness` is what will unlock each of them, with zeros in place of signatures.
+ * `witness` is what will unlock each of the funds, with zeros in place of signatures. The first of the `scripts` gets all
+ * coins.
  */
 function signed(
-  funds: readonly Funds[],
-  { script: spent, ...how }: Input & { readonly script: Bytes },
+  funds: readonly Spent[],
   witness: readonly Bytes[],
-  script: Bytes,
+  scripts: readonly Bytes[],
   key: Bytes,
   feeFor: Fee,
 ): Signed | undefined {
   const total = funds.reduce((sum, { value }) => sum + value, 0n);
-  const build = (amount: bigint, how: Input) => {
+  const build = (amount: bigint, unlocked?: Input) => {
     // Disable the library's check of `how` against the spent script, which takes longer than signing.
-    const transaction = new Transaction({ allowUnknownInputs: true, disableScriptCheck: true });
-    transaction.addOutput({ script, amount });
-    for (const { txid, index, value } of funds) {
-      const witnessUtxo = { amount: value, script: spent };
-      transaction.addInput({ ...how, txid, index, sequence: REPLACEABLE, witnessUtxo }, true);
+    const options = { allowUnknownInputs: true, allowUnknownOutputs: true, disableScriptCheck: true };
+    const transaction = new Transaction(options);
+    for (const [index, script] of scripts.entries()) transaction.addOutput({ script, amount: index ? 0n : amount });
+    for (const { txid, index, value, script, how } of funds) {
+      const witnessUtxo = { amount: value, script };
+      transaction.addInput({ ...(unlocked ?? how), txid, index, sequence: REPLACEABLE, witnessUtxo }, true);
     }
     return transaction;
   };
@@ -84,7 +118,7 @@ function signed(
   const fee = feeFor(size);
   const value = total - fee;
   if (value < LEAST_OUTPUT) return undefined;
-  const transaction = build(value, how);
+  const transaction = build(value);
   transaction.sign(key);
   transaction.finalize();
   const inputs = funds.map(({ txid, index }) => ({ txid, index }));

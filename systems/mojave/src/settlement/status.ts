@@ -1,7 +1,7 @@
 /** The state of the settlement on Bitcoin, from the records that every sequencer has. */
 import { batchOf } from "../batch/batch.ts";
 import { lastProven } from "../batch/proof.ts";
-import { recordNames } from "../records/names.ts";
+import { lastNumber, recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { committerWallet } from "./committer.ts";
 import type { Finality } from "./finality.ts";
@@ -72,3 +72,7 @@ export function committerAddress(records: Records): string | undefined {
   const key = records.get(recordNames.key);
   return chain && key && committerWallet(key, chain).address;
 }
+
+/** The last batch that is in a block of Bitcoin, or that has a commitment of its own on the way there. */
+export const lastCommitted = (records: Records): number =>
+  Math.max(lastNumber(records, "commitment"), Number(recordedLedger(records)?.links.at(-1)?.batch ?? 0n));

@@ -1,65 +1,9 @@
-/** Reads the rollup's commitments from Bitcoin alone, and compares them with a node's blocks. */
-import { type Address, areEqual, fromHex, toHex } from "@coracle/evm";
+/** Compares the rollup's commitments on Bitcoin with a node's blocks. */
+import { type Address, fromHex, toHex } from "@coracle/evm";
 import { decodeProof, proverOf } from "../batch/proof.ts";
-import { type BitcoinTransaction, mentionOf, mentions, transactionsOf } from "../bitcoin/block.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
-import { nextBlocks, startTrail } from "../bitcoin/follow.ts";
-import { commitmentIn, type FoundCommitment, MARKER } from "./commitment.ts";
-import { isSame } from "./ledger.ts";
-
-export interface Committed extends FoundCommitment {
-  readonly txid: string;
-  /** The height of the block that contains it. */
-  readonly height: number;
-}
-
-interface Link {
-  readonly txid: string;
-  readonly height: number;
-  readonly commitment: FoundCommitment | undefined;
-}
-
-export interface Rollup {
-  readonly chainId: bigint;
-  /** The account whose commitments count. */
-  readonly sequencer: Address;
-}
-
-/**
- * All commitments, in Bitcoin's order.
- *
- * The first is the earliest commitment to batch 1 that the sequencers have sealed. After that, each transaction must
- * spend the first output of the previous one. Anything else that looks like a commitment is ignored.
- */
-export async function readCommitments(bitcoin: Bitcoin, rollup: Rollup, fromHeight = 0): Promise<readonly Committed[]> {
-  let line: readonly Link[] = [];
-  for (let trail = await startTrail(bitcoin, fromHeight); ; ) {
-    const step = await nextBlocks(bitcoin, trail);
-    const { undoneAbove, blocks } = step;
-    if (blocks.length === 0 && undoneAbove === undefined) break;
-    if (undoneAbove !== undefined) line = line.filter(({ height }) => height <= undoneAbove);
-    for (const block of blocks) {
-      const last = line.at(-1);
-      if (!mentions(block, last ? mentionOf(last.txid) : MARKER)) continue;
-      line = transactionsOf(block).reduce((known, each) => extended(known, each, block.height, rollup), line);
-    }
-    trail = step.trail;
-  }
-  return line.flatMap(({ txid, height, commitment }) => (commitment ? [{ ...commitment, txid, height }] : []));
-}
-
-function extended(
-  line: readonly Link[],
-  { id: txid, inputs: [input] }: BitcoinTransaction,
-  height: number,
-  { chainId, sequencer }: Rollup,
-): readonly Link[] {
-  const last = line.at(-1);
-  if (!input || (last && !isSame(input, { txid: last.txid, index: 0 }))) return line;
-  const found = commitmentIn(input.witness);
-  const commitment = found?.chainId === chainId && areEqual(found.sequencer, sequencer) ? found : undefined;
-  return last || commitment?.batch.number === 1n ? [...line, { txid, height, commitment }] : line;
-}
+import { spanOf } from "./commitment.ts";
+import { type Committed, readCommitments, withoutReplaced } from "./reader.ts";
 
 /** A block in the form that Ethereum's JSON-RPC returns. */
 export interface NodeBlock {
@@ -91,7 +35,7 @@ export interface Verification {
   readonly sequencer: Address;
   /** The accounts that signed the proofs, without duplicates. */
   readonly provers: readonly Address[];
-  /** The valid commitments, one for each batch. */
+  /** The valid commitments. Each covers the batches since the one before. */
   readonly commitments: readonly Committed[];
   /**
    * Commitments that were replaced because the sequencers committed to the same batches again, after an old backup was
@@ -119,7 +63,7 @@ export async function verifyCommitments(options: VerifyOptions): Promise<Verific
   const oldest = async () => (await node.firstHeight?.()) ?? 1n;
   const sequencer = options.sequencer ?? fromHex((await node.block(await oldest()))?.miner ?? toHex(NOBODY));
   const finalized = (await node.finalized?.()) ?? 0n;
-  const { commitments, replaced } = standing(await readCommitments(bitcoin, { chainId, sequencer }, fromHeight));
+  const { commitments, replaced } = withoutReplaced(await readCommitments(bitcoin, { chainId, sequencer }, fromHeight));
   const provers = new Map(commitments.map(proverIn).map((account) => [toHex(account), account]));
   const firstHeight = await oldest();
   return {
@@ -138,21 +82,6 @@ function missing(commitments: readonly Committed[], finalized: bigint): Differen
   if (finalized <= last) return undefined;
   const expected = `${finalized} or later, since the node calls that block finalized`;
   return { batch: number + 1n, what: "last committed block", onBitcoin: String(last), expected };
-}
-
-/**
- * Separates valid and replaced commitments. A new commitment to a batch replaces the earlier one, and everything after
- * that.
- */
-function standing(all: readonly Committed[]): Pick<Verification, "commitments" | "replaced"> {
-  const commitments: Committed[] = [];
-  const replaced: Committed[] = [];
-  for (const each of all) {
-    const again = commitments.findIndex(({ batch }) => batch.number >= each.batch.number);
-    if (again >= 0) replaced.push(...commitments.splice(again));
-    commitments.push(each);
-  }
-  return { commitments, replaced };
 }
 
 const NOBODY: Address = new Uint8Array(20);
@@ -174,7 +103,7 @@ async function firstDifference(
   for (const commitment of commitments) {
     const { number: batch } = commitment.batch;
     // The last one is always compared. Its hashes lead to all blocks before it.
-    const isPruned = commitment.batch.first < firstHeight && commitment !== commitments.at(-1);
+    const isPruned = spanOf(commitment).first < firstHeight && commitment !== commitments.at(-1);
     for (const [what, onBitcoin, expected] of await claims(commitment, before, isPruned ? undefined : node))
       if (onBitcoin !== expected) return { batch, what, onBitcoin, expected };
     before = commitment;
@@ -186,13 +115,14 @@ type Claim = readonly [what: string, onBitcoin: string, expected: string];
 
 /** The values in a commitment, each with the value expected from the previous commitment and the node. */
 async function claims(
-  { batch }: Committed,
+  commitment: Committed,
   before: Committed | undefined,
   node: RollupNode | undefined,
 ): Promise<readonly Claim[]> {
-  const { first, last, parentHash, hash, stateRoot } = batch;
+  const { after, first, parentHash } = spanOf(commitment);
+  const { last, hash, stateRoot } = commitment.batch;
   const order: Claim[] = [
-    ["number of the batch", String(batch.number), String((before?.batch.number ?? 0n) + 1n)],
+    ["number of the batch", String(after + 1n), String((before?.batch.number ?? 0n) + 1n)],
     ["height of its first block", String(first), String((before?.batch.last ?? 0n) + 1n)],
   ];
   if (!node)

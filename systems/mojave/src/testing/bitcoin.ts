@@ -30,6 +30,10 @@ const doubleHash = (bytes: Bytes): Buffer =>
   createHash("sha256").update(createHash("sha256").update(bytes).digest()).digest();
 const placeOf = ({ txid, index }: { txid: string; index: number }): string => `${txid}:${index}`;
 
+/** Roughly: the few bytes that give the lengths in a witness count in full. */
+const virtualSizeOf = ({ bytes, inputs }: BitcoinTransaction): number =>
+  bytes.length - 0.75 * inputs.flatMap(({ witness }) => witness).reduce((sum, { length }) => sum + length, 0);
+
 /** A coinbase whose coins nobody can spend. */
 const coinbase = (height: number): Bytes =>
   RawTx.encode({
@@ -46,6 +50,8 @@ export class FakeBitcoin implements Bitcoin {
   isAway = false;
   /** The fee rate in satoshis per virtual byte. */
   fee = 2;
+  /** Transactions that pay less for each virtual byte are refused. */
+  minFee = 0;
   /** The time of the next blocks, in seconds since 1970. */
   time = 0;
   /** The number of calls so far. */
@@ -110,6 +116,7 @@ export class FakeBitcoin implements Bitcoin {
     const feeOf = ({ inputs, outputs }: BitcoinTransaction) =>
       inputs.reduce((sum, input) => sum + (this.#values.get(placeOf(input)) ?? 0n), 0n) -
       outputs.reduce((sum, { value }) => sum + value, 0n);
+    if (Number(feeOf(transaction)) < this.minFee * virtualSizeOf(transaction)) return "mempool min fee not met";
     const replaced = this.#pool.filter((sent) => !kept.includes(sent));
     const paid = replaced.reduce((sum, sent) => sum + feeOf(sent.transaction), 0n);
     if (replaced.length > 0 && feeOf(transaction) <= paid) return "insufficient fee";

@@ -5,7 +5,7 @@
 import { isQuickRun, seedCount } from "@coracle/testing";
 import { loadBroken } from "@coracle/testing/broken";
 import { describe, expect, it } from "vitest";
-import { run } from "./sim/world.ts";
+import { run, runWithRebuilds } from "./sim/world.ts";
 
 const COUNT = seedCount(300);
 const FROM = Number(process.env.SIM_FROM ?? 1);
@@ -27,6 +27,16 @@ describe("both laws hold under faults", () => {
       expect(results.reduce((sum, result) => sum + result[end], 0) / COUNT, end).toBeGreaterThan(perRun);
   });
 
+  it("if the rollup is rebuilt from Bitcoin", { timeout: 3_600_000 }, async () => {
+    let rebuilds = 0;
+    for (let seed = FROM; seed < FROM + seedCount(40); seed++) {
+      const { problems, history } = await runWithRebuilds(seed);
+      expect(problems, `replay with SIM_FROM=${seed}\n${history.join("\n")}`).toEqual([]);
+      rebuilds += history.filter((line) => line.includes("rebuild")).length;
+    }
+    expect(rebuilds).toBeGreaterThan(0);
+  });
+
   it("a run is the same each time", async () => {
     expect(await run(5)).toEqual(await run(5));
   });
@@ -36,7 +46,7 @@ describe.skipIf(isQuickRun)("the simulation finds a bridge that is broken on pur
   // Few seeds show some of the faults, so such a row says at which one to begin.
   it.each<[string, string, string, string, number?]>([
     ["credits a deposit again", "bridge/deposits", "if (draft.get(recordNames.deposit(id))) return;", ""],
-    ["does not wait for confirmations", "bridge/bridge", "= confirmations - 1;", "= 0;"],
+    ["does not wait for confirmations", "bitcoin/follow", "= confirmations - 1;", "= 0;"],
     ["believes another chain", "bitcoin/same-chain", "if (name !== checked) await", "if (false) await"],
     [
       "pays from any coins",
@@ -76,5 +86,23 @@ describe.skipIf(isQuickRun)("the simulation finds a bridge that is broken on pur
     while (seed < first + 1_000 && (await broken.run(seed)).problems.length === 0) seed++;
     expect(seed).toBeLessThan(first + 1_000);
     await passes(seed);
+  });
+
+  it.each([
+    ["credits a deposit again", "draft.set(recordNames.deposit(source), fromInteger(number));", 3],
+    [
+      "pays a withdrawal that was returned",
+      'end(draft, BigInt(source), { state: "returned", credit: String(number) });',
+      11,
+    ],
+    ["forgets what it owes", "draft.totals.owed += gwei / GWEI_PER_SATOSHI;", 47],
+  ])("one that %s after a rebuild", { timeout: 600_000 }, async (_, from, first) => {
+    const changes = [{ file: "src/bridge/rebuilt.ts", from, to: ";" }];
+    const world = new URL("./sim/world.ts", import.meta.url);
+    const broken = await loadBroken<{ runWithRebuilds: typeof runWithRebuilds }>(world, changes);
+    let seed = first;
+    while (seed < first + 200 && (await broken.runWithRebuilds(seed)).problems.length === 0) seed++;
+    expect(seed).toBeLessThan(first + 200);
+    expect((await runWithRebuilds(seed)).problems).toEqual([]);
   });
 });

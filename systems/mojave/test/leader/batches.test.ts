@@ -3,8 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Chain, ChainNode, fromInteger } from "@coracle/evm";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { decodeBatch } from "../../src/batch/batch.ts";
-import { createBatchProducer } from "../../src/leader/batches.ts";
+import { decodeBatch, encodeBatch, lastBatch } from "../../src/batch/batch.ts";
+import { batchLimits, createBatchProducer } from "../../src/leader/batches.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { testChain, testTerm } from "../../src/testing/term.ts";
 
@@ -27,7 +27,7 @@ const batches = ({ records }) =>
   });
 
 it("follow each other without a gap, whoever leads, and take no more blocks than a prover can", async () => {
-  const limits = { blocks: 3, gas: 10n ** 9n, bytes: 1 << 20 };
+  const limits = { blocks: 3, busyBlocks: 3, gas: 10n ** 9n, bytes: 1 << 20 };
   const producer = createBatchProducer({ batchMs: 10_000, limits });
   let term = testTerm(chain);
   const run = () => producer.run(term);
@@ -62,6 +62,27 @@ it("follow each other without a gap, whoever leads, and take no more blocks than
   await term.news(5);
   mine(50);
   await expect.poll(() => batches(term)[4]).toEqual([5, 10, 11]);
+  term.end();
+  await running;
+});
+
+it("end after their time however many empty blocks that takes, but after a few that are not empty", async () => {
+  const term = testTerm(chain);
+  const { number: last, stateRoot, timestamp } = chain.head;
+  const before = { number: 1n, first: 1n, last, parentHash: chain.genesisHash, hash: chain.headHash, stateRoot };
+  await term.record([[recordNames.batch(1n), encodeBatch(before)]]);
+  const limits = { ...batchLimits(300_000, 1000), busyBlocks: 2 };
+  const running = createBatchProducer({ batchMs: 300_000, limits }).run(term);
+  const size = () => Number(lastBatch(term.records).last - lastBatch(term.records).first + 1n);
+  for (let second = 1n; second <= 301n; second++) node.mine({ timestamp: timestamp + second });
+  await term.record([]);
+  await expect.poll(() => batches(term)).toHaveLength(2);
+  expect(size()).toBe(301);
+
+  const withdrawals = [{ index: 0n, validatorIndex: 0n, address: new Uint8Array(20), amount: 1n }];
+  for (let second = 302n; second <= 304n; second++) node.mine({ timestamp: timestamp + second, withdrawals });
+  await expect.poll(() => batches(term)).toHaveLength(3);
+  expect(size()).toBe(2);
   term.end();
   await running;
 });

@@ -1,4 +1,5 @@
 import { addressOfKey } from "@coracle/evm";
+import { Script } from "@scure/btc-signer";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { commitmentIn, commitmentScript } from "../../src/settlement/commitment.ts";
@@ -17,12 +18,39 @@ describe("a commitment", () => {
     });
   });
 
+  const spanWith = (part, others = {}) => ({
+    ...{ chainId: 1729n, batch: batchAt(7n), proof: key },
+    span: { after: 4n, first: 41n, parentHash: publicKey, part: { id: key, index: 1, count: 3, ...part }, ...others },
+  });
+
+  it("to a span comes back whole, also if the script's last push has a single byte", () => {
+    const lengths = new Set<number>();
+    for (let size = 222; size < 230; size++) {
+      const commitment = spanWith({ data: new Uint8Array(size).fill(1) });
+      const script = commitmentScript(commitment, publicKey, key);
+      lengths.add((Script.decode(script).at(-2) as Uint8Array).length);
+      expect(revealed(script)).toEqual({ ...commitment, sequencer: addressOfKey(key) });
+    }
+    expect(lengths).toContain(1);
+  });
+
+  it.each([
+    ["a part beyond the last", { index: 3 }, {}],
+    ["too many parts", { count: 257 }, {}],
+    ["a short hash", { id: key.subarray(1) }, {}],
+    ["no batch", {}, { after: 7n }],
+    ["no block", {}, { first: 71n }],
+  ])("to a span is none with %s", (_, part, others) => {
+    expect(revealed(commitmentScript(spanWith({ data: key, ...part }, others), publicKey, key))).toBeUndefined();
+  });
+
   it("is nobody's once a byte of it has changed", () => {
-    const script = commitmentScript({ chainId: 1729n, batch: batchAt(7n), proof: key }, publicKey, key);
+    const forms = [{ chainId: 1729n, batch: batchAt(7n), proof: key }, spanWith({ data: key })];
+    const scripts = fc.constantFrom(...forms.map((form) => commitmentScript(form, publicKey, key)));
     fc.assert(
-      fc.property(fc.nat(script.length - 1), fc.integer({ min: 1, max: 255 }), (at, change) => {
+      fc.property(scripts, fc.nat(), fc.integer({ min: 1, max: 255 }), (script, at, change) => {
         const changed = Uint8Array.from(script);
-        changed[at] ^= change;
+        changed[at % script.length] ^= change;
         expect(revealed(changed)?.sequencer).not.toEqual(addressOfKey(key));
       }),
       { numRuns: 300 },

@@ -11,15 +11,15 @@ import { addressOfKey } from "@coracle/evm";
 import { Random } from "@coracle/sim";
 import { seedCount } from "@coracle/testing";
 import { afterAll, describe, expect, it } from "vitest";
-import { BitcoinError } from "../../src/bitcoin/errors.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { committerWallet } from "../../src/settlement/committer.ts";
+import { readCommitments } from "../../src/settlement/reader.ts";
 import { Settling } from "../../src/settlement/settle.ts";
 import { settlementStatus } from "../../src/settlement/status.ts";
-import { readCommitments } from "../../src/settlement/verify.ts";
 import { FakeBitcoin } from "../../src/testing/bitcoin.ts";
 import { testChain, testTerm } from "../../src/testing/term.ts";
 import { proven } from "../support/batches.ts";
+import { faulty } from "../support/faulty.ts";
 
 const SEEDS = process.env.SETTLEMENT_SEED
   ? process.env.SETTLEMENT_SEED.split(",").map(Number)
@@ -36,24 +36,6 @@ afterAll(async () => {
 
 const key = new Uint8Array(32).fill(8);
 const wallet = committerWallet(key, "regtest");
-
-/** The leader may end before or after any call. */
-function faulty(target, random, term, chance) {
-  return new Proxy(target, {
-    get: (_, name) => {
-      const found = Reflect.get(target, name, target);
-      if (typeof found !== "function") return found;
-      return async (...given) => {
-        if (random.chance(chance)) term.end();
-        if (term.signal.aborted) throw new BitcoinError("away", "The leader has ended.");
-        const result = await found.apply(target, given);
-        if (random.chance(chance)) term.end();
-        term.signal.throwIfAborted();
-        return result;
-      };
-    },
-  });
-}
 
 const happenings = [
   (bitcoin, random) => bitcoin.mine(1, random.int(4)),

@@ -1,6 +1,7 @@
 /** A model of the rollup: one user's balance, the contract's withdrawals, and blocks that pay out the records' credits. */
 import { fromInteger, toHex } from "@coracle/evm";
 import { type Credit, creditIn, creditsDue, GWEI_PER_SATOSHI } from "../../../src/bridge/credits.ts";
+import { adoptCredits } from "../../../src/bridge/rebuilt.ts";
 import type { MadeWithdrawal, Rollup } from "../../../src/bridge/rollup.ts";
 import { recordNames } from "../../../src/records/names.ts";
 import { memoryRecords } from "../../../src/testing/records.ts";
@@ -17,6 +18,9 @@ export class RollupModel implements Rollup {
   withdrawals: readonly MadeWithdrawal[] = [];
   credits: readonly Credit[] = [];
 
+  /** The chain after each block. */
+  #history: readonly Pick<RollupModel, "height" | "balance" | "withdrawals" | "credits">[] = [];
+
   head = () => this.height;
   oldestTime = () => 0;
   count = () => BigInt(this.withdrawals.length);
@@ -29,6 +33,7 @@ export class RollupModel implements Rollup {
     const hash = `0x${String(number).padStart(64, "0")}`;
     this.balance -= satoshis;
     this.withdrawals = [...this.withdrawals, { number, from: ACCOUNT, satoshis, to, height, time: 0, hash }];
+    this.#remember();
   }
 
   mine(): void {
@@ -38,13 +43,29 @@ export class RollupModel implements Rollup {
       this.credits = [...this.credits, creditIn(this.records, index) as Credit];
       this.records.write([[recordNames.nextCredit, fromInteger(index + 1n)]]);
     }
+    this.#remember();
+  }
+
+  /** All disks are lost, and Bitcoin has the blocks up to this height. Of the records, only those of `kept` stay. */
+  rebuild(height: bigint, kept: readonly string[]): void {
+    this.#history = this.#history.filter((block) => block.height <= height);
+    Object.assign(this, this.#history.at(-1));
+    this.records.replace(kept.map((name) => [name, this.records.get(name) as Uint8Array]));
+    const credits = this.credits.map((credit, number) => ({ ...credit, number: BigInt(number) }));
+    this.records.write(adoptCredits(this.records, credits));
+  }
+
+  #remember(): void {
+    const { height, balance, withdrawals, credits } = this;
+    this.#history = [...this.#history, { height, balance, withdrawals, credits }];
   }
 
   /** Returns the function that restores the backup. */
   backUp(): () => void {
     const { height, settled, balance, withdrawals, credits } = this;
-    const rows = [...this.records.copy()];
+    const [rows, history] = [[...this.records.copy()], this.#history];
     return () => {
+      this.#history = history;
       Object.assign(this, { height, settled, balance, withdrawals, credits });
       this.records.replace(rows);
     };

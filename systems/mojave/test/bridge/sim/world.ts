@@ -127,6 +127,19 @@ class World implements BridgeWorld {
     },
   };
 
+  /** Replaces restores by rebuilds from Bitcoin, which lose no settled block and all records. */
+  withRebuilds(): this {
+    const { restore: _, ...others } = this.faults;
+    const rebuild: BridgeFault = (random) => {
+      const rollup = this.#rollup;
+      const committed = whole(random, Math.max(1, Number(rollup.settled)), Number(rollup.height));
+      rollup.rebuild(BigInt(committed), [recordNames.bitcoinChain]);
+      for (const purpose of this.#purposes.values()) purpose.isForgotten = true;
+      return void this.#elect();
+    };
+    return Object.assign(this, { faults: { ...others, rebuild, "rebuild again": rebuild } });
+  }
+
   /**
    * The second law also holds while fees stay high: a withdrawal that can pay them ends, although the payout of one that
    * can't was sent before it, leaders change, or a restore has erased that payout. Resolves with what is wrong.
@@ -318,4 +331,9 @@ export async function run(seed: number) {
   if (result.problems.length > 0 || seed % 8 !== 0) return result;
   const held = await world.outlastHighFees(random);
   return { ...result, problems: held.length > 0 ? held : (await simulate(() => world, { seed, steps: 0 })).problems };
+}
+
+export async function runWithRebuilds(seed: number) {
+  const world = await new World(new Random(-seed)).begin();
+  return simulate(() => world.withRebuilds(), { seed });
 }

@@ -1,0 +1,54 @@
+/**
+ * The bridge's records for blocks that were rebuilt from Bitcoin. Only their credits need any: the bridge finds coins,
+ * withdrawals and payouts on the two chains, as it does after a restore.
+ */
+import { areEqual, fromInteger } from "@coracle/evm";
+import { MojaveError } from "../errors.ts";
+import { recordNames } from "../records/names.ts";
+import type { RecordChange, Records } from "../records/records.ts";
+import { type Credit, encodeCredit, GWEI_PER_SATOSHI, nextCredit, origins } from "./credits.ts";
+import { Draft } from "./ledger.ts";
+import { problemChange } from "./problems.ts";
+import { end, endingOf } from "./queue.ts";
+import { WITHDRAWALS_ADDRESS } from "./withdrawals.ts";
+
+const CATCHING_UP = "the rollup was rebuilt. Transfers wait until the bridge has read Bitcoin's blocks again";
+
+/**
+ * The changes after which the bridge will never credit these transfers again. The credits must be those that the next
+ * block has paid out. Throws `invalid` if they contradict the records, or each other.
+ */
+export function adoptCredits(
+  records: Records,
+  credits: readonly (Credit & { readonly number: bigint })[],
+): readonly RecordChange[] {
+  const draft = new Draft(records);
+  for (const credit of credits) {
+    const { number } = credit;
+    // A backup may have the credit already, from before its block.
+    const known = draft.get(recordNames.credit(number));
+    if (number !== nextCredit(draft) || (known && !areEqual(known, encodeCredit(credit))))
+      throw refusal(number, "does not follow from the credits before it");
+    if (!known) adopt(draft, credit, number);
+    draft.set(recordNames.nextCredit, fromInteger(number + 1n));
+  }
+  return draft.changes();
+}
+
+function adopt(draft: Draft, credit: Credit, number: bigint): void {
+  const { origin, to, gwei, source } = credit;
+  if (origin === origins.bitcoin) {
+    if (!/^[0-9a-f]{64}$/.test(source) || draft.get(recordNames.deposit(source)))
+      throw refusal(number, "names no deposit, or one that has a credit already");
+    draft.set(recordNames.deposit(source), fromInteger(number));
+    if (!areEqual(to, WITHDRAWALS_ADDRESS)) draft.totals.owed += gwei / GWEI_PER_SATOSHI;
+    draft.set(...problemChange(draft, "rebuilt", CATCHING_UP));
+  } else if (origin === origins.returned) {
+    if (!/^\d{1,15}$/.test(source) || endingOf(draft, BigInt(source)))
+      throw refusal(number, "names no withdrawal, or one that has ended already");
+    end(draft, BigInt(source), { state: "returned", credit: String(number) });
+  }
+  draft.set(recordNames.credit(number), encodeCredit(credit));
+}
+
+const refusal = (number: bigint, why: string) => new MojaveError("invalid", `Credit ${number} on Bitcoin ${why}.`);

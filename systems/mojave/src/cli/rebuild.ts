@@ -1,0 +1,60 @@
+/** `mojave-sequencer rebuild`. */
+import { createReadStream } from "node:fs";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pipeline } from "node:stream/promises";
+import type { Command } from "commander";
+import { BITCOIN_OPTIONS, type BitcoinSettings, bitcoinAddress, FROM_HEIGHT } from "../bitcoin/access.ts";
+import { MojaveError } from "../errors.ts";
+import { NETWORK } from "../sequencer/settings.ts";
+import { addOptions } from "./options.ts";
+
+const ABOUT = `Executes the blocks that are on Bitcoin, checks their hashes, and writes a backup to standard output. Restore it like any other:
+the sequencers then go on after the last commitment. Stop them before you begin, if any still runs.
+
+The sequencers' private key is not on Bitcoin. It comes from PRIVATE_KEY or PRIVATE_KEY_FILE, or from a backup of any age. The work needs
+as much room in TMPDIR as a sequencer's folder.
+
+  mojave-sequencer rebuild --bitcoin.url URL > rollup`;
+
+interface Settings extends BitcoinSettings {
+  readonly network: string;
+  readonly fromHeight?: number;
+  readonly backup?: string;
+}
+
+export function addRebuildCommand(root: Command): void {
+  const command = root.command("rebuild").summary("writes a backup from the blocks on Bitcoin").description(ABOUT);
+  addOptions(command, [NETWORK, ...BITCOIN_OPTIONS, FROM_HEIGHT])
+    .option("--backup <file>", "an earlier backup, for its key and its blocks; only later blocks are rebuilt")
+    .action(() => run(command.opts<Settings>()));
+}
+
+async function run(settings: Settings): Promise<void> {
+  const address = bitcoinAddress(settings);
+  if (!address) throw new MojaveError("usage", "Name a Bitcoin node with --bitcoin.url, or with BITCOIN_URL.");
+  if (process.stdout.isTTY)
+    throw new MojaveError("usage", "A backup is not text: send it to a file, with mojave-sequencer rebuild > FILE");
+  const { connectBitcoin } = await import("../bitcoin/client.ts");
+  const { readNetwork } = await import("../network/network.ts");
+  const { rebuildBackup } = await import("../rebuild/backup.ts");
+  const { configuredKey } = await import("../sequencer/private-key.ts");
+  const [network, key] = [await readNetwork(settings.network), configuredKey(undefined, process.env)];
+  const dir = await mkdtemp(join(tmpdir(), "mojave-rebuild-"));
+  try {
+    const chunks = rebuildBackup({
+      ...{ dir, network, key, fromHeight: settings.fromHeight, bitcoin: connectBitcoin(address) },
+      backup: settings.backup === undefined ? undefined : read(settings.backup),
+      say: (text) => process.stderr.write(`${text}\n`),
+    });
+    await pipeline(chunks, process.stdout, { end: false });
+  } finally {
+    await rm(dir, { recursive: true, force: true });
+  }
+}
+
+/** Opens the file only when it is read, so that an error reaches the reader. */
+async function* read(file: string): AsyncGenerator<Uint8Array> {
+  yield* createReadStream(file);
+}

@@ -1,0 +1,112 @@
+/**
+ * Slows the blocks down while Bitcoin can't keep up with their transactions. What is not on Bitcoin yet can't be
+ * rebuilt from it, and withdrawals wait behind it.
+ */
+import { setImmediate } from "node:timers/promises";
+import type { Block, Chain, Hash } from "@coracle/evm";
+import { firstHeight } from "../feed/source.ts";
+import type { LeaderTask, Term } from "../leader/task.ts";
+import { wait } from "../leader/wait.ts";
+import { recordNames } from "../records/names.ts";
+import { policyIn } from "../records/policy.ts";
+import type { Records } from "../records/records.ts";
+import { recordedFinality } from "../settlement/status.ts";
+
+export interface BacklogOptions {
+  /** The size of the transactions that may wait for Bitcoin before the blocks slow down. Infinity: any. */
+  readonly maxBytes: number;
+  /** How often to look. Default: 1 s. */
+  readonly lookMs?: number;
+}
+
+/** About half of what Bitcoin takes: nodes keep 400 KB of one chain of transactions, for a block every ten minutes. */
+export const THROTTLED_BYTES_PER_SECOND = 300;
+/** The largest transaction fits after a while. */
+const MAX_SAVED_BYTES = 256 << 10;
+/** The share of the limit at which the blocks get their full size again. */
+const RELIEF = 0.9;
+const BLOCKS_AT_ONCE = 64n;
+
+const sizeOf = ({ transactions }: Block): number => transactions.reduce((sum, { encoded }) => sum + encoded.length, 0);
+
+/** Whether the blocks' data goes to Bitcoin. A rollup that has never reached a Bitcoin node does not wait for one. */
+export const isPublishing = (records: Records): boolean =>
+  policyIn(records).dataFrom > 0 && records.get(recordNames.settlement) !== undefined;
+
+/** The height of the first block whose data is still to be published, if those up to `committed` are on Bitcoin. */
+export const firstUnpublished = (records: Records, committed: bigint): bigint =>
+  BigInt(Math.max(Number(committed) + 1, policyIn(records).dataFrom));
+
+export const createBacklogTask = ({ maxBytes, lookMs = 1_000 }: BacklogOptions): LeaderTask => ({
+  name: "backlog",
+  isVital: false,
+  async run(term) {
+    const { records, chain, signal } = term;
+    const backlog = new Backlog(chain);
+    for (; !signal.aborted; await wait(lookMs, signal)) {
+      const isLimited = Number.isFinite(maxBytes) && isPublishing(records);
+      const from = isLimited && firstUnpublished(records, recordedFinality(records).safe);
+      await tell(term, from === false ? 0 : await backlog.measure(from, maxBytes, signal), maxBytes);
+    }
+  },
+});
+
+/** Records it, so that every sequencer's status shows it, and the next leader is slow from its first block on. */
+async function tell({ records, record, logger }: Term, bytes: number, maxBytes: number): Promise<void> {
+  const wasSlow = records.get(recordNames.throttled) !== undefined;
+  const isSlow = bytes > (wasSlow ? RELIEF : 1) * maxBytes;
+  if (isSlow === wasSlow) return;
+  const reason = `blocks take only ${THROTTLED_BYTES_PER_SECOND} bytes a second, because Bitcoin is behind by more than ${maxBytes} bytes of transactions (BITCOIN_MAX_BACKLOG)`;
+  if (isSlow) logger.warn("the blocks slow down", { reason });
+  else logger.info("the blocks have their full size again");
+  await record([[recordNames.throttled, isSlow ? Buffer.from(reason) : undefined]]);
+}
+
+/** The size of the transactions from some block on. Each block is read only once, unless Bitcoin undoes its commitment. */
+class Backlog {
+  readonly #chain: Chain;
+  #blocks: { readonly height: bigint; readonly bytes: number }[] = [];
+  #from = 0n;
+  #next = 0n;
+
+  constructor(chain: Chain) {
+    this.#chain = chain;
+  }
+
+  /** Stops counting above `maxBytes`. */
+  async measure(from: bigint, maxBytes: number, signal: AbortSignal): Promise<number> {
+    const { reader } = this.#chain;
+    this.#blocks = from < this.#from ? [] : this.#blocks.filter(({ height }) => height >= from);
+    if (from < this.#from || from > this.#next) this.#next = from;
+    this.#from = from;
+    let sum = this.#blocks.reduce((total, { bytes }) => total + bytes, 0);
+    if (this.#next < firstHeight(this.#chain)) this.#next = firstHeight(this.#chain);
+    for (; this.#next <= this.#chain.head.number && sum <= maxBytes && !signal.aborted; this.#next++) {
+      const block = reader.block(reader.hashAt(this.#next) as Hash);
+      const bytes = block ? sizeOf(block) : 0;
+      if (bytes > 0) this.#blocks.push({ height: this.#next, bytes });
+      sum += bytes;
+      if (bytes > 0 || this.#next % BLOCKS_AT_ONCE === 0n) await setImmediate();
+    }
+    return sum;
+  }
+}
+
+/** A token bucket for the bytes of the leader's blocks. */
+export class Throttle {
+  #savedBytes = 0;
+  #lastAt: number | undefined;
+
+  /** The most bytes of transactions for a block that is made `now`, by the monotonic clock in milliseconds. */
+  allowance(records: Records, now: number): number {
+    const isSlow = records.get(recordNames.throttled) !== undefined;
+    const earned = ((now - (this.#lastAt ?? now)) / 1000) * THROTTLED_BYTES_PER_SECOND;
+    this.#savedBytes = isSlow ? Math.min(MAX_SAVED_BYTES, this.#savedBytes + earned) : 0;
+    this.#lastAt = now;
+    return isSlow ? this.#savedBytes : Number.POSITIVE_INFINITY;
+  }
+
+  spend(block: Block): void {
+    this.#savedBytes = Math.max(0, this.#savedBytes - sizeOf(block));
+  }
+}

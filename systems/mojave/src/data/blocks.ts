@@ -1,0 +1,51 @@
+/** Converts between a block and its data on Bitcoin. */
+import {
+  type Address,
+  type Block,
+  type BlockTemplate,
+  type Bytes,
+  type Candidate,
+  type ChainNode,
+  decodeTransaction,
+  type Hash,
+  validateHeader,
+} from "@coracle/evm";
+import { creditIn } from "../bridge/credits.ts";
+import type { Records } from "../records/records.ts";
+import type { BlockData } from "./payload.ts";
+
+/** What every block has that follows this one. None of it is on Bitcoin, so a leader must choose nothing else. */
+export const templateOf = (parent: Hash, sequencer: Address, extraData: Bytes) =>
+  ({ coinbase: sequencer, prevRandao: parent, extraData }) satisfies Partial<BlockTemplate>;
+
+/** The sources of credits are from the records. With them, a rebuilt bridge knows which transfers have ended. */
+export const dataOf = ({ header, transactions, withdrawals = [] }: Block, records: Records): BlockData => ({
+  timestamp: header.timestamp,
+  extraData: header.extraData,
+  transactions: transactions.map(({ encoded }) => encoded),
+  credits: withdrawals.map(({ index, validatorIndex, address, amount }) => ({
+    number: index,
+    origin: validatorIndex,
+    to: address,
+    gwei: amount,
+    source: creditIn(records, index)?.source ?? "",
+  })),
+});
+
+/** Executes the data as the next block, without adding it. Throws `EvmError` if that block would break a rule. */
+export function blockOf(data: BlockData, node: ChainNode, sequencer: Address): Candidate {
+  const { chain } = node;
+  const candidate = node.build({
+    ...templateOf(chain.headHash, sequencer, data.extraData),
+    timestamp: data.timestamp,
+    transactions: data.transactions.map((encoded) => decodeTransaction(encoded)),
+    withdrawals: data.credits.map(({ number, origin, to, gwei }) => ({
+      index: number,
+      validatorIndex: origin,
+      address: to,
+      amount: gwei,
+    })),
+  });
+  validateHeader(candidate.block.header, chain.head, chain.forks);
+  return candidate;
+}

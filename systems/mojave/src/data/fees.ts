@@ -1,0 +1,85 @@
+/**
+ * What users pay for their bytes on Bitcoin: a lowest tip, which follows Bitcoin's fee rate. Ethereum's rules already
+ * charge gas for each byte, and wallets ask for the tip. So their estimates are right, and no rule of blocks changes.
+ */
+import { EMPTY, fromInteger, PoolError, type Transaction, toInteger } from "@coracle/evm";
+import type { Bitcoin } from "../bitcoin/client.ts";
+import { BitcoinError } from "../bitcoin/errors.ts";
+import { onSameChain } from "../bitcoin/same-chain.ts";
+import type { LeaderTask } from "../leader/task.ts";
+import { wait } from "../leader/wait.ts";
+import { recordNames } from "../records/names.ts";
+import type { Records } from "../records/records.ts";
+import { SOON_BLOCKS } from "../settlement/settle.ts";
+import { isPublishing } from "./backlog.ts";
+
+export interface DataFeeOptions {
+  /** Undefined if no node is configured. Bytes then cost nothing. */
+  readonly bitcoin: Bitcoin | undefined;
+  /** The share of the cost that users pay. Default: 100, but 0 on a regtest chain, whose coins are worth nothing. */
+  readonly percent?: number | undefined;
+  /** In satoshis per virtual byte. */
+  readonly maxFeeRate: number;
+  /** How often to ask Bitcoin. Default: 30 s. */
+  readonly lookMs?: number;
+}
+
+const WEI_PER_SATOSHI = 1e10;
+/** A byte in a witness counts as a quarter of a virtual one. */
+const BYTES_PER_VIRTUAL_BYTE = 4;
+/** The least gas for a byte of calldata that is not zero (EIP-7623). Runs of zeros compress to almost nothing. */
+const GAS_PER_BYTE = 40;
+
+/** In wei per unit of gas. */
+export const tipFor = (feeRate: number, percent: number): bigint =>
+  BigInt(Math.ceil((feeRate * WEI_PER_SATOSHI * percent) / (100 * BYTES_PER_VIRTUAL_BYTE * GAS_PER_BYTE)));
+
+/** Falls at once, but rises by at most an eighth. So a suggested tip is still enough after the next step. */
+export function nextTip(current: bigint, wanted: bigint): bigint {
+  const highest = current + current / 8n + 1n;
+  return current > 0n && wanted > highest ? highest : wanted;
+}
+
+const requiredTip = (records: Records): bigint => toInteger(records.get(recordNames.minimumTip) ?? EMPTY);
+
+/** What wallets are told: a quarter more than is required. */
+export const suggestedTip = (records: Records): bigint => (requiredTip(records) * 5n) / 4n;
+
+/** Throws geth's error for a price below the minimum. */
+export function requireTip(records: Records, transaction: Transaction, baseFee: bigint): void {
+  const { maxFeePerGas, maxPriorityFeePerGas } = transaction;
+  const required = requiredTip(records);
+  if (required === 0n || (maxPriorityFeePerGas >= required && maxFeePerGas >= required + baseFee)) return;
+  throw new PoolError(
+    "BELOW_MINIMUM",
+    `gas tip cap ${maxPriorityFeePerGas}, fee cap ${maxFeePerGas}, minimum needed ${required} above the base fee, for the transaction's bytes on Bitcoin`,
+  );
+}
+
+export const createDataFeeTask = (options: DataFeeOptions): LeaderTask => ({
+  name: "data fee",
+  isVital: false,
+  async run(term) {
+    const { records, record, signal } = term;
+    const { percent, maxFeeRate, lookMs = 30_000 } = options;
+    const bitcoin = options.bitcoin && onSameChain(options.bitcoin, term);
+    const wanted = async (): Promise<bigint> => {
+      if (!bitcoin || percent === 0 || !isPublishing(records)) return 0n;
+      const { chain } = await bitcoin.tip();
+      const feeRate = Math.min(maxFeeRate, await bitcoin.feeRate(SOON_BLOCKS));
+      return tipFor(feeRate, percent ?? (chain === "regtest" ? 0 : 100));
+    };
+    while (!signal.aborted) {
+      const current = requiredTip(records);
+      // The committer reports a node that does not answer. The price stays meanwhile.
+      const tip = nextTip(current, await wanted().catch(unlessBitcoin(current)));
+      if (tip !== current) await record([[recordNames.minimumTip, tip > 0n ? fromInteger(tip) : undefined]]);
+      await wait(isPublishing(records) ? lookMs : Math.min(lookMs, 1_000), signal);
+    }
+  },
+});
+
+const unlessBitcoin = (otherwise: bigint) => (error: unknown) => {
+  if (error instanceof BitcoinError) return otherwise;
+  throw error;
+};

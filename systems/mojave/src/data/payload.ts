@@ -1,0 +1,209 @@
+/**
+ * Blocks as they go to Bitcoin: only what executing them can't tell. That is their time, their epoch, their transactions
+ * and their credits.
+ *
+ *     payload = version 1 | Brotli of the RLP list of the columns
+ *
+ * Like values are put side by side, so that they compress well although two thirds of a transfer are its signature:
+ *
+ * - Column 0 has an RLP list for each block: [seconds since the block before, extra data, transactions, credits]. The
+ *   transactions are only counted. A credit is [number, origin, account, gwei, source].
+ * - Column 1 has two bytes for each transaction: its type, and the number of its fields.
+ * - Columns 2 + 2n and 3 + 2n have the fields that are nth from the end, in RLP: the first byte of each, and the rest.
+ */
+import { promisify } from "node:util";
+import { brotliCompress, brotliDecompress, constants } from "node:zlib";
+import {
+  type Bytes,
+  concat,
+  decodeRlp,
+  EMPTY,
+  encodeRlp,
+  encodeRlpList,
+  type Rlp,
+  splitRlp,
+  splitRlpList,
+  toCanonicalInteger,
+  toInteger,
+} from "@coracle/evm";
+import type { Credit } from "../bridge/credits.ts";
+import { MojaveError, messageOf } from "../errors.ts";
+
+export interface BlockData {
+  /** In seconds since 1970. */
+  readonly timestamp: bigint;
+  readonly extraData: Bytes;
+  /** Encoded as they are in the block. */
+  readonly transactions: readonly Bytes[];
+  readonly credits: readonly NumberedCredit[];
+}
+
+export interface NumberedCredit extends Credit {
+  readonly number: bigint;
+}
+
+/** What a reader accepts. The committer stays below these, even if it adds the largest batch to a nearly full span. */
+export const MAX_PAYLOAD_BYTES = 16 << 20;
+const MAX_BLOCKS = 1 << 15;
+const MAX_TRANSACTIONS = 1 << 17;
+const MAX_CREDITS = 1 << 15;
+
+const VERSION = 1;
+/** No type of transaction has more. */
+const MAX_FIELDS = 14;
+const COLUMNS = 2 + 2 * MAX_FIELDS;
+/** RLP's first bytes of strings and of lists, and the longest that such a byte can give the length of. */
+const [STRING, LIST, SHORT] = [0x80, 0xc0, 55];
+/** Higher levels take ten times as long, and gain less than a byte for a transfer. */
+const QUALITY = 9;
+
+export class PayloadWriter {
+  readonly #columns = Array.from({ length: COLUMNS }, () => new Column());
+  #timestamp = 0n;
+
+  /** Before compression. */
+  get sizeBytes(): number {
+    return this.#columns.reduce((sum, { length }) => sum + length, 0);
+  }
+
+  add({ timestamp, extraData, transactions, credits }: BlockData): void {
+    const rows = credits.map(({ number, origin, to, gwei, source }) => [number, origin, to, gwei, Buffer.from(source)]);
+    this.#put(0, encodeRlp([timestamp - this.#timestamp, extraData, transactions.length, rows]));
+    this.#timestamp = timestamp;
+    for (const encoded of transactions) this.#addTransaction(encoded);
+  }
+
+  /** Compresses on another thread. */
+  async finish(): Promise<Bytes> {
+    const columns = encodeRlp(this.#columns.map(({ bytes }) => bytes));
+    const params = { [constants.BROTLI_PARAM_QUALITY]: QUALITY, [constants.BROTLI_PARAM_SIZE_HINT]: columns.length };
+    return concat(Uint8Array.of(VERSION), await promisify(brotliCompress)(columns, { params }));
+  }
+
+  #addTransaction(encoded: Bytes): void {
+    const type = (encoded[0] as number) < LIST ? (encoded[0] as number) : 0;
+    const fields = splitRlpList(type === 0 ? encoded : encoded.subarray(1), MAX_FIELDS);
+    this.#put(1, Uint8Array.of(type, fields.length));
+    for (const [n, field] of fields.reverse().entries()) {
+      this.#put(2 + 2 * n, field.subarray(0, 1));
+      this.#put(3 + 2 * n, field.subarray(1));
+    }
+  }
+
+  #put(column: number, bytes: Bytes): void {
+    this.#columns[column]?.add(bytes);
+  }
+}
+
+class Column {
+  #room = new Uint8Array(256);
+  length = 0;
+
+  get bytes(): Bytes {
+    return this.#room.subarray(0, this.length);
+  }
+
+  add(bytes: Bytes): void {
+    if (this.length + bytes.length > this.#room.length) {
+      const larger = new Uint8Array(2 * (this.length + bytes.length));
+      larger.set(this.bytes);
+      this.#room = larger;
+    }
+    this.#room.set(bytes, this.length);
+    this.length += bytes.length;
+  }
+}
+
+/** Rejects with `invalid`. Whether the transactions are valid shows when they are executed. */
+export async function decodePayload(payload: Bytes): Promise<readonly BlockData[]> {
+  try {
+    if (payload[0] !== VERSION) throw malformed("it is of a newer version");
+    const raw = await promisify(brotliDecompress)(payload.subarray(1), { maxOutputLength: MAX_PAYLOAD_BYTES });
+    const columns = listOf(decodeRlp(new Uint8Array(raw), { maxDepth: 1, maxItems: COLUMNS + 1 }), COLUMNS);
+    return readBlocks(columns.map(bytesOf));
+  } catch (cause) {
+    throw new MojaveError("invalid", `The blocks' data can't be read: ${messageOf(cause)}`, { cause });
+  }
+}
+
+function readBlocks([rows = EMPTY, ...columns]: readonly Bytes[]): readonly BlockData[] {
+  const cursors = columns.map((bytes) => new Cursor(bytes));
+  const left = { transactions: MAX_TRANSACTIONS, credits: MAX_CREDITS };
+  const blocks: BlockData[] = [];
+  let timestamp = 0n;
+  for (const row of splitRlp(rows)) {
+    const [seconds, extraData, count, given] = listOf(decodeRlp(row, { maxDepth: 3, maxItems: 1024 }), 4);
+    const [length, credits] = [Number(integerOf(count)), listOf(given).map(creditOf)];
+    left.transactions -= length;
+    left.credits -= credits.length;
+    if (blocks.length === MAX_BLOCKS || left.transactions < 0 || left.credits < 0) throw malformed("it has too much");
+    timestamp += integerOf(seconds);
+    const transactions = Array.from({ length }, () => readTransaction(cursors));
+    blocks.push({ timestamp, extraData: bytesOf(extraData), transactions, credits });
+  }
+  if (cursors.some(({ isAtEnd }) => !isAtEnd)) throw malformed("a column has bytes that belong to no block");
+  return blocks;
+}
+
+function creditOf(item: Rlp): NumberedCredit {
+  const [number, origin, to, gwei, source] = listOf(item, 5);
+  if (bytesOf(to).length !== 20) throw malformed("a credit names no account");
+  return {
+    number: integerOf(number),
+    origin: integerOf(origin),
+    to: bytesOf(to),
+    gwei: integerOf(gwei),
+    source: Buffer.from(bytesOf(source)).toString(),
+  };
+}
+
+function readTransaction([shapes, ...cursors]: readonly Cursor[]): Bytes {
+  const [type = 0, length = 0] = (shapes as Cursor).take(2);
+  if (length > MAX_FIELDS) throw malformed("a transaction has too many fields");
+  const fields = Array.from({ length }, (_, n) => readField(cursors[2 * n] as Cursor, cursors[2 * n + 1] as Cursor));
+  const list = encodeRlpList(fields.reverse());
+  return type === 0 ? list : concat(Uint8Array.of(type), list);
+}
+
+function readField(heads: Cursor, tails: Cursor): Bytes {
+  const head = heads.take(1);
+  const first = head[0] as number;
+  if (first < STRING) return head;
+  const size = first - (first < LIST ? STRING : LIST);
+  if (size <= SHORT) return concat(head, tails.take(size));
+  const length = tails.take(size - SHORT);
+  return concat(head, length, tails.take(Number(toInteger(length))));
+}
+
+class Cursor {
+  readonly #bytes: Bytes;
+  #at = 0;
+
+  constructor(bytes: Bytes) {
+    this.#bytes = bytes;
+  }
+
+  get isAtEnd(): boolean {
+    return this.#at === this.#bytes.length;
+  }
+
+  take(length: number): Bytes {
+    if (length > this.#bytes.length - this.#at) throw malformed("a column is cut short");
+    this.#at += length;
+    return this.#bytes.subarray(this.#at - length, this.#at);
+  }
+}
+
+const malformed = (why: string): MojaveError => new MojaveError("invalid", `${why}.`);
+
+const integerOf = (item: Rlp | undefined): bigint => toCanonicalInteger(bytesOf(item), 8);
+
+function bytesOf(item: Rlp | undefined): Bytes {
+  if (item instanceof Uint8Array) return item;
+  throw malformed("a list stands where bytes belong");
+}
+
+function listOf(item: Rlp | undefined, length?: number): readonly Rlp[] {
+  if (Array.isArray(item) && item.length === (length ?? item.length)) return item;
+  throw malformed("a list is missing, or has another length");
+}

@@ -1,0 +1,56 @@
+/**
+ * Tells when the rollup is idle. An empty block takes almost 3 KB on every disk, so an idle rollup makes fewer of them. Nobody
+ * waits longer for that: a transaction gets its block at once.
+ */
+import { areEqual, type Chain, EMPTY_ROOT, type Hash, type Header } from "@coracle/evm";
+import { policyIn } from "../records/policy.ts";
+import type { Records } from "../records/records.ts";
+import { epochOf } from "./epoch.ts";
+
+/** A rollup is idle after this many empty blocks. Until then, clients that count confirmations get them as usual. */
+export const IDLE_AFTER_BLOCKS = 300;
+
+/** Whether the block has neither transactions nor credits. */
+export const isEmpty = ({ gasUsed, withdrawalsRoot = EMPTY_ROOT }: Header): boolean =>
+  gasUsed === 0n && areEqual(withdrawalsRoot, EMPTY_ROOT);
+
+type Blocks = Pick<Chain, "headHash" | "reader">;
+
+/** Goes by the chain and the records alone, so a standby knows when the leader's next block is due. */
+export class Pace {
+  readonly #chain: Blocks;
+  readonly #records: Records;
+  /** The number of empty blocks of one epoch that end with this one. */
+  #known: { readonly hash: Hash; readonly count: number } | undefined;
+
+  constructor(chain: Blocks, records: Records) {
+    this.#chain = chain;
+    this.#records = records;
+  }
+
+  /** Whether the leader of this epoch is idle. A new one never is, so its first block comes as soon as ever. */
+  isIdle(epoch: number): boolean {
+    return this.#countEmpty(epoch) >= IDLE_AFTER_BLOCKS;
+  }
+
+  /** How long that leader may wait with its next block if nobody needs one. 0 unless it is idle. */
+  idleMs(epoch: number): number {
+    return this.isIdle(epoch) ? policyIn(this.#records).idleBlockMs : 0;
+  }
+
+  #countEmpty(epoch: number): number {
+    const { headHash, reader } = this.#chain;
+    let count = 0;
+    for (let hash = headHash; count < IDLE_AFTER_BLOCKS; count++) {
+      const header = reader.header(hash);
+      if (!header || header.number === 0n || !isEmpty(header) || epochOf(header) !== epoch) break;
+      if (this.#known && areEqual(hash, this.#known.hash)) {
+        count += this.#known.count;
+        break;
+      }
+      hash = header.parentHash;
+    }
+    if (count > 0) this.#known = { hash: headHash, count };
+    return count;
+  }
+}

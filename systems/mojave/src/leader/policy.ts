@@ -1,0 +1,33 @@
+/** The leader's task that makes its settings the rollup's policy. */
+import { isDeepStrictEqual } from "node:util";
+import { MojaveError } from "../errors.ts";
+import { type Policy, policyChange, policyIn } from "../records/policy.ts";
+import type { LeaderTask } from "./task.ts";
+import { wait } from "./wait.ts";
+
+export interface PolicyOptions {
+  /** What is undefined stays as the rollup has it. */
+  readonly wanted: { readonly [Name in keyof Policy]?: Policy[Name] | undefined };
+  /** Whether a sequencer of an older version follows, and could take over. */
+  readonly hasOlderStandby: () => boolean;
+}
+
+const HOUR_MS = 3_600_000;
+
+export const createPolicyTask = ({ wanted, hasOlderStandby }: PolicyOptions): LeaderTask => ({
+  name: "settings",
+  isVital: false,
+  async run({ records, record, chain, logger, signal }, onWorking) {
+    const current = policyIn(records);
+    const policy = { ...current, ...Object.fromEntries(Object.entries(wanted).filter(([, is]) => is !== undefined)) };
+    if (!isDeepStrictEqual(policy, current)) {
+      // As a leader, it would not find the new commitments, and would commit the same batches again.
+      if (hasOlderStandby())
+        throw new MojaveError("refused", "IDLE_* and BITCOIN_DATA take effect once all sequencers are upgraded");
+      await record([policyChange(policy)]);
+      logger.info("the rollup's settings have changed", { ...policy, height: String(chain.head.number) });
+    }
+    onWorking?.();
+    while (!signal.aborted) await wait(HOUR_MS, signal);
+  },
+});

@@ -1,0 +1,89 @@
+/** Follows the rollup from Bitcoin alone. Such a node asks no sequencer, and has only the blocks that are settled. */
+import { type Address, type ChainNode, toChecksumAddress } from "@coracle/evm";
+import type { Logger } from "@coracle/pod";
+import type { Bitcoin } from "../bitcoin/client.ts";
+import { BitcoinError } from "../bitcoin/errors.ts";
+import { confirmed, type Source } from "../bitcoin/follow.ts";
+import { MojaveError, messageOf } from "../errors.ts";
+import { wait } from "../leader/wait.ts";
+import { derive } from "../rebuild/derive.ts";
+import type { RecordStore } from "../records/records.ts";
+import { markFinality } from "../settlement/finality.ts";
+import { CommitmentReader, withoutReplaced } from "../settlement/reader.ts";
+import { OtherBranch, SEALER } from "./blocks.ts";
+
+export interface BitcoinFollowerOptions {
+  readonly bitcoin: Bitcoin;
+  /** A node can't undo blocks, so it takes only commitments that are this deep. */
+  readonly confirmations: number;
+  /** Bitcoin's height when the rollup began. Default: 0. */
+  readonly fromHeight?: number | undefined;
+  /** Default: 5 s. */
+  readonly pollMs?: number;
+  readonly node: ChainNode;
+  readonly records: RecordStore;
+  /** The sequencers' account. Undefined: the one that this folder has, or else the first with this genesis on Bitcoin. */
+  readonly sealer: Address | undefined;
+  readonly logger: Logger;
+}
+
+const UNNAMED =
+  "On Bitcoin's main network anybody can begin a rollup with this genesis. Name yours with --sequencer.address";
+
+export class BitcoinFollower {
+  /** Why the node does not have all settled blocks. Undefined if it does. */
+  lag: string | undefined = "it is reading Bitcoin's blocks";
+  readonly #options: BitcoinFollowerOptions;
+  /** The last block of Bitcoin whose commitments were executed, or were found to be of no use. */
+  #done: { readonly hash: string | undefined; readonly lag: string | undefined } | undefined;
+
+  constructor(options: BitcoinFollowerOptions) {
+    this.#options = options;
+  }
+
+  /** Follows until the signal aborts. Rejects only if this node fails, as with a full disk. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { node, records, confirmations, fromHeight, logger, pollMs = 5_000 } = this.#options;
+    const bitcoin = confirmed(this.#options.bitcoin.until(signal), confirmations);
+    const sequencer = this.#options.sealer ?? records.get(SEALER);
+    const rollup = { chainId: node.chain.reader.chainId, genesisHash: node.chain.genesisHash, sequencer };
+    const reader = new CommitmentReader(bitcoin, rollup, fromHeight);
+    const round = async (): Promise<string | undefined> => {
+      if (!sequencer && (await bitcoin.tip()).chain === "main") return UNNAMED;
+      await reader.update();
+      const hash = reader.place?.hash;
+      if (!this.#done || this.#done.hash !== hash)
+        this.#done = { hash, lag: await this.#take(reader, bitcoin, signal).catch(ifUnusable) };
+      return this.#done.lag;
+    };
+    for (; !signal.aborted; await wait(pollMs, signal)) {
+      const lag = await round().catch((error: unknown) => {
+        if (error instanceof BitcoinError || signal.aborted) return messageOf(error);
+        throw error;
+      });
+      if (lag !== undefined && lag !== this.lag && !signal.aborted) logger.warn("not following", { reason: lag });
+      this.lag = lag;
+    }
+  }
+
+  async #take(reader: CommitmentReader, bitcoin: Source, signal: AbortSignal) {
+    const { node, records, logger } = this.#options;
+    const { commitments } = withoutReplaced(reader.commitments());
+    const last = commitments.at(-1);
+    if (!last) return "Bitcoin has no commitment of this rollup that is deep enough";
+    const before = node.chain.head.number;
+    if (!records.get(SEALER)) records.write([[SEALER, last.sequencer]]);
+    await derive({ bitcoin, node, signal }, commitments);
+    markFinality(node.chain, { safe: last.batch.last, finalized: last.batch.last });
+    const fields = { height: String(last.batch.last), sequencer: toChecksumAddress(last.sequencer) };
+    if (node.chain.head.number > before) logger.info("blocks from Bitcoin", { ...fields, transaction: last.txid });
+    return undefined;
+  }
+}
+
+/** A later commitment may replace one that is of no use. */
+function ifUnusable(error: unknown): string {
+  if (error instanceof OtherBranch) return `${error.message} Empty this node's folder`;
+  if (error instanceof MojaveError && !(error instanceof BitcoinError)) return error.message;
+  throw error;
+}

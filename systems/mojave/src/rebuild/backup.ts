@@ -1,0 +1,168 @@
+/**
+ * Makes a backup of a rollup from what is on Bitcoin. It is restored like any other, and the sequencers then go on after
+ * the last commitment.
+ */
+import { addressOfKey, areEqual, type Bytes, ChainNode, openChain, toChecksumAddress } from "@coracle/evm";
+import { readHead, writeBackup } from "../backup/copy.ts";
+import { type Batch, encodeBatch, hasBatch } from "../batch/batch.ts";
+import type { Bitcoin } from "../bitcoin/client.ts";
+import { nextBlocks, startTrail } from "../bitcoin/follow.ts";
+import { onSameChain } from "../bitcoin/same-chain.ts";
+import { totalsIn } from "../bridge/ledger.ts";
+import { adoptCredits } from "../bridge/rebuilt.ts";
+import type { BlockData } from "../data/payload.ts";
+import { MojaveError } from "../errors.ts";
+import { firstRecords } from "../leader/beginning.ts";
+import { epochOf } from "../leader/epoch.ts";
+import { sealBlock } from "../leader/seal.ts";
+import type { Network } from "../network/network.ts";
+import { recordNames } from "../records/names.ts";
+import { policyChange, policyIn } from "../records/policy.ts";
+import type { RecordChange, RecordStore } from "../records/records.ts";
+import { openRecords } from "../records/store.ts";
+import { chainDirIn, recordsDirIn } from "../sequencer/open.ts";
+import { encodePosition, ownRows, positionIn } from "../sequencer/place.ts";
+import { SequencerState } from "../sequencer/state.ts";
+import { committerWallet, DEFAULT_CONFIRMATIONS } from "../settlement/committer.ts";
+import { decodeLedger, encodeLedger, follow, type Ledger } from "../settlement/ledger.ts";
+import { type Committed, readCommitments, withoutReplaced } from "../settlement/reader.ts";
+import { derive } from "./derive.ts";
+
+export interface RebuildOptions {
+  /** An empty folder for the work. It needs as much room as a sequencer's. */
+  readonly dir: string;
+  readonly network: Network;
+  readonly bitcoin: Bitcoin;
+  /** A height of Bitcoin before the committer got its first coins. Default: 0. */
+  readonly fromHeight?: number | undefined;
+  /** The sequencers' private key. Not needed with `backup`. */
+  readonly key?: Bytes | undefined;
+  /** An earlier backup. Only the blocks after it are rebuilt. */
+  readonly backup?: AsyncIterable<Bytes> | undefined;
+  /** Called with each step, for people. */
+  readonly say?: (text: string) => void;
+}
+
+/** Yields nothing until all blocks have the hashes on Bitcoin. Rejects as `derive` does, and with `missing` or `usage`. */
+export async function* rebuildBackup(options: RebuildOptions): AsyncGenerator<Bytes> {
+  const { dir, network, backup } = options;
+  const chainDir = chainDirIn(dir);
+  const chain = await openChain({ dir: chainDir, genesis: network.genesis, isTemporary: true });
+  const records = openRecords(recordsDirIn(dir), { isTemporary: true });
+  try {
+    const node = new ChainNode(chain);
+    if (backup) {
+      const { head, rest } = await readHead(backup);
+      await new SequencerState({ chainDir, node, records }).restore(head, rest);
+    }
+    await rebuild(options, node, records);
+    await records.flush();
+    yield* writeBackup({ state: new SequencerState({ chainDir, node, records }), node });
+  } finally {
+    await records.close();
+    await chain.close();
+  }
+}
+
+/** Adds what is on Bitcoin to a chain and its records, which are empty or from a backup. */
+export async function rebuild(
+  options: Omit<RebuildOptions, "dir" | "backup">,
+  node: ChainNode,
+  records: RecordStore,
+): Promise<void> {
+  const { network, fromHeight = 0, say } = options;
+  const { chain } = node;
+  const key = keyOf(options, records);
+  const record = async (changes: readonly RecordChange[]) => records.write(changes);
+  const bitcoin = onSameChain(options.bitcoin, { records, record, signal: new AbortController().signal });
+  say?.(`reading Bitcoin's blocks ${fromHeight} to ${(await bitcoin.tip()).height}`);
+  const rollup = { chainId: network.chainId, sequencer: addressOfKey(key) };
+  const { commitments } = withoutReplaced(await readCommitments(bitcoin, rollup, fromHeight));
+  const last = commitments.at(-1)?.batch;
+  if (!last)
+    throw new MojaveError(
+      "missing",
+      `Bitcoin has no commitment of ${toChecksumAddress(rollup.sequencer)} for chain ${network.chainId}. Check the key, --network and --from-height.`,
+    );
+  const before = chain.head.number;
+  const added = ({ credits }: BlockData) => {
+    const seal = sealBlock(chain.headHash, network.chainId, key);
+    records.write([
+      ...(credits.length > 0 ? adoptCredits(records, credits) : []),
+      [recordNames.seal(chain.head.number), seal],
+    ]);
+  };
+  await derive({ bitcoin, node, added }, commitments);
+  if (last.last <= before)
+    throw new MojaveError(
+      "refused",
+      `The backup has all blocks that are on Bitcoin, up to ${last.last}. Restore it as it is.`,
+    );
+  say?.(`blocks ${before + 1n} to ${last.last} have the hashes on Bitcoin; looking for the committer's coins`);
+  records.write(batchChanges(records, commitments));
+  records.write([
+    [recordNames.settlement, encodeLedger(await ledgerOf(bitcoin, records, key, last.number, fromHeight))],
+  ]);
+  // The next leader's epoch must be above that of every block.
+  const { epoch, index } = positionIn(records, ownRows.recorded);
+  const position = encodePosition({ epoch: Math.max(epoch, epochOf(chain.head)), index: index + 1 });
+  const policy = policyIn(records);
+  records.write([
+    [ownRows.recorded, position],
+    [ownRows.flushed, position],
+    // The backup may be from before the data was switched on.
+    policyChange({ ...policy, dataFrom: policy.dataFrom || 1 }),
+  ]);
+}
+
+function keyOf({ key: given }: Pick<RebuildOptions, "key">, records: RecordStore): Bytes {
+  const known = records.get(recordNames.key);
+  const key = known ?? given;
+  if (!key)
+    throw new MojaveError(
+      "usage",
+      "The sequencers' key is not on Bitcoin. Set PRIVATE_KEY_FILE, or name any --backup.",
+    );
+  if (given && !areEqual(key, given)) throw new MojaveError("usage", "The backup has another key than the one given.");
+  if (records.get(recordNames.bridgeTrail) && !totalsIn(records).isCurrent)
+    throw new MojaveError(
+      "refused",
+      "The first version has led the bridge of this backup. Use one from after the upgrade.",
+    );
+  if (!known) records.write(firstRecords(key));
+  return key;
+}
+
+/** Bitcoin has only the last batch of each span. The sequencers need no others. */
+function batchChanges(records: RecordStore, commitments: readonly Committed[]): readonly RecordChange[] {
+  const last = commitments.at(-1)?.batch.number ?? 0n;
+  const later = (["batch", "proof", "commitment"] as const).flatMap((kind) =>
+    Array.from(records.list(`${kind}/`, { after: recordNames[kind](last) }), ([name]) => [name, undefined] as const),
+  );
+  const found = commitments.flatMap(({ batch, proof }): readonly RecordChange[] => [
+    [recordNames.batch(batch.number), encodeBatch(batch)],
+    [recordNames.proof(batch.number), proof],
+  ]);
+  return [...later, ...found];
+}
+
+/** A committer that did not find the end of its line would commit all batches again, or begin a line that nobody reads. */
+async function ledgerOf(bitcoin: Bitcoin, records: RecordStore, key: Bytes, last: bigint, fromHeight: number) {
+  const { chain } = await bitcoin.tip();
+  const known = records.get(recordNames.settlement);
+  const trail = await startTrail(bitcoin, fromHeight);
+  let ledger: Ledger = known
+    ? decodeLedger(known)
+    : { chain, confirmations: DEFAULT_CONFIRMATIONS, trail, coins: [], links: [] };
+  const own = { wallet: committerWallet(key, chain).script, hasBatch: (batch: Batch) => hasBatch(records, batch) };
+  for (;;) {
+    const step = await nextBlocks(bitcoin, ledger.trail);
+    if (step.blocks.length === 0 && step.undoneAbove === undefined) break;
+    ledger = follow(ledger, step, own);
+  }
+  if (ledger.links.at(-1)?.batch === last) return ledger;
+  throw new MojaveError(
+    "missing",
+    `The committer's coins don't lead to batch ${last}. Run this again, with a --from-height before the committer got its first coins.`,
+  );
+}

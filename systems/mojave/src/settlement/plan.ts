@@ -1,0 +1,187 @@
+/**
+ * Decides what to publish next, and when. A commitment covers the span of all batches that have their proofs by then:
+ *
+ * - While none is on its way, the next is due at once. So a rollup with few transactions makes one for each block of
+ *   Bitcoin at most. An idle rollup waits for `idleCommitMs`.
+ * - While one is on its way, another follows it only if it has much data.
+ *
+ * Nothing of this is recorded. The line on Bitcoin shows which part is next, and a new leader compresses the same blocks
+ * again. If its result differs, it begins again with the first part.
+ */
+import { setImmediate } from "node:timers/promises";
+import { areEqual, type Block, type Bytes, EMPTY, type Hash, type Header, keccak256, toInteger } from "@coracle/evm";
+import { type Batch, batchOf } from "../batch/batch.ts";
+import { lastProven } from "../batch/proof.ts";
+import { dataOf } from "../data/blocks.ts";
+import { PayloadWriter } from "../data/payload.ts";
+import { MojaveError } from "../errors.ts";
+import { firstHeight } from "../feed/source.ts";
+import { IDLE_AFTER_BLOCKS, isEmpty } from "../leader/pace.ts";
+import type { Term } from "../leader/task.ts";
+import { numberOf, recordNames } from "../records/names.ts";
+import { policyIn } from "../records/policy.ts";
+import { type Commitment, commitmentScript, type Part } from "./commitment.ts";
+import type { Post } from "./line.ts";
+import type { Progress, Upload } from "./progress.ts";
+
+/** Four such parts, with their commits, fit into the chain of unconfirmed transactions that Bitcoin Core accepts. */
+export const MAX_PART_BYTES = 96_000;
+/** A span takes no further batch once it has this much before compression. */
+const SPAN = { bytes: 1 << 20, blocks: 20_000n };
+const BLOCKS_AT_ONCE = 64n;
+
+/** The batches up to `batch`, and their blocks' data if it is published. */
+interface Gathered {
+  readonly after: bigint;
+  readonly first: bigint;
+  readonly parentHash: Hash;
+  readonly batch: Batch;
+  readonly payload: Bytes | undefined;
+}
+
+export class Planner {
+  readonly #term: Term;
+  readonly #publicKey: Bytes;
+  readonly #maxPartBytes: number;
+  /** The last answer, with all that it depends on. */
+  #known: { readonly situation: string; readonly post: Post | undefined } | undefined;
+  /** The span of the last post. */
+  #current: Gathered | undefined;
+
+  /** `publicKey` is the committer's. */
+  constructor(term: Term, publicKey: Bytes, maxPartBytes = MAX_PART_BYTES) {
+    this.#term = term;
+    this.#publicKey = publicKey;
+    this.#maxPartBytes = maxPartBytes;
+  }
+
+  /** Undefined while nothing is due. `isWaiting` says whether earlier posts are in no block yet. */
+  async next(end: Progress, isWaiting: boolean): Promise<Post | undefined> {
+    const { records } = this.#term;
+    const policy = policyIn(records);
+    if (policy.idleCommitMs === 0 && policy.dataFrom === 0 && !end.posts) return this.single(end);
+    const wanted = records.get(recordNames.batchWanted);
+    const facts = [end.batch, end.upload?.id, end.upload?.done, isWaiting, lastProven(records), wanted];
+    const situation = [...facts, ...Object.values(policy)].join(" ");
+    if (this.#known?.situation !== situation) this.#known = { situation, post: await this.#plan(end, isWaiting) };
+    return this.#known.post;
+  }
+
+  /** The commitment to the next batch alone, as the first version makes it. Undefined while there is no proof. */
+  single({ batch: before }: Progress): Post | undefined {
+    const { records } = this.#term;
+    const batch = records.get(recordNames.proof(before + 1n)) && batchOf(records, before + 1n);
+    return batch && this.#postOf(batch);
+  }
+
+  async #plan({ batch: after, upload }: Progress, isWaiting: boolean): Promise<Post | undefined> {
+    const rest = upload && (await this.#resume(after, upload));
+    if (rest) return rest;
+    const span = await this.#gather(after);
+    if (!span) return undefined;
+    // The last reveal pays for raising the fees of all before it, and a small one can't.
+    const isDue = isWaiting ? (span.payload?.length ?? 0) >= this.#maxPartBytes / 2 : await this.#isDue(span);
+    return isDue ? this.#partOf(span, 0) : undefined;
+  }
+
+  /** The next part. Undefined unless this rollup has exactly the data of the earlier ones. */
+  async #resume(after: bigint, { id, last, count, done }: Upload): Promise<Post | undefined> {
+    const known = this.#current;
+    const span = known?.after === after && known.batch.number === last ? known : await this.#gather(after, last);
+    if (span?.batch.number !== last || !span.payload || !areEqual(keccak256(span.payload), id)) return undefined;
+    return this.#countOf(span.payload) === count ? this.#partOf(span, done) : undefined;
+  }
+
+  /** The span after this batch, up to `last` at most. Undefined if no further batch has a proof. */
+  async #gather(after: bigint, last?: bigint): Promise<Gathered | undefined> {
+    const { records, chain } = this.#term;
+    let batch = this.#provenAfter(after, last);
+    if (!batch) return undefined;
+    const before = after === 0n ? { last: 0n, hash: chain.genesisHash } : batchOf(records, after);
+    if (!before) throw new MojaveError("missing", `Bitcoin has batch ${after}, which the records lack.`);
+    const first = before.last + 1n;
+    const writer = this.#hasData(first, batch) ? new PayloadWriter() : undefined;
+    for (let from = first; ; ) {
+      if (writer) await this.#write(writer, from, batch.last);
+      from = batch.last + 1n;
+      const isFull = (writer?.sizeBytes ?? 0) >= SPAN.bytes || from - first >= SPAN.blocks;
+      const further: Batch | undefined = isFull ? undefined : this.#provenAfter(batch.number, last);
+      if (!further || this.#hasData(from, further) !== (writer !== undefined)) break;
+      batch = further;
+    }
+    return { after, first, parentHash: before.hash, batch, payload: await writer?.finish() };
+  }
+
+  /** A rollup that was rebuilt from Bitcoin has only the last batch of each span. */
+  #provenAfter(number: bigint, last: bigint | undefined): Batch | undefined {
+    const { records } = this.#term;
+    const [found] = records.list("proof/", { after: recordNames.proof(number), limit: 1 });
+    const next = found && numberOf(found[0]);
+    return next !== undefined && next <= (last ?? next) ? batchOf(records, next) : undefined;
+  }
+
+  /** Blocks are pruned only once they are settled. But a test chain of Bitcoin may begin anew after that. */
+  #hasData(first: bigint, { last }: Batch): boolean {
+    const { dataFrom } = policyIn(this.#term.records);
+    return dataFrom > 0 && last >= dataFrom && first >= firstHeight(this.#term.chain);
+  }
+
+  async #write(writer: PayloadWriter, first: bigint, last: bigint): Promise<void> {
+    const { chain, records, signal } = this.#term;
+    for (let height = first; height <= last; height++) {
+      const hash = chain.reader.hashAt(height);
+      const block: Block | undefined = hash && chain.reader.block(hash);
+      if (!block) throw new MojaveError("missing", `Block ${height} is not on this sequencer's disk.`);
+      writer.add(dataOf(block, records));
+      if (block.transactions.length > 0 || height % BLOCKS_AT_ONCE === 0n) await setImmediate(undefined, { signal });
+    }
+  }
+
+  async #isDue({ first, batch }: Gathered): Promise<boolean> {
+    const { records, signal } = this.#term;
+    const wanted = toInteger(records.get(recordNames.batchWanted) ?? EMPTY);
+    const isCutShort = batch.number < lastProven(records);
+    const [before, newest] = [this.#headerAt(first - 1n), this.#headerAt(batch.last)];
+    if (isCutShort || (first <= wanted && wanted <= batch.last) || !before || !newest) return true;
+    if (Number(newest.timestamp - before.timestamp) * 1000 >= policyIn(records).idleCommitMs) return true;
+    for (let height = batch.last; height >= first - BigInt(IDLE_AFTER_BLOCKS); height--) {
+      const header = height > 0n ? this.#headerAt(height) : undefined;
+      if (!header || !isEmpty(header)) return true;
+      if (height % BLOCKS_AT_ONCE === 0n) await setImmediate(undefined, { signal });
+    }
+    return false;
+  }
+
+  #headerAt(height: bigint): Header | undefined {
+    const { reader } = this.#term.chain;
+    const hash = reader.hashAt(height);
+    return hash && reader.header(hash);
+  }
+
+  #countOf({ length }: Bytes): number {
+    return Math.ceil(length / this.#maxPartBytes);
+  }
+
+  /** The parts have the same size, so that none is small. */
+  #partOf(gathered: Gathered, index: number): Post {
+    const { batch, payload, ...span } = gathered;
+    this.#current = gathered;
+    if (!payload) return this.#postOf(batch, span);
+    const count = this.#countOf(payload);
+    const size = Math.ceil(payload.length / count);
+    const part: Part = {
+      id: keccak256(payload),
+      index,
+      count,
+      data: payload.subarray(index * size, (index + 1) * size),
+    };
+    return this.#postOf(batch, { ...span, part });
+  }
+
+  #postOf(batch: Batch, span?: Commitment["span"]): Post {
+    const { records, chain, key } = this.#term;
+    const proof = records.get(recordNames.proof(batch.number)) as Bytes;
+    const commitment = { chainId: chain.reader.chainId, batch, proof, ...(span && { span }) };
+    return { commitment, script: commitmentScript(commitment, this.#publicKey, key), isSpan: span !== undefined };
+  }
+}

@@ -1,0 +1,151 @@
+/**
+ * Reads a rollup's commitments from Bitcoin alone.
+ *
+ * The line begins with the earliest reveal that the sequencers have sealed for the rollup's first batch. After that, each
+ * transaction must spend the first output of the previous one. Anything else that looks like a commitment is ignored.
+ */
+import { type Address, areEqual, type Bytes, EMPTY, type Hash, keccak256 } from "@coracle/evm";
+import { type BitcoinBlock, type BitcoinTransaction, eachTransaction, mentionOf, mentions } from "../bitcoin/block.ts";
+import type { Place } from "../bitcoin/client.ts";
+import { nextBlocks, type Source, startTrail, type Trail } from "../bitcoin/follow.ts";
+import { MAX_PAYLOAD_BYTES } from "../data/payload.ts";
+import { MojaveError } from "../errors.ts";
+import { commitmentIn, type FoundCommitment, MARKER, spanOf } from "./commitment.ts";
+import { isSame } from "./ledger.ts";
+import { type Upload, withReveal } from "./progress.ts";
+
+/** Where a transaction is. */
+export interface Mined extends Place {
+  readonly txid: string;
+}
+
+/** A complete commitment, and where its last reveal is. */
+export interface Committed extends FoundCommitment, Mined {
+  /** The reveals with its blocks' data, for `readPayload`. Empty if it has only hashes. */
+  readonly parts: readonly Mined[];
+}
+
+export interface Rollup {
+  readonly chainId: bigint;
+  /** The account whose commitments count. Undefined: the first one that has published a span after `genesisHash`. */
+  readonly sequencer: Address | undefined;
+  readonly genesisHash?: Hash;
+}
+
+interface Link extends Mined {
+  readonly commitment: FoundCommitment | undefined;
+}
+
+/** Keeps a few hundred bytes for each commitment, and none of the data. */
+export class CommitmentReader {
+  readonly #bitcoin: Source;
+  readonly #rollup: Rollup;
+  readonly #fromHeight: number;
+  #trail: Trail | undefined;
+  #line: Link[] = [];
+
+  constructor(bitcoin: Source, rollup: Rollup, fromHeight = 0) {
+    this.#bitcoin = bitcoin;
+    this.#rollup = rollup;
+    this.#fromHeight = fromHeight;
+  }
+
+  /** Reads up to Bitcoin's tip. After an error, the next call goes on from where this one was. */
+  async update(): Promise<void> {
+    this.#trail ??= await startTrail(this.#bitcoin, this.#fromHeight);
+    for (;;) {
+      const { undoneAbove, blocks, trail } = await nextBlocks(this.#bitcoin, this.#trail);
+      if (blocks.length === 0 && undoneAbove === undefined) return;
+      if (undoneAbove !== undefined) this.#line = this.#line.filter(({ height }) => height <= undoneAbove);
+      for (const block of blocks) this.#take(block);
+      this.#trail = trail;
+    }
+  }
+
+  /** The last block that was read. */
+  get place(): Place | undefined {
+    return this.#trail?.[0];
+  }
+
+  /** All complete commitments, in Bitcoin's order. */
+  commitments(): readonly Committed[] {
+    const complete: Committed[] = [];
+    const reveals: Mined[] = [];
+    let upload: Upload | undefined;
+    for (const { commitment, ...mined } of this.#line) {
+      if (!commitment) continue;
+      const next = withReveal(upload, commitment);
+      upload = next.upload;
+      reveals.push(mined);
+      const parts = reveals.slice(reveals.length - (commitment.span?.part?.count ?? 0));
+      if (next.isComplete) complete.push({ ...commitment, ...mined, parts });
+    }
+    return complete;
+  }
+
+  #take(block: BitcoinBlock): void {
+    const last = this.#line.at(-1);
+    if (mentions(block, last ? mentionOf(last.txid) : MARKER))
+      for (const transaction of eachTransaction(block)) this.#extend(transaction, block);
+  }
+
+  #extend({ id: txid, inputs: [input] }: BitcoinTransaction, { height, hash }: Place): void {
+    const last = this.#line.at(-1);
+    if (!input || (last && !isSame(input, { txid: last.txid, index: 0 }))) return;
+    const found = commitmentIn(input.witness);
+    const commitment = found && this.#isOurs(found) ? withoutData(found) : undefined;
+    if (last || (commitment && spanOf(commitment).after === 0n)) this.#line.push({ txid, height, hash, commitment });
+  }
+
+  #isOurs({ chainId, sequencer, span }: FoundCommitment): boolean {
+    const known = this.#rollup.sequencer ?? this.#line[0]?.commitment?.sequencer;
+    if (chainId !== this.#rollup.chainId) return false;
+    if (known) return areEqual(sequencer, known);
+    return span !== undefined && areEqual(span.parentHash, this.#rollup.genesisHash ?? EMPTY);
+  }
+}
+
+function withoutData(commitment: FoundCommitment): FoundCommitment {
+  const { span } = commitment;
+  return span?.part ? { ...commitment, span: { ...span, part: { ...span.part, data: EMPTY } } } : commitment;
+}
+
+export async function readCommitments(bitcoin: Source, rollup: Rollup, fromHeight = 0): Promise<readonly Committed[]> {
+  const reader = new CommitmentReader(bitcoin, rollup, fromHeight);
+  await reader.update();
+  return reader.commitments();
+}
+
+/** A new commitment to a batch replaces the earlier one, and everything after that. */
+export function withoutReplaced(all: readonly Committed[]) {
+  const commitments: Committed[] = [];
+  const replaced: Committed[] = [];
+  for (const each of all) {
+    const { after } = spanOf(each);
+    replaced.push(...commitments.splice(commitments.findLastIndex(({ batch }) => batch.number <= after) + 1));
+    commitments.push(each);
+  }
+  return { commitments, replaced };
+}
+
+/** Puts a commitment's data together. Rejects with `invalid` if it is not what the commitment names. */
+export async function readPayload(bitcoin: Source, { parts, span, txid }: Committed): Promise<Bytes> {
+  const data: Bytes[] = [];
+  let size = 0;
+  let block: BitcoinBlock | undefined;
+  for (const part of parts) {
+    if (block?.hash !== part.hash) block = await bitcoin.block(part);
+    const found = dataIn(block, part.txid);
+    size += found.length;
+    if (size <= MAX_PAYLOAD_BYTES) data.push(found);
+  }
+  const payload = Buffer.concat(data);
+  if (size <= MAX_PAYLOAD_BYTES && areEqual(keccak256(payload), span?.part?.id ?? EMPTY)) return payload;
+  throw new MojaveError("invalid", `The data of commitment ${txid} is too large, or has another hash than it names.`);
+}
+
+function dataIn(block: BitcoinBlock, txid: string): Bytes {
+  for (const { id, inputs } of eachTransaction(block))
+    if (id === txid) return commitmentIn(inputs[0]?.witness ?? [])?.span?.part?.data ?? EMPTY;
+  return EMPTY;
+}

@@ -1,0 +1,44 @@
+import { randomBytes } from "node:crypto";
+import { expect, it } from "vitest";
+import { createBacklogTask, THROTTLED_BYTES_PER_SECOND, Throttle } from "../../src/data/backlog.ts";
+import { recordNames } from "../../src/records/names.ts";
+import { Settling } from "../../src/settlement/settle.ts";
+import { FakeBitcoin } from "../../src/testing/bitcoin.ts";
+import { memoryRecords } from "../../src/testing/records.ts";
+import { testTerm } from "../../src/testing/term.ts";
+import { KEY, openRollup, WALLET } from "../support/rollup.ts";
+
+it("the blocks are slow while too much waits for Bitcoin, also after a reorganisation", async () => {
+  await using rollup = await openRollup();
+  const { chain, records } = rollup;
+  const bitcoin = new FakeBitcoin();
+  bitcoin.pay([{ satoshis: 10n ** 8n, script: WALLET.script }]);
+  bitcoin.mine(3);
+  const term = testTerm(chain, { key: KEY, records });
+  const settling = new Settling(term, bitcoin, WALLET, { confirmations: 1, mostFeeRate: 100, fromHeight: 0 });
+  const reason = () => Buffer.from(records.get(recordNames.throttled) ?? []).toString();
+  rollup.send(randomBytes(3_000));
+  rollup.mine();
+  rollup.prove();
+  const running = createBacklogTask({ maxBytes: 2_000, lookMs: 1 }).run(term);
+  await settling.round();
+  await expect.poll(reason).toContain("Bitcoin is behind by more than 2000 bytes");
+  bitcoin.mine();
+  await settling.round();
+  await expect.poll(reason).toBe("");
+  bitcoin.reorganise(1, [], 0);
+  await settling.round();
+  await expect.poll(reason).toContain("behind");
+  term.end();
+  await running;
+});
+
+it("slow blocks save their bytes up for a large transaction", () => {
+  const [records, throttle] = [memoryRecords(), new Throttle()];
+  expect(throttle.allowance(records, 0)).toBe(Number.POSITIVE_INFINITY);
+  records.write([[recordNames.throttled, Buffer.from("slow")]]);
+  expect(throttle.allowance(records, 2_000)).toBe(2 * THROTTLED_BYTES_PER_SECOND);
+  throttle.spend({ transactions: [{ encoded: new Uint8Array(500) }] } as never);
+  expect(throttle.allowance(records, 3_000)).toBe(3 * THROTTLED_BYTES_PER_SECOND - 500);
+  expect(throttle.allowance(records, 1e9)).toBe(256 << 10);
+});

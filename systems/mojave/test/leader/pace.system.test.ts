@@ -1,0 +1,73 @@
+import { fromInteger } from "@coracle/evm";
+import { describe, expect, it } from "vitest";
+import { origins } from "../../src/bridge/credits.ts";
+import { createBlockProducer } from "../../src/leader/blocks.ts";
+import { IDLE_AFTER_BLOCKS, Pace } from "../../src/leader/pace.ts";
+import { createPolicyTask } from "../../src/leader/policy.ts";
+import { recordNames } from "../../src/records/names.ts";
+import { DEFAULT_POLICY, FIRST_VERSION_POLICY, policyIn } from "../../src/records/policy.ts";
+import { testTerm } from "../../src/testing/term.ts";
+import { KEY, openRollup } from "../support/rollup.ts";
+
+describe("an idle rollup", () => {
+  it("is one whose leader has made 300 empty blocks in a row", async () => {
+    await using rollup = await openRollup();
+    const { chain, records } = rollup;
+    const pace = new Pace(chain, records);
+    rollup.mine({ count: IDLE_AFTER_BLOCKS - 1 });
+    expect(pace.idleMs(1)).toBe(0);
+    rollup.mine();
+    expect([pace.idleMs(1), new Pace(chain, records).idleMs(1)]).toEqual([15_000, 15_000]);
+    expect(pace.idleMs(2)).toBe(0);
+    // A rollup of the first version goes on as before.
+    records.write([[recordNames.policy, undefined]]);
+    expect([pace.isIdle(1), pace.idleMs(1)]).toEqual([true, 0]);
+    rollup.send();
+    rollup.mine({ count: 2 });
+    expect(pace.isIdle(1)).toBe(false);
+  });
+
+  it("makes a block at once for a transaction, a credit or an operator, and otherwise none", async () => {
+    await using rollup = await openRollup();
+    const { chain, node, records } = rollup;
+    const own = testTerm(chain, { key: KEY, records });
+    let onWait = () => {};
+    const news = (ms: number) => {
+      if (ms > 1000) queueMicrotask(onWait);
+      return own.news(ms);
+    };
+    const term = { ...own, news };
+    const waits = () => new Promise<void>((resolve) => (onWait = resolve));
+    const sequencer = { node, addBlock: async () => rollup.mine() };
+    const begun = waits();
+    const running = createBlockProducer({ sequencer, blockMs: 1, pace: { idleMs: () => 3_600_000 } }).run(term);
+    await begun;
+    for (const [height, need] of [
+      () => {},
+      () => rollup.send(),
+      () => rollup.credit(origins.beginning, ""),
+      () => records.write([[recordNames.batchWanted, fromInteger(3n)]]),
+    ].entries()) {
+      need();
+      await Promise.all([waits(), term.record([])]);
+      expect(Number(chain.head.number)).toBe(height);
+    }
+    term.end();
+    await running;
+  });
+});
+
+it("the leader's settings become the rollup's once no older sequencer could take over", async () => {
+  await using rollup = await openRollup(false);
+  const term = testTerm(rollup.chain);
+  const run = (wanted, isMixed = false) => {
+    const next = term.next();
+    return createPolicyTask({ wanted, hasOlderStandby: () => isMixed }).run(next, next.end);
+  };
+  await run({ dataFrom: undefined }, true);
+  await expect(run(DEFAULT_POLICY, true)).rejects.toThrow("once all sequencers are upgraded");
+  expect(policyIn(term.records)).toEqual(FIRST_VERSION_POLICY);
+  await run({ dataFrom: 500 });
+  await run({ dataFrom: undefined, idleBlockMs: 5_000 });
+  expect(policyIn(term.records)).toEqual({ dataFrom: 500, idleBlockMs: 5_000, idleCommitMs: 0 });
+});

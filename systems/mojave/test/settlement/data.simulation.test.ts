@@ -1,0 +1,33 @@
+/** `SIM_SEEDS=200` runs more seeds, beginning at `SIM_FROM`. */
+import { isQuickRun, seedCount } from "@coracle/testing";
+import { loadBroken } from "@coracle/testing/broken";
+import { describe, expect, it } from "vitest";
+import { run } from "./sim/world.ts";
+
+const FROM = Number(process.env.SIM_FROM ?? 1);
+
+it("Bitcoin has the data of all that counts as committed, and in the end of all", { timeout: 3_600_000 }, async () => {
+  const results = [];
+  for (let seed = FROM; seed < FROM + seedCount(4); seed++) {
+    results.push(await run(seed));
+    expect(results.at(-1).problem, `replay with SIM_FROM=${seed}`).toBeUndefined();
+  }
+  expect(results.some(({ rebuilds, maxParts }) => rebuilds > 0 && maxParts > 1)).toBe(true);
+});
+
+describe.skipIf(isQuickRun)("the simulation finds a committer that is broken on purpose", () => {
+  // The number is the seed at which to begin.
+  it.each<[string, string, string, string, number]>([
+    ["counts a commitment that lacks parts", "progress", "isComplete: isNext && isLast", "isComplete: isNext", 1],
+    ["repeats the first part", "plan", "subarray(index * size, (index + 1) * size)", "subarray(0, size)", 1],
+    ["can't spend a commit whose script is lost", "decide", "!end?.commits || end.leaf", "!end?.commits", 6],
+    ["counts the batches of lost sequencers", "progress", "hasBatch(batch) ? batch.number : kept", "batch.number", 7],
+  ])("one that %s", { timeout: 600_000 }, async (_, file, from, to, first) => {
+    const world = new URL("./sim/world.ts", import.meta.url);
+    const broken = await loadBroken<{ run: typeof run }>(world, [{ file: `src/settlement/${file}.ts`, from, to }]);
+    let seed = first;
+    while (seed < first + 50 && (await broken.run(seed)).problem === undefined) seed++;
+    expect(seed).toBeLessThan(first + 50);
+    expect((await run(seed)).problem).toBeUndefined();
+  });
+});

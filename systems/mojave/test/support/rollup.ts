@@ -1,0 +1,81 @@
+/** A rollup whose blocks, batches and proofs a test makes by hand, as a leader would. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { addressOfKey, ChainNode, developmentGenesis, openChain, signTransaction } from "@coracle/evm";
+import { encodeBatch, lastBatch } from "../../src/batch/batch.ts";
+import { afterCredits, creditsDue, encodeCredit, freeCredit } from "../../src/bridge/credits.ts";
+import { withWithdrawals } from "../../src/bridge/withdrawals.ts";
+import { templateOf } from "../../src/data/blocks.ts";
+import { firstRecords } from "../../src/leader/beginning.ts";
+import { epochData } from "../../src/leader/epoch.ts";
+import { recordNames } from "../../src/records/names.ts";
+import { committerWallet } from "../../src/settlement/committer.ts";
+import { memoryRecords } from "../../src/testing/records.ts";
+
+export const KEY = new Uint8Array(32).fill(8);
+export const SEQUENCER = addressOfKey(KEY);
+export const WALLET = committerWallet(KEY, "regtest");
+export const ROLLUP = { chainId: 1729n, sequencer: SEQUENCER };
+
+const privateKey = new Uint8Array(32).fill(9);
+const accounts = [{ privateKey, address: addressOfKey(privateKey) }];
+const rules = { chainId: 1729n, balance: 10n ** 24n, gasLimit: 150_000_000n, timestamp: 0n, fork: "prague" } as const;
+const genesis = withWithdrawals(developmentGenesis({ ...rules, accounts }));
+export const NETWORK = { genesis, chainId: 1729n, testCoins: 0n };
+
+export type TestRollup = Awaited<ReturnType<typeof openRollup>>;
+
+/** With `isNew`, it has the records of a new rollup. Otherwise it has none. */
+export async function openRollup(isNew = true) {
+  const dir = mkdtempSync(join(tmpdir(), "mojave-rollup-"));
+  const chain = await openChain({ dir, genesis, isTemporary: true });
+  const [node, records] = [new ChainNode(chain), memoryRecords()];
+  if (isNew) records.write(firstRecords(KEY));
+  return {
+    chain,
+    node,
+    records,
+    /** Sends a transaction with this calldata. */
+    send(data: Uint8Array = new Uint8Array()): void {
+      const nonce = node.pool.nextNonce(addressOfKey(privateKey));
+      const gas = { gasLimit: 21_000n + 40n * BigInt(data.length), maxFeePerGas: 10n ** 10n, maxPriorityFeePerGas: 1n };
+      const fields = { type: 2, chainId: 1729n, nonce, to: SEQUENCER, value: 1n, data, ...gas } as const;
+      node.submit(signTransaction(fields, privateKey).encoded);
+    },
+    credit(origin: bigint, source: string): void {
+      const credit = encodeCredit({ origin, to: SEQUENCER, gwei: 1_000n, source });
+      records.write([[recordNames.credit(freeCredit(records)), credit]]);
+    },
+    mine({ count = 1, seconds = 1, epoch = 1 } = {}): void {
+      for (let left = count; left > 0; left--) {
+        const timestamp = chain.head.timestamp + BigInt(seconds);
+        const template = templateOf(chain.headHash, SEQUENCER, epochData(epoch));
+        records.write(
+          afterCredits(node.mine({ ...template, timestamp, withdrawals: creditsDue(records) }).block, records),
+        );
+      }
+    },
+    /** Makes a proven batch of all blocks that are in none. */
+    prove(): void {
+      const { number: before = 0n, last = 0n, hash: parentHash = chain.genesisHash } = lastBatch(records) ?? {};
+      const { number: height, stateRoot } = chain.head;
+      const batch = {
+        number: before + 1n,
+        first: last + 1n,
+        last: height,
+        parentHash,
+        hash: chain.headHash,
+        stateRoot,
+      };
+      records.write([
+        [recordNames.batch(batch.number), encodeBatch(batch)],
+        [recordNames.proof(batch.number), Buffer.from("proof")],
+      ]);
+    },
+    async [Symbol.asyncDispose](): Promise<void> {
+      await chain.close();
+      rmSync(dir, { recursive: true });
+    },
+  };
+}
