@@ -32,7 +32,7 @@ const rows = {
       // Keep the present number of replicas, so that an upgrade does not undo the autoscaler's decision.
       const running = `lookup "apps/v1" "${object.kind}" .Release.Namespace "${name}"`;
       const plain = isScaled ? `dig "spec" "replicas" ${wanted} (${running})` : `toJson ${wanted}`;
-      template.set(object.spec, "replicas", shards ? shardedReplicas(wanted, shards) : plain);
+      template.set(object.spec, "replicas", shards ? shardedReplicas(wanted, running, shards) : plain);
     }
     for (const { metadata, spec } of object.spec.volumeClaimTemplates ?? []) {
       own.storage = { ...own.storage, [metadata.name]: spec.resources.requests.storage };
@@ -80,12 +80,14 @@ const rows = {
  * With shards, the number follows from SHARDS, and is never below what the Lease says the slots need: an upgrade must not
  * scale shards away. Only 0, which stops them all, is taken as it is.
  */
-function shardedReplicas(wanted, { configMap, lease, defaultMembersPerShard }) {
+function shardedReplicas(wanted, running, { configMap, lease, defaultMembersPerShard }) {
   const found = `(lookup "coordination.k8s.io/v1" "Lease" .Release.Namespace "${lease}")`;
   const recorded = (key, otherwise) => `(dig "metadata" "annotations" "coracle.dev/${key}" ${otherwise} ${found})`;
   const setting = (key, otherwise) => `(get ${valueAt("config", configMap)} "${key}" | default ${otherwise})`;
   const members = recorded("members-per-shard", setting("MEMBERS_PER_SHARD", defaultMembersPerShard));
-  const needed = `(max (mul ${setting("SHARDS", 0)} ${members}) ${recorded("min-replicas", 0)})`;
+  // A Lease that was made anew lacks the number until all shards have reported. The pods that run are kept meanwhile.
+  const unknown = `(ternary (dig "spec" "replicas" 0 (${running})) 0 (ne ${recorded("shards", '""')} ""))`;
+  const needed = `(max (mul ${setting("SHARDS", 0)} ${members}) ${recorded("min-replicas", unknown)})`;
   return `ternary 0 (${needed} | default (int ${wanted})) (eq (int ${wanted}) 0)`;
 }
 

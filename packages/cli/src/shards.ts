@@ -64,8 +64,12 @@ export async function withShards(deployment: Deployment): Promise<Deployment> {
   const running = await kube.get(resources.configMaps, configMap, options).catch(ifFound);
   const settings = { ...running?.data, ...(planned as ConfigMap | undefined)?.data };
   const members = recorded["coracle.dev/members-per-shard"] ?? settings.MEMBERS_PER_SHARD ?? defaultMembersPerShard;
+  // A Lease that was made anew lacks the number until all shards have reported. The pods that run are kept meanwhile.
+  const present = async () =>
+    (await kube.get(resources.statefulSets, set.object.metadata.name, options).catch(ifFound))?.spec?.replicas;
+  const isSharded = recorded["coracle.dev/shards"] !== undefined;
   const needed = Math.max(
-    Number(recorded["coracle.dev/min-replicas"]) || 0,
+    Number(recorded["coracle.dev/min-replicas"] ?? (isSharded && (await present()))) || 0,
     Number(settings.SHARDS) <= system.shards.maxShards ? Number(settings.SHARDS) * Number(members) || 0 : 0,
   );
   if (needed === 0) return deployment;

@@ -129,8 +129,16 @@ it("needs the pods of shards that are being drained until all is balanced", () =
   const progress = (facts: object) => ({ wanted: 2, isBalanced: false, shards: [], ...facts }) as unknown as Progress;
   expect(neededReplicas(layout, 12, progress({}))).toBe(12);
   expect(neededReplicas(layout, 12, progress({ isBalanced: true, wanted: 4 }))).toBe(12);
-  expect(neededReplicas(layout, undefined, progress({ shards: [{ shard: 2, slots: 1 }] }))).toBe(9);
   expect(neededReplicas(layout, 12, progress({ isBalanced: true }))).toBe(6);
+});
+
+it("gives a Lease that was made anew no number of pods until all slots are accounted for", () => {
+  const needed = (...slots: number[]) => {
+    const shards = slots.map((count, shard) => ({ shard, slots: count }));
+    return neededReplicas(layout, undefined, { wanted: 2, isBalanced: false, shards } as unknown as Progress);
+  };
+  expect([needed(), needed(8000, 8000), needed(8000, 8000, 384)]).toEqual([undefined, undefined, 9]);
+  expect(annotationsOf(layout)).not.toHaveProperty(["coracle.dev/min-replicas"]);
 });
 
 it("reports pods that were scaled away, and settings that are ignored", () => {

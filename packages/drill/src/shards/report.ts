@@ -24,7 +24,7 @@ export interface ShardsReport {
   readonly isCoordinator: boolean;
   /** Whether the layout's shards own all slots evenly, and the others none. */
   readonly isBalanced: boolean;
-  /** With fewer pods, slots may be unavailable. */
+  /** With fewer pods, slots may be unavailable. 0 while that is not known. */
   readonly minReplicas: number;
   readonly shards: readonly {
     readonly shard: number;

@@ -59,8 +59,9 @@ export const layoutIn = (annotations: Annotations | undefined): Layout | undefin
 export const minReplicasIn = (annotations: Annotations | undefined): number | undefined =>
   countIn(annotations?.[MIN_REPLICAS_ANNOTATION], MAX_SHARDS * MAX_MEMBERS_PER_SHARD);
 
-export const annotationsOf = ({ membersPerShard, shards }: Layout, minReplicas = 0): Annotations => ({
+/** Leave `minReplicas` out unless it is known: people remove pods by that number. */
+export const annotationsOf = ({ membersPerShard, shards }: Layout, minReplicas?: number): Annotations => ({
   [MEMBERS_ANNOTATION]: String(membersPerShard),
   [SHARDS_ANNOTATION]: String(shards),
-  [MIN_REPLICAS_ANNOTATION]: String(Math.max(minReplicas, shards * membersPerShard)),
+  ...(minReplicas !== undefined && { [MIN_REPLICAS_ANNOTATION]: String(minReplicas) }),
 });

@@ -1,5 +1,6 @@
 /** Decides, on shard 0's primary, whether the settings become the layout. Pure. */
 import type { LogStatus } from "@coracle/lease-log";
+import { SLOTS } from "../../shards/slot.ts";
 import type { Progress } from "../../shards/types.ts";
 import { KNOWS_SHARDS } from "../../store/versions.ts";
 import { type Layout, podNames } from "./layout.ts";
@@ -62,11 +63,16 @@ function obstacleOf(facts: LayoutFacts, shards: number, members: number): string
 
 /**
  * How many pods the shards need that own slots or may do so. The number only falls once all is balanced: before that, a
- * shard that has not reported may own slots.
+ * shard that has not reported may own slots. For the same reason, a new Lease gets none until all slots are accounted for.
  */
-export function neededReplicas(layout: Layout, before: number | undefined, progress: Progress | undefined): number {
+export function neededReplicas(
+  layout: Layout,
+  before: number | undefined,
+  progress: Progress | undefined,
+): number | undefined {
   const wanted = layout.shards * layout.membersPerShard;
   if (progress?.isBalanced && progress.wanted === layout.shards) return wanted;
   const inUse = (progress?.shards ?? []).filter(({ slots, isBusy }) => slots > 0 || isBusy);
+  if (before === undefined && inUse.reduce((sum, { slots }) => sum + slots, 0) < SLOTS) return undefined;
   return Math.max(wanted, before ?? 0, ...inUse.map(({ shard }) => (shard + 1) * layout.membersPerShard));
 }

@@ -13,7 +13,7 @@ export interface ShardsReport {
   readonly isCoordinator: boolean;
   /** Whether the layout's shards own all slots evenly, and the others none. */
   readonly isBalanced: boolean;
-  /** With fewer pods, slots may be unavailable. */
+  /** With fewer pods, slots may be unavailable. 0 while that is not known. */
   readonly minReplicas: number;
   readonly shards: readonly ShardRow[];
   readonly moves: Progress["moves"];
@@ -76,7 +76,8 @@ function rowsOf({ groups, progress }: ReportFacts): ShardRow[] {
 
 function mistakesOf({ set, settings, groups, minReplicas }: ReportFacts, layout: Layout): (string | undefined)[] {
   const { membersPerShard = layout.membersPerShard } = settings;
-  const isLastPodThere = groups.some(({ members }) => members.some(({ id }) => id === `${set}-${minReplicas - 1}`));
+  const isLastPodThere =
+    minReplicas === 0 || groups.some(({ members }) => members.some(({ id }) => id === `${set}-${minReplicas - 1}`));
   return [
     membersPerShard === layout.membersPerShard
       ? undefined

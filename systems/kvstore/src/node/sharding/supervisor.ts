@@ -84,7 +84,7 @@ export class ShardSupervisor {
       isCoordinator: this.#isCoordinator,
       waitsFor: this.#isCoordinator ? this.#next(settings).waitsFor : undefined,
       // Never less than the Lease says, so that nobody is told to remove pods before that number has fallen.
-      minReplicas: layout ? Math.max(recorded ?? 0, neededReplicas(layout, recorded, progress)) : 0,
+      minReplicas: layout ? Math.max(recorded ?? 0, neededReplicas(layout, recorded, progress) ?? 0) : 0,
       groups: topology.groups(),
       progress,
     });
