@@ -5,10 +5,11 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { checkBackup } from "../src/cli/backup-file.ts";
-import { askOnce, show, type Target } from "../src/cli/client.ts";
+import { askOnce, Client, show, type Target } from "../src/cli/client.ts";
 import { runProgram } from "../src/cli/program.ts";
 import { restore } from "../src/cli/restore.ts";
-import { Sharded } from "./support/shards.ts";
+import { type Owns, replaceInShards, withHeldShards } from "../src/cli/shards/restore.ts";
+import { Sharded, shardsOf } from "./support/shards.ts";
 import { startSolo } from "./support/solo-server.ts";
 
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
@@ -152,4 +153,25 @@ it("a backup with keys in another database is refused, but not one whose other d
 
 it("a program that knows no shards can't replace the keys of one", async () => {
   await expect(askOnce(target, "REPLACEMENT", "BEGIN")).rejects.toThrow("must be restored together");
+});
+
+it("a restore that ends in only one shard says so", async () => {
+  await fill(target);
+  const owner = await sharded.ownerOf("a");
+  await using rival = await Client.open(targetAt(owner.replica.server.port));
+  // Another restore begins in that shard, which ends this one there.
+  const sendOf = (owns: Owns) => async (): Promise<void> => {
+    if (owns(Buffer.from("a"))) for (const word of ["HOLD", "BEGIN"]) await rival.ask("REPLACEMENT", word);
+  };
+  const restored = withHeldShards(target, (shards) => replaceInShards(shards, sendOf, { target, dir }));
+  const states = [0, 1].map((n) => `shard ${n} ${n === shardsOf(owner).topology.shard ? "unchanged" : "restored"}`);
+  await expect(restored).rejects.toThrow(new RegExp(`${states.join(", ")}.* A copy of what was there before is`));
+  expect(await askOnce(target, "EXISTS", "a")).toBe(1);
+});
+
+it("counts the keys of a slot in another thread if there are many", async () => {
+  for (let n = 0; n < 6; n++)
+    await askOnce(target, "MSET", ...Array.from({ length: 10_000 }, (_, i) => [`{b}${n}:${i}`, ""]).flat());
+  const owner = targetAt((await sharded.ownerOf("b")).replica.server.port);
+  expect(await askOnce(owner, "CLUSTER", "COUNTKEYSINSLOT", "3300")).toBe(60_000);
 });

@@ -1,7 +1,11 @@
 /** What clients see while slots move and primaries change. */
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { until } from "@coracle/testing";
 import { Cluster } from "ioredis";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
+import { backup } from "../src/cli/backup.ts";
 import { switchover } from "../src/cli/switchover.ts";
 import { ask, wordsOf } from "./support/beside.ts";
 import type { Member } from "./support/group.ts";
@@ -67,7 +71,7 @@ it("those who wait, watch, cache or listen learn that their slot has left", { ti
   expect(await watcher.say("exec")).toEqual([">2 [$10 invalidate, _]", "+OK", "+QUEUED", "_"]);
 });
 
-it("a replica redirects by slot, reads after READONLY, and can be made the primary", {
+it("a replica redirects by slot, reads after READONLY, is backed up, and can be made the primary", {
   timeout: TIMEOUT_MS,
 }, async () => {
   await using sharded = await Sharded.create({
@@ -87,6 +91,14 @@ it("a replica redirects by slot, reads after READONLY, and can be made the prima
     ...[`-MOVED 3300 ${HOST}:${portOf(other)}`, "+OK", toPrimary(15495)],
   ]);
 
+  const dir = await mkdtemp(join(tmpdir(), "kvstore-shards-"));
+  const target = { host: HOST, port: portOf(other), timeoutMs: 30_000 };
+  const copied = vi.spyOn(replica.replica.store, "backup");
+  const { keys } = await backup({ target, dir, keep: 1, fromReplica: true }).finally(() =>
+    rm(dir, { recursive: true }),
+  );
+  expect([keys, copied.mock.calls.length > 0]).toEqual([1, true]);
+
   using listener = await Line.open(portOf(replica));
   for (const line of ["subscribe news", "ssubscribe a"]) await listener.say(line);
   await Promise.all([say(other, "publish news x"), say(primary, "spublish a y")]);
@@ -94,7 +106,7 @@ it("a replica redirects by slot, reads after READONLY, and can be made the prima
   await until(async () => heard.push(...(await listener.say("ping")).filter((frame) => frame.includes("message"))) > 1);
   expect(heard.sort()).toEqual(["*3 [$7 message, $4 news, $1 x]", "*3 [$8 smessage, $1 a, $1 y]"]);
 
-  const result = await switchover({ host: HOST, port: portOf(other), timeoutMs: 30_000 }, replica.id);
+  const result = await switchover(target, replica.id);
   expect(result).toMatchObject({ from: primary.id, to: replica.id });
   expect(await say(other, "get a")).toEqual([`-MOVED 15495 ${HOST}:${portOf(replica)}`]);
 });
