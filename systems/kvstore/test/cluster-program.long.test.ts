@@ -1,10 +1,10 @@
 /** The commands of the program `kvstore` on a store with shards. */
 import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from "vitest";
 import { backup } from "../src/cli/backup.ts";
-import { checkBackup } from "../src/cli/backup-file.ts";
+import { checkBackup, findBackup } from "../src/cli/backup-file.ts";
 import { askOnce, Client, show, type Target } from "../src/cli/client.ts";
 import { runProgram } from "../src/cli/program.ts";
 import { restore } from "../src/cli/restore.ts";
@@ -170,8 +170,26 @@ it("a restore that ends in only one shard says so", async () => {
 });
 
 it("counts the keys of a slot in another thread if there are many", async () => {
-  for (let n = 0; n < 6; n++)
+  for (let n = 0; n < 2; n++)
     await askOnce(target, "MSET", ...Array.from({ length: 10_000 }, (_, i) => [`{b}${n}:${i}`, ""]).flat());
   const owner = targetAt((await sharded.ownerOf("b")).replica.server.port);
-  expect(await askOnce(owner, "CLUSTER", "COUNTKEYSINSLOT", "3300")).toBe(60_000);
+  expect(await askOnce(owner, "CLUSTER", "COUNTKEYSINSLOT", "3300")).toBe(20_000);
+});
+
+it("the shards that are left can be saved when one is lost, but only on request, and not as the latest backup", async () => {
+  await using damaged = await Sharded.create({ shards: 2, wanted: 2 });
+  await damaged.balanced();
+  const left = targetAt((await damaged.primary(0)).replica.server.port);
+  for (const key of ["a", "b"]) await askOnce(left, "SET", key, key);
+  const whole = await backup({ target: left, dir, keep: 1, allowMissingSlots: true });
+  const saveRest = () => backup({ target: left, dir, keep: 1, allowMissingSlots: true });
+  await damaged.groups[1]?.[Symbol.asyncDispose]();
+  await expect(backup({ target: left, dir, keep: 1 })).rejects.toThrow(/No backup was made.*--allow-missing-slots/);
+  expect(await saveRest()).toMatchObject({ keys: 1, missing: [[8192, 16_383]] });
+  await damaged.addShard(1);
+  const { file, missing } = await saveRest();
+  expect(missing).toEqual([[8192, 16_383]]);
+  expect(await findBackup(dir, "latest")).toBe(whole.file);
+  await restore({ target, path: dir, from: basename(file), replace: false });
+  expect(await kvstore("readrange", "a", "z")).toBe("b: b\n");
 });

@@ -13,31 +13,30 @@ import { keysIn } from "./snapshot-keys.ts";
 
 const SUFFIX = ".kvbackup";
 export const PARTIAL = ".partial";
-/** The names sort by time. */
-const NAME = /^kvstore-\d{8}T\d{6}Z-e\d+-i\d+\.kvbackup$/;
-const DUMP_NAME = /^kvstore-\d{8}T\d{6}Z-e\d+-i\d+\.rdb$/;
-/** The name of a backup that `restore --replace` made of the replaced data. */
-const REPLACED_NAME = /^replaced-\d{8}T\d{6}Z-e\d+-i\d+\.kvbackup$/;
 
-export type BackupKind = "kvstore" | "replaced";
+/**
+ * The beginning of a name. `replaced`: what `restore --replace` has replaced. `incomplete`: some slots are missing. Each
+ * kind is pruned by itself, and only a `kvstore` is ever taken as the latest.
+ */
+export type BackupKind = "kvstore" | "replaced" | "incomplete";
 
 /** `kvstore` is kvstore's own format, `rdb` a dump for Redis. */
 export type BackupFormat = "kvstore" | "rdb";
 
+const suffixOf = (format: BackupFormat): string => (format === "rdb" ? ".rdb" : SUFFIX);
+
+/** The names of one kind sort by time. */
 export const backupName = (
   kind: BackupKind,
   now: Date,
   epoch: string,
   index: string,
   format: BackupFormat = "kvstore",
-): string => {
-  const suffix = format === "rdb" ? ".rdb" : SUFFIX;
-  return `${kind}-${now.toISOString().replaceAll(/[-:]|\.\d+/g, "")}-e${epoch}-i${index}${suffix}`;
-};
+): string => `${kind}-${now.toISOString().replaceAll(/[-:]|\.\d+/g, "")}-e${epoch}-i${index}${suffixOf(format)}`;
 
 /** The backups in a folder, the oldest first. */
 export async function listBackups(dir: string, kind: BackupKind, format: BackupFormat = "kvstore"): Promise<string[]> {
-  const name = format === "rdb" ? DUMP_NAME : kind === "kvstore" ? NAME : REPLACED_NAME;
+  const name = new RegExp(`^${kind}-\\d{8}T\\d{6}Z-e\\d+-i\\d+\\${suffixOf(format)}$`);
   return (await readdir(dir)).filter((file) => name.test(file)).sort();
 }
 
@@ -49,7 +48,8 @@ export async function findBackup(path: string, from: string): Promise<string> {
   const info = await stat(path).catch(() => undefined);
   if (!info) throw new KvStoreError("bad-config", `${path} does not exist. Nothing was changed.`);
   if (!info.isDirectory()) return path;
-  const names = [...(await listBackups(path, "replaced")), ...(await listBackups(path, "kvstore"))];
+  const kinds = ["incomplete", "replaced", "kvstore"] as const;
+  const names = (await Promise.all(kinds.map((kind) => listBackups(path, kind)))).flat();
   const chosen = from === "latest" ? (await listBackups(path, "kvstore")).at(-1) : names.find((name) => name === from);
   if (chosen) return join(path, chosen);
   const known = names.length > 0 ? `It has: ${names.join(", ")}` : "It has none";

@@ -9,6 +9,7 @@ import { KvStoreError } from "../errors.ts";
 import { itemsIn } from "../rdb/content.ts";
 import { dumpOf, type RdbTarget } from "../rdb/writer.ts";
 import { type Reply, Status } from "../reply.ts";
+import type { SlotRanges } from "../shards/slot.ts";
 import { type BackupFormat, type BackupKind, backupName, listBackups, PARTIAL } from "./backup-file.ts";
 import { Client, chunksFrom, type Target } from "./client.ts";
 import { checkDumps } from "./from-redis.ts";
@@ -24,6 +25,8 @@ export interface BackupOptions {
   readonly keep: number;
   /** Copy an in-sync replica, so that the primary has no extra load. `target.host` must then stand for all members. */
   readonly fromReplica?: boolean;
+  /** With shards: go on without the slots that no reachable shard has. Such a backup is of the kind `incomplete`. */
+  readonly allowMissingSlots?: boolean;
   /** `rdb` makes a dump for Redis. Default: `kvstore`. */
   readonly format?: BackupFormat;
   /** Which servers a dump is for. */
@@ -41,6 +44,8 @@ export interface BackupResult {
   readonly sizeBytes: number;
   readonly sha256: string;
   readonly removed: readonly string[];
+  /** The slots whose keys it lacks. */
+  readonly missing: SlotRanges;
 }
 
 /** All data, in the format of store/snapshot.ts. */
@@ -48,6 +53,7 @@ export interface Snapshot extends AsyncDisposable {
   readonly epoch: number;
   readonly index: number;
   readonly from: string;
+  readonly missing: SlotRanges;
   readonly chunks: AsyncIterable<Buffer>;
 }
 
@@ -56,12 +62,14 @@ const ABANDONED_MS = 24 * 3600_000;
 
 /** Checks the copy frame by frame as it arrives. The file gets its final name only once it is on disk. */
 export async function backup(options: BackupOptions): Promise<BackupResult> {
-  const { dir, keep, fromReplica = false, kind = "kvstore", format = "kvstore", now = new Date() } = options;
+  const { dir, keep, fromReplica = false, format = "kvstore", now = new Date() } = options;
   const target = fromReplica ? await findReplica(options.target) : options.target;
   await mkdir(dir, { recursive: true });
   await using source = (await readLayout(target))
-    ? await snapshotOfShards(target, dir, fromReplica)
+    ? await snapshotOfShards({ ...options, target })
     : await snapshotOf(target);
+  const { from, missing } = source;
+  const kind = missing.length > 0 ? "incomplete" : (options.kind ?? "kvstore");
   const file = join(dir, backupName(kind, now, String(source.epoch), String(source.index), format));
   const partial = `${file}${PARTIAL}`;
   try {
@@ -70,7 +78,7 @@ export async function backup(options: BackupOptions): Promise<BackupResult> {
     await writeFile(`${file}.sha256`, `${written.sha256}  ${basename(file)}\n`, { flush: true });
     await rename(partial, file);
     await syncFolder(dir);
-    return { file, from: source.from, ...written, removed: await prune(dir, keep, kind, format) };
+    return { file, from, missing, ...written, removed: await prune(dir, keep, kind, format) };
   } catch (error) {
     await rm(partial, { force: true });
     throw error;
@@ -83,7 +91,7 @@ async function snapshotOf(target: Target): Promise<Snapshot> {
   try {
     const [, epoch, index] = position(await client.ask("SNAPSHOT"));
     const at = { epoch: Number(epoch), index: Number(index) };
-    return { ...at, from: target.host, chunks: chunksFrom(client), [Symbol.asyncDispose]: close };
+    return { ...at, from: target.host, missing: [], chunks: chunksFrom(client), [Symbol.asyncDispose]: close };
   } catch (error) {
     await close();
     throw error;
@@ -104,7 +112,7 @@ function position(reply: Reply): RegExpExecArray {
 async function writeChecked(
   path: string,
   chunks: AsyncIterable<Buffer>,
-): Promise<Omit<BackupResult, "file" | "from" | "removed">> {
+): Promise<Omit<BackupResult, "file" | "from" | "removed" | "missing">> {
   const file = await open(path, "wx");
   const hash = createHash("sha256");
   let sizeBytes = 0;

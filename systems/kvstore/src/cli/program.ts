@@ -121,6 +121,7 @@ function addBackup(command: Command): void {
     .description("write a consistent, verified copy of all data to a folder")
     .option("--keep <n>", "how many backups to keep in the folder", positive, 7)
     .option("--from-replica", "copy from an in-sync replica behind --host, and from the primary only if there is none")
+    .option("--allow-missing-slots", "if a shard is lost, copy the others, and name the slots that are missing")
     .addOption(
       new Option("--format <format>", "rdb writes a dump that Redis can load")
         .choices(["kvstore", "rdb"])
@@ -134,9 +135,15 @@ function addBackup(command: Command): void {
     .addHelpText("after", "\nExample:\n  kvstore backup /backup --keep 7 --from-replica --host kvstore-headless")
     .action(async (dir: string, options: { keep: number; fromReplica?: boolean; format: "kvstore" | "rdb" }) => {
       const { backup } = await import("./backup.ts");
-      const { file, from, keys, sizeBytes, removed } = await backup({ target: targetOf(command), dir, ...options });
+      const { file, from, keys, sizeBytes, removed, missing } = await backup({
+        target: targetOf(command),
+        dir,
+        ...options,
+      });
       const gone = removed.length > 0 ? `; removed ${removed.join(", ")}` : "";
       print(`${file}: ${keys} keys, ${sizeBytes} bytes, from ${from}${gone}`);
+      if (missing.length > 0)
+        print(`It lacks the keys of the slots ${missing.map((range) => range.join("-")).join(", ")}.`);
     });
 }
 

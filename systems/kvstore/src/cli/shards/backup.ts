@@ -5,10 +5,11 @@
 import { randomUUID } from "node:crypto";
 import { open, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { KvStoreError } from "../../errors.ts";
+import { KvStoreError, messageOf } from "../../errors.ts";
 import type { ShardLayout } from "../../server/cluster/layout.ts";
+import { SLOTS, type SlotRanges, without } from "../../shards/slot.ts";
 import type { SnapshotHeader } from "../../store/snapshot.ts";
-import type { Snapshot } from "../backup.ts";
+import type { BackupOptions, Snapshot } from "../backup.ts";
 import { PARTIAL } from "../backup-file.ts";
 import { Client, chunksFrom, type Target } from "../client.ts";
 import { replicaAmong } from "../members.ts";
@@ -16,71 +17,98 @@ import { type Found, keysIn } from "../snapshot-keys.ts";
 import { allEnded, coverAllSlots, primaryTarget, targetAt, withAllSlots } from "./layout.ts";
 import { mergeCopies, type ShardCopy, surveyOf } from "./merge.ts";
 
+/** Slots count as missing once so many attempts in a row have not found them. A handover hides them for less. */
+const MISSES = 4;
+const ADVICE = "If a shard is lost for good, --allow-missing-slots saves the others.";
+
+/** A snapshot of which only the header has been read. */
+interface Begun extends AsyncDisposable {
+  readonly host: string;
+  readonly file: string;
+  readonly header: SnapshotHeader;
+  readonly content: AsyncIterable<Found>;
+}
+
 /** The copies of the shards lie in the folder until the snapshot is disposed of. */
-export async function snapshotOfShards(target: Target, dir: string, fromReplica: boolean): Promise<Snapshot> {
-  const prefix = join(dir, randomUUID());
+export async function snapshotOfShards(options: BackupOptions): Promise<Snapshot> {
+  const prefix = join(options.dir, randomUUID());
   const files = new Set<string>();
   const removeFiles = async (): Promise<void> => {
     for (const file of files) await rm(file, { force: true });
   };
-  const memberOf = async (shard: ShardLayout): Promise<Target> =>
-    fromReplica
-      ? replicaAmong(
-          shard.members.map((member) => targetAt(target, member)),
-          `of shard ${shard.shard}`,
-        )
-      : primaryTarget(target, shard);
+  const fileOf = (shard: number): string => {
+    const file = `${prefix}-shard${shard}${PARTIAL}`;
+    files.add(file);
+    return file;
+  };
   try {
-    return await withAllSlots(target, async (owners) => {
-      const members = await allEnded(owners.map(memberOf));
-      const names = owners.map(({ shard }) => `${prefix}-shard${shard}${PARTIAL}`);
-      for (const name of names) files.add(name);
-      const copies = await copyAll(members, names);
-      if (!copies?.[0]) return undefined;
-      const { epoch, index } = copies[0].header;
-      const from = members.map(({ host }) => host).join(", ");
-      return { epoch, index, from, chunks: mergeCopies(copies), [Symbol.asyncDispose]: removeFiles };
-    });
-  } catch (error) {
+    const { copies, ...rest } = await copyAll(options, fileOf);
+    const { epoch, index } = (copies[0] as ShardCopy).header;
+    return { ...rest, epoch, index, chunks: mergeCopies(copies), [Symbol.asyncDispose]: removeFiles };
+  } catch (cause) {
     await removeFiles();
+    if (options.allowMissingSlots || !(cause instanceof KvStoreError)) throw cause;
+    throw new KvStoreError(cause.code, `No backup was made. ${ADVICE} ${messageOf(cause)}`, { cause });
+  }
+}
+
+function copyAll(options: BackupOptions, fileOf: (shard: number) => string) {
+  const misses: string[] = [];
+  const mayLack = (missing: SlotRanges): boolean => {
+    misses.push(JSON.stringify(missing));
+    const isLasting = misses.length >= MISSES && new Set(misses.slice(-MISSES)).size === 1;
+    return missing.length === 0 || (isLasting && options.allowMissingSlots === true);
+  };
+  return withAllSlots(options.target, async (owners) => {
+    const outcomes = await Promise.allSettled(owners.map((shard) => begin(options, shard, fileOf(shard.shard))));
+    const all = outcomes.flatMap((outcome) => (outcome.status === "fulfilled" ? [outcome.value] : []));
+    try {
+      for (const outcome of outcomes)
+        if (outcome.status === "rejected" && !(options.allowMissingSlots && isUnreachable(outcome.reason)))
+          throw outcome.reason;
+      const begun = all.filter(({ header }) => slotsIn(header).length > 0);
+      const missing = missingIn(begun.map(({ header }) => header));
+      if (!missing || begun.length === 0 || !mayLack(missing)) return undefined;
+      const copies = begun.map(async ({ file, header, content }) => ({ file, header, ...(await surveyOf(content)) }));
+      return { copies: await allEnded(copies), missing, from: begun.map(({ host }) => host).join(", ") };
+    } finally {
+      for (const one of all) await one[Symbol.asyncDispose]();
+    }
+  });
+}
+
+const isUnreachable = (error: unknown): boolean => error instanceof KvStoreError && error.code === "connection";
+
+async function begin({ target, fromReplica }: BackupOptions, shard: ShardLayout, file: string): Promise<Begun> {
+  const members = shard.members.map((member) => targetAt(target, member));
+  const member: Target = fromReplica
+    ? await replicaAmong(members, `of shard ${shard.shard}`)
+    : primaryTarget(target, shard);
+  const client = await Client.open(member);
+  const content = keysIn(savedIn(file, chunksFrom(client)));
+  const close = async (): Promise<void> => {
+    await content.return(undefined);
+    await client[Symbol.asyncDispose]();
+  };
+  try {
+    await client.ask("SNAPSHOT");
+    const { header } = (await content.next()).value as { header: SnapshotHeader };
+    return { host: member.host, file, header, content, [Symbol.asyncDispose]: close };
+  } catch (error) {
+    await close();
     throw error;
   }
 }
 
-/** Resolves with undefined, and reads no further than the headers, if the snapshots do not fit together. */
-async function copyAll(members: readonly Target[], files: readonly string[]): Promise<ShardCopy[] | undefined> {
-  const clients: Client[] = [];
-  const contents: AsyncGenerator<Found>[] = [];
-  try {
-    const begun = await allEnded(
-      members.map(async (member, i) => {
-        const client = await Client.open(member);
-        clients.push(client);
-        await client.ask("SNAPSHOT");
-        const file = files[i] as string;
-        const content = keysIn(savedIn(file, chunksFrom(client)));
-        contents.push(content);
-        const { header } = (await content.next()).value as { header: SnapshotHeader };
-        return { file, header, content };
-      }),
-    );
-    if (!fitTogether(begun.map(({ header }) => header))) return undefined;
-    return await allEnded(begun.map(async ({ content, ...copy }) => ({ ...copy, ...(await surveyOf(content)) })));
-  } finally {
-    for (const content of contents) await content.return(undefined);
-    for (const client of clients) await client[Symbol.asyncDispose]();
-  }
-}
+const slotsIn = ({ slots }: SnapshotHeader): SlotRanges => slots?.claims.map(({ first, last }) => [first, last]) ?? [];
 
-function fitTogether(headers: readonly SnapshotHeader[]): boolean {
-  if (new Set(headers.flatMap(({ slots }) => slots?.storeId ?? [])).size > 1)
-    throw new KvStoreError(
-      "refused",
-      "The shards belong to different stores, so no backup was made. See: kvstore status",
-    );
-  return coverAllSlots(
-    headers.map(({ slots }) => slots?.claims.map(({ first, last }) => [first, last] as const) ?? []),
-  );
+/** The slots that none of the snapshots has; undefined if one is in two. */
+function missingIn(headers: readonly SnapshotHeader[]): SlotRanges | undefined {
+  if (new Set(headers.map(({ slots }) => slots?.storeId)).size > 1)
+    throw new KvStoreError("refused", "The shards belong to different stores. See: kvstore status");
+  const sets = headers.map(slotsIn);
+  const missing = sets.reduce((left, slots) => without(left, slots), [[0, SLOTS - 1]]);
+  return coverAllSlots([...sets, missing]) ? missing : undefined;
 }
 
 async function* savedIn(path: string, chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {

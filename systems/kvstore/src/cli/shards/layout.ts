@@ -60,7 +60,8 @@ export async function withAllSlots<T>(
   }
   throw new KvStoreError(
     "refused",
-    "Some slots have no owner, or their handover does not end. Nothing was done. See: kvstore status",
+    "Some slots have no owner, or their handover does not end; `kvstore status` says why. Nothing was changed. " +
+      "If a shard has lost all its disks, only a new store can take a restore.",
   );
 }
 
