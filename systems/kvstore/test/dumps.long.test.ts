@@ -3,19 +3,22 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { freePorts, program, programIn, until } from "@coracle/testing";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { freePorts, makeCertificate, program, programIn, until } from "@coracle/testing";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
 import { backup } from "../src/cli/backup.ts";
+import { runProgram } from "../src/cli/program.ts";
 import { type RestoreOptions, restore } from "../src/cli/restore.ts";
 import { DEFAULT_REQUEST_LIMITS } from "../src/resp/limits.ts";
 import { ask, told, type Words, wordsOf } from "./support/beside.ts";
 import { ASKED, MADE, many } from "./support/every-type.ts";
-import { type RedisServer, redis74, startRedis, startRedisAt } from "./support/redis-server.ts";
+import { type RedisServer, redis74, startRedisAt } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
 const MIB = 1024 * 1024;
 const REDIS_8 = programIn("REDIS_8", "redis-server 8.8");
 const VALKEY_9 = programIn("VALKEY_9", "valkey-server 9");
+
+const startRedis = (...flags: string[]) => startRedisAt("redis-server", ...flags);
 
 let dir: string;
 let solo: SoloServer;
@@ -75,11 +78,33 @@ const groupsIn = async (port: number): Promise<string[]> =>
       .replaceAll(/\*\d+|\$\d+ (nacked-count|lag|active-time), [^,]+, /g, ""),
   );
 
-describe.each([
+const SERVERS = [
   ["Redis 7.4", redis74(), "redis7.4"],
   ["Redis 8", REDIS_8, "redis7.4"],
   ["Valkey 9", VALKEY_9, "valkey9"],
-] as const)("the data of %s", (_, path, rdbFor) => {
+] as const;
+
+type Cluster = readonly [RedisServer, RedisServer];
+
+/** A new cluster takes no writes for two seconds. They all start first, so that no test waits that long. */
+const clusters = new Map<string, Cluster>();
+beforeAll(async () => {
+  for (const [, path] of SERVERS) {
+    if (!path) continue;
+    const start = (busPort: number) => startRedisAt(path, "--cluster-enabled", "yes", "--cluster-port", `${busPort}`);
+    const [firstBus = 0, secondBus = 0] = await freePorts(2);
+    const [first, second] = await Promise.all([start(firstBus), start(secondBus)]);
+    clusters.set(path, [first, second]);
+    await fill(second, [wordsOf("cluster addslotsrange 8192 16383")]);
+    await fill(
+      first,
+      ["cluster addslotsrange 0 8191", `cluster meet 127.0.0.1 ${second.port} ${secondBus}`].map(wordsOf),
+    );
+  }
+});
+afterAll(() => Promise.all([...clusters.values()].flat().map((node) => node[Symbol.asyncDispose]())));
+
+describe.each(SERVERS)("the data of %s", (_, path, rdbFor) => {
   it.skipIf(!path)("comes in and goes back, by dumps and by DUMP and RESTORE", async () => {
     await using redis = await startRedisAt(path as string);
     await fill(redis, MORE_MADE);
@@ -110,16 +135,7 @@ describe.each([
   });
 
   it.skipIf(!path)("comes in from all nodes of a cluster, and no key twice", async () => {
-    const start = (busPort: number) =>
-      startRedisAt(path as string, "--cluster-enabled", "yes", "--cluster-port", `${busPort}`);
-    const [firstBus = 0, secondBus = 0] = await freePorts(2);
-    await using first = await start(firstBus);
-    await using second = await start(secondBus);
-    await fill(second, [wordsOf("cluster addslotsrange 8192 16383")]);
-    await fill(
-      first,
-      ["cluster addslotsrange 0 8191", `cluster meet 127.0.0.1 ${second.port} ${secondBus}`].map(wordsOf),
-    );
+    const [first, second] = clusters.get(path as string) as Cluster;
     for (const { port } of [first, second])
       await until(async () => (await ask(port, ["cluster", "info"]))[0]?.includes("cluster_state:ok"), "the cluster");
     const pushes = Array.from({ length: 50 }, (_, i) => ["rpush", `list:${i}`, "item"]);
@@ -131,6 +147,35 @@ describe.each([
     expect(await load({ path: files[1], more: [files[0]] })).toMatchObject({ verified: 50 });
     await expect(load({ path: files[0], more: files })).rejects.toThrow(/"list:\d+" .* more than one of the dumps/);
     expect(await ours("dbsize", "llen list:0", "llen list:1")).toEqual([":50", ":1", ":1"]);
+  });
+});
+
+describe.skipIf(!program("redis-server"))("a cluster with TLS", () => {
+  it("comes in with its CA and a client certificate, though it announces an address", async () => {
+    const ca = makeCertificate(dir, "ca").certFile;
+    const { certFile, keyFile } = makeCertificate(dir, "node", { by: "ca", altNames: "DNS:localhost" });
+    const [port, busPort] = await freePorts(2);
+    await using redis = await startRedis(
+      ...["--bind", "127.0.0.1", "-::1", "--enable-debug-command", "yes", "--tls-port", `${port}`],
+      ...["--tls-cert-file", certFile, "--tls-key-file", keyFile, "--tls-ca-cert-file", ca, "--tls-cluster", "yes"],
+      ...["--cluster-enabled", "yes", "--cluster-port", `${busPort}`, "--cluster-announce-ip", "127.0.0.1"],
+    );
+    await fill(redis, ["cluster addslotsrange 0 16383", "debug populate 3"].map(wordsOf));
+    using _ = vi.spyOn(process.stdout, "write").mockReturnValue(true);
+    const kvstore = ["--host", "127.0.0.1", "--port", `${solo.server.port}`, "--no-tls"];
+    const run = async (server: string, ...flags: string[]) =>
+      runProgram([...kvstore, "restore", await mkdtemp(join(dir, "to-")), "--from", `${server}:${port}`, ...flags]);
+    const all = ["--from-cacert", ca, "--from-cert", certFile, "--from-key", keyFile];
+
+    await expect(run("rediss://localhost", ...all.slice(2))).rejects.toThrow(/certificate.*--from-cacert names/);
+    await expect(run("rediss://localhost", ...all.slice(0, 2))).rejects.toThrow(/No dump came/);
+    await expect(run("rediss://localhost", ...all.slice(0, 4))).rejects.toThrow(/belong together/);
+    await expect(run("rediss://127.0.0.1", ...all)).rejects.toThrow(/does not match/);
+    await expect(run("redis://localhost", ...all)).rejects.toThrow(/need --from rediss/);
+    await run("rediss://localhost", ...all);
+    expect(await ours("dbsize", "flushall")).toEqual([":3", "+OK"]);
+    await run("rediss://127.0.0.1", ...all, "--from-sni", "localhost");
+    expect(await ours("dbsize")).toEqual([":3"]);
   });
 });
 

@@ -2,11 +2,13 @@
 import { mkdir, open, rename, rm } from "node:fs/promises";
 import { connect, isIP, type Socket } from "node:net";
 import { join } from "node:path";
-import { connect as connectTls } from "node:tls";
+import { TLSSocket } from "node:tls";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { itemsOf, type Reply, ReplyError } from "../reply.ts";
 import { ReplyParser } from "../resp/replies.ts";
 import { encodeRequest } from "./client.ts";
+import { connectTls } from "./tls-connect.ts";
+import type { TlsTarget } from "./tls-target.ts";
 
 const SILENCE_MS = 60_000;
 
@@ -16,24 +18,29 @@ interface Node {
 }
 
 interface Redis extends Node {
-  readonly hasTls: boolean;
+  readonly tls: TlsTarget | undefined;
   /** The command that logs in, if there is a password. */
   readonly login: readonly (readonly string[])[];
 }
 
 /**
  * Stores the dump in the folder, and resolves with its path. Of a cluster, it fetches the dump of every primary. `url` is
- * `redis://[user:password@]host[:port]`, or `rediss://` for TLS.
+ * `redis://[user:password@]host[:port]`, or `rediss://` for TLS, to which `tls` applies.
  */
-export async function fetchDumps(url: string, dir: string, now = new Date()): Promise<readonly string[]> {
-  const redis = parseUrl(url);
+export async function fetchDumps(
+  url: string,
+  dir: string,
+  tls: TlsTarget = {},
+  now = new Date(),
+): Promise<readonly string[]> {
+  const redis = parseUrl(url, tls);
   const primaries = await talkTo(redis, (socket) => primariesOf(redis, socket));
   await mkdir(dir, { recursive: true });
   const name = `redis-${now.toISOString().replaceAll(/[-:]|\.\d+/g, "")}`;
   const files: string[] = [];
   for (const [index, node] of primaries.entries()) {
     const file = join(dir, `${name}${primaries.length > 1 ? `-${index}` : ""}.rdb`);
-    await talkTo({ ...redis, ...node }, (socket) => {
+    await talkTo(atNode(redis, node), (socket) => {
       socket.write(encodeRequest(["SYNC"]));
       return save(dumpIn(socket, redis.login.length), file);
     });
@@ -42,7 +49,7 @@ export async function fetchDumps(url: string, dir: string, now = new Date()): Pr
   return files;
 }
 
-function parseUrl(text: string): Redis {
+function parseUrl(text: string, tls: TlsTarget): Redis {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (!url || !/^rediss?:$/.test(url.protocol) || url.hostname === "")
     throw new KvStoreError(
@@ -53,16 +60,22 @@ function parseUrl(text: string): Redis {
   return {
     host: hostname.replace(/^\[|\]$/g, ""),
     port: Number(port || 6379),
-    hasTls: protocol === "rediss:",
+    tls: protocol === "rediss:" ? tls : undefined,
     login: password === "" ? [] : [["AUTH", ...[username, password].filter(Boolean).map(decodeURIComponent)]],
   };
 }
 
+/** Certificates seldom name addresses. So a node that is announced by its address must have the host name of the URL. */
+function atNode(redis: Redis, node: Node): Redis {
+  const name = isIP(node.host) && !isIP(redis.host) ? redis.host : node.host;
+  return { ...redis, ...node, tls: redis.tls && { ...redis.tls, name: redis.tls.name ?? name } };
+}
+
+const TLS_HINT = " --from-cacert names the CA of its certificate, and --from-sni the name in it.";
+
 /** Connects and sends the log-in, whose reply is the first that `work` reads. */
-async function talkTo<T>({ host, port, hasTls, login }: Redis, work: (socket: Socket) => Promise<T>): Promise<T> {
-  const socket = hasTls
-    ? connectTls({ host, port, ...(!isIP(host) && { servername: host }) })
-    : connect({ host, port });
+async function talkTo<T>({ host, port, tls, login }: Redis, work: (socket: Socket) => Promise<T>): Promise<T> {
+  const socket = tls ? connectTls(host, port, tls) : connect({ host, port });
   // Whoever reads the socket gets its error, even if that came earlier.
   socket.on("error", () => {});
   socket.setTimeout(SILENCE_MS, () =>
@@ -74,9 +87,14 @@ async function talkTo<T>({ host, port, hasTls, login }: Redis, work: (socket: So
   } catch (cause) {
     const code = cause instanceof KvStoreError ? cause.code : "connection";
     const why = messageOf(cause).replace(/\.$/, "");
-    throw new KvStoreError(code, `No dump came from the Redis at ${host}:${port}: ${why}. Nothing was changed.`, {
-      cause,
-    });
+    const hint = socket instanceof TLSSocket && socket.authorizationError ? TLS_HINT : "";
+    throw new KvStoreError(
+      code,
+      `No dump came from the Redis at ${host}:${port}: ${why}. Nothing was changed.${hint}`,
+      {
+        cause,
+      },
+    );
   } finally {
     socket.destroy();
   }

@@ -17,6 +17,7 @@ import { findBackup } from "./backup-file.ts";
 import type { Client } from "./client.ts";
 import { fetchDumps } from "./fetch-dumps.ts";
 import type { ReplaceOptions } from "./replace.ts";
+import type { TlsTarget } from "./tls-target.ts";
 
 export interface Source {
   /** A file or a folder. */
@@ -25,13 +26,15 @@ export interface Source {
   readonly more?: readonly string[] | undefined;
   /** Which file of the folder, or `latest`. Or the URL of a Redis, whose dumps are first stored in the folder. */
   readonly from: string;
+  /** For a `rediss://` URL. */
+  readonly fromTls?: TlsTarget | undefined;
 }
 
 /** The dumps that the source stands for; undefined if it is a backup of kvstore. */
-export async function findDumps({ path, more = [], from }: Source): Promise<readonly string[] | undefined> {
+export async function findDumps({ path, more = [], from, fromTls }: Source): Promise<readonly string[] | undefined> {
   const isUrl = /^rediss?:/.test(from);
   if (isUrl && more.length > 0) throw wrong("With the address of a Redis, name only the folder for its dumps");
-  if (isUrl) return fetchDumps(from, path);
+  if (isUrl) return fetchDumps(from, path, fromTls);
   const first = (await dumpInFolder(path, from)) ?? (await findBackup(path, from));
   if (more.length === 0) return (await isDump(first)) ? [first] : undefined;
   for (const file of [first, ...more])

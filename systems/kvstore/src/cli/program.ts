@@ -4,7 +4,7 @@ import { VERSION } from "../server/version.ts";
 import { askOnce, type Target } from "./client.ts";
 import { DATA_COMMANDS } from "./data-commands.ts";
 import { readLayout } from "./shards/layout.ts";
-import { type TlsFlags, tlsTargetOf } from "./tls-target.ts";
+import { type SourceTlsFlags, sourceTlsOf, type TlsFlags, tlsTargetOf } from "./tls-target.ts";
 
 interface GlobalOptions extends TlsFlags {
   readonly host: string;
@@ -147,8 +147,7 @@ function addBackup(command: Command): void {
     });
 }
 
-interface RestoreFlags {
-  readonly from: string;
+interface RestoreFlags extends SourceTlsFlags {
   readonly replace?: boolean;
   readonly skipUnsupported?: boolean;
   readonly dataDir?: string;
@@ -163,12 +162,17 @@ function addRestore(command: Command): void {
       "which backup of the folder; or redis://host:port, whose dump is first saved at the path",
       "latest",
     )
+    .option("--from-cacert <file>", "with rediss://: CA of its certificate (default: those that Node.js trusts)")
+    .option("--from-sni <name>", "with rediss://: name that the certificates of all its nodes must have")
+    .option("--from-cert <file>", "with rediss://: client certificate")
+    .option("--from-key <file>", "its key")
     .option("--replace", "first remove all present keys; a copy of them is saved beside the backup")
     .option("--skip-unsupported", "go on without the keys of a dump that can't be kept, and name them")
     .option("--data-dir <folder>", "load into this empty data folder while no server uses it; not in Kubernetes")
     .addHelpText("after", "\nExample:\n  kvstore restore /backup --replace --host kvstore-master")
-    .action(async (path: string, more: string[], { from, replace = false, skipUnsupported, dataDir }: RestoreFlags) => {
-      const source = { path, more, from, skipsUnsupported: skipUnsupported };
+    .action(async (path: string, more: string[], flags: RestoreFlags) => {
+      const { from, replace = false, skipUnsupported, dataDir } = flags;
+      const source = { path, more, from, fromTls: sourceTlsOf(flags), skipsUnsupported: skipUnsupported };
       const {
         keys,
         verified,

@@ -1,4 +1,4 @@
-/** Opens a TLS connection to a member. Loaded only when it is needed, since loading TLS would slow every command. */
+/** Opens a TLS connection to a server. Loaded only when it is needed, since loading TLS would slow every command. */
 import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import { type ConnectionOptions, checkServerIdentity, connect, rootCertificates, type TLSSocket } from "node:tls";

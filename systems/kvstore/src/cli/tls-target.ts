@@ -42,6 +42,27 @@ export function tlsTargetOf({ tls, cacert, cert, key, sni }: TlsFlags, env: Env)
   return { ca: read(cacert), cert: read(cert), key: read(key), name: sni, members };
 }
 
+export interface SourceTlsFlags {
+  readonly from: string;
+  readonly fromCacert?: string;
+  readonly fromCert?: string;
+  readonly fromKey?: string;
+  readonly fromSni?: string;
+}
+
+/** For the Redis that a restore copies. The members' files are neither trusted there nor shown. Throws `bad-config`. */
+export function sourceTlsOf({ from, fromCacert, fromCert, fromKey, fromSni }: SourceTlsFlags): TlsTarget | undefined {
+  if ((fromCacert ?? fromCert ?? fromKey ?? fromSni) === undefined) return undefined;
+  if (!from.startsWith("rediss:"))
+    throw new KvStoreError(
+      "bad-config",
+      "--from-cacert, --from-sni, --from-cert and --from-key need --from rediss://.",
+    );
+  if ((fromCert === undefined) !== (fromKey === undefined))
+    throw new KvStoreError("bad-config", "--from-cert and --from-key belong together.");
+  return { ca: read(fromCacert), cert: read(fromCert), key: read(fromKey), name: fromSni };
+}
+
 /** Pods have the Secret as a folder, which is empty without one. A shell that `coracle env` prepared has its values. */
 function membersFiles({ KVSTORE_TLS_DIR: dir, ...env }: Env): Pem | undefined {
   if (env.KVSTORE_TLS_CERT) return { cert: env.KVSTORE_TLS_CERT, key: env.KVSTORE_TLS_KEY, ca: env.KVSTORE_TLS_CA };

@@ -33,5 +33,6 @@ async function start(path: string, flags: readonly string[]): Promise<RedisServe
   return { port, [Symbol.asyncDispose]: stop };
 }
 
-/** For another version, or Valkey. */
-export const startRedisAt = (path: string, ...flags: string[]): Promise<RedisServer> => start(path, flags);
+/** For tests of dumps, with any version or Valkey. Its timer is faster, since a dump and the shutdown both wait for it. */
+export const startRedisAt = (path: string, ...flags: string[]): Promise<RedisServer> =>
+  start(path, ["--hz", "100", ...flags]);

@@ -7,7 +7,7 @@ import { backup } from "../src/cli/backup.ts";
 import { restore } from "../src/cli/restore.ts";
 import { ask, told } from "./support/beside.ts";
 import { ASKED, MADE } from "./support/every-type.ts";
-import { type RedisServer, redis74, startRedis74 } from "./support/redis-server.ts";
+import { type RedisServer, redis74, startRedisAt } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
 let dir: string;
@@ -20,7 +20,7 @@ describe.skipIf(!redis74())("all types of a Redis", () => {
   let redis: RedisServer;
   let solo: SoloServer;
   beforeAll(async () => {
-    [redis, solo] = await Promise.all([startRedis74(), startSolo()]);
+    [redis, solo] = await Promise.all([startRedisAt(redis74() as string), startSolo()]);
     await ask(redis.port, ...MADE);
   });
   afterAll(async () => {
@@ -47,7 +47,7 @@ describe.skipIf(!redis74())("all types of a Redis", () => {
     await restore({ target, path: dir, replace: true, from: `redis://127.0.0.1:${redis.port}` });
     const { file, keys } = await backup({ target, dir, keep: 2, format: "rdb" });
     expect(keys).toBe(15);
-    await using other = await startRedis74("--dir", dir, "--dbfilename", basename(file));
+    await using other = await startRedisAt(redis74() as string, "--dir", dir, "--dbfilename", basename(file));
     const [before, after] = [await ask(redis.port, ...ASKED), await ask(other.port, ...ASKED)];
     // Every Redis since version 5 can read this version of dumps, but it doesn't contain the count of entries read.
     const shown = (answers: string[]) =>
