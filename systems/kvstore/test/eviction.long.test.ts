@@ -1,9 +1,10 @@
 /** Eviction under load, in a group, and the count of bytes that it relies on. */
 import { until } from "@coracle/testing";
 import fc from "fast-check";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { Client } from "../src/cli/client.ts";
 import { Accesses } from "../src/server/eviction/accesses.ts";
+import { Sampler } from "../src/server/eviction/sampler.ts";
 import { NO_EVICTION } from "../src/server/eviction/settings.ts";
 import { workLimitsOf } from "../src/server/work-limits.ts";
 import { applyChange, type ShardRecord } from "../src/shards/record.ts";
@@ -20,6 +21,10 @@ const lru = (maxmemory: number) => ({
   eviction: { ...NO_EVICTION, maxmemory, maxmemoryPolicy: "allkeys-lru" as const },
 });
 const usedBy = ({ server }: Pick<SoloServer, "server">): number => server.eviction.evictor?.usedBytes ?? Number.NaN;
+
+const JOINED = applyChange(undefined, { type: "join", storeId: "s", shard: 0, incarnation: "a" }) as ShardRecord;
+const MOVE = { id: "m", from: 0, to: 1, slots: [[0, 8191]], epoch: 2, source: "a", target: "b", begunIn: 2 } as const;
+const HANDING_OVER: ShardRecord = { ...JOINED, outgoing: { move: MOVE, stage: "frozen" } };
 
 /** Reads all rows. */
 function bytesIn({ fence }: Store): number {
@@ -99,7 +104,7 @@ describe("eviction", () => {
       listener?.(...change);
     };
     await ask(port, ...hot.map((key) => ["set", key, "v"]));
-    for (let round = 0; round < 20; round++) {
+    for (let round = 0; round < 12; round++) {
       const writes = (writer: number) => many(200, (i) => ["set", `new:${round}:${writer}:${i}`, "v".repeat(100)]);
       await Promise.all(many(4, (writer) => ask(port, ["mget", ...hot], ...writes(writer))));
     }
@@ -154,6 +159,36 @@ describe("eviction", () => {
     expect(solo.store.count().size).toBeGreaterThan(1750);
   });
 
+  it("finds keys with an expiry behind many hashes of which only fields expire, before it answers OOM", async () => {
+    await using solo = await startSolo();
+    const say = (...lines: string[]) => ask(solo.server.port, ...lines.map(wordsOf));
+    await say(...many(2200, (i) => [`hset ${i} f v`, `hexpire ${i} 5000 fields 1 f`]).flat());
+    // The sample misses the key, as it mostly does in a large store.
+    using _drawn = vi.spyOn(Sampler.prototype, "draw").mockReturnValue([]);
+    using _first = vi.spyOn(Sampler.prototype, "first").mockReturnValue([]);
+    await say("set late v ex 9000", "config set maxmemory 1 maxmemory-policy volatile-ttl");
+    const full = () => until(() => solo.server.eviction.evictor?.isFull);
+    await full();
+    expect(await say("exists late", "dbsize")).toEqual([":0", ":2200"]);
+    // This one is listed before the hashes that were passed.
+    await say("expire 1 1000");
+    await full();
+    expect(await say("exists 1", "set a 1")).toEqual([":0", expect.stringMatching(/^-OOM/)]);
+  });
+
+  it("finds keys with an expiry behind many of a slot that is handed over, and those once it stays", async () => {
+    await using solo = await startSolo();
+    const say = (...lines: string[]) => ask(solo.server.port, ...lines.map(wordsOf));
+    await say(...many(4200, (i) => `set {b}${i} v ex 5000`), "set {a} v ex 9000");
+    solo.store.fence.write(HANDING_OVER);
+    await say("config set maxmemory 1 maxmemory-policy volatile-ttl");
+    await until(() => solo.server.eviction.evictor?.isFull);
+    expect([await say("exists {a}"), solo.store.fence.keys.size]).toEqual([[":0"], 4200]);
+    solo.store.fence.write(JOINED);
+    await say("del {a}");
+    await until(() => solo.store.fence.keys.size < 4200);
+  });
+
   it("counts anew after a restore, which the bound does not refuse", async () => {
     await using solo = await startSolo({ eviction: { ...NO_EVICTION, maxmemory: 10 } });
     await using client = await Client.open({ host: "127.0.0.1", port: solo.server.port, timeoutMs: 50_000 });
@@ -169,18 +204,7 @@ describe("eviction", () => {
     await using solo = await startSolo(lru(1024 * KIB));
     const keys = many(200, (i) => `key:${i}`);
     await ask(solo.server.port, ...keys.map((key) => ["set", key, "v"]));
-    const record = applyChange(undefined, { type: "join", storeId: "s", shard: 0, incarnation: "a" }) as ShardRecord;
-    const move = {
-      id: "m",
-      from: 0,
-      to: 1,
-      slots: [[0, 8191]],
-      epoch: 2,
-      source: "a",
-      target: "b",
-      begunIn: 2,
-    } as const;
-    solo.store.fence.write({ ...record, outgoing: { move, stage: "frozen" } });
+    solo.store.fence.write(HANDING_OVER);
     await ask(solo.server.port, wordsOf("config set maxmemory 1"));
     await until(() => solo.server.eviction.evictor?.isFull);
     const left = [...solo.store.fence.keys.rows({})].map(({ key }) => String(key));

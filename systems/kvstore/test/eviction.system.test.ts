@@ -30,7 +30,8 @@ async function info(field: string): Promise<number> {
 /** Lowers the bound to this share of the data, and waits until the data is within it. */
 async function shrinkTo(share: number): Promise<void> {
   const bound = Math.floor((await info("used_memory_dataset")) * share);
-  await say(`config set maxmemory ${bound}`);
+  // A write starts the eviction sooner than the timer does.
+  await say(`config set maxmemory ${bound}`, "del nothing");
   await until(async () => (await info("used_memory_dataset")) <= bound, "eviction");
 }
 
@@ -118,6 +119,35 @@ describe("a policy", () => {
     await say("config set notify-keyspace-events g");
     const events = (await listener.say("ping")).flatMap((line) => /__keyevent@\d.*/.exec(line) ?? []);
     expect(events).toEqual(["__keyevent@0__:del, $4 gone]", "__keyevent@15__:evicted, $3 old]"]);
+  });
+});
+
+describe("a key counts as used", () => {
+  /** Makes `key` of database 0 long idle. Then runs the commands, and resolves with whether the key is still idle. */
+  async function staysIdle(made: string, used: readonly string[], database = 0): Promise<boolean> {
+    const payload = String((await say("config set maxmemory 1gb", made, "dump key"))[2]).replace(/^\$\d+ /, "");
+    await ask(solo.server.port, ["restore", "key", "0", payload, "replace", "idletime", "1000000"]);
+    expect((await say(...used)).join()).not.toMatch(/-(ERR|WRONGTYPE)/);
+    const [, idle] = await say(`select ${database}`, "object idletime key");
+    expect(idle).toMatch(/^:\d+$/);
+    return Number(idle?.slice(1)) >= 1_000_000;
+  }
+
+  it.each([
+    ["xadd key 1-1 f v", ["xread streams key 0"]],
+    ["xadd key 1-1 f v", [`eval "return redis.call('xread', 'streams', 'key', 0)" 0`]],
+    ["xadd key 1-1 f v", ["multi", "xread streams key 0", "exec"]],
+    ["set key v", ["select 1", "multi", "select 0", "get key", "exec"]],
+    ["set key v", ["multi", "getex key", "exec"]],
+    ["rpush key 1", [`eval "return redis.call('sort', 'key')" 0`]],
+    ["zadd key 1 m", ["zunionstore other 1 key"]],
+  ])("after %s and %j", async (made, used) => {
+    expect(await staysIdle(made, used)).toBe(false);
+  });
+
+  it("neither by a transaction that is discarded, nor by SWAPDB", async () => {
+    expect(await staysIdle("set key v", ["multi", "get key", "discard"])).toBe(true);
+    expect(await staysIdle("set key v", ["select 1", "set key other", "swapdb 0 1"], 1)).toBe(true);
   });
 });
 

@@ -150,7 +150,6 @@ export class Session {
 
   #queue(call: Call & { kind: "queue" }): Reply {
     this.transaction.queue(call.command, call.args);
-    this.server.eviction.used(this, call.command, call.args);
     return QUEUED;
   }
 
@@ -197,6 +196,7 @@ export class Session {
 
   /** The operation to log for a write, or the reason why it is refused. */
   planWrite(command: WriteCommand, args: readonly Buffer[], now: number, database: number): Operation | ReplyError {
+    this.server.eviction.used(this, command, args, database);
     const planned = this.refusal(command, args, now, database) ?? command.plan(args, now, this.server.notes, database);
     return planned instanceof ReplyError ? planned : inDatabase(planned, database);
   }

@@ -102,17 +102,17 @@ export class LayeredKeyspace implements Keyspace {
 
   /** Where the keys of a database are, until the next swap or flush. */
   rowsOf(database: number): KeyRows {
-    const area = this.#areaOf(database);
+    const area = this.areaOf(database);
     return area === MAIN_AREA ? this.#rows : new AreaRows(this.parts, area);
   }
 
-  #areaOf(database: number): number {
+  areaOf(database: number): number {
     return this.#directory?.areas[database] ?? database;
   }
 
   /** How many hashes of a database have fields that expire. */
   countExpiringHashes(database: number): number {
-    return hashCountsOf(this.parts, this.#areaOf(database)).all;
+    return hashCountsOf(this.parts, this.areaOf(database)).all;
   }
 
   /** The keys of a database, or of all. `main` may stand in for the table of keys, which takes long to count. */
@@ -192,7 +192,7 @@ export class LayeredKeyspace implements Keyspace {
     this.fence.checkWrite(from, source);
     // `remove` would also dispose of the parts, which the other key needs.
     this.rowsOf(source).remove(from, kept);
-    countHashes(this.parts, this.#areaOf(source), kept, undefined);
+    countHashes(this.parts, this.areaOf(source), kept, undefined);
     this.onChange?.(from, undefined, this.doing, false, source);
     this.put(to, kept, undefined, target);
     const id = source !== target && this.rowsOf(target) === this.#rows ? spreadIdIn(kept) : undefined;
@@ -201,7 +201,7 @@ export class LayeredKeyspace implements Keyspace {
 
   flush(database = 0): void {
     const rows = this.rowsOf(database);
-    clearHashCounts(this.parts, this.#areaOf(database));
+    clearHashCounts(this.parts, this.areaOf(database));
     if (rows === this.#rows) this.#rows.clear();
     if (rows === this.#rows || rows.size > 0)
       this.#directory = flushed(this.parts, this.#directory ?? FIRST_DIRECTORY, database);
@@ -364,7 +364,7 @@ export class LayeredKeyspace implements Keyspace {
     const isNew = this.tellsNew && stored !== undefined && !this.#isVisible(old);
     if (stored && isCollection(stored)) this.hasCollections = true;
     if ((stored && hasFieldTimes(stored)) || (old && hasFieldTimes(old)))
-      countHashes(this.parts, this.#areaOf(database), old, stored);
+      countHashes(this.parts, this.areaOf(database), old, stored);
     if (stored) rows.put(key, stored, old);
     else rows.remove(key, old);
     if ((stored || isRemoval) && !isHidden) this.onChange?.(key, stored, this.doing, isNew, database);

@@ -78,9 +78,9 @@ export class LayeredRows implements Parts, KeyRows {
     return this.#layer.rows(query);
   }
 
-  /** The keys that expire before `time`, the earliest first. */
-  byExpiry(time = MAX_TIME_MS): Iterable<Expiring> {
-    return this.#layer.expiringBefore(time);
+  /** The keys that expire before `time`, the earliest first. Those up to `after` are left out. */
+  byExpiry(time = MAX_TIME_MS, after?: Expiring): Iterable<Expiring> {
+    return this.#layer.expiringBefore(time, after);
   }
 
   expiries(limit: number): readonly number[] {

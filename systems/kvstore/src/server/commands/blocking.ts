@@ -41,7 +41,8 @@ export interface BlockingRow extends Omit<SessionCommand, "kind" | "run" | "plan
 }
 
 export function blocking({ read, ...row }: BlockingRow): SessionCommand {
-  const once = (wanted: Wanted, session: Session, moment: Moment, isWaiting = false): Outcome => {
+  const once = (wanted: Wanted, session: Session, args: Args, moment: Moment, isWaiting = false): Outcome => {
+    session.server.eviction.used(session, command, args, moment.space.index);
     try {
       const taken = metered(new Meter(session.server.workLimits), () => wanted.take(session, moment, isWaiting));
       return taken ?? { reply: wanted.nothing, operations: [] };
@@ -56,18 +57,18 @@ export function blocking({ read, ...row }: BlockingRow): SessionCommand {
     kind: "session",
     plan: (session, args, moment) => {
       const wanted = read(args);
-      return wanted instanceof ReplyError ? { reply: wanted, operations: [] } : once(wanted, session, moment);
+      return wanted instanceof ReplyError ? { reply: wanted, operations: [] } : once(wanted, session, args, moment);
     },
     run: async (session, args) => {
       const wanted = read(args);
       if (wanted instanceof ReplyError) return wanted;
-      const first = await runPlanned((_, __, moment) => once(wanted, session, moment), session, args);
+      const first = await runPlanned((_, __, moment) => once(wanted, session, args, moment), session, args);
       if (first !== wanted.nothing || wanted.timeoutMs < 0 || session.hasLeft) return first;
       const look = (moment: Moment): Outcome | undefined => {
         // The user may have lost its rights while it waited.
         const denial = session.client.user !== DEFAULT_USER && session.server.users.denial(session, command, args);
         if (denial) return { reply: denial, operations: [] };
-        const outcome = once(wanted, session, moment, true);
+        const outcome = once(wanted, session, args, moment, true);
         return outcome.reply === wanted.nothing ? undefined : outcome;
       };
       return session.server.waiters.wait({ rivals: undefined, noticesRemoval: false, ...wanted, session, look });

@@ -109,6 +109,8 @@ function runQueued(session: Session, commands: readonly Queued[], watched: Watch
   const isDenied = ({ command, args }: Queued): boolean =>
     session.server.users.denial(session, command, args, "multi") !== undefined;
   if (session.client.user !== DEFAULT_USER && queued.some(isDenied)) return NOT_ALLOWED_NOW;
+  for (const { command, args, database } of queued)
+    if (command.kind === "read") session.server.eviction.used(session, command, args, database);
   if (queued.some(({ command }) => isPlanned(command)))
     return runPlanned(planAll(queued, watched), session, [], planAllLong(queued, watched));
   const needsLog = watched.length > 0 || queued.some(({ command }) => command.kind === "write");

@@ -6,6 +6,7 @@
  * evicted first is forgotten. A key that is not known counts as used before all others, which is then nearly true.
  */
 import { hashOf } from "../../store/key-hash.ts";
+import type { LayeredKeyspace } from "../../store/layered-keyspace.ts";
 
 const BUCKET_SLOTS = 8;
 const SLOT_BYTES = 13;
@@ -29,7 +30,9 @@ export interface Access {
   readonly frequency: number;
 }
 
-export const idOf = (database: number, key: Uint8Array): number => hashOf(key) ^ Math.imul(database, 0x9e3779b1);
+/** By the database's area, which stays with the keys through SWAPDB. */
+export const idOf = (space: Pick<LayeredKeyspace, "areaOf">, database: number, key: Uint8Array): number =>
+  hashOf(key) ^ Math.imul(space.areaOf(database), 0x9e3779b1);
 
 export class Accesses {
   /** What counts for `rankOf`. */

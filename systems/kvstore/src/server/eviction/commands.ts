@@ -22,5 +22,14 @@ export function needsRoom(command: Command, args: Args): boolean {
 
 const ONLY_LOOK = new Set(["exists", "type", "ttl", "pttl", "expiretime", "pexpiretime", "object", "memory"]);
 
-/** Writes count when they change a key. */
-export const usesKeys = ({ kind, name }: Command): boolean => kind === "read" && !ONLY_LOOK.has(name);
+/** Commands of other kinds that read keys which they may leave as they are. */
+const ALSO_READ = new Set([
+  ...["xread", "xreadgroup", "copy", "sort", "bitop", "pfmerge", "georadius", "georadiusbymember", "geosearchstore"],
+  ...["sunionstore", "sinterstore", "sdiffstore", "zunionstore", "zinterstore", "zdiffstore", "zrangestore"],
+]);
+
+/** Other writes count when they change a key. */
+export function usesKeys(command: Command, args: Args): boolean {
+  if (command.kind === "read") return !ONLY_LOOK.has(command.name);
+  return ALSO_READ.has(command.name) || command.asRead?.(args) !== undefined;
+}

@@ -82,7 +82,7 @@ export class Eviction {
 
   /** Notes the keys that a command reads. */
   used(session: Session, command: Command, args: Args, database = session.database): void {
-    if (!this.#evictor || !usesKeys(command)) return;
+    if (!this.#evictor || !usesKeys(command, args)) return;
     if (session.client.isNoTouch && command.name !== "touch") return;
     for (const key of keysOf(command, args)) this.#evictor.read(database, key);
   }
@@ -97,17 +97,17 @@ export class Eviction {
     if (!this.#evictor) return false;
     if (!key || database === undefined) this.#evictor.replaced(database);
     else if (!stored) return this.#evictor.removed(database, key, doing);
-    else if (doing?.code !== OPERATIONS.reap.code) this.#evictor.written(database, key);
+    else if (doing?.code !== OPERATIONS.reap.code) this.#evictor.written(database, key, stored);
     return false;
   }
 
   /** Undefined while there is no bound. */
   accessOf(database: number, key: Uint8Array): Access | undefined {
-    return this.#evictor?.accesses.of(idOf(database, key));
+    return this.#evictor?.accesses.of(idOf(this.#options.backend.store.fence.space, database, key));
   }
 
   /** For a key that comes from another server. */
   setAccess(database: number, key: Uint8Array, access: Partial<Access>): void {
-    this.#evictor?.accesses.set(idOf(database, key), access);
+    this.#evictor?.accesses.set(idOf(this.#options.backend.store.fence.space, database, key), access);
   }
 }

@@ -117,7 +117,7 @@ export class Evictor {
     if (!this.isAboveBound || this.#options.backend.log.refusal()) return false;
     const { version } = this.#store;
     if (this.#known?.[0] !== version)
-      this.#known = [version, !this.#victims?.hasAny && (this.#isStuck || !this.#hasGarbage)];
+      this.#known = [version, (this.#victims?.hasNone ?? true) && (this.#isStuck || !this.#hasGarbage)];
     return this.#known[1];
   }
 
@@ -127,17 +127,18 @@ export class Evictor {
 
   /** Notes that a client reads the key. */
   read(database: number, key: Uint8Array): void {
-    const id = idOf(database, key);
+    if (this.#store.isRestoring) return;
+    const id = idOf(this.#store.fence.space, database, key);
     if (!this.accesses.touch(id) && this.#exists(database, key)) this.accesses.set(id);
   }
 
   #exists(database: number, key: Uint8Array): boolean {
-    const { isRestoring, fence } = this.#store;
-    return !isRestoring && key.length <= MAX_KEY_BYTES && fence.space.rowsOf(database).bytesOf(key) > 0;
+    return key.length <= MAX_KEY_BYTES && this.#store.fence.space.rowsOf(database).bytesOf(key) > 0;
   }
 
-  written(database: number, key: Uint8Array): void {
-    const id = idOf(database, key);
+  written(database: number, key: Uint8Array, stored: Buffer): void {
+    this.#victims?.expiring?.written(stored);
+    const id = idOf(this.#store.fence.space, database, key);
     if (this.accesses.touch(id)) return;
     this.accesses.set(id);
     this.#sampler.added(database, key);
@@ -145,7 +146,7 @@ export class Evictor {
 
   /** Returns whether the key was evicted. */
   removed(database: number, key: Uint8Array, doing: Doing | undefined): boolean {
-    this.accesses.forget(idOf(database, key));
+    this.accesses.forget(idOf(this.#store.fence.space, database, key));
     return doing?.code === OPERATIONS.remove.code && this.#store.place < this.#removals;
   }
 
@@ -153,6 +154,7 @@ export class Evictor {
   replaced(database: number | undefined): void {
     if (database === undefined) this.accesses.clear();
     this.#sampler.restart();
+    this.#victims?.expiring?.restart();
   }
 
   /** What goes before the writes of the next round. Call this only while no round is under way. */
@@ -184,11 +186,14 @@ export class Evictor {
     // The parts of removed collections still count. Evicting more keys meanwhile would take too many.
     const hasLeftovers = this.#store.nextReap() === 0;
     const step = hasLeftovers ? undefined : this.#choose(excessBytes);
-    this.#isStuck = hasLeftovers ? this.#isStuck : !step;
-    return step ?? { operations: this.#hasGarbage ? [REAP] : [], freedBytes: 0 };
+    // A search that has not ended needs a round too, so that writers wait and another round follows.
+    const isSearching = this.#victims?.mayFindMore ?? false;
+    this.#isStuck = hasLeftovers ? this.#isStuck : !step && !isSearching;
+    this.#known = undefined;
+    return step ?? { operations: isSearching || this.#hasGarbage ? [REAP] : [], freedBytes: 0 };
   }
 
-  /** Undefined if no key may be evicted. */
+  /** Undefined if no key was found that may be evicted. */
   #choose(excessBytes: number): Step | undefined {
     const keys = new Map<number, Buffer[]>();
     const deadline = performance.now() + CHOOSING_MS;

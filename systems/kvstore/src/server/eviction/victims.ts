@@ -6,12 +6,11 @@
 import { KvStoreError } from "../../errors.ts";
 import { usageOf } from "../../store/collections/encodings.ts";
 import { decode, isPacked } from "../../store/collections/head.ts";
-import { areaOf, keyIn } from "../../store/databases/area-rows.ts";
-import { FIRST_DIRECTORY, MAIN_AREA, readDirectory } from "../../store/databases/directory.ts";
 import type { Store } from "../../store/store.ts";
 import { ROW_BYTES } from "../../store/tally.ts";
 import { expiryIn, isCollection, isExpired } from "../../store/value.ts";
 import { type Accesses, idOf } from "./accesses.ts";
+import { ExpiringKeys } from "./expiring-keys.ts";
 import { type FoundKey, keyAt, type Position, positionOf, type Sampler } from "./sampler.ts";
 import type { Policy } from "./settings.ts";
 
@@ -32,7 +31,9 @@ const SPARSE = 8;
 const MEMBER_BYTES = 2 * ROW_BYTES;
 
 export class Victims {
-  readonly #store: Pick<Store, "fence" | "reader" | "written" | "nextExpiry">;
+  /** Only for a volatile policy. */
+  readonly expiring: ExpiringKeys | undefined;
+  readonly #store: Pick<Store, "fence" | "reader" | "written">;
   readonly #accesses: Accesses;
   readonly #sampler: Sampler;
   readonly #policy: Policy;
@@ -45,7 +46,7 @@ export class Victims {
   readonly #taken = new Set<Position>();
 
   constructor(
-    store: Pick<Store, "fence" | "reader" | "written" | "nextExpiry">,
+    store: Pick<Store, "fence" | "reader" | "written">,
     { accesses, sampler }: { readonly accesses: Accesses; readonly sampler: Sampler },
     policy: Policy,
     samples: number,
@@ -55,15 +56,22 @@ export class Victims {
     this.#sampler = sampler;
     this.#policy = policy;
     this.#samples = samples;
+    const mayGo = (found: FoundKey): boolean => this.#rankOf(found) !== undefined;
+    this.expiring = policy.isVolatile ? new ExpiringKeys(store.fence, mayGo) : undefined;
     accesses.order = policy.order === "lfu" ? "lfu" : "lru";
   }
 
-  /** Whether the policy allows any key to be evicted. */
-  get hasAny(): boolean {
-    return this.#best() !== undefined;
+  /** Whether it is certain that the policy allows no key to be evicted. */
+  get hasNone(): boolean {
+    return this.#best() === undefined && !this.mayFindMore;
   }
 
-  /** Yields keys until there are no more. The data must not change meanwhile. */
+  /** Whether another attempt may find keys, though the last one has not. */
+  get mayFindMore(): boolean {
+    return this.expiring?.isEmpty === false;
+  }
+
+  /** Yields keys until it finds no more. The data must not change meanwhile. */
   *take(): Generator<Victim> {
     try {
       for (let found = this.#best(); found; found = this.#best()) {
@@ -104,9 +112,10 @@ export class Victims {
     if (!this.#store.fence.isOpen(key)) return undefined;
     const stored = isVolatile ? (known ?? this.#outlineOf({ database, key })) : undefined;
     const expiresAt = stored && expiryIn(stored);
-    if (isVolatile && expiresAt === undefined) return undefined;
+    if (isVolatile && (!stored || expiresAt === undefined || isExpired(stored, this.#store.reader().now)))
+      return undefined;
     if (order === "ttl") return expiresAt;
-    return order === "random" ? Math.random() : this.#accesses.rankOf(idOf(database, key));
+    return order === "random" ? Math.random() : this.#accesses.rankOf(idOf(this.#store.fence.space, database, key));
   }
 
   #outlineOf({ database, key }: FoundKey): Buffer | undefined {
@@ -124,10 +133,11 @@ export class Victims {
   /** The second is for when the first has no key that may be evicted. Of few keys, all are looked at. */
   #sources(): readonly (() => Iterable<FoundKey>)[] {
     const { size, expiring } = this.#store.written;
-    const [first, soonest] = [() => this.#sampler.first(MAX_ROWS), () => this.#soonest()];
+    const first = () => this.#sampler.first(MAX_ROWS);
     const drawn = Math.max(size, this.#accesses.size) > POOL_KEYS ? () => this.#drawn() : first;
-    if (!this.#policy.isVolatile) return [drawn, first];
-    if (this.#store.nextExpiry() === undefined) return [];
+    if (!this.expiring) return [drawn, first];
+    if (this.expiring.isEmpty) return [];
+    const soonest = () => this.expiring?.search(POOL_KEYS + this.#taken.size) ?? [];
     return this.#policy.order === "ttl" || expiring * SPARSE < size ? [soonest, drawn] : [drawn, soonest];
   }
 
@@ -144,21 +154,6 @@ export class Victims {
 
   *#drawn(): Generator<FoundKey> {
     for (let left = MAX_DRAWS; left > 0; left--) yield* this.#sampler.draw();
-  }
-
-  /** The keys that expire first, in all databases. */
-  *#soonest(): Generator<FoundKey> {
-    const { keys, space } = this.#store.fence;
-    const { areas } = readDirectory(space.parts) ?? FIRST_DIRECTORY;
-    const found: (FoundKey & { readonly expiresAt: number })[] = [];
-    for (const table of space.hasDatabases ? [keys, space.parts] : [keys]) {
-      const end = found.length + POOL_KEYS + this.#taken.size;
-      for (const { key, expiresAt } of table.byExpiry()) {
-        const database = areas.indexOf(table === keys ? MAIN_AREA : (areaOf(key) as number));
-        if (found.push({ database, key: table === keys ? key : keyIn(key), expiresAt }) === end) break;
-      }
-    }
-    yield* found.filter(({ database }) => database >= 0).sort((a, b) => a.expiresAt - b.expiresAt);
   }
 
   #sizeOf({ database, key, stored }: FoundKey & { readonly stored: Buffer }): number {

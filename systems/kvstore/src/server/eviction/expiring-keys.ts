@@ -1,0 +1,85 @@
+/**
+ * Finds the keys that a volatile policy may evict, in the index of expiries. That also lists any number of rows that may
+ * not go: hashes of which only fields expire, and keys of slots that are being handed over. So each table has a cursor
+ * up to which no row may go. A search goes on from there, and reads a bounded number of rows.
+ */
+import { areaOf, keyIn } from "../../store/databases/area-rows.ts";
+import { FIRST_DIRECTORY, MAIN_AREA, readDirectory } from "../../store/databases/directory.ts";
+import type { Expiring } from "../../store/layer.ts";
+import type { LayeredRows } from "../../store/layered-rows.ts";
+import type { Store } from "../../store/store.ts";
+import { dueIn, expiryIn, MAX_TIME_MS } from "../../store/value.ts";
+import type { FoundKey } from "./sampler.ts";
+
+type Found = FoundKey & Expiring;
+
+/** The most rows that one search passes in a table. */
+const MAX_PASSED = 2048;
+const NOTHING = Buffer.alloc(0);
+
+export class ExpiringKeys {
+  readonly #fence: Store["fence"];
+  readonly #mayGo: (found: FoundKey) => boolean;
+  readonly #cursors = new Map<LayeredRows, Expiring>();
+  /** The record of slots for which the cursors hold. */
+  #record: Store["fence"]["record"];
+  #isEmpty = false;
+
+  constructor(fence: Store["fence"], mayGo: (found: FoundKey) => boolean) {
+    this.#fence = fence;
+    this.#mayGo = mayGo;
+  }
+
+  /** Whether all rows were passed, and none may go. */
+  get isEmpty(): boolean {
+    this.#followSlots();
+    return this.#isEmpty;
+  }
+
+  /** Call this when all keys of a database were replaced. */
+  restart(): void {
+    this.#cursors.clear();
+    this.#isEmpty = false;
+  }
+
+  /** Call this for each key that is written, since it may be listed before a cursor. */
+  written(stored: Buffer): void {
+    if (expiryIn(stored) === undefined) return;
+    const due = dueIn(stored) as number;
+    this.#isEmpty = false;
+    for (const [table, { expiresAt }] of this.#cursors)
+      if (due <= expiresAt) this.#cursors.set(table, { expiresAt: Math.max(0, due - 1), key: NOTHING });
+  }
+
+  /** The keys that are due first, up to `limit` of each table. There may be more even if it finds none: see `isEmpty`. */
+  search(limit: number): readonly FoundKey[] {
+    this.#followSlots();
+    const { keys, space } = this.#fence;
+    const slices = (space.hasDatabases ? [keys, space.parts] : [keys]).map((table) => this.#slice(table, limit));
+    const found = slices.flatMap((slice) => slice.found);
+    this.#isEmpty = found.length === 0 && slices.every(({ isLast }) => isLast);
+    return found.sort((a, b) => a.expiresAt - b.expiresAt);
+  }
+
+  #slice(table: LayeredRows, limit: number): { readonly found: readonly Found[]; readonly isLast: boolean } {
+    const { areas } = readDirectory(this.#fence.space.parts) ?? FIRST_DIRECTORY;
+    const isMain = table === this.#fence.keys;
+    const found: Found[] = [];
+    let read = 0;
+    for (const { key, expiresAt } of table.byExpiry(MAX_TIME_MS, this.#cursors.get(table))) {
+      const database = areas.indexOf(isMain ? MAIN_AREA : (areaOf(key) as number));
+      const row = { database, key: isMain ? key : keyIn(key), expiresAt };
+      if (database >= 0 && this.#mayGo(row)) found.push(row);
+      else if (found.length === 0) this.#cursors.set(table, { key: Buffer.from(key), expiresAt });
+      if (found.length === limit || ++read - found.length === MAX_PASSED) return { found, isLast: false };
+    }
+    return { found, isLast: true };
+  }
+
+  /** Keys that were passed may go once their slot is open. */
+  #followSlots(): void {
+    const { record } = this.#fence;
+    if (record !== this.#record) this.restart();
+    this.#record = record;
+  }
+}
