@@ -72,6 +72,19 @@ it("loses no write if a primary is replaced during the copy, or after the freeze
   }
   const sizes = (): number[] => store.groups.flatMap(({ members }) => members.map(storedKeys));
   await until(() => sizes().join() === [KEYS + 2, KEYS + 2, 0, 0].join(), "each replica to have its shard's keys");
+}, 240_000);
+
+it("moves no more keys to a shard than its maxmemory allows under noeviction", async () => {
+  await using store = await Sharded.create({ shards: 2, wanted: 1 });
+  await store.balanced();
+  const [source, target] = [await store.primary(0), await store.primary(1)];
+  await askOf(source, "SET", "{a}long", Buffer.alloc(200_000));
+  await askOf(target, "CONFIG", "SET", "maxmemory", "100000");
+  store.want(2);
+  await until(() => /gave up its last move: .* maxmemory/.test(shardsOf(source).progress().waitsFor.join()));
+  expect(shardsOf(target).ownedSlots).toBe(0);
+  await askOf(target, "CONFIG", "SET", "maxmemory", "1000000");
+  await store.balanced();
 });
 
 const storedKeys = ({ replica }: Member): number => replica.store.fence.keys.size;

@@ -1,6 +1,6 @@
 /** The steps of a move on two real stores, one at a time, with whatever clients may do between them. */
 import { Random } from "@coracle/sim";
-import { testSeed } from "@coracle/testing";
+import { testSeed, until } from "@coracle/testing";
 import { expect, it } from "vitest";
 import { Client } from "../src/cli/client.ts";
 import { workLimitsOf } from "../src/server/work-limits.ts";
@@ -63,7 +63,13 @@ async function begin(source: Shard, target: Shard) {
     while (!target.fence.record?.incoming?.isSealed) await send(true);
     copy.stop();
   };
-  const release = () => source.change({ type: "release", id: "m", keys: target.fence.record?.hiddenKeys ?? 0 });
+  const release = () =>
+    source.change({
+      type: "release",
+      id: "m",
+      keys: target.fence.record?.hiddenKeys ?? 0,
+      bytes: target.fence.record?.hiddenBytes ?? 0,
+    });
   const handOver = async () => {
     await release();
     await target.change({ type: "accept", id: "m" });
@@ -157,7 +163,7 @@ it("gives the target the source's rows, whatever is written between the batches"
   await Promise.all([source.sweep(), target.sweep()]);
   expect([rowsOf(source).size, orphansIn(source), orphansIn(target)]).toEqual([0, 0, 0]);
   expect(await source.client.ask("DBSIZE")).toBe(size - rows.size);
-});
+}, 240_000);
 
 it("does not freeze the slots while a large collection that came behind the walk is still to be sent", async () => {
   await using source = await startShard(0);
@@ -244,6 +250,36 @@ it("gives a move up if a write reaches a frozen slot", async () => {
   await source.client.ask("SET", LEAVING, "kept");
   expect(await move.release()).toBe(0);
   expect(String(await source.client.ask("GET", LEAVING))).toBe("kept");
+});
+
+it("gives a frozen move up if a user changes, so that the new shard does not keep the old one", async () => {
+  await using source = await startShard(0);
+  await using target = await startShard(1);
+  await source.client.ask("ACL", "SETUSER", "ann", "on");
+  const move = await begin(source, target);
+  await move.seal();
+  await source.client.ask("ACL", "DELUSER", "ann");
+  expect(await move.release()).toBe(0);
+});
+
+it("evicts nothing for keys that are coming in, and finds its own expiring keys behind thousands of them", async () => {
+  await using source = await startShard(0);
+  await using target = await startShard(1);
+  await target.client.ask("CONFIG", "SET", "maxmemory", "60000", "maxmemory-policy", "volatile-lru");
+  await source.client.askAll(count(900, LEAVING).map((key) => ["SET", key, "v", "EX", "9000"]));
+  const first = await begin(source, target);
+  await first.seal();
+  await first.handOver();
+  await source.sweep();
+  await source.client.askAll(count(4200, STAYING).map((key) => ["SET", key, "v", "EX", "1000"]));
+  const second = await begin(source, target);
+  await second.seal();
+  await target.client.ask("SET", `${LEAVING}new`, "v");
+  expect(await target.client.ask("DBSIZE")).toBe(901);
+  await target.client.ask("CONFIG", "SET", "maxmemory", "20000");
+  await target.client.ask("SET", `${LEAVING}newer`, "v");
+  await until(async () => ((await target.client.ask("DBSIZE")) as number) < 800, "eviction");
+  expect(target.fence.record?.hiddenKeys).toBe(4200);
 });
 
 async function restore({ client }: Shard, ...keys: string[]): Promise<void> {

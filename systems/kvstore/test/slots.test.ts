@@ -1,8 +1,12 @@
-/** Hash slots, and the map that a member makes of the shards' claims. */
+/** Hash slots, and single decisions about them. */
 import { expect, it } from "vitest";
 import { latestClaims } from "../src/shards/map.ts";
 import { quotaOf } from "../src/shards/plan.ts";
+import { progressOf } from "../src/shards/progress.ts";
+import { applyChange, type Move, type ShardRecord } from "../src/shards/record.ts";
+import { MAX_FROZEN_MS, Sender } from "../src/shards/sender.ts";
 import { highestSlots, SLOTS, slotOf, without } from "../src/shards/slot.ts";
+import { type Status, Statuses } from "../src/shards/status.ts";
 
 const slot = (key: string): number => slotOf(Buffer.from(key));
 
@@ -56,6 +60,39 @@ it("takes slots from ranges", () => {
 it.each([1, 3, 100])("shares all slots among %i shards", (wanted) => {
   const quotas = Array.from({ length: wanted + 1 }, (_, shard) => quotaOf(shard, wanted));
   expect([quotas.reduce((sum, quota) => sum + quota), quotas.at(-1)]).toEqual([SLOTS, 0]);
+});
+
+const statusOf = (shard: number, record: ShardRecord | undefined): Status => ({
+  ...{ shard, record, member: "m", term: "t", heardTerm: undefined },
+  ...{ keys: 0, keysCopied: 0, failure: undefined, pausesMs: [] },
+});
+
+const joined = (shard: number): ShardRecord =>
+  applyChange(undefined, { type: "join", storeId: "store", shard, incarnation: `${shard}` }) as ShardRecord;
+
+it("ends a freeze in time, however promptly each of its endless batches is stored", () => {
+  const begun = applyChange(joined(0), { type: "begin", id: "m", version: 1, count: 10, to: 1, target: "1" });
+  const endless = { isCaughtUp: true, isDrained: false, isBehind: false, isTooLarge: false, keys: 0 };
+  let target = joined(1);
+  const sender = new Sender(
+    begun?.outgoing?.move as Move,
+    { ...endless, next: () => Buffer.alloc(0), stop() {} },
+    (message) => {
+      if (message.type === "stage") target = applyChange(target, message) as ShardRecord;
+    },
+  );
+  const verdicts = [0, 0.25, 0.5, 0.75, 1, 1.25].map(
+    (share) => sender.step("frozen", statusOf(1, target), share * MAX_FROZEN_MS).kind,
+  );
+  expect(verdicts).toEqual(["wait", "wait", "wait", "wait", "wait", "overrun"]);
+});
+
+it("says that shard 0 has lost its data only if another shard has a record", () => {
+  const statuses = new Statuses(() => 0);
+  statuses.hear(statusOf(0, undefined));
+  expect(progressOf("store", statuses, 1, [0]).waitsFor).toEqual([]);
+  statuses.hear(statusOf(1, joined(1)));
+  expect(progressOf("store", statuses, 1, [0]).waitsFor.join()).toMatch(/shard 0 has lost its data/);
 });
 
 it("believes the latest claim to each slot, and leaves out slots without one", () => {

@@ -175,7 +175,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
       reapExpired(store, log, logger, () => server.isHolding),
       () => shards?.stop(),
     );
-    await shards?.start(server.proposer);
+    await shards?.start(server);
     const parts = { log, peers: peers ?? NOBODY, shards, gate, server, storePasswords: passwords };
     sentinel = await startSentinel(options, parts);
     return {

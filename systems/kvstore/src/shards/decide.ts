@@ -10,7 +10,9 @@ export function sourceStep({ move, stage }: Outgoing, target: ShardRecord | unde
   if (!target) return undefined;
   if (stage === "released") return hasAccepted(target, move) ? { type: "finish", id: move.id } : undefined;
   const isSealed = target.incoming?.move.id === move.id && target.incoming.isSealed;
-  return stage === "frozen" && isSealed ? { type: "release", id: move.id, keys: target.hiddenKeys } : undefined;
+  return stage === "frozen" && isSealed
+    ? { type: "release", id: move.id, keys: target.hiddenKeys, bytes: target.hiddenBytes }
+    : undefined;
 }
 
 /** What the target does once the source has decided. */

@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import type { Logger } from "@coracle/pod";
 import { messageOf } from "../errors.ts";
-import type { Proposer } from "../server/proposer.ts";
+import type { KvServer } from "../server/server.ts";
 import { ByteReader, sizedLength, writeSized } from "../store/bytes.ts";
 import { operation } from "../store/operations.ts";
 import { SlotCopy } from "../store/slots/copy.ts";
@@ -26,6 +26,8 @@ export interface ShardMemberOptions extends ShardBackend {
   readonly logger: Pick<Logger, "info" | "warn" | "error">;
 }
 
+type Server = Pick<KvServer, "proposer" | "eviction">;
+
 const TOPIC = "slots";
 const AFTER_FAULT_MS = 1000;
 const NOTHING = Buffer.alloc(0);
@@ -41,7 +43,7 @@ export class MemberShards implements Shards {
   readonly #leftListeners = new Set<(slots: SlotRanges) => void>();
   /** One for each hold: tells the holder if the slots are at rest. */
   readonly #holds = new Set<() => void>();
-  #proposer: Pick<Proposer, "propose"> | undefined;
+  #server: Server | undefined;
   #subscriptions: readonly (() => void)[] = [];
   #mover: Mover | undefined;
   #epoch = 0;
@@ -71,9 +73,9 @@ export class MemberShards implements Shards {
   }
 
   /** Rejects if the bus is needed at once and its port is taken. */
-  async start(proposer: Pick<Proposer, "propose">): Promise<void> {
+  async start(server: Server): Promise<void> {
     const update = (): void => this.#update();
-    this.#proposer = proposer;
+    this.#server = server;
     this.#subscriptions = [this.topology.subscribe(update), this.#options.log.subscribe(update)];
     update();
     await this.#opening;
@@ -83,13 +85,13 @@ export class MemberShards implements Shards {
     if (this.#isStopped) return;
     this.#refresh();
     const isNeeded = this.isOn || this.topology.wanted() !== undefined;
-    if (!isNeeded || !this.#proposer) return;
+    if (!isNeeded || !this.#server) return;
     this.#opening ??= this.#open();
     this.bus.connectTo(this.topology.groups());
     const { role, epoch } = this.#options.log.status();
     if (role !== "primary" || epoch !== this.#epoch) this.#endTerm();
     this.#epoch = epoch;
-    if (role === "primary") this.#mover ??= new Mover(this.#portsFor(this.#proposer));
+    if (role === "primary") this.#mover ??= new Mover(this.#portsFor(this.#server));
   }
 
   async stop(): Promise<void> {
@@ -251,7 +253,7 @@ export class MemberShards implements Shards {
     return [...present, ...(this.#isEstablished ? [] : Array(wanted).keys())].filter((shard) => shard !== 0);
   }
 
-  #portsFor(proposer: Pick<Proposer, "propose">): MoverPorts {
+  #portsFor({ proposer, eviction }: Server): MoverPorts {
     const { id, store, log, logger, topology } = this.#options;
     return {
       ...{ shard: topology.shard, member: id, term: randomBytes(8).toString("hex"), statuses: this.#statuses },
@@ -275,7 +277,11 @@ export class MemberShards implements Shards {
       broadcast: (message) => this.bus.broadcast(TOPIC, encode(message)),
       wanted: () => topology.wanted(),
       witnesses: () => this.#witnesses(),
-      obstacles: () => obstaclesOf(this.#options, topology.shard, this.#holds.size > 0),
+      obstacles: () =>
+        obstaclesOf(this.#options, topology.shard, {
+          isHeld: this.#holds.size > 0,
+          wouldOverflow: eviction.evictor?.wouldOverflow === true,
+        }),
       countKeys: () => store.written.size,
       startCopy: (slots, withNotes) => new SlotCopy(store.fence, slots, withNotes),
       startSweep: () => startSweep(store.fence),

@@ -56,7 +56,7 @@ const IMPORT_TIMEOUT_MS = 30_000;
 const RETRY_MS = 250;
 const MAX_RETRY_MS = 300_000;
 const KEPT_PAUSES = 16;
-const OVERTAKEN = "a flush, a restore or a write to a frozen slot came in between";
+const OVERTAKEN = "a flush, a restore, or a change of a frozen slot, a user or a library came in between";
 
 type Step = { readonly change: Change; readonly rows?: Uint8Array | undefined } | undefined;
 
@@ -185,12 +185,11 @@ export class Mover {
     if (obstacle !== undefined) return this.#abort(move, obstacle);
     if (decided) return decided;
     this.#sender ??= this.#startCopy(move, target);
-    if (this.#sender.copy.isTooLarge && countSlots(move.slots) > 1) {
-      this.#maxSlots = Math.ceil(countSlots(move.slots) / 2);
-      return this.#abort(move, "its slots have too many large collections for one move, so fewer are moved at a time");
-    }
+    if (this.#sender.copy.isTooLarge && countSlots(move.slots) > 1)
+      return this.#halve(move, "its slots have too many large collections for one move");
     const verdict = this.#sender.step(stage, target, this.#ports.now());
     if (verdict.kind === "abort") return this.#abort(move, verdict.reason, verdict.isLasting);
+    if (verdict.kind === "overrun") return this.#halve(move, "its slots changed too much for a short freeze");
     if (verdict.kind === "wait") return undefined;
     this.#frozenAt = this.#ports.now();
     return { type: "freeze", id: move.id };
@@ -218,6 +217,11 @@ export class Mover {
     this.#failure = reason;
     this.#ports.report("aborted", move, reason);
     return { type: "abort", id: move.id };
+  }
+
+  #halve(move: Move, why: string): Change {
+    this.#maxSlots = Math.ceil(countSlots(move.slots) / 2);
+    return this.#abort(move, `${why}, so it moves ${this.#maxSlots} at a time`, this.#maxSlots === 1);
   }
 
   #succeeded(move: Move): void {

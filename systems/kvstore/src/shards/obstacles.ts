@@ -8,15 +8,20 @@ export interface ShardBackend extends Pick<Backend, "store" | "disk"> {
   readonly log: Pick<ReplicatedLog, "status" | "canRead" | "subscribe">;
 }
 
-export function obstaclesOf(backend: ShardBackend, shard: number, isHeld: boolean): Obstacles {
+export function obstaclesOf(
+  backend: ShardBackend,
+  shard: number,
+  { isHeld, wouldOverflow }: { readonly isHeld: boolean; readonly wouldOverflow: boolean },
+): Obstacles {
   const { store, log, disk } = backend;
   const obstacle =
     whyNotSharded(backend, shard) ??
     (log.status().mode === "async" ? ASYNC : undefined) ??
     (isHeld || store.staged ? "a backup or restore is under way" : undefined);
-  return { obstacle, noRoom: disk.refusal(false) ?? store.problem?.message };
+  return { obstacle, noRoom: disk.refusal(false) ?? store.problem?.message ?? (wouldOverflow ? OVERFLOW : undefined) };
 }
 
+const OVERFLOW = "they don't fit into maxmemory, and its policy is noeviction";
 const ASYNC = "REPLICATION_MODE is async, in which a failover could lose a handover; set it to sync";
 
 /** What keeps the shard from having a record. */

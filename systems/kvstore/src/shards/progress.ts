@@ -78,10 +78,13 @@ function problemsOf(shard: number, storeId: string | undefined, statuses: Status
   const problems = [
     obstacle && `moves no slots: ${obstacle}`,
     noRoom && `takes no slots: ${noRoom}`,
-    failure && `gave up its last move: ${failure}`,
+    failure && !record?.outgoing && `gave up its last move: ${failure}`,
     record && record.storeId !== storeId && "has the disks of another store; it stays out until they are emptied",
     other && other.record?.incarnation !== incarnation && `is in a move with shard ${partner}, which has lost its data`,
-    shard === 0 && !record && storeId !== undefined && "has lost its data, and takes no slots that others may own",
+    shard === 0 &&
+      !record &&
+      statuses.all().some((one) => one.record) &&
+      "has lost its data, and takes no slots that others may own",
   ];
   return problems.flatMap((problem) => (problem ? [`shard ${shard} ${problem}`] : []));
 }

@@ -52,6 +52,8 @@ export interface ShardRecord {
   readonly hasLeftovers: boolean;
   /** How many keys are incoming or left over. Not known after a restore. */
   readonly hiddenKeys: number;
+  /** About what their rows count towards `maxmemory`. */
+  readonly hiddenBytes: number;
 }
 
 export type Change =
@@ -60,12 +62,14 @@ export type Change =
   // The source's steps:
   | ({ readonly type: "begin"; readonly version: number; readonly count: number } & Pick<Move, "id" | "to" | "target">)
   | { readonly type: "freeze" | "abort" | "finish"; readonly id: string }
-  | { readonly type: "release"; readonly id: string; readonly keys: number }
+  | { readonly type: "release"; readonly id: string; readonly keys: number; readonly bytes: number }
   // The target's steps. It withdraws of its own accord, and discards what the source has given up.
   | { readonly type: "stage"; readonly move: Move; readonly batch: number; readonly isLast: boolean }
   | { readonly type: "withdraw" | "discard" | "accept"; readonly id: string }
   // Removes some leftovers.
   | { readonly type: "sweep"; readonly version: number; readonly isLast: boolean };
+
+const NONE_HIDDEN = { hiddenKeys: 0, hiddenBytes: 0 };
 
 export const ownClaims = ({ claims, shard }: ShardRecord): readonly Claim[] =>
   claims.filter((claim) => claim.shard === shard);
@@ -102,7 +106,7 @@ export function applyChange(record: ShardRecord | undefined, change: Change): Sh
 
 function joined({ storeId, shard, incarnation }: Change & { type: "join" }): ShardRecord {
   const claims = shard === 0 ? [{ first: 0, last: SLOTS - 1, shard, epoch: 1 }] : [];
-  return { storeId, shard, incarnation, version: 1, claims, hasLeftovers: false, hiddenKeys: 0 };
+  return { storeId, shard, incarnation, version: 1, claims, hasLeftovers: false, ...NONE_HIDDEN };
 }
 
 type Fields = Partial<ShardRecord> | undefined;
@@ -112,7 +116,7 @@ function changedFields(record: ShardRecord, change: Exclude<Change, { type: "joi
   if (change.type === "stage") return staged(record, change);
   if (change.type === "sweep") {
     if (change.version !== record.version || !record.hasLeftovers) return undefined;
-    return change.isLast ? { hasLeftovers: false, hiddenKeys: 0 } : {};
+    return change.isLast ? { hasLeftovers: false, ...NONE_HIDDEN } : {};
   }
   const { outgoing, incoming, claims } = record;
   if (outgoing?.move.id === change.id) {
@@ -120,13 +124,13 @@ function changedFields(record: ShardRecord, change: Exclude<Change, { type: "joi
     if (change.type === "freeze" && stage === "copying") return { outgoing: { move, stage: "frozen" } };
     if (change.type === (stage === "released" ? "finish" : "abort")) return { outgoing: undefined };
     if (change.type === "release" && stage === "frozen") {
-      const leftovers = { hasLeftovers: change.keys > 0, hiddenKeys: change.keys };
+      const leftovers = { hasLeftovers: change.keys > 0, hiddenKeys: change.keys, hiddenBytes: change.bytes };
       return { outgoing: { move, stage: "released" }, claims: claimsAfter(claims, move), ...leftovers };
     }
   }
   if (incoming?.move.id !== change.id) return undefined;
   if (change.type === "accept" && incoming.isSealed)
-    return { incoming: undefined, claims: claimsAfter(claims, incoming.move), hiddenKeys: 0 };
+    return { incoming: undefined, claims: claimsAfter(claims, incoming.move), ...NONE_HIDDEN };
   const mayDrop = change.type === "discard" || (change.type === "withdraw" && !incoming.isSealed);
   return mayDrop ? { incoming: undefined, hasLeftovers: true } : undefined;
 }
@@ -172,5 +176,5 @@ function claimsAfter(claims: readonly Claim[], { slots, to, epoch }: Move): read
 export function afterWipe(record: ShardRecord, hasLeftovers: boolean): ShardRecord | undefined {
   if (record.incoming?.isSealed) return undefined;
   const outgoing = record.outgoing?.stage === "released" ? record.outgoing : undefined;
-  return { ...record, version: record.version + 1, outgoing, incoming: undefined, hasLeftovers, hiddenKeys: 0 };
+  return { ...record, version: record.version + 1, outgoing, incoming: undefined, hasLeftovers, ...NONE_HIDDEN };
 }

@@ -20,13 +20,17 @@ export interface Copy {
 
 export type Verdict =
   | { readonly kind: "wait" | "freeze" }
+  /** The slots change faster than a freeze can catch up with. */
+  | { readonly kind: "overrun" }
   /** `isLasting`: another attempt would probably end in the same way. */
   | { readonly kind: "abort"; readonly reason: string; readonly isLasting: boolean };
 
 const WAIT: Verdict = { kind: "wait" };
 const RESEND_MS = 1000;
-/** How long the target may take for a batch. Writers wait while the slots are frozen, so that is given up sooner. */
-const TIMEOUTS_MS = { copying: 15_000, frozen: 2500 };
+/** How long the target may take for a batch. */
+const BATCH_TIMEOUT_MS = 15_000;
+/** How long it may take for all batches after the freeze, since writers wait meanwhile. */
+export const MAX_FROZEN_MS = 2500;
 
 export class Sender {
   readonly move: Move;
@@ -34,6 +38,7 @@ export class Sender {
   readonly #send: (message: Message, rows: Uint8Array) => void;
   #last: { readonly message: Message & { type: "stage" }; readonly rows: Uint8Array; readonly at: number } | undefined;
   #resendAt = 0;
+  #frozen: { readonly at: number; readonly sent: number } | undefined;
 
   constructor(move: Move, copy: Copy, send: (message: Message, rows: Uint8Array) => void) {
     this.move = move;
@@ -55,8 +60,11 @@ export class Sender {
     if (refusal !== undefined) return abort(`takes no slots: ${refusal}`, target?.noRoom !== undefined);
     if (stored < sent - 1) return abort("has dropped the keys that it was sent");
     if (stored === 0 && target?.record && isBusy(target.record)) return abort("was busy with another move");
+    if (stage === "frozen") this.#frozen ??= { at: now, sent };
+    if (this.#frozen && now - this.#frozen.at > MAX_FROZEN_MS)
+      return stored > this.#frozen.sent + 1 ? { kind: "overrun" } : abort("did not answer");
     if (!this.#last || stored === sent) return this.#goOn(stage === "frozen", sent, now);
-    if (now - this.#last.at > TIMEOUTS_MS[stage === "frozen" ? "frozen" : "copying"]) return abort("did not answer");
+    if (now - this.#last.at > BATCH_TIMEOUT_MS) return abort("did not answer");
     if (now >= this.#resendAt) this.#transmit(now);
     return WAIT;
   }

@@ -76,6 +76,8 @@ export const noteArguments = (
 const note: Edit = (space, [kind, mark, ...changes]) => {
   const notes = new Spread(space.parts, OF_NOBODY);
   const table = kind?.[0] ?? 0;
+  // A new shard has its copy by now, and no client knows it yet. Only a missing script is sent again.
+  if (table !== KINDS.scripts) space.fence.endFreeze();
   for (let i = 0; i + 1 < changes.length; i += 2) {
     const [name, text] = [changes[i] as Buffer, changes[i + 1] as Buffer];
     if (text.length > 0) notes.put(table, name, text);

@@ -30,7 +30,7 @@ export class Eviction {
   }
 
   /** Undefined while there is no bound. */
-  get evictor(): Pick<Evictor, "usedBytes" | "isCounting" | "isFull" | "accesses"> | undefined {
+  get evictor(): Pick<Evictor, "usedBytes" | "isCounting" | "isFull" | "wouldOverflow" | "accesses"> | undefined {
     return this.#evictor;
   }
 

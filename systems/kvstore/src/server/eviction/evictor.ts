@@ -101,7 +101,18 @@ export class Evictor {
 
   /** The bytes that count towards the bound; only a part of them while `isCounting`. */
   get usedBytes(): number {
+    const { isRestoring, fence } = this.#store;
+    return Math.max(0, this.#storedBytes - (isRestoring ? 0 : (fence.record?.hiddenBytes ?? 0)));
+  }
+
+  /** With the keys that come from another shard, or have gone to one. */
+  get #storedBytes(): number {
     return this.#tallies[0].bytes + this.#tallies[1].bytes;
+  }
+
+  /** Whether the data would be above the bound for good if the keys that are coming in were this shard's. */
+  get wouldOverflow(): boolean {
+    return !this.#victims && this.#storedBytes > this.#maxBytes;
   }
 
   get isCounting(): boolean {

@@ -17,6 +17,7 @@ export function changeSlots(fence: Fence, [text, batch = NOTHING]: readonly Buff
     fence.write({ ...record, incoming: undefined, hasLeftovers: true });
     throw error;
   }
-  fence.write({ ...record, hiddenKeys: Math.max(0, record.hiddenKeys + rows.addedKeys) });
+  const hiddenKeys = Math.max(0, record.hiddenKeys + rows.addedKeys);
+  fence.write({ ...record, hiddenKeys, hiddenBytes: Math.max(0, record.hiddenBytes + rows.addedBytes) });
   return 1;
 }

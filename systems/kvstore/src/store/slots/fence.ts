@@ -133,8 +133,14 @@ export class Fence {
     if (database !== 0) throw ONE_DATABASE;
     const state = this.#stateOf(key);
     if (state === FOREIGN) throw notHere(key);
-    if (state === FROZEN && record.outgoing)
-      this.write(applyChange(record, { type: "abort", id: record.outgoing.move.id }) ?? record);
+    if (state === FROZEN) this.endFreeze();
+  }
+
+  /** Gives up a frozen move. Call this for a change that its target may need, and would not get any more. */
+  endFreeze(): void {
+    const { record } = this;
+    if (record?.outgoing?.stage !== "frozen") return;
+    this.write(applyChange(record, { type: "abort", id: record.outgoing.move.id }) ?? record);
   }
 
   checkDatabases(): void {

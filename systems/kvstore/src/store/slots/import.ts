@@ -3,6 +3,7 @@ import { KvStoreError, newerVersion } from "../../errors.ts";
 import { decode, encode, spreadIdIn, typeOf } from "../collections/head.ts";
 import { idBytes, newSpread, Spread } from "../collections/spread.ts";
 import { markOf, NOTE_EDITS, type NoteChange, type NoteKind, noteArguments, walkNotes } from "../notes.ts";
+import { rowBytes } from "../tally.ts";
 import { expiryIn } from "../value.ts";
 import { IS_JOINED, ITEMS, itemsIn } from "./batch.ts";
 import { type Fence, PIECES } from "./fence.ts";
@@ -10,6 +11,8 @@ import { type Fence, PIECES } from "./fence.ts";
 export class Import {
   /** How many more keys there are than before. */
   addedKeys = 0;
+  /** The same for the bytes of rows. The parts of a removed collection are not taken off. */
+  addedBytes = 0;
   readonly #fence: Fence;
   readonly #version: number;
   readonly #pieces: Spread;
@@ -30,13 +33,13 @@ export class Import {
   }
 
   #store(kind: number, key: Buffer, value: Buffer): void {
-    const { space, keys } = this.#fence;
+    const { keys } = this.#fence;
     if (kind === ITEMS.key || kind === ITEMS.head) this.#replace(key, value, kind === ITEMS.head);
     else if (kind === ITEMS.removeKey) this.#replace(key, undefined, false);
     else if (kind === ITEMS.owner) this.#prefix = idBytes(idIn(keys.outline(this.#foreign(key))));
-    else if (kind === ITEMS.part) space.parts.put(this.#partKey(key), value);
-    else if (kind === ITEMS.removePart) space.parts.remove(this.#partKey(key));
-    else if (kind === ITEMS.piece) this.#pieces.put(PIECES, this.#version, value);
+    else if (kind === ITEMS.part) this.#replacePart(key, value);
+    else if (kind === ITEMS.removePart) this.#replacePart(key, undefined);
+    else if (kind === ITEMS.piece) this.#addPiece(value);
     else if (kind === ITEMS.removeNotes) this.#removeNotes(key.toString() as NoteKind);
     else if (kind === ITEMS.note) this.#addNote(key.toString("latin1"), value);
     else throw newerVersion(`a moved row of kind ${kind}`);
@@ -48,6 +51,7 @@ export class Import {
     const isSpread = value !== undefined && spreadIdIn(value) !== undefined;
     const id = !isSpread ? undefined : hasParts ? idIn(old) : newSpread(space.parts).id;
     this.#prefix = id === undefined ? undefined : idBytes(id);
+    this.addedBytes += rowBytes(key, value?.length) - (old ? keys.bytesOf(key) : 0);
     if (value || old) space.replaceHidden(key, value && id !== undefined ? withId(value, id) : value, old);
     this.addedKeys += (value ? 1 : 0) - (old ? 1 : 0);
   }
@@ -57,14 +61,24 @@ export class Import {
     return key;
   }
 
-  #partKey(rest: Buffer): Buffer {
+  #replacePart(rest: Buffer, value: Buffer | undefined): void {
     if (!this.#prefix) throw misfit("a part without its collection");
-    return Buffer.concat([this.#prefix, rest]);
+    const { parts } = this.#fence.space;
+    const key = Buffer.concat([this.#prefix, rest]);
+    this.addedBytes += rowBytes(key, value?.length) - parts.bytesOf(key);
+    if (value) parts.put(key, value);
+    else parts.remove(key);
+  }
+
+  #addPiece(piece: Buffer): void {
+    this.#pieces.put(PIECES, this.#version, piece);
+    this.addedBytes += piece.length;
   }
 
   #joined(last: Buffer): Buffer {
     const pieces = [...this.#pieces.range(PIECES)];
     const value = Buffer.concat([...pieces.map((piece) => piece.value), last]);
+    this.addedBytes -= value.length - last.length;
     for (const { key } of pieces) this.#pieces.remove(PIECES, key);
     return value;
   }

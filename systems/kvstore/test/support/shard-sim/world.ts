@@ -266,6 +266,11 @@ export class World {
 function releasedEarly(message: Message): Message {
   const record = message.type === "status" ? message.status.record : undefined;
   if (message.type !== "status" || record?.outgoing?.stage !== "frozen") return message;
-  const { claims } = applyChange(record, { type: "release", id: record.outgoing.move.id, keys: 0 }) as ShardRecord;
+  const { claims } = applyChange(record, {
+    type: "release",
+    id: record.outgoing.move.id,
+    keys: 0,
+    bytes: 0,
+  }) as ShardRecord;
   return { type: "status", status: { ...message.status, record: { ...record, claims } } };
 }
