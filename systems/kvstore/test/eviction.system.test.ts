@@ -179,6 +179,11 @@ describe.each(["noeviction", "volatile-lru"])("a store that is full under %s", (
     expect(await say("set a 1")).toEqual(["+OK"]);
   });
 
+  it("refuses an expiry for a field, as Redis does, and takes one for a key", async () => {
+    const lines = ["hexpire", "hpexpire", "hexpireat", "hpexpireat"].map((name) => `${name} h 9 fields 1 a`);
+    expect(await say(...lines, "hpersist h fields 1 a", "expire h 9")).toEqual([OOM, OOM, OOM, OOM, "*1 [:-2]", ":0"]);
+  });
+
   it("runs no part of a transaction that needs room", async () => {
     expect(await say("multi", "lpop jobs", "set a 1", "exec", "llen jobs")).toEqual([
       ...["+OK", "+QUEUED", OOM, expect.stringMatching(/^-EXECABORT/), ":3"],

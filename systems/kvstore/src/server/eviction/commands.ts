@@ -10,13 +10,18 @@ const NEED_NO_ROOM = new Set([
   ...["xreadgroup", "xack", "xclaim", "xautoclaim", "xgroup|destroy", "xgroup|delconsumer", "xgroup|setid"],
 ]);
 
-/** Commands that write without being of that kind. Scripts are judged by what they call. */
-const NEED_ROOM = new Set(["restore", "blmove", "brpoplpush", "function|load", "function|restore"]);
+const NEED_ROOM = new Set([
+  // These write without being of that kind. Scripts are judged by what they call.
+  ...["restore", "blmove", "brpoplpush", "function|load", "function|restore"],
+  // These free room later, but the expiry of a field takes some first.
+  ...["hexpire", "hpexpire", "hexpireat", "hpexpireat"],
+]);
 
 /** Whether the command is refused while the data is above its bound and nothing can be evicted. */
 export function needsRoom(command: Command, args: Args): boolean {
   const name = fullNameOf(command, args);
-  if (command.kind !== "write") return NEED_ROOM.has(name);
+  if (NEED_ROOM.has(name)) return true;
+  if (command.kind !== "write") return false;
   return command.frees === undefined && !NEED_NO_ROOM.has(name) && !command.asRead?.(args);
 }
 
