@@ -15,12 +15,13 @@ import { isReplacementOperation, REPLACEMENT_OPERATIONS } from "./replacement.ts
 /**
  * What bounds an operation's cost:
  * - `request`: its own arguments; it touches a few rows for each of them.
+ * - `members`: the same, but a packed collection is searched and copied for each member that it names.
  * - `value`: the string at its key, which is looked up first.
  * - `items`: the items that it takes from a list, which are looked at first.
  * - `trimming`: how many entries a stream has too many.
  * - `trial`: nothing but the limits of its trial.
  */
-export type Bound = "request" | "value" | "items" | "trimming" | "trial";
+export type Bound = "request" | "members" | "value" | "items" | "trimming" | "trial";
 
 const OF_OPERATIONS: Readonly<Record<Exclude<OperationName, "edit" | "query" | "transaction">, Bound>> = {
   ...{ put: "request", remove: "request", clear: "request", reap: "request", slots: "request" },
@@ -30,10 +31,11 @@ const OF_OPERATIONS: Readonly<Record<Exclude<OperationName, "edit" | "query" | "
 };
 
 const OF_EDITS: ReadonlyMap<string, Bound> = new Map([
-  ...`hset hmset hsetnx hdel hincrby hincrbyfloat sadd srem smove lpush rpush lpushx rpushx zadd zincrby zrem geoadd
-    xack xdel xsetid note clear-keys hexpire hpexpire hexpireat hpexpireat hpersist`
+  ...`hset hmset hsetnx hdel hincrby hincrbyfloat hexpire hpexpire hexpireat hpexpireat hpersist
+    sadd srem smove zadd zincrby zrem geoadd`
     .split(/\s+/)
-    .map((name) => [name, "request"] as const),
+    .map((name) => [name, "members"] as const),
+  ..."lpush rpush lpushx rpushx xack xdel xsetid note clear-keys".split(" ").map((name) => [name, "request"] as const),
   ...["restore-consumer", "restore-pending", "restore-new"].map((name) => [name, "request"] as const),
   ["pfadd", "value"],
   ["lpop", "items"],
@@ -49,6 +51,10 @@ for (const { code } of Object.values(REPLACEMENT_OPERATIONS)) BY_CODE[code] = "r
 const MAX_EDIT_ARGUMENTS = 65_536;
 /** What an operation is taken to cost at least. It makes a transaction of very many operations costly. */
 const OPERATION_BYTES = 2048;
+/** The arguments of an edit of one member: its name, the key, the member and a value. */
+const ONE_MEMBER_ARGUMENTS = 4;
+/** About the largest packed collection: 512 fields and values of 64 bytes. */
+const MAX_PACKED_BYTES = 64 * 1024;
 
 const text = (arg: Buffer | undefined): string => arg?.toString("latin1") ?? "";
 
@@ -57,6 +63,12 @@ export function boundOf({ code, args }: DecodedOperation): Bound {
   if (code === OPERATIONS.query.code) return text(args[0]) === "get" ? "value" : "trial";
   if (code !== OPERATIONS.edit.code) return BY_CODE[code] ?? "trial";
   return args.length > MAX_EDIT_ARGUMENTS ? "trial" : (OF_EDITS.get(text(args[0])) ?? "trial");
+}
+
+/** Whether the operation's cost has a bound whatever the data is. */
+export function isBoundedByRequest(operation: DecodedOperation): boolean {
+  const bound = boundOf(operation);
+  return bound === "request" || bound === "members";
 }
 
 /** What an argument takes, from the request to the row. */
@@ -72,6 +84,10 @@ export class Estimate {
   #leftBytes: number;
   /** No string that the operations so far have made is longer, unless it was so before. */
   #madeBytes = 0;
+  /** The most that edits of one member have added to any collection. */
+  #addedToAny = 0;
+  /** The most that the other edits have added, by the collection. */
+  #added: Map<string, number> | undefined;
   /** The items that are left to take, by the end of a list. */
   #items: Map<string, Iterator<Buffer>> | undefined;
   /** How many entries of each stream may be trimmed. */
@@ -105,7 +121,7 @@ export class Estimate {
   }
 
   #addStaged(operations: readonly DecodedOperation[]): void {
-    if (operations.some((operation) => boundOf(operation) !== "request")) this.#leftBytes = -1;
+    if (!operations.every(isBoundedByRequest)) this.#leftBytes = -1;
   }
 
   #bytesOf(space: ReadableDatabase, operation: DecodedOperation): number {
@@ -114,6 +130,8 @@ export class Estimate {
       case "request":
         if (code === OPERATIONS.put.code) for (const arg of args) this.#made(arg.length);
         return 0;
+      case "members":
+        return this.#ofMembers(space, args);
       case "value":
         return this.#ofValue(space, operation);
       case "items":
@@ -127,6 +145,22 @@ export class Estimate {
 
   #made(length: number): void {
     this.#madeBytes = Math.max(this.#madeBytes, length);
+  }
+
+  /** An edit of one member is the most common, and costs no lookup here. */
+  #ofMembers(space: ReadableDatabase, args: readonly Buffer[]): number {
+    let bytes = 0;
+    for (let i = 2; i < args.length; i++) bytes += 2 + (args[i] as Buffer).length;
+    if (args.length <= ONE_MEMBER_ARGUMENTS) {
+      this.#addedToAny += bytes;
+      return 0;
+    }
+    const key = args[1] as Buffer;
+    const id = `${space.index} ${text(key)}`;
+    this.#added ??= new Map();
+    const added = (this.#added.get(id) ?? 0) + bytes;
+    this.#added.set(id, added);
+    return (args.length - 2) * Math.min(MAX_PACKED_BYTES, (space.get(key)?.length ?? 0) + added + this.#addedToAny);
   }
 
   #ofValue(space: ReadableDatabase, { code, args }: DecodedOperation): number {

@@ -8,7 +8,7 @@
  */
 import { itemsOf, type Reply, replyBytes } from "../reply.ts";
 import { type DecodedOperation, decodeOperation, type Operation } from "./entry.ts";
-import { boundOf, Estimate, isWide } from "./estimate.ts";
+import { boundOf, Estimate, isBoundedByRequest, isWide } from "./estimate.ts";
 import type { Runner } from "./keyspace.ts";
 import { LONG, Meter, metered, NO_LIMITS, OBJECT_BYTES, unlessLong, type WorkLimits } from "./meter.ts";
 import { type Query, runOperation } from "./operations.ts";
@@ -107,8 +107,8 @@ export class Trial implements Runner {
   run(operation: DecodedOperation, perform: (operation: DecodedOperation) => Reply): Reply {
     const limited = this.#meterSoFar();
     limited.check();
-    // Elsewhere such an operation needs no trial, so it is not refused for its own cost here either.
-    const meter = boundOf(operation) === "request" ? new Meter(NO_LIMITS) : limited;
+    // Elsewhere such an operation may need no trial, so it is not refused for its own cost here either.
+    const meter = isBoundedByRequest(operation) ? new Meter(NO_LIMITS) : limited;
     const { steps } = meter;
     try {
       const reply = metered(meter, () => perform(operation));

@@ -10,6 +10,7 @@
 import { createHash } from "node:crypto";
 import { ByteReader, setUint32, sizedLength, writeSized } from "../bytes.ts";
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
+import { spend } from "../meter.ts";
 import { checksum } from "../seal.ts";
 import type { FieldTimes } from "../value.ts";
 import { type Head, headAt, headIn, isPacked, type Kind, putHead } from "./head.ts";
@@ -24,6 +25,8 @@ const LONG = 1;
 const CHECKSUMS = 2 ** 32;
 /** How many adjacent members the second random choice considers. */
 const FAIR = 8;
+/** How many packed members a search passes in one step. */
+const MEMBERS_PER_STEP = 64;
 const NOTHING = Buffer.alloc(0);
 
 /** A page of a scan ends early once its values have this size. */
@@ -120,7 +123,9 @@ export class Members implements ReadableMembers {
   }
 
   get(name: Uint8Array): Buffer | undefined {
-    return this.#packed ? valueIn(this.#packed, name) : readMember(this.#spread as Spread, name, this.#partKeyOf(name));
+    if (!this.#packed) return readMember(this.#spread as Spread, name, this.#partKeyOf(name));
+    spend(this.#size / MEMBERS_PER_STEP);
+    return valueIn(this.#packed, name);
   }
 
   all(): Iterable<Member> {

@@ -53,7 +53,9 @@ const NOTHING = Buffer.alloc(0);
 
 /** The run with its bytes `from` (inclusive) to `to` (exclusive) replaced by the items. */
 export function spliced(run: Buffer, from: number, to: number, items: readonly Uint8Array[]): Buffer {
-  const next = Buffer.allocUnsafe(run.length - (to - from) + runBytes(items));
+  const length = run.length - (to - from) + runBytes(items);
+  spend(0, length);
+  const next = Buffer.allocUnsafe(length);
   run.copy(next, 0, 0, from);
   let at = from;
   for (const item of items) at = writeSized(next, item, at);
