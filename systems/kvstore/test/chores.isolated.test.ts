@@ -33,3 +33,17 @@ it("expired keys are removed in steps without a pause, and nobody asks the store
   await vi.advanceTimersByTimeAsync(5000);
   expect(removals).toBe(2);
 });
+
+it("nothing is removed while the store has no room for more changes", async () => {
+  const store = { nextReap: () => 0, fill: 1, maxOperations: Number.POSITIVE_INFINITY };
+  const propose = vi.fn(async () => {
+    store.fill = 1;
+  });
+  const stop = reapExpired(store, { propose, status: () => ({ role: "primary" }) }, silentLogger, () => false);
+  await vi.advanceTimersByTimeAsync(2000);
+  expect(propose).toHaveBeenCalledTimes(0);
+  store.fill = 0.9;
+  await vi.advanceTimersByTimeAsync(2000);
+  expect(propose).toHaveBeenCalledTimes(1);
+  stop();
+});

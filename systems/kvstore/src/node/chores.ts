@@ -18,6 +18,8 @@ const REAP_LIMIT = 1000;
  */
 const LATE_REAP_LIMIT = 5000;
 const LATE_MS = 1000;
+/** How often to look whether the store has room for more changes again. Clients' writes look as often. */
+const FULL_MS = 10;
 
 /**
  * Checks the disk regularly, and once before this resolves. Logs when writes begin to be refused, and when they are
@@ -68,9 +70,13 @@ export function reapExpired(
     // The store may be closed by now.
     if (isStopped) return;
     const due = log.status().role === "primary" ? store.nextReap() : undefined;
-    const hasMore = hasReaped && store.fill < 1 && due !== undefined && due <= startedAt;
-    const delayMs = hasMore ? 0 : due === undefined ? IDLE_REAP_MS : REAP_MS;
-    timer = setTimeout(() => void reap().then(later), delayMs).unref();
+    const hasMore = hasReaped && due !== undefined && due <= startedAt;
+    timer = setTimeout(reapOrWait, hasMore ? 0 : due === undefined ? IDLE_REAP_MS : REAP_MS).unref();
+  };
+  /** Removals are changes too. If they gathered faster than the tree takes them, the serving thread would have to wait. */
+  const reapOrWait = (): void => {
+    if (store.fill >= 1) timer = setTimeout(reapOrWait, FULL_MS).unref();
+    else void reap().then(later);
   };
   /** Resolves with whether an entry was applied. */
   const reap = async (): Promise<boolean> => {
