@@ -10,8 +10,8 @@ import { expiryIn, hasFieldTimes, isExpired, MAX_TIME_MS } from "./value.ts";
 const BYTES_PER_FIELD = 1024;
 
 /**
- * Removes the keys that have expired, and about `maxFields` expired fields of the others. A hash that keeps some stays
- * due, and is first in the next entry.
+ * Removes the keys that have expired, and about `maxFields` expired fields of the others. It stops at the first hash that
+ * it can't take any more, since looking at a packed one reads all of it. What is left stays due for the next entry.
  */
 export function expireAll(
   space: LayeredKeyspace,
@@ -26,8 +26,8 @@ export function expireAll(
       space.remove(key, database);
       // `remove` tells nobody, because an expired key is already invisible.
       space.onChange?.(key, undefined, doing, false, database);
-    } else if (left > 0)
-      left -= reapFields(space.database(database), key, left) + Math.floor(stored.length / BYTES_PER_FIELD);
+    } else if (left <= 0) return;
+    else left -= reapFields(space.database(database), key, left) + Math.floor(stored.length / BYTES_PER_FIELD);
   }
 }
 

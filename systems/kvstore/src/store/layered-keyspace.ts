@@ -63,6 +63,8 @@ export class LayeredKeyspace implements Keyspace {
   /** Whether there may be parts of removed collections. Looking for them sorts all recent changes. */
   #mayHaveDisposed = true;
   #hasEverDisposed = false;
+  /** Where `reapDisposed` goes on. Forget it whenever its id may come to mean another collection. */
+  #lastReaped: Buffer | undefined;
   /** Null until it is read. Database 0 needs it for every key, and must not pay a lookup for it. */
   #knownDirectory: Directory | undefined | null = null;
 
@@ -221,6 +223,7 @@ export class LayeredKeyspace implements Keyspace {
 
   clear(): void {
     this.hasCollections = false;
+    this.#lastReaped = undefined;
     this.#knownDirectory = undefined;
     this.#rows.clear();
     this.parts.clear();
@@ -235,6 +238,7 @@ export class LayeredKeyspace implements Keyspace {
     this.parts.exchange(other.parts);
     this.#mayHaveDisposed = true;
     other.#mayHaveDisposed = true;
+    [this.#lastReaped, other.#lastReaped] = [undefined, undefined];
     this.#knownDirectory = null;
     other.#knownDirectory = null;
     for (const { fence } of [this, other]) fence.forget();
@@ -263,12 +267,14 @@ export class LayeredKeyspace implements Keyspace {
     this.hasCollections = hasCollections || (this.hasCollections && !parts.hidesBeneath);
     this.#knownDirectory = null;
     this.#mayHaveDisposed ||= hasDisposed;
+    this.#lastReaped = undefined;
   }
 
   /** Call this after something else has written to the tree. */
   renew(hasCollections: boolean): void {
     this.hasCollections = hasCollections;
     this.#mayHaveDisposed = true;
+    this.#lastReaped = undefined;
     this.#knownDirectory = null;
     this.#rows.renew();
     this.parts.renew();
@@ -307,7 +313,7 @@ export class LayeredKeyspace implements Keyspace {
       this.#directory = reclaim(this.parts, directory, limit);
       this.#noteDisposed();
     }
-    if (this.#hasDisposed()) reapDisposed(this.parts, limit);
+    if (this.#hasDisposed()) this.#lastReaped = reapDisposed(this.parts, limit, this.#lastReaped);
     return due.length + dueElsewhere.length;
   }
 

@@ -229,12 +229,13 @@ export class Overlay {
   }
 
   /**
-   * Latin-1 strings sort as their bytes do. Many new keys are sorted together with the others; a few are inserted one
-   * by one.
+   * Latin-1 strings sort as their bytes do. A few new keys are inserted one by one. Many are sorted behind the others,
+   * which `sort` finds in order and only merges with them.
    */
   #inOrder(): SortedIds {
-    if (!this.#sorted || this.#unsorted.length * FEW > this.#rows.count)
-      this.#sorted = new SortedIds(Array.from(this.#rows.places(), (place) => this.#rows.idAt(place)));
+    if (!this.#sorted) this.#sorted = new SortedIds(Array.from(this.#rows.places(), (place) => this.#rows.idAt(place)));
+    else if (this.#unsorted.length * FEW > this.#rows.count)
+      this.#sorted = new SortedIds([...this.#sorted.upwards(), ...this.#unsorted]);
     else for (const id of this.#unsorted) this.#sorted.add(id);
     this.#unsorted = [];
     return this.#sorted;

@@ -172,18 +172,26 @@ export function hasDisposed(parts: ReadableParts): boolean {
   return false;
 }
 
-/** Removes up to `limit` parts of removed collections. */
-export function reapDisposed(parts: Parts, limit: number): void {
+/**
+ * Removes up to `limit` parts of removed collections. If it stops within one, it returns the last key. Pass that as `after`
+ * next time: it changes no result, but a walk from the start would pass all removals that are not in the tree yet.
+ */
+export function reapDisposed(parts: Parts, limit: number, after?: Buffer): Buffer | undefined {
   let left = limit;
   for (const { key } of [...new SpreadReader(parts, 0).range(DISPOSED, { limit, keysOnly: true })]) {
     const id = key.readUIntBE(0, ID_BYTES);
-    const span = { start: idBytes(id), end: idBytes(id + 1), includeEnd: false };
+    const span = {
+      start: after && ownerOf(after) === id ? after : idBytes(id),
+      end: idBytes(id + 1),
+      includeEnd: false,
+    };
     const rows = [...parts.range({ ...span, limit: left, keysOnly: true })];
     for (const row of rows) parts.remove(row.key);
     left -= rows.length;
-    if (left <= 0) return;
+    if (left <= 0) return rows.at(-1)?.key;
     parts.remove(partKey(0, DISPOSED, idBytes(id)));
   }
+  return undefined;
 }
 
 /** The id of the collection that a row of the parts belongs to. */

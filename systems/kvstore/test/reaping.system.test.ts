@@ -1,0 +1,90 @@
+/** What it costs to remove expired fields, counted in rows. */
+import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
+import { isNote } from "../src/store/collections/spread.ts";
+import { encodeEntry } from "../src/store/entry.ts";
+import { operation } from "../src/store/operations.ts";
+import { Overlay } from "../src/store/overlay.ts";
+import { RowLog } from "../src/store/row-log.ts";
+import { TreeKeyspace } from "../src/store/tree-keyspace.ts";
+import { ask, type Words } from "./support/beside.ts";
+import { type SoloServer, startSolo } from "./support/solo-server.ts";
+
+let solo: SoloServer;
+let now = 4_000_000_000_000;
+
+const say = (...asked: Words[]) => ask(solo.server.port, ...asked);
+const names = (count: number, prefix = "f"): string[] => Array.from({ length: count }, (_, n) => `${prefix}${n}`);
+const reap = (limit: number) => solo.log.propose(encodeEntry(now, [operation("reap", String(limit))]));
+const partsLeft = () => [...solo.store.reader().parts.range({})].filter(({ key }) => !isNote(key));
+
+/** Writes hashes with these fields to the tree, and lets the `due` ones expire. */
+async function expired(keys: string[], fields: string[], due = fields): Promise<void> {
+  now += 1000;
+  const pairs = fields.flatMap((field) => [field, "v".repeat(64)]);
+  await say(...keys.map((key) => ["hset", key, ...pairs]));
+  await say(...keys.map((key) => ["hpexpireat", key, String(now), "fields", String(due.length), ...due]));
+  await solo.store.flush();
+}
+
+async function reapAll(limit: number): Promise<void> {
+  while (solo.store.nextReap() !== undefined) await reap(limit);
+}
+
+beforeAll(async () => {
+  solo = await startSolo();
+});
+afterEach(async () => {
+  vi.restoreAllMocks();
+  await say(["flushall"]);
+});
+afterAll(() => solo[Symbol.asyncDispose]());
+
+it("changes that are in order are not sorted again when many follow", () => {
+  const overlay = new Overlay();
+  const gathered = vi.spyOn(RowLog.prototype, "idAt");
+  const keys: string[] = [];
+  for (const batch of "dbeac") {
+    keys.push(...names(100, batch));
+    for (const key of names(100, batch)) overlay.set(Buffer.from(key), undefined);
+    expect([...overlay.within()].map(({ key }) => String(key))).toEqual(keys.toSorted());
+  }
+  expect(gathered).toHaveBeenCalledTimes(100);
+});
+
+it.each([
+  ["all of its fields", 600],
+  ["all but one of its fields", 599],
+])("the rows of a large hash are passed once when %s expire", async (_, count) => {
+  await expired(["h"], names(600), names(count));
+  const stored = partsLeft().length;
+  let passed = 0;
+  const { rows } = TreeKeyspace.prototype;
+  vi.spyOn(TreeKeyspace.prototype, "rows").mockImplementation(function* (this: TreeKeyspace, query) {
+    for (const row of rows.call(this, query)) {
+      passed++;
+      yield row;
+    }
+  });
+  await reapAll(100);
+  expect(passed).toBeLessThan(1.1 * stored);
+  expect(partsLeft()).toHaveLength(600 - count);
+});
+
+it("no row stays behind when a half removed hash's id is used again after FLUSHALL", async () => {
+  await expired(["h"], names(600));
+  await reap(1000);
+  await say(["flushall"]);
+  await expired(["h"], names(600));
+  await reapAll(1000);
+  expect(partsLeft()).toEqual([]);
+});
+
+it("an entry reads one more packed hash than it has the budget for", async () => {
+  // Each counts as two fields: one that is due, and 1 KiB.
+  await expired(names(40, "h"), names(20), ["f0"]);
+  const read = vi.spyOn(TreeKeyspace.prototype, "outline");
+  await reap(40);
+  expect(new Set(read.mock.calls.map(([key]) => String(key))).size).toBe(21);
+  await reapAll(40);
+  expect(await say(["dbsize"])).toEqual([":40"]);
+});
