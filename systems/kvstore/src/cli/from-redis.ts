@@ -36,7 +36,9 @@ export async function findDumps({ path, more = [], from, fromTls }: Source): Pro
   if (isUrl && more.length > 0) throw wrong("With the address of a Redis, name only the folder for its dumps");
   if (isUrl) return fetchDumps(from, path, fromTls);
   const first = (await dumpInFolder(path, from)) ?? (await findBackup(path, from));
-  if (more.length === 0) return (await isDump(first)) ? [first] : undefined;
+  // What is wrong with a backup of ours is told by its own check.
+  const unlessBackup = (error: unknown) => (first.endsWith(".kvbackup") ? false : Promise.reject(error));
+  if (more.length === 0) return (await isDump(first).catch(unlessBackup)) ? [first] : undefined;
   for (const file of [first, ...more])
     if (!(await isDump(file))) throw wrong(`${file} is no dump of Redis, and only those can be restored together`);
   return [first, ...more];
