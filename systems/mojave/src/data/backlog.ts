@@ -3,7 +3,7 @@
  * rebuilt from it, and withdrawals wait behind it.
  */
 import { setImmediate } from "node:timers/promises";
-import type { Block, Chain, Hash } from "@coracle/evm";
+import type { Block, Chain, ChainNode, Hash } from "@coracle/evm";
 import { firstHeight } from "../feed/source.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
 import { wait } from "../leader/wait.ts";
@@ -92,18 +92,37 @@ class Backlog {
   }
 }
 
+/** The sizes of the transactions that wait, in the order in which a block takes them. */
+export function* waitingSizes({ pool }: ChainNode): Generator<number> {
+  const best = pool.best();
+  for (let entry = best.peek(); entry; entry = best.peek()) {
+    yield entry.size;
+    best.take();
+  }
+}
+
 /** A token bucket for the bytes of the leader's blocks. */
 export class Throttle {
   #savedBytes = 0;
   #lastAt: number | undefined;
 
-  /** The most bytes of transactions for a block that is made `now`, by the monotonic clock in milliseconds. */
-  allowance(records: Records, now: number): number {
+  /**
+   * The most bytes of transactions for a block that is made `now`, by the monotonic clock in milliseconds. It ends before
+   * the first of `sizes` that does not fit. Otherwise smaller ones with lower tips would use up what is saved for it.
+   */
+  allowance(records: Records, now: number, sizes: Iterable<number>): number {
     const isSlow = records.get(recordNames.throttled) !== undefined;
     const earned = ((now - (this.#lastAt ?? now)) / 1000) * THROTTLED_BYTES_PER_SECOND;
     this.#savedBytes = isSlow ? Math.min(MAX_SAVED_BYTES, this.#savedBytes + earned) : 0;
     this.#lastAt = now;
-    return isSlow ? this.#savedBytes : Number.POSITIVE_INFINITY;
+    if (!isSlow) return Number.POSITIVE_INFINITY;
+    if (this.#savedBytes === MAX_SAVED_BYTES) return MAX_SAVED_BYTES;
+    let bytes = 0;
+    for (const size of sizes) {
+      if (bytes + size > this.#savedBytes) break;
+      bytes += size;
+    }
+    return bytes;
   }
 
   spend(block: Block): void {

@@ -1,7 +1,7 @@
 /** The leader's task that makes a block every second, and fewer while the rollup is idle. */
 import { addressOfKey, type Block, type Candidate, EMPTY, encodeBlock, hashHeader, toInteger } from "@coracle/evm";
 import { creditsDue } from "../bridge/credits.ts";
-import { Throttle } from "../data/backlog.ts";
+import { Throttle, waitingSizes } from "../data/backlog.ts";
 import { templateOf } from "../data/blocks.ts";
 import { messageOf } from "../errors.ts";
 import { recordNames } from "../records/names.ts";
@@ -47,8 +47,8 @@ export function createBlockProducer({ sequencer, blockMs, clock, pace }: BlockOp
         else if (idleLeftMs(term) > 0 && !hasWork(term, sequencer)) await term.news(Math.max(1, idleLeftMs(term)));
         else {
           due = dueAfter(due, now, blockMs);
-          const maxBytes = Math.min(MOST_BYTES, throttle.allowance(term.records, now));
           const timestamp = await clock?.next();
+          const maxBytes = Math.min(MOST_BYTES, throttle.allowance(term.records, now, waitingSizes(sequencer.node)));
           throttle.spend(await produce(term, sequencer, { buildMs: blockMs * BUILD_SHARE, maxBytes, timestamp }));
         }
       }

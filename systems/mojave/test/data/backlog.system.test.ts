@@ -1,12 +1,13 @@
 import { randomBytes } from "node:crypto";
+import { signTransaction } from "@coracle/evm";
 import { expect, it } from "vitest";
-import { createBacklogTask, THROTTLED_BYTES_PER_SECOND, Throttle } from "../../src/data/backlog.ts";
+import { createBacklogTask, THROTTLED_BYTES_PER_SECOND, Throttle, waitingSizes } from "../../src/data/backlog.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { Settling } from "../../src/settlement/settle.ts";
 import { FakeBitcoin } from "../../src/testing/bitcoin.ts";
 import { memoryRecords } from "../../src/testing/records.ts";
 import { testTerm } from "../../src/testing/term.ts";
-import { KEY, openRollup, WALLET } from "../support/rollup.ts";
+import { KEY, openRollup, SEQUENCER, USER_KEY, WALLET } from "../support/rollup.ts";
 
 it("the blocks are slow while too much waits for Bitcoin, also after a reorganisation", async () => {
   await using rollup = await openRollup();
@@ -35,10 +36,41 @@ it("the blocks are slow while too much waits for Bitcoin, also after a reorganis
 
 it("slow blocks save their bytes up for a large transaction", () => {
   const [records, throttle] = [memoryRecords(), new Throttle()];
-  expect(throttle.allowance(records, 0)).toBe(Number.POSITIVE_INFINITY);
+  expect(throttle.allowance(records, 0, [])).toBe(Number.POSITIVE_INFINITY);
   records.write([[recordNames.throttled, Buffer.from("slow")]]);
-  expect(throttle.allowance(records, 2_000)).toBe(2 * THROTTLED_BYTES_PER_SECOND);
+  expect(throttle.allowance(records, 2_000, [500, 200, 100])).toBe(500);
   throttle.spend({ transactions: [{ encoded: new Uint8Array(500) }] } as never);
-  expect(throttle.allowance(records, 3_000)).toBe(3 * THROTTLED_BYTES_PER_SECOND - 500);
-  expect(throttle.allowance(records, 1e9)).toBe(256 << 10);
+  expect(throttle.allowance(records, 3_000, [401, 100])).toBe(0);
+  expect(throttle.allowance(records, 3_000, [400, 100])).toBe(3 * THROTTLED_BYTES_PER_SECOND - 500);
+  expect(throttle.allowance(records, 1e9, [1 << 20])).toBe(256 << 10);
+});
+
+it("small transactions with lower tips don't starve a large one in slow blocks", async () => {
+  await using rollup = await openRollup();
+  const { node, records } = rollup;
+  const gas = { gasLimit: 100_000n, maxFeePerGas: 10n ** 10n };
+  const fields = {
+    type: 2,
+    chainId: 1729n,
+    nonce: 0n,
+    to: SEQUENCER,
+    value: 0n,
+    data: new Uint8Array(),
+    ...gas,
+  } as const;
+  const funding = { ...fields, value: 10n ** 18n, maxPriorityFeePerGas: 1n };
+  node.submit(signTransaction(funding, USER_KEY).encoded);
+  rollup.mine();
+  const large = signTransaction({ ...fields, data: randomBytes(700), maxPriorityFeePerGas: 9n }, KEY);
+  node.submit(large.encoded);
+  for (let count = 0; count < 12; count++) rollup.send();
+  records.write([[recordNames.throttled, Buffer.from("slow")]]);
+  const throttle = new Throttle();
+  const counts = [0, 1_000, 2_000, 3_000, 4_000].map((now) => {
+    const { block } = node.mine({ maxBytes: throttle.allowance(records, now, waitingSizes(node)) });
+    throttle.spend(block);
+    return block.transactions.length;
+  });
+  expect(counts).toEqual([0, 0, 0, 1, 3]);
+  expect(node.chain.reader.position(large.hash)).toBeDefined();
 });

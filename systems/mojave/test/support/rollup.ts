@@ -19,6 +19,8 @@ export const WALLET = committerWallet(KEY, "regtest");
 export const ROLLUP = { chainId: 1729n, sequencer: SEQUENCER };
 
 const privateKey = new Uint8Array(32).fill(9);
+/** The key of the account that has coins. */
+export const USER_KEY = privateKey;
 const accounts = [{ privateKey, address: addressOfKey(privateKey) }];
 const rules = { chainId: 1729n, balance: 10n ** 24n, gasLimit: 150_000_000n, timestamp: 0n, fork: "prague" } as const;
 const genesis = withWithdrawals(developmentGenesis({ ...rules, accounts }));
