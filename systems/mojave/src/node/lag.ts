@@ -17,8 +17,10 @@ export interface Standing {
   readonly hasOtherBranch?: boolean;
 }
 
-/** Blocks come every second, so one that is this old is late. */
+/** A block this old should have been followed by those that the sources have. */
 const LATE_MS = 5000;
+/** A branch whose newest block is this old does not grow. An idle rollup has up to 25 s between its blocks. */
+const STALLED_MS = 30_000;
 /** A node that is this many blocks behind does not follow the chain, whatever the clocks say. */
 const FAR_BEHIND = 20n;
 const CUT_OFF_MS = 15_000;
@@ -31,7 +33,7 @@ export function lagOf(standing: Standing, now: number): string | undefined {
   const ageMs = now - time;
   const age = `block ${height} is ${Math.round(ageMs / 1000)} s old`;
   // Of two branches, the one that grows is the rollup.
-  if (hasOtherBranch && (highest === undefined || ageMs > LATE_MS))
+  if (hasOtherBranch && (highest === undefined || ageMs > STALLED_MS))
     return `${age}, and the sequencers have signed another branch. ${AFTER_RESTORE}`;
   // A standby may lack the newest block, and one that lost its disk has none.
   if (highest && highest < height - 1n && ageMs > LATE_MS)

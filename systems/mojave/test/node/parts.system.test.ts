@@ -35,6 +35,7 @@ describe("a node follows its chain", () => {
     ["if only a standby is left, which lacks the newest block", { highest: 99n, time: 0 }],
     ["if only a sequencer without a disk is left", { highest: 0n, time: 0 }],
     ["while it grows, although a source has an abandoned branch", { hasOtherBranch: true }],
+    ["between the blocks of an idle rollup, in the same case", { hasOtherBranch: true, time: NOW - 25_000 }],
     ["for a moment without an answer", { highest: undefined, silentMs: 10_000 }],
   ])("%s", (_, change) => {
     expect(lagOf({ ...standing, ...change }, NOW)).toBeUndefined();
