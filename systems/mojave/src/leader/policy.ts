@@ -1,6 +1,8 @@
 /** The leader's task that makes its settings the rollup's policy. */
 import { isDeepStrictEqual } from "node:util";
+import type { LogStatus } from "@coracle/lease-log";
 import { MojaveError } from "../errors.ts";
+import { recordNames } from "../records/names.ts";
 import { type Policy, policyChange, policyIn } from "../records/policy.ts";
 import type { LeaderTask } from "./task.ts";
 import { wait } from "./wait.ts";
@@ -10,11 +12,13 @@ export interface PolicyOptions {
   readonly wanted: { readonly [Name in keyof Policy]?: Policy[Name] | undefined };
   /** Whether a sequencer of an older version follows, and could take over. */
   readonly hasOlderStandby: () => boolean;
+  /** All other sequencers that the leader knows of. */
+  readonly standbys: () => readonly Pick<LogStatus["replicas"][number], "id" | "state">[];
 }
 
 const HOUR_MS = 3_600_000;
 
-export const createPolicyTask = ({ wanted, hasOlderStandby }: PolicyOptions): LeaderTask => ({
+export const createPolicyTask = ({ wanted, hasOlderStandby, standbys }: PolicyOptions): LeaderTask => ({
   name: "settings",
   isVital: false,
   async run({ records, record, chain, logger, signal }, onWorking) {
@@ -24,6 +28,10 @@ export const createPolicyTask = ({ wanted, hasOlderStandby }: PolicyOptions): Le
       // As a leader, it would not find the new commitments, and would commit the same batches again.
       if (hasOlderStandby())
         throw new MojaveError("refused", "IDLE_* and BITCOIN_DATA take effect once all sequencers are upgraded");
+      // One that is away may be older too. A rollup with the record has had this check, or began with this version.
+      const away = !records.get(recordNames.policy) && standbys().find(({ state }) => state === "connecting");
+      if (away)
+        throw new MojaveError("refused", `IDLE_* and BITCOIN_DATA take effect once ${away.id} is back and upgraded`);
       await record([policyChange(policy)]);
       logger.info("the rollup's settings have changed", { ...policy, height: String(chain.head.number) });
     }

@@ -58,6 +58,7 @@ function policyTasks({ sequencer, settings }: TaskSources): readonly LeaderTask[
     createPolicyTask({
       wanted: { idleBlockMs, idleCommitMs, dataFrom },
       hasOlderStandby: () => sequencer.log.commandsVersion() < SEQUENCER_VERSION,
+      standbys: () => sequencer.log.status().replicas,
     }),
     createBacklogTask({ maxBytes: address ? settings["bitcoin.maxBacklog"] : Number.POSITIVE_INFINITY }),
     createDataFeeTask({

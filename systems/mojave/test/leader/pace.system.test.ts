@@ -60,14 +60,16 @@ describe("an idle rollup", () => {
 it("the leader's settings become the rollup's once no older sequencer could take over", async () => {
   await using rollup = await openRollup(false);
   const term = testTerm(rollup.chain);
-  const run = (wanted, isMixed = false) => {
+  const run = (wanted, isMixed = false, state: "streaming" | "connecting" = "streaming") => {
     const next = term.next();
-    return createPolicyTask({ wanted, hasOlderStandby: () => isMixed }).run(next, next.end);
+    const standbys = () => [{ id: "b", state }];
+    return createPolicyTask({ wanted, hasOlderStandby: () => isMixed, standbys }).run(next, next.end);
   };
   await run({ dataFrom: undefined }, true);
   await expect(run(DEFAULT_POLICY, true)).rejects.toThrow("once all sequencers are upgraded");
+  await expect(run(DEFAULT_POLICY, false, "connecting")).rejects.toThrow("once b is back");
   expect(policyIn(term.records)).toEqual(FIRST_VERSION_POLICY);
   await run({ dataFrom: 500 });
-  await run({ dataFrom: undefined, idleBlockMs: 5_000 });
+  await run({ dataFrom: undefined, idleBlockMs: 5_000 }, false, "connecting");
   expect(policyIn(term.records)).toEqual({ dataFrom: 500, idleBlockMs: 5_000, idleCommitMs: 0 });
 });
