@@ -1,5 +1,7 @@
 /** The address of the Bitcoin node and the credentials for it. */
+
 import { readText } from "@coracle/kube/text";
+import { InvalidArgumentError } from "commander";
 import { integer, type OptionRow } from "../cli/options.ts";
 import { MojaveError, messageOf } from "../errors.ts";
 import { BitcoinError } from "./errors.ts";
@@ -38,6 +40,15 @@ export const FROM_HEIGHT: OptionRow = {
   flags: "--from-height <height>",
   help: "Bitcoin's height when the rollup began; earlier blocks are not read",
   parse: integer(0, 2 ** 31),
+};
+
+export const FIRST_REVEAL: OptionRow = {
+  flags: "--first-reveal <txid>",
+  help: "the Bitcoin transaction with the rollup's first commitment (default: the earliest that has the sequencers' seal)",
+  parse: (text) => {
+    if (/^[0-9a-f]{64}$/i.test(text)) return text.toLowerCase();
+    throw new InvalidArgumentError("A transaction's id has 64 hexadecimal digits.");
+  },
 };
 
 /** Undefined if no node is configured. Throws `config` if the address is invalid. */

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import type { Command } from "commander";
-import { BITCOIN_OPTIONS, type BitcoinSettings, bitcoinAddress, FROM_HEIGHT } from "../bitcoin/access.ts";
+import { BITCOIN_OPTIONS, type BitcoinSettings, bitcoinAddress, FIRST_REVEAL, FROM_HEIGHT } from "../bitcoin/access.ts";
 import { MojaveError } from "../errors.ts";
 import { NETWORK } from "../sequencer/settings.ts";
 import { addOptions } from "./options.ts";
@@ -21,12 +21,13 @@ as much room in TMPDIR as a sequencer's folder.
 interface Settings extends BitcoinSettings {
   readonly network: string;
   readonly fromHeight?: number;
+  readonly firstReveal?: string;
   readonly backup?: string;
 }
 
 export function addRebuildCommand(root: Command): void {
   const command = root.command("rebuild").summary("writes a backup from the blocks on Bitcoin").description(ABOUT);
-  addOptions(command, [NETWORK, ...BITCOIN_OPTIONS, FROM_HEIGHT])
+  addOptions(command, [NETWORK, ...BITCOIN_OPTIONS, FROM_HEIGHT, FIRST_REVEAL])
     .option("--backup <file>", "an earlier backup, for its key and its blocks; only later blocks are rebuilt")
     .action(() => run(command.opts<Settings>()));
 }
@@ -45,6 +46,7 @@ async function run(settings: Settings): Promise<void> {
   try {
     const chunks = rebuildBackup({
       ...{ dir, network, key, fromHeight: settings.fromHeight, bitcoin: connectBitcoin(address) },
+      firstReveal: settings.firstReveal,
       backup: settings.backup === undefined ? undefined : read(settings.backup),
       say: (text) => process.stderr.write(`${text}\n`),
     });

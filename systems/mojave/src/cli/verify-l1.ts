@@ -1,7 +1,7 @@
 /** `mojave-node verify-l1`: compares the commitments on Bitcoin with a node's blocks. */
 import { type Address, fromHex, toChecksumAddress, toQuantity } from "@coracle/evm";
 import { Command } from "commander";
-import { BITCOIN_OPTIONS, type BitcoinSettings, bitcoinAddress, FROM_HEIGHT } from "../bitcoin/access.ts";
+import { BITCOIN_OPTIONS, type BitcoinSettings, bitcoinAddress, FIRST_REVEAL, FROM_HEIGHT } from "../bitcoin/access.ts";
 import { MojaveError, messageOf } from "../errors.ts";
 import type { Committed } from "../settlement/reader.ts";
 import type { NodeBlock, RollupNode, Verification } from "../settlement/verify.ts";
@@ -11,6 +11,7 @@ interface Settings extends BitcoinSettings {
   readonly node: string;
   readonly "sequencer.address"?: string;
   readonly fromHeight?: number;
+  readonly firstReveal?: string;
   readonly json?: boolean;
 }
 
@@ -23,6 +24,7 @@ const OPTIONS: readonly OptionRow[] = [
     help: "the account whose commitments count (default: the signer of the node's first block)",
   },
   FROM_HEIGHT,
+  FIRST_REVEAL,
   { flags: "--json", help: "prints the result as JSON" },
 ];
 
@@ -57,6 +59,7 @@ export const verifyCommand = (): Command =>
         node: rollupNode(settings.node),
         sequencer: accountIn(settings["sequencer.address"]),
         fromHeight: settings.fromHeight,
+        firstReveal: settings.firstReveal,
       });
       process.stdout.write(`${settings.json ? JSON.stringify(viewOf(result)) : textOf(result)}\n`);
       if (result.difference)

@@ -1,5 +1,5 @@
 /** Follows the rollup from Bitcoin alone. Such a node asks no sequencer, and has only the blocks that are settled. */
-import { type Address, type ChainNode, toChecksumAddress } from "@coracle/evm";
+import { type Address, areEqual, type Chain, type ChainNode, EMPTY, toChecksumAddress } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
@@ -8,8 +8,8 @@ import { MojaveError, messageOf } from "../errors.ts";
 import { wait } from "../leader/wait.ts";
 import { derive } from "../rebuild/derive.ts";
 import type { RecordStore } from "../records/records.ts";
-import { markFinality } from "../settlement/finality.ts";
-import { CommitmentReader, withoutReplaced } from "../settlement/reader.ts";
+import { finalityOf, markFinality } from "../settlement/finality.ts";
+import { CommitmentReader, type Committed, withoutReplaced } from "../settlement/reader.ts";
 import { OtherBranch, SEALER } from "./blocks.ts";
 
 export interface BitcoinFollowerOptions {
@@ -18,6 +18,8 @@ export interface BitcoinFollowerOptions {
   readonly confirmations: number;
   /** Bitcoin's height when the rollup began. Default: 0. */
   readonly fromHeight?: number | undefined;
+  /** See `Rollup.firstReveal`. */
+  readonly firstReveal?: string | undefined;
   /** Default: 5 s. */
   readonly pollMs?: number;
   readonly node: ChainNode;
@@ -34,6 +36,7 @@ export class BitcoinFollower {
   /** Why the node does not have all settled blocks. Undefined if it does. */
   lag: string | undefined = "it is reading Bitcoin's blocks";
   readonly #options: BitcoinFollowerOptions;
+  readonly #listeners = new Set<() => void>();
   /** The last block of Bitcoin whose commitments were executed, or were found to be of no use. */
   #done: { readonly hash: string | undefined; readonly lag: string | undefined } | undefined;
 
@@ -41,16 +44,24 @@ export class BitcoinFollower {
     this.#options = options;
   }
 
+  /** Calls the listener whenever `safe` and `finalized` may have changed. */
+  subscribe(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
   /** Follows until the signal aborts. Rejects only if this node fails, as with a full disk. */
   async run(signal: AbortSignal): Promise<void> {
-    const { node, records, confirmations, fromHeight, logger, pollMs = 5_000 } = this.#options;
+    const { node, records, confirmations, fromHeight, firstReveal, logger, pollMs = 5_000 } = this.#options;
+    // The folder's tags may be from commitments that no longer count, or from other nodes.
+    this.#mark(0n);
     const bitcoin = confirmed(this.#options.bitcoin.until(signal), confirmations);
     const sequencer = this.#options.sealer ?? records.get(SEALER);
-    const rollup = { chainId: node.chain.reader.chainId, genesisHash: node.chain.genesisHash, sequencer };
+    const rollup = { chainId: node.chain.reader.chainId, genesisHash: node.chain.genesisHash, sequencer, firstReveal };
     const reader = new CommitmentReader(bitcoin, rollup, fromHeight);
     const round = async (): Promise<string | undefined> => {
       if (!sequencer && (await bitcoin.tip()).chain === "main") return UNNAMED;
-      await reader.update();
+      await this.#read(reader);
       const hash = reader.place?.hash;
       if (!this.#done || this.#done.hash !== hash)
         this.#done = { hash, lag: await this.#take(reader, bitcoin, signal).catch(ifUnusable) };
@@ -66,20 +77,43 @@ export class BitcoinFollower {
     }
   }
 
+  #mark(height: bigint): void {
+    markFinality(this.#options.node.chain, { safe: height, finalized: height });
+    for (const listener of this.#listeners) listener();
+  }
+
+  /** A part of Bitcoin's chain can show that a commitment no longer counts, but not that one does. */
+  async #read(reader: CommitmentReader): Promise<void> {
+    try {
+      await reader.update();
+    } catch (error) {
+      const { chain } = this.#options.node;
+      const height = verifiedHeight(chain, withoutReplaced(reader.commitments()).commitments);
+      if (height < finalityOf(chain).finalized) this.#mark(height);
+      this.#done = undefined;
+      throw error;
+    }
+  }
+
   async #take(reader: CommitmentReader, bitcoin: Source, signal: AbortSignal) {
     const { node, records, logger } = this.#options;
     const { commitments } = withoutReplaced(reader.commitments());
+    const verified = (height: bigint) => this.#mark(height);
+    verified(verifiedHeight(node.chain, commitments));
     const last = commitments.at(-1);
     if (!last) return "Bitcoin has no commitment of this rollup that is deep enough";
     const before = node.chain.head.number;
     if (!records.get(SEALER)) records.write([[SEALER, last.sequencer]]);
-    await derive({ bitcoin, node, signal }, commitments);
-    markFinality(node.chain, { safe: last.batch.last, finalized: last.batch.last });
+    await derive({ bitcoin, node, verified, signal }, commitments);
     const fields = { height: String(last.batch.last), sequencer: toChecksumAddress(last.sequencer) };
     if (node.chain.head.number > before) logger.info("blocks from Bitcoin", { ...fields, transaction: last.txid });
     return undefined;
   }
 }
+
+/** The height of the last block whose hash is in one of these commitments; 0 if there is none. */
+const verifiedHeight = ({ reader }: Chain, commitments: readonly Committed[]): bigint =>
+  commitments.findLast(({ batch }) => areEqual(reader.hashAt(batch.last) ?? EMPTY, batch.hash))?.batch.last ?? 0n;
 
 /** A later commitment may replace one that is of no use. */
 function ifUnusable(error: unknown): string {

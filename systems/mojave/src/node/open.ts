@@ -77,8 +77,6 @@ export async function openNode(options: NodeOptions): Promise<MojaveNode> {
     queue,
     keepFrom,
     history: historyOf(options),
-    // Each block from Bitcoin is settled when it comes.
-    ...(options.fromBitcoin && { finalityDistance: 0n }),
   });
   const { limit, oldest } = chain.stateHistory;
   options.logger.info("states are kept", { oldest: `${oldest}`, limit: Number.isFinite(limit) ? limit : "all" });
@@ -168,11 +166,21 @@ export class MojaveNode {
       if ("hash" in submitted) return submitted.hash;
       throw Object.assign(new MojaveError("refused", submitted.error.message), submitted.error);
     };
+    const subscribe = tellingLag(service.subscribe, () => this.lag);
     return {
       ...service,
       pool: { ...service.pool, add, minimumTip: async () => this.#tip.value },
       network: { peerCount: async () => this.sources.length, syncing: async () => this.#progress },
-      subscribe: tellingLag(service.subscribe, () => this.lag),
+      subscribe: (listener) => {
+        const ends = [
+          subscribe(listener),
+          // The thread of JSON-RPC sees new tags only with an event, and the next block may be an hour away.
+          this.#fromBitcoin?.subscribe(() => listener({ type: "head", disconnected: [], connected: [] })),
+        ];
+        return () => {
+          for (const end of ends) end?.();
+        };
+      },
     };
   }
 

@@ -95,11 +95,11 @@ async function bitcoinFollower(
     throw new MojaveError("usage", "--from-bitcoin needs a Bitcoin node: set --bitcoin.url, or BITCOIN_URL.");
   if (settings.bootnodes.length > 0)
     throw new MojaveError("usage", "A node follows either Bitcoin or others: leave out --from-bitcoin or --bootnodes.");
-  const { "bitcoin.confirmations": confirmations, fromHeight } = settings;
+  const { "bitcoin.confirmations": confirmations, fromHeight, firstReveal } = settings;
   // Other nodes do not need the code that reads Bitcoin.
   const { connectBitcoin } = await import("../bitcoin/client.ts");
   const { BitcoinFollower } = await import("./from-bitcoin.ts");
-  const options = { bitcoin: connectBitcoin(address), confirmations, fromHeight, sealer, logger };
+  const options = { bitcoin: connectBitcoin(address), confirmations, fromHeight, firstReveal, sealer, logger };
   return (node, records) => new BitcoinFollower({ ...options, node, records });
 }
 

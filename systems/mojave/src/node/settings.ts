@@ -1,6 +1,6 @@
 /** All settings of `mojave-node`. */
 
-import { BITCOIN_OPTIONS, type BitcoinSettings, FROM_HEIGHT } from "../bitcoin/access.ts";
+import { BITCOIN_OPTIONS, type BitcoinSettings, FIRST_REVEAL, FROM_HEIGHT } from "../bitcoin/access.ts";
 import { defaultDir } from "../cli/data-dir.ts";
 import { boolean, host, integer, type OptionRow, port } from "../cli/options.ts";
 import { MIN_RETAIN_BLOCKS } from "../cli/retention-option.ts";
@@ -17,6 +17,7 @@ export interface NodeSettings extends RpcSettings, BitcoinSettings {
   readonly bootnodes: readonly string[];
   readonly fromBitcoin?: boolean;
   readonly fromHeight?: number;
+  readonly firstReveal?: string;
   readonly "bitcoin.confirmations": number;
   readonly "sequencer.address"?: string;
   readonly "http.addr"?: string;
@@ -61,6 +62,7 @@ export const NODE_OPTIONS: readonly OptionRow[] = [
   },
   ...BITCOIN_OPTIONS,
   FROM_HEIGHT,
+  FIRST_REVEAL,
   {
     flags: "--bitcoin.confirmations <blocks>",
     env: "BITCOIN_CONFIRMATIONS",

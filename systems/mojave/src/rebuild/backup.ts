@@ -25,8 +25,11 @@ import { encodePosition, ownRows, positionIn } from "../sequencer/place.ts";
 import { SequencerState } from "../sequencer/state.ts";
 import { committerWallet, DEFAULT_CONFIRMATIONS } from "../settlement/committer.ts";
 import { decodeLedger, encodeLedger, follow, type Ledger } from "../settlement/ledger.ts";
-import { type Committed, readCommitments, withoutReplaced } from "../settlement/reader.ts";
+import { CommitmentReader, type Committed, withoutReplaced } from "../settlement/reader.ts";
 import { derive } from "./derive.ts";
+
+/** How often to read Bitcoin. Lost sequencers have left only a few commitments to be mined. */
+const MAX_ROUNDS = 3;
 
 export interface RebuildOptions {
   /** An empty folder for the work. It needs as much room as a sequencer's. */
@@ -35,6 +38,8 @@ export interface RebuildOptions {
   readonly bitcoin: Bitcoin;
   /** A height of Bitcoin before the committer got its first coins. Default: 0. */
   readonly fromHeight?: number | undefined;
+  /** See `Rollup.firstReveal`. */
+  readonly firstReveal?: string | undefined;
   /** The sequencers' private key. Not needed with `backup`. */
   readonly key?: Bytes | undefined;
   /** An earlier backup. Only the blocks after it are rebuilt. */
@@ -70,39 +75,14 @@ export async function rebuild(
   node: ChainNode,
   records: RecordStore,
 ): Promise<void> {
-  const { network, fromHeight = 0, say } = options;
+  const { fromHeight = 0, say } = options;
   const { chain } = node;
   const key = keyOf(options, records);
   const record = async (changes: readonly RecordChange[]) => records.write(changes);
   const bitcoin = onSameChain(options.bitcoin, { records, record, signal: new AbortController().signal });
   say?.(`reading Bitcoin's blocks ${fromHeight} to ${(await bitcoin.tip()).height}`);
-  const rollup = { chainId: network.chainId, sequencer: addressOfKey(key) };
-  const { commitments } = withoutReplaced(await readCommitments(bitcoin, rollup, fromHeight));
-  const last = commitments.at(-1)?.batch;
-  if (!last)
-    throw new MojaveError(
-      "missing",
-      `Bitcoin has no commitment of ${toChecksumAddress(rollup.sequencer)} for chain ${network.chainId}. Check the key, --network and --from-height.`,
-    );
-  const before = chain.head.number;
-  const added = ({ credits }: BlockData) => {
-    const seal = sealBlock(chain.headHash, network.chainId, key);
-    records.write([
-      ...(credits.length > 0 ? adoptCredits(records, credits) : []),
-      [recordNames.seal(chain.head.number), seal],
-    ]);
-  };
-  await derive({ bitcoin, node, added }, commitments);
-  if (last.last <= before)
-    throw new MojaveError(
-      "refused",
-      `The backup has all blocks that are on Bitcoin, up to ${last.last}. Restore it as it is.`,
-    );
-  say?.(`blocks ${before + 1n} to ${last.last} have the hashes on Bitcoin; looking for the committer's coins`);
-  records.write(batchChanges(records, commitments));
-  records.write([
-    [recordNames.settlement, encodeLedger(await ledgerOf(bitcoin, records, key, last.number, fromHeight))],
-  ]);
+  const ledger = await catchUp({ ...options, bitcoin, key }, node, records);
+  records.write([[recordNames.settlement, encodeLedger(ledger)]]);
   // The next leader's epoch must be above that of every block.
   const { epoch, index } = positionIn(records, ownRows.recorded);
   const position = encodePosition({ epoch: Math.max(epoch, epochOf(chain.head)), index: index + 1 });
@@ -113,6 +93,55 @@ export async function rebuild(
     // The backup may be from before the data was switched on.
     policyChange({ ...policy, dataFrom: policy.dataFrom || 1 }),
   ]);
+}
+
+/**
+ * Adds the blocks and batches on Bitcoin, and resolves with the committer's ledger. That can take hours. The restored
+ * sequencers would replace a commitment that was mined meanwhile, so this repeats until there is no new one.
+ */
+async function catchUp(
+  options: Omit<RebuildOptions, "dir" | "backup"> & { readonly key: Bytes },
+  node: ChainNode,
+  records: RecordStore,
+): Promise<Ledger> {
+  const { bitcoin, network, key, fromHeight = 0, firstReveal, say } = options;
+  const { chain } = node;
+  const sequencer = addressOfKey(key);
+  const reader = new CommitmentReader(bitcoin, { chainId: network.chainId, sequencer, firstReveal }, fromHeight);
+  const read = () => reader.update().then(() => withoutReplaced(reader.commitments()).commitments);
+  const before = chain.head.number;
+  const added = ({ credits }: BlockData) => {
+    const seal = sealBlock(chain.headHash, network.chainId, key);
+    records.write([
+      ...(credits.length > 0 ? adoptCredits(records, credits) : []),
+      [recordNames.seal(chain.head.number), seal],
+    ]);
+  };
+  let commitments = await read();
+  for (let round = 0; round < MAX_ROUNDS; round++) {
+    const last = commitments.at(-1);
+    if (!last)
+      throw new MojaveError(
+        "missing",
+        `Bitcoin has no commitment of ${toChecksumAddress(sequencer)} for chain ${network.chainId}. Check the key, --network and --from-height.`,
+      );
+    const { number, last: height } = last.batch;
+    await derive({ bitcoin, node, added }, commitments);
+    if (height <= before)
+      throw new MojaveError(
+        "refused",
+        `The backup has all blocks that are on Bitcoin, up to ${height}. Restore it as it is.`,
+      );
+    if (height < chain.head.number)
+      throw new MojaveError("refused", `Bitcoin has undone the commitments after block ${height}. Run this again.`);
+    say?.(`blocks ${before + 1n} to ${height} have the hashes on Bitcoin; looking for the committer's coins`);
+    records.write(batchChanges(records, commitments));
+    const ledger = await ledgerOf(bitcoin, records, key, number, fromHeight);
+    commitments = await read();
+    if (commitments.at(-1)?.txid === last.txid) return ledger;
+    say?.("Bitcoin's last commitment has changed meanwhile");
+  }
+  throw new MojaveError("refused", "Bitcoin keeps getting new commitments. Stop all sequencers, and run this again.");
 }
 
 function keyOf({ key: given }: Pick<RebuildOptions, "key">, records: RecordStore): Bytes {

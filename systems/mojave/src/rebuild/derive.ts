@@ -14,6 +14,8 @@ export interface DeriveOptions {
   readonly node: ChainNode;
   /** Called after each new block. */
   readonly added?: (data: BlockData) => void;
+  /** Called after each span whose last block has the hash on Bitcoin. Until then, its blocks may be wrong. */
+  readonly verified?: (height: bigint) => void;
   readonly signal?: AbortSignal;
 }
 
@@ -31,7 +33,10 @@ export async function derive(options: DeriveOptions, commitments: readonly Commi
   const known = commitments.findLastIndex(({ batch }) => batch.last <= chain.head.number);
   const last = commitments[known]?.batch;
   if (last) requireOwn(options.node, last.last, last.hash);
-  for (const commitment of commitments.slice(known + 1)) await deriveSpan(options, commitment);
+  for (const commitment of commitments.slice(known + 1)) {
+    await deriveSpan(options, commitment);
+    options.verified?.(commitment.batch.last);
+  }
 }
 
 /** A pruned block is not compared. */

@@ -69,6 +69,10 @@ export interface FoundCommitment extends Commitment {
 }
 
 export const MARKER: Bytes = Buffer.from("mojave");
+const SIGNATURE_BYTES = 64;
+/** The control block of a script that is alone in its tree. */
+const CONTROL_BYTES = 33;
+const TAPSCRIPT_VERSION = 0xc0;
 const PIECE_BYTES = 520;
 /** Nodes relay transactions of up to 100,000 virtual bytes, and a byte in a witness counts as a quarter of one. */
 const MOST_BYTES = 380_000;
@@ -103,11 +107,19 @@ function contentOf({ chainId, batch, proof, span }: Commitment): Bytes {
   return encodeRlp([chainId, [encodeBatch(batch), proof, after, first, parentHash, data]]);
 }
 
-/** The commitment that an input reveals. Undefined if it reveals none, whatever it contains. */
+/**
+ * The commitment that an input reveals. Undefined if it reveals none, whatever it contains.
+ *
+ * Bitcoin runs no script of an unknown leaf version, so anybody could reveal a copy in one. It also runs none for an
+ * output of an unknown witness version, which the input does not show. See `Rollup.firstReveal`.
+ */
 export function commitmentIn(witness: readonly Bytes[]): FoundCommitment | undefined {
-  const script = witness.at(-2);
-  // The witness has a signature, the script, and the script's position in the output's tree.
-  return witness.length === 3 && script ? commitmentOf(script) : undefined;
+  const [signature, script, control] = witness;
+  // The lowest bit is the parity of the output's key (BIP 341).
+  const isTapscript = control?.length === CONTROL_BYTES && ((control[0] ?? 0) & 0xfe) === TAPSCRIPT_VERSION;
+  return witness.length === 3 && signature?.length === SIGNATURE_BYTES && isTapscript && script
+    ? commitmentOf(script)
+    : undefined;
 }
 
 export function commitmentOf(script: Bytes): FoundCommitment | undefined {

@@ -30,6 +30,8 @@ export interface Rollup {
   /** The account whose commitments count. Undefined: the first one that has published a span after `genesisHash`. */
   readonly sequencer: Address | undefined;
   readonly genesisHash?: Hash;
+  /** The id of the transaction with which the line begins. Needed only if a miner has put a copy of it before it. */
+  readonly firstReveal?: string | undefined;
 }
 
 interface Link extends Mined {
@@ -92,6 +94,7 @@ export class CommitmentReader {
   #extend({ id: txid, inputs: [input] }: BitcoinTransaction, { height, hash }: Place): void {
     const last = this.#line.at(-1);
     if (!input || (last && !isSame(input, { txid: last.txid, index: 0 }))) return;
+    if (!last && txid !== (this.#rollup.firstReveal ?? txid)) return;
     const found = commitmentIn(input.witness);
     const commitment = found && this.#isOurs(found) ? withoutData(found) : undefined;
     if (last || (commitment && spanOf(commitment).after === 0n)) this.#line.push({ txid, height, hash, commitment });

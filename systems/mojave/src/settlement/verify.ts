@@ -55,15 +55,18 @@ export interface VerifyOptions {
   readonly sequencer?: Address | undefined;
   /** The height on Bitcoin from which to look for commitments. Default: 0. */
   readonly fromHeight?: number | undefined;
+  /** See `Rollup.firstReveal`. */
+  readonly firstReveal?: string | undefined;
 }
 
 export async function verifyCommitments(options: VerifyOptions): Promise<Verification> {
-  const { bitcoin, node, fromHeight } = options;
+  const { bitcoin, node, fromHeight, firstReveal } = options;
   const chainId = await node.chainId();
   const oldest = async () => (await node.firstHeight?.()) ?? 1n;
   const sequencer = options.sequencer ?? fromHex((await node.block(await oldest()))?.miner ?? toHex(NOBODY));
   const finalized = (await node.finalized?.()) ?? 0n;
-  const { commitments, replaced } = withoutReplaced(await readCommitments(bitcoin, { chainId, sequencer }, fromHeight));
+  const rollup = { chainId, sequencer, firstReveal };
+  const { commitments, replaced } = withoutReplaced(await readCommitments(bitcoin, rollup, fromHeight));
   const provers = new Map(commitments.map(proverIn).map((account) => [toHex(account), account]));
   const firstHeight = await oldest();
   return {

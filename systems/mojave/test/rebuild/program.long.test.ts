@@ -130,8 +130,11 @@ it("a rebuilt rollup has the same hashes, and pays each withdrawal once", { time
     await ended;
   });
 
-  await expect(rebuilt([])).rejects.toMatchObject({ code: 2 });
-  const backups = [await rebuilt([], { PRIVATE_KEY: toHex(KEY) }), await rebuilt(["--backup", oldBackup])];
+  const [, ...backups] = await Promise.all([
+    expect(rebuilt([])).rejects.toMatchObject({ code: 2 }),
+    rebuilt([], { PRIVATE_KEY: toHex(KEY) }),
+    rebuilt(["--backup", oldBackup]),
+  ]);
   const { ask } = peerAt("node", () => ({ host: "127.0.0.1", port }));
   const finalized = () => ask("eth_getBlockByNumber", "finalized", false).catch(() => undefined);
 

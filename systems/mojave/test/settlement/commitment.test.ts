@@ -7,7 +7,9 @@ import { batchAt } from "../support/batches.ts";
 
 const key = new Uint8Array(32).fill(3);
 const publicKey = new Uint8Array(32).fill(4);
-const revealed = (script) => commitmentIn([new Uint8Array(64), script, new Uint8Array(33)]);
+const signature = new Uint8Array(64);
+const control = (version = 0xc0, length = 33) => new Uint8Array(length).fill(version, 0, 1);
+const revealed = (script) => commitmentIn([signature, script, control()]);
 
 describe("a commitment", () => {
   it.each([0, 1, 300, 400, 5000])("comes back whole with a proof of %i bytes", (size) => {
@@ -61,6 +63,18 @@ describe("a commitment", () => {
     fc.assert(fc.property(fc.uint8Array({ maxLength: 300 }), (script) => revealed(script) === undefined));
     expect(revealed(Buffer.from("mojave"))).toBeUndefined();
     expect(commitmentIn([])).toBeUndefined();
+  });
+
+  it("is not found in a witness whose script Bitcoin may not have run", () => {
+    const script = commitmentScript({ chainId: 1729n, batch: batchAt(1n), proof: new Uint8Array() }, publicKey, key);
+    const versions = Array.from({ length: 256 }, (_, version) => version);
+    expect(versions.filter((version) => commitmentIn([signature, script, control(version)]))).toEqual([0xc0, 0xc1]);
+    for (const witness of [
+      [new Uint8Array(), script, control()],
+      [signature, script, control(0xc0, 34)],
+      [signature, script, control(), control(0x50)],
+    ])
+      expect(commitmentIn(witness)).toBeUndefined();
   });
 
   it("must fit into a transaction that nodes relay", () => {

@@ -1,0 +1,148 @@
+/** Readers of Bitcoin, while it changes or has commitments that are wrong. */
+import { randomBytes } from "node:crypto";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { silentLogger as logger } from "@coracle/pod";
+import { RawTx } from "@scure/btc-signer";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { BitcoinFollower } from "../../src/node/from-bitcoin.ts";
+import { openNode } from "../../src/node/open.ts";
+import { rebuild } from "../../src/rebuild/backup.ts";
+import { finalityOf, markFinality } from "../../src/settlement/finality.ts";
+import { readCommitments } from "../../src/settlement/reader.ts";
+import { Settling } from "../../src/settlement/settle.ts";
+import { settlementStatus } from "../../src/settlement/status.ts";
+import { FakeBitcoin } from "../../src/testing/bitcoin.ts";
+import { testTerm } from "../../src/testing/term.ts";
+import { KEY, NETWORK, openRollup, ROLLUP, SEQUENCER, type TestRollup, WALLET } from "../support/rollup.ts";
+
+const SOON = { timeout: 20_000, interval: 5 };
+const OPTIONS = { confirmations: 1, mostFeeRate: 100, fromHeight: 0 };
+
+function funded(): FakeBitcoin {
+  const bitcoin = new FakeBitcoin();
+  bitcoin.pay([{ satoshis: 10n ** 8n, script: WALLET.script }]);
+  bitcoin.mine();
+  return bitcoin;
+}
+
+/** Adds blocks, and sends their commitment. It is not mined yet. */
+async function send(rollup: TestRollup, bitcoin: FakeBitcoin, blocks = { count: 2, seconds: 1 }): Promise<void> {
+  rollup.mine(blocks);
+  rollup.prove();
+  const term = testTerm(rollup.chain, { key: KEY, records: rollup.records });
+  expect(await new Settling(term, bitcoin, WALLET, OPTIONS).round()).toBeUndefined();
+}
+
+async function commit(...args: Parameters<typeof send>): Promise<void> {
+  await send(...args);
+  args[1].mine();
+}
+
+async function follow(bitcoin: FakeBitcoin) {
+  const [dir, end] = [mkdtempSync(join(tmpdir(), "mojave-follower-")), new AbortController()];
+  const options = { bitcoin, confirmations: 1, pollMs: 5, sealer: SEQUENCER, logger };
+  const fromBitcoin = (node, records) => new BitcoinFollower({ ...options, node, records });
+  const follower = await openNode({ dir, network: NETWORK, bootnodes: [], fromBitcoin, logger });
+  void follower.run(end.signal);
+  onTestFinished(async () => {
+    end.abort();
+    await follower.close();
+    rmSync(dir, { recursive: true });
+  });
+  const { chain } = follower.node;
+  // As on the thread of JSON-RPC, which reads the files again only after an event.
+  let tags = finalityOf(chain);
+  onTestFinished(
+    follower.service.subscribe(({ type }) => {
+      if (type === "head") tags = finalityOf(chain);
+    }),
+  );
+  return () => ({ head: chain.head.number, ...tags, lag: follower.lag });
+}
+
+const at = (head: bigint, settled: bigint, lag?: string) => ({
+  head,
+  safe: settled,
+  finalized: settled,
+  lag: lag && expect.stringContaining(lag),
+});
+
+describe("a node that follows Bitcoin calls no block safe or finalized", () => {
+  it("whose span leads to another hash", async () => {
+    await using rollup = await openRollup();
+    const bitcoin = funded();
+    await commit(rollup, bitcoin);
+    rollup.node.mine({ coinbase: new Uint8Array(20), timestamp: 3n });
+    await commit(rollup, bitcoin);
+    await expect.poll(await follow(bitcoin), SOON).toEqual(at(4n, 2n, "does not lead to the hash"));
+  });
+
+  it("whose commitment Bitcoin has undone", async () => {
+    await using rollup = await openRollup();
+    const bitcoin = funded();
+    await commit(rollup, bitcoin);
+    const status = await follow(bitcoin);
+    await expect.poll(status, SOON).toEqual(at(2n, 2n));
+    bitcoin.reorganise(1, [], 0);
+    await expect.poll(status, SOON).toEqual(at(2n, 0n, "no commitment"));
+    bitcoin.mine();
+    await expect.poll(status, SOON).toEqual(at(2n, 2n));
+  });
+
+  it("whose commitment was replaced after an old backup was restored", async () => {
+    await using rollup = await openRollup();
+    await using restored = await openRollup(false);
+    const bitcoin = funded();
+    await commit(rollup, bitcoin);
+    await rebuild({ bitcoin, network: NETWORK, key: KEY }, restored.node, restored.records);
+    await commit(rollup, bitcoin);
+    const status = await follow(bitcoin);
+    await expect.poll(status, SOON).toEqual(at(4n, 4n));
+    await commit(restored, bitcoin, { count: 2, seconds: 7 });
+    await expect.poll(status, SOON).toEqual(at(4n, 2n, "Empty this node's folder"));
+  });
+
+  it("that only its folder calls so", async () => {
+    await using rollup = await openRollup();
+    rollup.mine();
+    markFinality(rollup.chain, { safe: 1n, finalized: 1n });
+    const options = { ...rollup, bitcoin: funded(), confirmations: 1, sealer: SEQUENCER, logger };
+    await new BitcoinFollower(options).run(AbortSignal.abort());
+    expect(finalityOf(rollup.chain)).toEqual({ safe: 0n, finalized: 0n });
+  });
+});
+
+it("a rebuild includes a commitment that is mined while it runs", async () => {
+  await using lost = await openRollup();
+  await using rollup = await openRollup(false);
+  const bitcoin = funded();
+  await commit(lost, bitcoin);
+  await send(lost, bitcoin);
+  const say = (text: string) => text.startsWith("blocks 1 to 2 ") && bitcoin.mine();
+  await rebuild({ bitcoin, network: NETWORK, key: KEY, say }, rollup.node, rollup.records);
+  expect(rollup.chain.headHash).toEqual(lost.chain.headHash);
+  expect(settlementStatus(rollup.records).committed).toBe(2);
+});
+
+it("readers that know the first reveal ignore an earlier copy of it", async () => {
+  await using rollup = await openRollup();
+  const bitcoin = funded();
+  // The simulated chain runs no scripts, like Bitcoin for an output of an unknown witness version.
+  const txid = Buffer.from(bitcoin.pay([{ satoshis: 10n ** 8n, script: randomBytes(34) }]), "hex");
+  const sending = vi.spyOn(bitcoin, "send");
+  await send(rollup, bitcoin);
+  const firstReveal = bitcoin.waiting.at(-1);
+  const pair = sending.mock.calls.map(([raw]) => raw);
+  const reveal = RawTx.decode(pair.at(-1));
+  bitcoin.forget();
+  for (const raw of [RawTx.encode({ ...reveal, inputs: [{ ...reveal.inputs[0], txid }] }), ...pair])
+    expect(await bitcoin.send(raw)).toBeUndefined();
+  bitcoin.mine();
+  await commit(rollup, bitcoin);
+  expect(await readCommitments(bitcoin, ROLLUP), "the copy hides the second commitment").toHaveLength(1);
+  await using rebuilt = await openRollup(false);
+  await rebuild({ bitcoin, network: NETWORK, key: KEY, firstReveal }, rebuilt.node, rebuilt.records);
+  expect(rebuilt.chain.headHash).toEqual(rollup.chain.headHash);
+});
