@@ -64,7 +64,7 @@ export const NODE_OPTIONS: readonly OptionRow[] = [
   FROM_HEIGHT,
   FIRST_REVEAL,
   {
-    flags: "--bitcoin.confirmations <blocks>",
+    flags: "--bitcoin.confirmations <n>",
     env: "BITCOIN_CONFIRMATIONS",
     help: "how many confirmations a commitment needs before its blocks are executed",
     default: 6,
