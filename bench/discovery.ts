@@ -20,7 +20,7 @@ const AWAY_S = 8;
 /** A pod that is not seen within this time will never be: DNS is asked again within its TTL of 5 s. */
 const SEEN_MS = 12_000;
 /** The limit for everything else, which will happen sooner or later. It is long because the machine may be busy. */
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 const NEW_POD = `whitewater-${REPLICAS}`;
 
 const root = fileURLToPath(new URL("..", import.meta.url));
@@ -62,7 +62,7 @@ async function statusOf(address: string): Promise<Status | undefined> {
 async function timeUntil(
   addresses: readonly string[],
   isSo: (status: Status) => boolean,
-  withinMs = PATIENCE_MS,
+  withinMs = TIMEOUT_MS,
 ): Promise<number | undefined> {
   const startedAt = performance.now();
   while (performance.now() - startedAt < withinMs) {
@@ -81,7 +81,7 @@ const isMember =
 /** Like `timeUntil`, for something that must happen. */
 async function awaited(what: string, addresses: readonly string[], isSo: (status: Status) => boolean): Promise<number> {
   const tookMs = await timeUntil(addresses, isSo);
-  if (tookMs === undefined) throw new TypeError(`waited ${PATIENCE_MS / 1000} s in vain for ${what}`);
+  if (tookMs === undefined) throw new TypeError(`waited ${TIMEOUT_MS / 1000} s in vain for ${what}`);
   return tookMs;
 }
 
@@ -188,7 +188,7 @@ async function awayFrom(...fault: string[]): Promise<{ gapMs: number; backMs: nu
   for (;;) {
     const address = (await podAddresses()).get(name);
     if (address && (await statusOf(address))?.raft !== undefined) break;
-    if (performance.now() - deletedAt > PATIENCE_MS) throw new TypeError(`${name} did not come back`);
+    if (performance.now() - deletedAt > TIMEOUT_MS) throw new TypeError(`${name} did not come back`);
     await sleep(50);
   }
   const backMs = performance.now() - deletedAt;

@@ -44,7 +44,7 @@ const impure =
 
 /** The files that exceed the limit today. This list may only become shorter. */
 const tooLong: readonly string[] = [];
-const longestFile = 400;
+const MAX_FILE = 400;
 
 const offenders = (isOffender: (file: SourceFile) => boolean): string[] =>
   sources.filter(isOffender).map(({ path }) => path);
@@ -96,7 +96,7 @@ describe("imports", () => {
 
 describe("sources", () => {
   it("stay below the longest length that a reader can hold", () => {
-    expect(offenders(({ path, text }) => text.split("\n").length > longestFile && !tooLong.includes(path))).toEqual([]);
+    expect(offenders(({ path, text }) => text.split("\n").length > MAX_FILE && !tooLong.includes(path))).toEqual([]);
   });
 
   it("throw typed errors only", () => {

@@ -137,7 +137,7 @@ const LIMITS: BftLimits = {
   evidenceHeights: 100_000,
   retainedBlocks: 100_000,
 };
-const MOST_BLOCK_BYTES = 24 << 20;
+const MAX_BLOCK_BYTES = 24 << 20;
 
 export interface Settings extends BftOptions {
   readonly timing: BftTiming;
@@ -152,10 +152,10 @@ export function resolve(options: BftOptions): Settings {
   const timing = withDefaults("timing", { ...TIMING, prevoteMs, prevoteGrowthMs }, options.timing);
   const limits = withDefaults("limits", LIMITS, options.limits);
   const extensionBytes = options.genesis.validators.length * limits.maxExtensionBytes;
-  if (limits.maxPayloadBytes + 1.5 * extensionBytes > MOST_BLOCK_BYTES)
+  if (limits.maxPayloadBytes + 1.5 * extensionBytes > MAX_BLOCK_BYTES)
     throw new BftError(
       "invalid",
-      `maxPayloadBytes and every validator's maxExtensionBytes must fit into ${MOST_BLOCK_BYTES} bytes: a block travels as one message`,
+      `maxPayloadBytes and every validator's maxExtensionBytes must fit into ${MAX_BLOCK_BYTES} bytes: a block travels as one message`,
     );
   if (!/^[\w.-]{1,64}$/.test(options.genesis.chainId))
     throw new BftError(

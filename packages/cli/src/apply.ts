@@ -86,7 +86,7 @@ async function apply({ kube }: Deployment, { object, resource, namespace }: Item
 
 const lastApplied = "kubectl.kubernetes.io/last-applied-configuration";
 /** All annotations of an object together can have at most 256 KiB. */
-const longestNote = 200_000;
+const MAX_NOTE_LENGTH = 200_000;
 
 /**
  * Adds the annotation from which a later `kubectl apply` learns the previous configuration. Without it, kubectl warns
@@ -94,7 +94,7 @@ const longestNote = 200_000;
  */
 export function withLastApplied(object: Manifest): Manifest {
   const note = JSON.stringify(object);
-  if (note.length > longestNote) return object;
+  if (note.length > MAX_NOTE_LENGTH) return object;
   const { annotations, ...metadata } = object.metadata;
   return { ...object, metadata: { ...metadata, annotations: { ...annotations, [lastApplied]: `${note}\n` } } };
 }

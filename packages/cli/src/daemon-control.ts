@@ -17,7 +17,7 @@ const pollMs = 25;
 /** The time between attempts to start a cluster in a folder that another process is using. */
 const retryMs = 3_000;
 /** How much time a cluster that did not start in time gets to end its pods. */
-const patienceMs = 15_000;
+const TIMEOUT_MS = 15_000;
 
 export interface StartOptions {
   readonly nodes?: number;
@@ -100,7 +100,7 @@ function readiness(child: ChildProcess, home: Home, logStart: number): Promise<"
 async function end(child: ChildProcess, home: Home): Promise<void> {
   const ended = new Promise((resolve) => child.once("exit", resolve));
   child.kill("SIGTERM");
-  await Promise.race([ended, delay(patienceMs)]);
+  await Promise.race([ended, delay(TIMEOUT_MS)]);
   if (child.exitCode !== null || child.signalCode !== null) return;
   child.kill("SIGKILL");
   await ended;

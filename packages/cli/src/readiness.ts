@@ -62,7 +62,7 @@ const hopeless = new Set([
   "CreateContainerConfigError",
   "ErrImageNeverPull",
 ]);
-const patienceRestarts = 3;
+const MAX_RESTARTS = 3;
 
 /** Why waiting for this pod is pointless. Undefined if it may still start. */
 export function podHopeless(pod: Pod): string | undefined {
@@ -72,7 +72,7 @@ export function podHopeless(pod: Pod): string | undefined {
   const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
   for (const { name, state, restartCount } of statuses) {
     const { reason = "", message } = state?.waiting ?? {};
-    const isStuck = hopeless.has(reason) || (reason === "CrashLoopBackOff" && restartCount >= patienceRestarts);
+    const isStuck = hopeless.has(reason) || (reason === "CrashLoopBackOff" && restartCount >= MAX_RESTARTS);
     if (isStuck) return `container ${name} of pod ${pod.metadata?.name}: ${reason}${message ? `: ${message}` : ""}`;
   }
   return undefined;

@@ -25,7 +25,7 @@ export interface KeptSecretOptions {
  * A pod that loses the race to write finds the values when it reads again. If a write fails more often than this,
  * something else is wrong.
  */
-const mostAttempts = 10;
+const MAX_ATTEMPTS = 10;
 
 /**
  * Resolves with the Secret's values for all keys of `make`, which are the same in every pod. Missing values are first
@@ -47,7 +47,7 @@ export async function keptSecret(options: KeptSecretOptions): Promise<Readonly<R
       await kube.replace(resources.secrets, { ...secret, data: { ...secret.data, ...Object.fromEntries(made) } }, call);
       return Object.fromEntries(found);
     } catch (error) {
-      if (!isKubeError(error, "conflict") || attempt === mostAttempts) throw explained(error, name, keys);
+      if (!isKubeError(error, "conflict") || attempt === MAX_ATTEMPTS) throw explained(error, name, keys);
     }
   }
 }

@@ -32,7 +32,7 @@ export interface SharedSecret {
 }
 
 /** How often to look while nothing is known, because the pod waits for it. */
-const FIRST_LOOK_MS = 250;
+const FIRST_POLL_MS = 250;
 
 /**
  * Reads the Secret at once and then at intervals, so that a change takes effect without a restart. Failures are logged,
@@ -64,7 +64,7 @@ export function followSharedSecret(options: SharedSecretOptions): SharedSecret {
   };
   const follow = async (): Promise<void> => {
     while (!signal.aborted) {
-      await delay(state === "unknown" ? FIRST_LOOK_MS : lookMs, undefined, { signal, ref: false }).catch(() => {});
+      await delay(state === "unknown" ? FIRST_POLL_MS : lookMs, undefined, { signal, ref: false }).catch(() => {});
       if (!signal.aborted) await look();
     }
   };

@@ -9,7 +9,7 @@ import { decodeText, parseJson } from "@coracle/kube/text";
 import { codeOf, MezoError, messageOf } from "./errors.ts";
 
 /** The largest files that are read here are the genesis files of large chains, with tens of MB. */
-const LARGEST = 256 * 1024 * 1024;
+const MAX_BYTES = 256 * 1024 * 1024;
 
 /** Creates a file. If it already exists, leaves it unchanged and rejects with MezoError `exists`. */
 export const createFile = (path: string, text: string): Promise<void> => write(path, text, link);
@@ -49,8 +49,8 @@ export async function readText(path: string, hint = ""): Promise<string> {
   try {
     await using file = await open(path);
     const { size } = await file.stat();
-    if (size > LARGEST)
-      throw new MezoError("invalid", `${path} has ${size} bytes; the largest that is read has ${LARGEST}`);
+    if (size > MAX_BYTES)
+      throw new MezoError("invalid", `${path} has ${size} bytes; the largest that is read has ${MAX_BYTES}`);
     return decodeText(await readFile(file));
   } catch (error) {
     if (error instanceof MezoError) throw error;

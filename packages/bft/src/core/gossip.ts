@@ -18,7 +18,7 @@ type MessageOf<Type extends Message["type"]> = Extract<Message, { readonly type:
 export const MAX_FETCHED = 64;
 const MAX_FETCHED_BYTES = 32 << 20;
 /** If an answer has not come after this many ticks, another peer is asked. */
-const PATIENCE_TICKS = 3;
+const TIMEOUT_TICKS = 3;
 
 const HANDLERS: { readonly [Type in Message["type"]]: (step: Step, message: MessageOf<Type>, from: string) => void } = {
   vote: (step, { vote }, from) => onVote(step, vote, from),
@@ -251,7 +251,7 @@ function ask(step: Step, to: string, message: MessageOf<"ask-proposal" | "ask-bl
   const { node } = step;
   const what = JSON.stringify(message);
   const { asked, ticks } = node;
-  const patience = asked?.to === to ? 2 * PATIENCE_TICKS : PATIENCE_TICKS;
+  const patience = asked?.to === to ? 2 * TIMEOUT_TICKS : TIMEOUT_TICKS;
   if (asked?.what === what && ticks - asked.tick < patience) return;
   node.asked = { what, to, tick: ticks };
   send(step, message, to);

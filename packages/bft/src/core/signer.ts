@@ -20,7 +20,7 @@ import { hasTwoThirds, powerOf } from "./validators.ts";
 const WATCHED_HEIGHTS = 2;
 const CALM_TICKS = 3;
 /** The longest time that a peer can hold a validator back by claiming to be ahead without sending a block. */
-const PATIENCE_TICKS = 60;
+const TIMEOUT_TICKS = 60;
 const STEPS = { proposal: 1, prevote: 2, precommit: 3 };
 
 type Place = Pick<SignState, "height" | "round" | "step">;
@@ -138,7 +138,7 @@ export function listen(node: Node): void {
   if (node.standing !== "listening") return;
   const { heard } = node;
   node.heard = undefined;
-  if (heard === "ahead" && node.ticks - node.heightSince < PATIENCE_TICKS) node.watched = 0;
+  if (heard === "ahead" && node.ticks - node.heightSince < TIMEOUT_TICKS) node.watched = 0;
   else if (heard) node.watched++;
   if (node.watched >= CALM_TICKS) node.standing = "sure";
 }

@@ -12,7 +12,7 @@ import { identityOf, nodeIdOf } from "./keys.ts";
 import { PROTOCOL, parsePeer } from "./peers.ts";
 import { type Offer, readAnchor, readOffer } from "./snapshots.ts";
 
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 const PAUSE_MS = 200;
 /** The time limit for receiving a whole snapshot. */
 const TRANSFER_MS = 6 * 3_600_000;
@@ -106,7 +106,7 @@ class Joining {
     const wanted = peers.map(parsePeer);
     const endpoint = this.#endpoint();
     endpoint.setPeers(wanted);
-    const end = performance.now() + (stateSync?.patienceMs ?? PATIENCE_MS);
+    const end = performance.now() + (stateSync?.patienceMs ?? TIMEOUT_MS);
     try {
       while (performance.now() < end) {
         for (const { id } of wanted) {

@@ -6,7 +6,7 @@ import { attribute, h, type Part, Parts, text } from "./dom.ts";
 import type { State } from "./state.ts";
 
 /** If there are more pods, their cards only show names and trouble. */
-const mostLargeCards = 12;
+const MAX_LARGE_CARDS = 12;
 
 type Cards = readonly (readonly [string, CardValue])[];
 
@@ -18,7 +18,7 @@ export function pods(calls: CardCalls): Part<State> {
     element,
     show(state) {
       const all = cardsOf(state);
-      const isDense = all.length > mostLargeCards;
+      const isDense = all.length > MAX_LARGE_CARDS;
       attribute(element, "data-dense", isDense);
       nodes.show([...byNode(all)]);
       crown.show(element.querySelector("[data-leads] h3"));
@@ -55,7 +55,7 @@ function node(name: string, calls: CardCalls): Part<Cards> {
   return {
     element: h("section", { class: "node" }, h("h2", {}, name || "No node yet", count), list),
     show(values) {
-      text(count, values.length > mostLargeCards ? ` ${values.length} pods` : "");
+      text(count, values.length > MAX_LARGE_CARDS ? ` ${values.length} pods` : "");
       cards.show(values);
     },
   };

@@ -8,7 +8,7 @@ const batchMs = 100;
 /** How many lines a new page gets, and how many are sent at once. If there are more, the older ones are left out. */
 const keptLines = 400;
 /** A page that has not read this much is disconnected. It connects again and gets the newest state. */
-const mostBehindBytes = 4 << 20;
+const MAX_BEHIND_BYTES = 4 << 20;
 
 export class Channel {
   readonly #rows = new Rows();
@@ -58,7 +58,7 @@ export class Channel {
     this.#changes = {};
     this.#news = [];
     for (const page of this.#pages)
-      if (page.writableLength > mostBehindBytes) page.destroy();
+      if (page.writableLength > MAX_BEHIND_BYTES) page.destroy();
       else page.write(text);
   }
 }

@@ -13,7 +13,7 @@ import type { GroupRow } from "./protocol.ts";
 import { View } from "./view.ts";
 
 const collectMs = 50;
-const longestSeconds = 86_400;
+const MAX_SECONDS = 86_400;
 
 export class Dashboard {
   readonly #place: Place;
@@ -79,8 +79,8 @@ export class Dashboard {
     const action = actions.find((each) => each.id === id);
     if (!action) throw new CliError(`There is no action ${id}.`);
     if (this.#place.context !== undefined) return this.#deleteAtOnce(id, namespace, pod);
-    if (action.lasts && !(seconds >= 1 && seconds <= longestSeconds))
-      throw new CliError(`A fault lasts from 1 to ${longestSeconds} seconds.`);
+    if (action.lasts && !(seconds >= 1 && seconds <= MAX_SECONDS))
+      throw new CliError(`A fault lasts from 1 to ${MAX_SECONDS} seconds.`);
     const { kind, settings, lasts } = action;
     const end = lasts && { durationMs: Math.round(seconds * 1000) };
     const name = await freeName(this.#kube, kind);

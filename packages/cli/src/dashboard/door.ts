@@ -11,7 +11,7 @@ import { createToken } from "./guard.ts";
 
 const maxConnections = 64;
 /** How much time the process gets to end, and with it a drill. */
-const patienceMs = 15_000;
+const TIMEOUT_MS = 15_000;
 
 export class Door {
   readonly #token = createToken();
@@ -40,7 +40,7 @@ export class Door {
     if (!child) return;
     const ended = new Promise((resolve) => child.once("exit", resolve));
     child.kill("SIGTERM");
-    const timer = setTimeout(() => child.kill("SIGKILL"), patienceMs);
+    const timer = setTimeout(() => child.kill("SIGKILL"), TIMEOUT_MS);
     await ended;
     clearTimeout(timer);
   }

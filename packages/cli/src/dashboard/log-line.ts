@@ -1,7 +1,7 @@
 /** Makes log lines readable. Pure. */
 import type { FeedLine } from "./protocol.ts";
 
-const longest = 1_000;
+const MAX_LENGTH = 1_000;
 /** What other columns show already. */
 const known = new Set(["time", "level", "msg", "message", "pod", "hostname", "pid"]);
 
@@ -9,10 +9,13 @@ const known = new Set(["time", "level", "msg", "message", "pod", "hostname", "pi
 export function readable(line: string): Pick<FeedLine, "text" | "kind"> {
   const fields = fieldsOf(line);
   const message = fields?.msg ?? fields?.message;
-  if (!fields || typeof message !== "string") return { kind: "log", text: line.slice(0, longest) };
+  if (!fields || typeof message !== "string") return { kind: "log", text: line.slice(0, MAX_LENGTH) };
   const others = Object.entries(fields).filter(([name]) => !known.has(name));
   const text = [message, ...others.map(([name, value]) => `${name}=${textOf(value)}`)].join(" ");
-  return { kind: /^(warn|error|fatal)/i.test(String(fields.level)) ? "warning" : "log", text: text.slice(0, longest) };
+  return {
+    kind: /^(warn|error|fatal)/i.test(String(fields.level)) ? "warning" : "log",
+    text: text.slice(0, MAX_LENGTH),
+  };
 }
 
 function fieldsOf(line: string): Readonly<Record<string, unknown>> | undefined {

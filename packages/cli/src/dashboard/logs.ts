@@ -7,9 +7,9 @@ import { readable } from "./log-line.ts";
 import type { FeedLine } from "./protocol.ts";
 
 /** Each pod needs a connection to the API server. If there are more pods, the logs of the others are left out. */
-const mostPods = 20;
+const MAX_PODS = 20;
 const tailLines = 20;
-const longestLine = 64_000;
+const MAX_LINE_LENGTH = 64_000;
 /** A log ends when its container does. It is opened again after this time. */
 const pauseMs = 1_000;
 
@@ -27,7 +27,7 @@ export class Logs {
 
   /** Begins to follow pods that are new, and stops with those that have gone. */
   follow(pods: readonly Pod[]): void {
-    const wanted = new Map(pods.slice(0, mostPods).map((pod) => [pod.metadata?.uid ?? "", pod]));
+    const wanted = new Map(pods.slice(0, MAX_PODS).map((pod) => [pod.metadata?.uid ?? "", pod]));
     for (const uid of [...this.#open.keys()].filter((each) => !wanted.has(each))) {
       this.#close(uid);
       this.#last.delete(uid);
@@ -73,7 +73,7 @@ export class Logs {
     let rest = "";
     for await (const chunk of await this.#kube.logs(name, options)) {
       const lines = (rest + decoder.decode(chunk, { stream: true })).split("\n");
-      rest = (lines.pop() ?? "").slice(0, longestLine);
+      rest = (lines.pop() ?? "").slice(0, MAX_LINE_LENGTH);
       for (const line of lines) {
         const end = line.indexOf(" ");
         if (end > 0) yield { at: line.slice(0, end), text: line.slice(end + 1) };

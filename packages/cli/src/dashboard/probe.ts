@@ -10,7 +10,7 @@ import type { Told } from "./cards.ts";
 /** Asking costs the pods CPU time. So the pauses are much longer than the questions take. */
 const restFactor = 15;
 const shortestMs = 2_000;
-const longestMs = 30_000;
+const MAX_MS = 30_000;
 /** How soon to ask again after pods have changed. */
 const hurryMs = 500;
 
@@ -65,6 +65,6 @@ export class Probe {
     this.#isAsking = false;
     if (this.#isStopped) return;
     if (told) this.#told({ roles: told[0], details: told[1], shards: told[2] });
-    this.#plan(Math.min(longestMs, Math.max(shortestMs, restFactor * (performance.now() - begun))));
+    this.#plan(Math.min(MAX_MS, Math.max(shortestMs, restFactor * (performance.now() - begun))));
   }
 }

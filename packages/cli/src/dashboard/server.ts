@@ -9,7 +9,7 @@ import { strangeName, stranger } from "./guard.ts";
 const maxConnections = 64;
 /** For a request to arrive completely. */
 const requestTimeoutMs = 10_000;
-const largestBody = 4_096;
+const MAX_BODY_BYTES = 4_096;
 
 /** What the server needs of the dashboard. */
 export type Served = Pick<Dashboard, "show" | "act" | "endFault" | "startDrill" | "endDrill" | "stop">;
@@ -95,7 +95,7 @@ async function bodyOf(request: IncomingMessage): Promise<Body> {
   let text = "";
   for await (const chunk of request.setEncoding("utf8")) {
     text += chunk;
-    if (text.length > largestBody) throw new CliError("The request is too long.");
+    if (text.length > MAX_BODY_BYTES) throw new CliError("The request is too long.");
   }
   const body: unknown = JSON.parse(text || "{}");
   return typeof body === "object" && body !== null ? (body as Body) : {};

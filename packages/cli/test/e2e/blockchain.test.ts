@@ -14,7 +14,7 @@ import { typeHints, typeHintsByContext } from "./hints.ts";
 import { forgetfulDns, type Installation, install, type Outcome } from "./installation.ts";
 
 /** Only an upper limit, since the machine may be busy. */
-const PATIENCE_MS = 300_000;
+const TIMEOUT_MS = 300_000;
 
 let coracle: Installation;
 let env: Readonly<Record<string, string>>;
@@ -24,8 +24,8 @@ beforeAll(async () => {
   const HOME = join(coracle.home, "empty");
   await mkdir(HOME);
   env = { HOME };
-  up = await coracle.sh(`coracle up ${await manifestsOfThisMachine()}`, { env, timeoutMs: PATIENCE_MS });
-}, PATIENCE_MS + 30_000);
+  up = await coracle.sh(`coracle up ${await manifestsOfThisMachine()}`, { env, timeoutMs: TIMEOUT_MS });
+}, TIMEOUT_MS + 30_000);
 afterAll(() => coracle?.remove());
 
 /**
@@ -53,7 +53,7 @@ async function manifestsOfThisMachine(): Promise<string> {
 }
 
 const status = async (): Promise<Summary> =>
-  JSON.parse(await coracle.ok("coracle status blockchain --json", { env, timeoutMs: PATIENCE_MS }));
+  JSON.parse(await coracle.ok("coracle status blockchain --json", { env, timeoutMs: TIMEOUT_MS }));
 
 describe("coracle up blockchain", () => {
   it("comes up without Redis, and says what is then different", async () => {
@@ -112,10 +112,10 @@ describe("coracle logs blockchain", () => {
 
 describe("coracle drill blockchain", () => {
   it("sets a miner's clock wrong; nodes agree afterwards, and nothing is lost", {
-    timeout: PATIENCE_MS,
+    timeout: TIMEOUT_MS,
   }, async () => {
     const line = `coracle drill blockchain --fault clock-forward --seed 11 --hold 4 --json --out ${coracle.home}/reports`;
-    const report: ScenarioReport = JSON.parse(await coracle.ok(line, { env, timeoutMs: PATIENCE_MS }));
+    const report: ScenarioReport = JSON.parse(await coracle.ok(line, { env, timeoutMs: TIMEOUT_MS }));
     expect(report.broken).toEqual([]);
     expect(report.results).toMatchObject([{ scenario: "clock-forward", facts: { nodes: 4 } }]);
     expect(report.results[0]?.skipped).toBeUndefined();
@@ -131,7 +131,7 @@ describe.runIf(program("kubectl"))("what is shown to the user", () => {
       expect(await typeHintsByContext(coracle, "blockchain")).toMatch(/^height +\d+[\s\S]*Forwarding from/m);
       await poll(status, ({ pods }) => pods.every(({ role, ready }) => role === "redis" || ready), 60_000);
     },
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
 });
 
@@ -139,10 +139,10 @@ describe("coracle down blockchain", () => {
   it(
     "deletes the system and keeps its volumes",
     async () => {
-      await coracle.ok("coracle down blockchain", { env, timeoutMs: PATIENCE_MS });
+      await coracle.ok("coracle down blockchain", { env, timeoutMs: TIMEOUT_MS });
       const volumes = await readdir(join(coracle.home, "cluster", "volumes"));
       expect(volumes.filter((name) => /(miner|webserver)-wallets-(miner|webserver)-\d/.test(name))).toHaveLength(4);
     },
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
 });

@@ -11,7 +11,7 @@ import { quicken } from "./mezo-testnet.ts";
 
 const cast = program("cast");
 const required = program("kubectl") && cast;
-const PATIENCE_MS = 600_000;
+const TIMEOUT_MS = 600_000;
 
 let coracle: Installation;
 let checkout = "";
@@ -27,8 +27,8 @@ beforeAll(async () => {
   // Run the guide's first command now. It keeps existing files, so the settings below remain.
   await type("systems/mezo/scripts/public-testnet.sh");
   await quicken(join(mezo, ".public-testnet"), 500);
-  await coracle.ok("coracle cluster start", { timeoutMs: PATIENCE_MS });
-}, PATIENCE_MS);
+  await coracle.ok("coracle cluster start", { timeoutMs: TIMEOUT_MS });
+}, TIMEOUT_MS);
 afterAll(() => coracle?.remove());
 
 /** The guide's shell commands, from the first to the last. */
@@ -40,7 +40,7 @@ async function commandsOf(guide: string): Promise<string> {
 const type = (lines: string) =>
   coracle.ok(`set -e\n${lines}`, {
     cwd: checkout,
-    timeoutMs: PATIENCE_MS,
+    timeoutMs: TIMEOUT_MS,
     env: { testnet: "systems/mezo/.public-testnet" },
   });
 
@@ -55,7 +55,7 @@ describe.runIf(required)("the guides of mezo", () => {
       expect(output).toContain('"network":"mezo_31611-1"');
       expect(output.match(/Done in transaction 0x/g)).toHaveLength(3);
     },
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
 
   it(
@@ -72,7 +72,7 @@ describe.runIf(required)("the guides of mezo", () => {
       // Two payments; approve and bridgeTBTC; approve and bridgeOut.
       expect(output.match(/^status +1 \(success\)$/gm)).toHaveLength(6);
     },
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
 
   it(
@@ -90,6 +90,6 @@ describe.runIf(required)("the guides of mezo", () => {
       node pay.mjs`);
       expect(output).toMatch(/^success in block \d+$/m);
     },
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
 });

@@ -17,7 +17,7 @@ import { quicken } from "./mezo-testnet.ts";
 
 const kubectl = program("kubectl");
 const libraryLoader = libraries("viem", "ethers", "web3", "ws");
-const PATIENCE_MS = 300_000;
+const TIMEOUT_MS = 300_000;
 const SOON = { timeout: 60_000, interval: 200 };
 const PAYEE = `0x${"09".repeat(20)}`;
 const ETHER = 10n ** 18n;
@@ -31,10 +31,10 @@ beforeAll(async () => {
   await makeObjects(join(coracle.home, "mezo"));
   const testnet = join(coracle.home, "mezo", "testnet");
   await quicken(testnet, 500);
-  summary = JSON.parse(await coracle.ok("coracle up mezo --json", { timeoutMs: PATIENCE_MS }));
+  summary = JSON.parse(await coracle.ok("coracle up mezo --json", { timeoutMs: TIMEOUT_MS }));
   const words = await readFile(join(testnet, "mezo-faucet", "mnemonic.txt"), "utf8");
   payer = await accountFromMnemonic(words.trim());
-}, PATIENCE_MS);
+}, TIMEOUT_MS);
 afterAll(() => coracle?.remove());
 
 async function ask(method, ...params) {
@@ -88,53 +88,53 @@ describe.runIf(kubectl)("coracle up mezo", () => {
       expect(await typeHints(coracle, "mezo")).toMatch(/Lock 1: 1 tBTC for 0x1000/);
       await pay(1n);
       await coracle.ok("kubectl wait --for=condition=ready pod/mezo-node-0-0 --timeout=240s", {
-        timeoutMs: PATIENCE_MS,
+        timeoutMs: TIMEOUT_MS,
       });
     },
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
 
   it.runIf(libraryLoader)(
     "gives subscribers another validator when theirs is lost, and keeps it when another one is",
     () => loseValidatorsOfSubscribers(coracle, libraryLoader!),
-    2 * PATIENCE_MS,
+    2 * TIMEOUT_MS,
   );
 
   it(
     "goes on under a drill, and takes one validator back out of a backup",
     async () => {
       const drill = `coracle drill mezo --fault pause --hold 12 --clients 2 --seed 1 --out ${coracle.home}/drills --json`;
-      const { results, broken } = JSON.parse(await coracle.ok(drill, { timeoutMs: PATIENCE_MS }));
+      const { results, broken } = JSON.parse(await coracle.ok(drill, { timeoutMs: TIMEOUT_MS }));
       expect(broken).toEqual([]);
       expect(results.map(({ scenario }) => scenario)).toEqual(["pause", "in the end"]);
       expect(results[1].facts.audit).toMatch(/^clean, of [1-9]\d* deposits and [1-9]\d* withdrawals$/);
-      await coracle.ok(`coracle backup mezo --out ${coracle.home}/copies`, { timeoutMs: PATIENCE_MS });
+      await coracle.ok(`coracle backup mezo --out ${coracle.home}/copies`, { timeoutMs: TIMEOUT_MS });
       const restore = `coracle restore mezo --from ${coracle.home}/copies/* --only mezo-node-2-0 --yes`;
-      expect(await coracle.ok(restore, { timeoutMs: PATIENCE_MS })).toMatch(/^mezo-node-2: block \d+/m);
+      expect(await coracle.ok(restore, { timeoutMs: TIMEOUT_MS })).toMatch(/^mezo-node-2: block \d+/m);
       await pay(await nextNonce());
     },
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
 
   it("keeps keys and chain when it goes down, unless its data is to go too", async () => {
-    await coracle.ok("coracle down mezo", { timeoutMs: PATIENCE_MS });
+    await coracle.ok("coracle down mezo", { timeoutMs: TIMEOUT_MS });
     expect(await coracle.ok("kubectl get secret -o name")).toContain("mezo-node-0-keystore");
-    await coracle.ok("coracle up mezo", { timeoutMs: PATIENCE_MS });
+    await coracle.ok("coracle up mezo", { timeoutMs: TIMEOUT_MS });
     await expect.poll(() => ask("eth_getBalance", PAYEE, "latest"), SOON).toBe(`0x${(3n * ETHER).toString(16)}`);
-    await coracle.ok("coracle down mezo --delete-data", { timeoutMs: PATIENCE_MS });
+    await coracle.ok("coracle down mezo --delete-data", { timeoutMs: TIMEOUT_MS });
     expect(await coracle.ok("kubectl get secret,pvc -o name")).not.toMatch(/keystore|mezo-node-data/);
   });
 
   it(
     "brings all validators back from a backup after everything was lost, as a new revision",
     async () => {
-      await coracle.ok("coracle up mezo", { timeoutMs: PATIENCE_MS });
+      await coracle.ok("coracle up mezo", { timeoutMs: TIMEOUT_MS });
       const restored = await coracle.ok(`coracle restore mezo --from ${coracle.home}/copies/* --yes`, {
-        timeoutMs: PATIENCE_MS,
+        timeoutMs: TIMEOUT_MS,
       });
       expect(restored).toMatch(/The chain goes on after it as mezo_31611-2\./);
       for (const number of [0, 1, 2, 3, 4])
-        await coracle.ok(`kubectl rollout status statefulset/mezo-node-${number}`, { timeoutMs: PATIENCE_MS });
+        await coracle.ok(`kubectl rollout status statefulset/mezo-node-${number}`, { timeoutMs: TIMEOUT_MS });
       await expect.poll(() => ask("eth_getBalance", PAYEE, "latest"), SOON).toBe(`0x${(2n * ETHER).toString(16)}`);
       await pay(await nextNonce());
       // Each signs for the new revision alone. What it signed for the old one is not in its sign state any more.
@@ -144,6 +144,6 @@ describe.runIf(kubectl)("coracle up mezo", () => {
         expect(Buffer.from(signbytes, "hex").toString()).toMatch(/^mezo_31611-2\n/);
       }
     },
-    2 * PATIENCE_MS,
+    2 * TIMEOUT_MS,
   );
 });

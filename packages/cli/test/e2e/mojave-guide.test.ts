@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { forgetfulDns, type Installation, install } from "./installation.ts";
 
 const required = program("kubectl") && program("openssl");
-const PATIENCE_MS = 300_000;
+const TIMEOUT_MS = 300_000;
 const SOON = { timeout: 90_000, interval: 500 };
 const WALLET = "0x1000000000000000000000000000000000000001";
 const COIN = 10n ** 18n;
@@ -16,8 +16,8 @@ const LEADER = "leader=$(kubectl get lease sequencer-leader -n 1sixtech -o jsonp
 let coracle: Installation;
 beforeAll(async () => {
   coracle = await install(forgetfulDns);
-  await coracle.ok("coracle cluster start", { timeoutMs: PATIENCE_MS });
-}, PATIENCE_MS);
+  await coracle.ok("coracle cluster start", { timeoutMs: TIMEOUT_MS });
+}, TIMEOUT_MS);
 afterAll(() => coracle?.remove());
 
 describe.runIf(required)("the guide of mojave", () => {
@@ -26,7 +26,7 @@ describe.runIf(required)("the guide of mojave", () => {
     async () => {
       const text = await readFile(join(root, "docs", "guides", "operating-mojave.md"), "utf8");
       const commands = [...text.matchAll(/^```sh\n([\s\S]*?)^```/gm)].map(([, block]) => block).join("\n");
-      const output = await coracle.ok(`set -e\n${commands}`, { timeoutMs: PATIENCE_MS });
+      const output = await coracle.ok(`set -e\n${commands}`, { timeoutMs: TIMEOUT_MS });
       expect(output).toMatch(/statefulset.apps\/mojave-node created/);
       expect(output).toMatch(/mojave: 5\/5 pods ready/);
       expect(output).toMatch(/^in sync +mojave-sequencer-deployment-\d, mojave-sequencer-deployment-\d$/m);
@@ -36,7 +36,7 @@ describe.runIf(required)("the guide of mojave", () => {
       );
       expect(output).toMatch(/^paused after block \d+\ngoes on after block \d+$/m);
     },
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
 
   it(
@@ -45,11 +45,11 @@ describe.runIf(required)("the guide of mojave", () => {
       const saved: { readonly height: number } = JSON.parse(await coracle.ok("coracle backup mojave --json"));
       await coracle.ok(`${LEADER}\nkubectl exec -n 1sixtech $leader -- mojave-sequencer pay ${WALLET} 10`);
       await expect.poll(balance, SOON).toBe(20n * COIN);
-      const restored = await coracle.ok("coracle restore mojave --yes", { timeoutMs: PATIENCE_MS });
+      const restored = await coracle.ok("coracle restore mojave --yes", { timeoutMs: TIMEOUT_MS });
       expect(restored).toContain(`The rollup goes on after block ${saved.height}.`);
       await expect.poll(balance, SOON).toBe(10n * COIN);
     },
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
 });
 

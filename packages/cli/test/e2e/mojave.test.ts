@@ -7,7 +7,7 @@ import { typeHints } from "./hints.ts";
 import { forgetfulDns, type Installation, install } from "./installation.ts";
 
 const kubectl = program("kubectl");
-const PATIENCE_MS = 300_000;
+const TIMEOUT_MS = 300_000;
 const SOON = { timeout: 60_000, interval: 200 };
 const WALLET = "0x1000000000000000000000000000000000000001";
 const TEN_COINS = `0x${(10n ** 19n).toString(16)}`;
@@ -16,8 +16,8 @@ let coracle: Installation;
 let summary: Summary;
 beforeAll(async () => {
   coracle = await install(forgetfulDns);
-  summary = JSON.parse(await coracle.ok("coracle up mojave --json", { timeoutMs: PATIENCE_MS }));
-}, PATIENCE_MS);
+  summary = JSON.parse(await coracle.ok("coracle up mojave --json", { timeoutMs: TIMEOUT_MS }));
+}, TIMEOUT_MS);
 afterAll(() => coracle?.remove());
 
 /** Sends a request through the nodes' Service. */

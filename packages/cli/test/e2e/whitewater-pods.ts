@@ -13,7 +13,7 @@ export interface ShownMember {
   readonly role: "leader" | "follower" | "learner";
 }
 
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 const namesOf = (ordinals: readonly number[]): string => ordinals.map((n) => `whitewater-${n}`).join();
 
 export class WhitewaterPods {
@@ -47,7 +47,7 @@ export class WhitewaterPods {
       (status?.conditions ?? []).some(({ type, status: is }) => type === "Ready" && is === "True");
     const ask = async () =>
       (await this.list()).map((pod) => `${pod.metadata?.name}${isReady(pod) ? "" : " (not ready)"}`);
-    return poll(ask, (shown) => shown.join() === namesOf(ordinals), PATIENCE_MS);
+    return poll(ask, (shown) => shown.join() === namesOf(ordinals), TIMEOUT_MS);
   }
 
   /** The members according to the first pod. Empty if it does not answer. */
@@ -64,7 +64,7 @@ export class WhitewaterPods {
         .map(({ name }) => name)
         .sort()
         .join() === namesOf(ordinals);
-    return poll(() => this.members(), isSo, PATIENCE_MS);
+    return poll(() => this.members(), isSo, TIMEOUT_MS);
   }
 
   async put(key: string, value: string, ordinal = 0): Promise<void> {

@@ -15,29 +15,29 @@ import { WhitewaterPods } from "./whitewater-pods.ts";
 const kubectl = program("kubectl");
 const SRV = "_raft._tcp.whitewater-headless.default.svc.cluster.local";
 /** Only an upper limit, since the machine may be busy. */
-const PATIENCE_MS = 300_000;
+const TIMEOUT_MS = 300_000;
 
 let coracle: Installation;
 let pods: WhitewaterPods;
 beforeAll(async () => {
   coracle = await install();
-  await coracle.ok("coracle cluster start", { timeoutMs: PATIENCE_MS });
+  await coracle.ok("coracle cluster start", { timeoutMs: TIMEOUT_MS });
   pods = await WhitewaterPods.of(coracle);
-}, PATIENCE_MS);
+}, TIMEOUT_MS);
 afterAll(async () => {
   pods?.close();
   await coracle?.remove();
 });
 
 const up = async (variant: string): Promise<Summary> =>
-  JSON.parse(await coracle.ok(`coracle up whitewater --variant ${variant} --json`, { timeoutMs: PATIENCE_MS }));
+  JSON.parse(await coracle.ok(`coracle up whitewater --variant ${variant} --json`, { timeoutMs: TIMEOUT_MS }));
 const leader = async () => (await pods.members()).find(({ role }) => role === "leader")?.name;
 const scale = (replicas: number) => coracle.ok(`kubectl scale statefulset whitewater --replicas=${replicas}`);
 
 /** Injects each fault once, under load. */
 async function drill(faults: readonly string[], clients: number): Promise<DrillReport> {
   const line = `coracle drill whitewater --fault ${faults.join()} --seed 5 --clients ${clients} --hold 1 --json --out ${coracle.home}/reports`;
-  const report: DrillReport = JSON.parse(await coracle.ok(line, { timeoutMs: PATIENCE_MS }));
+  const report: DrillReport = JSON.parse(await coracle.ok(line, { timeoutMs: TIMEOUT_MS }));
   expect(report.broken).toEqual([]);
   expect(report.skipped).toEqual([]);
   expect(report.faults.map(({ fault }) => fault).sort()).toEqual([...faults].sort());
@@ -82,7 +82,7 @@ describe.runIf(kubectl)("discovery by DNS", () => {
       expect(await typeHintsByContext(coracle, "whitewater")).toMatch(/leader/);
       await pods.voting(0, 1, 2, 3, 4);
     },
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
 
   it("finds everything again after all pods were deleted at once, at new addresses that DNS tells half a minute late", async () => {
@@ -201,7 +201,7 @@ describe.runIf(kubectl)("discovery by an init container", () => {
     await pods.put("kept", "here");
     await coracle.ok("kubectl rollout restart statefulset whitewater");
     const wait = "kubectl rollout status statefulset whitewater --timeout=280s";
-    await coracle.ok(wait, { timeoutMs: PATIENCE_MS });
+    await coracle.ok(wait, { timeoutMs: TIMEOUT_MS });
     expect(await pods.get("kept", 4)).toBe("here");
   }, 600_000);
 });

@@ -6,14 +6,14 @@ import { EMPTY } from "./bytes.ts";
 export function fromInteger(value: bigint | number): Bytes {
   if (value < 0) throw new EvmError("malformed", `${value} is negative; only integers from 0 have an encoding`);
   if (value <= Number.MAX_SAFE_INTEGER) return fromSmallInteger(Number(value));
-  if (value <= LONGEST_WORD) return fromWord(value as bigint);
+  if (value <= MAX_WORD) return fromWord(value as bigint);
   const digits = value.toString(16);
   const bytes = new Uint8Array((digits.length + 1) >> 1);
   Buffer.from(bytes.buffer).write(digits.length % 2 ? `0${digits}` : digits, "hex");
   return bytes;
 }
 
-const LONGEST_WORD = (1n << 256n) - 1n;
+const MAX_WORD = (1n << 256n) - 1n;
 /** Converts 256-bit values by limbs, because converting them by way of hex digits takes several times as long. */
 const word = new Uint8Array(32);
 const limbs = new DataView(word.buffer);

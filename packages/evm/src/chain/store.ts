@@ -41,7 +41,7 @@ export interface ChangedState {
 const ABORTABLE = 1;
 const NO_SYNC_FLUSH = 0x10000;
 
-const mostKnown = 1_024;
+const MAX_KNOWN = 1_024;
 
 type Table = Database<Buffer, Bytes>;
 interface View {
@@ -142,7 +142,7 @@ export class ChainStore {
   #remember(name: string, read: () => Hash | undefined): Hash | undefined {
     const known = this.#known.get(name);
     if (known || this.#known.has(name)) return known;
-    if (this.#known.size >= mostKnown) this.#known.clear();
+    if (this.#known.size >= MAX_KNOWN) this.#known.clear();
     const found = read();
     this.#known.set(name, found);
     return found;

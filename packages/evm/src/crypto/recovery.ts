@@ -9,14 +9,14 @@ import { recoverAddress } from "./signature.ts";
  * begun.
  */
 const leastForThreads = 16;
-const mostThreads = 3;
+const MAX_THREADS = 3;
 
 const threadUrl = new URL(new URL("./recovery-worker.js", import.meta.url).href.replace("/src/", "/dist/"));
 let threads: readonly Worker[] | undefined;
 
 /** Starts threads that wait for work. They do not keep the process alive. */
 function startThreads(): readonly Worker[] {
-  const count = Math.min(availableParallelism() - 1, mostThreads);
+  const count = Math.min(availableParallelism() - 1, MAX_THREADS);
   return Array.from({ length: count }, () => {
     const worker = new Worker(threadUrl);
     // If a thread fails, recovery only gets slower.

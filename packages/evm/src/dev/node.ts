@@ -39,7 +39,7 @@ interface Snapshot {
 }
 
 /** The gas limit of a transaction since Osaka (EIP-7825). */
-const MOST_GAS = 1n << 24n;
+const MAX_GAS = 1n << 24n;
 
 /** How many blocks one call may mine. */
 const maxBlocks = 100_000n;
@@ -215,7 +215,7 @@ export class DevelopmentNode {
     const isPriced = given.gasPrice !== undefined || given.maxFeePerGas !== undefined;
     const filled = {
       nonce: given.nonce ?? this.#node.pool.nextNonce(from),
-      gasLimit: given.gas ?? (ofBlock < MOST_GAS ? ofBlock : MOST_GAS),
+      gasLimit: given.gas ?? (ofBlock < MAX_GAS ? ofBlock : MAX_GAS),
       chainId: this.#chain.forks.chainId,
       baseFee,
     };

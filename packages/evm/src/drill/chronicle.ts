@@ -20,7 +20,7 @@ interface RpcBlock {
 
 const AT_ONCE = 10;
 /** How long to wait for an answer, because the machine may be busy. */
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 const AGAIN_MS = 200;
 
 export class Chronicle {
@@ -106,7 +106,7 @@ export class Chronicle {
 
 /** Asks until the peer answers, because a missing answer does not mean that the peer has another block. */
 async function hashAt({ ask }: ChainPeer, height: number): Promise<string | undefined> {
-  const end = performance.now() + PATIENCE_MS;
+  const end = performance.now() + TIMEOUT_MS;
   for (;;) {
     const block = await ask<{ readonly hash: string }>("eth_getBlockByNumber", quantity(height), false);
     if (block || performance.now() > end) return block?.hash;

@@ -23,11 +23,11 @@ const GAS = 21_000n;
 const GIGA = 10n ** 9n;
 const PAYERS = 4;
 /** How many payments of one payer may wait for a block. */
-const MOST_WAITING = 10;
+const MAX_WAITING = 10;
 /** After this time a payment is sent again, because the node that got it may be gone. */
 const AGAIN_MS = 5000;
 /** How long an accepted payment may wait while blocks are made. */
-const PATIENCE_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 
 interface Payment {
   readonly hash: string;
@@ -76,7 +76,7 @@ export class Payments {
   }
 
   /**
-   * Sends payments again that may be lost. If `isOn`, also sends new ones until each payer has `MOST_WAITING` waiting.
+   * Sends payments again that may be lost. If `isOn`, also sends new ones until each payer has `MAX_WAITING` waiting.
    */
   async send(peers: readonly ChainPeer[], isOn: boolean): Promise<void> {
     if (peers.length === 0) return;
@@ -102,8 +102,8 @@ export class Payments {
   }
 
   #next({ secret, payments }: Payer): readonly Payment[] {
-    const waiting = payments.slice(-MOST_WAITING).filter(({ block }) => !block).length;
-    return Array.from({ length: MOST_WAITING - waiting }, () => {
+    const waiting = payments.slice(-MAX_WAITING).filter(({ block }) => !block).length;
+    return Array.from({ length: MAX_WAITING - waiting }, () => {
       const { encoded, hash } = this.#sign(secret, payments.length, this.#payee, 1n);
       const payment = { hash: toHex(hash), raw: toHex(encoded), sentAt: 0 };
       payments.push(payment);
@@ -138,7 +138,7 @@ export class Payments {
 
   /** Payments that were accepted long ago but are in no block. Later payments of the same payer wait for them. */
   get overdue(): readonly string[] {
-    const before = performance.now() - PATIENCE_MS;
+    const before = performance.now() - TIMEOUT_MS;
     return [...this.#waiting.values()]
       .filter(({ takenAt }) => takenAt !== undefined && takenAt < before)
       .map(({ hash }) => hash);

@@ -47,7 +47,7 @@ export type FromThread =
 
 /** If a thread served for this long before it died, it is replaced without a delay. */
 const steadyMs = 10_000;
-const longestDelayMs = 30_000;
+const MAX_DELAY_MS = 30_000;
 /** A thread that has not stopped after this time is in the middle of a call, and is terminated. */
 const stopMs = 2_000;
 const signsMissed = 12;
@@ -74,7 +74,7 @@ export async function serveRpc({
       if (isStopping) return;
       onExit?.(error);
       deaths = servedMs > steadyMs ? 0 : deaths + 1;
-      const restartDelayMs = deaths < 2 ? 0 : Math.min(250 * 2 ** deaths, longestDelayMs);
+      const restartDelayMs = deaths < 2 ? 0 : Math.min(250 * 2 ** deaths, MAX_DELAY_MS);
       const places = { http: http && { ...options.http, ...http }, ws: ws && { ...options.ws, ...ws } };
       thread = new RpcThread(backend, { ...options, ...places }, watch, restartDelayMs);
       // The same failure is reported when the thread ends.

@@ -3,7 +3,7 @@ import { failed } from "./errors.ts";
 /** How long slow methods may run in one turn of the event loop before the next one has to wait. */
 const turnMs = 10;
 /** Beyond this number, methods run at once, so that callers must wait until their requests are read. */
-const mostWaiting = 1_000;
+const MAX_WAITING = 1_000;
 
 /**
  * Runs methods that may be slow. If some have already taken a while in this turn of the event loop, the others follow
@@ -27,7 +27,7 @@ export class Turns {
       setImmediate(() => this.#goOn());
     }
     const isFree = this.#waiting.length === 0 && this.#now() <= this.#end;
-    if (isFree || this.#waiting.length >= mostWaiting) return run();
+    if (isFree || this.#waiting.length >= MAX_WAITING) return run();
     return new Promise((resolve, reject) => {
       this.#waiting.push(() => {
         const isNeeded = !isGone();

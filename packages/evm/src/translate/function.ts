@@ -32,11 +32,11 @@ const departing = new Set([0xf0, 0xf1, 0xf2, 0xf4, 0xf5, 0xfa]);
 const finishing = new Set([0x00, 0xf3, 0xfd, 0xff]);
 
 const stackBytes = 1024 * 32;
-const mostNeeded = 512;
+const MAX_NEEDED = 512;
 /**
  * The maximum size of a function. Each exit saves the whole stack, so a function with many exits is not worth its size.
  */
-const mostBytes = 24_000;
+const MAX_BYTES = 24_000;
 
 export class FunctionWriter {
   readonly #contract: Contract;
@@ -117,8 +117,8 @@ export class FunctionWriter {
     const stack = this.#stack;
     const isFull =
       stack.top + 2 > mostGrowth ||
-      stack.needed > mostNeeded ||
-      this.#emit.writer.length > mostBytes ||
+      stack.needed > MAX_NEEDED ||
+      this.#emit.writer.length > MAX_BYTES ||
       this.size >= this.#options.mostInstructions;
     if (!rule) return this.#leaveFor(at);
     if (isFull && this.size > 0) return this.#leaveFor(at, true);

@@ -27,7 +27,7 @@ const sliceMs = 1;
  * only a limited number of times.
  */
 const patience = 2n;
-const mostTimes = 6;
+const MAX_TIMES = 6;
 const never = (1n << 63n) - 1n;
 
 interface Translated {
@@ -82,11 +82,11 @@ export class Translator {
       return never;
     }
     const times = known?.times ?? 0;
-    if (times < mostTimes) {
+    if (times < MAX_TIMES) {
       this.#waiting.push(job);
       if (!this.#isWorking) void this.#work();
     }
-    return times + 1 < mostTimes ? this.#afterGas * patience ** BigInt(times + 1) : never;
+    return times + 1 < MAX_TIMES ? this.#afterGas * patience ** BigInt(times + 1) : never;
   }
 
   /** Copies everything that the translation needs, because the machine continues to run in the meantime. */

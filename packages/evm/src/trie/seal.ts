@@ -27,12 +27,15 @@ export const firstReference = places.referencesAt.value;
 export const referenceBytes = 65;
 
 /** The longest values are those of accounts, with about 110 bytes. */
-const mostValueBytes = 128;
+const MAX_VALUE_BYTES = 128;
 
 /** Writes a leaf's reference to `to`. Throws `malformed` if the value is longer than any account or slot. */
 export function sealLeaf(to: number, key: string, depth: number, value: Bytes): Stored {
-  if (value.length > mostValueBytes)
-    throw new EvmError("malformed", `A state has no values of ${value.length} bytes, only of up to ${mostValueBytes}.`);
+  if (value.length > MAX_VALUE_BYTES)
+    throw new EvmError(
+      "malformed",
+      `A state has no values of ${value.length} bytes, only of up to ${MAX_VALUE_BYTES}.`,
+    );
   bytes.write(key, keyAt, "hex");
   bytes.set(value, valueAt);
   leaf(to, depth, value.length);

@@ -15,9 +15,9 @@ import { beginAtCheckpoint, rebuildState } from "./rebuild.ts";
 import type { WitnessAnswer, WorkerOptions } from "./thread.ts";
 import { encodeWitness } from "./witness.ts";
 
-const MOST_BYTES = 256 * 1024 * 1024;
+const MAX_BYTES = 256 * 1024 * 1024;
 
-const { dir, config, maxBytes = MOST_BYTES, rebuild, stop, ...range } = workerData as WorkerOptions;
+const { dir, config, maxBytes = MAX_BYTES, rebuild, stop, ...range } = workerData as WorkerOptions;
 
 async function answer(): Promise<WitnessAnswer> {
   const forks = ForkSchedule.from(config);

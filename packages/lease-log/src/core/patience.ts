@@ -9,7 +9,7 @@ import type { Node } from "./node.ts";
 /** In heartbeats: a member that hears the primary has heard it within this time, ... */
 export const HEARD = 3;
 /** ... and patience never exceeds this. */
-const LONGEST = 50;
+const MAX_HEARTBEATS = 50;
 /** In heartbeats: if a replaced primary speaks again within this time, replacing it was a mistake. */
 const STALL = 16;
 /** Patience is the longest recent silence times this. */
@@ -47,5 +47,5 @@ export function patienceMs({ config, silence }: Listener, now: number): number {
   const { heartbeatMs } = config.timing;
   const isForgotten = now - silence.at > REMEMBERED_MS;
   const expectedMs = isForgotten ? 0 : silence.ms * MARGIN;
-  return Math.max(HEARD * heartbeatMs, Math.min(expectedMs, LONGEST * heartbeatMs));
+  return Math.max(HEARD * heartbeatMs, Math.min(expectedMs, MAX_HEARTBEATS * heartbeatMs));
 }

@@ -12,10 +12,10 @@ type Timing = Pick<CoreConfig["timing"], "heartbeatMs">;
  * While nothing is under way, heartbeats may come half as often, but not less often than this. A replica's data counts
  * as up to two heartbeats old, and users may allow replicas to answer reads only while it is fresh.
  */
-const LONGEST_CALM_MS = 200;
+const MAX_CALM_MS = 200;
 /** Interval of heartbeats while nothing is under way. */
 export const calmMs = ({ heartbeatMs }: Timing): number =>
-  2 * heartbeatMs > LONGEST_CALM_MS ? heartbeatMs : 2 * heartbeatMs;
+  2 * heartbeatMs > MAX_CALM_MS ? heartbeatMs : 2 * heartbeatMs;
 /** Whoever was heard within this time has missed no heartbeat. */
 export const punctualMs = (timing: Timing): number => calmMs(timing) + timing.heartbeatMs / 2;
 /** In heartbeats: the interval of a replica's ticks. Longer gaps would look as if the process got no CPU time (`HEARD`). */

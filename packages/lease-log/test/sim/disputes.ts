@@ -8,7 +8,7 @@ import type { ApiFaults, Random } from "@coracle/sim";
 import { type FaultSource, GOOD_API, GOOD_NETWORK, type Group } from "./faults.ts";
 
 const LATE_ANSWERS: ApiFaults = { lostRequest: 0, lostAnswer: 0.2, minDelayMs: 5, maxDelayMs: 700 };
-const LOOK_MS = 10;
+const POLL_MS = 10;
 
 export class Disputes implements FaultSource {
   readonly log: string[] = [];
@@ -99,7 +99,7 @@ export class Disputes implements FaultSource {
     if (lease.current.value?.holder !== id) return;
     lease.faults = { ...LATE_ANSWERS, maxDelayMs: 50 };
     this.#group.node(id)?.letGo();
-    this.#later(LOOK_MS, LOOK_MS, () => this.#letGo(id));
+    this.#later(POLL_MS, POLL_MS, () => this.#letGo(id));
   }
 
   #calm(): void {
@@ -120,7 +120,7 @@ export class Disputes implements FaultSource {
 
   #when(isSo: () => boolean, task: () => void): void {
     if (isSo()) task();
-    else this.#later(LOOK_MS, LOOK_MS, () => this.#when(isSo, task));
+    else this.#later(POLL_MS, POLL_MS, () => this.#when(isSo, task));
   }
 
   #note(what: string): void {

@@ -5,9 +5,9 @@
 import type { Random } from "@coracle/sim";
 import { type FaultSource, GOOD_API, GOOD_NETWORK, type Group, ORDINARY_API, ORDINARY_NETWORK } from "./faults.ts";
 
-const LOOK_MS = 20;
+const POLL_MS = 20;
 /** A primary that still leads after this time has survived its loss, and is lost once more. */
-const PATIENCE_MS = 2000;
+const TIMEOUT_MS = 2000;
 
 export class Failovers implements FaultSource {
   readonly log: string[] = [];
@@ -133,11 +133,11 @@ export class Failovers implements FaultSource {
    * survived its loss.
    */
   #whenLed(former: number, waitedMs: number, task: (primary: string) => void): void {
-    const epoch = waitedMs > PATIENCE_MS ? 0 : former;
+    const epoch = waitedMs > TIMEOUT_MS ? 0 : former;
     const primary = this.#group.ids.find((id) => this.#group.node(id)?.core.hasOpened && this.#epochOf(id) > epoch);
-    if (primary !== undefined && (this.#isPromised || waitedMs > PATIENCE_MS || this.#random.chance(0.02)))
+    if (primary !== undefined && (this.#isPromised || waitedMs > TIMEOUT_MS || this.#random.chance(0.02)))
       task(primary);
-    else this.#later(LOOK_MS, LOOK_MS, () => this.#whenLed(former, waitedMs + LOOK_MS, task));
+    else this.#later(POLL_MS, POLL_MS, () => this.#whenLed(former, waitedMs + POLL_MS, task));
   }
 
   get #isPromised(): boolean {

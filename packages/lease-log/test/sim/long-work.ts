@@ -8,9 +8,9 @@ import { TTL_MS } from "./elector.ts";
 import { type FaultSource, GOOD_API, GOOD_NETWORK, type Group } from "./faults.ts";
 import type { SimNode } from "./node.ts";
 
-const LOOK_MS = 20;
+const POLL_MS = 20;
 /** Below `maxBusyMs` by what clocks may differ. */
-const LONGEST_WORK_MS = 8000;
+const MAX_WORK_MS = 8000;
 const ROUNDS = 3;
 const HUNG_MS = 15_000;
 /** Promises last 800 ms here. A member that waited for the Lease to end would need longer than this. */
@@ -63,7 +63,7 @@ export class LongWork implements FaultSource {
     let left = busy.length;
     for (const id of busy)
       this.#after(this.#random.between(0, 500), () => {
-        const ms = this.#random.between(500, LONGEST_WORK_MS);
+        const ms = this.#random.between(500, MAX_WORK_MS);
         this.#note(`${id} is busy for ${Math.round(ms)} ms`);
         this.#group.node(id)?.block();
         this.#after(ms, () => {
@@ -140,7 +140,7 @@ export class LongWork implements FaultSource {
   #whenSettled(task: () => void, isWrong = () => false, problem = ""): void {
     let calmMs = 0;
     const isSettled = () => {
-      calmMs = this.#primary && this.#lease.members.length === this.#group.ids.length ? calmMs + LOOK_MS : 0;
+      calmMs = this.#primary && this.#lease.members.length === this.#group.ids.length ? calmMs + POLL_MS : 0;
       return calmMs >= 2000;
     };
     this.#when(
@@ -151,7 +151,7 @@ export class LongWork implements FaultSource {
 
   #when(isSo: () => boolean, task: () => void): void {
     if (isSo()) task();
-    else this.#after(LOOK_MS, () => this.#when(isSo, task));
+    else this.#after(POLL_MS, () => this.#when(isSo, task));
   }
 
   #note(what: string): void {

@@ -7,7 +7,7 @@ import type { Random } from "@coracle/sim";
 import { readRecord } from "../../src/core/record.ts";
 import { type FaultSource, GOOD_API, GOOD_NETWORK, type Group } from "./faults.ts";
 
-const LOOK_MS = 50;
+const POLL_MS = 50;
 
 export class LostMembers implements FaultSource {
   readonly log: string[] = [];
@@ -75,7 +75,7 @@ export class LostMembers implements FaultSource {
 
   #when(isSo: () => boolean, task: () => void): void {
     if (isSo()) task();
-    else this.#later(LOOK_MS, LOOK_MS, () => this.#when(isSo, task));
+    else this.#later(POLL_MS, POLL_MS, () => this.#when(isSo, task));
   }
 
   #later(minMs: number, maxMs: number, task: () => void): void {

@@ -77,7 +77,7 @@ function durationMs(text: string, { isTimer = false }: Timed): number {
   const factor = unitsMs[unit ?? ""];
   if (factor === undefined) return expected("a duration such as 250ms, 10s or 5m", text);
   const value = Number(digits) * factor;
-  return isTimer && value > LONGEST_TIMER_MS ? expected("a duration of at most 596h", text) : value;
+  return isTimer && value > MAX_TIMER_MS ? expected("a duration of at most 596h", text) : value;
 }
 
 interface Timed {
@@ -86,7 +86,7 @@ interface Timed {
 }
 
 /** Node.js fires a timer at once if its delay is longer. */
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 interface Choices<T extends string> {
   readonly values: readonly T[];

@@ -7,7 +7,7 @@ import type { EarlyRules, LeaseRecord } from "./types.ts";
 
 const firstCallMs = 500;
 const firstPauseMs = 25;
-const mostDoublings = 8;
+const MAX_DOUBLINGS = 8;
 
 export class Haste {
   readonly #me: string;
@@ -27,7 +27,7 @@ export class Haste {
   }
 
   failed(): void {
-    this.#failures = Math.min(this.#failures + 1, mostDoublings);
+    this.#failures = Math.min(this.#failures + 1, MAX_DOUBLINGS);
   }
 
   /**

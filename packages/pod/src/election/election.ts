@@ -52,7 +52,7 @@ export function createElectionWith(options: ElectionOptions, decision: Decide): 
  * writing the object, so it pauses.
  */
 const promptRetries = 5;
-const longestReleaseMs = 5_000;
+const MAX_RELEASE_MS = 5_000;
 /** Shortest pause after an abstention, because each costs a read of the Lease. */
 const minAbstentionMs = 50;
 /**
@@ -339,7 +339,7 @@ class LeaseElection implements Election {
     this.#stopping.abort(new ElectionError("stopped", "the election stops"));
     this.#sleeper.wake();
     await this.#loop;
-    await this.#lease.releaseWithin(Math.min(this.#timing.renewDeadlineMs, longestReleaseMs));
+    await this.#lease.releaseWithin(Math.min(this.#timing.renewDeadlineMs, MAX_RELEASE_MS));
     for (const { done } of this.#releases.splice(0)) done();
     this.#listeners.clear();
   }

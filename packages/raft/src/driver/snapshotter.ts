@@ -14,12 +14,12 @@ import type { SnapshotStore } from "./snapshot-store.ts";
  * again and again. Instead, the log may grow to the size of the last snapshot, but only to this many times the limits,
  * because it is held in memory and read at a start.
  */
-const MOST_GROWTH = 4;
+const MAX_GROWTH = 4;
 /**
  * Each snapshot is written at a random share of the limits, at least this one. All members apply the same entries, and
  * would otherwise write at the same moment and slow each other down.
  */
-const LEAST_SHARE = 0.6;
+const MIN_SHARE = 0.6;
 /** Pause after a failure, such as a full disk. */
 const RETRY_MS = 5000;
 
@@ -45,7 +45,7 @@ export class Snapshotter {
   }
 
   #drawShare(): number {
-    return 1 - this.#settings.random() * (1 - LEAST_SHARE);
+    return 1 - this.#settings.random() * (1 - MIN_SHARE);
   }
 
   applied(entries: readonly LogEntry[]): void {
@@ -56,7 +56,7 @@ export class Snapshotter {
 
   #check(): void {
     const { snapshotBytes, snapshotEntries } = this.#settings.limits;
-    const growth = Math.min(MOST_GROWTH, Math.max(1, (this.#store.newest?.sizeBytes ?? 0) / snapshotBytes));
+    const growth = Math.min(MAX_GROWTH, Math.max(1, (this.#store.newest?.sizeBytes ?? 0) / snapshotBytes));
     const share = growth * this.#share;
     const isDue = this.#bytes >= snapshotBytes * share || this.#entries >= snapshotEntries * share;
     if (this.#running || this.#pause || this.#isStopped || !isDue) return;

@@ -3,7 +3,7 @@ import { bech32, bech32m } from "@scure/base";
 import { AddressError } from "./errors.ts";
 
 /** BIP 173: an address has at most 90 characters. */
-const LONGEST = 90;
+const MAX_LENGTH = 90;
 
 export interface WitnessProgram {
   /** From 0 to 16. */
@@ -14,13 +14,13 @@ export interface WitnessProgram {
 
 export function encodeSegwit(prefix: string, { version, program }: WitnessProgram): string {
   const coder = version === 0 ? bech32 : bech32m;
-  return coder.encode(prefix, [version, ...coder.toWords(program)], LONGEST);
+  return coder.encode(prefix, [version, ...coder.toWords(program)], MAX_LENGTH);
 }
 
 /** Throws `AddressError` for a wrong checksum, network, version, length or encoding. */
 export function decodeSegwit(prefix: string, text: string): WitnessProgram {
-  if (text.length > LONGEST) throw new AddressError("it is too long for a segwit address");
-  const [v0, later] = [bech32.decodeUnsafe(text, LONGEST), bech32m.decodeUnsafe(text, LONGEST)];
+  if (text.length > MAX_LENGTH) throw new AddressError("it is too long for a segwit address");
+  const [v0, later] = [bech32.decodeUnsafe(text, MAX_LENGTH), bech32m.decodeUnsafe(text, MAX_LENGTH)];
   const decoded = v0 ?? later;
   if (!decoded) throw new AddressError("its bech32 checksum is wrong: a character is wrong or missing");
   if (decoded.prefix !== prefix)

@@ -19,7 +19,7 @@ const RPC_PORT = 18_443;
 /** How many connections Bitcoin Core keeps for peers that it dials. */
 const OWN_CONNECTIONS = 11;
 /** Node.js' timers can't wait longer. */
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export const nodeFolder = ({ datadir }: Options): string => join(datadir ?? ".", NETWORK_FOLDER);
 
@@ -80,7 +80,7 @@ export function tuningOf(options: Options): NodeTuning {
     banFile: "banlist.json",
     cookiePath: resolve(datadir, NETWORK_FOLDER, options.rpccookiefile ?? ".cookie"),
     rpcUsers: (options.rpcauth ?? []).filter((entry) => entry !== ""),
-    rpcIdleMs: options.rpcservertimeout && Math.min(options.rpcservertimeout * 1000, LONGEST_TIMER_MS),
+    rpcIdleMs: options.rpcservertimeout && Math.min(options.rpcservertimeout * 1000, MAX_TIMER_MS),
     rpcClients: options.rpcallowip,
     // The index exists anyway, and its methods use it.
     namesTransactionIndex: options.txindex ?? false,
@@ -196,7 +196,7 @@ const portOf = (address: string | undefined): number | undefined => {
 const withPort = (address: string, port: number): string =>
   portOf(address) === undefined ? `${address}:${port}` : address;
 
-const MOST_AGENT_CHARACTERS = 256;
+const MAX_AGENT_CHARACTERS = 256;
 /** BIP 14: comments are in brackets after the version. */
 function userAgent(comments: readonly string[]): string {
   const { userAgent: plain } = NETWORK_DEFAULTS;
@@ -204,10 +204,10 @@ function userAgent(comments: readonly string[]): string {
   if (unsafe !== undefined)
     throw new BlockchainError("config", `User Agent comment (${unsafe}) contains unsafe characters.`);
   const agent = comments.length > 0 ? `${plain.slice(0, -1)}(${comments.join("; ")})/` : plain;
-  if (agent.length > MOST_AGENT_CHARACTERS)
+  if (agent.length > MAX_AGENT_CHARACTERS)
     throw new BlockchainError(
       "config",
-      `Total length of network version string (${agent.length}) exceeds maximum length (${MOST_AGENT_CHARACTERS}). Reduce the number or size of uacomments.`,
+      `Total length of network version string (${agent.length}) exceeds maximum length (${MAX_AGENT_CHARACTERS}). Reduce the number or size of uacomments.`,
     );
   return agent;
 }

@@ -41,11 +41,11 @@ function typeNamed(what: "address" | "change", text: string | undefined): Addres
 }
 
 /** Loading a wallet derives this many addresses of each kind. */
-const MOST_IN_KEYPOOL = 100_000;
+const MAX_IN_KEYPOOL = 100_000;
 
 function gapLimitOf({ keypool }: Options): number | undefined {
   if (keypool === undefined) return undefined;
-  return keypool > MOST_IN_KEYPOOL ? wrong(`-keypool can be at most ${MOST_IN_KEYPOOL} here`) : Math.max(1, keypool);
+  return keypool > MAX_IN_KEYPOOL ? wrong(`-keypool can be at most ${MAX_IN_KEYPOOL} here`) : Math.max(1, keypool);
 }
 
 const coins = (satoshis: number): string => (satoshis / 1e8).toFixed(8);

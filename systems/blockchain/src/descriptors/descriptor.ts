@@ -57,7 +57,7 @@ const parseBody = (text: string, prefixes: DescriptorPrefixes): Descriptor =>
 
 /** The descriptors of one path that a text stands for, without checksums: see multipath.ts. Throws `DescriptorError`. */
 export const splitDescriptor = (text: string, options: ParseOptions = {}): readonly string[] =>
-  singlePaths(withoutChecksum(text, options), LONGEST);
+  singlePaths(withoutChecksum(text, options), MAX_LENGTH);
 
 /** As `parseDescriptor`, for a text that may have several paths. */
 export const parseDescriptors = (text: string, prefixes: DescriptorPrefixes, options?: ParseOptions): Descriptors =>
@@ -67,10 +67,10 @@ export const parseDescriptors = (text: string, prefixes: DescriptorPrefixes, opt
 export const checksumOf = (text: string): string => descriptorChecksum(withoutChecksum(text, {}));
 
 /** Enough for thousands of keys. Longer trees could keep the node busy for seconds. */
-const LONGEST = 500_000;
+const MAX_LENGTH = 500_000;
 
 function withoutChecksum(text: string, { requireChecksum = false }: ParseOptions): string {
-  if (text.length > LONGEST) throw new DescriptorError(`The descriptor has more than ${LONGEST} characters`);
+  if (text.length > MAX_LENGTH) throw new DescriptorError(`The descriptor has more than ${MAX_LENGTH} characters`);
   const [body = "", checksum, ...more] = text.split("#");
   if (more.length > 0) throw new DescriptorError("Multiple '#' symbols");
   if (checksum === undefined && requireChecksum) throw new DescriptorError("Missing checksum");

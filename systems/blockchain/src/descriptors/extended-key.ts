@@ -7,7 +7,7 @@ import { type PublicNode, publicChild } from "./public-child.ts";
 export type Wildcard = "none" | "normal" | "hardened";
 
 /** BIP 32 writes the depth of a key in one byte. */
-const DEEPEST = 255;
+const MAX_DEPTH = 255;
 
 export class ExtendedKey implements KeyExpression {
   readonly publicKeyBytes = 33;
@@ -75,7 +75,7 @@ export class ExtendedKey implements KeyExpression {
   #deriveParent(path: readonly number[]) {
     const needsPrivateKey = path.some((step) => step >= HARDENED);
     const depth = this.#root.depth + this.#path.length + (this.isRange ? 1 : 0);
-    if ((needsPrivateKey && !this.hasPrivateKey) || depth > DEEPEST) return undefined;
+    if ((needsPrivateKey && !this.hasPrivateKey) || depth > MAX_DEPTH) return undefined;
     const key = path.reduce((parent, step) => parent.deriveChild(step), this.#root);
     return { key, node: { publicKey: Buffer.from(key.publicKey!), chainCode: Buffer.from(key.chainCode!) } };
   }

@@ -15,7 +15,7 @@ export interface DescriptorPrefixes extends AddressPrefixes {
 /** Which forms of plain keys a place in a descriptor takes. Segwit wants compressed keys, and taproot also 32 bytes. */
 export type KeyForms = "any" | "compressed" | "taproot";
 
-const LONGEST_EXTENDED = 120;
+const MAX_EXTENDED_KEY_LENGTH = 120;
 
 const fail = (message: string): never => {
   throw new DescriptorError(message);
@@ -109,7 +109,7 @@ function privateKey(wif: WifKey, forms: KeyForms, prefixes: DescriptorPrefixes):
 function readExtended(text: string, { base58 }: DescriptorPrefixes): HDKey {
   try {
     // Decoding base58 takes quadratic time.
-    if (text.length > LONGEST_EXTENDED) throw new DescriptorError("it is too long");
+    if (text.length > MAX_EXTENDED_KEY_LENGTH) throw new DescriptorError("it is too long");
     return HDKey.fromExtendedKey(text, { public: base58.extPublic, private: base58.extPrivate });
   } catch {
     // The text may be a mistyped private key, so show only its beginning.

@@ -25,11 +25,11 @@ interface Rule {
   read(name: string, reader: Reader): Expression | LeafExpression;
 }
 
-const MOST_KEYS = 20;
-const MOST_KEYS_BARE = 3;
-const MOST_KEYS_TAPSCRIPT = 999;
-const LONGEST_REDEEM_SCRIPT = 520;
-const DEEPEST_TREE = 128;
+const MAX_KEYS = 20;
+const MAX_KEYS_BARE = 3;
+const MAX_KEYS_TAPSCRIPT = 999;
+const MAX_REDEEM_SCRIPT_BYTES = 520;
+const MAX_TREE_DEPTH = 128;
 
 const fail = (message: string): never => {
   throw new DescriptorError(message);
@@ -62,18 +62,17 @@ function multisig(name: string, { text, place, prefixes }: Reader): Expression {
       `Multisig threshold cannot be larger than the number of keys; threshold is ${required} but only ${keys.length} keys specified`,
     );
   const size = 3 + keys.reduce((sum, key) => sum + key.publicKeyBytes + 1, 0);
-  if (place === "sh" && size > LONGEST_REDEEM_SCRIPT)
-    return fail(`P2SH script is too large, ${size} bytes is larger than ${LONGEST_REDEEM_SCRIPT} bytes`);
+  if (place === "sh" && size > MAX_REDEEM_SCRIPT_BYTES)
+    return fail(`P2SH script is too large, ${size} bytes is larger than ${MAX_REDEEM_SCRIPT_BYTES} bytes`);
   return { name, required, keys } as Expression;
 }
 
 function checkCount(count: number, place: Place): void {
-  const [kind, most] =
-    place === "tr" ? (["multi_a", MOST_KEYS_TAPSCRIPT] as const) : (["multisig", MOST_KEYS] as const);
+  const [kind, most] = place === "tr" ? (["multi_a", MAX_KEYS_TAPSCRIPT] as const) : (["multisig", MAX_KEYS] as const);
   if (count < 1 || count > most)
     fail(`Cannot have ${count} keys in ${kind}; must have between 1 and ${most} keys, inclusive`);
-  if (place === "top" && count > MOST_KEYS_BARE)
-    fail(`Cannot have ${count} pubkeys in bare multisig; only at most ${MOST_KEYS_BARE} pubkeys`);
+  if (place === "top" && count > MAX_KEYS_BARE)
+    fail(`Cannot have ${count} pubkeys in bare multisig; only at most ${MAX_KEYS_BARE} pubkeys`);
 }
 
 const wrapper =
@@ -97,7 +96,7 @@ function rawTaproot(_: string, { text, prefixes }: Reader): Expression {
 }
 
 function parseTree(text: string, prefixes: DescriptorPrefixes, depth: number): TreeExpression {
-  if (depth > DEEPEST_TREE) return fail(`tr() supports at most ${DEEPEST_TREE} nesting levels`);
+  if (depth > MAX_TREE_DEPTH) return fail(`tr() supports at most ${MAX_TREE_DEPTH} nesting levels`);
   if (!text.startsWith("{")) return parseExpression({ text, place: "tr", prefixes }) as LeafExpression;
   const [left, right, ...more] = (text.endsWith("}") ? splitList(text.slice(1, -1)) : undefined) ?? [];
   if (left === undefined) return fail("tr(): expected '}' after script expression");

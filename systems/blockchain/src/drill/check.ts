@@ -63,7 +63,7 @@ async function kept(nodes: readonly DrillNode[], { height, hash }: Agreed): Prom
  * The drilled networks' `maxFutureSeconds`, and as much again for differences between clocks and for the time that the
  * requests take.
  */
-const MOST_AHEAD_SECONDS = 240;
+const MAX_AHEAD_SECONDS = 240;
 
 /** However wrong a clock was, no tip may have a time so far ahead that other nodes would refuse it. */
 async function boundedTimes(nodes: readonly DrillNode[]): Promise<string[]> {
@@ -72,7 +72,7 @@ async function boundedTimes(nodes: readonly DrillNode[]): Promise<string[]> {
   return nodes.flatMap(({ name }, n) => {
     const info = infos[n];
     const aheadSeconds = info && isAnswer(info) ? Math.round(info.time - now) : 0;
-    return aheadSeconds > MOST_AHEAD_SECONDS ? [`the tip of ${name} is ${aheadSeconds} s ahead of time`] : [];
+    return aheadSeconds > MAX_AHEAD_SECONDS ? [`the tip of ${name} is ${aheadSeconds} s ahead of time`] : [];
   });
 }
 

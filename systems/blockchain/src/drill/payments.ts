@@ -3,7 +3,7 @@ import { type DrillNode, isAnswer } from "./nodes.ts";
 
 const AMOUNT = 0.0001;
 /** Limited, since each call starts a process in a pod, and the drill is about faults and not about load. */
-const MOST_PAYMENTS = 50;
+const MAX_PAYMENTS = 50;
 
 interface Balances {
   readonly mine: { readonly trusted: number };
@@ -20,7 +20,7 @@ export class Payments {
 
   /** Makes one payment to an address of another node, if any node has the money. */
   async pay(nodes: readonly DrillNode[]): Promise<void> {
-    if (this.txids.length >= MOST_PAYMENTS) return;
+    if (this.txids.length >= MAX_PAYMENTS) return;
     for (const node of nodes) {
       const balances = await node.ask<Balances>("getbalances");
       if (!isAnswer(balances) || balances.mine.trusted <= 2 * AMOUNT) continue;

@@ -12,7 +12,7 @@ import { DURABLE_EVERY, type FilterStore } from "./filter-store.ts";
 import type { FilterIndex } from "./types.ts";
 
 /** New blocks are kept until their turn, so that they needn't be read again. Older ones are read from the disk. */
-const MOST_KEPT = 4;
+const MAX_KEPT = 4;
 /** If more filters than this are missing at the start, the log says so. */
 const MANY_MISSING = 1000;
 
@@ -79,7 +79,7 @@ export class FilterFollower implements FilterIndex {
 
   #onEvent({ kind, entry, block, spent }: ChainEvent): void {
     if (kind === "connected") this.#fresh.set(entry, { block, spent });
-    for (const [oldest] of this.#fresh) if (this.#fresh.size > MOST_KEPT) this.#fresh.delete(oldest);
+    for (const [oldest] of this.#fresh) if (this.#fresh.size > MAX_KEPT) this.#fresh.delete(oldest);
     this.#follow();
   }
 

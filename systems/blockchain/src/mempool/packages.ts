@@ -13,12 +13,12 @@ import { feeAt } from "./policy/policy.ts";
 import { checkTrucInPackage, isTruc, TRUC_VIOLATION } from "./policy/truc.ts";
 import type { AcceptResult, MempoolPolicy, PackageOutcome, PackageResult } from "./types.ts";
 
-export const MOST_IN_PACKAGE = 25;
+export const MAX_IN_PACKAGE = 25;
 const HEAVIEST = 404_000;
 
 /** Why transactions are not a package, whatever pool and chain contain. Undefined if they are one. */
 export function packageFault(transactions: readonly Transaction[]): string | undefined {
-  if (transactions.length > MOST_IN_PACKAGE) return "package-too-many-transactions";
+  if (transactions.length > MAX_IN_PACKAGE) return "package-too-many-transactions";
   const weight = transactions.reduce((sum, tx) => sum + txWeight(tx), 0);
   if (transactions.length > 1 && weight > HEAVIEST) return "package-too-large";
   const later = new Set(transactions.map((tx) => hashKey(txid(tx))));

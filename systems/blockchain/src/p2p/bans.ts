@@ -9,7 +9,7 @@ export interface Ban {
   readonly reason: string;
 }
 
-const MOST_BANS = 10_000;
+const MAX_BANS = 10_000;
 /**
  * The reason of every ban by hand. Earlier versions also banned misbehaving peers, and gave the misbehaviour as the
  * reason.
@@ -32,7 +32,7 @@ export class BanList {
   ) {
     this.#now = now;
     this.#onChanged = onChanged;
-    for (const ban of bans.slice(0, MOST_BANS)) this.#bans.set(ban.address, ban);
+    for (const ban of bans.slice(0, MAX_BANS)) this.#bans.set(ban.address, ban);
     this.#isInSubnet = anyOf(this.#bans.keys());
   }
 
@@ -46,7 +46,7 @@ export class BanList {
     this.#bans.delete(address);
     this.#bans.set(address, { address, createdMs, untilMs, reason });
     const [oldest] = this.#bans.keys();
-    if (this.#bans.size > MOST_BANS && oldest !== undefined) this.#bans.delete(oldest);
+    if (this.#bans.size > MAX_BANS && oldest !== undefined) this.#bans.delete(oldest);
     this.#changed();
   }
 

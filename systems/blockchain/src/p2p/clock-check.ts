@@ -6,7 +6,7 @@
 import type { Network } from "../consensus/params.ts";
 
 /** Fewer peers can't outvote one that is wrong. */
-const FEWEST_PEERS = 3;
+const MIN_PEERS = 3;
 
 export interface Timed {
   readonly isReady: boolean;
@@ -17,7 +17,7 @@ export interface Timed {
 /** The median offset of the peers; 0 if there are too few of them. */
 export function clockOffset(peers: Iterable<Timed>): number {
   const offsets = [...peers].filter(({ isReady }) => isReady).map(({ timeOffsetSeconds }) => timeOffsetSeconds);
-  if (offsets.length < FEWEST_PEERS) return 0;
+  if (offsets.length < MIN_PEERS) return 0;
   return offsets.sort((a, b) => a - b)[offsets.length >> 1] as number;
 }
 

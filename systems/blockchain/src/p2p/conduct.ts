@@ -16,7 +16,7 @@ import type { Peer } from "./peer.ts";
 
 /** A peer that discovery names is dialled again after this time. */
 const COOL_DOWN_MS = 60_000;
-const MOST_DISCOURAGED = 50_000;
+const MAX_DISCOURAGED = 50_000;
 /** The value that `PeerInfo` shows for a peer that misbehaved. */
 const MISBEHAVED = 100;
 
@@ -31,7 +31,7 @@ export interface ConductOptions {
 export class Conduct {
   readonly #options: ConductOptions;
   /** From address to the time until which it is discouraged. */
-  readonly #discouraged = new BoundedMap<string, number>(MOST_DISCOURAGED);
+  readonly #discouraged = new BoundedMap<string, number>(MAX_DISCOURAGED);
   #count = 0;
 
   constructor(options: ConductOptions) {

@@ -21,8 +21,8 @@ type Living =
   | "foundSelf"
   | "schedule";
 
-const MOST_REFUSED = 50_000;
-const MOST_SENDERS = 1000;
+const MAX_REFUSED = 50_000;
+const MAX_SENDERS = 1000;
 
 export const fixedState = (options: Settled, timing: NetworkTiming): Omit<NetState, Living> => ({
   chain: options.chain,
@@ -34,9 +34,9 @@ export const fixedState = (options: Settled, timing: NetworkTiming): Omit<NetSta
   downloads: new BlockDownloads(timing.downloads),
   requests: new TransactionRequests(),
   latestBlock: new LatestBlock(),
-  refused: new BoundedSet(MOST_REFUSED),
+  refused: new BoundedSet(MAX_REFUSED),
   inHand: new Set(),
-  senders: new BoundedMap(MOST_SENDERS),
+  senders: new BoundedMap(MAX_SENDERS),
   compactCache: { latest: undefined },
   nonce: randomBytes(8).readBigUInt64LE(),
   userAgent: options.userAgent,

@@ -3,7 +3,7 @@ import { isLoopback } from "./conduct.ts";
 import { type Seated, whoMakesRoom } from "./eviction.ts";
 
 /** One host gets at least this many places, and at most half of all. */
-const LEAST_PER_HOST = 8;
+const MIN_PER_HOST = 8;
 
 export interface PlaceRules {
   readonly maxInbound: number;
@@ -18,7 +18,7 @@ export function placeFor<P extends Seated>(
 ): { readonly leaving?: P } | undefined {
   const fromThere = inbound.filter((peer) => peer.host === host).length;
   // All programs on this machine share one address.
-  const isCrowd = !isLoopback(host) && fromThere >= Math.max(LEAST_PER_HOST, maxInbound / 2);
+  const isCrowd = !isLoopback(host) && fromThere >= Math.max(MIN_PER_HOST, maxInbound / 2);
   const isLastPlace = inbound.length + 1 >= maxInbound;
   if (isCrowd || (isLastPlace && isDiscouraged(host))) return undefined;
   if (inbound.length < maxInbound) return {};

@@ -15,9 +15,9 @@ export interface MerkleProof {
 }
 
 /** No block has more transactions: each has at least 60 bytes. */
-const MOST_TRANSACTIONS = 4_000_000 / 240;
+const MAX_TRANSACTIONS = 4_000_000 / 240;
 /** More than any tree has: at most two nodes for each transaction, and one for each level. */
-const MOST_FLAG_BYTES = Math.ceil(MOST_TRANSACTIONS / 4) + 4;
+const MAX_FLAG_BYTES = Math.ceil(MAX_TRANSACTIONS / 4) + 4;
 
 const widthAt = (count: number, height: number): number => Math.ceil(count / 2 ** height);
 
@@ -55,7 +55,7 @@ export function proveTransactions(ids: readonly Buffer[], isProven: (id: Buffer)
 
 /** The root that a proof leads to, and what it proves. Undefined if the proof is not well-formed. */
 export function checkProof({ count, hashes, flags }: MerkleProof) {
-  if (count === 0 || count > MOST_TRANSACTIONS || hashes.length > count || flags.length < hashes.length)
+  if (count === 0 || count > MAX_TRANSACTIONS || hashes.length > count || flags.length < hashes.length)
     return undefined;
   const proven: Buffer[] = [];
   let [flag, hash] = [0, 0];
@@ -90,7 +90,7 @@ export function readProof(reader: ByteReader): MerkleProof {
   const count = reader.u32();
   const hashes = reader.list(32, () => reader.hash());
   // A proof with so many flags is wrong anyway, and each takes much more memory than its bit.
-  const flags = [...reader.varBytes().subarray(0, MOST_FLAG_BYTES)].flatMap((byte) =>
+  const flags = [...reader.varBytes().subarray(0, MAX_FLAG_BYTES)].flatMap((byte) =>
     Array.from({ length: 8 }, (_, bit) => ((byte >> bit) & 1) === 1),
   );
   return { count, hashes, flags };

@@ -1,7 +1,7 @@
 /** Merkle roots of a block's transaction ids and witnesses. */
 import type { Block } from "./block.ts";
 import { sha256d, zeroHash } from "./hash.ts";
-import { MOST_HASHES, pairHasher } from "./lanes/pairs.ts";
+import { MAX_HASHES, pairHasher } from "./lanes/pairs.ts";
 import { type Transaction, txid, wtxid } from "./transaction.ts";
 
 export interface MerkleRoot {
@@ -16,7 +16,7 @@ export interface MerkleRoot {
 /** The root of a tree over hashes in internal byte order. All zeros if there are no leaves. */
 export function merkleRoot(leaves: readonly Buffer[]): MerkleRoot {
   if (leaves.length === 0) return { root: zeroHash, mutated: false };
-  const isUsual = leaves.length >= FEWEST_HASHES && leaves.length <= MOST_HASHES;
+  const isUsual = leaves.length >= MIN_HASHES && leaves.length <= MAX_HASHES;
   const hasher = isUsual ? pairHasher() : undefined;
   const hashes = hasher?.hashes ?? Buffer.alloc((leaves.length + 1) * HASH_BYTES);
   for (const [i, leaf] of leaves.entries()) hashes.set(leaf, i * HASH_BYTES);
@@ -33,7 +33,7 @@ export function merkleRoot(leaves: readonly Buffer[]): MerkleRoot {
 
 const HASH_BYTES = 32;
 /** For smaller trees, nothing is gained that would be worth compiling the code for hashing four pairs at once. */
-const FEWEST_HASHES = 8;
+const MIN_HASHES = 8;
 
 /** Whether two equal hashes are about to be combined. */
 function hasTwins(hashes: Buffer, count: number): boolean {

@@ -18,7 +18,7 @@ export interface ScanObject {
 }
 
 const DEFAULT_LAST = 1000;
-const LARGEST_RANGE = 1_000_000;
+const MAX_RANGE = 1_000_000;
 
 export function readDescriptors(text: string, prefixes: DescriptorPrefixes, options?: ParseOptions): Descriptors {
   try {
@@ -42,7 +42,7 @@ export function readRange(value: unknown): readonly [first: number, last: number
     return wrong("Range specified as [begin,end] must not have begin after end");
   if (first < 0) return wrong("Range should be greater or equal than 0");
   if (last < 0 || last >= HARDENED) return wrong("End of range is too high");
-  if (last >= first + LARGEST_RANGE) return wrong("Range is too large");
+  if (last >= first + MAX_RANGE) return wrong("Range is too large");
   return [first, last];
 }
 

@@ -6,8 +6,8 @@ import { isMinimalPush, ScriptCursor } from "./parse.ts";
 import { maxScriptSize } from "./programs.ts";
 import type { ScriptResult } from "./script-error.ts";
 
-const mostOperations = 201;
-const mostItems = 1000;
+const MAX_OPERATIONS = 201;
+const MAX_ITEMS = 1000;
 const maxItemSize = 520;
 
 /** Runs one script on a stack, which it changes. */
@@ -30,7 +30,7 @@ function runAll(machine: Machine): ScriptResult {
     machine.offset = cursor.offset;
     const error = checkLimits(machine, cursor) ?? step(machine, cursor);
     if (error !== undefined) return error;
-    if (machine.stack.length + machine.alternative.length > mostItems) return "STACK_SIZE";
+    if (machine.stack.length + machine.alternative.length > MAX_ITEMS) return "STACK_SIZE";
   }
   return undefined;
 }
@@ -39,7 +39,7 @@ function runAll(machine: Machine): ScriptResult {
 function checkLimits(machine: Machine, { code, data }: ScriptCursor): ScriptResult {
   if (data !== undefined && data.length > maxItemSize) return "PUSH_SIZE";
   if (machine.version === "tapscript") return undefined;
-  if (code > op.OP_16 && ++machine.opCount > mostOperations) return "OP_COUNT";
+  if (code > op.OP_16 && ++machine.opCount > MAX_OPERATIONS) return "OP_COUNT";
   if (isDisabled(code)) return "DISABLED_OPCODE";
   if (code === op.OP_CODESEPARATOR && machine.version === "base" && machine.has("CONST_SCRIPTCODE")) {
     return "OP_CODESEPARATOR";

@@ -8,7 +8,7 @@ export interface ScriptKeys {
   readonly keys: readonly Buffer[];
 }
 
-const MOST_KEYS = 20;
+const MAX_KEYS = 20;
 
 /** The public keys in a `pubkey` or `multisig` script. Undefined for others. */
 export function keysOf(script: Buffer): ScriptKeys | undefined {
@@ -34,7 +34,7 @@ function multisigOf(script: Buffer): ScriptKeys | undefined {
   const keys: Buffer[] = [];
   while (!cursor.atEnd && cursor.next() && isKey(cursor.data)) keys.push(cursor.data as Buffer);
   const isWhole = cursor.offset === script.length - 1 && numberAt(cursor) === keys.length;
-  return isWhole && required >= 1 && required <= keys.length && keys.length <= MOST_KEYS
+  return isWhole && required >= 1 && required <= keys.length && keys.length <= MAX_KEYS
     ? { required, keys }
     : undefined;
 }

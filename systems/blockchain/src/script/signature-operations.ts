@@ -4,8 +4,8 @@ import { findAndDelete, pushOf } from "./parse.ts";
 import type { ScriptResult } from "./script-error.ts";
 import { checkKeyEncoding, checkSignatureEncoding } from "./signature-encoding.ts";
 
-const mostKeys = 20;
-const mostOperations = 201;
+const MAX_KEYS = 20;
+const MAX_OPERATIONS = 201;
 /** BIP 342: how much of the budget one signature takes. */
 const signatureWeight = 50;
 
@@ -85,9 +85,9 @@ interface Multisig {
 
 function readMultisig(m: Machine): Multisig | NonNullable<ScriptResult> {
   const keyCount = m.numberAt(0);
-  if (keyCount < 0 || keyCount > mostKeys) return "PUBKEY_COUNT";
+  if (keyCount < 0 || keyCount > MAX_KEYS) return "PUBKEY_COUNT";
   m.opCount += keyCount;
-  if (m.opCount > mostOperations) return "OP_COUNT";
+  if (m.opCount > MAX_OPERATIONS) return "OP_COUNT";
   m.need(keyCount + 2);
   const signatureCount = m.numberAt(keyCount + 1);
   if (signatureCount < 0 || signatureCount > keyCount) return "SIG_COUNT";

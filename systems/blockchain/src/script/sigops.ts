@@ -8,7 +8,7 @@ import { isPayToScriptHash, witnessProgram } from "./programs.ts";
 
 /** Operations outside of witnesses count four times. */
 const legacyFactor = 4;
-const mostMultisigKeys = 20;
+const MAX_MULTISIG_KEYS = 20;
 
 /**
  * The number of signature operations in a script. If `accurate`, a multisig counts as the number of keys that is pushed
@@ -22,7 +22,7 @@ export function sigOpCount(script: Buffer, accurate: boolean): number {
     const { code } = cursor;
     if (code === op.OP_CHECKSIG || code === op.OP_CHECKSIGVERIFY) count += 1;
     if (code === op.OP_CHECKMULTISIG || code === op.OP_CHECKMULTISIGVERIFY) {
-      count += accurate && previous >= op.OP_1 && previous <= op.OP_16 ? previous - op.OP_1 + 1 : mostMultisigKeys;
+      count += accurate && previous >= op.OP_1 && previous <= op.OP_16 ? previous - op.OP_1 + 1 : MAX_MULTISIG_KEYS;
     }
     previous = code;
   }

@@ -9,7 +9,7 @@ import type { Spending } from "./spending.ts";
 export const annexTag = 0x50;
 export const tapscriptLeafVersion = 0xc0;
 const controlBase = 33;
-const mostBranches = 128;
+const MAX_BRANCHES = 128;
 
 /** What the signature in a tapscript covers besides the transaction. */
 export interface TapscriptPlace {
@@ -82,7 +82,7 @@ export const tapTweakHash = (internalKey: Buffer, root: Buffer = Buffer.alloc(0)
   taggedHash("TapTweak", internalKey, root);
 
 export const isControlBlockSize = (size: number): boolean =>
-  size >= controlBase && size <= controlBase + 32 * mostBranches && (size - controlBase) % 32 === 0;
+  size >= controlBase && size <= controlBase + 32 * MAX_BRANCHES && (size - controlBase) % 32 === 0;
 
 /** The root of the script tree, calculated from a leaf and its control block. */
 export function tapRoot(control: Buffer, leafHash: Buffer): Buffer {

@@ -18,7 +18,7 @@ import {
   tapTweakHash,
 } from "./taproot.ts";
 
-const mostItems = 1000;
+const MAX_ITEMS = 1000;
 const maxItemSize = 520;
 /** BIP 342: the budget for signatures is the size of the witness plus this. */
 const freeWeight = 50;
@@ -118,6 +118,6 @@ function runTapscript(script: Buffer, stack: Buffer[], context: ScriptContext, r
   const scanned = scanForSuccess(script);
   if (scanned === "succeeds") return discouraged(context, "DISCOURAGE_OP_SUCCESS");
   if (scanned !== undefined) return scanned;
-  if (stack.length > mostItems) return "STACK_SIZE";
+  if (stack.length > MAX_ITEMS) return "STACK_SIZE";
   return execute(script, stack, context, run);
 }

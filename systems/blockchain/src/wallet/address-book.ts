@@ -8,8 +8,8 @@ import { pathText } from "./keys/account.ts";
 import { type KeyRing, type Owned, solutionOf } from "./keys/ring.ts";
 import type { AddressRecord, LabelledAddress } from "./types.ts";
 
-const LONGEST_LABEL = 255;
-const MOST_LABELS = 100_000;
+const MAX_LABEL_LENGTH = 255;
+const MAX_LABELS = 100_000;
 
 export class AddressBook {
   readonly #network: WalletNetwork;
@@ -34,10 +34,10 @@ export class AddressBook {
 
   /** Throws `bad-argument` if the label is too long or there are too many. */
   label(address: string, label: string): void {
-    if (label.length > LONGEST_LABEL)
-      throw new WalletError("bad-argument", `Invalid label name: it has at most ${LONGEST_LABEL} characters`);
-    if (this.#labels.size >= MOST_LABELS && !this.#labels.has(address))
-      throw new WalletError("bad-argument", `A wallet holds at most ${MOST_LABELS} labels`);
+    if (label.length > MAX_LABEL_LENGTH)
+      throw new WalletError("bad-argument", `Invalid label name: it has at most ${MAX_LABEL_LENGTH} characters`);
+    if (this.#labels.size >= MAX_LABELS && !this.#labels.has(address))
+      throw new WalletError("bad-argument", `A wallet holds at most ${MAX_LABELS} labels`);
     this.#labels.set(address, label);
   }
 

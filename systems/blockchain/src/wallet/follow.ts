@@ -53,8 +53,8 @@ type Held = { readonly of: "chain"; readonly event: ChainEvent } | { readonly of
 /**
  * The most events to hold back during a scan. If there are more, the scan starts again, so that memory stays limited.
  */
-const MOST_HELD = 2_000;
-const MOST_SCANS = 10;
+const MAX_HELD = 2_000;
+const MAX_SCANS = 10;
 
 export class Follower {
   readonly #options: FollowOptions;
@@ -151,7 +151,7 @@ export class Follower {
     this.#takenBack.clear();
     try {
       for (let attempt = 1; !(await this.#scanOnce(from, remembered, notes)); attempt++)
-        if (attempt === MOST_SCANS)
+        if (attempt === MAX_SCANS)
           throw new WalletError("scanning", "The chain changes faster than it can be looked through; try again later.");
     } finally {
       this.#held = undefined;
@@ -173,7 +173,7 @@ export class Follower {
     const waiting = remembered.map(({ transaction }) => transaction);
     const rivals = await rivalsOf(chain, (script) => ring.ownerOf(script) !== undefined, waiting);
     if (this.#stopped) return true;
-    if (this.#held.length > MOST_HELD) return false;
+    if (this.#held.length > MAX_HELD) return false;
 
     for (const { transaction, ...facts } of remembered)
       if (!this.#takenBack.has(hashKey(txid(transaction)))) ledger.restore(transaction, facts);
@@ -249,7 +249,7 @@ export class Follower {
   }
 
   #take(held: Held): void {
-    if (this.#held && this.#held.length <= MOST_HELD) this.#held.push(held);
+    if (this.#held && this.#held.length <= MAX_HELD) this.#held.push(held);
     if (!this.#held || this.#ready) this.#apply(held);
   }
 

@@ -9,7 +9,7 @@ import { outPointKey, type Transaction } from "../primitives/transaction.ts";
 import type { Placed, WalletChain } from "./ports.ts";
 
 /** The most transactions to check for one script, so that a busy script does not mean reading the whole chain. */
-const MOST_LOOKED_AT = 10_000;
+const MAX_LOOKED_AT = 10_000;
 
 export async function rivalsOf(
   chain: WalletChain,
@@ -30,7 +30,7 @@ async function spenderOf(chain: WalletChain, script: Buffer, outpoint: string): 
   let count = 0;
   for await (const placed of chain.historyOf(script, 0)) {
     if (placed.transaction.inputs.some(({ prevout }) => outPointKey(prevout) === outpoint)) return placed;
-    if (++count === MOST_LOOKED_AT) return undefined;
+    if (++count === MAX_LOOKED_AT) return undefined;
   }
   return undefined;
 }

@@ -17,8 +17,8 @@ import type { CreateWalletOptions, WalletEvent, Wallets } from "./types.ts";
 import { ChainWallet } from "./wallet.ts";
 
 export const DEFAULT_WALLET = "default";
-const LONGEST_NAME = 100;
-const MOST_WALLETS = 100;
+const MAX_NAME_LENGTH = 100;
+const MAX_WALLETS = 100;
 
 /** Opens the wallet file and starts its loaded wallets. Rejects with `bad-file`. */
 export async function openWallets(path: string, config: WalletConfig): Promise<ChainWallets> {
@@ -209,14 +209,14 @@ export class ChainWallets implements Wallets {
 
   #requireFree(name: string): void {
     // The name is part of API paths, where `.` and `..` have a special meaning.
-    if (name.length === 0 || name.length > LONGEST_NAME || !/^(?!\.\.?$)[\p{L}\p{N} _.-]+$/u.test(name))
+    if (name.length === 0 || name.length > MAX_NAME_LENGTH || !/^(?!\.\.?$)[\p{L}\p{N} _.-]+$/u.test(name))
       throw new WalletError(
         "bad-argument",
-        `A wallet's name has 1 to ${LONGEST_NAME} letters, digits, blanks, dots, dashes or underscores.`,
+        `A wallet's name has 1 to ${MAX_NAME_LENGTH} letters, digits, blanks, dots, dashes or underscores.`,
       );
     if (this.names().includes(name)) throw new WalletError("exists", `Wallet "${name}" exists already.`);
-    if (this.names().length >= MOST_WALLETS)
-      throw new WalletError("bad-argument", `A node holds at most ${MOST_WALLETS} wallets.`);
+    if (this.names().length >= MAX_WALLETS)
+      throw new WalletError("bad-argument", `A node holds at most ${MAX_WALLETS} wallets.`);
   }
 
   async #add(record: WalletRecord): Promise<ChainWallet> {

@@ -15,7 +15,7 @@ const published: ReadonlySet<string> = new Set(["admin-secret", "wallet-secret"]
 
 export const isPublished = (key: string): boolean => published.has(key);
 
-const longestKey = 256;
+const MAX_KEY_LENGTH = 256;
 
 /**
  * Returns a function that checks one request. It throws BlockchainError("unauthorized") if the key is missing or
@@ -25,7 +25,7 @@ export function createGate(keys: ApiKeys): (access: Access, key: string | undefi
   const digests = { admin: digest(keys.admin), wallet: digest(keys.wallet) };
   return (access, key) => {
     if (access === "open") return;
-    if (key === undefined || key.length > longestKey) throw unauthorized();
+    if (key === undefined || key.length > MAX_KEY_LENGTH) throw unauthorized();
     if (isPublished(key)) throw outdated(key);
     const given = digest(key);
     // Always compare both, using digests of the same length, so that the duration reveals nothing about the keys.

@@ -53,7 +53,7 @@ interface Remembered {
 
 /** The most answers to remember, and for how long. The oldest are forgotten first. */
 const most = 1000;
-const longestMs = 24 * 3_600_000;
+const MAX_MS = 24 * 3_600_000;
 
 export interface FirstAnswersOptions {
   readonly wallets: Pick<Wallets, "get" | "names">;
@@ -68,12 +68,12 @@ export function createFirstAnswers({ wallets, now, known = [], save }: FirstAnsw
   const running = new Set<string>();
   const find = (key: string): Remembered | undefined => {
     const found = answers.get(key);
-    return found && now() - found.at < longestMs ? found : undefined;
+    return found && now() - found.at < MAX_MS ? found : undefined;
   };
   const remember = async (fresh: Remembered): Promise<void> => {
     answers.delete(fresh.key);
     answers.set(fresh.key, fresh);
-    for (const [key, { at }] of answers) if (answers.size > most || now() - at >= longestMs) answers.delete(key);
+    for (const [key, { at }] of answers) if (answers.size > most || now() - at >= MAX_MS) answers.delete(key);
     await save?.([...answers.values()]);
   };
   return {

@@ -2,7 +2,7 @@
 import type { FastifyInstance } from "fastify";
 import { BlockchainError } from "../errors.ts";
 
-const longestUrl = 2048;
+const MAX_URL_LENGTH = 2048;
 
 /** Allows nothing from other sites and nothing inline. */
 const contentPolicy = [
@@ -44,7 +44,7 @@ export const isApi = (url: string): boolean => /^\/(api|health|metrics)([/?-]|$)
  * server contains any.
  */
 function trickIn(url: string): string | undefined {
-  if (url.length > longestUrl) return `more than ${longestUrl} characters`;
+  if (url.length > MAX_URL_LENGTH) return `more than ${MAX_URL_LENGTH} characters`;
   if (!url.startsWith("/")) return "no path";
   const path = url.split("?", 1)[0] ?? "";
   if (/[^!-[\]-~]|%(00|2f|5c|25)/i.test(path)) return "characters that a path may not have";

@@ -7,7 +7,7 @@ import { BlockchainError, messageOf } from "../errors.ts";
 import { Subscriber } from "./subscriber.ts";
 import { encodeMessage } from "./zmtp.ts";
 
-const MOST_SUBSCRIBERS = 64;
+const MAX_SUBSCRIBERS = 64;
 
 /** `tcp://HOST:PORT` or `ipc://PATH`. A star means all addresses, or any free port. */
 function listenOptions(address: string): ListenOptions {
@@ -43,7 +43,7 @@ export class Publisher {
       });
       subscribers.add(subscriber);
     });
-    server.maxConnections = MOST_SUBSCRIBERS;
+    server.maxConnections = MAX_SUBSCRIBERS;
     try {
       if (options.path) await removeUnused(options.path);
       server.listen(options);

@@ -4,9 +4,9 @@ import { BlockchainError } from "../errors.ts";
 import { Decoder, encodeCommand, greeting, type Received, ready } from "./zmtp.ts";
 
 const HANDSHAKE_MS = 30_000;
-const MOST_TOPICS = 100;
+const MAX_TOPICS = 100;
 /** The most that waits for one subscriber: the transactions and the whole of two of the largest blocks. */
-const MOST_WAITING_BYTES = 16 * 2 ** 20;
+const MAX_WAITING_BYTES = 16 * 2 ** 20;
 const PING_TTL_BYTES = 2;
 
 const malformed = (message: string): BlockchainError => new BlockchainError("malformed", message);
@@ -55,7 +55,7 @@ export class Subscriber {
   send(message: Buffer, highWaterMark: number): void {
     this.#cork();
     const isBehind = highWaterMark > 0 && this.#waitingBefore >= highWaterMark;
-    if (isBehind || this.#socket.writableLength > MOST_WAITING_BYTES) return;
+    if (isBehind || this.#socket.writableLength > MAX_WAITING_BYTES) return;
     this.#waiting++;
     this.#socket.write(message, () => {
       this.#waiting--;
@@ -87,7 +87,7 @@ export class Subscriber {
     } else if (received.name === "SUBSCRIBE") this.#subscribe(received.data, true);
     else if (received.name === "CANCEL") this.#subscribe(received.data, false);
     // Who does not read the answers gets no more of them.
-    else if (received.name === "PING" && this.#socket.writableLength <= MOST_WAITING_BYTES)
+    else if (received.name === "PING" && this.#socket.writableLength <= MAX_WAITING_BYTES)
       this.#socket.write(encodeCommand("PONG", received.data.subarray(PING_TTL_BYTES)));
   }
 
@@ -102,6 +102,6 @@ export class Subscriber {
     const count = (this.#topics.get(topic) ?? 0) + (isOn ? 1 : -1);
     if (count > 0) this.#topics.set(topic, count);
     else this.#topics.delete(topic);
-    if (this.#topics.size > MOST_TOPICS) throw malformed(`it subscribes to more than ${MOST_TOPICS} topics`);
+    if (this.#topics.size > MAX_TOPICS) throw malformed(`it subscribes to more than ${MAX_TOPICS} topics`);
   }
 }

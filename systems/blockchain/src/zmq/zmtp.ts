@@ -16,7 +16,7 @@ const LONG = 2;
 const COMMAND = 4;
 
 /** Subscribers only send topics and short commands. */
-const MOST_FRAME_BYTES = 1024;
+const MAX_FRAME_BYTES = 1024;
 
 const refuse = (message: string): BlockchainError => new BlockchainError("malformed", message);
 
@@ -89,7 +89,7 @@ export class Decoder {
     const headBytes = flags & LONG ? 9 : 2;
     if (bytes.length < headBytes) return undefined;
     const size = flags & LONG ? Number(bytes.readBigUInt64BE(1)) : (bytes[1] as number);
-    if (size > MOST_FRAME_BYTES) throw refuse(`it sends ${size} bytes at once`);
+    if (size > MAX_FRAME_BYTES) throw refuse(`it sends ${size} bytes at once`);
     const end = headBytes + size;
     if (bytes.length < end) return undefined;
     this.#waiting = bytes.subarray(end);

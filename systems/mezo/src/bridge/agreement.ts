@@ -6,7 +6,7 @@
  * and all others. So neither the few that run the bridge nor the many others can mint alone.
  */
 import type { Lock } from "./client.ts";
-import { decodeExtension, MOST_LOCKS } from "./extension.ts";
+import { decodeExtension, MAX_LOCKS } from "./extension.ts";
 
 export interface Voter {
   readonly publicKey: string;
@@ -38,7 +38,7 @@ export function agreedLocks(
     seen.get(publicKey)?.find((lock) => lock.sequence === sequence);
 
   const agreed: Lock[] = [];
-  while (agreed.length < MOST_LOCKS) {
+  while (agreed.length < MAX_LOCKS) {
     const sequence = tip + BigInt(agreed.length + 1);
     const votes = voters.map(({ publicKey }) => seenBy(publicKey, sequence));
     const isConfirmed = (lock: Lock): boolean =>

@@ -30,7 +30,7 @@ export interface EthereumNodeOptions {
 }
 
 /** The logs of half a million locks would exceed this. The caller then asks for fewer blocks at once. */
-export const LARGEST_ANSWER = 64 * 1024 * 1024;
+export const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
 /** HTTP's status, which providers also use as the code of an error over WebSocket. */
 export const TOO_MANY_REQUESTS = 429;
 const TIMEOUT_MS = 30_000;

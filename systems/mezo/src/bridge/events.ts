@@ -23,13 +23,13 @@ export interface LockedEvent {
  * The maximum number of events to keep, which take some 100 MB. That is less than a month with a thousand locks per
  * hour.
  */
-const MOST_KEPT = 500_000;
+const MAX_KEPT = 500_000;
 
 export class LockedEvents {
   readonly #mostKept: number;
   #events: LockedEvent[] = [];
 
-  constructor(mostKept = MOST_KEPT) {
+  constructor(mostKept = MAX_KEPT) {
     this.#mostKept = mostKept;
   }
 

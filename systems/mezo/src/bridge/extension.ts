@@ -6,12 +6,12 @@ import { decodeRlp, EvmError, encodeRlp, toInteger } from "@coracle/evm";
 import type { Lock } from "./client.ts";
 
 /** The maximum number of locks in a vote, and so in a block. Same as in mezod. */
-export const MOST_LOCKS = 10;
+export const MAX_LOCKS = 10;
 
 const ADDRESS_BYTES = 20;
 /** All bitcoins together need only 85 bits in this unit. With this limit, no sum of amounts can overflow a balance. */
 const INTEGER_BYTES = 16;
-const LIMITS = { maxDepth: 3, maxItems: 1 + MOST_LOCKS * 4 };
+const LIMITS = { maxDepth: 3, maxItems: 1 + MAX_LOCKS * 4 };
 
 /** Returns nothing if there are no locks, which keeps most votes short. */
 export const encodeExtension = (locks: readonly Lock[]): Uint8Array =>
@@ -29,7 +29,7 @@ export function decodeExtension(extension: Uint8Array): readonly Lock[] | undefi
   try {
     const items = decodeRlp(extension, LIMITS);
     const locks = Array.isArray(items) ? items.map(readLock) : [];
-    const isSound = locks.length > 0 && locks.length <= MOST_LOCKS && locks.every(isInOrder);
+    const isSound = locks.length > 0 && locks.length <= MAX_LOCKS && locks.every(isInOrder);
     return isSound ? (locks as readonly Lock[]) : undefined;
   } catch (error) {
     if (error instanceof EvmError) return undefined;

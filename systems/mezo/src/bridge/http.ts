@@ -1,5 +1,5 @@
 import { MezoError, RateLimited } from "../errors.ts";
-import { LARGEST_ANSWER, TOO_MANY_REQUESTS, type Transport } from "./ethereum-node.ts";
+import { MAX_ANSWER_BYTES, TOO_MANY_REQUESTS, type Transport } from "./ethereum-node.ts";
 
 export function httpTransport(url: URL): Transport {
   // fetch refuses URLs that contain a password, and shows the whole URL in its error.
@@ -29,7 +29,7 @@ async function textOf(response: Response): Promise<string> {
   let size = 0;
   for await (const chunk of response.body ?? []) {
     size += chunk.length;
-    if (size > LARGEST_ANSWER) throw new MezoError("invalid", `an answer of more than ${LARGEST_ANSWER} bytes`);
+    if (size > MAX_ANSWER_BYTES) throw new MezoError("invalid", `an answer of more than ${MAX_ANSWER_BYTES} bytes`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString("utf8");

@@ -9,7 +9,7 @@ import { messageOf } from "../errors.ts";
 import type { Binding } from "./binding.ts";
 import type { Lock, SidecarClient } from "./client.ts";
 import type { DepositReport, DepositSource } from "./deposits.ts";
-import { MOST_LOCKS } from "./extension.ts";
+import { MAX_LOCKS } from "./extension.ts";
 
 export interface LockWatchOptions {
   readonly sidecar: Pick<SidecarClient, "locksFrom"> & Partial<Pick<DepositSource, "report">>;
@@ -26,7 +26,7 @@ export interface LockWatchOptions {
 }
 
 /** How many locks to request in advance. Enough for several full blocks. */
-const AHEAD = 10 * MOST_LOCKS;
+const AHEAD = 10 * MAX_LOCKS;
 const POLL_MS = 1000;
 
 export class LockWatch {
@@ -57,7 +57,7 @@ export class LockWatch {
   /** Returns the known locks after number `tip`, at most as many as a vote may contain. */
   after(tip: bigint): readonly Lock[] {
     const first = this.#known.findIndex(({ sequence }) => sequence === tip + 1n);
-    return first < 0 ? [] : this.#known.slice(first, first + MOST_LOCKS);
+    return first < 0 ? [] : this.#known.slice(first, first + MAX_LOCKS);
   }
 
   /** The number of locks that are known but not minted yet. At most 100, because no more are requested. */

@@ -17,9 +17,9 @@ import { addReader, type Reader } from "./reader.ts";
  * The maximum number of events in an answer. They take about 1 MB, while gRPC clients accept 4 MB. To get more, clients
  * ask again from the last event on.
  */
-const MOST_EVENTS = 10_000;
+const MAX_EVENTS = 10_000;
 /** A page of signed withdrawals, and hundreds of accounts. */
-const LARGEST_REQUEST = 256 * 1024;
+const MAX_REQUEST_BYTES = 256 * 1024;
 
 interface RangeRequest {
   readonly sequence_start: string;
@@ -51,13 +51,16 @@ export async function serveSidecar({
   version,
   address,
 }: ServiceOptions): Promise<SidecarService> {
-  const server = new Server({ "grpc.max_receive_message_length": LARGEST_REQUEST, "grpc.max_concurrent_streams": 100 });
+  const server = new Server({
+    "grpc.max_receive_message_length": MAX_REQUEST_BYTES,
+    "grpc.max_concurrent_streams": 100,
+  });
   const assetsLocked: handleUnaryCall<RangeRequest, object> = ({ request }, answer) => {
     const range = rangeOf(request);
     if (typeof range === "string") return answer({ code: status.INVALID_ARGUMENT, details: range });
     const reason = notReady(range[0]);
     if (reason !== undefined) return answer({ code: status.UNAVAILABLE, details: reason });
-    const found = events.range(...range, MOST_EVENTS);
+    const found = events.range(...range, MAX_EVENTS);
     return answer(null, {
       events: found.map(({ sequence, recipient, amount }) => ({
         sequence: String(sequence),

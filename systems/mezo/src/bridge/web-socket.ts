@@ -1,6 +1,6 @@
 import WebSocket from "ws";
 import { MezoError } from "../errors.ts";
-import { LARGEST_ANSWER, type Transport } from "./ethereum-node.ts";
+import { MAX_ANSWER_BYTES, type Transport } from "./ethereum-node.ts";
 
 interface Waiting {
   resolve(answer: unknown): void;
@@ -14,7 +14,11 @@ export function webSocketTransport(url: URL): Transport {
   let answers = 0;
 
   const connect = (): WebSocket => {
-    const opened = new WebSocket(url, { maxPayload: LARGEST_ANSWER, handshakeTimeout: 10_000, followRedirects: false });
+    const opened = new WebSocket(url, {
+      maxPayload: MAX_ANSWER_BYTES,
+      handshakeTimeout: 10_000,
+      followRedirects: false,
+    });
     const lose = (why: string): void => {
       if (socket !== opened) return;
       socket = undefined;

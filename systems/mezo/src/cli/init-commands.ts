@@ -11,7 +11,7 @@ import { addEthereumCommands } from "./ethereum-commands.ts";
 import type { Globals } from "./shared.ts";
 
 const CHAIN_ID = "mezo_31611-1";
-const MOST_VALIDATORS = 100;
+const MAX_VALIDATORS = 100;
 const NAME = /^[a-z][a-z0-9-]{0,40}$/;
 
 const hardforkOption = () =>
@@ -74,8 +74,8 @@ export function addTestnetCommands(program: Command, globals: Globals): void {
     .option("--ethereum-chain-id <number>", "the id of the token's chain, such as 1 for Ethereum's mainnet")
     .action(async ({ v, outputDir: dir, chainId, nodeDirPrefix: prefix, domain, ...rest }: TestnetFlags) => {
       const validators = Number(v);
-      if (!Number.isInteger(validators) || validators < 1 || validators > MOST_VALIDATORS) {
-        throw new MezoError("usage", `--v is a number from 1 to ${MOST_VALIDATORS}`);
+      if (!Number.isInteger(validators) || validators < 1 || validators > MAX_VALIDATORS) {
+        throw new MezoError("usage", `--v is a number from 1 to ${MAX_VALIDATORS}`);
       }
       if (!NAME.test(prefix)) throw new MezoError("usage", "--node-dir-prefix has small letters, digits and - only");
       await createTestnet({

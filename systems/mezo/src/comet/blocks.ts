@@ -9,7 +9,7 @@ const KEPT = 500;
  * The maximum number of simultaneous requests to the thread of consensus. So callers never get more of its time than a
  * peer.
  */
-const MOST_QUESTIONS = 4;
+const MAX_QUESTIONS = 4;
 /** The status is cached for this time. */
 const STATUS_MS = 100;
 
@@ -35,7 +35,7 @@ export class Blocks {
 
   /** Sends a request to consensus when it is its turn. */
   async ask<T>(question: (consensus: Consensus) => Promise<T>): Promise<T> {
-    if (this.#asking >= MOST_QUESTIONS) await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    if (this.#asking >= MAX_QUESTIONS) await new Promise<void>((resolve) => this.#waiting.push(resolve));
     else this.#asking++;
     try {
       return await question(this.#consensus);

@@ -28,7 +28,7 @@ const notFound: RpcError = { code: -32601, message: "Method not found" };
 const parseError = (data: string): RpcError => ({ code: -32700, message: "Parse error. Invalid JSON", data });
 
 /** The maximum size of all answers to one batch. */
-const LONGEST_BATCH = 64 << 20;
+const MAX_BATCH_BYTES = 64 << 20;
 
 /** The same for all batches that are being answered. */
 const ALL_BATCHES_BYTES = 128 << 20;
@@ -98,7 +98,7 @@ export class Dispatch {
       if (text === undefined) continue;
       texts.push(text);
       length += text.length;
-      if (length > LONGEST_BATCH || !hasRoomFor(text.length))
+      if (length > MAX_BATCH_BYTES || !hasRoomFor(text.length))
         return { status: 200, text: errorText(invalidRequest("the answers would be too long: ask for less at once")) };
     }
     if (texts.length === 0) return { status: 200, text: undefined };

@@ -16,13 +16,13 @@ export type Query = readonly Condition[];
 /** All values of an event by `type.key`. */
 export type Tags = ReadonlyMap<string, readonly string[]>;
 
-const LONGEST = 512;
+const MAX_LENGTH = 512;
 const CONDITION =
   /\s*([\w.-]+)\s*(?:(EXISTS)|(CONTAINS)\s*'([^']*)'|(=)\s*'([^']*)'|(=|<=|>=|<|>)\s*(\d+(?:\.\d+)?))\s*(AND\s|$)/y;
 
 /** Throws MezoError `usage` if the query is not valid. */
 export function parseQuery(text: string): Query {
-  if (text.length > LONGEST) throw new MezoError("usage", "maximum query length exceeded");
+  if (text.length > MAX_LENGTH) throw new MezoError("usage", "maximum query length exceeded");
   const conditions: Condition[] = [];
   CONDITION.lastIndex = 0;
   let isOpen = true;

@@ -16,7 +16,7 @@ const PING_MS = 27_000;
 /**
  * The maximum number of bytes that may wait, whatever the limits above are. Events can be blocks of several megabytes.
  */
-const MOST_BYTES = 64 << 20;
+const MAX_BYTES = 64 << 20;
 
 export function serveSocket(
   socket: WebSocket,
@@ -51,7 +51,7 @@ export function serveSocket(
     client: socket,
     send: (result: string) => {
       if (socket.readyState !== socket.OPEN) return;
-      if (unsent >= limits.waitingEvents || socket.bufferedAmount > MOST_BYTES) giveUp(id);
+      if (unsent >= limits.waitingEvents || socket.bufferedAmount > MAX_BYTES) giveUp(id);
       else void send(resultText(id, result));
     },
   });

@@ -7,7 +7,7 @@ import { encodeCall, openSender, type Transaction } from "./sender.ts";
 const COIN = 10n ** 18n;
 /** The test token gives 10 tBTC for each call of its `faucet`. */
 const FAUCET_AMOUNT = 10n * COIN;
-const MOST = 100n * COIN;
+const MAX_AMOUNT = 100n * COIN;
 
 /**
  * Parses a decimal number such as `0.5` into units of 1e-18, for ether and tBTC. Throws MezoError `usage` if it is not
@@ -16,7 +16,7 @@ const MOST = 100n * COIN;
 export function amountOf(text: string): bigint {
   const [, whole = "", fraction = ""] = /^(\d{1,3})(?:\.(\d{1,18}))?$/.exec(text) ?? [];
   const amount = BigInt(whole || 0) * COIN + BigInt(fraction.padEnd(18, "0"));
-  if (amount > 0n && amount <= MOST) return amount;
+  if (amount > 0n && amount <= MAX_AMOUNT) return amount;
   throw new MezoError("usage", `An amount is a number up to 100, such as 0.5, and not ${text.slice(0, 100)}`);
 }
 

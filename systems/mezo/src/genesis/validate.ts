@@ -71,7 +71,7 @@ const SHAPE: Readonly<Record<string, readonly [Check, string]>> = {
 };
 
 /** The maximum number of mistakes to show. */
-const MOST = 20;
+const MAX_MISTAKES = 20;
 
 /** Returns the value as a genesis if it has the right structure. Throws MezoError `invalid` with a list of mistakes. */
 export function genesisOf(value: unknown, path: string): Genesis {
@@ -124,11 +124,11 @@ export function validate(genesis: Genesis, path: string): void {
 
 function refuse(mistakes: readonly string[], path: string): void {
   if (mistakes.length === 0) return;
-  const more = mistakes.length > MOST ? `\n  and ${mistakes.length - MOST} more` : "";
+  const more = mistakes.length > MAX_MISTAKES ? `\n  and ${mistakes.length - MAX_MISTAKES} more` : "";
   throw new MezoError(
     "invalid",
     `${path} is not a valid genesis:${mistakes
-      .slice(0, MOST)
+      .slice(0, MAX_MISTAKES)
       .map((line) => `\n  ${line}`)
       .join("")}${more}`,
   );

@@ -16,10 +16,10 @@ import { decodeRecord, encodeRecord } from "./record.ts";
 const ALGORITHM = "PBES2-HS256+A128KW";
 /** OWASP's recommendation for PBKDF2 with SHA-256. Each file contains its own number of rounds; mezod uses 8,192. */
 const ROUNDS = 600_000;
-const MOST_ROUNDS = 1_300_000;
+const MAX_ROUNDS = 1_300_000;
 /** The Cosmos SDK's cost of `keyhash`, and bcrypt's least, for passwords that nobody can guess anyway. */
 const HASH_COST = { usual: 10, least: 4 };
-const SHORTEST_PASSWORD = 8;
+const MIN_PASSWORD_LENGTH = 8;
 
 export interface KeyringOptions {
   readonly dir: string;
@@ -44,8 +44,8 @@ export const hasPassword = async (dir: string): Promise<boolean> => (await liste
  * MezoError `config`.
  */
 export async function openKeyring({ dir, password, rounds = ROUNDS }: KeyringOptions): Promise<Keyring> {
-  if (password.length < SHORTEST_PASSWORD)
-    throw new MezoError("config", `A keyring's password must have at least ${SHORTEST_PASSWORD} characters.`);
+  if (password.length < MIN_PASSWORD_LENGTH)
+    throw new MezoError("config", `A keyring's password must have at least ${MIN_PASSWORD_LENGTH} characters.`);
   const cost = rounds < ROUNDS ? HASH_COST.least : HASH_COST.usual;
   if (!(await hasPassword(dir))) await createFile(join(dir, "keyhash"), await hash(password, cost));
   else if (!(await compare(password, (await readText(join(dir, "keyhash"))).trim()))) {
@@ -89,7 +89,7 @@ function checkedName(name: string): string {
 async function opened(path: string, secret: Uint8Array): Promise<Uint8Array> {
   const sealed = await readText(path, "mezod keys list shows what there is");
   try {
-    const options = { keyManagementAlgorithms: [ALGORITHM], maxPBES2Count: MOST_ROUNDS };
+    const options = { keyManagementAlgorithms: [ALGORITHM], maxPBES2Count: MAX_ROUNDS };
     const { plaintext } = await compactDecrypt(sealed.trim(), secret, options);
     return base64.decode((JSON.parse(new TextDecoder().decode(plaintext)) as { readonly Data: string }).Data);
   } catch {

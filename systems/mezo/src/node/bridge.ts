@@ -135,12 +135,12 @@ export class Bridge {
   withdrawals(first: bigint, end: bigint): readonly Withdrawal[] {
     const state = bridgeAfter(this.#chain.state);
     const from = state.placeOf(first);
-    const length = Math.min(Number(state.placeOf(end) - from), MOST_WITHDRAWALS);
+    const length = Math.min(Number(state.placeOf(end) - from), MAX_WITHDRAWALS);
     return Array.from({ length }, (_, index) => state.withdrawal(from + BigInt(index)));
   }
 }
 
-const MOST_WITHDRAWALS = 1000;
+const MAX_WITHDRAWALS = 1000;
 
 const bindingOf = ({ chain, record, ethereumChainId }: BridgeOptions): Binding =>
   new Binding({

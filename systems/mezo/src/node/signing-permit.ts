@@ -8,8 +8,8 @@ import { rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { MezoError } from "../errors.ts";
 
-const LOOK_MS = 1000;
-const PATIENCE_MS = 10_000;
+const POLL_MS = 1000;
+const TIMEOUT_MS = 10_000;
 
 /** The file is in the same folder as the sign state. */
 const permitFile = (signState: string): string => join(dirname(signState), "allow-signing");
@@ -23,7 +23,7 @@ export async function takePermits(signState: string, allow: () => void): Promise
   await rm(file, { force: true });
   const timer = setInterval(() => {
     if (existsSync(file)) void rm(file, { force: true }).then(allow);
-  }, LOOK_MS);
+  }, POLL_MS);
   return () => clearInterval(timer);
 }
 
@@ -31,12 +31,12 @@ export async function takePermits(signState: string, allow: () => void): Promise
 export async function givePermit(signState: string): Promise<void> {
   const file = permitFile(signState);
   await writeFile(file, "");
-  const end = performance.now() + PATIENCE_MS;
+  const end = performance.now() + TIMEOUT_MS;
   while (existsSync(file)) {
     if (performance.now() > end) {
       await rm(file, { force: true });
       throw new MezoError("unreachable", `No node runs on ${dirname(signState)}. Nothing was allowed.`);
     }
-    await new Promise((resolve) => setTimeout(resolve, LOOK_MS / 10));
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS / 10));
   }
 }

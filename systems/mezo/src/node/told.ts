@@ -8,7 +8,7 @@ import { type Bytes, type Hash, toHex } from "@coracle/evm";
 /** How many blocks to wait before sending a transaction again. Normally one of the next blocks contains it. */
 const BLOCKS_BETWEEN = 5n;
 /** The maximum number of transactions to repeat. If there are more, the oldest ones are no longer repeated. */
-const MOST = 1000;
+const MAX_TRANSACTIONS = 1000;
 
 export interface ToldOptions {
   readonly tell: (raw: Bytes) => void;
@@ -26,7 +26,7 @@ export class ToldTransactions {
   add(hash: Hash, raw: Bytes, height: bigint): void {
     this.#waiting.set(toHex(hash), { hash, raw, since: height });
     const [oldest] = this.#waiting.keys();
-    if (oldest !== undefined && this.#waiting.size > MOST) this.#waiting.delete(oldest);
+    if (oldest !== undefined && this.#waiting.size > MAX_TRANSACTIONS) this.#waiting.delete(oldest);
   }
 
   /** Call this after each block. */

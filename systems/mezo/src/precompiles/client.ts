@@ -10,7 +10,7 @@ import { decodeValues, encodeValues, type ValuesOf } from "./abi.ts";
 import { type Interface, type Precompile, selectorOf } from "./precompile.ts";
 
 const POLL_MS = 200;
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 type Contract<M extends Interface> = Pick<Precompile<M>, "address" | "methods">;
 
@@ -81,7 +81,7 @@ export class PrecompileClient {
   }
 
   async #included(hash: string): Promise<void> {
-    for (const end = performance.now() + PATIENCE_MS; performance.now() < end; await delay(POLL_MS)) {
+    for (const end = performance.now() + TIMEOUT_MS; performance.now() < end; await delay(POLL_MS)) {
       const receipt = (await this.#ask("eth_getTransactionReceipt", hash)) as { readonly status: string } | null;
       if (receipt?.status === "0x1") return;
       if (receipt)

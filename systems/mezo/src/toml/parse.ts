@@ -4,16 +4,16 @@ import { MezoError, messageOf } from "../errors.ts";
 import type { TomlValue } from "./rows.ts";
 
 /** Mezod's files have some 20 KB. */
-const LONGEST = 1024 * 1024;
-const DEEPEST = 8;
+const MAX_BYTES = 1024 * 1024;
+const MAX_DEPTH = 8;
 
 /** Returns values by `section.key`. Throws MezoError `config` with `file` and the line. */
 export function flatKeys(text: string, file: string): ReadonlyMap<string, TomlValue> {
-  if (text.length > LONGEST)
-    throw new MezoError("config", `${file} has more than ${LONGEST} bytes, which is too much for settings`);
+  if (text.length > MAX_BYTES)
+    throw new MezoError("config", `${file} has more than ${MAX_BYTES} bytes, which is too much for settings`);
   const found = new Map<string, TomlValue>();
   const visit = (table: object, prefix: string, depth: number): void => {
-    if (depth > DEEPEST) throw new MezoError("config", `${file}: ${prefix} is nested too deeply`);
+    if (depth > MAX_DEPTH) throw new MezoError("config", `${file}: ${prefix} is nested too deeply`);
     for (const [name, value] of Object.entries(table)) {
       if (isTable(value)) visit(value, `${prefix}${name}.`, depth + 1);
       else found.set(prefix + name, value as TomlValue);

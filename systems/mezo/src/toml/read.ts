@@ -20,7 +20,7 @@ export interface ReadSettings {
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /** The maximum number of mistakes in one error. */
-const MOST_MISTAKES = 20;
+const MAX_MISTAKES = 20;
 
 /**
  * Reads the settings of the node whose home folder is `home`. A missing file counts as empty. The environment overrides
@@ -70,8 +70,8 @@ function valuesOf(given: ReadonlyMap<string, TomlValue>, mistakes: string[]): Se
     if (settings[key] === undefined) mistakes.push(refusal(key, row, value).message);
   }
   if (mistakes.length === 0) return settings as Settings;
-  const more = mistakes.length > MOST_MISTAKES ? `\n  and ${mistakes.length - MOST_MISTAKES} more` : "";
-  const list = mistakes.slice(0, MOST_MISTAKES).map((mistake) => `\n  ${mistake}`);
+  const more = mistakes.length > MAX_MISTAKES ? `\n  and ${mistakes.length - MAX_MISTAKES} more` : "";
+  const list = mistakes.slice(0, MAX_MISTAKES).map((mistake) => `\n  ${mistake}`);
   throw new MezoError("config", `The settings can't be used:${list.join("")}${more}`);
 }
 

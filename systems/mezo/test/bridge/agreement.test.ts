@@ -4,7 +4,7 @@ import { encodeRlp } from "@coracle/evm";
 import { Random } from "@coracle/sim";
 import { describe, expect, it } from "vitest";
 import { agreedLocks } from "../../src/bridge/agreement.ts";
-import { decodeExtension, encodeExtension, MOST_LOCKS } from "../../src/bridge/extension.ts";
+import { decodeExtension, encodeExtension, MAX_LOCKS } from "../../src/bridge/extension.ts";
 
 const recipient = (byte) => new Uint8Array(20).fill(byte);
 const lock = (sequence, amount = 5) => ({
@@ -72,7 +72,7 @@ describe("locks are minted", () => {
     /** Some validators know more than others, some are away, and some send rubbish. */
     const honest = () => {
       const from = Math.max(0, minted.length - random.int(3));
-      return random.int(8) > 0 ? truth.slice(from, from + random.int(MOST_LOCKS + 1)) : undefined;
+      return random.int(8) > 0 ? truth.slice(from, from + random.int(MAX_LOCKS + 1)) : undefined;
     };
     const dishonest = () =>
       [

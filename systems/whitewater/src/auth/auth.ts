@@ -70,7 +70,7 @@ export interface Auth {
 
 const needs = { open: undefined, content: undefined, user: somebody, root: onlyRoot } as const;
 const ADDITIONS: ReadonlySet<string> = new Set(["userAdd", "userGrantRole", "roleAdd", "roleGrantPermission"]);
-const mostVisits = 10_000;
+const MAX_VISITS = 10_000;
 const defaultTtlMs = 300_000;
 const defaultCost = 10;
 
@@ -128,7 +128,7 @@ export function createAuth(options: AuthOptions): Auth {
     const name = `${identity.revision ?? ""}/${identity.user}`;
     const found = visits.get(name);
     if (found !== undefined) return found;
-    if (visits.size >= mostVisits) visits.clear();
+    if (visits.size >= MAX_VISITS) visits.clear();
     const made = visitOf(identity);
     visits.set(name, made);
     return made;

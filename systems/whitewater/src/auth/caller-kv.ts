@@ -9,7 +9,7 @@ import { deleteNeeds, leaseNeeds, type Need, onlyRoot, putNeeds, rangeNeeds, som
 import type { GuardedWatches } from "./watches.ts";
 
 /** How often a write is tried again if rights change while it is on its way. */
-const mostAttempts = 10;
+const MAX_ATTEMPTS = 10;
 
 /**
  * Checks first whether the request is valid, then whether it is allowed. As in etcd, anyone is told what is wrong with
@@ -51,7 +51,7 @@ export function callerKv(kv: Kv, guard: Guard, watches: GuardedWatches): Kv {
       try {
         return await run(guard.signer);
       } catch (error) {
-        if (attempt === mostAttempts || !guard.mayRepeat(error)) throw error;
+        if (attempt === MAX_ATTEMPTS || !guard.mayRepeat(error)) throw error;
       }
     }
   }

@@ -28,8 +28,8 @@ type Change<N extends CommandName> = (
  * Limit for users and roles together, and for the permissions of one role, because all of them are in memory and in
  * every snapshot.
  */
-const mostRecords = 100_000;
-const mostPermissions = 10_000;
+const MAX_RECORDS = 100_000;
+const MAX_PERMISSIONS = 10_000;
 
 export const accountPerformers: { readonly [N in keyof typeof accountCommands]: Change<N> } = {
   authEnable({ accounts }, _, events) {
@@ -103,7 +103,7 @@ export const accountPerformers: { readonly [N in keyof typeof accountCommands]: 
     if (!isRange(perm)) throw new Refused("invalid-auth-management");
     const { keyPermission: had } = roleOf(accounts, name);
     const at = had.findIndex((each) => isSameRange(each, perm));
-    if (at < 0 && had.length >= mostPermissions) throw new Refused("no-space");
+    if (at < 0 && had.length >= MAX_PERMISSIONS) throw new Refused("no-space");
     const has = at < 0 ? [...had, perm].sort((a, b) => byBytes(a.key, b.key)) : had.with(at, perm);
     accounts.roles.set(name, { name, keyPermission: has });
     changed(accounts, events);
@@ -124,7 +124,7 @@ function changed(accounts: Accounts, events: AccountEvents): void {
 }
 
 function checkRoom({ users, roles }: Accounts): void {
-  if (users.size + roles.size >= mostRecords) throw new Refused("no-space");
+  if (users.size + roles.size >= MAX_RECORDS) throw new Refused("no-space");
 }
 
 /**

@@ -17,11 +17,11 @@ interface Wrong {
 }
 
 const firstPauseMs = 100;
-const longestPauseMs = 5000;
+const MAX_PAUSE_MS = 5000;
 /** An attempt that would have to wait longer is refused. */
-const longestWaitMs = 10_000;
+const MAX_WAIT_MS = 10_000;
 const forgottenAfterMs = 600_000;
-const mostPlaces = 10_000;
+const MAX_PLACES = 10_000;
 
 export class Guesses {
   readonly #options: GuessesOptions;
@@ -38,7 +38,7 @@ export class Guesses {
     const now = this.#options.nowMs();
     if (now > wrong.nextMs + forgottenAfterMs) return void this.#wrong.delete(place);
     const waitMs = Math.max(0, wrong.nextMs - now);
-    if (waitMs > longestWaitMs) throw refuse("too-many-requests");
+    if (waitMs > MAX_WAIT_MS) throw refuse("too-many-requests");
     wrong.nextMs = now + waitMs + pauseMs(wrong.count);
     if (waitMs > 0) await this.#options.wait(waitMs);
   }
@@ -50,7 +50,7 @@ export class Guesses {
     this.#wrong.delete(place);
     this.#wrong.set(place, { count, nextMs });
     const [oldest] = this.#wrong.keys();
-    if (this.#wrong.size > mostPlaces && oldest !== undefined) this.#wrong.delete(oldest);
+    if (this.#wrong.size > MAX_PLACES && oldest !== undefined) this.#wrong.delete(oldest);
   }
 
   right(place: string): void {
@@ -58,4 +58,4 @@ export class Guesses {
   }
 }
 
-const pauseMs = (count: number): number => Math.min(longestPauseMs, firstPauseMs * 2 ** (count - 1));
+const pauseMs = (count: number): number => Math.min(MAX_PAUSE_MS, firstPauseMs * 2 ** (count - 1));

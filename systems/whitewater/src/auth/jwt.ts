@@ -23,7 +23,7 @@ interface Checked {
 }
 
 /** How many checked tokens to remember, because checking a signature takes longer than the rest of a call. */
-const mostChecked = 10_000;
+const MAX_CHECKED = 10_000;
 
 /** `nowMs` is the time of day. Rejects with WhitewaterError `config` if the keys don't fit the method or each other. */
 export async function openJwt(options: JwtOptions, nowMs: () => number = Date.now): Promise<Tokens> {
@@ -43,7 +43,7 @@ export async function openJwt(options: JwtOptions, nowMs: () => number = Date.no
     );
     const found = verified && claimsIn(verified.payload);
     if (found === undefined) return undefined;
-    if (checked.size >= mostChecked) checked.clear();
+    if (checked.size >= MAX_CHECKED) checked.clear();
     checked.set(token, found);
     return found.identity;
   };

@@ -3,10 +3,10 @@ import { Worker } from "node:worker_threads";
 import { refuse } from "../kv/refusals.ts";
 
 /** bcrypt ignores everything after this many bytes. */
-const longestPassword = 72;
+const MAX_PASSWORD_BYTES = 72;
 /** Each step doubles the time. A hash with a higher cost would hold up all others for many seconds. */
 export const highestCost = 16;
-const mostWaiting = 100;
+const MAX_WAITING = 100;
 
 export type Task = { readonly id: number; readonly password: string } & (
   | { readonly cost: number }
@@ -34,7 +34,7 @@ export class Passwords {
 
   /** Rejects with `password-too-long`, or with `too-many-requests` if too many passwords are waiting. */
   async hash(password: string): Promise<Uint8Array> {
-    if (Buffer.byteLength(password) > longestPassword) throw refuse("password-too-long");
+    if (Buffer.byteLength(password) > MAX_PASSWORD_BYTES) throw refuse("password-too-long");
     return Buffer.from(await this.#ask<string>(password, { cost: this.#cost }));
   }
 
@@ -46,7 +46,7 @@ export class Passwords {
     const text = Buffer.from(hash).toString();
     const isUsable = Number(bcryptHash.exec(text)?.[1]) <= highestCost;
     const compared = isUsable ? text : `$2b$${String(this.#cost).padStart(2, "0")}$${nobodys}`;
-    const isSame = await this.#ask<boolean>(password.slice(0, longestPassword), { hash: compared });
+    const isSame = await this.#ask<boolean>(password.slice(0, MAX_PASSWORD_BYTES), { hash: compared });
     return isSame && isUsable && password !== "";
   }
 
@@ -58,7 +58,7 @@ export class Passwords {
   }
 
   #ask<T>(password: string, work: Work): Promise<T> {
-    if (this.#waiting.size >= mostWaiting) return Promise.reject(refuse("too-many-requests"));
+    if (this.#waiting.size >= MAX_WAITING) return Promise.reject(refuse("too-many-requests"));
     this.#thread ??= this.#start();
     const id = this.#next++;
     this.#thread.postMessage({ id, password, ...work });

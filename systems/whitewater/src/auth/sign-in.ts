@@ -18,7 +18,7 @@ export interface SignInParts {
 }
 
 /** How often to try again if users change while someone signs in. */
-const mostAttempts = 10;
+const MAX_ATTEMPTS = 10;
 
 export class SignIn {
   readonly #parts: SignInParts;
@@ -46,7 +46,7 @@ export class SignIn {
       try {
         return await tokens.issue(name, revision, signal);
       } catch (error) {
-        if (attempt >= mostAttempts || systemCode(error) !== "auth-old-revision") throw error;
+        if (attempt >= MAX_ATTEMPTS || systemCode(error) !== "auth-old-revision") throw error;
       }
     }
   }

@@ -26,7 +26,7 @@ interface Known {
   readonly untilMs: number;
 }
 
-const mostTokens = 100_000;
+const MAX_TOKENS = 100_000;
 
 export function createSimpleTokens(options: SimpleTokensOptions): Tokens {
   const { store, signIn, ttlMs, startIndex, nowMs } = options;
@@ -36,7 +36,7 @@ export function createSimpleTokens(options: SimpleTokensOptions): Tokens {
   const forgetOldest = (): void => {
     const now = nowMs();
     for (const [token, { untilMs }] of known) {
-      if (untilMs > now && known.size <= mostTokens) return;
+      if (untilMs > now && known.size <= MAX_TOKENS) return;
       known.delete(token);
     }
   };

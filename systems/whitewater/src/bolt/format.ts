@@ -36,7 +36,7 @@ const magic = 0xed0cdaed;
 const version = 2;
 const summedBytes = 56;
 const smallestPage = 1024;
-const largestPage = 16 * 1024 * 1024;
+const MAX_PAGE_BYTES = 16 * 1024 * 1024;
 
 export function encodeMeta(number: 0 | 1, meta: Meta): Buffer {
   const page = Buffer.alloc(meta.pageBytes);
@@ -60,7 +60,7 @@ export function decodeMeta(page: Buffer): Meta | undefined {
   if (body.readUInt32LE(0) !== magic || body.readUInt32LE(4) !== version) return undefined;
   if (body.readBigUInt64LE(summedBytes) !== sumOf(body)) return undefined;
   const pageBytes = body.readUInt32LE(8);
-  if (pageBytes < smallestPage || pageBytes > largestPage) return undefined;
+  if (pageBytes < smallestPage || pageBytes > MAX_PAGE_BYTES) return undefined;
   return {
     pageBytes,
     root: readNumber(body, 16),

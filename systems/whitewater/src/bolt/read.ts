@@ -32,7 +32,7 @@ export interface Bucket {
 }
 
 /** Largest page that is read into memory at once. In etcd, a page is as long as the largest request. */
-const mostPageBytes = 256 * 1024 * 1024;
+const MAX_PAGE_BYTES = 256 * 1024 * 1024;
 /** How deep buckets may be nested. */
 const deepest = 32;
 
@@ -136,7 +136,7 @@ function pageAt({ read, pageBytes, pages }: File, number: number): Page {
   if (own !== number) throw damaged(`page ${number} says that it is page ${own}`);
   if (more === 0) return parse(first);
   const length = (more + 1) * pageBytes;
-  if (number + more >= pages || length > mostPageBytes) throw damaged(`page ${number} is too long`);
+  if (number + more >= pages || length > MAX_PAGE_BYTES) throw damaged(`page ${number} is too long`);
   const bytes = read(number * pageBytes, length);
   if (bytes.length < length) throw outside();
   return parse(bytes);

@@ -45,7 +45,7 @@ const mostInlineBytes = pageBytes / 4;
 /**
  * The share of a page that may stay empty. Without this limit, values of half a page would double the size of the file.
  */
-const mostEmpty = 1 / 8;
+const MAX_EMPTY = 1 / 8;
 /** bbolt expects at least two children in each branch. */
 const fewest = 2;
 
@@ -183,7 +183,7 @@ class Run {
 /** Whether `size` more bytes would need another page, while the present pages are nearly full. */
 function isFilled(bytes: number, size: number): boolean {
   const room = Math.ceil(bytes / pageBytes) * pageBytes;
-  return bytes + size > room && room - bytes <= room * mostEmpty;
+  return bytes + size > room && room - bytes <= room * MAX_EMPTY;
 }
 
 function encode({ number, pages, kind, elements }: Page, length: number): Buffer {

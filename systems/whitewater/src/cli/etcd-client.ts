@@ -36,7 +36,7 @@ const authenticate = {
 /** Bytes before each message: whether it is compressed, and its length. */
 const PREFIX_BYTES = 5;
 /** Limit for one message. etcd sends the events of a few requests at once, and files in pieces of 32 KiB. */
-const MOST_BYTES = 64 * 1024 * 1024;
+const MAX_BYTES = 64 * 1024 * 1024;
 const WINDOW_BYTES = 4 * 1024 * 1024;
 
 export class EtcdClient {
@@ -140,7 +140,7 @@ async function* messagesIn(call: ClientHttp2Stream): AsyncGenerator<Buffer, void
     while (length >= wanted) {
       const bytes = Buffer.concat(chunks);
       wanted = PREFIX_BYTES + bytes.readUInt32BE(1);
-      if (bytes[0] !== 0 || wanted > MOST_BYTES) throw new WhitewaterError("malformed", "it is not etcd's");
+      if (bytes[0] !== 0 || wanted > MAX_BYTES) throw new WhitewaterError("malformed", "it is not etcd's");
       chunks = [bytes];
       if (length < wanted) break;
       yield bytes.subarray(PREFIX_BYTES, wanted);

@@ -31,8 +31,8 @@ interface Deadline {
   atMs: number;
 }
 
-const mostAtOnce = 1000;
-const longestDetourMs = 60_000;
+const MAX_AT_ONCE = 1000;
+const MAX_DETOUR_MS = 60_000;
 /**
  * Additional time, because clients of a frozen member need longer than their lease's TTL. etcd adds its election
  * timeout, after an election that takes longer than ours.
@@ -102,7 +102,7 @@ export class LeaseClock {
 
   private grantAnew(now: number): void {
     for (const deadline of this.deadlines.values())
-      deadline.atMs = Math.max(deadline.atMs, now + Math.min(deadline.ttlMs, longestDetourMs) + spareMs);
+      deadline.atMs = Math.max(deadline.atMs, now + Math.min(deadline.ttlMs, MAX_DETOUR_MS) + spareMs);
   }
 
   private overdue(now: number): { id: bigint; renewals: number }[] {
@@ -114,7 +114,7 @@ export class LeaseClock {
       if (lease === undefined || lease.keys.size > keysLeft) continue;
       keysLeft -= lease.keys.size;
       over.push({ id, renewals: lease.renewals });
-      if (over.length >= mostAtOnce) break;
+      if (over.length >= MAX_AT_ONCE) break;
     }
     return over;
   }

@@ -2,7 +2,7 @@
 
 type Renew = (ids: readonly bigint[]) => Promise<ReadonlyMap<bigint, number>>;
 
-const mostAtOnce = 4096;
+const MAX_AT_ONCE = 4096;
 
 interface Batch {
   readonly ids: Set<bigint>;
@@ -22,7 +22,7 @@ export class Renewals {
 
   /** Resolves with the lease's TTL; 0 if there is no such lease. */
   async add(id: bigint): Promise<number> {
-    if ((this.waiting.at(-1)?.ids.size ?? mostAtOnce) >= mostAtOnce) this.waiting.push(this.batch());
+    if ((this.waiting.at(-1)?.ids.size ?? MAX_AT_ONCE) >= MAX_AT_ONCE) this.waiting.push(this.batch());
     const { ids, result } = this.waiting.at(-1)!;
     ids.add(id);
     if (!this.isBusy) this.run();

@@ -17,7 +17,7 @@ import { syncFolder } from "../membership/record-file.ts";
 import type { MembersSecret } from "./members-secret.ts";
 
 const FILE = "members-proof";
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 
 export interface AdmissionOptions {
   /** It may become known later. */
@@ -77,7 +77,7 @@ export class Admission {
   };
 
   follow(raft: Pick<Raft, "status">): void {
-    this.#timer = setInterval(() => void this.check(raft), LOOK_MS);
+    this.#timer = setInterval(() => void this.check(raft), POLL_MS);
     this.#timer.unref();
   }
 

@@ -8,7 +8,7 @@ import type { Raft } from "@coracle/raft";
 /** Name of the request. Members of earlier versions don't answer it with a port. */
 export const ETCD_PORT = "etcd-port";
 
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 const ANSWER_MS = 1000;
 /** Ask again after this time, because a restarted member may have another port. */
 const REFRESH_MS = 60_000;
@@ -21,7 +21,7 @@ export class EtcdPorts {
 
   constructor(raft: Pick<Raft, "status" | "request">) {
     this.#raft = raft;
-    this.#timer = setInterval(() => void this.look(), LOOK_MS);
+    this.#timer = setInterval(() => void this.look(), POLL_MS);
     this.#timer.unref();
   }
 

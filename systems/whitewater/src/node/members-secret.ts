@@ -27,9 +27,9 @@ export interface MembersSecretOptions {
 }
 
 /** A member may prove itself with this many, see `WireProof`. */
-const mostSecrets = 4;
+const MAX_SECRETS = 4;
 /** Members must start while the Kubernetes API is away. */
-const mostWaitMs = 3000;
+const MAX_WAIT_MS = 3000;
 
 /** Returns undefined if neither a file nor a Kubernetes Secret is named. */
 export function membersSecret({
@@ -44,10 +44,10 @@ export function membersSecret({
   return {
     values: () => {
       const known = kept?.values() ?? [];
-      return [...new Set([...known, ...inFile(file, known.length > 0)])].slice(0, mostSecrets);
+      return [...new Set([...known, ...inFile(file, known.length > 0)])].slice(0, MAX_SECRETS);
     },
     looked: async () => {
-      const late = new Promise<void>((resolve) => setTimeout(resolve, mostWaitMs).unref());
+      const late = new Promise<void>((resolve) => setTimeout(resolve, MAX_WAIT_MS).unref());
       await Promise.race([kept?.looked(), late]);
     },
     stop: () => kept?.stop(),

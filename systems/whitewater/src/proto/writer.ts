@@ -9,20 +9,20 @@ import type { Message, Row } from "./message.ts";
  * more than everything else in it.
  */
 const recent = new Map<bigint, Uint8Array>();
-const mostRecent = 256;
+const MAX_RECENT = 256;
 
 type Values = Readonly<Record<string, unknown>>;
 
 const smallest = 64 * 1024;
 /** If one big message has enlarged the scratch buffer beyond this, the buffer is released. */
-const largestKept = 4 * 1024 * 1024;
+const MAX_KEPT_BYTES = 4 * 1024 * 1024;
 
 export class Writer {
   private scratch = Buffer.allocUnsafe(smallest);
   private at = smallest;
 
   start(): void {
-    if (this.scratch.length > largestKept) this.scratch = Buffer.allocUnsafe(smallest);
+    if (this.scratch.length > MAX_KEPT_BYTES) this.scratch = Buffer.allocUnsafe(smallest);
     this.at = this.scratch.length;
   }
 
@@ -132,7 +132,7 @@ export function digitsOf(value: bigint): Uint8Array {
   const known = recent.get(value);
   if (known !== undefined) return known;
   const made = newDigitsOf(value);
-  if (recent.size >= mostRecent) recent.clear();
+  if (recent.size >= MAX_RECENT) recent.clear();
   recent.set(value, made);
   return made;
 }

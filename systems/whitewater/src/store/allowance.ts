@@ -8,14 +8,14 @@ import { stepKeys } from "./steps.ts";
 /** The rows of a short list are copies, those of a long one references. */
 const COPY_BYTES = 200;
 const REFERENCE_BYTES = 12;
-const LEAST_BYTES = 16 * 1024 * 1024;
+const MIN_BYTES = 16 * 1024 * 1024;
 
 export class RowAllowance {
   #leftBytes: number;
 
   /** Enough to read all keys twice. */
   constructor(keys: number) {
-    this.#leftBytes = LEAST_BYTES + 2 * keys * REFERENCE_BYTES;
+    this.#leftBytes = MIN_BYTES + 2 * keys * REFERENCE_BYTES;
   }
 
   /** Whether the rows may be kept. A single one always may. */

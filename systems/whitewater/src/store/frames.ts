@@ -19,7 +19,7 @@ export const magic: Buffer = Buffer.from("WHITEWATER-1\n");
  */
 export const magicWithAccounts: Buffer = Buffer.from("WHITEWATER-2\n");
 /** Larger than any frame that was ever written: the limit for requests is far lower. */
-const largestFrame = 512 * 1024 * 1024;
+const MAX_FRAME_BYTES = 512 * 1024 * 1024;
 
 const end = message("whitewater.End", { frames: int(1), sum: int(2) });
 const copiedRow = message("whitewater.Copied", {
@@ -103,7 +103,7 @@ async function* contentsOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Bu
     while (input.bytes >= (length ?? 4)) {
       if (length === undefined) {
         length = input.take(4).readUInt32BE();
-        if (length > largestFrame) throw bad("a frame is too long");
+        if (length > MAX_FRAME_BYTES) throw bad("a frame is too long");
       } else {
         yield input.take(length);
         length = undefined;

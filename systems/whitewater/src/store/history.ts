@@ -9,7 +9,7 @@ import type { KeyVersion } from "./version.ts";
 
 const blockLength = 1024;
 /** Bytes that are read at once for a watch that catches up. */
-const mostBytes = 4 * 1024 * 1024;
+const MAX_BYTES = 4 * 1024 * 1024;
 /** A block's values are moved together once the gaps between them exceed this share of their size. */
 const MAX_GAPS = 1 / 8;
 
@@ -54,7 +54,7 @@ export class History {
       for (const version of this.blocks[at]!) {
         if (version.modRevision < revision) continue;
         if (version.modRevision > last) return { found, isWhole: true };
-        const isFull = found.length >= limit || size > mostBytes;
+        const isFull = found.length >= limit || size > MAX_BYTES;
         if (isFull && found.at(-1)!.modRevision !== version.modRevision) return { found, isWhole: false };
         if (version.sub >= maxOfRevision) return this.before(version.modRevision, found);
         found.push(version);

@@ -9,7 +9,7 @@ import type { Pki } from "./pki.ts";
 
 const resource = "certificatesigningrequests.certificates.k8s.io";
 const signers = ["kubernetes.io/kube-apiserver-client", "kubernetes.io/kube-apiserver-client-kubelet"];
-const longestSeconds = 365 * 24 * 3600;
+const MAX_SECONDS = 365 * 24 * 3600;
 
 const holds = ({ status }: CertificateSigningRequest, condition: string): boolean =>
   status?.conditions?.some(({ type }) => type === condition) ?? false;
@@ -35,8 +35,8 @@ async function sign(
 ): Promise<void> {
   const request = readCertificateRequest(Buffer.from(spec.request, "base64").toString("latin1"));
   if (request === undefined) return; // such a request was refused when it was created
-  const { expirationSeconds = longestSeconds } = spec as { expirationSeconds?: number };
-  const certificatePem = pki.issueClient(request, Math.min(expirationSeconds, longestSeconds));
+  const { expirationSeconds = MAX_SECONDS } = spec as { expirationSeconds?: number };
+  const certificatePem = pki.issueClient(request, Math.min(expirationSeconds, MAX_SECONDS));
   const change = (draft: CertificateSigningRequest) => {
     if (!isDue(draft)) return false;
     draft.status = { ...draft.status, certificate: Buffer.from(certificatePem).toString("base64") };

@@ -83,7 +83,7 @@ const watcher =
     serveWatch(context, call, resource, form?.events() ?? convert);
   };
 
-const mostTries = 5;
+const MAX_TRIES = 5;
 
 /** Applies the patch to the served form. Tries again if the object is changed meanwhile. */
 const patcher =
@@ -106,7 +106,7 @@ const patcher =
     };
     const apply = () =>
       context.registry.patch(resource, info.namespace, info.name, "apply", toStored(body as object), options);
-    const result = type === "apply" ? await apply() : await put(mostTries);
+    const result = type === "apply" ? await apply() : await put(MAX_TRIES);
     addWarnings(response, result.warnings);
     sendJson(response, result.created ? 201 : 200, toServed(result.object));
   };

@@ -33,7 +33,7 @@ export interface Recommendation {
   readonly limit: Limit;
 }
 
-const longestWindowMs = 3_600_000;
+const MAX_WINDOW_MS = 3_600_000;
 
 const defaultUp: HPAScalingRules = {
   stabilizationWindowSeconds: 0,
@@ -54,7 +54,7 @@ const rulesOf = (behavior: HorizontalPodAutoscalerBehavior | undefined) => ({
 
 /** Drops entries that are older than the longest window. */
 export const recall = ({ recommendations, changes }: Memory, now: number): Memory => {
-  const isRecent = ({ atMs }: Moment) => now - atMs <= longestWindowMs;
+  const isRecent = ({ atMs }: Moment) => now - atMs <= MAX_WINDOW_MS;
   return { recommendations: recommendations.filter(isRecent), changes: changes.filter(isRecent) };
 };
 

@@ -34,7 +34,7 @@ export interface JobPlan {
 }
 
 const firstBackOffMs = 10 * secondMs;
-const longestBackOffMs = 600 * secondMs;
+const MAX_BACK_OFF_MS = 600 * secondMs;
 
 export const isFinished = ({ status }: Job) =>
   ["Complete", "Failed"].some((type) => findCondition(status?.conditions, type)?.status === "True");
@@ -110,7 +110,7 @@ function backOffInMs({ job, pods, now }: JobSight): number {
   const success = ended.findIndex((pod) => outcome(pod, job) === "succeeded");
   const failures = success < 0 ? ended.length : success;
   if (failures === 0) return 0;
-  const delay = Math.min(firstBackOffMs * 2 ** (failures - 1), longestBackOffMs);
+  const delay = Math.min(firstBackOffMs * 2 ** (failures - 1), MAX_BACK_OFF_MS);
   return Math.max(0, endOf(ended[0] as Stored<Pod>) + delay - now);
 }
 

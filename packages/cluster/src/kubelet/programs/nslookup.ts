@@ -21,12 +21,12 @@ const addresses =
   };
 
 /** As many as resolvers usually follow. */
-const mostAliases = 16;
+const MAX_ALIASES = 16;
 
 /** The name, and the names that it leads to, one after another. */
 async function aliasesOf(resolver: Resolver, name: string): Promise<string[]> {
   const chain = [name];
-  while (chain.length <= mostAliases) {
+  while (chain.length <= MAX_ALIASES) {
     const [target] = await resolver.resolveCname(chain.at(-1) as string).catch(() => []);
     if (target === undefined || chain.includes(target)) break;
     chain.push(target);

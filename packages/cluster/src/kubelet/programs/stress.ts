@@ -28,13 +28,13 @@ function bytesOf(size: string): number {
 const seconds: Readonly<Record<string, number>> = { "": 1, s: 1, m: 60, h: 3600, d: 86_400 };
 
 /** The longest time that a timer of Node.js can wait. */
-const longestMs = 2 ** 31 - 1;
+const MAX_MS = 2 ** 31 - 1;
 
 /** Such as `90` or `2m`. */
 export function msOf(time: string): number {
   const [, digits = "", unit = ""] = /^(\d+)([smhd]?)$/.exec(time) ?? [];
   if (digits === "") throw new UsageError(`bad time '${time}'`);
-  return Math.min(Number(digits) * (seconds[unit] ?? 1) * 1000, longestMs);
+  return Math.min(Number(digits) * (seconds[unit] ?? 1) * 1000, MAX_MS);
 }
 
 const pieceBytes = 2 ** 26;

@@ -2,7 +2,7 @@
 
 const verb = /%(?:%|(?:\.(\d{1,4}))?([sdfexXbo])|[\s\S]?)/g;
 /** JavaScript's limit. */
-const mostDigits = 100;
+const MAX_DIGITS = 100;
 
 export function formatText(text: string, values: readonly unknown[]): string {
   let next = 0;
@@ -11,7 +11,7 @@ export function formatText(text: string, values: readonly unknown[]): string {
     const write = name === undefined ? undefined : verbs[name];
     if (write === undefined) throw new SyntaxError(`unrecognized formatting clause "${found.slice(1)}"`);
     if (next >= values.length) throw new RangeError(`index ${next} out of range`);
-    return write(values[next++], Math.min(Number(precision ?? 6), mostDigits));
+    return write(values[next++], Math.min(Number(precision ?? 6), MAX_DIGITS));
   });
 }
 

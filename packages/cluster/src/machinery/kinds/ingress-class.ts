@@ -23,7 +23,7 @@ export const ingressClass: Kind = {
   ),
 };
 
-const longestController = 250;
+const MAX_CONTROLLER_LENGTH = 250;
 const domainPath = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*\/.+$/;
 
 function validate({ spec = {} }: ApiObject): FieldError[] {
@@ -31,7 +31,7 @@ function validate({ spec = {} }: ApiObject): FieldError[] {
   if (!isSet(controller)) return [required("spec.controller")];
   const problem = 'must be a domain-prefixed path (such as "acme.io/foo")';
   return [
-    ...(String(controller).length > longestController ? [tooLong("spec.controller", longestController)] : []),
+    ...(String(controller).length > MAX_CONTROLLER_LENGTH ? [tooLong("spec.controller", MAX_CONTROLLER_LENGTH)] : []),
     ...(domainPath.test(controller) ? [] : [invalid("spec.controller", controller, problem)]),
     ...(parameters ? validateParameters("spec.parameters", parameters) : []),
   ];

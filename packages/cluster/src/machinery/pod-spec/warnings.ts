@@ -171,13 +171,13 @@ function hiddenVariables(env: readonly ApiObject[], path: string): string[] {
 }
 
 /** Each port is compared with all before it, so only the first ones are. */
-const mostPorts = 200;
+const MAX_PORTS = 200;
 
 function repeatedPorts(containers: readonly [ApiObject, string][]): string[] {
   const all = containers.flatMap(([{ ports }, path]) =>
     items(ports).map((port, i) => ({ port, place: `${path}.ports[${i}]` })),
   );
-  return all.slice(0, mostPorts).flatMap(({ port, place }, index) =>
+  return all.slice(0, MAX_PORTS).flatMap(({ port, place }, index) =>
     all.slice(0, index).flatMap((other) => {
       const how = overlap(port, other.port);
       return how ? [`${place}: ${how} port definition with ${other.place}`] : [];

@@ -35,7 +35,7 @@ const shortLogBytes = 256 << 10;
 /** How much more is reserved than a snapshot takes now, since the state grows. */
 const spareBytes = 2 * shortLogBytes;
 /** If the disk is still full after this many checks, waiting changes are refused. */
-const patienceLooks = 6;
+const MAX_POLLS = 6;
 /** The size of the first and the last line of a snapshot. */
 const headBytes = 200;
 /**
@@ -81,7 +81,7 @@ export class DiskJournal implements Journal {
       room.isFull = isFull;
     };
     const dir = join(options.dir, "log");
-    // Retry several times before `patienceLooks` is over; otherwise changes could be refused although there is room.
+    // Retry several times before `MAX_POLLS` is over; otherwise changes could be refused although there is room.
     const retryMs = options.lookMs / 2;
     const wal = await openWal({ dir, segmentBytes, reserveBytes: logReserveBytes, onFull, retryMs });
     return new DiskJournal(wal, room, options);
@@ -98,7 +98,7 @@ export class DiskJournal implements Journal {
     const storage = this.#storage;
     if (!this.#room.isFull) this.#looksAtFull = 0;
     // Don't count while a snapshot is being written: it may free room.
-    else if (storage && !this.#snapshot && ++this.#looksAtFull > patienceLooks) this.#withdraw(storage);
+    else if (storage && !this.#snapshot && ++this.#looksAtFull > MAX_POLLS) this.#withdraw(storage);
     // A snapshot that is being written would be counted twice: the space it already takes, and the space it needs.
     if (this.#snapshot || !storage) return;
     await this.#room.look().catch(() => {});

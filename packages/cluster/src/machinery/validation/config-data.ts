@@ -7,7 +7,7 @@ import { isSet } from "./rules.ts";
 const keyPattern = /^[-._a-zA-Z0-9]+$/;
 const keyProblem =
   "a valid config key must consist of alphanumeric characters, '-', '_' or '.' (e.g. 'key.name',  or 'KEY_NAME',  or 'key-name', regex used for validation is '[-._a-zA-Z0-9]+')";
-const longestKey = 253;
+const MAX_KEY_LENGTH = 253;
 
 export const maxDataBytes = 1 << 20;
 
@@ -16,7 +16,7 @@ export const configKey = (field: string, key: unknown): FieldError[] =>
   isSet(key) ? keyProblems(String(key)).map((problem) => invalid(field, key, problem)) : [required(field)];
 
 function keyProblems(key: string): string[] {
-  if (key.length > longestKey) return [`must be no more than ${longestKey} bytes`];
+  if (key.length > MAX_KEY_LENGTH) return [`must be no more than ${MAX_KEY_LENGTH} bytes`];
   if (!keyPattern.test(key)) return [keyProblem];
   if (key === ".") return ["must not be '.'"];
   return key.startsWith("..") ? [key === ".." ? "must not be '..'" : "must not start with '..'"] : [];

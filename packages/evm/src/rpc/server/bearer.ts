@@ -4,7 +4,7 @@
 import { createHmac, timingSafeEqual } from "node:crypto";
 import type { RequestGuard } from "./access.ts";
 
-const MOST_SECONDS = 60;
+const MAX_SECONDS = 60;
 
 /** Refuses requests without a valid token, with status 401 and geth's text. `now` is in milliseconds since 1970. */
 export const bearerGuard =
@@ -25,8 +25,8 @@ function faultOf(authorization: string | undefined, secret: Uint8Array, now: num
   const { iat, exp } = read(claims) ?? {};
   if (typeof exp === "number" && exp < now) return "token is expired";
   if (typeof iat !== "number") return "missing issued-at";
-  if (now - iat > MOST_SECONDS) return "stale token";
-  return iat - now > MOST_SECONDS ? "future token" : undefined;
+  if (now - iat > MAX_SECONDS) return "stale token";
+  return iat - now > MAX_SECONDS ? "future token" : undefined;
 }
 
 function read(part: string): Readonly<Record<string, unknown>> | undefined {

@@ -109,11 +109,11 @@ export function createDispatch<C>(
  */
 function countTogether(batch: readonly unknown[], start: number): number {
   let count = 0;
-  while (count < mostTogether && readRequest(batch[start + count])?.method === "eth_sendRawTransaction") count++;
+  while (count < MAX_TOGETHER && readRequest(batch[start + count])?.method === "eth_sendRawTransaction") count++;
   return count || 1;
 }
 /** Amounts to some milliseconds of work on this thread. Larger groups need fewer messages to the chain's thread. */
-const mostTogether = 100;
+const MAX_TOGETHER = 100;
 
 const join = (answers: readonly string[]): string => `[${answers.join(",")}]`;
 const tooLarge = new RpcError(codes.responseTooLarge, "response too large");

@@ -115,8 +115,8 @@ const headerForm = /^([a-z][a-z0-9-]*): ?([\x21-\x7e](?:[\x20-\x7e]*[\x21-\x7e])
 const special = ["transfer-encoding", "upgrade", "expect", "trailer", "te", "origin"] as const;
 
 /** Node.js's own server accepts 16 KiB. */
-const longestHead = 8_192;
-const mostHeads = 64;
+const MAX_HEAD_BYTES = 8_192;
+const MAX_HEADS = 64;
 
 interface Head {
   readonly headers: IncomingHttpHeaders;
@@ -135,7 +135,7 @@ class WholeRequests {
   /** Returns undefined unless the chunk is exactly one complete request of the simplest form. */
   read(chunk: Buffer): WholeRequest | undefined {
     const end = chunk.indexOf(headEnd);
-    if (end < 0 || end > longestHead) return undefined;
+    if (end < 0 || end > MAX_HEAD_BYTES) return undefined;
     const text = chunk.toString("latin1", 0, end);
     const head = this.#heads.get(text) ?? this.#keep(text, readHead(text, this.#maxBodyBytes));
     const bodyAt = end + headEnd.length;
@@ -145,7 +145,7 @@ class WholeRequests {
 
   #keep(text: string, head: Head | undefined): Head | undefined {
     if (!head) return undefined;
-    if (this.#heads.size >= mostHeads) this.#heads.clear();
+    if (this.#heads.size >= MAX_HEADS) this.#heads.clear();
     this.#heads.set(text, head);
     return head;
   }

@@ -71,7 +71,7 @@ export async function listen(options: ListenOptions): Promise<void> {
     onConnected(false);
     if (end.kind === "lost") pauseMs = firstPauseMs;
     await sleep(Math.max(pauseMs, end.waitMs ?? 0), signal);
-    pauseMs = Math.min(2 * pauseMs, longestPauseMs);
+    pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS);
   }
 }
 
@@ -100,7 +100,7 @@ async function connection(
   /** The server says something every 15 s. After a longer silence the network is gone, even if no error says so. */
   const heard = (): void => {
     clearTimeout(timer);
-    timer = setTimeout(() => silence.abort(), longestSilenceMs);
+    timer = setTimeout(() => silence.abort(), MAX_SILENCE_MS);
   };
   let hasBegun = false;
   try {
@@ -131,9 +131,9 @@ async function connection(
   return { kind: hidden.signal.aborted ? "hidden" : hasBegun ? "lost" : "refused" };
 }
 
-const longestSilenceMs = 40_000;
+const MAX_SILENCE_MS = 40_000;
 const firstPauseMs = 1000;
-const longestPauseMs = 10_000;
+const MAX_PAUSE_MS = 10_000;
 
 /** Reads a stream chunk by chunk. Not every browser can iterate over streams. */
 async function* chunksOf(stream: ReadableStream<string>): AsyncGenerator<string> {

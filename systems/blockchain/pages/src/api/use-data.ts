@@ -20,14 +20,14 @@ interface Answer {
 
 /** Answers of this tab, so that going back asks nothing again. They are lost with the page. */
 const answers = new Map<string, Answer>();
-const mostAnswers = 100;
+const MAX_ANSWERS = 100;
 const freshMs = 60_000;
 const retryMs = 5000;
 
 function keep(name: string, answer: Answer): void {
   answers.delete(name);
   answers.set(name, answer);
-  if (answers.size > mostAnswers) answers.delete(answers.keys().next().value ?? "");
+  if (answers.size > MAX_ANSWERS) answers.delete(answers.keys().next().value ?? "");
 }
 
 /**

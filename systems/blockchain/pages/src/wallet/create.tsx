@@ -92,7 +92,7 @@ export function Create({ apiKey, wallets, reload }: CreateProps) {
 }
 
 const pauseMs = 1000;
-const mostTries = 10;
+const MAX_TRIES = 10;
 
 interface Expected extends InTheMaking {
   /** Undefined after a reload. */
@@ -118,7 +118,7 @@ function useArrival(wallets: readonly WalletView[], key: string, reload: () => v
   useEffect(() => {
     if (expected === undefined) return;
     if (made) replaceAddress(viewAddress(expected.view, made.id));
-    if (made || tries >= mostTries) {
+    if (made || tries >= MAX_TRIES) {
       setInTheMaking(undefined);
       setExpected(undefined);
       return;

@@ -73,7 +73,7 @@ export const encodeCompactCoin = ({ height, isCoinbase, value, script }: Coin): 
   ]);
 
 /** Coins with longer scripts can't be spent, so no set has them. */
-const LONGEST_SCRIPT = 10_000;
+const MAX_SCRIPT_BYTES = 10_000;
 
 /** Reads numbers and coins from bytes. Throws RangeError when they end too early, SyntaxError when they are wrong. */
 export class CompactReader {
@@ -116,6 +116,6 @@ export class CompactReader {
   #script(form: number): Buffer | undefined {
     if (form < SHORT_FORMS) return decompressScript(form, this.take(form < 2 ? 20 : 32));
     const length = form - SHORT_FORMS;
-    return length > LONGEST_SCRIPT ? undefined : this.take(length);
+    return length > MAX_SCRIPT_BYTES ? undefined : this.take(length);
   }
 }

@@ -13,7 +13,7 @@ import { CompactReader, encodeCompactCoin } from "./compact-coin.ts";
 const HEAD_BYTES = 40;
 const READ_BYTES = 2 ** 20;
 /** No coin takes more with its outpoint. */
-const LONGEST_ITEM = 10_100;
+const MAX_ITEM_BYTES = 10_100;
 
 export interface SnapshotHead {
   /** The last block before the snapshot, in internal byte order. */
@@ -115,7 +115,7 @@ async function* readCoins(path: string, file: FileHandle, coinCount: number): As
     const items: CoinItem[] = [];
     const reader = new CompactReader(bytes);
     try {
-      while (left > 0 && (isEnd || bytes.length - reader.offset >= LONGEST_ITEM)) {
+      while (left > 0 && (isEnd || bytes.length - reader.offset >= MAX_ITEM_BYTES)) {
         items.push(readItem(reader));
         left--;
       }

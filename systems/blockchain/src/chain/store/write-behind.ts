@@ -17,10 +17,10 @@ import type { Database, Operation, Range, WriteOptions } from "./database.ts";
 import { mergedScan } from "./merged-scan.ts";
 
 /** Once this much waits, the next write takes it along. */
-const MOST_BYTES = 4 * 2 ** 20;
+const MAX_BYTES = 4 * 2 ** 20;
 /** A write with more operations is a large batch by itself. Noting each of them here would hold the thread. */
 const MAX_WAITING_OPERATIONS = 20_000;
-const LONGEST_WAIT_MS = 1_000;
+const MAX_WAIT_MS = 1_000;
 
 type Batch = ReadonlyMap<string, Operation>;
 const NOTHING: Batch = new Map();
@@ -72,12 +72,12 @@ export class WriteBehind implements Database {
   async write(operations: readonly Operation[], { durable, canWait = false }: WriteOptions): Promise<void> {
     if (durable || !canWait || operations.length > MAX_WAITING_OPERATIONS) return this.#give(operations, durable);
     // Before adding to it: if this fails, the caller's operations must not be written later.
-    if (this.#waitingBytes >= MOST_BYTES) await this.flush();
+    if (this.#waitingBytes >= MAX_BYTES) await this.flush();
     for (const operation of operations) {
       this.#waiting.set(hashKey(operation.key), operation);
       this.#waitingBytes += sizeOf(operation);
     }
-    this.#cancelTimer ??= this.#clock.after(LONGEST_WAIT_MS, () => {
+    this.#cancelTimer ??= this.#clock.after(MAX_WAIT_MS, () => {
       this.#cancelTimer = undefined;
       this.flush().catch(ignore);
     });
@@ -151,7 +151,7 @@ export class WriteBehind implements Database {
       const former = isReopening ? [] : await this.#stored(operations ?? []);
       this.#waiting = new Map([...former, ...batch, ...this.#waiting]);
       // Try again before anything else may wait.
-      this.#waitingBytes = MOST_BYTES;
+      this.#waitingBytes = MAX_BYTES;
       throw error;
     } finally {
       this.#leaving = NOTHING;

@@ -2,8 +2,8 @@
 import { op } from "../../script/opcodes.ts";
 import { decodeNumber, isMinimalNumber, isMinimalPush, ScriptCursor } from "../../script/parse.ts";
 import type { KeyExpression } from "../key.ts";
-import { type Miniscript, MOST_EXPRESSIONS, miniscript, type Parts, TooLarge } from "./node.ts";
-import { LARGEST } from "./parse.ts";
+import { MAX_EXPRESSIONS, type Miniscript, miniscript, type Parts, TooLarge } from "./node.ts";
+import { MAX_SCRIPT_BYTES } from "./parse.ts";
 import { has } from "./properties.ts";
 
 export interface ScriptReader {
@@ -19,7 +19,7 @@ interface Operation {
   readonly data: Buffer | undefined;
 }
 
-const DEEPEST = 400;
+const MAX_DEPTH = 400;
 
 class Unreadable extends Error {}
 
@@ -35,7 +35,8 @@ export const shownKey = (publicKey: Buffer, text = publicKey.toString("hex")): K
 
 /** Undefined if the script is not Miniscript, or if a key is known only by its hash. */
 export function decodeMiniscript(script: Buffer, reader: ScriptReader): Miniscript | undefined {
-  const operations = script.length <= LARGEST[reader.isTapscript ? "tapscript" : "witness"] && operationsOf(script);
+  const operations =
+    script.length <= MAX_SCRIPT_BYTES[reader.isTapscript ? "tapscript" : "witness"] && operationsOf(script);
   if (!operations) return undefined;
   try {
     const decoder = new Decoder(operations.reverse(), reader);
@@ -106,7 +107,7 @@ class Decoder {
 
   /** An expression that is no `and_v()`. */
   #single(): Miniscript {
-    if (++this.#depth > DEEPEST) throw new Unreadable();
+    if (++this.#depth > MAX_DEPTH) throw new Unreadable();
     const node =
       this.#constant() ?? this.#key() ?? this.#time() ?? this.#hash() ?? this.#multisig() ?? this.#compound();
     this.#depth--;
@@ -218,7 +219,7 @@ class Decoder {
   }
 
   #make(parts: Omit<Parts, "isTapscript">): Miniscript {
-    if (++this.#made > MOST_EXPRESSIONS) throw new TooLarge();
+    if (++this.#made > MAX_EXPRESSIONS) throw new TooLarge();
     const node = miniscript({ ...parts, isTapscript: this.#reader.isTapscript });
     if (node.properties === 0) throw new Unreadable();
     return node;

@@ -30,18 +30,18 @@ export interface Miniscript extends Required<Omit<Parts, "hash">> {
 /** Thrown for expressions that would take too long to judge. No sane script is that large. */
 export class TooLarge extends Error {}
 
-const DEEPEST = 400;
-export const MOST_EXPRESSIONS = 2000;
-const MOST_CHOICES = 200;
-const MOST_OPERATIONS = 201;
-const MOST_WITNESS_ITEMS = 100;
-const MOST_STACK_ITEMS = 1000;
+const MAX_DEPTH = 400;
+export const MAX_EXPRESSIONS = 2000;
+const MAX_CHOICES = 200;
+const MAX_OPERATIONS = 201;
+const MAX_WITNESS_ITEMS = 100;
+const MAX_STACK_ITEMS = 1000;
 
 /** Throws `TooLarge`. */
 export function miniscript({ fragment, isTapscript, subs = [], keys = [], number = 0, hash }: Parts): Miniscript {
   const depth = 1 + subs.reduce((most, sub) => Math.max(most, sub.depth), 0);
   const count = subs.reduce((sum, sub) => sum + sub.count, 1);
-  if (depth > DEEPEST || count > MOST_EXPRESSIONS || subs.length > MOST_CHOICES) throw new TooLarge();
+  if (depth > MAX_DEPTH || count > MAX_EXPRESSIONS || subs.length > MAX_CHOICES) throw new TooLarge();
   const properties = subs.map((sub) => sub.properties);
   const found = subs.every((sub) => sub.properties !== 0)
     ? propertiesOf(fragment, { subs: properties, number, isTapscript })
@@ -117,9 +117,9 @@ const call = (name: string, parts: readonly (string | undefined)[]): string | un
 function staysInLimits({ costs, isTapscript, properties }: Miniscript): boolean {
   const { satisfy } = costs.stack;
   const left = has(properties, "V") ? 0 : 1;
-  if (isTapscript) return satisfy === undefined || satisfy.peak + left <= MOST_STACK_ITEMS;
+  if (isTapscript) return satisfy === undefined || satisfy.peak + left <= MAX_STACK_ITEMS;
   const operations = costs.keys.satisfy === undefined ? 0 : costs.fixed + costs.keys.satisfy;
-  return operations <= MOST_OPERATIONS && (satisfy === undefined || satisfy.items + left <= MOST_WITNESS_ITEMS);
+  return operations <= MAX_OPERATIONS && (satisfy === undefined || satisfy.items + left <= MAX_WITNESS_ITEMS);
 }
 
 const isSaneInside = (node: Miniscript): boolean =>

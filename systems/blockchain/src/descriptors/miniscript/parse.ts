@@ -11,13 +11,13 @@ interface Reader {
   readonly readKey: (text: string) => KeyExpression;
 }
 
-const DEEPEST = 400;
-const LONGEST = 400_000;
+const MAX_DEPTH = 400;
+const MAX_LENGTH = 400_000;
 /** Expressions and keys. */
-const MOST_PARTS = 4000;
-const MOST_KEYS = { multi: 20, multi_a: 999 } as const;
+const MAX_PARTS = 4000;
+const MAX_KEYS = { multi: 20, multi_a: 999 } as const;
 /** Larger scripts are not relayed. In tapscript, this leaves space for the largest witness. */
-export const LARGEST = { witness: 3600, tapscript: 329_482 } as const;
+export const MAX_SCRIPT_BYTES = { witness: 3600, tapscript: 329_482 } as const;
 
 const includes = <T extends string>(all: readonly T[], text: string): text is T =>
   (all as readonly string[]).includes(text);
@@ -28,11 +28,11 @@ export function parseMiniscript(text: string, reader: Reader): Miniscript | unde
   if (!node) return undefined;
   const placeholder = Buffer.alloc(reader.isTapscript ? 32 : 33);
   const size = miniscriptScript(node, () => placeholder).length;
-  return size <= LARGEST[reader.isTapscript ? "tapscript" : "witness"] ? node : undefined;
+  return size <= MAX_SCRIPT_BYTES[reader.isTapscript ? "tapscript" : "witness"] ? node : undefined;
 }
 
 function readOrNothing(text: string, reader: Reader): Miniscript | undefined {
-  if (text.length > LONGEST || (text.match(/[(,]/g)?.length ?? 0) > MOST_PARTS) return undefined;
+  if (text.length > MAX_LENGTH || (text.match(/[(,]/g)?.length ?? 0) > MAX_PARTS) return undefined;
   try {
     return read(text, reader, 0);
   } catch (error) {
@@ -45,7 +45,7 @@ function read(text: string, reader: Reader, depth: number): Miniscript | undefin
   const letters = /^([a-z]+):/.exec(text)?.[1] ?? "";
   const wrappers = letters.match(/n+|./g) ?? [];
   const inside = depth + wrappers.length + 1;
-  if (inside > DEEPEST || letters.includes("vv")) return undefined;
+  if (inside > MAX_DEPTH || letters.includes("vv")) return undefined;
   const make = (parts: Omit<Parts, "isTapscript">): Miniscript =>
     miniscript({ ...parts, isTapscript: reader.isTapscript });
   const inner = readPlain(letters === "" ? text : text.slice(letters.length + 1), reader, inside, make);
@@ -94,7 +94,7 @@ function readPlain(text: string, reader: Reader, depth: number, make: Make): Min
   }
   if (name === "multi" || name === "multi_a") {
     const number = numberOf(first, rest.length);
-    if (!number || rest.length > MOST_KEYS[name] || reader.isTapscript !== (name === "multi_a")) return undefined;
+    if (!number || rest.length > MAX_KEYS[name] || reader.isTapscript !== (name === "multi_a")) return undefined;
     return make({ fragment: name, number, keys: rest.map(reader.readKey) });
   }
   if (name === "thresh") {

@@ -14,7 +14,7 @@ export type MissingFee = (outpoints: readonly OutPoint[]) => number;
 type Entries = ReadonlySet<MempoolEntry>;
 
 /** As in Bitcoin Core, nobody makes up for transactions that are related to more others than this. */
-const MOST_RELATED = 500;
+const MAX_RELATED = 500;
 
 /**
  * `feeRate` is in satoshis per virtual byte. `spent` are outputs that the new transaction spends in any case. If the
@@ -33,7 +33,7 @@ export function missingFee(
     const known = leftOut.get(entry);
     if (known) return known;
     const related = relativesOf(entry, replaced);
-    const left = related.size > MOST_RELATED ? new Set<MempoolEntry>() : withoutMined(related, feeRate);
+    const left = related.size > MAX_RELATED ? new Set<MempoolEntry>() : withoutMined(related, feeRate);
     for (const one of related) leftOut.set(one, left);
     return left;
   };
@@ -49,7 +49,7 @@ export function missingFee(
 function relativesOf(root: MempoolEntry, except: Entries): Entries {
   const found = new Set([root]);
   for (const entry of found) {
-    if (found.size > MOST_RELATED) break;
+    if (found.size > MAX_RELATED) break;
     for (const other of [...entry.parents, ...entry.children]) if (!except.has(other)) found.add(other);
   }
   return found;

@@ -10,7 +10,7 @@ import type { CompactBlockBody } from "../wire/types.ts";
 
 export const COMPACT_VERSION = 2n;
 /** The positions of transactions are 16-bit numbers. */
-const MOST_TRANSACTIONS = 0xffff;
+const MAX_TRANSACTIONS = 0xffff;
 /**
  * How far below the tip a block is still sent as a compact block, and how far its transactions are sent one by one.
  * Nobody has the transactions of deeper blocks in the mempool.
@@ -34,7 +34,7 @@ function shortIds(header: BlockHeader, nonce: bigint): (wtxid: Buffer) => number
  */
 export function compactBlock({ header, transactions }: Block, nonce: bigint): CompactBlockBody | undefined {
   const [coinbase, ...others] = transactions;
-  if (coinbase === undefined || transactions.length > MOST_TRANSACTIONS) return undefined;
+  if (coinbase === undefined || transactions.length > MAX_TRANSACTIONS) return undefined;
   const idOf = shortIds(header, nonce);
   return {
     header,
@@ -107,7 +107,7 @@ interface Places {
 
 function placesOf({ shortIds: ids, prefilled }: CompactBlockBody): Places | undefined {
   const count = ids.length + prefilled.length;
-  if (count === 0 || count > MOST_TRANSACTIONS || prefilled.some(({ index }) => index >= count)) return undefined;
+  if (count === 0 || count > MAX_TRANSACTIONS || prefilled.some(({ index }) => index >= count)) return undefined;
   const transactions = new Array<Transaction | undefined>(count).fill(undefined);
   for (const { index, transaction } of prefilled) transactions[index] = transaction;
   const byId = new Map<number, number>();

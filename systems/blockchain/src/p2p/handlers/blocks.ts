@@ -12,7 +12,7 @@ import { askForHeaders, hasTooLittleWork, isToBlame, leastWork, onStray } from "
  * How many blocks of one peer may be checked while it sends more. At this number its connection is no longer read,
  * which limits memory.
  */
-const MOST_IN_HAND = 8;
+const MAX_IN_HAND = 8;
 /** A block that connects to nothing counts as so many headers that do. */
 const STRAY_BLOCK = 5;
 
@@ -43,7 +43,7 @@ export async function takeBlock(net: NetState, peer: Peer, block: Block, { isReb
     .then((result) => onResult(net, peer, block, result, { wasAsked, isRebuilt }))
     .catch((error: unknown) => net.logger.error("a block could not be taken", { error, reason: messageOf(error) }));
   peer.checking = added;
-  if (peer.blocksInHand >= MOST_IN_HAND) await added;
+  if (peer.blocksInHand >= MAX_IN_HAND) await added;
   else net.schedule();
 }
 

@@ -16,9 +16,9 @@ import { hasTooLittleWork, isStray, leastWork, onStrayCompact, takeHeaders } fro
  * How many peers are asked to announce new blocks as compact blocks. They are those that recently were the first to
  * deliver one.
  */
-const MOST_ANNOUNCING = 3;
+const MAX_ANNOUNCING = 3;
 /** The mempool is useful only for blocks up to this far above the tip. */
-const MOST_ABOVE_TIP = 2;
+const MAX_ABOVE_TIP = 2;
 
 export const onCompactBlock: Handler<CompactBlockBody> = async (net, peer, body) => {
   const headers = [body.header];
@@ -38,7 +38,7 @@ const isWanted = ({ chain, inHand }: NetState, entry: ChainEntry): boolean =>
   !entry.isInvalid &&
   !inHand.has(entry.key) &&
   entry.work > chain.tip.work &&
-  entry.height <= chain.tip.height + MOST_ABOVE_TIP;
+  entry.height <= chain.tip.height + MAX_ABOVE_TIP;
 
 async function rebuild(net: NetState, peer: Peer, entry: ChainEntry, body: CompactBlockBody): Promise<void> {
   const found = Reconstruction.begin(body, net.mempool.entries());
@@ -52,7 +52,7 @@ async function rebuild(net: NetState, peer: Peer, entry: ChainEntry, body: Compa
 }
 
 /** How many peers may complete the same block at a time. */
-const MOST_COMPLETING = 3;
+const MAX_COMPLETING = 3;
 
 /**
  * Whether to ask this peer too, although another was asked first: that one may be slow on purpose. Only peers that were
@@ -62,7 +62,7 @@ function mayHelp({ peers }: NetState, peer: Peer, entry: ChainEntry): boolean {
   if (peer.announcesCompactSinceMs === undefined) return false;
   const asked = [...peers.values()].filter(({ rebuilding }) => rebuilding?.entry === entry);
   const hasDialled = !peer.isInbound || asked.some(({ isInbound }) => !isInbound);
-  return asked.length < (hasDialled ? MOST_COMPLETING : MOST_COMPLETING - 1);
+  return asked.length < (hasDialled ? MAX_COMPLETING : MAX_COMPLETING - 1);
 }
 
 export const onBlockTransactions: Handler<Bodies["blocktxn"]> = async (net, peer, { hash, transactions }) => {
@@ -99,7 +99,7 @@ export function preferCompact(net: NetState, peer: Peer): void {
   if (!peer.servesCompact || net.isSyncing || !net.takesTransactions) return;
   const chosen = [...net.peers.values()].filter(({ announcesCompactSinceMs: since }) => since !== undefined);
   if (peer.announcesCompactSinceMs === undefined) {
-    if (chosen.length >= MOST_ANNOUNCING) release(chosen, peer);
+    if (chosen.length >= MAX_ANNOUNCING) release(chosen, peer);
     peer.send({ command: "sendcmpct", announce: true, version: COMPACT_VERSION });
   }
   peer.announcesCompactSinceMs = net.clock.now();

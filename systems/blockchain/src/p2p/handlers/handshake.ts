@@ -10,7 +10,7 @@ import { queueTransaction } from "./inventory.ts";
 const SERVES_BLOCKS = SERVICES.network | SERVICES.networkLimited;
 
 /** How many transactions are announced to a new peer. They are those with the best fee rates. */
-const MOST_ANNOUNCED = 5000;
+const MAX_ANNOUNCED = 5000;
 
 export function sendVersion(net: NetState, peer: Peer): void {
   const { transport } = peer;
@@ -135,7 +135,7 @@ export function announcePool(net: NetState, peer: Peer): void {
   peer.knowsPool = true;
   let count = 0;
   for (const entry of net.mempool.byAncestorRate()) {
-    if (++count > MOST_ANNOUNCED) return;
+    if (++count > MAX_ANNOUNCED) return;
     queueTransaction(peer, entry);
   }
 }

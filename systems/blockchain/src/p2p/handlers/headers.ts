@@ -15,7 +15,7 @@ import { sendCompactBlock } from "./compact-serving.ts";
  * How many unconnected announcements in a row are accepted. An honest peer is asked for the headers in between, and its
  * answer connects.
  */
-const MOST_STRAY_HEADERS = 50;
+const MAX_STRAY_HEADERS = 50;
 
 /**
  * Asks for the headers that the peer has after `from`. The default is the header before our best one. A peer with the
@@ -169,7 +169,7 @@ export async function takeHeaders(
  */
 export function onStray(net: NetState, peer: Peer, weight = 1): void {
   peer.strayHeaders += weight;
-  if (peer.strayHeaders < MOST_STRAY_HEADERS) askForHeaders(net, peer);
+  if (peer.strayHeaders < MAX_STRAY_HEADERS) askForHeaders(net, peer);
   else net.disconnect(peer, "it sends headers or blocks that connect to nothing");
 }
 
@@ -217,7 +217,7 @@ export function announceTip(net: NetState, peer: Peer, tip: ChainEntry): void {
   peer.announced = tip;
 }
 
-const MOST_ANNOUNCED = 8;
+const MAX_ANNOUNCED = 8;
 
 /**
  * The headers up to the tip that the peer lacks. Undefined if there are too many, or if it is unclear where the peer's
@@ -225,7 +225,7 @@ const MOST_ANNOUNCED = 8;
  */
 function unknownHeaders(net: NetState, peer: Peer, tip: ChainEntry): readonly ChainEntry[] | undefined {
   const headers: ChainEntry[] = [];
-  for (let entry: ChainEntry | undefined = tip; entry && headers.length < MOST_ANNOUNCED; entry = entry.parent) {
+  for (let entry: ChainEntry | undefined = tip; entry && headers.length < MAX_ANNOUNCED; entry = entry.parent) {
     if (isKnownTo(net, peer, entry)) return headers;
     headers.unshift(entry);
   }

@@ -25,10 +25,10 @@ export interface KnownPeer {
   readonly lastSeenMs: number | undefined;
 }
 
-const MOST_GOSSIPED = 1000;
-const MOST_FAILURES = 8;
+const MAX_GOSSIPED = 1000;
+const MAX_FAILURES = 8;
 const FIRST_DELAY_MS = 500;
-const LONGEST_DELAY_MS = 30_000;
+const MAX_DELAY_MS = 30_000;
 
 /** What a node offers as long as nobody has said it. */
 const ASSUMED_SERVICES = SERVICES.network | SERVICES.witness;
@@ -77,7 +77,7 @@ export class KnownPeers {
       if (known.source === "gossip" && source !== "gossip") this.#entries.set(key, { ...known, source, protocol });
       return;
     }
-    if (source === "gossip" && this.#gossiped() >= MOST_GOSSIPED) return;
+    if (source === "gossip" && this.#gossiped() >= MAX_GOSSIPED) return;
     const record = { failures: 0, nextDialMs: 0, lastSeenMs: undefined };
     this.#entries.set(key, { host, port, source, services, protocol, ...record });
   }
@@ -116,8 +116,8 @@ export class KnownPeers {
   failed(host: string, port: number, nowMs: number): void {
     this.#change(host, port, (entry) => {
       const failures = entry.failures + 1;
-      if (entry.source === "gossip" && failures >= MOST_FAILURES) return undefined;
-      const delayMs = Math.min(LONGEST_DELAY_MS, FIRST_DELAY_MS * 2 ** Math.min(failures, 10));
+      if (entry.source === "gossip" && failures >= MAX_FAILURES) return undefined;
+      const delayMs = Math.min(MAX_DELAY_MS, FIRST_DELAY_MS * 2 ** Math.min(failures, 10));
       return { ...entry, failures, nextDialMs: nowMs + delayMs };
     });
   }

@@ -6,7 +6,7 @@ import type { Peer } from "../peer.ts";
 import { INVENTORY, SERVICES } from "../wire/types.ts";
 
 /** As in Bitcoin Core. */
-const MOST_ANNOUNCED = 16;
+const MAX_ANNOUNCED = 16;
 
 /**
  * Fetches a branch that a peer has just announced, although that peer knows a better one. Its blocks of the better one
@@ -17,7 +17,7 @@ export function fetchAnnounced(net: NetState, peer: Peer, last: ChainEntry): voi
   if (last === peer.best || last.work < chain.tip.work || !isAhead(net, peer)) return;
   const missing: ChainEntry[] = [];
   for (let entry: ChainEntry | undefined = last; entry && !entry.hasBlock; entry = entry.parent) {
-    if (entry.isInvalid || missing.length === MOST_ANNOUNCED) return;
+    if (entry.isInvalid || missing.length === MAX_ANNOUNCED) return;
     missing.unshift(entry);
   }
   const wanted = missing.filter(({ key }) => !inHand.has(key) && !downloads.isAsked(key));

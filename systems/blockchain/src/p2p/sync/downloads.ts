@@ -23,7 +23,7 @@ export interface DownloadTiming {
 
 export const DOWNLOAD_TIMING: DownloadTiming = { perPeer: 16, stallMs: 15_000, contestedMs: 5_000, patience: 2 };
 
-const LONGEST_CONTESTED_MS = 64_000;
+const MAX_CONTESTED_MS = 64_000;
 
 /** How far beyond the tip blocks are requested. Blocks that arrive before a missing one are kept on disk. */
 export const DOWNLOAD_WINDOW = 1024;
@@ -168,7 +168,7 @@ export class BlockDownloads {
   takeBack(key: string, nowMs: number): boolean {
     const debt = this.#debts.get(this.#peerOf.get(key) ?? -1);
     if (debt === undefined || nowMs - Math.max(debt.askedMs, this.#receivedMs) < this.#contestedMs) return false;
-    this.#contestedMs = Math.min(LONGEST_CONTESTED_MS, 2 * this.#contestedMs);
+    this.#contestedMs = Math.min(MAX_CONTESTED_MS, 2 * this.#contestedMs);
     this.#release(debt);
     debt.strikes = Math.max(1, debt.strikes);
     return true;

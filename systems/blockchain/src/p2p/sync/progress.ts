@@ -5,7 +5,7 @@
  * node that was restarted with half of the chain is not up to date merely because its peers are away.
  *
  * But the blocks of such a branch may never have existed, or may be lost with the disk of the only node that had them.
- * So the node waits for them only for a limited time: see `PATIENCE_MS`. As with Bitcoin Core's initial block download,
+ * So the node waits for them only for a limited time: see `TIMEOUT_MS`. As with Bitcoin Core's initial block download,
  * a node that was once up to date remembers this until it restarts. From then on, headers alone do not delay it while
  * it has peers.
  */
@@ -19,7 +19,7 @@ const MINUTE_MS = 60_000;
  * How long to wait for blocks that no peer has. Depends on whether this node was up to date since its start, and on
  * whether it has peers.
  */
-const PATIENCE_MS = {
+const TIMEOUT_MS = {
   inStepBefore: { withPeers: 0, alone: 5 * MINUTE_MS },
   neverInStep: { withPeers: 5 * MINUTE_MS, alone: Number.POSITIVE_INFINITY },
 } as const;
@@ -55,7 +55,7 @@ export class SyncProgress {
     const company = companyOf(view);
     if (company === "sources") return true;
     if (!isBehind(view.chain.tip, view.chain.bestHeader)) return false;
-    const patienceMs = PATIENCE_MS[this.#wasInStep ? "inStepBefore" : "neverInStep"][company];
+    const patienceMs = TIMEOUT_MS[this.#wasInStep ? "inStepBefore" : "neverInStep"][company];
     const waitedMs = company === this.#company ? nowMs - this.#sinceMs : 0;
     return waitedMs < patienceMs;
   }

@@ -14,13 +14,13 @@ import { frameOf, LONG_TYPE_BYTES, typeOf } from "./contents.ts";
 import { createKeyPair, type KeyPair, PUBLIC_KEY_BYTES, sessionKeys, TERMINATOR_BYTES } from "./keys.ts";
 import { EXTRA_BYTES, LENGTH_BYTES, type Packet, PacketOpener, PacketSealer } from "./packets.ts";
 
-const MOST_GARBAGE = 4095;
+const MAX_GARBAGE = 4095;
 /**
  * How much garbage this node sends at most. The protocol allows more. But bcoin, which speaks only v1, counts every 24
  * bytes that it does not understand as an offence, and bans an address after ten.
  */
-const MOST_GARBAGE_SENT = 128;
-const MOST_CONTENTS = LONG_TYPE_BYTES + LIMITS.payloadBytes;
+const MAX_GARBAGE_SENT = 128;
+const MAX_CONTENTS = LONG_TYPE_BYTES + LIMITS.payloadBytes;
 const EMPTY: Buffer = Buffer.alloc(0);
 
 export interface EncryptedChannelOptions extends ChannelOptions {
@@ -59,7 +59,7 @@ export class EncryptedChannel implements Channel {
   constructor(options: EncryptedChannelOptions) {
     this.#options = options;
     this.#keyPair = options.keyPair ?? createKeyPair();
-    this.#garbage = options.garbage ?? randomBytes(randomInt(MOST_GARBAGE_SENT + 1));
+    this.#garbage = options.garbage ?? randomBytes(randomInt(MAX_GARBAGE_SENT + 1));
     options.write(Buffer.concat([this.#keyPair.publicKey, this.#garbage]));
   }
 
@@ -129,7 +129,7 @@ export class EncryptedChannel implements Channel {
   /** Returns false until all of the peer's garbage has arrived. */
   #skipGarbage({ terminator }: Session): boolean {
     if (this.#hasTerminator) return true;
-    const most = MOST_GARBAGE + TERMINATOR_BYTES;
+    const most = MAX_GARBAGE + TERMINATOR_BYTES;
     const garbageBytes = this.#received.peek(most).indexOf(terminator);
     if (garbageBytes >= 0) {
       this.#associated = Buffer.from(this.#received.take(garbageBytes));
@@ -145,7 +145,7 @@ export class EncryptedChannel implements Channel {
     if (this.#contentsBytes === undefined) {
       if (this.#received.length < LENGTH_BYTES) return undefined;
       this.#contentsBytes = opener.lengthOf(this.#received.take(LENGTH_BYTES));
-      if (this.#contentsBytes > MOST_CONTENTS)
+      if (this.#contentsBytes > MAX_CONTENTS)
         throw new P2pError("malformed", `V2 transport error: packet too large (${this.#contentsBytes} bytes)`);
     }
     const size = this.#contentsBytes + EXTRA_BYTES;

@@ -9,15 +9,15 @@ import type { Bodies, CompactBlockBody } from "./types.ts";
 
 const COUNT_BYTES = 9;
 const SHORT_ID_BYTES = 6;
-const LEAST_TRANSACTION_BYTES = 10;
-const MOST_PLACE = 0xffff;
+const MIN_TRANSACTION_BYTES = 10;
+const MAX_INDEX = 0xffff;
 
 /** Returns a function that reads the next position. Each is higher than the one before. */
 function placeReader(reader: ByteReader): () => number {
   let next = 0;
   return () => {
     const place = next + reader.compactSize();
-    if (place > MOST_PLACE) throw new P2pError("malformed", "a place beyond the end of any block");
+    if (place > MAX_INDEX) throw new P2pError("malformed", "a place beyond the end of any block");
     next = place + 1;
     return place;
   };
@@ -34,7 +34,7 @@ function placeWriter(writer: ByteWriter): (place: number) => void {
 /** Reads a list whose elements take at least `elementBytes` each. */
 function readList<T>(reader: ByteReader, elementBytes: number, read: () => T): T[] {
   const count = reader.count(elementBytes);
-  if (count > MOST_PLACE) throw new P2pError("misbehaving", `${count} transactions, ${MOST_PLACE} are the most`);
+  if (count > MAX_INDEX) throw new P2pError("misbehaving", `${count} transactions, ${MAX_INDEX} are the most`);
   return Array.from({ length: count }, read);
 }
 
@@ -45,7 +45,7 @@ export const cmpctblock: Codec<CompactBlockBody> = {
     const nonce = reader.u64();
     const shortIds = readList(reader, SHORT_ID_BYTES, () => reader.u32() + reader.u16() * 0x100000000);
     const place = placeReader(reader);
-    const prefilled = readList(reader, 1 + LEAST_TRANSACTION_BYTES, () => ({
+    const prefilled = readList(reader, 1 + MIN_TRANSACTION_BYTES, () => ({
       index: place(),
       transaction: readTransaction(reader),
     }));
@@ -66,7 +66,7 @@ export const cmpctblock: Codec<CompactBlockBody> = {
 };
 
 export const getblocktxn: Codec<Bodies["getblocktxn"]> = {
-  maxBytes: 32 + COUNT_BYTES + 3 * (MOST_PLACE + 1),
+  maxBytes: 32 + COUNT_BYTES + 3 * (MAX_INDEX + 1),
   read: (reader) => ({ hash: reader.hash(), indexes: readList(reader, 1, placeReader(reader)) }),
   write: (writer, { hash, indexes }) => void writer.bytes(hash).list(indexes, placeWriter(writer)),
 };
@@ -75,7 +75,7 @@ export const blocktxn: Codec<Bodies["blocktxn"]> = {
   maxBytes: LIMITS.payloadBytes,
   read: (reader) => ({
     hash: reader.hash(),
-    transactions: readList(reader, LEAST_TRANSACTION_BYTES, (): Transaction => readTransaction(reader)),
+    transactions: readList(reader, MIN_TRANSACTION_BYTES, (): Transaction => readTransaction(reader)),
   }),
   write: (writer, { hash, transactions }) =>
     void writer.bytes(hash).list(transactions, (transaction) => writeTransaction(writer, transaction)),

@@ -10,7 +10,7 @@ const HASH_BYTES = 32;
 const LANES = [0, 1, 2, 3];
 const PAGES = 9;
 /** More hashes than any valid block has transactions. */
-export const MOST_HASHES = Math.floor((PAGES * 65_536) / HASH_BYTES / 8) * 8;
+export const MAX_HASHES = Math.floor((PAGES * 65_536) / HASH_BYTES / 8) * 8;
 
 const END = 0;
 const STEP = 2;
@@ -62,7 +62,7 @@ function pairsModule(): Uint8Array {
 }
 
 export interface PairHasher {
-  /** The caller writes the hashes of a level here, one after the other. At most `MOST_HASHES`. */
+  /** The caller writes the hashes of a level here, one after the other. At most `MAX_HASHES`. */
   readonly hashes: Buffer;
   /** Replaces the first `count` pairs by their hashes. What follows them is undefined. */
   hash(count: number): void;

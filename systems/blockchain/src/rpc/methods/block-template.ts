@@ -11,9 +11,9 @@ import { lazyList } from "../lazy.ts";
 import type { Call } from "../method.ts";
 import { bitsText, targetText } from "../views/numbers.ts";
 
-const MOST_SIGOPS = 80_000;
-const MOST_BYTES = 4_000_000;
-const MOST_WEIGHT = 4_000_000;
+const MAX_SIGOPS = 80_000;
+const MAX_BYTES = 4_000_000;
+const MAX_WEIGHT = 4_000_000;
 /**
  * How long a call with a `longpollid` waits for a new tip. After that it returns a template with newer transactions.
  */
@@ -95,9 +95,9 @@ function templateView(context: RpcContext, template: BlockTemplate): object {
     mintime: template.minTime,
     mutable: ["time", "transactions", "prevblock"],
     noncerange: "00000000ffffffff",
-    sigoplimit: MOST_SIGOPS,
-    sizelimit: MOST_BYTES,
-    weightlimit: MOST_WEIGHT,
+    sigoplimit: MAX_SIGOPS,
+    sizelimit: MAX_BYTES,
+    weightlimit: MAX_WEIGHT,
     curtime: template.time,
     bits: bitsText(template.bits),
     height: template.height,

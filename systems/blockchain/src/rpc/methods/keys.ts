@@ -15,7 +15,7 @@ import { param, withDefault } from "../method.ts";
 
 const CATEGORY = "Util";
 const MAX_KEYS = 20;
-const LONGEST_REDEEM_SCRIPT = 520;
+const MAX_REDEEM_SCRIPT_BYTES = 520;
 
 function verify(address: string, signature: string, message: string, prefixes: AddressPrefixes): boolean {
   const destination = destinationNamed(address, prefixes);
@@ -65,10 +65,10 @@ function createMultisig(required: number, texts: readonly string[], typeName: st
   const script = multisigScript(required, keys);
   // Segwit takes no uncompressed keys.
   const type = keys.some(({ length }) => length !== 33) ? "legacy" : wanted;
-  if (type === "legacy" && script.length > LONGEST_REDEEM_SCRIPT)
+  if (type === "legacy" && script.length > MAX_REDEEM_SCRIPT_BYTES)
     throw new RpcError(
       "invalidParameter",
-      `redeemScript exceeds size limit: ${script.length} > ${LONGEST_REDEEM_SCRIPT}`,
+      `redeemScript exceeds size limit: ${script.length} > ${MAX_REDEEM_SCRIPT_BYTES}`,
     );
   const program = witnessScript(0, sha256(script));
   const known = new KeyStore();

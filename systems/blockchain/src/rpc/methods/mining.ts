@@ -22,7 +22,7 @@ import { blockTemplate } from "./block-template.ts";
 import { decodeOr } from "./transactions.ts";
 
 const DEFAULT_TRIES = 1_000_000;
-const MOST_BLOCKS = 10_000;
+const MAX_BLOCKS = 10_000;
 
 function scriptFor({ chain }: Pick<RpcContext, "chain">, address: string): Buffer {
   try {
@@ -188,7 +188,7 @@ function miningInfo(context: RpcContext): object {
   };
 }
 
-const count = param.integer("blocks", 1, MOST_BLOCKS);
+const count = param.integer("blocks", 1, MAX_BLOCKS);
 const maxtries = withDefault(param.integer("hashes over all blocks", 1), DEFAULT_TRIES);
 
 export const miningMethods: readonly RpcMethod[] = [

@@ -1,6 +1,6 @@
 /** Methods that judge several transactions at once. */
 
-import { isChildWithParents, MOST_IN_PACKAGE } from "../../mempool/packages.ts";
+import { isChildWithParents, MAX_IN_PACKAGE } from "../../mempool/packages.ts";
 import { feeAt } from "../../mempool/policy/policy.ts";
 import type { MempoolEntry, PackageOutcome } from "../../mempool/types.ts";
 import { hashText } from "../../primitives/hash.ts";
@@ -16,8 +16,8 @@ import { decode } from "./transactions.ts";
 const CATEGORY = "Rawtransactions";
 
 function* readAll(all: readonly Buffer[]): Steps<readonly Transaction[]> {
-  if (all.length === 0 || all.length > MOST_IN_PACKAGE)
-    throw new RpcError("invalidParameter", `Array must contain between 1 and ${MOST_IN_PACKAGE} transactions.`);
+  if (all.length === 0 || all.length > MAX_IN_PACKAGE)
+    throw new RpcError("invalidParameter", `Array must contain between 1 and ${MAX_IN_PACKAGE} transactions.`);
   return yield* chainSteps(all, decode);
 }
 

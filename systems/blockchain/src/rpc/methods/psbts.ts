@@ -71,13 +71,13 @@ async function process(
   };
 }
 
-const MOST_JOINED = 100;
+const MAX_JOINED = 100;
 
 /** Puts the inputs and outputs of several PSBTs into one, in random order, so that it does not show who added which. */
 function join(psbts: readonly Psbt[]): Psbt {
   if (psbts.length < 2) throw new RpcError("invalidParameter", "At least two PSBTs are required to join PSBTs.");
-  if (psbts.length > MOST_JOINED)
-    throw new RpcError("invalidParameter", `At most ${MOST_JOINED} PSBTs can be joined at once.`);
+  if (psbts.length > MAX_JOINED)
+    throw new RpcError("invalidParameter", `At most ${MAX_JOINED} PSBTs can be joined at once.`);
   const known = new Set<string>();
   for (const { prevout } of psbts.flatMap(({ transaction }) => transaction.inputs)) {
     const key = outPointKey(prevout);

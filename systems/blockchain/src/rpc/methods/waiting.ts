@@ -6,7 +6,7 @@ import { optional, param, withDefault } from "../method.ts";
 
 const CATEGORY = "Blockchain";
 /** The limit if the caller sets none, so that a forgotten connection does not stay for ever. */
-const LONGEST_MS = 24 * 3_600_000;
+const MAX_WAIT_MS = 24 * 3_600_000;
 
 /** Resolves with the tip once `isReached` returns true, the time is over or the client disconnects. */
 function waitForTip(
@@ -22,7 +22,7 @@ function waitForTip(
       signal.removeEventListener("abort", finish);
       resolve({ hash: hashText(chain.tip.hash), height: chain.tip.height });
     };
-    const timer = setTimeout(finish, timeoutMs > 0 ? Math.min(timeoutMs, LONGEST_MS) : LONGEST_MS);
+    const timer = setTimeout(finish, timeoutMs > 0 ? Math.min(timeoutMs, MAX_WAIT_MS) : MAX_WAIT_MS);
     const unsubscribe = chain.onSettled(() => isReached() && finish());
     signal.addEventListener("abort", finish);
     if (isReached() || signal.aborted) finish();

@@ -9,7 +9,7 @@ import { coins as inCoins } from "../views/numbers.ts";
 import { scriptView } from "../views/script.ts";
 import { type Content, type Format, RestRefusal } from "./content.ts";
 
-const MOST_OUTPUTS = 15;
+const MAX_OUTPUTS = 15;
 /** Bitcoin Core's height of what waits for a block. */
 const WAITING_HEIGHT = 0x7fff_ffff;
 const OUTPOINT_BYTES = 36;
@@ -27,8 +27,8 @@ export function unspentOutputs(
   format: Format | undefined,
 ): Content {
   const { outpoints, withMempool } = questionOf(path, body, format);
-  if (outpoints.length > MOST_OUTPUTS)
-    throw new RestRefusal(400, `Error: max outpoints exceeded (max: ${MOST_OUTPUTS}, tried: ${outpoints.length})`);
+  if (outpoints.length > MAX_OUTPUTS)
+    throw new RestRefusal(400, `Error: max outpoints exceeded (max: ${MAX_OUTPUTS}, tried: ${outpoints.length})`);
   const found = outpoints.map((outpoint): Coin | undefined => {
     const confirmed = chain.coin(outpoint);
     if (!withMempool) return confirmed;

@@ -4,7 +4,7 @@ import type { ChainEntry, ChainView } from "../../chain/types.ts";
 import { hashFromText } from "../../primitives/hash.ts";
 import { RestRefusal } from "./content.ts";
 
-const MOST_HEADERS = 2000;
+const MAX_HEADERS = 2000;
 
 export function hashIn(text: string): Buffer {
   const hash = hashFromText(text.toLowerCase());
@@ -32,10 +32,10 @@ export function blocksFrom(chain: ChainView, text: string, count: number): reado
 
 export function headerCount(text: string): number {
   const count = /^\d{1,9}$/.test(text) ? Number(text) : 0;
-  if (count >= 1 && count <= MOST_HEADERS) return count;
+  if (count >= 1 && count <= MAX_HEADERS) return count;
   throw new RestRefusal(
     400,
-    `Header count is invalid or out of acceptable range (1-${MOST_HEADERS}): ${text.slice(0, 100)}`,
+    `Header count is invalid or out of acceptable range (1-${MAX_HEADERS}): ${text.slice(0, 100)}`,
   );
 }
 

@@ -17,12 +17,12 @@ import { answer, type Invoke } from "./protocol.ts";
 const MAX_BODY_BYTES = 10 * 1024 * 1024;
 /** Anybody may send these, and the longest question that has an answer has 1084 bytes. */
 const MAX_REST_BYTES = 64 * 1024;
-const MOST_CONNECTIONS = 128;
+const MAX_CONNECTIONS = 128;
 /** How many calls may run at once. Further ones are refused. */
 const MAX_CALLS = 64;
 /** The same for REST. Anybody may use it, so it must not take the places of those who have a password. */
 const MAX_REST_CALLS = 32;
-const LONGEST_URL = 8192;
+const MAX_URL_LENGTH = 8192;
 const STOP_GRACE_MS = 2000;
 const LARGE_AT_ONCE = 2;
 
@@ -59,7 +59,7 @@ interface Places {
 
 export async function startRpcServer(options: RpcServerOptions): Promise<RpcServer> {
   const stopping = new AbortController();
-  const connections = new Connections(MOST_CONNECTIONS);
+  const connections = new Connections(MAX_CONNECTIONS);
   const { guard = requestGuard(), idleMs = 30_000, maxAnswerBytes = limits.answerBytes } = options;
   const room = (maxBodyBytes: number, calls: number, bytes: number): Room => ({
     maxBodyBytes,
@@ -127,7 +127,7 @@ async function serve(
     return exchange(request, response, places.rest, (body, signal, holding) =>
       rest(url, body, signal, { maxBytes, holding }),
     );
-  if (url.length > LONGEST_URL) return void end(response, 400, "");
+  if (url.length > MAX_URL_LENGTH) return void end(response, 400, "");
   const wallet = walletOf(url);
   if (wallet === undefined) return void end(response, 404, "");
   if (request.method !== "POST") return void end(response, 405, "JSONRPC server handles only POST requests\n");

@@ -10,8 +10,8 @@ import { keysOf } from "../../script/script-keys.ts";
 import { scriptType, scriptView } from "./script.ts";
 
 const UNWRAPPED: ReadonlySet<string> = new Set(["nulldata", "scripthash", "witness_unknown", "witness_v1_taproot"]);
-const LONGEST_SCRIPT = 10_000;
-const LONGEST_PUSH = 520;
+const MAX_SCRIPT_BYTES = 10_000;
+const MAX_PUSH_BYTES = 520;
 
 /** Empty if nobody could spend the script in that form. */
 export function wrappedViews(script: Buffer, prefixes: AddressPrefixes): object {
@@ -29,10 +29,10 @@ const p2shAddress = (script: Buffer, prefixes: AddressPrefixes): string =>
   formatAddress({ kind: "scripthash", hash: hash160(script) }, prefixes);
 
 function canBeSpent(script: Buffer): boolean {
-  if (script[0] === op.OP_RETURN || script.length > LONGEST_SCRIPT) return false;
+  if (script[0] === op.OP_RETURN || script.length > MAX_SCRIPT_BYTES) return false;
   const cursor = new ScriptCursor(script);
   while (!cursor.atEnd) {
-    if (!cursor.next() || (cursor.data?.length ?? 0) > LONGEST_PUSH) return false;
+    if (!cursor.next() || (cursor.data?.length ?? 0) > MAX_PUSH_BYTES) return false;
     if (cursor.code >= op.OP_CHECKSIGADD || isOpSuccess(cursor.code)) return false;
   }
   return true;

@@ -22,7 +22,7 @@ export function labelOf(text: string): string {
 }
 
 /** Each costs a derivation at every start. */
-const MOST_WATCHED = 100_000;
+const MAX_WATCHED = 100_000;
 const PURPOSES: readonly string[] = ["", "send", "receive"];
 
 function* labelsOf(wallet: Wallet, purpose = ""): Steps<readonly string[]> {
@@ -63,7 +63,7 @@ export const addressMethods: readonly RpcMethod[] = [
     "watches more addresses after the last used one",
     { newsize: withDefault(param.integer("how many"), 0) },
     async (wallet, values) => {
-      if (values.newsize < 0 || values.newsize > MOST_WATCHED)
+      if (values.newsize < 0 || values.newsize > MAX_WATCHED)
         throw new RpcError("invalidParameter", "Invalid parameter, expected valid size.");
       await wallet.lookFurther(values.newsize);
       return null;

@@ -13,7 +13,7 @@ import type { MethodName } from "../method-bounds.ts";
 
 const CATEGORY = "Wallet";
 const SATOSHIS = 1e8;
-const MOST_COINS = 21_000_000;
+const MAX_COINS = 21_000_000;
 
 const CODES: Readonly<Record<WalletErrorCode, RpcCode>> = {
   "bad-address": "invalidAddressOrKey",
@@ -135,7 +135,7 @@ export function scriptOfText(
 /** Converts coins, with at most eight decimals, to satoshis. */
 export function satoshis(coins: number): number {
   const value = Math.round(coins * SATOSHIS);
-  if (coins < 0 || coins > MOST_COINS) throw new RpcError("type", "Amount out of range");
+  if (coins < 0 || coins > MAX_COINS) throw new RpcError("type", "Amount out of range");
   if (Math.abs(value / SATOSHIS - coins) > 1e-12 * Math.max(1, coins)) throw new RpcError("type", "Invalid amount");
   return value;
 }

@@ -14,7 +14,7 @@ import { readOptions } from "./options.ts";
 
 /** How many addresses after the last one handed out other programs should watch. */
 const AHEAD = 1000;
-const MOST_REQUESTS = 10_000;
+const MAX_REQUESTS = 10_000;
 
 const requestOptions = {
   desc: optional(param.string("a descriptor with its checksum")),
@@ -94,7 +94,7 @@ export const descriptorMethods: readonly RpcMethod[] = [
     "watches the scripts of descriptors, and finds earlier payments to them",
     { requests: param.list("what to import", param.object(Object.keys(requestOptions).join(", "))) },
     async (wallet, { requests }, context) => {
-      if (requests.length > MOST_REQUESTS) return refuse(`At most ${MOST_REQUESTS} descriptors are imported at once`);
+      if (requests.length > MAX_REQUESTS) return refuse(`At most ${MAX_REQUESTS} descriptors are imported at once`);
       const times = requests.map(({ timestamp }) => timestampOf(timestamp, context));
       const read = requests.map((one, at) => requestOf(one, times[at]!));
       const outcomes = await wallet.importDescriptors(read.flatMap((one) => (one instanceof RpcError ? [] : [one])));

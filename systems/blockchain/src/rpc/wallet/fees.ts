@@ -3,16 +3,16 @@ import { RpcError } from "../errors.ts";
 import { DECIMAL, optional, type Parameter, param } from "../method.ts";
 import { satoshis } from "./common.ts";
 
-const MOST_BLOCKS = 1008;
+const MAX_BLOCKS = 1008;
 const MODES = ["unset", "economical", "conservative"];
 
 const wrong = (message: string): never => {
   throw new RpcError("type", message);
 };
 
-const MOST_DECIMALS = 3;
+const MAX_DECIMALS = 3;
 /** Bitcoin Core reads these amounts as 64-bit integers of a thousandth. */
-const LONGEST_RATE = 1e15;
+const MAX_RATE = 1e15;
 
 /** A number, or text that contains one. The errors and their order are Bitcoin Core's. */
 const feeRate: Parameter<number> = {
@@ -25,7 +25,7 @@ const feeRate: Parameter<number> = {
     const [text, fraction = "", exponent = "0"] = found;
     const rate = Number(text);
     const decimals = fraction.replace(/0+$/, "").length - Number(exponent);
-    if (rate !== 0 && (decimals > MOST_DECIMALS || Math.abs(rate) >= LONGEST_RATE)) return wrong("Invalid amount");
+    if (rate !== 0 && (decimals > MAX_DECIMALS || Math.abs(rate) >= MAX_RATE)) return wrong("Invalid amount");
     return rate < 0 ? wrong("Amount out of range") : rate;
   },
 };
@@ -64,8 +64,8 @@ export function feeOf(choice: FeeChoice): {
   if (mode !== undefined && !MODES.includes(mode.toLowerCase()))
     return refuse(`Invalid estimate_mode parameter, must be one of: ${MODES.map((one) => `"${one}"`).join(", ")}`);
   if (target !== undefined && !Number.isInteger(target)) throw new RpcError("misc", "JSON integer out of range");
-  if (target !== undefined && (target < 1 || target > MOST_BLOCKS))
-    return refuse(`Invalid conf_target, must be between 1 and ${MOST_BLOCKS}`);
+  if (target !== undefined && (target < 1 || target > MAX_BLOCKS))
+    return refuse(`Invalid conf_target, must be between 1 and ${MAX_BLOCKS}`);
   return { feeRate: undefined, confirmationTarget: target };
 }
 

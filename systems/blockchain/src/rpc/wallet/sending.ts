@@ -58,7 +58,7 @@ const bumpOptions = {
   original_change_index: optional(param.integer("the output that is reduced", 0)),
 };
 /** Bitcoin Core refuses to raise a fee rate by less. */
-const LEAST_STEP = 5;
+const MIN_STEP = 5;
 
 async function bumpOf(given: Readonly<Record<string, unknown>>, { chain }: RpcContext): Promise<BumpOptions> {
   const { confTarget, conf_target = confTarget, outputs, ...options } = readOptions(given, bumpOptions);
@@ -74,7 +74,7 @@ async function bumpOf(given: Readonly<Record<string, unknown>>, { chain }: RpcCo
     replaceable: options.replaceable,
     changeIndex: options.original_change_index,
     outputs: outputs === undefined || outputs === null ? undefined : await inSlices(outputsOf(outputs, chain.network)),
-    leastStep: LEAST_STEP,
+    leastStep: MIN_STEP,
   };
 }
 

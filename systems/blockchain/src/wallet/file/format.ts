@@ -23,9 +23,9 @@ const NAME = "coracle-wallets";
 const VERSIONS = ["1", "2"] as const;
 type Version = (typeof VERSIONS)[number];
 /** Far more than the labels and unconfirmed transactions of wallets need. */
-export const LARGEST_FILE = 64 * 1024 * 1024;
+export const MAX_FILE_BYTES = 64 * 1024 * 1024;
 /** Leaves room for the first line. */
-const LARGEST_BODY = LARGEST_FILE - 1_024;
+const MAX_BODY_BYTES = MAX_FILE_BYTES - 1_024;
 
 const sha256 = (text: string): string => createHash("sha256").update(text).digest("hex");
 
@@ -35,7 +35,7 @@ const sumOf = (version: Version, body: string): string => sha256(version === "1"
 /** Throws `bad-argument` if the file would be too large to be read again. */
 export function encodeWallets(document: WalletDocument): string {
   const body = `${JSON.stringify(document, null, 1)}\n`;
-  if (Buffer.byteLength(body) > LARGEST_BODY)
+  if (Buffer.byteLength(body) > MAX_BODY_BYTES)
     throw new WalletError(
       "bad-argument",
       "The wallet file would be too large to be read again, so it stays as it was. Import shorter ranges of descriptors, or fewer of them.",

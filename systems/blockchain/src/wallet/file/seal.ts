@@ -32,9 +32,9 @@ export interface Cost {
  */
 export const defaultCost: Cost = { n: 2 ** 15, r: 8, p: 3 };
 /** The highest cost that a file may demand. With more, an altered file could block the node for hours. */
-const MOST_MEMORY = 256 * 1024 * 1024;
-const MOST_PASSES = 16;
-const LONGEST_PASSPHRASE = 1_024;
+const MAX_MEMORY = 256 * 1024 * 1024;
+const MAX_PASSES = 16;
+const MAX_PASSPHRASE_LENGTH = 1_024;
 
 export async function seal(
   secret: Uint8Array,
@@ -94,13 +94,13 @@ export const isAffordable = ({ n, r, p }: Cost): boolean =>
   [n, r, p].every((value) => Number.isSafeInteger(value) && value > 0) &&
   (n & (n - 1)) === 0 &&
   n > 1 &&
-  128 * n * r <= MOST_MEMORY &&
-  p <= MOST_PASSES;
+  128 * n * r <= MAX_MEMORY &&
+  p <= MAX_PASSES;
 
 function keyOf(passphrase: string, salt: Buffer, { n, r, p }: Cost): Promise<Buffer> {
-  if (passphrase.length > LONGEST_PASSPHRASE)
-    throw new WalletError("bad-passphrase", `a passphrase has at most ${LONGEST_PASSPHRASE} characters`);
-  const options = { N: n, r, p, maxmem: 2 * MOST_MEMORY };
+  if (passphrase.length > MAX_PASSPHRASE_LENGTH)
+    throw new WalletError("bad-passphrase", `a passphrase has at most ${MAX_PASSPHRASE_LENGTH} characters`);
+  const options = { N: n, r, p, maxmem: 2 * MAX_MEMORY };
   // Normalise the passphrase, because another keyboard may produce other code points for the same characters.
   const bytes = Buffer.from(passphrase.normalize("NFKC"));
   return new Promise((resolve, reject) => {

@@ -7,7 +7,7 @@ import { basename, dirname, join } from "node:path";
 import { WalletError } from "../errors.ts";
 import type { WalletDocument, WalletRecord } from "./document.ts";
 import { removePartial, replaceFile } from "./durable.ts";
-import { decodeWallets, encodeWallets, LARGEST_FILE } from "./format.ts";
+import { decodeWallets, encodeWallets, MAX_FILE_BYTES } from "./format.ts";
 import { lockFile } from "./lock.ts";
 
 export class WalletFile {
@@ -93,6 +93,6 @@ export async function readWallets(path: string): Promise<WalletDocument | undefi
     throw error;
   });
   if (!info) return undefined;
-  if (info.size > LARGEST_FILE) throw new WalletError("bad-file", `${path} is too large to be a wallet file`);
+  if (info.size > MAX_FILE_BYTES) throw new WalletError("bad-file", `${path} is too large to be a wallet file`);
   return decodeWallets(await readFile(path, "utf8"));
 }

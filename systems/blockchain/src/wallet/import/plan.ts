@@ -49,7 +49,7 @@ export interface ImportPlan {
 /** Earlier blocks are searched too, because the clocks of miners may be wrong by this much. */
 const CLOCK_TOLERANCE_SECONDS = 7_200;
 /** Every script costs a derivation at each start, and a look-up in the chain's index. */
-const MOST_INDEXES = 100_000;
+const MAX_INDEXES = 100_000;
 
 const refuse = (message: string): never => {
   throw new WalletError("bad-argument", message);
@@ -120,7 +120,7 @@ function rangeOf(
   }
   if (!range) warnings.push("Range not given, using default keypool range");
   const [start, last] = range ?? [0, usual - 1];
-  if (last - start >= MOST_INDEXES) return refuse("Range is too large");
+  if (last - start >= MAX_INDEXES) return refuse("Range is too large");
   const next = nextIndex ?? start;
   if (next < start || next > last) return refuse("next_index is out of range");
   return { start, end: last + 1, next };

@@ -10,9 +10,9 @@ import { type AccountBranch, deriveAccounts, type ExtendedVersions, type Purpose
 import { mnemonicOf, seedOf } from "./mnemonic.ts";
 
 /** The same limit as in Bitcoin Core: about three years. */
-const LONGEST_UNLOCK_SECONDS = 100_000_000;
+const MAX_UNLOCK_SECONDS = 100_000_000;
 /** The longest delay that setTimeout supports. */
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export interface KeychainOptions {
   readonly network: string;
@@ -97,7 +97,7 @@ export class Keychain {
   async unlock(passphrase: string, seconds: number): Promise<void> {
     if (!(seconds > 0)) throw new WalletError("bad-argument", "the time for which to unlock is a number of seconds");
     const { secret, key } = await unsealKey(this.#sealed(), passphrase, this.#bound());
-    const forMs = Math.min(seconds, LONGEST_UNLOCK_SECONDS) * 1000;
+    const forMs = Math.min(seconds, MAX_UNLOCK_SECONDS) * 1000;
     await this.#openWith(secret, key);
     this.#until = this.#options.now() + forMs;
     this.#arm(forMs);
@@ -265,7 +265,7 @@ export class Keychain {
 
   #arm(forMs: number): void {
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.lock(), Math.min(forMs, LONGEST_TIMER_MS)).unref();
+    this.#timer = setTimeout(() => this.lock(), Math.min(forMs, MAX_TIMER_MS)).unref();
   }
 
   #wipe(): void {

@@ -3,7 +3,7 @@ import { txid } from "../../primitives/transaction.ts";
 import { badPsbt } from "./maps.ts";
 import type { Psbt } from "./psbt.ts";
 
-const MOST = 100;
+const MAX_PSBTS = 100;
 
 /**
  * Combines the fields of several PSBTs for the same transaction. If they differ in a field, the first value is kept.
@@ -11,7 +11,7 @@ const MOST = 100;
 export function combinePsbts(psbts: readonly Psbt[]): Psbt {
   const [first, ...others] = psbts;
   if (!first) throw badPsbt("Parameter 'txs' cannot be empty");
-  if (psbts.length > MOST) throw badPsbt(`at most ${MOST} are combined at once`);
+  if (psbts.length > MAX_PSBTS) throw badPsbt(`at most ${MAX_PSBTS} are combined at once`);
   return others.reduce(combineTwo, first);
 }
 

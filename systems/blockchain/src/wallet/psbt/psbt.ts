@@ -21,7 +21,7 @@ export interface Psbt {
 
 const MAGIC = Buffer.from("70736274ff", "hex");
 /** Far more than the largest relayable transaction needs with all its previous transactions. */
-const LARGEST = 16 * 1024 * 1024;
+const MAX_BYTES = 16 * 1024 * 1024;
 
 export const createPsbt = (transaction: Transaction): Psbt => ({
   transaction: bare(transaction),
@@ -37,7 +37,7 @@ const bare = (transaction: Transaction): Transaction => ({
 
 /** Throws `bad-psbt`. */
 export function decodePsbt(bytes: Buffer): Psbt {
-  if (bytes.length > LARGEST) throw badPsbt(`it has more than ${LARGEST} bytes`);
+  if (bytes.length > MAX_BYTES) throw badPsbt(`it has more than ${MAX_BYTES} bytes`);
   if (!bytes.subarray(0, MAGIC.length).equals(MAGIC)) throw badPsbt("Invalid PSBT magic bytes");
   try {
     return read(new ByteReader(bytes.subarray(MAGIC.length)));
@@ -50,7 +50,7 @@ export function decodePsbt(bytes: Buffer): Psbt {
 /** Reads base64, the form in which programs exchange PSBTs. Throws `bad-psbt`. */
 export function parsePsbt(text: string): Psbt {
   const compact = text.replaceAll(/\s/g, "");
-  if (compact.length > LARGEST * 1.4 || compact.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(compact))
+  if (compact.length > MAX_BYTES * 1.4 || compact.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(compact))
     throw badPsbt("invalid base64");
   return decodePsbt(Buffer.from(compact, "base64"));
 }

@@ -142,7 +142,7 @@ const candidateOf = (group: Group, ancestorFee: number): Candidate<Group> => ({
 });
 
 /** An address with more coins has several groups, as in Bitcoin Core. Otherwise it could be too large to be spent. */
-const MOST_IN_GROUP = 100;
+const MAX_IN_GROUP = 100;
 
 /** `whole` leaves out the rest of addresses that have full groups. It is spent last. */
 function* byAddress(coins: readonly SpendableCoin[]): Steps<{
@@ -154,7 +154,7 @@ function* byAddress(coins: readonly SpendableCoin[]): Steps<{
   for (const coin of coins) {
     const address = coin.script.toString("latin1");
     const group = open.get(address);
-    if (group && group.length < MOST_IN_GROUP) group.push(coin);
+    if (group && group.length < MAX_IN_GROUP) group.push(coin);
     else {
       const fresh = [coin];
       open.set(address, fresh);
@@ -163,10 +163,10 @@ function* byAddress(coins: readonly SpendableCoin[]): Steps<{
     yield;
   }
   const full = new Set(
-    groups.filter(({ length }) => length === MOST_IN_GROUP).map(([coin]) => coin!.script.toString("latin1")),
+    groups.filter(({ length }) => length === MAX_IN_GROUP).map(([coin]) => coin!.script.toString("latin1")),
   );
   const isRest = (group: Group): boolean =>
-    group.length < MOST_IN_GROUP && full.has(group[0]!.script.toString("latin1"));
+    group.length < MAX_IN_GROUP && full.has(group[0]!.script.toString("latin1"));
   return { whole: full.size > 0 ? groups.filter((group) => !isRest(group)) : [], all: groups };
 }
 

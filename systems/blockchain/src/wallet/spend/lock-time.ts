@@ -8,10 +8,10 @@ import type { SpendView } from "./spender.ts";
 const OLDEST_TIP_SECONDS = 8 * 3600;
 /** One payment of this many has a lower lock time, so that those of slow or offline signers don't stand out. */
 const LOWER_OF = 10;
-const MOST_LOWER = 100;
+const MAX_LOWER = 100;
 
 export function usualLockTime({ config, facts }: Pick<SpendView, "config" | "facts">): number {
   const { chain, now, random } = config;
   if (now() / 1000 - chain.tip().time > OLDEST_TIP_SECONDS) return 0;
-  return random!(LOWER_OF) === 0 ? Math.max(0, facts.height - random!(MOST_LOWER)) : facts.height;
+  return random!(LOWER_OF) === 0 ? Math.max(0, facts.height - random!(MAX_LOWER)) : facts.height;
 }

@@ -42,7 +42,7 @@ export interface Selection<T> {
 }
 
 /** As in Bitcoin Core, the search for a set without change stops after this many steps. */
-const MOST_TRIES = 100_000;
+const MAX_TRIES = 100_000;
 
 interface Weighed<T> extends Candidate<T> {
   readonly effective: number;
@@ -86,7 +86,7 @@ function branchAndBound<T>(sorted: readonly Weighed<T>[], goal: SelectionGoal): 
     index = last + 1;
     return true;
   };
-  for (let tries = 0; tries < MOST_TRIES; tries++) {
+  for (let tries = 0; tries < MAX_TRIES; tries++) {
     const excess = sum - goal.target;
     const hit = excess >= 0 && excess <= goal.costOfChange && weight <= goal.maxWeight;
     if (hit && (!best || excess < best.excess)) best = { indexes: [...chosen], excess };

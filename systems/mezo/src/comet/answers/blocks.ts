@@ -12,7 +12,7 @@ interface AtHeight {
   readonly height?: number;
 }
 
-const MOST_METAS = 20;
+const MAX_METAS = 20;
 const NO_BLOCK = { block_id: blockIdJson(undefined), block: null };
 
 /** Returns undefined if this node does not have the block. */
@@ -79,7 +79,7 @@ export async function blockchain(
   const { height, firstHeight } = await blocks.status();
   if (minHeight < 0 || maxHeight < 0) throw new MezoError("usage", "heights must be non-negative");
   const last = Math.min(height, maxHeight || height);
-  const first = Math.max(firstHeight, minHeight || 1, last - MOST_METAS + 1);
+  const first = Math.max(firstHeight, minHeight || 1, last - MAX_METAS + 1);
   if (first > last) throw new MezoError("usage", `min height ${first} can't be greater than max height ${last}`);
   const metas: object[] = [];
   for (let at = last; at >= first; at--) {

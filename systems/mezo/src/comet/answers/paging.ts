@@ -1,8 +1,8 @@
 /** Splits results into pages, with CometBFT's page sizes and error messages. */
 import { MezoError } from "../../errors.ts";
 
-const USUAL = 30;
-const MOST = 100;
+const DEFAULT_PAGE_SIZE = 30;
+const MAX_PAGE_SIZE = 100;
 
 export interface Paging {
   readonly page?: number;
@@ -10,7 +10,7 @@ export interface Paging {
 }
 
 export const pageSize = (given: number | undefined): number =>
-  given === undefined || given < 1 ? USUAL : Math.min(given, MOST);
+  given === undefined || given < 1 ? DEFAULT_PAGE_SIZE : Math.min(given, MAX_PAGE_SIZE);
 
 /** Throws MezoError `usage` if the page does not exist. */
 export function pageOf<T>(items: readonly T[], { page = 1, per_page }: Paging): readonly T[] {
@@ -30,7 +30,7 @@ export function inOrder<T>(items: readonly T[], order: string | undefined, usual
 }
 
 /** The maximum size of the blocks and transactions in an answer, in bytes. */
-const LONGEST = 32 << 20;
+const MAX_PAGE_BYTES = 32 << 20;
 
 /** Creates the items one by one. Throws MezoError `usage` if they exceed the maximum size. */
 export async function withinBounds<T, R>(
@@ -43,7 +43,8 @@ export async function withinBounds<T, R>(
     const next = await make(item);
     if (!next) continue;
     bytes += next.bytes;
-    if (bytes > LONGEST) throw new MezoError("usage", `the answer would be too long: ask for fewer with per_page`);
+    if (bytes > MAX_PAGE_BYTES)
+      throw new MezoError("usage", `the answer would be too long: ask for fewer with per_page`);
     made.push(next.item);
   }
   return made;

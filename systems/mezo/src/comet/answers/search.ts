@@ -13,8 +13,8 @@ import { wholeBlock } from "./blocks.ts";
 import { inOrder, type Paging, pageOf, withinBounds } from "./paging.ts";
 import { placeOf, requireIndex, requireNoProof } from "./transactions.ts";
 
-const MOST_BLOCKS = 10_000;
-const MOST_FOUND = 100_000;
+const MAX_BLOCKS = 10_000;
+const MAX_FOUND = 100_000;
 const HASHES = ["tx.hash", "ethereum_tx.ethereumTxHash"];
 
 interface Search extends Paging {
@@ -100,16 +100,16 @@ async function scan<T>(
 ): Promise<readonly T[]> {
   const { height, firstHeight } = await blocks.status();
   const { first, last } = rangeOf(query, tag, { first: firstHeight, last: height });
-  if (last - first >= MOST_BLOCKS)
+  if (last - first >= MAX_BLOCKS)
     throw new MezoError(
       "usage",
-      `this would search ${last - first + 1} blocks, but at most ${MOST_BLOCKS} are allowed: give heights, such as ${tag}>${last - MOST_BLOCKS}`,
+      `this would search ${last - first + 1} blocks, but at most ${MAX_BLOCKS} are allowed: give heights, such as ${tag}>${last - MAX_BLOCKS}`,
     );
   const found: T[] = [];
   for (let at = first; at <= last; at++) {
     await pause();
     found.push(...find(blocks.executed(at)));
-    if (found.length > MOST_FOUND) throw new MezoError("usage", `more than ${MOST_FOUND} match: search fewer heights`);
+    if (found.length > MAX_FOUND) throw new MezoError("usage", `more than ${MAX_FOUND} match: search fewer heights`);
   }
   return found;
 }

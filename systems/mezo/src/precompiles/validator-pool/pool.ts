@@ -18,7 +18,7 @@ const description = struct({
   details: string,
 });
 /** The limit for all texts together, as in mezod. */
-const MOST_DESCRIPTION_BYTES = 100;
+const MAX_DESCRIPTION_BYTES = 100;
 
 const ApplicationSubmitted = event("ApplicationSubmitted", [address, bytes32], [description]);
 const ApplicationApproved = event("ApplicationApproved", [address], []);
@@ -65,8 +65,8 @@ function submit(call: MethodCall, publicKey: Hash, texts: Description): void {
   requireRoom(state);
   requireKey(publicKey);
   const size = Object.values(texts).reduce((sum, text) => sum + Buffer.byteLength(text), 0);
-  if (size > MOST_DESCRIPTION_BYTES)
-    refuse(`the description has ${size} bytes; ${MOST_DESCRIPTION_BYTES} are allowed in all`);
+  if (size > MAX_DESCRIPTION_BYTES)
+    refuse(`the description has ${size} bytes; ${MAX_DESCRIPTION_BYTES} are allowed in all`);
   const isIn = (register: Register) => register.has(call.caller) || register.operatorOf(publicKey) !== undefined;
   if (isIn(validators)) refuse("this account or key is a validator already");
   if (isIn(applications)) refuse("this account or key has applied already");

@@ -8,7 +8,7 @@ export interface HeaderBlock {
   readonly bytes: Buffer;
 }
 
-const mostParts = 16;
+const MAX_PARTS = 16;
 
 export class HeaderBlocks {
   private readonly maxBytes: number;
@@ -34,7 +34,7 @@ export class HeaderBlocks {
     const block = this.open!;
     if (type === frameType.continuation) block.parts.push(payload);
     block.size += payload.length;
-    if (block.size > this.maxBytes || block.parts.length > mostParts) throw new Fault(http2Error.calm);
+    if (block.size > this.maxBytes || block.parts.length > MAX_PARTS) throw new Fault(http2Error.calm);
     if ((flags & flag.endHeaders) === 0) return undefined;
     this.open = undefined;
     const { parts } = block;

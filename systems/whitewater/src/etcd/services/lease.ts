@@ -20,7 +20,7 @@ import { Long } from "../long.ts";
 import { guarded } from "./leader-guard.ts";
 
 /** How many renewals of one stream may wait for the log. A client sends one per lease every few seconds. */
-const mostPending = 10_000;
+const MAX_PENDING = 10_000;
 
 export function leaseMethods(context: EtcdContext): readonly (readonly [string, Method])[] {
   const { kv, header } = context;
@@ -74,7 +74,7 @@ const keepAlive = ({ kv, header, onFault }: EtcdContext): Streaming =>
     };
     return {
       message(body) {
-        if (pending >= mostPending) {
+        if (pending >= MAX_PENDING) {
           call.end(grpc.exhausted, "etcdserver: too many requests");
           return;
         }

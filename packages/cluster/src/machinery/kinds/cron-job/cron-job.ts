@@ -70,13 +70,13 @@ function defaults(object: ApiObject): void {
 }
 
 /** The controller appends the time to this name to name the jobs. */
-const longestName = 52;
+const MAX_NAME_LENGTH = 52;
 
 function validate({ metadata, spec }: ApiObject): FieldError[] {
   const { name = "" } = metadata ?? {};
   return [
-    ...(name.length > longestName
-      ? [invalid("metadata.name", name, `must be no more than ${longestName} characters`)]
+    ...(name.length > MAX_NAME_LENGTH
+      ? [invalid("metadata.name", name, `must be no more than ${MAX_NAME_LENGTH} characters`)]
       : []),
     ...(spec.schedule ? validateSchedule("spec.schedule", String(spec.schedule)) : [required("spec.schedule")]),
     ...validateTimeZone("spec.timeZone", spec.timeZone),

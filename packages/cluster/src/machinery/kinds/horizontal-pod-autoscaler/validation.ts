@@ -91,8 +91,8 @@ const positiveQuantity = (field: string, value: unknown): FieldError[] =>
     ? []
     : [invalid(field, value, "must be positive")];
 
-const longestWindow = 3600;
-const longestPeriod = 1800;
+const MAX_WINDOW_SECONDS = 3600;
+const MAX_PERIOD_SECONDS = 1800;
 
 function validateRules(path: string, rules: ApiObject | undefined): FieldError[] {
   if (!rules) return [];
@@ -101,8 +101,8 @@ function validateRules(path: string, rules: ApiObject | undefined): FieldError[]
     ...(window < 0
       ? [invalid(`${path}.stabilizationWindowSeconds`, window, "must be greater than or equal to zero")]
       : []),
-    ...(window > longestWindow
-      ? [invalid(`${path}.stabilizationWindowSeconds`, window, `must be less than or equal to ${longestWindow}`)]
+    ...(window > MAX_WINDOW_SECONDS
+      ? [invalid(`${path}.stabilizationWindowSeconds`, window, `must be less than or equal to ${MAX_WINDOW_SECONDS}`)]
       : []),
     ...oneOf(`${path}.selectPolicy`, selectPolicy, ["Disabled", "Max", "Min"]),
     ...(isSet(policies) ? [] : [required(`${path}.policies`, "must specify at least one Policy")]),
@@ -114,7 +114,7 @@ const validatePolicy = (path: string, { type, value, periodSeconds }: ApiObject)
   ...oneOf(`${path}.type`, type ?? "", ["Percent", "Pods"]),
   ...(value > 0 ? [] : [invalid(`${path}.value`, value ?? 0, "must be greater than zero")]),
   ...(periodSeconds > 0 ? [] : [invalid(`${path}.periodSeconds`, periodSeconds ?? 0, "must be greater than zero")]),
-  ...(periodSeconds > longestPeriod
-    ? [invalid(`${path}.periodSeconds`, periodSeconds, `must be less than or equal to ${longestPeriod}`)]
+  ...(periodSeconds > MAX_PERIOD_SECONDS
+    ? [invalid(`${path}.periodSeconds`, periodSeconds, `must be less than or equal to ${MAX_PERIOD_SECONDS}`)]
     : []),
 ];

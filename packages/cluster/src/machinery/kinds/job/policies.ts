@@ -5,7 +5,7 @@ import { duplicate, type FieldError, invalid, required, tooMany } from "../../va
 import { each, isSet, notNegative, oneOf, repeatsIn } from "../../validation/rules.ts";
 
 const mostRules = 20;
-const mostCodes = 255;
+const MAX_CODES = 255;
 
 export function validateJobPolicies(spec: ApiObject): FieldError[] {
   const { podFailurePolicy: failures, successPolicy: success } = spec;
@@ -66,7 +66,7 @@ function validateFailureRule(path: string, rule: ApiObject, spec: ApiObject): Fi
 
 function validateExitCodes(path: string, { operator, values = [], containerName }: ApiObject, pod: ApiObject) {
   const codes = values as readonly number[];
-  if (codes.length > mostCodes) return [tooMany(`${path}.values`, codes.length, mostCodes)];
+  if (codes.length > MAX_CODES) return [tooMany(`${path}.values`, codes.length, MAX_CODES)];
   const repeats = repeatsIn(codes);
   const names = [...items(pod.containers), ...items(pod.initContainers)].map(({ name }) => name);
   const unknown = "must be one of the container or initContainer names in the pod template";

@@ -2,7 +2,7 @@
 import type { Storage } from "../../storage/storage.ts";
 import type { Clock } from "../../types.ts";
 
-const patienceMs = 1000;
+const TIMEOUT_MS = 1000;
 const accounts = "serviceaccounts";
 
 /** Resolves when the namespace has the account, and after a second at the latest. */
@@ -14,7 +14,7 @@ export function awaitAccount(storage: Storage, clock: Clock, namespace: string, 
       unlisten();
       resolve();
     };
-    const cancel = clock.after(patienceMs, done);
+    const cancel = clock.after(TIMEOUT_MS, done);
     const unlisten = storage.listen(accounts, ({ type, object: { metadata } }) => {
       if (type === "ADDED" && metadata.namespace === namespace && metadata.name === name) done();
     });
