@@ -21,7 +21,7 @@ const RETRY_MS = 50;
 const COUNTERS = 16;
 const COUNT_EVERY_MS = 10;
 /** How often a member that is no primary is asked whether it has become one. */
-const LOOK_MS = 200;
+const POLL_MS = 200;
 
 export const shards: ShardsPlugin = {
   rule: {
@@ -102,7 +102,7 @@ function count(access: Access, prefix: string, note: (increment: Increment) => v
       running.set(member.name, countAt(member, member.shard).then(end, end));
     }
   };
-  const timer = setInterval(look, LOOK_MS);
+  const timer = setInterval(look, POLL_MS);
   look();
   return async () => {
     isStopping = true;

@@ -12,7 +12,7 @@ import type { Election, Logger, Peer, SharedSecret } from "@coracle/pod";
 import { messageOf } from "../errors.ts";
 
 export const PROOF_ANNOTATION = "coracle.dev/members-proof";
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 
 type Proof = NonNullable<ReplicatedLogOptions["proof"]>;
 type SecretState = ReturnType<SharedSecret["state"]>;
@@ -62,7 +62,7 @@ export class Admission {
   }
 
   start(): void {
-    this.#timer = setInterval(() => void this.check(), LOOK_MS);
+    this.#timer = setInterval(() => void this.check(), POLL_MS);
     this.#timer.unref();
   }
 

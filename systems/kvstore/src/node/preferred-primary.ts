@@ -9,7 +9,7 @@ import { messageOf } from "../errors.ts";
 import { readOrdinal } from "./ordinal.ts";
 import { HONOURED_ANNOTATION, headStart, nextPreferredStep } from "./preferred.ts";
 
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 const RETRY_MS = 10_000;
 
 export interface PreferredPrimaryOptions {
@@ -45,7 +45,7 @@ export class PreferredPrimary {
     await this.#read();
     const look = (): void => {
       if (this.#isStopped) return;
-      this.#timer = setTimeout(() => void this.check().finally(look), LOOK_MS);
+      this.#timer = setTimeout(() => void this.check().finally(look), POLL_MS);
       this.#timer.unref();
     };
     look();

@@ -20,7 +20,7 @@ const BULK = 36;
 /** Longer than any header that ordinary clients send. */
 const NEAR_BYTES = 16;
 /** Longer than any command's name. Longer names are not remembered. */
-const LONGEST_NAME = 32;
+const MAX_NAME_LENGTH = 32;
 const NOTHING = Buffer.alloc(0);
 
 export class RequestParser {
@@ -132,7 +132,7 @@ export class RequestParser {
 
   #rename(start: number): string {
     const end = start + this.#bulkLength;
-    if (this.#bulkLength > LONGEST_NAME) return this.#input.toString("latin1", start, end);
+    if (this.#bulkLength > MAX_NAME_LENGTH) return this.#input.toString("latin1", start, end);
     this.#lastName = this.#input.toString("latin1", start, end);
     return this.#lastName;
   }

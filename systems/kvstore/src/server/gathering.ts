@@ -12,9 +12,9 @@
 
 /** The longest waiting, as a share of the last round's time, and in any case. */
 const SHARE = 0.5;
-const MOST_MS = 5;
+const MAX_DELAY_MS = 5;
 /** Node's timers have no finer steps, so a round that may only wait for less does not wait. */
-const LEAST_MS = 1;
+const MIN_DELAY_MS = 1;
 const MAX_PAUSE_ROUNDS = 63;
 
 export class Gathering {
@@ -30,8 +30,8 @@ export class Gathering {
    * those that waited for the next one.
    */
   ended(writes: number, startedAt: number, now: number): void {
-    const limitMs = Math.min(MOST_MS, (now - startedAt) * SHARE);
-    const mayWait = limitMs >= LEAST_MS && this.#leftRounds === 0;
+    const limitMs = Math.min(MAX_DELAY_MS, (now - startedAt) * SHARE);
+    const mayWait = limitMs >= MIN_DELAY_MS && this.#leftRounds === 0;
     this.#wanted = writes;
     this.#deadline = mayWait ? now + limitMs : 0;
     if (this.#leftRounds > 0) this.#leftRounds--;

@@ -8,7 +8,7 @@ export type Passwords = () => readonly string[];
 /** One password per line; empty lines are ignored. */
 export const passwordsIn = (text: string): readonly string[] => text.split(/\r?\n/).filter((line) => line !== "");
 
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 
 /**
  * Reads passwords from a file, which may change or be created later. `otherwise` is valid until the file has a
@@ -20,7 +20,7 @@ export function passwordsFrom(file: string, otherwise: readonly string[]): Passw
   let lookedAt = Number.NEGATIVE_INFINITY;
   return () => {
     const now = performance.now();
-    if (now - lookedAt < LOOK_MS) return passwords;
+    if (now - lookedAt < POLL_MS) return passwords;
     lookedAt = now;
     try {
       const found = passwordsIn(readTextSync(file));

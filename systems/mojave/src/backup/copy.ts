@@ -17,7 +17,7 @@ import { SequencerState } from "../sequencer/state.ts";
 import { mayHaveOtherKey } from "./other-key.ts";
 
 const FORMAT = "mojave backup 1";
-const LONGEST_HEAD = 1024;
+const MAX_HEAD_BYTES = 1024;
 const LINE_FEED = 0x0a;
 
 interface Head extends Position {
@@ -108,7 +108,7 @@ export async function readHead(
 ): Promise<{ readonly head: Position; readonly rest: AsyncIterable<Bytes> }> {
   const source = chunks[Symbol.asyncIterator]();
   let held = Buffer.alloc(0);
-  while (!held.includes(LINE_FEED) && held.length < LONGEST_HEAD) {
+  while (!held.includes(LINE_FEED) && held.length < MAX_HEAD_BYTES) {
     const { value, done } = await source.next();
     if (done) break;
     held = Buffer.concat([held, value]);

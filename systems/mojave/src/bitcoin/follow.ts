@@ -36,7 +36,7 @@ export interface Step {
 export type Source = Pick<Bitcoin, "tip" | "hashAt" | "block">;
 
 /** The most blocks per step, since each may have four million bytes. */
-const MOST_BLOCKS = 16;
+const MAX_BLOCKS = 16;
 /** Every place up to this far below the last block is kept. */
 const DENSE = 32;
 
@@ -71,7 +71,7 @@ export async function heightAt(bitcoin: Source, time: number): Promise<number> {
   return newer;
 }
 
-export async function nextBlocks(bitcoin: Source, trail: Trail, most = MOST_BLOCKS): Promise<Step> {
+export async function nextBlocks(bitcoin: Source, trail: Trail, most = MAX_BLOCKS): Promise<Step> {
   const tip = await bitcoin.tip();
   // A node that was down for a while may have only the first part of the known chain. That is not a reorganisation.
   if (trail.some(({ hash }) => hash === tip.hash) || (await isBehind(bitcoin, trail, tip)))

@@ -17,7 +17,7 @@ export interface BitcoinAddress {
 export type Call = (method: string, params: readonly unknown[], signal?: AbortSignal) => Promise<unknown>;
 
 /** Enough for a block of four million bytes in hexadecimal. */
-const MOST_ANSWER_BYTES = 16 * 1024 * 1024;
+const MAX_ANSWER_BYTES = 16 * 1024 * 1024;
 const RETRY_AFTER_MS = [250, 1000];
 const IN_WARMUP = -28;
 
@@ -75,8 +75,8 @@ async function boundedText(response: Response): Promise<string> {
   let size = 0;
   for await (const chunk of response.body ?? []) {
     size += chunk.length;
-    if (size > MOST_ANSWER_BYTES)
-      throw new BitcoinError("error", `The Bitcoin node's answer has more than ${MOST_ANSWER_BYTES} bytes.`);
+    if (size > MAX_ANSWER_BYTES)
+      throw new BitcoinError("error", `The Bitcoin node's answer has more than ${MAX_ANSWER_BYTES} bytes.`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString();

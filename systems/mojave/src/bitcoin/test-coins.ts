@@ -11,7 +11,7 @@ import { type BitcoinAddress, type Call, rpcOf } from "./rpc.ts";
 
 /** Each commitment costs a few thousand satoshis. */
 const COINS = 1;
-const LOOK_MS = 5_000;
+const POLL_MS = 5_000;
 const UNKNOWN_TRANSACTION = -5;
 
 /**
@@ -21,7 +21,7 @@ const UNKNOWN_TRANSACTION = -5;
 export const createTestCoins = (
   address: BitcoinAddress,
   call: Call = rpcOf(address),
-  lookMs = LOOK_MS,
+  lookMs = POLL_MS,
 ): LeaderTask => ({
   name: "test coins",
   isVital: false,

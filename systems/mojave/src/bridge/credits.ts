@@ -39,7 +39,7 @@ export interface Credit {
 export const GWEI_PER_SATOSHI = 10n;
 
 /** The most credits per block. A block could hold more, but blocks come every second. */
-const MOST_IN_BLOCK = 64n;
+const MAX_IN_BLOCK = 64n;
 
 export const encodeCredit = ({ origin, to, gwei, source }: Credit): Bytes =>
   encodeRlp([origin, to, gwei, Buffer.from(source)]);
@@ -75,7 +75,7 @@ export function creditIn(records: Records, number: bigint): Credit | undefined {
 /** The credits that the next block must pay out. */
 export function creditsDue(records: Records): readonly Withdrawal[] {
   const due: Withdrawal[] = [];
-  for (let index = nextCredit(records), most = index + MOST_IN_BLOCK; index < most; index++) {
+  for (let index = nextCredit(records), most = index + MAX_IN_BLOCK; index < most; index++) {
     const found = records.get(recordNames.credit(index));
     if (!found) break;
     const { origin, to, gwei } = decodeCredit(found);

@@ -4,7 +4,7 @@ import type { Bitcoin } from "../bitcoin/client.ts";
 import { onSameChain } from "../bitcoin/same-chain.ts";
 import type { LeaderTask } from "../leader/task.ts";
 import type { Records } from "../records/records.ts";
-import { DEFAULT_CONFIRMATIONS, DEFAULT_MOST_FEE_RATE } from "../settlement/committer.ts";
+import { DEFAULT_CONFIRMATIONS, DEFAULT_MAX_FEE_RATE } from "../settlement/committer.ts";
 import { settledHeight } from "../settlement/status.ts";
 import { Bridge } from "./bridge.ts";
 import { type Backing, requireFit } from "./fitness.ts";
@@ -39,7 +39,7 @@ export const createBridge = (options: BridgeOptions): LeaderTask => ({
   isVital: false,
   run: async (term, onWorking) => {
     const { everyMs = 5_000, confirmations = DEFAULT_CONFIRMATIONS, settled = settledHeight } = options;
-    const { maxFeeRate = DEFAULT_MOST_FEE_RATE, maxInputs = MAX_INPUTS, startHeight } = options;
+    const { maxFeeRate = DEFAULT_MAX_FEE_RATE, maxInputs = MAX_INPUTS, startHeight } = options;
     const { records, record, logger, signal } = term;
     const bitcoin = onSameChain(options.bitcoin, term);
     const { chain } = await bitcoin.tip();

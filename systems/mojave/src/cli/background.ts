@@ -23,7 +23,7 @@ export interface Started {
 
 const POLL_MS = 25;
 /** How long to wait before the process is killed. Its data survives that, but the next start then takes longer. */
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 const LAST_LINES = 12;
 
 const fileOf = ({ component, dir }: Background, kind: "pid" | "log"): string => join(dir, `${component}.${kind}`);
@@ -72,7 +72,7 @@ export async function stopInBackground(where: Background): Promise<boolean> {
   const pid = await processOf(where);
   if (pid === undefined) return false;
   process.kill(pid, "SIGTERM");
-  for (const end = performance.now() + PATIENCE_MS; await processOf(where); await wait(POLL_MS))
+  for (const end = performance.now() + TIMEOUT_MS; await processOf(where); await wait(POLL_MS))
     if (performance.now() > end) process.kill(pid, "SIGKILL");
   await rm(fileOf(where, "pid"), { force: true });
   return true;

@@ -55,7 +55,7 @@ export interface FeedClient {
 export type TakeCopy = (head: CopyHead, chunks: AsyncIterable<Bytes>) => Promise<void>;
 
 /** The time limit for answers about blocks. A working source is always faster. */
-const PATIENCE_MS = 3 * NEWS_MS;
+const TIMEOUT_MS = 3 * NEWS_MS;
 const PACE_MS = 100;
 const SUBMIT_MS = 5000;
 const MAX_TIMER_MS = 2 ** 31 - 1;
@@ -110,11 +110,11 @@ export function connectFeed({ host, port }: FeedPlace, network: FeedNetwork): Fe
     }
   };
   return {
-    tip: async () => toInteger((await ask(methods.tip, EMPTY, PATIENCE_MS)).subarray(0, 8)),
-    finality: async () => decodeFinality(await ask(methods.finality, new Uint8Array(), PATIENCE_MS)),
+    tip: async () => toInteger((await ask(methods.tip, EMPTY, TIMEOUT_MS)).subarray(0, 8)),
+    finality: async () => decodeFinality(await ask(methods.finality, new Uint8Array(), TIMEOUT_MS)),
     blocks: (from) =>
       paced(async () => {
-        const news = decodeNews(await ask(methods.blocks, fromInteger(from), PATIENCE_MS));
+        const news = decodeNews(await ask(methods.blocks, fromInteger(from), TIMEOUT_MS));
         return [news, news.blocks.length];
       }),
     submit: async (raw) => {
@@ -128,10 +128,10 @@ export function connectFeed({ host, port }: FeedPlace, network: FeedNetwork): Fe
     },
     waiting: (from) =>
       paced(async () => {
-        const waiting = decodeWaiting(await ask(methods.waiting, fromInteger(from), WAITING_MS + PATIENCE_MS));
+        const waiting = decodeWaiting(await ask(methods.waiting, fromInteger(from), WAITING_MS + TIMEOUT_MS));
         return [waiting, waiting.raw.length];
       }),
-    seals: async (from) => decodeSeals(await ask(methods.seals, fromInteger(from), PATIENCE_MS)),
+    seals: async (from) => decodeSeals(await ask(methods.seals, fromInteger(from), TIMEOUT_MS)),
     copy: async (take) => {
       const deadline = new CopyDeadline();
       taking = (head, chunks) => take(head, deadline.counted(chunks));

@@ -12,12 +12,12 @@ import { encodeCopyHead } from "./protocol.ts";
 import type { FeedSource } from "./source.ts";
 
 /** The most copies to send at the same time. */
-const MOST = 2;
+const MAX_COPIES = 2;
 /** The share of the source's time that copies may take, since it also has to make blocks. */
 const SHARE = 0.2;
 const TURN_MS = 5;
 /** The most seals in one answer. */
-const MOST_SEALS = 512n;
+const MAX_SEALS = 512n;
 
 export type SendCopy = (head: Bytes, chunks: AsyncIterable<Bytes>, signal: AbortSignal) => Promise<void>;
 
@@ -32,7 +32,7 @@ export class Copies {
   /** Resolves once the other side has received everything. Rejects with `refused` if no copy is available now. */
   async send(send: SendCopy): Promise<void> {
     const { dir, records } = this.#source;
-    if (dir === undefined || this.#count >= MOST)
+    if (dir === undefined || this.#count >= MAX_COPIES)
       throw new MojaveError(
         "refused",
         "No copy of the chain is available here now. Ask another node, or try again later.",
@@ -56,7 +56,7 @@ export class Copies {
 /** The seals of the blocks from this height on, up to the first gap, in RLP. */
 export function sealsFrom({ records }: Pick<FeedSource, "records">, from: bigint): Bytes {
   const seals: Bytes[] = [];
-  for (let number = from; number < from + MOST_SEALS; number++) {
+  for (let number = from; number < from + MAX_SEALS; number++) {
     const seal = records.get(recordNames.seal(number));
     if (!seal) break;
     seals.push(seal);

@@ -44,9 +44,9 @@ export const NEWS_MS = 1000;
 /** Longer than for blocks, since most blocks are empty. */
 export const WAITING_MS = 15_000;
 /** The most transactions in one request. */
-export const MOST_SUBMITTED = 1000;
+export const MAX_SUBMITTED = 1000;
 /** The most bytes in one request. Transactions with blobs are the longest. */
-export const MOST_REQUEST_BYTES = 4 << 20;
+export const MAX_REQUEST_BYTES = 4 << 20;
 
 export interface SealedBlock {
   readonly block: Bytes;

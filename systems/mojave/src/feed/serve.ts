@@ -16,8 +16,8 @@ import {
   encodeNews,
   encodeSubmitted,
   encodeWaiting,
-  MOST_REQUEST_BYTES,
-  MOST_SUBMITTED,
+  MAX_REQUEST_BYTES,
+  MAX_SUBMITTED,
   methods,
   NEWS_MS,
   networkName,
@@ -47,12 +47,12 @@ export interface FeedServer {
 }
 
 /** The most blocks in one answer. */
-const MOST_BLOCKS = 64;
-const MOST_BYTES = 2 << 20;
+const MAX_BLOCKS = 64;
+const MAX_BYTES = 2 << 20;
 /** The most simultaneous requests of one follower. It waits for blocks and sends transactions at the same time. */
-const MOST_REQUESTS = 16;
+const MAX_REQUESTS = 16;
 /** A follower may leave this many bytes of answers unread. */
-const MOST_UNREAD_BYTES = 32 << 20;
+const MAX_UNREAD_BYTES = 32 << 20;
 
 /** Resolves once the feed listens. Rejects if the port is in use. */
 export async function serveFeed(source: FeedSource, options: FeedOptions): Promise<FeedServer> {
@@ -76,9 +76,9 @@ export async function serveFeed(source: FeedSource, options: FeedOptions): Promi
       refused: (address, reason) => logger.warn("a follower was refused", { address, reason: reason.message }),
     },
     limits: {
-      maxFrameBytes: MOST_REQUEST_BYTES,
-      maxBufferedBytes: MOST_UNREAD_BYTES,
-      maxRequests: MOST_REQUESTS,
+      maxFrameBytes: MAX_REQUEST_BYTES,
+      maxBufferedBytes: MAX_UNREAD_BYTES,
+      maxRequests: MAX_REQUESTS,
       maxConnections: followers,
     },
   });
@@ -135,8 +135,8 @@ class Feed {
   }
 
   async #submit(raw: readonly Bytes[]): Promise<Bytes> {
-    if (raw.length > MOST_SUBMITTED)
-      throw new MojaveError("refused", `Send at most ${MOST_SUBMITTED} transactions at once.`);
+    if (raw.length > MAX_SUBMITTED)
+      throw new MojaveError("refused", `Send at most ${MAX_SUBMITTED} transactions at once.`);
     return encodeSubmitted(await this.#source.submit(raw));
   }
 
@@ -154,7 +154,7 @@ class Feed {
 
   #blocksFrom(from: bigint): readonly SealedBlock[] {
     const blocks: SealedBlock[] = [];
-    for (let number = from, bytes = 0; bytes < MOST_BYTES && blocks.length < MOST_BLOCKS; number++) {
+    for (let number = from, bytes = 0; bytes < MAX_BYTES && blocks.length < MAX_BLOCKS; number++) {
       const next = this.#blockAt(number);
       if (!next) break;
       blocks.push(next);

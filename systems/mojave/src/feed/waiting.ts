@@ -13,10 +13,10 @@ export interface Waiting {
 }
 
 /** The most transactions to keep for followers that were briefly disconnected. */
-const MOST = 4096;
-const MOST_BYTES = 8 << 20;
+const MAX_TRANSACTIONS = 4096;
+const MAX_BYTES = 8 << 20;
 /** The most transactions in one answer. */
-const MOST_TOLD = 256;
+const MAX_TOLD = 256;
 
 export class WaitingTransactions {
   readonly #node: Pick<ChainNode, "pool" | "service">;
@@ -54,7 +54,7 @@ export class WaitingTransactions {
   since(number: bigint): Waiting {
     const isKnown = number >= this.#first && number <= this.end;
     const start = isKnown ? Number(number) - this.#first : 0;
-    const raw = this.#kept.slice(start, start + MOST_TOLD);
+    const raw = this.#kept.slice(start, start + MAX_TOLD);
     return { end: BigInt(this.#first + start + raw.length), raw };
   }
 
@@ -65,7 +65,7 @@ export class WaitingTransactions {
   #keep(raw: Bytes): void {
     this.#kept.push(raw);
     this.#bytes += raw.length;
-    if (this.#kept.length <= MOST && this.#bytes <= MOST_BYTES) return;
+    if (this.#kept.length <= MAX_TRANSACTIONS && this.#bytes <= MAX_BYTES) return;
     // Remove half of them at once, since removing any means moving the rest.
     const gone = this.#kept.splice(0, Math.ceil(this.#kept.length / 2));
     this.#first += gone.length;

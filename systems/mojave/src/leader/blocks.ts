@@ -15,7 +15,7 @@ import type { LeaderTask, Term } from "./task.ts";
 import { wait } from "./wait.ts";
 
 /** The most bytes of transactions in a block. A block is one entry of the log, which is limited to 16 MiB. */
-const MOST_BYTES = 4 << 20;
+const MAX_BYTES = 4 << 20;
 /**
  * The share of the time between two blocks that may be spent on executing transactions. The other sequencers must
  * execute them again before the next block.
@@ -48,7 +48,7 @@ export function createBlockProducer({ sequencer, blockMs, clock, pace }: BlockOp
         else {
           due = dueAfter(due, now, blockMs);
           const timestamp = await clock?.next();
-          const maxBytes = Math.min(MOST_BYTES, throttle.allowance(term.records, now, waitingSizes(sequencer.node)));
+          const maxBytes = Math.min(MAX_BYTES, throttle.allowance(term.records, now, waitingSizes(sequencer.node)));
           throttle.spend(await produce(term, sequencer, { buildMs: blockMs * BUILD_SHARE, maxBytes, timestamp }));
         }
       }

@@ -17,7 +17,7 @@ export interface Failure {
 
 const FIRST_BLOCK_MS = 2_000;
 const FIRST_PAUSE_MS = 250;
-const LONGEST_PAUSE_MS = 30_000;
+const MAX_PAUSE_MS = 30_000;
 /** After a failure for lack of an answer, so that the end of an outage is noticed soon. */
 const UNREACHABLE_PAUSE_MS = 5_000;
 /** A task that has run for this long counts as recovered. */
@@ -51,7 +51,7 @@ export class Supervisor {
 
   async #supervise(task: LeaderTask, term: Term): Promise<void> {
     const { signal, logger, epoch } = term;
-    for (let pauseMs = FIRST_PAUSE_MS; !signal.aborted; pauseMs = Math.min(pauseMs * 2, LONGEST_PAUSE_MS)) {
+    for (let pauseMs = FIRST_PAUSE_MS; !signal.aborted; pauseMs = Math.min(pauseMs * 2, MAX_PAUSE_MS)) {
       const recover = () => {
         this.#failures.delete(task.name);
         pauseMs = FIRST_PAUSE_MS / 2;

@@ -5,7 +5,7 @@
 import { type Bytes, keccak256, toHex } from "@coracle/evm";
 import { MojaveError, messageOf } from "../errors.ts";
 import type { FeedClient } from "../feed/connect.ts";
-import { MOST_REQUEST_BYTES, MOST_SUBMITTED } from "../feed/protocol.ts";
+import { MAX_REQUEST_BYTES, MAX_SUBMITTED } from "../feed/protocol.ts";
 import type { Submitted } from "../feed/source.ts";
 import { firstAnswer } from "./first-answer.ts";
 
@@ -15,7 +15,7 @@ export interface ForwardOptions {
   readonly patienceMs?: number | undefined;
 }
 
-const PATIENCE_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 const RETRY_MS = 100;
 /**
  * If a source is silent for this long, the next one is asked too. That is safe, since a transaction that arrives twice
@@ -23,10 +23,10 @@ const RETRY_MS = 100;
  */
 const STAGGER_MS = 1000;
 /** The most transactions on their way. Further ones are refused. */
-const MOST_WAITING = 10_000;
+const MAX_WAITING = 10_000;
 /** The most bundles on their way. Transactions that come meanwhile join the next bundle. */
-const MOST_TRAVELLING = 8;
-const MOST_BYTES = MOST_REQUEST_BYTES / 2;
+const MAX_TRAVELLING = 8;
+const MAX_BYTES = MAX_REQUEST_BYTES / 2;
 
 interface Bundle {
   readonly raw: Bytes[];
@@ -57,7 +57,7 @@ export class Forwarder {
     const name = toHex(keccak256(raw));
     const known = this.#coming.get(name);
     if (known) return known;
-    if (this.#coming.size >= MOST_WAITING)
+    if (this.#coming.size >= MAX_WAITING)
       return Promise.reject(
         new MojaveError("unreachable", "Too many transactions are waiting here. Send this one again later."),
       );
@@ -69,7 +69,7 @@ export class Forwarder {
   /** Adds the transaction to the bundle that leaves next. */
   async #join(raw: Bytes): Promise<Submitted> {
     const open = this.#bundle;
-    const hasRoom = open && open.raw.length < MOST_SUBMITTED && open.bytes + raw.length <= MOST_BYTES;
+    const hasRoom = open && open.raw.length < MAX_SUBMITTED && open.bytes + raw.length <= MAX_BYTES;
     const bundle = hasRoom ? open : this.#begin();
     const index = bundle.raw.push(raw) - 1;
     bundle.bytes += raw.length;
@@ -80,7 +80,7 @@ export class Forwarder {
     const raw: Bytes[] = [];
     const leave = async () => {
       await new Promise((resolve) => setImmediate(resolve));
-      if (this.#travelling < MOST_TRAVELLING) this.#travelling++;
+      if (this.#travelling < MAX_TRAVELLING) this.#travelling++;
       else await new Promise<void>((resolve) => this.#queue.push(resolve));
       if (this.#bundle === bundle) this.#bundle = undefined;
       return this.#send(raw).finally(() => {
@@ -95,7 +95,7 @@ export class Forwarder {
   }
 
   async #send(raw: readonly Bytes[]): Promise<readonly Submitted[]> {
-    const { clients, patienceMs = PATIENCE_MS } = this.#options;
+    const { clients, patienceMs = TIMEOUT_MS } = this.#options;
     for (const end = performance.now() + patienceMs; ; ) {
       try {
         return await firstAnswer(

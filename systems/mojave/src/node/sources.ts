@@ -33,7 +33,7 @@ export interface SourcesOptions {
 /** How often names are resolved: while all sources answer, and while one does not. */
 const CALM_MS = 10_000;
 const WORRIED_MS = 1000;
-const MOST_ADDRESSES = 16;
+const MAX_ADDRESSES = 16;
 
 export class Sources {
   readonly #options: SourcesOptions;
@@ -72,7 +72,7 @@ export class Sources {
     try {
       const addresses = await lookup(place.host, { all: true });
       this.#failures.delete(place);
-      return addresses.slice(0, MOST_ADDRESSES).map(({ address }) => ({ host: address, port: place.port }));
+      return addresses.slice(0, MAX_ADDRESSES).map(({ address }) => ({ host: address, port: place.port }));
     } catch (error) {
       this.#failures.set(place, error);
       return [];

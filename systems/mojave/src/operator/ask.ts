@@ -9,13 +9,13 @@ import { join, resolve } from "node:path";
 import { MojaveError, type MojaveErrorCode } from "../errors.ts";
 
 /** The most bytes in a request or an answer. */
-const MOST_BYTES = 1 << 20;
+const MAX_BYTES = 1 << 20;
 /** The longest path that operating systems accept for a socket. */
-const LONGEST_PATH = 100;
+const MAX_PATH_LENGTH = 100;
 
 export function socketIn(dir: string): string {
   const path = resolve(dir, "operator.sock");
-  if (Buffer.byteLength(path) <= LONGEST_PATH) return path;
+  if (Buffer.byteLength(path) <= MAX_PATH_LENGTH) return path;
   return join(tmpdir(), `mojave-${createHash("sha256").update(path).digest("hex").slice(0, 16)}.sock`);
 }
 
@@ -28,7 +28,7 @@ export async function textOf(message: AsyncIterable<Buffer>): Promise<string> {
   let size = 0;
   for await (const part of message) {
     size += part.length;
-    if (size > MOST_BYTES) throw new MojaveError("usage", "This is too long.");
+    if (size > MAX_BYTES) throw new MojaveError("usage", "This is too long.");
     parts.push(part);
   }
   return Buffer.concat(parts).toString();

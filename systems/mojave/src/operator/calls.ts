@@ -27,7 +27,7 @@ export interface Switchover {
 
 type Call = (sources: OperatorSources, given: Readonly<Record<string, string>>) => object | Promise<object>;
 
-const PATIENCE_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 
 export const calls: Readonly<Record<string, Call>> = {
   status: ({ status }) => status(),
@@ -101,7 +101,7 @@ async function handOver(sources: OperatorSources, wanted: string | undefined): P
     await log.switchover(to);
     const { number } = node.chain.head;
     // Don't wait for a block while blocks are paused.
-    const end = performance.now() + (records.get(recordNames.pause) ? 0 : PATIENCE_MS);
+    const end = performance.now() + (records.get(recordNames.pause) ? 0 : TIMEOUT_MS);
     while (node.chain.head.number === number && performance.now() < end)
       await new Promise((resolve) => setTimeout(resolve, 10));
     return { from: id, to, pauseMs: Math.ceil(pauseMs) };

@@ -24,7 +24,7 @@ const DECIMALS = 18;
 /** Enough for a recipient that is a simple contract. */
 const GAS_LIMIT = 100_000n;
 const TIP = 10n ** 9n;
-const PATIENCE_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 /** Two payments that are made at the same time would get the same nonce. */
 const inTurn = oneByOne();
 
@@ -57,16 +57,16 @@ export async function pay({ node, records, service }: Sources, to = "", coins = 
 
 /** Rejects with `unreachable` if no block contains the payment for a long time. A later one may still contain it. */
 async function heightOf(chain: Chain, hash: Hash): Promise<number> {
-  const signal = AbortSignal.timeout(PATIENCE_MS);
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
   for (;;) {
     const found = chain.reader.position(hash);
     if (found) return Number(chain.reader.header(found.block)?.number);
     if (signal.aborted)
       throw new MojaveError(
         "unreachable",
-        `Payment ${toHex(hash)} waits for a block, and none has come for ${PATIENCE_MS / 1000} s. See: mojave-sequencer status`,
+        `Payment ${toHex(hash)} waits for a block, and none has come for ${TIMEOUT_MS / 1000} s. See: mojave-sequencer status`,
       );
-    await wait(PATIENCE_MS, signal, (wake) => chain.subscribe(wake));
+    await wait(TIMEOUT_MS, signal, (wake) => chain.subscribe(wake));
   }
 }
 

@@ -103,14 +103,14 @@ async function call(
 }
 
 /** More than the list of jobs of a full queue. */
-const MOST_ANSWER_BYTES = 1 << 20;
+const MAX_ANSWER_BYTES = 1 << 20;
 
 async function textOf(response: Response): Promise<string> {
   const chunks: Uint8Array[] = [];
   let size = 0;
   for await (const chunk of response.body ?? []) {
     size += chunk.length;
-    if (size > MOST_ANSWER_BYTES) throw new MojaveError("invalid", "an answer that is too long");
+    if (size > MAX_ANSWER_BYTES) throw new MojaveError("invalid", "an answer that is too long");
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString("utf8");

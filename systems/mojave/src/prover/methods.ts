@@ -13,13 +13,13 @@ export interface ProverKey {
 type Queue = Pick<ProofQueue, "add" | "outcome" | "pending">;
 type Method = (queue: Queue, parameter: unknown, prover: ProverKey) => unknown;
 
-const MOST_NUMBER_DIGITS = 15;
+const MAX_NUMBER_DIGITS = 15;
 
 export const methods: Readonly<Record<string, Method>> = {
   moj_sendProofInput(queue, parameter) {
     const { batchNumber, witness } = (parameter ?? {}) as Partial<ProofInput>;
     const isNumber = typeof batchNumber === "string" && /^0x[0-9a-f]+$/i.test(batchNumber);
-    if (!isNumber || batchNumber.length > 2 + MOST_NUMBER_DIGITS || typeof witness !== "string")
+    if (!isNumber || batchNumber.length > 2 + MAX_NUMBER_DIGITS || typeof witness !== "string")
       throw invalidParameters("an object with batchNumber, in hex, and witness, in Base64, is expected");
     const bytes = Buffer.from(witness, "base64");
     const id = jobIdOf(bytes);

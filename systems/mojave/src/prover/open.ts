@@ -1,7 +1,7 @@
 /** A prover without its process: its queue and its port. */
 import { addressOfKey, type Bytes, type GenesisConfig, type Listener, serveMethods } from "@coracle/evm";
 import { proverMethods } from "./methods.ts";
-import { MOST_INPUT_BYTES } from "./protocol.ts";
+import { MAX_INPUT_BYTES } from "./protocol.ts";
 import { ProofQueue, type QueueOptions } from "./queue.ts";
 import { ExecutionThread } from "./thread.ts";
 import { tokenGuard } from "./token.ts";
@@ -34,11 +34,11 @@ export async function openProver(options: ProverOptions): Promise<Prover> {
   const queue = new ProofQueue({
     capacity,
     settled,
-    maxBytes: 2 * MOST_INPUT_BYTES,
+    maxBytes: 2 * MAX_INPUT_BYTES,
     limitMs: JOB_LIMIT_MS,
     execute: ({ number, witness }, signal) => thread.execute({ number, witness, config }, signal),
   });
-  const inBase64 = Math.ceil(MOST_INPUT_BYTES / 3) * 4;
+  const inBase64 = Math.ceil(MAX_INPUT_BYTES / 3) * 4;
   const listener = await serveMethods(proverMethods(queue, { key, chainId, account: addressOfKey(key) }), {
     host,
     port,

@@ -43,16 +43,16 @@ export const codes = {
 } as const;
 
 /** The most bytes of a witness with its blocks, before Base64. */
-export const MOST_INPUT_BYTES = 272 << 20;
+export const MAX_INPUT_BYTES = 272 << 20;
 
 /** The most blocks in a batch: sixteen times what the leader puts into one. */
-const MOST_BLOCKS = 4096;
+const MAX_BLOCKS = 4096;
 
 /** The id of the job for these blocks, independent of their order: a hash of their sorted hashes. Throws `invalid`. */
 export function jobIdOf(witness: Bytes): string {
   try {
     const [blocks] = splitRlpList(witness, 4);
-    const hashes = splitRlpList(blocks as Bytes, MOST_BLOCKS).map((block) => {
+    const hashes = splitRlpList(blocks as Bytes, MAX_BLOCKS).map((block) => {
       const [header] = splitRlpList(decodeRlp(block) as Bytes, 4);
       return Buffer.from(keccak256(header as Bytes));
     });

@@ -21,7 +21,7 @@ export function proverAddresses(list: string): readonly URL[] {
 }
 
 const FIRST_REST_MS = 1000;
-const LONGEST_REST_MS = 60_000;
+const MAX_REST_MS = 60_000;
 
 interface Standing {
   jobs: number;
@@ -63,7 +63,7 @@ export class Provers {
       standing.failures = 0;
       return result;
     } catch (error) {
-      standing.restsUntil = now() + Math.min(FIRST_REST_MS * 2 ** standing.failures, LONGEST_REST_MS);
+      standing.restsUntil = now() + Math.min(FIRST_REST_MS * 2 ** standing.failures, MAX_REST_MS);
       standing.failures++;
       throw error;
     } finally {

@@ -26,7 +26,7 @@ export interface QueueOptions {
 }
 
 /** The most results to keep. By then, whoever asked for an older one has received it. */
-const MOST_OUTCOMES = 1000;
+const MAX_OUTCOMES = 1000;
 
 export class ProofQueue {
   readonly #options: QueueOptions;
@@ -77,7 +77,7 @@ export class ProofQueue {
       this.#bytes -= job.witness.length;
       this.#outcomes.set(job.id, outcome);
       for (const oldest of this.#outcomes.keys()) {
-        if (this.#outcomes.size <= MOST_OUTCOMES) break;
+        if (this.#outcomes.size <= MAX_OUTCOMES) break;
         this.#outcomes.delete(oldest);
       }
       this.#options.settled(job, outcome, performance.now() - startedAt);

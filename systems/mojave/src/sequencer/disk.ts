@@ -4,7 +4,7 @@
 import { statfs } from "node:fs/promises";
 
 const RESERVE_BYTES = 64 << 20;
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 
 export interface DiskWatch {
   readonly isFull: boolean;
@@ -18,7 +18,7 @@ export function watchDisk(dir: string): DiskWatch {
     isFull = bavail * bsize < RESERVE_BYTES;
   };
   // Ignore errors. If the disk does not answer, writes fail too, and that is noticed elsewhere.
-  const timer = setInterval(() => void look().catch(() => undefined), LOOK_MS);
+  const timer = setInterval(() => void look().catch(() => undefined), POLL_MS);
   timer.unref();
   return {
     get isFull() {

@@ -11,7 +11,7 @@ const TAKE = "moj_takeTransactions";
 const TIME = "moj_time";
 /** This sequencer does not lead. Try again, or try another one. */
 const NOT_LEADER = -32010;
-const MOST = 1000;
+const MAX_TRANSACTIONS = 1000;
 const TIMEOUT_MS = 10_000;
 /** Short, because a block waits for the answer. */
 const TIME_TIMEOUT_MS = 500;
@@ -20,8 +20,8 @@ export const submissionMethods = (submission: Pick<Submission, "take">): NonNull
   methods: [TAKE, TIME],
   call: async (method, [given]) => {
     if (method === TIME) return Date.now();
-    if (!Array.isArray(given) || given.length > MOST || !given.every((raw) => typeof raw === "string"))
-      throw invalidParameters(`a list of at most ${MOST} raw transactions is expected`);
+    if (!Array.isArray(given) || given.length > MAX_TRANSACTIONS || !given.every((raw) => typeof raw === "string"))
+      throw invalidParameters(`a list of at most ${MAX_TRANSACTIONS} raw transactions is expected`);
     const raw = given.map((each: string) => fromHex(each));
     const submitted = await submission.take(raw).catch((error: unknown) => {
       throw new RpcError(NOT_LEADER, messageOf(error));
@@ -37,8 +37,10 @@ export const forwardTo =
   (addressOf: (id: string) => string | undefined) =>
   async (leader: string, raw: readonly Bytes[]): Promise<readonly Submitted[]> => {
     const submitted: Submitted[] = [];
-    for (let at = 0; at < raw.length; at += MOST) {
-      const taken = await ask<readonly Taken[]>(addressOf(leader), TAKE, [raw.slice(at, at + MOST).map(toHex)]);
+    for (let at = 0; at < raw.length; at += MAX_TRANSACTIONS) {
+      const taken = await ask<readonly Taken[]>(addressOf(leader), TAKE, [
+        raw.slice(at, at + MAX_TRANSACTIONS).map(toHex),
+      ]);
       submitted.push(...taken.map((each) => ("hash" in each ? { hash: fromHex(each.hash) } : each)));
     }
     return submitted;

@@ -98,13 +98,13 @@ function report(health: HealthServer, sequencer: Sequencer, status: () => object
   health.tell("/health", status);
 }
 
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 
 /** Rejects if the log has failed. It can then do nothing more until the process is restarted. */
 async function failureOf({ log }: Sequencer, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     const refusal = log.refusal();
     if (refusal?.code === "failed") throw new MojaveError("refused", refusal.message, { cause: refusal });
-    await wait(LOOK_MS, signal);
+    await wait(POLL_MS, signal);
   }
 }

@@ -9,7 +9,7 @@ import { SETTLEMENT_OPTIONS, type SettlementSettings } from "../settlement/setti
 
 const HOUR_MS = 3_600_000;
 /** Ethereum's timestamps are whole seconds and must increase, so blocks are at least a second apart. */
-const LEAST_BLOCK_MS = 1000;
+const MIN_BLOCK_MS = 1000;
 /** The alert for a rollup that stands still allows 30 s. */
 const MAX_IDLE_BLOCK_MS = 25_000;
 const DEVP2P = "blocks travel from sequencers and nodes over the feed, not over Ethereum's network";
@@ -61,7 +61,7 @@ export const SEQUENCER_OPTIONS: readonly OptionRow[] = [
     flags: "--block_time <ms>",
     help: "milliseconds between blocks",
     default: 1000,
-    parse: integer(LEAST_BLOCK_MS, HOUR_MS),
+    parse: integer(MIN_BLOCK_MS, HOUR_MS),
   },
   { flags: "--batch_time <ms>", help: "milliseconds between batches", default: 100_000, parse: integer(1000, HOUR_MS) },
   {

@@ -15,7 +15,7 @@ const PREFIX_BYTES = 4;
 /** Records are combined into parts of about this size. */
 const PART_BYTES = 256 << 10;
 /** The most bytes in a part: the pool's 64 MiB and some overhead. */
-const MOST_BYTES = 80 << 20;
+const MAX_BYTES = 80 << 20;
 
 export interface Snapshot {
   readonly waiting: readonly Bytes[];
@@ -90,7 +90,7 @@ class Input {
   /** The next part. Undefined after the last one. */
   async part(): Promise<unknown> {
     const length = (await this.#take(PREFIX_BYTES)).readUInt32BE(0);
-    if (length > MOST_BYTES) throw bad("the length of a part is impossible");
+    if (length > MAX_BYTES) throw bad("the length of a part is impossible");
     return length === 0 ? undefined : decodeRlp(await this.#take(length));
   }
 

@@ -40,10 +40,10 @@ export interface SubmissionOptions {
   readonly patienceMs?: number | undefined;
 }
 
-const PATIENCE_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 const RETRY_MS = 50;
 /** The most transactions that may wait for a leader. Further ones are refused. */
-const MOST_WAITING = 10_000;
+const MAX_WAITING = 10_000;
 const TYPE_BLOB = 3;
 
 export class Submission {
@@ -62,10 +62,10 @@ export class Submission {
    * no leader for too long.
    */
   async submit(raw: readonly Bytes[], senders: Senders = []): Promise<readonly Submitted[]> {
-    if (this.#waiting + raw.length > MOST_WAITING)
+    if (this.#waiting + raw.length > MAX_WAITING)
       throw new MojaveError("unreachable", "Too many transactions are waiting for a leader. Try again later.");
     this.#waiting += raw.length;
-    const { patienceMs = PATIENCE_MS } = this.#options;
+    const { patienceMs = TIMEOUT_MS } = this.#options;
     const end = performance.now() + patienceMs;
     try {
       for (;;) {

@@ -75,7 +75,7 @@ const CONTROL_BYTES = 33;
 const TAPSCRIPT_VERSION = 0xc0;
 const PIECE_BYTES = 520;
 /** Nodes relay transactions of up to 100,000 virtual bytes, and a byte in a witness counts as a quarter of one. */
-const MOST_BYTES = 380_000;
+const MAX_BYTES = 380_000;
 const MAX_SCRIPT_BYTES = 400_000;
 const MAX_PARTS = 256;
 const RLP_LIMITS = { maxDepth: 3, maxItems: 16 };
@@ -92,7 +92,7 @@ export function commitmentScript(commitment: Commitment, key: Bytes, sequencersK
   const content = contentOf(commitment);
   const { r, s, yParity } = sign(sealed(content, key), sequencersKey);
   const data = encodeRlp([content, concat(toWord(r), toWord(s), Uint8Array.of(yParity))]);
-  if (data.length > MOST_BYTES)
+  if (data.length > MAX_BYTES)
     throw new MojaveError("invalid", `The proof of batch ${batch.number} is too large for one Bitcoin transaction.`);
   const pieces = Array.from({ length: Math.ceil(data.length / PIECE_BYTES) }, (_, index) =>
     data.subarray(index * PIECE_BYTES, (index + 1) * PIECE_BYTES),

@@ -35,7 +35,7 @@ export interface CommitterOptions {
 }
 
 export const DEFAULT_CONFIRMATIONS = 6;
-export const DEFAULT_MOST_FEE_RATE = 200;
+export const DEFAULT_MAX_FEE_RATE = 200;
 const DEFAULT_POLL_MS = 5000;
 
 /** The committer's wallet on a chain of Bitcoin. It is derived from the sequencers' key. */
@@ -45,7 +45,7 @@ export function committerWallet(sequencersKey: Uint8Array, chain: string): Walle
 }
 
 export function createCommitter(options: CommitterOptions): LeaderTask {
-  const { confirmations = DEFAULT_CONFIRMATIONS, mostFeeRate = DEFAULT_MOST_FEE_RATE, fromHeight } = options;
+  const { confirmations = DEFAULT_CONFIRMATIONS, mostFeeRate = DEFAULT_MAX_FEE_RATE, fromHeight } = options;
   const { pollMs = DEFAULT_POLL_MS } = options;
   return {
     name: "committer",

@@ -54,8 +54,8 @@ export interface Ledger {
 /** How many blocks of history to keep. After a deeper reorganisation, everything is read again from the beginning. */
 const KEPT_BLOCKS = 200;
 /** Anyone can send coins to the committer. Beyond this number, the smallest are ignored. */
-const MOST_COINS = 100;
-const LEAST_SATOSHIS = 1000n;
+const MAX_COINS = 100;
+const MIN_SATOSHIS = 1000n;
 
 export const heightOf = ({ trail }: Ledger): number => trail[0].height;
 
@@ -107,9 +107,7 @@ function withTransaction(
   const link = nextLink(ledger, transaction, spent, height, own);
   const paid = outputs
     .map(({ value, script }, index) => ({ txid: id, index, value, script }))
-    .filter(
-      ({ index, value, script }) => (index > 0 || !link) && value >= LEAST_SATOSHIS && isEqual(script, own.wallet),
-    )
+    .filter(({ index, value, script }) => (index > 0 || !link) && value >= MIN_SATOSHIS && isEqual(script, own.wallet))
     .map(({ txid, index, value }) => ({ txid, index, value, height, isCoinbase: position === 0, spentAt: 0 }));
   if (!link && spent.length === 0 && paid.length === 0) return ledger;
   return {
@@ -165,7 +163,7 @@ function withoutTheOld({ coins, links, ...ledger }: Ledger): Ledger {
   );
   return {
     ...ledger,
-    coins: [...coins.filter(({ spentAt }) => spentAt >= Math.max(1, since)), ...unspent.slice(0, MOST_COINS)],
+    coins: [...coins.filter(({ spentAt }) => spentAt >= Math.max(1, since)), ...unspent.slice(0, MAX_COINS)],
     links: links.slice(firstKept),
   };
 }

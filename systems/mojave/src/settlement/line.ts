@@ -99,7 +99,7 @@ const goesOnFrom = ({ inputs: [first] }: Signed, end: Outpoint): boolean => firs
 
 /** The number of blocks after which a mined coin can be spent. */
 const MATURITY = 100;
-const MOST_AT_ONCE = 20;
+const MAX_AT_ONCE = 20;
 
 /** The coins that the next commit can spend: those with enough confirmations that no recorded transaction spends. */
 export function newFunds(ledger: Ledger, { entries }: Line): readonly Funds[] {
@@ -108,5 +108,5 @@ export function newFunds(ledger: Ledger, { entries }: Line): readonly Funds[] {
     heightOf(ledger) - height + 1 >= Math.max(ledger.confirmations, isCoinbase ? MATURITY : 1);
   return ledger.coins
     .filter((coin) => !coin.spentAt && isDeep(coin) && !taken.some((input) => isSame(input, coin)))
-    .slice(0, MOST_AT_ONCE);
+    .slice(0, MAX_AT_ONCE);
 }

@@ -31,7 +31,7 @@ export const SOON_BLOCKS = 3;
 const LOST_BLOCKS = 100;
 const FIRST_LOOK_BLOCKS = 1000;
 /** More decisions than a round ever needs: 12 pairs, each signed again a few times. */
-const MOST_DECISIONS = 64;
+const MAX_DECISIONS = 64;
 /** The records of posts have the blocks' data a second time, so they go at this depth. They can be signed again. */
 const POST_KEPT_BLOCKS = 100;
 
@@ -72,7 +72,7 @@ export class Settling {
   async round(): Promise<string | undefined> {
     const ledger = await this.#follow();
     if (this.#isFormerRollup(ledger)) return FORMER_ROLLUP;
-    for (let count = 0; count < MOST_DECISIONS; count++) {
+    for (let count = 0; count < MAX_DECISIONS; count++) {
       const line = lineOf(ledger, this.#recordedAfter, this.#wallet.script);
       const refused = await this.#send(line);
       // The node may have forgotten the transaction that this one spends, so send all again in the next round.
@@ -199,7 +199,7 @@ export class Settling {
     const script = scriptIn(pair);
     const commitment = commitmentOf(script);
     const recorded = commitment && { pair, post: { commitment, script, isSpan: commitment.span !== undefined } };
-    if (this.#decoded.size >= MOST_DECISIONS) this.#decoded.clear();
+    if (this.#decoded.size >= MAX_DECISIONS) this.#decoded.clear();
     this.#decoded.set(name, { bytes, recorded });
     return recorded;
   }

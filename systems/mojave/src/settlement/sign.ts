@@ -52,7 +52,7 @@ const SIGNATURE = new Uint8Array(64);
 const CONTROL_BLOCK = new Uint8Array(33);
 const REPLACEABLE = 0xfffffffd;
 /** Nodes do not relay a taproot output with a lower value. */
-const LEAST_OUTPUT = 330n;
+const MIN_OUTPUT = 330n;
 /** OP_RETURN and a push of 32 bytes. */
 const LEAF_PREFIX = Uint8Array.of(0x6a, 32);
 
@@ -117,7 +117,7 @@ function signed(
   const size = build(total, { finalScriptWitness: [...witness] }).vsize;
   const fee = feeFor(size);
   const value = total - fee;
-  if (value < LEAST_OUTPUT) return undefined;
+  if (value < MIN_OUTPUT) return undefined;
   const transaction = build(value);
   transaction.sign(key);
   transaction.finalize();

@@ -24,7 +24,7 @@ export type WitnessMaker = (batch: Batch, signal: AbortSignal, mayRebuild: boole
 /**
  * Disk space to leave for the chain. Without room, a witness is not stored, but created again when a prover is there.
  */
-const LEAST_FREE_BYTES = 2 ** 31;
+const MIN_FREE_BYTES = 2 ** 31;
 
 export class WitnessStore {
   readonly #options: WitnessStoreOptions;
@@ -62,7 +62,7 @@ export class WitnessStore {
     const witness = await make(batch, signal, mayRebuild);
     await mkdir(dir, { recursive: true });
     const { bavail, bsize } = await statfs(dir);
-    if (bavail * bsize - witness.length < LEAST_FREE_BYTES) return witness;
+    if (bavail * bsize - witness.length < MIN_FREE_BYTES) return witness;
     // Write to a temporary name first, so that no incomplete file ever has the final name.
     await writeFile(`${file}.new`, witness);
     await rename(`${file}.new`, file);

@@ -7,7 +7,7 @@ import { prover, rollup } from "./support.ts";
 let site: Awaited<ReturnType<typeof rollup>>;
 const BATCHES = 2;
 /** Only reached if something never happens. */
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 const all = Array.from({ length: BATCHES }, (_, index) => index + 1);
 beforeAll(async () => {
   site = await rollup();
@@ -28,7 +28,7 @@ afterEach(async () => {
 /** Leads until all batches are proven. */
 async function lead(those, options = {}, term = site.term.next()) {
   const running = site.coordinator(those, options).run(term);
-  await expect.poll(() => site.proven().length, { timeout: PATIENCE_MS }).toBe(BATCHES);
+  await expect.poll(() => site.proven().length, { timeout: TIMEOUT_MS }).toBe(BATCHES);
   term.end();
   await running;
 }
@@ -67,7 +67,7 @@ it("goes on where a leader has died, at whichever of its calls and records, and 
       .run(dying)
       .catch(() => undefined);
     await expect
-      .poll(() => term.signal.aborted || site.proven().length === BATCHES, { timeout: PATIENCE_MS })
+      .poll(() => term.signal.aborted || site.proven().length === BATCHES, { timeout: TIMEOUT_MS })
       .toBe(true);
     isOver = !term.signal.aborted;
     term.end();

@@ -15,7 +15,7 @@ import type { PodTopology } from "./pod-topology.ts";
 import { reportOf, type ShardsReport } from "./report.ts";
 import { readShardSettings, type ShardSettings } from "./shard-settings.ts";
 
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 
 export interface SupervisorOptions {
   readonly id: string;
@@ -49,7 +49,7 @@ export class ShardSupervisor {
   start(restart: (reason: string) => void): void {
     this.#restart = restart;
     const look = (): void => void this.check();
-    const timer = setInterval(look, LOOK_MS).unref();
+    const timer = setInterval(look, POLL_MS).unref();
     const unsubscribe = this.#options.topology.subscribe(look);
     this.#end = () => {
       clearInterval(timer);

@@ -2,7 +2,7 @@
 import { getHeapStatistics } from "node:v8";
 import type { ServerStats } from "../context.ts";
 
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 
 /** Memory that this process uses for objects and buffers. */
 export function usedBytes(): number {
@@ -30,7 +30,7 @@ export class Growth {
     this.#zero = { ...stats };
     this.#last = { ...stats };
     this.#perSecond = difference(stats, stats);
-    this.#timer = setInterval(() => this.#look(), LOOK_MS).unref();
+    this.#timer = setInterval(() => this.#look(), POLL_MS).unref();
   }
 
   /** The growth since the last reset. */

@@ -10,7 +10,7 @@ import { MEMBERS, pairsIn } from "./members.ts";
 import { SpreadReader } from "./spread.ts";
 
 /** The longest string that Redis stores in one allocation with its header. */
-const LONGEST_EMBEDDED = 44;
+const MAX_EMBEDDED_BYTES = 44;
 
 /** Redis' default `set-max-listpack-entries`. */
 const MAX_PACKED_SET = 128;
@@ -28,7 +28,7 @@ export function encodingOf(stored: Buffer): string {
   const kind = typeOf(stored);
   if (kind === "string") {
     const value = valueIn(stored);
-    return parseInteger(value) !== undefined ? "int" : value.length <= LONGEST_EMBEDDED ? "embstr" : "raw";
+    return parseInteger(value) !== undefined ? "int" : value.length <= MAX_EMBEDDED_BYTES ? "embstr" : "raw";
   }
   const head = decode(stored);
   if (isPacked(head) && head.fieldTimes) return "listpackex";
