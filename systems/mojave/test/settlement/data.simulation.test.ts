@@ -4,7 +4,8 @@ import { loadBroken } from "@coracle/testing/broken";
 import { describe, expect, it } from "vitest";
 import { run } from "./sim/world.ts";
 
-const FROM = Number(process.env.SIM_FROM ?? 1);
+/** The quick run has only one seed, and 4 is the first with a rebuild. */
+const FROM = Number(process.env.SIM_FROM ?? (isQuickRun ? 4 : 1));
 
 it("Bitcoin has the data of all that counts as committed, and in the end of all", { timeout: 3_600_000 }, async () => {
   const results = [];
