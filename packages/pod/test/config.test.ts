@@ -106,3 +106,10 @@ test("help lists flags, variables and defaults, and no flag for a secret", () =>
   expect(help).toContain("PASSWORD or PASSWORD_FILE");
   expect(help).not.toContain("--password");
 });
+
+test("the variable that Kubernetes sets for a Service is not taken for a setting of the same name", () => {
+  const ports = { busPort: setting.integer({ help: "bus", default: 5557, min: 0, max: 65_535 }) };
+  const busPort = (BUS_PORT) => loadConfig(ports, { argv: [], env: { BUS_PORT } }).busPort;
+  expect([busPort("tcp://10.96.0.7:4222"), busPort("6000")]).toEqual([5557, 6000]);
+  expect(() => busPort("tcp")).toThrow(/BUS_PORT/);
+});

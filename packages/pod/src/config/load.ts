@@ -67,6 +67,9 @@ function flagLayer(spec: ConfigSpec, argv: readonly string[], problems: string[]
   return layer;
 }
 
+/** What Kubernetes puts into `NAME_PORT` for each Service of the namespace, whether a pod has use for it or not. */
+const SERVICE_LINK = /^(tcp|udp|sctp):\/\/\S+:\d+$/;
+
 /** An empty variable counts as unset: manifests write `value: ""` for "nothing". */
 function envLayer(spec: ConfigSpec, env: Env, problems: string[]): Layer {
   const layer = new Map<string, Found>();
@@ -74,7 +77,7 @@ function envLayer(spec: ConfigSpec, env: Env, problems: string[]): Layer {
     const name = setting.env ?? envName(key);
     const path = setting.secret ? env[`${name}_FILE`] : undefined;
     const text = path ? readSecret(`${name}_FILE`, path, problems) : env[name];
-    if (text) layer.set(key, { text, from: name });
+    if (text && !(name.endsWith("_PORT") && SERVICE_LINK.test(text))) layer.set(key, { text, from: name });
   }
   return layer;
 }
