@@ -170,6 +170,7 @@ describe("without a server", () => {
   it("refuses a folder that is not empty, and a damaged backup, leaving nothing behind", async () => {
     const file = await backedUp();
     await expect(restoreOffline({ dataDir: dir, path: file, from: "latest" })).rejects.toThrow(/not empty/);
+    await expect(restoreOffline({ dataDir: file, path: file, from: "latest" })).rejects.toThrow(/as a folder/);
     await alter(file, 2000);
     await expect(restoreOffline({ dataDir: join(dir, "data"), path: file, from: "latest" })).rejects.toThrow(
       /checksum/,

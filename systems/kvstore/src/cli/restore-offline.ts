@@ -5,7 +5,7 @@
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { loadConfig, silentLogger } from "@coracle/pod";
-import { KvStoreError } from "../errors.ts";
+import { KvStoreError, messageOf, systemCode } from "../errors.ts";
 import { createLocalArbiter } from "../node/local-arbiter.ts";
 import { startReplica } from "../node/replica.ts";
 import { SETTINGS } from "../node/settings.ts";
@@ -23,7 +23,11 @@ export interface OfflineOptions extends Omit<RestoreOptions, "target" | "replace
 /** For a server without Kubernetes. Leaves the folder empty when it rejects. */
 export async function restoreOffline(options: OfflineOptions): Promise<RestoreResult> {
   const { dataDir } = options;
-  const names = await readdir(dataDir).catch(() => undefined);
+  const names = await readdir(dataDir).catch((cause: unknown) => {
+    if (systemCode(cause) === "ENOENT") return undefined;
+    const message = `${dataDir} can't be used as a folder: ${messageOf(cause)}. Nothing was changed; choose another folder.`;
+    throw new KvStoreError("bad-config", message, { cause });
+  });
   if (names && names.length > 0)
     throw new KvStoreError("bad-config", `${dataDir} is not empty. Nothing was changed; choose another folder.`);
   try {
