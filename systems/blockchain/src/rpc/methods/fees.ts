@@ -5,12 +5,12 @@ import { RpcError } from "../errors.ts";
 import { param, withDefault } from "../method.ts";
 import { coins } from "../views/numbers.ts";
 
-const LONGEST_TARGET = 1008;
-const confirmationTarget = param.integer(`blocks, from 1 to ${LONGEST_TARGET}`);
+const MAX_CONF_TARGET = 1008;
+const confirmationTarget = param.integer(`blocks, from 1 to ${MAX_CONF_TARGET}`);
 
 function checkTarget(target: number): void {
-  if (target < 1 || target > LONGEST_TARGET)
-    throw new RpcError("invalidParameter", `Invalid conf_target, must be between 1 and ${LONGEST_TARGET}`);
+  if (target < 1 || target > MAX_CONF_TARGET)
+    throw new RpcError("invalidParameter", `Invalid conf_target, must be between 1 and ${MAX_CONF_TARGET}`);
 }
 
 function estimateMode(name: string): "economical" | "conservative" {
