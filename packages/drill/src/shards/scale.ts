@@ -39,7 +39,9 @@ export async function scaleShards(site: ScaleSite, rule: ShardsRule, request: Sc
   const members = membersPerShardOf(rule, { ...request, before, configured, replicas: workload.replicas });
   const { shards } = request;
   const replicas = shards * members;
-  await deleteUnusedLeases(site, rule, members, Math.max(workload.replicas, before.minReplicas));
+  // While the coordinator does not know how many pods are needed, a shard without pods may still have slots.
+  if (before.layout === null || before.minReplicas > 0)
+    await deleteUnusedLeases(site, rule, members, Math.max(workload.replicas, before.minReplicas));
   const data = { SHARDS: String(shards), MEMBERS_PER_SHARD: String(members) };
   await kube.patch(resources.configMaps, rule.configMap, { data }, { namespace });
   await hurrySettings(site, members, shards);
