@@ -25,6 +25,7 @@ describe("a pod starts", () => {
       membership: undefined,
       dataId: undefined,
       lease: { layout, data: data(0, 1, 2) },
+      isRenewed: true,
       ...facts,
     });
   const waits = (reason: string) => ({ kind: "wait", reason: expect.stringContaining(reason) });
@@ -62,6 +63,11 @@ describe("a pod starts", () => {
     expect(withCopy(0, 1, 2, 3)).toEqual(waits("still counts"));
     expect(withCopy(0, 1)).toEqual(waits("keeps its copy"));
     expect(withCopy(3)).toEqual({ kind: "start", shard: 0, layout });
+  });
+
+  it("with its copy of shard 0 untouched while nobody renews the Lease, whose members may have lost their disks", () => {
+    expect(placed({ dataId: "ours", isRenewed: false })).toEqual(waits("has a primary"));
+    expect(placed({ isRenewed: false })).toMatchObject({ kind: "start-empty" });
   });
 
   it("never over data that shard 0 does not have", () => {
@@ -193,8 +199,13 @@ describe("the topology", () => {
     expect(topology.wanted()).toBe(2);
   });
 
+  it("does not take a user's own label `shard` for that of a member", () => {
+    const seen = (labels) => topologyOf([{ labels }]).topology.seesOtherShards;
+    expect([seen({ shard: "1" }), seen({ "coracle.dev/shard": "1" })]).toEqual([false, true]);
+  });
+
   it("takes the pod that was labelled last for another shard's primary, at its announced address", () => {
-    const [master, replica] = [{ labels: { shard: "1", role: "master" } }, { labels: { shard: "1", role: "replica" } }];
+    const [master, replica] = ["master", "replica"].map((role) => ({ labels: { "coracle.dev/shard": "1", role } }));
     const { topology, show, seeLease } = topologyOf([{}, {}, master, replica]);
     seeLease(0, 1);
     expect(topology.groups().map(({ primary }) => primary)).toEqual(pods(0, 2));

@@ -6,7 +6,7 @@ import { randomUUID } from "node:crypto";
 import { DrillError, isDrillError } from "../errors.ts";
 import type { ShardsPlugin } from "../plugin.ts";
 import { type Handover, type Increment, judgeOwners } from "../shards/owners.ts";
-import { readShards, type ShardsReport } from "../shards/report.ts";
+import { readShards, type ShardsReport, shardOfPod } from "../shards/report.ts";
 import { scaleShards } from "../shards/scale.ts";
 import { percentile } from "../verdict.ts";
 import { partitionFaults } from "./partition.ts";
@@ -148,8 +148,9 @@ class Resharding {
     say(`${attack.role} ${attack.verb}: ${primary}`);
     const until = performance.now() + (isAlone ? ALONE_MS : holdMs);
     const hasSuccessor = (): boolean =>
-      pods().some(({ metadata: { name, labels = {} } = {} }) => {
-        return name !== primary && labels.shard === String(shard) && ["master", "idle"].includes(labels.role ?? "");
+      pods().some((pod) => {
+        const { name, labels = {} } = pod.metadata ?? {};
+        return name !== primary && shardOfPod(pod) === shard && ["master", "idle"].includes(labels.role ?? "");
       });
     try {
       await waitFor(`a successor of ${primary}`, () => hasSuccessor() || performance.now() > until);

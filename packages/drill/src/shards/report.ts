@@ -46,7 +46,7 @@ const MAX_ASKED = 3;
 
 /** The shard of a pod that runs as a member of one. */
 export function shardOfPod({ metadata }: Pod): number | undefined {
-  const label = metadata?.labels?.shard;
+  const label = metadata?.labels?.["coracle.dev/shard"];
   return label === undefined ? undefined : Number(label);
 }
 

@@ -8,7 +8,7 @@ import { replaceFile } from "@coracle/wal";
 import { KvStoreError, systemCode } from "../../errors.ts";
 import type { ServerSettings } from "../settings.ts";
 import { type Layout, layoutFrom, layoutIn } from "./layout.ts";
-import { type FirstLease, type Membership, type Placement, place } from "./placement.ts";
+import { type FirstLease, type Membership, type Placement, type PlacementFacts, place } from "./placement.ts";
 import { readShardSettings } from "./shard-settings.ts";
 
 const MEMBERSHIP_FILE = "shard.json";
@@ -34,8 +34,12 @@ export interface Joined {
 export async function joinShard(options: JoinOptions): Promise<Joined> {
   const { settings, health, logger } = options;
   let lastReason = "";
+  let renewedAt: string | undefined;
   for (;;) {
-    const placement = await decide(options);
+    const lease = await readLease(options.firstLease);
+    const isRenewed = renewedAt !== undefined && lease?.renewedAt !== undefined && lease.renewedAt !== renewedAt;
+    renewedAt = lease?.renewedAt;
+    const placement = await decide(options, { lease, isRenewed });
     if (placement.kind === "start-empty") await startEmpty(settings.dataDir, placement, logger);
     if (placement.kind !== "wait") return placement;
     if (placement.reason !== lastReason) logger.warn("this member can't start yet", { reason: placement.reason });
@@ -45,20 +49,29 @@ export async function joinShard(options: JoinOptions): Promise<Joined> {
   }
 }
 
-async function decide({ set, ordinal, settings, firstLease }: JoinOptions): Promise<Placement> {
+async function decide(
+  { set, ordinal, settings }: JoinOptions,
+  seen: Pick<PlacementFacts, "lease" | "isRenewed">,
+): Promise<Placement> {
   return place({
     set,
     ordinal,
     settings: readShardSettings(settings),
     membership: await readMembership(settings.dataDir),
     dataId: await dataIdIn(join(settings.dataDir, "log")),
-    lease: await readLease(firstLease),
+    ...seen,
   });
 }
 
-const readLease = (access: JoinOptions["firstLease"]): Promise<FirstLease | undefined> =>
+type ReadLease = FirstLease & { readonly renewedAt: string | undefined };
+
+const readLease = (access: JoinOptions["firstLease"]): Promise<ReadLease | undefined> =>
   access.read(AbortSignal.timeout(LEASE_TIMEOUT_MS)).then(
-    (lease) => ({ layout: layoutIn(lease?.metadata?.annotations), data: inSyncOf(lease?.metadata?.annotations) }),
+    (lease) => ({
+      layout: layoutIn(lease?.metadata?.annotations),
+      data: inSyncOf(lease?.metadata?.annotations),
+      renewedAt: lease?.spec?.holderIdentity ? lease.spec.renewTime : undefined,
+    }),
     () => undefined,
   );
 

@@ -14,7 +14,7 @@ export interface Layout {
 }
 
 /** The label with a pod's shard. A pod has it once it runs as a member of that shard. */
-export const SHARD_LABEL = "shard";
+export const SHARD_LABEL = "coracle.dev/shard";
 
 const MEMBERS_ANNOTATION = "coracle.dev/members-per-shard";
 const SHARDS_ANNOTATION = "coracle.dev/shards";

@@ -3,7 +3,7 @@
  *
  * A pod whose number belongs to a later shard may hold a copy of shard 0's data: it was a replica of a larger store, or
  * started before there was a layout. That copy is deleted, but only while the Lease shows that every member of shard 0
- * has the same data and that this pod no longer counts.
+ * has the same data and that this pod no longer counts. A primary must be renewing it: the Lease outlives lost disks.
  */
 import { type Layout, podNames, shardOf } from "./layout.ts";
 import { DEFAULT_MEMBERS_PER_SHARD, type ShardSettings } from "./shard-settings.ts";
@@ -28,6 +28,8 @@ export interface PlacementFacts {
   readonly dataId: string | undefined;
   /** Undefined if the Lease could not be read. */
   readonly lease: FirstLease | undefined;
+  /** Whether the Lease was renewed since it was read before. */
+  readonly isRenewed: boolean;
 }
 
 export type Placement =
@@ -65,7 +67,7 @@ function withoutLayout({ set, ordinal, settings, dataId, lease }: PlacementFacts
   return inFirstShard(lease.data === undefined ? { membersPerShard, shards } : undefined);
 }
 
-function inLaterShard({ set, ordinal, dataId, lease }: PlacementFacts, layout: Layout): Placement {
+function inLaterShard({ set, ordinal, dataId, lease, isRenewed }: PlacementFacts, layout: Layout): Placement {
   const shard = shardOf(ordinal, layout);
   if (dataId === undefined) return { kind: "start-empty", shard, layout };
   if (dataId !== lease?.data?.dataId)
@@ -76,7 +78,10 @@ function inLaterShard({ set, ordinal, dataId, lease }: PlacementFacts, layout: L
   const isCounted = members.includes(`${set}-${ordinal}`);
   if (!isFirstShardComplete(set, layout, members))
     return isCounted ? inFirstShard(layout) : wait("this disk keeps its copy until all members of shard 0 are in sync");
-  return isCounted ? wait("shard 0 still counts this pod as in sync") : { kind: "start-empty", shard, layout };
+  if (isCounted) return wait("shard 0 still counts this pod as in sync");
+  return isRenewed
+    ? { kind: "start-empty", shard, layout }
+    : wait("this disk keeps its copy until shard 0 has a primary");
 }
 
 export const isFirstShardComplete = (set: string, layout: Layout, inSync: readonly string[]): boolean =>
