@@ -1,5 +1,8 @@
 /** Users' rights apply to every command, wherever it comes from. */
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { encodeEntry } from "../src/store/entry.ts";
+import { noteArguments } from "../src/store/notes.ts";
+import { operationOn } from "../src/store/operations.ts";
 import { Line } from "./support/line.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
@@ -101,4 +104,15 @@ it("takes nothing if it has lost its rights while it waited", async () => {
   await admin.say("acl setuser waiter resetkeys");
   await admin.say("rpush jobs one");
   expect([await answer, await admin.say("llen jobs")]).toEqual([[DENIED_KEY], [":1"]]);
+});
+
+it("that an earlier version stored keeps its flags, while a new one gets those of Redis 7.4", async () => {
+  const stored = noteArguments("users", Buffer.from("mark"), [["old", Buffer.from('["on"]')]]);
+  await solo.log.propose(encodeEntry(Date.now(), [operationOn("edit", [Buffer.from("note"), ...stored])]));
+  const admin = await Line.open(solo.server.port);
+  await admin.say("acl setuser new on");
+  expect(String(await admin.say("acl getuser new"))).toContain("sanitize-payload");
+  const old = String(await admin.say("acl getuser old"));
+  expect(old).toContain("flags");
+  expect(old).not.toContain("sanitize-payload");
 });

@@ -25,7 +25,7 @@ export class User {
   readonly #universe: Universe;
   #isOn = false;
   #needsNoPassword = false;
-  #sanitizes: "sanitize-payload" | "skip-sanitize-payload" = "sanitize-payload";
+  #sanitizes: "sanitize-payload" | "skip-sanitize-payload" | undefined = undefined;
   #hashes = new Set<string>();
   #selectors: [Selector, ...Selector[]];
 

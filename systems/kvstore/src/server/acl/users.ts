@@ -167,11 +167,12 @@ export class Users {
   #defaultUser(): User {
     const passwords = this.#options.passwords().map((password) => `>${Buffer.from(password).toString("latin1")}`);
     const user = new User(DEFAULT_USER, this.#universe);
-    for (const rule of ["on", ...(passwords.length > 0 ? passwords : ["nopass"]), "~*", "&*", "+@all"])
-      user.apply(rule);
+    for (const rule of ["on", ...(passwords.length > 0 ? passwords : ["nopass"]), ...DEFAULT_RULES]) user.apply(rule);
     return user;
   }
 }
+
+const DEFAULT_RULES = ["sanitize-payload", "~*", "&*", "+@all"];
 
 /** The form in which a user is stored. */
 export const textOfUser = ({ words }: User): Buffer => Buffer.from(JSON.stringify(words));

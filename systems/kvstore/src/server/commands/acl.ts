@@ -58,6 +58,8 @@ const planSet: PlanCommand = (session, [, ...words], moment) => {
     return refused(new ReplyError(`ERR Unmatched parenthesis in acl selector starting at '${open}'.`));
   const known = readNotes(moment.space.parts, "users");
   const user = users.read(name, known.get(name));
+  // Redis 7.4 gives new users this flag. Those that were stored without it stay as they are.
+  if (!known.has(name)) user.apply("sanitize-payload");
   for (const rule of rules)
     try {
       user.apply(rule);
