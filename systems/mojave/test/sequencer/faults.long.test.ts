@@ -1,7 +1,7 @@
 import { rmSync } from "node:fs";
 import { toHex } from "@coracle/evm";
 import { afterEach, expect, it, vi } from "vitest";
-import { createBatchProducer } from "../../src/leader/batches.ts";
+import { batchLimits, createBatchProducer } from "../../src/leader/batches.ts";
 import { lastNumber, recordNames } from "../../src/records/names.ts";
 import { propose } from "../../src/sequencer/propose.ts";
 import { LEASE_MS, TestSequencers } from "../../src/testing/sequencers.ts";
@@ -33,7 +33,9 @@ async function pause(reason) {
 const heightOf = ({ node }) => node.chain.head.number;
 
 it("all killed at once come back with the chain, its batches, and the transactions that waited", async () => {
-  const before = await begin({ tasks: () => [createBatchProducer({ batchMs: 2000 })] });
+  const before = await begin({
+    tasks: () => [createBatchProducer({ batchMs: 2000, limits: batchLimits(2000, 1000) })],
+  });
   await expect.poll(() => lastNumber(before.records, "batch"), SOON).toBeGreaterThan(0);
   await pause(Buffer.from("so that transactions wait"));
   for (const nonce of [0, 1, 2]) await before.service.pool.add(payment(nonce));
