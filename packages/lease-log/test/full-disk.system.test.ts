@@ -91,7 +91,7 @@ describe("a primary", () => {
   it.each([
     [true, 1000],
     [false, 5000],
-  ])("waits for an in-sync replica without progress; isFull %s: %i ms", (isFull, patienceMs) => {
+  ])("waits for an in-sync replica without progress; isFull %s: %i ms", (isFull, timeoutMs) => {
     const node = new Stepper();
     node.lead(5, ["a", "b"]);
     node.connect("b", 5);
@@ -106,7 +106,7 @@ describe("a primary", () => {
       node.ack("b", 5, 11, { isFull });
       if (node.step({ type: "tick" }).record?.members.join() === "a") dropped = node.now - begin;
     }
-    expect(dropped).toBe(patienceMs);
+    expect(dropped).toBe(timeoutMs);
   });
 });
 

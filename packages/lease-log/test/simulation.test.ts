@@ -104,7 +104,7 @@ describe.skipIf(isQuickRun)("the simulation finds a core that is broken on purpo
 
   it("fast failover: members learn how long a busy primary is silent", { timeout: 120_000 }, async () => {
     const impatient = await load([
-      change("patience.ts", "const isForgotten = now - silence.at > REMEMBERED_MS", "const isForgotten = true"),
+      change("failover-timeout.ts", "const isForgotten = now - silence.at > REMEMBERED_MS", "const isForgotten = true"),
     ]);
     const failovers = (simulate: typeof run) =>
       Array.from({ length: 8 }, (_, i) => simulate({ seed: 1 + i, ...STUTTERING }).failovers).reduce((a, b) => a + b);

@@ -251,8 +251,8 @@ function ask(step: Step, to: string, message: MessageOf<"ask-proposal" | "ask-bl
   const { node } = step;
   const what = JSON.stringify(message);
   const { asked, ticks } = node;
-  const patience = asked?.to === to ? 2 * TIMEOUT_TICKS : TIMEOUT_TICKS;
-  if (asked?.what === what && ticks - asked.tick < patience) return;
+  const timeoutTicks = asked?.to === to ? 2 * TIMEOUT_TICKS : TIMEOUT_TICKS;
+  if (asked?.what === what && ticks - asked.tick < timeoutTicks) return;
   node.asked = { what, to, tick: ticks };
   send(step, message, to);
 }

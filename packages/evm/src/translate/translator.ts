@@ -26,7 +26,7 @@ const sliceMs = 1;
  * translated again, with the new places. Each time that takes twice as much interpreted gas as before, and it happens
  * only a limited number of times.
  */
-const patience = 2n;
+const BACK_OFF_FACTOR = 2n;
 const MAX_TIMES = 6;
 const never = (1n << 63n) - 1n;
 
@@ -86,7 +86,7 @@ export class Translator {
       this.#waiting.push(job);
       if (!this.#isWorking) void this.#work();
     }
-    return times + 1 < MAX_TIMES ? this.#afterGas * patience ** BigInt(times + 1) : never;
+    return times + 1 < MAX_TIMES ? this.#afterGas * BACK_OFF_FACTOR ** BigInt(times + 1) : never;
   }
 
   /** Copies everything that the translation needs, because the machine continues to run in the meantime. */

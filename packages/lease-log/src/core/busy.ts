@@ -9,8 +9,8 @@
  * puts off steps that are safe at any time. So a signal that is lost, late or false costs time, never data.
  */
 import type { ArbiterRecord } from "../types.ts";
+import { HEARD, listensSince } from "./failover-timeout.ts";
 import type { Leading, Node, Step } from "./node.ts";
-import { HEARD, listensSince } from "./patience.ts";
 
 /** In heartbeats: how long one signal keeps replicas from taking the Lease. As long as a promise lasts. */
 const SIGNAL = 10;

@@ -1,10 +1,10 @@
 /** The replica's side: follows a primary's epoch, takes its entries, and acknowledges what is durable. */
 import { assert } from "../errors.ts";
 import { aliveAt } from "./busy.ts";
+import { noteReturn, noteSilence } from "./failover-timeout.ts";
 import { resign } from "./leader.ts";
 import type { Append, EpochCount, Heartbeat, Probe } from "./messages.ts";
 import { applyCommitted, type Following, type Node, noteMeta, type Step, setMeta } from "./node.ts";
-import { noteReturn, noteSilence } from "./patience.ts";
 import { promiseTo } from "./promises.ts";
 import { isNewer, newerMark } from "./record.ts";
 

@@ -7,10 +7,10 @@
  * hold every commit.
  */
 import { aliveAt } from "./busy.ts";
+import { HEARD } from "./failover-timeout.ts";
 import { lapsesOften } from "./lapses.ts";
 import type { InSyncSet } from "./messages.ts";
 import { type Leading, noteMeta, type Replica, type Step } from "./node.ts";
-import { HEARD } from "./patience.ts";
 import { mayDeclare, needsPromises } from "./promises.ts";
 import { readRecord } from "./record.ts";
 

@@ -133,8 +133,8 @@ export function hasAuthority(step: Step, leading: Leading): boolean {
 function isAskingAgain({ node, at }: Step, leading: Leading): boolean {
   const { mode, fastFailover, timing } = node.config;
   if (mode !== "sync") return false;
-  const patienceMs = fastFailover ? leading.termMs : timing.replicaTimeoutMs;
-  return at.now - node.awakeSince < patienceMs || isConfirmed(leading, at.now - patienceMs);
+  const timeoutMs = fastFailover ? leading.termMs : timing.replicaTimeoutMs;
+  return at.now - node.awakeSince < timeoutMs || isConfirmed(leading, at.now - timeoutMs);
 }
 
 /** Whether reads are current because nobody else can be leading now. */

@@ -178,7 +178,7 @@ export interface Node {
   tickedAt: number;
   /** Since when ticks have come without a gap. */
   awakeSince: number;
-  /** The longest silence after which the primary was heard again, and when that was: see `patience.ts`. */
+  /** The longest silence after which the primary was heard again, and when that was: see `failover-timeout.ts`. */
   silence: { readonly ms: number; readonly at: number };
   /** A term was won that can't begin yet: see `isBound`. */
   isWaitingToLead: boolean;

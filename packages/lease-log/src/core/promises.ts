@@ -26,10 +26,10 @@
  */
 import type { ArbiterRecord } from "../types.ts";
 import { isPrimaryBusy } from "./busy.ts";
+import { failoverTimeoutMs, HEARD, listensSince } from "./failover-timeout.ts";
 import { lapsesOften } from "./lapses.ts";
 import type { Heartbeat } from "./messages.ts";
 import type { Leading, Node, Replica, Step } from "./node.ts";
-import { HEARD, listensSince, patienceMs } from "./patience.ts";
 import { isPutBack } from "./put-back.ts";
 import { type DataRecord, formatRecord, readRecord } from "./record.ts";
 import type { CoreConfig } from "./types.ts";
@@ -74,8 +74,8 @@ export function askFor(node: Node, { termMs }: Leading, now: number): Heartbeat[
 export function promiseTo({ node, at }: Step, { confirm, epoch }: Heartbeat): number {
   if (confirm.until === 0) return 0;
   const { consent, config } = node;
-  const patienceMs = config.fastFailover ? confirm.forMs / 2 : CONSENT_MS;
-  const mayBeTaking = consent && consent.epoch >= epoch && at.now - consent.at < patienceMs;
+  const timeoutMs = config.fastFailover ? confirm.forMs / 2 : CONSENT_MS;
+  const mayBeTaking = consent && consent.epoch >= epoch && at.now - consent.at < timeoutMs;
   if (mayBeTaking || node.termEpoch !== undefined) return 0;
   // The primary of a newer epoch was not bound itself when it began, so nobody counts on a promise to an older epoch
   // any more.
@@ -133,7 +133,7 @@ export function isPrimarySilent(node: Node, now: number): boolean {
   const { heartbeatMs } = config.timing;
   const overdueMs = now - promise.until;
   const silentMs = now - Math.max(following.heardAt, listensSince(node, now));
-  if (overdueMs < 0 || silentMs < patienceMs(node, now)) return false;
+  if (overdueMs < 0 || silentMs < failoverTimeoutMs(node, now)) return false;
   return overdueMs >= HOLD_BACK * heartbeatMs || !isHeardByOthers(node, following.epoch, now);
 }
 

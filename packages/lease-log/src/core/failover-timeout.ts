@@ -8,11 +8,11 @@ import type { Node } from "./node.ts";
 
 /** In heartbeats: a member that hears the primary has heard it within this time, ... */
 export const HEARD = 3;
-/** ... and patience never exceeds this. */
+/** ... and the timeout never exceeds this. */
 const MAX_HEARTBEATS = 50;
 /** In heartbeats: if a replaced primary speaks again within this time, replacing it was a mistake. */
 const STALL = 16;
-/** Patience is the longest recent silence times this. */
+/** The timeout is the longest recent silence times this. */
 const MARGIN = 1.5;
 const REMEMBERED_MS = 600_000;
 
@@ -43,7 +43,7 @@ export function noteReturn(node: Listener, from: string, epoch: number, now: num
   node.former = undefined;
 }
 
-export function patienceMs({ config, silence }: Listener, now: number): number {
+export function failoverTimeoutMs({ config, silence }: Listener, now: number): number {
   const { heartbeatMs } = config.timing;
   const isForgotten = now - silence.at > REMEMBERED_MS;
   const expectedMs = isForgotten ? 0 : silence.ms * MARGIN;
