@@ -1,5 +1,6 @@
 /** A chain that keeps only its newest blocks. */
-import { mkdtemp, readdir, rm, stat } from "node:fs/promises";
+import { readdirSync, statSync } from "node:fs";
+import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLogger } from "@coracle/pod";
@@ -186,11 +187,9 @@ describe("a reorganisation of a pruned chain", () => {
 });
 
 describe("the size on disk", () => {
-  const sizeOf = async () => {
-    const files = await readdir(dir);
-    const sizes = await Promise.all(files.map(async (file) => (await stat(join(dir, file))).size));
-    return sizes.reduce((sum, size) => sum + size, 0);
-  };
+  // LevelDB removes files in the background, so one that was listed may be gone.
+  const sizeOf = () =>
+    readdirSync(dir).reduce((sum, file) => sum + (statSync(join(dir, file), { throwIfNoEntry: false })?.size ?? 0), 0);
 
   it("stays near the target, and shrinks at once", { timeout: 60_000 }, async () => {
     // 50 kB each.
@@ -205,7 +204,7 @@ describe("the size on disk", () => {
     const line: Block[] = [];
     for (let i = 0; i < 800; i++) line.push(bulky(line.at(-1) ?? genesis));
     await addAll(line);
-    const before = await sizeOf();
+    const before = sizeOf();
     expect(before).toBeGreaterThan(38_000_000);
     const stop = startPruning(chain, silentLogger);
     await expect.poll(() => chain.pruning.last, { timeout: 20_000 }).toBeGreaterThan(400);
