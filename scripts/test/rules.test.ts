@@ -6,9 +6,11 @@ import { describe, expect, it } from "vitest";
 const sources = readSources();
 
 /**
- * Which of the project's packages each package may import. Everything else is forbidden. `sim` is for tests and drills.
+ * Which of the project's packages each package may import, besides `base`. Everything else is forbidden. `sim` is for
+ * tests and drills.
  */
 const allowed: Readonly<Record<string, readonly string[]>> = {
+  "packages/base": [],
   "packages/wal": [],
   "packages/wire": [],
   "packages/kube": [],
@@ -18,7 +20,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   "packages/lease-log": ["wal", "wire"],
   "packages/raft": ["wal", "wire"],
   "packages/bft": ["wal", "wire"],
-  "packages/evm": ["kube"],
+  "packages/evm": [],
   "packages/cluster": ["wal"],
   "packages/drill": ["kube", "sim"],
   "packages/bridge": ["sim"],
@@ -53,7 +55,7 @@ describe("imports", () => {
   it("follow the directions of the house", () => {
     const wrong = sources.flatMap((file) =>
       importsOf(file)
-        .filter((name) => name.startsWith("@coracle/"))
+        .filter((name) => name.startsWith("@coracle/") && name.split("/")[1] !== "base")
         .filter((name) => !(allowed[file.home] ?? allowedToSystems).includes(name.split("/")[1] ?? ""))
         .map((name) => `${file.path} imports ${name}`),
     );

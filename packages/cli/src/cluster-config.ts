@@ -1,7 +1,7 @@
 /** The user's settings for the embedded cluster, from `$CORACLE_HOME/config.yaml`. */
 
+import { readText } from "@coracle/base/text";
 import type { ClusterOptions } from "@coracle/cluster";
-import { readText } from "@coracle/kube/text";
 import { CliError } from "./errors.ts";
 
 const settings = [

@@ -1,8 +1,8 @@
 /** Reads what a user says about a folder of manifests: the settings under `coracle` in its package.json. */
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { parseJson, readText } from "@coracle/base/text";
 import type { LeaderRule } from "@coracle/drill";
-import { parseJson, readText } from "@coracle/kube/text";
 import { CliError } from "./errors.ts";
 import type { System } from "./systems.ts";
 

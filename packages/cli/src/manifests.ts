@@ -4,8 +4,8 @@
 
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { readText } from "@coracle/base/text";
 import type { KubeObject } from "@coracle/kube";
-import { readText } from "@coracle/kube/text";
 import { parseAllDocuments, type ScalarTag } from "yaml";
 import { CliError } from "./errors.ts";
 import { type ImageChange, withImages } from "./images.ts";

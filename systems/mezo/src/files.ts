@@ -5,7 +5,7 @@
 import { randomBytes } from "node:crypto";
 import { link, mkdir, open, readFile, realpath, rename, rm, stat } from "node:fs/promises";
 import { dirname } from "node:path";
-import { decodeText, parseJson } from "@coracle/kube/text";
+import { decodeText, parseJson } from "@coracle/base/text";
 import { codeOf, MezoError, messageOf } from "./errors.ts";
 
 /** The largest files that are read here are the genesis files of large chains, with tens of MB. */

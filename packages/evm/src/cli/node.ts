@@ -1,7 +1,7 @@
 import { createReadStream, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { parseJson, readTextSync } from "@coracle/kube/text";
+import { parseJson, readTextSync } from "@coracle/base/text";
 import type { Chain } from "../chain/chain.ts";
 import type { NodeService } from "../chain/gateway.ts";
 import type { Genesis } from "../chain/genesis.ts";

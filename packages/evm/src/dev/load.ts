@@ -1,6 +1,6 @@
 /** Reads a dump of anvil or of `dump.ts`. All of it is checked here, so a faulty dump changes nothing. */
 import { gunzipSync } from "node:zlib";
-import { parseJson } from "@coracle/kube/text";
+import { parseJson } from "@coracle/base/text";
 import { bloomOf } from "../block/bloom.ts";
 import { decodeHeader, encodeHeader, type Header, hashHeader } from "../block/header.ts";
 import { decodeReceipt, encodeReceipt } from "../block/receipt.ts";

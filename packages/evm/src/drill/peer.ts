@@ -1,3 +1,5 @@
+import { encodeRequest, jsonRpc } from "@coracle/base/json-rpc";
+
 /** A node of the chain, as drills use it. */
 export interface ChainPeer {
   /** The name of the node's pod. */
@@ -19,6 +21,8 @@ export interface PeerPlace {
 
 const ANSWER_MS = 2000;
 const CHECK_MS = 20_000;
+/** Drills ask for the largest responses that a node gives. */
+const MAX_RESPONSE_BYTES = 256 << 20;
 
 /** `placeOf` is called for each request, because restarted pods have new addresses. */
 export const peerAt = (name: string, placeOf: () => PeerPlace | undefined): CheckedPeer => ({
@@ -46,13 +50,8 @@ export async function callAt<T>(
   params: readonly unknown[],
   timeoutMs: number,
 ): Promise<{ readonly result?: T; readonly error?: { readonly message: string } }> {
-  const response = await fetch(`http://${host}:${port}`, {
-    method: "POST",
-    headers: { "content-type": "application/json" },
-    body: JSON.stringify({ jsonrpc: "2.0", id: 1, method, params }),
-    signal: AbortSignal.timeout(timeoutMs),
-  });
-  return (await response.json()) as { readonly result?: T };
+  const client = jsonRpc(`http://${host}:${port}`, { timeoutMs, maxResponseBytes: MAX_RESPONSE_BYTES });
+  return client.send<T>(encodeRequest(method, params));
 }
 
 export const quantity = (value: number): string => `0x${value.toString(16)}`;

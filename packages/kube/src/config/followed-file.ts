@@ -1,5 +1,5 @@
+import { readText } from "@coracle/base/text";
 import { KubeError } from "../errors.ts";
-import { readText } from "../text.ts";
 
 export interface FollowedFile {
   /** Resolves with the file's text, without white space around it. */

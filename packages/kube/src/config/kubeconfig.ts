@@ -1,6 +1,6 @@
 import { dirname, resolve } from "node:path";
+import { parseJson, readText } from "@coracle/base/text";
 import { KubeError } from "../errors.ts";
-import { parseJson, readText } from "../text.ts";
 import { fixedCredentials, tokenFileCredentials } from "./credentials.ts";
 import type { Credentials, KubeConnection, TlsSettings } from "./types.ts";
 

@@ -1,4 +1,4 @@
-import { parseJson, readTextSync } from "@coracle/kube/text";
+import { parseJson, readTextSync } from "@coracle/base/text";
 import { messageOf, PodError } from "../errors.ts";
 import { envName, flagName } from "./names.ts";
 import { nearest } from "./suggest.ts";

@@ -1,5 +1,5 @@
 import { isIP } from "node:net";
-import { parseJson, readText } from "@coracle/kube/text";
+import { parseJson, readText } from "@coracle/base/text";
 import type { PodClock } from "../clock.ts";
 import { messageOf, PodError } from "../errors.ts";
 import type { PeerSource } from "./feed.ts";

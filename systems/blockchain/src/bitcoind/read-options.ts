@@ -3,7 +3,7 @@
  * network's section over the lines above it. A list has the values of all of them.
  */
 import { isAbsolute, join, resolve } from "node:path";
-import { readTextSync } from "@coracle/kube/text";
+import { readTextSync } from "@coracle/base/text";
 import { BlockchainError, messageOf } from "../errors.ts";
 import { type ConfigLine, configLines } from "./config-file.ts";
 import { isOption, type Kind, OF_NETWORK, OPTIONS, type OptionName, REASONS } from "./options.ts";

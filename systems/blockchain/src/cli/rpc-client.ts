@@ -1,7 +1,9 @@
 /** Calls the JSON-RPC of the node on this machine. */
+
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { BlockchainError, messageOf } from "../errors.ts";
+import { JsonRpcError, jsonRpc } from "@coracle/base/json-rpc";
+import { BlockchainError } from "../errors.ts";
 import { RpcError } from "../rpc/errors.ts";
 import { smallCoins } from "../rpc/json.ts";
 
@@ -12,6 +14,9 @@ export interface RpcTarget {
   readonly credentials: string;
   readonly wallet?: string | undefined;
 }
+
+/** A rescan takes minutes, and a full mempool's listing has hundreds of megabytes. */
+const LIMITS = { timeoutMs: 300_000, maxResponseBytes: 500 << 20 };
 
 /** The cookie file's name. It is in the folder of the node's databases. */
 export const COOKIE_NAME = ".cookie";
@@ -35,24 +40,17 @@ export async function readCookie(dataDir: string): Promise<string> {
 export async function callRpc(target: RpcTarget, method: string, params: unknown): Promise<unknown> {
   const path = target.wallet === undefined ? "/" : `/wallet/${encodeURIComponent(target.wallet)}`;
   const url = `http://${target.host}:${target.port}${path}`;
-  const response = await fetch(url, {
-    method: "POST",
-    headers: {
-      authorization: `Basic ${Buffer.from(target.credentials).toString("base64")}`,
-      "content-type": "application/json",
-    },
-    body: JSON.stringify({ jsonrpc: "2.0", id: 1, method, params }),
-  }).catch((cause: unknown) => {
-    throw new BlockchainError("connection", `no node answers at ${url}: ${messageOf(cause)}`, { cause });
+  const client = jsonRpc(url, { ...LIMITS, credentials: target.credentials, reviver: smallCoins });
+  return client.call(method, params).catch((error: unknown) => {
+    throw error instanceof JsonRpcError ? failureOf(url, error) : error;
   });
-  if (response.status === 401)
-    throw new BlockchainError("connection", `the node at ${url} knows these credentials not`);
-  const text = await response.text();
-  if (!response.ok) throw new BlockchainError("connection", `${url}: HTTP ${response.status} ${text.trim()}`);
-  const { result, error } = JSON.parse(text, smallCoins) as {
-    result?: unknown;
-    error?: { code: number; message: string };
-  };
-  if (error) throw RpcError.of(error.code, error.message);
-  return result;
+}
+
+function failureOf(url: string, cause: JsonRpcError): Error {
+  const { status, rpcCode, message, body } = cause;
+  const failure = (text: string): Error => new BlockchainError("connection", text, { cause });
+  if (status === undefined) return failure(`no node answers at ${url}: ${message}`);
+  if (status === 401) return failure(`the node at ${url} does not accept these credentials`);
+  if (status !== 200) return failure(`${url}: HTTP ${status} ${body || message}`);
+  return rpcCode === undefined ? failure(`${url}: ${message}`) : RpcError.of(rpcCode, message);
 }

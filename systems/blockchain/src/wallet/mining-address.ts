@@ -2,7 +2,7 @@
  * The address that receives a miner's rewards: the one that the operator set, or else one of the node's own wallet,
  * which is kept in a file beside it.
  */
-import { readText } from "@coracle/kube/text";
+import { readText } from "@coracle/base/text";
 import { parseAddress } from "../address/address.ts";
 import { AddressError } from "../address/errors.ts";
 import type { AddressPrefixes } from "../address/prefixes.ts";

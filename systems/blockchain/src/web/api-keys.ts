@@ -5,7 +5,7 @@
 
 import { randomBytes } from "node:crypto";
 import { dirname, join, resolve } from "node:path";
-import { readText } from "@coracle/kube/text";
+import { readText } from "@coracle/base/text";
 import { BlockchainError } from "../errors.ts";
 import { replaceFile } from "../wallet/file/durable.ts";
 import { type ApiKeys, isPublished } from "./access.ts";

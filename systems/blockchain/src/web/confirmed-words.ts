@@ -3,7 +3,7 @@
  * the page then asks again.
  */
 import { dirname, join, resolve } from "node:path";
-import { readText } from "@coracle/kube/text";
+import { readText } from "@coracle/base/text";
 import { replaceFile } from "../wallet/file/durable.ts";
 
 export interface ConfirmedWords {

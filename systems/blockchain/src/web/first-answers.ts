@@ -7,7 +7,7 @@
  */
 import { createHash } from "node:crypto";
 import { dirname, join, resolve } from "node:path";
-import { readText } from "@coracle/kube/text";
+import { readText } from "@coracle/base/text";
 import type { Logger } from "@coracle/pod";
 import { BlockchainError, messageOf } from "../errors.ts";
 import { WalletError } from "../wallet/errors.ts";

@@ -1,6 +1,6 @@
 /** The passwords by which clients may log in. Several are valid at once while one replaces another. */
 import { createHash, timingSafeEqual } from "node:crypto";
-import { readTextSync } from "@coracle/kube/text";
+import { readTextSync } from "@coracle/base/text";
 
 /** If there are none, clients need not log in. */
 export type Passwords = () => readonly string[];

@@ -2,7 +2,9 @@
  * A JSON-RPC client for an Ethereum node, over WebSocket or HTTP. The node's address may contain an access key, so
  * messages and logs show only its host.
  */
+
 import { setTimeout as delay } from "node:timers/promises";
+import { encodeRequest } from "@coracle/base/json-rpc";
 import { MezoError, messageOf, RateLimited } from "../errors.ts";
 
 export interface EthereumNode {
@@ -45,7 +47,7 @@ export async function connectEthereum(options: EthereumNodeOptions): Promise<Eth
   }
   const transport: Transport = isWebSocket
     ? (await import("./web-socket.ts")).webSocketTransport(url)
-    : (await import("./http.ts")).httpTransport(url);
+    : (await import("./http.ts")).httpTransport(url, timeoutMs);
   const who = `The ${name} node at ${url.host}`;
   const pauseMs = 60_000 / requestsPerMinute;
   let id = 0;
@@ -57,7 +59,7 @@ export async function connectEthereum(options: EthereumNodeOptions): Promise<Eth
       nextAt = at + pauseMs;
       if (at > now) await delay(at - now, undefined, { signal });
       id += 1;
-      const body = JSON.stringify({ jsonrpc: "2.0", id, method, params });
+      const body = encodeRequest(method, params, id);
       const limit = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
       const answer = await transport.send(body, id, limit).catch((error: unknown) => {
         signal.throwIfAborted();

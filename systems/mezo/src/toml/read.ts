@@ -4,7 +4,7 @@
  */
 
 import { join } from "node:path";
-import { readText } from "@coracle/kube/text";
+import { readText } from "@coracle/base/text";
 import { codeOf, MezoError } from "../errors.ts";
 import { environmentValues } from "./environment.ts";
 import { allRows, FILE_NAMES, FILES, type FileName, rowOf, type Settings, suggestion } from "./keys.ts";

@@ -1,4 +1,5 @@
 /** `mojave-node verify-l1`: compares the commitments on Bitcoin with a node's blocks. */
+import { encodeRequest, jsonRpc } from "@coracle/base/json-rpc";
 import { type Address, fromHex, toChecksumAddress, toQuantity } from "@coracle/evm";
 import { Command } from "commander";
 import { BITCOIN_OPTIONS, type BitcoinSettings, bitcoinAddress, FIRST_REVEAL, FROM_HEIGHT } from "../bitcoin/access.ts";
@@ -118,13 +119,16 @@ function rewritten(replaced: readonly Committed[]): string {
   return `The sequencers replaced blocks: Bitcoin has other commitments, too, to batches ${Math.min(...numbers)} to ${Math.max(...numbers)}. So it is after an old backup was restored.`;
 }
 
-const TIMEOUT_MS = 30_000;
 /** A node that prunes deletes further blocks while the oldest are compared. */
 const PRUNING_MARGIN = 1_000n;
 
 export function rollupNode(url: string): RollupNode {
   const ask = async (method: string, params: readonly unknown[]): Promise<unknown> => {
-    const answer = await answerOf(url, JSON.stringify({ jsonrpc: "2.0", id: 1, method, params }));
+    const answer = await jsonRpc(url)
+      .send(encodeRequest(method, params))
+      .catch((cause: unknown) => {
+        throw new MojaveError("unreachable", `No node of the rollup answers at ${url}: ${messageOf(cause)}`, { cause });
+      });
     if (answer.error) throw new MojaveError("refused", `The node at ${url} says: ${answer.error.message}`);
     return answer.result;
   };
@@ -139,19 +143,4 @@ export function rollupNode(url: string): RollupNode {
     block: async (number) =>
       ((await ask("eth_getBlockByNumber", [toQuantity(number), false])) as NodeBlock | null) ?? undefined,
   };
-}
-
-interface Answer {
-  readonly result?: unknown;
-  readonly error?: { readonly message: string };
-}
-
-async function answerOf(url: string, body: string): Promise<Answer> {
-  try {
-    const headers = { "content-type": "application/json" };
-    const signal = AbortSignal.timeout(TIMEOUT_MS);
-    return (await (await fetch(url, { method: "POST", headers, body, signal })).json()) as Answer;
-  } catch (cause) {
-    throw new MojaveError("unreachable", `No node of the rollup answers at ${url}: ${messageOf(cause)}`, { cause });
-  }
 }

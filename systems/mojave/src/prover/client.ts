@@ -1,5 +1,7 @@
 /** Sends a batch to one prover and gets the proof. */
+
 import { setTimeout as pause } from "node:timers/promises";
+import { encodeRequest, JsonRpcError, type JsonRpcResponse, jsonRpc } from "@coracle/base/json-rpc";
 import { type Bytes, toQuantity } from "@coracle/evm";
 import { MojaveError, messageOf } from "../errors.ts";
 import { calls, codes, jobIdOf, type ProofAnswer, type ProofInput } from "./protocol.ts";
@@ -11,20 +13,17 @@ export interface ProverClientOptions {
   readonly pollMs: number;
 }
 
-interface Answer {
-  readonly result?: unknown;
-  readonly error?: { readonly code: number; readonly message: string };
-}
-
 type Body = string | ReadableStream<Uint8Array>;
 
+/** More than the list of jobs of a full queue. */
+const MAX_ANSWER_BYTES = 1 << 20;
 const ASK_LIMIT_MS = 10_000;
 /** The time allowed for sending a witness. */
 const SEND_LIMIT_MS = 120_000;
 
 /** Rejects with `unreachable` unless there is a prover at this address. */
 export async function greet(address: string, { token }: ProverClientOptions, signal: AbortSignal): Promise<void> {
-  const { error } = await call(address, { body: request(calls.pending), token }, limited(signal, ASK_LIMIT_MS));
+  const { error } = await call(address, { body: encodeRequest(calls.pending), token, timeoutMs: ASK_LIMIT_MS }, signal);
   if (error) throw new MojaveError("unreachable", `${address} is not a prover: ${error.message}`);
 }
 
@@ -41,8 +40,8 @@ export async function askForProof(
   { token, pollMs }: ProverClientOptions,
   signal: AbortSignal,
 ): Promise<ProofAnswer> {
-  const ask = (body: Body, limitMs = ASK_LIMIT_MS) => call(address, { body, token }, limited(signal, limitMs));
-  const question = request(calls.proof, jobIdOf(witness));
+  const ask = (body: Body, timeoutMs = ASK_LIMIT_MS) => call(address, { body, token, timeoutMs }, signal);
+  const question = encodeRequest(calls.proof, [jobIdOf(witness)]);
   let { result, error } = await ask(question);
   if (error?.code === codes.unknown || error?.code === codes.failed) {
     ({ error } = await ask(ReadableStream.from(sending(number, witness)), SEND_LIMIT_MS));
@@ -58,19 +57,13 @@ export async function askForProof(
   throw new MojaveError(code, `The prover ${address} returned no proof: ${error.message}`);
 }
 
-const limited = (signal: AbortSignal, limitMs: number): AbortSignal =>
-  AbortSignal.any([signal, AbortSignal.timeout(limitMs)]);
-
-const request = (method: string, ...params: readonly unknown[]): string =>
-  JSON.stringify({ jsonrpc: "2.0", id: 1, method, params });
-
 /** A multiple of three bytes, so that Base64 has no padding between pieces. */
 const PIECE_BYTES = 3 << 18;
 
 /** Yields the request in pieces. Creating it as a single text would block the leader's thread. */
 function* sending(batchNumber: bigint, witness: Bytes): Generator<Uint8Array> {
   const input: ProofInput = { batchNumber: toQuantity(batchNumber), witness: "" };
-  const whole = request(calls.send, input);
+  const whole = encodeRequest(calls.send, [input]);
   const end = whole.lastIndexOf('"');
   yield Buffer.from(whole.slice(0, end));
   for (let at = 0; at < witness.length; at += PIECE_BYTES)
@@ -80,38 +73,17 @@ function* sending(batchNumber: bigint, witness: Bytes): Generator<Uint8Array> {
 
 async function call(
   address: string,
-  { body, token }: { readonly body: Body; readonly token: string | undefined },
+  { body, token, timeoutMs }: { readonly body: Body; readonly token: string | undefined; readonly timeoutMs: number },
   signal: AbortSignal,
-): Promise<Answer> {
+): Promise<JsonRpcResponse> {
   try {
-    const response = await fetch(address, {
-      method: "POST",
-      headers: { "content-type": "application/json", ...bearing(token) },
-      body,
-      duplex: "half",
-      redirect: "error",
-      signal,
-    });
-    if (!response.ok) throw new MojaveError("unreachable", `status ${response.status}: ${await textOf(response)}`);
-    return JSON.parse(await textOf(response)) as Answer;
-  } catch (error) {
-    const cause = error instanceof Error && error.cause ? error.cause : error;
-    throw new MojaveError("unreachable", `The prover ${address} does not answer: ${messageOf(cause)}`, {
-      cause: error,
-    });
+    const client = jsonRpc(address, { timeoutMs, maxResponseBytes: MAX_ANSWER_BYTES, headers: bearing(token) });
+    const response = await client.send(body, signal);
+    if (response.status === 200) return response;
+    throw new MojaveError("unreachable", `status ${response.status}: ${response.error?.message}`);
+  } catch (cause) {
+    const why =
+      cause instanceof JsonRpcError && cause.body ? `status ${cause.status}: ${cause.body}` : messageOf(cause);
+    throw new MojaveError("unreachable", `The prover ${address} does not answer: ${why}`, { cause });
   }
-}
-
-/** More than the list of jobs of a full queue. */
-const MAX_ANSWER_BYTES = 1 << 20;
-
-async function textOf(response: Response): Promise<string> {
-  const chunks: Uint8Array[] = [];
-  let size = 0;
-  for await (const chunk of response.body ?? []) {
-    size += chunk.length;
-    if (size > MAX_ANSWER_BYTES) throw new MojaveError("invalid", "an answer that is too long");
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks).toString("utf8");
 }

@@ -2,6 +2,7 @@
  * The JSON-RPC calls between sequencers, and the client for them. They bring transactions to the leader, whichever
  * sequencer received them.
  */
+import { jsonRpc } from "@coracle/base/json-rpc";
 import { type Bytes, fromHex, invalidParameters, type NodeService, RpcError, toHex } from "@coracle/evm";
 import { MojaveError, messageOf } from "../errors.ts";
 import type { Submitted } from "../feed/source.ts";
@@ -55,14 +56,9 @@ export async function timesOf(addresses: readonly (string | undefined)[]): Promi
 /** Rejects with `unreachable`. */
 async function ask<T>(address: string | undefined, method: string, params: object, timeoutMs = TIMEOUT_MS): Promise<T> {
   if (address === undefined) throw new MojaveError("unreachable", "That sequencer's address is not known.");
-  const answer = await fetch(address, {
-    method: "POST",
-    headers: { "content-type": "application/json" },
-    body: JSON.stringify({ jsonrpc: "2.0", id: 1, method, params }),
-    signal: AbortSignal.timeout(timeoutMs),
-  })
-    .then((response) => response.json() as Promise<{ readonly result?: T; readonly error?: { message: string } }>)
-    .catch((error: unknown) => ({ result: undefined, error: { message: messageOf(error) } }));
-  if (answer.result !== undefined) return answer.result;
-  throw new MojaveError("unreachable", `${address} gave no result: ${answer.error?.message}`);
+  return jsonRpc(address, { timeoutMs })
+    .call<T>(method, params)
+    .catch((cause: unknown) => {
+      throw new MojaveError("unreachable", `${address} gave no result: ${messageOf(cause)}`, { cause });
+    });
 }

@@ -17,7 +17,7 @@
  */
 
 import { BlockList, isIP } from "node:net";
-import { readText } from "@coracle/kube/text";
+import { readText } from "@coracle/base/text";
 import { parse } from "smol-toml";
 import { BlockchainError } from "../../errors.ts";
 import type { Bucket } from "./bucket.ts";

@@ -1,0 +1,35 @@
+/** The message of whatever was thrown. */
+export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+
+/**
+ * - `unreachable`: no complete response came in time. The server may have executed the call.
+ * - `too-large`: the response exceeds the limit.
+ * - `invalid`: the response is not JSON-RPC.
+ * - `refused`: the server answered with an error, whose code is in `rpcCode`.
+ */
+export type JsonRpcErrorCode = "unreachable" | "too-large" | "invalid" | "refused";
+
+interface JsonRpcErrorOptions extends ErrorOptions {
+  readonly status?: number;
+  readonly rpcCode?: number;
+  readonly body?: string;
+}
+
+/** The message gives the reason, but not the server's address, which may contain an access key. */
+export class JsonRpcError extends Error {
+  override readonly name = "JsonRpcError";
+  readonly code: JsonRpcErrorCode;
+  /** The HTTP status, if there was a response. */
+  readonly status: number | undefined;
+  readonly rpcCode: number | undefined;
+  /** The beginning of a response that is not JSON. */
+  readonly body: string;
+
+  constructor(code: JsonRpcErrorCode, message: string, options: JsonRpcErrorOptions = {}) {
+    super(message, options);
+    this.code = code;
+    this.status = options.status;
+    this.rpcCode = options.rpcCode;
+    this.body = options.body ?? "";
+  }
+}

@@ -1,0 +1,7 @@
+/**
+ * What all other packages stand on. It depends on nothing but Node.js.
+ *
+ * Each job has an entry point of its own, such as `@coracle/base/json-rpc`, so that a program loads only what it uses.
+ */
+
+export { messageOf } from "./errors.ts";

@@ -1,0 +1,127 @@
+/** A JSON-RPC 2.0 client over HTTP. Every call is bounded in time and bytes. It never retries or follows a redirect. */
+import { setMaxListeners } from "node:events";
+import { JsonRpcError, messageOf } from "./errors.ts";
+
+export { JsonRpcError, type JsonRpcErrorCode } from "./errors.ts";
+
+export interface JsonRpcOptions {
+  /** For a whole call, from connecting to the last byte of the response. Default: 30 s. */
+  readonly timeoutMs?: number;
+  /** After decompression. Default: 16 MiB. */
+  readonly maxResponseBytes?: number;
+  /** `user:password`, for basic authentication. Default: those in the URL. */
+  readonly credentials?: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  /** Passed to `JSON.parse`. */
+  readonly reviver?: (key: string, value: unknown) => unknown;
+}
+
+export interface JsonRpcResponse<T = unknown> {
+  /** The HTTP status. Some servers send errors with another one than 200. */
+  readonly status: number;
+  readonly result?: T;
+  readonly error?: { readonly code: number; readonly message: string };
+}
+
+/** Both functions reject with the signal's reason if it is aborted, and otherwise with JsonRpcError. */
+export interface JsonRpcClient {
+  /** Resolves with the result, whose type is not checked. */
+  call<T = unknown>(method: string, params?: unknown, signal?: AbortSignal): Promise<T>;
+  /** Sends an encoded request, and resolves with any response that is JSON, even with an error. */
+  send<T = unknown>(body: string | ReadableStream<Uint8Array>, signal?: AbortSignal): Promise<JsonRpcResponse<T>>;
+}
+
+const MAX_EXCERPT_LENGTH = 500;
+
+export const encodeRequest = (method: string, params: unknown = [], id = 1): string =>
+  JSON.stringify({ jsonrpc: "2.0", id, method, params });
+
+/** A client holds nothing open, so it needs no closing and is cheap to make for one call. */
+export function jsonRpc(url: string | URL, options: JsonRpcOptions = {}): JsonRpcClient {
+  const send = async <T>(body: string | ReadableStream<Uint8Array>, signal?: AbortSignal) =>
+    decode<T>(await post(url, body, options, signal), options.reviver);
+  return {
+    send,
+    async call<T>(method: string, params?: unknown, signal?: AbortSignal) {
+      const { status, result, error } = await send<T>(encodeRequest(method, params), signal);
+      if (error) throw new JsonRpcError("refused", error.message, { status, rpcCode: error.code });
+      if (result === undefined) throw new JsonRpcError("invalid", `HTTP status ${status} without a result`, { status });
+      return result;
+    },
+  };
+}
+
+interface HttpResponse {
+  readonly status: number;
+  readonly text: string;
+}
+
+async function post(
+  url: string | URL,
+  body: string | ReadableStream<Uint8Array>,
+  options: JsonRpcOptions,
+  signal: AbortSignal | undefined,
+): Promise<HttpResponse> {
+  const { timeoutMs = 30_000, maxResponseBytes = 16 << 20 } = options;
+  signal?.throwIfAborted();
+  // Not `AbortSignal.any`: it holds its sources weakly, so a timeout can be collected before it fires.
+  const request = new AbortController();
+  const abort = (): void => request.abort();
+  const timer = setTimeout(abort, timeoutMs).unref();
+  // Many calls may share one signal.
+  if (signal) setMaxListeners(0, signal);
+  signal?.addEventListener("abort", abort);
+  try {
+    const { target, headers } = authorized(url, options);
+    const init = { method: "POST", headers, body, duplex: "half", redirect: "error", signal: request.signal } as const;
+    return await read(await fetch(target, init), maxResponseBytes);
+  } catch (cause) {
+    signal?.throwIfAborted();
+    if (cause instanceof JsonRpcError) throw cause;
+    const reason = request.signal.aborted ? `no answer within ${timeoutMs / 1000} s` : reasonOf(cause);
+    throw new JsonRpcError("unreachable", reason, { cause });
+  } finally {
+    clearTimeout(timer);
+    signal?.removeEventListener("abort", abort);
+  }
+}
+
+/** `fetch` refuses a URL with a password, and shows the whole URL in its error. */
+function authorized(url: string | URL, options: JsonRpcOptions): { target: URL; headers: Record<string, string> } {
+  const target = new URL(url);
+  const { username, password } = target;
+  const credentials = options.credentials ?? (username && decodeURIComponent(`${username}:${password}`));
+  target.username = "";
+  target.password = "";
+  const login = credentials && { authorization: `Basic ${Buffer.from(credentials).toString("base64")}` };
+  return { target, headers: { "content-type": "application/json", ...login, ...options.headers } };
+}
+
+/** `fetch` only says that it failed. The reason is in the cause. */
+const reasonOf = (error: unknown): string =>
+  messageOf(error instanceof Error && error.cause instanceof Error && error.cause.message ? error.cause : error);
+
+async function read({ status, body }: Response, maxBytes: number): Promise<HttpResponse> {
+  const chunks: Uint8Array[] = [];
+  let size = 0;
+  for await (const chunk of body ?? []) {
+    size += chunk.length;
+    if (size > maxBytes) throw new JsonRpcError("too-large", `an answer of more than ${maxBytes} bytes`, { status });
+    chunks.push(chunk);
+  }
+  return { status, text: Buffer.concat(chunks).toString() };
+}
+
+function decode<T>({ status, text }: HttpResponse, reviver: JsonRpcOptions["reviver"]): JsonRpcResponse<T> {
+  let parsed: { readonly result?: T; readonly error?: { readonly code?: unknown; readonly message?: unknown } } | null;
+  try {
+    parsed = JSON.parse(text, reviver);
+  } catch {
+    const body = text.slice(0, MAX_EXCERPT_LENGTH).trim();
+    throw new JsonRpcError("invalid", `HTTP status ${status} without JSON`, { status, body });
+  }
+  const { result, error } = parsed ?? {};
+  if (!error) return result === undefined ? { status } : { status, result };
+  const message = [error.message, error].find((each) => typeof each === "string") ?? "an error without a text";
+  return { status, error: { code: typeof error.code === "number" ? error.code : 0, message } };
+}

@@ -1,0 +1,71 @@
+import { getEventListeners, once } from "node:events";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import { text } from "node:stream/consumers";
+import { gzipSync } from "node:zlib";
+import { expect, it, onTestFinished } from "vitest";
+import { encodeRequest, jsonRpc } from "../src/json-rpc.ts";
+
+async function serve(answer: (response: ServerResponse, request: IncomingMessage) => unknown): Promise<string> {
+  const server = createServer((request, response) => answer(response, request)).listen(0, "127.0.0.1");
+  onTestFinished(() => void server.close().closeAllConnections());
+  await once(server, "listening");
+  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+const echo = () =>
+  serve(async (response, request) =>
+    response.end(JSON.stringify({ result: [JSON.parse(await text(request)), request.headers.authorization] })),
+  );
+
+it("sends the call with the URL's credentials, and leaves no listener on the signal", async () => {
+  const { signal } = new AbortController();
+  expect(await jsonRpc(`http://me:p%40ss@${await echo()}`).call("add", [1], signal)).toEqual([
+    { jsonrpc: "2.0", id: 1, method: "add", params: [1] },
+    `Basic ${btoa("me:p@ss")}`,
+  ]);
+  expect(getEventListeners(signal, "abort")).toEqual([]);
+});
+
+it("sends a stream", async () => {
+  const client = jsonRpc(`http://${await echo()}`, { headers: { authorization: "Bearer t" } });
+  const { result } = await client.send(new Blob([encodeRequest("add")]).stream());
+  expect(result).toMatchObject([{ method: "add" }, "Bearer t"]);
+});
+
+it.each([
+  [500, '{"result":null,"error":{"code":-5,"message":"no"}}', { code: "refused", rpcCode: -5, message: "no" }],
+  [200, '{"error":"no"}', { code: "refused", rpcCode: 0, message: "no" }],
+  [200, "null", { code: "invalid" }],
+  [200, "{}", { code: "invalid" }],
+  [401, "who?\n", { code: "invalid", body: "who?", message: "HTTP status 401 without JSON" }],
+])("rejects status %i with %j", async (status, body, error) => {
+  const host = await serve((response) => response.writeHead(status).end(body));
+  await expect(jsonRpc(`http://${host}`).call("m")).rejects.toMatchObject({ status, ...error });
+});
+
+it("limits the response's size after decompression", async () => {
+  const body = JSON.stringify({ result: "x".repeat(10_000) });
+  const host = await serve((response) => response.setHeader("content-encoding", "gzip").end(gzipSync(body)));
+  const call = (maxResponseBytes: number) => jsonRpc(`http://${host}`, { maxResponseBytes }).call("m");
+  expect(await call(body.length)).toHaveLength(10_000);
+  await expect(call(body.length - 1)).rejects.toMatchObject({ code: "too-large" });
+});
+
+it("times out in a response that never ends", async () => {
+  const call = jsonRpc(`http://${await serve((response) => response.write("{"))}`, { timeoutMs: 50 }).call("m");
+  await expect(call).rejects.toMatchObject({ code: "unreachable", message: "no answer within 0.05 s" });
+});
+
+it("rejects with the reason of an aborted signal", async () => {
+  const stop = new AbortController();
+  const host = await serve(() => stop.abort("stopped"));
+  await expect(jsonRpc(`http://${host}`).call("m", [], stop.signal)).rejects.toBe("stopped");
+});
+
+it("follows no redirect, and keeps the URL out of the message", async () => {
+  const location = `http://${await echo()}`;
+  const host = await serve((response) => response.writeHead(307, { location }).end());
+  const call = jsonRpc(`http://me:secret@${host}/secret`).call("m");
+  await expect(call).rejects.toMatchObject({ code: "unreachable", message: "unexpected redirect" });
+});
