@@ -30,3 +30,10 @@ export type MojaveErrorCode =
   | "refused";
 
 export { codeOf, messageOf } from "@coracle/pod/reason";
+
+/** The sequencers have signed a block that does not fit this node's blocks, as they do after a restore. */
+export class OtherBranch extends MojaveError {
+  constructor(message: string) {
+    super("invalid", message);
+  }
+}

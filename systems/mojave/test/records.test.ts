@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { recordNames } from "../src/records/names.ts";
 import { openRecords } from "../src/records/store.ts";
-import { memoryRecords } from "../src/testing/records.ts";
+import { memoryRecords } from "./support/records.ts";
 
 const value = (text: string) => Uint8Array.from(Buffer.from(text));
 

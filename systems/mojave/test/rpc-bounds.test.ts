@@ -1,7 +1,7 @@
 /** Walks mojave's own methods of JSON-RPC. Each needs a row here, with a check of what bounds its bytes and its time. */
 import { encodeRlp, encodeWitness } from "@coracle/evm";
 import { expect, it } from "vitest";
-import { namespaces } from "../src/cli/rpc-options.ts";
+import { namespaces } from "../src/options/rpc.ts";
 import { methods, proverMethods } from "../src/prover/methods.ts";
 import { ProofQueue } from "../src/prover/queue.ts";
 import { submissionMethods } from "../src/sequencer/methods.ts";

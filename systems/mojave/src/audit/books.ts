@@ -2,9 +2,9 @@
 import type { Books, Entry, Payout } from "@coracle/bridge";
 import { toHex } from "@coracle/evm";
 import { networkOf } from "../bitcoin/keys.ts";
-import { origins } from "../bridge/credits.ts";
 import { fingerprintOf } from "../bridge/marker.ts";
 import { scriptOf } from "../bridge/payout.ts";
+import { origins } from "../records/credits.ts";
 import type { BitcoinSide, Payment } from "./bitcoin.ts";
 import type { Credited, RollupSide } from "./rollup.ts";
 

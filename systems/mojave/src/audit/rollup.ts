@@ -1,10 +1,10 @@
 /** What the rollup's own blocks and state say about the bridge. */
 import { areEqual, type ChainView, EMPTY_ROOT, type Hash, mayContain, toHex } from "@coracle/evm";
-import { decodeCredit, nextCredit, origins } from "../bridge/credits.ts";
 import { withdrawalCount } from "../bridge/progress.ts";
 import { WITHDRAWALS_ADDRESS, type Withdrawal, withdrawalsIn } from "../bridge/withdrawals.ts";
 import { MojaveError } from "../errors.ts";
-import { firstHeight } from "../feed/source.ts";
+import { decodeCredit, nextCredit, origins } from "../records/credits.ts";
+import { firstHeight } from "../records/first-height.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 

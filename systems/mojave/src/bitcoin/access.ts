@@ -2,8 +2,8 @@
 
 import { readText } from "@coracle/kube/text";
 import { InvalidArgumentError } from "commander";
-import { integer, type OptionRow } from "../cli/options.ts";
 import { MojaveError, messageOf } from "../errors.ts";
+import { integer, type OptionRow } from "../options/table.ts";
 import { BitcoinError } from "./errors.ts";
 import type { BitcoinAddress } from "./rpc.ts";
 

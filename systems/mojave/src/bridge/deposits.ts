@@ -1,9 +1,9 @@
 /** A deposit pays the bridge and names an account of the rollup, as 20 bytes after OP_RETURN. */
 import { areEqual, type Bytes, fromInteger, toChecksumAddress, toInteger } from "@coracle/evm";
 import type { BitcoinTransaction } from "../bitcoin/block.ts";
+import { GWEI_PER_SATOSHI, origins } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
-import { GWEI_PER_SATOSHI, origins } from "./credits.ts";
 import { type Draft, decodeJson, encodeJson, PRESENT } from "./ledger.ts";
 import { WITHDRAWALS_ADDRESS } from "./withdrawals.ts";
 

@@ -2,8 +2,8 @@
 import { areEqual, EMPTY_CODE_HASH, type StateReader } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
 import type { Term } from "../leader/task.ts";
+import { hasTestCoins } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
-import { hasTestCoins } from "./credits.ts";
 import { WITHDRAWALS_ADDRESS } from "./withdrawals.ts";
 
 export const NO_CONTRACT =

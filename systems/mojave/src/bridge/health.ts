@@ -1,9 +1,9 @@
 /** What waits in the bridge, and what it lacks. Any sequencer can tell, without asking Bitcoin. */
 import { type BridgeHealth, btc, type Transfer } from "@coracle/bridge";
 import { codeOf } from "../errors.ts";
+import { creditIn, freeCredit, nextCredit, origins } from "../records/credits.ts";
 import { numberOf, recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
-import { creditIn, freeCredit, nextCredit, origins } from "./credits.ts";
 import type { SeenDeposit } from "./deposits.ts";
 import { decodeJson, totalsIn } from "./ledger.ts";
 import { advancedFees } from "./payments.ts";

@@ -1,8 +1,8 @@
 /** The bridge's changes of the records, and the totals that go with them. */
 import { type Bytes, EMPTY } from "@coracle/evm";
+import { type Credit, encodeCredit, freeCredit } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
 import type { ListOptions, NamedValue, RecordChange, Records } from "../records/records.ts";
-import { type Credit, encodeCredit, freeCredit } from "./credits.ts";
 
 /** Lets other work have the thread. */
 export type Pause = () => Promise<void>;

@@ -4,12 +4,12 @@
  */
 import { areEqual, type Bytes, EMPTY } from "@coracle/evm";
 import { parseOutpoint, readTransaction } from "../bitcoin/block.ts";
+import { GWEI_PER_SATOSHI, origins } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import type { Arrivals } from "./arrivals.ts";
 import { anchorsFirst, type Coin, type CoinOrder, coinAt, isUnspent, putCoin, withFormerLargest } from "./coins.ts";
 import { type Context, commit } from "./context.ts";
-import { GWEI_PER_SATOSHI, origins } from "./credits.ts";
 import { Draft, totalsIn } from "./ledger.ts";
 import { markerIn } from "./marker.ts";
 import { mergeFeesOf } from "./payments.ts";

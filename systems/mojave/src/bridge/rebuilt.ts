@@ -4,9 +4,9 @@
  */
 import { areEqual, fromInteger } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
+import { type Credit, encodeCredit, GWEI_PER_SATOSHI, nextCredit, origins } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
 import type { RecordChange, Records } from "../records/records.ts";
-import { type Credit, encodeCredit, GWEI_PER_SATOSHI, nextCredit, origins } from "./credits.ts";
 import { Draft } from "./ledger.ts";
 import { problemChange } from "./problems.ts";
 import { end, endingOf } from "./queue.ts";

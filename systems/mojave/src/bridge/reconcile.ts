@@ -9,11 +9,11 @@
 import { createHash } from "node:crypto";
 import { areEqual, type Bytes, toHex } from "@coracle/evm";
 import { type BitcoinTransaction, outpointOf, readTransaction } from "../bitcoin/block.ts";
+import { decodeCredit, GWEI_PER_SATOSHI, origins } from "../records/credits.ts";
 import { numberOf, recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { FINAL_AFTER } from "./coins.ts";
 import { type Context, commit } from "./context.ts";
-import { decodeCredit, GWEI_PER_SATOSHI, origins } from "./credits.ts";
 import type { SeenDeposit } from "./deposits.ts";
 import { Draft, decodeJson, encodeJson, type Pause, PRESENT, walk } from "./ledger.ts";
 import { fits, forgetSpending, type Payment, paymentsIn } from "./payments.ts";

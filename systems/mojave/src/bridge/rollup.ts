@@ -1,6 +1,6 @@
 /** What the bridge needs to know of the rollup's chain. */
 import { type Bytes, type Chain, mayContain, toHex } from "@coracle/evm";
-import { firstHeight } from "../feed/source.ts";
+import { firstHeight } from "../records/first-height.ts";
 import { withdrawalCount } from "./progress.ts";
 import { WITHDRAWALS_ADDRESS, type Withdrawal, withdrawalsIn } from "./withdrawals.ts";
 

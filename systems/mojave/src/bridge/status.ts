@@ -1,10 +1,10 @@
 /** The state of the bridge, for people. Any sequencer can report it. */
 import type { BridgeHealth } from "@coracle/bridge";
 import { type Chain, toChecksumAddress } from "@coracle/evm";
+import { freeCredit, nextCredit } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { coinsIn, sumOf } from "./coins.ts";
-import { freeCredit, nextCredit } from "./credits.ts";
 import { bridgeHealth, countWithdrawals } from "./health.ts";
 import { totalsIn } from "./ledger.ts";
 import { lastPayout } from "./payout.ts";

@@ -1,10 +1,10 @@
 /** The leader's task that moves coins between Bitcoin and the rollup. */
 import { setImmediate } from "node:timers/promises";
 import type { Bitcoin } from "../bitcoin/client.ts";
-import { onSameChain } from "../bitcoin/same-chain.ts";
 import type { LeaderTask } from "../leader/task.ts";
 import type { Records } from "../records/records.ts";
 import { DEFAULT_CONFIRMATIONS, DEFAULT_MAX_FEE_RATE } from "../settlement/committer.ts";
+import { onSameChain } from "../settlement/same-chain.ts";
 import { settledHeight } from "../settlement/status.ts";
 import { Bridge } from "./bridge.ts";
 import { type Backing, requireFit } from "./fitness.ts";

@@ -5,10 +5,10 @@
  */
 import { type Bytes, decodeRlp, fromInteger, toHex, toInteger } from "@coracle/evm";
 import { outpointOf, readTransaction } from "../bitcoin/block.ts";
+import { decodeCredit, origins } from "../records/credits.ts";
 import { numberOf, recordNames } from "../records/names.ts";
 import { COINS, coinAt, decodeCoin, FINAL_AFTER, isUnspent, putCoin, sumOf } from "./coins.ts";
 import type { Context } from "./context.ts";
-import { decodeCredit, origins } from "./credits.ts";
 import { Draft, encodeJson, PRESENT, walk } from "./ledger.ts";
 import { markerIn } from "./marker.ts";
 import { forgetSpending, matchPayments, rangeOf, takeMerge } from "./payments.ts";

@@ -3,9 +3,9 @@ import type { Command } from "commander";
 import { BITCOIN_OPTIONS, bitcoinAddress } from "../bitcoin/access.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
 import { MojaveError } from "../errors.ts";
+import { addOptions } from "../options/table.ts";
 import { DATADIR, NETWORK, type SequencerSettings } from "../sequencer/settings.ts";
 import { folderOf } from "./operator-commands.ts";
-import { addOptions } from "./options.ts";
 
 const ABOUT = `Reads Bitcoin's blocks and the rollup's, and checks that every deposit and withdrawal has ended at most once, and that the
 bridge's coins cover the rollup's. Exits with 1 if not, and with 3 if Bitcoin can't be read. The sequencer goes on meanwhile.`;

@@ -3,9 +3,9 @@ import { pipeline } from "node:stream/promises";
 import type { Command } from "commander";
 import { MojaveError } from "../errors.ts";
 import { readBackup } from "../operator/ask.ts";
+import { addOptions } from "../options/table.ts";
 import { DATADIR, NETWORK, type SequencerSettings } from "../sequencer/settings.ts";
 import { folderOf } from "./operator-commands.ts";
-import { addOptions } from "./options.ts";
 
 const ABOUT_BACKUP = `Writes all that the rollup has to standard output, while blocks go on. The sequencers' private key is in it: keep it secret.
 

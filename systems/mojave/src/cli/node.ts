@@ -2,8 +2,8 @@
 import { podIdentity } from "@coracle/pod";
 import { Command, CommanderError } from "commander";
 import { NODE_OPTIONS, type NodeSettings } from "../node/settings.ts";
+import { addOptions, ignoredOptions } from "../options/table.ts";
 import { startInBackground, stopInBackground, tellStarted } from "./background.ts";
-import { addOptions, ignoredOptions } from "./options.ts";
 
 const HELP = `
 In Kubernetes it listens on all addresses, elsewhere on 127.0.0.1 and in the background: its log and process id are in the data folder.

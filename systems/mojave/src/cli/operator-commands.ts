@@ -6,9 +6,9 @@ import { askOperator } from "../operator/ask.ts";
 import type { Switchover } from "../operator/calls.ts";
 import type { Payment } from "../operator/pay.ts";
 import type { SequencerStatus } from "../operator/status.ts";
+import { addOptions } from "../options/table.ts";
 import { DATADIR } from "../sequencer/settings.ts";
 import type { SettlementStatus } from "../settlement/status.ts";
-import { addOptions } from "./options.ts";
 
 interface Row {
   readonly name: string;

@@ -1,9 +1,9 @@
 /** The commands and options of `mojave-prover`. */
 import { podIdentity } from "@coracle/pod";
 import { Command, CommanderError } from "commander";
+import { addOptions, ignoredOptions } from "../options/table.ts";
 import { PROVER_OPTIONS, type ProverSettings } from "../prover/settings.ts";
 import { startInBackground, stopInBackground, tellStarted } from "./background.ts";
-import { addOptions, ignoredOptions } from "./options.ts";
 
 const KEY_WARNING =
   "--prover.private_key can be seen by everybody on this machine: set PRIVATE_KEY or PRIVATE_KEY_FILE instead";

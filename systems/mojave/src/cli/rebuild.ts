@@ -7,8 +7,8 @@ import { pipeline } from "node:stream/promises";
 import type { Command } from "commander";
 import { BITCOIN_OPTIONS, type BitcoinSettings, bitcoinAddress, FIRST_REVEAL, FROM_HEIGHT } from "../bitcoin/access.ts";
 import { MojaveError } from "../errors.ts";
+import { addOptions } from "../options/table.ts";
 import { NETWORK } from "../sequencer/settings.ts";
-import { addOptions } from "./options.ts";
 
 const ABOUT = `Executes the blocks that are on Bitcoin, checks their hashes, and writes a backup to standard output. Restore it like any other:
 the sequencers then go on after the last commitment. Stop them before you begin, if any still runs.
@@ -40,7 +40,7 @@ async function run(settings: Settings): Promise<void> {
   const { connectBitcoin } = await import("../bitcoin/client.ts");
   const { readNetwork } = await import("../network/network.ts");
   const { rebuildBackup } = await import("../rebuild/backup.ts");
-  const { configuredKey } = await import("../sequencer/private-key.ts");
+  const { configuredKey } = await import("../options/private-key.ts");
   const [network, key] = [await readNetwork(settings.network), configuredKey(undefined, process.env)];
   const dir = await mkdtemp(join(tmpdir(), "mojave-rebuild-"));
   try {

@@ -1,11 +1,11 @@
 /** The commands and options of `mojave-sequencer`. */
 import { Command, CommanderError } from "commander";
 import { MojaveError } from "../errors.ts";
+import { addOptions, ignoredOptions } from "../options/table.ts";
 import { DATADIR, SEQUENCER_OPTIONS, type SequencerSettings } from "../sequencer/settings.ts";
 import { addAuditCommand } from "./audit.ts";
 import { addBackupCommands } from "./backup-commands.ts";
 import { addOperatorCommands, folderOf } from "./operator-commands.ts";
-import { addOptions, ignoredOptions } from "./options.ts";
 import { addRebuildCommand } from "./rebuild.ts";
 
 const KEY_WARNING =
@@ -67,7 +67,7 @@ const addRun = (command: Command, argv: readonly string[]): void =>
       );
     if (settings.daemon && !process.env.KUBERNETES_SERVICE_HOST) return startDaemon(settings, argv);
     const notes = ignoredOptions(command, SEQUENCER_OPTIONS);
-    const { runSequencer } = await import("../sequencer/run.ts");
+    const { runSequencer } = await import("./run-sequencer.ts");
     await runSequencer(settings, settings.private_key ? [...notes, KEY_WARNING] : notes);
   });
 

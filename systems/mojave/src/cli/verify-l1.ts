@@ -4,9 +4,9 @@ import { type Address, fromHex, toChecksumAddress, toQuantity } from "@coracle/e
 import { Command } from "commander";
 import { BITCOIN_OPTIONS, type BitcoinSettings, bitcoinAddress, FIRST_REVEAL, FROM_HEIGHT } from "../bitcoin/access.ts";
 import { MojaveError, messageOf } from "../errors.ts";
+import { addOptions, type OptionRow } from "../options/table.ts";
 import type { Committed } from "../settlement/reader.ts";
 import type { NodeBlock, RollupNode, Verification } from "../settlement/verify.ts";
-import { addOptions, type OptionRow } from "./options.ts";
 
 interface Settings extends BitcoinSettings {
   readonly node: string;

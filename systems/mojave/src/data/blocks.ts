@@ -10,7 +10,7 @@ import {
   type Hash,
   validateHeader,
 } from "@coracle/evm";
-import { creditIn } from "../bridge/credits.ts";
+import { creditIn } from "../records/credits.ts";
 import type { Records } from "../records/records.ts";
 import type { BlockData } from "./payload.ts";
 

@@ -26,8 +26,8 @@ import {
   toCanonicalInteger,
   toInteger,
 } from "@coracle/evm";
-import type { Credit } from "../bridge/credits.ts";
 import { MojaveError, messageOf } from "../errors.ts";
+import type { Credit } from "../records/credits.ts";
 
 export interface BlockData {
   /** In seconds since 1970. */

@@ -1,5 +1,5 @@
 /** What a sequencer or a node offers to other nodes. `serve.ts` serves it. */
-import type { Bytes, Chain, ChainNode, ChainReader, Hash } from "@coracle/evm";
+import type { Bytes, Chain, ChainNode, Hash } from "@coracle/evm";
 import type { Records } from "../records/records.ts";
 
 export interface FeedSource {
@@ -28,12 +28,3 @@ export interface FeedSource {
 export type Submitted =
   | { readonly hash: Hash }
   | { readonly error: { readonly code: number; readonly message: string } };
-
-/**
- * The height of the oldest block after genesis that this chain has. It is above 1 if the chain was pruned, or began
- * with a copy of a pruned one.
- */
-export function firstHeight({ reader }: { readonly reader: ChainReader }): bigint {
-  const { oldest } = reader.heads();
-  return (oldest && reader.header(oldest)?.number) ?? 1n;
-}

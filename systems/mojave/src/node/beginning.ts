@@ -7,9 +7,9 @@ import type { Logger } from "@coracle/pod";
 import { MojaveError, messageOf } from "../errors.ts";
 import { connectFeed, type FeedClient, type FeedPlace } from "../feed/connect.ts";
 import type { CopyHead } from "../feed/protocol.ts";
-import { firstHeight } from "../feed/source.ts";
 import { sealerOf } from "../leader/seal.ts";
 import { wait } from "../leader/wait.ts";
+import { firstHeight } from "../records/first-height.ts";
 import { recordNames } from "../records/names.ts";
 import { type BlockOptions, SEALER } from "./blocks.ts";
 

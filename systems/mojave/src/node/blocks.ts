@@ -15,24 +15,17 @@ import {
   splitRlpList,
   toHex,
 } from "@coracle/evm";
-import { MojaveError } from "../errors.ts";
+import { MojaveError, OtherBranch } from "../errors.ts";
 import type { SealedBlock } from "../feed/protocol.ts";
-import { firstHeight } from "../feed/source.ts";
 import { epochOf } from "../leader/epoch.ts";
 import { sealerOf } from "../leader/seal.ts";
+import { firstHeight } from "../records/first-height.ts";
 import { recordNames } from "../records/names.ts";
 import type { RecordStore } from "../records/records.ts";
 import { oldSeals } from "../records/seals.ts";
 
 /** A record that only this node has: the account whose blocks it accepts. */
 export const SEALER = "node/sequencers-account";
-
-/** The sequencers have signed a block that does not fit this node's blocks, as they do after a restore. */
-export class OtherBranch extends MojaveError {
-  constructor(message: string) {
-    super("invalid", message);
-  }
-}
 
 export interface BlockOptions {
   readonly chain: Chain;

@@ -4,13 +4,13 @@ import type { Logger } from "@coracle/pod";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
 import { confirmed, type Source } from "../bitcoin/follow.ts";
-import { MojaveError, messageOf } from "../errors.ts";
+import { MojaveError, messageOf, OtherBranch } from "../errors.ts";
 import { wait } from "../leader/wait.ts";
 import { derive } from "../rebuild/derive.ts";
 import type { RecordStore } from "../records/records.ts";
 import { finalityOf, markFinality } from "../settlement/finality.ts";
 import { CommitmentReader, type Committed, withoutReplaced } from "../settlement/reader.ts";
-import { OtherBranch, SEALER } from "./blocks.ts";
+import { SEALER } from "./blocks.ts";
 
 export interface BitcoinFollowerOptions {
   readonly bitcoin: Bitcoin;

@@ -17,7 +17,7 @@ import {
   WriteQueue,
 } from "@coracle/evm";
 import { type Logger, privateFolder } from "@coracle/pod";
-import { MojaveError } from "../errors.ts";
+import { MojaveError, OtherBranch } from "../errors.ts";
 import type { FeedPlace } from "../feed/connect.ts";
 import type { FeedSource, Submitted } from "../feed/source.ts";
 import { epochOf } from "../leader/epoch.ts";
@@ -25,7 +25,7 @@ import type { Network } from "../network/network.ts";
 import type { RecordStore } from "../records/records.ts";
 import { openRecords } from "../records/store.ts";
 import { type BeginningOptions, begin } from "./beginning.ts";
-import { OtherBranch, SealedChain } from "./blocks.ts";
+import { SealedChain } from "./blocks.ts";
 import { followFinality } from "./finality.ts";
 import { Follower, type FollowOptions } from "./follow.ts";
 import { Forwarder, type ForwardOptions } from "./forward.ts";

@@ -12,10 +12,10 @@ import {
   serveHealth,
 } from "@coracle/pod";
 import { bitcoinAddress } from "../bitcoin/access.ts";
-import { rpcLimits } from "../cli/rpc-options.ts";
 import { MojaveError } from "../errors.ts";
 import { type FeedServer, serveFeed } from "../feed/serve.ts";
 import { readNetwork } from "../network/network.ts";
+import { rpcLimits } from "../options/rpc.ts";
 import { parseBootnodes } from "./bootnodes.ts";
 import { keepPeers, knownPeers } from "./config-file.ts";
 import { jwtSecret } from "./jwt-secret.ts";

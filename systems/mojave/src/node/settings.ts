@@ -1,10 +1,10 @@
 /** All settings of `mojave-node`. */
 
 import { BITCOIN_OPTIONS, type BitcoinSettings, FIRST_REVEAL, FROM_HEIGHT } from "../bitcoin/access.ts";
-import { defaultDir } from "../cli/data-dir.ts";
-import { boolean, host, integer, type OptionRow, port } from "../cli/options.ts";
-import { MIN_RETAIN_BLOCKS } from "../cli/retention-option.ts";
-import { namespaces, RPC_OPTIONS, type RpcSettings } from "../cli/rpc-options.ts";
+import { defaultDir } from "../options/data-dir.ts";
+import { MIN_RETAIN_BLOCKS } from "../options/retention.ts";
+import { namespaces, RPC_OPTIONS, type RpcSettings } from "../options/rpc.ts";
+import { boolean, host, integer, type OptionRow, port } from "../options/table.ts";
 
 const DEVP2P = "blocks come over the feed, not over Ethereum's network";
 

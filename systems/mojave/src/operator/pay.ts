@@ -3,11 +3,11 @@
  */
 import { addressOfKey, type Chain, fromHex, type Hash, signTransaction, toHex } from "@coracle/evm";
 import { oneByOne } from "@coracle/pod";
-import { suggestedTip } from "../data/fees.ts";
 import { MojaveError } from "../errors.ts";
 import { wait } from "../leader/wait.ts";
 import { recordNames } from "../records/names.ts";
 import type { Sequencer } from "../sequencer/open.ts";
+import { suggestedTip } from "../settlement/fees.ts";
 
 export interface Payment {
   readonly hash: string;

@@ -3,7 +3,7 @@ import { addressOfKey, toHex } from "@coracle/evm";
 import { createLogger, type LogLevel, listenHost, podIdentity, runPod, serveHealth } from "@coracle/pod";
 import { Counter, Gauge } from "prom-client";
 import { readNetwork } from "../network/network.ts";
-import { configuredKey } from "../sequencer/private-key.ts";
+import { configuredKey } from "../options/private-key.ts";
 import { keptKey } from "./key.ts";
 import { openProver, type Prover } from "./open.ts";
 import type { ProverSettings } from "./settings.ts";

@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { host, integer, type OptionRow, port } from "../cli/options.ts";
+import { host, integer, type OptionRow, port } from "../options/table.ts";
 
 /** The volume in the manifests. */
 const VOLUME = "/data/mojave";

@@ -3,7 +3,7 @@ import { type Address, type Chain, fromHex, witnessOf } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
 import type { LeaderTask } from "../leader/task.ts";
 import type { Network } from "../network/network.ts";
-import type { Checkpoints } from "../sequencer/checkpoints.ts";
+import type { Checkpoints } from "../records/checkpoints.ts";
 import { createProofCoordinator } from "./coordinator.ts";
 import { proverToken } from "./token.ts";
 

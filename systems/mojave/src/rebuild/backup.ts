@@ -7,12 +7,10 @@ import { readHead, writeBackup } from "../backup/copy.ts";
 import { type Batch, encodeBatch, hasBatch } from "../batch/batch.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { nextBlocks, startTrail } from "../bitcoin/follow.ts";
-import { onSameChain } from "../bitcoin/same-chain.ts";
 import { totalsIn } from "../bridge/ledger.ts";
 import { adoptCredits } from "../bridge/rebuilt.ts";
 import type { BlockData } from "../data/payload.ts";
 import { MojaveError } from "../errors.ts";
-import { firstRecords } from "../leader/beginning.ts";
 import { epochOf } from "../leader/epoch.ts";
 import { sealBlock } from "../leader/seal.ts";
 import type { Network } from "../network/network.ts";
@@ -20,12 +18,14 @@ import { recordNames } from "../records/names.ts";
 import { policyChange, policyIn } from "../records/policy.ts";
 import type { RecordChange, RecordStore } from "../records/records.ts";
 import { openRecords } from "../records/store.ts";
+import { firstRecords } from "../sequencer/beginning.ts";
 import { chainDirIn, recordsDirIn } from "../sequencer/open.ts";
 import { encodePosition, ownRows, positionIn } from "../sequencer/place.ts";
 import { SequencerState } from "../sequencer/state.ts";
 import { committerWallet, DEFAULT_CONFIRMATIONS } from "../settlement/committer.ts";
 import { decodeLedger, encodeLedger, follow, type Ledger } from "../settlement/ledger.ts";
 import { CommitmentReader, type Committed, withoutReplaced } from "../settlement/reader.ts";
+import { onSameChain } from "../settlement/same-chain.ts";
 import { derive } from "./derive.ts";
 
 /** How often to read Bitcoin. Lost sequencers have left only a few commitments to be mined. */

@@ -4,8 +4,7 @@ import { type Address, areEqual, type ChainNode, EvmError, type Hash, hashHeader
 import type { Source } from "../bitcoin/follow.ts";
 import { blockOf } from "../data/blocks.ts";
 import { type BlockData, decodePayload } from "../data/payload.ts";
-import { MojaveError } from "../errors.ts";
-import { OtherBranch } from "../node/blocks.ts";
+import { MojaveError, OtherBranch } from "../errors.ts";
 import { spanOf } from "../settlement/commitment.ts";
 import { type Committed, readPayload } from "../settlement/reader.ts";
 

@@ -22,9 +22,9 @@ export const recordNames = {
   givenUp: "given-up",
   /** A block's signature, by its height (`leader/seal.ts`). Written together with the block. */
   seal: numbered("seal"),
-  /** Coins that an account receives from Bitcoin or from the network's beginning (`bridge/credits.ts`). */
+  /** Coins that an account receives from Bitcoin or from the network's beginning (`credits.ts`). */
   credit: numbered("credit"),
-  /** The name and the genesis hash of the rollup's chain of Bitcoin, in UTF-8 (`bitcoin/same-chain.ts`). */
+  /** The name and the genesis hash of the rollup's chain of Bitcoin, in UTF-8 (`settlement/same-chain.ts`). */
   bitcoinChain: "bitcoin-chain",
   /** The address for deposits on Bitcoin, in UTF-8. The records up to `nextWithdrawal` belong to the bridge. */
   bridgeAddress: "bridge-address",
@@ -78,15 +78,15 @@ export const recordNames = {
   batchWanted: "batch-wanted",
   /** A batch's proof, by the number of the batch. Written by the proof coordinator. */
   proof: numbered("proof"),
-  /** The transaction that paid the committer's first coins, on a test chain of Bitcoin (`bitcoin/test-coins.ts`). */
+  /** The transaction that paid the committer's first coins, on a test chain of Bitcoin (`settlement/test-coins.ts`). */
   testCoins: "test-coins",
   /** A batch's transactions on Bitcoin, by the number of the batch. Written by the committer. */
   commitment: numbered("commitment"),
   /** The transactions of a commitment to a span, or of a piece of its data, by their position among those. */
   post: numbered("post"),
-  /** Why the blocks are small, in UTF-8. Exists only while Bitcoin can't keep up (`data/backlog.ts`). */
+  /** Why the blocks are small, in UTF-8. Exists only while Bitcoin can't keep up (`settlement/backlog.ts`). */
   throttled: "throttled",
-  /** The lowest tip that the leader accepts, in wei (`data/fees.ts`). Exists only if there is one. */
+  /** The lowest tip that the leader accepts, in wei (`settlement/fees.ts`). Exists only if there is one. */
   minimumTip: "minimum-tip",
   /** What the committer has seen on Bitcoin (`settlement/ledger.ts`). */
   settlement: "settlement",

@@ -1,5 +1,5 @@
 import type { Chain } from "@coracle/evm";
-import { firstHeight } from "../feed/source.ts";
+import { firstHeight } from "./first-height.ts";
 import { numberOf } from "./names.ts";
 import type { RecordChange, Records } from "./records.ts";
 

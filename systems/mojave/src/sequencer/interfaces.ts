@@ -1,9 +1,9 @@
 /** The interfaces that every sequencer serves, whether it leads or not: JSON-RPC, and blocks for nodes. */
 import { backendSource, type RpcServer, serveRpc } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
-import { rpcLimits } from "../cli/rpc-options.ts";
 import { type FeedServer, serveFeed } from "../feed/serve.ts";
 import type { Network } from "../network/network.ts";
+import { rpcLimits } from "../options/rpc.ts";
 import { chainDirIn, type Sequencer } from "./open.ts";
 import type { SequencerSettings } from "./settings.ts";
 

@@ -2,11 +2,11 @@
 import type { Bytes } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
 import { MojaveError, messageOf } from "../errors.ts";
-import { sequencersKey } from "../leader/beginning.ts";
 import { type Failure, Supervisor } from "../leader/supervisor.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
 import { wait } from "../leader/wait.ts";
 import type { RecordChange } from "../records/records.ts";
+import { sequencersKey } from "./beginning.ts";
 import type { Sequencer } from "./open.ts";
 import { propose } from "./propose.ts";
 

@@ -22,7 +22,6 @@ import {
 import { type Logger, privateFolder } from "@coracle/pod";
 import { withTransfers } from "../bridge/methods.ts";
 import { rollupOf } from "../bridge/rollup.ts";
-import { suggestedTip } from "../data/fees.ts";
 import { MojaveError } from "../errors.ts";
 import type { FeedSource, Submitted } from "../feed/source.ts";
 import { MAX_BUSY_BLOCKS } from "../leader/batches.ts";
@@ -30,6 +29,7 @@ import { Pace } from "../leader/pace.ts";
 import type { Network } from "../network/network.ts";
 import type { RecordStore } from "../records/records.ts";
 import { openRecords } from "../records/store.ts";
+import { suggestedTip } from "../settlement/fees.ts";
 import { SEQUENCER_VERSION } from "./command.ts";
 import { logSink } from "./log-sink.ts";
 import { submissionMethods } from "./methods.ts";

@@ -4,11 +4,11 @@ import type { Logger } from "@coracle/pod";
 import { batchOf } from "../batch/batch.ts";
 import { lastProven } from "../batch/proof.ts";
 import { firstNeededHeight } from "../bridge/progress.ts";
-import { firstUnpublished, isPublishing } from "../data/backlog.ts";
 import { messageOf } from "../errors.ts";
+import type { Checkpoints } from "../records/checkpoints.ts";
 import type { Records } from "../records/records.ts";
+import { firstUnpublished, isPublishing } from "../settlement/backlog.ts";
 import { settledHeight } from "../settlement/status.ts";
-import type { Checkpoints } from "./checkpoints.ts";
 
 export interface RetentionOptions {
   readonly blocks: bigint;

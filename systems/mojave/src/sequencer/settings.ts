@@ -1,10 +1,10 @@
 /** All settings of `mojave-sequencer`. */
 
 import { BITCOIN_OPTIONS, type BitcoinSettings } from "../bitcoin/access.ts";
-import { defaultDir } from "../cli/data-dir.ts";
-import { boolean, host, integer, type OptionRow, port } from "../cli/options.ts";
-import { MIN_RETAIN_BLOCKS } from "../cli/retention-option.ts";
-import { RPC_OPTIONS, type RpcSettings } from "../cli/rpc-options.ts";
+import { defaultDir } from "../options/data-dir.ts";
+import { MIN_RETAIN_BLOCKS } from "../options/retention.ts";
+import { RPC_OPTIONS, type RpcSettings } from "../options/rpc.ts";
+import { boolean, host, integer, type OptionRow, port } from "../options/table.ts";
 import { SETTLEMENT_OPTIONS, type SettlementSettings } from "../settlement/settings.ts";
 
 const HOUR_MS = 3_600_000;

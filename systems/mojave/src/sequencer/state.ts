@@ -24,14 +24,14 @@ import {
   type WriteQueue,
 } from "@coracle/evm";
 import type { Entry, Position, StateMachine } from "@coracle/lease-log";
-import { afterCredits, creditsDue } from "../bridge/credits.ts";
 import { MojaveError } from "../errors.ts";
+import { Checkpoints, isCheckpoint } from "../records/checkpoints.ts";
+import { afterCredits, creditsDue } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
 import type { NamedValue, RecordChange, RecordStore } from "../records/records.ts";
 import { oldSeals } from "../records/seals.ts";
 import { markFinality } from "../settlement/finality.ts";
 import { recordedFinality } from "../settlement/status.ts";
-import { Checkpoints, isCheckpoint } from "./checkpoints.ts";
 import { type Command, decodeCommand } from "./command.ts";
 import { encodePosition, ORIGIN, ownRows, positionIn } from "./place.ts";
 import { encodeSnapshot, readSnapshot } from "./snapshot.ts";

@@ -15,11 +15,11 @@ import {
 import type { ReplicatedLog } from "@coracle/lease-log";
 import { hasContract } from "../bridge/fitness.ts";
 import { WITHDRAWALS_ADDRESS } from "../bridge/withdrawals.ts";
-import { requireTip } from "../data/fees.ts";
 import { codeOf, MojaveError, messageOf } from "../errors.ts";
 import type { Submitted } from "../feed/source.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
+import { requireTip } from "../settlement/fees.ts";
 import { encodeCommand } from "./command.ts";
 
 /** The sender of each transaction, if it is already known. */

@@ -10,9 +10,9 @@ import { lastProven } from "../batch/proof.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
 import { bitcoinKey, taprootOf } from "../bitcoin/keys.ts";
-import { onSameChain } from "../bitcoin/same-chain.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
 import { recordNames } from "../records/names.ts";
+import { onSameChain } from "./same-chain.ts";
 import { Settling } from "./settle.ts";
 import type { Wallet } from "./sign.ts";
 

@@ -1,4 +1,4 @@
-import { boolean, integer, type OptionRow } from "../cli/options.ts";
+import { boolean, integer, type OptionRow } from "../options/table.ts";
 
 /** The result of commander's `opts()`. */
 export interface SettlementSettings {

@@ -10,13 +10,13 @@ import { readTransaction } from "../../src/bitcoin/block.ts";
 import { BitcoinError } from "../../src/bitcoin/errors.ts";
 import { encodeTrail, startTrail } from "../../src/bitcoin/follow.ts";
 import { bitcoinKey, taprootOf } from "../../src/bitcoin/keys.ts";
-import { afterCredits, creditsDue, encodeCredit, nextCredit, origins } from "../../src/bridge/credits.ts";
 import { markerFields } from "../../src/bridge/marker.ts";
 import { withWithdrawals } from "../../src/bridge/withdrawals.ts";
+import { afterCredits, creditsDue, encodeCredit, nextCredit, origins } from "../../src/records/credits.ts";
 import { recordNames } from "../../src/records/names.ts";
-import { FakeBitcoin } from "../../src/testing/bitcoin.ts";
-import { memoryRecords } from "../../src/testing/records.ts";
-import { withdraw } from "../../src/testing/withdraw.ts";
+import { FakeBitcoin } from "../support/bitcoin.ts";
+import { memoryRecords } from "../support/records.ts";
+import { withdraw } from "../support/withdraw.ts";
 
 const [sequencers, user, other] = randomAccounts(3);
 const own = taprootOf(bitcoinKey(sequencers.privateKey, "deposits"), "regtest").script;

@@ -10,7 +10,7 @@ import { readNetwork } from "../../src/network/network.ts";
 import { pay } from "../../src/operator/pay.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { openRecords } from "../../src/records/store.ts";
-import { TestSequencers } from "../../src/testing/sequencers.ts";
+import { TestSequencers } from "../support/sequencers.ts";
 
 const SOON = { timeout: 15_000 };
 const WALLET = `0x${"19".repeat(20)}`;

@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
 import { encodeTrail } from "../../src/bitcoin/follow.ts";
-import { onSameChain } from "../../src/bitcoin/same-chain.ts";
 import { recordNames } from "../../src/records/names.ts";
-import { FakeBitcoin } from "../../src/testing/bitcoin.ts";
-import { memoryRecords } from "../../src/testing/records.ts";
+import { onSameChain } from "../../src/settlement/same-chain.ts";
+import { FakeBitcoin } from "../support/bitcoin.ts";
+import { memoryRecords } from "../support/records.ts";
 
 class Main extends FakeBitcoin {
   override async tip() {

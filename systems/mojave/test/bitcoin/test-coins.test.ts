@@ -3,8 +3,8 @@ import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { createTestCoins } from "../../src/bitcoin/test-coins.ts";
-import { testChain, testTerm } from "../../src/testing/term.ts";
+import { createTestCoins } from "../../src/settlement/test-coins.ts";
+import { testChain, testTerm } from "../support/term.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "mojave-coins-"));
 let chain: Awaited<ReturnType<typeof testChain>>;

@@ -9,8 +9,8 @@ import { markerIn } from "../../src/bridge/marker.ts";
 import { MAX_INPUTS, MAX_PAYMENTS, plan, virtualSize } from "../../src/bridge/plan.ts";
 import { takeBlock } from "../../src/bridge/reading.ts";
 import { fieldsOf, openWallet } from "../../src/bridge/wallet.ts";
-import { FakeBitcoin } from "../../src/testing/bitcoin.ts";
-import { memoryRecords } from "../../src/testing/records.ts";
+import { FakeBitcoin } from "../support/bitcoin.ts";
+import { memoryRecords } from "../support/records.ts";
 
 const KEY = new Uint8Array(32).fill(3);
 const pause = async () => undefined;

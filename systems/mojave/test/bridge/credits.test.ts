@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { afterCredits, creditsDue, encodeCredit, origins } from "../../src/bridge/credits.ts";
+import { afterCredits, creditsDue, encodeCredit, origins } from "../../src/records/credits.ts";
 import { recordNames } from "../../src/records/names.ts";
-import { memoryRecords } from "../../src/testing/records.ts";
+import { memoryRecords } from "../support/records.ts";
 
 const to = new Uint8Array(20).fill(7);
 const credit = (gwei) => encodeCredit({ origin: origins.bitcoin, to, gwei, source: "txid:0" });

@@ -1,7 +1,7 @@
 import { describe, expect } from "vitest";
 import { readTransaction } from "../../src/bitcoin/block.ts";
 import { pendingPayouts } from "../../src/bridge/payout.ts";
-import { withdraw } from "../../src/testing/withdraw.ts";
+import { withdraw } from "../support/withdraw.ts";
 import { CONFIRMATIONS, it, payer, someone } from "./site.js";
 
 /** After this many blocks, three have left a payout out and have their confirmations. */

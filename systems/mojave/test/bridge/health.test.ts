@@ -1,12 +1,12 @@
 import { expect } from "vitest";
-import { afterCredits, creditsDue } from "../../src/bridge/credits.ts";
 import { bridgeHealth } from "../../src/bridge/health.ts";
 import { firstNeededHeight, nextChange } from "../../src/bridge/progress.ts";
 import { rollupOf } from "../../src/bridge/rollup.ts";
 import { createBridge } from "../../src/bridge/task.ts";
 import { withdrawalTransfer } from "../../src/bridge/transfers.ts";
 import { Supervisor } from "../../src/leader/supervisor.ts";
-import { withdraw } from "../../src/testing/withdraw.ts";
+import { afterCredits, creditsDue } from "../../src/records/credits.ts";
+import { withdraw } from "../support/withdraw.ts";
 import { CONFIRMATIONS, it, payer, someone } from "./site.js";
 
 /** Withdrawal 0, after the block that gives its coins back. */

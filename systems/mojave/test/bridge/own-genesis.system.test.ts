@@ -8,9 +8,9 @@ import { bridgeStatus } from "../../src/bridge/status.ts";
 import { createBridge } from "../../src/bridge/task.ts";
 import { WITHDRAWALS_ADDRESS } from "../../src/bridge/withdrawals.ts";
 import { hasGenesisCoins, hasWithdrawals, readNetwork } from "../../src/network/network.ts";
-import { FakeBitcoin } from "../../src/testing/bitcoin.ts";
-import { TestSequencers } from "../../src/testing/sequencers.ts";
+import { FakeBitcoin } from "../support/bitcoin.ts";
 import { payer } from "../support/payments.ts";
+import { TestSequencers } from "../support/sequencers.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "mojave-genesis-"));
 afterAll(() => rmSync(dir, { recursive: true }));

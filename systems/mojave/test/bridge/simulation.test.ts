@@ -47,7 +47,7 @@ describe.skipIf(isQuickRun)("the simulation finds a bridge that is broken on pur
   it.each<[string, string, string, string, number?]>([
     ["credits a deposit again", "bridge/deposits", "if (draft.get(recordNames.deposit(id))) return;", ""],
     ["does not wait for confirmations", "bitcoin/follow", "= confirmations - 1;", "= 0;"],
-    ["believes another chain", "bitcoin/same-chain", "if (name !== checked) await", "if (false) await"],
+    ["believes another chain", "settlement/same-chain", "if (name !== checked) await", "if (false) await"],
     [
       "pays from any coins",
       "bridge/coins",

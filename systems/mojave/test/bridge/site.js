@@ -4,14 +4,14 @@ import { join } from "node:path";
 import { ChainNode, randomAccounts, toHex } from "@coracle/evm";
 import { expect, test } from "vitest";
 import { bitcoinKey, taprootOf } from "../../src/bitcoin/keys.ts";
-import { creditsDue } from "../../src/bridge/credits.ts";
 import { rollupOf } from "../../src/bridge/rollup.ts";
 import { bridgeStatus } from "../../src/bridge/status.ts";
 import { createBridge } from "../../src/bridge/task.ts";
 import { findTransfers } from "../../src/bridge/transfers.ts";
-import { FakeBitcoin } from "../../src/testing/bitcoin.ts";
-import { memoryRecords } from "../../src/testing/records.ts";
-import { testChain, testTerm } from "../../src/testing/term.ts";
+import { creditsDue } from "../../src/records/credits.ts";
+import { FakeBitcoin } from "../support/bitcoin.ts";
+import { memoryRecords } from "../support/records.ts";
+import { testChain, testTerm } from "../support/term.ts";
 
 export const CONFIRMATIONS = 3;
 export const MAX_FEE_RATE = 6;

@@ -3,10 +3,10 @@ import { describe, expect } from "vitest";
 import { decodePayout } from "../../src/bridge/payout.ts";
 import { bridgeStatus } from "../../src/bridge/status.ts";
 import { createBridge } from "../../src/bridge/task.ts";
-import { sequencersKey } from "../../src/leader/beginning.ts";
-import { FakeBitcoin } from "../../src/testing/bitcoin.ts";
-import { testTerm } from "../../src/testing/term.ts";
-import { withdraw } from "../../src/testing/withdraw.ts";
+import { sequencersKey } from "../../src/sequencer/beginning.ts";
+import { FakeBitcoin } from "../support/bitcoin.ts";
+import { testTerm } from "../support/term.ts";
+import { withdraw } from "../support/withdraw.ts";
 import { account, accountScript, CONFIRMATIONS, it, MAX_FEE_RATE, payer, someone } from "./site.js";
 
 describe("deposits", () => {

@@ -1,7 +1,7 @@
 import { toChecksumAddress, toHex } from "@coracle/evm";
 import { expect } from "vitest";
 import { WITHDRAWALS_ADDRESS } from "../../src/bridge/withdrawals.ts";
-import { withdraw } from "../../src/testing/withdraw.ts";
+import { withdraw } from "../support/withdraw.ts";
 import { account, CONFIRMATIONS, it, payer, someone } from "./site.js";
 
 const wei = (satoshis) => String(satoshis * 10n ** 10n);

@@ -7,7 +7,7 @@ import { coinsIn } from "../../src/bridge/coins.ts";
 import { encodePayout, heightRead, payoutIn } from "../../src/bridge/payout.ts";
 import { nextChange } from "../../src/bridge/progress.ts";
 import { recordNames } from "../../src/records/names.ts";
-import { withdraw } from "../../src/testing/withdraw.ts";
+import { withdraw } from "../support/withdraw.ts";
 import { encode } from "./sim/bitcoin.ts";
 import { coinsAfterUndoing } from "./sim/released.ts";
 import { CONFIRMATIONS, it, payer, someone } from "./site.js";

@@ -5,8 +5,8 @@ import { ChainNode, randomAccounts } from "@coracle/evm";
 import { afterAll, describe, expect, it } from "vitest";
 import { compiled } from "../../contracts/compile.mjs";
 import { WITHDRAWALS_ADDRESS, withdrawalsIn } from "../../src/bridge/withdrawals.ts";
-import { testChain } from "../../src/testing/term.ts";
-import { withdraw } from "../../src/testing/withdraw.ts";
+import { testChain } from "../support/term.ts";
+import { withdraw } from "../support/withdraw.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "mojave-withdrawals-"));
 const [payer] = randomAccounts(1);

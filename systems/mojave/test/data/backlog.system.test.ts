@@ -1,13 +1,13 @@
 import { randomBytes } from "node:crypto";
 import { signTransaction } from "@coracle/evm";
 import { expect, it } from "vitest";
-import { createBacklogTask, THROTTLED_BYTES_PER_SECOND, Throttle, waitingSizes } from "../../src/data/backlog.ts";
 import { recordNames } from "../../src/records/names.ts";
+import { createBacklogTask, THROTTLED_BYTES_PER_SECOND, Throttle, waitingSizes } from "../../src/settlement/backlog.ts";
 import { Settling } from "../../src/settlement/settle.ts";
-import { FakeBitcoin } from "../../src/testing/bitcoin.ts";
-import { memoryRecords } from "../../src/testing/records.ts";
-import { testTerm } from "../../src/testing/term.ts";
+import { FakeBitcoin } from "../support/bitcoin.ts";
+import { memoryRecords } from "../support/records.ts";
 import { KEY, openRollup, SEQUENCER, USER_KEY, WALLET } from "../support/rollup.ts";
+import { testTerm } from "../support/term.ts";
 
 it("the blocks are slow while too much waits for Bitcoin, also after a reorganisation", async () => {
   await using rollup = await openRollup();

@@ -4,14 +4,14 @@ import { backendSource, serveRpc, toHex } from "@coracle/evm";
 import { silentLogger } from "@coracle/pod";
 import { libraries } from "@coracle/testing";
 import { expect, it, onTestFinished } from "vitest";
-import { createDataFeeTask, nextTip, suggestedTip, tipFor } from "../../src/data/fees.ts";
 import { serveFeed } from "../../src/feed/serve.ts";
 import { readNetwork } from "../../src/network/network.ts";
 import { chainDirIn, openNode } from "../../src/node/open.ts";
 import { createCommitter } from "../../src/settlement/committer.ts";
-import { FakeBitcoin } from "../../src/testing/bitcoin.ts";
-import { TestSequencers } from "../../src/testing/sequencers.ts";
+import { createDataFeeTask, nextTip, suggestedTip, tipFor } from "../../src/settlement/fees.ts";
+import { FakeBitcoin } from "../support/bitcoin.ts";
 import { KEY } from "../support/rollup.ts";
+import { TestSequencers } from "../support/sequencers.ts";
 
 const load = libraries("viem", "ethers");
 const SOON = { timeout: 30_000 };

@@ -9,7 +9,7 @@ import { type FeedNetwork, networkName, PROTOCOL, SOURCE } from "../../src/feed/
 import { type FeedServer, serveFeed } from "../../src/feed/serve.ts";
 import { epochOf } from "../../src/leader/epoch.ts";
 import { sealerOf } from "../../src/leader/seal.ts";
-import { payment, type TestSource, testSource } from "../../src/testing/source.ts";
+import { payment, type TestSource, testSource } from "../support/source.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "mojave-feed-"));
 const [sealer] = randomAccounts(1);

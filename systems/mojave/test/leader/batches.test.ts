@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { decodeBatch, encodeBatch, lastBatch } from "../../src/batch/batch.ts";
 import { batchLimits, createBatchProducer } from "../../src/leader/batches.ts";
 import { recordNames } from "../../src/records/names.ts";
-import { testChain, testTerm } from "../../src/testing/term.ts";
+import { testChain, testTerm } from "../support/term.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "mojave-batches-"));
 let chain: Chain;

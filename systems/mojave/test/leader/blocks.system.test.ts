@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { dueAfter } from "../../src/leader/blocks.ts";
+import { dueAfter } from "../../src/sequencer/block-producer.ts";
 
 /** Returns when each block begins, if the thread is busy for so many milliseconds each time. */
 function beginnings(delays: readonly number[]): readonly number[] {

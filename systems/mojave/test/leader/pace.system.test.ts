@@ -1,13 +1,13 @@
 import { fromInteger } from "@coracle/evm";
 import { describe, expect, it } from "vitest";
-import { origins } from "../../src/bridge/credits.ts";
-import { createBlockProducer } from "../../src/leader/blocks.ts";
 import { IDLE_AFTER_BLOCKS, Pace } from "../../src/leader/pace.ts";
 import { createPolicyTask } from "../../src/leader/policy.ts";
+import { origins } from "../../src/records/credits.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { DEFAULT_POLICY, FIRST_VERSION_POLICY, policyIn } from "../../src/records/policy.ts";
-import { testTerm } from "../../src/testing/term.ts";
+import { createBlockProducer } from "../../src/sequencer/block-producer.ts";
 import { KEY, openRollup } from "../support/rollup.ts";
+import { testTerm } from "../support/term.ts";
 
 describe("an idle rollup", () => {
   it("is one whose leader has made 300 empty blocks in a row", async () => {

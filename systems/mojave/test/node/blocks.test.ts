@@ -7,8 +7,8 @@ import type { SealedBlock } from "../../src/feed/protocol.ts";
 import { sealBlock } from "../../src/leader/seal.ts";
 import { SealedChain } from "../../src/node/blocks.ts";
 import { recordNames } from "../../src/records/names.ts";
-import { memoryRecords } from "../../src/testing/records.ts";
-import { type TestSource, testGenesis, testSource } from "../../src/testing/source.ts";
+import { memoryRecords } from "../support/records.ts";
+import { type TestSource, testGenesis, testSource } from "../support/source.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "mojave-blocks-"));
 const [sequencers, stranger] = randomAccounts(2);

@@ -4,8 +4,8 @@ import { afterEach, expect, it } from "vitest";
 import { type FeedServer, serveFeed } from "../../src/feed/serve.ts";
 import { readNetwork } from "../../src/network/network.ts";
 import { openNode } from "../../src/node/open.ts";
-import { TestSequencers } from "../../src/testing/sequencers.ts";
-import { paymentOf } from "../../src/testing/source.ts";
+import { TestSequencers } from "../support/sequencers.ts";
+import { paymentOf } from "../support/source.ts";
 
 const HOST = "127.0.0.1";
 const [payer, payee] = randomAccounts(2);

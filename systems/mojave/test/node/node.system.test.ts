@@ -11,7 +11,7 @@ import { type FeedServer, serveFeed } from "../../src/feed/serve.ts";
 import type { FeedSource } from "../../src/feed/source.ts";
 import { type MojaveNode, openNode } from "../../src/node/open.ts";
 import { recordNames } from "../../src/records/names.ts";
-import { payer, payment, type TestSource, testGenesis, testSource } from "../../src/testing/source.ts";
+import { payer, payment, type TestSource, testGenesis, testSource } from "../support/source.ts";
 
 const HOST = "127.0.0.1";
 const dir = mkdtempSync(join(tmpdir(), "mojave-node-"));

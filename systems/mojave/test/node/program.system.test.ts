@@ -13,7 +13,7 @@ import { randomAccounts, toHex } from "@coracle/evm";
 import { libraries, ownProgram } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type FeedServer, serveFeed } from "../../src/feed/serve.ts";
-import { payer, type TestSource, testGenesis, testSource } from "../../src/testing/source.ts";
+import { payer, type TestSource, testGenesis, testSource } from "../support/source.ts";
 
 const load = libraries("viem", "ethers");
 const program = ownProgram("systems/mojave/bin/mojave-node.js");

@@ -3,7 +3,7 @@
 import { fromHex } from "@coracle/evm";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { pay } from "../../src/operator/pay.ts";
-import { TestSequencers } from "../../src/testing/sequencers.ts";
+import { TestSequencers } from "../support/sequencers.ts";
 
 const WALLET = `0x${"19".repeat(20)}`;
 

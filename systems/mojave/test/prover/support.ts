@@ -10,7 +10,7 @@ import { executeBatch } from "../../src/prover/execute.ts";
 import { proverMethods } from "../../src/prover/methods.ts";
 import { ProofQueue } from "../../src/prover/queue.ts";
 import { recordNames } from "../../src/records/names.ts";
-import { testChain, testTerm } from "../../src/testing/term.ts";
+import { testChain, testTerm } from "../support/term.ts";
 
 export const { genesis, chainId } = await readNetwork();
 export const { config } = genesis;

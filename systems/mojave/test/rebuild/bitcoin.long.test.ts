@@ -13,9 +13,9 @@ import { finalityOf, markFinality } from "../../src/settlement/finality.ts";
 import { readCommitments } from "../../src/settlement/reader.ts";
 import { Settling } from "../../src/settlement/settle.ts";
 import { settlementStatus } from "../../src/settlement/status.ts";
-import { FakeBitcoin } from "../../src/testing/bitcoin.ts";
-import { testTerm } from "../../src/testing/term.ts";
+import { FakeBitcoin } from "../support/bitcoin.ts";
 import { KEY, NETWORK, openRollup, ROLLUP, SEQUENCER, type TestRollup, WALLET } from "../support/rollup.ts";
+import { testTerm } from "../support/term.ts";
 
 const SOON = { timeout: 20_000, interval: 5 };
 const OPTIONS = { confirmations: 1, mostFeeRate: 100, fromHeight: 0 };

@@ -26,9 +26,9 @@ import { recordNames } from "../../src/records/names.ts";
 import { createCommitter } from "../../src/settlement/committer.ts";
 import { readCommitments, withoutReplaced } from "../../src/settlement/reader.ts";
 import { recordedFinality, settledHeight } from "../../src/settlement/status.ts";
-import { type TestSequencer, TestSequencers } from "../../src/testing/sequencers.ts";
 import { startBitcoin } from "../support/bitcoin-node.ts";
 import { KEY, SEQUENCER, WALLET } from "../support/rollup.ts";
+import { type TestSequencer, TestSequencers } from "../support/sequencers.ts";
 
 const SOON = { timeout: 60_000, interval: 50 };
 const dir = mkdtempSync(join(tmpdir(), "mojave-rebuilt-"));

@@ -1,8 +1,8 @@
 /** Nobody can read the traffic between sequencers, unless a setting turns encryption off. */
 import { startRelay } from "@coracle/testing";
 import { afterEach, expect, it } from "vitest";
-import { TestSequencers } from "../../src/testing/sequencers.ts";
 import { payee, payer, payment } from "../support/payments.ts";
+import { TestSequencers } from "../support/sequencers.ts";
 
 const SOON = { timeout: 60_000 };
 const closers: (() => Promise<unknown>)[] = [];

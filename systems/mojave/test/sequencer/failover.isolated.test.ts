@@ -2,8 +2,8 @@ import { toHex } from "@coracle/evm";
 import { afterEach, expect, it, vi } from "vitest";
 import { decodeGivenUp } from "../../src/leader/fitness.ts";
 import { recordNames } from "../../src/records/names.ts";
-import { TestSequencers } from "../../src/testing/sequencers.ts";
 import { payee, payer, payment } from "../support/payments.ts";
+import { TestSequencers } from "../support/sequencers.ts";
 
 // This takes a few seconds, but much longer on a machine that is busy with other tests.
 vi.setConfig({ testTimeout: 90_000 });

@@ -4,8 +4,8 @@ import { afterEach, expect, it, vi } from "vitest";
 import { batchLimits, createBatchProducer } from "../../src/leader/batches.ts";
 import { lastNumber, recordNames } from "../../src/records/names.ts";
 import { propose } from "../../src/sequencer/propose.ts";
-import { LEASE_MS, TestSequencers } from "../../src/testing/sequencers.ts";
 import { payee, payer, payment } from "../support/payments.ts";
+import { LEASE_MS, TestSequencers } from "../support/sequencers.ts";
 
 vi.setConfig({ testTimeout: 90_000, hookTimeout: 90_000 });
 const SOON = { timeout: 60_000 };

@@ -2,8 +2,8 @@ import { signTransaction } from "@coracle/evm";
 import { expect, it } from "vitest";
 import { recordNames } from "../../src/records/names.ts";
 import { propose } from "../../src/sequencer/propose.ts";
-import { TestSequencers } from "../../src/testing/sequencers.ts";
 import { payee, payer } from "../support/payments.ts";
+import { TestSequencers } from "../support/sequencers.ts";
 
 const CAP = 2n ** 24n;
 

@@ -2,8 +2,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
+import { configuredKey } from "../../src/options/private-key.ts";
 import { nodeKeyIn, publicKeyOf, rememberPeers } from "../../src/sequencer/node-files.ts";
-import { configuredKey } from "../../src/sequencer/private-key.ts";
 
 let dir: string;
 beforeEach(() => {

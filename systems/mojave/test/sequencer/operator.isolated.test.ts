@@ -4,7 +4,7 @@ import { askOperator } from "../../src/operator/ask.ts";
 import { type OperatorServer, serveOperator } from "../../src/operator/serve.ts";
 import { statusOf } from "../../src/operator/status.ts";
 import { readiness } from "../../src/sequencer/health.ts";
-import { TestSequencers } from "../../src/testing/sequencers.ts";
+import { TestSequencers } from "../support/sequencers.ts";
 
 vi.setConfig({ testTimeout: 90_000, hookTimeout: 90_000 });
 const SOON = { timeout: 60_000 };

@@ -14,13 +14,13 @@ import { restoreBackup, writeBackup } from "../../src/backup/copy.ts";
 import { encodeBatch } from "../../src/batch/batch.ts";
 import { nextChange } from "../../src/bridge/progress.ts";
 import { WITHDRAWALS_ADDRESS } from "../../src/bridge/withdrawals.ts";
-import { firstHeight } from "../../src/feed/source.ts";
 import { readNetwork } from "../../src/network/network.ts";
+import { firstHeight } from "../../src/records/first-height.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { chainDirIn } from "../../src/sequencer/open.ts";
 import { propose } from "../../src/sequencer/propose.ts";
-import { type TestSequencer, TestSequencers } from "../../src/testing/sequencers.ts";
 import { payer } from "../support/payments.ts";
+import { type TestSequencer, TestSequencers } from "../support/sequencers.ts";
 
 const SOON = { timeout: 60_000 };
 const network = await readNetwork();

@@ -5,10 +5,10 @@ import { rebuild } from "../../src/rebuild/backup.ts";
 import { derive } from "../../src/rebuild/derive.ts";
 import { readCommitments } from "../../src/settlement/reader.ts";
 import { Settling } from "../../src/settlement/settle.ts";
-import { testTerm } from "../../src/testing/term.ts";
 import { NOBODY, startBitcoin } from "../support/bitcoin-node.ts";
 import { KEY, NETWORK, openRollup, ROLLUP, type TestRollup, WALLET } from "../support/rollup.ts";
 import { refusalsOf } from "../support/standard.ts";
+import { testTerm } from "../support/term.ts";
 
 const node = await startBitcoin();
 const { bitcoin } = node;

@@ -8,7 +8,7 @@ import { recordNames } from "../../src/records/names.ts";
 import { propose } from "../../src/sequencer/propose.ts";
 import { finalityOf } from "../../src/settlement/finality.ts";
 import { encodeLedger } from "../../src/settlement/ledger.ts";
-import { TestSequencers } from "../../src/testing/sequencers.ts";
+import { TestSequencers } from "../support/sequencers.ts";
 
 const SOON = { timeout: 60_000 };
 const zero = new Uint8Array(32);

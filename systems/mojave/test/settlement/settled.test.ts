@@ -3,7 +3,7 @@ import { encodeBatch } from "../../src/batch/batch.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { encodeLedger } from "../../src/settlement/ledger.ts";
 import { settledHeight } from "../../src/settlement/status.ts";
-import { memoryRecords } from "../../src/testing/records.ts";
+import { memoryRecords } from "../support/records.ts";
 
 const hash = new Uint8Array(32);
 const link = { txid: "00".repeat(32), value: 1n, script: hash, fees: 0n };

@@ -16,10 +16,10 @@ import { committerWallet } from "../../src/settlement/committer.ts";
 import { readCommitments } from "../../src/settlement/reader.ts";
 import { Settling } from "../../src/settlement/settle.ts";
 import { settlementStatus } from "../../src/settlement/status.ts";
-import { FakeBitcoin } from "../../src/testing/bitcoin.ts";
-import { testChain, testTerm } from "../../src/testing/term.ts";
 import { proven } from "../support/batches.ts";
+import { FakeBitcoin } from "../support/bitcoin.ts";
 import { faulty } from "../support/faulty.ts";
+import { testChain, testTerm } from "../support/term.ts";
 
 const SEEDS = process.env.SETTLEMENT_SEED
   ? process.env.SETTLEMENT_SEED.split(",").map(Number)

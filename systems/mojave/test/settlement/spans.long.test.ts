@@ -1,17 +1,17 @@
 import { randomBytes } from "node:crypto";
 import { fromInteger } from "@coracle/evm";
 import { describe, expect, it } from "vitest";
-import { origins } from "../../src/bridge/credits.ts";
 import { IDLE_AFTER_BLOCKS } from "../../src/leader/pace.ts";
 import { derive } from "../../src/rebuild/derive.ts";
+import { origins } from "../../src/records/credits.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { DEFAULT_POLICY, policyChange } from "../../src/records/policy.ts";
 import { spanOf } from "../../src/settlement/commitment.ts";
 import { readCommitments } from "../../src/settlement/reader.ts";
 import { Settling } from "../../src/settlement/settle.ts";
-import { FakeBitcoin } from "../../src/testing/bitcoin.ts";
-import { testTerm } from "../../src/testing/term.ts";
+import { FakeBitcoin } from "../support/bitcoin.ts";
 import { KEY, openRollup, ROLLUP, type TestRollup, WALLET } from "../support/rollup.ts";
+import { testTerm } from "../support/term.ts";
 
 function funded(): FakeBitcoin {
   const bitcoin = new FakeBitcoin();

@@ -4,14 +4,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { addressOfKey, ChainNode, developmentGenesis, openChain, signTransaction } from "@coracle/evm";
 import { encodeBatch, lastBatch } from "../../src/batch/batch.ts";
-import { afterCredits, creditsDue, encodeCredit, freeCredit } from "../../src/bridge/credits.ts";
 import { withWithdrawals } from "../../src/bridge/withdrawals.ts";
 import { templateOf } from "../../src/data/blocks.ts";
-import { firstRecords } from "../../src/leader/beginning.ts";
 import { epochData } from "../../src/leader/epoch.ts";
+import { afterCredits, creditsDue, encodeCredit, freeCredit } from "../../src/records/credits.ts";
 import { recordNames } from "../../src/records/names.ts";
+import { firstRecords } from "../../src/sequencer/beginning.ts";
 import { committerWallet } from "../../src/settlement/committer.ts";
-import { memoryRecords } from "../../src/testing/records.ts";
+import { memoryRecords } from "./records.ts";
 
 export const KEY = new Uint8Array(32).fill(8);
 export const SEQUENCER = addressOfKey(KEY);

@@ -1,10 +1,10 @@
 /** A model of the rollup: one user's balance, the contract's withdrawals, and blocks that pay out the records' credits. */
 import { fromInteger, toHex } from "@coracle/evm";
-import { type Credit, creditIn, creditsDue, GWEI_PER_SATOSHI } from "../../../src/bridge/credits.ts";
 import { adoptCredits } from "../../../src/bridge/rebuilt.ts";
 import type { MadeWithdrawal, Rollup } from "../../../src/bridge/rollup.ts";
+import { type Credit, creditIn, creditsDue, GWEI_PER_SATOSHI } from "../../../src/records/credits.ts";
 import { recordNames } from "../../../src/records/names.ts";
-import { memoryRecords } from "../../../src/testing/records.ts";
+import { memoryRecords } from "../../support/records.ts";
 
 export const ACCOUNT = new Uint8Array(20).fill(9);
 

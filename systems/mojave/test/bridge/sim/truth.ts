@@ -2,8 +2,8 @@
 import type { Books, Entry, Payout } from "@coracle/bridge";
 import type { Loss } from "@coracle/bridge/simulation";
 import { areEqual, type Bytes, toHex } from "@coracle/evm";
-import { origins } from "../../../src/bridge/credits.ts";
 import type { Withdrawal } from "../../../src/bridge/withdrawals.ts";
+import { origins } from "../../../src/records/credits.ts";
 import type { Network, Sent } from "./bitcoin.ts";
 import { ACCOUNT, type RollupModel } from "./rollup.ts";
 

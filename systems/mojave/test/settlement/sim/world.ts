@@ -5,17 +5,17 @@
 import { areEqual } from "@coracle/evm";
 import { Random } from "@coracle/sim";
 import { lastBatch } from "../../../src/batch/batch.ts";
-import { origins } from "../../../src/bridge/credits.ts";
 import { rebuild } from "../../../src/rebuild/backup.ts";
 import { derive } from "../../../src/rebuild/derive.ts";
+import { origins } from "../../../src/records/credits.ts";
 import { spanOf } from "../../../src/settlement/commitment.ts";
 import { readCommitments, readPayload, withoutReplaced } from "../../../src/settlement/reader.ts";
 import { Settling } from "../../../src/settlement/settle.ts";
 import { settlementStatus } from "../../../src/settlement/status.ts";
-import { FakeBitcoin } from "../../../src/testing/bitcoin.ts";
-import { type TestTerm, testTerm } from "../../../src/testing/term.ts";
+import { FakeBitcoin } from "../../support/bitcoin.ts";
 import { faulty } from "../../support/faulty.ts";
 import { KEY, NETWORK, openRollup, ROLLUP, type TestRollup, WALLET } from "../../support/rollup.ts";
+import { type TestTerm, testTerm } from "../../support/term.ts";
 
 const OPTIONS = { confirmations: 2, mostFeeRate: 200, fromHeight: 0, maxPartBytes: 400 };
 const STEPS = 24;

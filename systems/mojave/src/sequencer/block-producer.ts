@@ -1,18 +1,18 @@
 /** The leader's task that makes a block every second, and fewer while the rollup is idle. */
 import { addressOfKey, type Block, type Candidate, EMPTY, encodeBlock, hashHeader, toInteger } from "@coracle/evm";
-import { creditsDue } from "../bridge/credits.ts";
-import { Throttle, waitingSizes } from "../data/backlog.ts";
 import { templateOf } from "../data/blocks.ts";
 import { messageOf } from "../errors.ts";
+import { Beat } from "../leader/beat.ts";
+import type { ChainClock } from "../leader/clock.ts";
+import { epochData } from "../leader/epoch.ts";
+import type { Pace } from "../leader/pace.ts";
+import { sealBlock } from "../leader/seal.ts";
+import type { LeaderTask, Term } from "../leader/task.ts";
+import { wait } from "../leader/wait.ts";
+import { creditsDue } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
-import type { Sequencer } from "../sequencer/open.ts";
-import { Beat } from "./beat.ts";
-import type { ChainClock } from "./clock.ts";
-import { epochData } from "./epoch.ts";
-import type { Pace } from "./pace.ts";
-import { sealBlock } from "./seal.ts";
-import type { LeaderTask, Term } from "./task.ts";
-import { wait } from "./wait.ts";
+import { Throttle, waitingSizes } from "../settlement/backlog.ts";
+import type { Sequencer } from "./open.ts";
 
 /** The most bytes of transactions in a block. A block is one entry of the log, which is limited to 16 MiB. */
 const MAX_BYTES = 4 << 20;

@@ -1,7 +1,7 @@
 /** What the first leader records before anything else: the sequencers' key, the defaults, and a test network's coins. */
 import { addressOfKey, type Bytes, fromInteger, randomAccounts, toHex } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
-import { encodeCredit, origins } from "../bridge/credits.ts";
+import { encodeCredit, origins } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
 import { DEFAULT_POLICY, policyChange } from "../records/policy.ts";
 import type { RecordChange, Records } from "../records/records.ts";

@@ -9,12 +9,12 @@ import {
   randomAccounts,
   signTransaction,
 } from "@coracle/evm";
-import { messageOf } from "../errors.ts";
-import type { FeedSource, Submitted } from "../feed/source.ts";
-import { epochData } from "../leader/epoch.ts";
-import { sealBlock } from "../leader/seal.ts";
-import { recordNames } from "../records/names.ts";
-import type { RecordStore } from "../records/records.ts";
+import { messageOf } from "../../src/errors.ts";
+import type { FeedSource, Submitted } from "../../src/feed/source.ts";
+import { epochData } from "../../src/leader/epoch.ts";
+import { sealBlock } from "../../src/leader/seal.ts";
+import { recordNames } from "../../src/records/names.ts";
+import type { RecordStore } from "../../src/records/records.ts";
 import { memoryRecords } from "./records.ts";
 
 const [first] = randomAccounts(1);

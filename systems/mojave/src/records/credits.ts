@@ -15,8 +15,8 @@ import {
   type Withdrawal,
 } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
-import { numberOf, recordNames } from "../records/names.ts";
-import type { RecordChange, Records } from "../records/records.ts";
+import { numberOf, recordNames } from "./names.ts";
+import type { RecordChange, Records } from "./records.ts";
 
 /** Where the coins come from. In the block, this is `validatorIndex`. */
 export const origins = {

@@ -4,13 +4,13 @@
  */
 import { setImmediate } from "node:timers/promises";
 import type { Block, Chain, ChainNode, Hash } from "@coracle/evm";
-import { firstHeight } from "../feed/source.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
 import { wait } from "../leader/wait.ts";
+import { firstHeight } from "../records/first-height.ts";
 import { recordNames } from "../records/names.ts";
 import { policyIn } from "../records/policy.ts";
 import type { Records } from "../records/records.ts";
-import { recordedFinality } from "../settlement/status.ts";
+import { recordedFinality } from "./status.ts";
 
 export interface BacklogOptions {
   /** The size of the transactions that may wait for Bitcoin before the blocks slow down. Infinity: any. */

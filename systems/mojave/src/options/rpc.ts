@@ -1,7 +1,7 @@
 /** The options of JSON-RPC that sequencers and nodes share. */
 import { type RpcLimits, rpcNamespaces } from "@coracle/evm";
 import { InvalidArgumentError } from "commander";
-import { integer, type OptionRow } from "./options.ts";
+import { integer, type OptionRow } from "./table.ts";
 
 export interface RpcSettings {
   readonly "http.api"?: readonly string[];

@@ -1,5 +1,5 @@
 import type { Bytes } from "@coracle/evm";
-import type { ListOptions, NamedValue, RecordChange, RecordStore } from "../records/records.ts";
+import type { ListOptions, NamedValue, RecordChange, RecordStore } from "../../src/records/records.ts";
 
 /** Records that are only in memory. */
 export function memoryRecords(): RecordStore {

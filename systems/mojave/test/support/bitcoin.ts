@@ -11,9 +11,9 @@ import {
   type Outpoint,
   readBlock,
   readTransaction,
-} from "../bitcoin/block.ts";
-import type { Bitcoin } from "../bitcoin/client.ts";
-import { BitcoinError } from "../bitcoin/errors.ts";
+} from "../../src/bitcoin/block.ts";
+import type { Bitcoin } from "../../src/bitcoin/client.ts";
+import { BitcoinError } from "../../src/bitcoin/errors.ts";
 
 interface Sent {
   readonly raw: Bytes;

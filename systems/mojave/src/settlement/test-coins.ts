@@ -1,13 +1,14 @@
 /**
  * Gets the committer's coins on a test chain from the Bitcoin node's own wallet. They are worth nothing there.
  */
+
+import { BitcoinError } from "../bitcoin/errors.ts";
+import { bitcoinKey, taprootOf } from "../bitcoin/keys.ts";
+import { type BitcoinAddress, type Call, rpcOf } from "../bitcoin/rpc.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
 import { wait } from "../leader/wait.ts";
 import { recordNames } from "../records/names.ts";
-import { settlementStatus } from "../settlement/status.ts";
-import { BitcoinError } from "./errors.ts";
-import { bitcoinKey, taprootOf } from "./keys.ts";
-import { type BitcoinAddress, type Call, rpcOf } from "./rpc.ts";
+import { settlementStatus } from "./status.ts";
 
 /** Each commitment costs a few thousand satoshis. */
 const COINS = 1;

@@ -2,12 +2,13 @@
  * Ties a rollup to one chain of Bitcoin. The bridge's key is valid on all of them, so a node of another chain would look
  * like a reorganisation, and its worthless payments like deposits.
  */
+
+import type { Bitcoin, Place } from "../bitcoin/client.ts";
+import { BitcoinError } from "../bitcoin/errors.ts";
+import { decodeTrail } from "../bitcoin/follow.ts";
 import type { Term } from "../leader/task.ts";
 import { recordNames } from "../records/names.ts";
-import { decodeLedger } from "../settlement/ledger.ts";
-import type { Bitcoin, Place } from "./client.ts";
-import { BitcoinError } from "./errors.ts";
-import { decodeTrail } from "./follow.ts";
+import { decodeLedger } from "./ledger.ts";
 
 /** Bitcoin itself lets new coins be spent at this depth. */
 const FINAL_DEPTH = 100;

@@ -7,7 +7,7 @@ import { closeSync, mkdirSync, openSync, readdirSync, readSync, rmSync } from "n
 import { open, rename } from "node:fs/promises";
 import { join } from "node:path";
 import { type Bytes, writeCopy } from "@coracle/evm";
-import type { NamedValue } from "../records/records.ts";
+import type { NamedValue } from "./records.ts";
 
 /** In a snapshot, checkpoints travel in pieces among the records, as `checkpoint/HEIGHT`. */
 const PREFIX = "checkpoint/";

@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from "commander";
-import { integer, type OptionRow } from "./options.ts";
+import { integer, type OptionRow } from "./table.ts";
 
 /** A new node executes the blocks of a shorter chain instead of copying it, and needs them all. */
 const MIN_BLOCKS = 10_000;

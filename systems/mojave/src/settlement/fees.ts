@@ -5,13 +5,13 @@
 import { EMPTY, fromInteger, PoolError, type Transaction, toInteger } from "@coracle/evm";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
-import { onSameChain } from "../bitcoin/same-chain.ts";
 import type { LeaderTask } from "../leader/task.ts";
 import { wait } from "../leader/wait.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
-import { SOON_BLOCKS } from "../settlement/settle.ts";
 import { isPublishing } from "./backlog.ts";
+import { onSameChain } from "./same-chain.ts";
+import { SOON_BLOCKS } from "./settle.ts";
 
 export interface DataFeeOptions {
   /** Undefined if no node is configured. Bytes then cost nothing. */
