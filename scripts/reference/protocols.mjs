@@ -1,0 +1,51 @@
+/** What clients can call. */
+import { byFirstCell, code, exported, list, table } from "./tables.mjs";
+
+export async function redisCommands() {
+  const commands = await exported("systems/kvstore", "COMMANDS", "server/commands");
+  const rows = commands.map(({ name, kind, summary, subcommands = {} }) => {
+    const words = Object.keys(subcommands).filter((word) => word !== "HELP");
+    return [code(name.toUpperCase()), kind, `${summary} ${list(words.sort())}`.trim()];
+  });
+  return [
+    "A `read` looks at the data, a `write` goes through the primary's log, and a `session` command is run by the connection. " +
+      "See also the [differences from Redis](../guides/kvstore-and-redis.md).",
+    table(["command", "kind", "what it does, and its subcommands"], rows.sort(byFirstCell)),
+  ];
+}
+
+const ethereumMethods = async (name, within) => Object.keys(await exported("packages/evm", name, within));
+
+function byNamespace(names) {
+  const namespaceOf = (name) => name.split("_")[0];
+  const namespaces = [...new Set(names.map(namespaceOf))].sort();
+  const rows = namespaces.map((one) => [one, list(names.filter((name) => namespaceOf(name) === one).sort())]);
+  return table(["namespace", "methods"], rows);
+}
+
+export async function rpcMethods() {
+  const home = "systems/blockchain";
+  const bitcoin = (await exported(home, "rpcMethods"))(await exported(home, "walletMethods"));
+  const parameters = (method) =>
+    Object.entries(method.parameters).map(([name, { isOptional }]) => (isOptional ? `[${name}]` : name));
+  const comet = Object.entries(await exported("systems/mezo", "ROUTES", "comet"));
+  return [
+    "whitewater serves [etcd's API](../../systems/whitewater/proto/README.md). blockchain's REST API describes itself at `/swagger-ui`.",
+    "## Bitcoin's JSON-RPC",
+    "Of blockchain. `blockchain rpc help METHOD` explains the parameters.",
+    table(
+      ["method", "parameters", "what it does"],
+      bitcoin.map((method) => [code(method.name), parameters(method).join(" "), method.help]),
+    ),
+    "## Ethereum's JSON-RPC",
+    "Of mezo, mojave and the development chain. A port serves only [its namespaces](../guides/evm-limits.md#namespaces). " +
+      "Each chain's own methods are in its README.",
+    byNamespace(await ethereumMethods("methods", "rpc/")),
+    "## CometBFT's RPC",
+    "Of mezo.",
+    table(
+      ["route", "parameters"],
+      comet.map(([name, { takes }]) => [code(name), Object.keys(takes).join(" ")]),
+    ),
+  ];
+}
