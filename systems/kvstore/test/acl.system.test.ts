@@ -43,6 +43,17 @@ it("may name its keys and run its commands, and no others", async () => {
   expect(await admin.say("get secret")).toEqual(["$1 3"]);
 });
 
+it("needs only the right to write to the key that SORT or GEORADIUS stores into", async () => {
+  const { admin, user } = await withUser("storer", "%R~in:* %W~out:* +sort +georadius");
+  await admin.say("rpush in:list 2 1");
+  await admin.say("geoadd in:places 13 38 here");
+  expect(await user.say("sort in:list store out:list")).toEqual([":2"]);
+  expect(await user.say("georadius in:places 13 38 1 km store out:places")).toEqual([":1"]);
+  expect(await user.say("sort in:list store out:list store in:other")).toEqual([DENIED_KEY]);
+  expect(await user.say("georadius in:places 13 38 1 km store out:places storedist in:other")).toEqual([DENIED_KEY]);
+  expect(await user.say("sort out:list store out:other")).toEqual([DENIED_KEY]);
+});
+
 it("can't read another stream by way of a group that is called streams", async () => {
   const { admin, user } = await withUser("consumer", "~s* +xreadgroup");
   await admin.say("xgroup create other streams $ mkstream");

@@ -10,6 +10,7 @@ import {
   type Command,
   fullNameOf,
   hasArity,
+  hasFlag,
   keyword,
   type ReadCommand,
   type SessionCommand,
@@ -77,25 +78,18 @@ function refuse(command: Command | undefined, reason: ReplyError, session: Sessi
   return { kind: "reply", reply: reason, isPlain };
 }
 
-/** The commands that a subscribed client may use in RESP2, where it could not tell other replies from messages. */
-const WHILE_SUBSCRIBED = new Set(
-  ["", "p", "s"].flatMap((kind) => [`${kind}subscribe`, `${kind}unsubscribe`]).concat("ping", "quit", "reset"),
-);
-
-const WITHOUT_LOGIN = new Set(["auth", "hello", "quit", "reset"]);
-
 function checkCall(command: Command, args: Args, session: Session): ReplyError | undefined {
   if (!hasArity(command, args.length + 1)) return wrongArity(command.name);
   const refusal = checkSubcommand(command, args);
   if (refusal) return refusal;
-  if (!session.isAuthenticated && !WITHOUT_LOGIN.has(command.name))
+  if (!session.isAuthenticated && !hasFlag(command, "no-auth"))
     return new ReplyError("NOAUTH Authentication required.");
   const denial =
-    session.client.user === DEFAULT_USER || WITHOUT_LOGIN.has(command.name)
+    session.client.user === DEFAULT_USER || hasFlag(command, "no-auth")
       ? undefined
       : session.server.users.denial(session, command, args);
   if (denial) return denial;
-  if (session.respVersion === 2 && isSubscribed(session) && !WHILE_SUBSCRIBED.has(command.name))
+  if (session.respVersion === 2 && isSubscribed(session) && !hasFlag(command, "allow-subscribed"))
     return new ReplyError(
       `ERR Can't execute '${command.name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context`,
     );

@@ -8,11 +8,16 @@ import type { ScanCursors } from "./cursors.ts";
 import type { Notes } from "./notes.ts";
 import type { Aside } from "./proposal.ts";
 import type { Session } from "./session.ts";
+import type { Flag, Group, Traits } from "./traits.ts";
 
 /** The arguments after the command's name. */
 export type Args = readonly Buffer[];
 
-interface CommandBase {
+export interface Subcommand extends Traits {
+  readonly arity: number;
+}
+
+interface CommandBase extends Traits {
   /** Lower case. */
   readonly name: string;
   /** The number of words including the name, as in Redis: exactly n, or at least -n when negative. */
@@ -29,9 +34,13 @@ interface CommandBase {
   /** One sentence for COMMAND DOCS. */
   readonly summary: string;
   /** The subcommands in upper case. Absent: the command has none. */
-  readonly subcommands?: Readonly<Record<string, { readonly arity: number }>>;
-  /** Whether the command may take long. Redis does not count it among the fast ones. */
-  readonly isSlow?: boolean;
+  readonly subcommands?: Readonly<Record<string, Subcommand>>;
+  /** Absent only in rows that stand for a part of another command. */
+  readonly group?: Group;
+  /** Which arguments are channels, or patterns of channels, that the user must have the right to. */
+  readonly channelArgs?: "first" | "all" | "patterns";
+  /** Whether these arguments make the command read keys by a pattern, which may be any keys. */
+  readonly readsPatterns?: (args: Args) => boolean;
 }
 
 /** Answers from the present data, which includes every write that was acknowledged before the command arrived. */
@@ -157,6 +166,19 @@ export function fullNameOf({ name, subcommands }: Pick<Command, "name" | "subcom
   const word = subcommands && keyword(args[0]);
   return word && subcommands[word] ? `${name}|${word.toLowerCase()}` : name;
 }
+
+/** The row of the subcommand that the arguments name, if they name one. */
+export const subcommandOf = ({ subcommands }: Command, args: Args): Subcommand | undefined =>
+  subcommands?.[keyword(args[0])];
+
+/** Whether the command has the flag, or the subcommand that `args` name. */
+export const hasFlag = (command: Command, flag: Flag, args?: Args): boolean =>
+  command.flags?.includes(flag) === true ||
+  (args !== undefined && subcommandOf(command, args)?.flags?.includes(flag) === true);
+
+/** Whether one of the keywords is among the arguments. */
+export const hasWord = (args: Args, ...words: readonly string[]): boolean =>
+  args.some((arg) => words.includes(keyword(arg)));
 
 /** A keyword argument in upper case. */
 export const keyword = (arg: Buffer | undefined): string => arg?.toString("latin1").toUpperCase() ?? "";

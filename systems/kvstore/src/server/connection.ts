@@ -19,6 +19,7 @@ import { LARGE_BYTES, Output } from "../resp/output.ts";
 import { type Request, RequestParser } from "../resp/parser.ts";
 import { isLeftUnanswered } from "./access.ts";
 import { type Call, callOf } from "./calls.ts";
+import { hasFlag } from "./command.ts";
 import { drained } from "./drained.ts";
 import { BEHIND_BYTES } from "./outflow.ts";
 import type { Session } from "./session.ts";
@@ -309,7 +310,8 @@ export class Connection {
     while (row === undefined || row.calls.length < maxCalls) {
       const call = this.#nextCall();
       if (!call) break;
-      const isAlone = call.kind === "session" ? !isScript(call) : call.kind === "read" && call.command.isSlow === true;
+      const isAlone =
+        call.kind === "session" ? !isScript(call) : call.kind === "read" && !hasFlag(call.command, "fast");
       if (row && (isAlone || (call.kind !== row.kind && call.kind !== "reply" && row.kind !== "reply"))) {
         this.#left.push(call);
         break;

@@ -1,10 +1,9 @@
 /** MONITOR: clients that see every command that this member runs, except those of administrators. */
 import type { Reply } from "../reply.ts";
 import { Status } from "../reply.ts";
-import { isIn } from "./acl/categories.ts";
 import { withoutSecrets } from "./activity/secrets.ts";
 import type { Call } from "./calls.ts";
-import { type Args, type Command, fullNameOf } from "./command.ts";
+import { type Args, type Command, hasFlag } from "./command.ts";
 import { selectedBy } from "./commands/databases.ts";
 import type { Session } from "./session.ts";
 
@@ -46,7 +45,7 @@ export class Monitors {
 
   /** `source` is the client's address, or `lua`. */
   tell(source: string, database: number, command: Command, name: string, args: Args): void {
-    if (isIn("admin", fullNameOf(command, args))) return;
+    if (hasFlag(command, "admin", args)) return;
     const now = Date.now();
     const time = `${Math.floor(now / 1000)}.${String((now % 1000) * 1000).padStart(6, "0")}`;
     const words = withoutSecrets([Buffer.from(name, "latin1"), ...args]);

@@ -3,10 +3,10 @@
  * more. A command is allowed if any one of them allows it.
  */
 import { KvStoreError } from "../../errors.ts";
-import { type Args, type Command, fullNameOf } from "../command.ts";
+import { type Args, type Command, fullNameOf, hasFlag } from "../command.ts";
 import { compileGlob, type Glob } from "../commands/glob.ts";
-import { type Access, accessedKeys, BOTH, needsAllKeys, READ, WRITE } from "./access.ts";
-import { CATEGORIES, isIn } from "./categories.ts";
+import { type Access, accessedKeys, BOTH, READ, WRITE } from "./access.ts";
+import { CATEGORIES, categoriesOf } from "./categories.ts";
 import { isMissing } from "./missing.ts";
 
 /** Every command by its full name, including subcommands. */
@@ -19,6 +19,19 @@ export const universeOf = (commands: readonly Command[]): Universe =>
       return [command.name, ...inner].map((name) => [name, command] as const);
     }),
   );
+
+/** Worked out once, since one request may have thousands of rules. */
+const CATEGORIZED = new WeakMap<Universe, (readonly [name: string, categories: readonly string[]])[]>();
+
+/** The full names of the commands in a category. */
+export function namesIn(category: string, universe: Universe): readonly string[] {
+  let categorized = CATEGORIZED.get(universe);
+  if (!categorized) {
+    categorized = [...universe].map(([name, command]) => [name, categoriesOf(command, name)]);
+    CATEGORIZED.set(universe, categorized);
+  }
+  return categorized.filter(([, categories]) => categories.includes(category)).map(([name]) => name);
+}
 
 /** The error for an invalid rule, in Redis' words. */
 export const wrongRule = (why: string): KvStoreError => new KvStoreError("bad-arguments", why);
@@ -40,15 +53,6 @@ interface Pattern {
   readonly glob: Glob;
   access: Access;
 }
-
-/** How many of a command's arguments are channels, and whether they are patterns. */
-const CHANNELS: Readonly<Record<string, { readonly count: number; readonly isPattern: boolean }>> = {
-  subscribe: { count: Number.POSITIVE_INFINITY, isPattern: false },
-  ssubscribe: { count: Number.POSITIVE_INFINITY, isPattern: false },
-  psubscribe: { count: Number.POSITIVE_INFINITY, isPattern: true },
-  publish: { count: 1, isPattern: false },
-  spublish: { count: 1, isPattern: false },
-};
 
 /** The prefix of a key pattern, indexed by `Access`. */
 const MARKS = ["", "%R~", "%W~", "~"] as const;
@@ -113,7 +117,7 @@ export class Selector {
     const name = fullNameOf(command, args);
     if (!this.#allowed.has(name) && !this.#firstWords.get(name)?.has(latin1(args[0] ?? Buffer.alloc(0)).toLowerCase()))
       return { reason: "command", object: name, place: 0 };
-    return this.#keyDenial(name, command, args) ?? this.#channelDenial(command, args);
+    return this.#keyDenial(command, args) ?? this.#channelDenial(command, args);
   }
 
   mayListen(channel: string, isPattern: boolean): boolean {
@@ -122,13 +126,12 @@ export class Selector {
     return [...this.#channels.values()].some((glob) => glob.matches(channel));
   }
 
-  #keyDenial(name: string, command: Command, args: Args): Denial | undefined {
+  #keyDenial(command: Command, args: Args): Denial | undefined {
     if (this.#allKeys) return undefined;
-    // SORT only reads the keys that its patterns name.
     const mayReadAll = ((this.#keys.get("*")?.access ?? 0) & READ) !== 0;
-    if (needsAllKeys(name, args) && !(name.startsWith("sort") && mayReadAll))
+    if (hasFlag(command, "all-keys") || (!mayReadAll && command.readsPatterns?.(args)))
       return { reason: "key", object: "*", place: 0 };
-    const denied = accessedKeys(name, command, args).find(([key, wanted]) => !this.#mayUse(latin1(key), wanted));
+    const denied = accessedKeys(command, args).find(([key, wanted]) => !this.#mayUse(latin1(key), wanted));
     return denied && { reason: "key", object: latin1(denied[0]), place: args.indexOf(denied[0]) };
   }
 
@@ -138,8 +141,9 @@ export class Selector {
     return false;
   }
 
-  #channelDenial({ name }: Command, args: Args): Denial | undefined {
-    const { count, isPattern } = CHANNELS[name] ?? { count: 0, isPattern: false };
+  #channelDenial({ channelArgs }: Command, args: Args): Denial | undefined {
+    if (!channelArgs) return undefined;
+    const [count, isPattern] = [channelArgs === "first" ? 1 : args.length, channelArgs === "patterns"];
     const place = args.slice(0, count).findIndex((channel) => !this.mayListen(latin1(channel), isPattern));
     return place < 0 ? undefined : { reason: "channel", object: latin1(args[place] as Buffer), place };
   }
@@ -181,7 +185,7 @@ export class Selector {
   #setCategory(rule: string): void {
     const category = rule.slice(2);
     if (!CATEGORIES.includes(category)) throw wrongRule(UNKNOWN);
-    for (const name of this.#universe.keys()) if (isIn(category, name)) this.#allow(name, rule.startsWith("+"));
+    for (const name of namesIn(category, this.#universe)) this.#allow(name, rule.startsWith("+"));
     this.#note(rule);
   }
 

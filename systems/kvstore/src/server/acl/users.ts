@@ -102,7 +102,7 @@ export class Users {
     const denial = this.#look(session, command, args);
     if (!denial || denial instanceof ReplyError) return denial;
     this.#log(session, denial, context);
-    const pattern = command.name.startsWith("sort") && denial.object === "*" && args.map(keyword).find(namesKeys);
+    const pattern = command.readsPatterns && denial.object === "*" && args.map(keyword).find(namesKeys);
     if (pattern) return new ReplyError(`ERR ${pattern} option of SORT denied due to insufficient ACL permissions.`);
     return new ReplyError(`NOPERM ${textOf(denial, session.client.user)}`);
   }

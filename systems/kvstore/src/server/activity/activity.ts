@@ -8,7 +8,7 @@
  */
 import { type Reply, ReplyError } from "../../reply.ts";
 import type { Call } from "../calls.ts";
-import { type Args, type Command, fullNameOf } from "../command.ts";
+import { type Args, type Command, fullNameOf, hasFlag } from "../command.ts";
 import type { Session } from "../session.ts";
 import type { Tuning } from "../tuning.ts";
 import { Histogram } from "./histogram.ts";
@@ -106,7 +106,7 @@ export class Activity {
       if (call.kind === "reply") continue;
       this.#add(this.#activityOf(call.command, call.args), i - first, failed, eachMs);
       if (isSlow) for (let at = first; at < i; at++) this.#addSlow(session, calls[at] as Call, eachMs);
-      if (isSpike) this.spikes.add(call.command.isSlow ? "command" : "fast-command", Math.round(eachMs));
+      if (isSpike) this.spikes.add(hasFlag(call.command, "fast") ? "fast-command" : "command", Math.round(eachMs));
     }
   }
 

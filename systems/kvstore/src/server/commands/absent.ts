@@ -9,6 +9,6 @@ export const ABSENT_COMMANDS: readonly SessionCommand[] = [
     name: "module",
     arity: -2,
     summary: "Lists modules; there are none.",
-    ...container("module", { LIST: { arity: 2, run: (): Reply => [] } }),
+    ...container("module", { LIST: { arity: 2, flags: ["admin"], run: (): Reply => [] } }),
   },
 ];

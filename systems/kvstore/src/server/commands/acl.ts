@@ -4,8 +4,9 @@ import { messageOf } from "../../errors.ts";
 import { Decimal, NOT_AN_INTEGER, OK, type Reply, ReplyError, ReplyMap, ReplySet } from "../../reply.ts";
 import { readNotes } from "../../store/notes.ts";
 import { parseInteger } from "../../store/numbers.ts";
-import { CATEGORIES, isIn } from "../acl/categories.ts";
+import { CATEGORIES } from "../acl/categories.ts";
 import type { Selector } from "../acl/selector.ts";
+import { namesIn } from "../acl/selector.ts";
 import type { User } from "../acl/user.ts";
 import { textOfUser } from "../acl/users.ts";
 import { DEFAULT_USER } from "../client-state.ts";
@@ -139,7 +140,7 @@ const categories: Row = ({ server }, args) => {
   if (args.length > 2) return wrongNumber(args);
   const wanted = latin1(args[1]).toLowerCase();
   if (!CATEGORIES.includes(wanted)) return new ReplyError(`ERR Unknown category '${latin1(args[1]).slice(0, 128)}'`);
-  return [...server.users.universe.keys()].filter((name) => isIn(wanted, name));
+  return namesIn(wanted, server.users.universe);
 };
 
 const wrongNumber = ([word]: Args): ReplyError =>
@@ -212,20 +213,25 @@ const NO_FILE = new ReplyError(
 
 const ROWS: Subcommands<Row> = {
   WHOAMI: { arity: 2, run: ({ client }) => bytesOf(client.user) },
-  USERS: { arity: 2, run: ({ server }) => server.users.all.map(({ name }) => bytesOf(name)) },
+  USERS: { arity: 2, flags: ["admin"], run: ({ server }) => server.users.all.map(({ name }) => bytesOf(name)) },
   LIST: {
     arity: 2,
+    flags: ["admin"],
     run: ({ server }) => server.users.all.map(({ name, words }) => bytesOf(`user ${name} ${words.join(" ")}`)),
   },
-  GETUSER: { arity: 3, run: getUser },
-  SETUSER: { arity: -3, run: (session, args) => runPlanned(planSet, session, args) },
-  DELUSER: { arity: -3, run: (session, args) => runPlanned(planRemove, session, args) },
+  GETUSER: { arity: 3, flags: ["admin"], run: getUser },
+  SETUSER: { arity: -3, flags: ["admin", "may-replicate"], run: (session, args) => runPlanned(planSet, session, args) },
+  DELUSER: {
+    arity: -3,
+    flags: ["admin", "may-replicate"],
+    run: (session, args) => runPlanned(planRemove, session, args),
+  },
   CAT: { arity: -2, run: categories },
   GENPASS: { arity: -2, run: password },
-  LOG: { arity: -2, run: log },
-  DRYRUN: { arity: -4, run: tryOut },
-  LOAD: { arity: 2, run: () => NO_FILE },
-  SAVE: { arity: 2, run: () => NO_FILE },
+  LOG: { arity: -2, flags: ["admin"], run: log },
+  DRYRUN: { arity: -4, flags: ["admin"], run: tryOut },
+  LOAD: { arity: 2, flags: ["admin"], run: () => NO_FILE },
+  SAVE: { arity: 2, flags: ["admin"], run: () => NO_FILE },
 };
 
 const { subcommands, run } = container("acl", ROWS);
@@ -243,6 +249,7 @@ export const ACL_COMMAND: SessionCommand = {
   kind: "session",
   name: "acl",
   arity: -2,
+  flags: ["no-script"],
   summary: "Manages users and what they may do.",
   subcommands,
   run,

@@ -6,7 +6,16 @@ import { countSeen } from "../../store/hyperloglog.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { MAX_VALUE_BYTES, operation } from "../../store/operations.ts";
-import { type Args, at, type Command, EMPTY_ARG, keyword, type ReadCommand, type WriteCommand } from "../command.ts";
+import {
+  type Args,
+  at,
+  type Command,
+  EMPTY_ARG,
+  hasWord,
+  keyword,
+  type ReadCommand,
+  type WriteCommand,
+} from "../command.ts";
 import { edit, unless } from "./edits.ts";
 import { valueAt } from "./strings.ts";
 
@@ -94,6 +103,7 @@ const BITFIELD_RO: ReadCommand = {
   kind: "read",
   name: "bitfield_ro",
   arity: -2,
+  flags: ["fast"],
   keys: [1, 1, 1],
   summary: "Reads numbers of any width.",
   run: readFields,
@@ -101,7 +111,15 @@ const BITFIELD_RO: ReadCommand = {
 
 export const BIT_COMMANDS: readonly Command[] = [
   { kind: "write", name: "setbit", arity: 4, keys: [1, 1, 1], summary: "Sets a bit of a value.", plan: planSetBit },
-  { kind: "read", name: "getbit", arity: 3, keys: [1, 1, 1], summary: "Returns a bit of a value.", run: getBit },
+  {
+    kind: "read",
+    name: "getbit",
+    arity: 3,
+    flags: ["fast"],
+    keys: [1, 1, 1],
+    summary: "Returns a bit of a value.",
+    run: getBit,
+  },
   { kind: "read", name: "bitcount", arity: -2, keys: [1, 1, 1], summary: "Counts a value's ones.", run: countBits },
   {
     kind: "read",
@@ -111,20 +129,45 @@ export const BIT_COMMANDS: readonly Command[] = [
     summary: "Finds the first bit that is 1 or 0.",
     run: findBit,
   },
-  edit({ name: "bitop", arity: -4, keys: [2, -1, 1], summary: "Stores values combined bit by bit." }),
+  edit({
+    name: "bitop",
+    arity: -4,
+    flags: ["touch"],
+    access: ["w", "r"],
+    keys: [2, -1, 1],
+    summary: "Stores values combined bit by bit.",
+  }),
   edit({
     name: "bitfield",
     arity: -2,
+    access: (args) => [hasWord(args.slice(1), "SET", "INCRBY") ? "rw" : "r"],
     summary: "Reads and changes numbers of any width.",
     asRead: unless(["SET", "INCRBY"], BITFIELD_RO),
   }),
   BITFIELD_RO,
-  edit({ name: "pfadd", arity: -2, summary: "Notes things seen, to count the different ones." }),
-  edit({ name: "pfmerge", arity: -2, keys: [1, -1, 1], summary: "Stores what several counts have seen." }),
+  edit({
+    name: "pfadd",
+    arity: -2,
+    group: "hyperloglog",
+    flags: ["fast"],
+    access: ["w"],
+    summary: "Notes things seen, to count the different ones.",
+  }),
+  edit({
+    name: "pfmerge",
+    arity: -2,
+    group: "hyperloglog",
+    flags: ["touch"],
+    access: ["rw", "r"],
+    keys: [1, -1, 1],
+    summary: "Stores what several counts have seen.",
+  }),
   {
     kind: "read",
     name: "pfcount",
     arity: -2,
+    group: "hyperloglog",
+    flags: ["may-replicate"],
     keys: [1, -1, 1],
     summary: "Counts the different things seen, about.",
     run: countSeen,

@@ -54,6 +54,7 @@ export function blocking({ read, ...row }: BlockingRow): SessionCommand {
   };
   const command: SessionCommand = {
     ...row,
+    flags: ["blocking", ...(row.flags ?? [])],
     kind: "session",
     plan: (session, args, moment) => {
       const wanted = read(args);
@@ -138,6 +139,7 @@ const popping = ({ name, of, kind, summary }: PopRow, write: Write): SessionComm
   blocking({
     name,
     arity: -3,
+    ...(kind === "zset" ? { group: "sorted-set", flags: ["write", "fast"] } : { flags: ["write"] }),
     keys: [1, -2, 1],
     summary,
     read: (args) => {
@@ -158,7 +160,7 @@ const popping = ({ name, of, kind, summary }: PopRow, write: Write): SessionComm
   });
 
 /** The ordinary command `of`, with a time-out before or after its arguments. */
-interface TimedRow extends Pick<BlockingRow, "name" | "arity" | "keys" | "summary"> {
+interface TimedRow extends Pick<BlockingRow, "name" | "arity" | "group" | "flags" | "access" | "keys" | "summary"> {
   readonly of: string;
   readonly kind: Kind;
   /** Whether the time-out comes before the other arguments. */
@@ -205,6 +207,7 @@ const ONE = Buffer.from("1");
 /** These commands name any number of keys, after their count. */
 const COUNTED = {
   arity: -5,
+  flags: ["write"],
   isFirst: true,
   nothing: NO_LIST,
   keysIn: counted,
@@ -217,6 +220,8 @@ const TIMED: readonly TimedRow[] = [
     name: "blmove",
     of: "lmove",
     arity: 6,
+    flags: ["write", "deny-oom"],
+    access: ["rw", "w"],
     keys: [1, 2, 1],
     summary: "Moves an item from one list to another, or waits for one.",
   },
@@ -225,6 +230,8 @@ const TIMED: readonly TimedRow[] = [
     name: "brpoplpush",
     of: "rpoplpush",
     arity: 4,
+    flags: ["write", "deny-oom"],
+    access: ["rw", "w"],
     keys: [1, 2, 1],
     summary: "Moves the last item of a list to the front of another, or waits for one.",
   },
@@ -239,6 +246,7 @@ const TIMED: readonly TimedRow[] = [
     ...COUNTED,
     name: "bzmpop",
     of: "zmpop",
+    group: "sorted-set",
     kind: "zset",
     summary: "Takes members of the first sorted set that has some, or waits for them.",
   },

@@ -136,7 +136,28 @@ export const CLUSTER_COMMANDS: readonly SessionCommand[] = [
     { name: "cluster", arity: -2, summary: "Tells about shards and slots.", subcommands, asRead: () => SLOT_WALK },
     (session, args, shards) => subcommands[keyword(args[0])]?.run(session, args, shards) ?? null,
   ),
-  command({ name: "asking", arity: 1, summary: "Does nothing, since no reply is ever ASK." }, () => OK),
-  command({ name: "readonly", arity: 1, summary: "Lets a replica answer this connection's reads." }, setReadonly(true)),
-  command({ name: "readwrite", arity: 1, summary: "Ends READONLY." }, setReadonly(false)),
+  command(
+    {
+      name: "asking",
+      arity: 1,
+      group: "connection",
+      flags: ["fast"],
+      summary: "Does nothing, since no reply is ever ASK.",
+    },
+    () => OK,
+  ),
+  command(
+    {
+      name: "readonly",
+      arity: 1,
+      group: "connection",
+      flags: ["fast"],
+      summary: "Lets a replica answer this connection's reads.",
+    },
+    setReadonly(true),
+  ),
+  command(
+    { name: "readwrite", arity: 1, group: "connection", flags: ["fast"], summary: "Ends READONLY." },
+    setReadonly(false),
+  ),
 ];

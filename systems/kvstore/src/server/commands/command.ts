@@ -1,6 +1,6 @@
 /** COMMAND: describes the commands to clients, proxies and redis-cli's hints. */
 import { type Reply, ReplyError, ReplyMap, ReplySet, Status, SYNTAX_ERROR } from "../../reply.ts";
-import { CATEGORIES, isIn } from "../acl/categories.ts";
+import { categoriesOf } from "../acl/categories.ts";
 import { type Args, type Command, hasArity, keyword, type SessionCommand } from "../command.ts";
 import { keysOf } from "../keys-of.ts";
 import type { Session } from "../session.ts";
@@ -30,10 +30,13 @@ export function commandCommand(all: All): SessionCommand {
 
 /** The subcommands as commands of their own, named like `config|get`. */
 const innerOf = (command: Command): readonly Command[] =>
-  Object.entries(command.subcommands ?? {}).map(([word, { arity }]) => {
-    const { subcommands: _, ...rest } = command;
-    return { ...rest, name: `${command.name}|${word.toLowerCase()}`, arity };
-  });
+  command.name.includes("|")
+    ? []
+    : Object.entries(command.subcommands ?? {}).map(([word, { arity }]) => ({
+        ...command,
+        name: `${command.name}|${word.toLowerCase()}`,
+        arity,
+      }));
 
 function find(commands: readonly Command[], name: Buffer): Command | undefined {
   const wanted = name.toString("latin1").toLowerCase();
@@ -46,14 +49,18 @@ function find(commands: readonly Command[], name: Buffer): Command | undefined {
  * COMMAND LIST [FILTERBY PATTERN glob | ACLCAT category | MODULE name]. There are no modules, so MODULE finds nothing.
  */
 function list(commands: readonly Command[], [, filter, kind, value, ...more]: Args): Reply {
-  const names = commands.flatMap((command) => [command, ...innerOf(command)]).map(({ name }) => name);
+  const all = commands.flatMap((command) => [command, ...innerOf(command)]);
+  const names = all.map(({ name }) => name);
   if (!filter) return names;
   if (keyword(filter) !== "FILTERBY" || !value || more.length > 0) return SYNTAX_ERROR;
   if (keyword(kind) === "PATTERN") {
     const glob = compileGlob(value.toString("latin1").toLowerCase());
     return names.filter((name) => glob.matches(name));
   }
-  if (keyword(kind) === "ACLCAT") return names.filter((name) => isIn(value.toString("latin1").toLowerCase(), name));
+  if (keyword(kind) === "ACLCAT") {
+    const category = value.toString("latin1").toLowerCase();
+    return all.filter((command) => categoriesOf(command, command.name).includes(category)).map(({ name }) => name);
+  }
   return keyword(kind) === "MODULE" ? [] : SYNTAX_ERROR;
 }
 
@@ -79,23 +86,22 @@ const FLAGS: Readonly<Record<Command["kind"], readonly string[]>> = {
 function row(command: Command | undefined): Reply {
   if (!command) return null;
   const { name, arity, kind, channels, keys = channels ?? [0, 0, 0], keysIn } = command;
+  const categories = categoriesOf(command, name);
   // Cluster clients look for channels in place of keys if a command has the flag `pubsub`.
-  const more = [...(isIn("pubsub", name) ? ["pubsub"] : []), ...(keysIn ? ["movablekeys"] : [])];
+  const more = [...(categories.includes("pubsub") ? ["pubsub"] : []), ...(keysIn ? ["movablekeys"] : [])];
   const flags = [...FLAGS[kind], ...more].map((flag) => new Status(flag));
-  return [name, arity, new ReplySet(flags), ...keys, categoriesOf(name), [], [], innerOf(command).map(row)];
+  const acl = new ReplySet(categories.map((category) => new Status(`@${category}`)));
+  return [name, arity, new ReplySet(flags), ...keys, acl, [], [], innerOf(command).map(row)];
 }
-
-const categoriesOf = (name: string): Reply =>
-  new ReplySet(CATEGORIES.filter((category) => isIn(category, name)).map((category) => new Status(`@${category}`)));
 
 function docs(commands: readonly Command[], names: Args): Reply {
   const found = names.length === 0 ? commands : names.map((name) => find(commands, name));
   return new ReplyMap(found.flatMap((command) => (command ? [[command.name, doc(command)] as const] : [])));
 }
 
-const doc = ({ summary, kind }: Command): Reply =>
+const doc = ({ summary, group = "server" }: Command): Reply =>
   new ReplyMap([
     ["summary", summary],
     ["since", "0.1.0"],
-    ["group", kind === "session" ? "server" : "string"],
+    ["group", group],
   ]);

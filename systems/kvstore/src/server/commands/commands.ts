@@ -2,9 +2,9 @@
 import { ReplyError } from "../../reply.ts";
 import type { WorkLimits } from "../../store/meter.ts";
 import type { Query } from "../../store/operations.ts";
-import { isIn } from "../acl/categories.ts";
 import { answerInPlace, type Command } from "../command.ts";
 import type { ScanCursors } from "../cursors.ts";
+import type { Group } from "../traits.ts";
 import { ABSENT_COMMANDS } from "./absent.ts";
 import { ACL_COMMAND } from "./acl.ts";
 import { BIT_COMMANDS } from "./bits.ts";
@@ -35,39 +35,40 @@ import { STREAM_COMMANDS } from "./streams.ts";
 import { STRING_COMMANDS } from "./strings.ts";
 import { TRANSACTION_COMMANDS } from "./transactions.ts";
 
-const ROWS: readonly Command[] = [
-  ...STRING_COMMANDS,
-  ...BIT_COMMANDS,
-  LCS_COMMAND,
-  ...HASH_COMMANDS,
-  ...SET_COMMANDS,
-  ...STREAM_COMMANDS,
-  ...LIST_COMMANDS,
-  ...SORTED_SET_COMMANDS,
-  ...GEO_COMMANDS,
-  ...KEY_COMMANDS,
-  ...DATABASE_COMMANDS,
-  ...OBJECT_COMMANDS,
-  ...EXPIRY_COMMANDS,
-  ...ORIGINAL_COMMANDS,
-  ...TRANSACTION_COMMANDS,
-  ...PUBSUB_COMMANDS,
-  ...blockingCommands((name) => findCommand(name)),
-  ...scriptCommands((name) => findCommand(name)),
-  ...functionCommands((name) => findCommand(name)),
-  ...DUMP_COMMANDS,
-  ...CONNECTION_COMMANDS,
-  ...SERVER_COMMANDS,
-  CONFIG_COMMAND,
-  ...SLOWNESS_COMMANDS,
-  ACL_COMMAND,
-  ...CLUSTER_COMMANDS,
-  ...ABSENT_COMMANDS,
-  REPLACEMENT_COMMAND,
-  commandCommand(() => COMMANDS),
-];
+/** A row may name another group than that of its file. */
+const inGroup = (group: Group, ...rows: readonly Command[]): Command[] => rows.map((row) => ({ group, ...row }));
 
-export const COMMANDS: readonly Command[] = ROWS.map((row) => ({ ...row, isSlow: !isIn("fast", row.name) }));
+const find = (name: string): Command | undefined => findCommand(name);
+
+export const COMMANDS: readonly Command[] = [
+  ...inGroup("string", ...STRING_COMMANDS, LCS_COMMAND, ...ORIGINAL_COMMANDS),
+  ...inGroup("bitmap", ...BIT_COMMANDS),
+  ...inGroup("hash", ...HASH_COMMANDS),
+  ...inGroup("set", ...SET_COMMANDS),
+  ...inGroup("stream", ...STREAM_COMMANDS),
+  ...inGroup("list", ...LIST_COMMANDS, ...blockingCommands(find)),
+  ...inGroup("sorted-set", ...SORTED_SET_COMMANDS),
+  ...inGroup("geo", ...GEO_COMMANDS),
+  ...inGroup(
+    "generic",
+    ...KEY_COMMANDS,
+    ...DATABASE_COMMANDS,
+    ...OBJECT_COMMANDS,
+    ...EXPIRY_COMMANDS,
+    ...DUMP_COMMANDS,
+  ),
+  ...inGroup("transactions", ...TRANSACTION_COMMANDS),
+  ...inGroup("pubsub", ...PUBSUB_COMMANDS),
+  ...inGroup("scripting", ...scriptCommands(find), ...functionCommands(find)),
+  ...inGroup(
+    "connection",
+    ...CONNECTION_COMMANDS,
+    commandCommand(() => COMMANDS),
+  ),
+  ...inGroup("server", ...SERVER_COMMANDS, CONFIG_COMMAND, ...SLOWNESS_COMMANDS, ACL_COMMAND, ...ABSENT_COMMANDS),
+  ...inGroup("server", REPLACEMENT_COMMAND),
+  ...inGroup("cluster", ...CLUSTER_COMMANDS),
+];
 
 /** Names in lower and in upper case, as clients usually write them. Any other spelling needs a slower lookup. */
 const BY_NAME = new Map(

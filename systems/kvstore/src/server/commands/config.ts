@@ -88,10 +88,10 @@ function resetStatistics({ server: { activity, growth, lookups } }: Session): Re
 }
 
 const CONFIG: Subcommands<(session: Session, args: Args) => Reply> = {
-  GET: { arity: -3, run: get },
-  SET: { arity: -4, run: set },
-  RESETSTAT: { arity: 2, run: resetStatistics },
-  REWRITE: { arity: 2, run: () => new ReplyError("ERR The server is running without a config file") },
+  GET: { arity: -3, flags: ["admin"], run: get },
+  SET: { arity: -4, flags: ["admin"], run: set },
+  RESETSTAT: { arity: 2, flags: ["admin"], run: resetStatistics },
+  REWRITE: { arity: 2, flags: ["admin"], run: () => new ReplyError("ERR The server is running without a config file") },
 };
 
 export const CONFIG_COMMAND: SessionCommand = {

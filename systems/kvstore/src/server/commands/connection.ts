@@ -123,11 +123,43 @@ export const HTTP_REQUEST: SessionCommand = command({
 });
 
 export const CONNECTION_COMMANDS: readonly SessionCommand[] = [
-  command({ name: "ping", arity: -1, summary: "Answers PONG or its argument.", run: ping }),
-  command({ name: "echo", arity: 2, summary: "Answers its argument.", run: (_, args) => at(args, 0) }),
-  command({ name: "auth", arity: -2, summary: "Logs in.", run: auth }),
-  command({ name: "hello", arity: -1, summary: "Agrees on the protocol's version.", run: hello }),
+  command({
+    name: "ping",
+    arity: -1,
+    flags: ["fast", "allow-subscribed", "allow-script", "repeatable", "deny-busy"],
+    summary: "Answers PONG or its argument.",
+    run: ping,
+  }),
+  command({
+    name: "echo",
+    arity: 2,
+    flags: ["fast", "allow-script", "repeatable"],
+    summary: "Answers its argument.",
+    run: (_, args) => at(args, 0),
+  }),
+  command({ name: "auth", arity: -2, flags: ["fast", "no-auth"], summary: "Logs in.", run: auth }),
+  command({
+    name: "hello",
+    arity: -1,
+    flags: ["fast", "no-auth"],
+    summary: "Agrees on the protocol's version.",
+    run: hello,
+  }),
   CLIENT_COMMAND,
-  command({ name: "reset", arity: 1, insideMulti: true, summary: "Resets the connection.", run: reset }),
-  command({ name: "quit", arity: -1, insideMulti: true, summary: "Ends the connection.", run: quit }),
+  command({
+    name: "reset",
+    arity: 1,
+    flags: ["fast", "no-auth", "allow-subscribed"],
+    insideMulti: true,
+    summary: "Resets the connection.",
+    run: reset,
+  }),
+  command({
+    name: "quit",
+    arity: -1,
+    flags: ["fast", "no-auth", "allow-subscribed"],
+    insideMulti: true,
+    summary: "Ends the connection.",
+    run: quit,
+  }),
 ];

@@ -1,9 +1,9 @@
 /** Commands with subcommands, such as OBJECT, CLIENT and CONFIG. */
 import { type Reply, Status } from "../../reply.ts";
-import { type Args, keyword } from "../command.ts";
+import { type Args, keyword, type Subcommand } from "../command.ts";
 
 /** Rows by subcommand, in upper case. `arity` counts the command and the subcommand too. */
-export type Subcommands<Run> = Readonly<Record<string, { readonly arity: number; readonly run: Run }>>;
+export type Subcommands<Run> = Readonly<Record<string, Subcommand & { readonly run: Run }>>;
 
 /** The context is either a session or the data. */
 type Running<Context, Rest extends readonly unknown[], R> = (context: Context, args: Args, ...rest: Rest) => R;

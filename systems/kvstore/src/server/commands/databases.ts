@@ -88,6 +88,7 @@ const flush = (name: string, scope: "database" | "all", summary: string): WriteC
   write({
     name,
     arity: -1,
+    flags: ["@dangerous"],
     frees: "all",
     summary,
     plan: (args, _, notes) =>
@@ -97,10 +98,19 @@ const flush = (name: string, scope: "database" | "all", summary: string): WriteC
   });
 
 export const DATABASE_COMMANDS: readonly Command[] = [
-  { kind: "session", name: "select", arity: 2, summary: "Selects the database, from 0 to 15.", run: select },
+  {
+    kind: "session",
+    name: "select",
+    arity: 2,
+    group: "connection",
+    flags: ["fast", "allow-script", "repeatable"],
+    summary: "Selects the database, from 0 to 15.",
+    run: select,
+  },
   write({
     name: "move",
     arity: 3,
+    flags: ["fast", "allow-oom"],
     keys: [1, 1, 1],
     summary: "Moves a key to another database.",
     since: KNOWS_DATABASES,
@@ -109,6 +119,7 @@ export const DATABASE_COMMANDS: readonly Command[] = [
   write({
     name: "swapdb",
     arity: 3,
+    flags: ["fast", "@dangerous", "allow-oom"],
     summary: "Exchanges the keys of two databases.",
     since: (args) => (at(args, 0).equals(at(args, 1)) ? undefined : KNOWS_DATABASES),
     plan: planSwap,
@@ -117,6 +128,8 @@ export const DATABASE_COMMANDS: readonly Command[] = [
   write({
     name: "copy",
     arity: -3,
+    flags: ["touch"],
+    access: ["r", "w"],
     keys: [1, 2, 1],
     summary: "Copies a value and its expiry.",
     since: (args) => {

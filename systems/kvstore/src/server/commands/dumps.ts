@@ -124,6 +124,8 @@ const restore: Command = {
   kind: "session",
   name: "restore",
   arity: -4,
+  flags: ["write", "@dangerous", "deny-oom"],
+  access: ["w"],
   keys: [1, 1, 1],
   summary: "Makes a key from what DUMP has returned.",
   plan,

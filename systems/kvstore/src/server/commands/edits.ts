@@ -2,7 +2,7 @@
 import type { ReplyError } from "../../reply.ts";
 import { operationOn } from "../../store/operations.ts";
 import { KNOWS_COLLECTIONS } from "../../store/versions.ts";
-import { type Args, at, keyword, type ReadCommand, type WriteCommand } from "../command.ts";
+import { type Args, at, hasWord, keyword, type ReadCommand, type WriteCommand } from "../command.ts";
 
 type EditRow = Omit<WriteCommand, "kind" | "plan"> & {
   /**
@@ -31,7 +31,7 @@ export const edit = ({ prepare, ...row }: EditRow): WriteCommand => {
 export const unless =
   (words: readonly string[], read: ReadCommand): NonNullable<WriteCommand["asRead"]> =>
   (args) =>
-    args.some((arg) => words.includes(keyword(arg))) ? undefined : read;
+    hasWord(args, ...words) ? undefined : read;
 
 /**
  * A `keysIn` for the first key and the key after one of these options, which begin at the argument `from`. If there are

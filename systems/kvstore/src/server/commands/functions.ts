@@ -198,14 +198,14 @@ const restore: Row = (session, args, moment) => {
 };
 
 const ROWS: Subcommands<Row> = {
-  LOAD: { arity: -3, run: load },
-  DELETE: { arity: 3, run: remove },
-  FLUSH: { arity: -2, run: flush },
+  LOAD: { arity: -3, flags: ["write", "deny-oom"], run: load },
+  DELETE: { arity: 3, flags: ["write"], run: remove },
+  FLUSH: { arity: -2, flags: ["write"], run: flush },
   LIST: { arity: -2, run: list },
-  STATS: { arity: 2, run: stats },
+  STATS: { arity: 2, flags: ["allow-busy"], run: stats },
   DUMP: { arity: 2, run: dump },
-  RESTORE: { arity: -3, run: restore },
-  KILL: { arity: 2, run: ({ server }) => server.longScript.kill(true) },
+  RESTORE: { arity: -3, flags: ["write", "deny-oom"], run: restore },
+  KILL: { arity: 2, flags: ["allow-busy"], run: ({ server }) => server.longScript.kill(true) },
 };
 
 const { subcommands, run: runRow } = container("function", ROWS);
@@ -269,7 +269,10 @@ function saysReadonly({ server: { libraries, backend } }: Session, [name]: Args)
 export function functionCommands(find: (name: string) => Command | undefined): readonly SessionCommand[] {
   const call = (name: string, isReadonly: boolean, summary: string): SessionCommand => {
     const onlyReads = (session: Session, args: Args): boolean => isReadonly || saysReadonly(session, args);
-    return luaCommand({ name, arity: -3, keysIn: countedKeysIn, summary, onlyReads }, prepareCall(find, isReadonly));
+    return luaCommand(
+      { name, arity: -3, keysIn: countedKeysIn, summary, isReadonly, onlyReads },
+      prepareCall(find, isReadonly),
+    );
   };
   return [
     call("fcall", false, "Calls a function."),
@@ -278,6 +281,7 @@ export function functionCommands(find: (name: string) => Command | undefined): r
       kind: "session",
       name: "function",
       arity: -2,
+      flags: ["no-script"],
       summary: "Keeps libraries of functions.",
       subcommands,
       plan: planFunction,

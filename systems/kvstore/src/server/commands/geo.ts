@@ -36,14 +36,32 @@ const STORING = ["STORE", "STOREDIST"];
 
 const radius = (name: string, arity: number, form: SearchForm, summary: string): readonly Command[] => {
   const read = search(`${name}_ro`, arity, form);
-  return [edit({ name, arity, keysIn: keysWith(STORING, -arity - 1), summary, asRead: unless(STORING, read) }), read];
+  return [
+    edit({
+      name,
+      arity,
+      flags: ["touch"],
+      access: ["r", "w"],
+      keysIn: keysWith(STORING, -arity - 1),
+      summary,
+      asRead: unless(STORING, read),
+    }),
+    read,
+  ];
 };
 
 export const GEO_COMMANDS: readonly Command[] = [
-  edit({ name: "geoadd", arity: -5, summary: "Adds places, or moves them." }),
+  edit({ name: "geoadd", arity: -5, access: ["w"], summary: "Adds places, or moves them." }),
   ...radius("georadius", -6, "radius", "Returns the members around a place, or stores them."),
   ...radius("georadiusbymember", -5, "member", "Returns the members around another, or stores them."),
-  edit({ name: "geosearchstore", arity: -8, keys: [1, 2, 1], summary: "Stores the members in an area." }),
+  edit({
+    name: "geosearchstore",
+    arity: -8,
+    flags: ["touch"],
+    access: ["w", "r"],
+    keys: [1, 2, 1],
+    summary: "Stores the members in an area.",
+  }),
   search("geosearch", -7, "search"),
   read({
     name: "geopos",

@@ -13,14 +13,16 @@ const read = readerOf("hash");
 
 const pairsFor = (name: string) => (args: Args) => (args.length % 2 === 1 ? args : wrongArity(name));
 
+/** These free room later, but the expiry of a field takes some first. */
 const expireCommand = (name: string, summary: string): Command =>
-  edit({ name, arity: -6, since: KNOWS_SHARDS, frees: "later", summary });
+  edit({ name, arity: -6, flags: ["fast", "deny-oom"], access: ["w"], since: KNOWS_SHARDS, frees: "later", summary });
 
 /** key FIELDS numfields field... Unlike TTL, these commands round seconds up. */
 const timeCommand = (name: string, unitMs: number, isRelative: boolean, summary: string): ReadCommand => ({
   kind: "read",
   name,
   arity: -5,
+  flags: ["fast"],
   keys: [1, 1, 1],
   summary,
   run: (space, args) => {
@@ -34,17 +36,38 @@ const timeCommand = (name: string, unitMs: number, isRelative: boolean, summary:
 });
 
 export const HASH_COMMANDS: readonly Command[] = [
-  edit({ name: "hset", arity: -4, summary: "Sets fields of a hash.", prepare: pairsFor("hset") }),
-  edit({ name: "hmset", arity: -4, summary: "Sets fields of a hash.", prepare: pairsFor("hmset") }),
-  edit({ name: "hsetnx", arity: 4, summary: "Sets a field that does not exist." }),
-  edit({ name: "hdel", arity: -3, frees: "now", summary: "Removes fields of a hash." }),
-  edit({ name: "hincrby", arity: 4, summary: "Adds to a number in a hash." }),
-  edit({ name: "hincrbyfloat", arity: 4, summary: "Adds to a decimal number in a hash." }),
+  edit({
+    name: "hset",
+    arity: -4,
+    flags: ["fast"],
+    access: ["w"],
+    summary: "Sets fields of a hash.",
+    prepare: pairsFor("hset"),
+  }),
+  edit({
+    name: "hmset",
+    arity: -4,
+    flags: ["fast"],
+    access: ["w"],
+    summary: "Sets fields of a hash.",
+    prepare: pairsFor("hmset"),
+  }),
+  edit({ name: "hsetnx", arity: 4, flags: ["fast"], access: ["w"], summary: "Sets a field that does not exist." }),
+  edit({ name: "hdel", arity: -3, flags: ["fast"], access: ["w"], frees: "now", summary: "Removes fields of a hash." }),
+  edit({ name: "hincrby", arity: 4, flags: ["fast"], summary: "Adds to a number in a hash." }),
+  edit({ name: "hincrbyfloat", arity: 4, flags: ["fast"], summary: "Adds to a decimal number in a hash." }),
   expireCommand("hexpire", "Sets the time to live of fields in seconds."),
   expireCommand("hpexpire", "Sets the time to live of fields in milliseconds."),
   expireCommand("hexpireat", "Sets the second since 1970 at which fields expire."),
   expireCommand("hpexpireat", "Sets the millisecond since 1970 at which fields expire."),
-  edit({ name: "hpersist", arity: -5, since: KNOWS_SHARDS, summary: "Removes the expiry of fields." }),
+  edit({
+    name: "hpersist",
+    arity: -5,
+    flags: ["fast", "allow-oom"],
+    access: ["w"],
+    since: KNOWS_SHARDS,
+    summary: "Removes the expiry of fields.",
+  }),
   timeCommand("httl", 1000, true, "Tells the time to live of fields in seconds."),
   timeCommand("hpttl", 1, true, "Tells the time to live of fields in milliseconds."),
   timeCommand("hexpiretime", 1000, false, "Tells the second since 1970 at which fields expire."),
@@ -52,12 +75,14 @@ export const HASH_COMMANDS: readonly Command[] = [
   read({
     name: "hget",
     arity: 3,
+    flags: ["fast"],
     summary: "Returns the value of a field.",
     run: (hash, args) => hash.get(at(args, 0)) ?? null,
   }),
   read({
     name: "hmget",
     arity: -3,
+    flags: ["fast"],
     summary: "Returns the values of several fields.",
     run: (hash, args) => gathered(args, (field) => hash.get(field) ?? null),
   }),
@@ -82,12 +107,16 @@ export const HASH_COMMANDS: readonly Command[] = [
   read({
     name: "hexists",
     arity: 3,
+    flags: ["fast"],
+    access: ["none"],
     summary: "Tells whether a field exists.",
     run: (hash, args) => (hash.get(at(args, 0)) ? 1 : 0),
   }),
   read({
     name: "hstrlen",
     arity: 3,
+    flags: ["fast"],
+    access: ["none"],
     summary: "Returns the length of a field's value.",
     run: (hash, args) => hash.get(at(args, 0))?.length ?? 0,
   }),
@@ -95,6 +124,8 @@ export const HASH_COMMANDS: readonly Command[] = [
     kind: "read",
     name: "hlen",
     arity: 2,
+    flags: ["fast"],
+    access: ["none"],
     keys: [1, 1, 1],
     summary: "Counts the fields of a hash.",
     run: (space, args) => readHash(space, at(args, 0)).length,

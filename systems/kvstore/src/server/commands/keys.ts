@@ -8,6 +8,7 @@ import { briefly, hold, OBJECT_BYTES, passing } from "../../store/meter.ts";
 import { operation, operationOn } from "../../store/operations.ts";
 import { type Args, at, type Command, type WriteCommand } from "../command.ts";
 import { positionBetween, type ScanCursors } from "../cursors.ts";
+import type { Flag } from "../traits.ts";
 import { compileGlob, type Glob } from "./glob.ts";
 import { BAD_CURSOR, isCursor, scanOptions } from "./scan-options.ts";
 
@@ -85,31 +86,40 @@ function scan(space: ReadableKeyspace, args: Args, cursors: ScanCursors): Reply 
 
 const write = (row: Omit<WriteCommand, "kind">): WriteCommand => ({ ...row, kind: "write" });
 
+const counting = (name: string, flags: readonly Flag[]): Command => ({
+  kind: "read",
+  name,
+  arity: -2,
+  flags,
+  access: ["none"],
+  keys: [1, -1, 1],
+  summary: "Counts which of the keys exist.",
+  run: existing,
+});
+
+const removing = (name: string, flags: readonly Flag[]): Command =>
+  write({
+    name,
+    arity: -2,
+    flags,
+    access: ["w"],
+    keys: [1, -1, 1],
+    frees: "now",
+    summary: "Removes keys and counts those that existed.",
+    plan: (args) => operationOn("remove", args),
+  });
+
 export const KEY_COMMANDS: readonly Command[] = [
-  ...["exists", "touch"].map(
-    (name): Command => ({
-      kind: "read",
-      name,
-      arity: -2,
-      keys: [1, -1, 1],
-      summary: "Counts which of the keys exist.",
-      run: existing,
-    }),
-  ),
-  ...["del", "unlink"].map((name) =>
-    write({
-      name,
-      arity: -2,
-      keys: [1, -1, 1],
-      frees: "now",
-      summary: "Removes keys and counts those that existed.",
-      plan: (args) => operationOn("remove", args),
-    }),
-  ),
+  counting("exists", ["fast", "no-touch"]),
+  counting("touch", ["fast"]),
+  removing("del", []),
+  removing("unlink", ["fast"]),
   {
     kind: "read",
     name: "type",
     arity: 2,
+    flags: ["fast", "no-touch"],
+    access: ["none"],
     keys: [1, 1, 1],
     summary: "Tells the type of a key's value.",
     run: (space, args) => {
@@ -117,9 +127,16 @@ export const KEY_COMMANDS: readonly Command[] = [
       return new Status(stored ? typeOf(stored) : "none");
     },
   },
-  { kind: "read", name: "dbsize", arity: 1, summary: "Counts the keys.", run: (space) => space.size },
+  { kind: "read", name: "dbsize", arity: 1, flags: ["fast"], summary: "Counts the keys.", run: (space) => space.size },
   { kind: "read", name: "randomkey", arity: 1, summary: "Returns some key.", run: anyKey },
-  { kind: "read", name: "keys", arity: 2, summary: "Lists the keys that match a pattern.", run: listKeys },
+  {
+    kind: "read",
+    name: "keys",
+    arity: 2,
+    flags: ["@dangerous"],
+    summary: "Lists the keys that match a pattern.",
+    run: listKeys,
+  },
   {
     kind: "read",
     name: "scan",
@@ -130,6 +147,8 @@ export const KEY_COMMANDS: readonly Command[] = [
   write({
     name: "rename",
     arity: 3,
+    flags: ["allow-oom"],
+    access: ["rw", "w"],
     keys: [1, 2, 1],
     summary: "Renames a key.",
     plan: (args) => operation("rename", at(args, 0), at(args, 1), ""),
@@ -137,6 +156,8 @@ export const KEY_COMMANDS: readonly Command[] = [
   write({
     name: "renamenx",
     arity: 3,
+    flags: ["fast", "allow-oom"],
+    access: ["rw", "w"],
     keys: [1, 2, 1],
     summary: "Renames a key to a name that is free.",
     plan: (args) => operation("rename", at(args, 0), at(args, 1), "N"),

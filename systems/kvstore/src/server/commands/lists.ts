@@ -14,7 +14,7 @@ import { upTo } from "../../store/collections/lists.ts";
 import { readSortedBy } from "../../store/collections/sort.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { passing } from "../../store/meter.ts";
-import { type Args, at, type Command, keysCounted, type ReadCommand } from "../command.ts";
+import { type Args, at, type Command, hasWord, keysCounted, type ReadCommand } from "../command.ts";
 import { keysOfSort } from "../keys-of.ts";
 import { edit, unless } from "./edits.ts";
 
@@ -66,18 +66,46 @@ function placeOf(space: ReadableKeyspace, [key, item, ...words]: Args): Reply {
 }
 
 const pop = (name: string, summary: string) =>
-  edit({ name, arity: -2, frees: "now", summary, prepare: (args) => (args.length > 2 ? wrongArity(name) : args) });
+  edit({
+    name,
+    arity: -2,
+    flags: ["fast"],
+    frees: "now",
+    summary,
+    prepare: (args) => (args.length > 2 ? wrongArity(name) : args),
+  });
+
+const readsPatterns = (args: Args): boolean => hasWord(args.slice(1), "BY", "GET");
 
 const SORT_RO: ReadCommand = {
-  ...read({ name: "sort_ro", arity: -2, summary: "Sorts the members of a value.", run: readSortedBy }),
+  ...read({
+    name: "sort_ro",
+    arity: -2,
+    flags: ["@dangerous", "@set", "@sortedset"],
+    readsPatterns,
+    summary: "Sorts the members of a value.",
+    run: readSortedBy,
+  }),
   keysIn: (args) => args.slice(0, 1),
 };
 
 export const LIST_COMMANDS: readonly Command[] = [
-  edit({ name: "lpush", arity: -3, summary: "Adds items before the first of a list." }),
-  edit({ name: "rpush", arity: -3, summary: "Adds items behind the last of a list." }),
-  edit({ name: "lpushx", arity: -3, summary: "Adds items before the first of a list that exists." }),
-  edit({ name: "rpushx", arity: -3, summary: "Adds items behind the last of a list that exists." }),
+  edit({ name: "lpush", arity: -3, flags: ["fast"], access: ["w"], summary: "Adds items before the first of a list." }),
+  edit({ name: "rpush", arity: -3, flags: ["fast"], access: ["w"], summary: "Adds items behind the last of a list." }),
+  edit({
+    name: "lpushx",
+    arity: -3,
+    flags: ["fast"],
+    access: ["w"],
+    summary: "Adds items before the first of a list that exists.",
+  }),
+  edit({
+    name: "rpushx",
+    arity: -3,
+    flags: ["fast"],
+    access: ["w"],
+    summary: "Adds items behind the last of a list that exists.",
+  }),
   pop("lpop", "Removes the first items of a list and returns them."),
   pop("rpop", "Removes the last items of a list and returns them."),
   edit({
@@ -88,15 +116,24 @@ export const LIST_COMMANDS: readonly Command[] = [
     frees: "now",
     summary: "Removes items from the first list that has some.",
   }),
-  edit({ name: "lmove", arity: 5, keys: [1, 2, 1], summary: "Moves an item to another list." }),
-  edit({ name: "rpoplpush", arity: 3, keys: [1, 2, 1], summary: "Moves the last item before the first of a list." }),
-  edit({ name: "lset", arity: 4, summary: "Replaces an item." }),
-  edit({ name: "linsert", arity: 5, summary: "Adds an item before or behind another." }),
-  edit({ name: "lrem", arity: 4, frees: "now", summary: "Removes equal items." }),
-  edit({ name: "ltrim", arity: 4, frees: "now", summary: "Removes all items outside of a range." }),
+  edit({ name: "lmove", arity: 5, access: ["rw", "w"], keys: [1, 2, 1], summary: "Moves an item to another list." }),
+  edit({
+    name: "rpoplpush",
+    arity: 3,
+    access: ["rw", "w"],
+    keys: [1, 2, 1],
+    summary: "Moves the last item before the first of a list.",
+  }),
+  edit({ name: "lset", arity: 4, access: ["w"], summary: "Replaces an item." }),
+  edit({ name: "linsert", arity: 5, access: ["w"], summary: "Adds an item before or behind another." }),
+  edit({ name: "lrem", arity: 4, access: ["w"], frees: "now", summary: "Removes equal items." }),
+  edit({ name: "ltrim", arity: 4, access: ["w"], frees: "now", summary: "Removes all items outside of a range." }),
   edit({
     name: "sort",
     arity: -2,
+    flags: ["@dangerous", "@set", "@sortedset", "touch"],
+    access: ["r", "w"],
+    readsPatterns,
     keysIn: keysOfSort,
     summary: "Sorts the members of a value, and stores them if wanted.",
     asRead: unless(["STORE"], SORT_RO),
@@ -105,6 +142,8 @@ export const LIST_COMMANDS: readonly Command[] = [
   read({
     name: "llen",
     arity: 2,
+    flags: ["fast"],
+    access: ["none"],
     summary: "Counts the items of a list.",
     run: (space, args) => readList(space, at(args, 0)).size,
   }),

@@ -33,10 +33,10 @@ const ofAccess =
   };
 
 const OBJECT: Subcommands<Run> = {
-  ENCODING: { arity: 3, run: ofValue(encodingOf) },
-  REFCOUNT: { arity: 3, run: ofValue(() => 1) },
-  IDLETIME: { arity: 3, run: ofAccess(({ idleMs }) => Math.floor(idleMs / 1000)) },
-  FREQ: { arity: 3, run: ofAccess(({ frequency }) => frequency) },
+  ENCODING: { arity: 3, access: ["none"], run: ofValue(encodingOf) },
+  REFCOUNT: { arity: 3, access: ["none"], run: ofValue(() => 1) },
+  IDLETIME: { arity: 3, access: ["none"], run: ofAccess(({ idleMs }) => Math.floor(idleMs / 1000)) },
+  FREQ: { arity: 3, access: ["none"], run: ofAccess(({ frequency }) => frequency) },
 };
 
 /** MEMORY USAGE key [SAMPLES n]. With n = 0 all parts are measured. */
@@ -49,13 +49,14 @@ function usage(space: ReadableKeyspace, args: Args): Reply {
   return stored ? usageOf(space, key, stored, args[3] && Number(samples)) : null;
 }
 
-const MEMORY: Subcommands<Run> = { USAGE: { arity: -3, run: usage } };
+const MEMORY: Subcommands<Run> = { USAGE: { arity: -3, access: ["none"], run: usage } };
 
 export const OBJECT_COMMANDS: readonly Command[] = [
   {
     kind: "read",
     name: "object",
     arity: -2,
+    flags: ["no-touch"],
     keys: [2, 2, 1],
     summary: "Tells how a value is kept.",
     ...container("object", OBJECT),
@@ -64,6 +65,8 @@ export const OBJECT_COMMANDS: readonly Command[] = [
     kind: "read",
     name: "memory",
     arity: -2,
+    group: "server",
+    flags: ["no-touch"],
     keys: [2, 2, 1],
     summary: "Tells the bytes that a key takes.",
     ...container("memory", MEMORY),

@@ -71,26 +71,37 @@ const counts =
     names.flatMap((name) => [name, server.channels.subscribers(kind, name)]);
 
 const PUBSUB: Subcommands<Row> = {
-  CHANNELS: { arity: -2, run: namesOf("channel") },
-  NUMSUB: { arity: -2, run: counts("channel") },
-  NUMPAT: { arity: 2, run: ({ server }) => server.channels.names("pattern").length },
-  SHARDCHANNELS: { arity: -2, run: namesOf("shard") },
-  SHARDNUMSUB: { arity: -2, run: counts("shard") },
+  CHANNELS: { arity: -2, flags: ["pubsub"], run: namesOf("channel") },
+  NUMSUB: { arity: -2, flags: ["pubsub"], run: counts("channel") },
+  NUMPAT: { arity: 2, flags: ["pubsub"], run: ({ server }) => server.channels.names("pattern").length },
+  SHARDCHANNELS: { arity: -2, flags: ["pubsub"], run: namesOf("shard") },
+  SHARDNUMSUB: { arity: -2, flags: ["pubsub"], run: counts("shard") },
 };
 
 const command = (row: Omit<SessionCommand, "kind">): SessionCommand => ({ ...row, kind: "session" });
 
 export const PUBSUB_COMMANDS: readonly SessionCommand[] = [
-  command({ name: "subscribe", arity: -2, summary: "Listens to channels.", run: subscribe("subscribe", "channel") }),
+  command({
+    name: "subscribe",
+    arity: -2,
+    flags: ["pubsub", "allow-subscribed"],
+    channelArgs: "all",
+    summary: "Listens to channels.",
+    run: subscribe("subscribe", "channel"),
+  }),
   command({
     name: "psubscribe",
     arity: -2,
+    flags: ["pubsub", "allow-subscribed"],
+    channelArgs: "patterns",
     summary: "Listens to all channels that match.",
     run: subscribe("psubscribe", "pattern"),
   }),
   command({
     name: "ssubscribe",
     arity: -2,
+    flags: ["pubsub", "allow-subscribed"],
+    channelArgs: "all",
     channels: [1, -1, 1],
     summary: "Listens to shard channels.",
     run: subscribe("ssubscribe", "shard"),
@@ -98,26 +109,38 @@ export const PUBSUB_COMMANDS: readonly SessionCommand[] = [
   command({
     name: "unsubscribe",
     arity: -1,
+    flags: ["pubsub", "allow-subscribed"],
     summary: "Stops listening to channels.",
     run: unsubscribe("unsubscribe", "channel"),
   }),
   command({
     name: "punsubscribe",
     arity: -1,
+    flags: ["pubsub", "allow-subscribed"],
     summary: "Stops listening to patterns.",
     run: unsubscribe("punsubscribe", "pattern"),
   }),
   command({
     name: "sunsubscribe",
     arity: -1,
+    flags: ["pubsub", "allow-subscribed"],
     channels: [1, -1, 1],
     summary: "Stops listening to shard channels.",
     run: unsubscribe("sunsubscribe", "shard"),
   }),
-  command({ name: "publish", arity: 3, summary: "Sends a message to a channel.", run: publish("channel") }),
+  command({
+    name: "publish",
+    arity: 3,
+    flags: ["pubsub", "fast", "may-replicate", "allow-script", "deny-busy"],
+    channelArgs: "first",
+    summary: "Sends a message to a channel.",
+    run: publish("channel"),
+  }),
   command({
     name: "spublish",
     arity: 3,
+    flags: ["pubsub", "fast", "may-replicate", "allow-script", "deny-busy"],
+    channelArgs: "first",
     channels: [1, 1, 1],
     summary: "Sends a message to a shard channel.",
     run: publish("shard"),

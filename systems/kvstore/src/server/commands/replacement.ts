@@ -186,6 +186,7 @@ export const REPLACEMENT_COMMAND: SessionCommand = {
   kind: "session",
   name: "replacement",
   arity: -2,
+  flags: ["write", "admin", "all-keys"],
   summary: "Replaces all data in one step, for restores.",
   insideMulti: true,
   subcommands,

@@ -9,6 +9,7 @@ import {
   type Command,
   EMPTY_ARG,
   hasArity,
+  hasFlag,
   keysCounted,
   keyword,
   type Moment,
@@ -44,22 +45,6 @@ const UNKNOWN = new ReplyError("ERR Unknown Redis command called from script");
 const WRONG_ARITY = new ReplyError("ERR Wrong number of args calling Redis command from script");
 const NOT_ALLOWED = new ReplyError("ERR This Redis command is not allowed from script");
 
-/** Commands about the connection or the server that scripts may use. */
-const ALLOWED = new Set(["ping", "echo", "time", "select", "publish", "spublish"]);
-const SCRIPTS = new Set([
-  "eval",
-  "evalsha",
-  "eval_ro",
-  "evalsha_ro",
-  "fcall",
-  "fcall_ro",
-  "function",
-  "script",
-  "acl",
-  "exec",
-  "monitor",
-]);
-
 type Find = (name: string) => Command | undefined;
 
 export const resolver =
@@ -69,7 +54,8 @@ export const resolver =
     if (!command) return UNKNOWN;
     if (!hasArity(command, args.length + 1)) return WRONG_ARITY;
     if (command.kind === "write") return command.asRead?.(args) ?? command;
-    const isAllowed = command.kind === "read" || ALLOWED.has(name) || (command.plan && !SCRIPTS.has(name));
+    const isAllowed =
+      command.kind === "read" || hasFlag(command, "allow-script") || (command.plan && !hasFlag(command, "no-script"));
     return isAllowed ? command : NOT_ALLOWED;
   };
 
@@ -107,7 +93,7 @@ export function scriptCommands(find: Find): readonly Command[] {
       };
     };
     const onlyReads = (session: Session, args: Args): boolean => isReadonly || saysReadonly(session, isBySha, args);
-    return luaCommand({ name, arity: -3, keysIn: countedKeysIn, summary, onlyReads }, prepare);
+    return luaCommand({ name, arity: -3, keysIn: countedKeysIn, summary, isReadonly, onlyReads }, prepare);
   };
   return [
     row("eval", "Runs a script."),
@@ -144,10 +130,10 @@ const exists: Row = ({ server: { scripts } }, [, ...shas], { space }) =>
   shas.map((sha) => (scripts.has(String(sha), space.parts) ? 1 : 0));
 
 const ROWS: Subcommands<Row> = {
-  LOAD: { arity: 3, run: load },
+  LOAD: { arity: 3, flags: ["may-replicate"], run: load },
   EXISTS: { arity: -3, run: exists },
-  FLUSH: { arity: -2, run: flush },
-  KILL: { arity: 2, run: ({ server }) => server.longScript.kill(false) },
+  FLUSH: { arity: -2, flags: ["may-replicate"], run: flush },
+  KILL: { arity: 2, flags: ["allow-busy"], run: ({ server }) => server.longScript.kill(false) },
 };
 
 const { subcommands, run } = container("script", ROWS);
@@ -158,6 +144,7 @@ const SCRIPT_COMMAND: SessionCommand = {
   kind: "session",
   name: "script",
   arity: -2,
+  flags: ["no-script"],
   summary: "Keeps scripts that clients call by their checksum.",
   subcommands,
   plan: planScript,

@@ -69,6 +69,7 @@ export const SERVER_COMMANDS: readonly SessionCommand[] = [
   command({
     name: "info",
     arity: -1,
+    flags: ["@dangerous"],
     summary: "Tells about the server, in sections.",
     run: ({ server }, args) =>
       new Report(
@@ -81,15 +82,23 @@ export const SERVER_COMMANDS: readonly SessionCommand[] = [
   command({
     name: "lastsave",
     arity: 1,
+    flags: ["admin", "fast"],
     summary: "Tells when the newest change was made: it is on disk.",
     run: ({ server }) => lastSaveSeconds(server),
   }),
-  command({ name: "role", arity: 1, summary: "Tells the role and the other side of replication.", run: role }),
+  command({
+    name: "role",
+    arity: 1,
+    flags: ["admin", "fast"],
+    summary: "Tells the role and the other side of replication.",
+    run: role,
+  }),
   ...WAIT_COMMANDS,
-  command({ name: "failover", arity: -1, summary: "Hands over to a replica.", run: failover }),
+  command({ name: "failover", arity: -1, flags: ["admin"], summary: "Hands over to a replica.", run: failover }),
   command({
     name: "monitor",
     arity: 1,
+    flags: ["admin", "no-script"],
     summary: "Shows every command that this member runs.",
     run: (session) => {
       session.server.monitors.add(session);
@@ -97,12 +106,25 @@ export const SERVER_COMMANDS: readonly SessionCommand[] = [
     },
     plan: () => ({ reply: ONE_ANSWER_EACH, operations: [] }),
   }),
-  command({ name: "time", arity: 1, summary: "Tells the server's time.", run: time }),
+  command({
+    name: "time",
+    arity: 1,
+    flags: ["fast", "allow-script", "repeatable"],
+    summary: "Tells the server's time.",
+    run: time,
+  }),
   command({
     name: "snapshot",
     arity: 1,
+    flags: ["readonly", "admin", "all-keys"],
     summary: "Streams a consistent copy of all data, for backups.",
     run: snapshot,
   }),
-  command({ name: "status", arity: 1, summary: "Tells the replication status as JSON.", run: STATUS_FIELDS }),
+  command({
+    name: "status",
+    arity: 1,
+    flags: ["admin"],
+    summary: "Tells the replication status as JSON.",
+    run: STATUS_FIELDS,
+  }),
 ];

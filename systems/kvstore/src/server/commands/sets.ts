@@ -37,18 +37,33 @@ function countCommon(space: ReadableKeyspace, args: Args): Reply {
 }
 
 export const SET_COMMANDS: readonly Command[] = [
-  edit({ name: "sadd", arity: -3, summary: "Adds members to a set." }),
-  edit({ name: "srem", arity: -3, frees: "now", summary: "Removes members of a set." }),
-  edit({ name: "smove", arity: 4, keys: [1, 2, 1], summary: "Moves a member to another set." }),
+  edit({ name: "sadd", arity: -3, flags: ["fast"], access: ["w"], summary: "Adds members to a set." }),
+  edit({ name: "srem", arity: -3, flags: ["fast"], access: ["w"], frees: "now", summary: "Removes members of a set." }),
+  edit({
+    name: "smove",
+    arity: 4,
+    flags: ["fast", "allow-oom"],
+    access: ["rw", "w"],
+    keys: [1, 2, 1],
+    summary: "Moves a member to another set.",
+  }),
   edit({
     name: "spop",
     arity: -2,
+    flags: ["fast"],
     frees: "now",
     summary: "Removes random members and returns them.",
     prepare: (args) => (args.length > 2 ? SYNTAX_ERROR : [Buffer.from(newSeed()), ...args]),
   }),
   ...["sinterstore", "sunionstore", "sdiffstore"].map((name) =>
-    edit({ name, arity: -3, keys: [1, -1, 1], summary: `Stores what ${name.slice(0, -5).toUpperCase()} returns.` }),
+    edit({
+      name,
+      arity: -3,
+      flags: ["touch"],
+      access: ["w", "r"],
+      keys: [1, -1, 1],
+      summary: `Stores what ${name.slice(0, -5).toUpperCase()} returns.`,
+    }),
   ),
   read({
     name: "smembers",
@@ -70,16 +85,26 @@ export const SET_COMMANDS: readonly Command[] = [
   read({
     name: "sismember",
     arity: 3,
+    flags: ["fast"],
+    access: ["none"],
     summary: "Tells whether a set has a member.",
     run: (set, args) => (set.get(at(args, 0)) ? 1 : 0),
   }),
   read({
     name: "smismember",
     arity: -3,
+    flags: ["fast"],
     summary: "Tells which members a set has.",
     run: (set, args) => args.map((name) => (set.get(name) ? 1 : 0)),
   }),
-  read({ name: "scard", arity: 2, summary: "Counts the members of a set.", run: (set) => set.size }),
+  read({
+    name: "scard",
+    arity: 2,
+    flags: ["fast"],
+    access: ["none"],
+    summary: "Counts the members of a set.",
+    run: (set) => set.size,
+  }),
   scanOf("set", "sscan", ([name]) => [name]),
   randomOf("set", "srandmember"),
 ];

@@ -28,10 +28,11 @@ const slowCalls: Row = ({ server: { activity } }, args) => {
 };
 
 const SLOWLOG: Subcommands<Row> = {
-  GET: { arity: -2, run: slowCalls },
-  LEN: { arity: 2, run: ({ server }) => server.activity.slowLog.length },
+  GET: { arity: -2, flags: ["admin"], run: slowCalls },
+  LEN: { arity: 2, flags: ["admin"], run: ({ server }) => server.activity.slowLog.length },
   RESET: {
     arity: 2,
+    flags: ["admin"],
     run: ({ server }) => {
       server.activity.slowLog.clear();
       return OK;
@@ -96,11 +97,11 @@ const doctor: Row = ({ server: { activity, tuning } }) => {
 };
 
 const LATENCY: Subcommands<Row> = {
-  LATEST: { arity: 2, run: latest },
-  HISTORY: { arity: 3, run: history },
-  RESET: { arity: -2, run: reset },
-  HISTOGRAM: { arity: -2, run: histogram },
-  DOCTOR: { arity: 2, run: doctor },
+  LATEST: { arity: 2, flags: ["admin"], run: latest },
+  HISTORY: { arity: 3, flags: ["admin"], run: history },
+  RESET: { arity: -2, flags: ["admin"], run: reset },
+  HISTOGRAM: { arity: -2, flags: ["admin"], run: histogram },
+  DOCTOR: { arity: 2, flags: ["admin"], run: doctor },
 };
 
 export const SLOWNESS_COMMANDS: readonly SessionCommand[] = [

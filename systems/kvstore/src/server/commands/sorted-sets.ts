@@ -36,6 +36,7 @@ const counted = (name: string, summary: string, kind: RangeKind): ReadCommand =>
   kind: "read",
   name,
   arity: 4,
+  flags: ["fast"],
   keys: [1, 1, 1],
   summary,
   run: (space, args) => {
@@ -48,6 +49,7 @@ const rank = (name: string, summary: string, isReverse: boolean): ReadCommand =>
   kind: "read",
   name,
   arity: -3,
+  flags: ["fast"],
   keys: [1, 1, 1],
   summary,
   run: (space, args) => {
@@ -83,15 +85,34 @@ const STORING: readonly (readonly [string, number, string])[] = [
 ];
 
 const pop = (name: string, summary: string) =>
-  edit({ name, arity: -2, frees: "now", summary, prepare: (args: Args) => (args.length > 2 ? SYNTAX_ERROR : args) });
+  edit({
+    name,
+    arity: -2,
+    flags: ["fast"],
+    frees: "now",
+    summary,
+    prepare: (args: Args) => (args.length > 2 ? SYNTAX_ERROR : args),
+  });
 
 export const SORTED_SET_COMMANDS: readonly Command[] = [
-  edit({ name: "zadd", arity: -4, summary: "Adds members with their scores, or changes scores." }),
-  edit({ name: "zincrby", arity: 4, summary: "Adds to a member's score." }),
-  edit({ name: "zrem", arity: -3, frees: "now", summary: "Removes members." }),
-  edit({ name: "zremrangebyrank", arity: 4, frees: "now", summary: "Removes members by their places." }),
-  edit({ name: "zremrangebyscore", arity: 4, frees: "now", summary: "Removes members by their scores." }),
-  edit({ name: "zremrangebylex", arity: 4, frees: "now", summary: "Removes members by their names." }),
+  edit({
+    name: "zadd",
+    arity: -4,
+    flags: ["fast"],
+    access: ["w"],
+    summary: "Adds members with their scores, or changes scores.",
+  }),
+  edit({ name: "zincrby", arity: 4, flags: ["fast"], summary: "Adds to a member's score." }),
+  edit({ name: "zrem", arity: -3, flags: ["fast"], access: ["w"], frees: "now", summary: "Removes members." }),
+  edit({ name: "zremrangebyrank", arity: 4, access: ["w"], frees: "now", summary: "Removes members by their places." }),
+  edit({
+    name: "zremrangebyscore",
+    arity: 4,
+    access: ["w"],
+    frees: "now",
+    summary: "Removes members by their scores.",
+  }),
+  edit({ name: "zremrangebylex", arity: 4, access: ["w"], frees: "now", summary: "Removes members by their names." }),
   pop("zpopmin", "Removes the members with the lowest scores and returns them."),
   pop("zpopmax", "Removes the members with the highest scores and returns them."),
   edit({
@@ -102,8 +123,17 @@ export const SORTED_SET_COMMANDS: readonly Command[] = [
     frees: "now",
     summary: "Removes members from the first sorted set that has some.",
   }),
-  ...STORING.map(([name, arity, summary]) => edit({ name, arity, summary, keysIn: keysCounted(1) })),
-  edit({ name: "zrangestore", arity: -5, keys: [1, 2, 1], summary: "Stores a range of members." }),
+  ...STORING.map(([name, arity, summary]) =>
+    edit({ name, arity, flags: ["touch"], access: ["w", "r"], summary, keysIn: keysCounted(1) }),
+  ),
+  edit({
+    name: "zrangestore",
+    arity: -5,
+    flags: ["touch"],
+    access: ["w", "r"],
+    keys: [1, 2, 1],
+    summary: "Stores a range of members.",
+  }),
   range("zrange", "Returns a range of members.", {}),
   range("zrevrange", "Returns a range of members, the highest score first.", { kind: "rank", isReverse: true }),
   range("zrangebyscore", "Returns members by their scores.", { kind: "score", isReverse: false }),
@@ -135,16 +165,25 @@ export const SORTED_SET_COMMANDS: readonly Command[] = [
   read({
     name: "zscore",
     arity: 3,
+    flags: ["fast"],
     summary: "Returns a member's score.",
     run: (set, args) => scoreOrNull(set.get(at(args, 0))),
   }),
   read({
     name: "zmscore",
     arity: -3,
+    flags: ["fast"],
     summary: "Returns the scores of members.",
     run: (set, names) => names.map((name) => scoreOrNull(set.get(name))),
   }),
-  read({ name: "zcard", arity: 2, summary: "Counts the members of a sorted set.", run: (set) => set.size }),
+  read({
+    name: "zcard",
+    arity: 2,
+    flags: ["fast"],
+    access: ["none"],
+    summary: "Counts the members of a sorted set.",
+    run: (set) => set.size,
+  }),
   scanOf("zset", "zscan", ([name, score]) => [name, formatScore(scoreIn(score))]),
   randomOf("zset", "zrandmember", "WITHSCORES", (score) => scoreReply(scoreIn(score))),
 ];

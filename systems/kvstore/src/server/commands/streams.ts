@@ -127,6 +127,8 @@ const xread = blocking({
   name: "xread",
   keysIn: streamKeys,
   arity: -4,
+  flags: ["readonly", "touch"],
+  access: ["r"],
   summary: "Reads entries of streams behind given ids, or waits for some.",
   read: (args) =>
     attempted(() => {
@@ -203,6 +205,8 @@ const xreadgroup = blocking({
   name: "xreadgroup",
   keysIn: streamKeys,
   arity: -7,
+  flags: ["write", "touch"],
+  access: ["r"],
   summary: "Reads entries for a consumer of a group, or waits for some.",
   read: (args) =>
     attempted(() => {
@@ -215,11 +219,11 @@ const xreadgroup = blocking({
 });
 
 const GROUP_ROWS: Subcommands<() => Reply> = {
-  CREATE: { arity: -5, run: () => null },
-  SETID: { arity: -5, run: () => null },
-  DESTROY: { arity: 4, run: () => null },
-  CREATECONSUMER: { arity: 5, run: () => null },
-  DELCONSUMER: { arity: 5, run: () => null },
+  CREATE: { arity: -5, access: ["w"], run: () => null },
+  SETID: { arity: -5, flags: ["allow-oom"], access: ["w"], run: () => null },
+  DESTROY: { arity: 4, flags: ["allow-oom"], access: ["w"], run: () => null },
+  CREATECONSUMER: { arity: 5, access: ["w"], run: () => null },
+  DELCONSUMER: { arity: 5, flags: ["allow-oom"], access: ["w"], run: () => null },
 };
 
 const GROUP_CONTAINER = container("xgroup", GROUP_ROWS);
@@ -238,19 +242,46 @@ const xgroup: WriteCommand = {
 };
 
 export const STREAM_COMMANDS: readonly Command[] = [
-  edit({ name: "xadd", arity: -5, summary: "Adds an entry to a stream." }),
-  edit({ name: "xdel", arity: -3, frees: "now", summary: "Removes entries of a stream." }),
-  edit({ name: "xtrim", arity: -4, frees: "now", summary: "Removes the oldest entries of a stream." }),
-  edit({ name: "xsetid", arity: -3, summary: "Sets the last id of a stream." }),
-  edit({ name: "xack", arity: -4, summary: "Acknowledges entries that a consumer got." }),
-  edit({ name: "xclaim", arity: -6, summary: "Gives pending entries to another consumer." }),
-  edit({ name: "xautoclaim", arity: -6, summary: "Gives entries that were pending for long to another consumer." }),
+  edit({ name: "xadd", arity: -5, flags: ["fast"], access: ["w"], summary: "Adds an entry to a stream." }),
+  edit({
+    name: "xdel",
+    arity: -3,
+    flags: ["fast"],
+    access: ["w"],
+    frees: "now",
+    summary: "Removes entries of a stream.",
+  }),
+  edit({ name: "xtrim", arity: -4, access: ["w"], frees: "now", summary: "Removes the oldest entries of a stream." }),
+  edit({ name: "xsetid", arity: -3, flags: ["fast"], access: ["w"], summary: "Sets the last id of a stream." }),
+  edit({
+    name: "xack",
+    arity: -4,
+    flags: ["fast", "allow-oom"],
+    access: ["w"],
+    summary: "Acknowledges entries that a consumer got.",
+  }),
+  edit({
+    name: "xclaim",
+    arity: -6,
+    flags: ["fast", "allow-oom"],
+    access: ["w"],
+    summary: "Gives pending entries to another consumer.",
+  }),
+  edit({
+    name: "xautoclaim",
+    arity: -6,
+    flags: ["fast", "allow-oom"],
+    access: ["w"],
+    summary: "Gives entries that were pending for long to another consumer.",
+  }),
   xgroup,
   xread,
   xreadgroup,
   read({
     name: "xlen",
     arity: 2,
+    flags: ["fast"],
+    access: ["none"],
     summary: "Counts the entries of a stream.",
     run: (space, [key]) => readStream(space, key as Buffer)?.size ?? 0,
   }),

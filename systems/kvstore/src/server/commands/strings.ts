@@ -15,7 +15,7 @@ import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { operation, operationOn, transactionOf } from "../../store/operations.ts";
 import { isCollection, storedValue, valueIn } from "../../store/value.ts";
-import { type Args, at, type Command, EMPTY_ARG, type ReadCommand, type WriteCommand } from "../command.ts";
+import { type Args, at, type Command, EMPTY_ARG, hasWord, type ReadCommand, type WriteCommand } from "../command.ts";
 import { futureTime, TIME_OPTIONS } from "./expiry.ts";
 import { setOptions } from "./set-options.ts";
 
@@ -68,6 +68,7 @@ const GET: ReadCommand = {
   kind: "read",
   name: "get",
   arity: 2,
+  flags: ["fast"],
   keys: [1, 1, 1],
   summary: "Returns the value of a key.",
   run: (space, args) => valueAt(space, at(args, 0)),
@@ -138,6 +139,7 @@ export const STRING_COMMANDS: readonly Command[] = [
     kind: "read",
     name: "mget",
     arity: -2,
+    flags: ["fast"],
     keys: [1, -1, 1],
     summary: "Returns the values of several keys.",
     run: valuesAt,
@@ -146,6 +148,8 @@ export const STRING_COMMANDS: readonly Command[] = [
     kind: "read",
     name: "strlen",
     arity: 2,
+    flags: ["fast"],
+    access: ["none"],
     keys: [1, 1, 1],
     summary: "Returns the length of a value.",
     run: (space, args) => valueAt(space, at(args, 0))?.length ?? 0,
@@ -160,10 +164,18 @@ export const STRING_COMMANDS: readonly Command[] = [
       run: slice,
     }),
   ),
-  write({ name: "set", arity: -3, summary: "Sets a key, with conditions and an expiry if wanted.", plan: planSet }),
+  write({
+    name: "set",
+    arity: -3,
+    access: (args) => [hasWord(args.slice(2), "GET") ? "rw" : "w"],
+    summary: "Sets a key, with conditions and an expiry if wanted.",
+    plan: planSet,
+  }),
   write({
     name: "setnx",
     arity: 3,
+    flags: ["fast"],
+    access: ["w"],
     summary: "Sets a key that does not exist.",
     plan: (args) => operation("putIf", at(args, 0), storedValue(at(args, 1)), "N"),
     answer: asCount,
@@ -171,24 +183,28 @@ export const STRING_COMMANDS: readonly Command[] = [
   write({
     name: "setex",
     arity: 4,
+    access: ["w"],
     summary: "Sets a key that expires after seconds.",
     plan: planTimedSet("setex", "EX"),
   }),
   write({
     name: "psetex",
     arity: 4,
+    access: ["w"],
     summary: "Sets a key that expires after milliseconds.",
     plan: planTimedSet("psetex", "PX"),
   }),
   write({
     name: "getset",
     arity: 3,
+    flags: ["fast"],
     summary: "Sets a key and returns its old value.",
     plan: (args) => operation("putIf", at(args, 0), storedValue(at(args, 1)), "G"),
   }),
   write({
     name: "getdel",
     arity: 2,
+    flags: ["fast"],
     frees: "now",
     summary: "Removes a key and returns its value.",
     plan: (args) => operation("take", at(args, 0)),
@@ -196,6 +212,7 @@ export const STRING_COMMANDS: readonly Command[] = [
   write({
     name: "getex",
     arity: -2,
+    flags: ["fast"],
     frees: "later",
     summary: "Returns the value of a key and changes its expiry.",
     plan: planGetEx,
@@ -205,6 +222,7 @@ export const STRING_COMMANDS: readonly Command[] = [
   write({
     name: "mset",
     arity: -3,
+    access: ["w"],
     keys: [1, -1, 2],
     summary: "Sets several keys at once.",
     plan: (args) => planPairs("mset", "put", args),
@@ -212,25 +230,53 @@ export const STRING_COMMANDS: readonly Command[] = [
   write({
     name: "msetnx",
     arity: -3,
+    access: ["w"],
     keys: [1, -1, 2],
     summary: "Sets several keys at once, if none of them exists.",
     plan: (args) => planPairs("msetnx", "putAllIfAbsent", args),
   }),
-  write({ name: "incr", arity: 2, summary: "Adds one to a number.", plan: (args) => planIncrement(args, 1n) }),
-  write({ name: "decr", arity: 2, summary: "Takes one from a number.", plan: (args) => planIncrement(args, -1n) }),
-  write({ name: "incrby", arity: 3, summary: "Adds to a number.", plan: (args) => planIncrement(args, 1n) }),
-  write({ name: "decrby", arity: 3, summary: "Subtracts from a number.", plan: (args) => planIncrement(args, -1n) }),
+  write({
+    name: "incr",
+    arity: 2,
+    flags: ["fast"],
+    summary: "Adds one to a number.",
+    plan: (args) => planIncrement(args, 1n),
+  }),
+  write({
+    name: "decr",
+    arity: 2,
+    flags: ["fast"],
+    summary: "Takes one from a number.",
+    plan: (args) => planIncrement(args, -1n),
+  }),
+  write({
+    name: "incrby",
+    arity: 3,
+    flags: ["fast"],
+    summary: "Adds to a number.",
+    plan: (args) => planIncrement(args, 1n),
+  }),
+  write({
+    name: "decrby",
+    arity: 3,
+    flags: ["fast"],
+    summary: "Subtracts from a number.",
+    plan: (args) => planIncrement(args, -1n),
+  }),
   write({
     name: "incrbyfloat",
     arity: 3,
+    flags: ["fast"],
     summary: "Adds to a decimal number.",
     plan: (args) => operation("incrementFloat", at(args, 0), at(args, 1)),
   }),
   write({
     name: "append",
     arity: 3,
+    flags: ["fast"],
+    access: ["w"],
     summary: "Adds bytes to the end of a value.",
     plan: (args) => operation("append", at(args, 0), at(args, 1)),
   }),
-  write({ name: "setrange", arity: 4, summary: "Overwrites a part of a value.", plan: planOverwrite }),
+  write({ name: "setrange", arity: 4, access: ["w"], summary: "Overwrites a part of a value.", plan: planOverwrite }),
 ];

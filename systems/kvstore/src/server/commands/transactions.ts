@@ -17,6 +17,7 @@ import {
   type Args,
   asOutcome,
   type Command,
+  hasFlag,
   type LongPlanCommand,
   type Moment,
   momentIn,
@@ -222,15 +223,13 @@ function together(session: Session, outcomes: readonly Outcome[]): Outcome {
   };
 }
 
-/** Commands that may run twice, and on which the reads beside them do not depend. */
-const REPEATABLE = new Set(["ping", "echo", "time", "select"]);
-
 /** A transaction that only reads needs no log entry, since nothing can happen between its reads. */
 async function readAll(session: Session, queued: readonly Placed[]): Promise<Reply> {
   const refusal = await admitRead(session);
   if (refusal) return refusal;
   const mayMove =
-    !session.client.tracking && queued.every(({ command }) => command.kind === "read" || REPEATABLE.has(command.name));
+    !session.client.tracking &&
+    queued.every(({ command }) => command.kind === "read" || hasFlag(command, "repeatable"));
   if (!mayMove) return readHere(session, queued);
   const replies = unlessLong(session.server.workLimits, () => readHere(session, queued));
   if (replies !== LONG) return replies;
@@ -303,12 +302,14 @@ function answer(queued: Queued | undefined, reply: Reply): Reply {
 }
 
 export const TRANSACTION_COMMANDS: readonly SessionCommand[] = [
-  command({ name: "multi", arity: 1, summary: "Begins a transaction.", run: multi }),
-  command({ name: "exec", arity: 1, summary: "Runs the transaction.", run: exec }),
-  command({ name: "discard", arity: 1, summary: "Drops the transaction.", run: discard }),
+  command({ name: "multi", arity: 1, flags: ["fast"], summary: "Begins a transaction.", run: multi }),
+  command({ name: "exec", arity: 1, flags: ["deny-busy"], summary: "Runs the transaction.", run: exec }),
+  command({ name: "discard", arity: 1, flags: ["fast"], summary: "Drops the transaction.", run: discard }),
   command({
     name: "watch",
     arity: -2,
+    flags: ["fast"],
+    access: ["none"],
     keys: [1, -1, 1],
     summary: "Makes EXEC depend on keys being unchanged.",
     run: watch,
@@ -317,6 +318,7 @@ export const TRANSACTION_COMMANDS: readonly SessionCommand[] = [
     kind: "session",
     name: "unwatch",
     arity: 1,
+    flags: ["fast"],
     summary: "Forgets the watched keys.",
     run: ({ transaction }) => {
       transaction.unwatch();

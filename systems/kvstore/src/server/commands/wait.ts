@@ -66,6 +66,8 @@ function waiting({ read, answer, onReplica, ...row }: WaitRow): SessionCommand {
   };
   return {
     ...row,
+    group: "connection",
+    flags: ["blocking"],
     kind: "session",
     onlyReads: () => true,
     run: async (session, args) => {

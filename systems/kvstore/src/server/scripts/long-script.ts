@@ -7,7 +7,7 @@
  */
 import { KvStoreError } from "../../errors.ts";
 import { OK, type Reply, ReplyError } from "../../reply.ts";
-import { type Args, type Command, fullNameOf } from "../command.ts";
+import { type Args, type Command, hasFlag } from "../command.ts";
 import type { Tuning } from "../tuning.ts";
 import type { Calls } from "./calls.ts";
 import type { Result } from "./program.ts";
@@ -139,13 +139,9 @@ export class LongScript {
 
 const busyWith = ({ isFunction }: ScriptCall): ReplyError => (isFunction ? BUSY_FUNCTION : BUSY_SCRIPT);
 
-/** Commands that tell whether the server takes work, and those that reach other clients or end transactions. */
-const REFUSED = new Set(["ping", "exec", "publish", "spublish"]);
-const ALLOWED = new Set(["script|kill", "function|kill", "function|stats"]);
-
 /** Whether a client must not run the command while a script takes long. */
 export function isRefusedWhileBusy(command: Command, args: Args): boolean {
   if (command.kind === "read") return false;
   const isPlanned = command.kind === "write" || command.plan !== undefined;
-  return REFUSED.has(command.name) || (isPlanned && !ALLOWED.has(fullNameOf(command, args)));
+  return hasFlag(command, "deny-busy") || (isPlanned && !hasFlag(command, "allow-busy", args));
 }

@@ -4,6 +4,7 @@ import { ReplyError } from "../../reply.ts";
 import type { Args, LongPlanCommand, Moment, Outcome, PlanCommand, SessionCommand } from "../command.ts";
 import { runPlanned } from "../planned.ts";
 import type { Session } from "../session.ts";
+import type { Traits } from "../traits.ts";
 import type { Calls } from "./calls.ts";
 import { toReply } from "./convert.ts";
 import type { Result } from "./program.ts";
@@ -26,7 +27,7 @@ export interface Prepared {
 export type Prepare = (session: Session, args: Args, moment: Moment) => Prepared | ReplyError;
 
 export function luaCommand(
-  row: Omit<SessionCommand, "kind" | "run" | "plan" | "planLong">,
+  { isReadonly, ...row }: Omit<SessionCommand, "kind" | "run" | "plan" | "planLong"> & { readonly isReadonly: boolean },
   prepare: Prepare,
 ): SessionCommand {
   const plan: PlanCommand = (session, args, moment) => {
@@ -48,7 +49,17 @@ export function luaCommand(
     const { longScript, workLimits } = session.server;
     return outcomeOf(prepared, await longScript.run(jobOf(prepared), prepared.calls, workLimits.maxBytes));
   };
-  return { ...row, kind: "session", plan, planLong, run: (session, args) => runPlanned(plan, session, args, planLong) };
+  const traits: Traits = isReadonly
+    ? { flags: ["no-script"], access: ["r"] }
+    : { flags: ["no-script", "may-replicate"] };
+  return {
+    ...row,
+    ...traits,
+    kind: "session",
+    plan,
+    planLong,
+    run: (session, args) => runPlanned(plan, session, args, planLong),
+  };
 }
 
 function outcomeOf({ calls }: Prepared, result: Result): Outcome {
