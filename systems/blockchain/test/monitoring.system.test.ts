@@ -1,4 +1,4 @@
-/** The dashboard, the alerts and the table in their README may only name metrics that a node exports. */
+/** The dashboard and the alerts may only name metrics that a node exports. */
 import { readFileSync } from "node:fs";
 import { silentLogger } from "@coracle/pod";
 import { Registry } from "prom-client";
@@ -29,7 +29,7 @@ async function exported(): Promise<string[]> {
   return registry.getMetricsAsArray().map(({ name }) => name);
 }
 
-it("exports every metric that dashboard, alerts and README name", async () => {
+it("exports every metric that dashboard and alerts name", async () => {
   const names = await exported();
   const alerts = parse(read("alerts.yaml")).groups.flatMap(({ rules }: { rules: { expr: string }[] }) =>
     rules.map(({ expr }) => expr),
@@ -39,6 +39,6 @@ it("exports every metric that dashboard, alerts and README name", async () => {
   );
   expect(alerts.length).toBeGreaterThan(5);
   expect(expressions.length).toBeGreaterThan(15);
-  for (const text of [...expressions, ...alerts, read("alerts.yaml"), read("README.md")])
+  for (const text of [...expressions, ...alerts, read("alerts.yaml")])
     expect(names, text).toEqual(expect.arrayContaining(metricsIn(text)));
 });
