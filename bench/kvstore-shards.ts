@@ -52,7 +52,7 @@ async function stopAll(): Promise<void> {
 async function write(port: number, keys: readonly string[]): Promise<void> {
   await using client = await connect(port);
   for (let i = 0; i < keys.length; i += PIPELINE)
-    await client.askAll(keys.slice(i, i + PIPELINE).map((key) => ["SET", key, VALUE]));
+    await client.callAll(keys.slice(i, i + PIPELINE).map((key) => ["SET", key, VALUE]));
 }
 
 async function startShards(count: number) {
@@ -86,7 +86,7 @@ async function moveInKvstore(keys: readonly string[]): Promise<void> {
   await write(portOf(0), keys);
   // A long read waits until all changes are in the data file.
   await using client = await connect(portOf(0));
-  await client.ask("KEYS", "none*");
+  await client.call("KEYS", "none*");
   await timed("kvstore, until the target serves", () => reach(2, ({ progress }) => progress.shards[1]?.slots === 8192));
   await timed("kvstore, then until the source has removed them", () => reach(2));
 }
@@ -101,24 +101,24 @@ async function moveInValkey(keys: readonly string[]): Promise<void> {
     const server = spawn(VALKEY, flags, { stdio: "ignore" });
     running.add(server);
     const client = await eventually(() => connect(port));
-    if (!String(await client.ask("INFO", "server")).includes(`process_id:${server.pid}\r`))
+    if (!String(await client.call("INFO", "server")).includes(`process_id:${server.pid}\r`))
       throw new RangeError(`Another program listens on port ${port}.`);
-    return { port, busPort, client, id: String(await client.ask("CLUSTER", "MYID")) };
+    return { port, busPort, client, id: String(await client.call("CLUSTER", "MYID")) };
   };
   const [source, target] = [await start("source"), await start("target")];
-  await source.client.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
-  await source.client.ask("CLUSTER", "MEET", HOST, `${target.port}`, `${target.busPort}`);
+  await source.client.call("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
+  await source.client.call("CLUSTER", "MEET", HOST, `${target.port}`, `${target.busPort}`);
   for (const { client } of [source, target])
     await until(async () =>
-      /cluster_state:ok.*cluster_known_nodes:2/s.test(String(await client.ask("CLUSTER", "INFO"))),
+      /cluster_state:ok.*cluster_known_nodes:2/s.test(String(await client.call("CLUSTER", "INFO"))),
     );
   await write(source.port, keys);
   const hasMoved = async (): Promise<boolean> => {
     await sleep(50);
-    return /myself.* 8192-16383/.test(String(await target.client.ask("CLUSTER", "NODES")));
+    return /myself.* 8192-16383/.test(String(await target.client.call("CLUSTER", "NODES")));
   };
   await timed("Valkey, until the target serves", async () => {
-    await source.client.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "8192", "16383", "NODE", target.id);
+    await source.client.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "8192", "16383", "NODE", target.id);
     await until(hasMoved, "Valkey's move", TIMEOUT_MS);
   });
 }
@@ -132,7 +132,7 @@ async function pauses(handovers: number): Promise<void> {
   let [isOver, longestMs] = [false, 0];
   const writing = (async () => {
     for (let [shard, last] = [0, performance.now()]; !isOver; ) {
-      if (await clients[shard]?.ask("INCR", "{a}counter").catch(() => undefined)) {
+      if (await clients[shard]?.call("INCR", "{a}counter").catch(() => undefined)) {
         longestMs = Math.max(longestMs, performance.now() - last);
         last = performance.now();
       } else shard = 1 - shard;

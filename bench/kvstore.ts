@@ -21,7 +21,7 @@ import { arch, cpus, release, tmpdir, totalmem } from "node:os";
 import { dirname, join } from "node:path";
 import { parseArgs, promisify } from "node:util";
 import { eventually, freePort } from "@coracle/testing";
-import { askOnce } from "../systems/kvstore/dist/index.js";
+import { callOnce } from "../systems/kvstore/dist/index.js";
 import { type MemberProcess, ProcessGroup } from "../systems/kvstore/dist/testing/process-group.js";
 import { hasBullMq, runJobs } from "./parts/bullmq.js";
 
@@ -55,7 +55,7 @@ interface System {
   stop(): Promise<void>;
 }
 
-const ask = (port: number, ...words: string[]) => askOnce({ host: HOST, port, timeoutMs: 30_000 }, ...words);
+const ask = (port: number, ...words: string[]) => callOnce({ host: HOST, port, timeoutMs: 30_000 }, ...words);
 
 async function startRedis(): Promise<System> {
   const ports = [await freePort(), await freePort(), await freePort()];

@@ -54,7 +54,7 @@ export class RoutingClient {
     try {
       const client = this.#clients.get(shard) ?? (await this.#open(shard));
       isSent = true;
-      return { kind: "done", output: await client.ask(...words), shard };
+      return { kind: "done", output: await client.call(...words), shard };
     } catch (error) {
       const reason = messageOf(error);
       const isUndone = !isSent || (error instanceof KvStoreError && NOTHING_DONE.test(reason));

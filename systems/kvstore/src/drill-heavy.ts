@@ -51,7 +51,7 @@ const REQUESTS: Readonly<Record<string, Commands>> = {
 export function heavyWork(prefix: string, connect: Connect): HeavyWork {
   const send = (commands: Commands): Promise<void> =>
     connect(async (client) => {
-      for (const command of commands((name) => prefix + name)) await client.askAll([command]);
+      for (const command of commands((name) => prefix + name)) await client.callAll([command]);
     });
   return {
     requests: Object.entries(REQUESTS).map(([name, commands]) => ({ name, send: () => send(commands) })),

@@ -88,22 +88,22 @@ function count(access: Access, prefix: string, note: (increment: Increment) => v
     await using client = await openPrimary(access, member, TIMEOUT_MS);
     while (!isStopping) {
       const calledAt = performance.now();
-      const replies = await client.askEach(keys.map((key) => ["INCR", key]));
+      const replies = await client.callEach(keys.map((key) => ["INCR", key]));
       const returnedAt = performance.now();
       for (const [n, value] of replies.entries())
         if (typeof value === "number") note({ key: keys[n] as string, shard, value, calledAt, returnedAt });
       await delay(COUNT_EVERY_MS);
     }
   };
-  const look = (): void => {
+  const poll = (): void => {
     for (const member of access.members()) {
       if (member.shard === undefined || running.has(member.name)) continue;
       const end = () => running.delete(member.name);
       running.set(member.name, countAt(member, member.shard).then(end, end));
     }
   };
-  const timer = setInterval(look, POLL_MS);
-  look();
+  const timer = setInterval(poll, POLL_MS);
+  poll();
   return async () => {
     isStopping = true;
     clearInterval(timer);

@@ -9,7 +9,7 @@ import {
   registers,
   unreachable,
 } from "@coracle/drill";
-import { askOnce, following, show } from "./cli/client.ts";
+import { callOnce, following, show } from "./cli/client.ts";
 import { RoutingClient } from "./drill-client.ts";
 import { statusOf, targetOf } from "./drill-connect.ts";
 import { heavyWork } from "./drill-heavy.ts";
@@ -49,7 +49,7 @@ export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = 
 async function unservedSlots(access: Access): Promise<string | undefined> {
   const member = access.members().find(({ shard }) => shard === 0);
   if (!member) return undefined;
-  const reply = await askOnce(await targetOf(access, member), "CLUSTER", "PROGRESS").catch((cause: unknown) => {
+  const reply = await callOnce(await targetOf(access, member), "CLUSTER", "PROGRESS").catch((cause: unknown) => {
     throw unreachable(member.name, cause);
   });
   const { slotsUnavailable }: Progress = JSON.parse(show(reply));

@@ -3,8 +3,9 @@
  * README.md). These exports are for tests, drills and tools that read its data.
  */
 export { type BackupOptions, type BackupResult, backup } from "./cli/backup.ts";
-export { askOnce, Client, type Target } from "./cli/client.ts";
+export { Client, callOnce, type Target } from "./cli/client.ts";
 export { readStatus } from "./cli/status.ts";
+export { askOnce } from "./deprecated.ts";
 export { KvStoreError, type KvStoreErrorCode } from "./errors.ts";
 export { type Replica, type ReplicaOptions, startReplica } from "./node/replica.ts";
 export { SETTINGS, type ServerSettings } from "./node/settings.ts";

@@ -3,7 +3,7 @@
  * server.
  */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { ask, told, type Words, wordsOf } from "./support/beside.ts";
+import { received, send, type Words, wordsOf } from "./support/beside.ts";
 import { type RedisServer, redis74, startRedis74 } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
@@ -13,7 +13,7 @@ beforeAll(async () => {
 });
 afterAll(() => solo[Symbol.asyncDispose]());
 
-const here = (...lines: string[]) => ask(solo.server.port, ...lines.map(wordsOf));
+const here = (...lines: string[]) => send(solo.server.port, ...lines.map(wordsOf));
 
 /** One command a line. */
 const CONVERSATIONS: Readonly<Record<string, string>> = {
@@ -186,11 +186,11 @@ describe.skipIf(!redis74())("beside a real Redis", () => {
   it.each(Object.keys(CONVERSATIONS))("%s", async (name) => {
     // Keep slow commands out of both logs, because any command can be slow on a busy machine.
     const quiet = wordsOf("config set slowlog-log-slower-than -1 latency-monitor-threshold 0");
-    for (const port of [solo.server.port, redis.port]) await ask(port, quiet, ["latency", "reset"]);
+    for (const port of [solo.server.port, redis.port]) await send(port, quiet, ["latency", "reset"]);
     for (const version of ["2", "3"]) {
       const lines = (CONVERSATIONS[name] ?? "").split("\n").map((line) => wordsOf(line.trim()));
-      const asked: Words[] = [["hello", version], ...lines];
-      const [ours, theirs] = [await ask(solo.server.port, ...asked), await ask(redis.port, ...asked)];
+      const commands: Words[] = [["hello", version], ...lines];
+      const [ours, theirs] = [await send(solo.server.port, ...commands), await send(redis.port, ...commands)];
       const sorted = (answer: string): string =>
         answer.startsWith("*") && / (geoadd|multi|config\|rewrite)\b/.test(answer)
           ? answer
@@ -198,7 +198,7 @@ describe.skipIf(!redis74())("beside a real Redis", () => {
               .sort()
               .join()
           : answer;
-      const shown = (answers: readonly string[]) => told(asked, answers.map(sorted)).slice(1);
+      const shown = (answers: readonly string[]) => received(commands, answers.map(sorted)).slice(1);
       expect(shown(ours)).toEqual(shown(theirs));
     }
   });

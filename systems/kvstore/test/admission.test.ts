@@ -54,8 +54,8 @@ async function primary(isUpgrade: boolean) {
   const access = memoryLease("kv");
   const signal = new AbortController().signal;
   if (isUpgrade) await access.create({ metadata: { name: "kv" }, spec: { leaseTransitions: 1 } }, signal);
-  const said: [string, LogFields | undefined][] = [];
-  const note = (text: string, fields?: LogFields) => void said.push([text, fields]);
+  const output: [string, LogFields | undefined][] = [];
+  const note = (text: string, fields?: LogFields) => void output.push([text, fields]);
   const admission = new Admission({
     id: "kv-0",
     set: "kv",
@@ -74,7 +74,7 @@ async function primary(isUpgrade: boolean) {
   await election.start();
   await expect.poll(() => election.term !== undefined).toBe(true);
   const written = async () => (await access.read(signal))?.metadata?.annotations?.[PROOF_ANNOTATION];
-  return { admission, said, written };
+  return { admission, said: output, written };
 }
 
 describe("a primary", () => {
@@ -85,12 +85,12 @@ describe("a primary", () => {
   });
 
   it("lets older members in until each has been replaced, and never again", async () => {
-    const { admission, said, written } = await primary(true);
+    const { admission, said: output, written } = await primary(true);
     admission.proof.dialled?.("kv-1", true);
     admission.proof.dialled?.("kv-2", false);
     await admission.check();
     await admission.check();
-    expect(said).toEqual([["Members without proof are let in until all are upgraded.", { waitsFor: ["kv-2"] }]]);
+    expect(output).toEqual([["Members without proof are let in until all are upgraded.", { waitsFor: ["kv-2"] }]]);
     expect([await written(), admission.proof.isRequired?.()]).toEqual([undefined, false]);
     admission.proof.dialled?.("kv-2", true);
     await admission.check();

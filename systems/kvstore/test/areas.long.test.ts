@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { Random } from "@coracle/sim";
 import { testSeed } from "@coracle/testing";
 import { expect, it, onTestFinished } from "vitest";
-import { isNote } from "../src/store/collections/spread.ts";
+import { hasNoOwner } from "../src/store/collections/spread.ts";
 import { readStream } from "../src/store/collections/streams/stream.ts";
 import { TABLES } from "../src/store/databases/directory.ts";
 import { encodeEntry, inDatabase, type Operation } from "../src/store/entry.ts";
@@ -125,7 +125,7 @@ it("keeps what the maps keep, through restarts and copies, and frees all the res
   apply(USED.map((database) => inDatabase(operation("remove", ...KEYS.map(bytes)), database)));
   reapAll();
   const left = [...store.reader().parts.range({})].filter(
-    ({ key }) => !isNote(key) || (key[6] as number) >= TABLES.spared,
+    ({ key }) => !hasNoOwner(key) || (key[6] as number) >= TABLES.spared,
   );
   expect(left).toEqual([]);
 });

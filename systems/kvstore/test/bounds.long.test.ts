@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { COMMANDS } from "../src/server/commands/commands.ts";
 import { TreeKeyspace } from "../src/store/tree-keyspace.ts";
-import { ask, wordsOf } from "./support/beside.ts";
+import { send, wordsOf } from "./support/beside.ts";
 import * as calls from "./support/bounded-calls.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
@@ -24,7 +24,7 @@ beforeAll(async () => {
   solo = await startSolo({ workLimits: limits });
   const names = Array.from({ length: MEMBERS }, (_, i) => String(i).padEnd(1000, "x")).concat("small");
   const big = "x".repeat(BIG_BYTES);
-  await ask(
+  await send(
     solo.server.port,
     ["set", "big", big],
     ["rpush", "huge", big],
@@ -76,7 +76,7 @@ function countReads(): void {
 async function costed(line: string): Promise<string> {
   await solo.store.flush();
   readBytes = 0;
-  const [reply = ""] = await ask(solo.server.port, wordsOf(line));
+  const [reply = ""] = await send(solo.server.port, wordsOf(line));
   expect(readBytes).toBeLessThan(MAX_READ_BYTES);
   expect(solo.store.use.pendingBytes).toBeLessThan(LIMITS.maxBytes);
   return reply.slice(0, 200);

@@ -1,6 +1,6 @@
 import { silentLogger } from "@coracle/pod";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { reapExpired } from "../src/node/chores.ts";
+import { reapExpired } from "../src/node/maintenance.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

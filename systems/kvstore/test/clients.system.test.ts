@@ -1,7 +1,7 @@
 /** Clients that reach the members through a Service, while the primary changes. */
 import { Redis } from "ioredis";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { askOnce } from "../src/cli/client.ts";
+import { callOnce } from "../src/cli/client.ts";
 import { switchover } from "../src/cli/switchover.ts";
 import { messageOf } from "../src/errors.ts";
 import { Group } from "./support/group.ts";
@@ -36,9 +36,9 @@ it("libraries repeat their commands and keep their subscriptions, though the Ser
       return () => count;
     });
     const handOver = async () => {
-      const ask = { host: HOST, port: portOf(first), timeoutMs: 15_000 };
+      const send = { host: HOST, port: portOf(first), timeoutMs: 15_000 };
       // A busy successor may leave the Lease to the third member.
-      if ((await group.primary()).id === first.id) await askOnce(ask, "FAILOVER").catch(() => undefined);
+      if ((await group.primary()).id === first.id) await callOnce(send, "FAILOVER").catch(() => undefined);
       return (await group.primary()).id;
     };
     await expect.poll(handOver, SOON).not.toBe(first.id);

@@ -3,7 +3,7 @@ import { until } from "@coracle/testing";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { slotOf } from "../src/shards/slot.ts";
 import type { Route, Shards } from "../src/shards/types.ts";
-import { ask, wordsOf } from "./support/beside.ts";
+import { send, wordsOf } from "./support/beside.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
 const SLOT = slotOf(Buffer.from("a"));
@@ -43,7 +43,7 @@ beforeEach(async () => {
 });
 afterEach(() => solo[Symbol.asyncDispose]());
 
-const say = (...lines: string[]): Promise<string[]> => ask(solo.server.port, ...lines.map(wordsOf));
+const run = (...lines: string[]): Promise<string[]> => send(solo.server.port, ...lines.map(wordsOf));
 
 function become(next: typeof stage): void {
   stage = next;
@@ -55,9 +55,9 @@ it.each([
   ["moved", MOVED],
 ] as const)("a write waits while reads and other slots go on, until its route is %s", async (end, answer) => {
   become("frozen");
-  const written = say("incr b", "incr a", "incr b");
-  await until(async () => (await say("get b"))[0] === "$1 1");
-  expect(await say("get a", "incr c")).toEqual(["$-1", ":1"]);
+  const written = run("incr b", "incr a", "incr b");
+  await until(async () => (await run("get b"))[0] === "$1 1");
+  expect(await run("get a", "incr c")).toEqual(["$-1", ":1"]);
   become(end);
   expect(await written).toEqual([":1", answer, ":2"]);
 });
@@ -75,16 +75,16 @@ it.each(WRITES.flatMap((lines) => [[lines, "serve"] as const, [lines, "moved"] a
       });
       return propose(...args);
     });
-    const before = say("incr b");
+    const before = run("incr b");
     await until(() => endRound);
     const { commands } = solo.server.stats;
-    const written = say(...lines);
+    const written = run(...lines);
     await until(() => solo.server.stats.commands >= commands + lines.length);
     become("frozen");
     endRound?.();
     await before;
     await until(() => waits > 0);
-    expect(await say("incr c", "get a")).toEqual([":1", "$-1"]);
+    expect(await run("incr c", "get a")).toEqual([":1", "$-1"]);
     become(end);
     expect((await written).at(-1)).toMatch(end === "serve" ? ":1" : MOVED);
   },

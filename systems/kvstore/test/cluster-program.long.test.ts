@@ -5,7 +5,7 @@ import { basename, join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { checkBackup, findBackup } from "../src/cli/backup-file.ts";
-import { askOnce, Client, show, type Target } from "../src/cli/client.ts";
+import { Client, callOnce, show, type Target } from "../src/cli/client.ts";
 import { runProgram } from "../src/cli/program.ts";
 import { restore } from "../src/cli/restore.ts";
 import { type Owns, replaceInShards, withHeldShards } from "../src/cli/shards/restore.ts";
@@ -27,7 +27,7 @@ async function resize(shards: number): Promise<void> {
   await sharded.balanced();
 }
 
-const flush = () => Promise.all([0, 1, 2].map(async (shard) => askOnce(await primaryOf(shard), "FLUSHALL")));
+const flush = () => Promise.all([0, 1, 2].map(async (shard) => callOnce(await primaryOf(shard), "FLUSHALL")));
 
 beforeAll(async () => {
   sharded = await Sharded.create({ shards: 3, wanted: 2 });
@@ -59,24 +59,24 @@ const LIBRARY = "#!lua name=l\nredis.register_function('one', function() return 
 /** Both shards get large collections, which have the same ids there. The strings fill several frames. */
 async function fill(at: Target): Promise<void> {
   for (const name of NAMES) {
-    await askOnce(at, "HSET", name, ...Array.from({ length: 1000 }, (_, n) => `${name}${n}`));
-    await askOnce(at, "RPUSH", `{${name}}list`, ...Array.from({ length: 1000 }, (_, n) => name.repeat(50) + n));
-    await askOnce(at, "SET", `${name}:text`, name.repeat(150_000), "EX", "100000");
-    await askOnce(at, "SADD", `${name}:set`, name);
+    await callOnce(at, "HSET", name, ...Array.from({ length: 1000 }, (_, n) => `${name}${n}`));
+    await callOnce(at, "RPUSH", `{${name}}list`, ...Array.from({ length: 1000 }, (_, n) => name.repeat(50) + n));
+    await callOnce(at, "SET", `${name}:text`, name.repeat(150_000), "EX", "100000");
+    await callOnce(at, "SADD", `${name}:set`, name);
   }
 }
 
 async function expectFilled(at: Target): Promise<void> {
   for (const name of NAMES) {
     // A new large collection must not take the id of a restored one.
-    await askOnce(at, "HSET", `{${name}}new`, ...Array.from({ length: 1000 }, (_, n) => `new${n}`));
-    expect(await askOnce(at, "HLEN", `{${name}}new`)).toBe(500);
-    await askOnce(at, "DEL", `{${name}}new`);
-    expect((await askOnce(at, "HGETALL", name)) as unknown[]).toHaveLength(1000);
-    expect(show(await askOnce(at, "HGET", name, `${name}998`))).toBe(`${name}999`);
-    expect(show(await askOnce(at, "LINDEX", `{${name}}list`, "700"))).toBe(name.repeat(50) + 700);
-    expect(show(await askOnce(at, "GET", `${name}:text`))).toBe(name.repeat(150_000));
-    expect(Number(await askOnce(at, "TTL", `${name}:text`))).toBeGreaterThan(90_000);
+    await callOnce(at, "HSET", `{${name}}new`, ...Array.from({ length: 1000 }, (_, n) => `new${n}`));
+    expect(await callOnce(at, "HLEN", `{${name}}new`)).toBe(500);
+    await callOnce(at, "DEL", `{${name}}new`);
+    expect((await callOnce(at, "HGETALL", name)) as unknown[]).toHaveLength(1000);
+    expect(show(await callOnce(at, "HGET", name, `${name}998`))).toBe(`${name}999`);
+    expect(show(await callOnce(at, "LINDEX", `{${name}}list`, "700"))).toBe(name.repeat(50) + 700);
+    expect(show(await callOnce(at, "GET", `${name}:text`))).toBe(name.repeat(150_000));
+    expect(Number(await callOnce(at, "TTL", `${name}:text`))).toBeGreaterThan(90_000);
   }
 }
 
@@ -91,21 +91,21 @@ it("writes and reads keys of all shards, and shows them", async () => {
 
 it("a backup goes into another number of shards, and into a store without shards", async () => {
   await fill(target);
-  await askOnce(await primaryOf(1), "FUNCTION", "LOAD", "REPLACE", LIBRARY);
+  await callOnce(await primaryOf(1), "FUNCTION", "LOAD", "REPLACE", LIBRARY);
   const { file, keys } = await backup({ target, dir, keep: 1 });
   expect(keys).toBe(KEYS);
   expect(await readdir(dir)).toHaveLength(2);
   await resize(3);
-  await askOnce(target, "SET", "since", "1");
-  await askOnce(target, "DEL", "a");
+  await callOnce(target, "SET", "since", "1");
+  await callOnce(target, "DEL", "a");
   await expect(restore({ target, path: dir, from: "latest", replace: false })).rejects.toThrow(`has ${KEYS} keys`);
 
   const { verified, replaced } = await restore({ target, path: dir, from: "latest", replace: true });
   expect(verified).toBe(KEYS);
   expect((await checkBackup(replaced as string)).keys).toBe(KEYS);
-  expect(await askOnce(target, "EXISTS", "since")).toBe(0);
+  expect(await callOnce(target, "EXISTS", "since")).toBe(0);
   await expectFilled(target);
-  for (const name of NAMES) expect(await askOnce(target, "FCALL", "one", "1", name)).toBe(1);
+  for (const name of NAMES) expect(await callOnce(target, "FCALL", "one", "1", name)).toBe(1);
 
   await using solo = await startSolo();
   const alone = targetAt(solo.server.port);
@@ -145,14 +145,14 @@ it("a backup with keys in another database is refused, but not one whose other d
   await backup({ target: alone, dir, keep: 1, now: new Date(0) });
   const again = () => restore({ target, path: dir, from: "latest", replace: true });
   await expect(again()).rejects.toThrow(/only database 0.*Nothing was changed/);
-  await askOnce(alone, "SWAPDB", "0", "1");
+  await callOnce(alone, "SWAPDB", "0", "1");
   await backup({ target: alone, dir, keep: 1 });
   expect((await again()).verified).toBe(KEYS);
   await expectFilled(target);
 });
 
 it("a program that knows no shards can't replace the keys of one", async () => {
-  await expect(askOnce(target, "REPLACEMENT", "BEGIN")).rejects.toThrow("must be restored together");
+  await expect(callOnce(target, "REPLACEMENT", "BEGIN")).rejects.toThrow("must be restored together");
 });
 
 it("a restore that ends in only one shard says so", async () => {
@@ -161,26 +161,26 @@ it("a restore that ends in only one shard says so", async () => {
   await using rival = await Client.open(targetAt(owner.replica.server.port));
   // Another restore begins in that shard, which ends this one there.
   const sendOf = (owns: Owns) => async (): Promise<void> => {
-    if (owns(Buffer.from("a"))) for (const word of ["HOLD", "BEGIN"]) await rival.ask("REPLACEMENT", word);
+    if (owns(Buffer.from("a"))) for (const word of ["HOLD", "BEGIN"]) await rival.call("REPLACEMENT", word);
   };
   const restored = withHeldShards(target, (shards) => replaceInShards(shards, sendOf, { target, dir }));
   const states = [0, 1].map((n) => `shard ${n} ${n === shardsOf(owner).topology.shard ? "unchanged" : "restored"}`);
   await expect(restored).rejects.toThrow(new RegExp(`${states.join(", ")}.* A copy of what was there before is`));
-  expect(await askOnce(target, "EXISTS", "a")).toBe(1);
+  expect(await callOnce(target, "EXISTS", "a")).toBe(1);
 });
 
 it("counts the keys of a slot in another thread if there are many", async () => {
   for (let n = 0; n < 2; n++)
-    await askOnce(target, "MSET", ...Array.from({ length: 10_000 }, (_, i) => [`{b}${n}:${i}`, ""]).flat());
+    await callOnce(target, "MSET", ...Array.from({ length: 10_000 }, (_, i) => [`{b}${n}:${i}`, ""]).flat());
   const owner = targetAt((await sharded.ownerOf("b")).replica.server.port);
-  expect(await askOnce(owner, "CLUSTER", "COUNTKEYSINSLOT", "3300")).toBe(20_000);
+  expect(await callOnce(owner, "CLUSTER", "COUNTKEYSINSLOT", "3300")).toBe(20_000);
 });
 
 it("the shards that are left can be saved when one is lost, but only on request, and not as the latest backup", async () => {
   await using damaged = await Sharded.create({ shards: 2, wanted: 2 });
   await damaged.balanced();
   const left = targetAt((await damaged.primary(0)).replica.server.port);
-  for (const key of ["a", "b"]) await askOnce(left, "SET", key, key);
+  for (const key of ["a", "b"]) await callOnce(left, "SET", key, key);
   const whole = await backup({ target: left, dir, keep: 1, allowMissingSlots: true });
   const saveRest = () => backup({ target: left, dir, keep: 1, allowMissingSlots: true });
   await damaged.groups[1]?.[Symbol.asyncDispose]();

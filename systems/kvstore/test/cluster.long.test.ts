@@ -7,7 +7,7 @@ import { Cluster } from "ioredis";
 import { expect, it, vi } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { switchover } from "../src/cli/switchover.ts";
-import { ask, wordsOf } from "./support/beside.ts";
+import { send, wordsOf } from "./support/beside.ts";
 import type { Member } from "./support/group.ts";
 import { Line } from "./support/line.ts";
 import { Sharded } from "./support/shards.ts";
@@ -16,7 +16,7 @@ const HOST = "127.0.0.1";
 const TIMEOUT_MS = 240_000;
 
 const portOf = ({ replica }: Member): number => replica.server.port;
-const say = (member: Member, ...lines: string[]): Promise<string[]> => ask(portOf(member), ...lines.map(wordsOf));
+const run = (member: Member, ...lines: string[]): Promise<string[]> => send(portOf(member), ...lines.map(wordsOf));
 
 it("ioredis counts every write once while the store grows and shrinks", { timeout: TIMEOUT_MS }, async () => {
   await using sharded = await Sharded.create({ shards: 3, wanted: 1 });
@@ -56,19 +56,19 @@ it("those who wait, watch, cache or listen learn that their slot has left", { ti
   const [source, target] = [await sharded.primary(0), await sharded.primary(1)];
   using listener = await Line.open(portOf(source));
   using watcher = await Line.open(portOf(source));
-  await listener.say("ssubscribe a");
-  await listener.say("ssubscribe b");
-  for (const line of ["hello 3", "client tracking on", "get a", "watch a"]) await watcher.say(line);
-  const [leaving, staying] = [say(source, "blpop a 0"), say(source, "blpop b 0")];
-  await until(async () => (await say(source, "info clients"))[0]?.includes("blocked_clients:2"));
+  await listener.sendLine("ssubscribe a");
+  await listener.sendLine("ssubscribe b");
+  for (const line of ["hello 3", "client tracking on", "get a", "watch a"]) await watcher.sendLine(line);
+  const [leaving, staying] = [run(source, "blpop a 0"), run(source, "blpop b 0")];
+  await until(async () => (await run(source, "info clients"))[0]?.includes("blocked_clients:2"));
   sharded.want(2);
   await sharded.balanced();
   expect(await leaving).toEqual([`-MOVED 15495 ${HOST}:${portOf(target)}`]);
-  await say(source, "rpush b x");
+  await run(source, "rpush b x");
   expect(await staying).toEqual(["*2 [$1 b, $1 x]"]);
-  expect((await listener.say("ping"))[0]).toBe("*3 [$12 sunsubscribe, $1 a, :1]");
+  expect((await listener.sendLine("ping"))[0]).toBe("*3 [$12 sunsubscribe, $1 a, :1]");
   for (const line of ["multi", "set b 1"]) watcher.send(line);
-  expect(await watcher.say("exec")).toEqual([">2 [$10 invalidate, _]", "+OK", "+QUEUED", "_"]);
+  expect(await watcher.sendLine("exec")).toEqual([">2 [$10 invalidate, _]", "+OK", "+QUEUED", "_"]);
 });
 
 it("a replica redirects by slot, reads after READONLY, is backed up, and can be made the primary", {
@@ -84,9 +84,9 @@ it("a replica redirects by slot, reads after READONLY, is backed up, and can be 
   const [other, primary] = [await sharded.primary(0), await sharded.primary(1)];
   const replica = sharded.groups[1]?.members.find((member) => member !== primary) as Member;
   const toPrimary = (slot: number): string => `-MOVED ${slot} ${HOST}:${portOf(primary)}`;
-  await say(primary, "set a 1");
-  await until(async () => (await say(replica, "readonly", "get a"))[1] === "$1 1");
-  expect(await say(replica, "get a", "flushall", "readonly", "set a 2", "get b", "readwrite", "get a")).toEqual([
+  await run(primary, "set a 1");
+  await until(async () => (await run(replica, "readonly", "get a"))[1] === "$1 1");
+  expect(await run(replica, "get a", "flushall", "readonly", "set a 2", "get b", "readwrite", "get a")).toEqual([
     ...[toPrimary(15495), toPrimary(8192), "+OK", toPrimary(15495)],
     ...[`-MOVED 3300 ${HOST}:${portOf(other)}`, "+OK", toPrimary(15495)],
   ]);
@@ -100,13 +100,15 @@ it("a replica redirects by slot, reads after READONLY, is backed up, and can be 
   expect([keys, copied.mock.calls.length > 0]).toEqual([1, true]);
 
   using listener = await Line.open(portOf(replica));
-  for (const line of ["subscribe news", "ssubscribe a"]) await listener.say(line);
-  await Promise.all([say(other, "publish news x"), say(primary, "spublish a y")]);
+  for (const line of ["subscribe news", "ssubscribe a"]) await listener.sendLine(line);
+  await Promise.all([run(other, "publish news x"), run(primary, "spublish a y")]);
   const heard: string[] = [];
-  await until(async () => heard.push(...(await listener.say("ping")).filter((frame) => frame.includes("message"))) > 1);
+  await until(
+    async () => heard.push(...(await listener.sendLine("ping")).filter((frame) => frame.includes("message"))) > 1,
+  );
   expect(heard.sort()).toEqual(["*3 [$7 message, $4 news, $1 x]", "*3 [$8 smessage, $1 a, $1 y]"]);
 
   const result = await switchover(target, replica.id);
   expect(result).toMatchObject({ from: primary.id, to: replica.id });
-  expect(await say(other, "get a")).toEqual([`-MOVED 15495 ${HOST}:${portOf(replica)}`]);
+  expect(await run(other, "get a")).toEqual([`-MOVED 15495 ${HOST}:${portOf(replica)}`]);
 });

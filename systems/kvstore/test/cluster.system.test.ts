@@ -4,7 +4,7 @@ import { promisify } from "node:util";
 import { program, until } from "@coracle/testing";
 import { Cluster } from "ioredis";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { ask, wordsOf } from "./support/beside.ts";
+import { send, wordsOf } from "./support/beside.ts";
 import { Line } from "./support/line.ts";
 import { Sharded } from "./support/shards.ts";
 
@@ -20,17 +20,17 @@ beforeAll(async () => {
   await sharded.balanced();
   ports = [(await sharded.primary(0)).replica.server.port, (await sharded.primary(1)).replica.server.port];
 }, 120_000);
-beforeEach(() => Promise.all(ports.map((port) => ask(port, ["flushall"]))));
+beforeEach(() => Promise.all(ports.map((port) => send(port, ["flushall"]))));
 afterAll(() => sharded[Symbol.asyncDispose]());
 
-const say = (...lines: string[]): Promise<string[]> => ask(ports[0], ...lines.map(wordsOf));
+const runCommands = (...lines: string[]): Promise<string[]> => send(ports[0], ...lines.map(wordsOf));
 const moved = (): string => `-MOVED 15495 ${HOST}:${ports[1]}`;
 
 describe("a command", () => {
   it("runs where its slot is, and the connection stays for the next", async () => {
-    expect(await say("set b 1", "set a 1", "incr b", "get a", "get b", "blpop a 0", "watch a", "spublish a x")).toEqual(
-      [...["+OK", moved(), ":2", moved(), "$1 2"], ...[moved(), moved(), moved()]],
-    );
+    expect(
+      await runCommands("set b 1", "set a 1", "incr b", "get a", "get b", "blpop a 0", "watch a", "spublish a x"),
+    ).toEqual([...["+OK", moved(), ":2", moved(), "$1 2"], ...[moved(), moved(), moved()]]);
   });
 
   it("may have several keys only if they are in one slot", async () => {
@@ -42,26 +42,26 @@ describe("a command", () => {
       "batchput b||c 1||2",
       "ssubscribe b c",
     ];
-    expect(await say(...refused)).toEqual(refused.map(() => CROSSSLOT));
-    expect(await say("mset {b}1 1 x{b}{c} 2", "mget {b}1 x{b}{c}")).toEqual(["+OK", "*2 [$1 1, $1 2]"]);
+    expect(await runCommands(...refused)).toEqual(refused.map(() => CROSSSLOT));
+    expect(await runCommands("mset {b}1 1 x{b}{c} 2", "mget {b}1 x{b}{c}")).toEqual(["+OK", "*2 [$1 1, $1 2]"]);
   });
 
   it("can't reach another database", async () => {
-    expect(await say("select 0", "select 1", "move b 1", "swapdb 0 1", "copy b {b}2 db 1", "copy b {b}2 db 0")).toEqual(
-      [
-        "+OK",
-        "-ERR SELECT is not allowed in cluster mode",
-        "-ERR MOVE is not allowed in cluster mode",
-        "-ERR SWAPDB is not allowed in cluster mode",
-        "-ERR Copying to another database is not allowed in cluster mode",
-        ":0",
-      ],
-    );
+    expect(
+      await runCommands("select 0", "select 1", "move b 1", "swapdb 0 1", "copy b {b}2 db 1", "copy b {b}2 db 0"),
+    ).toEqual([
+      "+OK",
+      "-ERR SELECT is not allowed in cluster mode",
+      "-ERR MOVE is not allowed in cluster mode",
+      "-ERR SWAPDB is not allowed in cluster mode",
+      "-ERR Copying to another database is not allowed in cluster mode",
+      ":0",
+    ]);
   });
 
   it("sorts by other keys only if their pattern has the same hash tag", async () => {
-    await say("rpush b 1 2", "mset {b}1 9 {b}2 8");
-    const [sorted, unsorted, ...refused] = await say(
+    await runCommands("rpush b 1 2", "mset {b}1 9 {b}2 8");
+    const [sorted, unsorted, ...refused] = await runCommands(
       ...["sort b by {b}* get # get {b}*", "sort b by nosort"],
       ...["sort b by w*", "sort_ro b get *{b}", "sort b get {c}* store {b}s"],
     );
@@ -70,8 +70,8 @@ describe("a command", () => {
   });
 
   it("without keys sees those of its own shard", async () => {
-    await Promise.all([say("set b 1"), ask(ports[1], ["set", "a", "1"])]);
-    expect(await say("keys *", "dbsize", "randomkey", "readrange a z")).toEqual([
+    await Promise.all([runCommands("set b 1"), send(ports[1], ["set", "a", "1"])]);
+    expect(await runCommands("keys *", "dbsize", "randomkey", "readrange a z")).toEqual([
       ...["*1 [$1 b]", ":1", "$1 b"],
       "*2 [$1 b, $1 1]",
     ]);
@@ -80,19 +80,19 @@ describe("a command", () => {
 
 describe("a transaction", () => {
   it("fails if one of its commands belongs elsewhere", async () => {
-    const answers = await say("multi", "set b 1", "set a 1", "exec", "get b");
+    const answers = await runCommands("multi", "set b 1", "set a 1", "exec", "get b");
     expect(answers).toEqual(["+OK", "+QUEUED", moved(), expect.stringMatching(/^-EXECABORT/), "$-1"]);
   });
 
   it("must keep to one slot, and is over if it does not", async () => {
-    expect((await say("multi", "set b 1", "set c 1", "exec", "get b")).slice(3)).toEqual([CROSSSLOT, "$-1"]);
-    expect((await say("multi", "set b 1", "incr {b}n", "exec")).at(-1)).toBe("*2 [+OK, :1]");
+    expect((await runCommands("multi", "set b 1", "set c 1", "exec", "get b")).slice(3)).toEqual([CROSSSLOT, "$-1"]);
+    expect((await runCommands("multi", "set b 1", "incr {b}n", "exec")).at(-1)).toBe("*2 [+OK, :1]");
   });
 });
 
 describe("a script", () => {
   const run = async (flags: string | undefined, body: string): Promise<string | undefined> =>
-    (await ask(ports[0], ["eval", `${flags === undefined ? "" : `#!lua ${flags}\n`}${body}`, "1", "b"]))[0];
+    (await send(ports[0], ["eval", `${flags === undefined ? "" : `#!lua ${flags}\n`}${body}`, "1", "b"]))[0];
 
   it.each([
     [undefined, "return redis.call('incr', 'c')", ":1"],
@@ -109,8 +109,8 @@ describe("a script", () => {
 
   it("goes where the keys are that it names, and a function keeps to their slot", async () => {
     const library = "#!lua name=l\nredis.register_function('f', function() return redis.call('incr', 'c') end)";
-    await ask(ports[0], ["function", "load", library]);
-    expect(await say('eval "return 1" 1 a', "fcall f 1 a", "fcall f 1 b", "fcall f 1 c")).toEqual([
+    await send(ports[0], ["function", "load", library]);
+    expect(await runCommands('eval "return 1" 1 a', "fcall f 1 a", "fcall f 1 b", "fcall f 1 c")).toEqual([
       ...[moved(), moved(), expect.stringContaining("do not hash to the same slot")],
       ":1",
     ]);
@@ -119,9 +119,9 @@ describe("a script", () => {
 
 describe("CLUSTER", () => {
   it("tells the slots and nodes", async () => {
-    const ids = await Promise.all(ports.map(async (port) => (await ask(port, ["cluster", "myid"]))[0]?.slice(4)));
+    const ids = await Promise.all(ports.map(async (port) => (await send(port, ["cluster", "myid"]))[0]?.slice(4)));
     const node = (i: number): string => `*4 [$9 ${HOST}, :${ports[i]}, $40 ${ids[i]}, *0]`;
-    const [slots, shards, nodes, info, server] = await say(
+    const [slots, shards, nodes, info, server] = await runCommands(
       ...["slots", "shards", "nodes", "info"].map((word) => `cluster ${word}`),
       "info",
     );
@@ -133,29 +133,33 @@ describe("CLUSTER", () => {
   });
 
   it("finds the keys of a slot", async () => {
-    await say("mset {b}1 x {b}2 x {b}3 x", "set c x");
-    const asked = ["keyslot {b}1", "countkeysinslot 3300", "getkeysinslot 3300 2", "countkeysinslot 15495"];
-    expect(await say(...[...asked, "countkeysinslot 16384"].map((words) => `cluster ${words}`))).toEqual([
+    await runCommands("mset {b}1 x {b}2 x {b}3 x", "set c x");
+    const commands = ["keyslot {b}1", "countkeysinslot 3300", "getkeysinslot 3300 2", "countkeysinslot 15495"];
+    expect(await runCommands(...[...commands, "countkeysinslot 16384"].map((words) => `cluster ${words}`))).toEqual([
       ...[":3300", ":3", "*2 [$4 {b}1, $4 {b}2]", ":0"],
       "-ERR Invalid slot",
     ]);
   });
 
   it("refuses to assign slots, and says what to do instead", async () => {
-    expect((await say("cluster setslot 1 stable"))[0]).toMatch(/^-ERR CLUSTER SETSLOT is not supported: .* SHARDS/);
+    expect((await runCommands("cluster setslot 1 stable"))[0]).toMatch(
+      /^-ERR CLUSTER SETSLOT is not supported: .* SHARDS/,
+    );
   });
 });
 
 it("a message reaches the subscribers of all shards, and one of a shard channel only those of its own", async () => {
   using here = await Line.open(ports[0]);
   using there = await Line.open(ports[1]);
-  await here.say("ssubscribe b");
-  await there.say("psubscribe *");
-  expect(await say("spublish b first", "publish b second")).toEqual([":1", ":0"]);
+  await here.sendLine("ssubscribe b");
+  await there.sendLine("psubscribe *");
+  expect(await runCommands("spublish b first", "publish b second")).toEqual([":1", ":0"]);
   const heard: string[] = [];
-  await until(async () => heard.push(...(await there.say("ping")).filter((frame) => frame.includes("message"))) > 0);
+  await until(
+    async () => heard.push(...(await there.sendLine("ping")).filter((frame) => frame.includes("message"))) > 0,
+  );
   expect(heard).toEqual(["*4 [$8 pmessage, $1 *, $1 b, $6 second]"]);
-  expect(await here.say("ping")).toContain("*3 [$8 smessage, $1 b, $5 first]");
+  expect(await here.sendLine("ping")).toContain("*3 [$8 smessage, $1 b, $5 first]");
 });
 
 it("ioredis finds both shards", async () => {

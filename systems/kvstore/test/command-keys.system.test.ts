@@ -1,6 +1,6 @@
 /** Cluster clients, users' rights and the router all depend on which arguments of a command are its keys. */
 import { expect, it } from "vitest";
-import { ask, told, wordsOf } from "./support/beside.ts";
+import { received, send, wordsOf } from "./support/beside.ts";
 import * as calls from "./support/bounded-calls.ts";
 import { redis74, startRedis74 } from "./support/redis-server.ts";
 import { startSolo } from "./support/solo-server.ts";
@@ -19,8 +19,10 @@ it.skipIf(!redis74())("the keys of every command are those that Redis finds", as
   const { REFUSED_READS, WALKING_READS, SMALL_READS, REFUSED_WRITES, SMALL_WRITES } = calls;
   const lines = [REFUSED_READS, WALKING_READS, SMALL_READS, REFUSED_WRITES, SMALL_WRITES, MISLEADING].flat();
   const all = lines.map((line) => ["command", "getkeys", ...wordsOf(line)]);
-  const known = await ask(redis.port, ...all);
-  const asked = all.filter((_, i) => !known[i]?.includes("Invalid command specified"));
-  expect(asked.length).toBeGreaterThan(150);
-  expect(told(asked, await ask(solo.server.port, ...asked))).toEqual(told(asked, await ask(redis.port, ...asked)));
+  const known = await send(redis.port, ...all);
+  const commands = all.filter((_, i) => !known[i]?.includes("Invalid command specified"));
+  expect(commands.length).toBeGreaterThan(150);
+  expect(received(commands, await send(solo.server.port, ...commands))).toEqual(
+    received(commands, await send(redis.port, ...commands)),
+  );
 });

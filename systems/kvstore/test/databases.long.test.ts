@@ -13,20 +13,20 @@ import { operation, operationOn } from "../src/store/operations.ts";
 import { TreeKeyspace } from "../src/store/tree-keyspace.ts";
 import { storedValue } from "../src/store/value.ts";
 import { KNOWS_DATABASES } from "../src/store/versions.ts";
-import { ask, wordsOf } from "./support/beside.ts";
+import { send, wordsOf } from "./support/beside.ts";
 import { Line } from "./support/line.ts";
 import { type RedisServer, redis74, startRedis74 } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
 const linesIn = (text: string): string[] => text.split(/\s*[|\n]\s*/).filter(Boolean);
-const say = (port: number, text: string) => ask(port, ...linesIn(text).map(wordsOf));
+const run = (port: number, text: string) => send(port, ...linesIn(text).map(wordsOf));
 const items = (count: number): string => Array.from({ length: count }, (_, n) => `item${n}`).join(" ");
 
 let solo: SoloServer;
 beforeAll(async () => {
   solo = await startSolo({ workLimits: { ...workLimitsOf(), longSteps: 1000 } });
 });
-afterEach(() => say(solo.server.port, "flushall"));
+afterEach(() => run(solo.server.port, "flushall"));
 afterAll(() => solo[Symbol.asyncDispose]());
 
 /** Each line goes to the client `a`, unless it begins with another's name. With `&`, the client then waits for a key. */
@@ -86,7 +86,7 @@ describe.skipIf(!redis74())("answers as Redis does:", () => {
   beforeAll(async () => {
     redis = await startRedis74();
   });
-  afterEach(() => say(redis.port, "flushall"));
+  afterEach(() => run(redis.port, "flushall"));
   afterAll(() => redis[Symbol.asyncDispose]());
 
   async function transcript(port: number, text: string): Promise<string[]> {
@@ -97,9 +97,12 @@ describe.skipIf(!redis74())("answers as Redis does:", () => {
       const [client, command] = line.startsWith("b: ") ? [b, line.slice(3)] : [a, line];
       if (command.endsWith(" &")) {
         client.send(command.slice(0, -2));
-        await until(async () => /blocked_clients:1/.test(String(await a.say("info clients"))), "the client to wait");
+        await until(
+          async () => /blocked_clients:1/.test(String(await a.sendLine("info clients"))),
+          "the client to wait",
+        );
       } else {
-        const answers = (await client.say(command)).filter((answer) => !/"ping"/.test(answer));
+        const answers = (await client.sendLine(command)).filter((answer) => !/"ping"/.test(answer));
         heard.push(...answers.map((answer) => `${line.slice(0, 60)} -> ${comparable(answer)}`));
       }
     }
@@ -114,13 +117,13 @@ describe.skipIf(!redis74())("answers as Redis does:", () => {
 it("removes the expired keys of all databases, and tells of them", async () => {
   await using own = await startSolo();
   using listener = await Line.open(own.server.port);
-  await say(
+  await run(
     own.server.port,
     "config set notify-keyspace-events Ex | set k v ex 1000 | select 3 | set k v ex 500 | set l v",
   );
-  await listener.say("psubscribe __keyevent*");
+  await listener.sendLine("psubscribe __keyevent*");
   await own.log.propose(encodeEntry(own.store.nextReap() as number, [operation("reap", "10")]));
-  expect(await listener.say("ping")).toContainEqual(expect.stringMatching(/__keyevent@3__:expired, \$1 k/));
+  expect(await listener.sendLine("ping")).toContainEqual(expect.stringMatching(/__keyevent@3__:expired, \$1 k/));
   expect([own.store.count().size, own.store.expiring]).toEqual([2, 1]);
 });
 
@@ -131,16 +134,16 @@ it.each(["kvstore", "rdb"] as const)(
     onTestFinished(() => rm(dir, { recursive: true }));
     const { port } = solo.server;
     const long = "k".repeat(1900);
-    await say(
+    await run(
       port,
       `rpush gone ${items(600)} | select 2 | rpush gone ${items(600)} | flushdb | rpush list ${items(600)} | select 0 | flushdb
     set k 0 | xadd s 1-1 f v | swapdb 0 7 | set k 7 pxat 4000000000000 | set ${long} v`,
     );
-    const asked = `get k | pexpiretime k | get ${long} | select 7 | get k | xlen s | select 2 | keys * | lindex list 599`;
-    const before = await say(port, asked);
+    const commands = `get k | pexpiretime k | get ${long} | select 7 | get k | xlen s | select 2 | keys * | lindex list 599`;
+    const before = await run(port, commands);
     const target = { host: "127.0.0.1", port, timeoutMs: 60_000 };
     const { file, keys } = await backup({ target, dir, keep: 1, format });
-    await say(port, "flushall | select 9 | set other v");
+    await run(port, "flushall | select 9 | set other v");
     const options = { target, path: file, from: "latest" };
     await expect(restore({ ...options, replace: false })).rejects.toThrow("The kvstore has 1 keys.");
     expect(await restore({ ...options, replace: true })).toMatchObject({
@@ -148,7 +151,7 @@ it.each(["kvstore", "rdb"] as const)(
       verified: 5,
       replaced: expect.any(String),
     });
-    expect([await say(port, asked), solo.store.count().size]).toEqual([before, 5]);
+    expect([await run(port, commands), solo.store.count().size]).toEqual([before, 5]);
   },
 );
 
@@ -172,9 +175,9 @@ describe("while a member may be of an older version", () => {
     await using own = await startSolo();
     own.log.become(member(state, version));
     const propose = vi.spyOn(own.log, "propose");
-    for (const text of NEW) expect((await say(own.server.port, text)).at(-1), text).toMatch(refusal);
+    for (const text of NEW) expect((await run(own.server.port, text)).at(-1), text).toMatch(refusal);
     expect(propose).not.toHaveBeenCalled();
-    const answers = await say(own.server.port, "set k v | copy k l db 0 | swapdb 0 0 | flushdb | select 1 | get k");
+    const answers = await run(own.server.port, "set k v | copy k l db 0 | swapdb 0 0 | flushdb | select 1 | get k");
     expect(answers).toEqual(["+OK", ":1", "+OK", "+OK", "+OK", "$-1"]);
     const logged = propose.mock.calls.flatMap(([command]) => decodeEntry(command).operations);
     expect(logged.filter(({ code, database }) => code > 19 || database !== undefined)).toEqual([]);
@@ -182,9 +185,9 @@ describe("while a member may be of an older version", () => {
 
   it("a member that is away stops nothing once they have been used", async () => {
     await using own = await startSolo();
-    await say(own.server.port, "select 1 | set k v | dbsize | flushall");
+    await run(own.server.port, "select 1 | set k v | dbsize | flushall");
     own.log.become(member("connecting", 0));
-    expect(await say(own.server.port, "select 1 | set k v")).toEqual(["+OK", "+OK"]);
+    expect(await run(own.server.port, "select 1 | set k v")).toEqual(["+OK", "+OK"]);
   });
 });
 
@@ -194,6 +197,6 @@ it("counts very many changes for DBSIZE on another thread, and not at all for IN
   const peek = vi.spyOn(TreeKeyspace.prototype, "peek");
   onTestFinished(() => peek.mockRestore());
   await own.log.propose(encodeEntry(1, [operationOn("put", pairs.flat())]));
-  expect((await say(own.server.port, "info keyspace | status | dbsize")).at(-1)).toBe(":20000");
+  expect((await run(own.server.port, "info keyspace | status | dbsize")).at(-1)).toBe(":20000");
   expect(peek).not.toHaveBeenCalled();
 });

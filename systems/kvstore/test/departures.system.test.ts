@@ -2,12 +2,13 @@
 import { once } from "node:events";
 import { connect } from "node:net";
 import { expect, it } from "vitest";
-import { ask } from "./support/beside.ts";
+import { send } from "./support/beside.ts";
 import { resp } from "./support/raw.ts";
 import { startSolo } from "./support/solo-server.ts";
 
 const BRPOP = resp("BRPOP", "jobs", "0");
-const blocked = async (port: number) => /blocked_clients:(\d+)/.exec(String(await ask(port, ["info", "clients"])))?.[1];
+const blocked = async (port: number) =>
+  /blocked_clients:(\d+)/.exec(String(await send(port, ["info", "clients"])))?.[1];
 
 it.each([
   ["QUIT", resp("QUIT")],
@@ -20,30 +21,30 @@ it.each([
   await expect.poll(() => blocked(port)).toBe("1");
   worker.end(more).resume();
   await once(worker, "close");
-  expect(await ask(port, ["lpush", "jobs", "a"], ["llen", "jobs"])).toEqual([":1", ":1"]);
+  expect(await send(port, ["lpush", "jobs", "a"], ["llen", "jobs"])).toEqual([":1", ":1"]);
   expect(await blocked(port)).toBe("0");
 });
 
 it("a client that leaves at once does not begin to wait", async () => {
   await using solo = await startSolo();
   await once(connect(solo.server.port, "127.0.0.1").end(BRPOP).resume(), "close");
-  expect(await ask(solo.server.port, ["lpush", "jobs", "a"], ["llen", "jobs"])).toEqual([":1", ":1"]);
+  expect(await send(solo.server.port, ["lpush", "jobs", "a"], ["llen", "jobs"])).toEqual([":1", ":1"]);
 });
 
 it("a client that leaves during CLIENT PAUSE takes nothing afterwards", async () => {
   await using solo = await startSolo();
   const { port } = solo.server;
-  await ask(port, ["lpush", "jobs", "a"], ["client", "pause", "1000000", "write"]);
+  await send(port, ["lpush", "jobs", "a"], ["client", "pause", "1000000", "write"]);
   await once(connect(port, "127.0.0.1").end(BRPOP).resume(), "close");
-  expect(await ask(port, ["client", "unpause"], ["lpush", "jobs", "b"])).toEqual(["+OK", ":2"]);
+  expect(await send(port, ["client", "unpause"], ["lpush", "jobs", "b"])).toEqual(["+OK", ":2"]);
 });
 
 it("the commands behind a waiting one are all answered once it is served", async () => {
   await using solo = await startSolo();
   const { port } = solo.server;
   const echoes = Array.from({ length: 100 }, (_, i) => ["echo", String(i).padEnd(10_000)]);
-  const worker = ask(port, ["brpop", "jobs", "0"], ...echoes);
+  const worker = send(port, ["brpop", "jobs", "0"], ...echoes);
   await expect.poll(() => blocked(port)).toBe("1");
-  await ask(port, ["lpush", "jobs", "a"]);
+  await send(port, ["lpush", "jobs", "a"]);
   expect((await worker).slice(1)).toEqual(echoes.map(([, text]) => `$10000 ${text}`));
 });

@@ -42,7 +42,7 @@ const empty = () => rm(join(disk, "filler"));
  * machine, the log takes much of the disk for a moment. So only a refusal that lasts counts.
  */
 async function writeUntilRefused(client: Client): Promise<{ readonly count: number; readonly refusal: string }> {
-  const write = (count: number) => client.ask("SET", `key:${count}`, "x".repeat(50_000)).then(show, String);
+  const write = (count: number) => client.call("SET", `key:${count}`, "x".repeat(50_000)).then(show, String);
   for (let count = 0; ; count++) {
     if ((await write(count)) === "OK") continue;
     await delay(2000);
@@ -63,18 +63,18 @@ it("filled by kvstore itself takes removals to the last key, also after a crash,
   await server.kill("SIGKILL");
   server = await startProcess(join(disk, "data"));
   const client = await open(server.port);
-  expect(await client.ask("DBSIZE")).toBe(count);
+  expect(await client.call("DBSIZE")).toBe(count);
   const removals = [...Array(count).keys()].map((at) =>
     at % 2 === 0 ? ["DEL", `key:${at}`] : ["EXPIREAT", `key:${at}`, "1"],
   );
-  expect(new Set(await client.askAll(removals))).toEqual(new Set([1]));
-  expect(await client.ask("DBSIZE")).toBe(0);
-  await expect.poll(() => client.ask("SET", "after", "1").then(show, String), SOON).toBe("OK");
+  expect(new Set(await client.callAll(removals))).toEqual(new Set([1]));
+  expect(await client.call("DBSIZE")).toBe(0);
+  await expect.poll(() => client.call("SET", "after", "1").then(show, String), SOON).toBe("OK");
   // About as much fits as before. The data file never shrinks, but its free pages are used again.
   const again = await writeUntilRefused(client);
   expect(again.count).toBeGreaterThan(count * 0.8);
-  expect(await client.ask("FLUSHALL").then(show)).toBe("OK");
-  await expect.poll(() => client.ask("SET", "after", "1").then(show, String), SOON).toBe("OK");
+  expect(await client.call("FLUSHALL").then(show)).toBe("OK");
+  await expect.poll(() => client.call("SET", "after", "1").then(show, String), SOON).toBe("OK");
 });
 
 it("that is almost all taken by a data file with free pages goes on taking writes", {
@@ -84,9 +84,9 @@ it("that is almost all taken by a data file with free pages goes on taking write
   server = await startProcess(join(disk, "data"));
   const client = await open(server.port);
   const accepted = (key: string) =>
-    expect.poll(() => client.ask("SET", key, "x".repeat(50_000)).then(show, String), SOON).toBe("OK");
+    expect.poll(() => client.call("SET", key, "x".repeat(50_000)).then(show, String), SOON).toBe("OK");
   for (let i = 0; i < 350; i++) await accepted(`old:${i}`);
-  for (let i = 0; i < 350; i++) await client.ask("DEL", `old:${i}`);
+  for (let i = 0; i < 350; i++) await client.call("DEL", `old:${i}`);
   // The freed pages can be reused two transactions later.
   for (let i = 0; i < 40; i++) await accepted("first");
   // Less is left than the log takes before it is cut for its length.
@@ -106,28 +106,28 @@ it("met without warning makes writes wait or be refused, never lost, and they go
   const client = await open(port);
   const acknowledged: string[] = [];
   for (let i = 0; i < 200; i++) {
-    await client.ask("SET", `before${i}`, "v".repeat(1000));
+    await client.call("SET", `before${i}`, "v".repeat(1000));
     acknowledged.push(`before${i}`);
   }
   fill();
   // This write needs more room than the log has reserved, so it waits. If the data file has met the full disk before,
   // it is refused.
   const waiting = await open(port);
-  const held = waiting.ask("SET", "held", "v".repeat(2_000_000)).then(show, String);
+  const held = waiting.call("SET", "held", "v".repeat(2_000_000)).then(show, String);
   await expect.poll(async () => (await readStatus(target(port))).blocked, SOON).toMatch(/full/);
-  expect(await client.ask("SET", "refused", "1").then(show, String)).toMatch(/MISCONF.*disk.*full/);
-  expect(show(await client.ask("GET", "before7"))).toBe("v".repeat(1000));
+  expect(await client.call("SET", "refused", "1").then(show, String)).toMatch(/MISCONF.*disk.*full/);
+  expect(show(await client.call("GET", "before7"))).toBe("v".repeat(1000));
   await empty();
   const outcome = await held;
   expect(outcome).toMatch(/^OK$|MISCONF.*full/);
   if (outcome === "OK") acknowledged.push("held");
-  await expect.poll(() => client.ask("SET", "after", "1").then(show, String), SOON).toBe("OK");
+  await expect.poll(() => client.call("SET", "after", "1").then(show, String), SOON).toBe("OK");
   await server.kill("SIGKILL");
   server = await startProcess(join(disk, "data"), "--disk-reserve-mib", "0");
   const again = await open(server.port);
-  const values = (await again.ask("MGET", ...acknowledged, "after")) as readonly unknown[];
+  const values = (await again.call("MGET", ...acknowledged, "after")) as readonly unknown[];
   expect(values.filter((value) => value === null)).toEqual([]);
-  expect(await again.ask("GET", "refused")).toBeNull();
+  expect(await again.call("GET", "refused")).toBeNull();
 });
 
 it("met by the data file first is what the status gives for the reason that writes are refused", {
@@ -137,13 +137,13 @@ it("met by the data file first is what the status gives for the reason that writ
   server = await startProcess(join(disk, "data"), "--disk-reserve-mib", "0");
   const { port } = server;
   const client = await open(port);
-  await client.ask("SET", "before", "1");
+  await client.call("SET", "before", "1");
   fill();
   // The log still has room for this one.
-  expect(await client.ask("SET", "small", "1").then(show, String)).toBe("OK");
+  expect(await client.call("SET", "small", "1").then(show, String)).toBe("OK");
   await expect.poll(async () => (await readStatus(target(port))).blocked, SOON).toMatch(/data.*full/);
   await empty();
-  await expect.poll(() => client.ask("SET", "after", "1").then(show, String), SOON).toBe("OK");
+  await expect.poll(() => client.call("SET", "after", "1").then(show, String), SOON).toBe("OK");
   expect((await readStatus(target(port))).blocked).toBeUndefined();
 });
 
@@ -166,7 +166,7 @@ it("under one of three: it stops counting, writes go on with the others, and it 
       const holder = await group.holder();
       if (!holder) return "none";
       await using client = await open(holder.port);
-      return await client.ask("SET", key, "v".repeat(100_000)).then(show, String);
+      return await client.call("SET", key, "v".repeat(100_000)).then(show, String);
     };
     await expect.poll(() => written("while-full"), SOON).toBe("OK");
     expect((await group.status())?.primary).not.toBe("kvstore-0");
@@ -197,18 +197,18 @@ it("much smaller than the others': its member comes back by itself once the data
     const holder = await group.holder();
     const client = await open(holder?.port ?? 0);
     const keys = Array.from({ length: 400 }, (_, i) => `key:${i}`);
-    for (const key of keys) expect(await client.ask("SET", key, "v".repeat(100_000)).then(show, String)).toBe("OK");
+    for (const key of keys) expect(await client.call("SET", key, "v".repeat(100_000)).then(show, String)).toBe("OK");
     await expect.poll(async () => (await group.status())?.inSync.length, SOON).toBe(2);
     const tooSmall = () => lines.filter((line) => line.includes("too small for the primary's data")).length;
     // As long as the primary's log has what the member lacks, the member waits for room to append that.
     const busy = async () => {
       expect(group.members, `a member has ended: ${lines.at(-1)}`).toHaveLength(3);
-      await client.ask("SET", "key:0", "v".repeat(100_000));
+      await client.call("SET", "key:0", "v".repeat(100_000));
       return tooSmall();
     };
     await expect.poll(busy, SOON).toBeGreaterThan(0);
-    for (const key of keys) expect(await client.ask("DEL", key)).toBe(1);
-    await client.ask("SET", "after", "1");
+    for (const key of keys) expect(await client.call("DEL", key)).toBe(1);
+    await client.call("SET", "after", "1");
     await expect.poll(async () => (await group.status())?.inSync.length, SOON).toBe(3);
     // Each side logs this once, however often the member tried.
     expect(tooSmall()).toBe(2);

@@ -38,7 +38,7 @@ describe("keys by their expiry", () => {
   it("set again and again take no room for each time", () => {
     const { due, set } = dueOver(new Map());
     for (let i = 0; i < 100_000; i++) set("same", i);
-    expect(due.places).toBeLessThan(200);
+    expect(due.positions).toBeLessThan(200);
     expect([...due.before(1e9)]).toEqual([{ id: "same", expiresAt: 99_999 }]);
   });
 });

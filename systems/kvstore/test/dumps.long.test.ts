@@ -9,7 +9,7 @@ import { backup } from "../src/cli/backup.ts";
 import { runProgram } from "../src/cli/program.ts";
 import { type RestoreOptions, restore } from "../src/cli/restore.ts";
 import { DEFAULT_REQUEST_LIMITS } from "../src/resp/limits.ts";
-import { ask, told, type Words, wordsOf } from "./support/beside.ts";
+import { received, send, type Words, wordsOf } from "./support/beside.ts";
 import { ASKED, MADE, many } from "./support/every-type.ts";
 import { type RedisServer, redis74, startRedisAt } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
@@ -36,14 +36,16 @@ const load = (options: Partial<RestoreOptions>) =>
   restore({ target: target(), path: dir, from: "latest", replace: true, ...options });
 const copy = ({ port }: RedisServer, options?: Partial<RestoreOptions>) =>
   load({ from: `redis://127.0.0.1:${port}`, ...options });
-const ours = (...lines: string[]) => ask(solo.server.port, ...lines.map(wordsOf));
+const ours = (...lines: string[]) => send(solo.server.port, ...lines.map(wordsOf));
 
-async function expectSame(port: number, { port: original }: RedisServer, asked: readonly Words[]): Promise<void> {
-  expect(told(asked, await ask(port, ...asked))).toEqual(told(asked, await ask(original, ...asked)));
+async function expectSame(port: number, { port: original }: RedisServer, commands: readonly Words[]): Promise<void> {
+  expect(received(commands, await send(port, ...commands))).toEqual(
+    received(commands, await send(original, ...commands)),
+  );
 }
 
 async function fill({ port }: RedisServer, commands: readonly Words[]): Promise<void> {
-  expect((await ask(port, ...commands)).filter((answer) => answer.startsWith("-"))).toEqual([]);
+  expect((await send(port, ...commands)).filter((answer) => answer.startsWith("-"))).toEqual([]);
 }
 
 const LATER = Date.now() + 86_400_000;
@@ -71,7 +73,7 @@ const MORE_ASKED: readonly Words[] = [
 
 /** XINFO STREAM FULL from its groups on, which have no times that depend on the moment. */
 const groupsIn = async (port: number): Promise<string[]> =>
-  (await ask(port, ["xinfo", "stream", "jobs", "full"], ["xinfo", "stream", "empty", "full"])).map((text) =>
+  (await send(port, ["xinfo", "stream", "jobs", "full"], ["xinfo", "stream", "empty", "full"])).map((text) =>
     [/last-generated-id.*entries-added, :\d+/, /groups, .*/]
       .map((part) => part.exec(text)?.[0])
       .join()
@@ -110,8 +112,8 @@ describe.each(SERVERS)("the data of %s", (_, path, rdbFor) => {
     await fill(redis, MORE_MADE);
     const expectAll = async (port: number): Promise<void> => {
       // The form of these answers differs between versions.
-      const asked = ASKED.filter(([name = ""]) => !["xinfo", "function", "zrange"].includes(name));
-      await expectSame(port, redis, [...asked, ...MORE_ASKED]);
+      const commands = ASKED.filter(([name = ""]) => !["xinfo", "function", "zrange"].includes(name));
+      await expectSame(port, redis, [...commands, ...MORE_ASKED]);
       expect(await groupsIn(port)).toEqual(await groupsIn(redis.port));
     };
     expect(await copy(redis)).toMatchObject({ keys: 20, verified: 20, skipped: [] });
@@ -123,9 +125,9 @@ describe.each(SERVERS)("the data of %s", (_, path, rdbFor) => {
     await expectSame(back.port, redis, [wordsOf("xinfo stream jobs full")]);
 
     const move = async (from: number, to: number, keys: readonly string[]): Promise<void> => {
-      const payloads = await ask(from, ...keys.map((key) => ["dump", key]));
+      const payloads = await send(from, ...keys.map((key) => ["dump", key]));
       const commands = keys.map((key, i) => ["restore", key, "0", String(payloads[i]).replace(/^\$\d+ /, "")]);
-      expect(await ask(to, ["del", ...keys], ...commands)).toEqual([`:${keys.length}`, ...keys.map(() => "+OK")]);
+      expect(await send(to, ["del", ...keys], ...commands)).toEqual([`:${keys.length}`, ...keys.map(() => "+OK")]);
     };
     await move(redis.port, solo.server.port, MORE_KEYS);
     await expectAll(solo.server.port);
@@ -137,9 +139,9 @@ describe.each(SERVERS)("the data of %s", (_, path, rdbFor) => {
   it.skipIf(!path)("comes in from all nodes of a cluster, and no key twice", async () => {
     const [first, second] = clusters.get(path as string) as Cluster;
     for (const { port } of [first, second])
-      await until(async () => (await ask(port, ["cluster", "info"]))[0]?.includes("cluster_state:ok"), "the cluster");
+      await until(async () => (await send(port, ["cluster", "info"]))[0]?.includes("cluster_state:ok"), "the cluster");
     const pushes = Array.from({ length: 50 }, (_, i) => ["rpush", `list:${i}`, "item"]);
-    for (const { port } of [first, second]) await ask(port, ...pushes);
+    for (const { port } of [first, second]) await send(port, ...pushes);
 
     const { file, verified } = await copy(first);
     const files = file.split(", ") as [string, string];
@@ -199,8 +201,8 @@ describe.skipIf(!REDIS_8)("what only Redis 8 has", () => {
       ...[":3", ":1"],
       "*3 [$3 0-0, *1 [$3 1-1], *0]",
     ]);
-    const payload = String((await ask(redis.port, ["dump", "array"]))[0]).replace(/^\$\d+ /, "");
-    expect((await ask(solo.server.port, ["restore", "array", "0", payload]))[0]).toMatch(/^-ERR .* holds an array/);
+    const payload = String((await send(redis.port, ["dump", "array"]))[0]).replace(/^\$\d+ /, "");
+    expect((await send(solo.server.port, ["restore", "array", "0", payload]))[0]).toMatch(/^-ERR .* holds an array/);
   });
 });
 
@@ -214,17 +216,17 @@ describe.skipIf(!program("redis-server"))("a dump", () => {
       script("for i = 1, 30 do redis.call('rpush', 'jobs', i .. string.rep('j', 150000)) end"),
       script("for i = 1, 8000 do redis.call('zadd', 'ranks', i * 7919 % 8009, i .. string.rep('m', 100)) end"),
     ]);
-    const asked = [
+    const commands = [
       script("return redis.sha1hex(redis.call('get', 'report'))"),
       script("return redis.sha1hex(table.concat(redis.call('lrange', 'jobs', 0, -1)))"),
       script("return redis.sha1hex(table.concat(redis.call('zrange', 'ranks', 0, -1, 'withscores')))"),
       ["pexpiretime", "report"],
     ];
     await copy(redis);
-    await expectSame(solo.server.port, redis, asked);
+    await expectSame(solo.server.port, redis, commands);
     const { file } = await backup({ target: target(), dir, keep: 1, format: "rdb" });
     await using back = await startRedis("--dir", dir, "--dbfilename", basename(file));
-    await expectSame(back.port, redis, asked);
+    await expectSame(back.port, redis, commands);
     expect((await readdir(dir)).filter((name) => !/\.(rdb|sha256)$/.test(name))).toEqual([]);
   });
 

@@ -22,10 +22,10 @@ const COMMANDS = `
 /** Resolves with all events up to the first one of the key `last`. */
 async function eventsAt(port: number, flags: string): Promise<string[]> {
   const [listener, writer] = [new Redis({ port }), new Redis({ port })];
-  const told: string[] = [];
+  const received: string[] = [];
   const isOver = new Promise<void>((resolve) => {
     listener.on("pmessage", (_, channel: string, key: string) => {
-      told.push(`${channel.slice("__keyevent@0__:".length)} ${key}`);
+      received.push(`${channel.slice("__keyevent@0__:".length)} ${key}`);
       if (key === "last") resolve();
     });
   });
@@ -39,7 +39,7 @@ async function eventsAt(port: number, flags: string): Promise<string[]> {
   }
   await isOver;
   for (const client of [listener, writer]) client.disconnect();
-  return told;
+  return received;
 }
 
 it.skipIf(!redis74())("are Redis' own", async () => {

@@ -11,7 +11,7 @@ import { applyChange, type ShardRecord } from "../src/shards/record.ts";
 import { slotOf } from "../src/shards/slot.ts";
 import type { Store } from "../src/store/store.ts";
 import { ROW_BYTES, Tally } from "../src/store/tally.ts";
-import { ask, type Words, wordsOf } from "./support/beside.ts";
+import { send, type Words, wordsOf } from "./support/beside.ts";
 import { Group } from "./support/group.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
@@ -63,7 +63,7 @@ describe("the count of bytes", () => {
       const tallies = [new Tally(keys), new Tally(space.parts)] as const;
       [keys.tally, space.parts.tally] = tallies;
       for (const [i, words] of commands.entries()) {
-        await ask(solo.server.port, words);
+        await send(solo.server.port, words);
         if (i % 7 === 0) await solo.store.flush();
         for (const tally of tallies) tally.advance(tally === keys.tally ? 1 : 100);
       }
@@ -103,14 +103,14 @@ describe("eviction", () => {
       peakBytes = Math.max(peakBytes, usedBy(solo));
       listener?.(...change);
     };
-    await ask(port, ...hot.map((key) => ["set", key, "v"]));
+    await send(port, ...hot.map((key) => ["set", key, "v"]));
     for (let round = 0; round < 12; round++) {
       const writes = (writer: number) => many(200, (i) => ["set", `new:${round}:${writer}:${i}`, "v".repeat(100)]);
-      await Promise.all(many(4, (writer) => ask(port, ["mget", ...hot], ...writes(writer))));
+      await Promise.all(many(4, (writer) => send(port, ["mget", ...hot], ...writes(writer))));
     }
     // Each write of 15 times the others' size needs as many evictions.
-    await ask(port, ...many(20, (i) => ["set", `wide:${i}`, "v".repeat(2000)]));
-    expect(await ask(port, ["exists", ...hot])).toEqual([":200"]);
+    await send(port, ...many(20, (i) => ["set", `wide:${i}`, "v".repeat(2000)]));
+    expect(await send(port, ["exists", ...hot])).toEqual([":200"]);
     // The bound, and one round of writes.
     expect(peakBytes).toBeLessThan((512 + 128) * KIB);
     await until(() => usedBy(solo) <= 512 * KIB);
@@ -120,9 +120,9 @@ describe("eviction", () => {
   it("holds back writers whose values each need more than one round of evictions", async () => {
     await using solo = await startSolo(lru(1024 * KIB));
     const small = (from: number): Words => ["mset", ...many(10_000, (i) => [`${from + i}`, "v"]).flat()];
-    await ask(solo.server.port, ...[0, 10_000, 20_000, 30_000].map(small));
+    await send(solo.server.port, ...[0, 10_000, 20_000, 30_000].map(small));
     for (const key of ["a", "b", "c"]) {
-      expect(await ask(solo.server.port, ["set", key, "v".repeat(250 * KIB)])).toEqual(["+OK"]);
+      expect(await send(solo.server.port, ["set", key, "v".repeat(250 * KIB)])).toEqual(["+OK"]);
       expect(usedBy(solo)).toBeLessThan((1024 + 260) * KIB);
     }
   });
@@ -130,29 +130,29 @@ describe("eviction", () => {
   it("frees a large collection in slices, and takes no other key meanwhile", async () => {
     await using solo = await startSolo(lru(1024 * KIB));
     const { port } = solo.server;
-    await ask(
+    await send(
       port,
       ["sadd", "large", ...many(10_000, (i) => `member ${i}`)],
       ...many(100, (i) => ["set", `${i}`, "v"]),
     );
     const before = solo.log.entries;
-    await ask(port, wordsOf("config set maxmemory 10kb"));
+    await send(port, wordsOf("config set maxmemory 10kb"));
     await until(() => usedBy(solo) <= 10 * KIB);
-    expect(await ask(port, ["exists", "large"], ["dbsize"])).toEqual([":0", ":100"]);
+    expect(await send(port, ["exists", "large"], ["dbsize"])).toEqual([":0", ":100"]);
     expect(solo.log.entries - before).toBeGreaterThan(4);
   });
 
   it("finds keys with an expiry in all databases, also those from before the bound", async () => {
     await using solo = await startSolo();
     const inEach = (make: (i: number) => Words, count: number) =>
-      ask(solo.server.port, ...["0", "3", "15"].flatMap((database) => [["select", database], ...many(count, make)]));
+      send(solo.server.port, ...["0", "3", "15"].flatMap((database) => [["select", database], ...many(count, make)]));
     await inEach((i) => ["set", `key:${i}`, "v".repeat(50), ...(i % 10 === 0 ? [] : ["ex", "100000"])], 1000);
     await solo.store.flush();
-    await ask(solo.server.port, wordsOf("config set maxmemory 1gb maxmemory-policy volatile-lru"));
+    await send(solo.server.port, wordsOf("config set maxmemory 1gb maxmemory-policy volatile-lru"));
     await until(() => solo.server.eviction.evictor?.isCounting === false);
     await inEach(() => ["mget", ...many(50, (i) => `key:${10 * i + 1}`)], 1);
     const bound = Math.floor(usedBy(solo) * 0.6);
-    await ask(solo.server.port, ["config", "set", "maxmemory", `${bound}`]);
+    await send(solo.server.port, ["config", "set", "maxmemory", `${bound}`]);
     await until(() => usedBy(solo) <= bound);
     const spared = [...many(50, (i) => `key:${10 * i + 1}`), ...many(100, (i) => `key:${10 * i}`)];
     expect(await inEach(() => ["exists", ...spared], 1)).toEqual(many(3, () => ["+OK", ":150"]).flat());
@@ -161,41 +161,41 @@ describe("eviction", () => {
 
   it("finds keys with an expiry behind many hashes of which only fields expire, before it answers OOM", async () => {
     await using solo = await startSolo();
-    const say = (...lines: string[]) => ask(solo.server.port, ...lines.map(wordsOf));
-    await say(...many(2200, (i) => [`hset ${i} f v`, `hexpire ${i} 5000 fields 1 f`]).flat());
+    const run = (...lines: string[]) => send(solo.server.port, ...lines.map(wordsOf));
+    await run(...many(2200, (i) => [`hset ${i} f v`, `hexpire ${i} 5000 fields 1 f`]).flat());
     // The sample misses the key, as it mostly does in a large store.
     using _drawn = vi.spyOn(Sampler.prototype, "draw").mockReturnValue([]);
     using _first = vi.spyOn(Sampler.prototype, "first").mockReturnValue([]);
-    await say("set late v ex 9000", "config set maxmemory 1 maxmemory-policy volatile-ttl");
+    await run("set late v ex 9000", "config set maxmemory 1 maxmemory-policy volatile-ttl");
     const full = () => until(() => solo.server.eviction.evictor?.isFull);
     await full();
-    expect(await say("exists late", "dbsize")).toEqual([":0", ":2200"]);
+    expect(await run("exists late", "dbsize")).toEqual([":0", ":2200"]);
     // This one is listed before the hashes that were passed.
-    await say("expire 1 1000");
+    await run("expire 1 1000");
     await full();
-    expect(await say("exists 1", "set a 1")).toEqual([":0", expect.stringMatching(/^-OOM/)]);
+    expect(await run("exists 1", "set a 1")).toEqual([":0", expect.stringMatching(/^-OOM/)]);
   });
 
   it("finds keys with an expiry behind many of a slot that is handed over, and those once it stays", async () => {
     await using solo = await startSolo();
-    const say = (...lines: string[]) => ask(solo.server.port, ...lines.map(wordsOf));
-    await say(...many(4200, (i) => `set {b}${i} v ex 5000`), "set {a} v ex 9000");
+    const run = (...lines: string[]) => send(solo.server.port, ...lines.map(wordsOf));
+    await run(...many(4200, (i) => `set {b}${i} v ex 5000`), "set {a} v ex 9000");
     solo.store.fence.write(HANDING_OVER);
-    await say("config set maxmemory 1 maxmemory-policy volatile-ttl");
+    await run("config set maxmemory 1 maxmemory-policy volatile-ttl");
     await until(() => solo.server.eviction.evictor?.isFull);
-    expect([await say("exists {a}"), solo.store.fence.keys.size]).toEqual([[":0"], 4200]);
+    expect([await run("exists {a}"), solo.store.fence.keys.size]).toEqual([[":0"], 4200]);
     solo.store.fence.write(JOINED);
-    await say("del {a}");
+    await run("del {a}");
     await until(() => solo.store.fence.keys.size < 4200);
   });
 
   it("counts anew after a restore, which the bound does not refuse", async () => {
     await using solo = await startSolo({ eviction: { ...NO_EVICTION, maxmemory: 10 } });
     await using client = await Client.open({ host: "127.0.0.1", port: solo.server.port, timeoutMs: 50_000 });
-    await client.ask("set", "before", "v".repeat(1000));
-    const [id] = (await client.ask("replacement", "begin")) as [Uint8Array];
-    await client.ask("replacement", "do", id, "0", "3", "set", "key", "value");
-    await client.ask("replacement", "finish", id, "1");
+    await client.call("set", "before", "v".repeat(1000));
+    const [id] = (await client.call("replacement", "begin")) as [Uint8Array];
+    await client.call("replacement", "do", id, "0", "3", "set", "key", "value");
+    await client.call("replacement", "finish", id, "1");
     await until(() => solo.server.eviction.evictor?.isCounting === false);
     expect(usedBy(solo)).toBe(3 + 5 + 17);
   });
@@ -203,9 +203,9 @@ describe("eviction", () => {
   it("spares the keys of slots that are being handed over", async () => {
     await using solo = await startSolo(lru(1024 * KIB));
     const keys = many(200, (i) => `key:${i}`);
-    await ask(solo.server.port, ...keys.map((key) => ["set", key, "v"]));
+    await send(solo.server.port, ...keys.map((key) => ["set", key, "v"]));
     solo.store.fence.write(HANDING_OVER);
-    await ask(solo.server.port, wordsOf("config set maxmemory 1"));
+    await send(solo.server.port, wordsOf("config set maxmemory 1"));
     await until(() => solo.server.eviction.evictor?.isFull);
     const left = [...solo.store.fence.keys.rows({})].map(({ key }) => String(key));
     expect(left).toEqual(keys.filter((key) => slotOf(Buffer.from(key)) <= 8191).sort());
@@ -217,7 +217,7 @@ describe("eviction", () => {
     const joined = applyChange(undefined, { type: "join", storeId: "s", shard: 1, incarnation: "a" });
     solo.store.fence.write(joined as ShardRecord);
     expect(solo.server.eviction.evictor?.isFull).toBe(true);
-    expect(await ask(solo.server.port, ["set", "key", "v"])).toEqual([
+    expect(await send(solo.server.port, ["set", "key", "v"])).toEqual([
       expect.stringContaining("is not served by this"),
     ]);
   });
@@ -232,11 +232,11 @@ describe("eviction", () => {
       const { log, store, server } = primary.replica;
       await until(() => log.status().inSync.length >= group.members.length);
       for (let part = 0; part < 10; part++)
-        await ask(server.port, ...many(100, (i) => ["set", `${prefix}:${part}:${i}`, "v".repeat(100)]));
+        await send(server.port, ...many(100, (i) => ["set", `${prefix}:${part}:${i}`, "v".repeat(100)]));
       await until(() => usedBy(primary.replica) <= 64 * KIB);
       await until(() => group.members.every(({ replica }) => keysOf(replica.store) === keysOf(store)));
       expect(group.members.map(({ replica }) => usedBy(replica))).toEqual(group.members.map(() => bytesIn(store)));
-      expect(await ask(server.port, ["exists", ...many(100, (i) => `${prefix}:9:${i}`)])).toEqual([":100"]);
+      expect(await send(server.port, ["exists", ...many(100, (i) => `${prefix}:9:${i}`)])).toEqual([":100"]);
       expect(server.stats.evictedKeys).toBeGreaterThan(400);
       await primary.stop();
     }

@@ -1,7 +1,7 @@
 /** `maxmemory`: what is counted, which keys go, and what is refused. */
 import { until } from "@coracle/testing";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { ask, type Words, wordsOf } from "./support/beside.ts";
+import { send, type Words, wordsOf } from "./support/beside.ts";
 import { Line } from "./support/line.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
@@ -13,32 +13,32 @@ beforeAll(async () => {
   solo = await startSolo();
 });
 afterAll(() => solo[Symbol.asyncDispose]());
-beforeEach(() => say("config set maxmemory 0 maxmemory-policy noeviction", "flushall", "config resetstat"));
+beforeEach(() => run("config set maxmemory 0 maxmemory-policy noeviction", "flushall", "config resetstat"));
 
-const say = (...lines: string[]): Promise<string[]> => ask(solo.server.port, ...lines.map(wordsOf));
+const run = (...lines: string[]): Promise<string[]> => send(solo.server.port, ...lines.map(wordsOf));
 const names = (prefix: string, count: number): string[] =>
   Array.from({ length: count }, (_, i) => `${prefix}:${String(i).padStart(4, "0")}`);
 const each = (keys: readonly string[], make: (key: string, i: number) => Words) =>
-  ask(solo.server.port, ...keys.map(make));
+  send(solo.server.port, ...keys.map(make));
 const existing = async (keys: readonly string[]): Promise<number> =>
-  Number((await ask(solo.server.port, ["exists", ...keys]))[0]?.slice(1));
+  Number((await send(solo.server.port, ["exists", ...keys]))[0]?.slice(1));
 
 async function info(field: string): Promise<number> {
-  return Number(new RegExp(`\\n${field}:(\\d+)`).exec(String(await say("info")))?.[1]);
+  return Number(new RegExp(`\\n${field}:(\\d+)`).exec(String(await run("info")))?.[1]);
 }
 
 /** Lowers the bound to this share of the data, and waits until the data is within it. */
 async function shrinkTo(share: number): Promise<void> {
   const bound = Math.floor((await info("used_memory_dataset")) * share);
   // A write starts the eviction sooner than the timer does.
-  await say(`config set maxmemory ${bound}`, "del nothing");
+  await run(`config set maxmemory ${bound}`, "del nothing");
   await until(async () => (await info("used_memory_dataset")) <= bound, "eviction");
 }
 
 describe("the settings", () => {
   it("take Redis' notation, and refuse what it refuses", async () => {
     expect(
-      await say(
+      await run(
         "config set maxmemory 2mb maxmemory-policy ALLKEYS-LRU maxmemory-samples 10",
         "config set maxmemory 3k maxmemory-samples 65",
         "config set maxmemory 2Gi",
@@ -57,10 +57,10 @@ describe("the settings", () => {
   });
 
   it("count keys, values and 17 bytes for each, and nothing without a bound", async () => {
-    await say("set key value");
+    await run("set key value");
     expect([await info("used_memory_dataset"), solo.store.fence.keys.tally]).toEqual([Number.NaN, undefined]);
-    expect((await say("object freq key"))[0]).toMatch(/only while maxmemory is set/);
-    await say("config set maxmemory 1mb", "set other 12", "append key s");
+    expect((await run("object freq key"))[0]).toMatch(/only while maxmemory is set/);
+    await run("config set maxmemory 1mb", "set other 12", "append key s");
     expect(await info("used_memory_dataset")).toBe(3 + 6 + 17 + (5 + 2 + 17));
   });
 });
@@ -68,7 +68,7 @@ describe("the settings", () => {
 describe("a policy", () => {
   const [hot, cold, lasting] = [names("hot", 50), names("cold", 450), names("lasting", 100)];
   const fill = async (policy: string): Promise<void> => {
-    await say(`config set maxmemory 1gb maxmemory-policy ${policy}`);
+    await run(`config set maxmemory 1gb maxmemory-policy ${policy}`);
     await each(lasting, (key) => ["set", key, VALUE]);
     await each([...hot, ...cold], (key, i) => ["set", key, VALUE, "ex", `${100_000 - i}`]);
   };
@@ -86,7 +86,7 @@ describe("a policy", () => {
 
   it.each(["allkeys-lfu", "volatile-lfu"])("%s keeps what is read often, though others came later", async (policy) => {
     await fill(policy);
-    const payload = String((await say("dump hot:0000"))[0]).replace(/^\$\d+ /, "");
+    const payload = String((await run("dump hot:0000"))[0]).replace(/^\$\d+ /, "");
     await each(hot, (key) => ["restore", key, "100000000", payload, "replace", "freq", "50"]);
     await each([...cold, ...lasting], (key) => ["get", key]);
     await shrinkTo(0.5);
@@ -111,13 +111,13 @@ describe("a policy", () => {
 
   it.each(["allkeys-lru", "volatile-ttl"])("%s evicts in all databases, and tells listeners", async (policy) => {
     using listener = await Line.open(solo.server.port);
-    await listener.say("psubscribe __keyevent@*__:*");
-    await say(`config set maxmemory 1gb maxmemory-policy ${policy}`);
-    await say("select 15", `set old ${VALUE.repeat(10)} ex 1000`, "select 0", "set new v ex 2000", "set gone v");
-    await say("config set notify-keyspace-events Eeg", "del gone");
+    await listener.sendLine("psubscribe __keyevent@*__:*");
+    await run(`config set maxmemory 1gb maxmemory-policy ${policy}`);
+    await run("select 15", `set old ${VALUE.repeat(10)} ex 1000`, "select 0", "set new v ex 2000", "set gone v");
+    await run("config set notify-keyspace-events Eeg", "del gone");
     await shrinkTo(0.5);
-    await say("config set notify-keyspace-events g");
-    const events = (await listener.say("ping")).flatMap((line) => /__keyevent@\d.*/.exec(line) ?? []);
+    await run("config set notify-keyspace-events g");
+    const events = (await listener.sendLine("ping")).flatMap((line) => /__keyevent@\d.*/.exec(line) ?? []);
     expect(events).toEqual(["__keyevent@0__:del, $4 gone]", "__keyevent@15__:evicted, $3 old]"]);
   });
 });
@@ -125,10 +125,10 @@ describe("a policy", () => {
 describe("a key counts as used", () => {
   /** Makes `key` of database 0 long idle. Then runs the commands, and resolves with whether the key is still idle. */
   async function staysIdle(made: string, used: readonly string[], database = 0): Promise<boolean> {
-    const payload = String((await say("config set maxmemory 1gb", made, "dump key"))[2]).replace(/^\$\d+ /, "");
-    await ask(solo.server.port, ["restore", "key", "0", payload, "replace", "idletime", "1000000"]);
-    expect((await say(...used)).join()).not.toMatch(/-(ERR|WRONGTYPE)/);
-    const [, idle] = await say(`select ${database}`, "object idletime key");
+    const payload = String((await run("config set maxmemory 1gb", made, "dump key"))[2]).replace(/^\$\d+ /, "");
+    await send(solo.server.port, ["restore", "key", "0", payload, "replace", "idletime", "1000000"]);
+    expect((await run(...used)).join()).not.toMatch(/-(ERR|WRONGTYPE)/);
+    const [, idle] = await run(`select ${database}`, "object idletime key");
     expect(idle).toMatch(/^:\d+$/);
     return Number(idle?.slice(1)) >= 1_000_000;
   }
@@ -153,39 +153,39 @@ describe("a key counts as used", () => {
 
 describe("OBJECT", () => {
   it("tells idle time and frequency, without changing them", async () => {
-    await say("config set maxmemory 1gb", "set key v");
-    const payload = String((await say("dump key"))[0]).replace(/^\$\d+ /, "");
-    await ask(solo.server.port, ["restore", "idle", "0", payload, "idletime", "1000000"]);
-    const number = async (line: string): Promise<number> => Number((await say(line))[0]?.slice(1));
-    await say("client no-touch on", "get idle");
+    await run("config set maxmemory 1gb", "set key v");
+    const payload = String((await run("dump key"))[0]).replace(/^\$\d+ /, "");
+    await send(solo.server.port, ["restore", "idle", "0", payload, "idletime", "1000000"]);
+    const number = async (line: string): Promise<number> => Number((await run(line))[0]?.slice(1));
+    await run("client no-touch on", "get idle");
     for (const _ of [1, 2]) expect(await number("object idletime idle")).toBeGreaterThanOrEqual(1_000_000);
-    await say(...Array.from({ length: 500 }, () => "get idle"));
+    await run(...Array.from({ length: 500 }, () => "get idle"));
     expect(await number("object idletime idle")).toBeLessThan(1000);
     expect(await number("object freq idle")).toBeGreaterThan(7);
-    expect(await say("object freq missing")).toEqual(["$-1"]);
+    expect(await run("object freq missing")).toEqual(["$-1"]);
   });
 });
 
 describe.each(["noeviction", "volatile-lru"])("a store that is full under %s", (policy) => {
   beforeEach(() =>
-    say(`set big ${VALUE.repeat(100)}`, "rpush jobs 1 2 3", `config set maxmemory 5000 maxmemory-policy ${policy}`),
+    run(`set big ${VALUE.repeat(100)}`, "rpush jobs 1 2 3", `config set maxmemory 5000 maxmemory-policy ${policy}`),
   );
 
   it("refuses what needs room, and takes reads and removals", async () => {
-    expect(await say("set a 1", "lpush jobs 0", "blmove jobs other left left 1")).toEqual([OOM, OOM, OOM]);
-    expect(await say("llen jobs", "blpop jobs 1", "rename jobs work", "del big")).toEqual([
+    expect(await run("set a 1", "lpush jobs 0", "blmove jobs other left left 1")).toEqual([OOM, OOM, OOM]);
+    expect(await run("llen jobs", "blpop jobs 1", "rename jobs work", "del big")).toEqual([
       ...[":3", "*2 [$4 jobs, $1 1]", "+OK", ":1"],
     ]);
-    expect(await say("set a 1")).toEqual(["+OK"]);
+    expect(await run("set a 1")).toEqual(["+OK"]);
   });
 
   it("refuses an expiry for a field, as Redis does, and takes one for a key", async () => {
     const lines = ["hexpire", "hpexpire", "hexpireat", "hpexpireat"].map((name) => `${name} h 9 fields 1 a`);
-    expect(await say(...lines, "hpersist h fields 1 a", "expire h 9")).toEqual([OOM, OOM, OOM, OOM, "*1 [:-2]", ":0"]);
+    expect(await run(...lines, "hpersist h fields 1 a", "expire h 9")).toEqual([OOM, OOM, OOM, OOM, "*1 [:-2]", ":0"]);
   });
 
   it("runs no part of a transaction that needs room", async () => {
-    expect(await say("multi", "lpop jobs", "set a 1", "exec", "llen jobs")).toEqual([
+    expect(await run("multi", "lpop jobs", "set a 1", "exec", "llen jobs")).toEqual([
       ...["+OK", "+QUEUED", OOM, expect.stringMatching(/^-EXECABORT/), ":3"],
     ]);
   });
@@ -194,7 +194,7 @@ describe.each(["noeviction", "volatile-lru"])("a store that is full under %s", (
     const script = (text: string): Words => ["eval", text, "0"];
     const set = "return redis.call('set', 'a', 1)";
     expect(
-      await ask(
+      await send(
         solo.server.port,
         ...[set, `redis.call('lpop', 'jobs') ${set}`, `#!lua\nreturn 1`, `#!lua flags=allow-oom\n${set}`].map(script),
       ),

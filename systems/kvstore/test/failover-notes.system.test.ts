@@ -1,6 +1,6 @@
 /** After a failover, functions and users are still there, and clients that cache what they read are disconnected. */
 import { expect, it } from "vitest";
-import { ask } from "./support/beside.ts";
+import { send } from "./support/beside.ts";
 import { Group, type Member } from "./support/group.ts";
 import { Line } from "./support/line.ts";
 
@@ -12,7 +12,7 @@ it("functions and users outlive the primary, and clients that track keys don't g
   await Promise.all(["kvstore-0", "kvstore-1"].map((id) => group.start(id)));
   const primary = await group.settled();
   expect(
-    await ask(
+    await send(
       portOf(primary),
       ["function", "load", LIBRARY],
       ["acl", "setuser", "bob", "on", ">secret", "+fcall", "+ping"],
@@ -23,13 +23,13 @@ it("functions and users outlive the primary, and clients that track keys don't g
   await group.start("kvstore-2");
   await group.settled();
   using reader = await Line.open(portOf(primary));
-  await reader.say("hello 3");
-  await reader.say("client tracking on");
-  await reader.say("get x");
+  await reader.sendLine("hello 3");
+  await reader.sendLine("client tracking on");
+  await reader.sendLine("get x");
   await primary.stop();
   await reader.closed();
   const next = await group.settled();
-  expect(await ask(portOf(next), ["auth", "bob", "secret"], ["fcall", "double", "0", "21"], ["get", "x"])).toEqual([
+  expect(await send(portOf(next), ["auth", "bob", "secret"], ["fcall", "double", "0", "21"], ["get", "x"])).toEqual([
     "+OK",
     ":42",
     "-NOPERM User bob has no permissions to run the 'get' command",

@@ -38,10 +38,10 @@ it.each(["SIGKILL", "SIGSTOP"] as const)(
   async (signal) => {
     const first = await settled();
     await using writer = await open(first);
-    for (let i = 0; i < 20; i++) await writer.ask("SET", `k${i}`, "v");
+    for (let i = 0; i < 20; i++) await writer.call("SET", `k${i}`, "v");
     first.child.kill(signal);
     await expect.poll(async () => (await group.status())?.id ?? first.id, SOON).not.toBe(first.id);
     await using reader = await open((await group.holder()) as MemberProcess);
-    expect(show(await reader.ask("DBSIZE"))).toBe("20");
+    expect(show(await reader.call("DBSIZE"))).toBe("20");
   },
 );

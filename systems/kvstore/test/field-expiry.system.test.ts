@@ -10,12 +10,12 @@ import { testSeed } from "@coracle/testing";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { restore } from "../src/cli/restore.ts";
-import { isNote } from "../src/store/collections/spread.ts";
+import { hasNoOwner } from "../src/store/collections/spread.ts";
 import { encodeEntry } from "../src/store/entry.ts";
 import { operation } from "../src/store/operations.ts";
 import { decodeSnapshot } from "../src/store/snapshot.ts";
 import { KNOWS_DATABASES } from "../src/store/versions.ts";
-import { ask, wordsOf } from "./support/beside.ts";
+import { send, wordsOf } from "./support/beside.ts";
 import { Line } from "./support/line.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
@@ -23,7 +23,7 @@ let solo: SoloServer;
 let now = 4_000_000_000_000;
 
 const linesIn = (text: string): string[] => text.split(/\s*[|\n]\s*/).filter(Boolean);
-const say = (text: string, { server } = solo) => ask(server.port, ...linesIn(text).map(wordsOf));
+const run = (text: string, { server } = solo) => send(server.port, ...linesIn(text).map(wordsOf));
 const names = (count: number): string[] => Array.from({ length: count }, (_, n) => `f${n}`);
 const pairs = (count: number): string => `${names(count).join(" 1 ")} 1`;
 const reap = (limit = 1000) => solo.log.propose(encodeEntry(now, [operation("reap", String(limit))]));
@@ -47,20 +47,20 @@ beforeAll(async () => {
   solo = await startSolo();
   await pass(0);
 });
-beforeEach(() => say("flushall | config resetstat"));
+beforeEach(() => run("flushall | config resetstat"));
 afterAll(() => solo[Symbol.asyncDispose]());
 
 describe.each(FORMS)("in a %s hash", (_, value) => {
   it("a field is gone at its time for every command, before it is removed", async () => {
-    await say(`hset h a 1 b ${value} | hpexpire h 1500 fields 1 a | rpush keys h`);
+    await run(`hset h a 1 b ${value} | hpexpire h 1500 fields 1 a | rpush keys h`);
     await pass(1499);
-    expect(await say("httl h fields 3 a b c | hpttl h fields 1 a | hlen h")).toEqual([
+    expect(await run("httl h fields 3 a b c | hpttl h fields 1 a | hlen h")).toEqual([
       "*3 [:1, :-1, :-2]",
       "*1 [:1]",
       ":2",
     ]);
     await pass(1);
-    const answers = await say(`
+    const answers = await run(`
       hget h a | hlen h | hkeys h | hscan h 0 match a | hrandfield h | hrandfield h 5 | hrandfield h -2 | hdel h a
       hpersist h fields 1 a | hexpire h 9 fields 1 a | sort keys by nosort get *->a | hincrby h a 5 | httl h fields 1 a`);
     expect(answers).toEqual([
@@ -70,48 +70,48 @@ describe.each(FORMS)("in a %s hash", (_, value) => {
   });
 
   it("the key is gone with its last field, and its expiry with it", async () => {
-    await say(`hset h a 1 b ${value} | pexpireat h ${now + 900} | hpexpire h 10 fields 1 a | hpexpire h 20 fields 1 b`);
+    await run(`hset h a 1 b ${value} | pexpireat h ${now + 900} | hpexpire h 10 fields 1 a | hpexpire h 20 fields 1 b`);
     await pass(20);
-    expect(await say("exists h | type h | keys * | hset h c 1 | hgetall h | ttl h")).toEqual([
+    expect(await run("exists h | type h | keys * | hset h c 1 | hgetall h | ttl h")).toEqual([
       ...[":0", "+none", "*0", ":1", "*2 [$1 c, $1 1]", ":-1"],
     ]);
   });
 
   it("listeners hear of removed fields, in whichever database the hash is by then", async () => {
-    await say(`hset h a 1 b ${value} | hpexpire h 10 fields 1 a | hpexpire h 20 fields 1 b | move h 3 | swapdb 3 5`);
+    await run(`hset h a 1 b ${value} | hpexpire h 10 fields 1 a | hpexpire h 20 fields 1 b | move h 3 | swapdb 3 5`);
     using line = await Line.open(solo.server.port);
     for (const text of ["hello 3", "select 5", "client tracking on", "hlen h", "psubscribe __keyevent@5*"])
-      await line.say(text);
-    await line.say("config set notify-keyspace-events EA");
+      await line.sendLine(text);
+    await line.sendLine("config set notify-keyspace-events EA");
     const heard = async (): Promise<string> => {
       await pass(10);
       await reapAll();
       return String(
-        (await line.say("echo"))
+        (await line.sendLine("echo"))
           .join()
           .match(/(?<=5__:)\w+|invalidate/g)
           ?.sort(),
       );
     };
     expect([await heard(), await heard()]).toEqual(["hexpired,invalidate", "del,hexpired"]);
-    expect((await say("info stats"))[0]).toMatch(/expired_subkeys:2\s+expired_keys:0/);
+    expect((await run("info stats"))[0]).toMatch(/expired_subkeys:2\s+expired_keys:0/);
   });
 
   it("WATCH notices each field that expires, before it is removed", async () => {
-    await say(`hset h a 1 b 1 c ${value} | hpexpire h 10 fields 1 a | hpexpire h 20 fields 1 b`);
+    await run(`hset h a 1 b 1 c ${value} | hpexpire h 10 fields 1 a | hpexpire h 20 fields 1 b`);
     using line = await Line.open(solo.server.port);
     const outcomes: unknown[] = [];
     for (const ms of [9, 1, 9, 1]) {
-      for (const text of ["watch h", "multi", "set k 1"]) await line.say(text);
+      for (const text of ["watch h", "multi", "set k 1"]) await line.sendLine(text);
       await pass(ms);
-      outcomes.push(...(await line.say("exec")));
+      outcomes.push(...(await line.sendLine("exec")));
     }
     expect(outcomes).toEqual(["*1 [+OK]", "*-1", "*1 [+OK]", "*-1"]);
   });
 });
 
 it("a small hash has its fields in Redis' order: those that expire by their time, then the others as they were added", async () => {
-  const answers = await say(`
+  const answers = await run(`
     hset h z 1 b 1 y 1 a 1 | hset h b 2 | hkeys h | hexpire h 20 fields 1 a | hexpire h 10 fields 1 y | hkeys h
     object encoding h | hpersist h fields 1 y | hkeys h`);
   const orders = answers.filter((answer) => answer.startsWith("*4")).map((answer) => answer.replace(/[^a-z]/g, ""));
@@ -119,14 +119,14 @@ it("a small hash has its fields in Redis' order: those that expire by their time
 });
 
 it("one entry removes no more fields than its limit, and nothing is left in the end", async () => {
-  await say(`hset h ${pairs(700)} stays 1 | hpexpire h 5 fields 700 ${names(700).join(" ")} | copy h other`);
-  await say("hpexpire other 5 fields 1 stays");
+  await run(`hset h ${pairs(700)} stays 1 | hpexpire h 5 fields 700 ${names(700).join(" ")} | copy h other`);
+  await run("hpexpire other 5 fields 1 stays");
   await pass(5);
   await reap(300);
-  expect(await say("hlen h | dbsize | info stats")).toEqual([":1", ":1", expect.stringContaining("subkeys:1001\r")]);
+  expect(await run("hlen h | dbsize | info stats")).toEqual([":1", ":1", expect.stringContaining("subkeys:1001\r")]);
   await reapAll();
-  expect([...solo.store.reader().parts.range({})].filter(({ key }) => !isNote(key))).toHaveLength(1);
-  expect([solo.store.nextReap(), await say("hkeys h")]).toEqual([undefined, ["*1 [$5 stays]"]]);
+  expect([...solo.store.reader().parts.range({})].filter(({ key }) => !hasNoOwner(key))).toHaveLength(1);
+  expect([solo.store.nextReap(), await run("hkeys h")]).toEqual([undefined, ["*1 [$5 stays]"]]);
 });
 
 interface Field {
@@ -185,7 +185,7 @@ it("random commands answer as a model does, whenever expired fields are removed"
       const fields = `${hash.size + 1} none ${[...hash.keys()].join(" ")}`;
       script.push([`hpexpiretime ${key} fields ${fields}`, `*${hash.size + 1} [:-2${times}]`]);
     }
-    const answers = await say(script.map(([command]) => command).join("|"));
+    const answers = await run(script.map(([command]) => command).join("|"));
     expect(script.map(([command], i) => [command, answers[i]])).toEqual(script);
     await pass(random.int(5));
     for (const hash of model.values()) for (const [name, { at }] of hash) if (at && at <= now) hash.delete(name);
@@ -205,34 +205,34 @@ describe("copies of the data", () => {
     select 0 | hset soon a 1 b 1 | hpexpire soon 5 fields 1 a | hset timed a 1 | pexpireat timed 5000000000000
     hpexpire timed 900000 fields 1 a`;
   const ASKED = "hpttl h fields 2 a b | select 2 | hpttl h fields 2 a b | info keyspace";
-  const shown = async (): Promise<string> => (await say(ASKED)).join().replace(/\$\d+|avg_ttl=\d+/g, "");
+  const shown = async (): Promise<string> => (await run(ASKED)).join().replace(/\$\d+|avg_ttl=\d+/g, "");
 
   it("a backup has the expiries, and is verified though fields are about to expire", async () => {
     const dir = await mkdtemp(join(tmpdir(), "kvstore-fields-"));
     onTestFinished(() => rm(dir, { recursive: true }));
-    await say(WRITTEN);
+    await run(WRITTEN);
     const before = await shown();
     expect(before).toMatch(/db0:keys=3,expires=1,,subexpiry=3\s+db2:keys=1,expires=0,,subexpiry=1/);
     const target = { host: "127.0.0.1", port: solo.server.port, timeoutMs: 60_000 };
     const { file } = await backup({ target, dir, keep: 1 });
-    await say("flushall");
+    await run("flushall");
     const restored = await restore({ target, path: file, from: "latest", replace: false, now: () => now });
     expect([restored.verified, await shown()]).toEqual([3, before]);
   });
 
   it("a member that is made from a snapshot removes the fields too", async () => {
-    await say(WRITTEN);
+    await run(WRITTEN);
     await using other = await startSolo();
     const { at, chunks } = await solo.store.snapshot();
     await other.store.restore(at, chunks);
     await other.log.propose(encodeEntry(now + 900_000, [operation("reap", "100")]));
-    expect(await say("info keyspace", other)).toEqual([expect.stringMatching(/db0:keys=2,\S+subexpiry=0\s*$/)]);
+    expect(await run("info keyspace", other)).toEqual([expect.stringMatching(/db0:keys=2,\S+subexpiry=0\s*$/)]);
   });
 
   it("older versions can read them until a field has an expiry, and again after FLUSHALL", async () => {
     const marks: unknown[] = [];
     for (const text of ["hset h a 1 | hexpire h 9 fields 1 none", "hexpire h 9 fields 1 a", "flushall"]) {
-      await say(text);
+      await run(text);
       for await (const part of decodeSnapshot((await solo.store.backup()).chunks))
         if ("header" in part) marks.push(part.header.hasShardsFormat);
     }
@@ -245,11 +245,11 @@ it.each([
   ["connecting", /^-TRYAGAIN other must be running/],
 ] as const)("no expiry of a field is logged while a member may be older: it is %s", async (state, refusal) => {
   await using own = await startSolo();
-  await say("select 1 | hset h a 1", own);
+  await run("select 1 | hset h a 1", own);
   const lag = { durableIndex: 0, isFull: false, lagEntries: 0, lagBytes: 0, lagMs: 0 };
   own.log.become({ replicas: [{ id: "other", state, commandsVersion: KNOWS_DATABASES, ...lag }] });
   const { entries } = own.log;
-  const answers = await say("select 1 | hexpire h 9 fields 1 a | hpersist h fields 1 a | httl h fields 1 a", own);
+  const answers = await run("select 1 | hexpire h 9 fields 1 a | hpersist h fields 1 a | httl h fields 1 a", own);
   expect(answers.slice(1)).toEqual([expect.stringMatching(refusal), expect.stringMatching(refusal), "*1 [:-1]"]);
   expect(own.log.entries).toBe(entries);
 });

@@ -5,7 +5,7 @@ import { basename, join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { restore } from "../src/cli/restore.ts";
-import { ask, told } from "./support/beside.ts";
+import { received, send } from "./support/beside.ts";
 import { ASKED, MADE } from "./support/every-type.ts";
 import { type RedisServer, redis74, startRedisAt } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
@@ -21,7 +21,7 @@ describe.skipIf(!redis74())("all types of a Redis", () => {
   let solo: SoloServer;
   beforeAll(async () => {
     [redis, solo] = await Promise.all([startRedisAt(redis74() as string), startSolo()]);
-    await ask(redis.port, ...MADE);
+    await send(redis.port, ...MADE);
   });
   afterAll(async () => {
     await redis[Symbol.asyncDispose]();
@@ -30,15 +30,15 @@ describe.skipIf(!redis74())("all types of a Redis", () => {
 
   it("come over from a running one, and from the dump that is kept", async () => {
     const target = { host: "127.0.0.1", port: solo.server.port, timeoutMs: 10_000 };
-    await ask(solo.server.port, ["set", "before", "1"]);
+    await send(solo.server.port, ["set", "before", "1"]);
     const options = { target, path: dir, replace: true };
     const { file, keys, verified } = await restore({ ...options, from: `redis://127.0.0.1:${redis.port}` });
     expect([keys, verified]).toEqual([15, 15]);
     for (const again of [false, true]) {
       if (again) await restore({ ...options, path: file, from: "latest" });
-      const [ours, theirs] = [await ask(solo.server.port, ...ASKED), await ask(redis.port, ...ASKED)];
-      expect(told(ASKED, ours)).toEqual(told(ASKED, theirs));
-      expect(Number((await ask(solo.server.port, ["pttl", "later"]))[0]?.slice(1))).toBeGreaterThan(90_000_000);
+      const [ours, theirs] = [await send(solo.server.port, ...ASKED), await send(redis.port, ...ASKED)];
+      expect(received(ASKED, ours)).toEqual(received(ASKED, theirs));
+      expect(Number((await send(solo.server.port, ["pttl", "later"]))[0]?.slice(1))).toBeGreaterThan(90_000_000);
     }
   });
 
@@ -48,10 +48,10 @@ describe.skipIf(!redis74())("all types of a Redis", () => {
     const { file, keys } = await backup({ target, dir, keep: 2, format: "rdb" });
     expect(keys).toBe(15);
     await using other = await startRedisAt(redis74() as string, "--dir", dir, "--dbfilename", basename(file));
-    const [before, after] = [await ask(redis.port, ...ASKED), await ask(other.port, ...ASKED)];
+    const [before, after] = [await send(redis.port, ...ASKED), await send(other.port, ...ASKED)];
     // Every Redis since version 5 can read this version of dumps, but it doesn't contain the count of entries read.
     const shown = (answers: string[]) =>
-      told(ASKED, answers).map((line) => line.replace(/(entries-read|lag), [^,\]]+/g, "$1"));
+      received(ASKED, answers).map((line) => line.replace(/(entries-read|lag), [^,\]]+/g, "$1"));
     expect(shown(after)).toEqual(shown(before));
   });
 
@@ -61,21 +61,21 @@ describe.skipIf(!redis74())("all types of a Redis", () => {
       [redis.port, solo.server.port],
       [solo.server.port, redis.port],
     ] as const) {
-      const before = await ask(from, ...ASKED);
-      const dumps = (await ask(from, ...keys.map((key) => ["dump", key]))).map((answer) =>
+      const before = await send(from, ...ASKED);
+      const dumps = (await send(from, ...keys.map((key) => ["dump", key]))).map((answer) =>
         answer.replace(/^\$\d+ /, ""),
       );
       const restored = keys.map((key, i) => ["restore", key, "0", dumps[i] as string, "replace"]);
-      expect(new Set(await ask(to, ["flushall"], ...restored, ["pexpire", "later", "100000000"]))).toEqual(
+      expect(new Set(await send(to, ["flushall"], ...restored, ["pexpire", "later", "100000000"]))).toEqual(
         new Set(["+OK", ":1"]),
       );
-      expect(told(ASKED, await ask(to, ...ASKED))).toEqual(told(ASKED, before));
+      expect(received(ASKED, await send(to, ...ASKED))).toEqual(received(ASKED, before));
     }
     const busy = [
       ["restore", "text", "0", "x"],
       ["restore", "other", "0", "nonsense of some length"],
     ];
-    expect(await ask(solo.server.port, ...busy)).toEqual(await ask(redis.port, ...busy));
+    expect(await send(solo.server.port, ...busy)).toEqual(await send(redis.port, ...busy));
   });
 
   it("are refused when the dump is damaged or cut short, and nothing changes", async () => {
@@ -87,7 +87,7 @@ describe.skipIf(!redis74())("all types of a Redis", () => {
     for (const wrong of [damaged, bytes.subarray(0, -20)]) {
       await writeFile(file, wrong);
       await expect(restore({ target, path: file, from: "latest", replace: true })).rejects.toThrow(/damaged|cut short/);
-      expect(await ask(solo.server.port, ["dbsize"])).toEqual([":15"]);
+      expect(await send(solo.server.port, ["dbsize"])).toEqual([":15"]);
     }
   });
 });

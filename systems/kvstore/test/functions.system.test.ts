@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { restore } from "../src/cli/restore.ts";
 import { payloadOfLibraries } from "../src/rdb/libraries.ts";
-import { ask, told, type Words } from "./support/beside.ts";
+import { received, send, type Words } from "./support/beside.ts";
 import { type RedisServer, redis74, startRedis74 } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
@@ -16,7 +16,7 @@ beforeAll(async () => {
 });
 afterAll(() => solo[Symbol.asyncDispose]());
 
-const here = (...asked: Words[]) => ask(solo.server.port, ...asked);
+const here = (...commands: Words[]) => send(solo.server.port, ...commands);
 const library = (name: string, ...lines: string[]) => `#!lua name=${name}\n${lines.join("\n")}`;
 const load = (name: string, ...lines: string[]): Words => ["function", "load", "replace", library(name, ...lines)];
 const COUNT =
@@ -130,18 +130,23 @@ describe.skipIf(!redis74())("beside a real Redis", () => {
 
   it.each(Object.keys(CONVERSATIONS))("%s", async (name) => {
     for (const version of ["2", "3"]) {
-      const asked: Words[] = [["hello", version], ["flushall"], ["function", "flush"], ...(CONVERSATIONS[name] ?? [])];
-      const [ours, theirs] = [await here(...asked), await ask(redis.port, ...asked)];
-      expect(told(asked, ours).slice(1)).toEqual(told(asked, theirs).slice(1));
+      const commands: Words[] = [
+        ["hello", version],
+        ["flushall"],
+        ["function", "flush"],
+        ...(CONVERSATIONS[name] ?? []),
+      ];
+      const [ours, theirs] = [await here(...commands), await send(redis.port, ...commands)];
+      expect(received(commands, ours).slice(1)).toEqual(received(commands, theirs).slice(1));
     }
   });
 
   it("takes libraries that the other one has dumped", async () => {
     await here(["function", "flush"], load("lib", COUNT));
-    await ask(redis.port, ["function", "flush"]);
-    const dumpOf = async (port: number) => (await ask(port, ["function", "dump"]))[0]?.replace(/^\$\d+ /, "") ?? "";
+    await send(redis.port, ["function", "flush"]);
+    const dumpOf = async (port: number) => (await send(port, ["function", "dump"]))[0]?.replace(/^\$\d+ /, "") ?? "";
     const ours = await dumpOf(solo.server.port);
-    expect(await ask(redis.port, ["function", "restore", ours], ["fcall", "count", "1", "dumped", "5"])).toEqual([
+    expect(await send(redis.port, ["function", "restore", ours], ["fcall", "count", "1", "dumped", "5"])).toEqual([
       "+OK",
       ":5",
     ]);
@@ -189,7 +194,7 @@ describe("libraries", () => {
       await using other = await startSolo();
       await restore({ target: targetOf(other), path: dir, from: "latest", replace: false });
       expect(
-        await ask(other.server.port, ["fcall", "count", "1", "a", "1"], ["auth", "bob", "secret"], ["acl", "whoami"]),
+        await send(other.server.port, ["fcall", "count", "1", "a", "1"], ["auth", "bob", "secret"], ["acl", "whoami"]),
       ).toEqual([":2", "+OK", "$3 bob"]);
     } finally {
       await here(["acl", "deluser", "bob"]);

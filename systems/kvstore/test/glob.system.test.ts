@@ -49,12 +49,12 @@ describe.skipIf(!program("redis-server"))("beside a real Redis", () => {
     await using redis = await startRedis();
     await using client = await Client.open({ host: "127.0.0.1", port: redis.port, timeoutMs: 20_000 });
     const random = new Random(1);
-    const word = (letters: string, most: number) =>
-      Array.from({ length: 1 + random.int(most) }, () => letters[random.int(letters.length)]).join("");
+    const word = (letters: string, max: number) =>
+      Array.from({ length: 1 + random.int(max) }, () => letters[random.int(letters.length)]).join("");
     const keys = [...new Set(Array.from({ length: 300 }, () => word("abc]-^\\*", 6)))].sort();
-    await client.askAll(keys.map((key) => ["SET", key, "1"]));
+    await client.callAll(keys.map((key) => ["SET", key, "1"]));
     const patterns = Array.from({ length: 2000 }, () => word("aabc[]-^\\*?", 9));
-    const found = await client.askAll(patterns.map((pattern) => ["KEYS", pattern]));
+    const found = await client.callAll(patterns.map((pattern) => ["KEYS", pattern]));
     for (const [at, pattern] of patterns.entries()) {
       const glob = compileGlob(pattern);
       const theirs = (found[at] as Buffer[]).map(String).sort();

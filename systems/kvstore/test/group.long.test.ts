@@ -1,6 +1,6 @@
 import { rm } from "node:fs/promises";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { askOnce, show } from "../src/cli/client.ts";
+import { callOnce, show } from "../src/cli/client.ts";
 import { messageOf } from "../src/errors.ts";
 import { Group, type Member } from "./support/group.ts";
 
@@ -15,8 +15,8 @@ beforeEach(async () => {
 });
 afterEach(() => group[Symbol.asyncDispose]());
 
-const ask = (member: Member, ...words: string[]) =>
-  askOnce({ host: "127.0.0.1", port: member.replica.server.port, timeoutMs: 5000 }, ...words);
+const send = (member: Member, ...words: string[]) =>
+  callOnce({ host: "127.0.0.1", port: member.replica.server.port, timeoutMs: 5000 }, ...words);
 
 /** Writes numbered keys until it is stopped. Returns those that were acknowledged. */
 function keepWriting(): { stop(): Promise<readonly string[]> } {
@@ -27,7 +27,7 @@ function keepWriting(): { stop(): Promise<readonly string[]> } {
     for (let i = 0; !isStopped && group.members.length > 0; i++) {
       const key = `key${i}`;
       const member = group.members[i % group.members.length];
-      const reply = member && (await ask(member, "SET", key, key).catch(() => undefined));
+      const reply = member && (await send(member, "SET", key, key).catch(() => undefined));
       if (reply !== undefined) acknowledged.push(key);
     }
   })();
@@ -42,7 +42,7 @@ function keepWriting(): { stop(): Promise<readonly string[]> } {
 
 async function expectAll(keys: readonly string[]): Promise<void> {
   const primary = await group.settled();
-  const values = (await ask(primary, "MGET", ...keys)) as readonly Uint8Array[];
+  const values = (await send(primary, "MGET", ...keys)) as readonly Uint8Array[];
   expect(values.map((value) => value && show(value))).toEqual(keys);
 }
 
@@ -50,8 +50,8 @@ describe("a group of three", () => {
   it("takes writes anywhere by redirection, and gives every member the same data", async () => {
     const primary = await group.settled();
     const replica = group.members.find(({ id }) => id !== primary.id) as Member;
-    expect(show(await ask(replica, "SET", "a", "1"))).toBe("OK");
-    expect(show(await ask(replica, "GET", "a"))).toBe("1");
+    expect(show(await send(replica, "SET", "a", "1"))).toBe("OK");
+    expect(show(await send(replica, "GET", "a"))).toBe("1");
     await expect
       .poll(() => group.members.map(({ replica: { store } }) => store.reader().get(Buffer.from("a"))?.toString()))
       .toEqual(["\0" + "1", "\0" + "1", "\0" + "1"]);
@@ -79,7 +79,7 @@ describe("a group of three", () => {
     // A successor that is too busy leaves the Lease to the third member. That one is then asked to hand over.
     const handOver = async () => {
       const leader = await group.primary();
-      return leader.id === to ? "OK" : ask(leader, "FAILOVER", "TO", to).then(show, messageOf);
+      return leader.id === to ? "OK" : send(leader, "FAILOVER", "TO", to).then(show, messageOf);
     };
     await expect.poll(handOver, SOON).toBe("OK");
     await expect.poll(async () => (await group.primary()).id, SOON).toBe(to);
@@ -88,20 +88,20 @@ describe("a group of three", () => {
 
   it("keeps loaded scripts when the primary changes, until they are flushed", async () => {
     const first = await group.settled();
-    const sha = show(await ask(first, "SCRIPT", "LOAD", "return redis.call('incr', KEYS[1])"));
+    const sha = show(await send(first, "SCRIPT", "LOAD", "return redis.call('incr', KEYS[1])"));
     await first.stop();
     const second = await group.primary();
-    expect(show(await ask(second, "EVALSHA", sha, "1", "n"))).toBe("1");
-    await ask(second, "SCRIPT", "FLUSH");
+    expect(show(await send(second, "EVALSHA", sha, "1", "n"))).toBe("1");
+    await send(second, "SCRIPT", "FLUSH");
     await group.start(first.id);
     await group.settled();
     await second.stop();
-    await expect(ask(await group.primary(), "EVALSHA", sha, "1", "n")).rejects.toThrow("NOSCRIPT");
+    await expect(send(await group.primary(), "EVALSHA", sha, "1", "n")).rejects.toThrow("NOSCRIPT");
   });
 
   it("copies everything to a member that lost its disk, which never leads before", async () => {
     const primary = await group.settled();
-    for (let i = 0; i < 50; i++) await ask(primary, "SET", `k${i}`, "v");
+    for (let i = 0; i < 50; i++) await send(primary, "SET", `k${i}`, "v");
     const victim = group.members.find(({ id }) => id !== primary.id) as Member;
     await victim.stop();
     await rm(group.dirOf(victim.id), { recursive: true });
@@ -131,7 +131,7 @@ describe("an asynchronous group", () => {
     await using other = await Group.create("--replication-mode", "async");
     await Promise.all(IDS.map((id) => other.start(id)));
     const primary = await other.settled();
-    await ask(primary, "SET", "a", "1");
+    await send(primary, "SET", "a", "1");
     await expect.poll(() => other.members.map(({ replica }) => replica.store.reader().size), SOON).toEqual([1, 1, 1]);
   });
 });

@@ -17,10 +17,10 @@ it("gives up a job that hangs, but not one that takes longer and makes progress"
   vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
   onTestFinished(() => void vi.useRealTimers());
   const watchdog = { progress, maxStallMs: 10_000 };
-  const hung = thread.ask("hang", [], watchdog);
+  const hung = thread.call("hang", [], watchdog);
   vi.advanceTimersByTime(10_000);
   expect(await hung).toMatchObject({ name: "Stalled", message: "it has made no progress for 10 s" });
-  const slow = thread.ask("slow", [], watchdog);
+  const slow = thread.call("slow", [], watchdog);
   for (let left = 20; left > 0; left--) {
     vi.advanceTimersByTime(9000);
     Atomics.add(progress, 0, 1);

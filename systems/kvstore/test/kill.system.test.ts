@@ -27,7 +27,7 @@ async function write(group: ProcessGroup, name: string, state: { isStopped: bool
     try {
       await using client = await open(primary);
       for (; !state.isStopped; i++) {
-        await client.ask("SET", `${name}-${i}`, `${i}`);
+        await client.call("SET", `${name}-${i}`, `${i}`);
         acknowledged.add(`${name}-${i}`);
       }
     } catch {
@@ -61,7 +61,7 @@ it("loses nothing that was acknowledged when primaries are killed under writers"
     await Promise.all(writers);
     await using client = await open((await group.holder()) as MemberProcess);
     const keys = [...acknowledged];
-    const values = (await client.ask("MGET", ...keys)) as readonly (Uint8Array | null)[];
+    const values = (await client.call("MGET", ...keys)) as readonly (Uint8Array | null)[];
     expect(keys.filter((key, i) => Buffer.from(values[i] ?? "").toString() !== key.split("-")[1])).toEqual([]);
   } finally {
     await rm(dir, { recursive: true, force: true });

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { Client } from "../src/cli/client.ts";
 import { sealedPayload } from "../src/rdb/payload.ts";
 import { commandBytesFor } from "../src/server/work-limits.ts";
-import { ask } from "./support/beside.ts";
+import { send } from "./support/beside.ts";
 import { resp, talk } from "./support/raw.ts";
 import { startSolo } from "./support/solo-server.ts";
 
@@ -30,7 +30,14 @@ describe("writes", () => {
   it("of a transaction or a script add up, and none of them is kept", async () => {
     await using solo = await startSolo({ workLimits });
     const script = "for i = 1, 20 do redis.pcall('setbit', 'bits:' .. i, 4000000, 1) end";
-    const replies = await ask(solo.server.port, ["multi"], ...setBits(20), ["exec"], ["eval", script, "0"], ["dbsize"]);
+    const replies = await send(
+      solo.server.port,
+      ["multi"],
+      ...setBits(20),
+      ["exec"],
+      ["eval", script, "0"],
+      ["dbsize"],
+    );
     expect([...replies.slice(-3), solo.log.entries]).toEqual([REFUSED, REFUSED, ":0", 0]);
   });
 
@@ -41,8 +48,8 @@ describe("writes", () => {
       ...many(count, (i) => ["setbit", "k", "4000000", `${i % 2}`]),
       ["exec"],
     ];
-    expect((await ask(solo.server.port, ...flips(20))).at(-1)).toMatch(/^\*20 /);
-    expect((await ask(solo.server.port, ...flips(200))).at(-1)).toMatch(/more than 100000 steps of work/);
+    expect((await send(solo.server.port, ...flips(20))).at(-1)).toMatch(/^\*20 /);
+    expect((await send(solo.server.port, ...flips(200))).at(-1)).toMatch(/more than 100000 steps of work/);
   });
 
   it("of a pipeline are spread over entries, and only the one that is too large is refused", async () => {
@@ -53,7 +60,7 @@ describe("writes", () => {
       ["incr", "n", "n"],
       ["incr", "n"],
     ];
-    const replies = await ask(solo.server.port, ...setBits(20), ...around, ["dbsize"]);
+    const replies = await send(solo.server.port, ...setBits(20), ...around, ["dbsize"]);
     const wrong = "-ERR wrong number of arguments for 'incr' command";
     expect(replies).toEqual([...many(20, () => ":0"), ":1", REFUSED, wrong, ":2", ":21"]);
     expect(solo.log.entries).toBeGreaterThanOrEqual(20);
@@ -62,9 +69,9 @@ describe("writes", () => {
   it("that take large items are spread over entries too", async () => {
     await using solo = await startSolo({ workLimits });
     const items = many(20, (i) => String(i).padEnd(300_000, "x"));
-    await ask(solo.server.port, ["rpush", "jobs", ...items]);
+    await send(solo.server.port, ["rpush", "jobs", ...items]);
     const before = solo.log.entries;
-    const replies = await ask(solo.server.port, ...items.map(() => ["lpop", "jobs"]));
+    const replies = await send(solo.server.port, ...items.map(() => ["lpop", "jobs"]));
     expect(replies.map((reply) => reply.slice(0, 12))).toEqual(items.map((item) => `$300000 ${item.slice(0, 4)}`));
     expect(solo.log.entries - before).toBe(20);
   });
@@ -72,12 +79,12 @@ describe("writes", () => {
   it("remove and replace long strings without reading them, and keep the expiries right", async () => {
     await using solo = await startSolo({ workLimits: { ...workLimits, maxSteps: 1000 } });
     const keys = many(10, (i) => `long:${i}`);
-    await ask(solo.server.port, ...keys.map((key) => ["set", key, "x".repeat(2 * MIB), "ex", "100000"]));
+    await send(solo.server.port, ...keys.map((key) => ["set", key, "x".repeat(2 * MIB), "ex", "100000"]));
     await solo.store.flush();
     const [first = "", ...others] = keys;
     const removals = others.slice(1).map((key) => ["del", key]);
     // The read gives the transaction a trial, in which the steps of the removals count.
-    const replies = await ask(solo.server.port, ["multi"], ...removals, ["set", first, "v"], ["dbsize"], ["exec"]);
+    const replies = await send(solo.server.port, ["multi"], ...removals, ["set", first, "v"], ["dbsize"], ["exec"]);
     expect(replies.at(-1)).toMatch(/(:1, ){8}\+OK, :2/);
     await solo.store.flush();
     expect([solo.store.written.size, solo.store.written.expiring]).toEqual([2, 1]);
@@ -86,9 +93,9 @@ describe("writes", () => {
   it("serve a waiting client even if the write behind them is refused", async () => {
     await using solo = await startSolo({ workLimits });
     const { port } = solo.server;
-    const worker = ask(port, ["blpop", "jobs", "0"]);
-    await expect.poll(() => ask(port, ["info", "clients"]).then(String)).toMatch(/blocked_clients:1/);
-    expect(await ask(port, ["lpush", "jobs", "a"], ["setbit", "huge", "100000000", "1"])).toEqual([":1", REFUSED]);
+    const worker = send(port, ["blpop", "jobs", "0"]);
+    await expect.poll(() => send(port, ["info", "clients"]).then(String)).toMatch(/blocked_clients:1/);
+    expect(await send(port, ["lpush", "jobs", "a"], ["setbit", "huge", "100000000", "1"])).toEqual([":1", REFUSED]);
     expect(String(await worker)).toMatch(/\$1 a/);
   });
 
@@ -97,24 +104,24 @@ describe("writes", () => {
     const words = ["zunionstore", "new", "200000", ...many(200_000, () => "k"), "weights", ...many(200_000, () => "1")];
     const request = `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join("")}`;
     expect(await talk(solo.server.port, request, resp("QUIT"))).toMatch(/^-ERR internal error/);
-    expect([solo.log.entries, await ask(solo.server.port, ["set", "a", "b"])]).toEqual([0, ["+OK"]]);
+    expect([solo.log.entries, await send(solo.server.port, ["set", "a", "b"])]).toEqual([0, ["+OK"]]);
   });
 
   it("of RESTORE are refused before their payload is unpacked", async () => {
     await using solo = await startSolo({ workLimits });
     // A compressed string of one byte, which claims to hold 256 MiB.
     const payload = sealedPayload(Buffer.from([0, 0xc3, 1, 0x80, 0x10, 0, 0, 0, 0]), 10);
-    expect(await ask(solo.server.port, ["restore", "k", "0", payload.toString("latin1")])).toEqual([REFUSED]);
+    expect(await send(solo.server.port, ["restore", "k", "0", payload.toString("latin1")])).toEqual([REFUSED]);
   });
 
   it("to the new content of a replacement have the same limit", async () => {
     await using solo = await startSolo({ workLimits });
     await using client = await open(solo.server.port);
-    const [id] = (await client.ask("replacement", "begin")) as [Uint8Array];
-    const perform = (offset: string) => client.ask("replacement", "do", id, "0", "4", "setbit", "k", offset, "1");
+    const [id] = (await client.call("replacement", "begin")) as [Uint8Array];
+    const perform = (offset: string) => client.call("replacement", "do", id, "0", "4", "setbit", "k", offset, "1");
     await expect(perform("100000000")).rejects.toThrow(/MAX_COMMAND_MIB/);
     await perform("1");
-    expect(await client.ask("replacement", "finish", id, "1")).toBe(1);
+    expect(await client.call("replacement", "finish", id, "1")).toBe(1);
   });
 });
 
@@ -127,7 +134,7 @@ it.each([
   "a script that fills the memory with %s is ended",
   async (_, script) => {
     await using solo = await startSolo({ workLimits });
-    const [reply, size] = await ask(solo.server.port, ["eval", script, "0"], ["dbsize"]);
+    const [reply, size] = await send(solo.server.port, ["eval", script, "0"], ["dbsize"]);
     expect(reply).toMatch(/^-ERR the script was ended.* needs more than 96 MiB of memory/);
     expect(size).toBe(":0");
   },
@@ -149,7 +156,7 @@ describe("a long read", () => {
     await using quick = await startSolo();
     const [fromThread, inPlace] = await Promise.all(
       [slow, quick].map(async ({ server: { port } }) => {
-        for (const words of FILL) await ask(port, words);
+        for (const words of FILL) await send(port, words);
         const text = await talk(port, `${hello}echo mark\r\n${READS.join("\r\n")}\r\nREADRANGE a z\r\nquit\r\n`);
         return text.slice(text.indexOf("mark"));
       }),
@@ -160,23 +167,23 @@ describe("a long read", () => {
 
   it("lets other clients read and write meanwhile", async () => {
     await using solo = await startSolo({ workLimits: few });
-    await ask(solo.server.port, ...FILL);
+    await send(solo.server.port, ...FILL);
     const { flush } = solo.store;
     let others: string[] = [];
     solo.store.flush = async () => {
       solo.store.flush = flush;
-      others = await ask(solo.server.port, ["set", "other", "1"], ["get", "other"]);
+      others = await send(solo.server.port, ["set", "other", "1"], ["get", "other"]);
       await solo.store.flush();
     };
-    expect(String(await ask(solo.server.port, ["keys", "*other"]))).toMatch(/\$5 other/);
+    expect(String(await send(solo.server.port, ["keys", "*other"]))).toMatch(/\$5 other/);
     expect(others).toEqual(["+OK", "$1 1"]);
   });
 
   it("is refused inside a transaction or a script, where others would wait for it", async () => {
     await using solo = await startSolo({ workLimits: few });
-    await ask(solo.server.port, ...FILL);
+    await send(solo.server.port, ...FILL);
     const script = ["eval_ro", "return redis.call('keys', '*')", "0"];
-    const replies = await ask(solo.server.port, ["multi"], ["keys", "*"], ["exec"], script);
+    const replies = await send(solo.server.port, ["multi"], ["keys", "*"], ["exec"], script);
     expect(replies.slice(2)).toEqual(Array(2).fill(expect.stringMatching(/more than 300 steps of work/)));
   });
 });

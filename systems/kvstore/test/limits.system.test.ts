@@ -3,7 +3,7 @@ import { connect } from "node:net";
 import { describe, expect, it, vi } from "vitest";
 import { DEFAULT_REQUEST_LIMITS } from "../src/resp/limits.ts";
 import { RequestParser } from "../src/resp/parser.ts";
-import { Intake } from "../src/server/intake.ts";
+import { InputBudget } from "../src/server/input-budget.ts";
 import { resp, talk } from "./support/raw.ts";
 import { startSolo } from "./support/solo-server.ts";
 
@@ -74,7 +74,7 @@ describe("after the log-in", () => {
   });
 
   it("who holds the most is cut off when all hold too much together", async () => {
-    await using solo = await startSolo({ maxIntakeBytes: 100_000 });
+    await using solo = await startSolo({ maxInputBytes: 100_000 });
     const { port } = solo.server;
     const open = `*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$90000\r\n`;
     const greedy = talk(port, open, "x".repeat(80_000));
@@ -96,14 +96,14 @@ describe("the intake", () => {
   const holder = (heldBytes: number) => ({ heldBytes, destroy: vi.fn() });
 
   it("never cuts off the only one, and forgets who is gone", () => {
-    const intake = new Intake(100);
+    const inputBudget = new InputBudget(100);
     const [alone, second] = [holder(1000), holder(1)];
-    expect(intake.review(alone)).toBeUndefined();
-    intake.forget(alone);
-    expect(intake.review(second)).toBeUndefined();
-    expect(intake.review(holder(98))).toBeUndefined();
+    expect(inputBudget.review(alone)).toBeUndefined();
+    inputBudget.forget(alone);
+    expect(inputBudget.review(second)).toBeUndefined();
+    expect(inputBudget.review(holder(98))).toBeUndefined();
     const third = holder(2);
-    expect(intake.review(third)?.heldBytes).toBe(98);
+    expect(inputBudget.review(third)?.heldBytes).toBe(98);
     expect(second.destroy).not.toHaveBeenCalled();
     expect(third.destroy).not.toHaveBeenCalled();
   });

@@ -6,13 +6,13 @@ import { LongReads } from "../src/server/reads/long-reads.ts";
 import { workLimitsOf } from "../src/server/work-limits.ts";
 import { LongWrites } from "../src/server/writes/long-writes.ts";
 import { isLongEntry } from "../src/store/prepared.ts";
-import { ask, type Words } from "./support/beside.ts";
+import { send, type Words } from "./support/beside.ts";
 import { Group } from "./support/group.ts";
 import { Line } from "./support/line.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
 let solo: SoloServer;
-const say = (...asked: Words[]) => ask(solo.server.port, ...asked);
+const run = (...commands: Words[]) => send(solo.server.port, ...commands);
 const keys = (count: number): string[] => Array.from({ length: count }, (_, n) => `k${n}`);
 const pairs = (value: string, count = 50): string[] => keys(count).flatMap((key) => [key, value]);
 
@@ -21,7 +21,7 @@ beforeAll(async () => {
 });
 afterEach(async () => {
   vi.restoreAllMocks();
-  await say(["flushall"]);
+  await run(["flushall"]);
 });
 afterAll(() => solo[Symbol.asyncDispose]());
 
@@ -37,40 +37,40 @@ function holdNext(): Promise<() => void> {
 }
 
 it("answers reads meanwhile, from the state before the write", async () => {
-  await say(["mset", "k0", "old", "k49", "old"]);
+  await run(["mset", "k0", "old", "k49", "old"]);
   const held = holdNext();
-  const written = say(["mset", ...pairs("new")]);
+  const written = run(["mset", ...pairs("new")]);
   const goOn = await held;
-  expect(await say(["mget", "k0", "k49"], ["dbsize"])).toEqual(["*2 [$3 old, $3 old]", ":2"]);
+  expect(await run(["mget", "k0", "k49"], ["dbsize"])).toEqual(["*2 [$3 old, $3 old]", ":2"]);
   expect(solo.server.isHolding).toBe(true);
   goOn();
   expect(await written).toEqual(["+OK"]);
-  expect(await say(["mget", "k0", "k49"], ["dbsize"])).toEqual(["*2 [$3 new, $3 new]", ":50"]);
+  expect(await run(["mget", "k0", "k49"], ["dbsize"])).toEqual(["*2 [$3 new, $3 new]", ":50"]);
 });
 
 it("does not let a key expire for readers while a write that renews it is prepared", async () => {
-  await say(["sadd", "set", ...keys(600)]);
+  await run(["sadd", "set", ...keys(600)]);
   const held = holdNext();
   const renewal = [["multi"], ["pexpire", "lock", "600000"], ["sunionstore", "union", "set"], ["exec"]];
-  const written = say(["set", "lock", "mine", "px", "1000"], ...renewal);
+  const written = run(["set", "lock", "mine", "px", "1000"], ...renewal);
   const goOn = await held;
   const since = Date.now();
   await until(() => Date.now() > since + 1000, "the key's first time to be over");
-  const meanwhile = await say(["get", "lock"]);
+  const meanwhile = await run(["get", "lock"]);
   goOn();
   await written;
-  expect(meanwhile).toEqual(await say(["get", "lock"]));
-  await say(["set", "brief", "1", "px", "1"]);
-  await until(async () => (await say(["exists", "brief"]))[0] === ":0", "time to go on");
+  expect(meanwhile).toEqual(await run(["get", "lock"]));
+  await run(["set", "brief", "1", "px", "1"]);
+  await until(async () => (await run(["exists", "brief"]))[0] === ":0", "time to go on");
 });
 
 it("gives a small write its turn between the long ones of a pipeline", async () => {
   const propose = vi.spyOn(solo.log, "propose");
   const held = holdNext();
-  const long = say(["mset", ...pairs("1")], ["del", ...keys(50)], ["mset", ...pairs("7")]);
+  const long = run(["mset", ...pairs("1")], ["del", ...keys(50)], ["mset", ...pairs("7")]);
   const goOn = await held;
   const before = solo.server.stats.commands;
-  const small = say(["incr", "k0"]);
+  const small = run(["incr", "k0"]);
   await until(() => solo.server.stats.commands > before, "the small write to arrive");
   goOn();
   expect([await long, await small]).toEqual([["+OK", ":50", "+OK"], [":2"]]);
@@ -82,28 +82,28 @@ it("lets small writes go first while much is on its way to the tree", async () =
   const flushing = new Promise<() => void>((isHeld) => {
     vi.spyOn(solo.store, "flush").mockImplementationOnce(() => new Promise<void>(isHeld));
   });
-  const long = say(["mset", ...pairs("5")], ["get", "k0"]);
+  const long = run(["mset", ...pairs("5")], ["get", "k0"]);
   const flushed = await flushing;
-  expect(await say(["incr", "k0"])).toEqual([":1"]);
+  expect(await run(["incr", "k0"])).toEqual([":1"]);
   flushed();
   expect(await long).toEqual(["+OK", "$1 5"]);
 });
 
 it("moves a short command that turns out to be long, and keeps its place in a pipeline", async () => {
-  await say(["sadd", "set", ...keys(600)]);
+  await run(["sadd", "set", ...keys(600)]);
   const attempt = vi.spyOn(LongWrites.prototype, "attempt");
-  const asked = [
+  const commands = [
     ["sadd", "set", "more"],
     ["sunionstore", "union", "set"],
     ["srem", "union", "more"],
   ];
-  expect(await say(...asked)).toEqual([":1", ":601", ":1"]);
+  expect(await run(...commands)).toEqual([":1", ":601", ":1"]);
   expect(attempt).toHaveBeenCalledTimes(1);
 });
 
 it("refuses one that exceeds a limit, and goes on with the pipeline", async () => {
-  await say(["sadd", "set", ...keys(6000)]);
-  expect(await say(["sunionstore", "union", "set"], ["incr", "n"], ["exists", "union"])).toEqual([
+  await run(["sadd", "set", ...keys(6000)]);
+  expect(await run(["sunionstore", "union", "set"], ["incr", "n"], ["exists", "union"])).toEqual([
     expect.stringMatching(/^-ERR the command needs more than 10000 steps/),
     ":1",
     ":0",
@@ -111,7 +111,7 @@ it("refuses one that exceeds a limit, and goes on with the pipeline", async () =
 });
 
 it("does not call a long transaction off for its own changes, but the transactions of others", async () => {
-  await say(["sadd", "set", ...keys(600)]);
+  await run(["sadd", "set", ...keys(600)]);
   using other = await Line.open(solo.server.port);
   const held = holdNext();
   const undone = [
@@ -119,13 +119,13 @@ it("does not call a long transaction off for its own changes, but the transactio
     ["sunionstore", "union", "set"],
     ["del", "watched"],
   ];
-  const long = say(["watch", "watched"], ["multi"], ...undone, ["exec"]);
+  const long = run(["watch", "watched"], ["multi"], ...undone, ["exec"]);
   const goOn = await held;
-  await other.say("watch watched");
+  await other.sendLine("watch watched");
   goOn();
   expect((await long).at(-1)).toBe("*3 [+OK, :600, :1]");
-  await other.say("multi");
-  expect(await other.say("exec")).toEqual(["*-1"]);
+  await other.sendLine("multi");
+  expect(await other.sendLine("exec")).toEqual(["*-1"]);
 });
 
 it.each<[string, Words]>([
@@ -139,14 +139,14 @@ it.each<[string, Words]>([
     ],
   ],
 ])("serves a client that waits for the key of %s before the writes that came meanwhile", async (_, long) => {
-  await say(["sadd", "b", ...keys(600)]);
-  const waiting = say(["blpop", "list", "0"]);
-  await until(async () => /blocked_clients:1/.test(String(await say(["info", "clients"]))), "the client to wait");
+  await run(["sadd", "b", ...keys(600)]);
+  const waiting = run(["blpop", "list", "0"]);
+  await until(async () => /blocked_clients:1/.test(String(await run(["info", "clients"]))), "the client to wait");
   const held = holdNext();
-  const written = say(long);
+  const written = run(long);
   const goOn = await held;
   const before = solo.server.stats.commands;
-  const later = say(["lpop", "list"]);
+  const later = run(["lpop", "list"]);
   await until(() => solo.server.stats.commands > before, "the later write to arrive");
   goOn();
   await written;
@@ -154,25 +154,25 @@ it.each<[string, Words]>([
 });
 
 it("runs the long commands of a script on that thread, in order with its short ones", async () => {
-  await say(["sadd", "set", ...keys(600)]);
+  await run(["sadd", "set", ...keys(600)]);
   const runIn = vi.spyOn(LongWrites.prototype, "runIn");
   const held = holdNext();
   const script = `redis.call('sadd', 'set', 'more')
     local stored = redis.call('sunionstore', 'union', 'set')
     redis.call('spop', 'union')
     return {stored, #redis.call('smembers', 'union')}`;
-  const written = say(["eval", script, "0"], ["scard", "union"]);
+  const written = run(["eval", script, "0"], ["scard", "union"]);
   const goOn = await held;
-  expect(await say(["scard", "set"], ["exists", "union"])).toEqual([":600", ":0"]);
+  expect(await run(["scard", "set"], ["exists", "union"])).toEqual([":600", ":0"]);
   goOn();
   expect(await written).toEqual(["*2 [:601, :600]", ":600"]);
   expect(runIn).toHaveBeenCalledTimes(2);
 });
 
 it("keeps nothing of a script whose long commands exceed a limit together", async () => {
-  await say(["sadd", "set", ...keys(600)]);
+  await run(["sadd", "set", ...keys(600)]);
   const script = "for i = 1, 50 do redis.call('sunionstore', 'union' .. i, 'set') end";
-  expect(await say(["eval", script, "0"], ["dbsize"])).toEqual([
+  expect(await run(["eval", script, "0"], ["dbsize"])).toEqual([
     expect.stringMatching(/^-ERR the command needs more than 10000 steps/),
     ":1",
   ]);
@@ -183,15 +183,15 @@ it.each<[string, Words, () => unknown]>([
   ["writes", ["incr", "n"], () => vi.spyOn(LongWrites.prototype, "attempt")],
   ["has a script", ["eval", "return 1", "0"], () => vi.spyOn(LongWrites.prototype, "runIn")],
 ])("moves the long read of a transaction that %s", async (_, other, spy) => {
-  await say(["rpush", "list", ...keys(1500)]);
+  await run(["rpush", "list", ...keys(1500)]);
   const reads = [
     ["lrange", "list", "0", "-1"],
     ["get", "list"],
     ["llen", "list"],
   ];
-  const alone = await say(...reads);
+  const alone = await run(...reads);
   const moved = spy();
-  const [all] = (await say(["multi"], ...reads, other, ["exec"])).slice(-1);
+  const [all] = (await run(["multi"], ...reads, other, ["exec"])).slice(-1);
   expect(all).toBe(`*4 [${alone.join(", ")}, ${other[0] === "ping" ? "+PONG" : ":1"}]`);
   expect(moved).toHaveBeenCalledOnce();
 });
@@ -204,11 +204,11 @@ it("is prepared by every member of a group, and a primary whose thread hangs han
   for (const id of ["a", "b"]) await group.start(id);
   const { replica } = await group.settled();
   const kept = group.members.map((member) => vi.spyOn(member.replica.store, "keep"));
-  expect(await ask(replica.server.port, ["mset", ...pairs("v", 17_000)], ["del", "k0"])).toEqual(["+OK", ":1"]);
+  expect(await send(replica.server.port, ["mset", ...pairs("v", 17_000)], ["del", "k0"])).toEqual(["+OK", ":1"]);
   await until(() => group.members.every((member) => member.replica.store.reader().size === 16_999), "equal data");
   expect(kept.map(({ mock }) => mock.calls.length)).toEqual([1, 1]);
-  vi.spyOn(JobThread.prototype, "ask").mockResolvedValueOnce(new Stalled("it hangs"));
-  expect(await ask(replica.server.port, ["mset", ...pairs("w", 17_000)])).toEqual([
+  vi.spyOn(JobThread.prototype, "call").mockResolvedValueOnce(new Stalled("it hangs"));
+  expect(await send(replica.server.port, ["mset", ...pairs("w", 17_000)])).toEqual([
     "-ERR the write was ended, and nothing was changed: it hangs",
   ]);
   const leads = (member: (typeof group.members)[number]) => member.replica.log.status().role === "primary";

@@ -2,7 +2,7 @@
 import { Redis } from "ioredis";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { withoutSecrets } from "../src/server/activity/secrets.ts";
-import { ask, wordsOf } from "./support/beside.ts";
+import { send, wordsOf } from "./support/beside.ts";
 import { Line } from "./support/line.ts";
 import { redis74, startRedis74 } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
@@ -33,14 +33,14 @@ const ASKED = [
 /** What a client that monitors the server is shown of this conversation. */
 async function shownBy(port: number): Promise<string[]> {
   using monitor = await Line.open(port);
-  await monitor.say("monitor");
-  await ask(
+  await monitor.sendLine("monitor");
+  await send(
     port,
     ...ASKED,
     ["set", "bytes", '"\r\n\t\x07\b\x01\xff'],
     ["eval", "return redis.call('get', KEYS[1])", "1", "a"],
   );
-  const lines = await monitor.say("echo end");
+  const lines = await monitor.sendLine("echo end");
   return lines
     .map((line) => line.replace(/^\+\d+\.\d{6} \[0 (?:[\d.]+:\d+|(\w+))\]/, "$1"))
     .filter((line) => !/^ "(echo|ping)"|^\$/.test(line));
@@ -57,9 +57,9 @@ describe("MONITOR", () => {
 
   it("shows the beginning of a long command", async () => {
     using monitor = await Line.open(solo.server.port);
-    await monitor.say("monitor");
-    await ask(solo.server.port, ["set", "long", "\x01".repeat(20_000)], ["get", "long"]);
-    const [long, next] = (await monitor.say("echo end")).filter((line) => line.includes('"long'));
+    await monitor.sendLine("monitor");
+    await send(solo.server.port, ["set", "long", "\x01".repeat(20_000)], ["get", "long"]);
+    const [long, next] = (await monitor.sendLine("echo end")).filter((line) => line.includes('"long'));
     expect(long?.slice(-30)).toBe('\\x01\\x01... (3625 more bytes)"');
     expect(next).toMatch(/"get" "long"$/);
   });

@@ -54,7 +54,7 @@ it("loses no write if a primary is replaced during the copy, or after the freeze
   await using store = await Sharded.create({ shards: 2, members: 2, wanted: 1 });
   await store.balanced();
   await using client = await connectTo(await store.primary(0));
-  await client.askAll(Array.from({ length: KEYS }, (_, i) => ["SET", `key-${i}`, "v"]));
+  await client.callAll(Array.from({ length: KEYS }, (_, i) => ["SET", `key-${i}`, "v"]));
   const stop = new AbortController();
   const raised = Promise.all(COUNTERS.map((key) => raise(store, key, stop.signal)));
   for (const [round, [role, isDue]] of STEPS.entries()) {

@@ -12,17 +12,17 @@ const slotsOf = (member: Member): number[] =>
     .progress()
     .shards.map(({ slots }) => slots);
 
-const saysSoon = (member: Member, sentence: RegExp): Promise<void> =>
+const logsEventually = (member: Member, sentence: RegExp): Promise<void> =>
   until(() => sentence.test(shardsOf(member).progress().waitsFor.join("\n")), String(sentence));
 
 it("turns a running store into shard 0, and spreads its keys, users and functions, and gathers them again", async () => {
   await using store = await Sharded.create({ shards: 1 });
   const first = await store.primary(0);
   await using client = await connectTo(first);
-  await client.askAll(KEYS.map((key) => ["SET", key, key]));
-  await client.ask("FUNCTION", "LOAD", LIBRARY);
-  await client.ask("ACL", "SETUSER", "ann", "on", ">secret", "+get", "~*");
-  const sha = String(await client.ask("SCRIPT", "LOAD", "return 7"));
+  await client.callAll(KEYS.map((key) => ["SET", key, key]));
+  await client.call("FUNCTION", "LOAD", LIBRARY);
+  await client.call("ACL", "SETUSER", "ann", "on", ">secret", "+get", "~*");
+  const sha = String(await client.call("SCRIPT", "LOAD", "return 7"));
   expect([shardsOf(first).isOn, shardsOf(first).busPort]).toEqual([false, 0]);
 
   await Promise.all([store.addShard(1), store.addShard(2)]);
@@ -47,7 +47,7 @@ it("turns a running store into shard 0, and spreads its keys, users and function
   await store.balanced();
   expect([slotsOf(third), left]).toEqual([[16_384, 0, 0], [[from, last]]]);
   expect(shardsOf(third).route(from, false)).toEqual({ kind: "moved", shard: 0 });
-  expect((await client.askAll(KEYS.map((key) => ["GET", key]))).map(String)).toEqual(KEYS);
+  expect((await client.callAll(KEYS.map((key) => ["GET", key]))).map(String)).toEqual(KEYS);
   expect(third.replica.store.fence.keys.size).toBe(0);
 });
 
@@ -57,7 +57,7 @@ it("keeps a shard 0 that has lost its disks from taking any slot", async () => {
   await (store.groups[0] as Group)[Symbol.asyncDispose]();
   await store.addShard(0);
   const emptied = await store.primary(0);
-  await saysSoon(emptied, /shard 0 has lost its data/);
+  await logsEventually(emptied, /shard 0 has lost its data/);
   expect(emptied.replica.store.fence.record).toBeUndefined();
   expect([0, 16_383].map((slot) => shardsOf(emptied).route(slot, true).kind)).toEqual(["unknown", "moved"]);
 });
@@ -65,7 +65,7 @@ it("keeps a shard 0 that has lost its disks from taking any slot", async () => {
 it("moves no slots in async mode, and says so", async () => {
   await using store = await Sharded.create({ shards: 2, wanted: 2, argv: ["--replication-mode", "async"] });
   const first = await store.primary(0);
-  await saysSoon(first, /shard 1 moves no slots: REPLICATION_MODE is async/);
+  await logsEventually(first, /shard 1 moves no slots: REPLICATION_MODE is async/);
   await until(() => slotsOf(first)[0] === 16_384);
   expect(shardsOf(first).progress()).toMatchObject({ isBalanced: false, slotsLeft: 8192, moves: [] });
 });
@@ -74,16 +74,16 @@ it("stays without shards while another database has keys, and says so", async ()
   await using store = await Sharded.create({ shards: 1 });
   const first = await store.primary(0);
   await using client = await connectTo(first);
-  await client.askAll([
+  await client.callAll([
     ["SELECT", "3"],
     ["SET", "key", "value"],
   ]);
   store.want(1);
-  await saysSoon(first, /shards have only database 0, and others hold 1 keys/);
+  await logsEventually(first, /shards have only database 0, and others hold 1 keys/);
   expect(shardsOf(first).isOn).toBe(false);
-  await client.ask("FLUSHDB");
+  await client.call("FLUSHDB");
   await store.balanced();
-  await expect(client.ask("SET", "key", "value")).rejects.toThrow(/database 0/);
+  await expect(client.call("SET", "key", "value")).rejects.toThrow(/database 0/);
 });
 
 it("moves no slots to a full disk, nor while they are held, and goes on afterwards", async () => {
@@ -92,7 +92,7 @@ it("moves no slots to a full disk, nor while they are held, and goes on afterwar
   const full = await store.addShard(1);
   Object.assign((await full.primary()).replica.disk, { refusal: () => "the disk is full" });
   store.want(2);
-  await saysSoon(first, /shard 1 takes no slots: the disk is full/);
+  await logsEventually(first, /shard 1 takes no slots: the disk is full/);
   const hold = new AbortController();
   await shardsOf(first).holdMoves(hold.signal);
   Object.assign((await full.primary()).replica.disk, { refusal: () => undefined });

@@ -4,17 +4,17 @@ import { workLimitsOf } from "../src/server/work-limits.ts";
 import { LongWrites } from "../src/server/writes/long-writes.ts";
 import { Estimate } from "../src/store/estimate.ts";
 import { operation } from "../src/store/operations.ts";
-import { ask, type Words } from "./support/beside.ts";
+import { send, type Words } from "./support/beside.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
 let solo: SoloServer;
-const say = (...asked: Words[]) => ask(solo.server.port, ...asked);
+const run = (...commands: Words[]) => send(solo.server.port, ...commands);
 const times = (count: number, ...words: string[]): string[] => Array.from({ length: count }, () => words).flat();
 const FULL = Array.from({ length: 511 }, (_, n) => [String(n).padEnd(64, "f"), "v".repeat(64)]).flat();
 
 beforeAll(async () => {
   solo = await startSolo({ workLimits: { ...workLimitsOf(32), longSteps: 10_000 } });
-  await say(["hset", "h", ...FULL, "a", "1"]);
+  await run(["hset", "h", ...FULL, "a", "1"]);
 });
 afterEach(() => void vi.restoreAllMocks());
 afterAll(() => solo[Symbol.asyncDispose]());
@@ -25,7 +25,7 @@ it.each([
   ["HDEL", ["hdel", "h", ...times(1000, "b")], /^:0$/],
 ])("%s of one field again and again leaves the serving thread", async (_, words, answer) => {
   const long = vi.spyOn(LongWrites.prototype, "attempt");
-  expect(await say(words)).toEqual([expect.stringMatching(answer)]);
+  expect(await run(words)).toEqual([expect.stringMatching(answer)]);
   expect(long).toHaveBeenCalledOnce();
 });
 

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { passwordsFrom } from "../src/server/passwords.ts";
-import { ask } from "./support/beside.ts";
+import { send } from "./support/beside.ts";
 import { startSolo } from "./support/solo-server.ts";
 
 it("changes by way of both, and does not open the store when the file goes", async () => {
@@ -13,10 +13,10 @@ it("changes by way of both, and does not open the store when the file goes", asy
   await using solo = await startSolo({ passwords: passwordsFrom(file, []) });
   /** Returns which of the two passwords are accepted. `ping` tells whether one is needed at all. */
   const taken = async () => {
-    const answers = ["old", "new"].map((one) => ask(solo.server.port, ["auth", one]));
+    const answers = ["old", "new"].map((one) => send(solo.server.port, ["auth", one]));
     return (await Promise.all(answers)).map(([answer]) => answer?.startsWith("+OK"));
   };
-  const isOpen = async () => (await ask(solo.server.port, ["ping"]))[0] === "+PONG";
+  const isOpen = async () => (await send(solo.server.port, ["ping"]))[0] === "+PONG";
   expect(await isOpen()).toBe(true);
   for (const [text, old, fresh] of [
     ["old\n", true, false],

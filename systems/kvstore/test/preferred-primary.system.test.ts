@@ -92,12 +92,12 @@ describe("the disk guard", () => {
     [1024, 64],
     [16, 1],
     [0, 0.25],
-  ])("with %i MiB free lets one transaction take %d MiB", async (freeMib, mostMib) => {
+  ])("with %i MiB free lets one transaction take %d MiB", async (freeMib, maxMib) => {
     const use = () => ({ reusableBytes: 0, pendingBytes: 0, logBytes: 0 });
     const space = async () => ({ freeBytes: freeMib * MIB, totalBytes: 1024 * MIB });
     const disk = createDiskGuard("/data", 64 * MIB, use, space);
     await disk.check();
-    expect(disk.maxChangeBytes).toBe(mostMib * MIB);
+    expect(disk.maxChangeBytes).toBe(maxMib * MIB);
     // Data that replaces 100 MiB must leave the reserve free.
     expect(disk.fits((freeMib + 36) * MIB, 100 * MIB)).toBe(true);
     expect(disk.fits((freeMib + 37) * MIB, 100 * MIB)).toBe(false);

@@ -12,7 +12,7 @@ import { LongWrites } from "../src/server/writes/long-writes.ts";
 import { decodeEntry, encodeEntry, type Operation } from "../src/store/entry.ts";
 import { OPERATIONS, operation } from "../src/store/operations.ts";
 import { openStore } from "../src/store/store.ts";
-import { ask, type Words } from "./support/beside.ts";
+import { send, type Words } from "./support/beside.ts";
 import { conversation } from "./support/random-commands.ts";
 import { startSolo } from "./support/solo-server.ts";
 
@@ -28,16 +28,16 @@ async function open() {
     await store.close();
     await rm(dir, { recursive: true });
   });
-  const told: unknown[] = [];
+  const received: unknown[] = [];
   store.tellsNew = true;
   store.onChange = (key, stored, doing, isNew, database) => {
     const args = doing?.code === OPERATIONS.edit.code ? doing.args.join() : "";
-    told.push([String(key), stored?.toString("hex", 0, 8), doing?.code, doing?.event, args, isNew, database]);
+    received.push([String(key), stored?.toString("hex", 0, 8), doing?.code, doing?.event, args, isNew, database]);
   };
   const apply = (command: Uint8Array) => store.apply([{ epoch: 1, index: store.applied().index + 1, command }])[0];
   apply(new Uint8Array(0));
   const state = () => ({
-    told: told.splice(0),
+    told: received.splice(0),
     rows: [...store.reader().range({})].map(({ key, stored }) => `${key} ${stored.toString("hex")}`),
     facts: [store.reader().size, store.expiring, store.expiries(100), store.nextReap(), store.timeMs],
   });
@@ -68,7 +68,7 @@ async function randomOperations(random: Random): Promise<Operation[]> {
   await using solo = await startSolo();
   const propose = vi.spyOn(solo.log, "propose");
   for (let run = 0; run < 24; run++)
-    await ask(solo.server.port, ...(run % 3 === 0 ? LARGE : []), ...conversation(random, 60), ["reset"]);
+    await send(solo.server.port, ...(run % 3 === 0 ? LARGE : []), ...conversation(random, 60), ["reset"]);
   return propose.mock.calls.flatMap(([command]) => decodeEntry(command).operations);
 }
 

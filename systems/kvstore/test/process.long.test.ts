@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { openToOthers } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { askOnce, Client } from "../src/cli/client.ts";
+import { Client, callOnce } from "../src/cli/client.ts";
 import { cleanEnv, PROGRAM, type ServerProcess, startProcess } from "./support/server-process.ts";
 
 let dir: string;
@@ -36,8 +36,8 @@ function kvstore(...args: string[]) {
 }
 
 /** Asks a server with a damaged file for all keys, which ends the server or is refused. */
-async function asked(server: ServerProcess): Promise<string> {
-  const answer = await askOnce(target(server.port), "KEYS", "*").then(String, String);
+async function commands(server: ServerProcess): Promise<string> {
+  const answer = await callOnce(target(server.port), "KEYS", "*").then(String, String);
   await server.kill("SIGKILL");
   return answer;
 }
@@ -50,7 +50,7 @@ describe("kill -9 in the middle of writing", () => {
       const writer = async (name: number) => {
         await using client = await Client.open(target(server.port));
         for (let i = 0; ; i++) {
-          await client.ask("SET", `r${round}w${name}i${i}`, "v");
+          await client.call("SET", `r${round}w${name}i${i}`, "v");
           acknowledged.push(`r${round}w${name}i${i}`);
         }
       };
@@ -61,7 +61,7 @@ describe("kill -9 in the middle of writing", () => {
       await ended;
     }
     const server = await start();
-    const values = (await askOnce(target(server.port), "MGET", ...acknowledged)) as readonly unknown[];
+    const values = (await callOnce(target(server.port), "MGET", ...acknowledged)) as readonly unknown[];
     expect(values.filter((value) => value === null)).toHaveLength(0);
     expect(values.length).toBeGreaterThan(600);
   });
@@ -70,10 +70,10 @@ describe("kill -9 in the middle of writing", () => {
 describe("a server", () => {
   it("stops with code 0 when told to, and finds its data again", async () => {
     const first = await start();
-    await askOnce(target(first.port), "SET", "a", "1");
+    await callOnce(target(first.port), "SET", "a", "1");
     expect(await first.kill("SIGTERM")).toBe(0);
     const second = await start();
-    expect(await askOnce(target(second.port), "GET", "a")).toEqual(Buffer.from("1"));
+    expect(await callOnce(target(second.port), "GET", "a")).toEqual(Buffer.from("1"));
   });
 
   it("closes its folder and its backups to other users, also a folder that an earlier version left open", async () => {
@@ -94,7 +94,7 @@ describe("a server", () => {
 
   it("refuses a damaged data file and says what to do", async () => {
     const first = await start();
-    for (let i = 0; i < 50; i++) await askOnce(target(first.port), "SET", `k${i}`, "v".repeat(1000));
+    for (let i = 0; i < 50; i++) await callOnce(target(first.port), "SET", `k${i}`, "v".repeat(1000));
     await first.kill("SIGTERM");
     await truncate(join(data, "state", "data.mdb"), 10_000);
     await expect(startProcess(data)).rejects.toThrow(/exited with 1.*is damaged.*restore the last backup/s);
@@ -103,7 +103,7 @@ describe("a server", () => {
   it("tells of damage inside the data file that ends it again and again without a word", async () => {
     const first = await start();
     const pairs = Array.from({ length: 3000 }, (_, i) => [`k${i}`, "v".repeat(200)]).flat();
-    await askOnce(target(first.port), "MSET", ...pairs);
+    await callOnce(target(first.port), "MSET", ...pairs);
     await first.kill("SIGTERM");
     const file = join(data, "state", "data.mdb");
     const bytes = await readFile(file);
@@ -111,7 +111,7 @@ describe("a server", () => {
     bytes.fill(0xfe, 3 * 4096);
     await writeFile(file, bytes);
     const words: string[] = [];
-    for (let i = 0; i < 3; i++) words.push(await startProcess(data).then(asked, String));
+    for (let i = 0; i < 3; i++) words.push(await startProcess(data).then(commands, String));
     expect(words.at(-1)).toMatch(/exited with 1.*is damaged: .*move this member's whole data folder away/s);
   }, 60_000);
 
@@ -172,7 +172,7 @@ describe("the command line", () => {
 
   it("backs up, checks what it wrote, and keeps as many as it was told", async () => {
     const { port } = await start();
-    for (let i = 0; i < 10; i++) await askOnce(target(port), "SET", `k${i}`, "v");
+    for (let i = 0; i < 10; i++) await callOnce(target(port), "SET", `k${i}`, "v");
     const folder = join(dir, "backups");
     await writeFile(join(dir, "unrelated"), "");
     for (const old of ["20200101T000000Z", "20210101T000000Z"]) {

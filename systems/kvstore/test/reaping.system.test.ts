@@ -1,28 +1,28 @@
 /** What it costs to remove expired fields, counted in rows. */
 import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
-import { isNote } from "../src/store/collections/spread.ts";
+import { hasNoOwner } from "../src/store/collections/spread.ts";
 import { encodeEntry } from "../src/store/entry.ts";
 import { operation } from "../src/store/operations.ts";
 import { Overlay } from "../src/store/overlay.ts";
 import { RowLog } from "../src/store/row-log.ts";
 import { TreeKeyspace } from "../src/store/tree-keyspace.ts";
-import { ask, type Words } from "./support/beside.ts";
+import { send, type Words } from "./support/beside.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
 let solo: SoloServer;
 let now = 4_000_000_000_000;
 
-const say = (...asked: Words[]) => ask(solo.server.port, ...asked);
+const run = (...commands: Words[]) => send(solo.server.port, ...commands);
 const names = (count: number, prefix = "f"): string[] => Array.from({ length: count }, (_, n) => `${prefix}${n}`);
 const reap = (limit: number) => solo.log.propose(encodeEntry(now, [operation("reap", String(limit))]));
-const partsLeft = () => [...solo.store.reader().parts.range({})].filter(({ key }) => !isNote(key));
+const partsLeft = () => [...solo.store.reader().parts.range({})].filter(({ key }) => !hasNoOwner(key));
 
 /** Writes hashes with these fields to the tree, and lets the `due` ones expire. */
 async function expired(keys: string[], fields: string[], due = fields): Promise<void> {
   now += 1000;
   const pairs = fields.flatMap((field) => [field, "v".repeat(64)]);
-  await say(...keys.map((key) => ["hset", key, ...pairs]));
-  await say(...keys.map((key) => ["hpexpireat", key, String(now), "fields", String(due.length), ...due]));
+  await run(...keys.map((key) => ["hset", key, ...pairs]));
+  await run(...keys.map((key) => ["hpexpireat", key, String(now), "fields", String(due.length), ...due]));
   await solo.store.flush();
 }
 
@@ -35,7 +35,7 @@ beforeAll(async () => {
 });
 afterEach(async () => {
   vi.restoreAllMocks();
-  await say(["flushall"]);
+  await run(["flushall"]);
 });
 afterAll(() => solo[Symbol.asyncDispose]());
 
@@ -73,7 +73,7 @@ it.each([
 it("no row stays behind when a half removed hash's id is used again after FLUSHALL", async () => {
   await expired(["h"], names(600));
   await reap(1000);
-  await say(["flushall"]);
+  await run(["flushall"]);
   await expired(["h"], names(600));
   await reapAll(1000);
   expect(partsLeft()).toEqual([]);
@@ -86,5 +86,5 @@ it("an entry reads one more packed hash than it has the budget for", async () =>
   await reap(40);
   expect(new Set(read.mock.calls.map(([key]) => String(key))).size).toBe(21);
   await reapAll(40);
-  expect(await say(["dbsize"])).toEqual([":40"]);
+  expect(await run(["dbsize"])).toEqual([":40"]);
 });

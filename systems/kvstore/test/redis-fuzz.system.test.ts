@@ -31,9 +31,9 @@ describe.skipIf(!redis74())("beside a real Redis", () => {
     await solo[Symbol.asyncDispose]();
   });
 
-  const replies = async (port: number, version: "2" | "3", asked: readonly Words[]) => {
+  const replies = async (port: number, version: "2" | "3", commands: readonly Words[]) => {
     const prelude = [["hello", version], ["flushall"]];
-    const bytes = [...prelude, ...asked].map((words) => resp(...words));
+    const bytes = [...prelude, ...commands].map((words) => resp(...words));
     const text = await talk(port, Buffer.concat([...bytes, resp("multi"), resp("discard"), resp("quit")]));
     // Drop the messages of CLIENT TRACKING, which arrive between the answers.
     return framesIn(text)
@@ -45,13 +45,13 @@ describe.skipIf(!redis74())("beside a real Redis", () => {
     const found = new Map<string, string>();
     for (let run = 0; run < RUNS; run++) {
       const seed = SEED + run;
-      const asked = conversation(new Random(seed), LENGTH);
+      const commands = conversation(new Random(seed), LENGTH);
       const version = seed % 2 === 0 ? "2" : "3";
       const [ours, theirs] = await Promise.all([
-        replies(solo.server.port, version, asked),
-        replies(redis.port, version, asked),
+        replies(solo.server.port, version, commands),
+        replies(redis.port, version, commands),
       ]);
-      const first = differences(asked, ours, theirs)[0];
+      const first = differences(commands, ours, theirs)[0];
       const key = first?.split(/[", ]+/)[1];
       if (first && key && !found.has(key)) found.set(key, `seed ${seed}, RESP${version}: ${first}`);
     }

@@ -9,7 +9,7 @@ import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { OK } from "../src/reply.ts";
 import { encodeEntry } from "../src/store/entry.ts";
 import { operation } from "../src/store/operations.ts";
-import { replacementOperation } from "../src/store/replacement.ts";
+import { restoreOperation } from "../src/store/staged-restore.ts";
 import { openStore } from "../src/store/store.ts";
 import { storedValue, valueIn } from "../src/store/value.ts";
 
@@ -49,9 +49,9 @@ const rows = (store) =>
     [...store.reader().range({})].map(({ key, stored }) => [key.toString(), valueIn(stored).toString()]),
   );
 const put = (key, text) => operation("put", key, stored(text));
-const begin = (id) => replacementOperation("begin", id);
-const add = (id, number, ...pairs) => replacementOperation("add", id, [String(number), ...pairs]);
-const finish = (id, parts) => replacementOperation("finish", id, [String(parts)]);
+const begin = (id) => restoreOperation("begin", id);
+const add = (id, number, ...pairs) => restoreOperation("add", id, [String(number), ...pairs]);
+const finish = (id, parts) => restoreOperation("finish", id, [String(parts)]);
 
 /** Applies each operation as an entry of its own. */
 function feed(store, ...operations) {
@@ -119,7 +119,7 @@ function anyStep(pick, epoch, ids, step) {
     ]),
     ...Array(2).fill(() => [{ finish: true }, (twin) => twin.finish(id, twin.staged?.parts ?? 0)]),
     () => [
-      replacementOperation("drop", id),
+      restoreOperation("drop", id),
       (twin) => {
         if (twin.staged?.id === id) twin.staged = undefined;
       },
@@ -172,9 +172,9 @@ it.each([1, 3])("reads as a map does, whatever happens in between (seed %i)", as
     if (twin.live !== before) swaps++;
     if (pick(10) === 0) await store.flush();
     if (pick(16) === 0) {
-      const way = Object.keys(ways)[pick(3)];
-      store = await ways[way](`${step}`);
-      name = way === "restart" ? name : `${step}`;
+      const path = Object.keys(ways)[pick(3)];
+      store = await ways[path](`${step}`);
+      name = path === "restart" ? name : `${step}`;
     }
     expect(rows(store)).toEqual(Object.fromEntries([...twin.live].sort()));
     expect(store.reader().size).toBe(twin.live.size);
@@ -187,7 +187,7 @@ it("shows nothing before the last step, and then everything: values of any bytes
   const [binary, long] = [Buffer.from([0, 255, 13, 10]), Buffer.alloc(3_000_000, "x")];
   feed(store, put("old", "1"), operation("put", "gone", stored("1", clock + 5)), begin("r"));
   feed(store, add("r", 0, binary, storedValue(binary), "", stored(""), "soon", stored("v", clock + 1000)));
-  feed(store, add("r", 1, "long", storedValue(long)), replacementOperation("extend", "r", ["2", "long", long]));
+  feed(store, add("r", 1, "long", storedValue(long)), restoreOperation("extend", "r", ["2", "long", long]));
   expect(store.reader().size).toBe(2);
   expect(store.nextExpiry()).toBe(clock + 5);
   expect(store.staged).toMatchObject({ id: "r", parts: 3, keys: 4 });

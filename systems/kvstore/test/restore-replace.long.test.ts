@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { backup } from "../src/cli/backup.ts";
-import { askOnce, Client } from "../src/cli/client.ts";
+import { Client, callOnce } from "../src/cli/client.ts";
 import { replaceAll, sendBackup } from "../src/cli/replace.ts";
 import { restore } from "../src/cli/restore.ts";
 import { DEFAULT_REQUEST_LIMITS } from "../src/resp/limits.ts";
@@ -37,15 +37,15 @@ const names = (count: number) => Array.from({ length: count }, (_, n) => `key${n
  * key.
  */
 async function changedSince(target: ReturnType<typeof at>): Promise<string> {
-  for (const name of names(KEYS)) await askOnce(target, "SET", name, VALUE);
+  for (const name of names(KEYS)) await callOnce(target, "SET", name, VALUE);
   const { file } = await backup({ target, dir, keep: 3 });
-  await askOnce(target, "FLUSHALL");
-  await askOnce(target, "MSET", ...names(KEYS / 2).flatMap((name) => [name, "now"]), "since", "now");
+  await callOnce(target, "FLUSHALL");
+  await callOnce(target, "MSET", ...names(KEYS / 2).flatMap((name) => [name, "now"]), "since", "now");
   return file;
 }
 /** Returns which keys are there: the backup's, the later ones, or a mix of both. */
 async function content(target: ReturnType<typeof at>): Promise<string> {
-  const values = (await askOnce(target, "MGET", ...names(KEYS), "since")) as readonly (Uint8Array | null)[];
+  const values = (await callOnce(target, "MGET", ...names(KEYS), "since")) as readonly (Uint8Array | null)[];
   const found = values.map((value) => (value === null ? "-" : value.length === VALUE.length ? "b" : "n")).join("");
   const known = { [`${"b".repeat(KEYS)}-`]: "backup", [`${"n".repeat(KEYS / 2)}${"-".repeat(KEYS / 2)}n`]: "now" };
   return known[found] ?? found;
@@ -107,7 +107,7 @@ describe("on one server", () => {
     });
     await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
     const target = at((server.address() as AddressInfo).port);
-    await expect(replaceAll({ target, send: sendBackup(file, Date.now), dir, patienceMs: 1 })).rejects.toMatchObject({
+    await expect(replaceAll({ target, send: sendBackup(file, Date.now), dir, timeoutMs: 1 })).rejects.toMatchObject({
       code: "uncertain",
       message: expect.stringMatching(/Either all of it is there or nothing has changed\./),
     });
@@ -118,23 +118,23 @@ describe("on one server", () => {
     await using solo = await startSolo();
     const target = at(solo.server.port);
     const { file } = await backup({ target, dir, keep: 3 });
-    await askOnce(target, "SET", "since", "x");
+    await callOnce(target, "SET", "since", "x");
     expect(await replaceBy(target, file)).toMatchObject({ keys: 0, verified: 0 });
-    expect(await askOnce(target, "DBSIZE")).toBe(0);
+    expect(await callOnce(target, "DBSIZE")).toBe(0);
   });
 
   it("brings back values that are longer than a request may be", async () => {
     const maxBulkBytes = 100_000;
     await using solo = await startSolo({ limits: { ...DEFAULT_REQUEST_LIMITS, maxBulkBytes } });
     const target = at(solo.server.port);
-    for (const letter of "abc") await askOnce(target, "APPEND", "long", letter.repeat(maxBulkBytes));
-    await askOnce(target, "APPEND", "long", "d");
-    await askOnce(target, "PEXPIREAT", "long", "9000000000000");
+    for (const letter of "abc") await callOnce(target, "APPEND", "long", letter.repeat(maxBulkBytes));
+    await callOnce(target, "APPEND", "long", "d");
+    await callOnce(target, "PEXPIREAT", "long", "9000000000000");
     const { file } = await backup({ target, dir, keep: 3 });
-    await askOnce(target, "SET", "long", "short");
+    await callOnce(target, "SET", "long", "short");
     expect(await replaceBy(target, file)).toMatchObject({ verified: 1 });
-    expect(await askOnce(target, "STRLEN", "long")).toBe(3 * maxBulkBytes + 1);
-    expect(await askOnce(target, "PEXPIRETIME", "long")).toBe(9_000_000_000_000);
+    expect(await callOnce(target, "STRLEN", "long")).toBe(3 * maxBulkBytes + 1);
+    expect(await callOnce(target, "PEXPIRETIME", "long")).toBe(9_000_000_000_000);
   });
 
   it("does not begin beside a member of an earlier version, and names it", async () => {
@@ -152,18 +152,18 @@ describe("on one server", () => {
   it("keeps transactions, cursors and counts right", async () => {
     await using solo = await startSolo();
     const target = at(solo.server.port);
-    await askOnce(target, "MSET", "same", "1", "other", "1", ...names(50).flatMap((name) => [name, "1"]));
+    await callOnce(target, "MSET", "same", "1", "other", "1", ...names(50).flatMap((name) => [name, "1"]));
     const { file } = await backup({ target, dir, keep: 3 });
-    await askOnce(target, "SET", "other", "2");
+    await callOnce(target, "SET", "other", "2");
     await using same = await Client.open(target);
     await using other = await Client.open(target);
-    await same.ask("WATCH", "same");
-    await other.ask("WATCH", "other");
-    const [cursor, seen] = (await same.ask("SCAN", "0", "COUNT", "10")) as [Uint8Array, Uint8Array[]];
+    await same.call("WATCH", "same");
+    await other.call("WATCH", "other");
+    const [cursor, seen] = (await same.call("SCAN", "0", "COUNT", "10")) as [Uint8Array, Uint8Array[]];
     expect(await replaceBy(target, file)).toMatchObject({ verified: 52 });
-    for (const client of [same, other]) await client.askAll([["MULTI"], ["DBSIZE"]]);
-    expect([await same.ask("EXEC"), await other.ask("EXEC")]).toEqual([[52], null]);
-    const [end, rest] = (await same.ask("SCAN", cursor, "COUNT", "100")) as [Uint8Array, Uint8Array[]];
+    for (const client of [same, other]) await client.callAll([["MULTI"], ["DBSIZE"]]);
+    expect([await same.call("EXEC"), await other.call("EXEC")]).toEqual([[52], null]);
+    const [end, rest] = (await same.call("SCAN", cursor, "COUNT", "100")) as [Uint8Array, Uint8Array[]];
     expect([String(end), new Set([...seen, ...rest].map(String)).size]).toEqual(["0", 52]);
   });
 
@@ -171,22 +171,22 @@ describe("on one server", () => {
     await using solo = await startSolo();
     const target = at(solo.server.port);
     const client = await Client.open(target);
-    const [id] = (await client.ask("REPLACEMENT", "BEGIN")) as [Uint8Array];
-    const part = (...words: (string | Uint8Array)[]) => client.ask("REPLACEMENT", "PART", id, ...words);
+    const [id] = (await client.call("REPLACEMENT", "BEGIN")) as [Uint8Array];
+    const part = (...words: (string | Uint8Array)[]) => client.call("REPLACEMENT", "PART", id, ...words);
     await expect(part("1", "key", "", "v")).rejects.toThrow(/^GONE not all parts/);
     await expect(part("0", "key", "")).rejects.toThrow(/syntax/);
     await expect(part("0", "key", "-5", "v")).rejects.toThrow(/not an integer or out of range/);
     await expect(part("0", "k".repeat(1901), "", "v")).rejects.toThrow(/key is longer/);
-    await expect(client.ask("REPLACEMENT", "FINISH", "other", "0")).rejects.toThrow(/^GONE this restore was given up/);
-    await expect(client.ask("REPLACEMENT", "FINISH", id, "7")).rejects.toThrow(/^GONE not all parts/);
+    await expect(client.call("REPLACEMENT", "FINISH", "other", "0")).rejects.toThrow(/^GONE this restore was given up/);
+    await expect(client.call("REPLACEMENT", "FINISH", id, "7")).rejects.toThrow(/^GONE not all parts/);
     await part("0", "key", "", "v");
     expect(solo.store.staged).toMatchObject({ parts: 1, keys: 1 });
     await client[Symbol.asyncDispose]();
     await expect.poll(() => solo.store.staged, SOON).toBeUndefined();
-    expect(await askOnce(target, "DBSIZE")).toBe(0);
+    expect(await callOnce(target, "DBSIZE")).toBe(0);
     await using again = await Client.open(target);
-    await again.ask("MULTI");
-    await expect(again.ask("REPLACEMENT", "BEGIN")).rejects.toThrow(/inside MULTI/);
+    await again.call("MULTI");
+    await expect(again.call("REPLACEMENT", "BEGIN")).rejects.toThrow(/inside MULTI/);
   });
 });
 
@@ -204,8 +204,8 @@ describe("on three members", () => {
     const staged = () => group.members.map(({ replica }) => replica.store.staged?.parts ?? 0);
     // This client gets no further than half of the backup.
     const slow = await Client.open(target);
-    const [id] = (await slow.ask("REPLACEMENT", "BEGIN")) as [Uint8Array];
-    for (let n = 0; n < KEYS / 2; n++) await slow.ask("REPLACEMENT", "PART", id, String(n), `key${n}`, "", VALUE);
+    const [id] = (await slow.call("REPLACEMENT", "BEGIN")) as [Uint8Array];
+    for (let n = 0; n < KEYS / 2; n++) await slow.call("REPLACEMENT", "PART", id, String(n), `key${n}`, "", VALUE);
     await group.start("kvstore-2");
     await group.settled();
     await expect.poll(staged, SOON).toEqual([KEYS / 2, KEYS / 2, KEYS / 2]);
@@ -218,7 +218,7 @@ describe("on three members", () => {
     child.kill("SIGKILL");
     await expect.poll(staged, SOON).toEqual([0, 0, 0]);
     expect(await content(target)).toBe("now");
-    await expect(slow.ask("REPLACEMENT", "FINISH", id, String(KEYS / 2))).rejects.toThrow(/^GONE/);
+    await expect(slow.call("REPLACEMENT", "FINISH", id, String(KEYS / 2))).rejects.toThrow(/^GONE/);
     await slow[Symbol.asyncDispose]();
     expect(await replaceBy(target, file)).toMatchObject({ verified: KEYS });
     // Every member has the backup once it has applied this entry.
@@ -260,12 +260,12 @@ describe("on three members", () => {
     const other = group.members.find(({ id }) => id !== holder?.id);
     const { file: before } = await backup({ target: await primary(), dir, keep: 3, now: new Date("2100-01-01") });
     const client = await Client.open(await primary());
-    const [id] = (await client.ask("REPLACEMENT", "BEGIN")) as [Uint8Array];
-    for (let n = 0; n < KEYS; n++) await client.ask("REPLACEMENT", "PART", id, String(n), `key${n}`, "", VALUE);
-    const last = client.ask("REPLACEMENT", "FINISH", id, String(KEYS)).catch(() => "open");
+    const [id] = (await client.call("REPLACEMENT", "BEGIN")) as [Uint8Array];
+    for (let n = 0; n < KEYS; n++) await client.call("REPLACEMENT", "PART", id, String(n), `key${n}`, "", VALUE);
+    const last = client.call("REPLACEMENT", "FINISH", id, String(KEYS)).catch(() => "open");
     await killed();
     const answer = await last;
-    const again = await askOnce(at(other?.port ?? 0), "REPLACEMENT", "FINISH", id, String(KEYS)).catch(String);
+    const again = await callOnce(at(other?.port ?? 0), "REPLACEMENT", "FINISH", id, String(KEYS)).catch(String);
     expect(await content(await primary())).toBe(again === KEYS ? "backup" : "now");
     if (answer !== "open") expect(again).toBe(KEYS);
     expect(await replaceBy(await primary(), before)).toMatchObject({ file: before });

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { checkBackup } from "../src/cli/backup-file.ts";
-import { askOnce } from "../src/cli/client.ts";
+import { callOnce } from "../src/cli/client.ts";
 import { restore } from "../src/cli/restore.ts";
 import { restoreOffline } from "../src/cli/restore-offline.ts";
 import { startProcess } from "./support/server-process.ts";
@@ -26,15 +26,15 @@ afterEach(async () => {
 });
 
 const targetOf = ({ server }: SoloServer) => ({ host: "127.0.0.1", port: server.port, timeoutMs: 5000 });
-const ask = (...words: (string | Uint8Array)[]) => askOnce(targetOf(solo), ...words);
+const send = (...words: (string | Uint8Array)[]) => callOnce(targetOf(solo), ...words);
 const KEYS = 500;
 const BINARY = Buffer.from([0, 255, 13, 10, 36]);
 
 /** A kvstore with plain, binary, expiring and expired keys, and its backup. */
 async function backedUp(): Promise<string> {
-  await ask("MSET", ...Array.from({ length: KEYS }, (_, n) => [`key${n}`, `value${n}`.repeat(20)]).flat());
-  await ask("SET", BINARY, BINARY);
-  await ask("SET", "later", "v", "PX", "100000000");
+  await send("MSET", ...Array.from({ length: KEYS }, (_, n) => [`key${n}`, `value${n}`.repeat(20)]).flat());
+  await send("SET", BINARY, BINARY);
+  await send("SET", "later", "v", "PX", "100000000");
   return (await backup({ target: targetOf(solo), dir, keep: 3 })).file;
 }
 const again = (options: object = {}) =>
@@ -43,56 +43,56 @@ const again = (options: object = {}) =>
 describe("a restore", () => {
   it("brings every key back as it was, expiry too, and removes what came since", async () => {
     const file = await backedUp();
-    await ask("MSET", "key1", "changed", "since", "x");
-    await ask("DEL", "key2");
+    await send("MSET", "key1", "changed", "since", "x");
+    await send("DEL", "key2");
     const result = await again();
     expect(result).toMatchObject({ file, keys: KEYS + 2, verified: KEYS + 2 });
-    expect(await ask("GET", "key1")).toEqual(Buffer.from("value1".repeat(20)));
-    expect(await ask("MGET", "since", "key2")).toEqual([null, Buffer.from("value2".repeat(20))]);
-    expect(await ask("GET", BINARY)).toEqual(BINARY);
-    expect(Number(await ask("PTTL", "later"))).toBeGreaterThan(90_000_000);
+    expect(await send("GET", "key1")).toEqual(Buffer.from("value1".repeat(20)));
+    expect(await send("MGET", "since", "key2")).toEqual([null, Buffer.from("value2".repeat(20))]);
+    expect(await send("GET", BINARY)).toEqual(BINARY);
+    expect(Number(await send("PTTL", "later"))).toBeGreaterThan(90_000_000);
   });
 
   it("brings collections of any size back, into an empty kvstore too", async () => {
-    await ask("HSET", "large", ...Array.from({ length: 2000 }, (_, n) => `f${n}`));
-    await ask("HSET", "long", "field", "x".repeat(3_000_000), "y".repeat(3000), "1");
-    await ask("SADD", "small", "a", "b");
-    await ask("XADD", "stream", "1-1", "f", "v");
-    await ask("HSET", "gone", ...Array.from({ length: 2000 }, (_, n) => `f${n}`));
-    await ask("DEL", "gone");
+    await send("HSET", "large", ...Array.from({ length: 2000 }, (_, n) => `f${n}`));
+    await send("HSET", "long", "field", "x".repeat(3_000_000), "y".repeat(3000), "1");
+    await send("SADD", "small", "a", "b");
+    await send("XADD", "stream", "1-1", "f", "v");
+    await send("HSET", "gone", ...Array.from({ length: 2000 }, (_, n) => `f${n}`));
+    await send("DEL", "gone");
     await backedUp();
-    const wanted = await ask("HGETALL", "large");
-    for (const prepare of [() => ask("HSET", "large", "since", "1"), () => ask("FLUSHALL")]) {
+    const wanted = await send("HGETALL", "large");
+    for (const prepare of [() => send("HSET", "large", "since", "1"), () => send("FLUSHALL")]) {
       await prepare();
-      expect(await again({ replace: Number(await ask("DBSIZE")) > 0 })).toMatchObject({ verified: KEYS + 6 });
-      expect(await ask("HGETALL", "large")).toEqual(wanted);
-      expect(await ask("HSTRLEN", "long", "field")).toBe(3_000_000);
-      expect(await ask("SISMEMBER", "small", "a")).toBe(1);
-      expect(await ask("XLEN", "stream")).toBe(1);
+      expect(await again({ replace: Number(await send("DBSIZE")) > 0 })).toMatchObject({ verified: KEYS + 6 });
+      expect(await send("HGETALL", "large")).toEqual(wanted);
+      expect(await send("HSTRLEN", "long", "field")).toBe(3_000_000);
+      expect(await send("SISMEMBER", "small", "a")).toBe(1);
+      expect(await send("XLEN", "stream")).toBe(1);
     }
-    await ask("HSET", "large", "f0", "changed");
-    expect(await ask("HLEN", "large")).toBe(1000);
+    await send("HSET", "large", "f0", "changed");
+    expect(await send("HLEN", "large")).toBe(1000);
   });
 
   it("keeps what it replaced, which can be restored in turn", async () => {
     await backedUp();
-    await ask("SET", "since", "x");
+    await send("SET", "since", "x");
     const { replaced = "" } = await again();
     await again({ path: replaced });
-    expect(await ask("GET", "since")).toEqual(Buffer.from("x"));
+    expect(await send("GET", "since")).toEqual(Buffer.from("x"));
   });
 
   it("leaves out keys that have expired meanwhile", async () => {
     await backedUp();
     const { verified } = await again({ now: () => Date.now() + 200_000_000 });
     expect(verified).toBe(KEYS + 1);
-    expect(await ask("EXISTS", "later")).toBe(0);
+    expect(await send("EXISTS", "later")).toBe(0);
   });
 
   it("does not touch a kvstore that holds keys unless told to", async () => {
     await backedUp();
     await expect(again({ replace: false })).rejects.toThrow(`has ${KEYS + 2} keys. Nothing was changed`);
-    expect(await ask("DBSIZE")).toBe(KEYS + 2);
+    expect(await send("DBSIZE")).toBe(KEYS + 2);
   });
 
   it("names what there is when the backup asked for is not", async () => {
@@ -128,15 +128,15 @@ describe("a damaged backup is refused, and nothing is changed", () => {
   ])("%s", async (_, damage, reason) => {
     const file = await backedUp();
     await damage(file);
-    await ask("SET", "since", "x");
+    await send("SET", "since", "x");
     await expect(again()).rejects.toThrow(reason);
     await expect(again()).rejects.toThrow("is refused, and nothing was changed");
-    expect(await ask("DBSIZE")).toBe(KEYS + 3);
+    expect(await send("DBSIZE")).toBe(KEYS + 3);
   });
 
   it("whole, but another than the one that was written under this name", async () => {
     const file = await backedUp();
-    await ask("SET", "since", "x");
+    await send("SET", "since", "x");
     const other = (await backup({ target: targetOf(solo), dir: join(dir, "other"), keep: 1 })).file;
     await cp(other, file);
     await expect(again()).rejects.toThrow(/SHA-256.*has changed since/);
@@ -161,7 +161,7 @@ describe("without a server", () => {
     const server = await startProcess(dataDir);
     try {
       const target = { host: "127.0.0.1", port: server.port, timeoutMs: 5000 };
-      expect(await askOnce(target, "GET", "key7")).toEqual(Buffer.from("value7".repeat(20)));
+      expect(await callOnce(target, "GET", "key7")).toEqual(Buffer.from("value7".repeat(20)));
     } finally {
       await server.kill("SIGTERM");
     }

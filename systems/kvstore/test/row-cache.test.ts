@@ -78,7 +78,7 @@ describe("rows that are changed often", () => {
       log.set(bytes(key), row, hashOf(bytes(key)));
       newest.set(key, row);
       const [other = "", expected] = [...newest][i % newest.size] ?? [];
-      const found = log.storedAt(log.placeOf(bytes(other), hashOf(bytes(other))));
+      const found = log.storedAt(log.positionOf(bytes(other), hashOf(bytes(other))));
       expect([other, found?.length, found?.at(-1)]).toEqual([other, expected?.length, expected?.at(-1)]);
     }
     expect(log.sizeBytes).toBeLessThan(7 * 400_000 + 1_000_000);
@@ -100,12 +100,12 @@ describe("rows whose length changes in place", () => {
       const to = Math.min(old.length, from + random.int(60));
       const added = Buffer.alloc(random.int(old.length > 1900 ? 20 : 64), i);
       const next = Buffer.concat([old.subarray(0, from), added, old.subarray(to)]);
-      const place = log.placeOf(key, hash);
-      const changed = place < 0 ? undefined : log.splice(place, from, to, added.length);
+      const position = log.positionOf(key, hash);
+      const changed = position < 0 ? undefined : log.splice(position, from, to, added.length);
       if (changed) changed.bytes.set(added, changed.start + from);
       else log.elastic(key, next.length, hash).set(next);
       wanted.set(name, next);
-      expect(log.storedAt(log.placeOf(key, hash), 1)?.equals(next)).toBe(true);
+      expect(log.storedAt(log.positionOf(key, hash), 1)?.equals(next)).toBe(true);
     }
     expect(log.sizeBytes).toBeLessThan(20 * 2100 + 100_000);
     const copied = [...newestRows(log.copy())];

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { changesToLoad } from "../src/server/scripts/loaded.ts";
-import { NOTE_EDITS, noteArguments, readNote, readNotes } from "../src/store/notes.ts";
+import { METADATA_EDITS, metadataArguments, readAllMetadata, readMetadata } from "../src/store/metadata.ts";
 import { flat, framesIn } from "./support/frames.ts";
 import { MemoryParts } from "./support/parts.ts";
 import { resp, talk } from "./support/raw.ts";
@@ -19,11 +19,11 @@ afterAll(async () => {
   await solo[Symbol.asyncDispose]();
 });
 
-async function ask(port: number, ...asked: Words[]): Promise<string[]> {
-  const text = await talk(port, Buffer.concat([...asked, ["quit"]].map((words) => resp(...words))));
+async function send(port: number, ...commands: Words[]): Promise<string[]> {
+  const text = await talk(port, Buffer.concat([...commands, ["quit"]].map((words) => resp(...words))));
   return framesIn(text).slice(0, -1).map(flat);
 }
-const here = (...asked: Words[]) => ask(solo.server.port, ...asked);
+const here = (...commands: Words[]) => send(solo.server.port, ...commands);
 const evaluate = (source: string, ...rest: string[]): Words => ["eval", source, ...(rest.length > 0 ? rest : ["0"])];
 
 /** Redis must give the same answer to each of these scripts. */
@@ -207,12 +207,12 @@ describe.skipIf(!redis74())("beside a real Redis", () => {
 
   it.each(Object.keys(ALIKE))("%s", async (name) => {
     for (const version of ["2", "3"]) {
-      const asked: Words[] = [["hello", version], ["flushall"], ["set", "text", "abc"]];
-      for (const source of ALIKE[name] ?? []) asked.push(evaluate(source, "1", "key", "value"));
-      asked.push(["get", "kept"]);
-      const [ours, theirs] = [await here(...asked), await ask(redis.port, ...asked)];
-      const said = (answers: string[]) => answers.slice(1).map((answer, i) => `${asked[i + 1]?.[1]} -> ${answer}`);
-      expect(said(ours)).toEqual(said(theirs));
+      const commands: Words[] = [["hello", version], ["flushall"], ["set", "text", "abc"]];
+      for (const source of ALIKE[name] ?? []) commands.push(evaluate(source, "1", "key", "value"));
+      commands.push(["get", "kept"]);
+      const [ours, theirs] = [await here(...commands), await send(redis.port, ...commands)];
+      const output = (answers: string[]) => answers.slice(1).map((answer, i) => `${commands[i + 1]?.[1]} -> ${answer}`);
+      expect(output(ours)).toEqual(output(theirs));
     }
   });
 });
@@ -243,7 +243,7 @@ describe("a script", () => {
     const source = "return 'loaded'";
     const sha = createHash("sha1").update(source).digest("hex");
     await using other = await startSolo();
-    const answers = await ask(
+    const answers = await send(
       other.server.port,
       ["multi"],
       ["script", "load", source],
@@ -252,16 +252,16 @@ describe("a script", () => {
       ["flushall"],
     );
     expect(answers.at(-2)).toContain("loaded");
-    expect(readNote(other.store.reader().parts, "scripts", sha)?.toString()).toBe(source);
-    expect(await ask(other.server.port, ["script", "flush"], ["script", "exists", sha])).toEqual(["+OK", "*1 [:0]"]);
-    expect(readNote(other.store.reader().parts, "scripts", sha)).toBeUndefined();
+    expect(readMetadata(other.store.reader().parts, "scripts", sha)?.toString()).toBe(source);
+    expect(await send(other.server.port, ["script", "flush"], ["script", "exists", sha])).toEqual(["+OK", "*1 [:0]"]);
+    expect(readMetadata(other.store.reader().parts, "scripts", sha)).toBeUndefined();
   });
 
   it("is forgotten once the newer ones take too much room", async () => {
     await using other = await startSolo();
     const padding = `--${"x".repeat(4 * 2 ** 20)}`;
-    for (let i = 0; i < 5; i++) await ask(other.server.port, ["script", "load", `return ${i} ${padding}`]);
-    const kept = [...readNotes(other.store.reader().parts, "scripts").values()];
+    for (let i = 0; i < 5; i++) await send(other.server.port, ["script", "load", `return ${i} ${padding}`]);
+    const kept = [...readAllMetadata(other.store.reader().parts, "scripts").values()];
     expect(kept.map((source) => source.toString("latin1", 0, 8)).sort()).toEqual(["return 3", "return 4"]);
   });
 
@@ -269,14 +269,14 @@ describe("a script", () => {
     await using other = await startSolo({}, { disk: { freeBytes: 0, refusal: () => "the disk is full" } });
     const source = "return redis.call('exists', KEYS[1])";
     const sha = createHash("sha1").update(source).digest("hex");
-    const answers = await ask(
+    const answers = await send(
       other.server.port,
       ["script", "load", source],
       ["evalsha", sha, "1", "k"],
       ["set", "k", "1"],
     );
     expect(answers).toEqual([`$40 ${sha}`, ":0", "-MISCONF the disk is full"]);
-    expect(readNote(other.store.reader().parts, "scripts", sha)).toBeUndefined();
+    expect(readMetadata(other.store.reader().parts, "scripts", sha)).toBeUndefined();
   });
 
   it("that was loaded stays while it is used, however many others only run with EVAL", () => {
@@ -284,7 +284,7 @@ describe("a script", () => {
     const script = (digit: string, mib: number) => ({ sha: digit.repeat(40), source: Buffer.alloc(mib * 2 ** 20, 1) });
     const [used, unused, added, ran] = [script("a", 1), script("b", 15), script("c", 2), script("d", 9)];
     for (const { sha, source } of [used, unused])
-      NOTE_EDITS.note({ parts }, noteArguments("scripts", Buffer.of(1), [[sha, source]]));
+      METADATA_EDITS.note({ parts }, metadataArguments("scripts", Buffer.of(1), [[sha, source]]));
     const changes = changesToLoad(parts, added, [added, ran, used, unused]);
     expect(changes.map(([sha, source]) => [sha, source?.length])).toEqual([
       [unused.sha, undefined],
@@ -308,9 +308,9 @@ describe("a script", () => {
     let isFull = false;
     const disk = { freeBytes: 1, refusal: () => (isFull ? "The data disk is full." : undefined) };
     await using other = await startSolo({}, { disk });
-    await ask(other.server.port, ["set", "a", "1"]);
+    await send(other.server.port, ["set", "a", "1"]);
     isFull = true;
-    const answers = await ask(
+    const answers = await send(
       other.server.port,
       evaluate("redis.call('del', 'a') redis.call('set', 'b', 1)"),
       evaluate("redis.call('del', 'a') return redis.pcall('set', 'b', 1)"),
@@ -322,11 +322,14 @@ describe("a script", () => {
   });
 
   it("writes to the server's log", async () => {
-    const said: unknown[] = [];
-    const logger = { info: () => {}, error: () => {}, warn: (...line: unknown[]) => void said.push(line) };
+    const output: unknown[] = [];
+    const logger = { info: () => {}, error: () => {}, warn: (...line: unknown[]) => void output.push(line) };
     await using other = await startSolo({ logger });
-    await ask(other.server.port, evaluate("redis.log(redis.LOG_WARNING, 'low on', 5) redis.log(redis.LOG_DEBUG, 'x')"));
-    expect(said).toEqual([["a script warns", { text: "low on 5" }]]);
+    await send(
+      other.server.port,
+      evaluate("redis.log(redis.LOG_WARNING, 'low on', 5) redis.log(redis.LOG_DEBUG, 'x')"),
+    );
+    expect(output).toEqual([["a script warns", { text: "low on 5" }]]);
   });
 
   it("sees what others of the same moment did, and is seen by them", async () => {

@@ -43,10 +43,10 @@ it.runIf(redisCli && program("openssl"))("ioredis follows SENTINEL FAILOVER, and
   };
   expect(await writeOnPrimary("first")).toBe(first.id);
 
-  const asked = group.members.find(({ id }) => id !== first.id);
+  const commands = group.members.find(({ id }) => id !== first.id);
   const failover = async () => {
     const login = ["--tls", "--cacert", caFile, "--cert", app.certFile, "--key", app.keyFile, "-a", "of the sentinel"];
-    const words = ["-p", String(asked?.replica.sentinel?.port), "sentinel", "failover", "mymaster"];
+    const words = ["-p", String(commands?.replica.sentinel?.port), "sentinel", "failover", "mymaster"];
     return (await promisify(execFile)(redisCli, [...login, ...words])).stdout;
   };
   // On a busy machine, the successor may be too slow.

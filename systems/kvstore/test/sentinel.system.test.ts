@@ -45,27 +45,27 @@ async function start(options: Partial<SentinelOptions> = {}, group: Partial<Grou
   await sentinel.start(HOST, 0);
   const open = () => Client.open({ host: HOST, port: sentinel.port, timeoutMs: 30_000 });
   const client = await open();
-  const ask = async (...words: string[]) => textOf(await client.ask(...words));
-  return { sentinel, log, state, client, open, ask, [Symbol.asyncDispose]: () => sentinel.stop() };
+  const send = async (...words: string[]) => textOf(await client.call(...words));
+  return { sentinel, log, state, client, open, call: send, [Symbol.asyncDispose]: () => sentinel.stop() };
 }
 
 it("names the primary, the replicas and the other members, with Sentinel's first five fields in order", async () => {
   await using member = await start();
-  expect(await member.ask(...ADDRESS)).toBe("b.kv 5555");
-  expect(await member.ask("SENTINEL", "masters")).toMatch(
+  expect(await member.call(...ADDRESS)).toBe("b.kv 5555");
+  expect(await member.call("SENTINEL", "masters")).toMatch(
     /^name mymaster ip b.kv port 5555 runid {2}flags master .*config-epoch 1 num-slaves 2 num-other-sentinels 2 /,
   );
   const rows = async (what: string) =>
-    itemsOf(await member.client.ask("SENTINEL", what, "mymaster")).map((row) =>
+    itemsOf(await member.client.call("SENTINEL", what, "mymaster")).map((row) =>
       [3, 5, 9].map((i) => show(row?.[i])).join(),
     );
   member.state.peers[2].ready = false;
   member.state.changed();
   expect(await rows("replicas")).toEqual(["a.kv,5555,slave", "c.kv,5555,s_down,slave"]);
   expect(await rows("sentinels")).toEqual(["b.kv,26379,sentinel", "c.kv,26379,s_down,sentinel"]);
-  expect(await member.ask("SENTINEL", "ckquorum", "mymaster")).toMatch(/^OK a can take over/);
-  expect(await member.ask("ROLE")).toBe("sentinel mymaster");
-  expect(await member.ask("INFO", "sentinel")).toContain(
+  expect(await member.call("SENTINEL", "ckquorum", "mymaster")).toMatch(/^OK a can take over/);
+  expect(await member.call("ROLE")).toBe("sentinel mymaster");
+  expect(await member.call("INFO", "sentinel")).toContain(
     "name=mymaster,status=ok,address=b.kv:5555,slaves=2,sentinels=3",
   );
   expect(await talk(member.sentinel.port, "hello 3\r\nsentinel master mymaster\r\nquit\r\n")).toMatch(
@@ -75,56 +75,56 @@ it("names the primary, the replicas and the other members, with Sentinel's first
 
 it("names no replicas that would refuse reads", async () => {
   await using member = await start({}, { replicasAnswerReads: false });
-  expect(await member.client.ask("SENTINEL", "slaves", "mymaster")).toEqual([]);
+  expect(await member.client.call("SENTINEL", "slaves", "mymaster")).toEqual([]);
 });
 
 it("refuses other names, what only a Sentinel can do, and data commands", async () => {
   await using member = await start();
-  expect(await member.client.ask("SENTINEL", "get-master-addr-by-name", "other")).toBeNull();
-  await expect(member.ask("SENTINEL", "master", "other")).rejects.toThrow("No such master");
-  await expect(member.ask("SENTINEL", "monitor", "x", HOST, "1", "2")).rejects.toThrow(
+  expect(await member.client.call("SENTINEL", "get-master-addr-by-name", "other")).toBeNull();
+  await expect(member.call("SENTINEL", "master", "other")).rejects.toThrow("No such master");
+  await expect(member.call("SENTINEL", "monitor", "x", HOST, "1", "2")).rejects.toThrow(
     "kvstore has no SENTINEL MONITOR",
   );
-  await expect(member.ask("SENTINEL", "master")).rejects.toThrow("wrong number of arguments");
-  await expect(member.ask("GET", "x")).rejects.toThrow("unknown command 'GET' on Sentinel's port");
+  await expect(member.call("SENTINEL", "master")).rejects.toThrow("wrong number of arguments");
+  await expect(member.call("GET", "x")).rejects.toThrow("unknown command 'GET' on Sentinel's port");
 });
 
 it("names no primary where no single one has all keys", async () => {
   await using member = await start({}, { refusal: () => "this store has shards" });
-  await expect(member.ask(...ADDRESS)).rejects.toThrow("this store has shards");
-  expect(await member.ask("INFO")).toContain("sentinel_masters:0");
+  await expect(member.call(...ADDRESS)).rejects.toThrow("this store has shards");
+  expect(await member.call("INFO")).toContain("sentinel_masters:0");
 });
 
 it("names the last primary during an election, and none once it has been without one for long", async () => {
   await using member = await start();
   member.log.become({ primary: undefined });
-  expect(await member.ask(...ADDRESS)).toBe("b.kv 5555");
-  expect(await member.ask("SENTINEL", "master", "mymaster")).toContain("flags master,failover_in_progress");
+  expect(await member.call(...ADDRESS)).toBe("b.kv 5555");
+  expect(await member.call("SENTINEL", "master", "mymaster")).toContain("flags master,failover_in_progress");
   member.state.nowMs += DOWN_AFTER_MS + 1;
-  await expect(member.ask(...ADDRESS)).rejects.toThrow(/^IDONTKNOW/);
-  expect(await member.ask("SENTINEL", "masters")).toContain("flags s_down,master");
+  await expect(member.call(...ADDRESS)).rejects.toThrow(/^IDONTKNOW/);
+  expect(await member.call("SENTINEL", "masters")).toContain("flags s_down,master");
   member.log.become({ primary: "c", staleMs: Number.POSITIVE_INFINITY });
-  expect(await member.ask(...ADDRESS)).toBe("c.kv 5555");
+  expect(await member.call(...ADDRESS)).toBe("c.kv 5555");
   member.state.nowMs += DOWN_AFTER_MS + 1;
-  await expect(member.ask(...ADDRESS)).rejects.toThrow(/^IDONTKNOW/);
+  await expect(member.call(...ADDRESS)).rejects.toThrow(/^IDONTKNOW/);
   member.log.become({ staleMs: 100 });
-  expect(await member.ask(...ADDRESS)).toBe("c.kv 5555");
+  expect(await member.call(...ADDRESS)).toBe("c.kv 5555");
 });
 
 it("a primary that can't confirm its role does not name itself", async () => {
   await using member = await start();
   member.log.become({ role: "primary", primary: "a" });
   member.log.canRead = () => false;
-  expect(await member.ask(...ADDRESS)).toBe("a.kv 5555");
+  expect(await member.call(...ADDRESS)).toBe("a.kv 5555");
   member.log.readBarrier = () => Promise.reject(new RangeError("cut off"));
-  await expect(member.ask(...ADDRESS)).rejects.toThrow(/^IDONTKNOW/);
+  await expect(member.call(...ADDRESS)).rejects.toThrow(/^IDONTKNOW/);
 });
 
 it("tells subscribers of a new primary, and of members that go", async () => {
   await using member = await start();
   await using byPattern = await member.open();
-  await member.ask("SUBSCRIBE", "+switch-master");
-  await byPattern.ask("PSUBSCRIBE", "+s[ld]*");
+  await member.call("SUBSCRIBE", "+switch-master");
+  await byPattern.call("PSUBSCRIBE", "+s[ld]*");
   member.log.become({ primary: undefined });
   member.log.become({ primary: "c", epoch: 2 });
   member.state.peers.splice(1, 1);
@@ -133,35 +133,35 @@ it("tells subscribers of a new primary, and of members that go", async () => {
   for (const event of ["+slave slave a.kv:5555 a.kv", "+slave slave b.kv:5555 b.kv", "+sdown slave b.kv:5555 b.kv"])
     expect(textOf(await byPattern.next())).toBe(`pmessage +s[ld]* ${event} 5555 @ mymaster c.kv 5555`);
   expect(textOf(await byPattern.next())).toMatch(/ \+sdown sentinel \w{40} b.kv 26379 @ mymaster c.kv 5555$/);
-  expect(await member.ask("PING")).toBe("pong ");
+  expect(await member.call("PING")).toBe("pong ");
 });
 
 it("answers strangers if it has no password of its own, but fails over only for who has the store's", async () => {
   const switchover = vi.fn(async () => undefined);
   await using member = await start({ storePasswords: () => ["store"] }, { switchover });
-  expect(await member.ask(...ADDRESS)).toBe("b.kv 5555");
-  await expect(member.ask("AUTH", "guess")).rejects.toThrow(/^WRONGPASS/);
-  await expect(member.ask("SENTINEL", "failover", "mymaster")).rejects.toThrow(/^NOAUTH/);
+  expect(await member.call(...ADDRESS)).toBe("b.kv 5555");
+  await expect(member.call("AUTH", "guess")).rejects.toThrow(/^WRONGPASS/);
+  await expect(member.call("SENTINEL", "failover", "mymaster")).rejects.toThrow(/^NOAUTH/);
   expect(switchover).not.toHaveBeenCalled();
-  await member.ask("AUTH", "default", "store");
-  expect(await member.ask("SENTINEL", "failover", "mymaster")).toBe("OK");
+  await member.call("AUTH", "default", "store");
+  expect(await member.call("SENTINEL", "failover", "mymaster")).toBe("OK");
   switchover.mockRejectedValue(new RangeError("nobody is in sync"));
-  await expect(member.ask("SENTINEL", "failover", "mymaster")).rejects.toThrow("NOGOODSLAVE nobody is in sync");
+  await expect(member.call("SENTINEL", "failover", "mymaster")).rejects.toThrow("NOGOODSLAVE nobody is in sync");
 });
 
 it("answers nothing before its own password, and lets strangers give way to who has it", async () => {
   await using member = await start({ passwords: () => ["own"], maxClients: 2 });
   for (const words of [ADDRESS, ["SUBSCRIBE", "x"], ["INFO"], ["HELLO", "2"]])
-    await expect(member.ask(...words)).rejects.toThrow(/^NOAUTH/);
-  await member.ask("HELLO", "2", "AUTH", "default", "own");
+    await expect(member.call(...words)).rejects.toThrow(/^NOAUTH/);
+  await member.call("HELLO", "2", "AUTH", "default", "own");
   const stranger = connect(member.sentinel.port, HOST).resume();
   const closed = once(stranger, "close");
   await until(() => member.sentinel.clients === 2);
   await using third = await member.open();
-  await third.ask("AUTH", "own");
+  await third.call("AUTH", "own");
   await closed;
   expect(await talk(member.sentinel.port)).toBe("-ERR max number of clients reached\r\n");
-  expect(await member.ask(...ADDRESS)).toBe("b.kv 5555");
+  expect(await member.call(...ADDRESS)).toBe("b.kv 5555");
 });
 
 it("ends connections of browsers and of oversized requests, and bounds subscriptions", async () => {
@@ -217,14 +217,14 @@ it("gives stable names to all but a program beside the embedded cluster", () => 
 
 it("makes room at the cost of clients that have not subscribed, and then of the newest subscriber", async () => {
   await using member = await start({ maxClients: 2 });
-  await member.ask("SUBSCRIBE", "+switch-master");
+  await member.call("SUBSCRIBE", "+switch-master");
   await using idle = await member.open();
-  await idle.ask("PING");
+  await idle.call("PING");
   await using late = await member.open();
-  await late.ask("SUBSCRIBE", "+switch-master");
+  await late.call("SUBSCRIBE", "+switch-master");
   await expect(idle.next()).rejects.toThrow("closed the connection");
   await using asking = await member.open();
-  expect(textOf(await asking.ask(...ADDRESS))).toBe("b.kv 5555");
+  expect(textOf(await asking.call(...ADDRESS))).toBe("b.kv 5555");
   await expect(late.next()).rejects.toThrow("closed the connection");
   member.log.become({ primary: "c" });
   expect(textOf(await member.client.next())).toMatch(/^message \+switch-master/);

@@ -18,21 +18,21 @@ describe("a sequence", () => {
     let wanted: Buffer[] = Array.from({ length: 6000 }, (_, i) => item(random, i));
     sequence.insert(0, wanted);
     for (let i = 0; i < 1000; i++) {
-      const place = random.pick([0, wanted.length, random.int(wanted.length + 1)]);
-      const count = Math.min(wanted.length - place, random.chance(0.02) ? random.int(2500) : 1);
+      const index = random.pick([0, wanted.length, random.int(wanted.length + 1)]);
+      const count = Math.min(wanted.length - index, random.chance(0.02) ? random.int(2500) : 1);
       if (random.chance(0.55)) {
         const items = Array.from({ length: random.chance(0.02) ? random.int(500) : 1 }, (_, j) => item(random, i + j));
-        sequence.insert(place, items);
-        wanted = [...wanted.slice(0, place), ...items, ...wanted.slice(place)];
-      } else if (random.chance(0.2) && place < wanted.length) {
-        sequence.replace(place, Buffer.from("new"));
-        wanted[place] = Buffer.from("new");
+        sequence.insert(index, items);
+        wanted = [...wanted.slice(0, index), ...items, ...wanted.slice(index)];
+      } else if (random.chance(0.2) && index < wanted.length) {
+        sequence.replace(index, Buffer.from("new"));
+        wanted[index] = Buffer.from("new");
       } else {
-        sequence.remove(place, count);
-        wanted.splice(place, count);
+        sequence.remove(index, count);
+        wanted.splice(index, count);
       }
-      if (i % 20 === 0 && place < wanted.length)
-        expect(sequence.from(place)[Symbol.iterator]().next().value).toEqual(wanted[place]);
+      if (i % 20 === 0 && index < wanted.length)
+        expect(sequence.from(index)[Symbol.iterator]().next().value).toEqual(wanted[index]);
     }
     expect(text(sequence.from(0))).toEqual(text(wanted));
     expect(text(sequence.from(wanted.length - 1, true))).toEqual(text([...wanted].reverse()));
@@ -48,18 +48,18 @@ describe("a sequence", () => {
     const wanted: string[] = [];
     for (let i = 0; i < 4000; i++) {
       const word = `${random.int(50)}${"y".repeat(random.int(3) * 40)}${random.int(1000)}`;
-      const place = sequence.placeOf(Buffer.from(word));
+      const index = sequence.rankOf(Buffer.from(word));
       if (wanted.includes(word)) {
-        expect(wanted[place]).toBe(word);
+        expect(wanted[index]).toBe(word);
         sequence.delete(Buffer.from(word));
-        wanted.splice(place, 1);
+        wanted.splice(index, 1);
       } else {
         sequence.add(Buffer.from(word));
-        wanted.splice(place, 0, word);
+        wanted.splice(index, 0, word);
       }
       expect(sequence.size).toBe(wanted.length);
       if (random.chance(0.002)) {
-        sequence.remove(place, wanted.splice(place, 900).length);
+        sequence.remove(index, wanted.splice(index, 900).length);
       }
     }
     expect(wanted).toEqual([...wanted].sort());

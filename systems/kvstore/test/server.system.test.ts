@@ -13,7 +13,7 @@ beforeEach(async () => {
 });
 afterEach(() => solo[Symbol.asyncDispose]());
 
-const ask = (...pieces: (string | Uint8Array)[]) => talk(solo.server.port, ...pieces, resp("QUIT"));
+const send = (...pieces: (string | Uint8Array)[]) => talk(solo.server.port, ...pieces, resp("QUIT"));
 
 describe("the original's verbs over telnet", () => {
   const lines = (...typed: string[]) => talk(solo.server.port, `${typed.join("\r\n")}\r\n`, "QUIT\r\n");
@@ -49,7 +49,7 @@ describe("the original's verbs over telnet", () => {
 
 describe("pipelines", () => {
   it("are answered in order, reads seeing the writes before them", async () => {
-    const answer = await ask(
+    const answer = await send(
       Buffer.concat([
         resp("SET", "a", "1"),
         resp("GET", "a"),
@@ -67,14 +67,14 @@ describe("pipelines", () => {
   });
 
   it("share log entries", async () => {
-    await ask(Buffer.concat(Array.from({ length: 500 }, (_, i) => resp("SET", `k${i}`, "v"))));
+    await send(Buffer.concat(Array.from({ length: 500 }, (_, i) => resp("SET", `k${i}`, "v"))));
     expect(solo.store.reader().size).toBe(500);
     expect(solo.log.entries).toBeLessThan(10);
   });
 
   it("run scripts in order, and let them share log entries", async () => {
     const script = (name: string) => resp("EVAL", "return redis.call('APPEND', KEYS[1], ARGV[1])", "1", "a", name);
-    const answer = await ask(
+    const answer = await send(
       Buffer.concat([...Array.from({ length: 90 }, () => script("x")), resp("CLIENT", "SETNAME", "me"), script("yz")]),
     );
     const lengths = Array.from({ length: 90 }, (_, i) => `:${i + 1}\r\n`).join("");
@@ -84,10 +84,10 @@ describe("pipelines", () => {
 
   it("do not gather scripts that write much in one entry, which the log might refuse", async () => {
     const script = resp("EVAL", "return redis.call('SET', KEYS[1], string.rep('x', 300000))", "1", "a");
-    expect(await ask(Buffer.concat(Array(10).fill(script)))).toBe("+OK\r\n".repeat(11));
+    expect(await send(Buffer.concat(Array(10).fill(script)))).toBe("+OK\r\n".repeat(11));
     expect(solo.log.entries).toBe(10);
     const many = resp("EVAL", "for i = 1, 5000 do redis.call('SET', KEYS[1], i) end", "1", "a");
-    await ask(Buffer.concat(Array(4).fill(many)));
+    await send(Buffer.concat(Array(4).fill(many)));
     expect(solo.log.entries).toBe(14);
   });
 
@@ -147,13 +147,13 @@ describe("broken input", () => {
     ["pairs", ["a", "1", "k".repeat(2000), "2"]],
     ["lists", [`a||${"k".repeat(2000)}`, "1||2"]],
   ])("stores nothing of a batch of %s with a key that is too long", async (_, words) => {
-    expect(await ask(resp("BATCHPUT", ...words), resp("DBSIZE"))).toBe(
+    expect(await send(resp("BATCHPUT", ...words), resp("DBSIZE"))).toBe(
       "-ERR key is longer than 1900 bytes\r\n:0\r\n+OK\r\n",
     );
   });
 
   it("refuses keys that are too long and keeps the connection", async () => {
-    expect(await ask(resp("SET", "k".repeat(2000), "v"), resp("PING"))).toBe(
+    expect(await send(resp("SET", "k".repeat(2000), "v"), resp("PING"))).toBe(
       "-ERR key is longer than 1900 bytes\r\n+PONG\r\n+OK\r\n",
     );
   });
@@ -168,18 +168,18 @@ describe("a client", () => {
       victim.on("data", (text) => resolve(String(text).trim().slice(1)));
       victim.write("CLIENT ID\r\n");
     });
-    expect(await ask(resp("CLIENT", "KILL", "ID", id), resp("PING"))).toBe(":1\r\n+PONG\r\n+OK\r\n");
+    expect(await send(resp("CLIENT", "KILL", "ID", id), resp("PING"))).toBe(":1\r\n+PONG\r\n+OK\r\n");
     await ended;
   });
 
   it("is told of by CLIENT INFO, with every number that redis-py reads", async () => {
-    const line = await ask(resp("CLIENT", "INFO"));
+    const line = await send(resp("CLIENT", "INFO"));
     const numbers = "id age idle db sub psub multi qbuf qbuf-free argv-mem obl oll omem tot-mem".split(" ");
     for (const name of numbers) expect(line).toMatch(new RegExp(`\\b${name}=-?\\d+ `));
   });
 
   it("that asks is ended after its answer, if it is meant too", async () => {
-    expect(await ask(resp("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "no"), resp("PING"))).toBe(":1\r\n");
+    expect(await send(resp("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "no"), resp("PING"))).toBe(":1\r\n");
   });
 });
 
@@ -187,7 +187,7 @@ describe("a replica", () => {
   beforeEach(() => solo.log.become({ role: "replica", primary: "kvstore-2" }));
 
   it("sends writes and reads to the primary by its stable name", async () => {
-    expect(await ask(resp("SET", "a", "1"), resp("GET", "a"), resp("PING"))).toBe(
+    expect(await send(resp("SET", "a", "1"), resp("GET", "a"), resp("PING"))).toBe(
       "-MOVED 0 kvstore-2.kv.example:5555\r\n-MOVED 0 kvstore-2.kv.example:5555\r\n+PONG\r\n+OK\r\n",
     );
   });
@@ -207,7 +207,7 @@ describe("a replica", () => {
 
   it("says so when there is no primary", async () => {
     solo.log.become({ primary: undefined });
-    expect(await ask(resp("SET", "a", "1"))).toMatch(/^-CLUSTERDOWN there is no primary now/);
+    expect(await send(resp("SET", "a", "1"))).toMatch(/^-CLUSTERDOWN there is no primary now/);
   });
 
   it.each([
@@ -230,7 +230,7 @@ describe("writes that fail", () => {
     ["closed", "CLUSTERDOWN"],
   ] as const)("because of %s are told as %s", async (code, word) => {
     solo.log.failWith(new LeaseLogError(code, "why"));
-    expect(await ask(resp("SET", "a", "1"))).toMatch(new RegExp(`^-${word} `));
+    expect(await send(resp("SET", "a", "1"))).toMatch(new RegExp(`^-${word} `));
   });
 
   it("for want of disk space leave reads and removals", async () => {
@@ -294,7 +294,7 @@ describe("connections", () => {
 describe("transactions", () => {
   it("run as one, reads seeing the writes before them", async () => {
     expect(
-      await ask(
+      await send(
         resp("MULTI"),
         resp("SET", "a", "1"),
         resp("GET", "a"),
@@ -314,11 +314,11 @@ describe("transactions", () => {
       resp("EXEC"),
       resp("GET", "a"),
     ];
-    expect(await ask(...watch)).toBe("+OK\r\n+OK\r\n+OK\r\n+QUEUED\r\n*-1\r\n$1\r\n2\r\n+OK\r\n");
+    expect(await send(...watch)).toBe("+OK\r\n+OK\r\n+OK\r\n+QUEUED\r\n*-1\r\n$1\r\n2\r\n+OK\r\n");
   });
 
   it("are dropped when a command in them is wrong", async () => {
-    expect(await ask(resp("MULTI"), resp("SET", "a"), resp("SET", "a", "1"), resp("EXEC"), resp("GET", "a"))).toMatch(
+    expect(await send(resp("MULTI"), resp("SET", "a"), resp("SET", "a", "1"), resp("EXEC"), resp("GET", "a"))).toMatch(
       /QUEUED\r\n-EXECABORT .*\r\n\$-1\r\n\+OK\r\n$/,
     );
   });
@@ -332,18 +332,18 @@ describe("large replies", () => {
 
   beforeEach(async () => {
     client = await Client.open({ host: "127.0.0.1", port: solo.server.port, timeoutMs: 15_000 });
-    await client.ask("SET", "large", "x".repeat(LARGE));
+    await client.call("SET", "large", "x".repeat(LARGE));
   });
   afterEach(() => client[Symbol.asyncDispose]());
 
   it("of one command are refused", async () => {
-    await expect(client.ask("MGET", ...Array(5).fill("large"))).rejects.toThrow(TOO_LARGE);
-    expect(((await client.ask("MGET", "large", "none")) as unknown[]).map(lengthOf)).toEqual([LARGE, "null"]);
+    await expect(client.call("MGET", ...Array(5).fill("large"))).rejects.toThrow(TOO_LARGE);
+    expect(((await client.call("MGET", "large", "none")) as unknown[]).map(lengthOf)).toEqual([LARGE, "null"]);
   });
 
   it("of a transaction end it with errors in place of the rest", async () => {
     const commands = [["MULTI"], ["SET", "a", "1"], ...Array(6).fill(["GET", "large"]), ["INCR", "a"], ["EXEC"]];
-    const replies = (await client.askAll(commands)).at(-1) as unknown[];
+    const replies = (await client.callAll(commands)).at(-1) as unknown[];
     expect(replies.slice(1, 6).map(lengthOf)).toEqual(Array(5).fill(LARGE));
     expect(replies[6]).toMatchObject({ message: expect.stringMatching(TOO_LARGE) });
     expect(replies[7]).toBe(2);
@@ -351,7 +351,7 @@ describe("large replies", () => {
 
   it("of a pipeline come one after the other, in order", async () => {
     const commands = Array.from({ length: 6 }, (_, i) => (i % 2 === 0 ? ["GET", "large"] : ["ECHO", `${i}`]));
-    const replies = await client.askAll([...commands, ["GET", "large"], ["GET", "large"], ["GET", "none"]]);
+    const replies = await client.callAll([...commands, ["GET", "large"], ["GET", "large"], ["GET", "none"]]);
     expect(replies.map(lengthOf)).toEqual([LARGE, 1, LARGE, 1, LARGE, 1, LARGE, LARGE, "null"]);
   });
 });

@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest";
 import { shards as drilled } from "../src/drill-shards.ts";
 import { annotationsOf } from "../src/node/sharding/layout.ts";
 import { type LayoutFacts, neededReplicas, nextLayout } from "../src/node/sharding/next-layout.ts";
-import { type PlacementFacts, place } from "../src/node/sharding/placement.ts";
+import { type PlacementFacts, placeMember } from "../src/node/sharding/placement.ts";
 import { PodTopology } from "../src/node/sharding/pod-topology.ts";
 import { reportOf } from "../src/node/sharding/report.ts";
 import { parseShardSettings } from "../src/node/sharding/shard-settings.ts";
@@ -18,7 +18,7 @@ const layout = { membersPerShard: 3, shards: 2 };
 describe("a pod starts", () => {
   const data = (...inSync: number[]) => ({ dataId: "ours", members: pods(...inSync) });
   const placed = (facts: Partial<PlacementFacts>) =>
-    place({
+    placeMember({
       set: "kv",
       ordinal: 3,
       settings: {},

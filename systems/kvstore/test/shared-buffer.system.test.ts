@@ -10,9 +10,9 @@ it("keeps what many clients send at once apart", async () => {
   const answers = await Promise.all(
     Array.from({ length: 12 }, async (_, i) => {
       const value = String.fromCharCode(97 + i).repeat(200_000 + i);
-      const asked = [["set", `key${i}`, value], ["get", `key${i}`], ["quit"]];
+      const commands = [["set", `key${i}`, value], ["get", `key${i}`], ["quit"]];
       return (
-        (await talk(solo.server.port, Buffer.concat(asked.map((words) => resp(...words))))) ===
+        (await talk(solo.server.port, Buffer.concat(commands.map((words) => resp(...words))))) ===
         `+OK\r\n$${value.length}\r\n${value}\r\n+OK\r\n`
       );
     }),

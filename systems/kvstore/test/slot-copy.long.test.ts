@@ -7,7 +7,7 @@ import { workLimitsOf } from "../src/server/work-limits.ts";
 import type { Change, Move } from "../src/shards/record.ts";
 import { SLOTS, slotOf } from "../src/shards/slot.ts";
 import { spreadIdIn } from "../src/store/collections/head.ts";
-import { idBytes, isNote, ownerOf } from "../src/store/collections/spread.ts";
+import { hasNoOwner, idBytes, ownerOf } from "../src/store/collections/spread.ts";
 import { encodeEntry, type Operation } from "../src/store/entry.ts";
 import { operation } from "../src/store/operations.ts";
 import { SlotCopy } from "../src/store/slots/copy.ts";
@@ -100,7 +100,7 @@ function rowsOf({ fence }: Shard): Map<string, string> {
 
 function orphansIn({ fence }: Shard): number {
   const ids = new Set(Array.from(fence.keys.rows({}), ({ stored }) => spreadIdIn(stored)));
-  return [...fence.space.parts.rows({})].filter(({ key }) => !isNote(key) && !ids.has(ownerOf(key))).length;
+  return [...fence.space.parts.rows({})].filter(({ key }) => !hasNoOwner(key) && !ids.has(ownerOf(key))).length;
 }
 
 function randomWrite(random: Random): string[] {
@@ -136,12 +136,12 @@ it("gives the target the source's rows, whatever is written between the batches"
   await using target = await startShard(1);
   const random = new Random(testSeed);
   const write = (length: number) =>
-    source.client.askAll(Array.from({ length }, () => randomWrite(random))).catch(() => {});
-  await source.client.askAll(count(9000, "key-").map((key) => ["SET", key, "v"]));
-  await source.client.ask("SET", `${LEAVING}long`, Buffer.alloc(1_300_000, "0123456789"));
-  await source.client.ask("RPUSH", `${LEAVING}long items`, "first", Buffer.alloc(700_000, "abc"), "last");
-  await source.client.ask("HSET", `${LEAVING}hash0`, ...count(5000, "item-").flatMap((item) => [item, "1"]));
-  await source.client.ask("ZADD", `${LEAVING}zset0`, ...count(1500, "item-").flatMap((item) => ["1", item]));
+    source.client.callAll(Array.from({ length }, () => randomWrite(random))).catch(() => {});
+  await source.client.callAll(count(9000, "key-").map((key) => ["SET", key, "v"]));
+  await source.client.call("SET", `${LEAVING}long`, Buffer.alloc(1_300_000, "0123456789"));
+  await source.client.call("RPUSH", `${LEAVING}long items`, "first", Buffer.alloc(700_000, "abc"), "last");
+  await source.client.call("HSET", `${LEAVING}hash0`, ...count(5000, "item-").flatMap((item) => [item, "1"]));
+  await source.client.call("ZADD", `${LEAVING}zset0`, ...count(1500, "item-").flatMap((item) => ["1", item]));
   await write(20);
   const move = await begin(source, target);
   for (let batches = 0; batches < 12; batches++) {
@@ -149,34 +149,34 @@ it("gives the target the source's rows, whatever is written between the batches"
     await write(random.int(16));
   }
   // So many arguments are prepared on another thread.
-  await source.client.ask("SADD", `${LEAVING}wide`, ...count(300, "item-"));
+  await source.client.call("SADD", `${LEAVING}wide`, ...count(300, "item-"));
   await move.send();
-  await source.client.ask("SADD", `${LEAVING}wide`, ...count(3100, "more-"));
+  await source.client.call("SADD", `${LEAVING}wide`, ...count(3100, "more-"));
   await move.seal();
   const rows = rowsOf(source);
-  const size = (await source.client.ask("DBSIZE")) as number;
+  const size = (await source.client.call("DBSIZE")) as number;
   await move.handOver();
   const arrived = rowsOf(target);
   expect([...rows.keys()].filter((key) => rows.get(key) !== arrived.get(key))).toEqual([]);
-  expect([arrived.size, await target.client.ask("DBSIZE")]).toEqual([rows.size, rows.size]);
-  expect(await source.client.ask("DBSIZE")).toBe(size - rows.size);
+  expect([arrived.size, await target.client.call("DBSIZE")]).toEqual([rows.size, rows.size]);
+  expect(await source.client.call("DBSIZE")).toBe(size - rows.size);
   await Promise.all([source.sweep(), target.sweep()]);
   expect([rowsOf(source).size, orphansIn(source), orphansIn(target)]).toEqual([0, 0, 0]);
-  expect(await source.client.ask("DBSIZE")).toBe(size - rows.size);
+  expect(await source.client.call("DBSIZE")).toBe(size - rows.size);
 }, 240_000);
 
 it("does not freeze the slots while a large collection that came behind the walk is still to be sent", async () => {
   await using source = await startShard(0);
   await using target = await startShard(1);
-  await source.client.ask("SADD", `${LEAVING}set`, ...count(10_000, "item-"));
+  await source.client.call("SADD", `${LEAVING}set`, ...count(10_000, "item-"));
   const move = await begin(source, target);
   while (!move.copy.isCaughtUp) await move.send();
-  await source.client.ask("RENAME", `${LEAVING}set`, `${LEAVING}renamed`);
+  await source.client.call("RENAME", `${LEAVING}set`, `${LEAVING}renamed`);
   await move.send();
   expect(move.copy.isCaughtUp).toBe(false);
   await move.seal();
   await move.handOver();
-  expect(await target.client.ask("SCARD", `${LEAVING}renamed`)).toBe(10_000);
+  expect(await target.client.call("SCARD", `${LEAVING}renamed`)).toBe(10_000);
 });
 
 async function backupOf({ store }: Shard) {
@@ -184,7 +184,7 @@ async function backupOf({ store }: Shard) {
   for await (const part of decodeSnapshot((await store.backup()).chunks)) {
     if ("header" in part) found.claims = part.header.slots?.claims;
     if ("rows" in part) found.keys.push(...part.rows.map(({ key }) => String(key)));
-    if ("parts" in part) for (const { key } of part.parts) if (!isNote(key)) found.owners.add(ownerOf(key));
+    if ("parts" in part) for (const { key } of part.parts) if (!hasNoOwner(key)) found.owners.add(ownerOf(key));
   }
   return { ...found, owners: found.owners.size };
 }
@@ -192,10 +192,13 @@ async function backupOf({ store }: Shard) {
 it("shows a key only in the shard that owns its slot", async () => {
   await using source = await startShard(0);
   await using target = await startShard(1);
-  await source.client.ask("XADD", LEAVING, "*", "f", "v");
-  await source.client.ask("XADD", STAYING, "*", "f", "v");
+  await source.client.call("XADD", LEAVING, "*", "f", "v");
+  await source.client.call("XADD", STAYING, "*", "f", "v");
   const changed: unknown[] = [];
-  const shown = async (shard: Shard) => [String(await shard.client.ask("KEYS", "*")), await shard.client.ask("DBSIZE")];
+  const shown = async (shard: Shard) => [
+    String(await shard.client.call("KEYS", "*")),
+    await shard.client.call("DBSIZE"),
+  ];
   const move = await begin(source, target);
   source.store.onChange = (key) => changed.push(key);
   target.store.onChange = (key) => changed.push(key);
@@ -204,10 +207,10 @@ it("shows a key only in the shard that owns its slot", async () => {
     ["{a},{b}", 2],
     ["", 0],
   ]);
-  expect(await source.client.ask("XLEN", LEAVING)).toBe(1);
-  expect(await target.client.ask("RANDOMKEY")).toBeNull();
+  expect(await source.client.call("XLEN", LEAVING)).toBe(1);
+  expect(await target.client.call("RANDOMKEY")).toBeNull();
   expect(await backupOf(target)).toEqual({ keys: [], owners: 0, claims: [] });
-  await expect(target.client.ask("XLEN", LEAVING)).rejects.toThrow(/^TRYAGAIN slot 15495/);
+  await expect(target.client.call("XLEN", LEAVING)).rejects.toThrow(/^TRYAGAIN slot 15495/);
   await move.handOver();
   expect([await shown(source), await shown(target)]).toEqual([
     [STAYING, 1],
@@ -220,7 +223,7 @@ it("shows a key only in the shard that owns its slot", async () => {
     ["SET", LEAVING, "late"],
     ["DEL", LEAVING],
   ])
-    await expect(source.client.ask(...words)).rejects.toThrow(/^TRYAGAIN slot 15495/);
+    await expect(source.client.call(...words)).rejects.toThrow(/^TRYAGAIN slot 15495/);
   await source.sweep();
   expect([changed, source.fence.keys.size]).toEqual([[], 1]);
 });
@@ -228,16 +231,16 @@ it("shows a key only in the shard that owns its slot", async () => {
 it("does not reap a key on its way, which the source may have renewed", async () => {
   await using source = await startShard(0);
   await using target = await startShard(1);
-  await source.client.ask("XADD", LEAVING, "*", "f", "v");
-  await source.client.ask("EXPIRE", LEAVING, "1000");
+  await source.client.call("XADD", LEAVING, "*", "f", "v");
+  await source.client.call("EXPIRE", LEAVING, "1000");
   const move = await begin(source, target);
   await move.send();
-  await source.client.ask("PERSIST", LEAVING);
+  await source.client.call("PERSIST", LEAVING);
   expect(target.store.nextReap()).toBeUndefined();
   await target.run(operation("reap", "10"), Date.now() + 2_000_000);
   await move.seal();
   await move.handOver();
-  expect(await target.client.ask("XLEN", LEAVING)).toBe(1);
+  expect(await target.client.call("XLEN", LEAVING)).toBe(1);
 });
 
 it("gives a move up if a write reaches a frozen slot", async () => {
@@ -245,68 +248,68 @@ it("gives a move up if a write reaches a frozen slot", async () => {
   await using target = await startShard(1);
   const move = await begin(source, target);
   await move.seal();
-  await source.client.ask("SET", STAYING, "other slots go on");
+  await source.client.call("SET", STAYING, "other slots go on");
   expect(source.fence.record?.outgoing?.stage).toBe("frozen");
-  await source.client.ask("SET", LEAVING, "kept");
+  await source.client.call("SET", LEAVING, "kept");
   expect(await move.release()).toBe(0);
-  expect(String(await source.client.ask("GET", LEAVING))).toBe("kept");
+  expect(String(await source.client.call("GET", LEAVING))).toBe("kept");
 });
 
 it("gives a frozen move up if a user changes, so that the new shard does not keep the old one", async () => {
   await using source = await startShard(0);
   await using target = await startShard(1);
-  await source.client.ask("ACL", "SETUSER", "ann", "on");
+  await source.client.call("ACL", "SETUSER", "ann", "on");
   const move = await begin(source, target);
   await move.seal();
-  await source.client.ask("ACL", "DELUSER", "ann");
+  await source.client.call("ACL", "DELUSER", "ann");
   expect(await move.release()).toBe(0);
 });
 
 it("evicts nothing for keys that are coming in, and finds its own expiring keys behind thousands of them", async () => {
   await using source = await startShard(0);
   await using target = await startShard(1);
-  await target.client.ask("CONFIG", "SET", "maxmemory", "60000", "maxmemory-policy", "volatile-lru");
-  await source.client.askAll(count(900, LEAVING).map((key) => ["SET", key, "v", "EX", "9000"]));
+  await target.client.call("CONFIG", "SET", "maxmemory", "60000", "maxmemory-policy", "volatile-lru");
+  await source.client.callAll(count(900, LEAVING).map((key) => ["SET", key, "v", "EX", "9000"]));
   const first = await begin(source, target);
   await first.seal();
   await first.handOver();
   await source.sweep();
-  await source.client.askAll(count(4200, STAYING).map((key) => ["SET", key, "v", "EX", "1000"]));
+  await source.client.callAll(count(4200, STAYING).map((key) => ["SET", key, "v", "EX", "1000"]));
   const second = await begin(source, target);
   await second.seal();
-  await target.client.ask("SET", `${LEAVING}new`, "v");
-  expect(await target.client.ask("DBSIZE")).toBe(901);
-  await target.client.ask("CONFIG", "SET", "maxmemory", "20000");
-  await target.client.ask("SET", `${LEAVING}newer`, "v");
-  await until(async () => ((await target.client.ask("DBSIZE")) as number) < 800, "eviction");
+  await target.client.call("SET", `${LEAVING}new`, "v");
+  expect(await target.client.call("DBSIZE")).toBe(901);
+  await target.client.call("CONFIG", "SET", "maxmemory", "20000");
+  await target.client.call("SET", `${LEAVING}newer`, "v");
+  await until(async () => ((await target.client.call("DBSIZE")) as number) < 800, "eviction");
   expect(target.fence.record?.hiddenKeys).toBe(4200);
 });
 
 async function restore({ client }: Shard, ...keys: string[]): Promise<void> {
-  const [id] = (await client.ask("REPLACEMENT", "BEGIN")) as [Buffer];
-  await client.ask("REPLACEMENT", "PART", id, "0", ...keys.flatMap((key) => [key, "", "restored"]));
-  await client.ask("REPLACEMENT", "FINISH", id, "1");
+  const [id] = (await client.call("REPLACEMENT", "BEGIN")) as [Buffer];
+  await client.call("REPLACEMENT", "PART", id, "0", ...keys.flatMap((key) => [key, "", "restored"]));
+  await client.call("REPLACEMENT", "FINISH", id, "1");
 }
 
 it.each([
-  ["FLUSHALL", (shard: Shard) => shard.client.ask("FLUSHALL")],
+  ["FLUSHALL", (shard: Shard) => shard.client.call("FLUSHALL")],
   ["a restore", (shard: Shard) => restore(shard, STAYING)],
 ])("keeps the slots through %s, which ends a copy and is refused once the target has sealed", async (_, wipe) => {
   await using source = await startShard(0);
   await using target = await startShard(1);
-  await source.client.ask("SET", LEAVING, "v");
+  await source.client.call("SET", LEAVING, "v");
   const first = await begin(source, target);
   await first.send();
   await Promise.all([wipe(source), wipe(target)]);
   first.copy.stop();
   expect([source.fence.record?.outgoing, target.fence.record?.incoming]).toEqual([undefined, undefined]);
-  expect(String(await target.client.ask("KEYS", "*"))).toBe("");
+  expect(String(await target.client.call("KEYS", "*"))).toBe("");
   await Promise.all([source.sweep(), target.sweep()]);
   expect(target.fence.keys.size).toBe(0);
-  await source.client.ask("SET", LEAVING, "again");
+  await source.client.call("SET", LEAVING, "again");
   const second = await begin(source, target);
   await second.seal();
   await expect(wipe(target)).rejects.toThrow(/^TRYAGAIN slots are being handed over/);
   await second.handOver();
-  expect(String(await target.client.ask("GET", LEAVING))).toBe("again");
+  expect(String(await target.client.call("GET", LEAVING))).toBe("again");
 });

@@ -64,9 +64,9 @@ describe("keys and values", () => {
   });
 
   it("takes the longest key and answers an error to a longer one, without failing", () => {
-    const longest = Buffer.alloc(MAX_KEY_BYTES, "k");
-    expect(apply(operation("put", longest, storedValue(Buffer.from("x"), now + 10)))).toHaveLength(1);
-    expect(store.reader().get(longest)).toBeDefined();
+    const maxLength = Buffer.alloc(MAX_KEY_BYTES, "k");
+    expect(apply(operation("put", maxLength, storedValue(Buffer.from("x"), now + 10)))).toHaveLength(1);
+    expect(store.reader().get(maxLength)).toBeDefined();
     const [reply] = apply(operation("put", Buffer.alloc(MAX_KEY_BYTES + 1), storedValue(Buffer.from("x")))) ?? [];
     expect(reply).toMatchObject({ message: expect.stringContaining("longer") });
   });

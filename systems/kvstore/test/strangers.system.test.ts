@@ -60,7 +60,7 @@ it("with one he is refused with the reason, and nothing he says is heard", async
   const { group, replica, epoch } = await members(proof);
   const { wire, heard } = await stranger(replica.replicationPort);
   await expect.poll(() => heard.length).toBeGreaterThan(2);
-  for (const said of heard) expect(said).toMatch(/^kvstore-0 refused this one: .*have not proven/);
+  for (const output of heard) expect(output).toMatch(/^kvstore-0 refused this one: .*have not proven/);
   expect(wire.send("kvstore-0", DEPOSE)).toBe(false);
   await group.start("kvstore-2");
   expect((await group.settled()).replica.log.status()).toMatchObject({ role: "primary", epoch });

@@ -1,6 +1,6 @@
 /** Streams and their groups are compared with a real Redis. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { ask, told, type Words, wordsOf } from "./support/beside.ts";
+import { received, send, type Words, wordsOf } from "./support/beside.ts";
 import { type RedisServer, redis74, startRedis74 } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
@@ -195,7 +195,7 @@ const ALIKE: Readonly<Record<string, string>> = {
 
 it("counts of any size are taken, and leave the server running", async () => {
   const largest = "9223372036854775807";
-  const asked = [
+  const commands = [
     "flushall",
     `xgroup create s g 0 MKSTREAM ENTRIESREAD ${largest}`,
     "xadd s 1 a b",
@@ -209,7 +209,7 @@ it("counts of any size are taken, and leave the server running", async () => {
     "xreadgroup GROUP g one STREAMS s >",
     "xlen s",
   ].map(wordsOf);
-  const answers = await ask(solo.server.port, ...asked);
+  const answers = await send(solo.server.port, ...commands);
   expect(answers.filter((answer) => answer.startsWith("-"))).toEqual([]);
   expect(answers.at(-1)).toBe(":3");
 });
@@ -225,12 +225,12 @@ describe.skipIf(!redis74())("beside a real Redis", () => {
 
   it.each(Object.entries(ALIKE))("%s", async (_, lines) => {
     for (const version of ["2", "3"]) {
-      const asked: Words[] = [["hello", version], ["flushall"], ["set", "text", "abc"]];
-      for (const line of lines.trim().split("\n")) asked.push(wordsOf(line));
-      const [ours, theirs] = [await ask(solo.server.port, ...asked), await ask(redis.port, ...asked)];
+      const commands: Words[] = [["hello", version], ["flushall"], ["set", "text", "abc"]];
+      for (const line of lines.trim().split("\n")) commands.push(wordsOf(line));
+      const [ours, theirs] = [await send(solo.server.port, ...commands), await send(redis.port, ...commands)];
       // Ignore how Redis stores a stream in memory, and when it last saw each consumer and delivered each entry.
       const shown = (answers: string[]) =>
-        told(asked, answers)
+        received(commands, answers)
           .slice(1)
           .map((line) => line.replace(/((radix-tree-\w+|seen-time), :)\d+/g, "$1n"))
           .map((line) => line.replace(/:1\d{12}\b/g, ":time").replace(/, :\d+(?=, :\d+\])/g, ", :idle"));

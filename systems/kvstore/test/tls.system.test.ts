@@ -12,7 +12,7 @@ import { loadConfig, silentLogger } from "@coracle/pod";
 import { makeCertificate, program, until } from "@coracle/testing";
 import { Redis } from "ioredis";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import { askOnce, Client, show } from "../src/cli/client.ts";
+import { Client, callOnce, show } from "../src/cli/client.ts";
 import { type TlsTarget, tlsTargetOf } from "../src/cli/tls-target.ts";
 import { SETTINGS } from "../src/node/settings.ts";
 import { type GateLimits, TlsGate } from "../src/tls/gate.ts";
@@ -50,7 +50,7 @@ async function serve(path: string, env: Record<string, string> = {}, limits: Par
   const target = (tls?: TlsTarget) => ({ host: HOST, port, timeoutMs: 30_000, tls });
   return {
     ...{ gate, certificate, logger, port, target, server: solo.server },
-    ping: async (tls?: TlsTarget) => show(await askOnce(target(tls), "PING")),
+    ping: async (tls?: TlsTarget) => show(await callOnce(target(tls), "PING")),
     [Symbol.asyncDispose]: async () => {
       certificate.stop();
       await solo[Symbol.asyncDispose]();
@@ -138,7 +138,7 @@ describe.runIf(program("openssl"))("with certificates", () => {
     files.fill("first");
     await until(() => running.certificate.credentials);
     expect(await running.ping(trusting)).toBe("PONG");
-    expect(show(await early.ask("PING"))).toBe("PONG");
+    expect(show(await early.call("PING"))).toBe("PONG");
     expect(running.logger.warn).not.toHaveBeenCalled();
   });
 
@@ -158,15 +158,15 @@ describe.runIf(program("openssl"))("with certificates", () => {
       files.fill("first");
       spoil();
       await until(() => reason.test(running.certificate.problem ?? ""));
-      const said = [expect.stringMatching(/former ones stay/), { problem: expect.stringMatching(reason) }];
-      expect(running.logger.warn).toHaveBeenLastCalledWith(...said);
+      const output = [expect.stringMatching(/former ones stay/), { problem: expect.stringMatching(reason) }];
+      expect(running.logger.warn).toHaveBeenLastCalledWith(...output);
       expect(await subjectAt(running.port)).toBe("first");
     }
     files.fill("second");
     await until(() => running.certificate.problem === undefined);
     expect(await subjectAt(running.port)).toBe("second");
     expect(running.certificate.expiresAtMs).toBeLessThan(firstExpiry);
-    expect(show(await early.ask("PING"))).toBe("PONG");
+    expect(show(await early.call("PING"))).toBe("PONG");
   });
 
   it("does not start with files that are broken, or missing where they are needed", async () => {

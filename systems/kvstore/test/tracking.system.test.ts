@@ -38,12 +38,12 @@ const CONVERSATIONS: Readonly<Record<string, string>> = {
 async function run(port: number, script: string): Promise<string[]> {
   using a = await Line.open(port);
   using b = await Line.open(port);
-  await b.say("flushall");
+  await b.sendLine("flushall");
   const heard: string[] = [];
   for (const step of script.split("|").map((line) => line.trim())) {
     const [who = "", ...words] = step.split(" ");
     const line = words.join(" ");
-    const answers = await (who === "a" ? a : b).say(line === "" ? "echo nothing" : line);
+    const answers = await (who === "a" ? a : b).sendLine(line === "" ? "echo nothing" : line);
     // The answer to HELLO contains the client's id, which differs.
     if (!line.startsWith("hello")) heard.push(`${step} -> ${answers.join(" ")}`);
   }
@@ -74,8 +74,8 @@ describe.skipIf(!redis74())("beside a real Redis", () => {
       "client reply skip",
       "get c",
     ];
-    const asked = ["flushall", ...lines, "client reply on", "get d", "quit"].map((line) => resp(...line.split(" ")));
-    const [ours, theirs] = [solo.server.port, redis.port].map((port) => talk(port, Buffer.concat(asked)));
+    const commands = ["flushall", ...lines, "client reply on", "get d", "quit"].map((line) => resp(...line.split(" ")));
+    const [ours, theirs] = [solo.server.port, redis.port].map((port) => talk(port, Buffer.concat(commands)));
     expect(await ours).toBe(await theirs);
   });
 
@@ -84,18 +84,23 @@ describe.skipIf(!redis74())("beside a real Redis", () => {
       using reader = await Line.open(port);
       using writer = await Line.open(port);
       const listener = await Line.open(port);
-      const [id] = await listener.say("client id");
+      const [id] = await listener.sendLine("client id");
       const number = (id ?? "").slice(1);
-      const said = [await listener.say("subscribe __redis__:invalidate"), await reader.say("hello 3")].map(() => "");
-      said.push(...(await reader.say(`client tracking on redirect ${number}`)), ...(await reader.say("get x")));
-      await writer.say("set x 1");
-      said.push(...(await listener.say("ping")));
-      said.push(...(await reader.say("get x")));
+      const output = [await listener.sendLine("subscribe __redis__:invalidate"), await reader.sendLine("hello 3")].map(
+        () => "",
+      );
+      output.push(
+        ...(await reader.sendLine(`client tracking on redirect ${number}`)),
+        ...(await reader.sendLine("get x")),
+      );
+      await writer.sendLine("set x 1");
+      output.push(...(await listener.sendLine("ping")));
+      output.push(...(await reader.sendLine("get x")));
       listener[Symbol.dispose]();
-      while ((await writer.say(`client list id ${number}`))[0] !== "$0 ") await new Promise(setImmediate);
-      await writer.say("set x 2");
-      said.push(...(await reader.say("client trackinginfo")));
-      return said.map((answer) => answer.replaceAll(`:${number}`, ":id"));
+      while ((await writer.sendLine(`client list id ${number}`))[0] !== "$0 ") await new Promise(setImmediate);
+      await writer.sendLine("set x 2");
+      output.push(...(await reader.sendLine("client trackinginfo")));
+      return output.map((answer) => answer.replaceAll(`:${number}`, ":id"));
     };
     expect(await heard(solo.server.port)).toEqual(await heard(redis.port));
   });
@@ -106,27 +111,29 @@ it("a client that said QUIT is gone, even if it keeps its side of the connection
   const listener = connect({ port: solo.server.port, host: "127.0.0.1", allowHalfOpen: true });
   listener.write("client id\r\n");
   const [answer] = (await once(listener, "data")) as [Buffer];
-  await reader.say("hello 3");
+  await reader.sendLine("hello 3");
   const id = String(answer).slice(1).trim();
-  await reader.say(`client tracking on redirect ${id}`);
-  await reader.say("get x");
+  await reader.sendLine(`client tracking on redirect ${id}`);
+  await reader.sendLine("get x");
   listener.write("quit\r\n");
   await once(listener, "end");
-  expect((await reader.say("set x 1")).join(" ")).toContain("tracking-redir-broken");
-  await expect.poll(async () => (await reader.say(`client list id ${id}`)).join("")).not.toContain("id=");
+  expect((await reader.sendLine("set x 1")).join(" ")).toContain("tracking-redir-broken");
+  await expect.poll(async () => (await reader.sendLine(`client list id ${id}`)).join("")).not.toContain("id=");
   listener.destroy();
 });
 
 describe("keys that are remembered for clients", () => {
   it("are no more than the setting says; who read the others is told", async () => {
     using reader = await Line.open(solo.server.port);
-    await reader.say("config set tracking-table-max-keys 2");
-    await reader.say("hello 3");
-    await reader.say("client tracking on");
-    expect((await reader.say("mget a b c")).join(" ")).toContain("invalidate, *1 [$1 a]");
-    expect((await reader.say("info stats"))[0]).toContain("tracking_total_keys:2");
-    expect((await reader.say("config set tracking-table-max-keys 1")).join(" ")).toContain("invalidate, *1 [$1 b]");
-    await reader.say("config set tracking-table-max-keys 1000000");
+    await reader.sendLine("config set tracking-table-max-keys 2");
+    await reader.sendLine("hello 3");
+    await reader.sendLine("client tracking on");
+    expect((await reader.sendLine("mget a b c")).join(" ")).toContain("invalidate, *1 [$1 a]");
+    expect((await reader.sendLine("info stats"))[0]).toContain("tracking_total_keys:2");
+    expect((await reader.sendLine("config set tracking-table-max-keys 1")).join(" ")).toContain(
+      "invalidate, *1 [$1 b]",
+    );
+    await reader.sendLine("config set tracking-table-max-keys 1000000");
   });
 });
 
@@ -134,47 +141,47 @@ describe("a pause", () => {
   it("holds writes until it is over, and reads not", async () => {
     using client = await Line.open(solo.server.port);
     using other = await Line.open(solo.server.port);
-    await client.say("set x old");
-    await client.say("client pause 100000 write");
+    await client.sendLine("set x old");
+    await client.sendLine("client pause 100000 write");
     other.send("set x new");
     other.send("get x");
     using loader = await Line.open(solo.server.port);
     loader.send(`script load "return 'paused'"`);
-    expect(await client.say("get x")).toEqual(["$3 old"]);
-    await expect.poll(() => client.say("info clients")).toEqual([expect.stringContaining("blocked_clients:2\r")]);
-    expect(await client.say("client unpause")).toEqual(["+OK"]);
-    expect(await other.say("get x")).toEqual(["+OK", "$3 new", "$3 new"]);
-    expect(await loader.say("ping")).toEqual([expect.stringMatching(/^\$40 /), "+PONG"]);
+    expect(await client.sendLine("get x")).toEqual(["$3 old"]);
+    await expect.poll(() => client.sendLine("info clients")).toEqual([expect.stringContaining("blocked_clients:2\r")]);
+    expect(await client.sendLine("client unpause")).toEqual(["+OK"]);
+    expect(await other.sendLine("get x")).toEqual(["+OK", "$3 new", "$3 new"]);
+    expect(await loader.sendLine("ping")).toEqual([expect.stringMatching(/^\$40 /), "+PONG"]);
   });
 
   it("of writes leaves alone what says that it only reads", async () => {
     using client = await Line.open(solo.server.port);
     using other = await Line.open(solo.server.port);
-    await client.say(
+    await client.sendLine(
       `function load replace "#!lua name=f\nredis.register_function{function_name='f', callback=function() return 8 end, flags={'no-writes'}}"`,
     );
-    const [sha] = await client.say(`script load "#!lua flags=no-writes\nreturn 9"`);
-    await client.say("client pause 100000 write");
-    expect(await client.say(`eval "#!lua flags=no-writes\nreturn 7" 0`)).toEqual([":7"]);
-    expect(await client.say("fcall f 0")).toEqual([":8"]);
-    expect(await client.say(`evalsha ${sha?.split(" ")[1]} 0`)).toEqual([":9"]);
-    expect(await client.say("eval_ro 'return 1' 0")).toHaveLength(1);
+    const [sha] = await client.sendLine(`script load "#!lua flags=no-writes\nreturn 9"`);
+    await client.sendLine("client pause 100000 write");
+    expect(await client.sendLine(`eval "#!lua flags=no-writes\nreturn 7" 0`)).toEqual([":7"]);
+    expect(await client.sendLine("fcall f 0")).toEqual([":8"]);
+    expect(await client.sendLine(`evalsha ${sha?.split(" ")[1]} 0`)).toEqual([":9"]);
+    expect(await client.sendLine("eval_ro 'return 1' 0")).toHaveLength(1);
     other.send(`eval "return 1" 0`);
-    await expect.poll(() => client.say("info clients")).toEqual([expect.stringContaining("blocked_clients:1\r")]);
-    await client.say("client unpause");
-    expect(await other.say("get none")).toEqual([":1", "$-1"]);
+    await expect.poll(() => client.sendLine("info clients")).toEqual([expect.stringContaining("blocked_clients:1\r")]);
+    await client.sendLine("client unpause");
+    expect(await other.sendLine("get none")).toEqual([":1", "$-1"]);
   });
 
   it("of everything ends by itself", async () => {
     using client = await Line.open(solo.server.port);
-    expect(await client.say("client pause 20")).toEqual(["+OK"]);
-    expect(await client.say("client unpause")).toEqual(["+OK"]);
+    expect(await client.sendLine("client pause 20")).toEqual(["+OK"]);
+    expect(await client.sendLine("client unpause")).toEqual(["+OK"]);
   });
 
   it("ends when clients must go to another primary", async () => {
     await using server = await startSolo();
     using client = await Line.open(server.server.port);
-    await client.say("client pause 100000 write");
+    await client.sendLine("client pause 100000 write");
     client.send("set x 1");
     server.server.retireClients();
     await client.closed();

@@ -14,8 +14,8 @@ afterAll(() => solo[Symbol.asyncDispose]());
 
 type Words = readonly (string | number)[];
 
-async function ask(...asked: readonly Words[]): Promise<string[]> {
-  const bytes = asked.map((words) => resp(...words.map(String)));
+async function send(...commands: readonly Words[]): Promise<string[]> {
+  const bytes = commands.map((words) => resp(...words.map(String)));
   return framesIn(await talk(solo.server.port, Buffer.concat([...bytes, resp("quit")])))
     .slice(0, -1)
     .map(flat);
@@ -119,7 +119,7 @@ describe.each(TYPES)("a $name", (type) => {
   const { name, add, remove, all, count } = type;
 
   it("is gone with its last member, and then the key may have any type", async () => {
-    expect(await ask(["del", "k"], add("k", "a"), remove("k", "a"), ["exists", "k"], ["set", "k", 1])).toEqual([
+    expect(await send(["del", "k"], add("k", "a"), remove("k", "a"), ["exists", "k"], ["set", "k", 1])).toEqual([
       ...[expect.any(String), ":1", ":1", ":0", "+OK"],
     ]);
   });
@@ -127,7 +127,7 @@ describe.each(TYPES)("a $name", (type) => {
   it("refuses commands of other types, and is refused by them", async () => {
     const others = TYPES.filter((other) => other !== type);
     const commands = others.flatMap((other) => [other.add("k", "b"), other.all("k"), [other.count, "k"]]);
-    const replies = await ask(
+    const replies = await send(
       ["del", "k"],
       add("k", "a"),
       ["type", "k"],
@@ -144,7 +144,7 @@ describe.each(TYPES)("a $name", (type) => {
   });
 
   it("keeps its expiry when it changes, and goes with RENAME, COPY and SCAN TYPE", async () => {
-    const replies = await ask(
+    const replies = await send(
       ...[["flushall"], add("k", "a"), ["expireat", "k", 4000000000], add("k", "b"), remove("k", "a")],
       ...[["expiretime", "k"], ["rename", "k", "l"], ["copy", "l", "m"], add("m", "c"), [count, "l"], [count, "m"]],
       ...[
@@ -160,9 +160,9 @@ describe.each(TYPES)("a $name", (type) => {
   });
 
   it("is noticed by WATCH, however large it is", async () => {
-    await ask(["del", "k"], add("k", ...members));
+    await send(["del", "k"], add("k", ...members));
     const talkOver = (...between: Words[]) =>
-      ask(["watch", "k"], ...between, ["multi"], ["set", "seen", 1], ["exec"]).then((replies) => replies.at(-1));
+      send(["watch", "k"], ...between, ["multi"], ["set", "seen", 1], ["exec"]).then((replies) => replies.at(-1));
     expect(await talkOver([count, "k"], remove("k", "nobody"))).toBe("*1 [+OK]");
     expect(await talkOver(add("k", "new"))).toBe("*-1");
     expect(await talkOver(remove("k", "pad7"))).toBe("*-1");
@@ -171,38 +171,38 @@ describe.each(TYPES)("a $name", (type) => {
   it.each([1])("answers alike packed and in parts", async (seed) => {
     const random = new Random(seed);
     const pick = () => String(random.int(30));
-    const asked: Words[] = [];
+    const commands: Words[] = [];
     for (let i = 0; i < 300; i++) {
       const command = random.pick([...type.changes, ...type.changes, ...type.reads]);
       const drawn = Array.from({ length: 8 }, pick);
       for (const key of ["small", "large"]) {
         const left = [...drawn];
-        asked.push(command(key, () => left.shift() as string));
+        commands.push(command(key, () => left.shift() as string));
       }
       // The keys must never become empty, because a new key would be packed.
-      for (const key of ["small", "large"]) asked.push(add(key, "base"));
+      for (const key of ["small", "large"]) commands.push(add(key, "base"));
     }
-    asked.push(all("small"), all("large"));
-    const replies = await ask(
+    commands.push(all("small"), all("large"));
+    const replies = await send(
       ...[["flushall"], add("small", "base"), add("large", "base")],
       ...[add("large", ...members), remove("large", ...members)],
-      ...asked,
+      ...commands,
     );
-    const answers = replies.slice(-asked.length);
-    for (let i = 0; i < asked.length; i += 2) {
+    const answers = replies.slice(-commands.length);
+    for (let i = 0; i < commands.length; i += 2) {
       const [small, large] = [answers[i], answers[i + 1]];
-      if (type.isUnordered && i === asked.length - 2) expect(items(small)).toEqual(items(large));
-      else expect([asked[i], large]).toEqual([asked[i], small]);
+      if (type.isUnordered && i === commands.length - 2) expect(items(small)).toEqual(items(large));
+      else expect([commands[i], large]).toEqual([commands[i], small]);
     }
   });
 });
 
 describe("members taken at random", () => {
   it("leave, and come as often as others", async () => {
-    const replies = await ask(["sadd", "r", ...members], ["spop", "r", 200], ["scard", "r"], ["spop", "r"]);
+    const replies = await send(["sadd", "r", ...members], ["spop", "r", 200], ["scard", "r"], ["spop", "r"]);
     expect(replies.slice(2)).toEqual([":500", expect.stringMatching(/^\$\d+ pad\d+$/)]);
     expect(new Set(items(replies[1])).size).toBe(200);
-    const [drawn = ""] = await ask(["srandmember", "r", -20000]);
+    const [drawn = ""] = await send(["srandmember", "r", -20000]);
     const counts = new Map<string, number>();
     for (const member of items(drawn)) counts.set(member, (counts.get(member) ?? 0) + 1);
     // Each is drawn 40 times on average. Chance alone never makes that fewer than 8 or more than 90 times.
@@ -212,15 +212,15 @@ describe("members taken at random", () => {
   });
 
   it("stand in the order of numbers in a set of numbers", async () => {
-    const replies = await ask(["sadd", "n", 10, 9, -3, 100, 0, -20], ["smembers", "n"], ["object", "encoding", "n"]);
+    const replies = await send(["sadd", "n", 10, 9, -3, 100, 0, -20], ["smembers", "n"], ["object", "encoding", "n"]);
     expect(replies.slice(1)).toEqual(["*6 [$3 -20, $2 -3, $1 0, $1 9, $2 10, $3 100]", "$6 intset"]);
   });
 });
 
 it("what could change something and doesn't, makes no log entry", async () => {
-  await ask(["rpush", "o", 2, 1], ["geoadd", "p", 1, 1, "a"], ["set", "b", "x"]);
+  await send(["rpush", "o", 2, 1], ["geoadd", "p", 1, 1, "a"], ["set", "b", "x"]);
   const before = solo.log.entries;
-  const replies = await ask(
+  const replies = await send(
     ...[
       ["sort", "o"],
       ["georadius", "p", 1, 1, 1, "km"],
@@ -234,6 +234,6 @@ it("what could change something and doesn't, makes no log entry", async () => {
   );
   expect(replies).toEqual(["*2 [$1 1, $1 2]", "*1 [$1 a]", "*1 [$1 a]", "*1 [:120]", "$1 x", "$-1"]);
   expect(solo.log.entries).toBe(before);
-  await ask(["sort", "o", "store", "q"]);
+  await send(["sort", "o", "store", "q"]);
   expect(solo.log.entries).toBe(before + 1);
 });

@@ -1,6 +1,6 @@
 /** WAIT and WAITAOF count the replicas that have all acknowledged writes on their disks. */
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { ask, wordsOf } from "./support/beside.ts";
+import { send, wordsOf } from "./support/beside.ts";
 import { Line } from "./support/line.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
@@ -10,7 +10,7 @@ beforeAll(async () => {
 });
 afterAll(() => solo[Symbol.asyncDispose]());
 
-const say = (...lines: string[]) => ask(solo.server.port, ...lines.map(wordsOf));
+const run = (...lines: string[]) => send(solo.server.port, ...lines.map(wordsOf));
 
 /** Entry 7 is acknowledged, and entry 8 is on its way. */
 function withReplicasAt(...indexes: number[]): void {
@@ -22,7 +22,7 @@ function withReplicasAt(...indexes: number[]): void {
 it("answer how many there are when the time is over, and at once in transactions and scripts", async () => {
   withReplicasAt(7, 6);
   const script = `eval "return redis.call('waitaof', 1, 2, 0)" 0`;
-  const answers = await say("wait 1 0", "waitaof 0 0 0", "waitaof 1 2 1", script, "multi", "wait 2 0", "exec");
+  const answers = await run("wait 1 0", "waitaof 0 0 0", "waitaof 1 2 1", script, "multi", "wait 2 0", "exec");
   expect(answers).toEqual([":1", "*2 [:1, :1]", "*2 [:1, :1]", "*2 [:1, :1]", "+OK", "+QUEUED", "*1 [:1]"]);
 });
 
@@ -30,7 +30,7 @@ it("wait until enough replicas have caught up", async () => {
   withReplicasAt(7, 6);
   using line = await Line.open(solo.server.port);
   const { commands } = solo.server.stats;
-  const answer = line.say("waitaof 1 2 0");
+  const answer = line.sendLine("waitaof 1 2 0");
   await expect.poll(() => solo.server.stats.commands).toBeGreaterThan(commands);
   withReplicasAt(7, 7);
   expect(await answer).toEqual(["*2 [:1, :2]"]);
@@ -38,5 +38,5 @@ it("wait until enough replicas have caught up", async () => {
 
 it("are refused by a replica", async () => {
   solo.log.become({ role: "replica", primary: "other-0" });
-  expect(await say("waitaof 1 0 0")).toEqual([expect.stringMatching(/^-ERR WAITAOF cannot be used with replica/)]);
+  expect(await run("waitaof 1 0 0")).toEqual([expect.stringMatching(/^-ERR WAITAOF cannot be used with replica/)]);
 });

@@ -1,7 +1,7 @@
 /** WATCH notices every write to its keys, even one that is undone before EXEC. */
 import { describe, expect, it } from "vitest";
 import { Client } from "../src/cli/client.ts";
-import { ask } from "./support/beside.ts";
+import { send } from "./support/beside.ts";
 import { startSolo } from "./support/solo-server.ts";
 
 const SET = ["set", "k", "changing"];
@@ -15,25 +15,25 @@ describe.each([
   it("is called off by a change that was undone, and the next one runs", async () => {
     await using solo = await startSolo();
     await using reader = await open(solo.server.port);
-    await reader.ask("watch", "k");
-    await ask(solo.server.port, SET, DEL);
-    expect((await reader.askAll([["multi"], command, ["exec"], ["exists", "k"]])).slice(2)).toEqual([null, 0]);
-    expect((await reader.askAll([["watch", "k"], ["multi"], command, ["exec"], ["exists", "k"]])).at(-1)).toBe(1);
+    await reader.call("watch", "k");
+    await send(solo.server.port, SET, DEL);
+    expect((await reader.callAll([["multi"], command, ["exec"], ["exists", "k"]])).slice(2)).toEqual([null, 0]);
+    expect((await reader.callAll([["watch", "k"], ["multi"], command, ["exec"], ["exists", "k"]])).at(-1)).toBe(1);
   });
 
   it("is called off by such a change in its own log entry", async () => {
     await using solo = await startSolo();
     const { port } = solo.server;
     await using reader = await open(port);
-    await reader.askAll([["watch", "k"], ["multi"], command]);
-    const paused = async () => /blocked_clients:(\d+)/.exec(String(await ask(port, ["info", "clients"])))?.[1];
-    await ask(port, ["client", "pause", "1000000", "write"]);
-    const writer = ask(port, SET, DEL);
+    await reader.callAll([["watch", "k"], ["multi"], command]);
+    const paused = async () => /blocked_clients:(\d+)/.exec(String(await send(port, ["info", "clients"])))?.[1];
+    await send(port, ["client", "pause", "1000000", "write"]);
+    const writer = send(port, SET, DEL);
     await expect.poll(paused).toBe("1");
-    const outcome = reader.ask("exec");
+    const outcome = reader.call("exec");
     await expect.poll(paused).toBe("2");
-    await ask(port, ["client", "unpause"]);
-    expect([await outcome, await writer, await reader.ask("exists", "k")]).toEqual([null, ["+OK", ":1"], 0]);
+    await send(port, ["client", "unpause"]);
+    expect([await outcome, await writer, await reader.call("exists", "k")]).toEqual([null, ["+OK", ":1"], 0]);
     expect(solo.log.entries).toBe(1);
   });
 });

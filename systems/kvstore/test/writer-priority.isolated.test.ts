@@ -3,7 +3,7 @@ import { readdirSync } from "node:fs";
 import { getPriority } from "node:os";
 import { until } from "@coracle/testing";
 import { afterEach, expect, it, vi } from "vitest";
-import { ask } from "./support/beside.ts";
+import { send } from "./support/beside.ts";
 import { startSolo } from "./support/solo-server.ts";
 
 afterEach(() => void vi.restoreAllMocks());
@@ -22,7 +22,7 @@ const hasLowThread = (): boolean => readdirSync("/proc/self/task").some(isLow);
 it.skipIf(process.platform !== "linux" || getPriority() >= 10)("has normal priority for a while then", async () => {
   await using solo = await startSolo();
   const write = async (...words: string[]): Promise<void> => {
-    await ask(solo.server.port, words);
+    await send(solo.server.port, words);
     await solo.store.flush();
   };
   await write("set", "a", "1");

@@ -16,7 +16,7 @@ import { PORTS } from "./drill/members.ts";
 import { type Observation, observe } from "./drill/observation.ts";
 import { deleteAll, endLeader, wipe } from "./drill/pods.ts";
 import { scenario } from "./drill/scenario.ts";
-import { away, restart, scale } from "./drill/workloads.ts";
+import { restart, scale, unavailable } from "./drill/workloads.ts";
 
 const HERE = "(embedded cluster only)";
 
@@ -34,8 +34,8 @@ export const drill: ScenarioPlugin<Observation> = {
     heavy: scenario("the largest and slowest legal requests: no pod restarts, and the leader stays", heavy),
     restart: scenario("every sequencer restarted, one after the other", restart),
     scale: scenario("one sequencer more, and as many as before", scale),
-    "prover-away": scenario("no prover", away("mojave-prover")),
-    "bitcoin-away": scenario("no Bitcoin", away("bitcoin")),
+    "prover-away": scenario("no prover", unavailable("mojave-prover")),
+    "bitcoin-away": scenario("no Bitcoin", unavailable("bitcoin")),
     "api-away": scenario(`the API server answers 503 to the sequencers ${HERE}`, ofApi("api-away")),
     "api-hang": scenario(`the API server answers them nothing ${HERE}`, ofApi("api-hang")),
     "api-conflict": scenario(`the API server refuses every second write with 409 ${HERE}`, ofApi("api-conflict")),

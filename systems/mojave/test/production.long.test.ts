@@ -18,7 +18,7 @@ import { sumOf } from "../src/bridge/coins.ts";
 import { scriptOf } from "../src/bridge/payout.ts";
 import { withdrawalData } from "../src/bridge/withdrawal-data.ts";
 import { WITHDRAWALS_ADDRESS } from "../src/bridge/withdrawals.ts";
-import { askOperator } from "../src/operator/ask.ts";
+import { callOperator } from "../src/operator/client.ts";
 import { startBitcoin } from "./support/bitcoin-node.ts";
 
 const execute = promisify(execFile);
@@ -89,18 +89,18 @@ it("a new rollup on the main network moves coins both ways, and its audit is cle
     execute(process.execPath, [ownProgram("systems/mojave/bin/mojave-sequencer.js"), ...argv], { env }).catch((e) => e);
   const addressIn = (command) =>
     poll(
-      async () => (await askOperator(env.ETHREX_DATADIR, command).catch(() => undefined))?.address,
+      async () => (await callOperator(env.ETHREX_DATADIR, command).catch(() => undefined))?.address,
       (address) => address !== undefined,
     );
   const [fees, deposits] = [await addressIn("settlement"), await addressIn("bridge")];
 
   const [user] = randomAccounts(1);
-  const { ask } = peerAt("sequencer", () => ({ host: "127.0.0.1", port }));
+  const { ask: request } = peerAt("sequencer", () => ({ host: "127.0.0.1", port }));
   const account = toHex(user.address);
   await bitcoin.ask("send", [{ [onRegtest(fees)]: 0.01 }, { [onRegtest(deposits)]: 0.5 }, { data: account.slice(2) }]);
   await bitcoin.mine(6);
   await expect
-    .poll(async () => Number(await ask("eth_getBalance", account, "latest")) / 1e18, SOON)
+    .poll(async () => Number(await request("eth_getBalance", account, "latest")) / 1e18, SOON)
     .toBeCloseTo(0.5, 3);
 
   const home = await bitcoin.ask("getnewaddress");
@@ -110,7 +110,7 @@ it("a new rollup on the main network moves coins both ways, and its audit is cle
     { type: 2, chainId: BigInt(chainId), nonce: 0n, ...call, ...gas },
     user.privateKey,
   );
-  expect(await ask("eth_sendRawTransaction", toHex(encoded))).toMatch(/^0x/);
+  expect(await request("eth_sendRawTransaction", toHex(encoded))).toMatch(/^0x/);
   const received = async () => {
     if ((await bitcoin.ask("getrawmempool")).length > 0) await bitcoin.mine(6);
     return bitcoin.ask("getreceivedbyaddress", home, 6);

@@ -12,7 +12,7 @@ const sequencer = submissionMethods({ take: async (raw) => raw.map(() => ({ hash
 function prover() {
   const execute = () => new Promise<never>(() => undefined);
   const queue = new ProofQueue({ capacity: 2, maxBytes: 1_000, limitMs: 1_000, execute, settled: () => undefined });
-  const ask = proverMethods(queue, { key: new Uint8Array(32), account: new Uint8Array(20), chainId: 1n });
+  const call = proverMethods(queue, { key: new Uint8Array(32), account: new Uint8Array(20), chainId: 1n });
   const send = (bytes: number) => {
     const witness = encodeWitness({
       blocks: [encodeRlp([[new Uint8Array(bytes)]])],
@@ -20,9 +20,9 @@ function prover() {
       nodes: [],
       codes: [],
     });
-    return ask("moj_sendProofInput", [{ batchNumber: "0x1", witness: Buffer.from(witness).toString("base64") }]);
+    return call("moj_sendProofInput", [{ batchNumber: "0x1", witness: Buffer.from(witness).toString("base64") }]);
   };
-  return { ask, send };
+  return { ask: call, send };
 }
 
 const BOUNDS: Readonly<Record<string, () => Promise<void> | void>> = {
@@ -38,15 +38,15 @@ const BOUNDS: Readonly<Record<string, () => Promise<void> | void>> = {
     expect(() => send(601)).toThrow("the queue is full");
   },
   moj_getPendingJobIds: () => {
-    const { ask, send } = prover();
+    const { ask: call, send } = prover();
     const ids = [send(2), send(3)];
     expect(() => send(4)).toThrow("the queue is full");
-    expect(ask("moj_getPendingJobIds", [])).toEqual(ids);
+    expect(call("moj_getPendingJobIds", [])).toEqual(ids);
   },
   // It looks one job up, and never waits for it.
   moj_getProof: () => {
-    const { ask, send } = prover();
-    expect(ask("moj_getProof", [send(2)])).toBeNull();
+    const { ask: call, send } = prover();
+    expect(call("moj_getProof", [send(2)])).toBeNull();
   },
 };
 

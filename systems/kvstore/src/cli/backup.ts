@@ -89,7 +89,7 @@ async function snapshotOf(target: Target): Promise<Snapshot> {
   const client = await Client.open(target);
   const close = () => client[Symbol.asyncDispose]();
   try {
-    const [, epoch, index] = position(await client.ask("SNAPSHOT"));
+    const [, epoch, index] = position(await client.call("SNAPSHOT"));
     const at = { epoch: Number(epoch), index: Number(index) };
     return { ...at, from: target.host, missing: [], chunks: chunksFrom(client), [Symbol.asyncDispose]: close };
   } catch (error) {

@@ -48,8 +48,8 @@ export class Client implements AsyncDisposable {
 
   static async open(target: Target): Promise<Client> {
     const client = new Client(await dial(target), target);
-    if (target.password !== undefined) await client.ask("AUTH", target.password);
-    if (target.database) await client.ask("SELECT", String(target.database));
+    if (target.password !== undefined) await client.call("AUTH", target.password);
+    if (target.database) await client.call("SELECT", String(target.database));
     return client;
   }
 
@@ -57,7 +57,7 @@ export class Client implements AsyncDisposable {
    * Resolves with the reply to one command. Rejects with `refused` for an error reply, and with `connection` if the
    * connection is lost.
    */
-  async ask(...words: readonly Word[]): Promise<Reply> {
+  async call(...words: readonly Word[]): Promise<Reply> {
     this.#socket.write(encodeRequest(words));
     const reply = await this.next();
     if (reply instanceof ReplyError) throw new KvStoreError("refused", reply.message);
@@ -65,23 +65,30 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Sends all commands at once and resolves with their replies in order. Rejects as `ask` does. The caller must limit
+   * Sends all commands at once and resolves with their replies in order. Rejects as `call` does. The caller must limit
    * the amount of data.
    */
-  async askAll(commands: readonly (readonly Word[])[]): Promise<Reply[]> {
-    const replies = await this.askEach(commands);
+  async callAll(commands: readonly (readonly Word[])[]): Promise<Reply[]> {
+    const replies = await this.callEach(commands);
     const refusal = replies.find((reply) => reply instanceof ReplyError);
     if (refusal) throw new KvStoreError("refused", refusal.message);
     return replies;
   }
 
-  /** Like `askAll`, but error replies are among the results. */
-  async askEach(commands: readonly (readonly Word[])[]): Promise<Reply[]> {
+  /** Like `callAll`, but error replies are among the results. */
+  async callEach(commands: readonly (readonly Word[])[]): Promise<Reply[]> {
     this.#socket.write(Buffer.concat(commands.map(encodeRequest)));
     const replies: Reply[] = [];
     while (replies.length < commands.length) replies.push(await this.next());
     return replies;
   }
+
+  /** @deprecated Use `call`. */
+  readonly ask = this.call;
+  /** @deprecated Use `callAll`. */
+  readonly askAll = this.callAll;
+  /** @deprecated Use `callEach`. */
+  readonly askEach = this.callEach;
 
   /** Resolves with the next reply, whichever command it belongs to. */
   async next(): Promise<Reply> {
@@ -111,8 +118,8 @@ export class Client implements AsyncDisposable {
 }
 
 /** Runs one command. If the server points to the primary, runs it there. */
-export const askOnce = (target: Target, ...words: readonly Word[]): Promise<Reply> =>
-  following(target, (client) => client.ask(...words));
+export const callOnce = (target: Target, ...words: readonly Word[]): Promise<Reply> =>
+  following(target, (client) => client.call(...words));
 
 /**
  * Runs `work` with a connection to `target`. If the server points to the primary, runs it again from its beginning with
@@ -134,13 +141,13 @@ export async function following<T>(target: Target, work: (client: Client, at: Ta
 
 /** The number of keys in all databases. INFO would leave out the newest ones. Selects database 0. */
 export async function countKeys(client: Client): Promise<number> {
-  const hasOthers = await client.ask("SELECT", "1").then(
+  const hasOthers = await client.call("SELECT", "1").then(
     () => true,
     (error: unknown) => (messageOf(error).startsWith("ERR DB index") ? false : Promise.reject(error)),
   );
-  if (!hasOthers) return Number(await client.ask("DBSIZE"));
+  if (!hasOthers) return Number(await client.call("DBSIZE"));
   const commands = Array.from({ length: DATABASES }, (_, n) => [["SELECT", String(DATABASES - 1 - n)], ["DBSIZE"]]);
-  const replies = await client.askAll(commands.flat());
+  const replies = await client.callAll(commands.flat());
   return replies.reduce((sum: number, reply) => sum + (typeof reply === "number" ? reply : 0), 0);
 }
 

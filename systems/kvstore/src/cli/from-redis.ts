@@ -60,8 +60,8 @@ async function dumpInFolder(path: string, from: string): Promise<string | undefi
 }
 
 /** The longest word that the server takes. Older versions don't tell. */
-export async function askMaxWordBytes(client: Client): Promise<number> {
-  const [, bytes] = (await client.ask("CONFIG", "GET", "proto-max-bulk-len")) as readonly Buffer[];
+export async function fetchMaxWordBytes(client: Client): Promise<number> {
+  const [, bytes] = (await client.call("CONFIG", "GET", "proto-max-bulk-len")) as readonly Buffer[];
   return bytes ? Number(String(bytes)) : DEFAULT_REQUEST_LIMITS.maxBulkBytes;
 }
 
@@ -131,16 +131,16 @@ const cannotKeep = (lines: readonly string[]): KvStoreError =>
   );
 
 /** Whether a key is to be sent. */
-type Keeps = (database: number, key: Buffer) => boolean;
+type KeyFilter = (database: number, key: Buffer) => boolean;
 
 /** Sends checked dumps, without expired keys and what can't be kept. */
 export const sendDumps =
-  ({ files, limits }: CheckedDumps, now: () => number, keeps: Keeps = () => true): ReplaceOptions["send"] =>
-  async (say) => {
+  ({ files, limits }: CheckedDumps, now: () => number, keeps: KeyFilter = () => true): ReplaceOptions["send"] =>
+  async (sendPart) => {
     const batches = new Batches();
     const sendReady = async (): Promise<void> => {
       for (const { words, subject } of batches.takeReady())
-        await say("DO", ...words).catch((error: unknown) => Promise.reject(about(subject, error)));
+        await sendPart("DO", ...words).catch((error: unknown) => Promise.reject(about(subject, error)));
     };
     for (const [index, file] of files.entries()) {
       const converter = new Converter(batches, { limits, now, keeps, isFirst: index === 0 });
@@ -163,7 +163,7 @@ const about = (subject: string | undefined, cause: unknown): unknown =>
 interface Conversion {
   readonly limits: DumpLimits;
   readonly now: () => number;
-  readonly keeps: Keeps;
+  readonly keeps: KeyFilter;
   /** Whether no other dump was sent before. */
   readonly isFirst: boolean;
 }
@@ -221,7 +221,7 @@ interface Batch {
   readonly subject: string | undefined;
 }
 
-/** Gathers commands into the arguments of REPLACEMENT DO. Each batch begins in database 0. */
+/** Collects commands into the arguments of REPLACEMENT DO. Each batch begins in database 0. */
 class Batches {
   readonly #ready: Batch[] = [];
   #words: Words[number][] = [];

@@ -1,7 +1,7 @@
 /** The client commands of the command line, defined with commander. */
 import { Command, CommanderError, InvalidArgumentError, Option } from "commander";
 import { VERSION } from "../server/version.ts";
-import { askOnce, type Target } from "./client.ts";
+import { callOnce, type Target } from "./client.ts";
 import { DATA_COMMANDS } from "./data-commands.ts";
 import { readLayout } from "./shards/layout.ts";
 import { type SourceTlsFlags, sourceTlsOf, type TlsFlags, tlsTargetOf } from "./tls-target.ts";
@@ -93,7 +93,7 @@ function addDataCommands(command: Command): void {
         const reply =
           row.acrossShards && (await readLayout(target))
             ? await row.acrossShards(target, words)
-            : await askOnce(target, ...words);
+            : await callOnce(target, ...words);
         const { output, exitCode } = row.outcome(reply);
         if (output !== "") print(output);
         process.exitCode = exitCode;

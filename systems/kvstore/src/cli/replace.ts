@@ -10,19 +10,19 @@ import type { Row } from "../store/keyspace.ts";
 import { expiryIn, isCollection, isExpired, valueIn } from "../store/value.ts";
 import { backup } from "./backup.ts";
 import { backupContent, type Content } from "./backup-file.ts";
-import { askOnce, type Client, countKeys, following, type Target } from "./client.ts";
+import { type Client, callOnce, countKeys, following, type Target } from "./client.ts";
 
 /** Sends one part of the data to restore. */
-export type Say = (word: string, ...words: readonly (string | Uint8Array)[]) => Promise<unknown>;
+export type SendPart = (word: string, ...words: readonly (string | Uint8Array)[]) => Promise<unknown>;
 
 export interface ReplaceOptions {
   readonly target: Target;
   /** Sends all of the data. `maxBytes` is the longest argument that the server accepts. */
-  readonly send: (say: Say, maxBytes: number) => Promise<void>;
+  readonly send: (sendPart: SendPart, maxBytes: number) => Promise<void>;
   /** The folder for the copy of the replaced data. */
   readonly dir: string;
   /** How long to wait for the members while the outcome is unknown. Default: one minute. */
-  readonly patienceMs?: number;
+  readonly timeoutMs?: number;
 }
 
 /** How many copies of replaced data are kept. */
@@ -43,7 +43,7 @@ export async function replaceAll(options: ReplaceOptions): Promise<string | unde
       // Make the copy as late as possible, so that it includes what others have written meanwhile.
       await forget(kept);
       kept = (await countKeys(client)) > 0 ? await keep(primary, options.dir) : undefined;
-      await finish(client, lastStep, () => askOnce(options.target, ...lastStep), options.patienceMs);
+      await finish(client, lastStep, () => callOnce(options.target, ...lastStep), options.timeoutMs);
     });
     return kept;
   } catch (error) {
@@ -58,9 +58,9 @@ export type LastStep = readonly (string | Uint8Array)[];
 
 /** Sends everything but the last step. The server drops it if the connection ends before that. */
 export async function stage(client: Client, send: ReplaceOptions["send"]): Promise<LastStep> {
-  const [id, maxBytes] = (await client.ask("REPLACEMENT", "BEGIN")) as [Uint8Array, number];
+  const [id, maxBytes] = (await client.call("REPLACEMENT", "BEGIN")) as [Uint8Array, number];
   let parts = 0;
-  await send((word, ...words) => client.ask("REPLACEMENT", word, id, String(parts++), ...words), maxBytes);
+  await send((word, ...words) => client.call("REPLACEMENT", word, id, String(parts++), ...words), maxBytes);
   return ["REPLACEMENT", "FINISH", id, String(parts)];
 }
 
@@ -75,23 +75,23 @@ export async function forget(kept: string | undefined): Promise<void> {
 /** Sends a checked backup row by row, without expired keys. */
 export const sendBackup =
   (file: string, now: () => number, hasDatabases = false, hasShardsFormat = false): ReplaceOptions["send"] =>
-  async (say, maxBytes) => {
+  async (sendPart, maxBytes) => {
     // An older primary refuses this. It would take the rows of the other databases, and never show them.
-    if (hasDatabases) await say("DO", "2", "SELECT", "0");
+    if (hasDatabases) await sendPart("DO", "2", "SELECT", "0");
     // This changes nothing, and is refused while any member would misread hashes in which fields expire.
-    if (hasShardsFormat) await say("DO", "5", "HPERSIST", "", "FIELDS", "1", "");
-    await sendContent(() => backupContent(file), now)(say, maxBytes);
+    if (hasShardsFormat) await sendPart("DO", "5", "HPERSIST", "", "FIELDS", "1", "");
+    await sendContent(() => backupContent(file), now)(sendPart, maxBytes);
   };
 
 export const sendContent =
   (content: () => AsyncIterable<Content>, now: () => number): ReplaceOptions["send"] =>
-  async (say, maxBytes) => {
+  async (sendPart, maxBytes) => {
     for await (const part of content()) {
       if ("parts" in part) {
         if (part.parts.length > 0)
-          await say("PARTS", ...part.parts.flatMap(({ key, stored }) => [key, stored.subarray(0, maxBytes)]));
+          await sendPart("PARTS", ...part.parts.flatMap(({ key, stored }) => [key, stored.subarray(0, maxBytes)]));
         for (const { key, stored } of part.parts)
-          for (const more of restOf(stored, maxBytes)) await say("MORE-PART", key, more);
+          for (const more of restOf(stored, maxBytes)) await sendPart("MORE-PART", key, more);
         continue;
       }
       const time = now();
@@ -100,10 +100,10 @@ export const sendContent =
       const words = strings.flatMap(({ key, stored }) => {
         return [key, String(expiryIn(stored) ?? ""), valueIn(stored).subarray(0, maxBytes)];
       });
-      await say("PART", ...words);
+      await sendPart("PART", ...words);
       for (const { key, stored } of strings)
-        for (const more of restOf(valueIn(stored), maxBytes)) await say("MORE", key, more);
-      if (collections.length > 0) await say("ROWS", ...collections.flatMap(({ key, stored }) => [key, stored]));
+        for (const more of restOf(valueIn(stored), maxBytes)) await sendPart("MORE", key, more);
+      if (collections.length > 0) await sendPart("ROWS", ...collections.flatMap(({ key, stored }) => [key, stored]));
     }
   };
 
@@ -129,9 +129,9 @@ export async function finish(
 ): Promise<void> {
   const deadline = performance.now() + timeoutMs;
   let isOpen = false;
-  for (let ask = (): Promise<unknown> => client.ask(...lastStep); ; ask = again) {
+  for (let attempt = (): Promise<unknown> => client.call(...lastStep); ; attempt = again) {
     try {
-      await ask();
+      await attempt();
       return;
     } catch (error) {
       const isRefused = error instanceof KvStoreError && error.code === "refused" && !OPEN.test(error.message);

@@ -10,11 +10,11 @@ import { KvStoreError, messageOf } from "../errors.ts";
 import { spreadIdIn } from "../store/collections/head.ts";
 import { ownerOf } from "../store/collections/spread.ts";
 import type { Row } from "../store/keyspace.ts";
-import { isStoreNote } from "../store/notes.ts";
+import { isMetadataKey } from "../store/metadata.ts";
 import { dueIn, expiryIn, hasFieldTimes, isExpired, valueIn } from "../store/value.ts";
 import { backupContent, type CheckedBackup, checkBackup, findBackup } from "./backup-file.ts";
 import { type Client, chunksFrom, countKeys, following, type Target } from "./client.ts";
-import { askMaxWordBytes, checkDumps, findDumps, type Source, sendDumps } from "./from-redis.ts";
+import { checkDumps, fetchMaxWordBytes, findDumps, type Source, sendDumps } from "./from-redis.ts";
 import { type ReplaceOptions, replaceAll, sendBackup, sendContent } from "./replace.ts";
 import { allEnded, readLayout } from "./shards/layout.ts";
 import {
@@ -65,7 +65,7 @@ export async function restore(options: RestoreOptions): Promise<RestoreResult> {
   const dir = path.endsWith(".kvbackup") ? dirname(path) : path;
   if (await readLayout(target)) return restoreBackupInShards(options, checked, dir);
   if (!replace) await onPrimary(target, refuseIfNotEmpty);
-  // Collections and databases can only be restored row by row, which needs a replacement.
+  // Collections and databases can only be restored row by row, which needs a staged restore.
   const replaced =
     replace || checked.hasCollections || checked.hasDatabases
       ? await replaceAll({
@@ -88,7 +88,7 @@ async function restoreDumps(
   files: readonly string[],
 ): Promise<RestoreResult> {
   if (!replace) await onPrimary(target, refuseIfNotEmpty);
-  const maxWordBytes = await onPrimary(target, askMaxWordBytes);
+  const maxWordBytes = await onPrimary(target, fetchMaxWordBytes);
   const checked = await checkDumps(files, { maxWordBytes, skipsUnsupported, now: now() });
   const replaced = await replaceAll({ target, send: sendDumps(checked, now), dir: dirname(files[0] as string) });
   const verified = await onPrimary(target, countKeys);
@@ -115,7 +115,7 @@ async function restoreBackupInShards(
 
 async function restoreDumpsInShards(options: RestoreOptions, files: readonly string[]): Promise<RestoreResult> {
   const { target, skipsUnsupported, now = Date.now } = options;
-  const maxWordBytes = await following(target, askMaxWordBytes);
+  const maxWordBytes = await following(target, fetchMaxWordBytes);
   const checked = await checkDumps(files, { maxWordBytes, databases: 1, skipsUnsupported, now: now() });
   const outcome = await intoShards(options, dirname(files[0] as string), {
     sendOf: (owns) => sendDumps(checked, now, (_, key) => owns(key)),
@@ -166,7 +166,7 @@ function refuseIfAny(present: number): void {
  */
 const onPrimary = <T>(target: Target, work: (client: Client) => Promise<T>): Promise<T> =>
   following(target, async (client) => {
-    await client.ask("DEL", PROBE_KEY);
+    await client.call("DEL", PROBE_KEY);
     return work(client);
   });
 
@@ -197,11 +197,11 @@ async function putAll(client: Client, rows: readonly Row[], now: number): Promis
     ...(plain.length > 0 ? [["MSET", ...plain.flatMap(({ key, stored }) => [key, valueIn(stored)])]] : []),
     ...expiring.map(({ key, stored }) => ["SET", key, valueIn(stored), "PXAT", String(expiryIn(stored))]),
   ];
-  if (commands.length > 0) await client.askAll(commands);
+  if (commands.length > 0) await client.callAll(commands);
 }
 
 async function* liveContent(client: Client): AsyncGenerator<Found> {
-  await client.ask("SNAPSHOT");
+  await client.call("SNAPSHOT");
   yield* keysIn(chunksFrom(client));
 }
 
@@ -230,7 +230,7 @@ async function digest(
       // Leave out users and function libraries, which may be those from before the restore.
       const isLeftOut = isKeys
         ? changesSoon(part.database, { key, stored })
-        : soonGone.has(ownerOf(key)) || isStoreNote(key);
+        : soonGone.has(ownerOf(key)) || isMetadataKey(key);
       if (isLeftOut) soonGone.add(spreadIdIn(stored) ?? -1);
       else
         hash

@@ -4,10 +4,10 @@ import { ownerOf } from "../store/collections/spread.ts";
 import { areaOf, keyIn } from "../store/databases/area-rows.ts";
 import { FIRST_DIRECTORY, MAIN_AREA } from "../store/databases/directory.ts";
 import type { Row } from "../store/keyspace.ts";
-import { isStoreNote } from "../store/notes.ts";
+import { isMetadataKey } from "../store/metadata.ts";
 import { decodeSnapshot, type SnapshotHeader } from "../store/snapshot.ts";
 
-/** Some keys of one database, or some parts of collections and notes. A key comes before its parts. */
+/** Some keys of one database, or some parts of collections and metadata. A key comes before its parts. */
 export type Found =
   | { readonly header: SnapshotHeader }
   | { readonly database: number; readonly rows: readonly Row[] }
@@ -29,7 +29,7 @@ export async function* keysIn(snapshot: AsyncIterable<Uint8Array>): AsyncGenerat
     } else if ("rows" in part) yield* keysOf(MAIN_AREA, part.rows);
     else if ("parts" in part) {
       for (const [area, rows] of byArea(part.parts)) yield* keysOf(area, rows);
-      yield { parts: part.parts.filter(({ key }) => owners.has(ownerOf(key)) || isStoreNote(key)) };
+      yield { parts: part.parts.filter(({ key }) => owners.has(ownerOf(key)) || isMetadataKey(key)) };
     }
   }
 }

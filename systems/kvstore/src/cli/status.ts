@@ -1,6 +1,6 @@
 /** `kvstore status`: shows role, primary, epoch and lag of the server that is asked. */
 import type { LogStatus } from "@coracle/lease-log";
-import { askOnce, show, type Target } from "./client.ts";
+import { callOnce, show, type Target } from "./client.ts";
 
 /**
  * The reply to STATUS. `pid` is the process id as the server sees it. `staleMs` is null if it is unknown, because JSON
@@ -13,7 +13,7 @@ export type MemberStatus = Omit<LogStatus, "staleMs"> & {
 };
 
 export async function readStatus(target: Target): Promise<MemberStatus> {
-  return JSON.parse(show(await askOnce(target, "STATUS"))) as MemberStatus;
+  return JSON.parse(show(await callOnce(target, "STATUS"))) as MemberStatus;
 }
 
 /** Formats the status for people. */

@@ -6,7 +6,7 @@ import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { KvStoreError } from "../errors.ts";
 import { hasSlot, slotOf } from "../shards/slot.ts";
-import { askOnce, type Target } from "./client.ts";
+import { callOnce, type Target } from "./client.ts";
 import { primaryTarget, readLayout } from "./shards/layout.ts";
 import { readStatus } from "./status.ts";
 
@@ -33,7 +33,7 @@ export async function switchover(asked: Target, to: string | undefined, shard?: 
   const prober = key === undefined ? undefined : probe(target, key);
   try {
     await prober?.succeeded();
-    await askOnce(target, "FAILOVER", ...(to === undefined ? [] : ["TO", to])).catch(unlessCut);
+    await callOnce(target, "FAILOVER", ...(to === undefined ? [] : ["TO", to])).catch(unlessCut);
     await prober?.succeeded();
     return { from, to: await newPrimary(target, from, epoch), pauseMs: Math.ceil(prober?.longestGapMs() ?? 0) };
   } finally {
@@ -63,14 +63,14 @@ function probe(target: Target, key: string) {
   const waiting: (() => void)[] = [];
   let isStopping = false;
   let last: number | undefined;
-  let longest = 0;
+  let maxLength = 0;
   const once = async (): Promise<void> => {
     // Only a write that was sent after `succeeded` was called proves that writes work now.
     const waiters = waiting.splice(0);
     try {
-      await askOnce(target, "DEL", key);
+      await callOnce(target, "DEL", key);
       const now = performance.now();
-      longest = Math.max(longest, now - (last ?? now));
+      maxLength = Math.max(maxLength, now - (last ?? now));
       last = now;
       for (const resolve of waiters) resolve();
     } catch {
@@ -85,7 +85,7 @@ function probe(target: Target, key: string) {
   })();
   return {
     succeeded: () => within(MAX_WAIT_MS, new Promise<void>((resolve) => void waiting.push(resolve))),
-    longestGapMs: () => longest,
+    longestGapMs: () => maxLength,
     stop: async () => {
       isStopping = true;
       await loop;

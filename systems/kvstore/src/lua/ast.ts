@@ -105,7 +105,7 @@ export type Statement =
 
 const OPTIONS = { luaVersion: "5.1", encodingMode: "pseudo-latin1", locations: true, comments: false } as const;
 
-/** `source` has one character per byte. Throws a LuaError with the place and reason in Lua's format. */
+/** `source` has one character per byte. Throws a LuaError with the location and reason in Lua's format. */
 export function parse(source: string, name: string): readonly Statement[] {
   try {
     return (luaparse.parse(source, OPTIONS) as unknown as { readonly body: readonly Statement[] }).body;

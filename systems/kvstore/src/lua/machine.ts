@@ -78,13 +78,13 @@ export class Machine {
     this.json = JSON_DEFAULTS;
   }
 
-  get place(): string {
+  get location(): string {
     return `${this.name}:${this.line}`;
   }
 
   /** The prefix of error messages: program and line. */
   get prefix(): string {
-    return this.isDirect ? "" : `${this.place}: `;
+    return this.isDirect ? "" : `${this.location}: `;
   }
 
   /** Call this wherever a program could run for ever. */
@@ -92,7 +92,7 @@ export class Machine {
     if (--this.#steps > 0) return;
     this.#steps = this.#interval;
     this.expect(0);
-    this.look();
+    this.checkDeadline();
   }
 
   /** Call this for a string that the program works on. The longer its strings, the more often it is checked. */
@@ -112,7 +112,7 @@ export class Machine {
   }
 
   /** Throws OutOfTime if the time is over. */
-  look(): void {
+  checkDeadline(): void {
     if (performance.now() <= this.#deadline) return;
     // Only count processor time: the process may have had to wait for others.
     this.#usage ??= process.cpuUsage();
@@ -144,7 +144,7 @@ export class Machine {
 
   /** An error at the line that is being executed. */
   error(message: string): LuaError {
-    return new LuaError(`${this.prefix}${message}`, this.place);
+    return new LuaError(`${this.prefix}${message}`, this.location);
   }
 
   /** Throws if a string would become too long. */

@@ -137,7 +137,7 @@ function put(machine: Machine, table: LuaTable, key: Value, value: Value): void 
   try {
     table.set(key, value);
   } catch (error) {
-    throw error instanceof LuaError && error.place === undefined ? machine.error(error.message) : error;
+    throw error instanceof LuaError && error.location === undefined ? machine.error(error.message) : error;
   }
 }
 

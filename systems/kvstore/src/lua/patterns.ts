@@ -114,9 +114,9 @@ class Matcher {
         const taken = this.#isItem(s, p, end) ? this.match(s + 1, end + 1) : undefined;
         if (taken !== undefined) return taken;
         p = end + 1;
-      } else if (mark === "+") return this.#isItem(s, p, end) ? this.#most(s + 1, p, end) : undefined;
-      else if (mark === "*") return this.#most(s, p, end);
-      else if (mark === "-") return this.#least(s, p, end);
+      } else if (mark === "+") return this.#isItem(s, p, end) ? this.#maxExpand(s + 1, p, end) : undefined;
+      else if (mark === "*") return this.#maxExpand(s, p, end);
+      else if (mark === "-") return this.#minExpand(s, p, end);
       else if (this.#isItem(s, p, end)) [s, p] = [s + 1, end];
       else return undefined;
     }
@@ -135,7 +135,7 @@ class Matcher {
     return undefined;
   }
 
-  #most(s: number, p: number, end: number): number | undefined {
+  #maxExpand(s: number, p: number, end: number): number | undefined {
     let count = 0;
     while (this.#isItem(s + count, p, end)) count++;
     for (; count >= 0; count--) {
@@ -145,7 +145,7 @@ class Matcher {
     return undefined;
   }
 
-  #least(s: number, p: number, end: number): number | undefined {
+  #minExpand(s: number, p: number, end: number): number | undefined {
     for (let at = s; ; at++) {
       const found = this.match(at, end + 1);
       if (found !== undefined) return found;

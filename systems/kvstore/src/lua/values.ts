@@ -13,12 +13,12 @@ export class LuaError extends Error {
   override readonly name = "LuaError";
   readonly value: Value;
   /** Where the error was raised, as `chunk:line`; undefined if the value already contains it. */
-  readonly place: string | undefined;
+  readonly location: string | undefined;
 
-  constructor(value: Value, place?: string) {
+  constructor(value: Value, location?: string) {
     super(typeof value === "string" ? value : "(error object)");
     this.value = value;
-    this.place = place;
+    this.location = location;
   }
 }
 

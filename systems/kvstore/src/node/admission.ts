@@ -123,8 +123,8 @@ const hasLease = (record: Seen): boolean => record !== undefined && record.epoch
  * give proof, so it demands none unless the annotation does.
  */
 export function isProofRequired(secret: SecretState, record: Seen): boolean {
-  const said = record?.annotations[PROOF_ANNOTATION];
-  if (said !== undefined) return said !== "optional";
+  const proof = record?.annotations[PROOF_ANNOTATION];
+  if (proof !== undefined) return proof !== "optional";
   return secret !== "absent" && !hasLease(record);
 }
 

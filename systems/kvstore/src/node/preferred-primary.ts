@@ -43,12 +43,12 @@ export class PreferredPrimary {
   /** Reads the ordinal once, then checks it regularly. */
   async start(): Promise<void> {
     await this.#read();
-    const look = (): void => {
+    const poll = (): void => {
       if (this.#isStopped) return;
-      this.#timer = setTimeout(() => void this.check().finally(look), POLL_MS);
+      this.#timer = setTimeout(() => void this.check().finally(poll), POLL_MS);
       this.#timer.unref();
     };
-    look();
+    poll();
   }
 
   stop(): void {
@@ -71,7 +71,7 @@ export class PreferredPrimary {
   async check(): Promise<void> {
     try {
       await this.#read();
-      if (this.#now() >= this.#notBefore) await this.#act();
+      if (this.#now() >= this.#notBefore) await this.#reconcile();
     } catch (error) {
       this.#notBefore = this.#now() + RETRY_MS;
       this.#options.logger.warn("the wanted primary can't take over yet", {
@@ -81,7 +81,7 @@ export class PreferredPrimary {
     }
   }
 
-  async #act(): Promise<void> {
+  async #reconcile(): Promise<void> {
     const { log, election, logger } = this.#options;
     const status = log.status();
     if (status.role !== "primary") return;

@@ -30,8 +30,8 @@ import { createDiskGuard, type DiskGuard } from "../store/disk-guard.ts";
 import { openStore, type Store } from "../store/store.ts";
 import { COMMANDS_VERSION } from "../store/versions.ts";
 import { openGate, type TlsGate } from "../tls/gate.ts";
-import { handOverAfterHang, keepDiskChecked, reapExpired } from "./chores.ts";
 import { logSink } from "./log-sink.ts";
+import { handOverAfterHang, keepDiskChecked, reapExpired } from "./maintenance.ts";
 import { startSentinel } from "./sentinel.ts";
 import { mibToBytes, type ServerSettings } from "./settings.ts";
 

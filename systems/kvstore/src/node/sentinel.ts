@@ -1,6 +1,6 @@
 /** Opens Sentinel's port of a member, as its settings say. */
 import type { PeerDirectory, ReplicatedLog } from "@coracle/lease-log";
-import { askOnce } from "../cli/client.ts";
+import { callOnce } from "../cli/client.ts";
 import { tlsTargetOf } from "../cli/tls-target.ts";
 import { KvStoreError } from "../errors.ts";
 import type { Group, Locate } from "../sentinel/group.ts";
@@ -70,5 +70,5 @@ async function switchover({ clientAddress, settings }: ReplicaOptions, parts: Pa
   // The server reads the CA only if it verifies clients.
   const members = own && { ...tlsTargetOf({}, { KVSTORE_TLS_DIR: settings.tlsDir })?.members, ...own };
   const login = { password: storePasswords()[0], tls: members && { members } };
-  await askOnce({ ...split(address), ...login, timeoutMs: SWITCHOVER_TIMEOUT_MS }, "FAILOVER");
+  await callOnce({ ...split(address), ...login, timeoutMs: SWITCHOVER_TIMEOUT_MS }, "FAILOVER");
 }

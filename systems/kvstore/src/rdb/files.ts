@@ -35,7 +35,7 @@ export async function isDump(file: string): Promise<boolean> {
     const isPacked = await isGzip(file);
     const start = await startOf(chunksOf(file, isPacked));
     if (/^(REDIS|VALKEY)/.test(start)) return true;
-    const mistake = MISTAKES.map((tell) => tell(start)).find(Boolean);
+    const mistake = MISTAKES.map((detect) => detect(start)).find(Boolean);
     if (mistake ?? isPacked) throw badDump(mistake ?? "is packed by gzip, but holds no dump of Redis. Unpack it first");
     return false;
   } catch (error) {

@@ -52,10 +52,10 @@ const tooLong = (what: string, sizeBytes: number, maxBytes: number, setting = ""
 function tooLarge(words: readonly Buffer[], maxWordBytes: number): string | undefined {
   if (words.length > 2 * MAX_ENTRY_FIELDS)
     return `has an entry of ${words.length / 2} fields, and at most ${MAX_ENTRY_FIELDS} are allowed`;
-  const longest = words.reduce((length, word) => Math.max(length, word.length), 0);
+  const maxLength = words.reduce((length, word) => Math.max(length, word.length), 0);
   const maxBytes = 2 * maxWordBytes - REQUEST_BYTES - WORD_BYTES * words.length;
   return (
-    tooLong("an element", longest, maxWordBytes, " (MAX_VALUE_MIB)") ??
+    tooLong("an element", maxLength, maxWordBytes, " (MAX_VALUE_MIB)") ??
     tooLong("an element", bytesOf(words), maxBytes, " (twice MAX_VALUE_MIB)")
   );
 }

@@ -5,7 +5,7 @@
 import { closeSync, openSync, readSync, unlinkSync, writeSync } from "node:fs";
 import { KvStoreError } from "../errors.ts";
 import { type Span, spanOf } from "../store/bytes.ts";
-import { firstPlace, itemsIn, runOf } from "../store/collections/runs.ts";
+import { firstIndex, itemsIn, runOf } from "../store/collections/runs.ts";
 import type { RangeQuery, ReadableParts, Row } from "../store/keyspace.ts";
 import { valueIn } from "../store/value.ts";
 
@@ -64,10 +64,10 @@ export class Spool implements ReadableParts, Disposable {
     let left = limit ?? Number.POSITIVE_INFINITY;
     const isFromStart = (key: Buffer): boolean => !start || Buffer.compare(key, start) > (afterStart ? 0 : -1);
     const blocks = this.#blocks;
-    const first = firstPlace(blocks.length, (i) => isFromStart((blocks[i] as Block).firstKey));
+    const first = firstIndex(blocks.length, (i) => isFromStart((blocks[i] as Block).firstKey));
     for (let block = Math.max(0, first - 1); block < blocks.length; block++) {
       const rows = this.#rowsOf(blocks[block] as Block);
-      for (let i = firstPlace(rows.length, (at) => isFromStart((rows[at] as Row).key)); i < rows.length; i++) {
+      for (let i = firstIndex(rows.length, (at) => isFromStart((rows[at] as Row).key)); i < rows.length; i++) {
         const row = rows[i] as Row;
         if (left-- <= 0 || (end && Buffer.compare(row.key, end) > (includeEnd ? 0 : -1))) return;
         yield row;

@@ -1,5 +1,5 @@
 /** Reads a stream in a dump: its entries, its counters, then its groups. */
-import { firstPlace } from "../store/collections/runs.ts";
+import { firstIndex } from "../store/collections/runs.ts";
 import { ID_BYTES, type Id, idIn, idOf, msOf, numberOf } from "../store/collections/streams/ids.ts";
 import { countAt } from "../store/collections/streams/progress.ts";
 import type { StreamEntry } from "../store/collections/streams/stream.ts";
@@ -141,11 +141,11 @@ class Deliveries {
   }
 
   of(id: Buffer): { readonly id: Id; readonly deliveredAt: number; readonly deliveries: number } {
-    const compareAt = (place: number): number =>
-      this.#bytes.compare(id, 0, ID_BYTES, place * DELIVERY_BYTES, place * DELIVERY_BYTES + ID_BYTES);
-    const place = firstPlace(this.#count, (middle) => compareAt(middle) >= 0);
-    if (place === this.#count || compareAt(place) !== 0) throw damaged("a consumer with an entry that is not pending");
-    const at = place * DELIVERY_BYTES + ID_BYTES;
+    const compareAt = (index: number): number =>
+      this.#bytes.compare(id, 0, ID_BYTES, index * DELIVERY_BYTES, index * DELIVERY_BYTES + ID_BYTES);
+    const index = firstIndex(this.#count, (middle) => compareAt(middle) >= 0);
+    if (index === this.#count || compareAt(index) !== 0) throw damaged("a consumer with an entry that is not pending");
+    const at = index * DELIVERY_BYTES + ID_BYTES;
     return { id: idIn(id), deliveredAt: this.#bytes.readUIntBE(at, 6), deliveries: this.#bytes.readUInt32BE(at + 6) };
   }
 }

@@ -15,7 +15,7 @@ const OLDEST = RDB_TARGETS.redis5;
 /** A node of a stream ends when it has this many entries or bytes. */
 const NODE_ENTRIES = 100;
 const NODE_BYTES = 4096;
-/** Output is gathered until it reaches this size. */
+/** Output is buffered until it reaches this size. */
 const CHUNK_BYTES = 64 * 1024;
 
 /**

@@ -1,7 +1,7 @@
 /**
  * Parses requests from a byte stream: arrays of bulk strings, which Redis' clients send, and inline lines, which people
  * type into telnet. An argument that lies in one received chunk is a view of it, so a request costs no copy. A long
- * argument that arrives in many chunks is gathered in one buffer of the announced size. The limits bound the memory
+ * argument that arrives in many chunks is assembled in one buffer of the announced size. The limits bound the memory
  * that is held between chunks.
  */
 import { KvStoreError } from "../errors.ts";
@@ -36,9 +36,9 @@ export class RequestParser {
   #requestBytes = 0;
   /** The announced length of the present argument; -1 before its header. */
   #bulkLength = -1;
-  /** The present argument with its CRLF, if it is gathered from several chunks. */
-  #gathering: Buffer | undefined;
-  #gathered = 0;
+  /** The present argument with its CRLF, if it is assembled from several chunks. */
+  #partial: Buffer | undefined;
+  #partialBytes = 0;
 
   constructor(limits: RequestLimits = DEFAULT_REQUEST_LIMITS) {
     this.limits = limits;
@@ -144,16 +144,16 @@ export class RequestParser {
       const start = this.#skipWhole();
       return this.#input.subarray(start, start + length);
     }
-    this.#gathering ??= Buffer.allocUnsafe(wanted);
-    const copied = this.#input.copy(this.#gathering, this.#gathered, this.#at);
-    this.#gathered += copied;
+    this.#partial ??= Buffer.allocUnsafe(wanted);
+    const copied = this.#input.copy(this.#partial, this.#partialBytes, this.#at);
+    this.#partialBytes += copied;
     this.#at += copied;
-    return this.#gathered < wanted ? undefined : this.#ended(this.#endGathering());
+    return this.#partialBytes < wanted ? undefined : this.#ended(this.#endPartial());
   }
 
   /** Whether the whole bulk string is in the present chunk, as in most cases, and needs no copy. */
   #isWholeHere(): boolean {
-    return !this.#gathering && this.#input.length - this.#at >= this.#bulkLength + 2;
+    return !this.#partial && this.#input.length - this.#at >= this.#bulkLength + 2;
   }
 
   /** Skips the bulk string. Returns where it begins. */
@@ -165,10 +165,10 @@ export class RequestParser {
     return start;
   }
 
-  #endGathering(): Buffer {
-    const bytes = this.#gathering ?? NOTHING;
-    this.#gathering = undefined;
-    this.#gathered = 0;
+  #endPartial(): Buffer {
+    const bytes = this.#partial ?? NOTHING;
+    this.#partial = undefined;
+    this.#partialBytes = 0;
     return bytes;
   }
 

@@ -54,7 +54,7 @@ function hello(session: SentinelSession, args: Args): Reply {
     if (reply instanceof ReplyError) return reply;
     i += words;
   }
-  if (!session.mayAsk) return NO_AUTH;
+  if (!session.isAuthorized) return NO_AUTH;
   session.respVersion = version;
   const facts = { server: "redis", version: VERSION.redis, proto: version, id: session.id, mode: "sentinel" };
   return new ReplyMap([...Object.entries(facts), ["modules", []]]);
@@ -73,14 +73,14 @@ function client(session: SentinelSession, args: Args): Reply {
 async function info(session: SentinelSession, args: Args): Promise<Reply> {
   const { sentinel } = session;
   const master = sentinel.group.refusal() === undefined ? await session.master() : undefined;
-  const { scene } = session;
-  const counts = `slaves=${replicasOf(scene).length},sentinels=${sentinelsOf(scene).length + 1}`;
+  const { clientView } = session;
+  const counts = `slaves=${replicasOf(clientView).length},sentinels=${sentinelsOf(clientView).length + 1}`;
   const state = master && `status=${master.isDown ? "sdown" : "ok"},address=${master.host}:${master.port}`;
   const sections = {
     Server: [`redis_version:${VERSION.redis}`, `kvstore_version:${VERSION.kvstore}`, "redis_mode:sentinel"],
     Clients: [`connected_clients:${sentinel.clients}`],
     Sentinel: state
-      ? ["sentinel_masters:1", `master0:name=${scene.masterName},${state},${counts}`]
+      ? ["sentinel_masters:1", `master0:name=${clientView.masterName},${state},${counts}`]
       : ["sentinel_masters:0"],
   };
   const wanted = args.map(keyword);
@@ -153,5 +153,5 @@ export function answer(session: SentinelSession, word: string, args: Args): Repl
   if (name === "post" || name === "host:") session.isEnding = true;
   if (!row) return new ReplyError(`ERR unknown command '${word.slice(0, MAX_NAME_BYTES)}' on Sentinel's port`);
   if (!hasArity(row, args.length + 1)) return wrongArity(name);
-  return row.isBeforeLogin || session.mayAsk ? row.run(session, args) : NO_AUTH;
+  return row.isBeforeLogin || session.isAuthorized ? row.run(session, args) : NO_AUTH;
 }

@@ -27,18 +27,18 @@ async function masterAddress(session: SentinelSession): Promise<Reply> {
 /** node-redis would keep asking a Sentinel that reports a master as down, but goes on to the next after an error. */
 async function master(session: SentinelSession): Promise<Reply> {
   const found = await session.master();
-  return found && !found.isDown ? masterReport(session.scene, found) : UNKNOWN;
+  return found && !found.isDown ? masterReport(session.clientView, found) : UNKNOWN;
 }
 
 /** With redis-py, which asks this, it is the other way round. */
 async function masters(session: SentinelSession): Promise<Reply> {
   const found = await session.master();
-  return found ? [masterReport(session.scene, found)] : [];
+  return found ? [masterReport(session.clientView, found)] : [];
 }
 
 const replicas: Answer = async (session) => {
   const found = await session.master();
-  return replicaReports(session.scene, found);
+  return replicaReports(session.clientView, found);
 };
 
 /** The ready members, besides the primary, that hold every acknowledged write. */
@@ -72,7 +72,7 @@ const ROWS: Subcommands<Answer> = {
   MASTERS: { arity: 2, run: masters },
   REPLICAS: named(replicas),
   SLAVES: named(replicas),
-  SENTINELS: named(({ scene }) => sentinelReports(scene)),
+  SENTINELS: named(({ clientView }) => sentinelReports(clientView)),
   MYID: { arity: 2, run: ({ sentinel }) => sentinelIdOf(sentinel.view.self) },
   CKQUORUM: named(checkQuorum),
   FAILOVER: named(failover),

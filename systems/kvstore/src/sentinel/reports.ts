@@ -10,7 +10,7 @@ import type { Address } from "./group.ts";
 import { DOWN_AFTER_MS, type Primary, type SentinelEvent, type View } from "./view.ts";
 
 /** A view as one client gets it. */
-export interface Scene {
+export interface ClientView {
   readonly masterName: string;
   readonly view: View;
   readonly replicasAnswerReads: boolean;
@@ -31,32 +31,32 @@ function instance(name: string, { host, port }: Address, runid: string, flags: s
   return new ReplyMap(Object.entries(fields).map(([field, value]) => [field, String(value)]));
 }
 
-export function masterReport(scene: Scene, master: Master): ReplyMap {
+export function masterReport(clientView: ClientView, master: Master): ReplyMap {
   const flags = master.isDown ? "s_down,master" : master.isLeading ? "master" : "master,failover_in_progress";
-  return instance(scene.masterName, master, "", flags, {
+  return instance(clientView.masterName, master, "", flags, {
     "role-reported": "master",
     "config-epoch": master.epoch,
-    "num-slaves": replicasOf(scene).length,
-    "num-other-sentinels": sentinelsOf(scene).length,
+    "num-slaves": replicasOf(clientView).length,
+    "num-other-sentinels": sentinelsOf(clientView).length,
     // One in-sync member is enough to take the Lease.
     quorum: 1,
   });
 }
 
-function membersOf({ view, addressOf }: Scene, port: "client" | "sentinel", except: string | undefined) {
+function membersOf({ view, addressOf }: ClientView, port: "client" | "sentinel", except: string | undefined) {
   return [...view.members].flatMap(([id, isReady]) => {
     const address = id === except ? undefined : addressOf(id, port);
     return address ? [{ id, isReady, ...address }] : [];
   });
 }
 
-export const replicasOf = (scene: Scene) =>
-  scene.replicasAnswerReads ? membersOf(scene, "client", scene.view.primary?.id) : [];
+export const replicasOf = (clientView: ClientView) =>
+  clientView.replicasAnswerReads ? membersOf(clientView, "client", clientView.view.primary?.id) : [];
 
-export const sentinelsOf = (scene: Scene) => membersOf(scene, "sentinel", scene.view.self);
+export const sentinelsOf = (clientView: ClientView) => membersOf(clientView, "sentinel", clientView.view.self);
 
-export const replicaReports = (scene: Scene, master: Master | undefined): ReplyMap[] =>
-  replicasOf(scene).map((replica) =>
+export const replicaReports = (clientView: ClientView, master: Master | undefined): ReplyMap[] =>
+  replicasOf(clientView).map((replica) =>
     instance(`${replica.host}:${replica.port}`, replica, "", replica.isReady ? "slave" : "s_down,slave", {
       "role-reported": "slave",
       "master-link-status": replica.isReady && master?.isDown === false ? "ok" : "err",
@@ -65,13 +65,13 @@ export const replicaReports = (scene: Scene, master: Master | undefined): ReplyM
     }),
   );
 
-export const sentinelReports = (scene: Scene): ReplyMap[] =>
-  sentinelsOf(scene).map(({ id, isReady, ...address }) =>
+export const sentinelReports = (clientView: ClientView): ReplyMap[] =>
+  sentinelsOf(clientView).map(({ id, isReady, ...address }) =>
     instance(sentinelIdOf(id), address, sentinelIdOf(id), isReady ? "sentinel" : "s_down,sentinel"),
   );
 
 /** The message of an event. Undefined if an address is unknown. */
-export function eventText({ masterName, view, addressOf }: Scene, event: SentinelEvent): string | undefined {
+export function eventText({ masterName, view, addressOf }: ClientView, event: SentinelEvent): string | undefined {
   const primary = view.primary && addressOf(view.primary.id, "client");
   if (!primary) return undefined;
   const words = ({ host, port }: Address): string => `${host} ${port}`;

@@ -9,7 +9,7 @@
 import { createServer, type Socket } from "node:net";
 import type { Logger } from "@coracle/pod";
 import type { Passwords } from "../server/passwords.ts";
-import { listen, turnAway } from "../server/sockets.ts";
+import { listen, rejectConnection } from "../server/sockets.ts";
 import type { TlsGate } from "../tls/gate.ts";
 import type { Group } from "./group.ts";
 import { SentinelSession } from "./session.ts";
@@ -123,7 +123,7 @@ export class Sentinel {
     const before = this.view;
     this.view = this.#viewAfter(before);
     if (this.group.refusal() !== undefined) return;
-    for (const event of eventsBetween(before, this.view)) for (const session of this.#sessions) session.tell(event);
+    for (const event of eventsBetween(before, this.view)) for (const session of this.#sessions) session.notify(event);
   };
 
   #admit(socket: Socket): void {
@@ -135,12 +135,12 @@ export class Sentinel {
   readonly #accept = (socket: Socket): void => {
     socket.on("error", () => socket.destroy());
     if (this.#sessions.size >= this.#options.maxClients && !this.#makeRoom()) {
-      turnAway(socket, "ERR max number of clients reached");
+      rejectConnection(socket, "ERR max number of clients reached");
       return;
     }
     const session = new SentinelSession(++this.#lastId, socket, this);
     this.#sessions.add(session);
-    const deadline = setTimeout(() => session.mayAsk || session.destroy(), LOGIN_TIMEOUT_MS).unref();
+    const deadline = setTimeout(() => session.isAuthorized || session.destroy(), LOGIN_TIMEOUT_MS).unref();
     socket.setKeepAlive(true, 60_000).on("close", () => {
       clearTimeout(deadline);
       this.#sessions.delete(session);

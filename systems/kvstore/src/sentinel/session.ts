@@ -17,7 +17,7 @@ import { drained } from "../server/drained.ts";
 import { isOneOf } from "../server/passwords.ts";
 import { answer } from "./commands.ts";
 import type { Caller } from "./group.ts";
-import { eventText, type Master, type Scene } from "./reports.ts";
+import { type ClientView, eventText, type Master } from "./reports.ts";
 import type { Sentinel } from "./sentinel.ts";
 import type { SentinelEvent } from "./view.ts";
 
@@ -37,7 +37,7 @@ export class SentinelSession {
   respVersion: RespVersion = 2;
   /** Whether it has given the password of Sentinel or of the store. */
   isLoggedIn = false;
-  mayAsk: boolean;
+  isAuthorized: boolean;
   /** Set this to end the connection after the reply. */
   isEnding = false;
   readonly #socket: Socket;
@@ -49,7 +49,7 @@ export class SentinelSession {
   constructor(id: number, socket: Socket & { readonly servername?: string | false | null }, sentinel: Sentinel) {
     this.id = id;
     this.sentinel = sentinel;
-    this.mayAsk = sentinel.passwords().length === 0;
+    this.isAuthorized = sentinel.passwords().length === 0;
     this.#socket = socket;
     const unmapped = (address = ""): string => address.replace(/^::ffff:/, "");
     const reachedHost = socket.servername || unmapped(socket.localAddress);
@@ -86,11 +86,11 @@ export class SentinelSession {
     const passwords = this.#passwords;
     if (!isOneOf(passwords, password)) return passwords.length === 0;
     this.isLoggedIn = true;
-    this.mayAsk = true;
+    this.isAuthorized = true;
     return true;
   }
 
-  get scene(): Scene {
+  get clientView(): ClientView {
     const { view, group } = this.sentinel;
     const { masterName, replicasAnswerReads, locate } = group;
     return { masterName, view, replicasAnswerReads, addressOf: (id, port) => locate(id, port, this.#caller) };
@@ -99,12 +99,12 @@ export class SentinelSession {
   /** Undefined if this member has never known a primary. */
   async master(): Promise<Master | undefined> {
     const primary = await this.sentinel.primary();
-    const address = primary && this.scene.addressOf(primary.id, "client");
+    const address = primary && this.clientView.addressOf(primary.id, "client");
     return primary && address && { ...primary, ...address };
   }
 
-  tell(event: SentinelEvent): void {
-    const text = this.subscriptions > 0 ? eventText(this.scene, event) : undefined;
+  notify(event: SentinelEvent): void {
+    const text = this.subscriptions > 0 ? eventText(this.clientView, event) : undefined;
     if (text === undefined) return;
     if (this.channels.has(event.channel)) this.#send(new Push(["message", event.channel, text]));
     for (const [pattern, channels] of this.patterns)

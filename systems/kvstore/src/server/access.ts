@@ -42,7 +42,9 @@ export function refuseForOlder({ log }: Backend, version: number): ReplyError | 
   if (log.commandsVersion() >= version) return undefined;
   const older = log
     .status()
-    .replicas.filter(({ state, commandsVersion: told }) => told < version && (state !== "connecting" || told > 0));
+    .replicas.filter(
+      ({ state, commandsVersion: reported }) => reported < version && (state !== "connecting" || reported > 0),
+    );
   const names = older.map(({ id }) => id).join(", ");
   return new ReplyError(`ERR older version: ${names} can't do this; upgrade all members first. Nothing was changed`);
 }
@@ -67,9 +69,9 @@ export function refuseShardsFormat(backend: Backend): ReplyError | undefined {
 }
 
 function refuseForAbsent({ log }: Backend, version: number, what: string): ReplyError | undefined {
-  const away = log.status().replicas.filter(({ commandsVersion }) => commandsVersion < version);
-  if (away.length === 0) return undefined;
-  const names = away.map(({ id }) => id).join(", ");
+  const outdated = log.status().replicas.filter(({ commandsVersion }) => commandsVersion < version);
+  if (outdated.length === 0) return undefined;
+  const names = outdated.map(({ id }) => id).join(", ");
   return new ReplyError(
     `TRYAGAIN ${names} must be running before ${what} is first used, to show that it is upgraded. Nothing was changed`,
   );

@@ -5,8 +5,8 @@ import type { Keyspace, ReadableKeyspace } from "../store/keyspace.ts";
 import { isTooLarge, Meter, metered, stepsSoFar, type WorkLimits } from "../store/meter.ts";
 import { refusalOf } from "../store/operations.ts";
 import type { ScanCursors } from "./cursors.ts";
-import type { Notes } from "./notes.ts";
-import type { Aside } from "./proposal.ts";
+import type { Metadata } from "./metadata.ts";
+import type { Offload } from "./proposal.ts";
 import type { Session } from "./session.ts";
 import type { Flag, Group, Traits } from "./traits.ts";
 
@@ -53,7 +53,7 @@ export interface ReadCommand extends CommandBase {
 export interface WriteCommand extends CommandBase {
   readonly kind: "write";
   /** `now` is in milliseconds since 1970. `database` is the selected one. Returns an error for invalid arguments. */
-  plan(args: Args, now: number, notes: Notes, database: number): Operation | ReplyError;
+  plan(args: Args, now: number, metadata: Metadata, database: number): Operation | ReplyError;
   answer?(reply: Reply): Reply;
   /** Returns a read command if these arguments change nothing, such as SORT without STORE. That saves a log entry. */
   asRead?(args: Args): ReadCommand | undefined;
@@ -88,23 +88,23 @@ export interface SessionCommand extends CommandBase {
   readonly onlyReads?: (session: Session, args: Args) => boolean;
 }
 
-/** The moment at which a command reads and writes. */
-export interface Moment {
-  /** A scratch copy of the selected database at that moment. Changes to it are not kept. */
+/** The data and the time that a command sees while it runs. */
+export interface ExecutionContext {
+  /** A scratch copy of the selected database. Changes to it are not kept. */
   readonly space: Keyspace;
   readonly now: number;
   /** In the time of `performance.now`. */
   readonly deadline: number;
   /** Given if the plan may take long. */
-  readonly aside?: Aside;
+  readonly aside?: Offload;
 }
 
 /**
- * Runs the command on the moment's scratch data, and returns operations that make the same changes to the real data.
+ * Runs the command on the context's scratch data, and returns operations that make the same changes to the real data.
  */
-export type PlanCommand = (session: Session, args: Args, moment: Moment) => Outcome;
+export type PlanCommand = (session: Session, args: Args, context: ExecutionContext) => Outcome;
 
-export type LongPlanCommand = (session: Session, args: Args, moment: Moment) => Promise<Outcome>;
+export type LongPlanCommand = (session: Session, args: Args, context: ExecutionContext) => Promise<Outcome>;
 
 export interface Outcome {
   readonly reply: Reply;
@@ -116,10 +116,10 @@ export interface Outcome {
 }
 
 /** The same moment in another database. */
-export const momentIn = (moment: Moment, database: number | undefined): Moment =>
-  database === undefined || database === moment.space.index
-    ? moment
-    : { ...moment, space: moment.space.database(database) };
+export const contextIn = (context: ExecutionContext, database: number | undefined): ExecutionContext =>
+  database === undefined || database === context.space.index
+    ? context
+    : { ...context, space: context.space.database(database) };
 
 /** The outcome of a subcommand. Those that change nothing may return only their reply. */
 export const asOutcome = (result: Reply | Outcome): Outcome =>

@@ -174,7 +174,7 @@ export class Connection {
       this.#parser.push(chunk);
       this.#run();
     }
-    const cutOff = this.session.server.intake.review(this);
+    const cutOff = this.session.server.inputBudget.review(this);
     if (cutOff)
       this.session.server.logger.warn("requests took too much memory: disconnected the client that used the most");
   }

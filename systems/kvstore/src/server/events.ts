@@ -2,7 +2,7 @@
 
 import { keyword } from "../store/collections/arguments.ts";
 import { typeOf } from "../store/collections/head.ts";
-import type { Doing } from "../store/keyspace.ts";
+import type { CurrentOperation } from "../store/keyspace.ts";
 import { OPERATIONS, type OperationName } from "../store/operations.ts";
 import { expiryIn } from "../store/value.ts";
 import type { Channels } from "./channels.ts";
@@ -93,14 +93,14 @@ const BY_CODE = new Map<number, OperationName>(
 );
 
 /** Stands for a removal that was an eviction, which the log does not tell. */
-export const EVICTED: Doing = { code: OPERATIONS.remove.code, args: [], event: "evicted" };
+export const EVICTED: CurrentOperation = { code: OPERATIONS.remove.code, args: [], event: "evicted" };
 
 export interface KeyEvent {
   readonly letter: string;
   readonly name: string;
 }
 
-function editName({ event, args: [word, ...args] }: Doing, key: Uint8Array): string {
+function editName({ event, args: [word, ...args] }: CurrentOperation, key: Uint8Array): string {
   const name = EDIT_NAMES[String(word)] ?? String(word);
   const isFirst = args[0] !== undefined && Buffer.compare(args[0], key) === 0;
   return event ?? (typeof name === "string" ? name : name(args, isFirst));
@@ -110,7 +110,7 @@ function editName({ event, args: [word, ...args] }: Doing, key: Uint8Array): str
 function eventsOf(
   key: Uint8Array,
   stored: Buffer | undefined,
-  doing: Doing | undefined,
+  doing: CurrentOperation | undefined,
   isNew = false,
 ): readonly KeyEvent[] {
   const operation = doing && BY_CODE.get(doing.code);
@@ -161,7 +161,13 @@ export class KeyEvents {
     return this.isOn && this.#flags.includes("n");
   }
 
-  tell(key: Uint8Array, stored: Buffer | undefined, doing: Doing | undefined, isNew: boolean, database: number): void {
+  notify(
+    key: Uint8Array,
+    stored: Buffer | undefined,
+    doing: CurrentOperation | undefined,
+    isNew: boolean,
+    database: number,
+  ): void {
     for (const { letter, name } of eventsOf(key, stored, doing, isNew)) {
       if (!this.#flags.includes(letter) && !(this.#flags.includes("A") && ALL.includes(letter))) continue;
       const bytes = Buffer.from(key);

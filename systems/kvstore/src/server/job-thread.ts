@@ -6,7 +6,7 @@ import { KvStoreError } from "../errors.ts";
 /** The thread ends when it has been idle for this long. */
 const IDLE_MS = 10_000;
 
-const LOOKS = 10;
+const WATCHDOG_POLLS = 10;
 
 /** Tells a job that hangs from one that takes long. */
 export interface Watchdog {
@@ -21,12 +21,12 @@ export class Stalled extends Error {
 
 /** Counts looks instead of time, so that the thread is not blamed while the whole process is paused. */
 function watch({ progress, maxStallMs }: Watchdog, fail: (error: Stalled) => void): NodeJS.Timeout {
-  let [seen, idleLooks] = [Atomics.load(progress, 0), 0];
+  let [seen, idlePolls] = [Atomics.load(progress, 0), 0];
   return setInterval(() => {
     const now = Atomics.load(progress, 0);
-    [seen, idleLooks] = [now, now === seen ? idleLooks + 1 : 0];
-    if (idleLooks === LOOKS) fail(new Stalled(`it has made no progress for ${maxStallMs / 1000} s`));
-  }, maxStallMs / LOOKS);
+    [seen, idlePolls] = [now, now === seen ? idlePolls + 1 : 0];
+    if (idlePolls === WATCHDOG_POLLS) fail(new Stalled(`it has made no progress for ${maxStallMs / 1000} s`));
+  }, maxStallMs / WATCHDOG_POLLS);
 }
 
 export class JobThread<Job, Answer> {
@@ -45,7 +45,7 @@ export class JobThread<Job, Answer> {
    * Call this when no other job is under way. Resolves with an error if the thread has ended without an answer, and
    * with `Stalled` if it hangs.
    */
-  async ask(job: Job, transferred: readonly ArrayBuffer[] = [], watchdog?: Watchdog): Promise<Answer | Error> {
+  async call(job: Job, transferred: readonly ArrayBuffer[] = [], watchdog?: Watchdog): Promise<Answer | Error> {
     clearTimeout(this.#idle);
     this.#worker ??= this.#start();
     const worker = this.#worker;

@@ -33,18 +33,18 @@ export class Monitors {
   /** Shows these calls. Returns the function to call with their replies. */
   watch(session: Session, kind: Call["kind"], calls: readonly Call[], done: Done): Done {
     if (kind !== "read") {
-      this.#tellAll(session, calls);
+      this.#notifyAll(session, calls);
       return done;
     }
     // Reads without a reply are executed again, and are shown then.
     return (replies) => {
-      this.#tellAll(session, calls.slice(0, replies.length));
+      this.#notifyAll(session, calls.slice(0, replies.length));
       done(replies);
     };
   }
 
   /** `source` is the client's address, or `lua`. */
-  tell(source: string, database: number, command: Command, name: string, args: Args): void {
+  notify(source: string, database: number, command: Command, name: string, args: Args): void {
     if (hasFlag(command, "admin", args)) return;
     const now = Date.now();
     const time = `${Math.floor(now / 1000)}.${String((now % 1000) * 1000).padStart(6, "0")}`;
@@ -53,7 +53,7 @@ export class Monitors {
     for (const session of this.#sessions) session.push(line);
   }
 
-  #tellAll(session: Session, calls: readonly Call[]): void {
+  #notifyAll(session: Session, calls: readonly Call[]): void {
     for (const call of calls) {
       // The commands of a transaction are shown when it is executed.
       if (call.kind === "reply" || call.kind === "queue" || this.#shown.has(call)) continue;
@@ -62,10 +62,10 @@ export class Monitors {
       if (call.command.name === "reset") this.remove(session);
       let { database } = session;
       for (const { command, args } of call.command.name === "exec" ? session.transaction.queued : []) {
-        this.tell(session.address, database, command, command.name, args);
+        this.notify(session.address, database, command, command.name, args);
         database = selectedBy(command, args) ?? database;
       }
-      this.tell(session.address, database, call.command, call.name, call.args);
+      this.notify(session.address, database, call.command, call.name, call.args);
     }
   }
 }

@@ -11,8 +11,8 @@ import {
   type Args,
   answerInPlace,
   EMPTY_ARG,
+  type ExecutionContext,
   type LongPlanCommand,
-  type Moment,
   type Outcome,
   type PlanCommand,
   type ReadCommand,
@@ -20,7 +20,7 @@ import {
   type WriteCommand,
 } from "./command.ts";
 import { selectedBy } from "./commands/databases.ts";
-import type { Aside, LongPlan, Plan, Proposal } from "./proposal.ts";
+import type { LongPlan, Offload, Plan, Proposal } from "./proposal.ts";
 import type { Session } from "./session.ts";
 
 /** Why no plan can run here. Too few replicas only stop plans that write, and whether one does is not known before. */
@@ -55,8 +55,8 @@ export function runPlanned(
         // If this member has lost its role since the call, nothing else would end the script.
         const lost = refusalOfPlans(backend);
         if (lost) throw lost;
-        const moment = { space: space.database(session.database), now, deadline: Number.POSITIVE_INFINITY, aside };
-        outcome = (await planLong?.(session, args, moment)) ?? outcome;
+        const context = { space: space.database(session.database), now, deadline: Number.POSITIVE_INFINITY, aside };
+        outcome = (await planLong?.(session, args, context)) ?? outcome;
         return outcome.operations;
       } finally {
         longScript.end();
@@ -76,29 +76,34 @@ export const proposalOf = (session: Session, outcome: () => Outcome, answer: (re
   obstacle: session.obstacle,
   acknowledged: () => {
     const { reply, afterwards } = outcome();
-    for (const act of afterwards ?? []) act();
+    for (const action of afterwards ?? []) action();
     answer(reply);
   },
   failed: (error) => answer(failureReply(session.server.backend, error)),
 });
 
-/** Runs a write on the moment's scratch data, as a part of a script or transaction. */
-export function writeNow(session: Session, command: WriteCommand, args: Args, moment: Moment): Outcome {
-  return write(session, command, args, moment, undefined) as Outcome;
+/** Runs a write on the context's scratch data, as a part of a script or transaction. */
+export function writeNow(session: Session, command: WriteCommand, args: Args, context: ExecutionContext): Outcome {
+  return write(session, command, args, context, undefined) as Outcome;
 }
 
 /** The same, but in a long plan, a long write runs on another thread. */
-export function writeAnywhere(session: Session, command: WriteCommand, args: Args, moment: Moment): Soon<Outcome> {
-  return write(session, command, args, moment, moment.aside);
+export function writeAnywhere(
+  session: Session,
+  command: WriteCommand,
+  args: Args,
+  context: ExecutionContext,
+): MaybePromise<Outcome> {
+  return write(session, command, args, context, context.aside);
 }
 
 function write(
   session: Session,
   command: WriteCommand,
   args: Args,
-  { space, now }: Moment,
-  aside: Aside | undefined,
-): Soon<Outcome> {
+  { space, now }: ExecutionContext,
+  aside: Offload | undefined,
+): MaybePromise<Outcome> {
   const operation = session.planWrite(command, args, now, space.index);
   if (operation instanceof ReplyError) return { reply: operation, operations: [] };
   if (aside?.isLong(operation)) return aside.run(operation).then((reply) => outcomeOf(command, operation, reply));
@@ -115,8 +120,8 @@ export function readAnywhere(
   { server }: Session,
   command: ReadCommand,
   args: Args,
-  { space, aside }: Moment,
-): Soon<Reply> {
+  { space, aside }: ExecutionContext,
+): MaybePromise<Reply> {
   if (!aside) return answerInPlace(command, space, args, server);
   const reply = unlessLong(server.workLimits, () => answerInPlace(command, space, args, server));
   return reply === LONG ? aside.run(queryOf(command, args, space.index)) : reply;
@@ -127,9 +132,9 @@ export const queryOf = ({ name }: ReadCommand, args: Args, database: number): Op
   inDatabase(operationOn("query", [Buffer.from(name), ...args]), database);
 
 /** Nearly always a value. Awaiting each would take a script longer than its commands do. */
-export type Soon<T> = T | Promise<T>;
+export type MaybePromise<T> = T | Promise<T>;
 
-export const andThen = <T, U>(value: Soon<T>, next: (value: T) => U): Soon<U> =>
+export const andThen = <T, U>(value: MaybePromise<T>, next: (value: T) => U): MaybePromise<U> =>
   value instanceof Promise ? value.then(next) : next(value);
 
 const NOT_HERE = new ReplyError("ERR this command can't be in a script, or in one transaction with a script");
@@ -138,8 +143,8 @@ const NOT_HERE = new ReplyError("ERR this command can't be in a script, or in on
  * Runs a command that is not about the data, as a part of a script or transaction. Messages are only sent once the
  * writes before them are safe.
  */
-export function runBeside(session: Session, command: SessionCommand, args: Args, moment: Moment): Outcome {
-  if (command.plan) return command.plan(session, args, moment);
+export function runBeside(session: Session, command: SessionCommand, args: Args, context: ExecutionContext): Outcome {
+  if (command.plan) return command.plan(session, args, context);
   const database = selectedBy(command, args);
   if (database !== undefined) return { reply: OK, operations: [], database };
   const kind = { publish: "channel", spublish: "shard" }[command.name] as "channel" | "shard" | undefined;

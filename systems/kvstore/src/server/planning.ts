@@ -27,7 +27,7 @@ export interface Planning {
 }
 
 /**
- * Runs the proposals up to the place `last`; those behind it join the round as they are. Returns the round, and the
+ * Runs the proposals up to the index `last`; those behind it join the round as they are. Returns the round, and the
  * proposals that must wait for the next one.
  */
 export function planRound(

@@ -38,10 +38,10 @@ export interface Proposal {
 export type Plan = (space: Keyspace, now: number) => readonly Operation[];
 
 /** A plan that takes long. Other work runs meanwhile, but no other round, so `space` stays valid. */
-export type LongPlan = (space: Keyspace, now: number, aside: Aside) => Promise<readonly Operation[]>;
+export type LongPlan = (space: Keyspace, now: number, aside: Offload) => Promise<readonly Operation[]>;
 
 /** How a long plan keeps a long command off the thread that serves clients. */
-export interface Aside {
+export interface Offload {
   isLong(operation: Operation): boolean;
   /** Runs the operation on another thread. Then the plan's `space` has its changes. */
   run(operation: Operation): Promise<Reply>;

@@ -1,5 +1,5 @@
 /**
- * Gathers the writes of all clients into log entries, so that many writes share one checksum, one disk write and one
+ * Batches the writes of all clients into log entries, so that many writes share one checksum, one disk write and one
  * message per replica. A round contains the writes that arrive in one turn of the event loop, or while the previous
  * entry is under way. So the busier the log is, the larger its entries are and the less each write costs.
  */
@@ -13,9 +13,19 @@ import type { Query } from "../store/operations.ts";
 import { LONG_MARK } from "../store/prepared.ts";
 import type { Store } from "../store/store.ts";
 import { ENTRY_SHARE, Trial } from "../store/trial.ts";
-import { Gathering } from "./gathering.ts";
+import { GroupCommitDelay } from "./group-commit-delay.ts";
 import { MAX_ENTRY_BYTES, planRound, refuse, withoutObstacles } from "./planning.ts";
-import type { Aside, Followers, LongPlan, LongWaiting, Opening, Plan, Planned, Proposal, Waiting } from "./proposal.ts";
+import type {
+  Followers,
+  LongPlan,
+  LongWaiting,
+  Offload,
+  Opening,
+  Plan,
+  Planned,
+  Proposal,
+  Waiting,
+} from "./proposal.ts";
 import type { LongWrites, Replies } from "./writes/long-writes.ts";
 
 const MAX_ENTRY_OPERATIONS = 4096;
@@ -63,7 +73,7 @@ export class Proposer {
   #sent: readonly Planned[] = [];
   #isScheduled = false;
   #startedAt = 0;
-  readonly #gathering = new Gathering();
+  readonly #commitDelay = new GroupCommitDelay();
   /** Runs while the next round waits for more writes. */
   #gatherTimer: NodeJS.Timeout | undefined;
 
@@ -143,36 +153,36 @@ export class Proposer {
     this.#isScheduled = true;
     setImmediate(() => {
       this.#isScheduled = false;
-      this.#sendGathered();
+      this.#sendBatch();
     });
   }
 
   /** Begins the next round, unless it has room and waits for more writes. */
-  #sendGathered(): void {
+  #sendBatch(): void {
     if (this.#rounds >= MAX_ROUNDS || this.#waiting.length === 0) {
       this.#send();
       return;
     }
     const isFull = this.#long !== undefined || this.#waitingBytes >= MAX_ENTRY_BYTES;
-    const leftMs = isFull ? 0 : this.#gathering.leftMs(this.#waiting.length, performance.now());
+    const leftMs = isFull ? 0 : this.#commitDelay.leftMs(this.#waiting.length, performance.now());
     if (leftMs > 0) {
-      this.#gatherTimer ??= setTimeout(() => this.#endGathering(false), leftMs);
+      this.#gatherTimer ??= setTimeout(() => this.#endCommitDelay(false), leftMs);
       return;
     }
-    if (this.#gatherTimer) this.#endGathering(true);
+    if (this.#gatherTimer) this.#endCommitDelay(true);
     else this.#send();
   }
 
-  #endGathering(isComplete: boolean): void {
+  #endCommitDelay(isComplete: boolean): void {
     clearTimeout(this.#gatherTimer);
     this.#gatherTimer = undefined;
-    this.#gathering.waited(isComplete);
+    this.#commitDelay.waited(isComplete);
     this.#send();
   }
 
-  /** Who proposed the operation at this place of the entry that is being applied. */
-  authorAt(place: number): object | undefined {
-    let left = place;
+  /** Who proposed the operation at this index of the entry that is being applied. */
+  authorAt(index: number): object | undefined {
+    let left = index;
     for (const { operations, proposal } of this.#sent) {
       if (left < operations.length) return proposal.author;
       left -= operations.length;
@@ -219,7 +229,7 @@ export class Proposer {
 
   #sendLongPlan(plan: LongPlan, proposal: Proposal, now: number): void {
     const trial = this.#trial(now);
-    const aside: Aside = { isLong: (one) => trial.isLong(one), run: (one) => this.#longWrites.runIn(trial, one) };
+    const aside: Offload = { isLong: (one) => trial.isLong(one), run: (one) => this.#longWrites.runIn(trial, one) };
     plan(trial.space, now, aside).then(
       (operations) => {
         if (trial.steps > (this.#limits.longSteps ?? Number.POSITIVE_INFINITY))
@@ -349,11 +359,11 @@ export class Proposer {
 
   /**
    * The next round leaves one turn of the event loop after the replies, and then waits for the clients that have just
-   * been answered (gathering.ts). Disk and replicas are idle meanwhile. But most of a write's cost is its share of the
+   * been answered (group-commit-delay.ts). Disk and replicas are idle meanwhile. But most of a write's cost is its share of the
    * round, so fewer and larger rounds are faster (bench/results/kvstore.md).
    */
   #endRound(writers: number): void {
-    this.#gathering.ended(writers, this.#startedAt, performance.now());
+    this.#commitDelay.ended(writers, this.#startedAt, performance.now());
     this.#sent = [];
     this.#store.holdTime();
     if (this.#hasLongWrite && this.#followers?.isDue()) this.#putBack([FOLLOWING]);
@@ -375,6 +385,6 @@ export class Proposer {
 
   #release(): void {
     this.#rounds--;
-    this.#sendGathered();
+    this.#sendBatch();
   }
 }

@@ -15,9 +15,9 @@ import type { Backend } from "./backend.ts";
 import { Channels, isSubscribed } from "./channels.ts";
 import { receiveMessages } from "./cluster/messages.ts";
 import { Router } from "./cluster/router.ts";
-import { tellSlotsLeft } from "./cluster/slots-left.ts";
+import { notifySlotsLeft } from "./cluster/slots-left.ts";
 import { COMMANDS, findCommand, queriesWith } from "./commands/commands.ts";
-import { dropReplacement } from "./commands/replacement.ts";
+import { abandonRestore } from "./commands/staged-restore.ts";
 import { Connection } from "./connection.ts";
 import type { ServerContext, ServerStats } from "./context.ts";
 import type { ScanCursors } from "./cursors.ts";
@@ -25,10 +25,10 @@ import { EVICTED, KeyEvents } from "./events.ts";
 import { Eviction } from "./eviction/eviction.ts";
 import { type EvictionSettings, NO_EVICTION } from "./eviction/settings.ts";
 import { Flusher } from "./flusher.ts";
-import { defaultIntakeBytes, Intake } from "./intake.ts";
+import { defaultInputBudgetBytes, InputBudget } from "./input-budget.ts";
 import { Lookups } from "./lookups.ts";
+import { Metadata } from "./metadata.ts";
 import { Monitors } from "./monitors.ts";
-import { Notes } from "./notes.ts";
 import { Outflow } from "./outflow.ts";
 import { type Passwords, passwordsIn } from "./passwords.ts";
 import { Pause } from "./pause.ts";
@@ -39,7 +39,7 @@ import { Libraries } from "./scripts/libraries.ts";
 import { LongScript } from "./scripts/long-script.ts";
 import { Session } from "./session.ts";
 import { onSharedBuffer } from "./shared-buffer.ts";
-import { isEncrypted, listen, turnAway } from "./sockets.ts";
+import { isEncrypted, listen, rejectConnection } from "./sockets.ts";
 import { Tracking } from "./tracking.ts";
 import { Tuning } from "./tuning.ts";
 import { Waiters } from "./waiters.ts";
@@ -72,7 +72,7 @@ export interface ServerOptions {
    * The most memory that all clients together may take for incomplete requests and transactions. Default: a quarter of
    * Node's heap.
    */
-  readonly maxIntakeBytes?: number;
+  readonly maxInputBytes?: number;
   /** Clients that have not logged in after this time are disconnected. Default: 60 s. */
   readonly loginTimeoutMs?: number;
   /** Without it, there is no TLS. */
@@ -132,7 +132,7 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
   const port = await listen(server, options.host, options.port);
   Object.assign(context, { port });
   const { shards } = options.backend;
-  shards?.onSlotsLeft((slots) => tellSlotsLeft(context, slots));
+  shards?.onSlotsLeft((slots) => notifySlotsLeft(context, slots));
   if (shards) receiveMessages(shards, context.channels);
   let stopped: Promise<void> | undefined;
   const retireClients = (): void => {
@@ -219,7 +219,7 @@ function contextOf(
     else if (isEvicted) stats.evictedKeys++;
     if (!isReaped) watchers.changed(database, key);
     if (tracking.isOn) tracking.changed(key, isReaped ? undefined : proposer.authorAt(backend.store.place));
-    if (events.isOn) events.tell(key, stored, isEvicted ? EVICTED : doing, isNew, database);
+    if (events.isOn) events.notify(key, stored, isEvicted ? EVICTED : doing, isNew, database);
   };
   return {
     backend,
@@ -228,7 +228,7 @@ function contextOf(
     findCommand,
     proposer,
     flusher: new Flusher(),
-    intake: new Intake(options.maxIntakeBytes ?? defaultIntakeBytes()),
+    inputBudget: new InputBudget(options.maxInputBytes ?? defaultInputBudgetBytes()),
     outflow: new Outflow(workLimits.maxBytes / 2, () => {
       stats.slowReaders++;
       logger.warn("unread replies took too much memory: disconnected the client that was behind longest");
@@ -250,7 +250,7 @@ function contextOf(
     eviction,
     monitors: new Monitors(),
     longScript: new LongScript(tuning, (reason) => proposer.refuseWaiting(reason)),
-    notes: new Notes(backend),
+    metadata: new Metadata(backend),
     libraries: new Libraries(logger),
     users: new Users({ backend, tuning, commands: COMMANDS, passwords }),
     stats,
@@ -279,9 +279,9 @@ function accept(
 ): void {
   socket.on("error", () => socket.destroy());
   context.stats.connections++;
-  if (connections.size >= context.maxClients && !makePlace(connections)) {
+  if (connections.size >= context.maxClients && !evictUnauthenticated(connections)) {
     context.stats.rejectedConnections++;
-    turnAway(socket, "ERR max number of clients reached");
+    rejectConnection(socket, "ERR max number of clients reached");
     return;
   }
   const addresses = [
@@ -296,7 +296,7 @@ function accept(
   }, loginTimeoutMs).unref();
   socket.on("close", () => {
     clearTimeout(deadline);
-    context.intake.forget(connection);
+    context.inputBudget.forget(connection);
     context.outflow.forget(connection);
     connections.delete(session);
     context.channels.forget(session);
@@ -307,7 +307,7 @@ function accept(
     if (!session.transaction.isExecuting) session.transaction.unwatch();
     if (session.client.tracking) context.tracking.stop(session);
     session.heldMoves?.abort();
-    if (session.replacement !== undefined) void dropReplacement(context, session.replacement);
+    if (session.replacement !== undefined) void abandonRestore(context, session.replacement);
   });
   socket.setKeepAlive(true, 60_000);
   // Do not disconnect clients that are silent for a good reason: during a restore, which first copies the present data,
@@ -322,7 +322,7 @@ function accept(
  * Disconnects the client that has waited longest without logging in. So strangers cannot keep out clients that have the
  * password.
  */
-function makePlace(connections: Map<Session, Connection>): boolean {
+function evictUnauthenticated(connections: Map<Session, Connection>): boolean {
   for (const [session, connection] of connections) {
     if (session.isAuthenticated) continue;
     connections.delete(session);

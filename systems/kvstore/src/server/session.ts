@@ -43,7 +43,7 @@ export class Session {
   isDeposed = false;
   /** The names of the channels as text. */
   readonly subscriptions = { channel: new Set<string>(), pattern: new Set<string>(), shard: new Set<string>() };
-  /** The id of the replacement content that this client is sending (commands/replacement.ts). */
+  /** The id of the staged restore that this client is sending (commands/staged-restore.ts). */
   replacement: string | undefined;
   /** In cluster mode: keeps the writes of the present calls out of the log while one of their slots is frozen. */
   obstacle: Obstacle | undefined;
@@ -118,8 +118,8 @@ export class Session {
     const { activity, tracking, monitors } = this.server;
     this.lastActiveAt = Date.now();
     this.server.stats.commands += calls.length;
-    const told = monitors.isOn ? monitors.watch(this, kind, calls, answer) : answer;
-    const done = tracking.before(this, calls, activity.timed(this, kind, calls, told));
+    const monitored = monitors.isOn ? monitors.watch(this, kind, calls, answer) : answer;
+    const done = tracking.before(this, calls, activity.timed(this, kind, calls, monitored));
     const failed = (error: unknown): void => done(this.#unexpected(calls, error));
     try {
       if (kind === "write") this.#write(calls, done);
@@ -197,7 +197,8 @@ export class Session {
   /** The operation to log for a write, or the reason why it is refused. */
   planWrite(command: WriteCommand, args: readonly Buffer[], now: number, database: number): Operation | ReplyError {
     this.server.eviction.used(this, command, args, database);
-    const planned = this.refusal(command, args, now, database) ?? command.plan(args, now, this.server.notes, database);
+    const planned =
+      this.refusal(command, args, now, database) ?? command.plan(args, now, this.server.metadata, database);
     return planned instanceof ReplyError ? planned : inDatabase(planned, database);
   }
 

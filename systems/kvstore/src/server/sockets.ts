@@ -18,7 +18,7 @@ export function listen(server: Server, host: string, port: number): Promise<numb
  * Sends an error and closes the socket. The client's data must be read, or the socket would stay open for ever; but not
  * for long.
  */
-export function turnAway(socket: Socket, error: string): void {
+export function rejectConnection(socket: Socket, error: string): void {
   socket.resume();
   socket.end(`-${error}\r\n`);
   const deadline = setTimeout(() => socket.destroy(), LINGER_MS).unref();

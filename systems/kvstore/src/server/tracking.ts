@@ -113,7 +113,7 @@ export class Tracking {
   before(session: Session, calls: readonly Call[], done: Done): Done {
     if (!session.client.tracking) return done;
     // Invalidations caused by the client's previous commands are sent between the replies.
-    this.#tellPending(session);
+    this.#notifyPending(session);
     if (!session.client.tracking.isMarked) return done;
     return (replies) => {
       for (const call of calls) if (call.kind !== "reply") this.#passed(session, call.command);
@@ -129,7 +129,7 @@ export class Tracking {
   /** `author` is the session that made the change, if it is connected here. */
   changed(key: Uint8Array, author: object | undefined): void {
     const id = (key as Buffer).toString("latin1");
-    this.#tellReaders(id, author);
+    this.#notifyReaders(id, author);
     for (const session of this.#clients.values()) {
       const { prefixes, isOwnLeftOut } = session.client.tracking ?? {};
       if (!prefixes || (isOwnLeftOut && session === author)) continue;
@@ -176,11 +176,11 @@ export class Tracking {
     if (limit === 0 || this.#readers.size <= limit) return;
     for (const key of this.#readers.keys()) {
       if (this.#readers.size <= limit) return;
-      this.#tellReaders(key, undefined);
+      this.#notifyReaders(key, undefined);
     }
   }
 
-  #tellReaders(key: string, author: object | undefined): void {
+  #notifyReaders(key: string, author: object | undefined): void {
     const known = this.#readers.get(key);
     if (known === undefined) return;
     const ids = known instanceof Set ? known : [known];
@@ -203,29 +203,29 @@ export class Tracking {
   #schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    setImmediate(() => this.#tellAll());
+    setImmediate(() => this.#notifyAll());
   }
 
-  #tellAll(): void {
+  #notifyAll(): void {
     this.#isScheduled = false;
-    this.#tellPending();
+    this.#notifyPending();
     for (const [session, keys] of this.#changed)
       for (const prefix of [...(session.client.tracking?.prefixes ?? [])].sort()) {
         const found = [...keys].filter((key) => key.startsWith(prefix));
-        if (found.length > 0) this.#tell(session, found.sort().map(bytesOf));
+        if (found.length > 0) this.#notify(session, found.sort().map(bytesOf));
       }
     this.#changed.clear();
   }
 
   /** Sends the pending messages of one client, or of all. */
-  #tellPending(only?: Session): void {
+  #notifyPending(only?: Session): void {
     if (this.#pending.length === 0) return;
     const due = this.#pending.filter(([session]) => !only || session === only);
     this.#pending = only ? this.#pending.filter(([session]) => session !== only) : [];
-    for (const [session, key] of due) this.#tell(session, key === null ? null : [bytesOf(key)]);
+    for (const [session, key] of due) this.#notify(session, key === null ? null : [bytesOf(key)]);
   }
 
-  #tell(session: Session, keys: Reply): void {
+  #notify(session: Session, keys: Reply): void {
     const mode = session.client.tracking;
     if (!mode) return;
     const { target = session } = mode;

@@ -103,11 +103,11 @@ export class Tuning {
     this.#settings.set(older, this.#settings.get(name) as Setting);
   }
 
-  #number(name: string, least: bigint, value: number, take: (value: number) => void): void {
+  #number(name: string, min: bigint, value: number, take: (value: number) => void): void {
     this.#add(name, String(value), (text) => {
       const given = parseInteger(Buffer.from(text));
       if (given === undefined) return "argument couldn't be parsed into an integer";
-      if (given < least) return `argument must be between ${least} and ${MAX_LONG} inclusive`;
+      if (given < min) return `argument must be between ${min} and ${MAX_LONG} inclusive`;
       take(Number(given));
       return undefined;
     });

@@ -7,7 +7,7 @@ import { type Reply, ReplyError } from "../reply.ts";
 import type { Operation } from "../store/entry.ts";
 import type { Keyspace } from "../store/keyspace.ts";
 import { OPERATIONS } from "../store/operations.ts";
-import { type Moment, momentIn, type Outcome } from "./command.ts";
+import { contextIn, type ExecutionContext, type Outcome } from "./command.ts";
 import { idOf } from "./key-id.ts";
 import { proposalOf, runPlanned } from "./planned.ts";
 import type { Followers, Planned } from "./proposal.ts";
@@ -21,14 +21,14 @@ export interface WaitingCall {
   /** The reply when the time is over. */
   readonly nothing: Reply;
   /**
-   * If one waiting client finds nothing, the others with the same `rivals` would not find anything either, and are
+   * If one waiting client finds nothing, the others with the same `waitGroup` would not find anything either, and are
    * skipped.
    */
-  readonly rivals: string | undefined;
+  readonly waitGroup: string | undefined;
   /** Whether the client must also be told when a key is removed. */
   readonly noticesRemoval: boolean;
   /** Takes something. Returns undefined, without changing anything, if there is still nothing. */
-  readonly look: (moment: Moment) => Outcome | undefined;
+  readonly tryServe: (context: ExecutionContext) => Outcome | undefined;
 }
 
 interface Waiter {
@@ -105,7 +105,7 @@ export class Waiters implements Omit<Followers, "touched"> {
         if (waiting) waiting.add(waiter);
         else this.#byKey.set(id, new Set([waiter]));
         // The key may have changed between the first attempt and now.
-        this.#lookAt(id);
+        this.#serveKey(id);
       }
     });
   }
@@ -127,22 +127,22 @@ export class Waiters implements Omit<Followers, "touched"> {
   }
 
   follow(space: Keyspace, now: number, round: Planned[]): boolean {
-    const moment: Moment = { space, now, deadline: performance.now() + FOLLOWING_MS };
-    const most = round.length + MAX_FOLLOWING;
+    const context: ExecutionContext = { space, now, deadline: performance.now() + FOLLOWING_MS };
+    const max = round.length + MAX_FOLLOWING;
     // Serving a client may change further keys. They are added to the end of this set while it is walked.
     for (const id of this.#touched) {
       this.#touched.delete(id);
       const unlucky = new Set<string | undefined>();
       for (const waiter of this.#byKey.get(id) ?? []) {
-        if (round.length >= most || performance.now() > moment.deadline) {
-          this.#lookAt(id);
+        if (round.length >= max || performance.now() > context.deadline) {
+          this.#serveKey(id);
           break;
         }
-        const { rivals, session } = waiter.call;
-        if (rivals !== undefined && unlucky.has(rivals)) continue;
+        const { waitGroup, session } = waiter.call;
+        if (waitGroup !== undefined && unlucky.has(waitGroup)) continue;
         let outcome: Outcome | undefined;
         try {
-          outcome = this.#look(waiter, moment);
+          outcome = this.#tryServe(waiter, context);
         } catch (error) {
           proposalOf(
             session,
@@ -161,14 +161,14 @@ export class Waiters implements Omit<Followers, "touched"> {
               (reply) => this.#finish(waiter, reply),
             ),
           });
-        else if (mayTake(waiter)) unlucky.add(rivals);
+        else if (mayTake(waiter)) unlucky.add(waitGroup);
       }
     }
     return true;
   }
 
   followLater(): void {
-    for (const id of this.#touched) this.#lookAt(id);
+    for (const id of this.#touched) this.#serveKey(id);
     this.#touched.clear();
   }
 
@@ -177,7 +177,7 @@ export class Waiters implements Omit<Followers, "touched"> {
    * key, all of the database have changed, and without a database, those of all.
    */
   changed(database: number | undefined, key: Uint8Array | undefined, isGone: boolean): void {
-    for (const id of this.#noticed(database, key, isGone)) this.#lookAt(id);
+    for (const id of this.#noticed(database, key, isGone)) this.#serveKey(id);
   }
 
   /**
@@ -203,15 +203,15 @@ export class Waiters implements Omit<Followers, "touched"> {
     }
   }
 
-  #look(waiter: Waiter, moment: Moment): Outcome | undefined {
+  #tryServe(waiter: Waiter, context: ExecutionContext): Outcome | undefined {
     if (!mayTake(waiter)) return undefined;
-    const outcome = waiter.call.look(momentIn(moment, waiter.call.session.database));
+    const outcome = waiter.call.tryServe(contextIn(context, waiter.call.session.database));
     waiter.hasTaken = outcome !== undefined;
     return outcome;
   }
 
   /** Tries the clients that wait for this key, once the replies of this turn were sent. */
-  #lookAt(id: string): void {
+  #serveKey(id: string): void {
     if (this.#changed.size === 0)
       setImmediate(() => {
         const changed = this.#changed;
@@ -226,10 +226,10 @@ export class Waiters implements Omit<Followers, "touched"> {
     for (const waiter of [...(this.#byKey.get(id) ?? [])]) {
       // Another changed key may have caused an attempt already.
       while (waiter.attempt) await waiter.attempt;
-      const { rivals, nothing, session } = waiter.call;
-      if (waiter.isDone || waiter.hasTaken || (rivals !== undefined && unlucky.has(rivals))) continue;
-      const plan = (_: unknown, __: unknown, moment: Moment): Outcome =>
-        this.#look(waiter, moment) ?? { reply: nothing, operations: [] };
+      const { waitGroup, nothing, session } = waiter.call;
+      if (waiter.isDone || waiter.hasTaken || (waitGroup !== undefined && unlucky.has(waitGroup))) continue;
+      const plan = (_: unknown, __: unknown, context: ExecutionContext): Outcome =>
+        this.#tryServe(waiter, context) ?? { reply: nothing, operations: [] };
       waiter.attempt = runPlanned(plan, session, []);
       const reply = await waiter.attempt;
       waiter.attempt = undefined;
@@ -240,9 +240,9 @@ export class Waiters implements Omit<Followers, "touched"> {
       else if (waiter.hasTaken) continue;
       else if (waiter.ending !== undefined) this.#finish(waiter, waiter.ending);
       else if (isBusy) {
-        this.#lookAt(id);
+        this.#serveKey(id);
         return;
-      } else if (mayTake(waiter)) unlucky.add(rivals);
+      } else if (mayTake(waiter)) unlucky.add(waitGroup);
     }
   }
 

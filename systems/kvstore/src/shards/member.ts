@@ -283,7 +283,7 @@ export class MemberShards implements Shards {
           wouldOverflow: eviction.evictor?.wouldOverflow === true,
         }),
       countKeys: () => store.written.size,
-      startCopy: (slots, withNotes) => new SlotCopy(store.fence, slots, withNotes),
+      startCopy: (slots, withMetadata) => new SlotCopy(store.fence, slots, withMetadata),
       startSweep: () => startSweep(store.fence),
       report: (event, { to, slots }, reason) =>
         logger[event === "aborted" ? "warn" : "info"](EVENTS[event], { to, slots: countSlots(slots), reason }),

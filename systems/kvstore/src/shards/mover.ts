@@ -43,7 +43,7 @@ export interface MoverPorts {
   witnesses(): readonly number[] | undefined;
   obstacles(): Obstacles;
   countKeys(): number;
-  startCopy(slots: SlotRanges, withNotes: boolean): Copy;
+  startCopy(slots: SlotRanges, withMetadata: boolean): Copy;
   startSweep(): Sweep;
   /** For the member's log. */
   report(event: "begun" | "moved" | "aborted", move: Move, reason?: string): void;

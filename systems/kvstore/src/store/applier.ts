@@ -16,9 +16,9 @@ import { OPERATIONS } from "./operations.ts";
 
 /** How much of the entry at this position is done. */
 export interface Progress extends Position {
-  /** The operations of the entry before this place are done. */
+  /** The operations of the entry before this index are done. */
   readonly place: number;
-  /** So are this many operations inside the transaction at that place. */
+  /** So are this many operations inside the transaction at that index. */
   readonly done: number;
 }
 
@@ -29,12 +29,12 @@ export interface Spilling {
 }
 
 export class Applier implements Runner {
-  /** The place of the operation under way. */
+  /** The index of the operation under way. */
   place = 0;
   readonly #spilling: Spilling;
   #entry: Position = { epoch: 0, index: 0 };
   #done = 0;
-  /** How many operations at this place were done before a crash. */
+  /** How many operations at this index were done before a crash. */
   #skipped = 0;
 
   constructor(spilling: Spilling) {
@@ -49,11 +49,11 @@ export class Applier implements Runner {
     run: (operation: DecodedOperation) => Reply,
   ): readonly Reply[] {
     this.#entry = entry;
-    return operations.map((operation, place) => {
-      if (resumed && place < resumed.place) return null;
-      this.place = place;
+    return operations.map((operation, index) => {
+      if (resumed && index < resumed.place) return null;
+      this.place = index;
       this.#done = 0;
-      this.#skipped = place === resumed?.place ? resumed.done : 0;
+      this.#skipped = index === resumed?.place ? resumed.done : 0;
       // The guards held, but the transaction itself may have changed their keys since.
       const isBegun = this.#skipped > 0 && operation.code === OPERATIONS.transaction.code;
       return run(isBegun ? unguarded(operation) : operation);

@@ -32,7 +32,7 @@ const combine: Edit = (space, [word, target, ...keys]) => {
   if (!join && name !== "NOT") throw refusal(SYNTAX_ERROR);
   if (!join && keys.length !== 1) throw refusal("BITOP NOT must be called with a single source key.");
   const [first = NOTHING, ...others] = keys.map((key) => stringAt(space, key));
-  const result = Buffer.alloc(others.reduce((longest, { length }) => Math.max(longest, length), first.length));
+  const result = Buffer.alloc(others.reduce((maxLength, { length }) => Math.max(maxLength, length), first.length));
   spend((result.length * keys.length) / JOINED_PER_STEP);
   result.set(first);
   if (!join) for (let i = 0; i < result.length; i++) result[i] = ~(result[i] as number);
@@ -117,9 +117,9 @@ function fitted(number: bigint, { isSigned, bits, overflow }: Field): bigint | u
   const wrapped = isSigned ? BigInt.asIntN(bits, number) : BigInt.asUintN(bits, number);
   if (wrapped === number || overflow === "WRAP") return wrapped;
   if (overflow === "FAIL") return undefined;
-  const most = 2n ** BigInt(isSigned ? bits - 1 : bits);
-  if (number > 0n) return most - 1n;
-  return isSigned ? -most : 0n;
+  const max = 2n ** BigInt(isSigned ? bits - 1 : bits);
+  if (number > 0n) return max - 1n;
+  return isSigned ? -max : 0n;
 }
 
 export function readFields(space: ReadableKeyspace, [key, ...words]: Args): Reply {

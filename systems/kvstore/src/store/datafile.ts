@@ -42,7 +42,7 @@ export async function checkDataFile(dir: string): Promise<void> {
   }
 }
 
-/** Notes the kernel's boot id. Call it once the file is open. */
+/** Records the kernel's boot id. Call it once the file is open. */
 export const markBoot = async (dir: string): Promise<void> => writeFile(join(dir, BOOT_FILE), await bootId());
 
 type ReadAt = (length: number, position: number) => Promise<Buffer>;

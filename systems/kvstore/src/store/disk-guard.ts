@@ -75,7 +75,7 @@ const CHECK_MS = { min: 20, max: 1000 } as const;
 /** The most that the fastest writer can write. */
 const BYTES_PER_MS = 500 * 1024;
 
-interface Look {
+interface DiskSample {
   readonly space: DiskSpace;
   readonly use: DiskUse;
 }
@@ -91,44 +91,44 @@ export function createDiskGuard(
   spaceOf: (dir: string) => Promise<DiskSpace> = spaceOn,
   now: () => number = () => performance.now(),
 ): DiskGuard {
-  let look: Look = UNKNOWN;
+  let sample: DiskSample = UNKNOWN;
   let lowSince: number | undefined;
   let wantedShare = 1;
   /** What `refusal` answers, since every write asks for it. */
   let refusals: { readonly all: string | undefined; readonly frees: string | undefined } = NONE;
-  const reserve = (): number => Math.min(reserveBytes, look.space.totalBytes * RESERVE_SHARE);
-  const isShort = (): boolean => look.space.freeBytes < 2 * reserve();
-  const isRefused = (wanted: number): boolean => roomIn(look) < wanted || left(look) < wanted / 8;
+  const reserve = (): number => Math.min(reserveBytes, sample.space.totalBytes * RESERVE_SHARE);
+  const isShort = (): boolean => sample.space.freeBytes < 2 * reserve();
+  const isRefused = (wanted: number): boolean => roomIn(sample) < wanted || left(sample) < wanted / 8;
   const refusalFor = (wanted: number): string | undefined =>
-    isRefused(wanted) ? refusalText(Math.min(roomIn(look), look.space.freeBytes), reserve()) : undefined;
-  const isLow = (): boolean => left(look) < reserve() / 2 && look.use.logBytes > SHORT_LOG_BYTES;
+    isRefused(wanted) ? refusalText(Math.min(roomIn(sample), sample.space.freeBytes), reserve()) : undefined;
+  const isLow = (): boolean => left(sample) < reserve() / 2 && sample.use.logBytes > SHORT_LOG_BYTES;
   return {
     get freeBytes() {
-      return look.space.freeBytes;
+      return sample.space.freeBytes;
     },
     get isShort() {
       return isShort();
     },
     get maxChangeBytes() {
-      return Math.max(MIN_CHANGE_BYTES, look.space.freeBytes * CHANGES_SHARE);
+      return Math.max(MIN_CHANGE_BYTES, sample.space.freeBytes * CHANGES_SHARE);
     },
     get maxChanges() {
-      return Math.max(MIN_CHANGES, look.space.freeBytes / CHANGE_BYTES);
+      return Math.max(MIN_CHANGES, sample.space.freeBytes / CHANGE_BYTES);
     },
     get isWaiting() {
       return lowSince !== undefined && now() - lowSince < MAX_WAIT_MS;
     },
     refusal: (frees) => (frees ? refusals.frees : refusals.all),
-    fits: (sizeBytes, heldBytes) => look.space.freeBytes + heldBytes - reserve() >= sizeBytes,
+    fits: (sizeBytes, heldBytes) => sample.space.freeBytes + heldBytes - reserve() >= sizeBytes,
     check: async () => {
       const space = await spaceOf(dir);
-      look = { space, use: useOf() };
+      sample = { space, use: useOf() };
       wantedShare = isRefused(reserve() * wantedShare) ? RESUME_AT : 1;
       lowSince = isLow() ? (lowSince ?? now()) : undefined;
       if (reserveBytes > 0) refusals = { all: refusalFor(reserve() * wantedShare), frees: refusalFor(reserve() / 2) };
     },
     get nextCheckMs() {
-      const spareMs = (look.space.freeBytes - 2 * reserve()) / BYTES_PER_MS;
+      const spareMs = (sample.space.freeBytes - 2 * reserve()) / BYTES_PER_MS;
       return Math.min(CHECK_MS.max, Math.max(CHECK_MS.min, spareMs));
     },
   };
@@ -136,16 +136,17 @@ export function createDiskGuard(
 
 const NONE = { all: undefined, frees: undefined };
 
-const UNKNOWN: Look = {
+const UNKNOWN: DiskSample = {
   space: { freeBytes: Number.POSITIVE_INFINITY, totalBytes: Number.POSITIVE_INFINITY },
   use: { reusableBytes: 0, pendingBytes: 0, logBytes: 0 },
 };
 
 /** The disk's free space after the pending changes have been written to the data file. */
-const left = ({ space, use }: Look): number => space.freeBytes - Math.max(0, use.pendingBytes - use.reusableBytes);
+const left = ({ space, use }: DiskSample): number =>
+  space.freeBytes - Math.max(0, use.pendingBytes - use.reusableBytes);
 
 /** How much can still be written before the disk is full. */
-const roomIn = ({ space, use }: Look): number =>
+const roomIn = ({ space, use }: DiskSample): number =>
   space.freeBytes + use.reusableBytes - use.pendingBytes + Math.max(0, use.logBytes - SHORT_LOG_BYTES);
 
 const mib = (bytes: number): string => `${Math.max(0, Math.floor(bytes / 1024 / 1024))} MiB`;

@@ -37,14 +37,14 @@ export async function watchStart(dir: string): Promise<() => Promise<void>> {
 
 async function readThrough(dir: string): Promise<void> {
   const child = spawn(process.execPath, [READER, dir], { stdio: ["ignore", "ignore", "pipe"] });
-  let said = "";
+  let stderr = "";
   child.stderr.on("data", (chunk: Buffer) => {
-    if (said.length < 4096) said += chunk;
+    if (stderr.length < 4096) stderr += chunk;
   });
   const [code, signal] = await new Promise<[number | null, string | null]>((resolve, reject) => {
     child.once("error", reject);
     child.once("close", (...ended) => resolve(ended));
   });
   if (code === 0) return;
-  throw corrupt(dir, signal ? `reading it ends a process by ${signal}` : said.trim() || `reading it fails (${code})`);
+  throw corrupt(dir, signal ? `reading it ends a process by ${signal}` : stderr.trim() || `reading it fails (${code})`);
 }

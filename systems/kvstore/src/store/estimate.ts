@@ -10,7 +10,7 @@ import { type DecodedOperation, decodeOperation, type Operation } from "./entry.
 import type { ReadableDatabase } from "./keyspace.ts";
 import { OBJECT_BYTES, type WorkLimits } from "./meter.ts";
 import { OPERATIONS, type OperationName } from "./operations.ts";
-import { isReplacementOperation, REPLACEMENT_OPERATIONS } from "./replacement.ts";
+import { isRestoreOperation, RESTORE_OPERATIONS } from "./staged-restore.ts";
 
 /**
  * What bounds an operation's cost:
@@ -45,7 +45,7 @@ const OF_EDITS: ReadonlyMap<string, Bound> = new Map([
 
 const BY_CODE: (Bound | undefined)[] = [];
 for (const [name, bound] of Object.entries(OF_OPERATIONS)) BY_CODE[OPERATIONS[name as OperationName].code] = bound;
-for (const { code } of Object.values(REPLACEMENT_OPERATIONS)) BY_CODE[code] = "request";
+for (const { code } of Object.values(RESTORE_OPERATIONS)) BY_CODE[code] = "request";
 
 /** A change of a collection with more arguments takes long by their number alone. */
 const MAX_EDIT_ARGUMENTS = 65_536;
@@ -76,7 +76,7 @@ const ARGUMENT_STEPS = 3;
 
 /** Whether the operation is long by the number of its arguments alone. A restore sizes its own steps. */
 export const isWide = (operation: Operation, { longSteps = Number.POSITIVE_INFINITY }: WorkLimits): boolean =>
-  operation.args.length * ARGUMENT_STEPS > longSteps && !isReplacementOperation(operation);
+  operation.args.length * ARGUMENT_STEPS > longSteps && !isRestoreOperation(operation);
 
 /** The cost of the operations of one entry, which may depend on each other. */
 export class Estimate {
@@ -116,7 +116,7 @@ export class Estimate {
     if (this.#leftBytes < 0) return;
     if (code === OPERATIONS.transaction.code)
       for (const inner of args.slice(1)) this.#add(decodeOperation(inner), space);
-    else if (code === REPLACEMENT_OPERATIONS.perform.code) this.#addStaged(args.slice(2).map(decodeOperation));
+    else if (code === RESTORE_OPERATIONS.perform.code) this.#addStaged(args.slice(2).map(decodeOperation));
     else this.#leftBytes -= OPERATION_BYTES + this.#bytesOf(space, operation);
   }
 

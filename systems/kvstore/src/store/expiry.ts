@@ -2,7 +2,7 @@
 import { reapFields } from "./collections/fields/edits.ts";
 import { headIn } from "./collections/head.ts";
 import { membersIn } from "./collections/members.ts";
-import type { Doing } from "./keyspace.ts";
+import type { CurrentOperation } from "./keyspace.ts";
 import type { LayeredKeyspace } from "./layered-keyspace.ts";
 import { expiryIn, hasFieldTimes, isExpired, MAX_TIME_MS } from "./value.ts";
 
@@ -22,7 +22,7 @@ export function expireAll(
   for (const [database, key] of due) {
     const stored = space.rowsOf(database).outline(key) as Buffer;
     if (isExpired(stored, space.now)) {
-      const doing = doingFor(space, stored);
+      const doing = operationFor(space, stored);
       space.remove(key, database);
       // `remove` tells nobody, because an expired key is already invisible.
       space.onChange?.(key, undefined, doing, false, database);
@@ -32,7 +32,11 @@ export function expireAll(
 }
 
 /** Listeners must know whether the key has expired itself, or goes with its last fields. */
-function doingFor(space: LayeredKeyspace, stored: Buffer): Doing | undefined {
+function operationFor(space: LayeredKeyspace, stored: Buffer): CurrentOperation | undefined {
   if (!hasFieldTimes(stored) || (expiryIn(stored) ?? MAX_TIME_MS) <= space.now) return space.doing;
-  return { ...(space.doing as Doing), event: "hexpired", expiredFields: membersIn(space, headIn(stored, "hash")).size };
+  return {
+    ...(space.doing as CurrentOperation),
+    event: "hexpired",
+    expiredFields: membersIn(space, headIn(stored, "hash")).size,
+  };
 }

@@ -1,12 +1,12 @@
 /**
- * What the store records about itself beside the data: the last applied entry and its time, which of the two places is
+ * What the store records about itself beside the data: the last applied entry and its time, which of the two banks is
  * live, and whether a snapshot is being copied in.
  */
 import type { Position } from "@coracle/lease-log";
 import type { Progress } from "./applier.ts";
 import { corrupt } from "./datafile.ts";
-import type { ReplacementState } from "./replacement.ts";
-import type { Place, ReadableTable, Tree } from "./tree.ts";
+import type { StagedRestoreState } from "./staged-restore.ts";
+import type { Bank, ReadableTable, Tree } from "./tree.ts";
 
 type Facts = Tree["facts"];
 
@@ -17,8 +17,8 @@ const PROGRESS = Buffer.from("progress");
 const REPLACEMENT = Buffer.from("replacement");
 
 /**
- * The format of the rows, with one number for each place that may be live. It is stored with the position, so all data
- * has it. Programs that only know the first place refuse data whose second place is live. Programs that only know
+ * The format of the rows, with one number for each bank that may be live. It is stored with the position, so all data
+ * has it. Programs that only know the first bank refuse data whose second bank is live. Programs that only know
  * strings refuse data with collections. Programs that only know whole entries refuse data with a part of one, and those
  * that only know database 0 refuse data with others. The last pair is for data with the mark of format-mark.ts.
  */
@@ -64,7 +64,7 @@ const FORMATS_OF = {
 export function writePosition(
   facts: Facts,
   { epoch, index }: Position,
-  live: Place,
+  live: Bank,
   features: Features,
   progress?: Progress,
 ): void {
@@ -83,14 +83,14 @@ export function readProgress(facts: ReadableTable): Progress | undefined {
   return bytes && (JSON.parse(bytes.toString()) as Progress);
 }
 
-export function readReplacement(facts: ReadableTable): ReplacementState {
+export function readRestoreState(facts: ReadableTable): StagedRestoreState {
   const live = formatIn(facts) % 2 === 0 ? 0 : 1;
   const rest = facts.getBinary(REPLACEMENT);
-  return { replaced: [], ...(rest && (JSON.parse(rest.toString()) as Partial<ReplacementState>)), live };
+  return { replaced: [], ...(rest && (JSON.parse(rest.toString()) as Partial<StagedRestoreState>)), live };
 }
 
 /** Does not write `live`, which `writePosition` stores. */
-export function writeReplacement(facts: Facts, { staged, replaced }: ReplacementState): void {
+export function writeRestoreState(facts: Facts, { staged, replaced }: StagedRestoreState): void {
   if (staged || replaced.length > 0) facts.putSync(REPLACEMENT, Buffer.from(JSON.stringify({ staged, replaced })));
   else facts.removeSync(REPLACEMENT);
 }

@@ -87,9 +87,9 @@ function sparseBytes(registers: Uint8Array): Buffer | undefined {
   for (let start = 0; start < REGISTERS; ) {
     const value = registers[start] as number;
     if (value > MAX_SPARSE_VALUE || bytes.length > MAX_SPARSE_BYTES - HEADER_BYTES) return undefined;
-    const longest = value > 0 ? 4 : REGISTERS;
+    const maxRun = value > 0 ? 4 : REGISTERS;
     let end = start + 1;
-    while (end < REGISTERS && end - start < longest && registers[end] === value) end++;
+    while (end < REGISTERS && end - start < maxRun && registers[end] === value) end++;
     const length = end - start - 1;
     if (value > 0) bytes.push(0x80 | ((value - 1) << 2) | length);
     else if (length < 64) bytes.push(length);
@@ -118,7 +118,7 @@ function hashOf(bytes: Buffer): bigint {
 }
 
 /** Adds an element. Returns whether its register grew. */
-function note(registers: Uint8Array, element: Buffer): boolean {
+function addElement(registers: Uint8Array, element: Buffer): boolean {
   const hash = hashOf(element);
   const index = Number(hash & BigInt(REGISTERS - 1));
   let rest = hash >> BigInt(INDEX_BITS);
@@ -130,11 +130,11 @@ function note(registers: Uint8Array, element: Buffer): boolean {
 }
 
 function merged(space: ReadableKeyspace, keys: readonly Buffer[]): Uint8Array {
-  const most = new Uint8Array(REGISTERS);
+  const maxima = new Uint8Array(REGISTERS);
   for (const key of keys)
     for (const [i, value] of (registersAt(space, key) ?? []).entries())
-      if (value > (most[i] as number)) most[i] = value;
-  return most;
+      if (value > (maxima[i] as number)) maxima[i] = value;
+  return maxima;
 }
 
 /** Otmar Ertl, "New cardinality estimation algorithms for HyperLogLog sketches", arXiv:1702.01284. */
@@ -176,7 +176,7 @@ export const countSeen = (space: ReadableKeyspace, keys: readonly Buffer[]): Rep
 const add: Edit = (space, [key, ...elements]) => {
   const old = space.get(key as Buffer);
   const registers = registersAt(space, key as Buffer) ?? new Uint8Array(REGISTERS);
-  const grown = elements.filter((element) => note(registers, element)).length;
+  const grown = elements.filter((element) => addElement(registers, element)).length;
   if (old && grown === 0) return 0;
   space.put(key as Buffer, storedValue(stringOf(registers), old && expiryIn(old)));
   return 1;

@@ -57,7 +57,7 @@ export interface Parts extends ReadableParts {
 }
 
 /** The operation under way, for listeners to changes. */
-export interface Doing extends DecodedOperation {
+export interface CurrentOperation extends DecodedOperation {
   /** The event to report, where the operation's name does not tell it. */
   readonly event?: string;
   /** How many fields of a hash this change removes because they have expired. */
@@ -99,7 +99,7 @@ export interface ReadableDatabase extends ReadableKeyspace {
 export interface Keyspace extends ReadableDatabase {
   database(index: number): Keyspace;
   readonly runner: Runner | undefined;
-  doing: Doing | undefined;
+  doing: CurrentOperation | undefined;
   readonly parts: Parts;
   readonly fence: Fence;
   /** `before` is the key's present value, if known, which saves reading it again. */

@@ -62,33 +62,33 @@ export class Layer implements Beneath {
   }
 
   get(key: Uint8Array, hash = hashOf(key), skipped = 0): Buffer | undefined {
-    const place = this.overlay.placeOf(key, hash);
-    if (place >= 0) return this.overlay.storedAt(place, skipped);
+    const position = this.overlay.positionOf(key, hash);
+    if (position >= 0) return this.overlay.storedAt(position, skipped);
     return this.overlay.hidesBeneath ? undefined : this.#beneath.get(key, hash, skipped);
   }
 
   find(key: Uint8Array, hash: number, skipped: number): Span | undefined {
-    const place = this.overlay.placeOf(key, hash);
-    if (place >= 0) return this.overlay.spanAt(place, skipped);
+    const position = this.overlay.positionOf(key, hash);
+    if (position >= 0) return this.overlay.spanAt(position, skipped);
     return this.overlay.hidesBeneath ? undefined : this.#beneath.find(key, hash, skipped);
   }
 
   outline(key: Uint8Array, hash: number): Buffer | undefined {
-    const place = this.overlay.placeOf(key, hash);
-    if (place >= 0) return this.overlay.storedAt(place);
+    const position = this.overlay.positionOf(key, hash);
+    if (position >= 0) return this.overlay.storedAt(position);
     return this.overlay.hidesBeneath ? undefined : this.#beneath.outline(key, hash);
   }
 
   lengthOf(key: Uint8Array, hash: number): number | undefined {
-    const place = this.overlay.placeOf(key, hash);
-    if (place < 0) return this.overlay.hidesBeneath ? undefined : this.#beneath.lengthOf(key, hash);
-    const span = this.overlay.spanAt(place);
+    const position = this.overlay.positionOf(key, hash);
+    if (position < 0) return this.overlay.hidesBeneath ? undefined : this.#beneath.lengthOf(key, hash);
+    const span = this.overlay.spanAt(position);
     return span && span.end - span.start;
   }
 
   peek(key: Uint8Array): Presence {
-    const place = this.overlay.placeOf(key, hashOf(key));
-    if (place >= 0) return presenceOf(this.overlay.storedAt(place));
+    const position = this.overlay.positionOf(key, hashOf(key));
+    if (position >= 0) return presenceOf(this.overlay.storedAt(position));
     return this.overlay.hidesBeneath ? "absent" : this.#beneath.peek(key);
   }
 
@@ -122,7 +122,7 @@ export class Layer implements Beneath {
     const hidden = overlay.hiddenUntil;
     let isGapless = !after || (hidden !== undefined && !isBefore(hidden, after));
     for (const row of overlay.hidesBeneath ? [] : this.#beneath.expiringBefore(time, isGapless ? hidden : after)) {
-      if (overlay.placeOf(row.key, hashOf(row.key)) >= 0) {
+      if (overlay.positionOf(row.key, hashOf(row.key)) >= 0) {
         if (isGapless) overlay.hiddenUntil = row;
         continue;
       }

@@ -18,7 +18,14 @@ import {
 } from "./databases/directory.ts";
 import { disposeMarked, dropRow, flushed, hasLeftovers, reclaim, spareUntilFlush } from "./databases/reclaim.ts";
 import { expireAll } from "./expiry.ts";
-import { type Doing, type Keyspace, MAX_KEY_BYTES, type RangeQuery, type Row, type Runner } from "./keyspace.ts";
+import {
+  type CurrentOperation,
+  type Keyspace,
+  MAX_KEY_BYTES,
+  type RangeQuery,
+  type Row,
+  type Runner,
+} from "./keyspace.ts";
 import { type Counts, heldBy, type KeyRows, type LayeredRows, ROW_STEPS } from "./layered-rows.ts";
 import { held, spend } from "./meter.ts";
 import type { OverlayImage } from "./overlay.ts";
@@ -32,7 +39,7 @@ import { hasFieldTimes, isCollection, isExpired } from "./value.ts";
 export type ChangeListener = (
   key: Uint8Array | undefined,
   stored: Buffer | undefined,
-  doing: Doing | undefined,
+  doing: CurrentOperation | undefined,
   isNew: boolean,
   database?: number,
 ) => void;
@@ -49,7 +56,7 @@ export interface KeyspaceChanges {
 export class LayeredKeyspace implements Keyspace {
   readonly index: number = 0;
   now = 0;
-  doing: Doing | undefined;
+  doing: CurrentOperation | undefined;
   runner: Runner | undefined;
   /** Called for each key that changes, as it happens. */
   onChange: ChangeListener | undefined;

@@ -147,8 +147,8 @@ export class LayeredRows implements Parts, KeyRows {
     this.onWrite?.(key);
     const hash = hashOf(key);
     const { overlay } = this.#layer;
-    const place = overlay.placeOf(key, hash);
-    if (place >= 0) return overlay.spanAt(place, TAG_BYTES);
+    const position = overlay.positionOf(key, hash);
+    if (position >= 0) return overlay.spanAt(position, TAG_BYTES);
     const beneath = this.#layer.get(key, hash, TAG_BYTES);
     if (!beneath) return undefined;
     const own = overlay.room(key, beneath.length, hash);
@@ -162,8 +162,8 @@ export class LayeredRows implements Parts, KeyRows {
     const hash = hashOf(key);
     this.tally?.replace(key, (this.#layer.lengthOf(key, hash) ?? TAG_BYTES) - (to - from) + length);
     const { overlay } = this.#layer;
-    const place = overlay.placeOf(key, hash);
-    const changed = place < 0 ? undefined : overlay.splice(place, from, to, length);
+    const position = overlay.positionOf(key, hash);
+    const changed = position < 0 ? undefined : overlay.splice(position, from, to, length);
     if (changed) return changed;
     const before = this.#layer.get(key, hash, TAG_BYTES) ?? NOTHING;
     const own = overlay.elastic(key, before.length - (to - from) + length, hash);

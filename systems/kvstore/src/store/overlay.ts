@@ -2,7 +2,7 @@
  * Changes that are applied but not yet in the tree, held in memory. A later change of a key replaces the earlier one.
  */
 import type { Span } from "./bytes.ts";
-import { Due, type Place } from "./due.ts";
+import { Due, type HeapEntry } from "./due.ts";
 import { hashOf } from "./key-hash.ts";
 import type { RangeQuery } from "./keyspace.ts";
 import type { Expiring, Presence } from "./layer.ts";
@@ -78,9 +78,9 @@ export class Overlay {
   balance(peek: (key: Uint8Array) => Presence): { readonly size: number; readonly expiring: number } {
     spend(this.#rows.count / 2 + PEEK_STEPS * (this.#hidesBeneath ? 0 : this.#rows.count - this.#before.size));
     let [size, expiring] = [0, this.#expiring];
-    for (const place of this.#rows.places()) {
-      const before = this.#beforeOf(place, peek);
-      if (this.#rows.isPresentAt(place)) size++;
+    for (const position of this.#rows.positions()) {
+      const before = this.#beforeOf(position, peek);
+      if (this.#rows.isPresentAt(position)) size++;
       if (before === "absent") continue;
       size--;
       if (before.expiresAt !== undefined) expiring--;
@@ -110,31 +110,31 @@ export class Overlay {
     const rows = this.#rows;
     const sorted = image.count * FEW > rows.count ? undefined : this.#sorted;
     [this.#sorted, this.#unsorted] = [sorted, sorted ? this.#unsorted : []];
-    const due: Place[] = [];
-    const note = (place: number, replaced: number): void => {
-      if (replaced < 0 && sorted) this.#unsorted.push(rows.idAt(place));
+    const due: HeapEntry[] = [];
+    const note = (position: number, replaced: number): void => {
+      if (replaced < 0 && sorted) this.#unsorted.push(rows.idAt(position));
       if (replaced >= 0 && this.#expiring > 0 && expiryOf(rows.storedAt(replaced)) !== undefined) this.#expiring--;
-      const expiresAt = image.expiring > 0 ? expiryOf(rows.storedAt(place)) : undefined;
-      if (expiresAt !== undefined) due.push({ id: rows.idAt(place), expiresAt });
+      const expiresAt = image.expiring > 0 ? expiryOf(rows.storedAt(position)) : undefined;
+      if (expiresAt !== undefined) due.push({ id: rows.idAt(position), expiresAt });
     };
     rows.absorb(image, sorted || this.#expiring + image.expiring > 0 ? note : undefined);
     this.#expiring += image.expiring;
-    for (const place of due) this.#due.add(place, this.#expiring);
+    for (const position of due) this.#due.add(position, this.#expiring);
   }
 
   /** Where the key's change is, for `storedAt`; -1 if it has none. `hash` is the key's hash. */
-  placeOf(key: Uint8Array, hash: number): number {
-    return this.#rows.placeOf(key, hash);
+  positionOf(key: Uint8Array, hash: number): number {
+    return this.#rows.positionOf(key, hash);
   }
 
   /** The key's value without its first `skipped` bytes; undefined when the key was removed. */
-  storedAt(place: number, skipped = 0): Buffer | undefined {
-    return this.#rows.storedAt(place, skipped);
+  storedAt(position: number, skipped = 0): Buffer | undefined {
+    return this.#rows.storedAt(position, skipped);
   }
 
   /** Where that value is. */
-  spanAt(place: number, skipped = 0): Span | undefined {
-    return this.#rows.spanAt(place, skipped);
+  spanAt(position: number, skipped = 0): Span | undefined {
+    return this.#rows.spanAt(position, skipped);
   }
 
   set(key: Uint8Array, stored: Uint8Array | undefined, hash = hashOf(key)): void {
@@ -172,9 +172,9 @@ export class Overlay {
     return room;
   }
 
-  /** Changes the string at `place` as `RowLog.splice` does. */
-  splice(place: number, from: number, to: number, length: number): Span | undefined {
-    return this.#rows.splice(place, from, to, length);
+  /** Changes the string at `position` as `RowLog.splice` does. */
+  splice(position: number, from: number, to: number, length: number): Span | undefined {
+    return this.#rows.splice(position, from, to, length);
   }
 
   /** Removes everything, including what lies beneath. */
@@ -209,13 +209,13 @@ export class Overlay {
   }
 
   #storedOf(key: Uint8Array, hash = hashOf(key)): Buffer | undefined {
-    const place = this.#rows.placeOf(key, hash);
-    return place < 0 ? undefined : this.#rows.storedAt(place);
+    const position = this.#rows.positionOf(key, hash);
+    return position < 0 ? undefined : this.#rows.storedAt(position);
   }
 
-  #beforeOf(place: number, peek: (key: Uint8Array) => Presence): Presence {
+  #beforeOf(position: number, peek: (key: Uint8Array) => Presence): Presence {
     if (this.#hidesBeneath) return "absent";
-    const id = this.#rows.idAt(place);
+    const id = this.#rows.idAt(position);
     let before = this.#before.get(id);
     if (before === undefined) {
       before = peek(keyOf(id));
@@ -233,7 +233,8 @@ export class Overlay {
    * which `sort` finds in order and only merges with them.
    */
   #inOrder(): SortedIds {
-    if (!this.#sorted) this.#sorted = new SortedIds(Array.from(this.#rows.places(), (place) => this.#rows.idAt(place)));
+    if (!this.#sorted)
+      this.#sorted = new SortedIds(Array.from(this.#rows.positions(), (position) => this.#rows.idAt(position)));
     else if (this.#unsorted.length * FEW > this.#rows.count)
       this.#sorted = new SortedIds([...this.#sorted.upwards(), ...this.#unsorted]);
     else for (const id of this.#unsorted) this.#sorted.add(id);

@@ -8,10 +8,10 @@
 import type { Reply } from "../reply.ts";
 import { ByteReader, sizedLength, writeSized } from "./bytes.ts";
 import { type DecodedOperation, decodeOperation, encodeOperation, type Operation, startsWith } from "./entry.ts";
-import type { Doing } from "./keyspace.ts";
+import type { CurrentOperation } from "./keyspace.ts";
 import type { ChangeListener, KeyspaceChanges } from "./layered-keyspace.ts";
 import { OPERATIONS, operation } from "./operations.ts";
-import type { Place } from "./tree.ts";
+import type { Bank } from "./tree.ts";
 import { FIELD_TIMES_BYTES, OUTLINE_BYTES } from "./value.ts";
 
 /** The first operation of a long entry. It removes no keys, in all versions, and no client can send it. */
@@ -25,7 +25,7 @@ export const isLongEntry = (command: Uint8Array): boolean => startsWith(command,
 export interface Base {
   /** The store's `version` at that moment. */
   readonly version: number;
-  readonly live: Place;
+  readonly live: Bank;
   readonly timeMs: number;
   readonly tellsNew: boolean;
   /** Copies of the changes that may not be in the tree, the oldest first. It does no harm if they are there by now. */
@@ -43,7 +43,7 @@ export interface Prepared extends Pick<Base, "version" | "timeMs" | "tellsNew"> 
 const [OPERATION, ALL, REMOVED, CHANGED, NEW, DATABASE] = [0, 1, 2, 3, 4, 5];
 const CHUNK_BYTES = 256 * 1024;
 /** Enough of a value to tell its expiry and its type. */
-const TOLD_BYTES = OUTLINE_BYTES + FIELD_TIMES_BYTES + 1;
+const NOTIFIED_BYTES = OUTLINE_BYTES + FIELD_TIMES_BYTES + 1;
 const NOTHING = Buffer.alloc(0);
 
 /**
@@ -56,7 +56,7 @@ export class Notices {
   readonly #chunks: Buffer<ArrayBuffer>[] = [];
   #chunk = NOTHING;
   #at = 0;
-  #doing: Doing | undefined;
+  #doing: CurrentOperation | undefined;
   #database: number | undefined;
 
   readonly add: ChangeListener = (key, stored, doing, isNew, database) => {
@@ -69,7 +69,11 @@ export class Notices {
       this.#doing = doing;
     }
     const kind = !key ? ALL : !stored ? REMOVED : isNew ? NEW : CHANGED;
-    this.#write(kind, key ?? NOTHING, stored && stored.length > TOLD_BYTES ? stored.subarray(0, TOLD_BYTES) : stored);
+    this.#write(
+      kind,
+      key ?? NOTHING,
+      stored && stored.length > NOTIFIED_BYTES ? stored.subarray(0, NOTIFIED_BYTES) : stored,
+    );
   };
 
   /** Each chunk has a buffer of its own. */
@@ -90,8 +94,8 @@ export class Notices {
 }
 
 /** Calls the listener as applying the entry would have, but with only the start of each value. */
-export function tell(notices: readonly Uint8Array[], listener: ChangeListener): void {
-  let doing: Doing | undefined;
+export function notify(notices: readonly Uint8Array[], listener: ChangeListener): void {
+  let doing: CurrentOperation | undefined;
   let database: number | undefined;
   for (const chunk of notices) {
     for (const reader = new ByteReader(chunk); !reader.atEnd; ) {
@@ -99,7 +103,7 @@ export function tell(notices: readonly Uint8Array[], listener: ChangeListener): 
       const first = reader.sized();
       const length = reader.varint();
       const second = length === 0 ? undefined : reader.bytes(length);
-      if (kind === OPERATION) doing = doingOf(second as Buffer, String(first));
+      if (kind === OPERATION) doing = currentOperationOf(second as Buffer, String(first));
       else if (kind === DATABASE) database = first[0];
       else listener(kind === ALL ? undefined : first, second, doing, kind === NEW, database);
     }
@@ -107,7 +111,7 @@ export function tell(notices: readonly Uint8Array[], listener: ChangeListener): 
 }
 
 /** The arguments may be a million, and few listeners look at them. */
-function doingOf(encoded: Buffer, event: string): Doing {
+function currentOperationOf(encoded: Buffer, event: string): CurrentOperation {
   let decoded: DecodedOperation | undefined;
   return {
     code: encoded[0] as number,

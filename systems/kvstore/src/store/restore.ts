@@ -10,18 +10,18 @@ import {
   markRestoring,
   unmarkRestoring,
   writePosition,
-  writeReplacement,
+  writeRestoreState,
   writeTime,
 } from "./facts.ts";
 import type { Row } from "./keyspace.ts";
-import { otherPlace, type ReplacementState } from "./replacement.ts";
 import { decodeSnapshot, type SnapshotPart } from "./snapshot.ts";
-import { type Place, partsOf, type Slot, type Tree } from "./tree.ts";
+import { otherBank, type StagedRestoreState } from "./staged-restore.ts";
+import { type Bank, partsOf, type Slot, type Tree } from "./tree.ts";
 import { renew, type Spaces } from "./tree-keyspace.ts";
 
 /**
  * Resolves with the time of the last entry in the snapshot. Rejects with `bad-snapshot` or `disk-full`, and then leaves
- * the store empty. The facts say which place is live afterwards. Nothing else may write to the tree meanwhile.
+ * the store empty. The facts say which bank is live afterwards. Nothing else may write to the tree meanwhile.
  */
 export async function restoreTree(
   tree: Tree,
@@ -55,7 +55,7 @@ export async function restoreTree(
   tree.transact(() => {
     writePosition(tree.facts, at, replacement.live, features);
     writeTime(tree.facts, timeMs);
-    writeReplacement(tree.facts, replacement);
+    writeRestoreState(tree.facts, replacement);
     unmarkRestoring(tree.facts);
   });
   await tree.flush();
@@ -69,24 +69,24 @@ export function finishCutOffRestore(tree: Tree, spaces: Spaces): boolean {
   return true;
 }
 
-const NONE: ReplacementState = { live: 0, replaced: [] };
+const NONE: StagedRestoreState = { live: 0, replaced: [] };
 
 function empty(tree: Tree, spaces: Spaces, setMark: (facts: Tree["facts"]) => void): void {
   tree.transact(() => {
     for (const space of spaces) space.clear();
     writePosition(tree.facts, { epoch: 0, index: 0 }, NONE.live, "none");
-    writeReplacement(tree.facts, NONE);
+    writeRestoreState(tree.facts, NONE);
     writeTime(tree.facts, 0);
     setMark(tree.facts);
   });
 }
 
-function putAll(spaces: Spaces, live: Place, part: Exclude<SnapshotPart, { readonly header: unknown }>): void {
+function putAll(spaces: Spaces, live: Bank, part: Exclude<SnapshotPart, { readonly header: unknown }>): void {
   const put = (slot: Slot, rows: readonly Row[]): void => {
     for (const { key, stored } of rows) spaces[slot].put(key, stored);
   };
   if ("rows" in part) put(live, part.rows);
   else if ("parts" in part) put(partsOf(live), part.parts);
-  else if ("staged" in part) put(otherPlace(live), part.staged);
-  else put(partsOf(otherPlace(live)), part.stagedParts);
+  else if ("staged" in part) put(otherBank(live), part.staged);
+  else put(partsOf(otherBank(live)), part.stagedParts);
 }

@@ -39,10 +39,10 @@ export class RowCache {
     const logs = this.#logs;
     for (let age = 0; age < logs.length; age++) {
       const log = logs[age] as RowLog;
-      const place = log.placeOf(key, hash);
-      if (place < 0) continue;
-      if (age * 2 >= logs.length) this.#add(key, log.storedAt(place), hash);
-      return log.storedAt(place, skipped);
+      const position = log.positionOf(key, hash);
+      if (position < 0) continue;
+      if (age * 2 >= logs.length) this.#add(key, log.storedAt(position), hash);
+      return log.storedAt(position, skipped);
     }
     const row = read(key);
     if (row) this.#add(key, row, hash);
@@ -52,8 +52,8 @@ export class RowCache {
   /** Where the row is that `get` would return. */
   find(key: Uint8Array, read: Read, hash: number, skipped: number): Span | undefined {
     const newest = this.#logs[0] as RowLog;
-    const place = newest.placeOf(key, hash);
-    if (place >= 0) return newest.spanAt(place, skipped);
+    const position = newest.positionOf(key, hash);
+    if (position >= 0) return newest.spanAt(position, skipped);
     const row = this.get(key, read, hash, skipped);
     return row && spanOf(row);
   }

@@ -3,7 +3,7 @@
  *
  *     (length of the key (varint) | 0 for removed, or 1 + length of the stored value (varint) | key | stored value)*
  *
- * A row's place is the number of its part times `PART_BYTES`, plus its offset in the part. A row that is longer than a
+ * A row's position is the number of its part times `PART_BYTES`, plus its offset in the part. A row that is longer than a
  * part gets a part of its own.
  *
  * An elastic row has room for a string of `ELASTIC_BYTES`, whose length changes in place. Its second length always takes
@@ -46,7 +46,7 @@ export const isElasticAt = (bytes: Buffer, markAt: number): boolean =>
 /** The copy for the thread that writes to the tree. */
 export interface RowCopy {
   readonly parts: readonly Uint8Array<ArrayBuffer>[];
-  readonly places: Int32Array<ArrayBuffer>;
+  readonly positions: Int32Array<ArrayBuffer>;
 }
 
 export interface SetRow {
@@ -56,11 +56,11 @@ export interface SetRow {
 }
 
 /** The newest row of each key, in key order. The rows are views of the copy. */
-export function* newestRows({ parts, places }: RowCopy): Generator<SetRow> {
+export function* newestRows({ parts, positions }: RowCopy): Generator<SetRow> {
   const buffers = parts.map((part) => Buffer.from(part.buffer, part.byteOffset, part.length));
-  const found = Array.from(places, (place) => {
-    const bytes = buffers[place >>> PART_BITS] as Buffer;
-    const at = place & (PART_BYTES - 1);
+  const found = Array.from(positions, (position) => {
+    const bytes = buffers[position >>> PART_BITS] as Buffer;
+    const at = position & (PART_BYTES - 1);
     return { id: idIn(bytes, at), bytes, at };
   });
   found.sort((a, b) => (a.id < b.id ? -1 : 1));
@@ -71,8 +71,8 @@ export function* newestRows({ parts, places }: RowCopy): Generator<SetRow> {
 export function* keysIn({ parts, table }: RowImage): Generator<Buffer> {
   const buffers = parts.map(({ bytes }) => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
   for (let at = 1; at < table.length; at += 2) {
-    const place = (table[at] as number) - 1;
-    if (place >= 0) yield keyIn(buffers[place >>> PART_BITS] as Buffer, place & (PART_BYTES - 1));
+    const position = (table[at] as number) - 1;
+    if (position >= 0) yield keyIn(buffers[position >>> PART_BITS] as Buffer, position & (PART_BYTES - 1));
   }
 }
 

@@ -40,7 +40,7 @@ export class RowLog {
   /** The numbers of dropped parts, for new ones. */
   readonly #unused: number[] = [];
   /**
-   * A hash table with open addressing. Each slot is a pair: the key's hash, and the place of its newest row plus 1, or
+   * A hash table with open addressing. Each slot is a pair: the key's hash, and the position of its newest row plus 1, or
    * 0 if the slot is free.
    */
   #table = new Int32Array(0);
@@ -62,7 +62,7 @@ export class RowLog {
   }
 
   /** Where the newest row of the key is; -1 if there is none. `hash` is the key's hash from key-hash.ts. */
-  placeOf(key: Uint8Array, hash: number): number {
+  positionOf(key: Uint8Array, hash: number): number {
     return this.#count === 0 ? -1 : (this.#table[this.#slotOf(key, hash) + 1] as number) - 1;
   }
 
@@ -95,9 +95,9 @@ export class RowLog {
    * Replaces the bytes `from` (inclusive) to `to` (exclusive) of an elastic string by `length` others. Returns where the
    * string is, and those bytes must be filled at once; undefined, with nothing changed, if the row has no room.
    */
-  splice(place: number, from: number, to: number, length: number): Span | undefined {
-    const { bytes } = this.#parts[place >>> PART_BITS] as Part;
-    const at = place & (PART_BYTES - 1);
+  splice(position: number, from: number, to: number, length: number): Span | undefined {
+    const { bytes } = this.#parts[position >>> PART_BITS] as Part;
+    const at = position & (PART_BYTES - 1);
     const markAt = behindVarint(bytes, at);
     if (!isElasticAt(bytes, markAt)) return undefined;
     const before = varintAt(bytes, markAt) - 2;
@@ -119,50 +119,50 @@ export class RowLog {
   }
 
   /** A view of the stored value without its first `skipped` bytes; undefined for a removal. */
-  storedAt(place: number, skipped = 0): Buffer | undefined {
-    const { bytes } = this.#parts[place >>> PART_BITS] as Part;
-    return storedIn(bytes, place & (PART_BYTES - 1), skipped);
+  storedAt(position: number, skipped = 0): Buffer | undefined {
+    const { bytes } = this.#parts[position >>> PART_BITS] as Part;
+    return storedIn(bytes, position & (PART_BYTES - 1), skipped);
   }
 
   /** Where the stored value is, without its first `skipped` bytes; undefined for a removal. */
-  spanAt(place: number, skipped = 0): Span | undefined {
-    const { bytes } = this.#parts[place >>> PART_BITS] as Part;
-    return spanIn(bytes, place & (PART_BYTES - 1), skipped);
+  spanAt(position: number, skipped = 0): Span | undefined {
+    const { bytes } = this.#parts[position >>> PART_BITS] as Part;
+    return spanIn(bytes, position & (PART_BYTES - 1), skipped);
   }
 
-  isPresentAt(place: number): boolean {
-    const { bytes } = this.#parts[place >>> PART_BITS] as Part;
-    return bytes[behindVarint(bytes, place & (PART_BYTES - 1))] !== 0;
+  isPresentAt(position: number): boolean {
+    const { bytes } = this.#parts[position >>> PART_BITS] as Part;
+    return bytes[behindVarint(bytes, position & (PART_BYTES - 1))] !== 0;
   }
 
   /** The key as text, which sorts as its bytes do. */
-  idAt(place: number): string {
-    return idIn((this.#parts[place >>> PART_BITS] as Part).bytes, place & (PART_BYTES - 1));
+  idAt(position: number): string {
+    return idIn((this.#parts[position >>> PART_BITS] as Part).bytes, position & (PART_BYTES - 1));
   }
 
-  /** The places of the newest row of each key, in no particular order. */
-  places(): Int32Array<ArrayBuffer> {
-    const places = new Int32Array(this.#count);
+  /** The positions of the newest row of each key, in no particular order. */
+  positions(): Int32Array<ArrayBuffer> {
+    const positions = new Int32Array(this.#count);
     let next = 0;
     for (let slot = 1; slot < this.#table.length; slot += 2) {
-      const place = this.#table[slot] as number;
-      if (place > 0) places[next++] = place - 1;
+      const position = this.#table[slot] as number;
+      if (position > 0) positions[next++] = position - 1;
     }
-    return places;
+    return positions;
   }
 
   /** Passes the newest row of each key to `take`, in no particular order; `stored` is undefined for a removal. */
   each(take: (key: Buffer, stored: Buffer | undefined, hash: number) => void): void {
     for (let slot = 0; slot < this.#table.length; slot += 2) {
-      const place = (this.#table[slot + 1] as number) - 1;
-      if (place < 0) continue;
-      const { bytes } = this.#parts[place >>> PART_BITS] as Part;
-      take(keyIn(bytes, place & (PART_BYTES - 1)), this.storedAt(place), this.#table[slot] as number);
+      const position = (this.#table[slot + 1] as number) - 1;
+      if (position < 0) continue;
+      const { bytes } = this.#parts[position >>> PART_BITS] as Part;
+      take(keyIn(bytes, position & (PART_BYTES - 1)), this.storedAt(position), this.#table[slot] as number);
     }
   }
 
   /**
-   * Copies the log for another thread, with a buffer for each part. It may include replaced rows; `places` says which
+   * Copies the log for another thread, with a buffer for each part. It may include replaced rows; `positions` says which
    * rows are the newest.
    */
   copy(): RowCopy {
@@ -172,7 +172,7 @@ export class RowLog {
       bytes.copy(copy, 0, 0, usedBytes);
       return copy;
     });
-    return { parts, places: this.places() };
+    return { parts, positions: this.positions() };
   }
 
   /** The log itself, for another thread. Once its buffers are transferred, it can't be used here any more. */
@@ -181,10 +181,10 @@ export class RowLog {
   }
 
   /**
-   * Takes over the buffers of a newer log, without copying any row. If `each` is given, it is called with the place of each
+   * Takes over the buffers of a newer log, without copying any row. If `each` is given, it is called with the position of each
    * of those rows, and that of the row which it is about to replace, or -1.
    */
-  absorb({ parts, table, count }: RowImage, each?: (place: number, replaced: number) => void): void {
+  absorb({ parts, table, count }: RowImage, each?: (position: number, replaced: number) => void): void {
     const isEmpty = this.#parts.length === 0;
     const numbers = parts.map((part) => (isEmpty || part.usedBytes > 0 ? this.#adopt(part) : -1));
     if (isEmpty && !each) {
@@ -196,10 +196,10 @@ export class RowLog {
       if ((table[from + 1] as number) <= 0) continue;
       const hash = table[from] as number;
       const there = (table[from + 1] as number) - 1;
-      const place = ((numbers[there >>> PART_BITS] as number) << PART_BITS) + (there & (PART_BYTES - 1));
-      const slot = this.#slotOfRow(place, hash);
-      each?.(place, (this.#table[slot + 1] as number) - 1);
-      this.#take(slot, hash, place);
+      const position = ((numbers[there >>> PART_BITS] as number) << PART_BITS) + (there & (PART_BYTES - 1));
+      const slot = this.#slotOfRow(position, hash);
+      each?.(position, (this.#table[slot + 1] as number) - 1);
+      this.#take(slot, hash, position);
     }
   }
 
@@ -224,7 +224,7 @@ export class RowLog {
     const markBytes = isElastic ? ELASTIC_MARK_BYTES : varintSize(mark);
     const length = varintSize(key.length) + markBytes + key.length + storedBytes;
     const part = this.#partFor(length);
-    this.#note(key, hash, (this.#last << PART_BITS) + part.usedBytes);
+    this.#record(key, hash, (this.#last << PART_BITS) + part.usedBytes);
     const markAt = writeVarint(part.bytes, key.length, part.usedBytes);
     if (isElastic) writeElasticMark(part.bytes, mark, markAt);
     else writeVarint(part.bytes, mark, markAt);
@@ -244,29 +244,29 @@ export class RowLog {
     return part;
   }
 
-  #note(key: Uint8Array, hash: number, place: number): void {
+  #record(key: Uint8Array, hash: number, position: number): void {
     if (4 * (this.#taken + 1) > this.#table.length) this.#grow(4 * this.#count);
-    this.#take(this.#slotOf(key, hash), hash, place);
+    this.#take(this.#slotOf(key, hash), hash, position);
   }
 
-  #take(slot: number, hash: number, place: number): void {
+  #take(slot: number, hash: number, position: number): void {
     const old = this.#table[slot + 1] as number;
     if (old === 0) {
       this.#taken++;
       this.#count++;
     } else this.#noteReplaced(old - 1);
     this.#table[slot] = hash;
-    this.#table[slot + 1] = place + 1;
+    this.#table[slot + 1] = position + 1;
   }
 
   /**
    * Drops a part once all of its rows were replaced. Otherwise each change of a bit in a long string would take the
    * string's length in memory until the next write to the tree.
    */
-  #noteReplaced(place: number): void {
-    const number = place >>> PART_BITS;
+  #noteReplaced(position: number): void {
+    const number = position >>> PART_BITS;
     const part = this.#parts[number] as Part;
-    const length = this.#lengthAt(place);
+    const length = this.#lengthAt(position);
     part.staleBytes += length;
     this.#staleBytes += length;
     if (part.staleBytes < part.usedBytes || number === this.#last) return;
@@ -276,9 +276,9 @@ export class RowLog {
     this.#sizeBytes -= part.usedBytes;
   }
 
-  #lengthAt(place: number): number {
-    const { bytes } = this.#parts[place >>> PART_BITS] as Part;
-    const at = place & (PART_BYTES - 1);
+  #lengthAt(position: number): number {
+    const { bytes } = this.#parts[position >>> PART_BITS] as Part;
+    const at = position & (PART_BYTES - 1);
     const markAt = behindVarint(bytes, at);
     const start = behindVarint(bytes, markAt);
     const storedBytes = isElasticAt(bytes, markAt) ? ELASTIC_BYTES + 1 : Math.max(0, varintAt(bytes, markAt) - 1);
@@ -290,24 +290,24 @@ export class RowLog {
     const table = this.#table;
     const mask = table.length - 1;
     for (let slot = (hash << 1) & mask; ; slot = (slot + 2) & mask) {
-      const place = table[slot + 1] as number;
-      if (place === 0 || (place > 0 && table[slot] === hash && this.#isAt(place - 1, key))) return slot;
+      const position = table[slot + 1] as number;
+      if (position === 0 || (position > 0 && table[slot] === hash && this.#isAt(position - 1, key))) return slot;
     }
   }
 
   /** The same for the key of a row. Most rows are of new keys, which need not be read. */
-  #slotOfRow(place: number, hash: number): number {
+  #slotOfRow(position: number, hash: number): number {
     const table = this.#table;
     const mask = table.length - 1;
     let slot = (hash << 1) & mask;
     while (table[slot + 1] !== 0 && table[slot] !== hash) slot = (slot + 2) & mask;
     if (table[slot + 1] === 0) return slot;
-    return this.#slotOf(keyIn((this.#parts[place >>> PART_BITS] as Part).bytes, place & (PART_BYTES - 1)), hash);
+    return this.#slotOf(keyIn((this.#parts[position >>> PART_BITS] as Part).bytes, position & (PART_BYTES - 1)), hash);
   }
 
-  #isAt(place: number, key: Uint8Array): boolean {
-    const { bytes } = this.#parts[place >>> PART_BITS] as Part;
-    const start = place & (PART_BYTES - 1);
+  #isAt(position: number, key: Uint8Array): boolean {
+    const { bytes } = this.#parts[position >>> PART_BITS] as Part;
+    const start = position & (PART_BYTES - 1);
     if (varintAt(bytes, start) !== key.length) return false;
     const at = behindVarint(bytes, behindVarint(bytes, start));
     for (let i = 0; i < key.length; i++) if (bytes[at + i] !== key[i]) return false;

@@ -19,7 +19,7 @@ import { KvStoreError } from "../errors.ts";
 import type { SnapshotSlots } from "../shards/types.ts";
 import { ByteReader, sizedLength, writeSized } from "./bytes.ts";
 import type { Row } from "./keyspace.ts";
-import type { ReplacementState } from "./replacement.ts";
+import type { StagedRestoreState } from "./staged-restore.ts";
 import { isCollection } from "./value.ts";
 
 const MAGIC = Buffer.from("KVSTORE\x01");
@@ -44,7 +44,7 @@ export interface SnapshotHeader {
   /** The time of the last entry included. Expiry is judged by it. */
   readonly timeMs: number;
   /** Only in snapshots between members. */
-  readonly replacement?: ReplacementState | undefined;
+  readonly replacement?: StagedRestoreState | undefined;
   /** Only with databases other than 0: the area of each. Area 0 has the `rows`; the others are among the `parts`. */
   readonly areas?: readonly number[] | undefined;
   readonly hasShardsFormat?: boolean;
@@ -113,20 +113,20 @@ function* noting(rows: Iterable<Row>, noted: { hasCollections: boolean }): Gener
 /** Returns the number of rows. */
 function* rowsFrames(tag: number, rows: Iterable<Row>): Generator<Buffer, number> {
   let count = 0;
-  let gathered: Row[] = [];
+  let batch: Row[] = [];
   let size = 0;
   for (const row of rows) {
     if (row !== PAUSE) {
-      gathered.push(row);
+      batch.push(row);
       count++;
       size += sizedLength(row.key) + sizedLength(row.stored);
       if (size < FRAME_BYTES) continue;
     }
-    yield rowsFrame(tag, gathered, size);
-    gathered = [];
+    yield rowsFrame(tag, batch, size);
+    batch = [];
     size = 0;
   }
-  if (gathered.length > 0) yield rowsFrame(tag, gathered, size);
+  if (batch.length > 0) yield rowsFrame(tag, batch, size);
   return count;
 }
 

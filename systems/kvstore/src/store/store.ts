@@ -13,8 +13,8 @@ import type { Counts } from "./layered-rows.ts";
 import type { Query } from "./operations.ts";
 import type { FileUse } from "./pages.ts";
 import type { Base, Prepared } from "./prepared.ts";
-import type { Staged } from "./replacement.ts";
 import type { Fence } from "./slots/fence.ts";
+import type { Staged } from "./staged-restore.ts";
 import { openTree } from "./tree.ts";
 import { TreeStore } from "./tree-store.ts";
 
@@ -37,7 +37,7 @@ export interface Store extends StateMachine {
   holdTime(timeMs?: number): void;
   /** The data for trying changes that are not kept. Valid until the next await. `now` is the time of the next entry. */
   scratch(now: number): Scratch;
-  /** The same for the new content of a replacement. */
+  /** The same for the new content of a staged restore. */
   stagedScratch(): Scratch;
   /** Grows whenever the data may have changed. */
   readonly version: number;
@@ -90,7 +90,7 @@ export interface Store extends StateMachine {
   readonly maxOperations: number;
   /** How much the data file can take before it grows, and how many bytes of changes are not in it yet. */
   readonly use: FileUse & Pick<DiskUse, "pendingBytes">;
-  /** The new content that a client has sent so far to replace the store's (replacement.ts). */
+  /** The new content that a client has sent so far to replace the store's (staged-restore.ts). */
   readonly staged: Staged | undefined;
   /** Like `snapshot`, but with the data alone. */
   backup(): ReturnType<StateMachine["snapshot"]>;

@@ -1,16 +1,16 @@
 /** Reads the tree as a snapshot, while writes go on. */
 import type { Position } from "@coracle/lease-log";
 import { DIRECTORY_KEY, directoryIn, FIRST_DIRECTORY } from "./databases/directory.ts";
-import { readPosition, readReplacement, readTime } from "./facts.ts";
+import { readPosition, readRestoreState, readTime } from "./facts.ts";
 import { FORMAT_MARK_KEY } from "./format-mark.ts";
-import { otherPlace } from "./replacement.ts";
 import { ownContent, slotsIn } from "./slots/backup.ts";
 import { RECORD_KEY, recordIn } from "./slots/fence.ts";
 import { encodeSnapshot, type SnapshotContent } from "./snapshot.ts";
-import { type Place, partsOf, type Tree } from "./tree.ts";
+import { otherBank } from "./staged-restore.ts";
+import { type Bank, partsOf, type Tree } from "./tree.ts";
 import { valueIn } from "./value.ts";
 
-/** A copy for a member includes a replacement that is under way. Read the chunks to their end, or stop their iterator. */
+/** A copy for a member includes a staged restore that is under way. Read the chunks to their end, or stop their iterator. */
 export function copyOf(
   tree: Tree,
   dir: string,
@@ -18,26 +18,26 @@ export function copyOf(
 ): { readonly at: Position; readonly chunks: AsyncIterable<Uint8Array> } {
   const frozen = tree.freeze();
   const at = readPosition(frozen.facts, dir);
-  const replacement = readReplacement(frozen.facts);
+  const replacement = readRestoreState(frozen.facts);
   const { live } = replacement;
-  const partIn = (place: Place, key: Buffer): Buffer | undefined => {
-    const [row] = frozen.rows(partsOf(place), { start: key, end: key });
+  const partIn = (bank: Bank, key: Buffer): Buffer | undefined => {
+    const [row] = frozen.rows(partsOf(bank), { start: key, end: key });
     return row && valueIn(row.stored);
   };
-  const places = isForMember && replacement.staged ? [live, otherPlace(live)] : [live];
-  const hasPart = (key: Buffer): boolean => places.some((place) => partIn(place, key) !== undefined);
+  const banks = isForMember && replacement.staged ? [live, otherBank(live)] : [live];
+  const hasPart = (key: Buffer): boolean => banks.some((bank) => partIn(bank, key) !== undefined);
   const directory = partIn(live, DIRECTORY_KEY);
   const areas = directory ? directoryIn(directory).areas : hasPart(DIRECTORY_KEY) ? FIRST_DIRECTORY.areas : undefined;
   const header = { ...at, timeMs: readTime(frozen.facts), areas, hasShardsFormat: hasPart(FORMAT_MARK_KEY) };
-  const contentOf = (place: Place): SnapshotContent => ({
-    rows: frozen.rows(place),
-    parts: frozen.rows(partsOf(place)),
+  const contentOf = (bank: Bank): SnapshotContent => ({
+    rows: frozen.rows(bank),
+    parts: frozen.rows(partsOf(bank)),
   });
-  const isTold = isForMember && (replacement.staged !== undefined || replacement.replaced.length > 0);
+  const sendsRestoreState = isForMember && (replacement.staged !== undefined || replacement.replaced.length > 0);
   const text = isForMember ? undefined : partIn(live, RECORD_KEY);
   const record = text && recordIn(text);
-  const frames = isTold
-    ? encodeSnapshot({ ...header, replacement }, contentOf(live), replacement.staged && contentOf(otherPlace(live)))
+  const frames = sendsRestoreState
+    ? encodeSnapshot({ ...header, replacement }, contentOf(live), replacement.staged && contentOf(otherBank(live)))
     : encodeSnapshot(
         { ...header, slots: record && slotsIn(record) },
         record ? ownContent(record, contentOf(live)) : contentOf(live),

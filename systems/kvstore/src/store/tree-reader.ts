@@ -1,12 +1,12 @@
 /** The data as the tree holds it, for a thread that only reads. It stays the same while others write. */
-import { isRestoring, readPosition, readProgress, readReplacement, readTime } from "./facts.ts";
+import { isRestoring, readPosition, readProgress, readRestoreState, readTime } from "./facts.ts";
 import type { ReadableDatabase } from "./keyspace.ts";
 import { Layer } from "./layer.ts";
 import { LayeredKeyspace } from "./layered-keyspace.ts";
 import { LayeredRows } from "./layered-rows.ts";
 import { Overlay, type OverlayImage } from "./overlay.ts";
 import type { Base } from "./prepared.ts";
-import { type Place, partsOf, type Slot, type Tree } from "./tree.ts";
+import { type Bank, partsOf, type Slot, type Tree } from "./tree.ts";
 import { TreeKeyspace } from "./tree-keyspace.ts";
 
 /**
@@ -22,7 +22,7 @@ export function readTree<T>(
   try {
     const { facts } = tree;
     if (isRestoring(facts) || readProgress(facts) || readPosition(facts, dir).index < index) return undefined;
-    const space = keyspaceIn(tree, readReplacement(facts).live);
+    const space = keyspaceIn(tree, readRestoreState(facts).live);
     space.now = Math.max(now, readTime(facts));
     return read(space);
   } finally {
@@ -30,8 +30,8 @@ export function readTree<T>(
   }
 }
 
-/** The data in this place of the tree's present view, beneath the given changes. */
-export function keyspaceIn(tree: Tree, place: Place, generations: Base["generations"] = []): LayeredKeyspace {
+/** The data in this bank of the tree's present view, beneath the given changes. */
+export function keyspaceIn(tree: Tree, bank: Bank, generations: Base["generations"] = []): LayeredKeyspace {
   const rowsOf = (slot: Slot, changes: readonly OverlayImage[]): LayeredRows => {
     const table = new TreeKeyspace(tree, slot);
     const rows = new LayeredRows(new Layer(new Overlay(), table), table);
@@ -39,5 +39,5 @@ export function keyspaceIn(tree: Tree, place: Place, generations: Base["generati
     return rows;
   };
   const [keys, parts] = [generations.map(({ rows }) => rows), generations.map(({ parts }) => parts)];
-  return new LayeredKeyspace(rowsOf(place, keys), rowsOf(partsOf(place), parts));
+  return new LayeredKeyspace(rowsOf(bank, keys), rowsOf(partsOf(bank), parts));
 }

@@ -10,7 +10,7 @@ import {
   readHasCollections,
   readPosition,
   readProgress,
-  readReplacement,
+  readRestoreState,
   readTime,
 } from "./facts.ts";
 import { hasShardsFormat } from "./format-mark.ts";
@@ -21,12 +21,12 @@ import type { Counts } from "./layered-rows.ts";
 import { type Query, runOperation } from "./operations.ts";
 import { copyOfOverlay } from "./overlay.ts";
 import type { FileUse } from "./pages.ts";
-import { type Base, type Prepared, tell } from "./prepared.ts";
-import { otherPlace, Replacement, type Staged } from "./replacement.ts";
+import { type Base, notify, type Prepared } from "./prepared.ts";
 import { finishCutOffRestore, restoreTree } from "./restore.ts";
 import type { Fence } from "./slots/fence.ts";
+import { otherBank, type Staged, StagedRestore } from "./staged-restore.ts";
 import type { Scratch, Store, StoreOptions } from "./store.ts";
-import { type Place, partsOf, type Slots, type Tree } from "./tree.ts";
+import { type Bank, partsOf, type Slots, type Tree } from "./tree.ts";
 import { copyOf } from "./tree-copy.ts";
 import { renew, type Spaces, spacesOf } from "./tree-keyspace.ts";
 import { layersOver, rowsOver } from "./tree-layers.ts";
@@ -38,7 +38,7 @@ const ORIGIN: Position = { epoch: 0, index: 0 };
 /** How long an applied change may stay in memory before it is written to the tree. */
 const WRITE_DELAY_MS = 500;
 
-/** More than write-behind.ts lets gather between entries, so that only a large entry is written in parts. */
+/** More than write-behind.ts lets accumulate between entries, so that only a large entry is written in parts. */
 const SPILL_BYTES = 96 * 1024 * 1024;
 
 /** With more from one long entry, writers will soon wait for the tree. Counting their keys takes long too. */
@@ -62,9 +62,9 @@ export class TreeStore implements Store {
   readonly #spaces: Spaces;
   readonly #slots: Slots<Layers>;
   readonly #space: LayeredKeyspace;
-  /** The content that a restore by a client gathers. */
+  /** The content that a restore by a client stages. */
   readonly #next: LayeredKeyspace;
-  readonly #replacement: Replacement;
+  readonly #stagedRestore: StagedRestore;
   readonly #writer: TreeWriter;
   readonly #behind: WriteBehind;
   readonly #unlock: () => Promise<void>;
@@ -106,15 +106,15 @@ export class TreeStore implements Store {
     renew(this.#spaces);
     const slots = layersOver(this.#spaces);
     this.#slots = slots;
-    const keyspace = (place: Place): LayeredKeyspace =>
-      new LayeredKeyspace(rowsOver(slots[place]), rowsOver(slots[partsOf(place)]));
-    const state = readReplacement(tree.facts);
+    const keyspace = (bank: Bank): LayeredKeyspace =>
+      new LayeredKeyspace(rowsOver(slots[bank]), rowsOver(slots[partsOf(bank)]));
+    const state = readRestoreState(tree.facts);
     this.#space = keyspace(state.live);
-    this.#next = keyspace(otherPlace(state.live));
+    this.#next = keyspace(otherBank(state.live));
     this.#space.hasCollections = readHasCollections(tree.facts);
     this.hasHadDatabases = this.#space.hasDatabases;
     this.hasHadShardsFormat = hasShardsFormat(this.#space.parts);
-    this.#replacement = new Replacement(this.#space, this.#next, state);
+    this.#stagedRestore = new StagedRestore(this.#space, this.#next, state);
     this.#writer = new TreeWriter(dir);
     const pace = { delayMs: writeDelayMs, disk };
     this.#behind = new WriteBehind(slots, this.#writer, state, pace);
@@ -141,7 +141,7 @@ export class TreeStore implements Store {
   }
 
   count(database?: number): Counts {
-    const { top, middle, tree } = this.#slots[this.#replacement.state.live];
+    const { top, middle, tree } = this.#slots[this.#stagedRestore.state.live];
     return this.#space.count(database, top.overlay.count + middle.overlay.count > MANY_CHANGES ? tree : undefined);
   }
 
@@ -193,7 +193,7 @@ export class TreeStore implements Store {
   }
 
   base(): Base {
-    const { live } = this.#replacement.state;
+    const { live } = this.#stagedRestore.state;
     const generations = (["middle", "top"] as const).map((layer) => ({
       rows: copyOfOverlay(this.#slots[live][layer].overlay.image),
       parts: copyOfOverlay(this.#slots[partsOf(live)][layer].overlay.image),
@@ -231,7 +231,7 @@ export class TreeStore implements Store {
   }
 
   get written(): Counts {
-    return this.#space.count(undefined, this.#spaces[this.#replacement.state.live]);
+    return this.#space.count(undefined, this.#spaces[this.#stagedRestore.state.live]);
   }
 
   get fill(): number {
@@ -247,7 +247,7 @@ export class TreeStore implements Store {
   }
 
   get staged(): Staged | undefined {
-    return this.#replacement.state.staged;
+    return this.#stagedRestore.state.staged;
   }
 
   apply(entries: readonly Entry[]): readonly (readonly Reply[])[] {
@@ -275,7 +275,7 @@ export class TreeStore implements Store {
 
   /** Time never runs backwards from one entry to the next, even if the clocks of successive primaries differ. */
   #run(entry: Entry): readonly Reply[] {
-    this.#replacement.enter(entry.epoch);
+    this.#stagedRestore.enter(entry.epoch);
     if (entry.command.length === 0) return [];
     const prepared = this.#prepared && this.#takePrepared(this.#prepared, entry);
     this.#version++;
@@ -299,18 +299,18 @@ export class TreeStore implements Store {
     if (changes.rows.count + changes.parts.count > MANY_CHANGES) this.#writer.hurry();
     // A long entry has one author.
     this.#applier.place = 0;
-    if (this.onChange && this.isListening()) tell(notices, this.onChange);
+    if (this.onChange && this.isListening()) notify(notices, this.onChange);
     return replies;
   }
 
   readonly #runOperation = (operation: DecodedOperation): Reply =>
-    this.#replacement.run(operation) ?? runOperation(this.#space, operation, this.#query);
+    this.#stagedRestore.run(operation) ?? runOperation(this.#space, operation, this.#query);
 
   get #state(): Omit<State, "step"> {
     const features = featuresOf(this.#space, this.#next, this.staged !== undefined);
     this.hasHadDatabases ||= this.#space.hasDatabases || this.#next.hasDatabases;
     this.hasHadShardsFormat ||= features === "shards";
-    return { position: this.#applied, timeMs: this.#timeMs, replacement: this.#replacement.state, features };
+    return { position: this.#applied, timeMs: this.#timeMs, replacement: this.#stagedRestore.state, features };
   }
 
   /** In async mode, a primary may die in an entry that no other member has. The part of it can't be undone. */
@@ -351,8 +351,8 @@ export class TreeStore implements Store {
       this.#timeMs = await restoreTree(this.#tree, this.#spaces, at, chunks, this.dir);
       this.#applied = at;
     } finally {
-      const state = readReplacement(this.#tree.facts);
-      this.#replacement.restored(state);
+      const state = readRestoreState(this.#tree.facts);
+      this.#stagedRestore.restored(state);
       this.#behind.restored(state);
       for (const space of [this.#space, this.#next]) space.renew(readHasCollections(this.#tree.facts));
       this.#isRestoring = false;

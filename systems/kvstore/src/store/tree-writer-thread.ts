@@ -5,7 +5,7 @@
 import { setPriority } from "node:os";
 import { workerData } from "node:worker_threads";
 import { KvStoreError, messageOf } from "../errors.ts";
-import { writePosition, writeReplacement, writeTime } from "./facts.ts";
+import { writePosition, writeRestoreState, writeTime } from "./facts.ts";
 import { dropped } from "./garbage.ts";
 import { newestRows } from "./row-format.ts";
 import { openTree, partsOf } from "./tree.ts";
@@ -62,7 +62,7 @@ function commit({ changes, position, timeMs, replacement, features, progress }: 
   for (const [slot, space] of spaces.entries()) change(space, changes[slot] as SlotChanges);
   writePosition(tree.facts, position, replacement.live, features, progress);
   writeTime(tree.facts, timeMs);
-  writeReplacement(tree.facts, replacement);
+  writeRestoreState(tree.facts, replacement);
 }
 
 function change(space: TreeKeyspace, { clears, rows }: SlotChanges): void {

@@ -13,9 +13,9 @@ import type { Position } from "@coracle/lease-log";
 import { KvStoreError, type KvStoreErrorCode } from "../errors.ts";
 import type { Progress } from "./applier.ts";
 import type { Features } from "./facts.ts";
-import type { ReplacementState } from "./replacement.ts";
 import type { RowCopy } from "./row-format.ts";
-import type { Place } from "./tree.ts";
+import type { StagedRestoreState } from "./staged-restore.ts";
+import type { Bank } from "./tree.ts";
 import { waitForMessage } from "./wait-for-message.ts";
 
 const THREAD = fileURLToPath(new URL("./tree-writer-thread.js", import.meta.url)).replace(
@@ -37,14 +37,14 @@ export interface Commit {
   readonly changes: readonly SlotChanges[];
   readonly position: Position;
   readonly timeMs: number;
-  readonly replacement: ReplacementState;
+  readonly replacement: StagedRestoreState;
   readonly features: Features;
   readonly progress?: Progress | undefined;
 }
 
-/** Removes some rows of the place that is not live. */
+/** Removes some rows of the bank that is not live. */
 export interface Sweep {
-  readonly sweeps: Place;
+  readonly sweeps: Bank;
 }
 
 export type Task = Commit | Sweep | "close";
@@ -104,7 +104,7 @@ export class TreeWriter {
     this.#thread.port.ref();
     this.#thread.worker.ref();
     this.#done = done;
-    const parts = "changes" in task ? task.changes.flatMap(({ rows }) => [...rows.parts, rows.places]) : [];
+    const parts = "changes" in task ? task.changes.flatMap(({ rows }) => [...rows.parts, rows.positions]) : [];
     this.#thread.port.postMessage(
       task satisfies Task,
       parts.map(({ buffer }) => buffer),

@@ -1,7 +1,7 @@
 /**
  * The ordered map on disk: LMDB, in one file. The data consists of a table of rows, the parts of large collections,
- * and an index of expiries (time, key) for each. There are two places for it, so that a restore can fill one while the other is
- * read. One more table holds a few facts, such as which of the two places is live.
+ * and an index of expiries (time, key) for each. There are two banks for it, so that a restore can fill one while the other is
+ * read. One more table holds a few facts, such as which of the two banks is live.
  *
  * Durability: a transaction returns once it is on disk. If the process is killed or the power fails, the file holds the
  * state after a whole transaction. (LMDB's overlapping sync keeps the pages of the newest transaction on disk until a
@@ -51,8 +51,8 @@ const keyEncoder = {
 
 const TABLE_OPTIONS = { encoding: "binary", cache: false, keyEncoder } as const;
 
-/** One of the two places for the data, of which one is live. */
-export type Place = 0 | 1;
+/** One of the two banks for the data, of which one is live. */
+export type Bank = 0 | 1;
 
 export interface Content {
   /** The rows have checksums (seal.ts): read them by `get` and `rows`, write them by `put`. */
@@ -67,10 +67,10 @@ export interface Content {
   put(key: Uint8Array, stored: Uint8Array): void;
 }
 
-/** A table of rows: the keys of a place, or the parts of their collections. */
+/** A table of rows: the keys of a bank, or the parts of their collections. */
 export type Slots<T> = readonly [T, T, T, T];
 export type Slot = 0 | 1 | 2 | 3;
-export const partsOf = (place: Place): Slot => (place === 0 ? 2 : 3);
+export const partsOf = (bank: Bank): Slot => (bank === 0 ? 2 : 3);
 
 export interface Tree {
   /** Runs the change in one transaction. If it throws, nothing is changed. */

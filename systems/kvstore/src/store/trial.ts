@@ -12,8 +12,8 @@ import { boundOf, Estimate, isBoundedByRequest, isWide } from "./estimate.ts";
 import type { Runner } from "./keyspace.ts";
 import { LONG, Meter, metered, NO_LIMITS, OBJECT_BYTES, unlessLong, type WorkLimits } from "./meter.ts";
 import { type Query, runOperation } from "./operations.ts";
-import { type Prepared, tell } from "./prepared.ts";
-import { isReplacementOperation, REPLACEMENT_OPERATIONS } from "./replacement.ts";
+import { notify, type Prepared } from "./prepared.ts";
+import { isRestoreOperation, RESTORE_OPERATIONS } from "./staged-restore.ts";
 import type { Scratch, Store } from "./store.ts";
 
 /** An entry takes no further command once it has this share of one command's memory, or this many steps. */
@@ -60,15 +60,15 @@ export class Trial implements Runner {
 
   /**
    * Throws `too-large` if the command exceeds a limit. Returns whether `space` shows the data after the operation, which
-   * it does not for the steps of a replacement.
+   * it does not for the steps of a staged restore.
    */
   attempt(operation: Operation): boolean {
     const decoded = operation as DecodedOperation;
-    if (!isReplacementOperation(decoded)) {
+    if (!isRestoreOperation(decoded)) {
       runOperation(this.space, decoded, this.#query);
       return true;
     }
-    if (decoded.code !== REPLACEMENT_OPERATIONS.perform.code) return false;
+    if (decoded.code !== RESTORE_OPERATIONS.perform.code) return false;
     this.#staged ??= Object.assign(this.#store.stagedScratch(), { runner: this });
     for (const inner of decoded.args.slice(2)) runOperation(this.#staged, decodeOperation(inner), this.#query);
     return false;
@@ -80,7 +80,7 @@ export class Trial implements Runner {
    */
   attemptBriefly(operation: Operation): boolean | "long" {
     // Most of a long string's steps are copies, and the other thread would add more of them.
-    const isForHere = isReplacementOperation(operation) || boundOf(operation as DecodedOperation) === "value";
+    const isForHere = isRestoreOperation(operation) || boundOf(operation as DecodedOperation) === "value";
     if (isForHere) return this.attempt(operation);
     const outcome = isWide(operation, this.#limits) ? LONG : unlessLong(this.#limits, () => this.attempt(operation));
     return outcome === LONG ? "long" : outcome;
@@ -99,7 +99,7 @@ export class Trial implements Runner {
   /** Takes over what another thread has made of `space`. Throws `too-large` if the command now exceeds a limit. */
   absorb({ changes, notices }: Pick<Prepared, "changes" | "notices">, steps: number): void {
     this.space.absorb(changes);
-    if (this.space.onChange) tell(notices, this.space.onChange);
+    if (this.space.onChange) notify(notices, this.space.onChange);
     this.#steps += steps;
     this.#meterSoFar().check();
   }

@@ -1,6 +1,6 @@
 /**
  * Writes applied changes from memory to the tree, in generations: a separate thread writes one generation while the
- * next one gathers. Writing a page costs the same for one change as for many. The more changes a generation holds, the
+ * next one accumulates. Writing a page costs the same for one change as for many. The more changes a generation holds, the
  * more of them share a page, which decides what a change to a random key costs. A generation's position, time and
  * changes go in one transaction, so the tree holds the state at exactly one entry, or says how far it has the next one
  * (applier.ts). After a crash the log replays the rest, since every entry was durable before it was applied.
@@ -8,7 +8,7 @@
  * Bounds:
  * - A generation is written `delayMs` after its first change, or as soon as it reaches `WRITE_COUNT` or `WRITE_BYTES`,
  *   but only after the one before it is done.
- * - `fill` tells how much has gathered meanwhile; the primary slows its writes by it. At `LIMIT_BYTES`, the thread that
+ * - `fill` tells how much has accumulated meanwhile; the primary slows its writes by it. At `LIMIT_BYTES`, the thread that
  *   applies entries waits for the writing thread.
  * - A generation writes new pages before the old ones are free, so generations are small when the disk is short of room
  *   (`Room`).
@@ -16,8 +16,8 @@
  *   may still arrive; beyond `LIMIT_BYTES` the member stops instead of growing further.
  * - An operation that removes everything makes the changes before it unnecessary, so it can free a full disk.
  *
- * There are two places for the data, of which one is live (replacement.ts). Each place has a table of keys and a table
- * of their parts. A generation has the changes of all tables and says which place is live. The rows of a place that is
+ * There are two banks for the data, of which one is live (staged-restore.ts). Each bank has a table of keys and a table
+ * of their parts. A generation has the changes of all tables and says which bank is live. The rows of a bank that is
  * no longer live are removed between generations, some at a time.
  */
 import type { Position } from "@coracle/lease-log";
@@ -28,14 +28,14 @@ import type { Features } from "./facts.ts";
 import { dropped } from "./garbage.ts";
 import type { Layer } from "./layer.ts";
 import { Overlay } from "./overlay.ts";
-import { otherPlace, type ReplacementState } from "./replacement.ts";
-import { type Place, partsOf, type Slots } from "./tree.ts";
+import { otherBank, type StagedRestoreState } from "./staged-restore.ts";
+import { type Bank, partsOf, type Slots } from "./tree.ts";
 import { renew, type TreeKeyspace } from "./tree-keyspace.ts";
 import type { TreeWriter } from "./tree-writer.ts";
 
 const WRITE_COUNT = 65_536;
 const WRITE_BYTES = 16 * 1024 * 1024;
-/** `fill` is 1 when this much has gathered while another generation is being written. */
+/** `fill` is 1 when this much has accumulated while another generation is being written. */
 const FULL_BYTES = 32 * 1024 * 1024;
 const LIMIT_BYTES = 64 * 1024 * 1024;
 /** How long to wait before writing to a full disk again. */
@@ -46,7 +46,7 @@ const SWEEP_MS = 50;
 export interface State {
   readonly position: Position;
   readonly timeMs: number;
-  readonly replacement: ReplacementState;
+  readonly replacement: StagedRestoreState;
   readonly features: Features;
   /** Given if the changes include a part of the entry after `position`. */
   readonly progress?: Progress | undefined;
@@ -78,8 +78,8 @@ export class WriteBehind {
   #top: State | undefined;
   /** The state that includes the middle layer; undefined when the middle layer is in the tree. */
   #middle: State | undefined;
-  /** The state of replacements in the tree. */
-  #written: ReplacementState;
+  /** The state of staged restores in the tree. */
+  #written: StagedRestoreState;
   #step = 0;
   #writtenStep = 0;
   #problem: KvStoreError | undefined;
@@ -87,11 +87,11 @@ export class WriteBehind {
   #isBroken = false;
   #waiting: (() => void)[] = [];
 
-  /** `written` is the state of replacements in the tree. */
+  /** `written` is the state of staged restores in the tree. */
   constructor(
     slots: Slots<Layers>,
     writer: TreeWriter,
-    written: ReplacementState,
+    written: StagedRestoreState,
     { delayMs, disk }: { readonly delayMs: number; readonly disk: Room },
   ) {
     this.#slots = slots;
@@ -110,14 +110,14 @@ export class WriteBehind {
   /** How full the room is for changes that must wait for the current write: 0 for empty, 1 for full. */
   get fill(): number {
     if (!this.#middle) return 0;
-    const { count, sizeBytes } = this.#gathered;
+    const { count, sizeBytes } = this.#pendingSize;
     const { maxChanges, maxChangeBytes } = this.#disk;
     return Math.min(1, Math.max(sizeBytes / Math.min(FULL_BYTES, 2 * maxChangeBytes), count / (2 * maxChanges)));
   }
 
   /** Bytes of changes that are not in the tree yet. */
   get pendingBytes(): number {
-    return this.#gathered.sizeBytes + sizeOf(this.#slots.map(({ middle }) => middle)).sizeBytes;
+    return this.#pendingSize.sizeBytes + sizeOf(this.#slots.map(({ middle }) => middle)).sizeBytes;
   }
 
   /**
@@ -127,12 +127,12 @@ export class WriteBehind {
   advance(state: Omit<State, "step">): void {
     this.#top = { ...state, step: ++this.#step };
     if (this.#isLarge) this.#attempt();
-    while (this.#gathered.sizeBytes >= LIMIT_BYTES && this.#writer.isBusy) {
+    while (this.#pendingSize.sizeBytes >= LIMIT_BYTES && this.#writer.isBusy) {
       // A member that replays a long log serves nobody meanwhile, not even its probes.
       this.#writer.hurry();
       this.#writer.finish();
     }
-    const isFull = this.#gathered.sizeBytes >= LIMIT_BYTES;
+    const isFull = this.#pendingSize.sizeBytes >= LIMIT_BYTES;
     if (this.#problem && (this.#problem.code !== "disk-full" || isFull)) throw this.#problem;
     this.#schedule();
   }
@@ -177,7 +177,7 @@ export class WriteBehind {
   }
 
   /** Call this after `discard`, once a restore has filled the tree. */
-  restored(written: ReplacementState): void {
+  restored(written: StagedRestoreState): void {
     this.#written = written;
     this.#scheduleSweep();
   }
@@ -253,23 +253,23 @@ export class WriteBehind {
     renew([keys.tree, otherKeys.tree, parts.tree, otherParts.tree]);
   }
 
-  get #gathered(): Size {
+  get #pendingSize(): Size {
     return sizeOf(this.#slots.map(({ top }) => top));
   }
 
   get #isLarge(): boolean {
-    const { count, sizeBytes } = this.#gathered;
+    const { count, sizeBytes } = this.#pendingSize;
     const { maxChanges, maxChangeBytes } = this.#disk;
     return count >= Math.min(WRITE_COUNT, maxChanges) || sizeBytes >= Math.min(WRITE_BYTES, maxChangeBytes);
   }
 
-  /** The place that is not live but still has rows in the tree, if any. */
-  get #garbage(): Place | undefined {
+  /** The bank that is not live but still has rows in the tree, if any. */
+  get #garbage(): Bank | undefined {
     const { live, staged } = this.#written;
-    const place = otherPlace(live);
-    const { size, expiring } = this.#slots[place].tree;
-    const rows = size + expiring + this.#slots[partsOf(place)].tree.size;
-    return staged || rows === 0 ? undefined : place;
+    const bank = otherBank(live);
+    const { size, expiring } = this.#slots[bank].tree;
+    const rows = size + expiring + this.#slots[partsOf(bank)].tree.size;
+    return staged || rows === 0 ? undefined : bank;
   }
 
   #scheduleSweep(delayMs = SWEEP_MS): void {

@@ -23,16 +23,16 @@ class Parent {
     process.on("disconnect", () => process.exit(0));
   }
 
-  tell(message: FromMember): void {
+  send(message: FromMember): void {
     process.send?.(message);
   }
 
   lease(name: string): LeaseAccess {
     return {
       name,
-      read: async () => (await this.#ask({ verb: "read" })) as LeaseObject | undefined,
-      create: async (lease) => (await this.#ask({ verb: "create", lease })) as LeaseObject | "conflict",
-      replace: async (lease) => (await this.#ask({ verb: "replace", lease })) as LeaseObject | "conflict",
+      read: async () => (await this.#request({ verb: "read" })) as LeaseObject | undefined,
+      create: async (lease) => (await this.#request({ verb: "create", lease })) as LeaseObject | "conflict",
+      replace: async (lease) => (await this.#request({ verb: "replace", lease })) as LeaseObject | "conflict",
     };
   }
 
@@ -54,13 +54,13 @@ class Parent {
     for (const listener of this.#listeners) listener();
   }
 
-  #ask(
+  #request(
     question: { readonly verb: "read" } | { readonly verb: "create" | "replace"; readonly lease: LeaseObject },
   ): Promise<LeaseObject | "conflict" | undefined> {
     const call = this.#nextCall++;
     return new Promise((resolve) => {
       this.#calls.set(call, resolve);
-      this.tell({ type: "lease", call, ...question });
+      this.send({ type: "lease", call, ...question });
     });
   }
 }
@@ -91,7 +91,7 @@ async function run([id, leaseMs, ...flags]: readonly string[]): Promise<void> {
     clientAddress: (other) => addressOf(parent.directory.peers(), other),
   });
   replica = started;
-  parent.tell({ type: "listening", port: started.server.port, replicationPort: started.replicationPort });
+  parent.send({ type: "listening", port: started.server.port, replicationPort: started.replicationPort });
   await runPod({
     logger,
     drainMs: 0,

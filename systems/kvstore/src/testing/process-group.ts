@@ -133,7 +133,7 @@ export class ProcessGroup implements AsyncDisposable {
 
   #publish(): void {
     const peers = this.members.map(({ address }) => address);
-    for (const { child } of this.members) tell(child, { type: "peers", peers });
+    for (const { child } of this.members) send(child, { type: "peers", peers });
   }
 
   async #answer(child: ChildProcess, message: FromMember & { type: "lease" }): Promise<void> {
@@ -141,11 +141,11 @@ export class ProcessGroup implements AsyncDisposable {
     const { call } = message;
     const answer =
       message.verb === "read" ? await this.#lease.read(signal) : await this.#lease[message.verb](message.lease, signal);
-    tell(child, { type: "lease", call, answer });
+    send(child, { type: "lease", call, answer });
   }
 }
 
 /** Ignores members that are gone. */
-function tell(child: ChildProcess, message: ToMember): void {
+function send(child: ChildProcess, message: ToMember): void {
   if (child.connected) child.send(message, () => undefined);
 }

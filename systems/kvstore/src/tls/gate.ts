@@ -13,7 +13,7 @@ import { createServer, type Server, type TLSSocket } from "node:tls";
 import type { Logger } from "@coracle/pod";
 import type { TlsCredentials } from "@coracle/pod/tls-files";
 import { BEHIND_BYTES } from "../server/outflow.ts";
-import { turnAway } from "../server/sockets.ts";
+import { rejectConnection } from "../server/sockets.ts";
 import { type TlsSettings, tlsPolicyOf } from "./policy.ts";
 import { ServerCertificate } from "./server-certificate.ts";
 
@@ -195,7 +195,7 @@ export class TlsGate {
       this.#logger.warn("TLS for clients: a connection was refused", facts);
     }
     if (reply === undefined) socket.destroy();
-    else turnAway(socket, reply);
+    else rejectConnection(socket, reply);
   }
 }
 

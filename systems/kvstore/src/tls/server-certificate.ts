@@ -29,7 +29,7 @@ export class ServerCertificate {
     this.stop = followTlsFiles(policy.files, {
       current: this.credentials,
       onRenewed: (renewed, valid) => this.#renew(renewed, valid),
-      onProblem: (problem) => this.#note(problem),
+      onProblem: (problem) => this.#record(problem),
       intervalMs,
     });
   }
@@ -70,7 +70,7 @@ export class ServerCertificate {
     else this.#logger.warn("TLS for clients: the certificate is not valid now, so clients will refuse it", facts);
   }
 
-  #note(problem: string | undefined): void {
+  #record(problem: string | undefined): void {
     this.problem = this.#isAwaited ? undefined : problem;
     if (this.problem === undefined) return;
     const outcome = this.credentials ? "the former ones stay in use" : "only plain clients can connect";

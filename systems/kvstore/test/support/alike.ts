@@ -20,11 +20,11 @@ const RANDOM = new Set(["srandmember", "hrandfield", "zrandmember", "randomkey"]
 const LONG_WORD = 64;
 
 /** Returns the commands that were answered differently, with both answers. */
-export function differences(asked: readonly Words[], ours: readonly Frame[], theirs: readonly Frame[]): string[] {
+export function differences(commands: readonly Words[], ours: readonly Frame[], theirs: readonly Frame[]): string[] {
   const found: string[] = [];
   let queued: Words[] | undefined;
-  const isLarge = asked.some((words) => words.slice(2).some((word) => word.length > LONG_WORD));
-  for (const [index, words] of asked.entries()) {
+  const isLarge = commands.some((words) => words.slice(2).some((word) => word.length > LONG_WORD));
+  for (const [index, words] of commands.entries()) {
     const [our, their] = [ours[index], theirs[index]];
     const name = words[0]?.toLowerCase();
     const pairs: [Words, Frame | undefined, Frame | undefined][] =

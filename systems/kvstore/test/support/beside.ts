@@ -5,8 +5,8 @@ import { resp, talk } from "./raw.ts";
 export type Words = readonly string[];
 
 /** Resolves with the answers as text, in order. */
-export async function ask(port: number, ...asked: Words[]): Promise<string[]> {
-  const text = await talk(port, Buffer.concat([...asked, ["quit"]].map((words) => resp(...words))));
+export async function send(port: number, ...commands: Words[]): Promise<string[]> {
+  const text = await talk(port, Buffer.concat([...commands, ["quit"]].map((words) => resp(...words))));
   return framesIn(text).slice(0, -1).map(flat);
 }
 
@@ -15,5 +15,5 @@ export const wordsOf = (line: string): Words =>
   [...line.matchAll(/"([^"]*)"|(\S+)/g)].map(([, quoted, plain]) => quoted ?? plain ?? "");
 
 /** Puts each command before its answer, so that a failing test shows both. */
-export const told = (asked: readonly Words[], answers: readonly string[]): string[] =>
-  asked.map((words, i) => `${words.join(" ")} -> ${answers[i]}`);
+export const received = (commands: readonly Words[], answers: readonly string[]): string[] =>
+  commands.map((words, i) => `${words.join(" ")} -> ${answers[i]}`);

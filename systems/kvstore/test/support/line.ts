@@ -43,7 +43,7 @@ export class Line implements Disposable {
    * Sends the line, and then a command whose answer is known. Resolves with everything that arrived before that answer,
    * pushes included.
    */
-  async say(line: string): Promise<string[]> {
+  async sendLine(line: string): Promise<string[]> {
     this.send(line);
     if (/^(multi|exec|discard)$/.test(line)) this.#isQueueing = line === "multi";
     this.send(this.#isQueueing ? "watch own:mark" : "ping mark");

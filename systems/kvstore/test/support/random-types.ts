@@ -205,7 +205,7 @@ export const TYPE_GRAMMARS: Readonly<Record<string, Grammar>> = {
   names: NAMES,
   bits: BITS,
   sorts: SORTS,
-  places: PLACES,
+  positions: PLACES,
   counts: COUNTS,
   streams: STREAMS,
 };

@@ -135,5 +135,5 @@ export const connectTo = ({ replica }: Member): Promise<Client> =>
 /** Runs one command on a connection of its own. */
 export async function askOf(member: Member, ...words: readonly (string | Uint8Array)[]): Promise<Reply> {
   await using client = await connectTo(member);
-  return await client.ask(...words);
+  return await client.call(...words);
 }

@@ -4,7 +4,7 @@
  */
 import { type AuditReport, audit, btc, type Difference } from "@coracle/bridge";
 import type { Bytes, ChainView } from "@coracle/evm";
-import type { Bitcoin, Place } from "../bitcoin/client.ts";
+import type { Bitcoin, BlockRef } from "../bitcoin/client.ts";
 import { BitcoinError, isPruned } from "../bitcoin/errors.ts";
 import { decodeTrail } from "../bitcoin/follow.ts";
 import { bitcoinKey, taprootOf } from "../bitcoin/keys.ts";
@@ -55,7 +55,7 @@ export async function auditBridge({ view, records, bitcoin: given, unspent }: Au
 }
 
 /** The bridge can't spend what it has never read, so such deposits are still unspent. */
-async function depositsUpTo(start: Place, unspent: () => Promise<readonly Unspent[]>) {
+async function depositsUpTo(start: BlockRef, unspent: () => Promise<readonly Unspent[]>) {
   const differenceOf = ({ txid, height, satoshis }: Unspent): Difference => ({
     direction: "deposit",
     id: txid,
@@ -70,16 +70,16 @@ async function depositsUpTo(start: Place, unspent: () => Promise<readonly Unspen
   }
 }
 
-function beginningIn(records: Records): { readonly key: Bytes; readonly start: Place } {
+function beginningIn(records: Records): { readonly key: Bytes; readonly start: BlockRef } {
   const [key, trail] = [records.get(recordNames.key), records.get(recordNames.bridgeTrail)];
-  if (key && trail) return { key, start: decodeTrail(trail).at(-1) as Place };
+  if (key && trail) return { key, start: decodeTrail(trail).at(-1) as BlockRef };
   throw new MojaveError("refused", "The bridge has never read Bitcoin. To see why: mojave-sequencer health");
 }
 
 const prunedHere = ({ firstHeight, prunedWithdrawals }: RollupSide): string =>
   `the rollup's blocks below ${firstHeight}, which are pruned: their credits were taken from the records, and their ${prunedWithdrawals} withdrawals were only counted`;
 
-function withoutTransfers({ circulating, unbacked }: RollupSide, satoshis: bigint, start: Place): AuditReport {
+function withoutTransfers({ circulating, unbacked }: RollupSide, satoshis: bigint, start: BlockRef): AuditReport {
   const none = { deposits: [], credits: [], withdrawals: [], payouts: [], returns: [] };
   const report = audit({ ...none, held: satoshis * WEI_PER_SATOSHI, circulating, unbacked });
   const reason = `the Bitcoin node has pruned blocks above ${start.height}. Only the bridge's coins were compared with those in circulation`;

@@ -4,7 +4,7 @@
  */
 import { areEqual, type Bytes, toHex } from "@coracle/evm";
 import { type BitcoinBlock, type BitcoinTransaction, mentionOf, mentions, transactionsOf } from "../bitcoin/block.ts";
-import type { Bitcoin, Place } from "../bitcoin/client.ts";
+import type { Bitcoin, BlockRef } from "../bitcoin/client.ts";
 import { markerIn } from "../bridge/marker.ts";
 import { DUST } from "../bridge/payout.ts";
 import { MojaveError } from "../errors.ts";
@@ -46,7 +46,12 @@ const OP_RETURN = 0x6a;
 const ACCOUNT = /^0x6a14[0-9a-f]{40}$/;
 
 /** Reads the blocks from a height up to `tip`. `own` is the script that pays the bridge. */
-export async function readBitcoin(bitcoin: Bitcoin, own: Bytes, fromHeight: number, tip: Place): Promise<BitcoinSide> {
+export async function readBitcoin(
+  bitcoin: Bitcoin,
+  own: Bytes,
+  fromHeight: number,
+  tip: BlockRef,
+): Promise<BitcoinSide> {
   const reading = new Reading(own);
   let previous: string | undefined;
   for (let height = fromHeight; height <= tip.height; height++) {

@@ -149,11 +149,11 @@ async function fill(site: BackupSite, set: StatefulSet, file: string, disk: Disk
     const { mayBeReplaced } = disk;
     // If the connection breaks, the command may still succeed.
     disk.mayBeReplaced = true;
-    const { code, said } = await site.pipe({ name, container: CONTAINER }, command, streams);
+    const { code, said: stderr } = await site.pipe({ name, container: CONTAINER }, command, streams);
     output.end();
     if (code === 0) return JSON.parse(await printed) as LastBlock;
     disk.mayBeReplaced = mayBeReplaced;
-    throw new MojaveError("invalid", `The backup was not taken: ${said.trim()}`);
+    throw new MojaveError("invalid", `The backup was not taken: ${stderr.trim()}`);
   } finally {
     await remove(site, resources.pods, name, 0);
   }

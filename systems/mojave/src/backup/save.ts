@@ -27,8 +27,13 @@ export async function save(
   const name = await sourceOf(site);
   const saved = await saveFolder(parent, "mojave", async (draft) => {
     const file = join(draft, FILE);
-    const { code, said } = await copyOutput(site, { name, container: CONTAINER }, ["mojave-sequencer", "backup"], file);
-    if (code !== 0) throw new MojaveError("invalid", `${name} could not be copied: ${said.trim()}`);
+    const { code, said: stderr } = await copyOutput(
+      site,
+      { name, container: CONTAINER },
+      ["mojave-sequencer", "backup"],
+      file,
+    );
+    if (code !== 0) throw new MojaveError("invalid", `${name} could not be copied: ${stderr.trim()}`);
     const height = await heightIn(file);
     return { label: `block-${height}`, height, sizeBytes: (await stat(file)).size };
   });

@@ -7,12 +7,12 @@ import { type BitcoinBlock, type Outpoint, readBlock } from "./block.ts";
 import { BitcoinError } from "./errors.ts";
 import { type BitcoinAddress, rpcOf } from "./rpc.ts";
 
-export interface Place {
+export interface BlockRef {
   readonly height: number;
   readonly hash: string;
 }
 
-export interface BitcoinTip extends Place {
+export interface BitcoinTip extends BlockRef {
   /** `main`, `test`, `signet`, `regtest`, or `devnet` of systems/blockchain. */
   readonly chain: string;
 }
@@ -27,7 +27,7 @@ export interface Bitcoin {
   /** The hash at this height of the active chain. Undefined above the tip. */
   hashAt(height: number): Promise<string | undefined>;
   /** The block may be on any branch. */
-  block(place: Place): Promise<BitcoinBlock>;
+  block(blockRef: BlockRef): Promise<BitcoinBlock>;
   /** Whether a transaction spends this output. It may still wait for a block. */
   isSpent(outpoint: Outpoint): Promise<boolean>;
   /**
@@ -66,23 +66,24 @@ interface ChainInfo {
 
 export function connectBitcoin(address: BitcoinAddress, signal?: AbortSignal): Bitcoin {
   const call = rpcOf(address);
-  const ask = async <T>(method: string, ...params: unknown[]): Promise<T> => (await call(method, params, signal)) as T;
+  const request = async <T>(method: string, ...params: unknown[]): Promise<T> =>
+    (await call(method, params, signal)) as T;
   return {
     async tip() {
-      const info = await ask<ChainInfo>("getblockchaininfo");
+      const info = await request<ChainInfo>("getblockchaininfo");
       if (isSyncing(info)) throw syncing(address.url, info);
       return { chain: info.chain, height: info.blocks, hash: info.bestblockhash };
     },
-    hashAt: (height) => withoutError(ask<string>("getblockhash", height), OUT_OF_RANGE),
+    hashAt: (height) => withoutError(request<string>("getblockhash", height), OUT_OF_RANGE),
     async block({ height, hash }) {
-      const found = readBlock(Buffer.from(await ask<string>("getblock", hash, 0), "hex"), height);
+      const found = readBlock(Buffer.from(await request<string>("getblock", hash, 0), "hex"), height);
       if (found.hash === hash) return found;
       throw new BitcoinError("error", `${address.url} returned block ${found.hash} instead of ${hash}.`);
     },
-    isSpent: async ({ txid, index }) => (await ask("gettxout", txid, index, true)) === null,
+    isSpent: async ({ txid, index }) => (await request("gettxout", txid, index, true)) === null,
     async send(transaction) {
       try {
-        await ask("sendrawtransaction", Buffer.from(transaction).toString("hex"));
+        await request("sendrawtransaction", Buffer.from(transaction).toString("hex"));
       } catch (error) {
         if (!(error instanceof BitcoinError) || error.rpcCode === undefined) throw error;
         if (error.rpcCode === IS_CONFIRMED) return undefined;
@@ -92,8 +93,8 @@ export function connectBitcoin(address: BitcoinAddress, signal?: AbortSignal): B
       return undefined;
     },
     async feeRate(withinBlocks) {
-      const { feerate = 0 } = await ask<{ feerate?: number }>("estimatesmartfee", withinBlocks);
-      const pool = await ask<{ mempoolminfee: number; minrelaytxfee: number }>("getmempoolinfo");
+      const { feerate = 0 } = await request<{ feerate?: number }>("estimatesmartfee", withinBlocks);
+      const pool = await request<{ mempoolminfee: number; minrelaytxfee: number }>("getmempoolinfo");
       return (Math.max(feerate, pool.mempoolminfee, pool.minrelaytxfee) * SATOSHIS) / 1000;
     },
     until: (until) => connectBitcoin(address, until),

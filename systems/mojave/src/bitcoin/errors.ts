@@ -9,9 +9,9 @@ import { MojaveError, type MojaveErrorCode } from "../errors.ts";
  * - `foreign`: it has another chain than the rollup is on.
  * - `error`: it answered with an error, whose code is `rpcCode`.
  */
-export type BitcoinTrouble = "away" | "busy" | "starting" | "syncing" | "denied" | "foreign" | "error";
+export type BitcoinErrorKind = "away" | "busy" | "starting" | "syncing" | "denied" | "foreign" | "error";
 
-const CODES: Readonly<Record<BitcoinTrouble, MojaveErrorCode>> = {
+const CODES: Readonly<Record<BitcoinErrorKind, MojaveErrorCode>> = {
   away: "unreachable",
   busy: "unreachable",
   starting: "unreachable",
@@ -22,13 +22,13 @@ const CODES: Readonly<Record<BitcoinTrouble, MojaveErrorCode>> = {
 };
 
 export class BitcoinError extends MojaveError {
-  readonly trouble: BitcoinTrouble;
+  readonly kind: BitcoinErrorKind;
   /** Bitcoin Core's error code. */
   readonly rpcCode: number | undefined;
 
-  constructor(trouble: BitcoinTrouble, message: string, options: ErrorOptions & { rpcCode?: number } = {}) {
-    super(CODES[trouble], message, options);
-    this.trouble = trouble;
+  constructor(kind: BitcoinErrorKind, message: string, options: ErrorOptions & { rpcCode?: number } = {}) {
+    super(CODES[kind], message, options);
+    this.kind = kind;
     this.rpcCode = options.rpcCode;
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Follows Bitcoin's blocks through reorganisations of any depth. The caller stores a trail of places on the chain
+ * Follows Bitcoin's blocks through reorganisations of any depth. The caller stores a trail of blocks on the chain
  * together with its results from the blocks, in one write. So it continues exactly there after a crash.
  *
  * ```ts
@@ -14,13 +14,13 @@
  */
 import { type Bytes, decodeRlp, encodeRlp, toInteger } from "@coracle/evm";
 import { type BitcoinBlock, timeOf } from "./block.ts";
-import type { Bitcoin, Place } from "./client.ts";
+import type { Bitcoin, BlockRef } from "./client.ts";
 import { BitcoinError } from "./errors.ts";
 
 /**
- * The last block that was returned, and earlier places at growing distances. The last entry is where following began.
+ * The last block that was returned, and earlier blocks at growing distances. The last entry is where following began.
  */
-export type Trail = readonly [Place, ...Place[]];
+export type Trail = readonly [BlockRef, ...BlockRef[]];
 
 export interface Step {
   /**
@@ -37,7 +37,7 @@ export type Source = Pick<Bitcoin, "tip" | "hashAt" | "block">;
 
 /** The most blocks per step, since each may have four million bytes. */
 const MAX_BLOCKS = 16;
-/** Every place up to this far below the last block is kept. */
+/** Every block up to this far below the last block is kept. */
 const DENSE = 32;
 
 /**
@@ -71,15 +71,15 @@ export async function heightAt(bitcoin: Source, time: number): Promise<number> {
   return newer;
 }
 
-export async function nextBlocks(bitcoin: Source, trail: Trail, most = MAX_BLOCKS): Promise<Step> {
+export async function nextBlocks(bitcoin: Source, trail: Trail, maxBlocks = MAX_BLOCKS): Promise<Step> {
   const tip = await bitcoin.tip();
   // A node that was down for a while may have only the first part of the known chain. That is not a reorganisation.
   if (trail.some(({ hash }) => hash === tip.hash) || (await isBehind(bitcoin, trail, tip)))
     return { blocks: [], trail };
   const kept = await activePart(bitcoin, trail);
   const blocks: BitcoinBlock[] = [];
-  let next = kept ?? (await startTrail(bitcoin, (trail.at(-1) as Place).height + 1));
-  while (blocks.length < most) {
+  let next = kept ?? (await startTrail(bitcoin, (trail.at(-1) as BlockRef).height + 1));
+  while (blocks.length < maxBlocks) {
     const height = next[0].height + 1;
     const hash = await bitcoin.hashAt(height);
     const block = hash && (await bitcoin.block({ height, hash }));
@@ -93,11 +93,11 @@ export async function nextBlocks(bitcoin: Source, trail: Trail, most = MAX_BLOCK
 }
 
 /**
- * Whether the node's tip lies between two places of a thinned trail, and it agrees with the lower one; or below all of
+ * Whether the node's tip lies between two blocks of a thinned trail, and it agrees with the lower one; or below all of
  * them, unless it has a chain that may begin anew.
  */
 async function isBehind(bitcoin: Source, trail: Trail, tip: Awaited<ReturnType<Source["tip"]>>): Promise<boolean> {
-  if (tip.height < (trail.at(-1) as Place).height) return tip.chain !== "regtest";
+  if (tip.height < (trail.at(-1) as BlockRef).height) return tip.chain !== "regtest";
   const below = tip.height < trail[0].height && trail.find(({ height }) => height <= tip.height);
   return below ? (await bitcoin.hashAt(below.height)) === below.hash : false;
 }
@@ -106,19 +106,19 @@ async function isBehind(bitcoin: Source, trail: Trail, tip: Awaited<ReturnType<S
 async function activePart(bitcoin: Source, trail: Trail): Promise<Trail | undefined> {
   for (const [index, { height, hash }] of trail.entries())
     if ((await bitcoin.hashAt(height)) === hash)
-      return index === 0 ? trail : (trail.slice(index) as readonly Place[] as Trail);
+      return index === 0 ? trail : (trail.slice(index) as readonly BlockRef[] as Trail);
   return undefined;
 }
 
 /**
- * Adds a place and thins out older ones. From 32 blocks below the top, every fourth place is kept; from 64 on, every
+ * Adds a block and thins out older ones. From 32 blocks below the top, every fourth block is kept; from 64 on, every
  * eighth, and so on.
  */
-function extended(trail: Trail, { height, hash }: Place): Trail {
+function extended(trail: Trail, { height, hash }: BlockRef): Trail {
   const first = trail.length - 1;
-  const stays = (place: Place, index: number) => {
-    const age = height - place.height;
-    return index === first || age < DENSE || place.height % 2 ** (Math.floor(Math.log2(age)) - 3) === 0;
+  const stays = (blockRef: BlockRef, index: number) => {
+    const age = height - blockRef.height;
+    return index === first || age < DENSE || blockRef.height % 2 ** (Math.floor(Math.log2(age)) - 3) === 0;
   };
   return [{ height, hash }, ...trail.filter(stays)];
 }
@@ -127,11 +127,11 @@ export const encodeTrail = (trail: Trail): Bytes =>
   encodeRlp(trail.map(({ height, hash }) => [height, Buffer.from(hash, "hex")]));
 
 export function decodeTrail(bytes: Bytes): Trail {
-  const places = decodeRlp(bytes) as readonly (readonly [Bytes, Bytes])[];
-  return places.map(([height, hash]) => ({
+  const blockRefs = decodeRlp(bytes) as readonly (readonly [Bytes, Bytes])[];
+  return blockRefs.map(([height, hash]) => ({
     height: Number(toInteger(height)),
     hash: Buffer.from(hash).toString("hex"),
-  })) as readonly Place[] as Trail;
+  })) as readonly BlockRef[] as Trail;
 }
 
 /** Presents the node as if its newest blocks, which lack confirmations, did not exist. */
@@ -139,7 +139,7 @@ export function confirmed(bitcoin: Source, confirmations: number): Source {
   const unconfirmed = confirmations - 1;
   const lastHeight = async () => (await bitcoin.tip()).height - unconfirmed;
   return {
-    block: (place: Place) => bitcoin.block(place),
+    block: (blockRef: BlockRef) => bitcoin.block(blockRef),
     async tip() {
       const tip = await bitcoin.tip();
       const height = Math.max(0, tip.height - unconfirmed);

@@ -42,7 +42,7 @@ export function rpcOf({ url, credentials, timeoutMs = 30_000 }: BitcoinAddress):
 }
 
 const isPassing = (error: unknown): boolean =>
-  error instanceof BitcoinError && (error.trouble === "away" || error.trouble === "busy");
+  error instanceof BitcoinError && (error.kind === "away" || error.kind === "busy");
 
 function failureOf(url: string, cause: unknown): BitcoinError {
   if (!(cause instanceof JsonRpcError) || cause.code === "unreachable")

@@ -1,7 +1,7 @@
 /** Reads Bitcoin's newest blocks, which don't count yet: users can follow their deposits, and payouts need no more fee. */
 import type { Bytes } from "@coracle/evm";
 import { outpointOf, timeOf } from "../bitcoin/block.ts";
-import type { Place } from "../bitcoin/client.ts";
+import type { BlockRef } from "../bitcoin/client.ts";
 import { recordNames } from "../records/names.ts";
 import { coinAt, sumOf } from "./coins.ts";
 import { type Context, commit } from "./context.ts";
@@ -34,7 +34,7 @@ export class Arrivals {
   }
 
   /** `confirmed` is the last block that the bridge has read. */
-  async update(confirmed: Place): Promise<void> {
+  async update(confirmed: BlockRef): Promise<void> {
     const { bitcoin, records, confirmations } = this.#context;
     const tip = await bitcoin.tip();
     if (this.#seen === confirmed.hash + tip.hash) return;
@@ -56,9 +56,9 @@ export class Arrivals {
     this.#seen = confirmed.hash + tip.hash;
   }
 
-  async #read(place: Place): Promise<Arrived> {
+  async #read(blockRef: BlockRef): Promise<Arrived> {
     const { bitcoin, records, wallet, pause } = this.#context;
-    const block = await bitcoin.block(place);
+    const block = await bitcoin.block(blockRef);
     const [deposits, spent] = [new Map<string, Bytes>(), new Set<string>()];
     await visitBlock(block, pause, (transaction) => {
       const received = receivedIn(transaction, wallet.script);

@@ -1,6 +1,6 @@
 /** The leader's work for the bridge, in rounds. It is a single loop, so that nothing else assigns numbers to credits. */
 import { areEqual, type Bytes, EMPTY } from "@coracle/evm";
-import type { Place } from "../bitcoin/client.ts";
+import type { BlockRef } from "../bitcoin/client.ts";
 import { BitcoinError, isPruned } from "../bitcoin/errors.ts";
 import {
   confirmed,
@@ -65,7 +65,7 @@ export class Bridge {
   }
 
   /** Such a node has nothing new, and would call coins spent that it has not seen yet. */
-  async #isNodeBehind(read: Place): Promise<boolean> {
+  async #isNodeBehind(read: BlockRef): Promise<boolean> {
     const isBehind = (await this.#context.bitcoin.tip()).height < read.height;
     const problem = `the Bitcoin node lacks block ${read.height}, which the bridge has read. Transfers wait until it has caught up`;
     await report(this.#context, "behind", isBehind ? problem : undefined);
@@ -81,14 +81,14 @@ export class Bridge {
   }
 
   /** A node that lacks old blocks stops only the rescan. */
-  async #rescan(read: Place): Promise<boolean> {
+  async #rescan(read: BlockRef): Promise<boolean> {
     if (this.#refusedAt === read.hash) return false;
     try {
       const hasWorked = await rescan(this.#context, this.#confirmed, read);
       await report(this.#context, "rescan", undefined);
       return hasWorked;
     } catch (error) {
-      if (!(error instanceof BitcoinError && error.trouble === "error")) throw error;
+      if (!(error instanceof BitcoinError && error.kind === "error")) throw error;
       this.#refusedAt = read.hash;
       const problem = `the payouts of an earlier version can't be checked: ${error.message}. Set BITCOIN_URL to a node with all blocks since the bridge began`;
       await report(this.#context, "rescan", problem);

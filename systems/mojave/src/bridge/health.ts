@@ -107,12 +107,12 @@ function firstWithdrawal(view: BridgeView): Transfer | undefined {
 
 /** The leader has not looked further than one payout's worth of withdrawals that have no obstacle. */
 function firstStuck(view: BridgeView): Transfer | undefined {
-  let places = MAX_PAYMENTS;
+  let freeSlots = MAX_PAYMENTS;
   for (const [name, value] of view.records.list("due/")) {
     const { obstacle } = decodeJson<Due>(value);
     const transfer = obstacle === "coins" ? ifKnown(view, numberOf(name)) : undefined;
     if (transfer?.state === "stuck") return transfer;
-    if (!obstacle && --places === 0) break;
+    if (!obstacle && --freeSlots === 0) break;
   }
   return undefined;
 }

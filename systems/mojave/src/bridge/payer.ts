@@ -187,11 +187,11 @@ export class Payer {
     const settled = this.#context.settled() ?? -1n;
     const sent = new Set(pendingPayouts(records).flatMap(({ numbers }) => numbers));
     const due: IndexedWithdrawal[] = [];
-    let places = MAX_PAYMENTS;
+    let freeSlots = MAX_PAYMENTS;
     for (const withdrawal of dueFrom(records)) {
-      if (withdrawal.height > settled || places === 0) break;
+      if (withdrawal.height > settled || freeSlots === 0) break;
       if (sent.has(withdrawal.number)) continue;
-      if (!withdrawal.obstacle) places--;
+      if (!withdrawal.obstacle) freeSlots--;
       due.push(withdrawal);
     }
     return due.map((withdrawal) => this.#claimOf(withdrawal));

@@ -67,9 +67,9 @@ export function takeSpending(draft: Draft, spending: Spending): void {
   const { id, inputs, outputs, bytes } = transaction;
   const spends = spent.map(({ outpoint }) => outpoint);
   const taken = new Set(spends);
-  const rivals = pendingPayouts(draft).filter((payout) => payout.spends.some((outpoint) => taken.has(outpoint)));
-  const name = rivals[0]?.name ?? recordNames.payout(lastPayout(draft) + 1n);
-  for (const rival of rivals) dropPayout(draft, rival.name, rival.spends);
+  const conflicts = pendingPayouts(draft).filter((payout) => payout.spends.some((outpoint) => taken.has(outpoint)));
+  const name = conflicts[0]?.name ?? recordNames.payout(lastPayout(draft) + 1n);
+  for (const conflict of conflicts) dropPayout(draft, conflict.name, conflict.spends);
   // No block could have had a payout that spends this one's change.
   for (const next of pendingPayouts(draft))
     if (next.spends.some((outpoint) => outpoint.startsWith(id))) markPending(draft, next.name);
@@ -77,7 +77,10 @@ export function takeSpending(draft: Draft, spending: Spending): void {
   if (spent.length < inputs.length) return;
   const fee = outputs.reduce((rest, { value }) => rest - value, sumOf(spent));
   const feeRate = Number(fee) / virtualSize(inputs.length, outputs);
-  draft.set(name, encodePayout({ numbers: [], height: rivals[0]?.height ?? 0n, transaction: bytes, spends, feeRate }));
+  draft.set(
+    name,
+    encodePayout({ numbers: [], height: conflicts[0]?.height ?? 0n, transaction: bytes, spends, feeRate }),
+  );
   draft.set(recordNames.mined(height, name), PRESENT);
   const payments = paymentsIn(transaction, fee, own, nextIndexed(draft).number);
   for (const [index, payment] of payments.entries())

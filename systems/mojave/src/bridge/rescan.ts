@@ -7,7 +7,7 @@
  */
 import type { Bytes } from "@coracle/evm";
 import { type BitcoinBlock, outpointOf, timeOf } from "../bitcoin/block.ts";
-import type { Place } from "../bitcoin/client.ts";
+import type { BlockRef } from "../bitcoin/client.ts";
 import { decodeTrail, encodeTrail, nextBlocks, type Source } from "../bitcoin/follow.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
@@ -29,11 +29,11 @@ export async function beginRescan(draft: Draft, pause: Pause): Promise<void> {
   const trail = draft.get(recordNames.bridgeTrail);
   if (!trail || isRescanning(draft)) return;
   await forgetAbove(draft, -1, pause);
-  draft.set(recordNames.rescanTrail, encodeTrail([decodeTrail(trail).at(-1) as Place]));
+  draft.set(recordNames.rescanTrail, encodeTrail([decodeTrail(trail).at(-1) as BlockRef]));
 }
 
 /** Does the next step towards `read`, the last block that the bridge has read. Resolves with false if there is none. */
-export async function rescan(context: Context, bitcoin: Source, read: Place): Promise<boolean> {
+export async function rescan(context: Context, bitcoin: Source, read: BlockRef): Promise<boolean> {
   const { records, record, wallet, pause } = context;
   const found = records.get(recordNames.rescanTrail);
   if (!found) {
@@ -82,5 +82,5 @@ function takeBlock(draft: Draft, block: BitcoinBlock, own: Bytes, pause: Pause):
 
 const forgetAbove = (draft: Draft, height: number, pause: Pause): Promise<void> =>
   walk({ records: draft, pause }, FOUND, (name, value) => {
-    if (decodeJson<Pick<Place, "height">>(value).height > height) draft.delete(name);
+    if (decodeJson<Pick<BlockRef, "height">>(value).height > height) draft.delete(name);
   });

@@ -24,7 +24,7 @@ export function addAuditCommand(root: Command): void {
       const network = await readNetwork(settings.network);
       const report = await auditFolder(folderOf(root) ?? settings.datadir, network, address).catch((cause: unknown) => {
         // The node's refusal must not end with the exit code of a difference.
-        if (!(cause instanceof BitcoinError && cause.trouble === "error")) throw cause;
+        if (!(cause instanceof BitcoinError && cause.kind === "error")) throw cause;
         throw new MojaveError("unreachable", `The audit could not be made. ${cause.message}`, { cause });
       });
       process.stdout.write(`${settings.json ? JSON.stringify(report) : auditText(report)}\n`);

@@ -29,7 +29,7 @@ const LAST_LINES = 12;
 const fileOf = ({ component, dir }: Background, kind: "pid" | "log"): string => join(dir, `${component}.${kind}`);
 
 /**
- * Starts this program again in the background, with these arguments. Resolves once it has called `tellStarted`. Rejects
+ * Starts this program again in the background, with these arguments. Resolves once it has called `notifyStarted`. Rejects
  * with `exists` if one is already running, and with `refused` if it ends at once.
  */
 export async function startInBackground(where: Background, argv: readonly string[]): Promise<Started> {
@@ -63,7 +63,7 @@ function started(child: ChildProcess, log: string, begin: number): Promise<void>
 }
 
 /** Tells `startInBackground` that this program has started. Does nothing if it was started in another way. */
-export function tellStarted(): void {
+export function notifyStarted(): void {
   process.send?.("started");
 }
 

@@ -2,7 +2,7 @@
 import { pipeline } from "node:stream/promises";
 import type { Command } from "commander";
 import { MojaveError } from "../errors.ts";
-import { readBackup } from "../operator/ask.ts";
+import { readBackup } from "../operator/client.ts";
 import { addOptions } from "../options/table.ts";
 import { DATADIR, NETWORK, type SequencerSettings } from "../sequencer/settings.ts";
 import { folderOf } from "./operator-commands.ts";

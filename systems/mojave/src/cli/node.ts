@@ -3,7 +3,7 @@ import { podIdentity } from "@coracle/pod";
 import { Command, CommanderError } from "commander";
 import { NODE_OPTIONS, type NodeSettings } from "../node/settings.ts";
 import { addOptions, ignoredOptions } from "../options/table.ts";
-import { startInBackground, stopInBackground, tellStarted } from "./background.ts";
+import { notifyStarted, startInBackground, stopInBackground } from "./background.ts";
 
 const HELP = `
 In Kubernetes it listens on all addresses, elsewhere on 127.0.0.1 and in the background: its log and process id are in the data folder.
@@ -53,7 +53,7 @@ async function start(root: Command, argv: readonly string[]): Promise<void> {
   if (settings.daemon && !podIdentity().inKubernetes) return startBehind(settings, argv);
   const { runNode } = await import("../node/run.ts");
   await runNode(settings, ignoredOptions(root, NODE_OPTIONS));
-  tellStarted();
+  notifyStarted();
 }
 
 async function startBehind({ datadir }: NodeSettings, argv: readonly string[]): Promise<void> {

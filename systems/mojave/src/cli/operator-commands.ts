@@ -2,8 +2,8 @@
 import { healthLines, type Transfer, transferText } from "@coracle/bridge";
 import type { Command } from "commander";
 import type { BridgeStatus } from "../bridge/status.ts";
-import { askOperator } from "../operator/ask.ts";
 import type { Switchover } from "../operator/calls.ts";
+import { callOperator } from "../operator/client.ts";
 import type { Payment } from "../operator/pay.ts";
 import type { SequencerStatus } from "../operator/status.ts";
 import { addOptions } from "../options/table.ts";
@@ -129,7 +129,7 @@ export function addOperatorCommands(root: Command): void {
     command.option("--json", "prints JSON").action(async () => {
       const { datadir, json, ...rest } = command.opts<{ datadir: string; json?: boolean }>();
       const given = { ...rest, ...Object.fromEntries(words.map(([word], n) => [word, command.args[n]])) };
-      const answer = await askOperator<never>(folderOf(root) ?? datadir, call, given);
+      const answer = await callOperator<never>(folderOf(root) ?? datadir, call, given);
       process.stdout.write(`${json ? JSON.stringify(answer) : text(answer)}\n`);
       if (exitCode) process.exitCode = exitCode(answer);
     });

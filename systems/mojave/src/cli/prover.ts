@@ -3,7 +3,7 @@ import { podIdentity } from "@coracle/pod";
 import { Command, CommanderError } from "commander";
 import { addOptions, ignoredOptions } from "../options/table.ts";
 import { PROVER_OPTIONS, type ProverSettings } from "../prover/settings.ts";
-import { startInBackground, stopInBackground, tellStarted } from "./background.ts";
+import { notifyStarted, startInBackground, stopInBackground } from "./background.ts";
 
 const KEY_WARNING =
   "--prover.private_key can be seen by everybody on this machine: set PRIVATE_KEY or PRIVATE_KEY_FILE instead";
@@ -47,7 +47,7 @@ async function start(root: Command, argv: readonly string[]): Promise<void> {
   const notes = ignoredOptions(root, PROVER_OPTIONS);
   const { runProver } = await import("../prover/run.ts");
   await runProver(settings, settings["prover.private_key"] ? [...notes, KEY_WARNING] : notes);
-  tellStarted();
+  notifyStarted();
 }
 
 async function startBehind({ datadir: dir }: ProverSettings, argv: readonly string[]): Promise<void> {

@@ -48,7 +48,7 @@ async function run(settings: Settings): Promise<void> {
       ...{ dir, network, key, fromHeight: settings.fromHeight, bitcoin: connectBitcoin(address) },
       firstReveal: settings.firstReveal,
       backup: settings.backup === undefined ? undefined : read(settings.backup),
-      say: (text) => process.stderr.write(`${text}\n`),
+      log: (text) => process.stderr.write(`${text}\n`),
     });
     await pipeline(chunks, process.stdout, { end: false });
   } finally {

@@ -14,7 +14,7 @@ import { NO_CONTRACT } from "../bridge/fitness.ts";
 import { registerBridgeMetrics } from "../bridge/metrics.ts";
 import { bridgeStatus } from "../bridge/status.ts";
 import { MojaveError } from "../errors.ts";
-import { Beat } from "../leader/beat.ts";
+import { BlockTimer } from "../leader/block-timer.ts";
 import { wait } from "../leader/wait.ts";
 import { hasWithdrawals, readNetwork } from "../network/network.ts";
 import { serveOperator } from "../operator/serve.ts";
@@ -29,7 +29,7 @@ import { logDirIn, type Sequencer } from "../sequencer/open.ts";
 import type { SequencerSettings } from "../sequencer/settings.ts";
 import { leaderTasks } from "../sequencer/tasks.ts";
 import { registerSettlementMetrics } from "../settlement/metrics.ts";
-import { tellStarted } from "./background.ts";
+import { notifyStarted } from "./background.ts";
 
 /** Kubernetes gives pods 60 s to stop. */
 const GRACE_MS = 50_000;
@@ -56,10 +56,10 @@ export async function runSequencer(settings: SequencerSettings, notes: readonly 
   const tasks = leaderTasks({ ...member, settings, network, failures, logger });
   const { testCoins } = network;
   const leadership: Leadership = followLeadership({ sequencer, tasks, configuredKey: key, testCoins, logger });
-  const beat = new Beat(sequencer.node.chain);
-  const sources = { sequencer, failures, sinceBlockMs: () => beat.sinceMs, blockMs: settings.block_time };
+  const blockTimer = new BlockTimer(sequencer.node.chain);
+  const sources = { sequencer, failures, sinceBlockMs: () => blockTimer.sinceMs, blockMs: settings.block_time };
   const status = () => statusOf(sources);
-  metrics.observe({ ...sequencer, beat });
+  metrics.observe({ ...sequencer, blockTimer });
   report(health, sequencer, status, settings.datadir);
 
   const interfaces = interfacesOf({ sequencer, settings, network, host, isOpen: inKubernetes, logger });
@@ -85,7 +85,7 @@ export async function runSequencer(settings: SequencerSettings, notes: readonly 
       { name: "serving", start: () => interfaces.start() },
     ],
   });
-  tellStarted();
+  notifyStarted();
 }
 
 function report(health: HealthServer, sequencer: Sequencer, status: () => object, dir: string): void {

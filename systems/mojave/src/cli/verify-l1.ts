@@ -123,7 +123,7 @@ function rewritten(replaced: readonly Committed[]): string {
 const PRUNING_MARGIN = 1_000n;
 
 export function rollupNode(url: string): RollupNode {
-  const ask = async (method: string, params: readonly unknown[]): Promise<unknown> => {
+  const call = async (method: string, params: readonly unknown[]): Promise<unknown> => {
     const answer = await jsonRpc(url)
       .send(encodeRequest(method, params))
       .catch((cause: unknown) => {
@@ -133,14 +133,14 @@ export function rollupNode(url: string): RollupNode {
     return answer.result;
   };
   return {
-    chainId: async () => BigInt((await ask("eth_chainId", [])) as string),
+    chainId: async () => BigInt((await call("eth_chainId", [])) as string),
     firstHeight: async () => {
-      const oldest = BigInt(((await ask("eth_getBlockByNumber", ["earliest", false])) as { number: string }).number);
+      const oldest = BigInt(((await call("eth_getBlockByNumber", ["earliest", false])) as { number: string }).number);
       return oldest > 1n ? oldest + PRUNING_MARGIN : 1n;
     },
     finalized: async () =>
-      BigInt(((await ask("eth_getBlockByNumber", ["finalized", false])) as { number: string } | null)?.number ?? 0),
+      BigInt(((await call("eth_getBlockByNumber", ["finalized", false])) as { number: string } | null)?.number ?? 0),
     block: async (number) =>
-      ((await ask("eth_getBlockByNumber", [toQuantity(number), false])) as NodeBlock | null) ?? undefined,
+      ((await call("eth_getBlockByNumber", [toQuantity(number), false])) as NodeBlock | null) ?? undefined,
   };
 }

@@ -9,18 +9,18 @@ import type { Act } from "./scenario.ts";
 export const heavy: Act = async ({ site, watch: { members }, leader }) => {
   const address = leader.pod.status?.podIP;
   if (!address) throw new DrillError("not-settled", `${leader.name} leads, but has no address.`);
-  const place = site.reach({ name: leader.name, address }, RPC_PORTS["mojave-sequencer"]);
-  const calls = new HeavyCalls(place, CHAIN_ID, (message) => new MojaveError("refused", message));
+  const endpoint = site.reach({ name: leader.name, address }, RPC_PORTS["mojave-sequencer"]);
+  const calls = new HeavyCalls(endpoint, CHAIN_ID, (message) => new MojaveError("refused", message));
   await fund(site, members, { payers: [calls.payer] });
   await site.waitFor("the drill's account to have coins", () => calls.isFunded());
   const others = new Set<string>();
-  const look = async (): Promise<void> => {
+  const poll = async (): Promise<void> => {
     const { name = leader.name } = (await members.leader()) ?? {};
     if (name !== leader.name) others.add(name);
   };
   // Every wait looks at the Lease, so that a leader that lost it and got it back is noticed too.
-  const waitFor: typeof site.waitFor = (what, isSo) => site.waitFor(what, () => look().then(isSo));
+  const waitFor: typeof site.waitFor = (what, isSo) => site.waitFor(what, () => poll().then(isSo));
   const { facts, broken } = await heavyVerdict({ ...site, waitFor }, calls.requests);
-  await look();
+  await poll();
   return { facts, broken: [...broken, ...[...others].map((name) => `${name} took the lead from ${leader.name}.`)] };
 };

@@ -59,7 +59,7 @@ export class Members {
   /** What a wallet would use: the nodes' Service, or the first node if only pods can be reached. */
   readonly wallet: ChainPeer = peerAt(
     SERVICE,
-    () => this.#balancer ?? this.#placeOf(this.nodes[0]?.pod, "mojave-node"),
+    () => this.#balancer ?? this.#addressOf(this.nodes[0]?.pod, "mojave-node"),
   );
 
   /** Rejects with `impossible` if there is no node. */
@@ -69,7 +69,7 @@ export class Members {
     if (!node) throw new DrillError("impossible", "payments go through a mojave-node, but none is running here");
     const service = await this.#site.kube.get(resources.services, SERVICE, { namespace: this.#site.namespace });
     const [ingress] = service.status?.loadBalancer?.ingress ?? [];
-    const isDirect = this.#placeOf(node.pod, "mojave-node")?.host === node.pod.status?.podIP;
+    const isDirect = this.#addressOf(node.pod, "mojave-node")?.host === node.pod.status?.podIP;
     if (isDirect && ingress?.ip) this.#balancer = { host: ingress.ip, port: RPC_PORTS["mojave-node"] };
   }
 
@@ -87,10 +87,10 @@ export class Members {
   #of(app: App): readonly Member[] {
     return this.#pods
       .filter(({ metadata }) => metadata?.labels?.app === app)
-      .map((pod) => ({ ...peerAt(nameOf(pod), () => this.#placeOf(pod, app)), pod }));
+      .map((pod) => ({ ...peerAt(nameOf(pod), () => this.#addressOf(pod, app)), pod }));
   }
 
-  #placeOf(pod: Pod | undefined, app: App): PeerPlace | undefined {
+  #addressOf(pod: Pod | undefined, app: App): PeerPlace | undefined {
     const address = pod?.status?.podIP;
     return address ? this.#site.reach({ name: nameOf(pod as Pod), address }, RPC_PORTS[app]) : undefined;
   }

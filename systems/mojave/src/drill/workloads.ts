@@ -22,7 +22,7 @@ export const scale: Act = async ({ site }) => {
 };
 
 /** Stops a workload. Blocks must continue without it, and its own work waits. */
-export const away =
+export const unavailable =
   (name: string): Act =>
   async ({ site, watch }) =>
     blocksDuring(site, watch.chronicle, await stopWorkload(site, name));

@@ -26,7 +26,7 @@ import {
 import type { Submitted } from "./source.ts";
 import type { Waiting } from "./waiting.ts";
 
-export interface FeedPlace {
+export interface FeedAddress {
   /** Resolved again for every connection. */
   readonly host: string;
   readonly port: number;
@@ -65,9 +65,9 @@ const RETRY_MS = { retryMinMs: 50, retryMaxMs: 1000 };
  * Waits briefly if an empty answer came at once. A correct source delays such answers; others must not keep their
  * followers busy.
  */
-async function paced<T>(ask: () => Promise<readonly [answer: T, count: number]>): Promise<T> {
+async function paced<T>(call: () => Promise<readonly [answer: T, count: number]>): Promise<T> {
   const begin = performance.now();
-  const [answer, count] = await ask();
+  const [answer, count] = await call();
   if (count === 0 && performance.now() - begin < PACE_MS) await new Promise((resolve) => setTimeout(resolve, PACE_MS));
   return answer;
 }
@@ -76,7 +76,7 @@ async function paced<T>(ask: () => Promise<readonly [answer: T, count: number]>)
  * Keeps a connection until it is stopped. Calls reject with `unreachable` if there is no connection or no answer, and
  * with `invalid` if the answer is corrupt.
  */
-export function connectFeed({ host, port }: FeedPlace, network: FeedNetwork): FeedClient {
+export function connectFeed({ host, port }: FeedAddress, network: FeedNetwork): FeedClient {
   const waiting = new Set<{ resolve(): void; reject(reason: Error): void }>();
   let taking: TakeCopy | undefined;
   const endpoint: WireEndpoint = createEndpoint({
@@ -100,7 +100,7 @@ export function connectFeed({ host, port }: FeedPlace, network: FeedNetwork): Fe
     waiting.clear();
   };
   endpoint.setPeers([{ id: SOURCE, host, port }]);
-  const ask = async (method: string, payload: Bytes, timeoutMs: number, signal?: AbortSignal): Promise<Bytes> => {
+  const call = async (method: string, payload: Bytes, timeoutMs: number, signal?: AbortSignal): Promise<Bytes> => {
     try {
       if (!endpoint.isConnected(SOURCE))
         await new Promise<void>((resolve, reject) => void waiting.add({ resolve, reject }));
@@ -110,15 +110,15 @@ export function connectFeed({ host, port }: FeedPlace, network: FeedNetwork): Fe
     }
   };
   return {
-    tip: async () => toInteger((await ask(methods.tip, EMPTY, TIMEOUT_MS)).subarray(0, 8)),
-    finality: async () => decodeFinality(await ask(methods.finality, new Uint8Array(), TIMEOUT_MS)),
+    tip: async () => toInteger((await call(methods.tip, EMPTY, TIMEOUT_MS)).subarray(0, 8)),
+    finality: async () => decodeFinality(await call(methods.finality, new Uint8Array(), TIMEOUT_MS)),
     blocks: (from) =>
       paced(async () => {
-        const news = decodeNews(await ask(methods.blocks, fromInteger(from), TIMEOUT_MS));
+        const news = decodeNews(await call(methods.blocks, fromInteger(from), TIMEOUT_MS));
         return [news, news.blocks.length];
       }),
     submit: async (raw) => {
-      const answers = decodeSubmitted(await ask(methods.submit, encodeTransactions(raw), SUBMIT_MS));
+      const answers = decodeSubmitted(await call(methods.submit, encodeTransactions(raw), SUBMIT_MS));
       if (answers.length !== raw.length)
         throw new MojaveError(
           "invalid",
@@ -128,14 +128,14 @@ export function connectFeed({ host, port }: FeedPlace, network: FeedNetwork): Fe
     },
     waiting: (from) =>
       paced(async () => {
-        const waiting = decodeWaiting(await ask(methods.waiting, fromInteger(from), WAITING_MS + TIMEOUT_MS));
+        const waiting = decodeWaiting(await call(methods.waiting, fromInteger(from), WAITING_MS + TIMEOUT_MS));
         return [waiting, waiting.raw.length];
       }),
-    seals: async (from) => decodeSeals(await ask(methods.seals, fromInteger(from), TIMEOUT_MS)),
+    seals: async (from) => decodeSeals(await call(methods.seals, fromInteger(from), TIMEOUT_MS)),
     copy: async (take) => {
       const deadline = new CopyDeadline();
       taking = (head, chunks) => take(head, deadline.counted(chunks));
-      await ask(methods.copy, EMPTY, MAX_TIMER_MS, deadline.signal).finally(() => {
+      await call(methods.copy, EMPTY, MAX_TIMER_MS, deadline.signal).finally(() => {
         deadline.stop();
         taking = undefined;
       });

@@ -142,11 +142,11 @@ class Feed {
 
   #newsFrom(from: bigint): Bytes {
     const { chain, epoch } = this.#source;
-    const standing = { height: chain.head.number, epoch: epoch() };
-    const name = [from, ...Object.values(standing)].join();
+    const status = { height: chain.head.number, epoch: epoch() };
+    const name = [from, ...Object.values(status)].join();
     if (this.#last?.name === name) return this.#last.news;
     const blocks = this.#blocksFrom(from);
-    const news = encodeNews({ ...standing, blocks });
+    const news = encodeNews({ ...status, blocks });
     // Don't keep an empty answer: after a copy, the seals of blocks arrive later.
     if (blocks.length > 0) this.#last = { name, news };
     return news;

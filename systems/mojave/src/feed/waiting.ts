@@ -16,7 +16,7 @@ export interface Waiting {
 const MAX_TRANSACTIONS = 4096;
 const MAX_BYTES = 8 << 20;
 /** The most transactions in one answer. */
-const MAX_TOLD = 256;
+const MAX_ANNOUNCED = 256;
 
 export class WaitingTransactions {
   readonly #node: Pick<ChainNode, "pool" | "service">;
@@ -54,7 +54,7 @@ export class WaitingTransactions {
   since(number: bigint): Waiting {
     const isKnown = number >= this.#first && number <= this.end;
     const start = isKnown ? Number(number) - this.#first : 0;
-    const raw = this.#kept.slice(start, start + MAX_TOLD);
+    const raw = this.#kept.slice(start, start + MAX_ANNOUNCED);
     return { end: BigInt(this.#first + start + raw.length), raw };
   }
 

@@ -41,15 +41,15 @@ export const createBatchProducer = ({ batchMs, limits }: BatchOptions): LeaderTa
   name: "batches",
   isVital: false,
   async run({ signal, chain, records, record, news, logger, epoch }) {
-    const gathering = new Gathering(chain, limits, lastBatch(records));
+    const openBatch = new OpenBatch(chain, limits, lastBatch(records));
     while (!signal.aborted) {
-      const batch = gathering.next(batchMs, toInteger(records.get(recordNames.batchWanted) ?? EMPTY));
+      const batch = openBatch.next(batchMs, toInteger(records.get(recordNames.batchWanted) ?? EMPTY));
       if (!batch) {
         await news(batchMs);
         continue;
       }
       await record([[recordNames.batch(batch.number), encodeBatch(batch)]]);
-      gathering.begin(batch);
+      openBatch.begin(batch);
       const { number, first, last } = batch;
       logger.info("batch", { batch: String(number), first: String(first), last: String(last), epoch });
     }
@@ -60,7 +60,7 @@ export const createBatchProducer = ({ batchMs, limits }: BatchOptions): LeaderTa
 export const blocksBehind = (records: Records, height: bigint): bigint => height - (lastBatch(records)?.last ?? 0n);
 
 /** The blocks after the last batch. Each is read only once. */
-class Gathering {
+class OpenBatch {
   readonly #chain: Chain;
   readonly #limits: BatchLimits;
   #before: Batch | undefined;

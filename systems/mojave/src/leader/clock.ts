@@ -19,7 +19,7 @@ export interface ClockOptions {
 /** Allows for headers having whole seconds, and for the time that answers take. */
 const TOLERANCE_MS = 5_000;
 /** The other sequencers are asked at most this often. */
-const ASK_EVERY_MS = 10_000;
+const POLL_MS = 10_000;
 
 export class ChainClock {
   readonly #options: ClockOptions;
@@ -71,7 +71,7 @@ export class ChainClock {
       this.#isDoubted = false;
       return;
     }
-    if (this.#monotonic() - this.#askedAt < ASK_EVERY_MS) return;
+    if (this.#monotonic() - this.#askedAt < POLL_MS) return;
     this.#askedAt = this.#monotonic();
     const clocks = await others();
     const isRight = clocks.length === 0 || clocks.some((time) => Math.abs(time - this.#wall()) <= TOLERANCE_MS);

@@ -13,7 +13,7 @@ export interface GivenUp {
   readonly members: readonly string[];
 }
 
-export interface Standing {
+export interface LeaderHealth {
   readonly id: string;
   readonly height: bigint;
   /** The time since the last block, or since this term began, without what an idle leader may wait. */
@@ -40,28 +40,28 @@ const FAILING_MS = 30_000;
 /** A sequencer that gave up may lead again after this many blocks. */
 const FORGIVEN_BLOCKS = 600n;
 
-export function judge(standing: Standing): Verdict {
-  const reason = unfitness(standing);
+export function judge(health: LeaderHealth): Verdict {
+  const reason = unfitness(health);
   if (reason === undefined) return { isFit: true };
-  const tried = triedOf(standing);
-  const to = standing.successors.find((id) => !tried.includes(id));
+  const tried = triedOf(health);
+  const to = health.successors.find((id) => !tried.includes(id));
   return { isFit: false, reason, ...(to !== undefined && { to }) };
 }
 
-function unfitness({ excuse, sinceBlockMs, blockMs, failing }: Standing): string | undefined {
+function unfitness({ excuse, sinceBlockMs, blockMs, failing }: LeaderHealth): string | undefined {
   if (excuse !== undefined) return undefined;
   if (sinceBlockMs > Math.max(STALLED_MS, STALLED_BLOCKS * blockMs))
     return `no block for ${Math.round(sinceBlockMs / 1000)} s`;
   return failing && failing.forMs > FAILING_MS ? failing.reason : undefined;
 }
 
-const triedOf = ({ givenUp, height }: Pick<Standing, "givenUp" | "height">): readonly string[] =>
+const triedOf = ({ givenUp, height }: Pick<LeaderHealth, "givenUp" | "height">): readonly string[] =>
   givenUp && height <= givenUp.height + FORGIVEN_BLOCKS ? givenUp.members : [];
 
 /** The record after this sequencer has given up too. */
-export const noteAfter = (standing: Pick<Standing, "id" | "givenUp" | "height">): GivenUp => ({
-  height: standing.height,
-  members: [...new Set([...triedOf(standing), standing.id])],
+export const noteAfter = (health: Pick<LeaderHealth, "id" | "givenUp" | "height">): GivenUp => ({
+  height: health.height,
+  members: [...new Set([...triedOf(health), health.id])],
 });
 
 export const encodeGivenUp = ({ height, members }: GivenUp): Bytes =>

@@ -29,9 +29,12 @@ export const createPolicyTask = ({ wanted, hasOlderStandby, standbys }: PolicyOp
       if (hasOlderStandby())
         throw new MojaveError("refused", "IDLE_* and BITCOIN_DATA take effect once all sequencers are upgraded");
       // One that is away may be older too. A rollup with the record has had this check, or began with this version.
-      const away = !records.get(recordNames.policy) && standbys().find(({ state }) => state === "connecting");
-      if (away)
-        throw new MojaveError("refused", `IDLE_* and BITCOIN_DATA take effect once ${away.id} is back and upgraded`);
+      const unavailable = !records.get(recordNames.policy) && standbys().find(({ state }) => state === "connecting");
+      if (unavailable)
+        throw new MojaveError(
+          "refused",
+          `IDLE_* and BITCOIN_DATA take effect once ${unavailable.id} is back and upgraded`,
+        );
       await record([policyChange(policy)]);
       logger.info("the rollup's settings have changed", { ...policy, height: String(chain.head.number) });
     }

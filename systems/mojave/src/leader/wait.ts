@@ -3,7 +3,7 @@
  * listeners and timers.
  */
 export function wait(
-  mostMs: number,
+  maxMs: number,
   signal: AbortSignal,
   subscribe: (wake: () => void) => () => void = () => () => undefined,
 ): Promise<void> {
@@ -15,7 +15,7 @@ export function wait(
       signal.removeEventListener("abort", end);
       resolve();
     };
-    const timer = setTimeout(end, mostMs);
+    const timer = setTimeout(end, maxMs);
     const unsubscribe = subscribe(end);
     signal.addEventListener("abort", end);
   });

@@ -4,8 +4,8 @@
 import type { LogStatus, ReplicatedLog } from "@coracle/lease-log";
 import type { Election } from "@coracle/pod";
 import { recordNames } from "../records/names.ts";
-import { Beat } from "./beat.ts";
-import { decodeGivenUp, encodeGivenUp, judge, noteAfter, type Standing } from "./fitness.ts";
+import { BlockTimer } from "./block-timer.ts";
+import { decodeGivenUp, encodeGivenUp, judge, type LeaderHealth, noteAfter } from "./fitness.ts";
 import type { Pace } from "./pace.ts";
 import type { Failure } from "./supervisor.ts";
 import type { LeaderTask, Term } from "./task.ts";
@@ -19,7 +19,7 @@ export interface YieldingOptions {
   readonly blockMs: number;
   readonly pace: Pick<Pace, "idleMs">;
   /** The time between two checks. Default: 1 s. */
-  readonly lookMs?: number;
+  readonly pollMs?: number;
   /** The monotonic clock, in milliseconds. */
   readonly now?: () => number;
 }
@@ -36,19 +36,19 @@ export const successorsOf = ({ inSync, replicas }: Pick<LogStatus, "inSync" | "r
     .map(({ id }) => id);
 
 export function createYielding(options: YieldingOptions): LeaderTask {
-  const { lookMs = 1_000, now = () => performance.now() } = options;
+  const { pollMs = 1_000, now = () => performance.now() } = options;
   return {
     name: "fitness",
     isVital: false,
     async run(term) {
-      const beat = new Beat(term.chain, now);
+      const blockTimer = new BlockTimer(term.chain, now);
       let lastReason: string | undefined;
       try {
-        for (; !term.signal.aborted; await wait(lookMs, term.signal)) {
-          const standing = standingOf(options, term, beat.sinceMs - options.pace.idleMs(term.epoch));
-          const verdict = judge(standing);
+        for (; !term.signal.aborted; await wait(pollMs, term.signal)) {
+          const health = healthOf(options, term, blockTimer.sinceMs - options.pace.idleMs(term.epoch));
+          const verdict = judge(health);
           if (verdict.isFit) lastReason = undefined;
-          else if (verdict.to !== undefined) await giveUp(options, term, standing, verdict.reason, verdict.to);
+          else if (verdict.to !== undefined) await giveUp(options, term, health, verdict.reason, verdict.to);
           else if (lastReason === undefined) {
             lastReason = verdict.reason;
             term.logger.error("this leader can't do its work, and neither could another", {
@@ -58,7 +58,7 @@ export function createYielding(options: YieldingOptions): LeaderTask {
           }
         }
       } finally {
-        beat.stop();
+        blockTimer.stop();
       }
     },
   };
@@ -66,7 +66,7 @@ export function createYielding(options: YieldingOptions): LeaderTask {
 
 const lineOf = ({ epoch, chain }: Term) => ({ epoch, height: String(chain.head.number) });
 
-function standingOf({ id, log, failures, blockMs }: YieldingOptions, term: Term, sinceBlockMs: number): Standing {
+function healthOf({ id, log, failures, blockMs }: YieldingOptions, term: Term, sinceBlockMs: number): LeaderHealth {
   const failing = failures().find(({ isVital }) => isVital);
   const givenUp = term.records.get(recordNames.givenUp);
   const isBlocked = log.refusal()?.code === "blocked";
@@ -85,13 +85,13 @@ function standingOf({ id, log, failures, blockMs }: YieldingOptions, term: Term,
 async function giveUp(
   { log, election }: YieldingOptions,
   term: Term,
-  standing: Standing,
+  health: LeaderHealth,
   reason: string,
   to: string,
 ): Promise<void> {
   term.logger.error("this leader can't do its work and hands over to another", { ...lineOf(term), reason, to });
   const orderly = term
-    .record([[recordNames.givenUp, encodeGivenUp(noteAfter(standing))]])
+    .record([[recordNames.givenUp, encodeGivenUp(noteAfter(health))]])
     .then(() => log.switchover(to))
     .catch((error: unknown) => term.logger.warn("the hand-over failed", { reason: String(error) }));
   await Promise.race([orderly, wait(ORDERLY_MS, term.signal)]);

@@ -1,16 +1,16 @@
 /** Parses the sources of blocks as operators write them. */
 import { MojaveError } from "../errors.ts";
-import type { FeedPlace } from "../feed/connect.ts";
+import type { FeedAddress } from "../feed/connect.ts";
 
 const ENODE = /^enode:\/\/[0-9a-f]*@/i;
-const PLACE = /^(\[[0-9a-f:.]+\]|[^\s:[\]/@?]+):(\d{1,5})$/i;
+const HOST_AND_PORT = /^(\[[0-9a-f:.]+\]|[^\s:[\]/@?]+):(\d{1,5})$/i;
 
 /**
  * Accepts an enode URL or just `host:port`. The URL's public key is ignored, since blocks are trusted because of their
  * seals. Throws `usage`.
  */
-function parseBootnode(text: string): FeedPlace {
-  const [, host = "", port = ""] = PLACE.exec(text.trim().replace(ENODE, "").split("?")[0] ?? "") ?? [];
+function parseBootnode(text: string): FeedAddress {
+  const [, host = "", port = ""] = HOST_AND_PORT.exec(text.trim().replace(ENODE, "").split("?")[0] ?? "") ?? [];
   if (host === "" || Number(port) < 1 || Number(port) > 65_535)
     throw new MojaveError(
       "usage",
@@ -19,5 +19,5 @@ function parseBootnode(text: string): FeedPlace {
   return { host: host.replace(/^\[|\]$/g, ""), port: Number(port) };
 }
 
-export const parseBootnodes = (texts: readonly string[]): readonly FeedPlace[] =>
+export const parseBootnodes = (texts: readonly string[]): readonly FeedAddress[] =>
   texts.flatMap((text) => text.split(",").filter((part) => part.trim() !== "")).map(parseBootnode);

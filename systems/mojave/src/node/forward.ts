@@ -12,7 +12,7 @@ import { firstAnswer } from "./first-answer.ts";
 export interface ForwardOptions {
   readonly clients: () => readonly Pick<FeedClient, "submit">[];
   /** How long a transaction may wait for a leader. Default: 20 s, which is longer than a Lease lasts. */
-  readonly patienceMs?: number | undefined;
+  readonly timeoutMs?: number | undefined;
 }
 
 const TIMEOUT_MS = 20_000;
@@ -95,8 +95,8 @@ export class Forwarder {
   }
 
   async #send(raw: readonly Bytes[]): Promise<readonly Submitted[]> {
-    const { clients, patienceMs = TIMEOUT_MS } = this.#options;
-    for (const end = performance.now() + patienceMs; ; ) {
+    const { clients, timeoutMs = TIMEOUT_MS } = this.#options;
+    for (const end = performance.now() + timeoutMs; ; ) {
       try {
         return await firstAnswer(
           clients().map((client) => () => client.submit(raw)),

@@ -3,7 +3,7 @@
  * stopped, all nodes count as following it and continue to answer reads.
  */
 
-export interface Standing {
+export interface SyncStatus {
   readonly height: bigint;
   /** The time of the newest block, in milliseconds since 1970. */
   readonly time: number;
@@ -27,8 +27,8 @@ const CUT_OFF_MS = 15_000;
 const AFTER_RESTORE = "If a backup was restored, empty this node's folder";
 
 /** Why the node does not follow its chain. Undefined if it does. `now` is in milliseconds since 1970. */
-export function lagOf(standing: Standing, now: number): string | undefined {
-  const { height, time, highest, silentMs, areSourcesDown, hasOtherBranch } = standing;
+export function lagOf(status: SyncStatus, now: number): string | undefined {
+  const { height, time, highest, silentMs, areSourcesDown, hasOtherBranch } = status;
   if (height === 0n) return "there is no block yet";
   const ageMs = now - time;
   const age = `block ${height} is ${Math.round(ageMs / 1000)} s old`;

@@ -18,31 +18,31 @@ import {
 } from "@coracle/evm";
 import { type Logger, privateFolder } from "@coracle/pod";
 import { MojaveError, OtherBranch } from "../errors.ts";
-import type { FeedPlace } from "../feed/connect.ts";
+import type { FeedAddress } from "../feed/connect.ts";
 import type { FeedSource, Submitted } from "../feed/source.ts";
 import { epochOf } from "../leader/epoch.ts";
 import type { Network } from "../network/network.ts";
 import type { RecordStore } from "../records/records.ts";
 import { openRecords } from "../records/store.ts";
-import { type BeginningOptions, begin } from "./beginning.ts";
 import { SealedChain } from "./blocks.ts";
 import { followFinality } from "./finality.ts";
 import { Follower, type FollowOptions } from "./follow.ts";
 import { Forwarder, type ForwardOptions } from "./forward.ts";
 import type { BitcoinFollower } from "./from-bitcoin.ts";
+import { begin, type InitialSyncOptions } from "./initial-sync.ts";
 import { lagOf } from "./lag.ts";
 import { type Source, Sources } from "./sources.ts";
 import { MinimumTip } from "./tip.ts";
 import { followWaiting } from "./waiting.ts";
 
 export interface NodeOptions
-  extends Pick<BeginningOptions, "manyBlocks">,
+  extends Pick<InitialSyncOptions, "manyBlocks">,
     Pick<FollowOptions, "penaltyMs">,
-    Pick<ForwardOptions, "patienceMs"> {
+    Pick<ForwardOptions, "timeoutMs"> {
   readonly dir: string;
   readonly network: Network;
   /** Sequencers, or other nodes. */
-  readonly bootnodes: readonly FeedPlace[];
+  readonly bootnodes: readonly FeedAddress[];
   /** Takes the blocks from Bitcoin instead. */
   readonly fromBitcoin?: ((node: ChainNode, records: RecordStore) => BitcoinFollower) | undefined;
   /** The sequencers' account. Undefined: the account that sealed the first block is remembered. */
@@ -103,7 +103,7 @@ export class MojaveNode {
     this.#blocks = new SealedChain({ ...options, chain, records });
     this.#follower = new Follower({ ...options, blocks: this.#blocks });
     this.#sources = new Sources({
-      places: options.bootnodes,
+      addresses: options.bootnodes,
       network: { chainId: chain.reader.chainId, genesisHash: chain.genesisHash },
       found: (source) => {
         this.#following.add(this.#follower.follow(source));
@@ -123,7 +123,7 @@ export class MojaveNode {
   /** The height of the newest block that any source has. */
   get highest(): bigint | undefined {
     const heights = this.sources.flatMap(({ height }) => height ?? []);
-    return heights.length === 0 ? undefined : heights.reduce((most, height) => (height > most ? height : most));
+    return heights.length === 0 ? undefined : heights.reduce((max, height) => (height > max ? height : max));
   }
 
   /** The number of blocks that sources have and this node lacks. */
@@ -138,9 +138,9 @@ export class MojaveNode {
     const { number: height, timestamp } = this.node.chain.head;
     const { highest } = this;
     const hasOtherBranch = this.#sources.all.some(({ failure }) => failure instanceof OtherBranch);
-    const standing = { height, time: Number(timestamp) * 1000, highest, hasOtherBranch };
+    const status = { height, time: Number(timestamp) * 1000, highest, hasOtherBranch };
     const { silentMs } = this.#follower;
-    return lagOf({ ...standing, silentMs, areSourcesDown: this.#sources.areDown }, Date.now());
+    return lagOf({ ...status, silentMs, areSourcesDown: this.#sources.areDown }, Date.now());
   }
 
   /** What this node offers to other nodes. */

@@ -48,7 +48,7 @@ export async function runNode(settings: NodeSettings, notes: readonly string[]):
   const { minRetainBlocks: retainedBlocks, archive: isArchive } = settings;
   const node = await openNode({ dir, network, bootnodes, fromBitcoin, sealer, retainedBlocks, isArchive, logger });
   if (!fromBitcoin) await keepPeers(dir, peers);
-  tellOf(node, health);
+  reportStatus(node, health);
   let rpc: RpcServer | undefined;
   let feed: FeedServer | undefined;
   const startRpc = async () => {
@@ -103,7 +103,7 @@ async function bitcoinFollower(
   return (node, records) => new BitcoinFollower({ ...options, node, records });
 }
 
-function tellOf(node: MojaveNode, health: HealthServer): void {
+function reportStatus(node: MojaveNode, health: HealthServer): void {
   health.ready("chain", () => node.lag);
   registerMetrics([health.metrics], node);
   health.tell("/status", () => {

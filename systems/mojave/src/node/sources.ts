@@ -5,7 +5,7 @@
 import { lookup } from "node:dns/promises";
 import { isIPv6 } from "node:net";
 import { codeOf } from "../errors.ts";
-import { connectFeed, type FeedClient, type FeedPlace } from "../feed/connect.ts";
+import { connectFeed, type FeedAddress, type FeedClient } from "../feed/connect.ts";
 import type { FeedNetwork } from "../feed/protocol.ts";
 import { wait } from "../leader/wait.ts";
 
@@ -24,7 +24,7 @@ export interface Source {
 }
 
 export interface SourcesOptions {
-  readonly places: readonly FeedPlace[];
+  readonly addresses: readonly FeedAddress[];
   readonly network: FeedNetwork;
   /** Called for each new source. */
   readonly found: (source: Source) => void;
@@ -39,7 +39,7 @@ export class Sources {
   readonly #options: SourcesOptions;
   readonly #known = new Map<string, { readonly source: Source; readonly end: AbortController }>();
   /** Why a name has no address, by its place. */
-  readonly #failures = new Map<FeedPlace, unknown>();
+  readonly #failures = new Map<FeedAddress, unknown>();
 
   constructor(options: SourcesOptions) {
     this.#options = options;
@@ -55,38 +55,38 @@ export class Sources {
    */
   get areDown(): boolean {
     const failures = [...this.#failures.values(), ...this.all.map(({ failure }) => failure)];
-    return failures.length > 0 && failures.every(saysNobody);
+    return failures.length > 0 && failures.every(isNameNotFound);
   }
 
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      const found = await Promise.all(this.#options.places.map((place) => this.#lookUp(place)));
-      if (!signal.aborted) this.#update(new Map(found.flat().map((place) => [nameOf(place), place])));
+      const found = await Promise.all(this.#options.addresses.map((address) => this.#lookUp(address)));
+      if (!signal.aborted) this.#update(new Map(found.flat().map((address) => [nameOf(address), address])));
       const isCalm = this.#failures.size === 0 && this.all.every(({ height }) => height !== undefined);
       await wait(isCalm ? CALM_MS : WORRIED_MS, signal);
     }
     for (const name of [...this.#known.keys()]) await this.#remove(name);
   }
 
-  async #lookUp(place: FeedPlace): Promise<readonly FeedPlace[]> {
+  async #lookUp(endpoint: FeedAddress): Promise<readonly FeedAddress[]> {
     try {
-      const addresses = await lookup(place.host, { all: true });
-      this.#failures.delete(place);
-      return addresses.slice(0, MAX_ADDRESSES).map(({ address }) => ({ host: address, port: place.port }));
+      const addresses = await lookup(endpoint.host, { all: true });
+      this.#failures.delete(endpoint);
+      return addresses.slice(0, MAX_ADDRESSES).map(({ address }) => ({ host: address, port: endpoint.port }));
     } catch (error) {
-      this.#failures.set(place, error);
+      this.#failures.set(endpoint, error);
       return [];
     }
   }
 
   /** Updates the sources. One that still answers is kept even if DNS no longer has it. */
-  #update(places: ReadonlyMap<string, FeedPlace>): void {
+  #update(addresses: ReadonlyMap<string, FeedAddress>): void {
     for (const [name, { source }] of this.#known)
-      if (!places.has(name) && source.height === undefined) void this.#remove(name);
-    for (const [name, place] of places) {
+      if (!addresses.has(name) && source.height === undefined) void this.#remove(name);
+    for (const [name, address] of addresses) {
       if (this.#known.has(name)) continue;
       const end = new AbortController();
-      const source = { name, client: connectFeed(place, this.#options.network), signal: end.signal };
+      const source = { name, client: connectFeed(address, this.#options.network), signal: end.signal };
       this.#known.set(name, { source, end });
       this.#options.found(source);
     }
@@ -100,11 +100,11 @@ export class Sources {
   }
 }
 
-const nameOf = ({ host, port }: FeedPlace): string => `${isIPv6(host) ? `[${host}]` : host}:${port}`;
+const nameOf = ({ host, port }: FeedAddress): string => `${isIPv6(host) ? `[${host}]` : host}:${port}`;
 
 const NOBODY = ["ECONNREFUSED", "ENOTFOUND", "ENODATA"];
 
-function saysNobody(failure: unknown): boolean {
+function isNameNotFound(failure: unknown): boolean {
   for (let error = failure; error instanceof Error; error = error.cause)
     if (NOBODY.includes(codeOf(error) ?? "")) return true;
   return false;

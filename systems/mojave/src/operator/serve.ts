@@ -1,12 +1,12 @@
-/** Answers the calls of `ask.ts`. */
+/** Answers the calls of `client.ts`. */
 import { rm } from "node:fs/promises";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { writeBackup } from "../backup/copy.ts";
 import { codeOf, MojaveError, type MojaveErrorCode, messageOf } from "../errors.ts";
-import { type Answer, BACKUP, socketIn, textOf } from "./ask.ts";
 import { calls, type OperatorSources } from "./calls.ts";
+import { type Answer, BACKUP, socketIn, textOf } from "./client.ts";
 
 export interface OperatorServer {
   stop(): Promise<void>;

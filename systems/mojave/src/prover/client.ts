@@ -17,13 +17,17 @@ type Body = string | ReadableStream<Uint8Array>;
 
 /** More than the list of jobs of a full queue. */
 const MAX_ANSWER_BYTES = 1 << 20;
-const ASK_LIMIT_MS = 10_000;
+const REQUEST_TIMEOUT_MS = 10_000;
 /** The time allowed for sending a witness. */
 const SEND_LIMIT_MS = 120_000;
 
 /** Rejects with `unreachable` unless there is a prover at this address. */
 export async function greet(address: string, { token }: ProverClientOptions, signal: AbortSignal): Promise<void> {
-  const { error } = await call(address, { body: encodeRequest(calls.pending), token, timeoutMs: ASK_LIMIT_MS }, signal);
+  const { error } = await call(
+    address,
+    { body: encodeRequest(calls.pending), token, timeoutMs: REQUEST_TIMEOUT_MS },
+    signal,
+  );
   if (error) throw new MojaveError("unreachable", `${address} is not a prover: ${error.message}`);
 }
 
@@ -40,17 +44,17 @@ export async function askForProof(
   { token, pollMs }: ProverClientOptions,
   signal: AbortSignal,
 ): Promise<ProofAnswer> {
-  const ask = (body: Body, timeoutMs = ASK_LIMIT_MS) => call(address, { body, token, timeoutMs }, signal);
+  const send = (body: Body, timeoutMs = REQUEST_TIMEOUT_MS) => call(address, { body, token, timeoutMs }, signal);
   const question = encodeRequest(calls.proof, [jobIdOf(witness)]);
-  let { result, error } = await ask(question);
+  let { result, error } = await send(question);
   if (error?.code === codes.unknown || error?.code === codes.failed) {
-    ({ error } = await ask(ReadableStream.from(sending(number, witness)), SEND_LIMIT_MS));
+    ({ error } = await send(ReadableStream.from(sending(number, witness)), SEND_LIMIT_MS));
     result = null;
     if (error?.code === codes.duplicate) error = undefined;
   }
   while (!error && result === null) {
     await pause(pollMs, undefined, { signal });
-    ({ result, error } = await ask(question));
+    ({ result, error } = await send(question));
   }
   if (!error) return result as ProofAnswer;
   const code = error.code === codes.failed ? "invalid" : "unreachable";

@@ -140,16 +140,16 @@ class Coordination {
 
   /** Tries until there is a proof. Undefined if the term ends first. */
   async #prove(batch: Batch): Promise<Proof | undefined> {
-    const told = new Set<string>();
+    const logged = new Set<string>();
     while (!this.#signal.aborted) {
       try {
         return await attemptProof(this.#attempts, batch, this.#term.chain.forks.chainId, this.#signal);
       } catch (error) {
         const reason = messageOf(error);
         // Log each reason only once per batch, since a prover may be unavailable for days.
-        if (!this.#signal.aborted && !told.has(reason))
+        if (!this.#signal.aborted && !logged.has(reason))
           this.#term.logger.warn("a batch is not proven yet", { batch: String(batch.number), reason });
-        told.add(reason);
+        logged.add(reason);
       }
     }
     return undefined;

@@ -23,7 +23,7 @@ export function proverAddresses(list: string): readonly URL[] {
 const FIRST_REST_MS = 1000;
 const MAX_REST_MS = 60_000;
 
-interface Standing {
+interface ProverRecord {
   jobs: number;
   failures: number;
   restsUntil: number;
@@ -32,7 +32,7 @@ interface Standing {
 export class Provers {
   readonly #urls: readonly URL[];
   readonly #resolve: Resolve;
-  readonly #standings = new Map<string, Standing>();
+  readonly #standings = new Map<string, ProverRecord>();
 
   constructor(urls: readonly URL[], resolve: Resolve = resolveHost) {
     this.#urls = urls;
@@ -49,29 +49,29 @@ export class Provers {
   async next(now: number): Promise<string | undefined> {
     const all = await this.#all();
     this.isAnyKnown = all.length > 0;
-    const ready = all.filter((address) => this.#standing(address).restsUntil <= now);
-    const load = (address: string) => this.#standing(address).jobs + this.#standing(address).failures;
+    const ready = all.filter((address) => this.#recordOf(address).restsUntil <= now);
+    const load = (address: string) => this.#recordOf(address).jobs + this.#recordOf(address).failures;
     return ready.sort((a, b) => load(a) - load(b))[0];
   }
 
   /** Runs work that uses a prover. A prover that fails rests afterwards, longer each time. */
   async use<T>(address: string, work: () => Promise<T>, now: () => number): Promise<T> {
-    const standing = this.#standing(address);
-    standing.jobs++;
+    const record = this.#recordOf(address);
+    record.jobs++;
     try {
       const result = await work();
-      standing.failures = 0;
+      record.failures = 0;
       return result;
     } catch (error) {
-      standing.restsUntil = now() + Math.min(FIRST_REST_MS * 2 ** standing.failures, MAX_REST_MS);
-      standing.failures++;
+      record.restsUntil = now() + Math.min(FIRST_REST_MS * 2 ** record.failures, MAX_REST_MS);
+      record.failures++;
       throw error;
     } finally {
-      standing.jobs--;
+      record.jobs--;
     }
   }
 
-  #standing(address: string): Standing {
+  #recordOf(address: string): ProverRecord {
     const known = this.#standings.get(address) ?? { jobs: 0, failures: 0, restsUntil: 0 };
     this.#standings.set(address, known);
     return known;

@@ -18,9 +18,9 @@ import { recordNames } from "../records/names.ts";
 import { policyChange, policyIn } from "../records/policy.ts";
 import type { RecordChange, RecordStore } from "../records/records.ts";
 import { openRecords } from "../records/store.ts";
-import { firstRecords } from "../sequencer/beginning.ts";
+import { firstRecords } from "../sequencer/bootstrap.ts";
+import { encodePosition, ownRows, positionIn } from "../sequencer/log-position.ts";
 import { chainDirIn, recordsDirIn } from "../sequencer/open.ts";
-import { encodePosition, ownRows, positionIn } from "../sequencer/place.ts";
 import { SequencerState } from "../sequencer/state.ts";
 import { committerWallet, DEFAULT_CONFIRMATIONS } from "../settlement/committer.ts";
 import { decodeLedger, encodeLedger, follow, type Ledger } from "../settlement/ledger.ts";
@@ -45,7 +45,7 @@ export interface RebuildOptions {
   /** An earlier backup. Only the blocks after it are rebuilt. */
   readonly backup?: AsyncIterable<Bytes> | undefined;
   /** Called with each step, for people. */
-  readonly say?: (text: string) => void;
+  readonly log?: (text: string) => void;
 }
 
 /** Yields nothing until all blocks have the hashes on Bitcoin. Rejects as `derive` does, and with `missing` or `usage`. */
@@ -75,12 +75,12 @@ export async function rebuild(
   node: ChainNode,
   records: RecordStore,
 ): Promise<void> {
-  const { fromHeight = 0, say } = options;
+  const { fromHeight = 0, log } = options;
   const { chain } = node;
   const key = keyOf(options, records);
   const record = async (changes: readonly RecordChange[]) => records.write(changes);
   const bitcoin = onSameChain(options.bitcoin, { records, record, signal: new AbortController().signal });
-  say?.(`reading Bitcoin's blocks ${fromHeight} to ${(await bitcoin.tip()).height}`);
+  log?.(`reading Bitcoin's blocks ${fromHeight} to ${(await bitcoin.tip()).height}`);
   const ledger = await catchUp({ ...options, bitcoin, key }, node, records);
   records.write([[recordNames.settlement, encodeLedger(ledger)]]);
   // The next leader's epoch must be above that of every block.
@@ -104,7 +104,7 @@ async function catchUp(
   node: ChainNode,
   records: RecordStore,
 ): Promise<Ledger> {
-  const { bitcoin, network, key, fromHeight = 0, firstReveal, say } = options;
+  const { bitcoin, network, key, fromHeight = 0, firstReveal, log } = options;
   const { chain } = node;
   const sequencer = addressOfKey(key);
   const reader = new CommitmentReader(bitcoin, { chainId: network.chainId, sequencer, firstReveal }, fromHeight);
@@ -134,12 +134,12 @@ async function catchUp(
       );
     if (height < chain.head.number)
       throw new MojaveError("refused", `Bitcoin has undone the commitments after block ${height}. Run this again.`);
-    say?.(`blocks ${before + 1n} to ${height} have the hashes on Bitcoin; looking for the committer's coins`);
+    log?.(`blocks ${before + 1n} to ${height} have the hashes on Bitcoin; looking for the committer's coins`);
     records.write(batchChanges(records, commitments));
     const ledger = await ledgerOf(bitcoin, records, key, number, fromHeight);
     commitments = await read();
     if (commitments.at(-1)?.txid === last.txid) return ledger;
-    say?.("Bitcoin's last commitment has changed meanwhile");
+    log?.("Bitcoin's last commitment has changed meanwhile");
   }
   throw new MojaveError("refused", "Bitcoin keeps getting new commitments. Stop all sequencers, and run this again.");
 }

@@ -75,7 +75,7 @@ export function creditIn(records: Records, number: bigint): Credit | undefined {
 /** The credits that the next block must pay out. */
 export function creditsDue(records: Records): readonly Withdrawal[] {
   const due: Withdrawal[] = [];
-  for (let index = nextCredit(records), most = index + MAX_IN_BLOCK; index < most; index++) {
+  for (let index = nextCredit(records), max = index + MAX_IN_BLOCK; index < max; index++) {
     const found = records.get(recordNames.credit(index));
     if (!found) break;
     const { origin, to, gwei } = decodeCredit(found);

@@ -2,7 +2,7 @@
 import { addressOfKey, type Block, type Candidate, EMPTY, encodeBlock, hashHeader, toInteger } from "@coracle/evm";
 import { templateOf } from "../data/blocks.ts";
 import { messageOf } from "../errors.ts";
-import { Beat } from "../leader/beat.ts";
+import { BlockTimer } from "../leader/block-timer.ts";
 import type { ChainClock } from "../leader/clock.ts";
 import { epochData } from "../leader/epoch.ts";
 import type { Pace } from "../leader/pace.ts";
@@ -32,15 +32,15 @@ export interface BlockOptions {
 }
 
 export function createBlockProducer({ sequencer, blockMs, clock, pace }: BlockOptions): LeaderTask {
-  const beat = new Beat(sequencer.node.chain);
-  const idleLeftMs = (term: Term) => (pace?.idleMs(term.epoch) ?? 0) - beat.sinceMs;
+  const blockTimer = new BlockTimer(sequencer.node.chain);
+  const idleLeftMs = (term: Term) => (pace?.idleMs(term.epoch) ?? 0) - blockTimer.sinceMs;
   return {
     name: "blocks",
     isVital: true,
     async run(term) {
       const throttle = new Throttle();
       // After a failover, the next block comes when the last leader would have made it.
-      for (let due = beat.lastAt + blockMs; !term.signal.aborted; ) {
+      for (let due = blockTimer.lastAt + blockMs; !term.signal.aborted; ) {
         const now = performance.now();
         if (now < due) await wait(due - now, term.signal);
         else if (term.records.get(recordNames.pause)) await term.news(blockMs);

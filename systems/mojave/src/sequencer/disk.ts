@@ -13,12 +13,12 @@ export interface DiskWatch {
 
 export function watchDisk(dir: string): DiskWatch {
   let isFull = false;
-  const look = async (): Promise<void> => {
+  const poll = async (): Promise<void> => {
     const { bavail, bsize } = await statfs(dir);
     isFull = bavail * bsize < RESERVE_BYTES;
   };
   // Ignore errors. If the disk does not answer, writes fail too, and that is noticed elsewhere.
-  const timer = setInterval(() => void look().catch(() => undefined), POLL_MS);
+  const timer = setInterval(() => void poll().catch(() => undefined), POLL_MS);
   timer.unref();
   return {
     get isFull() {

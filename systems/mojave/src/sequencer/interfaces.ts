@@ -32,9 +32,9 @@ export function interfacesOf(options: InterfaceOptions): Interfaces {
   let feed: FeedServer | undefined;
   return {
     start: async () => {
-      const place = { host: settings["p2p.addr"] ?? host, port: settings["p2p.port"] };
-      feed = await serveFeed(sequencer.feed, { ...place, logger });
-      logger.info("nodes get blocks here", { ...place, port: feed.port });
+      const address = { host: settings["p2p.addr"] ?? host, port: settings["p2p.port"] };
+      feed = await serveFeed(sequencer.feed, { ...address, logger });
+      logger.info("nodes get blocks here", { ...address, port: feed.port });
       rpc = await serveJsonRpc(options);
       logger.info("JSON-RPC is served", { ...rpc.http });
     },

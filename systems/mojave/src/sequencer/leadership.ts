@@ -6,7 +6,7 @@ import { type Failure, Supervisor } from "../leader/supervisor.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
 import { wait } from "../leader/wait.ts";
 import type { RecordChange } from "../records/records.ts";
-import { sequencersKey } from "./beginning.ts";
+import { sequencersKey } from "./bootstrap.ts";
 import type { Sequencer } from "./open.ts";
 import { propose } from "./propose.ts";
 
@@ -91,6 +91,6 @@ async function beginTerm(options: LeadershipOptions, epoch: number, signal: Abor
   };
   const key = await sequencersKey({ ...options, records, record });
   logger.info("leads", { epoch, height: heightOf(sequencer), reason: "holds the Lease" });
-  const news = (mostMs: number) => wait(mostMs, signal, (wake) => state.subscribe(wake));
+  const news = (maxMs: number) => wait(maxMs, signal, (wake) => state.subscribe(wake));
   return { epoch, signal, key, chain: node.chain, records, logger, record, news };
 }

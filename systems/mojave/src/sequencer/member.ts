@@ -1,16 +1,16 @@
-/** Opens a sequencer as one of several, and connects it with its surroundings. */
+/** Opens a sequencer as one of several, and connects it with its environment. */
 import { isIPv6 } from "node:net";
 import type { LogMetrics } from "@coracle/lease-log";
 import type { Logger, Phase } from "@coracle/pod";
 import { batchLimits } from "../leader/batches.ts";
 import type { Network } from "../network/network.ts";
 import { watchDisk } from "./disk.ts";
+import { type ClusterEnvironment, detectEnvironment } from "./environment.ts";
 import { forwardTo, timesOf } from "./methods.ts";
 import { rememberPeers } from "./node-files.ts";
 import { openSequencer, type Sequencer } from "./open.ts";
-import { tellProtection } from "./protection.ts";
+import { logProtection } from "./protection.ts";
 import type { SequencerSettings } from "./settings.ts";
-import { findSurroundings, type Surroundings } from "./surroundings.ts";
 
 export interface MemberOptions {
   readonly settings: SequencerSettings;
@@ -23,7 +23,7 @@ export interface MemberOptions {
 
 export interface Member {
   readonly sequencer: Sequencer;
-  readonly election: Surroundings["arbiter"];
+  readonly election: ClusterEnvironment["arbiter"];
   /** The clocks of the other in-sync sequencers. */
   times(): Promise<readonly number[]>;
   /** Starts the election, and stops everything except the log. */
@@ -37,9 +37,9 @@ const START_RETRY_MS = 100;
 export async function openMember({ settings, network, host, metrics, logger }: MemberOptions): Promise<Member> {
   const { datadir: dir, "replication.port": replicationPort, minInSync, fastFailover, membersTls } = settings;
   let opened: Sequencer | undefined;
-  const candidacy: Parameters<typeof findSurroundings>[1] = (record) =>
+  const candidacy: Parameters<typeof detectEnvironment>[1] = (record) =>
     opened?.log.candidacy(record) ?? { abstain: "still starting", retryMs: START_RETRY_MS };
-  const around = await findSurroundings(replicationPort, candidacy, logger);
+  const around = await detectEnvironment(replicationPort, candidacy, logger);
   const addressOf = rpcAddresses(around, settings["http.port"]);
   const known = around.peers && (await rememberPeers(dir, around.peers));
   const disk = watchDisk(dir);
@@ -53,7 +53,7 @@ export async function openMember({ settings, network, host, metrics, logger }: M
     tls: membersTls ? undefined : false,
     forward: forwardTo(addressOf),
     isFull: () => disk.isFull,
-    metrics: { ...metrics, inSyncChanged: tellProtection(around.id, logger) },
+    metrics: { ...metrics, inSyncChanged: logProtection(around.id, logger) },
   });
   opened = sequencer;
   const others = () => sequencer.log.status().inSync.filter((id) => id !== around.id);
@@ -72,7 +72,7 @@ export async function openMember({ settings, network, host, metrics, logger }: M
 }
 
 const rpcAddresses =
-  ({ hostOf }: Pick<Surroundings, "hostOf">, port: number) =>
+  ({ hostOf }: Pick<ClusterEnvironment, "hostOf">, port: number) =>
   (id: string): string | undefined => {
     const host = hostOf(id);
     return host && `http://${isIPv6(host) ? `[${host}]` : host}:${port}`;

@@ -39,7 +39,7 @@ export const forwardTo =
   async (leader: string, raw: readonly Bytes[]): Promise<readonly Submitted[]> => {
     const submitted: Submitted[] = [];
     for (let at = 0; at < raw.length; at += MAX_TRANSACTIONS) {
-      const taken = await ask<readonly Taken[]>(addressOf(leader), TAKE, [
+      const taken = await call<readonly Taken[]>(addressOf(leader), TAKE, [
         raw.slice(at, at + MAX_TRANSACTIONS).map(toHex),
       ]);
       submitted.push(...taken.map((each) => ("hash" in each ? { hash: fromHex(each.hash) } : each)));
@@ -49,12 +49,17 @@ export const forwardTo =
 
 /** The clocks of the sequencers that answer quickly. */
 export async function timesOf(addresses: readonly (string | undefined)[]): Promise<readonly number[]> {
-  const answers = addresses.map((address) => ask<number>(address, TIME, [], TIME_TIMEOUT_MS));
+  const answers = addresses.map((address) => call<number>(address, TIME, [], TIME_TIMEOUT_MS));
   return (await Promise.allSettled(answers)).flatMap((each) => (each.status === "fulfilled" ? [each.value] : []));
 }
 
 /** Rejects with `unreachable`. */
-async function ask<T>(address: string | undefined, method: string, params: object, timeoutMs = TIMEOUT_MS): Promise<T> {
+async function call<T>(
+  address: string | undefined,
+  method: string,
+  params: object,
+  timeoutMs = TIMEOUT_MS,
+): Promise<T> {
   if (address === undefined) throw new MojaveError("unreachable", "That sequencer's address is not known.");
   return jsonRpc(address, { timeoutMs })
     .call<T>(method, params)

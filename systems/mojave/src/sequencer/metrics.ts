@@ -3,13 +3,13 @@ import type { LogMetrics } from "@coracle/lease-log";
 import type { HealthServer } from "@coracle/pod";
 import { Counter, Gauge, Histogram } from "prom-client";
 import { blocksBehind } from "../leader/batches.ts";
-import type { Beat } from "../leader/beat.ts";
+import type { BlockTimer } from "../leader/block-timer.ts";
 import { lastNumber, recordNames } from "../records/names.ts";
 import { lastCommitted } from "../settlement/status.ts";
 import type { Sequencer } from "./open.ts";
 
 interface Observed extends Pick<Sequencer, "log" | "node" | "records" | "pace"> {
-  readonly beat: Pick<Beat, "sinceMs">;
+  readonly blockTimer: Pick<BlockTimer, "sinceMs">;
 }
 
 /** One row per gauge: name, help, value. */
@@ -18,7 +18,7 @@ const GAUGES: readonly (readonly [string, string, (observed: Observed) => number
   ["epoch", "Epoch of the Lease as this sequencer knows it", ({ log }) => log.status().epoch],
   ["in_sync_members", "Sequencers that have every block", ({ log }) => log.status().inSync.length],
   ["height", "Newest block here", ({ node }) => Number(node.chain.head.number)],
-  ["block_age_seconds", "Since the newest block came here", ({ beat }) => beat.sinceMs / 1000],
+  ["block_age_seconds", "Since the newest block came here", ({ blockTimer }) => blockTimer.sinceMs / 1000],
   ["pool_transactions", "Transactions that wait", ({ node }) => node.pool.size.all],
   ["is_paused", "1 while an operator has paused the blocks", ({ records }) => (records.get(recordNames.pause) ? 1 : 0)],
   [

@@ -39,7 +39,7 @@ import { SequencerState } from "./state.ts";
 import { Submission, type SubmissionOptions } from "./submission.ts";
 
 export interface SequencerOptions
-  extends Pick<SubmissionOptions, "forward" | "patienceMs" | "maxTransactionGas">,
+  extends Pick<SubmissionOptions, "forward" | "timeoutMs" | "maxTransactionGas">,
     Pick<ReplicatedLogOptions, "proof" | "tls" | "timing" | "minInSync" | "fastFailover" | "isFull" | "metrics"> {
   /** The pod's name. */
   readonly id: string;

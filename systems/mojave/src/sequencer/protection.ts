@@ -2,7 +2,7 @@
 import type { LogMetrics } from "@coracle/lease-log";
 import type { Logger } from "@coracle/pod";
 
-export function tellProtection(id: string, logger: Logger): NonNullable<LogMetrics["inSyncChanged"]> {
+export function logProtection(id: string, logger: Logger): NonNullable<LogMetrics["inSyncChanged"]> {
   let wasAlone = false;
   return (members) => {
     const isAlone = members.length === 1 && members[0] === id;

@@ -33,7 +33,7 @@ import { oldSeals } from "../records/seals.ts";
 import { markFinality } from "../settlement/finality.ts";
 import { recordedFinality } from "../settlement/status.ts";
 import { type Command, decodeCommand } from "./command.ts";
-import { encodePosition, ORIGIN, ownRows, positionIn } from "./place.ts";
+import { encodePosition, ORIGIN, ownRows, positionIn } from "./log-position.ts";
 import { encodeSnapshot, readSnapshot } from "./snapshot.ts";
 
 /** If a block was not added, `refused` says why. */

@@ -37,7 +37,7 @@ export interface SubmissionOptions {
    */
   readonly forward: (leader: string, raw: readonly Bytes[]) => Promise<readonly Submitted[]>;
   /** How long a transaction may wait for a leader. Default: 20 s, which is longer than a Lease lasts. */
-  readonly patienceMs?: number | undefined;
+  readonly timeoutMs?: number | undefined;
 }
 
 const TIMEOUT_MS = 20_000;
@@ -65,8 +65,8 @@ export class Submission {
     if (this.#waiting + raw.length > MAX_WAITING)
       throw new MojaveError("unreachable", "Too many transactions are waiting for a leader. Try again later.");
     this.#waiting += raw.length;
-    const { patienceMs = TIMEOUT_MS } = this.#options;
-    const end = performance.now() + patienceMs;
+    const { timeoutMs = TIMEOUT_MS } = this.#options;
+    const end = performance.now() + timeoutMs;
     try {
       for (;;) {
         try {

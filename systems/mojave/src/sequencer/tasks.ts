@@ -77,14 +77,14 @@ function bitcoinTasks({ sequencer, settings, network, logger }: TaskSources): re
     return [];
   }
   const bitcoin = connectBitcoin(address);
-  const { "bitcoin.confirmations": confirmations, "bitcoin.maxFeeRate": mostFeeRate } = settings;
+  const { "bitcoin.confirmations": confirmations, "bitcoin.maxFeeRate": maxFeeRate } = settings;
   return [
     createTestCoins(address),
-    createCommitter({ bitcoin, confirmations, mostFeeRate }),
+    createCommitter({ bitcoin, confirmations, maxFeeRate }),
     createBridge({
       bitcoin,
       confirmations,
-      maxFeeRate: mostFeeRate,
+      maxFeeRate,
       hasGenesisCoins: hasGenesisCoins(network),
       hasOlderStandby: () => sequencer.log.commandsVersion() < SEQUENCER_VERSION,
       allowsUnbacked: settings["bridge.allowUnbacked"],

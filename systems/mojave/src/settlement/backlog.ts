@@ -16,7 +16,7 @@ export interface BacklogOptions {
   /** The size of the transactions that may wait for Bitcoin before the blocks slow down. Infinity: any. */
   readonly maxBytes: number;
   /** How often to look. Default: 1 s. */
-  readonly lookMs?: number;
+  readonly pollMs?: number;
 }
 
 /** About half of what Bitcoin takes: nodes keep 400 KB of one chain of transactions, for a block every ten minutes. */
@@ -37,22 +37,22 @@ export const isPublishing = (records: Records): boolean =>
 export const firstUnpublished = (records: Records, committed: bigint): bigint =>
   BigInt(Math.max(Number(committed) + 1, policyIn(records).dataFrom));
 
-export const createBacklogTask = ({ maxBytes, lookMs = 1_000 }: BacklogOptions): LeaderTask => ({
+export const createBacklogTask = ({ maxBytes, pollMs = 1_000 }: BacklogOptions): LeaderTask => ({
   name: "backlog",
   isVital: false,
   async run(term) {
     const { records, chain, signal } = term;
     const backlog = new Backlog(chain);
-    for (; !signal.aborted; await wait(lookMs, signal)) {
+    for (; !signal.aborted; await wait(pollMs, signal)) {
       const isLimited = Number.isFinite(maxBytes) && isPublishing(records);
       const from = isLimited && firstUnpublished(records, recordedFinality(records).safe);
-      await tell(term, from === false ? 0 : await backlog.measure(from, maxBytes, signal), maxBytes);
+      await publish(term, from === false ? 0 : await backlog.measure(from, maxBytes, signal), maxBytes);
     }
   },
 });
 
 /** Records it, so that every sequencer's status shows it, and the next leader is slow from its first block on. */
-async function tell({ records, record, logger }: Term, bytes: number, maxBytes: number): Promise<void> {
+async function publish({ records, record, logger }: Term, bytes: number, maxBytes: number): Promise<void> {
   const wasSlow = records.get(recordNames.throttled) !== undefined;
   const isSlow = bytes > (wasSlow ? RELIEF : 1) * maxBytes;
   if (isSlow === wasSlow) return;

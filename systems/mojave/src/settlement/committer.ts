@@ -2,7 +2,7 @@
  * Writes each proven batch to Bitcoin exactly once.
  *
  * What counts is the line of transactions in Bitcoin's blocks (see `ledger.ts`). Every version of a commitment spends
- * the same output, so two versions for the same place can't both be confirmed. It is therefore always safe to sign
+ * the same output, so two versions for the same position can't both be confirmed. It is therefore always safe to sign
  * again. That is how the committer handles low fees, reorganisations, and leaders that died in the middle.
  */
 import { pubSchnorr } from "@scure/btc-signer/utils.js";
@@ -24,7 +24,7 @@ export interface CommitterOptions {
    */
   readonly confirmations?: number;
   /** The highest fee rate allowed, in satoshis per virtual byte. Default: 200. */
-  readonly mostFeeRate?: number;
+  readonly maxFeeRate?: number;
   /**
    * At the very first start, the height from which to look for the committer's coins. Default: 1000 blocks below the
    * tip.
@@ -45,7 +45,7 @@ export function committerWallet(sequencersKey: Uint8Array, chain: string): Walle
 }
 
 export function createCommitter(options: CommitterOptions): LeaderTask {
-  const { confirmations = DEFAULT_CONFIRMATIONS, mostFeeRate = DEFAULT_MAX_FEE_RATE, fromHeight } = options;
+  const { confirmations = DEFAULT_CONFIRMATIONS, maxFeeRate = DEFAULT_MAX_FEE_RATE, fromHeight } = options;
   const { pollMs = DEFAULT_POLL_MS } = options;
   return {
     name: "committer",
@@ -55,13 +55,13 @@ export function createCommitter(options: CommitterOptions): LeaderTask {
       let settling: Settling | undefined;
       const round = async (): Promise<string | undefined> => {
         const wallet = settling ? undefined : committerWallet(term.key, (await bitcoin.tip()).chain);
-        if (wallet) settling = new Settling(term, bitcoin, wallet, { confirmations, mostFeeRate, fromHeight });
+        if (wallet) settling = new Settling(term, bitcoin, wallet, { confirmations, maxFeeRate, fromHeight });
         return settling?.round();
       };
       try {
         while (!term.signal.aborted) {
-          const problem = await round().catch(whileAway);
-          if (!term.signal.aborted) await tell(problem, term);
+          const problem = await round().catch(whileUnavailable);
+          if (!term.signal.aborted) await publish(problem, term);
           await pause(term, pollMs);
         }
       } catch (error) {
@@ -72,7 +72,7 @@ export function createCommitter(options: CommitterOptions): LeaderTask {
 }
 
 /** Records the problem, so that every sequencer's status shows it. */
-async function tell(problem: string | undefined, { records, record, logger }: Term): Promise<void> {
+async function publish(problem: string | undefined, { records, record, logger }: Term): Promise<void> {
   const known = records.get(recordNames.settlementProblem);
   if (problem === (known && Buffer.from(known).toString())) return;
   if (problem) logger.warn("commitments wait", { reason: problem });
@@ -81,16 +81,16 @@ async function tell(problem: string | undefined, { records, record, logger }: Te
 }
 
 /** Waits for a Bitcoin node that does not answer. Any other error is a failure of the task. */
-function whileAway(error: unknown): string {
+function whileUnavailable(error: unknown): string {
   if (error instanceof BitcoinError) return error.message;
   throw error;
 }
 
 /** Waits until Bitcoin should be checked again, or until the next proof arrives. */
-async function pause(term: Term, mostMs: number): Promise<void> {
+async function pause(term: Term, maxMs: number): Promise<void> {
   const next = recordNames.proof(lastProven(term.records) + 1n);
-  const end = performance.now() + mostMs;
-  for (let left = mostMs; left > 0 && !term.signal.aborted; left = end - performance.now()) {
+  const end = performance.now() + maxMs;
+  for (let left = maxMs; left > 0 && !term.signal.aborted; left = end - performance.now()) {
     await term.news(left);
     if (term.records.get(next)) return;
   }

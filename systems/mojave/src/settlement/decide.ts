@@ -11,14 +11,14 @@ export interface Situation {
   readonly wallet: Wallet;
   /** In satoshis per virtual byte: the rate that Bitcoin requires now, and the highest one allowed. */
   readonly feeRate: number;
-  readonly mostFeeRate: number;
+  readonly maxFeeRate: number;
   /** The first unconfirmed transaction has waited for too many blocks. */
   readonly isStuck: boolean;
   /** The transaction that Bitcoin refuses. */
   readonly refused?: Refusal | undefined;
   /** What to publish after the line's end. Undefined while nothing is due. */
   readonly next: Post | undefined;
-  /** The pair that is recorded for that place, but does not continue the line. */
+  /** The pair that is recorded for that position, but does not continue the line. */
   readonly earlier: Pair | undefined;
   /** The coins that should pay for the first commitment have been missing from the chain for a long time. */
   readonly isFundingLost: boolean;
@@ -31,14 +31,14 @@ export interface Refusal {
 }
 
 /** Undefined if there is nothing to do. */
-export type Decision = Signing | { readonly problem: string; readonly isFundingAway?: true } | undefined;
+export type Decision = Signing | { readonly problem: string; readonly isFundingUnavailable?: true } | undefined;
 
 export interface Signing extends Recorded {
   /** The output that the pair continues from. */
   readonly from: End | undefined;
 }
 
-/** A place on the line, with what is to be published there, and the pair that was signed for it before. */
+/** A position on the line, with what is to be published there, and the pair that was signed for it before. */
 interface Slot extends Pick<Signing, "post" | "from"> {
   readonly pair: Pair | undefined;
 }
@@ -74,12 +74,12 @@ function afterRefusal(situation: Situation, { entry, transaction, reason }: Refu
   if (!/fee not met|insufficient fee/.test(reason))
     return { problem: `Bitcoin refuses transaction ${transaction.id} of batch ${batch}: ${reason}` };
   const paid = Number(transaction.fee) / transaction.size;
-  const rate = Math.min(situation.mostFeeRate, Math.max(situation.feeRate, paid * RAISE));
+  const rate = Math.min(situation.maxFeeRate, Math.max(situation.feeRate, paid * RAISE));
   if (rate <= paid)
     return {
-      problem: `Batch ${batch} waits: Bitcoin wants higher fees than ${situation.mostFeeRate} satoshis for each virtual byte, which is the most allowed.`,
+      problem: `Batch ${batch} waits: Bitcoin wants higher fees than ${situation.maxFeeRate} satoshis for each virtual byte, which is the most allowed.`,
     };
-  // A commit may have to outbid a rival with all that follows it. Its reveal, which is far larger, need not.
+  // A commit may have to outbid a conflicting transaction with all that follows it. Its reveal, which is far larger, need not.
   if (transaction === pair.commit) return wholePair(situation, entry, rate);
   return withReveal(situation, entry, pair.commit, commitOf(pair.reveal), atRate(rate)) ?? anew(situation, entry);
 }
@@ -89,14 +89,14 @@ function afterRefusal(situation: Situation, { entry, transaction, reason }: Refu
  * together.
  */
 function raised(situation: Situation): Decision {
-  const { line, feeRate, mostFeeRate } = situation;
+  const { line, feeRate, maxFeeRate } = situation;
   const last = line.entries.at(-1);
   if (!last) return undefined;
   const { reveal, commit } = last.pair;
   const waiting = line.entries.flatMap((entry) => entry.waiting);
   const size = sizeOf(waiting);
   const paid = waiting.reduce((sum, each) => sum + each.fee, 0n);
-  const rate = Math.min(mostFeeRate, Math.max(feeRate, (Number(paid) / size) * RAISE));
+  const rate = Math.min(maxFeeRate, Math.max(feeRate, (Number(paid) / size) * RAISE));
   const [wanted, highest] = [atRate(rate)(size) - paid + reveal.fee, atRate(MAX_OWN_RATE)(reveal.size)];
   const fee = wanted < highest ? wanted : highest;
   if (fee < reveal.fee + BigInt(reveal.size)) return undefined;
@@ -129,7 +129,7 @@ function wholePair(situation: Situation, slot: Slot, rate: number): Decision {
   const same = ledger.coins.filter((coin) => !coin.spentAt && before.some((input) => isSame(input, coin)));
   if (!from && before.length > 0 && same.length === 0 && !isFundingLost)
     return {
-      isFundingAway: true,
+      isFundingUnavailable: true,
       problem: `A reorganisation took back the payment ${before[0]?.txid} that the first commitment spends. The committer waits for it to be mined again.`,
     };
   const others = newFunds(ledger, line).filter((coin) => !same.some((each) => isSame(each, coin)));

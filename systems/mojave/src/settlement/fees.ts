@@ -21,7 +21,7 @@ export interface DataFeeOptions {
   /** In satoshis per virtual byte. */
   readonly maxFeeRate: number;
   /** How often to ask Bitcoin. Default: 30 s. */
-  readonly lookMs?: number;
+  readonly pollMs?: number;
 }
 
 const WEI_PER_SATOSHI = 1e10;
@@ -61,7 +61,7 @@ export const createDataFeeTask = (options: DataFeeOptions): LeaderTask => ({
   isVital: false,
   async run(term) {
     const { records, record, signal } = term;
-    const { percent, maxFeeRate, lookMs = 30_000 } = options;
+    const { percent, maxFeeRate, pollMs = 30_000 } = options;
     const bitcoin = options.bitcoin && onSameChain(options.bitcoin, term);
     const wanted = async (): Promise<bigint> => {
       if (!bitcoin || percent === 0 || !isPublishing(records)) return 0n;
@@ -74,7 +74,7 @@ export const createDataFeeTask = (options: DataFeeOptions): LeaderTask => ({
       // The committer reports a node that does not answer. The price stays meanwhile.
       const tip = nextTip(current, await wanted().catch(unlessBitcoin(current)));
       if (tip !== current) await record([[recordNames.minimumTip, tip > 0n ? fromInteger(tip) : undefined]]);
-      await wait(isPublishing(records) ? lookMs : Math.min(lookMs, 1_000), signal);
+      await wait(isPublishing(records) ? pollMs : Math.min(pollMs, 1_000), signal);
     }
   },
 });

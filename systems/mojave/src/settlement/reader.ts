@@ -6,7 +6,7 @@
  */
 import { type Address, areEqual, type Bytes, EMPTY, type Hash, keccak256 } from "@coracle/evm";
 import { type BitcoinBlock, type BitcoinTransaction, eachTransaction, mentionOf, mentions } from "../bitcoin/block.ts";
-import type { Place } from "../bitcoin/client.ts";
+import type { BlockRef } from "../bitcoin/client.ts";
 import { nextBlocks, type Source, startTrail, type Trail } from "../bitcoin/follow.ts";
 import { MAX_PAYLOAD_BYTES } from "../data/payload.ts";
 import { MojaveError } from "../errors.ts";
@@ -15,7 +15,7 @@ import { isSame } from "./ledger.ts";
 import { type Upload, withReveal } from "./progress.ts";
 
 /** Where a transaction is. */
-export interface Mined extends Place {
+export interface Mined extends BlockRef {
   readonly txid: string;
 }
 
@@ -65,7 +65,7 @@ export class CommitmentReader {
   }
 
   /** The last block that was read. */
-  get place(): Place | undefined {
+  get place(): BlockRef | undefined {
     return this.#trail?.[0];
   }
 
@@ -91,7 +91,7 @@ export class CommitmentReader {
       for (const transaction of eachTransaction(block)) this.#extend(transaction, block);
   }
 
-  #extend({ id: txid, inputs: [input] }: BitcoinTransaction, { height, hash }: Place): void {
+  #extend({ id: txid, inputs: [input] }: BitcoinTransaction, { height, hash }: BlockRef): void {
     const last = this.#line.at(-1);
     if (!input || (last && !isSame(input, { txid: last.txid, index: 0 }))) return;
     if (!last && txid !== (this.#rollup.firstReveal ?? txid)) return;

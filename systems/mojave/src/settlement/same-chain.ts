@@ -3,7 +3,7 @@
  * like a reorganisation, and its worthless payments like deposits.
  */
 
-import type { Bitcoin, Place } from "../bitcoin/client.ts";
+import type { Bitcoin, BlockRef } from "../bitcoin/client.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
 import { decodeTrail } from "../bitcoin/follow.ts";
 import type { Term } from "../leader/task.ts";
@@ -29,7 +29,7 @@ export function onSameChain(given: Bitcoin, term: Pick<Term, "signal" | "records
       return tip;
     },
     hashAt: (height) => bitcoin.hashAt(height),
-    block: (place) => bitcoin.block(place),
+    block: (blockRef) => bitcoin.block(blockRef),
     isSpent: (outpoint) => bitcoin.isSpent(outpoint),
     send: (transaction) => bitcoin.send(transaction),
     feeRate: (withinBlocks) => bitcoin.feeRate(withinBlocks),
@@ -50,14 +50,14 @@ async function requireChain({ records, record }: Pick<Term, "records" | "record"
     );
   const read = records.get(recordNames.bridgeTrail);
   const trail = read && decodeTrail(read);
-  const first = trail?.at(-1) as Place;
+  const first = trail?.at(-1) as BlockRef;
   // Other coins have split from the main network, and share its name and its genesis. A regtest chain may begin anew.
   if (trail && (recorded ? name === "main" && trail[0].height - first.height >= FINAL_DEPTH : name !== "regtest"))
     await requireBlock(bitcoin, first);
   if (!recorded) await record([[recordNames.bitcoinChain, Buffer.from(found)]]);
 }
 
-async function requireBlock(bitcoin: Bitcoin, { height, hash }: Place): Promise<void> {
+async function requireBlock(bitcoin: Bitcoin, { height, hash }: BlockRef): Promise<void> {
   const found = await bitcoin.hashAt(height);
   if (found === hash) return;
   throw new BitcoinError(

@@ -19,7 +19,7 @@ import type { Wallet } from "./sign.ts";
 
 export interface SettleOptions {
   readonly confirmations: number;
-  readonly mostFeeRate: number;
+  readonly maxFeeRate: number;
   readonly fromHeight: number | undefined;
   /** The most bytes of data in one reveal. Default: 96,000. */
   readonly maxPartBytes?: number | undefined;
@@ -29,7 +29,7 @@ export interface SettleOptions {
 export const SOON_BLOCKS = 3;
 /** How many blocks the first commitment waits for coins that a reorganisation removed. */
 const LOST_BLOCKS = 100;
-const FIRST_LOOK_BLOCKS = 1000;
+const FIRST_SCAN_BLOCKS = 1000;
 /** More decisions than a round ever needs: 12 pairs, each signed again a few times. */
 const MAX_DECISIONS = 64;
 /** The records of posts have the blocks' data a second time, so they go at this depth. They can be signed again. */
@@ -51,7 +51,7 @@ export class Settling {
    * The first unconfirmed transaction, and Bitcoin's height when it became the first or when its fee was last raised.
    */
   #first = { id: "", height: 0 };
-  #awaySince: number | undefined;
+  #unavailableSince: number | undefined;
   /** Whether all blocks since Bitcoin's genesis were replaced: a test chain has begun anew, and no old coin returns. */
   #isChainNew = false;
   /** The ids of transactions that Bitcoin has accepted since its last block. */
@@ -119,7 +119,7 @@ export class Settling {
     const recorded = this.#term.records.get(recordNames.settlement);
     if (recorded) return { ...decodeLedger(recorded), confirmations };
     const { chain, height } = await this.#bitcoin.tip();
-    const from = this.#options.fromHeight ?? height - FIRST_LOOK_BLOCKS;
+    const from = this.#options.fromHeight ?? height - FIRST_SCAN_BLOCKS;
     return { chain, confirmations, trail: await startTrail(this.#bitcoin, from), coins: [], links: [] };
   }
 
@@ -147,7 +147,7 @@ export class Settling {
   }
 
   async #decide(ledger: Ledger, line: Line, refused: Refusal | undefined): Promise<Decision> {
-    const { mostFeeRate } = this.#options;
+    const { maxFeeRate } = this.#options;
     const height = heightOf(ledger);
     const first = line.entries[0]?.waiting[0]?.id ?? "";
     if (this.#first.id !== first) this.#first = { id: first, height };
@@ -155,13 +155,15 @@ export class Settling {
     const next = refused || line.hasMore ? undefined : await this.#next(line);
     if (!refused && !isStuck && !next) return undefined;
     const decision = decide({
-      ...{ ledger, line, refused, isStuck, next, mostFeeRate, wallet: this.#wallet },
-      feeRate: Math.min(mostFeeRate, await this.#bitcoin.feeRate(SOON_BLOCKS)),
+      ...{ ledger, line, refused, isStuck, next, maxFeeRate, wallet: this.#wallet },
+      feeRate: Math.min(maxFeeRate, await this.#bitcoin.feeRate(SOON_BLOCKS)),
       earlier: this.#recordedAfter(line.end)[0]?.pair,
-      isFundingLost: this.#isChainNew || (this.#awaySince !== undefined && height - this.#awaySince >= LOST_BLOCKS),
+      isFundingLost:
+        this.#isChainNew || (this.#unavailableSince !== undefined && height - this.#unavailableSince >= LOST_BLOCKS),
     });
     if (isStuck) this.#first = { id: first, height };
-    this.#awaySince = decision && "isFundingAway" in decision ? (this.#awaySince ?? height) : undefined;
+    this.#unavailableSince =
+      decision && "isFundingUnavailable" in decision ? (this.#unavailableSince ?? height) : undefined;
     return decision;
   }
 

@@ -22,7 +22,7 @@ const UNKNOWN_TRANSACTION = -5;
 export const createTestCoins = (
   address: BitcoinAddress,
   call: Call = rpcOf(address),
-  lookMs = POLL_MS,
+  pollMs = POLL_MS,
 ): LeaderTask => ({
   name: "test coins",
   isVital: false,
@@ -31,7 +31,7 @@ export const createTestCoins = (
     while (!term.signal.aborted) {
       if (chain === "regtest" && (await lacksCoins(call, term))) await fund(call, term);
       onWorking?.();
-      await wait(lookMs, term.signal);
+      await wait(pollMs, term.signal);
     }
   },
 });

@@ -62,7 +62,7 @@ describe("a Bitcoin node", { timeout: 120_000 }, () => {
       "hex",
     );
     expect(await node.bitcoin.send(bytes)).toContain("missing");
-    await expect(node.bitcoin.send(bytes.subarray(5))).rejects.toMatchObject({ trouble: "error", rpcCode: -22 });
+    await expect(node.bitcoin.send(bytes.subarray(5))).rejects.toMatchObject({ kind: "error", rpcCode: -22 });
   });
 
   it("relays for a fee that it names", async () => {
@@ -99,16 +99,16 @@ describe("a node that does not answer as asked", () => {
     ["denied", 401, {}, "user and password"],
     ["denied", 403, {}, "rpcallowip"],
     ["error", 200, "<html>", "not as a Bitcoin node"],
-  ])("is %s (HTTP %i)", async (trouble, status, body, text) => {
+  ])("is %s (HTTP %i)", async (kind, status, body, text) => {
     const calls = await answering(status, body, (bitcoin) =>
-      expect(bitcoin.tip()).rejects.toMatchObject({ trouble, message: expect.stringContaining(text) }),
+      expect(bitcoin.tip()).rejects.toMatchObject({ kind, message: expect.stringContaining(text) }),
     );
     expect(calls).toBe(1);
   });
 
   it("is asked again when it has too much to do", async () => {
     const calls = await answering(503, "Work queue depth exceeded", (bitcoin) =>
-      expect(bitcoin.tip()).rejects.toMatchObject({ trouble: "busy", code: "unreachable" }),
+      expect(bitcoin.tip()).rejects.toMatchObject({ kind: "busy", code: "unreachable" }),
     );
     expect(calls).toBe(3);
   });
@@ -121,10 +121,10 @@ describe("a node that does not answer as asked", () => {
     const stop = new AbortController();
     const answer = connectBitcoin(hanging).until(stop.signal).tip();
     stop.abort();
-    await expect(answer).rejects.toMatchObject({ trouble: "away" });
+    await expect(answer).rejects.toMatchObject({ kind: "away" });
     await new Promise((resolve) => server.close(resolve));
     await expect(connectBitcoin(hanging).tip()).rejects.toMatchObject({
-      trouble: "away",
+      kind: "away",
       message: expect.stringContaining("ECONNREFUSED"),
     });
   });

@@ -23,6 +23,6 @@ it.each([
   records.write([[recordNames.bridgeTrail, encodeTrail([await bitcoin.tip(), first])]]);
   await onSameChain(bitcoin, { ...term, record: async () => undefined }).tip();
   bitcoin.reorganise(108);
-  await expect(onSameChain(bitcoin, term).tip()).rejects.toMatchObject({ trouble: "foreign" });
+  await expect(onSameChain(bitcoin, term).tip()).rejects.toMatchObject({ kind: "foreign" });
   expect(records.get(recordNames.bitcoinChain) !== undefined).toBe(isRecorded);
 });

@@ -8,56 +8,56 @@ import { encodePayout, heightRead, payoutIn } from "../../src/bridge/payout.ts";
 import { nextChange } from "../../src/bridge/progress.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { withdraw } from "../support/withdraw.ts";
+import { CONFIRMATIONS, it, payer, someone } from "./fixture.js";
 import { encode } from "./sim/bitcoin.ts";
 import { coinsAfterUndoing } from "./sim/released.ts";
-import { CONFIRMATIONS, it, payer, someone } from "./site.js";
 
 const RELEASED = /^(key|bridge-(address|trail)|next-(withdrawal|credit)|(coin|deposit|credit|payout|advance)\/.*)$/;
 const FIRST = recordNames.payout(1n);
 const wei = (satoshis) => String(satoshis * 10n ** 10n);
-const statesOf = (site, ...ids) => ids.map((id) => site.transfers(id)[0]?.state);
-const paidIn = (site) => site.paid.map((satoshis) => Math.round(satoshis / 10_000));
+const statesOf = (fixture, ...ids) => ids.map((id) => fixture.transfers(id)[0]?.state);
+const paidIn = (fixture) => fixture.paid.map((satoshis) => Math.round(satoshis / 10_000));
 
 /** Goes on with only the records that the released version writes. */
-const upgrade = (site) => site.restore([...site.term.records.copy()].filter(([name]) => RELEASED.test(name)));
+const upgrade = (fixture) => fixture.restore([...fixture.term.records.copy()].filter(([name]) => RELEASED.test(name)));
 
 /** A payout as the released version makes it: without a marker. */
-const payoutOf = (site, spends, satoshis, change) =>
+const payoutOf = (fixture, spends, satoshis, change) =>
   encode({
     inputs: spends
       .map(parseOutpoint)
       .map(({ txid, index }) => ({ txid: Buffer.from(txid, "hex"), index, sequence: 0xfffffffd })),
     outputs: [
       { amount: satoshis - 300n, script: someone.script },
-      { amount: change, script: site.script },
+      { amount: change, script: fixture.script },
     ],
     lockTime: 0,
   });
 
 /** Bitcoin undoes the blocks from this height on, and the released version follows. */
-async function undoFrom(site, height, lost, { writesTrail = true } = {}) {
-  await site.stop();
-  const { bitcoin, term } = site;
+async function undoFrom(fixture, height, lost, { writesTrail = true } = {}) {
+  await fixture.stop();
+  const { bitcoin, term } = fixture;
   bitcoin.reorganise((await bitcoin.tip()).height - height + 1, lost, 0);
   term.records.write(coinsAfterUndoing(term.records, height - 1));
-  const trail = decodeTrail(term.records.get(recordNames.bridgeTrail)).filter((place) => place.height < height);
+  const trail = decodeTrail(term.records.get(recordNames.bridgeTrail)).filter((blockRef) => blockRef.height < height);
   if (writesTrail) term.records.write([[recordNames.bridgeTrail, encodeTrail(trail)]]);
 }
 
-const nextHeight = async (site) => (await site.bitcoin.tip()).height + 1;
+const nextHeight = async (fixture) => (await fixture.bitcoin.tip()).height + 1;
 
 /** The released version pays the next withdrawal, of 200,000 satoshis, from a deposit of 900,000. */
-async function payFrom(site, deposit, recordsOf, number = 0n) {
+async function payFrom(fixture, deposit, recordsOf, number = 0n) {
   const spends = [`${deposit}:0`];
-  const transaction = payoutOf(site, spends, 200_000n, 700_000n);
-  await site.bitcoin.send(transaction);
-  site.bitcoin.mine(CONFIRMATIONS);
-  await site.look();
-  await site.stop();
-  withdraw(site.node, payer, 200_000n, someone.address);
+  const transaction = payoutOf(fixture, spends, 200_000n, 700_000n);
+  await fixture.bitcoin.send(transaction);
+  fixture.bitcoin.mine(CONFIRMATIONS);
+  await fixture.nextRound();
+  await fixture.stop();
+  withdraw(fixture.node, payer, 200_000n, someone.address);
   const payout = { numbers: [number], height: 1n, transaction, spends, feeRate: 2 };
   const { id } = readTransaction(transaction);
-  site.term.records.write([nextChange({ number: number + 1n, height: 1n }), ...recordsOf(payout, id)]);
+  fixture.term.records.write([nextChange({ number: number + 1n, height: 1n }), ...recordsOf(payout, id)]);
   return id;
 }
 
@@ -74,72 +74,72 @@ describe("a withdrawal that the released version counts as paid", () => {
     ["a payout whose coins are long forgotten", asForgotten],
     ["a payout with another fee", (payout) => asForgotten({ ...payout, transaction: withOtherFee(payout) })],
     ["an advance", asAdvance],
-  ])("stays so if Bitcoin has confirmed %s", async ([, recordsOf], { site }) => {
-    await site.credited(500_000n);
-    const bitcoin = await payFrom(site, await site.credited(900_000n), recordsOf);
-    await upgrade(site);
-    expect(site.transfers("0")).toMatchObject([{ state: "paid", transactions: { bitcoin } }]);
-    expect(site.status).toMatchObject({ withdrawalsWaiting: 0, shortfall: "0", problems: [] });
-    expect([site.bitcoin.waiting, [...site.term.records.list("rescan")]]).toEqual([[], []]);
+  ])("stays so if Bitcoin has confirmed %s", async ([, recordsOf], { site: fixture }) => {
+    await fixture.credited(500_000n);
+    const bitcoin = await payFrom(fixture, await fixture.credited(900_000n), recordsOf);
+    await upgrade(fixture);
+    expect(fixture.transfers("0")).toMatchObject([{ state: "paid", transactions: { bitcoin } }]);
+    expect(fixture.status).toMatchObject({ withdrawalsWaiting: 0, shortfall: "0", problems: [] });
+    expect([fixture.bitcoin.waiting, [...fixture.term.records.list("rescan")]]).toEqual([[], []]);
     // A later reorganisation is noticed as for any payout.
-    site.bitcoin.reorganise(CONFIRMATIONS, [bitcoin]);
-    await site.look();
-    await site.payAll();
-    expect(paidIn(site)).toEqual([20]);
+    fixture.bitcoin.reorganise(CONFIRMATIONS, [bitcoin]);
+    await fixture.nextRound();
+    await fixture.payAll();
+    expect(paidIn(fixture)).toEqual([20]);
   });
 
   it.for([
     ["its payout and the deposit that it spent", asPayout, true],
     ["its advance", asAdvance, false],
-  ])("is paid once if Bitcoin has undone %s", async ([, recordsOf, isDepositLost], { site }) => {
-    await site.credited(500_000n);
-    const height = await nextHeight(site);
-    const deposit = await site.credited(900_000n);
-    const payout = await payFrom(site, deposit, recordsOf);
-    await undoFrom(site, isDepositLost ? height : height + 1, [deposit, payout]);
-    await upgrade(site);
-    expect(site.status).toMatchObject({ withdrawalsWaiting: 1, shortfall: isDepositLost ? wei(900_000n) : "0" });
-    await site.payAll();
-    await upgrade(site);
-    expect([paidIn(site), site.bitcoin.waiting]).toEqual([[20], []]);
-    expect(statesOf(site, "0", deposit)).toEqual(["paid", isDepositLost ? "undone" : "waiting"]);
+  ])("is paid once if Bitcoin has undone %s", async ([, recordsOf, isDepositLost], { site: fixture }) => {
+    await fixture.credited(500_000n);
+    const height = await nextHeight(fixture);
+    const deposit = await fixture.credited(900_000n);
+    const payout = await payFrom(fixture, deposit, recordsOf);
+    await undoFrom(fixture, isDepositLost ? height : height + 1, [deposit, payout]);
+    await upgrade(fixture);
+    expect(fixture.status).toMatchObject({ withdrawalsWaiting: 1, shortfall: isDepositLost ? wei(900_000n) : "0" });
+    await fixture.payAll();
+    await upgrade(fixture);
+    expect([paidIn(fixture), fixture.bitcoin.waiting]).toEqual([[20], []]);
+    expect(statesOf(fixture, "0", deposit)).toEqual(["paid", isDepositLost ? "undone" : "waiting"]);
   });
 
-  it("is paid again although its coin has since paid the same amount for another", async ({ site }) => {
-    const deposit = await site.credited(900_000n);
-    await site.stop();
-    withdraw(site.node, payer, 200_000n, someone.address);
-    await site.succeed({ settled: () => undefined });
+  it("is paid again although its coin has since paid the same amount for another", async ({ site: fixture }) => {
+    const deposit = await fixture.credited(900_000n);
+    await fixture.stop();
+    withdraw(fixture.node, payer, 200_000n, someone.address);
+    await fixture.succeed({ settled: () => undefined });
     const both = (payout) => [
       ...asPayout({ ...payout, numbers: [0n] }),
       [recordNames.payout(2n), encodePayout(payout)],
     ];
-    await payFrom(site, deposit, both, 1n);
-    await upgrade(site);
-    expect(statesOf(site, "0", "1")).toEqual(["sent", "paid"]);
-    site.bitcoin.mine(CONFIRMATIONS);
-    await site.look();
-    expect([paidIn(site), statesOf(site, "0", "1")]).toEqual([
+    await payFrom(fixture, deposit, both, 1n);
+    await upgrade(fixture);
+    expect(statesOf(fixture, "0", "1")).toEqual(["sent", "paid"]);
+    fixture.bitcoin.mine(CONFIRMATIONS);
+    await fixture.nextRound();
+    expect([paidIn(fixture), statesOf(fixture, "0", "1")]).toEqual([
       [20, 20],
       ["paid", "paid"],
     ]);
   });
 
-  it("is not called paid, and not paid again, while the node lacks the old blocks", async ({ site }) => {
-    await payFrom(site, await site.credited(900_000n), asForgotten);
-    const { bitcoin } = site;
-    const [block, read] = [bitcoin.block.bind(bitcoin), heightRead(site.term.records)];
-    bitcoin.block = (place) =>
-      place.height > read
-        ? block(place)
+  it("is not called paid, and not paid again, while the node lacks the old blocks", async ({ site: fixture }) => {
+    await payFrom(fixture, await fixture.credited(900_000n), asForgotten);
+    const { bitcoin } = fixture;
+    const [block, read] = [bitcoin.block.bind(bitcoin), heightRead(fixture.term.records)];
+    bitcoin.block = (blockRef) =>
+      blockRef.height > read
+        ? block(blockRef)
         : Promise.reject(new BitcoinError("error", "Block not available (pruned data)"));
-    await upgrade(site);
-    await site.credited(50_000n);
-    expect([site.status.shortfall, bitcoin.waiting, ...statesOf(site, "0")]).toEqual([undefined, [], "sent"]);
-    expect(site.status.problem).toContain("a node with all blocks");
+    await upgrade(fixture);
+    await fixture.credited(50_000n);
+    expect([fixture.status.shortfall, bitcoin.waiting, ...statesOf(fixture, "0")]).toEqual([undefined, [], "sent"]);
+    expect(fixture.status.problem).toContain("a node with all blocks");
     delete bitcoin.block;
-    await site.succeed();
-    expect([site.status.shortfall, site.status.problems, ...statesOf(site, "0")]).toEqual(["0", [], "paid"]);
+    await fixture.succeed();
+    expect([fixture.status.shortfall, fixture.status.problems, ...statesOf(fixture, "0")]).toEqual(["0", [], "paid"]);
   });
 });
 
@@ -152,55 +152,55 @@ function withOtherFee({ transaction }) {
   });
 }
 
-it("a deposit without an account is known after the upgrade, and is owed once", async ({ site }) => {
-  const id = site.bitcoin.pay([{ satoshis: 1_000n, script: site.script }]);
-  await site.credited(500_000n);
-  await upgrade(site);
-  expect(statesOf(site, id)).toEqual(["stuck"]);
-  site.bitcoin.reorganise(CONFIRMATIONS);
-  site.bitcoin.mine(CONFIRMATIONS);
-  await site.look();
-  expect(site.status).toMatchObject({ satoshis: "501000", shortfall: "0" });
+it("a deposit without an account is known after the upgrade, and is owed once", async ({ site: fixture }) => {
+  const id = fixture.bitcoin.pay([{ satoshis: 1_000n, script: fixture.script }]);
+  await fixture.credited(500_000n);
+  await upgrade(fixture);
+  expect(statesOf(fixture, id)).toEqual(["stuck"]);
+  fixture.bitcoin.reorganise(CONFIRMATIONS);
+  fixture.bitcoin.mine(CONFIRMATIONS);
+  await fixture.nextRound();
+  expect(fixture.status).toMatchObject({ satoshis: "501000", shortfall: "0" });
 });
 
 it("withdrawals wait while a sequencer of the released version could take over, and deposits don't", async ({
-  site,
+  site: fixture,
 }) => {
   let isMixed = true;
-  await site.succeed({ hasOlderStandby: () => isMixed });
-  await site.credited(900_000n);
-  withdraw(site.node, payer, 100_000n, someone.address);
-  await site.look();
-  expect([site.bitcoin.waiting, site.status.problem]).toEqual([[], expect.stringContaining("are upgraded")]);
+  await fixture.succeed({ hasOlderStandby: () => isMixed });
+  await fixture.credited(900_000n);
+  withdraw(fixture.node, payer, 100_000n, someone.address);
+  await fixture.nextRound();
+  expect([fixture.bitcoin.waiting, fixture.status.problem]).toEqual([[], expect.stringContaining("are upgraded")]);
   isMixed = false;
-  await site.payAll();
-  expect([paidIn(site), site.status.problems]).toEqual([[10], []]);
+  await fixture.payAll();
+  expect([paidIn(fixture), fixture.status.problems]).toEqual([[10], []]);
 });
 
 describe("after the released version has led in between", () => {
   /** The change of this version's payout is smaller than another coin, and a second withdrawal is due. */
-  async function payOnce(site) {
-    await site.credited(900_000n);
-    withdraw(site.node, payer, 100_000n, someone.address);
-    await site.payAll();
-    const largest = await site.credited(1_000_000n);
-    await site.stop();
-    withdraw(site.node, payer, 200_000n, someone.address);
+  async function payOnce(fixture) {
+    await fixture.credited(900_000n);
+    withdraw(fixture.node, payer, 100_000n, someone.address);
+    await fixture.payAll();
+    const largest = await fixture.credited(1_000_000n);
+    await fixture.stop();
+    withdraw(fixture.node, payer, 200_000n, someone.address);
     return largest;
   }
 
-  it("and paid from another coin after the backup, a restore does not pay again", async ({ site }) => {
-    const largest = await payOnce(site);
-    const backup = [...site.term.records.copy()];
-    await site.bitcoin.send(payoutOf(site, [`${largest}:0`], 200_000n, 800_000n));
-    await site.restore(backup);
-    await site.payAll();
-    expect([paidIn(site), site.status.shortfall]).toEqual([[10, 20], "0"]);
+  it("and paid from another coin after the backup, a restore does not pay again", async ({ site: fixture }) => {
+    const largest = await payOnce(fixture);
+    const backup = [...fixture.term.records.copy()];
+    await fixture.bitcoin.send(payoutOf(fixture, [`${largest}:0`], 200_000n, 800_000n));
+    await fixture.restore(backup);
+    await fixture.payAll();
+    expect([paidIn(fixture), fixture.status.shortfall]).toEqual([[10, 20], "0"]);
   });
 
-  it("and read the confirmation of a payout, the next one still spends its change", async ({ site }) => {
-    await payOnce(site);
-    const { records } = site.term;
+  it("and read the confirmation of a payout, the next one still spends its change", async ({ site: fixture }) => {
+    await payOnce(fixture);
+    const { records } = fixture.term;
     const change = coinsIn(records).find(({ isAnchor }) => isAnchor);
     // Without the mark, another coin is both the oldest and the largest.
     const asReleased = encodeRlp([change.satoshis, heightRead(records) + 1, 0]);
@@ -208,87 +208,87 @@ describe("after the released version has led in between", () => {
       [recordNames.coin(change.outpoint), asReleased],
       [recordNames.bridgeTotals, undefined],
     ]);
-    await site.succeed();
-    expect(payoutIn(site.term.records, recordNames.payout(2n)).spends).toContain(change.outpoint);
+    await fixture.succeed();
+    expect(payoutIn(fixture.term.records, recordNames.payout(2n)).spends).toContain(change.outpoint);
   });
 
-  it("and stopped in the middle of a reorganisation, the totals are right", async ({ site }) => {
-    const height = await nextHeight(site);
-    const lost = await site.credited(400_000n);
-    await site.credited(500_000n);
-    await undoFrom(site, height, [lost], { writesTrail: false });
-    site.bitcoin.mine(CONFIRMATIONS);
-    await site.succeed();
-    expect(site.status).toMatchObject({ satoshis: "500000", shortfall: wei(400_000n) });
+  it("and stopped in the middle of a reorganisation, the totals are right", async ({ site: fixture }) => {
+    const height = await nextHeight(fixture);
+    const lost = await fixture.credited(400_000n);
+    await fixture.credited(500_000n);
+    await undoFrom(fixture, height, [lost], { writesTrail: false });
+    fixture.bitcoin.mine(CONFIRMATIONS);
+    await fixture.succeed();
+    expect(fixture.status).toMatchObject({ satoshis: "500000", shortfall: wei(400_000n) });
   });
 
-  it("a payment that it has read as an advance ends its withdrawal", async ({ site }) => {
-    const bitcoin = await payFrom(site, await site.credited(900_000n), (payout, id) => [
+  it("a payment that it has read as an advance ends its withdrawal", async ({ site: fixture }) => {
+    const bitcoin = await payFrom(fixture, await fixture.credited(900_000n), (payout, id) => [
       ...asPayout({ ...payout, spends: [] }),
       [`advance/${id}:0`, encodeRlp([someone.script, 200_000n, 200_000n, 20, 0])],
     ]);
-    await upgrade(site);
-    expect(site.transfers("0")).toMatchObject([{ state: "paid", transactions: { bitcoin } }]);
-    expect(site.status).toMatchObject({ withdrawalsWaiting: 0, shortfall: "0" });
+    await upgrade(fixture);
+    expect(fixture.transfers("0")).toMatchObject([{ state: "paid", transactions: { bitcoin } }]);
+    expect(fixture.status).toMatchObject({ withdrawalsWaiting: 0, shortfall: "0" });
   });
 
-  it("and deleted a payout, a later one of the same name holds up nothing", async ({ site }) => {
-    const deposit = await site.credited(900_000n);
-    await site.stop();
-    site.term.records.write([
+  it("and deleted a payout, a later one of the same name holds up nothing", async ({ site: fixture }) => {
+    const deposit = await fixture.credited(900_000n);
+    await fixture.stop();
+    fixture.term.records.write([
       [recordNames.pending(FIRST), Uint8Array.of(10)],
       [recordNames.bridgeTotals, undefined],
     ]);
-    await site.bitcoin.send(payoutOf(site, [`${deposit}:0`], 200_000n, 700_000n));
-    site.bitcoin.mine(CONFIRMATIONS);
-    await site.succeed();
-    withdraw(site.node, payer, 100_000n, someone.address);
-    await site.payAll();
-    expect(paidIn(site)).toEqual([20, 10]);
+    await fixture.bitcoin.send(payoutOf(fixture, [`${deposit}:0`], 200_000n, 700_000n));
+    fixture.bitcoin.mine(CONFIRMATIONS);
+    await fixture.succeed();
+    withdraw(fixture.node, payer, 100_000n, someone.address);
+    await fixture.payAll();
+    expect(paidIn(fixture)).toEqual([20, 10]);
   });
 
-  it("and raised a fee without knowing of a merge, the withdrawal is not paid again", async ({ site }) => {
-    for (let count = 0; count < 6; count++) site.deposit(100_000n);
-    site.bitcoin.mine(CONFIRMATIONS);
-    withdraw(site.node, payer, 450_000n, someone.address);
-    await site.look();
-    site.bitcoin.mine(CONFIRMATIONS);
-    await site.look();
-    await site.stop();
-    site.bitcoin.forget();
-    const payout = payoutIn(site.term.records, recordNames.payout(2n));
+  it("and raised a fee without knowing of a merge, the withdrawal is not paid again", async ({ site: fixture }) => {
+    for (let count = 0; count < 6; count++) fixture.deposit(100_000n);
+    fixture.bitcoin.mine(CONFIRMATIONS);
+    withdraw(fixture.node, payer, 450_000n, someone.address);
+    await fixture.nextRound();
+    fixture.bitcoin.mine(CONFIRMATIONS);
+    await fixture.nextRound();
+    await fixture.stop();
+    fixture.bitcoin.forget();
+    const payout = payoutIn(fixture.term.records, recordNames.payout(2n));
     const change = readTransaction(payout.transaction).outputs[1].value - 456n;
-    expect(await site.bitcoin.send(payoutOf(site, payout.spends, 450_000n, change))).toBeUndefined();
-    site.bitcoin.mine(CONFIRMATIONS);
-    await site.succeed();
-    expect([...statesOf(site, "0"), site.status.shortfall]).toEqual(["paid", wei(456n)]);
+    expect(await fixture.bitcoin.send(payoutOf(fixture, payout.spends, 450_000n, change))).toBeUndefined();
+    fixture.bitcoin.mine(CONFIRMATIONS);
+    await fixture.succeed();
+    expect([...statesOf(fixture, "0"), fixture.status.shortfall]).toEqual(["paid", wei(456n)]);
   });
 });
 
 describe("after a backup of the released version was restored", () => {
   /** It has paid from the coin that was the largest then. */
-  async function payAfterBackup(site) {
-    await site.credited(500_000n);
-    const transaction = payoutOf(site, [`${await site.credited(900_000n)}:0`], 200_000n, 700_000n);
-    await site.credited(1_000_000n);
-    await site.stop();
-    withdraw(site.node, payer, 200_000n, someone.address);
+  async function payAfterBackup(fixture) {
+    await fixture.credited(500_000n);
+    const transaction = payoutOf(fixture, [`${await fixture.credited(900_000n)}:0`], 200_000n, 700_000n);
+    await fixture.credited(1_000_000n);
+    await fixture.stop();
+    withdraw(fixture.node, payer, 200_000n, someone.address);
     return transaction;
   }
 
-  it("the next payout conflicts with one that is in no node's sight", async ({ site }) => {
-    const forgotten = await payAfterBackup(site);
-    await upgrade(site);
-    await site.payAll();
-    expect(await site.bitcoin.send(forgotten)).toContain("missing");
+  it("the next payout conflicts with one that is in no node's sight", async ({ site: fixture }) => {
+    const forgotten = await payAfterBackup(fixture);
+    await upgrade(fixture);
+    await fixture.payAll();
+    expect(await fixture.bitcoin.send(forgotten)).toContain("missing");
   });
 
-  it("withdrawals wait for a payout in the mempool, and the status says so", async ({ site }) => {
-    await site.bitcoin.send(await payAfterBackup(site));
-    await upgrade(site);
-    expect(site.status.problem).toContain("a transaction that the records lack");
-    await site.payAll();
-    expect([paidIn(site), site.status.problems]).toEqual([[20], []]);
+  it("withdrawals wait for a payout in the mempool, and the status says so", async ({ site: fixture }) => {
+    await fixture.bitcoin.send(await payAfterBackup(fixture));
+    await upgrade(fixture);
+    expect(fixture.status.problem).toContain("a transaction that the records lack");
+    await fixture.payAll();
+    expect([paidIn(fixture), fixture.status.problems]).toEqual([[20], []]);
   });
 });
 
@@ -296,26 +296,26 @@ describe("the records of the released version", () => {
   it.for([
     ["go on", undefined],
     ["go on if their payout is too large for Bitcoin", "tx-size"],
-  ])("%s", async ([, refusal], { site }) => {
+  ])("%s", async ([, refusal], { site: fixture }) => {
     // One withdrawal is paid, one returned, and the payout of the third has no marker and was never sent.
-    await site.credited(900_000n);
-    withdraw(site.node, payer, 100_000n, someone.address);
-    withdraw(site.node, payer, 50_000n, "no address");
-    await site.payAll();
-    withdraw(site.node, payer, 200_000n, someone.address);
-    await site.look();
-    await site.stop();
-    site.bitcoin.forget();
-    const payout = payoutIn(site.term.records, recordNames.payout(2n));
-    const transaction = payoutOf(site, payout.spends, 200_000n, 600_000n);
-    site.term.records.write([[payout.name, encodePayout({ ...payout, transaction })]]);
-    const send = site.bitcoin.send.bind(site.bitcoin);
-    site.bitcoin.send = async (raw) => (refusal && transaction.equals(raw) ? refusal : send(raw));
-    await upgrade(site);
-    expect(statesOf(site, "0", "1", "2")).toEqual(["paid", "waiting", "sent"]);
-    await site.payAll();
-    expect(paidIn(site)).toEqual([10, 20]);
-    expect(site.amounts).toEqual([9_000_000n, 500_000n]);
-    expect(site.status).toMatchObject({ satoshis: "600000", shortfall: "0", withdrawalsWaiting: 0, problems: [] });
+    await fixture.credited(900_000n);
+    withdraw(fixture.node, payer, 100_000n, someone.address);
+    withdraw(fixture.node, payer, 50_000n, "no address");
+    await fixture.payAll();
+    withdraw(fixture.node, payer, 200_000n, someone.address);
+    await fixture.nextRound();
+    await fixture.stop();
+    fixture.bitcoin.forget();
+    const payout = payoutIn(fixture.term.records, recordNames.payout(2n));
+    const transaction = payoutOf(fixture, payout.spends, 200_000n, 600_000n);
+    fixture.term.records.write([[payout.name, encodePayout({ ...payout, transaction })]]);
+    const send = fixture.bitcoin.send.bind(fixture.bitcoin);
+    fixture.bitcoin.send = async (raw) => (refusal && transaction.equals(raw) ? refusal : send(raw));
+    await upgrade(fixture);
+    expect(statesOf(fixture, "0", "1", "2")).toEqual(["paid", "waiting", "sent"]);
+    await fixture.payAll();
+    expect(paidIn(fixture)).toEqual([10, 20]);
+    expect(fixture.amounts).toEqual([9_000_000n, 500_000n]);
+    expect(fixture.status).toMatchObject({ satoshis: "600000", shortfall: "0", withdrawalsWaiting: 0, problems: [] });
   });
 });

@@ -16,12 +16,12 @@ it("the blocks are slow while too much waits for Bitcoin, also after a reorganis
   bitcoin.pay([{ satoshis: 10n ** 8n, script: WALLET.script }]);
   bitcoin.mine(3);
   const term = testTerm(chain, { key: KEY, records });
-  const settling = new Settling(term, bitcoin, WALLET, { confirmations: 1, mostFeeRate: 100, fromHeight: 0 });
+  const settling = new Settling(term, bitcoin, WALLET, { confirmations: 1, maxFeeRate: 100, fromHeight: 0 });
   const reason = () => Buffer.from(records.get(recordNames.throttled) ?? []).toString();
   rollup.send(randomBytes(3_000));
   rollup.mine();
   rollup.prove();
-  const running = createBacklogTask({ maxBytes: 2_000, lookMs: 1 }).run(term);
+  const running = createBacklogTask({ maxBytes: 2_000, pollMs: 1 }).run(term);
   await settling.round();
   await expect.poll(reason).toContain("Bitcoin is behind by more than 2000 bytes");
   bitcoin.mine();

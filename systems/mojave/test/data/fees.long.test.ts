@@ -31,7 +31,7 @@ it.runIf(load)(
     const bitcoin = Object.assign(new FakeBitcoin(), { fee: FEE_RATE });
     const tasks = () => [
       createCommitter({ bitcoin }),
-      createDataFeeTask({ bitcoin, percent: 100, maxFeeRate: 200, lookMs: 20 }),
+      createDataFeeTask({ bitcoin, percent: 100, maxFeeRate: 200, pollMs: 20 }),
     ];
     const group = await TestSequencers.create({ key: KEY, tasks, blockMs: 200 });
     onTestFinished(() => group[Symbol.asyncDispose]());

@@ -32,9 +32,9 @@ it("is never handed back and forth between leaders that can't do their work", ()
   let givenUp: GivenUp | undefined;
   for (let leader = "a", left = 10; leader !== undefined && left > 0; left--) {
     seen.push(leader);
-    const standing = { ...stalled, id: leader, successors: ["a", "b", "c"].filter((id) => id !== leader), givenUp };
-    const verdict = judge(standing);
-    givenUp = decodeGivenUp(encodeGivenUp(noteAfter(standing)));
+    const health = { ...stalled, id: leader, successors: ["a", "b", "c"].filter((id) => id !== leader), givenUp };
+    const verdict = judge(health);
+    givenUp = decodeGivenUp(encodeGivenUp(noteAfter(health)));
     leader = verdict.to;
   }
   expect(seen).toEqual(["a", "b", "c"]);

@@ -27,8 +27,8 @@ async function follow(
 ): Promise<MojaveNode> {
   const bootnodes = ports.map((port) => ({ host: HOST, port }));
   const sealer = sequencers!.address;
-  const place = { dir: join(dir, name), network, bootnodes };
-  const node = await openNode({ ...place, sealer, manyBlocks, isArchive, logger: silentLogger });
+  const options = { dir: join(dir, name), network, bootnodes };
+  const node = await openNode({ ...options, sealer, manyBlocks, isArchive, logger: silentLogger });
   const stopping = new AbortController();
   const running = node.run(stopping.signal);
   ends.push(async () => {

@@ -22,7 +22,7 @@ describe("bootnodes", () => {
 
 describe("a node follows its chain", () => {
   const NOW = 1e12;
-  const standing = { height: 100n, time: NOW - 1000, highest: 100n, silentMs: 0, areSourcesDown: false };
+  const status = { height: 100n, time: NOW - 1000, highest: 100n, silentMs: 0, areSourcesDown: false };
 
   it.each([
     ["with a new block", {}],
@@ -38,7 +38,7 @@ describe("a node follows its chain", () => {
     ["between the blocks of an idle rollup, in the same case", { hasOtherBranch: true, time: NOW - 25_000 }],
     ["for a moment without an answer", { highest: undefined, silentMs: 10_000 }],
   ])("%s", (_, change) => {
-    expect(lagOf({ ...standing, ...change }, NOW)).toBeUndefined();
+    expect(lagOf({ ...status, ...change }, NOW)).toBeUndefined();
   });
 
   it.each([
@@ -49,7 +49,7 @@ describe("a node follows its chain", () => {
     ["its only valid source is stuck on the same branch", { hasOtherBranch: true, time: 0 }, /another branch/],
     ["it is cut off", { highest: undefined, silentMs: 16_000 }, /no source has a valid answer/],
   ])("but not when %s", (_, change, reason) => {
-    expect(lagOf({ ...standing, ...change }, NOW)).toMatch(reason);
+    expect(lagOf({ ...status, ...change }, NOW)).toMatch(reason);
   });
 });
 

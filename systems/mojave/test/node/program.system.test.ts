@@ -68,7 +68,7 @@ afterAll(async () => {
   expect(code).toBe(0);
 });
 
-const ask = (port: number, headers = {}) =>
+const call = (port: number, headers = {}) =>
   fetch(`http://127.0.0.1:${port}`, {
     method: "POST",
     headers: { "content-type": "application/json", ...headers },
@@ -77,18 +77,18 @@ const ask = (port: number, headers = {}) =>
 
 describe("mojave-node", { timeout: 60_000 }, () => {
   it("tells which height has answered", async () => {
-    await expect.poll(async () => (await ask(ports.http)).headers.get("x-block-height")).toBe("1");
+    await expect.poll(async () => (await call(ports.http)).headers.get("x-block-height")).toBe("1");
   });
 
   it("answers on authrpc only to who has the secret, which it has made", async () => {
-    expect((await ask(ports.authrpc)).status).toBe(401);
+    expect((await call(ports.authrpc)).status).toBe(401);
     const file = join(dataDir, "jwt.hex");
     expect(statSync(file).mode & 0o077).toBe(0);
     const encode = (part: object) => Buffer.from(JSON.stringify(part)).toString("base64url");
     const said = `${encode({ alg: "HS256" })}.${encode({ iat: Math.floor(Date.now() / 1000) })}`;
     const secret = Buffer.from(readFileSync(file, "utf8"), "hex");
     const token = `${said}.${createHmac("sha256", secret).update(said).digest("base64url")}`;
-    expect((await ask(ports.authrpc, { authorization: `Bearer ${token}` })).status).toBe(200);
+    expect((await call(ports.authrpc, { authorization: `Bearer ${token}` })).status).toBe(200);
   });
 
   it("refuses flags that it does not know, and a start without anybody to follow", async () => {

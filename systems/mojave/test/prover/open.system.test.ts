@@ -21,23 +21,23 @@ const asking = (address) => async (method, parameter?) => {
 it("queues what it is sent, up to a limit, and nothing twice", async () => {
   const ends = [];
   const one = await prover(undefined, () => new Promise((_, reject) => void ends.push(reject)));
-  const ask = asking(one.address);
+  const call = asking(one.address);
   const input = (height) => {
     const block = encodeBlock(site.chain.reader.block(site.chain.reader.hashAt(BigInt(height))));
     const witness = encodeWitness({ blocks: [block], headers: [], nodes: [], codes: [] });
     return { batchNumber: "0x1", witness: Buffer.from(witness).toString("base64") };
   };
   const ids = [];
-  for (const height of [1, 2, 3]) ids.push(await ask("moj_sendProofInput", input(height)));
-  expect(await ask("moj_sendProofInput", input(2))).toBe(-32020);
-  expect(await ask("moj_sendProofInput", input(4))).toBe(-32021);
-  expect(await ask("moj_getPendingJobIds")).toEqual(ids);
-  expect(await ask("moj_getProof", ids[0])).toBe(null);
+  for (const height of [1, 2, 3]) ids.push(await call("moj_sendProofInput", input(height)));
+  expect(await call("moj_sendProofInput", input(2))).toBe(-32020);
+  expect(await call("moj_sendProofInput", input(4))).toBe(-32021);
+  expect(await call("moj_getPendingJobIds")).toEqual(ids);
+  expect(await call("moj_getProof", ids[0])).toBe(null);
   ends[0](new Error("no such luck"));
-  await expect.poll(() => ask("moj_getProof", ids[0])).toBe(-32023);
+  await expect.poll(() => call("moj_getProof", ids[0])).toBe(-32023);
   // A proof that failed may be requested again.
-  expect(await ask("moj_sendProofInput", input(1))).toBe(ids[0]);
-  expect(await ask("moj_sendProofInput", { batchNumber: "1", witness: "" })).toBe(-32602);
+  expect(await call("moj_sendProofInput", input(1))).toBe(ids[0]);
+  expect(await call("moj_sendProofInput", { batchNumber: "1", witness: "" })).toBe(-32602);
   for (const end of ends) end(new Error("over"));
   await expect.poll(() => ends.length).toBe(3);
   ends[2](new Error("over"));

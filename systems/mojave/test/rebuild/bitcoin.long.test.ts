@@ -18,7 +18,7 @@ import { KEY, NETWORK, openRollup, ROLLUP, SEQUENCER, type TestRollup, WALLET } 
 import { testTerm } from "../support/term.ts";
 
 const SOON = { timeout: 20_000, interval: 5 };
-const OPTIONS = { confirmations: 1, mostFeeRate: 100, fromHeight: 0 };
+const OPTIONS = { confirmations: 1, maxFeeRate: 100, fromHeight: 0 };
 
 function funded(): FakeBitcoin {
   const bitcoin = new FakeBitcoin();
@@ -120,8 +120,8 @@ it("a rebuild includes a commitment that is mined while it runs", async () => {
   const bitcoin = funded();
   await commit(lost, bitcoin);
   await send(lost, bitcoin);
-  const say = (text: string) => text.startsWith("blocks 1 to 2 ") && bitcoin.mine();
-  await rebuild({ bitcoin, network: NETWORK, key: KEY, say }, rollup.node, rollup.records);
+  const log = (text: string) => text.startsWith("blocks 1 to 2 ") && bitcoin.mine();
+  await rebuild({ bitcoin, network: NETWORK, key: KEY, log }, rollup.node, rollup.records);
   expect(rollup.chain.headHash).toEqual(lost.chain.headHash);
   expect(settlementStatus(rollup.records).committed).toBe(2);
 });

@@ -135,8 +135,8 @@ it("a rebuilt rollup has the same hashes, and pays each withdrawal once", { time
     rebuilt([], { PRIVATE_KEY: toHex(KEY) }),
     rebuilt(["--backup", oldBackup]),
   ]);
-  const { ask } = peerAt("node", () => ({ host: "127.0.0.1", port }));
-  const finalized = () => ask("eth_getBlockByNumber", "finalized", false).catch(() => undefined);
+  const { ask: call } = peerAt("node", () => ({ host: "127.0.0.1", port }));
+  const finalized = () => call("eth_getBlockByNumber", "finalized", false).catch(() => undefined);
 
   await using group = await TestSequencers.create({ network, tasks, blockMs: 200 });
   const restore = (id: string, backup: Buffer) =>

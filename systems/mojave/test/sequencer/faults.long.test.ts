@@ -77,11 +77,11 @@ it("one whose disk was wiped copies everything before it leads", async () => {
 
 it("blocks go on while the Kubernetes API is away, and a lone sequencer stops where that is wanted", async () => {
   const leader = await begin({ minInSync: 2 });
-  group.isApiAway = true;
+  group.isApiUnavailable = true;
   await new Promise((resolve) => setTimeout(resolve, LEASE_MS + 500));
   const height = heightOf(leader);
   await expect.poll(() => heightOf(leader), SOON).toBeGreaterThan(height + 2n);
-  group.isApiAway = false;
+  group.isApiUnavailable = false;
   const first = await group.settled();
   const { id } = group.members.find((member) => member.id !== first.id);
   await group.kill(id);

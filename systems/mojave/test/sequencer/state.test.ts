@@ -21,12 +21,12 @@ beforeEach(() => {
   home = mkdtempSync(join(tmpdir(), "mojave-state-"));
 });
 afterEach(async () => {
-  for (const place of open) await place.close();
+  for (const store of open) await store.close();
   rmSync(home, { recursive: true });
 });
 
 /** Opens what one sequencer has on its disk. */
-async function place(name, options = {}) {
+async function store(name, options = {}) {
   const dir = join(home, name);
   const chain = await openChain({ dir: join(dir, "chain"), genesis, finalityDistance: 0n });
   const records = openRecords(join(dir, "records"));
@@ -76,9 +76,9 @@ const facts = ({ chain, records, node, state }) => ({
 });
 
 it("comes to the same by its own blocks and by those of others", async () => {
-  const leader = await place("leader");
+  const leader = await store("leader");
   const entries = await write(leader);
-  const other = await place("other");
+  const other = await store("other");
   other.state.apply(entries);
   expect(facts(other)).toEqual(facts(leader));
   expect(facts(leader).waiting).toHaveLength(1);
@@ -87,10 +87,10 @@ it("comes to the same by its own blocks and by those of others", async () => {
 });
 
 it("catches up in turns, between which other work is done, unless it leads", async () => {
-  const leader = await place("leader");
+  const leader = await store("leader");
   const entries = await write(leader);
   let isLeading = false;
-  const other = await place("other", { turnMs: 0, isLeading: () => isLeading });
+  const other = await store("other", { turnMs: 0, isLeading: () => isLeading });
   expect(other.state.apply(entries.slice(0, 8))).toHaveLength(1);
   expect(other.state.backlog).toBe(7);
   await new Promise((resolve) => setImmediate(resolve));
@@ -106,16 +106,16 @@ it("catches up in turns, between which other work is done, unless it leads", asy
 });
 
 it("begins again behind the last flush after a crash, whatever was stored since", async () => {
-  const leader = await place("leader");
+  const leader = await store("leader");
   const entries = await write(leader);
   for (const flushed of [0, 4, 9]) {
     const name = `crashed-${flushed}`;
-    const before = await place(name);
+    const before = await store(name);
     before.state.apply(entries.slice(0, flushed));
     if (flushed > 0) await before.state.flush();
     before.state.apply(entries.slice(flushed));
     await before.close();
-    const after = await place(name);
+    const after = await store(name);
     expect(after.state.applied().index).toBe(flushed);
     after.state.apply(entries.slice(flushed));
     expect(facts(after)).toEqual(facts(leader));
@@ -124,31 +124,31 @@ it("begins again behind the last flush after a crash, whatever was stored since"
 });
 
 it("makes up for blocks that the disk has lost while it kept the records", async () => {
-  const leader = await place("leader");
+  const leader = await store("leader");
   const entries = await write(leader);
-  const before = await place("lost");
+  const before = await store("lost");
   before.state.apply(entries.slice(0, 5));
   await before.state.flush();
   const { place: flushed } = before.chain;
   before.state.apply(entries.slice(5));
   before.chain.rewind(flushed);
   await before.close();
-  const after = await place("lost");
+  const after = await store("lost");
   await expect(after.state.snapshot()).rejects.toThrow("reading its own log again");
   after.state.apply(entries.slice(5));
   expect(facts(after)).toEqual(facts(leader));
 });
 
 it("is copied to an empty disk, which may hold anything of before", async () => {
-  const leader = await place("leader");
+  const leader = await store("leader");
   const entries = await write(leader);
-  const other = await place("other");
+  const other = await store("other");
   other.records.write([["left", seal]]);
   const { at, chunks } = await leader.state.snapshot();
   await other.state.restore(at, chunks);
   expect(facts(other)).toEqual(facts(leader));
   await other.close();
-  const again = await place("other");
+  const again = await store("other");
   expect(facts(again)).toEqual(facts(leader));
   const next = [entry(11, { kind: "records", changes: [["pause", undefined]] })];
   again.state.apply(next);
@@ -157,9 +157,9 @@ it("is copied to an empty disk, which may hold anything of before", async () => 
 });
 
 it("counts as empty when a copy breaks off", async () => {
-  const leader = await place("leader");
+  const leader = await store("leader");
   await write(leader);
-  const other = await place("other");
+  const other = await store("other");
   const { at, chunks } = await leader.state.snapshot();
   async function* cut() {
     for await (const chunk of chunks) {
@@ -172,7 +172,7 @@ it("counts as empty when a copy breaks off", async () => {
 });
 
 it("takes no block that does not build on the head or pays out what is not due", async () => {
-  const { node, state, records, chain } = await place("one");
+  const { node, state, records, chain } = await store("one");
   const stale = node.build({});
   const command = (candidate) => ({ kind: "block", block: encodeBlock(candidate.block), seal });
   const [first] = state.apply([entry(1, command(node.build({ extraData: Uint8Array.of(1) })))]);
@@ -188,7 +188,7 @@ it("takes no block that does not build on the head or pays out what is not due",
 });
 
 it("stops at an entry that it does not know", async () => {
-  const { state } = await place("one");
+  const { state } = await store("one");
   const [known] = [encodeCommand({ kind: "records", changes: [] })];
   const newer = Uint8Array.from(known);
   newer[1] = 2;

@@ -144,7 +144,7 @@ describe("the committer", { timeout: 120_000 }, () => {
       if (seen() === (await node.ask("getblockcount"))) await node.ask("generateblock", `addr(${NOBODY})`, []);
       return false;
     };
-    await lead(term, isRaised, { mostFeeRate: 3 });
+    await lead(term, isRaised, { maxFeeRate: 3 });
     expect(pairOf(term, 6n)).toEqual(first);
     const { commit, reveal } = pairOf(term, 7n);
     expect(commit).toEqual(last.commit);

@@ -16,7 +16,7 @@ afterAll(() => node.stop());
 
 /** One round of a new leader. Resolves with the transactions that then wait. */
 async function settle({ chain, records }: TestRollup): Promise<readonly string[]> {
-  const options = { confirmations: 1, mostFeeRate: 100, fromHeight: 0 };
+  const options = { confirmations: 1, maxFeeRate: 100, fromHeight: 0 };
   expect(await new Settling(testTerm(chain, { key: KEY, records }), bitcoin, WALLET, options).round()).toBeUndefined();
   const ids = await node.ask("getrawmempool");
   const raw = await Promise.all(ids.map(async (id) => Buffer.from(await node.ask("getrawtransaction", id), "hex")));
@@ -43,7 +43,7 @@ it("fill the mempool's limit with standard transactions, and survive a commit wh
   lost.prove();
   const sent: Uint8Array[] = [];
   const unheard = { ...bitcoin, send: async (raw) => void sent.push(raw) };
-  const options = { confirmations: 1, mostFeeRate: 100, fromHeight: 0 };
+  const options = { confirmations: 1, maxFeeRate: 100, fromHeight: 0 };
   await new Settling(testTerm(lost.chain, { key: KEY, records: lost.records }), unheard, WALLET, options).round();
   await node.ask("generateblock", `addr(${NOBODY})`, [Buffer.from(sent[0]).toString("hex")]);
 

@@ -25,7 +25,7 @@ const SEEDS = process.env.SETTLEMENT_SEED
   ? process.env.SETTLEMENT_SEED.split(",").map(Number)
   : Array.from({ length: Number(process.env.SETTLEMENT_SEEDS ?? seedCount(8)) }, (_, seed) => seed);
 const BATCHES = 5;
-const OPTIONS = { confirmations: 2, mostFeeRate: 1000, fromHeight: 0 };
+const OPTIONS = { confirmations: 2, maxFeeRate: 1000, fromHeight: 0 };
 
 const dir = mkdtempSync(join(tmpdir(), "mojave-settlement-"));
 const chain = await testChain(dir);

@@ -24,7 +24,7 @@ function funded(): FakeBitcoin {
 const settle = ({ chain, records }: TestRollup, bitcoin: FakeBitcoin) =>
   new Settling(testTerm(chain, { key: KEY, records }), bitcoin, WALLET, {
     confirmations: 1,
-    mostFeeRate: 100,
+    maxFeeRate: 100,
     fromHeight: 0,
   }).round();
 

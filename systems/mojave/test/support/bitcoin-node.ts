@@ -31,10 +31,10 @@ export async function startBitcoin() {
   };
   const address = bitcoinAddress(settings);
   const call = rpcOf(address);
-  const ask = (method, ...params) => call(method, params);
+  const request = (method, ...params) => call(method, params);
   const isUp = async () => {
     for (;;) {
-      const height = await ask("getblockcount").catch(() => undefined);
+      const height = await request("getblockcount").catch(() => undefined);
       if (height !== undefined) return;
       if (child.exitCode !== null) throw new TypeError(`The Bitcoin node ended with ${child.exitCode}`);
       await delay(20);
@@ -50,13 +50,13 @@ export async function startBitcoin() {
     address,
     settings,
     bitcoin: connectBitcoin(address),
-    ask,
-    mine: (count = 1, to = NOBODY) => ask("generatetoaddress", count, to),
+    ask: request,
+    mine: (count = 1, to = NOBODY) => request("generatetoaddress", count, to),
     /** Removes so many blocks, and mines one more than that without any unconfirmed transactions. */
     async reorganise(depth) {
-      const height = await ask("getblockcount");
-      await ask("invalidateblock", await ask("getblockhash", height - depth + 1));
-      for (let block = 0; block <= depth; block++) await ask("generateblock", `addr(${NOBODY})`, []);
+      const height = await request("getblockcount");
+      await request("invalidateblock", await request("getblockhash", height - depth + 1));
+      for (let block = 0; block <= depth; block++) await request("generateblock", `addr(${NOBODY})`, []);
     },
     /** Stops the node. Until `back`, nobody answers. */
     away: end,

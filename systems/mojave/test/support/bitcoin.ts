@@ -28,7 +28,7 @@ interface Mined extends BitcoinBlock {
 
 const doubleHash = (bytes: Bytes): Buffer =>
   createHash("sha256").update(createHash("sha256").update(bytes).digest()).digest();
-const placeOf = ({ txid, index }: { txid: string; index: number }): string => `${txid}:${index}`;
+const outpointOf = ({ txid, index }: { txid: string; index: number }): string => `${txid}:${index}`;
 
 /** Roughly: the few bytes that give the lengths in a witness count in full. */
 const virtualSizeOf = ({ bytes, inputs }: BitcoinTransaction): number =>
@@ -47,7 +47,7 @@ const coinbase = (height: number): Bytes =>
 
 export class FakeBitcoin implements Bitcoin {
   /** While this is true, every call fails. */
-  isAway = false;
+  isUnavailable = false;
   /** The fee rate in satoshis per virtual byte. */
   fee = 2;
   /** Transactions that pay less for each virtual byte are refused. */
@@ -94,7 +94,7 @@ export class FakeBitcoin implements Bitcoin {
 
   async isSpent(outpoint: Outpoint): Promise<boolean> {
     this.#requireHere();
-    return !this.#coins(this.#pool).has(placeOf(outpoint));
+    return !this.#coins(this.#pool).has(outpointOf(outpoint));
   }
 
   async feeRate(): Promise<number> {
@@ -107,14 +107,14 @@ export class FakeBitcoin implements Bitcoin {
     const transaction = readTransaction(raw);
     const isKnown = ({ id }: BitcoinTransaction) => id === transaction.id;
     if (this.transactions.some(isKnown) || this.#pool.some((sent) => isKnown(sent.transaction))) return undefined;
-    const spends = transaction.inputs.map(placeOf);
-    const isRival = ({ transaction: { inputs } }: Sent) => inputs.some((input) => spends.includes(placeOf(input)));
+    const spends = transaction.inputs.map(outpointOf);
+    const conflicts = ({ transaction: { inputs } }: Sent) => inputs.some((input) => spends.includes(outpointOf(input)));
     // Also drop transactions that spend from a dropped rival.
-    const kept = this.#possible(this.#pool.filter((sent) => !isRival(sent)));
+    const kept = this.#possible(this.#pool.filter((sent) => !conflicts(sent)));
     const coins = this.#coins(kept);
-    if (spends.some((place) => !coins.has(place))) return "bad-txns-inputs-missingorspent";
+    if (spends.some((outpoint) => !coins.has(outpoint))) return "bad-txns-inputs-missingorspent";
     const feeOf = ({ inputs, outputs }: BitcoinTransaction) =>
-      inputs.reduce((sum, input) => sum + (this.#values.get(placeOf(input)) ?? 0n), 0n) -
+      inputs.reduce((sum, input) => sum + (this.#values.get(outpointOf(input)) ?? 0n), 0n) -
       outputs.reduce((sum, { value }) => sum + value, 0n);
     if (Number(feeOf(transaction)) < this.minFee * virtualSizeOf(transaction)) return "mempool min fee not met";
     const replaced = this.#pool.filter((sent) => !kept.includes(sent));
@@ -143,10 +143,10 @@ export class FakeBitcoin implements Bitcoin {
     return transaction.id;
   }
 
-  /** Mines blocks with the waiting transactions, at most `most` of them in each. */
-  mine(count = 1, most = Number.POSITIVE_INFINITY): void {
+  /** Mines blocks with the waiting transactions, at most `maxTransactions` of them in each. */
+  mine(count = 1, maxTransactions = Number.POSITIVE_INFINITY): void {
     for (let index = 0; index < count; index++) {
-      const sent = this.#pool.slice(0, most);
+      const sent = this.#pool.slice(0, maxTransactions);
       this.#pool = this.#pool.slice(sent.length);
       const header = Buffer.alloc(80);
       const previous = this.#chain.at(-1);
@@ -163,16 +163,16 @@ export class FakeBitcoin implements Bitcoin {
 
   /**
    * Undoes the last blocks and replaces them with one more than that. Their transactions wait again, except those named
-   * in `lost`. At most `most` of them get into the last new block.
+   * in `lost`. At most `maxTransactions` of them get into the last new block.
    */
-  reorganise(depth: number, lost: readonly string[] = [], most = Number.POSITIVE_INFINITY): void {
+  reorganise(depth: number, lost: readonly string[] = [], maxTransactions = Number.POSITIVE_INFINITY): void {
     const undone = this.#chain.slice(-depth).flatMap(({ sent }) => sent);
     this.#chain = this.#chain.slice(0, -depth);
     const waiting = [...undone, ...this.#pool].filter(({ transaction }) => !lost.includes(transaction.id));
     this.#pool = [];
     this.mine(depth);
     this.#pool = this.#possible(waiting);
-    this.mine(1, most);
+    this.mine(1, maxTransactions);
   }
 
   /**
@@ -187,17 +187,17 @@ export class FakeBitcoin implements Bitcoin {
     this.#pool = pool;
     for (const { transaction } of pool)
       for (const [index, { value }] of transaction.outputs.entries())
-        this.#values.set(placeOf({ txid: transaction.id, index }), value);
+        this.#values.set(outpointOf({ txid: transaction.id, index }), value);
   }
 
   /** Removes transactions that spend outputs which don't exist or are already spent. */
   #possible(waiting: readonly Sent[]): readonly Sent[] {
     const coins = new Set(this.#coins([]).keys());
     return waiting.filter(({ transaction: { id, inputs, outputs }, isGift }) => {
-      const places = inputs.map(placeOf);
-      if (!isGift && places.some((place) => !coins.has(place))) return false;
-      for (const place of places) coins.delete(place);
-      for (const index of outputs.keys()) coins.add(placeOf({ txid: id, index }));
+      const outpoints = inputs.map(outpointOf);
+      if (!isGift && outpoints.some((outpoint) => !coins.has(outpoint))) return false;
+      for (const outpoint of outpoints) coins.delete(outpoint);
+      for (const index of outputs.keys()) coins.add(outpointOf({ txid: id, index }));
       return true;
     });
   }
@@ -206,7 +206,7 @@ export class FakeBitcoin implements Bitcoin {
   #coins(waiting: readonly Sent[]): ReadonlyMap<string, bigint> {
     const coins = new Map<string, bigint>();
     for (const { id, inputs, outputs } of [...this.transactions, ...waiting.map(({ transaction }) => transaction)]) {
-      for (const input of inputs) coins.delete(placeOf(input));
+      for (const input of inputs) coins.delete(outpointOf(input));
       for (const [index, { value }] of outputs.entries()) coins.set(`${id}:${index}`, value);
     }
     return coins;
@@ -214,6 +214,6 @@ export class FakeBitcoin implements Bitcoin {
 
   #requireHere(): void {
     this.asked++;
-    if (this.isAway) throw new BitcoinError("away", "No Bitcoin node answers.");
+    if (this.isUnavailable) throw new BitcoinError("away", "No Bitcoin node answers.");
   }
 }

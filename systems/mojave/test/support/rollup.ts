@@ -9,7 +9,7 @@ import { templateOf } from "../../src/data/blocks.ts";
 import { epochData } from "../../src/leader/epoch.ts";
 import { afterCredits, creditsDue, encodeCredit, freeCredit } from "../../src/records/credits.ts";
 import { recordNames } from "../../src/records/names.ts";
-import { firstRecords } from "../../src/sequencer/beginning.ts";
+import { firstRecords } from "../../src/sequencer/bootstrap.ts";
 import { committerWallet } from "../../src/settlement/committer.ts";
 import { memoryRecords } from "./records.ts";
 

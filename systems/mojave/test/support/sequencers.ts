@@ -56,7 +56,7 @@ export class TestSequencers implements AsyncDisposable {
   /** Ports that the others use to reach a sequencer, instead of its own port. */
   readonly reachedAt = new Map<string, number>();
   /** While this is true, nobody can read or write the Lease. */
-  isApiAway = false;
+  isApiUnavailable = false;
 
   private constructor(dir: string, network: Network, options: TestSequencersOptions) {
     this.#dir = dir;
@@ -85,7 +85,7 @@ export class TestSequencers implements AsyncDisposable {
     let sequencer: Sequencer | undefined;
     let isKilled = false;
     const election = createElection({
-      access: reachable(this.#lease, () => !isKilled && !this.isApiAway),
+      access: reachable(this.#lease, () => !isKilled && !this.isApiUnavailable),
       identity: { name: id, incarnation: `${id}-${Math.random()}` },
       timing: { leaseDurationMs: LEASE_MS },
       candidacy: (record) => sequencer?.log.candidacy(record) ?? { abstain: "still starting", retryMs: 20 },
@@ -124,7 +124,7 @@ export class TestSequencers implements AsyncDisposable {
           election,
           failures: () => leadership.failures,
           blockMs,
-          lookMs: blockMs,
+          pollMs: blockMs,
           ...(now && { now }),
         }),
         ...tasks(opened),

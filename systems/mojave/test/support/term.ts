@@ -53,10 +53,10 @@ export function testTerm(
       records.write(changes);
       wake();
     },
-    news: (mostMs) =>
+    news: (maxMs) =>
       new Promise((resolve) => {
         if (signal.aborted) return resolve();
-        const timer = setTimeout(resolve, mostMs);
+        const timer = setTimeout(resolve, maxMs);
         waiting.add(() => {
           clearTimeout(timer);
           resolve();

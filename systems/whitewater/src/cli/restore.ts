@@ -41,7 +41,7 @@ const PASSING: ReadonlySet<string | undefined> = new Set<WhitewaterErrorCode | u
 export type Following = (file: AsyncIterable<Draft<CopyPart>>) => AsyncIterable<Draft<CopyPart>>;
 
 /**
- * Rejects if nothing was changed, or with code `unknown` if that is not certain. `patienceMs`: how long the members may
+ * Rejects if nothing was changed, or with code `unknown` if that is not certain. `timeoutMs`: how long the members may
  * be unreachable.
  */
 export async function restore(

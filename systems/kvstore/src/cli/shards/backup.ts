@@ -91,7 +91,7 @@ async function begin({ target, fromReplica }: BackupOptions, shard: ShardLayout,
     await client[Symbol.asyncDispose]();
   };
   try {
-    await client.ask("SNAPSHOT");
+    await client.call("SNAPSHOT");
     const { header } = (await content.next()).value as { header: SnapshotHeader };
     return { host: member.host, file, header, content, [Symbol.asyncDispose]: close };
   } catch (error) {

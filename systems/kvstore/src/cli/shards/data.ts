@@ -3,7 +3,7 @@ import { KvStoreError, messageOf } from "../../errors.ts";
 import { itemsOf, OK, type Reply } from "../../reply.ts";
 import type { Layout } from "../../server/cluster/layout.ts";
 import { slotOf } from "../../shards/slot.ts";
-import { askOnce, following, type Target } from "../client.ts";
+import { callOnce, following, type Target } from "../client.ts";
 import { allEnded, coverAllSlots, jsonIn, primaryTarget, withAllSlots } from "./layout.ts";
 
 const LAYOUT = ["CLUSTER", "LAYOUT"];
@@ -16,7 +16,7 @@ export function readRange(target: Target, words: readonly string[]): Promise<Rep
   return withAllSlots(target, async (owners) => {
     const primaries = owners.map((shard) => primaryTarget(target, shard));
     const answers = await allEnded(
-      primaries.map((primary) => following(primary, (client) => client.askAll([LAYOUT, words, LAYOUT]))),
+      primaries.map((primary) => following(primary, (client) => client.callAll([LAYOUT, words, LAYOUT]))),
     );
     const servedAt = (index: number) => answers.map((replies) => jsonIn<Layout>(replies[index]).served);
     const [before, after] = [servedAt(0), servedAt(2)];
@@ -36,7 +36,7 @@ export async function putBatch(target: Target, [, ...words]: readonly string[]):
   const written: string[] = [];
   for (const pairs of bySlot.values()) {
     const keys = pairs.map(([key]) => key);
-    await askOnce(target, "MSET", ...pairs.flat()).catch((cause: unknown) => {
+    await callOnce(target, "MSET", ...pairs.flat()).catch((cause: unknown) => {
       if (written.length === 0 || !(cause instanceof KvStoreError)) throw cause;
       const text = `Wrote ${written.join(",")}, but stopped at ${keys.join(",")}: ${messageOf(cause)}`;
       throw new KvStoreError(cause.code, text, { cause });

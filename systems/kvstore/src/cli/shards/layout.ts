@@ -5,7 +5,7 @@ import type { Reply } from "../../reply.ts";
 import type { Layout, ShardLayout } from "../../server/cluster/layout.ts";
 import { SLOTS, type SlotRanges } from "../../shards/slot.ts";
 import type { ShardMember } from "../../shards/topology.ts";
-import { askOnce, show, type Target } from "../client.ts";
+import { callOnce, show, type Target } from "../client.ts";
 
 /** The errors of a kvstore without the setting SHARDS, and of older versions. */
 const NO_SHARDS = /^ERR (This instance has cluster support disabled|unknown (sub)?command)/;
@@ -14,7 +14,7 @@ export const jsonIn = <T>(reply: Reply | undefined): T => JSON.parse(show(reply 
 
 /** Undefined for a kvstore without shards. */
 export const readLayout = (target: Target): Promise<Layout | undefined> =>
-  askOnce(target, "CLUSTER", "LAYOUT").then(jsonIn<Layout>, (error: unknown) =>
+  callOnce(target, "CLUSTER", "LAYOUT").then(jsonIn<Layout>, (error: unknown) =>
     NO_SHARDS.test(messageOf(error)) ? undefined : Promise.reject(error),
   );
 

@@ -8,10 +8,10 @@
 import { randomBytes } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { decode, encode, type Kind, spreadIdIn, typeOf } from "../../store/collections/head.ts";
-import { isNote, ownerOf } from "../../store/collections/spread.ts";
+import { hasNoOwner, ownerOf } from "../../store/collections/spread.ts";
 import { FORMAT_MARK_KEY } from "../../store/format-mark.ts";
 import type { Row } from "../../store/keyspace.ts";
-import { isMark } from "../../store/notes.ts";
+import { isMark } from "../../store/metadata.ts";
 import { encodeInPieces, type SnapshotHeader } from "../../store/snapshot.ts";
 import { expiryIn, storedValue } from "../../store/value.ts";
 import type { Content } from "../backup-file.ts";
@@ -24,7 +24,7 @@ interface Survey {
   /** Those of the large collections, in order. */
   readonly ids: readonly number[];
   /** Users, function libraries and loaded scripts. */
-  readonly notes: readonly Row[];
+  readonly metadata: readonly Row[];
 }
 
 export interface ShardCopy extends Survey {
@@ -35,12 +35,12 @@ export interface ShardCopy extends Survey {
 /** Reads a snapshot to its end. */
 export async function surveyOf(content: AsyncIterable<Found>): Promise<Survey> {
   const ids: number[] = [];
-  const notes: Row[] = [];
+  const metadata: Row[] = [];
   for await (const part of content) {
-    if ("parts" in part) for (const row of part.parts) if (isNote(row.key)) notes.push(row);
+    if ("parts" in part) for (const row of part.parts) if (hasNoOwner(row.key)) metadata.push(row);
     if ("rows" in part) ids.push(...part.rows.flatMap(({ stored }) => spreadIdIn(stored) ?? []));
   }
-  return { ids: ids.sort((a, b) => a - b), notes };
+  return { ids: ids.sort((a, b) => a - b), metadata };
 }
 
 /** The header has the position of the first shard, and the time of the newest entry of any. */
@@ -56,7 +56,7 @@ async function* mergedContent(copies: readonly ShardCopy[], hasShardsFormat: boo
   let lastId = 0;
   const renumbered = copies.map(({ file, ids }) => ({ file, newIds: new Map(ids.map((id) => [id, ++lastId])) }));
   for await (const rows of inKeyOrder(renumbered.map(({ file, newIds }) => rowsIn(file, newIds)))) yield { rows };
-  yield { parts: [...ownRows(lastId, hasShardsFormat), ...mergedNotes(copies)].sort(byKey) };
+  yield { parts: [...ownRows(lastId, hasShardsFormat), ...mergedMetadata(copies)].sort(byKey) };
   for (const { file, newIds } of renumbered)
     for await (const part of keysIn(createReadStream(file)))
       if ("parts" in part) yield { parts: part.parts.flatMap((row) => partWith(newIds.get(ownerOf(row.key)), row)) };
@@ -73,9 +73,9 @@ export function ownRows(lastId: number, hasShardsFormat: boolean): readonly Row[
 }
 
 /** Of texts with the same name, that of the lowest shard is kept. The marks are new, since no shard may have had this set. */
-function mergedNotes(copies: readonly ShardCopy[]): readonly Row[] {
-  const notes = copies.toReversed().flatMap((copy) => copy.notes);
-  const byName = new Map(notes.map((row) => [row.key.toString("latin1"), row]));
+function mergedMetadata(copies: readonly ShardCopy[]): readonly Row[] {
+  const metadata = copies.toReversed().flatMap((copy) => copy.metadata);
+  const byName = new Map(metadata.map((row) => [row.key.toString("latin1"), row]));
   return [...byName.values()].map((row) =>
     isMark(row.key) ? { key: row.key, stored: storedValue(randomBytes(MARK_BYTES)) } : row,
   );

@@ -1,5 +1,5 @@
 /**
- * Restores into all shards. Their slots are held still, and each shard is sent its keys as a replacement that nobody sees
+ * Restores into all shards. Their slots are held still, and each shard is sent its keys as a staged restore that nobody sees
  * (replace.ts). Only when all have everything are they told to switch. That last step is atomic in each shard, but not
  * among them.
  */
@@ -8,9 +8,9 @@ import { KvStoreError } from "../../errors.ts";
 import type { ShardLayout } from "../../server/cluster/layout.ts";
 import { type SlotRanges, slotOf, slotTable } from "../../shards/slot.ts";
 import { spreadIdIn } from "../../store/collections/head.ts";
-import { isNote, ownerOf } from "../../store/collections/spread.ts";
+import { hasNoOwner, ownerOf } from "../../store/collections/spread.ts";
 import type { CheckedBackup, Content } from "../backup-file.ts";
-import { askOnce, Client, type Target } from "../client.ts";
+import { Client, callOnce, type Target } from "../client.ts";
 import { finish, forget, keep, type LastStep, type ReplaceOptions, sentence, stage, unchanged } from "../replace.ts";
 import { type Found, keysIn } from "../snapshot-keys.ts";
 import { allEnded, coverAllSlots, jsonIn, primaryTarget, readLayout, withAllSlots } from "./layout.ts";
@@ -35,7 +35,7 @@ export async function withHeldShards<T>(
   const hold = async (layout: ShardLayout) => {
     const client = await Client.open(primaryTarget(target, layout));
     clients.push(client);
-    return { shard: layout.shard, client, slots: jsonIn<SlotRanges>(await client.ask("REPLACEMENT", "HOLD")) };
+    return { shard: layout.shard, client, slots: jsonIn<SlotRanges>(await client.call("REPLACEMENT", "HOLD")) };
   };
   try {
     const held = await withAllSlots(target, async (owners) => {
@@ -55,7 +55,7 @@ function ownsOf(slots: SlotRanges): Owns {
 }
 
 export async function countKeysOf(shards: readonly HeldShard[]): Promise<number> {
-  const counts = await allEnded(shards.map(({ client }) => client.ask("DBSIZE")));
+  const counts = await allEnded(shards.map(({ client }) => client.call("DBSIZE")));
   return counts.reduce((sum: number, count) => sum + Number(count), 0);
 }
 
@@ -76,7 +76,7 @@ export async function replaceInShards(
   const outcomes = await Promise.allSettled(
     shards.map(({ shard, client }, i) => {
       const lastStep = lastSteps[i] as LastStep;
-      return finish(client, lastStep, async () => askOnce(await primaryNow(target, shard), ...lastStep));
+      return finish(client, lastStep, async () => callOnce(await primaryNow(target, shard), ...lastStep));
     }),
   );
   const [failure] = outcomes.filter((outcome) => outcome.status === "rejected");
@@ -114,7 +114,7 @@ function incomplete(
 export async function* keysOfShard(file: string, owns: Owns): AsyncGenerator<Found> {
   const ids = new Set<number | undefined>();
   for await (const part of keysIn(createReadStream(file)))
-    if ("parts" in part) yield { parts: part.parts.filter(({ key }) => isNote(key) || ids.has(ownerOf(key))) };
+    if ("parts" in part) yield { parts: part.parts.filter(({ key }) => hasNoOwner(key) || ids.has(ownerOf(key))) };
     else if ("rows" in part) {
       const rows = part.rows.filter(({ key }) => owns(key));
       for (const { stored } of rows) ids.add(spreadIdIn(stored));

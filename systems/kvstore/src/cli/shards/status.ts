@@ -1,7 +1,7 @@
 /** The part of `kvstore status` about shards. */
 import type { Layout } from "../../server/cluster/layout.ts";
 import type { Progress } from "../../shards/types.ts";
-import { askOnce, type Target } from "../client.ts";
+import { callOnce, type Target } from "../client.ts";
 import { tableOf } from "../status.ts";
 import { jsonIn, readLayout } from "./layout.ts";
 
@@ -13,7 +13,7 @@ export interface ShardsStatus {
 /** Undefined for a kvstore without shards. */
 export async function readShardsStatus(target: Target): Promise<ShardsStatus | undefined> {
   const layout = await readLayout(target);
-  return layout && { layout, progress: jsonIn<Progress>(await askOnce(target, "CLUSTER", "PROGRESS")) };
+  return layout && { layout, progress: jsonIn<Progress>(await callOnce(target, "CLUSTER", "PROGRESS")) };
 }
 
 export function shardsText({ layout, progress }: ShardsStatus): string {

@@ -26,7 +26,7 @@ export function textOf(machine: Machine, value: Value): string {
 function caught(machine: Machine, error: unknown): Value {
   if (error instanceof LuaError) return error.value;
   // JavaScript's stack may overflow before Lua's limit is reached.
-  if (error instanceof RangeError) return `${machine.place}: stack overflow`;
+  if (error instanceof RangeError) return `${machine.location}: stack overflow`;
   throw error;
 }
 
@@ -47,8 +47,8 @@ function protectedCall(machine: Machine, run: LuaFunction, handler?: LuaFunction
 
 function raise(args: Arguments): never {
   const [value, level] = [args.at(1), args.integer(2, 1)];
-  const { place, prefix } = args.machine;
-  throw new LuaError(typeof value === "string" && level > 0 ? `${prefix}${value}` : value, place);
+  const { location, prefix } = args.machine;
+  throw new LuaError(typeof value === "string" && level > 0 ? `${prefix}${value}` : value, location);
 }
 
 function toNumberIn(args: Arguments): readonly Value[] {
@@ -65,7 +65,7 @@ function setMetatable(args: Arguments): readonly Value[] {
   const table = args.table(1);
   const metatable = args.at(2);
   if (metatable !== undefined && !(metatable instanceof LuaTable)) throw args.error(2, "nil or table expected");
-  if (table.isReadonly) throw new LuaError("Attempt to modify a readonly table", args.machine.place);
+  if (table.isReadonly) throw new LuaError("Attempt to modify a readonly table", args.machine.location);
   if (table.metatable?.get("__metatable") !== undefined)
     throw args.machine.error("cannot change a protected metatable");
   table.metatable = metatable;
@@ -94,7 +94,7 @@ function unpack(args: Arguments): readonly Value[] {
 export const BASE_LIBRARY: Library = {
   assert: (args) => {
     if (isTrue(args.any(1))) return args.values;
-    throw new LuaError(args.at(2) === undefined ? "assertion failed!" : args.at(2), args.machine.place);
+    throw new LuaError(args.at(2) === undefined ? "assertion failed!" : args.at(2), args.machine.location);
   },
   error: raise,
   pcall: (args) => {

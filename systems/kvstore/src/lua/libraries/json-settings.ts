@@ -39,19 +39,19 @@ export const JSON_DEFAULTS: JsonSettings = {
 
 type NumberName = "encodeDepth" | "decodeDepth" | "digits" | "sparseRatio" | "safeLength";
 
-function change(args: Arguments, position: number, name: NumberName, least: number, most: number): number {
+function change(args: Arguments, position: number, name: NumberName, min: number, max: number): number {
   const { machine } = args;
   if (args.at(position) !== undefined) {
     const value = args.integer(position);
-    if (value < least || value > most) throw args.error(position, `expected integer between ${least} and ${most}`);
+    if (value < min || value > max) throw args.error(position, `expected integer between ${min} and ${max}`);
     machine.json = { ...machine.json, [name]: value };
   }
   return machine.json[name];
 }
 
 const number =
-  (name: NumberName, least: number, most: number) =>
-  (args: Arguments): readonly Value[] => [change(args, 1, name, least, most)];
+  (name: NumberName, min: number, max: number) =>
+  (args: Arguments): readonly Value[] => [change(args, 1, name, min, max)];
 
 function setInvalidNumbers(args: Arguments): readonly Value[] {
   const value = args.at(1);

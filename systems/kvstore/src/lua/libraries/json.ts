@@ -55,20 +55,20 @@ function keyText(args: Arguments, key: Value): string {
 
 /** The length of a table that is a list; 0 if it must be written as an object. */
 function listLength(args: Arguments, table: LuaTable): number {
-  let [count, largest] = [0, 0];
+  let [count, maxIndex] = [0, 0];
   for (let entry = table.next(undefined); entry; entry = table.next(entry[0])) {
     args.machine.step();
     const [key] = entry;
     if (typeof key !== "number" || !Number.isInteger(key) || key < 1) return 0;
     count++;
-    largest = Math.max(largest, key);
+    maxIndex = Math.max(maxIndex, key);
   }
   const { isSparseObject, sparseRatio, safeLength } = args.machine.json;
-  if (sparseRatio > 0 && largest > count * sparseRatio && largest > safeLength) {
+  if (sparseRatio > 0 && maxIndex > count * sparseRatio && maxIndex > safeLength) {
     if (isSparseObject) return 0;
     throw args.machine.error("Cannot serialise table: excessively sparse array");
   }
-  return largest;
+  return maxIndex;
 }
 
 /** The text may contain any bytes. As in cjson, escaped characters are converted to UTF-8. */

@@ -53,12 +53,12 @@ function sort(args: Arguments): readonly Value[] {
 
 function maxn(args: Arguments): readonly Value[] {
   const table = args.table(1);
-  let largest = 0;
+  let maxIndex = 0;
   for (let entry = table.next(undefined); entry; entry = table.next(entry[0])) {
     args.machine.step();
-    if (typeof entry[0] === "number") largest = Math.max(largest, entry[0]);
+    if (typeof entry[0] === "number") maxIndex = Math.max(maxIndex, entry[0]);
   }
-  return [largest];
+  return [maxIndex];
 }
 
 export const TABLE_LIBRARY: Library = {

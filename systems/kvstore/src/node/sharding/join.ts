@@ -8,7 +8,7 @@ import { replaceFile } from "@coracle/wal";
 import { KvStoreError, systemCode } from "../../errors.ts";
 import type { ServerSettings } from "../settings.ts";
 import { type Layout, layoutFrom, layoutIn } from "./layout.ts";
-import { type FirstLease, type Membership, type Placement, type PlacementFacts, place } from "./placement.ts";
+import { type FirstLease, type Membership, type Placement, type PlacementFacts, placeMember } from "./placement.ts";
 import { readShardSettings } from "./shard-settings.ts";
 
 const MEMBERSHIP_FILE = "shard.json";
@@ -53,7 +53,7 @@ async function decide(
   { set, ordinal, settings }: JoinOptions,
   seen: Pick<PlacementFacts, "lease" | "isRenewed">,
 ): Promise<Placement> {
-  return place({
+  return placeMember({
     set,
     ordinal,
     settings: readShardSettings(settings),

@@ -41,7 +41,7 @@ export type Placement =
 const wait = (reason: string): Placement => ({ kind: "wait", reason });
 const inFirstShard = (layout: Layout | undefined): Placement => ({ kind: "start", shard: 0, layout });
 
-export function place(facts: PlacementFacts): Placement {
+export function placeMember(facts: PlacementFacts): Placement {
   const { ordinal, membership, lease } = facts;
   if (membership) return asBefore(ordinal, membership, lease?.layout);
   if (!lease?.layout) return withoutLayout(facts);

@@ -48,14 +48,14 @@ export class ShardSupervisor {
   /** `restart` ends this process, so that the pod starts again in another shard. */
   start(restart: (reason: string) => void): void {
     this.#restart = restart;
-    const look = (): void => void this.check();
-    const timer = setInterval(look, POLL_MS).unref();
-    const unsubscribe = this.#options.topology.subscribe(look);
+    const poll = (): void => void this.check();
+    const timer = setInterval(poll, POLL_MS).unref();
+    const unsubscribe = this.#options.topology.subscribe(poll);
     this.#end = () => {
       clearInterval(timer);
       unsubscribe();
     };
-    look();
+    poll();
   }
 
   stop(): void {

@@ -45,8 +45,8 @@ export interface Denial {
   readonly reason: "command" | "key" | "channel";
   /** What was denied. */
   readonly object: string;
-  /** The place of the denied key or channel among the arguments. */
-  readonly place: number;
+  /** The index of the denied key or channel among the arguments. */
+  readonly index: number;
 }
 
 interface Pattern {
@@ -116,7 +116,7 @@ export class Selector {
   denial(command: Command, args: Args): Denial | undefined {
     const name = fullNameOf(command, args);
     if (!this.#allowed.has(name) && !this.#firstWords.get(name)?.has(latin1(args[0] ?? Buffer.alloc(0)).toLowerCase()))
-      return { reason: "command", object: name, place: 0 };
+      return { reason: "command", object: name, index: 0 };
     return this.#keyDenial(command, args) ?? this.#channelDenial(command, args);
   }
 
@@ -130,9 +130,9 @@ export class Selector {
     if (this.#allKeys) return undefined;
     const mayReadAll = ((this.#keys.get("*")?.access ?? 0) & READ) !== 0;
     if (hasFlag(command, "all-keys") || (!mayReadAll && command.readsPatterns?.(args)))
-      return { reason: "key", object: "*", place: 0 };
+      return { reason: "key", object: "*", index: 0 };
     const denied = accessedKeys(command, args).find(([key, wanted]) => !this.#mayUse(latin1(key), wanted));
-    return denied && { reason: "key", object: latin1(denied[0]), place: args.indexOf(denied[0]) };
+    return denied && { reason: "key", object: latin1(denied[0]), index: args.indexOf(denied[0]) };
   }
 
   #mayUse(key: string, wanted: Access): boolean {
@@ -144,8 +144,8 @@ export class Selector {
   #channelDenial({ channelArgs }: Command, args: Args): Denial | undefined {
     if (!channelArgs) return undefined;
     const [count, isPattern] = [channelArgs === "first" ? 1 : args.length, channelArgs === "patterns"];
-    const place = args.slice(0, count).findIndex((channel) => !this.mayListen(latin1(channel), isPattern));
-    return place < 0 ? undefined : { reason: "channel", object: latin1(args[place] as Buffer), place };
+    const index = args.slice(0, count).findIndex((channel) => !this.mayListen(latin1(channel), isPattern));
+    return index < 0 ? undefined : { reason: "channel", object: latin1(args[index] as Buffer), index };
   }
 
   #resetKeys(all: boolean): void {
@@ -186,14 +186,14 @@ export class Selector {
     const category = rule.slice(2);
     if (!CATEGORIES.includes(category)) throw wrongRule(UNKNOWN);
     for (const name of namesIn(category, this.#universe)) this.#allow(name, rule.startsWith("+"));
-    this.#note(rule);
+    this.#record(rule);
   }
 
   /** `+name`, `-name`, `+name|subcommand`, `+name|first-argument` */
   #setCommand(rule: string): void {
     const [isAdded, name] = [rule.startsWith("+"), rule.slice(1)];
     if (isMissing(name, isAdded)) {
-      this.#note(rule);
+      this.#record(rule);
       return;
     }
     const [parent = "", word, ...more] = name.split("|");
@@ -209,7 +209,7 @@ export class Selector {
         if (other === name || other.startsWith(`${name}|`)) this.#allow(other, isAdded);
     } else if (!isAdded || word === "") throw wrongRule(isAdded ? SYNTAX : UNKNOWN);
     else this.#firstWords.set(parent, (this.#firstWords.get(parent) ?? new Set()).add(word));
-    this.#note(rule);
+    this.#record(rule);
   }
 
   #allow(name: string, isAllowed: boolean): void {
@@ -219,7 +219,7 @@ export class Selector {
   }
 
   /** Adds a rule and drops earlier ones about the same command or category. */
-  #note(rule: string): void {
+  #record(rule: string): void {
     const name = rule.slice(1);
     this.#rules = [...this.#rules.filter((old) => old.slice(1) !== name && !old.slice(1).startsWith(`${name}|`)), rule];
   }

@@ -18,7 +18,7 @@ const areSame = (a: string, b: string): boolean => timingSafeEqual(Buffer.from(a
 const STEPS: readonly Denial["reason"][] = ["command", "key", "channel"];
 
 const isFurther = (a: Denial, b: Denial): boolean =>
-  a.reason === b.reason ? a.place > b.place : STEPS.indexOf(a.reason) > STEPS.indexOf(b.reason);
+  a.reason === b.reason ? a.index > b.index : STEPS.indexOf(a.reason) > STEPS.indexOf(b.reason);
 
 export class User {
   readonly name: string;

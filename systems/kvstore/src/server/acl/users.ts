@@ -1,11 +1,11 @@
 /**
- * Who may log in, and what they may do. Users are stored in the data (store/notes.ts), so every member knows the same
+ * Who may log in, and what they may do. Users are stored in the data (store/metadata.ts), so every member knows the same
  * ones. The user `default` is not stored: it may do everything, and its passwords are those that the server was started
  * with.
  */
 import { KvStoreError } from "../../errors.ts";
 import { ReplyError } from "../../reply.ts";
-import { markOf, readNotes } from "../../store/notes.ts";
+import { markOf, readAllMetadata } from "../../store/metadata.ts";
 import type { Backend } from "../backend.ts";
 import { clientLine } from "../client-line.ts";
 import { DEFAULT_USER } from "../client-state.ts";
@@ -99,7 +99,7 @@ export class Users {
     args: Args,
     context: DeniedCall["context"] = session.transaction.isOpen ? "multi" : "toplevel",
   ): ReplyError | undefined {
-    const denial = this.#look(session, command, args);
+    const denial = this.#check(session, command, args);
     if (!denial || denial instanceof ReplyError) return denial;
     this.#log(session, denial, context);
     const pattern = command.readsPatterns && denial.object === "*" && args.map(keyword).find(namesKeys);
@@ -111,13 +111,13 @@ export class Users {
   denialInScript(session: Session, name: string, args: Args): ReplyError | undefined {
     if (session.client.user === DEFAULT_USER) return undefined;
     const command = this.#universe.get(name);
-    const denial = command && this.#look(session, command, args);
+    const denial = command && this.#check(session, command, args);
     if (!denial || denial instanceof ReplyError) return denial;
     this.#log(session, denial, "lua");
     return new ReplyError(`ERR ACL failure in script: ${textOf(denial, session.client.user)}`);
   }
 
-  #look(session: Session, command: Command, args: Args): Denial | ReplyError | undefined {
+  #check(session: Session, command: Command, args: Args): Denial | ReplyError | undefined {
     if (this.#options.backend.store.isRestoring) return LOADING;
     const user = this.#current().get(session.client.user);
     if (user) return user.denial(command, args);
@@ -141,7 +141,7 @@ export class Users {
     const mark = markOf(parts, "users");
     if (mark === undefined) return new Map();
     if (!this.#mark?.equals(mark)) {
-      this.#users = new Map([...readNotes(parts, "users")].map(([name, text]) => [name, this.#open(name, text)]));
+      this.#users = new Map([...readAllMetadata(parts, "users")].map(([name, text]) => [name, this.#open(name, text)]));
       this.#mark = Buffer.from(mark);
     }
     return this.#users;

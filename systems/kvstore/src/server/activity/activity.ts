@@ -65,7 +65,7 @@ export class Activity {
     const startedAt = performance.now();
     return (replies) => {
       const waitedMs = kind === "session" ? session.client.takeWaitedMs() : 0;
-      this.#note(session, kind, calls, replies, performance.now() - startedAt - waitedMs);
+      this.#record(session, kind, calls, replies, performance.now() - startedAt - waitedMs);
       done(replies);
     };
   }
@@ -87,7 +87,7 @@ export class Activity {
     this.#errorCount = 0;
   }
 
-  #note(session: Session, kind: Call["kind"], calls: readonly Call[], replies: readonly Reply[], ms: number): void {
+  #record(session: Session, kind: Call["kind"], calls: readonly Call[], replies: readonly Reply[], ms: number): void {
     const eachMs = kind === "read" ? ms / replies.length : ms;
     const isSlow = this.#tuning.slowerThanMicros >= 0 && eachMs * 1000 >= this.#tuning.slowerThanMicros;
     const isSpike = this.#tuning.spikeMs > 0 && eachMs >= this.#tuning.spikeMs;

@@ -30,7 +30,7 @@ export class Growth {
     this.#zero = { ...stats };
     this.#last = { ...stats };
     this.#perSecond = difference(stats, stats);
-    this.#timer = setInterval(() => this.#look(), POLL_MS).unref();
+    this.#timer = setInterval(() => this.#sample(), POLL_MS).unref();
   }
 
   /** The growth since the last reset. */
@@ -58,7 +58,7 @@ export class Growth {
     clearInterval(this.#timer);
   }
 
-  #look(): void {
+  #sample(): void {
     const now = performance.now();
     this.#perSecond = difference(this.#stats, this.#last, 1000 / (now - this.#lastAt));
     this.#last = { ...this.#stats };

@@ -17,7 +17,7 @@ const slotOf = (ns: number): number => {
 };
 
 /** The longest duration in the same bucket as `ns`. */
-const longestLike = (ns: number): number => {
+const bucketMax = (ns: number): number => {
   const halvings = halvingsOf(ns);
   return (((ns >>> halvings) + 1) << halvings) - 1;
 };
@@ -47,7 +47,7 @@ export class Histogram {
     let sum = 0;
     for (let slot = 0; slot < this.#counts.length; slot++) {
       sum += this.#counts[slot] as number;
-      if (sum >= wanted) return longestLike(timeOf(slot));
+      if (sum >= wanted) return bucketMax(timeOf(slot));
     }
     return 0;
   }
@@ -57,12 +57,12 @@ export class Histogram {
    * are left out.
    */
   *doublings(): Generator<readonly [boundNs: number, count: number]> {
-    let [slot, sum, told] = [0, 0, 0];
-    for (let bound = FIRST_BOUND_NS; told < this.#count; bound *= 2) {
+    let [slot, sum, reported] = [0, 0, 0];
+    for (let bound = FIRST_BOUND_NS; reported < this.#count; bound *= 2) {
       const last = slotOf(Math.min(bound, MAX_NS));
       for (; slot <= last; slot++) sum += this.#counts[slot] as number;
-      if (sum > told) yield [longestLike(bound), sum];
-      told = sum;
+      if (sum > reported) yield [bucketMax(bound), sum];
+      reported = sum;
     }
   }
 }

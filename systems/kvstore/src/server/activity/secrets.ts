@@ -6,12 +6,12 @@ const HIDDEN = Buffer.from("(redacted)");
 /** Redis' settings that are passwords. CONFIG SET refuses them here, but people may try. */
 const SECRET_SETTING = /^(requirepass|masterauth|tls-(client-)?key-file-pass)$/;
 
-/** For commands whose arguments may contain passwords: whether the word at this place is hidden. */
-const IS_SECRET: Readonly<Record<string, (place: number, words: readonly string[]) => boolean>> = {
+/** For commands whose arguments may contain passwords: whether the word at this index is hidden. */
+const IS_SECRET: Readonly<Record<string, (index: number, words: readonly string[]) => boolean>> = {
   auth: () => true,
-  acl: (place) => place > 1,
-  config: (place, words) => SECRET_SETTING.test(words[place - 1] ?? ""),
-  hello: (place, words) => words[place - 1] === "auth" || words[place - 2] === "auth",
+  acl: (index) => index > 1,
+  config: (index, words) => SECRET_SETTING.test(words[index - 1] ?? ""),
+  hello: (index, words) => words[index - 1] === "auth" || words[index - 2] === "auth",
 };
 
 /** `words` begins with the command's name. */
@@ -19,5 +19,5 @@ export function withoutSecrets(words: Args): Args {
   const isSecret = IS_SECRET[String(words[0]).toLowerCase()];
   if (!isSecret) return words;
   const texts = words.map((word) => String(word).toLowerCase());
-  return words.map((word, place) => (place > 0 && isSecret(place, texts) ? HIDDEN : word));
+  return words.map((word, index) => (index > 0 && isSecret(index, texts) ? HIDDEN : word));
 }

@@ -5,7 +5,7 @@ import type { ServerContext } from "../context.ts";
 import type { Session } from "../session.ts";
 import { fenceReply } from "./fence.ts";
 
-export function tellSlotsLeft({ sessions, waiters, watchers, tracking }: ServerContext, slots: SlotRanges): void {
+export function notifySlotsLeft({ sessions, waiters, watchers, tracking }: ServerContext, slots: SlotRanges): void {
   const table = slotTable(slots);
   const hasLeft = (key: Buffer): boolean => table[slotOf(key)] === 1;
   for (const session of sessions) {

@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { messageOf } from "../../errors.ts";
 import { Decimal, NOT_AN_INTEGER, OK, type Reply, ReplyError, ReplyMap, ReplySet } from "../../reply.ts";
-import { readNotes } from "../../store/notes.ts";
+import { readAllMetadata } from "../../store/metadata.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { CATEGORIES } from "../acl/categories.ts";
 import type { Selector } from "../acl/selector.ts";
@@ -48,16 +48,16 @@ function joinedRules(words: readonly string[]): {
 }
 
 /** ACL SETUSER name rule ... */
-const planSet: PlanCommand = (session, [, ...words], moment) => {
+const planSet: PlanCommand = (session, [, ...words], context) => {
   const refused = (reply: ReplyError) => ({ reply, operations: [] });
-  const { notes, users } = session.server;
+  const { metadata, users } = session.server;
   const [name = "", ...given] = words.map(latin1);
   if (/[\s\0]/.test(name)) return refused(new ReplyError("ERR Usernames can't contain spaces or null characters"));
   if (name === DEFAULT_USER || name === "") return refused(FIXED);
   const { rules, open } = joinedRules(given);
   if (open !== undefined)
     return refused(new ReplyError(`ERR Unmatched parenthesis in acl selector starting at '${open}'.`));
-  const known = readNotes(moment.space.parts, "users");
+  const known = readAllMetadata(context.space.parts, "users");
   const user = users.read(name, known.get(name));
   // Redis 7.4 gives new users this flag. Those that were stored without it stay as they are.
   if (!known.has(name)) user.apply("sanitize-payload");
@@ -67,9 +67,9 @@ const planSet: PlanCommand = (session, [, ...words], moment) => {
     } catch (error) {
       return refused(new ReplyError(`ERR Error in ACL SETUSER modifier '${rule}': ${messageOf(error)}`));
     }
-  const refusal = notes.refusal() ?? (known.size >= MAX_USERS ? new ReplyError("ERR too many users") : undefined);
+  const refusal = metadata.refusal() ?? (known.size >= MAX_USERS ? new ReplyError("ERR too many users") : undefined);
   if (refusal) return refused(refusal);
-  const operations = notes.changeNow("users", [[name, textOfUser(user)]], moment);
+  const operations = metadata.changeNow("users", [[name, textOfUser(user)]], context);
   return { reply: OK, operations, afterwards: [() => cutOffListeners(session, user)] };
 };
 
@@ -95,19 +95,19 @@ function disconnect(caller: Session, other: Session): void {
 }
 
 /** ACL DELUSER name ... */
-const planRemove: PlanCommand = (session, [, ...words], moment) => {
+const planRemove: PlanCommand = (session, [, ...words], context) => {
   const names = new Set(words.map(latin1));
   if (names.has(DEFAULT_USER))
     return { reply: new ReplyError("ERR The 'default' user cannot be removed"), operations: [] };
-  const { notes } = session.server;
-  const refusal = notes.refusal();
+  const { metadata } = session.server;
+  const refusal = metadata.refusal();
   if (refusal) return { reply: refusal, operations: [] };
-  const known = readNotes(moment.space.parts, "users");
+  const known = readAllMetadata(context.space.parts, "users");
   const found = [...names].filter((name) => known.has(name));
   const changes = found.map((name) => [name, undefined] as const);
   return {
     reply: found.length,
-    operations: notes.changeNow("users", changes, moment),
+    operations: metadata.changeNow("users", changes, context),
     afterwards: [() => cutOff(session, names)],
   };
 };
@@ -240,9 +240,9 @@ const CHANGES: Readonly<Record<string, PlanCommand>> = { SETUSER: planSet, DELUS
 /**
  * Inside a transaction, SETUSER and DELUSER are planned with the other changes; the other subcommands answer as usual.
  */
-const plan: PlanCommand = (session, args, moment) => {
+const plan: PlanCommand = (session, args, context) => {
   const change = CHANGES[keyword(args[0])];
-  return change ? change(session, args, moment) : { reply: run(session, args) as Reply, operations: [] };
+  return change ? change(session, args, context) : { reply: run(session, args) as Reply, operations: [] };
 };
 
 export const ACL_COMMAND: SessionCommand = {

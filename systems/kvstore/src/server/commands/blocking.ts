@@ -12,8 +12,8 @@ import {
   type Args,
   at,
   type Command,
+  type ExecutionContext,
   keysCounted,
-  type Moment,
   type Outcome,
   type SessionCommand,
 } from "../command.ts";
@@ -27,13 +27,13 @@ export interface Wanted {
   readonly timeoutMs: number;
   /** The reply if there is nothing to return. */
   readonly nothing: Reply;
-  readonly rivals?: string;
+  readonly waitGroup?: string;
   /** Whether the client must also be told when a key is removed. */
   readonly noticesRemoval?: boolean;
   /**
    * Takes something, or returns undefined if there is nothing. A client that already waits ignores keys of other types.
    */
-  take(session: Session, moment: Moment, isWaiting: boolean): Outcome | undefined;
+  take(session: Session, context: ExecutionContext, isWaiting: boolean): Outcome | undefined;
 }
 
 export interface BlockingRow extends Omit<SessionCommand, "kind" | "run" | "plan"> {
@@ -41,10 +41,16 @@ export interface BlockingRow extends Omit<SessionCommand, "kind" | "run" | "plan
 }
 
 export function blocking({ read, ...row }: BlockingRow): SessionCommand {
-  const once = (wanted: Wanted, session: Session, args: Args, moment: Moment, isWaiting = false): Outcome => {
-    session.server.eviction.used(session, command, args, moment.space.index);
+  const once = (
+    wanted: Wanted,
+    session: Session,
+    args: Args,
+    context: ExecutionContext,
+    isWaiting = false,
+  ): Outcome => {
+    session.server.eviction.used(session, command, args, context.space.index);
     try {
-      const taken = metered(new Meter(session.server.workLimits), () => wanted.take(session, moment, isWaiting));
+      const taken = metered(new Meter(session.server.workLimits), () => wanted.take(session, context, isWaiting));
       return taken ?? { reply: wanted.nothing, operations: [] };
     } catch (error) {
       const refusal = refusalOf(error);
@@ -56,23 +62,23 @@ export function blocking({ read, ...row }: BlockingRow): SessionCommand {
     ...row,
     flags: ["blocking", ...(row.flags ?? [])],
     kind: "session",
-    plan: (session, args, moment) => {
+    plan: (session, args, context) => {
       const wanted = read(args);
-      return wanted instanceof ReplyError ? { reply: wanted, operations: [] } : once(wanted, session, args, moment);
+      return wanted instanceof ReplyError ? { reply: wanted, operations: [] } : once(wanted, session, args, context);
     },
     run: async (session, args) => {
       const wanted = read(args);
       if (wanted instanceof ReplyError) return wanted;
-      const first = await runPlanned((_, __, moment) => once(wanted, session, args, moment), session, args);
+      const first = await runPlanned((_, __, context) => once(wanted, session, args, context), session, args);
       if (first !== wanted.nothing || wanted.timeoutMs < 0 || session.hasLeft) return first;
-      const look = (moment: Moment): Outcome | undefined => {
+      const tryServe = (context: ExecutionContext): Outcome | undefined => {
         // The user may have lost its rights while it waited.
         const denial = session.client.user !== DEFAULT_USER && session.server.users.denial(session, command, args);
         if (denial) return { reply: denial, operations: [] };
-        const outcome = once(wanted, session, args, moment, true);
+        const outcome = once(wanted, session, args, context, true);
         return outcome.reply === wanted.nothing ? undefined : outcome;
       };
-      return session.server.waiters.wait({ rivals: undefined, noticesRemoval: false, ...wanted, session, look });
+      return session.server.waiters.wait({ waitGroup: undefined, noticesRemoval: false, ...wanted, session, tryServe });
     },
   };
   return command;
@@ -98,13 +104,13 @@ function timeoutIn(arg: Buffer): number | ReplyError {
 type Find = (name: string) => Command | undefined;
 
 /** Runs an ordinary command, by its name. */
-type Write = (session: Session, moment: Moment, name: string, args: Args) => Outcome;
+type Write = (session: Session, context: ExecutionContext, name: string, args: Args) => Outcome;
 
 export function blockingCommands(find: Find): readonly SessionCommand[] {
-  const write: Write = (session, moment, name, args) => {
+  const write: Write = (session, context, name, args) => {
     const command = find(name);
     return command?.kind === "write"
-      ? writeNow(session, command, args, moment)
+      ? writeNow(session, command, args, context)
       : { reply: new ReplyError(`ERR unknown command '${name}'`), operations: [] };
   };
   return [...POPS.map((row) => popping(row, write)), ...TIMED.map((row) => timed(row, write))];
@@ -146,16 +152,16 @@ const popping = ({ name, of, kind, summary }: PopRow, write: Write): SessionComm
       const timeoutMs = timeoutIn(args.at(-1) as Buffer);
       if (typeof timeoutMs !== "number") return timeoutMs;
       const keys = args.slice(0, -1);
-      const take: Wanted["take"] = (session, moment, isWaiting) => {
-        const { space } = moment;
+      const take: Wanted["take"] = (session, context, isWaiting) => {
+        const { space } = context;
         const key = keys.find((one) => (isWaiting ? isOfKind(space, one, kind) : space.get(one) !== undefined));
         if (!key) return undefined;
-        const { reply, operations } = write(session, moment, of, [key]);
+        const { reply, operations } = write(session, context, of, [key]);
         if (reply instanceof ReplyError) return { reply, operations };
         const rest: readonly Reply[] = kind === "zset" ? itemsOf(reply) : [reply as Reply];
         return { reply: [key, ...rest], operations };
       };
-      return { keys, timeoutMs, nothing: NO_LIST, rivals: kind, take };
+      return { keys, timeoutMs, nothing: NO_LIST, waitGroup: kind, take };
     },
   });
 
@@ -180,14 +186,14 @@ const timed = (row: TimedRow, write: Write): SessionCommand => {
       const timeoutMs = timeoutIn(isFirst ? at(words, 0) : (words.at(-1) as Buffer));
       if (typeof timeoutMs !== "number") return timeoutMs;
       const args = isFirst ? words.slice(1) : words.slice(0, -1);
-      const take: Wanted["take"] = (session, moment, isWaiting) => {
-        const ready = isWaiting ? keysIn(args).find((key) => isOfKind(moment.space, key, kind)) : undefined;
+      const take: Wanted["take"] = (session, context, isWaiting) => {
+        const ready = isWaiting ? keysIn(args).find((key) => isOfKind(context.space, key, kind)) : undefined;
         if (isWaiting && !ready) return undefined;
-        const outcome = write(session, moment, of, ready ? only(args, ready) : args);
+        const outcome = write(session, context, of, ready ? only(args, ready) : args);
         const isNothing = outcome.reply === null || outcome.reply === NO_LIST;
         return isNothing ? undefined : outcome;
       };
-      return { keys: keysIn(args), timeoutMs, nothing, rivals: kind, take };
+      return { keys: keysIn(args), timeoutMs, nothing, waitGroup: kind, take };
     },
   });
 };

@@ -21,16 +21,16 @@ import { GEO_COMMANDS } from "./geo.ts";
 import { HASH_COMMANDS } from "./hashes.ts";
 import { KEY_COMMANDS } from "./keys.ts";
 import { LCS_COMMAND } from "./lcs.ts";
+import { ORIGINAL_COMMANDS } from "./legacy.ts";
 import { LIST_COMMANDS } from "./lists.ts";
 import { OBJECT_COMMANDS } from "./objects.ts";
-import { ORIGINAL_COMMANDS } from "./original.ts";
 import { PUBSUB_COMMANDS } from "./pubsub.ts";
-import { REPLACEMENT_COMMAND } from "./replacement.ts";
 import { scriptCommands } from "./scripts.ts";
 import { SERVER_COMMANDS } from "./server.ts";
 import { SET_COMMANDS } from "./sets.ts";
 import { SLOWNESS_COMMANDS } from "./slowlog.ts";
 import { SORTED_SET_COMMANDS } from "./sorted-sets.ts";
+import { STAGED_RESTORE_COMMAND } from "./staged-restore.ts";
 import { STREAM_COMMANDS } from "./streams.ts";
 import { STRING_COMMANDS } from "./strings.ts";
 import { TRANSACTION_COMMANDS } from "./transactions.ts";
@@ -66,7 +66,7 @@ export const COMMANDS: readonly Command[] = [
     commandCommand(() => COMMANDS),
   ),
   ...inGroup("server", ...SERVER_COMMANDS, CONFIG_COMMAND, ...SLOWNESS_COMMANDS, ACL_COMMAND, ...ABSENT_COMMANDS),
-  ...inGroup("server", REPLACEMENT_COMMAND),
+  ...inGroup("server", STAGED_RESTORE_COMMAND),
   ...inGroup("cluster", ...CLUSTER_COMMANDS),
 ];
 

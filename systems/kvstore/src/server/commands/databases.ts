@@ -91,9 +91,9 @@ const flush = (name: string, scope: "database" | "all", summary: string): WriteC
     flags: ["@dangerous"],
     frees: "all",
     summary,
-    plan: (args, _, notes) =>
+    plan: (args, _, metadata) =>
       args.length === 0 || (args.length === 1 && ["SYNC", "ASYNC"].includes(keyword(args[0])))
-        ? notes.clearKeys(scope)
+        ? metadata.clearKeys(scope)
         : SYNTAX_ERROR,
   });
 

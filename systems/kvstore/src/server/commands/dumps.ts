@@ -10,7 +10,7 @@ import { Meter, metered } from "../../store/meter.ts";
 import { refusalOf } from "../../store/operations.ts";
 import { MAX_TIME_MS } from "../../store/value.ts";
 import { KNOWS_SHARDS } from "../../store/versions.ts";
-import type { Args, Command, Moment, Outcome, PlanCommand, ReadCommand, WriteCommand } from "../command.ts";
+import type { Args, Command, ExecutionContext, Outcome, PlanCommand, ReadCommand, WriteCommand } from "../command.ts";
 import { runPlanned, writeNow } from "../planned.ts";
 import type { Session } from "../session.ts";
 import { edit } from "./edits.ts";
@@ -71,7 +71,11 @@ function within(word: Buffer | undefined, max: number, otherwise: string): numbe
 }
 
 /** The commands that RESTORE stands for. The arguments are checked in the same order as in Redis. */
-function commandsFor(args: Args, { replaces, isAbsolute }: Options, { space, now }: Moment): readonly Words[] {
+function commandsFor(
+  args: Args,
+  { replaces, isAbsolute }: Options,
+  { space, now }: ExecutionContext,
+): readonly Words[] {
   const key = at(args, 0);
   if (space.get(key) && !replaces) throw refusal(BUSY);
   const ttl = within(args[1], Number.POSITIVE_INFINITY, "Invalid TTL value, must be >= 0");
@@ -90,12 +94,12 @@ function commandsFor(args: Args, { replaces, isAbsolute }: Options, { space, now
   return expiresAt !== undefined && expiresAt <= now ? [["DEL", key]] : [...commands, ...maker.end()];
 }
 
-/** Runs the commands on the moment's data, all or none of them. */
-function perform(session: Session, commands: readonly Words[], moment: Moment): Outcome {
+/** Runs the commands on the context's data, all or none of them. */
+function perform(session: Session, commands: readonly Words[], context: ExecutionContext): Outcome {
   const operations: Operation[] = [];
   for (const [name, ...rest] of commands) {
     const words = rest.map((word) => (typeof word === "string" ? Buffer.from(word) : word));
-    const outcome = writeNow(session, findRestoreCommand(session, String(name)) as WriteCommand, words, moment);
+    const outcome = writeNow(session, findRestoreCommand(session, String(name)) as WriteCommand, words, context);
     // The data has the commands before it by now, so the plan must fail as a whole.
     if (outcome.reply instanceof ReplyError) throw new KvStoreError("ended", outcome.reply.message);
     operations.push(...outcome.operations);
@@ -106,13 +110,13 @@ function perform(session: Session, commands: readonly Words[], moment: Moment): 
 }
 
 /** RESTORE key ttl payload [options] */
-const plan: PlanCommand = (session, args, moment) => {
+const plan: PlanCommand = (session, args, context) => {
   try {
     const options = optionsIn(args.slice(3));
-    const commands = metered(new Meter(session.server.workLimits), () => commandsFor(args, options, moment));
-    const [database, hasAccess] = [moment.space.index, (options.idleMs ?? options.frequency) !== undefined];
+    const commands = metered(new Meter(session.server.workLimits), () => commandsFor(args, options, context));
+    const [database, hasAccess] = [context.space.index, (options.idleMs ?? options.frequency) !== undefined];
     const setAccess = (): void => session.server.eviction.setAccess(database, at(args, 0), options);
-    return { ...perform(session, commands, moment), ...(hasAccess && { afterwards: [setAccess] }) };
+    return { ...perform(session, commands, context), ...(hasAccess && { afterwards: [setAccess] }) };
   } catch (error) {
     const reply = error instanceof KvStoreError && error.code === "bad-snapshot" ? BAD : refusalOf(error);
     if (reply) return { reply, operations: [] };

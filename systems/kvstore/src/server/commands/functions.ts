@@ -7,7 +7,7 @@ import { librariesIn, payloadOfLibraries } from "../../rdb/libraries.ts";
 import { OK, type Reply, ReplyError, ReplyMap, ReplySet, Status } from "../../reply.ts";
 import { refusal } from "../../store/collections/arguments.ts";
 import type { Operation } from "../../store/entry.ts";
-import type { NoteChange } from "../../store/notes.ts";
+import type { MetadataChange } from "../../store/metadata.ts";
 import { refusalOf } from "../../store/operations.ts";
 import { callCheckOf } from "../cluster/scripts.ts";
 import {
@@ -15,8 +15,8 @@ import {
   asOutcome,
   at,
   type Command,
+  type ExecutionContext,
   keyword,
-  type Moment,
   type Outcome,
   type PlanCommand,
   type SessionCommand,
@@ -37,24 +37,29 @@ const MAX_BYTES = 16 * 1024 * 1024;
 
 const BAD_PAYLOAD = new ReplyError("ERR failed loading the given functions payload");
 
-type Row = (session: Session, args: Args, moment: Moment) => Reply | Outcome;
+type Row = (session: Session, args: Args, context: ExecutionContext) => Reply | Outcome;
 
-const current = ({ server }: Session, { space }: Moment): LibrarySet => server.libraries.at(space.parts);
+const current = ({ server }: Session, { space }: ExecutionContext): LibrarySet => server.libraries.at(space.parts);
 
 /** Replaces the present libraries by `libraries`. */
-function save(session: Session, moment: Moment, libraries: readonly FunctionLibrary[], reply: Reply): Outcome {
-  const before = current(session, moment);
-  const { notes } = session.server;
-  const refused = notes.refusal();
+function save(
+  session: Session,
+  context: ExecutionContext,
+  libraries: readonly FunctionLibrary[],
+  reply: Reply,
+): Outcome {
+  const before = current(session, context);
+  const { metadata } = session.server;
+  const refused = metadata.refusal();
   if (refused) return { reply: refused, operations: [] };
   const sizeBytes = libraries.reduce((sum, { code }) => sum + code.length, 0);
   if (sizeBytes > MAX_BYTES) throw refusal(`all libraries together may have ${MAX_BYTES / 1024 / 1024} MiB`);
   const after = new Map(libraries.map((library) => [library.name, library]));
-  const changes: NoteChange[] = [...before.libraries.keys()].flatMap((name) =>
+  const changes: MetadataChange[] = [...before.libraries.keys()].flatMap((name) =>
     after.has(name) ? [] : [[name, undefined]],
   );
   for (const [name, { code }] of after) if (before.libraries.get(name)?.code !== code) changes.push([name, code]);
-  return { reply, operations: notes.changeNow("libraries", changes, moment) };
+  return { reply, operations: metadata.changeNow("libraries", changes, context) };
 }
 
 /**
@@ -77,22 +82,22 @@ const wrongNumber = ([word]: Args): KvStoreError =>
   refusal(`unknown subcommand or wrong number of arguments for '${word}'. Try FUNCTION HELP.`);
 
 /** FUNCTION LOAD [REPLACE] code */
-const load: Row = (session, [, ...words], moment) => {
+const load: Row = (session, [, ...words], context) => {
   const options = words.slice(0, -1);
   const unknown = options.find((word) => keyword(word) !== "REPLACE");
   if (unknown) throw refusal(`Unknown option given: ${unknown}`);
   const library = session.server.libraries.compile(words.at(-1) as Buffer);
-  const before = current(session, moment);
+  const before = current(session, context);
   if (options.length === 0 && before.libraries.has(library.name))
     throw refusal(`Library '${library.name}' already exists`);
-  return save(session, moment, joined([...before.libraries.values()], [library]), library.name);
+  return save(session, context, joined([...before.libraries.values()], [library]), library.name);
 };
 
 /** FUNCTION LOAD as a part of a restore, where no other libraries can conflict. */
 export function libraryToRestore({ server }: Session, args: Args): Operation | ReplyError {
   try {
     const { name, code } = server.libraries.compile(args.at(-1) as Buffer);
-    return server.notes.refusal() ?? server.notes.change("libraries", [[name, code]]);
+    return server.metadata.refusal() ?? server.metadata.change("libraries", [[name, code]]);
   } catch (error) {
     const reply = refusalOf(error);
     if (reply) return reply;
@@ -100,23 +105,23 @@ export function libraryToRestore({ server }: Session, args: Args): Operation | R
   }
 }
 
-const remove: Row = (session, args, moment) => {
-  const before = current(session, moment);
+const remove: Row = (session, args, context) => {
+  const before = current(session, context);
   const name = at(args, 1).toString("latin1");
   if (!before.libraries.has(name)) throw refusal("Library not found");
   const rest = [...before.libraries.values()].filter((library) => library.name !== name);
-  return save(session, moment, rest, OK);
+  return save(session, context, rest, OK);
 };
 
-const flush: Row = (session, args, moment) => {
+const flush: Row = (session, args, context) => {
   if (args.length > 2) throw wrongNumber(args);
   if (args[1] && !["SYNC", "ASYNC"].includes(keyword(args[1])))
     throw refusal("FUNCTION FLUSH only supports SYNC|ASYNC option");
-  return save(session, moment, [], OK);
+  return save(session, context, [], OK);
 };
 
 /** FUNCTION LIST [LIBRARYNAME pattern] [WITHCODE] */
-const list: Row = (session, [, ...words], moment) => {
+const list: Row = (session, [, ...words], context) => {
   let glob: ReturnType<typeof compileGlob> | undefined;
   let withCode = false;
   for (let i = 0; i < words.length; i++) {
@@ -127,7 +132,7 @@ const list: Row = (session, [, ...words], moment) => {
       glob = compileGlob(String(words[++i]).toLowerCase());
     } else throw refusal(`Unknown argument ${words[i]}`);
   }
-  const wanted = [...current(session, moment).libraries.values()].filter(
+  const wanted = [...current(session, context).libraries.values()].filter(
     ({ name }) => glob?.matches(name.toLowerCase()) ?? true,
   );
   return wanted.map((library) => describe(library, withCode));
@@ -150,9 +155,9 @@ function describe({ name, code, functions }: FunctionLibrary, withCode: boolean)
   ]);
 }
 
-const stats: Row = (session, _, moment) => {
+const stats: Row = (session, _, context) => {
   const { longScript } = session.server;
-  const { libraryCount, functionCount } = current(session, moment);
+  const { libraryCount, functionCount } = current(session, context);
   const counts: (readonly [Reply, Reply])[] = [
     ["libraries_count", libraryCount],
     ["functions_count", functionCount],
@@ -175,11 +180,11 @@ const runningFunction = ({ present }: LongScript): Reply =>
       ])
     : null;
 
-const dump: Row = (session, _, moment) =>
-  payloadOfLibraries([...current(session, moment).libraries.values()].map(({ code }) => code));
+const dump: Row = (session, _, context) =>
+  payloadOfLibraries([...current(session, context).libraries.values()].map(({ code }) => code));
 
 /** FUNCTION RESTORE payload [FLUSH|APPEND|REPLACE] */
-const restore: Row = (session, args, moment) => {
+const restore: Row = (session, args, context) => {
   const policy = keyword(args[2]) || "APPEND";
   if (args.length > 3) throw wrongNumber(args);
   if (!["FLUSH", "APPEND", "REPLACE"].includes(policy))
@@ -190,11 +195,11 @@ const restore: Row = (session, args, moment) => {
     [],
     codes.map((code) => session.server.libraries.compile(code)),
   );
-  const before = current(session, moment);
-  if (policy === "FLUSH") return save(session, moment, added, OK);
+  const before = current(session, context);
+  if (policy === "FLUSH") return save(session, context, added, OK);
   const known = policy === "APPEND" && added.find(({ name }) => before.libraries.has(name));
   if (known) throw refusal(`Library ${known.name} already exists`);
-  return save(session, moment, joined([...before.libraries.values()], added), OK);
+  return save(session, context, joined([...before.libraries.values()], added), OK);
 };
 
 const ROWS: Subcommands<Row> = {
@@ -211,9 +216,9 @@ const ROWS: Subcommands<Row> = {
 const { subcommands, run: runRow } = container("function", ROWS);
 
 /** Returns the error if an argument is invalid. */
-const planFunction: PlanCommand = (session, args, moment) => {
+const planFunction: PlanCommand = (session, args, context) => {
   try {
-    return asOutcome(runRow(session, args, moment));
+    return asOutcome(runRow(session, args, context));
   } catch (error) {
     const isBadPayload = error instanceof KvStoreError && error.code === "bad-snapshot";
     const reply = isBadPayload ? BAD_PAYLOAD : refusalOf(error);
@@ -236,8 +241,8 @@ const error = (text: string): ReplyError => new ReplyError(`ERR ${text}`);
 /** Arguments: name, number of keys, keys, arguments. */
 const prepareCall =
   (find: (name: string) => Command | undefined, isReadonly: boolean): Prepare =>
-  (session, [name, ...words], moment) => {
-    const found = current(session, moment).find((name as Buffer).toString("latin1"));
+  (session, [name, ...words], context) => {
+    const found = current(session, context).find((name as Buffer).toString("latin1"));
     if (!found) return error("Function not found");
     const given = keysAndArguments(words, error("Bad number of keys provided"));
     if (given instanceof ReplyError) return given;
@@ -248,19 +253,19 @@ const prepareCall =
     if (check instanceof ReplyError) return check;
     const full = session.server.eviction.refusalByFlags(callee.flags);
     if (full) return full;
-    const outside = new Calls(session, moment, resolver(find), onlyReads, callee.flags, check);
+    const host = new Calls(session, context, resolver(find), onlyReads, callee.flags, check);
     return {
       name: callee.name,
       isFunction: true,
       source: library.code,
-      calls: outside,
+      calls: host,
       ...given,
-      run: (timeMs) => library.run(callee, { ...given, outside, timeMs }),
+      run: (timeMs) => library.run(callee, { ...given, host, timeMs }),
     };
   };
 
 /** Whether the function says that it does not write. */
-function saysReadonly({ server: { libraries, backend } }: Session, [name]: Args): boolean {
+function declaresReadonly({ server: { libraries, backend } }: Session, [name]: Args): boolean {
   const found = libraries.at(backend.store.reader().parts).find((name as Buffer).toString("latin1"));
   return found?.callee.flags.includes("no-writes") === true;
 }
@@ -268,7 +273,7 @@ function saysReadonly({ server: { libraries, backend } }: Session, [name]: Args)
 /** `find` looks up any command, including these. */
 export function functionCommands(find: (name: string) => Command | undefined): readonly SessionCommand[] {
   const call = (name: string, isReadonly: boolean, summary: string): SessionCommand => {
-    const onlyReads = (session: Session, args: Args): boolean => isReadonly || saysReadonly(session, args);
+    const onlyReads = (session: Session, args: Args): boolean => isReadonly || declaresReadonly(session, args);
     return luaCommand(
       { name, arity: -3, keysIn: countedKeysIn, summary, isReadonly, onlyReads },
       prepareCall(find, isReadonly),

@@ -18,7 +18,7 @@ import { readerOf } from "./members.ts";
 
 const read = readerOf("zset");
 
-function placeOf(set: ReadableMembers, name: Buffer | undefined): Point | undefined {
+function pointOfMember(set: ReadableMembers, name: Buffer | undefined): Point | undefined {
   const score = set.get(name as Buffer);
   return score && pointOf(scoreIn(score));
 }
@@ -69,7 +69,7 @@ export const GEO_COMMANDS: readonly Command[] = [
     summary: "Returns longitudes and latitudes.",
     run: (set, names) =>
       names.map((name): Reply => {
-        const point = placeOf(set, name);
+        const point = pointOfMember(set, name);
         return point ? pointReply(point) : NO_LIST;
       }),
   }),
@@ -79,7 +79,7 @@ export const GEO_COMMANDS: readonly Command[] = [
     summary: "Returns geohashes.",
     run: (set, names) =>
       names.map((name) => {
-        const point = placeOf(set, name);
+        const point = pointOfMember(set, name);
         return point ? geohashOf(point) : null;
       }),
   }),
@@ -93,7 +93,7 @@ export const GEO_COMMANDS: readonly Command[] = [
       if (args.length > 4) throw refusal(SYNTAX_ERROR);
       const unit = args[3] ? unitOf(args[3]) : 1;
       const set = readMembers(space, at(args, 0), "zset");
-      const [from, to] = [placeOf(set, args[1]), placeOf(set, args[2])];
+      const [from, to] = [pointOfMember(set, args[1]), pointOfMember(set, args[2])];
       return from && to ? distanceReply(distanceOf(from, to) / unit) : null;
     },
   },

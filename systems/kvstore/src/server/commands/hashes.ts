@@ -1,6 +1,6 @@
 /** Commands on hashes. */
 import { ReplyMap, wrongArity } from "../../reply.ts";
-import { gathered } from "../../store/collections/bounds.ts";
+import { collectBounded } from "../../store/collections/bounds.ts";
 import { fieldsIn, NO_EXPIRY, NO_FIELD } from "../../store/collections/fields/edits.ts";
 import { readHash } from "../../store/collections/hash-reader.ts";
 import { briefly } from "../../store/meter.ts";
@@ -84,25 +84,25 @@ export const HASH_COMMANDS: readonly Command[] = [
     arity: -3,
     flags: ["fast"],
     summary: "Returns the values of several fields.",
-    run: (hash, args) => gathered(args, (field) => hash.get(field) ?? null),
+    run: (hash, args) => collectBounded(args, (field) => hash.get(field) ?? null),
   }),
   read({
     name: "hgetall",
     arity: 2,
     summary: "Returns all fields and their values.",
-    run: (hash) => new ReplyMap(gathered(hash.all())),
+    run: (hash) => new ReplyMap(collectBounded(hash.all())),
   }),
   read({
     name: "hkeys",
     arity: 2,
     summary: "Returns all fields.",
-    run: (hash) => gathered(hash.all(), ([field]) => field),
+    run: (hash) => collectBounded(hash.all(), ([field]) => field),
   }),
   read({
     name: "hvals",
     arity: 2,
     summary: "Returns the values of all fields.",
-    run: (hash) => gathered(hash.all(), ([, value]) => value),
+    run: (hash) => collectBounded(hash.all(), ([, value]) => value),
   }),
   read({
     name: "hexists",

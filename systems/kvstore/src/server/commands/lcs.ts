@@ -19,21 +19,21 @@ function commonOf(space: ReadableKeyspace, [first, second, ...words]: Args): Rep
   if (stored.some((value) => value && isCollection(value)))
     return new ReplyError("ERR The specified keys must contain string values");
   const [a = EMPTY_ARG, b = EMPTY_ARG] = stored.map((value) => (value ? valueIn(value) : EMPTY_ARG));
-  let [hasPlaces, isCounted, withLengths, least] = [false, false, false, 0];
+  let [withIndexes, isCounted, withLengths, minLength] = [false, false, false, 0];
   readOptions(words, {
-    IDX: [0, () => (hasPlaces = true)],
+    IDX: [0, () => (withIndexes = true)],
     LEN: [0, () => (isCounted = true)],
     WITHMATCHLEN: [0, () => (withLengths = true)],
-    MINMATCHLEN: [1, (word) => (least = integer(word))],
+    MINMATCHLEN: [1, (word) => (minLength = integer(word))],
   });
-  if (hasPlaces && isCounted) throw refusal("If you want both the length and indexes, please just use IDX.");
+  if (withIndexes && isCounted) throw refusal("If you want both the length and indexes, please just use IDX.");
   if ((a.length + 1) * (b.length + 1) > MAX_CELLS)
     throw refusal(`the strings are too long: their lengths may give ${MAX_CELLS} at most when multiplied`);
   const { text, matches } = walk(a, b, lengthsOf(a, b));
-  if (!hasPlaces) return isCounted ? text.length : text;
+  if (!withIndexes) return isCounted ? text.length : text;
   const shown = matches.flatMap((match): Reply[] => {
     const length = match[0][1] - match[0][0] + 1;
-    return length >= least ? [withLengths ? [...match, length] : match] : [];
+    return length >= minLength ? [withLengths ? [...match, length] : match] : [];
   });
   return new ReplyMap([
     ["matches", shown],

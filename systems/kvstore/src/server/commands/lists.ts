@@ -1,14 +1,14 @@
 /** Commands on lists. */
 import { type Reply, wrongArity } from "../../reply.ts";
 import {
+  indexRangeWithin,
   integer,
   integerFrom,
   negatable,
-  placesWithin,
   readOptions,
   refusal,
 } from "../../store/collections/arguments.ts";
-import { gathered } from "../../store/collections/bounds.ts";
+import { collectBounded } from "../../store/collections/bounds.ts";
 import { readList } from "../../store/collections/list.ts";
 import { upTo } from "../../store/collections/lists.ts";
 import { readSortedBy } from "../../store/collections/sort.ts";
@@ -23,24 +23,24 @@ const read = (row: Omit<ReadCommand, "kind" | "keys">): ReadCommand => ({ ...row
 function range(space: ReadableKeyspace, args: Args): Reply {
   const [first, last] = [integer(args[1]), integer(args[2])];
   const list = readList(space, at(args, 0));
-  const [from, to] = placesWithin(list.size, first, last);
-  return gathered(upTo(to - from, list.from(from)));
+  const [from, to] = indexRangeWithin(list.size, first, last);
+  return collectBounded(upTo(to - from, list.from(from)));
 }
 
 function itemAt(space: ReadableKeyspace, args: Args): Reply {
   const list = readList(space, at(args, 0));
   if (list.size === 0) return null;
   const index = integer(args[1]);
-  const place = index < 0 ? list.size + index : index;
-  return place < 0 || place >= list.size ? null : list.at(place);
+  const position = index < 0 ? list.size + index : index;
+  return position < 0 || position >= list.size ? null : list.at(position);
 }
 
 const NO_RANK =
   "RANK can't be zero: use 1 to start from the first match, 2 from the second ... or use negative to start from the end of the list";
 
 /** LPOS key element [RANK rank] [COUNT num-matches] [MAXLEN len] */
-function placeOf(space: ReadableKeyspace, [key, item, ...words]: Args): Reply {
-  let [rank, most, length]: [number, number | undefined, number] = [1, undefined, 0];
+function rankOf(space: ReadableKeyspace, [key, item, ...words]: Args): Reply {
+  let [rank, max, length]: [number, number | undefined, number] = [1, undefined, 0];
   readOptions(words, {
     RANK: [
       1,
@@ -49,20 +49,20 @@ function placeOf(space: ReadableKeyspace, [key, item, ...words]: Args): Reply {
         if (rank === 0) throw refusal(NO_RANK);
       },
     ],
-    COUNT: [1, (word) => (most = integerFrom(0, word, "COUNT can't be negative"))],
+    COUNT: [1, (word) => (max = integerFrom(0, word, "COUNT can't be negative"))],
     MAXLEN: [1, (word) => (length = integerFrom(0, word, "MAXLEN can't be negative"))],
   });
   const list = readList(space, key as Buffer);
   const isReverse = rank < 0;
-  const places: number[] = [];
+  const indexes: number[] = [];
   let skipped = Math.abs(rank) - 1;
-  let place = isReverse ? list.size - 1 : 0;
-  for (const other of upTo(length || list.size, passing(list.from(place, isReverse)))) {
-    if (other.equals(item as Buffer) && skipped-- <= 0) places.push(place);
-    if (places.length >= (most === undefined ? 1 : most || Number.POSITIVE_INFINITY)) break;
-    place += isReverse ? -1 : 1;
+  let index = isReverse ? list.size - 1 : 0;
+  for (const other of upTo(length || list.size, passing(list.from(index, isReverse)))) {
+    if (other.equals(item as Buffer) && skipped-- <= 0) indexes.push(index);
+    if (indexes.length >= (max === undefined ? 1 : max || Number.POSITIVE_INFINITY)) break;
+    index += isReverse ? -1 : 1;
   }
-  return most === undefined ? (places[0] ?? null) : places;
+  return max === undefined ? (indexes[0] ?? null) : indexes;
 }
 
 const pop = (name: string, summary: string) =>
@@ -149,5 +149,5 @@ export const LIST_COMMANDS: readonly Command[] = [
   }),
   read({ name: "lrange", arity: 4, summary: "Returns a range of items.", run: range }),
   read({ name: "lindex", arity: 3, summary: "Returns the item at a place.", run: itemAt }),
-  read({ name: "lpos", arity: -3, summary: "Tells where an item stands.", run: placeOf }),
+  read({ name: "lpos", arity: -3, summary: "Tells where an item stands.", run: rankOf }),
 ];

@@ -1,11 +1,11 @@
 /** Shared parts of the commands that read hashes, sets and sorted sets. */
 import { type Reply, ReplyPairs } from "../../reply.ts";
 import { randomCount } from "../../store/collections/arguments.ts";
-import { checkWork, gathered } from "../../store/collections/bounds.ts";
-import { chosen } from "../../store/collections/chance.ts";
+import { checkWork, collectBounded } from "../../store/collections/bounds.ts";
 import { readHash } from "../../store/collections/hash-reader.ts";
 import { headAt, type Kind } from "../../store/collections/head.ts";
 import { type Member, type ReadableMembers, readMembers } from "../../store/collections/members.ts";
+import { chosen } from "../../store/collections/random.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { type Args, at, type ReadCommand } from "../command.ts";
 import { BAD_CURSOR, isCursor, scanOptions } from "./scan-options.ts";
@@ -45,7 +45,7 @@ export const scanOf = (kind: Kind, name: string, show: Show): ReadCommand => ({
     if (!("count" in options)) return options;
     const page = members.page(Number(cursor), options.count);
     const found = page.members.filter(([name]) => options.match?.matches(name.toString("latin1")) ?? true);
-    return [String(page.next), gathered(options.withValues ? found.flatMap(show) : found.map(([name]) => name))];
+    return [String(page.next), collectBounded(options.withValues ? found.flatMap(show) : found.map(([name]) => name))];
   },
 });
 
@@ -68,7 +68,7 @@ export const randomOf = (
     checkWork(count < 0 ? -count : Math.min(count, members.size));
     const found = chosen(members, count, Math.random);
     return withValues
-      ? new ReplyPairs(gathered(found, ([name, value]) => [name, show(value)] as const))
-      : gathered(found, ([name]) => name);
+      ? new ReplyPairs(collectBounded(found, ([name, value]) => [name, show(value)] as const))
+      : collectBounded(found, ([name]) => name);
   },
 });

@@ -11,10 +11,10 @@ import { container, type Subcommands } from "./container.ts";
 type Run = ReadCommand["run"];
 
 const ofValue =
-  (tell: (stored: Buffer) => Reply): Run =>
+  (describe: (stored: Buffer) => Reply): Run =>
   (space, args) => {
     const stored = space.get(at(args, 1));
-    return stored ? tell(stored) : null;
+    return stored ? describe(stored) : null;
   };
 
 const NOT_TRACKED = new ReplyError("ERR idle time and access frequency are tracked only while maxmemory is set");
@@ -24,12 +24,12 @@ const NOT_HERE = new ReplyError(
 
 /** Each member has its own record of accesses, so what goes through the log can't use it. */
 const ofAccess =
-  (tell: (access: Access) => number): Run =>
+  (describe: (access: Access) => number): Run =>
   (space, args) => {
     if (!space.get(at(args, 1))) return null;
     if (!(space instanceof Lookups)) return NOT_HERE;
     const access = space.accessOf(at(args, 1));
-    return access ? tell(access) : NOT_TRACKED;
+    return access ? describe(access) : NOT_TRACKED;
   };
 
 const OBJECT: Subcommands<Run> = {

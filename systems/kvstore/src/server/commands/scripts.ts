@@ -8,11 +8,11 @@ import {
   at,
   type Command,
   EMPTY_ARG,
+  type ExecutionContext,
   hasArity,
   hasFlag,
   keysCounted,
   keyword,
-  type Moment,
   type Outcome,
   type PlanCommand,
   type SessionCommand,
@@ -60,7 +60,7 @@ export const resolver =
   };
 
 /** Whether the script says that it does not write. A script that is not known may write. */
-function saysReadonly({ server: { scripts, backend } }: Session, isBySha: boolean, [word]: Args): boolean {
+function declaresReadonly({ server: { scripts, backend } }: Session, isBySha: boolean, [word]: Args): boolean {
   if (isBySha) return scripts.find(String(word), backend.store.reader().parts)?.isReadonly === true;
   const shebang = shebangOf((word as Buffer).toString("latin1"));
   return !(shebang instanceof ReplyError) && shebang.flags.has("no-writes");
@@ -70,29 +70,29 @@ function saysReadonly({ server: { scripts, backend } }: Session, isBySha: boolea
 export function scriptCommands(find: Find): readonly Command[] {
   const row = (name: string, summary: string): SessionCommand => {
     const [isBySha, isReadonly] = [name.startsWith("evalsha"), name.endsWith("_ro")];
-    const prepare: Prepare = (session, [word, ...words], moment) => {
+    const prepare: Prepare = (session, [word, ...words], context) => {
       const { scripts } = session.server;
       const given = keysAndArguments(words, NOT_AN_INTEGER);
       if (given instanceof ReplyError) return given;
       const script = isBySha
-        ? (scripts.find(String(word), moment.space.parts) ?? NO_SCRIPT)
+        ? (scripts.find(String(word), context.space.parts) ?? NO_SCRIPT)
         : scripts.add(word as Buffer);
       if (script instanceof ReplyError) return script;
       const check = callCheckOf(session.server.backend, given.keys, script.flags);
       if (check instanceof ReplyError) return check;
       const full = script.declaresFlags && session.server.eviction.refusalByFlags(script.flags);
       if (full) return full;
-      const outside = new Calls(session, moment, resolver(find), isReadonly || script.isReadonly, script.flags, check);
+      const host = new Calls(session, context, resolver(find), isReadonly || script.isReadonly, script.flags, check);
       return {
         name: script.sha,
         isFunction: false,
         source: script.source,
-        calls: outside,
+        calls: host,
         ...given,
-        run: (timeMs) => script.run({ ...given, outside, timeMs }),
+        run: (timeMs) => script.run({ ...given, host, timeMs }),
       };
     };
-    const onlyReads = (session: Session, args: Args): boolean => isReadonly || saysReadonly(session, isBySha, args);
+    const onlyReads = (session: Session, args: Args): boolean => isReadonly || declaresReadonly(session, isBySha, args);
     return luaCommand({ name, arity: -3, keysIn: countedKeysIn, summary, isReadonly, onlyReads }, prepare);
   };
   return [
@@ -104,26 +104,26 @@ export function scriptCommands(find: Find): readonly Command[] {
   ];
 }
 
-type Row = (session: Session, args: Args, moment: Moment) => Reply | Outcome;
+type Row = (session: Session, args: Args, context: ExecutionContext) => Reply | Outcome;
 
 /**
  * If the data can't take the script now, only this member keeps it. redis-py loads each script before its first call,
  * and those that only read or remove must run even if the disk is full.
  */
-const load: Row = ({ server: { scripts, notes } }, args, moment) => {
+const load: Row = ({ server: { scripts, metadata } }, args, context) => {
   const script = scripts.add(at(args, 1));
   if (script instanceof ReplyError) return script;
-  const changes = notes.takeScripts ? changesToLoad(moment.space.parts, script, scripts.recent) : [];
-  return { reply: script.sha, operations: notes.changeNow("scripts", changes, moment) };
+  const changes = metadata.takeScripts ? changesToLoad(context.space.parts, script, scripts.recent) : [];
+  return { reply: script.sha, operations: metadata.changeNow("scripts", changes, context) };
 };
 
-const flush: Row = ({ server: { scripts, notes } }, args, moment) => {
+const flush: Row = ({ server: { scripts, metadata } }, args, context) => {
   if (args.length > 2 || (args[1] && !["SYNC", "ASYNC"].includes(keyword(args[1])))) return SYNTAX_ERROR;
-  const changes = changesToFlush(moment.space.parts);
-  const refusal = changes.length > 0 ? notes.refusal() : undefined;
+  const changes = changesToFlush(context.space.parts);
+  const refusal = changes.length > 0 ? metadata.refusal() : undefined;
   if (refusal) return refusal;
   scripts.clear();
-  return { reply: OK, operations: notes.changeNow("scripts", changes, moment) };
+  return { reply: OK, operations: metadata.changeNow("scripts", changes, context) };
 };
 
 const exists: Row = ({ server: { scripts } }, [, ...shas], { space }) =>
@@ -138,7 +138,7 @@ const ROWS: Subcommands<Row> = {
 
 const { subcommands, run } = container("script", ROWS);
 
-const planScript: PlanCommand = (session, args, moment) => asOutcome(run(session, args, moment));
+const planScript: PlanCommand = (session, args, context) => asOutcome(run(session, args, context));
 
 const SCRIPT_COMMAND: SessionCommand = {
   kind: "session",

@@ -1,8 +1,8 @@
 /** Commands on sets. */
 import { type Reply, ReplySet, SYNTAX_ERROR } from "../../reply.ts";
 import { countedKeys, integerFrom, readOptions } from "../../store/collections/arguments.ts";
-import { gathered } from "../../store/collections/bounds.ts";
-import { newSeed } from "../../store/collections/chance.ts";
+import { collectBounded } from "../../store/collections/bounds.ts";
+import { newSeed } from "../../store/collections/random.ts";
 import { difference, intersection, union } from "../../store/collections/set-algebra.ts";
 import { setsAt } from "../../store/collections/sets.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
@@ -23,7 +23,7 @@ const combined = (
   arity: -2,
   keys: [1, -1, 1],
   summary,
-  run: (space, keys) => new ReplySet(gathered(combine(setsAt(space, keys)))),
+  run: (space, keys) => new ReplySet(collectBounded(combine(setsAt(space, keys)))),
 });
 
 /** SINTERCARD numkeys key [key ...] [LIMIT limit] */
@@ -69,7 +69,7 @@ export const SET_COMMANDS: readonly Command[] = [
     name: "smembers",
     arity: 2,
     summary: "Returns all members.",
-    run: (set) => new ReplySet(gathered(set.all(), ([name]) => name)),
+    run: (set) => new ReplySet(collectBounded(set.all(), ([name]) => name)),
   }),
   combined("sinter", "Returns the members that all sets have.", intersection),
   combined("sunion", "Returns the members of all sets.", union),

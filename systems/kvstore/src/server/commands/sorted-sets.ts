@@ -1,6 +1,6 @@
 /** Commands on sorted sets. */
 import { NO_LIST, type Reply, ReplyPairs, SYNTAX_ERROR, wrongArity } from "../../reply.ts";
-import { gathered } from "../../store/collections/bounds.ts";
+import { collectBounded } from "../../store/collections/bounds.ts";
 import { readMembers } from "../../store/collections/members.ts";
 import { type RangeForm, type RangeKind, rangeOf, selectionOf } from "../../store/collections/ranges.ts";
 import { formatScore, scoreIn } from "../../store/collections/scores.ts";
@@ -17,7 +17,7 @@ const read = readerOf("zset");
 const pairOf = ({ name, score }: Scored) => [name, scoreReply(score)] as const;
 
 const shown = (members: Iterable<Scored>, withScores: boolean): Reply =>
-  withScores ? new ReplyPairs(gathered(members, pairOf)) : gathered(members, ({ name }) => name);
+  withScores ? new ReplyPairs(collectBounded(members, pairOf)) : collectBounded(members, ({ name }) => name);
 
 const range = (name: string, summary: string, form: RangeForm): ReadCommand => ({
   kind: "read",
@@ -28,7 +28,9 @@ const range = (name: string, summary: string, form: RangeForm): ReadCommand => (
   run: (space, [key, ...words]) => {
     const { withScores, select } = selectionOf(words, form);
     const items = select(readSorted(space, key as Buffer));
-    return withScores ? new ReplyPairs(gathered(items, (item) => pairOf(scoredIn(item)))) : gathered(items, nameIn);
+    return withScores
+      ? new ReplyPairs(collectBounded(items, (item) => pairOf(scoredIn(item))))
+      : collectBounded(items, nameIn);
   },
 });
 
@@ -59,8 +61,8 @@ const rank = (name: string, summary: string, isReverse: boolean): ReadCommand =>
     const score = readMembers(space, at(args, 0), "zset").get(at(args, 1));
     if (!score) return withScore ? NO_LIST : null;
     const sorted = readSorted(space, at(args, 0));
-    const place = sorted.placeOf(Buffer.concat([score, at(args, 1)]));
-    const index = isReverse ? sorted.size - 1 - place : place;
+    const position = sorted.rankOf(Buffer.concat([score, at(args, 1)]));
+    const index = isReverse ? sorted.size - 1 - position : position;
     return withScore ? [index, scoreReply(scoreIn(score))] : index;
   },
 });

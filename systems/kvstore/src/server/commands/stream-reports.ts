@@ -23,7 +23,7 @@ interface PendingSpan {
   readonly minIdle: number;
   readonly start: Id;
   readonly end: Id;
-  readonly most: number;
+  readonly maxCount: number;
   readonly consumer: Buffer | undefined;
 }
 
@@ -35,8 +35,8 @@ function pendingSpan(words: Args): PendingSpan | undefined {
   const minIdle = hasIdle ? integer(words[1]) : 0;
   if (hasIdle && words.length < 5) throw refusal("syntax error");
   const [first, last, limit, consumer] = hasIdle ? words.slice(2) : words;
-  const most = Math.max(0, integer(limit));
-  return { minIdle, start: boundIn(first, false), end: boundIn(last, true), most, consumer };
+  const maxCount = Math.max(0, integer(limit));
+  return { minIdle, start: boundIn(first, false), end: boundIn(last, true), maxCount, consumer };
 }
 
 /** XPENDING key group [[IDLE ms] start end count [consumer]] */
@@ -46,7 +46,7 @@ const pending: ReadCommand["run"] = (space, [key, name, ...words]) => {
   if (!span) return summary(groups, group);
   const rows: Reply[] = [];
   for (const entry of groups.pending(group.name, span.start)) {
-    if (entry.id > span.end || rows.length >= span.most) break;
+    if (entry.id > span.end || rows.length >= span.maxCount) break;
     const age = space.now - entry.deliveredAt;
     if (age < span.minIdle || (span.consumer && Buffer.compare(span.consumer, entry.consumer) !== 0)) continue;
     rows.push([textOfId(entry.id), entry.consumer, Math.max(0, age), entry.deliveries]);

@@ -9,7 +9,7 @@ import { readStream, type StreamReader } from "../../store/collections/streams/s
 import type { Operation } from "../../store/entry.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { refusalOf } from "../../store/operations.ts";
-import type { Command, Moment, Outcome, ReadCommand, WriteCommand } from "../command.ts";
+import type { Command, ExecutionContext, Outcome, ReadCommand, WriteCommand } from "../command.ts";
 import { writeNow } from "../planned.ts";
 import type { Session } from "../session.ts";
 import { blocking, isOfKind, type Wanted } from "./blocking.ts";
@@ -173,7 +173,7 @@ const groupCommand = edit({ name: "xreadgroup", arity: -4, summary: "" });
 
 /** A read that finds nothing is logged only this often. Otherwise consumers that poll would keep the disks busy. */
 const SEEN_EVERY_MS = 1000;
-/** Reading a consumer's history behind this id returns nothing, but notes that the consumer was seen. */
+/** Reading a consumer's history behind this id returns nothing, but records that the consumer was seen. */
 const BEHIND_ALL = Buffer.from(textOfId(LAST_ID));
 
 function wasSeenLately(space: ReadableKeyspace, key: Buffer, group: Buffer, consumer: Buffer): boolean {
@@ -181,12 +181,12 @@ function wasSeenLately(space: ReadableKeyspace, key: Buffer, group: Buffer, cons
   return known !== undefined && space.now - known.seenAt < SEEN_EVERY_MS;
 }
 
-function readForGroup(words: ReadWords, session: Session, moment: Moment, isWaiting: boolean): Outcome {
+function readForGroup(words: ReadWords, session: Session, context: ExecutionContext, isWaiting: boolean): Outcome {
   const [group, consumer] = words.group as NonNullable<ReadWords["group"]>;
   const options = [Buffer.from(String(words.count ?? 0)), Buffer.from(words.noAck ? "NOACK" : "")];
   const read = (key: Buffer, id: Buffer): Outcome =>
-    writeNow(session, groupCommand, [key, group, consumer, id, ...options], moment);
-  for (const [i, key] of words.keys.entries()) checkGroup(moment.space, key, group, words.ids[i]);
+    writeNow(session, groupCommand, [key, group, consumer, id, ...options], context);
+  for (const [i, key] of words.keys.entries()) checkGroup(context.space, key, group, words.ids[i]);
   const found: [Reply, Reply][] = [];
   const operations: Operation[] = [];
   for (const [i, key] of words.keys.entries()) {
@@ -195,7 +195,7 @@ function readForGroup(words: ReadWords, session: Session, moment: Moment, isWait
     if (reply !== NO_LIST) {
       found.push([key, reply]);
       operations.push(...logged);
-    } else if (!isWaiting && !wasSeenLately(moment.space, key, group, consumer))
+    } else if (!isWaiting && !wasSeenLately(context.space, key, group, consumer))
       operations.push(...read(key, BEHIND_ALL).operations);
   }
   return { reply: found.length > 0 ? new ReplyByKey(found) : NO_LIST, operations };
@@ -211,7 +211,7 @@ const xreadgroup = blocking({
   read: (args) =>
     attempted(() => {
       const words = readWords(true, args);
-      const take: Wanted["take"] = (session, moment, isWaiting) => readForGroup(words, session, moment, isWaiting);
+      const take: Wanted["take"] = (session, context, isWaiting) => readForGroup(words, session, context, isWaiting);
       const isNew = words.ids.every((id) => String(id) === ">");
       const timeoutMs = isNew ? timeoutOf(words) : -1;
       return { keys: words.keys, timeoutMs, nothing: NO_LIST, noticesRemoval: true, take };

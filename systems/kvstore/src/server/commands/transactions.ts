@@ -17,15 +17,15 @@ import {
   type Args,
   asOutcome,
   type Command,
+  contextIn,
+  type ExecutionContext,
   hasFlag,
   type LongPlanCommand,
-  type Moment,
-  momentIn,
   type Outcome,
   type PlanCommand,
   type SessionCommand,
 } from "../command.ts";
-import { andThen, queryOf, readAnywhere, runBeside, runPlanned, type Soon, writeAnywhere } from "../planned.ts";
+import { andThen, type MaybePromise, queryOf, readAnywhere, runBeside, runPlanned, writeAnywhere } from "../planned.ts";
 import { answerLongReads } from "../reads/reads.ts";
 import type { Session } from "../session.ts";
 import type { Queued } from "../transaction.ts";
@@ -137,11 +137,13 @@ const isPlanned = (command: Command): boolean => command.kind === "session" && c
 /** For transactions that contain scripts. They run on scratch data first, and the log receives their writes. */
 const planAll =
   (queued: readonly Placed[], watched: Watched): PlanCommand =>
-  (session, _, moment) => {
-    if (haveChanged(session, watched, moment)) return asOutcome(NO_LIST);
+  (session, _, context) => {
+    if (haveChanged(session, watched, context)) return asOutcome(NO_LIST);
     const room = new ReplyRoom(session);
     const { workLimits, longScript } = session.server;
-    const outcomes = unlessLong(workLimits, () => queued.map((item) => runOne(session, item, moment, room) as Outcome));
+    const outcomes = unlessLong(workLimits, () =>
+      queued.map((item) => runOne(session, item, context, room) as Outcome),
+    );
     if (outcomes !== LONG) return together(session, outcomes);
     longScript.expect({ name: "exec", isFunction: false, words: [] }, performance.now());
     throw new OutOfTime();
@@ -153,8 +155,8 @@ const TURN_MS = 10;
 /** Does the same, for scripts or commands that take long. */
 const planAllLong =
   (queued: readonly Placed[], watched: Watched): LongPlanCommand =>
-  async (session, _, moment) => {
-    if (haveChanged(session, watched, moment)) return asOutcome(NO_LIST);
+  async (session, _, context) => {
+    if (haveChanged(session, watched, context)) return asOutcome(NO_LIST);
     const outcomes: Outcome[] = [];
     const room = new ReplyRoom(session);
     let turnEndsAt = performance.now() + TURN_MS;
@@ -164,27 +166,32 @@ const planAllLong =
       const planLong = command.kind === "session" ? command.planLong : undefined;
       outcomes.push(
         planLong
-          ? room.fitted(await planLong(session, args, momentIn(moment, database)))
-          : await runOne(session, item, moment, room),
+          ? room.fitted(await planLong(session, args, contextIn(context, database)))
+          : await runOne(session, item, context, room),
       );
       session.server.longScript.check();
     }
     return together(session, outcomes);
   };
 
-const haveChanged = ({ transaction }: Session, watched: Watched, { space }: Moment): boolean =>
+const haveChanged = ({ transaction }: Session, watched: Watched, { space }: ExecutionContext): boolean =>
   transaction.hasChanged ||
   watched.some(([key, digest, database]) => !digestAt(space.database(database), key).equals(digest));
 
-function runOne(session: Session, { command, args, database }: Placed, around: Moment, room: ReplyRoom): Soon<Outcome> {
-  const moment = momentIn(around, database);
+function runOne(
+  session: Session,
+  { command, args, database }: Placed,
+  around: ExecutionContext,
+  room: ReplyRoom,
+): MaybePromise<Outcome> {
+  const context = contextIn(around, database);
   if (command.kind === "read")
     return andThen(
-      room.read(() => readAnywhere(session, command, args, moment)),
+      room.read(() => readAnywhere(session, command, args, context)),
       asOutcome,
     );
-  if (command.kind === "write") return writeAnywhere(session, command, args, moment);
-  return room.fitted(runBeside(session, command, args, moment));
+  if (command.kind === "write") return writeAnywhere(session, command, args, context);
+  return room.fitted(runBeside(session, command, args, context));
 }
 
 /** Bounds the work and the replies of all reads of a transaction together. */
@@ -196,7 +203,7 @@ class ReplyRoom {
     this.#meter = new Meter(server.workLimits);
   }
 
-  read(run: () => Soon<Reply>): Soon<Reply> {
+  read(run: () => MaybePromise<Reply>): MaybePromise<Reply> {
     if (this.#sizeBytes > MAX_REPLY_BYTES) return TOO_LARGE_A_REPLY;
     return andThen(metered(this.#meter, run), (reply) => this.#counted(reply));
   }

@@ -12,14 +12,14 @@ import type { Session } from "../session.ts";
 const MAX_WAIT_MS = 60_000;
 const STEP_MS = 5;
 
-interface Wish {
+interface WaitRequest {
   readonly replicas: number;
   readonly timeoutMs: number;
 }
 
 interface WaitRow extends Pick<SessionCommand, "name" | "arity" | "summary"> {
   /** Throws for invalid arguments. */
-  readonly read: (args: Args) => Wish;
+  readonly read: (args: Args) => WaitRequest;
   readonly answer: (replicas: number) => Reply;
   readonly onReplica: string;
 }
@@ -44,7 +44,7 @@ function counterFor({ server }: Session): () => number {
   };
 }
 
-async function waitFor(session: Session, { replicas, timeoutMs }: Wish): Promise<number> {
+async function waitFor(session: Session, { replicas, timeoutMs }: WaitRequest): Promise<number> {
   const holders = counterFor(session);
   const startedAt = performance.now();
   while (holders() < replicas && performance.now() - startedAt < timeoutMs && !session.isClosed) await delay(STEP_MS);
@@ -54,10 +54,10 @@ async function waitFor(session: Session, { replicas, timeoutMs }: Wish): Promise
 
 /** In a transaction or a script the command does not wait, and the writes beside it are not made yet. */
 function waiting({ read, answer, onReplica, ...row }: WaitRow): SessionCommand {
-  const wishOf = ({ server }: Session, args: Args): Wish | ReplyError => {
+  const requestOf = ({ server }: Session, args: Args): WaitRequest | ReplyError => {
     try {
-      const wish = read(args);
-      return server.backend.log.status().role === "primary" ? wish : new ReplyError(onReplica);
+      const request = read(args);
+      return server.backend.log.status().role === "primary" ? request : new ReplyError(onReplica);
     } catch (error) {
       const reason = refusalOf(error);
       if (reason) return reason;
@@ -71,12 +71,12 @@ function waiting({ read, answer, onReplica, ...row }: WaitRow): SessionCommand {
     kind: "session",
     onlyReads: () => true,
     run: async (session, args) => {
-      const wish = wishOf(session, args);
-      return wish instanceof ReplyError ? wish : answer(await waitFor(session, wish));
+      const request = requestOf(session, args);
+      return request instanceof ReplyError ? request : answer(await waitFor(session, request));
     },
     plan: (session, args) => {
-      const wish = wishOf(session, args);
-      return { reply: wish instanceof ReplyError ? wish : answer(counterFor(session)()), operations: [] };
+      const request = requestOf(session, args);
+      return { reply: request instanceof ReplyError ? request : answer(counterFor(session)()), operations: [] };
     },
   };
 }

@@ -59,7 +59,7 @@ export class Accesses {
     return this.#ids.length * SLOT_BYTES;
   }
 
-  /** Notes an access. Returns false, and does nothing, if the key is not known. */
+  /** Records an access. Returns false, and does nothing, if the key is not known. */
   touch(id: number): boolean {
     const slot = this.#find(id);
     if (slot < 0) return false;

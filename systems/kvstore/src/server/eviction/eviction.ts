@@ -1,7 +1,7 @@
 /** Eviction as the rest of the server sees it. Without a bound there is no evictor, and all this does nothing. */
 import { KvStoreError } from "../../errors.ts";
 import type { ReplyError } from "../../reply.ts";
-import type { Doing } from "../../store/keyspace.ts";
+import type { CurrentOperation } from "../../store/keyspace.ts";
 import { OPERATIONS } from "../../store/operations.ts";
 import type { Args, Command } from "../command.ts";
 import { keysOf } from "../keys-of.ts";
@@ -80,18 +80,18 @@ export class Eviction {
       : undefined;
   }
 
-  /** Notes the keys that a command reads. */
+  /** Records the keys that a command reads. */
   used(session: Session, command: Command, args: Args, database = session.database): void {
     if (!this.#evictor || !usesKeys(command, args)) return;
     if (session.client.isNoTouch && command.name !== "touch") return;
     for (const key of keysOf(command, args)) this.#evictor.read(database, key);
   }
 
-  /** Notes a change of the data, as a `ChangeListener` gets it. Returns whether it is an eviction. */
+  /** Records a change of the data, as a `ChangeListener` gets it. Returns whether it is an eviction. */
   changed(
     key: Uint8Array | undefined,
     stored: Buffer | undefined,
-    doing: Doing | undefined,
+    doing: CurrentOperation | undefined,
     database?: number,
   ): boolean {
     if (!this.#evictor) return false;

@@ -1,7 +1,7 @@
 /**
  * Keeps the data within `maxmemory`. It exists only while there is a bound.
  *
- * Every member counts the bytes and notes the accesses that it sees. The primary alone decides: it opens each round of
+ * Every member counts the bytes and records the accesses that it sees. The primary alone decides: it opens each round of
  * writes with plain removals, chosen from the data as it is then. So nothing comes between the choice and the removal,
  * and the replicas need to know nothing of eviction.
  *
@@ -9,7 +9,7 @@
  * their last turn. So no writer can outrun eviction, and lowering the bound does not stop writes.
  */
 import { inDatabase, type Operation, operationSize } from "../../store/entry.ts";
-import { type Doing, MAX_KEY_BYTES } from "../../store/keyspace.ts";
+import { type CurrentOperation, MAX_KEY_BYTES } from "../../store/keyspace.ts";
 import { OPERATIONS, operation, operationOn } from "../../store/operations.ts";
 import { Tally } from "../../store/tally.ts";
 import { refuseWrite } from "../access.ts";
@@ -68,7 +68,7 @@ export class Evictor {
   #known: readonly [version: number, isFull: boolean] | undefined;
   /** How many operations at the start of the round under way are evictions. */
   #removals = 0;
-  #hasAskedForRound = false;
+  #hasRequestedRound = false;
 
   constructor(options: EvictorOptions, settings: EvictionSettings) {
     const { store } = options.backend;
@@ -136,7 +136,7 @@ export class Evictor {
     return (this.#store.nextReap() ?? Number.POSITIVE_INFINITY) <= Date.now();
   }
 
-  /** Notes that a client reads the key. */
+  /** Records that a client reads the key. */
   read(database: number, key: Uint8Array): void {
     if (this.#store.isRestoring) return;
     const id = idOf(this.#store.fence.space, database, key);
@@ -156,7 +156,7 @@ export class Evictor {
   }
 
   /** Returns whether the key was evicted. */
-  removed(database: number, key: Uint8Array, doing: Doing | undefined): boolean {
+  removed(database: number, key: Uint8Array, doing: CurrentOperation | undefined): boolean {
     this.accesses.forget(idOf(this.#store.fence.space, database, key));
     return doing?.code === OPERATIONS.remove.code && this.#store.place < this.#removals;
   }
@@ -182,7 +182,7 @@ export class Evictor {
       this.#removals = 0;
       // The proposal that has led to this round is answered after this one.
       if (isDone && freedBytes < excessBytes && (!this.#isStuck || this.#store.nextReap() === 0))
-        queueMicrotask(() => this.#askForRound());
+        queueMicrotask(() => this.#requestRound());
     };
     const sizeBytes = operations.reduce((sum, one) => sum + operationSize(one), 0);
     return {
@@ -233,20 +233,20 @@ export class Evictor {
       this.#sampler.expect(Math.max(store.written.size, this.accesses.size));
       this.#sampler.survey(COUNT_ROWS);
       for (const tally of this.#tallies) tally.advance(COUNT_ROWS);
-      this.#askForRound();
+      this.#requestRound();
     }
     const hasMore = !store.isRestoring && (this.isCounting || this.#sampler.isSurveying);
     this.#timer = setTimeout(() => this.#check(), hasMore ? 0 : CHECK_MS).unref();
   }
 
   /** If there is something to do: an empty proposal leads to a round, which `open` then fills. */
-  #askForRound(): void {
+  #requestRound(): void {
     const { backend, proposer, isPaused } = this.#options;
-    if (!this.isAboveBound || this.#hasAskedForRound || isPaused() || refuseWrite(backend, "now")) return;
+    if (!this.isAboveBound || this.#hasRequestedRound || isPaused() || refuseWrite(backend, "now")) return;
     if (this.isFull && !this.#hasGarbage) return;
-    this.#hasAskedForRound = true;
+    this.#hasRequestedRound = true;
     const ended = (): void => {
-      this.#hasAskedForRound = false;
+      this.#hasRequestedRound = false;
     };
     proposer.propose([], { acknowledged: ended, failed: ended });
   }

@@ -7,7 +7,7 @@
  * keys of a random segment. The first borders come from a survey of all keys, and later ones from random new keys. A
  * segment that turns out too large is split, and one that is too small joins its neighbour.
  */
-import { firstPlace } from "../../store/collections/runs.ts";
+import { firstIndex } from "../../store/collections/runs.ts";
 import { DATABASES } from "../../store/databases/directory.ts";
 import { REMOVED } from "../../store/layer.ts";
 import type { LayeredKeyspace } from "../../store/layered-keyspace.ts";
@@ -110,7 +110,7 @@ export class Sampler {
   #divideAt(start: Position): void {
     const segments = this.#segments;
     if (segments.length >= MAX_SEGMENTS) segments.splice(1 + randomBelow(segments.length - 1), 1);
-    const index = firstPlace(segments.length, (i) => (segments[i] as Segment).start >= start);
+    const index = firstIndex(segments.length, (i) => (segments[i] as Segment).start >= start);
     if (segments[index]?.start !== start) segments.splice(index, 0, { start, next: start, passed: 0 });
   }
 

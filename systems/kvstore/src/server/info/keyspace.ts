@@ -40,10 +40,10 @@ function sampleOf(space: ReadableKeyspace): number[] {
   while (same < first.key.length && first.key[same] === last.key[same]) same++;
   const [low, high] = [first.key[same] ?? 0, last.key[same] ?? 0];
   const random = (below: number): number => Math.floor(Math.random() * below);
-  const places = Array.from({ length: SAMPLES }, () =>
+  const indexes = Array.from({ length: SAMPLES }, () =>
     Buffer.concat([last.key.subarray(0, same), Buffer.of(low + random(high - low + 1), random(256), random(256))]),
   );
-  return places.flatMap((start) => {
+  return indexes.flatMap((start) => {
     const row = one(space, { start });
     return (row && expiryIn(row.stored)) ?? [];
   });

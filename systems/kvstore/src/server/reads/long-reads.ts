@@ -101,7 +101,7 @@ export class LongReads {
         () => false,
       );
       if (!isFlushed || this.#isStopped) break;
-      const answer = await this.#thread.ask({ ...options, reads, index, now: store.reader().now });
+      const answer = await this.#thread.call({ ...options, reads, index, now: store.reader().now });
       if (answer instanceof Error) return wanted.map(() => new ReplyError(`ERR the read was ended: ${answer.message}`));
       const { replies, bytes, failure, position, heldBytes } = answer;
       if (heldBytes > MUCH_BYTES) await this.#thread.end();

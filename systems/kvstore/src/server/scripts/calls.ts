@@ -1,5 +1,5 @@
 /**
- * Runs the commands that a script calls. Each runs on the moment's scratch data; the writes are collected and later
+ * Runs the commands that a script calls. Each runs on the context's scratch data; the writes are collected and later
  * applied by every member.
  */
 import { KvStoreError } from "../../errors.ts";
@@ -12,12 +12,19 @@ import { type Operation, operationSize } from "../../store/entry.ts";
 import { LONG, unlessLong } from "../../store/meter.ts";
 import { endIfFenced } from "../cluster/fence.ts";
 import type { CallCheck } from "../cluster/scripts.ts";
-import { type Args, type Command, type Moment, momentIn, type Outcome, type WriteCommand } from "../command.ts";
+import {
+  type Args,
+  type Command,
+  contextIn,
+  type ExecutionContext,
+  type Outcome,
+  type WriteCommand,
+} from "../command.ts";
 import { mayWrite } from "../effects.ts";
-import { andThen, readAnywhere, runBeside, type Soon, writeAnywhere } from "../planned.ts";
+import { andThen, type MaybePromise, readAnywhere, runBeside, writeAnywhere } from "../planned.ts";
 import type { Session } from "../session.ts";
 import { bytesOf, toLua } from "./convert.ts";
-import { LOG_LEVELS, type Outside } from "./library.ts";
+import { LOG_LEVELS, type ScriptHost } from "./library.ts";
 
 /** Returns the command with that name, or the reason why scripts may not call it. */
 export type Resolve = (name: string, args: Args) => Command | ReplyError;
@@ -32,13 +39,13 @@ const READONLY = new ReplyError("ERR Write commands are not allowed from read-on
 const MAX_LINES = 100;
 const MAX_LINE_LENGTH = 1024;
 
-export class Calls implements Outside {
+export class Calls implements ScriptHost {
   readonly operations: Operation[] = [];
   readonly afterwards: (() => void)[] = [];
   respVersion: RespVersion = 2;
   readonly #session: Session;
   /** SELECT changes it for the rest of the script. */
-  #moment: Moment;
+  #context: ExecutionContext;
   readonly #resolve: Resolve;
   readonly #isReadonly: boolean;
   readonly #allowsOom: boolean;
@@ -49,14 +56,14 @@ export class Calls implements Outside {
 
   constructor(
     session: Session,
-    moment: Moment,
+    context: ExecutionContext,
     resolve: Resolve,
     isReadonly: boolean,
     flags: readonly string[],
     check?: CallCheck,
   ) {
     this.#session = session;
-    this.#moment = moment;
+    this.#context = context;
     this.#resolve = resolve;
     this.#isReadonly = isReadonly;
     this.#allowsOom = flags.includes("allow-oom");
@@ -70,13 +77,13 @@ export class Calls implements Outside {
     return value as Value;
   }
 
-  callFromThread(words: readonly string[]): Soon<Value> {
+  callFromThread(words: readonly string[]): MaybePromise<Value> {
     const [word, ...args] = words.map(bytesOf);
     const name = String(word).toLowerCase();
     const command = this.#resolve(name, args);
     if (command instanceof ReplyError) return toLua(command, this.respVersion);
     const { activity, monitors } = this.#session.server;
-    if (monitors.isOn) monitors.tell("lua", this.#moment.space.index, command, name, args);
+    if (monitors.isOn) monitors.notify("lua", this.#context.space.index, command, name, args);
     const startedAt = performance.now();
     return andThen(this.#run(name, command, args), (reply) => {
       if (this.#check) endIfFenced(reply);
@@ -94,20 +101,20 @@ export class Calls implements Outside {
   log(level: number, text: string): void {
     if (level < LOG_LEVELS.LOG_NOTICE || ++this.#lines > MAX_LINES) return;
     const { logger } = this.#session.server;
-    const said = { text: bytesOf(text.slice(0, MAX_LINE_LENGTH)).toString() };
-    if (level === LOG_LEVELS.LOG_WARNING) logger.warn("a script warns", said);
-    else logger.info("a script says", said);
+    const message = { text: bytesOf(text.slice(0, MAX_LINE_LENGTH)).toString() };
+    if (level === LOG_LEVELS.LOG_WARNING) logger.warn("a script warns", message);
+    else logger.info("a script says", message);
   }
 
-  #run(name: string, command: Command, args: Args): Soon<Reply> {
+  #run(name: string, command: Command, args: Args): MaybePromise<Reply> {
     const denial = this.#session.server.users.denialInScript(this.#session, name, args) ?? this.#check?.(command, args);
     if (denial) return denial;
     if (this.#isReadonly && mayWrite(this.#session, command, args)) return READONLY;
     const { eviction } = this.#session.server;
     if (command.kind === "read") {
-      eviction.used(this.#session, command, args, this.#moment.space.index);
+      eviction.used(this.#session, command, args, this.#context.space.index);
       this.#session.server.tracking.readInScript(this.#session, command, args);
-      return readAnywhere(this.#session, command, args, this.#moment);
+      return readAnywhere(this.#session, command, args, this.#context);
     }
     // As in Redis, a script that has begun to write is not stopped halfway.
     const full =
@@ -115,25 +122,25 @@ export class Calls implements Outside {
     if (full) return full;
     if (this.#writtenBytes > MAX_WRITTEN_BYTES && mayWrite(this.#session, command, args)) return TOO_MUCH;
     if (command.kind === "session") {
-      const outcome = runBeside(this.#session, command, args, this.#moment);
+      const outcome = runBeside(this.#session, command, args, this.#context);
       // A message stays in memory until the script's writes are safe.
       if (outcome.afterwards) for (const arg of args) this.#writtenBytes += arg.length + ARGUMENT_BYTES;
-      return this.#note(outcome);
+      return this.#record(outcome);
     }
-    return andThen(writeAnywhere(this.#session, command, args, this.#moment), (outcome) => {
+    return andThen(writeAnywhere(this.#session, command, args, this.#context), (outcome) => {
       if (outcome.reply instanceof ReplyError && this.operations.length > 0) this.#endIfRefused(command, args);
-      return this.#note(outcome);
+      return this.#record(outcome);
     });
   }
 
   /** Ends a script if this member refuses a part of its writes, as on a full disk. Nothing that it did is kept. */
   #endIfRefused(command: WriteCommand, args: Args): void {
-    const refusal = this.#session.refusal(command, args, this.#moment.now, this.#moment.space.index);
+    const refusal = this.#session.refusal(command, args, this.#context.now, this.#context.space.index);
     if (refusal) throw new KvStoreError("ended", refusal.message);
   }
 
-  #note({ reply, operations, afterwards = [], database }: Outcome): Reply {
-    this.#moment = momentIn(this.#moment, database);
+  #record({ reply, operations, afterwards = [], database }: Outcome): Reply {
+    this.#context = contextIn(this.#context, database);
     for (const operation of operations) {
       this.#writtenBytes += operationSize(operation);
       this.operations.push(operation);

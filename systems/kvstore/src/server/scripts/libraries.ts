@@ -1,10 +1,10 @@
 /**
- * The function libraries that are stored in the data (store/notes.ts). They are compiled when they are first needed.
+ * The function libraries that are stored in the data (store/metadata.ts). They are compiled when they are first needed.
  */
 import type { Logger } from "@coracle/pod";
 import { messageOf } from "../../errors.ts";
 import type { ReadableParts } from "../../store/keyspace.ts";
-import { markOf, readNotes } from "../../store/notes.ts";
+import { markOf, readAllMetadata } from "../../store/metadata.ts";
 import { FunctionLibrary, type LibraryFunction } from "./function-library.ts";
 
 export interface FoundFunction {
@@ -70,7 +70,7 @@ export class Libraries {
     const mark = markOf(parts, "libraries");
     if (mark === undefined) return NONE;
     if (this.#mark?.equals(mark)) return this.#current;
-    const libraries = [...readNotes(parts, "libraries")].flatMap(([name, code]) => this.#open(name, code));
+    const libraries = [...readAllMetadata(parts, "libraries")].flatMap(([name, code]) => this.#open(name, code));
     this.#mark = Buffer.from(mark);
     this.#current = new LibrarySet(libraries);
     this.#keepOnly(libraries);

@@ -26,7 +26,7 @@ const CONSTANTS = {
 } as const;
 
 /** What a running program can reach outside of Lua. Its strings have one character per byte, as in Lua. */
-export interface Outside {
+export interface ScriptHost {
   /** The RESP version whose types the program receives. */
   respVersion: RespVersion;
   /** Runs a command. */
@@ -37,18 +37,18 @@ export interface Outside {
   log(level: number, text: string): void;
 }
 
-/** `outside` returns what the present run can reach. */
-export function redisLibrary(machine: Machine, outside: () => Outside): LuaTable {
+/** `host` returns what the present run can reach. */
+export function redisLibrary(machine: Machine, host: () => ScriptHost): LuaTable {
   const call = (args: Arguments): Value => {
-    machine.look();
-    const value = outside().call(wordsIn(args));
+    machine.checkDeadline();
+    const value = host().call(wordsIn(args));
     machine.sees(sizeOf(value));
     return value;
   };
   const library: Library = {
     call: (args) => {
       const result = call(args);
-      if (result instanceof LuaTable && result.get("err") !== undefined) throw new LuaError(result, machine.place);
+      if (result instanceof LuaTable && result.get("err") !== undefined) throw new LuaError(result, machine.location);
       return [result];
     },
     pcall: (args) => [call(args)],
@@ -64,11 +64,11 @@ export function redisLibrary(machine: Machine, outside: () => Outside): LuaTable
       if (args.values.length !== 1) throw refused(machine, "redis.setresp() requires one argument.");
       const wanted = args.integer(1);
       if (wanted !== 2 && wanted !== 3) throw refused(machine, "RESP version must be 2 or 3.");
-      outside().respVersion = wanted;
+      host().respVersion = wanted;
       return [];
     },
     acl_check_cmd: (args) => {
-      const isAllowed = outside().mayCall(wordsIn(args));
+      const isAllowed = host().mayCall(wordsIn(args));
       if (isAllowed === undefined) throw refused(machine, "Invalid command passed to redis.acl_check_cmd()");
       return [isAllowed];
     },
@@ -76,7 +76,7 @@ export function redisLibrary(machine: Machine, outside: () => Outside): LuaTable
       if (texts.length === 0) throw refused(machine, "redis.log() requires two arguments or more.");
       if (typeof level !== "number") throw refused(machine, "First argument must be a number (log level).");
       if (level < LOG_LEVELS.LOG_DEBUG || level > LOG_LEVELS.LOG_WARNING) throw refused(machine, "Invalid log level.");
-      outside().log(level, texts.map((text) => toText(text) ?? "").join(" "));
+      host().log(level, texts.map((text) => toText(text) ?? "").join(" "));
       return [];
     },
     // Only the effects of scripts are replicated, so these two change nothing.
@@ -101,7 +101,8 @@ function wordsIn({ machine, values }: Arguments): readonly string[] {
 
 const errorTable = (reason: string): LuaTable => LuaTable.from({ err: `ERR ${reason}` });
 
-export const refused = (machine: Machine, reason: string): LuaError => new LuaError(errorTable(reason), machine.place);
+export const refused = (machine: Machine, reason: string): LuaError =>
+  new LuaError(errorTable(reason), machine.location);
 
 const WRONG_TEXT = "wrong number or type of arguments";
 

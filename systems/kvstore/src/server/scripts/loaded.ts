@@ -3,7 +3,7 @@
  * clients load their scripts only once, and later call them by checksum only.
  */
 import type { ReadableParts } from "../../store/keyspace.ts";
-import { type NoteChange, readNote, walkNotes } from "../../store/notes.ts";
+import { type MetadataChange, readMetadata, walkMetadata } from "../../store/metadata.ts";
 import type { Script } from "./script.ts";
 
 const MAX_SCRIPTS = 1000;
@@ -11,7 +11,7 @@ const MAX_BYTES = 16 * 1024 * 1024;
 const SHA = /^[0-9a-f]{40}$/;
 
 export const loadedSource = (parts: ReadableParts, sha: string): Buffer | undefined =>
-  SHA.test(sha) ? readNote(parts, "scripts", sha) : undefined;
+  SHA.test(sha) ? readMetadata(parts, "scripts", sha) : undefined;
 
 /**
  * The changes by which the data gets the script. If there is no room, they keep only half of what fits, and remove the
@@ -21,10 +21,10 @@ export function changesToLoad(
   parts: ReadableParts,
   { sha, source }: Pick<Script, "sha" | "source">,
   recent: Iterable<Pick<Script, "sha">>,
-): NoteChange[] {
-  if (readNote(parts, "scripts", sha)) return [];
-  const added: NoteChange = [sha, source];
-  const loaded = new Map([...walkNotes(parts, "scripts")].map(([name, text]) => [name, text.length]));
+): MetadataChange[] {
+  if (readMetadata(parts, "scripts", sha)) return [];
+  const added: MetadataChange = [sha, source];
+  const loaded = new Map([...walkMetadata(parts, "scripts")].map(([name, text]) => [name, text.length]));
   const sizeBytes = [...loaded.values()].reduce((sum, size) => sum + size, source.length);
   if (loaded.size < MAX_SCRIPTS && sizeBytes <= MAX_BYTES) return [added];
   let [count, bytes] = [1, source.length];
@@ -39,7 +39,7 @@ export function changesToLoad(
   return [...removalOf(loaded.keys()), added];
 }
 
-export const changesToFlush = (parts: ReadableParts): readonly NoteChange[] =>
-  removalOf([...walkNotes(parts, "scripts")].map(([sha]) => sha));
+export const changesToFlush = (parts: ReadableParts): readonly MetadataChange[] =>
+  removalOf([...walkMetadata(parts, "scripts")].map(([sha]) => sha));
 
-const removalOf = (shas: Iterable<string>): NoteChange[] => [...shas].map((sha) => [sha, undefined]);
+const removalOf = (shas: Iterable<string>): MetadataChange[] => [...shas].map((sha) => [sha, undefined]);

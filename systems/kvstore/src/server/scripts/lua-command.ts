@@ -1,7 +1,11 @@
-/** Commands that run a Lua program: first on this thread, and if it takes long, in a thread of its own. */
+/**
+ * Builds the commands that run Lua (EVAL, FCALL and their variants). A script runs on a scratch copy of the data and
+ * yields a reply and the operations to replicate. `plan` tries this on the serving thread. If the script exceeds its time
+ * slice, `planLong` runs it again in a worker thread.
+ */
 import { OutOfTime } from "../../lua/machine.ts";
 import { ReplyError } from "../../reply.ts";
-import type { Args, LongPlanCommand, Moment, Outcome, PlanCommand, SessionCommand } from "../command.ts";
+import type { Args, ExecutionContext, LongPlanCommand, Outcome, PlanCommand, SessionCommand } from "../command.ts";
 import { runPlanned } from "../planned.ts";
 import type { Session } from "../session.ts";
 import type { Traits } from "../traits.ts";
@@ -10,7 +14,8 @@ import { toReply } from "./convert.ts";
 import type { Result } from "./program.ts";
 import type { Job } from "./thread.ts";
 
-export interface Prepared {
+/** A script or function with its arguments checked, ready to run. */
+export interface PreparedScript {
   /** The function, or the checksum of the script. */
   readonly name: string;
   readonly calls: Calls;
@@ -24,18 +29,18 @@ export interface Prepared {
 }
 
 /** Returns an error if the arguments are invalid. */
-export type Prepare = (session: Session, args: Args, moment: Moment) => Prepared | ReplyError;
+export type Prepare = (session: Session, args: Args, context: ExecutionContext) => PreparedScript | ReplyError;
 
 export function luaCommand(
   { isReadonly, ...row }: Omit<SessionCommand, "kind" | "run" | "plan" | "planLong"> & { readonly isReadonly: boolean },
   prepare: Prepare,
 ): SessionCommand {
-  const plan: PlanCommand = (session, args, moment) => {
-    const prepared = prepare(session, args, moment);
+  const plan: PlanCommand = (session, args, context) => {
+    const prepared = prepare(session, args, context);
     if (prepared instanceof ReplyError) return refused(prepared);
     const startedAt = performance.now();
     try {
-      return outcomeOf(prepared, prepared.run(moment.deadline - startedAt));
+      return outcomeOf(prepared, prepared.run(context.deadline - startedAt));
     } catch (error) {
       const { name, isFunction } = prepared;
       const words = [Buffer.from(row.name), ...args];
@@ -43,8 +48,8 @@ export function luaCommand(
       throw error;
     }
   };
-  const planLong: LongPlanCommand = async (session, args, moment) => {
-    const prepared = prepare(session, args, moment);
+  const planLong: LongPlanCommand = async (session, args, context) => {
+    const prepared = prepare(session, args, context);
     if (prepared instanceof ReplyError) return refused(prepared);
     const { longScript, workLimits } = session.server;
     return outcomeOf(prepared, await longScript.run(jobOf(prepared), prepared.calls, workLimits.maxBytes));
@@ -62,7 +67,7 @@ export function luaCommand(
   };
 }
 
-function outcomeOf({ calls }: Prepared, result: Result): Outcome {
+function outcomeOf({ calls }: PreparedScript, result: Result): Outcome {
   const reply = result instanceof ReplyError ? result : toReply(result);
   return { reply, operations: calls.operations, afterwards: calls.afterwards };
 }
@@ -71,7 +76,7 @@ const refused = (reply: ReplyError): Outcome => ({ reply, operations: [] });
 
 const textOf = (word: Buffer): string => word.toString("latin1");
 
-const jobOf = ({ name, isFunction, source, keys, args }: Prepared): Job => ({
+const jobOf = ({ name, isFunction, source, keys, args }: PreparedScript): Job => ({
   source: textOf(source),
   callee: isFunction ? name : undefined,
   keys: keys.map(textOf),

@@ -4,12 +4,12 @@ import { Machine, OutOfTime } from "../../lua/machine.ts";
 import { LuaTable } from "../../lua/table.ts";
 import { LuaError, type LuaFunction, type Value } from "../../lua/values.ts";
 import { ReplyError } from "../../reply.ts";
-import { type Outside, redisLibrary } from "./library.ts";
+import { redisLibrary, type ScriptHost } from "./library.ts";
 
 export interface Run {
   readonly keys: readonly Buffer[];
   readonly args: readonly Buffer[];
-  readonly outside: Outside;
+  readonly host: ScriptHost;
   /** How much processor time the program may use. */
   readonly timeMs: number;
 }
@@ -25,12 +25,12 @@ export class Program {
   /** The table `redis`, by which the program accesses the data. */
   readonly redis: LuaTable;
   /** What the present run can reach. */
-  #outside: Outside | undefined;
+  #host: ScriptHost | undefined;
 
   /** Error messages contain `name` before the line number. */
   constructor(name: string) {
     this.machine = new Machine(name);
-    this.redis = redisLibrary(this.machine, () => this.#outside as Outside);
+    this.redis = redisLibrary(this.machine, () => this.#host as ScriptHost);
   }
 
   /**
@@ -40,17 +40,17 @@ export class Program {
   run(
     main: LuaFunction,
     args: readonly Value[],
-    { outside, timeMs }: Pick<Run, "outside" | "timeMs">,
+    { host, timeMs }: Pick<Run, "host" | "timeMs">,
     title: string,
   ): Result {
-    this.#outside = outside;
+    this.#host = host;
     this.machine.start(timeMs);
     try {
       return main(args)[0];
     } catch (error) {
-      return new ReplyError(`${this.failure(error)} script: ${title}, on @${this.#placeOf(error)}.`);
+      return new ReplyError(`${this.failure(error)} script: ${title}, on @${this.#locationOf(error)}.`);
     } finally {
-      this.#outside = undefined;
+      this.#host = undefined;
     }
   }
 
@@ -59,13 +59,13 @@ export class Program {
     if (error instanceof OutOfTime) throw error;
     const isDeep = error instanceof RangeError;
     if (!isDeep && !(error instanceof LuaError)) throw error;
-    const value: Value = isDeep ? `${this.machine.place}: stack overflow` : error.value;
-    const said = value instanceof LuaTable ? value.get("err") : undefined;
-    const text = said === undefined ? `ERR ${textOf(this.machine, value)}` : textOf(this.machine, said);
+    const value: Value = isDeep ? `${this.machine.location}: stack overflow` : error.value;
+    const message = value instanceof LuaTable ? value.get("err") : undefined;
+    const text = message === undefined ? `ERR ${textOf(this.machine, value)}` : textOf(this.machine, message);
     return Buffer.from(text, "latin1").toString();
   }
 
-  #placeOf(error: unknown): string {
-    return (error instanceof LuaError ? error.place : undefined) ?? this.machine.place;
+  #locationOf(error: unknown): string {
+    return (error instanceof LuaError ? error.location : undefined) ?? this.machine.location;
   }
 }

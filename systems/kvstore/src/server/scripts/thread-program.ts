@@ -6,7 +6,7 @@ import type { Value } from "../../lua/values.ts";
 import { ReplyError } from "../../reply.ts";
 import { toReply } from "./convert.ts";
 import { FunctionLibrary, type LibraryFunction } from "./function-library.ts";
-import type { Outside } from "./library.ts";
+import type { ScriptHost } from "./library.ts";
 import type { Result } from "./program.ts";
 import { Script, shaOf } from "./script.ts";
 import { type Shebang, shebangOf } from "./shebang.ts";
@@ -21,7 +21,7 @@ function send(message: Message): void {
 }
 
 /** Sends a question and blocks until the answer is there. */
-function ask(question: Message): Plain {
+function request(question: Message): Plain {
   const before = Atomics.load(counts, ANSWERED);
   send(question);
   // The wait may also end because of an answer that was read before its notice came.
@@ -29,18 +29,18 @@ function ask(question: Message): Plain {
   return (receiveMessageOnPort(port) as { message: Plain }).message;
 }
 
-const outside: Outside = {
+const host: ScriptHost = {
   respVersion: 2,
-  call: (words) => madeOf(ask({ kind: "call", words, respVersion: outside.respVersion })),
-  mayCall: (words) => ask({ kind: "mayCall", words }) as boolean | undefined,
-  log: (level, text) => void ask({ kind: "log", level, text }),
+  call: (words) => madeOf(request({ kind: "call", words, respVersion: host.respVersion })),
+  mayCall: (words) => request({ kind: "mayCall", words }) as boolean | undefined,
+  log: (level, text) => void request({ kind: "log", level, text }),
 };
 
 /** The program was compiled before, so it is valid. */
 function run(): Result {
   const source = Buffer.from(job.source, "latin1");
   const [keys, args] = [job.keys, job.args].map((words) => words.map((word) => Buffer.from(word, "latin1")));
-  const words = { keys: keys ?? [], args: args ?? [], outside, timeMs: Number.POSITIVE_INFINITY };
+  const words = { keys: keys ?? [], args: args ?? [], host, timeMs: Number.POSITIVE_INFINITY };
   if (job.callee === undefined) return new Script(source, shaOf(source), shebangOf(job.source) as Shebang).run(words);
   const library = new FunctionLibrary(source);
   return library.run(library.functions.get(job.callee) as LibraryFunction, words);

@@ -40,13 +40,13 @@ export interface ThreadData {
   readonly counts: Int32Array;
 }
 
-/** Places in `counts`. */
+/** Indexes into `counts`. */
 export const ASKED = 0;
 export const ANSWERED = 1;
 
-export function count(counts: Int32Array, place: number): void {
-  Atomics.add(counts, place, 1);
-  Atomics.notify(counts, place);
+export function count(counts: Int32Array, index: number): void {
+  Atomics.add(counts, index, 1);
+  Atomics.notify(counts, index);
 }
 
 /** What the thread sends. Before its result, it waits for an answer to each message, so messages can't pile up. */
@@ -68,7 +68,7 @@ export interface ProgramThread {
 export const ended = (why: string): KvStoreError =>
   new KvStoreError("ended", `ERR the script was ended, and nothing that it did is kept: ${why}`);
 
-export function startThread(job: Job, outside: Calls, commandBytes: number): ProgramThread {
+export function startThread(job: Job, host: Calls, commandBytes: number): ProgramThread {
   const maxBytes = Math.max(MIN_PROGRAM_BYTES, commandBytes);
   const { port1: port, port2 } = new MessageChannel();
   const counts = new Int32Array(new SharedArrayBuffer(8));
@@ -86,12 +86,12 @@ export function startThread(job: Job, outside: Calls, commandBytes: number): Pro
     };
     const take = (message: Message): void => {
       if (message.kind === "log") {
-        outside.log(message.level, message.text);
+        host.log(message.level, message.text);
         answer(undefined);
-      } else if (message.kind === "mayCall") answer(outside.mayCall(message.words));
+      } else if (message.kind === "mayCall") answer(host.mayCall(message.words));
       else if (message.kind === "call") {
-        outside.respVersion = message.respVersion;
-        const value = outside.callFromThread(message.words);
+        host.respVersion = message.respVersion;
+        const value = host.callFromThread(message.words);
         if (value instanceof Promise) value.then(plainOf).then(answer).catch(reject);
         else answer(plainOf(value));
       } else resolve(message.kind === "failed" ? new ReplyError(message.message) : madeOf(message.value));

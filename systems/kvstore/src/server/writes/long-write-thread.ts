@@ -10,7 +10,7 @@ import { everySteps } from "../../store/meter.ts";
 import { type Query, runOperation } from "../../store/operations.ts";
 import { buffersOf } from "../../store/overlay.ts";
 import { Notices } from "../../store/prepared.ts";
-import { isReplacementOperation } from "../../store/replacement.ts";
+import { isRestoreOperation } from "../../store/staged-restore.ts";
 import { openTree } from "../../store/tree.ts";
 import { keyspaceIn } from "../../store/tree-reader.ts";
 import { Trial } from "../../store/trial.ts";
@@ -70,7 +70,7 @@ function queryFor(replies: Replies): Query {
 function prepare({ command, base, replies: wanted }: Job): Answer {
   const entry = decodeEntry(command);
   report();
-  if (entry.operations.some(isReplacementOperation)) throw new KvStoreError("failed", "A restore can't be prepared.");
+  if (entry.operations.some(isRestoreOperation)) throw new KvStoreError("failed", "A restore can't be prepared.");
   const data = keyspaceIn(tree, base.live, base.generations);
   const space = data.scratch();
   const notices = new Notices();

@@ -116,7 +116,7 @@ export class LongWrites implements LongEntries {
       const { rows, parts } = trial.space.changes;
       const generations = [...base.generations, { rows: copyOfOverlay(rows), parts: copyOfOverlay(parts) }];
       const command = encodeEntry(trial.space.now, [operation]);
-      const result = resultOf(await this.#ask({ command, base: { ...base, generations }, replies: "values" }));
+      const result = resultOf(await this.#call({ command, base: { ...base, generations }, replies: "values" }));
       if (operation.code !== OPERATIONS.query.code) trial.absorb(result, result.steps);
       return unpacked(result.replies[0]);
     });
@@ -137,7 +137,7 @@ export class LongWrites implements LongEntries {
   /** Resolves with false if the data has changed meanwhile, so that the result is of no use. */
   async #run(command: Uint8Array, replies: Replies): Promise<boolean> {
     const base = await this.#base();
-    const answer = await this.#ask({ command, base, replies });
+    const answer = await this.#call({ command, base, replies });
     const { version, tellsNew } = base;
     if (this.#store.version !== version) return false;
     const result = resultOf(answer);
@@ -153,9 +153,9 @@ export class LongWrites implements LongEntries {
     return store.base();
   }
 
-  async #ask(job: Job): Promise<Answer> {
+  async #call(job: Job): Promise<Answer> {
     const buffers = job.base.generations.flatMap(({ rows, parts }) => buffersOf(rows, parts));
-    const answer = await this.#thread.ask(job, buffers, this.#watchdog);
+    const answer = await this.#thread.call(job, buffers, this.#watchdog);
     if (answer instanceof Stalled) this.onHang?.();
     if (answer instanceof Error) throw ended(answer.message);
     if (answer.heldBytes > MUCH_BYTES) await this.#thread.end();

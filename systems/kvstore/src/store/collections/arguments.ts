@@ -30,9 +30,9 @@ export function integer(word: Buffer | undefined, otherwise: ReplyError | string
   return Number(value);
 }
 
-export function integerFrom(least: number, word: Buffer | undefined, otherwise: string): number {
+export function integerFrom(min: number, word: Buffer | undefined, otherwise: string): number {
   const value = integer(word, otherwise);
-  if (value < least) throw refusal(otherwise);
+  if (value < min) throw refusal(otherwise);
   return value;
 }
 
@@ -105,10 +105,10 @@ export function randomCount(words: Args, valuesWord?: string): RandomCount {
 }
 
 /**
- * Turns an inclusive range, in which negative numbers count from the end, into places: `from` inclusive, `to`
+ * Turns an inclusive range, in which negative numbers count from the end, into indexes: `from` inclusive, `to`
  * exclusive.
  */
-export function placesWithin(size: number, first: number, last: number): readonly [from: number, to: number] {
+export function indexRangeWithin(size: number, first: number, last: number): readonly [from: number, to: number] {
   const from = Math.max(0, first < 0 ? size + first : first);
   const to = Math.min(size, (last < 0 ? size + last : last) + 1);
   return from < to ? [from, to] : [0, 0];

@@ -16,9 +16,9 @@ export function checkWork(members: number): void {
 }
 
 /** Collects the items, converted by `show`, into a list. Throws once they exceed the largest reply. */
-export function gathered<T extends Reply>(items: Iterable<T>): T[];
-export function gathered<T, R extends Reply>(items: Iterable<T>, show: (item: T) => R): R[];
-export function gathered<T>(items: Iterable<T>, show: (item: T) => Reply = (item) => item as Reply): Reply[] {
+export function collectBounded<T extends Reply>(items: Iterable<T>): T[];
+export function collectBounded<T, R extends Reply>(items: Iterable<T>, show: (item: T) => R): R[];
+export function collectBounded<T>(items: Iterable<T>, show: (item: T) => Reply = (item) => item as Reply): Reply[] {
   const list: Reply[] = [];
   let size = 0;
   for (const item of items) {

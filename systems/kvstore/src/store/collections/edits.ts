@@ -7,7 +7,7 @@ import type { Reply } from "../../reply.ts";
 import { BIT_EDITS } from "../bit-edits.ts";
 import { HYPERLOGLOG_EDITS } from "../hyperloglog.ts";
 import type { Keyspace } from "../keyspace.ts";
-import { NOTE_EDITS } from "../notes.ts";
+import { METADATA_EDITS } from "../metadata.ts";
 import { FIELD_EXPIRY_EDITS } from "./fields/edits.ts";
 import { GEO_EDITS } from "./geo-edits.ts";
 import { HASH_EDITS } from "./hashes.ts";
@@ -36,7 +36,7 @@ export const EDITS: ReadonlyMap<string, Edit> = new Map(
     HYPERLOGLOG_EDITS,
     STREAM_EDITS,
     GROUP_EDITS,
-    NOTE_EDITS,
+    METADATA_EDITS,
     RESTORE_EDITS,
   ].flatMap((edits) => Object.entries(edits)),
 );

@@ -1,4 +1,4 @@
-/** Commands that add places on the earth to sorted sets. */
+/** Commands that add geographic points to sorted sets. */
 import { type Reply, SYNTAX_ERROR } from "../../reply.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { type Args, keyword, refusal } from "./arguments.ts";

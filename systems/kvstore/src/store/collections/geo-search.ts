@@ -1,8 +1,8 @@
-/** GEORADIUS and GEOSEARCH: the members of a sorted set around a place. */
+/** GEORADIUS and GEOSEARCH: the members of a sorted set around a point. */
 import { Decimal, type Reply, SYNTAX_ERROR } from "../../reply.ts";
 import type { ReadableKeyspace } from "../keyspace.ts";
 import { type Args, at, decimal, integer, keyword, readOptions, refusal } from "./arguments.ts";
-import { checkWork, gathered } from "./bounds.ts";
+import { checkWork, collectBounded } from "./bounds.ts";
 import { cellsAround, distanceOf, isPoint, type Point, pointOf, rangesAround, scoreOfPoint } from "./geo.ts";
 import { readMembers } from "./members.ts";
 import { scoreBytes, scoreIn } from "./scores.ts";
@@ -77,14 +77,14 @@ export function searched(space: ReadableKeyspace, [key, ...args]: Args, form: Fo
     target: form.target && { key: form.target, byDistance: false },
   };
   let isPlaced = false;
-  const place = (centre: Point | undefined): void => {
+  const setCentre = (centre: Point | undefined): void => {
     search.centre = centre;
     isPlaced = true;
   };
   const around = (name: Buffer | undefined): void => {
     const score = members.get(name as Buffer);
     if (!score && members.size > 0) throw refusal("could not decode requested zset member");
-    place(score && pointOf(scoreIn(score)));
+    setCentre(score && pointOf(scoreIn(score)));
   };
   const circle = (radius: Buffer | undefined, unit: Buffer | undefined): void => {
     const value = distance(radius, "radius");
@@ -93,7 +93,7 @@ export function searched(space: ReadableKeyspace, [key, ...args]: Args, form: Fo
   };
   let words = args;
   if (form.form === "radius") {
-    place(pointFrom(args[0], args[1]));
+    setCentre(pointFrom(args[0], args[1]));
     circle(args[2], args[3]);
     words = args.slice(4);
   } else if (form.form === "member") {
@@ -118,7 +118,7 @@ export function searched(space: ReadableKeyspace, [key, ...args]: Args, form: Fo
     }),
     ...(form.form === "search" && {
       FROMMEMBER: [1, (name: Buffer) => once(isPlaced, () => around(name))] as const,
-      FROMLONLAT: [2, (x: Buffer, y: Buffer) => once(isPlaced, () => place(pointFrom(x, y)))] as const,
+      FROMLONLAT: [2, (x: Buffer, y: Buffer) => once(isPlaced, () => setCentre(pointFrom(x, y)))] as const,
       BYRADIUS: [2, (radius: Buffer, unit: Buffer) => once(search.shape, () => circle(radius, unit))] as const,
       BYBOX: [
         3,
@@ -164,15 +164,15 @@ function find(space: ReadableKeyspace, key: Buffer, search: Search): readonly Fo
   const found: Found[] = [];
   const area = { up: shape.height / 2, aside: shape.width / 2 };
   let looked = 0;
-  for (const [least, most] of rangesAround(centre, area)) {
-    const end = scoreBytes(most);
-    for (const item of sorted.from(sorted.placeOf(scoreBytes(least)))) {
+  for (const [min, max] of rangesAround(centre, area)) {
+    const end = scoreBytes(max);
+    for (const item of sorted.from(sorted.rankOf(scoreBytes(min)))) {
       if (Buffer.compare(item, end) >= 0 || (isAny && found.length >= count)) break;
       checkWork(++looked);
       const scored = scoredIn(item);
       const point = pointOf(scored.score);
-      const away = distanceOf(centre, point);
-      if (isInside(centre, point, away, shape)) found.push({ ...scored, point, distance: away });
+      const distance = distanceOf(centre, point);
+      if (isInside(centre, point, distance, shape)) found.push({ ...scored, point, distance });
     }
   }
   const order = search.order ?? (count > 0 && !isAny ? "ASC" : undefined);
@@ -184,8 +184,8 @@ function find(space: ReadableKeyspace, key: Buffer, search: Search): readonly Fo
   return count > 0 ? found.slice(0, count) : found;
 }
 
-function isInside(centre: Point, point: Point, away: number, shape: NonNullable<Search["shape"]>): boolean {
-  if (shape.radius !== undefined) return away <= shape.radius;
+function isInside(centre: Point, point: Point, distance: number, shape: NonNullable<Search["shape"]>): boolean {
+  if (shape.radius !== undefined) return distance <= shape.radius;
   const north = distanceOf({ longitude: 0, latitude: point.latitude }, { longitude: 0, latitude: centre.latitude });
   const east = distanceOf(point, { longitude: centre.longitude, latitude: point.latitude });
   return north <= shape.height / 2 && east <= shape.width / 2;
@@ -193,10 +193,10 @@ function isInside(centre: Point, point: Point, away: number, shape: NonNullable<
 
 /** The reply to a search whose result is not stored. */
 export function resultReply({ found, search: { shown, unit } }: Result): Reply {
-  if (shown.size === 0) return gathered(found, ({ name }) => name);
-  return gathered(found, ({ name, score, point, distance: away }) => {
+  if (shown.size === 0) return collectBounded(found, ({ name }) => name);
+  return collectBounded(found, ({ name, score, point, distance }) => {
     const parts: Reply[] = [name];
-    if (shown.has("distance")) parts.push(distanceReply(away / unit));
+    if (shown.has("distance")) parts.push(distanceReply(distance / unit));
     if (shown.has("hash")) parts.push(score);
     if (shown.has("point")) parts.push(pointReply(point));
     return parts;
@@ -205,9 +205,9 @@ export function resultReply({ found, search: { shown, unit } }: Result): Reply {
 
 /** The members and scores that a search stores. */
 export const storedScores = ({ found, search }: Result): readonly Scored[] =>
-  found.map(({ name, score, distance: away }) => ({
+  found.map(({ name, score, distance }) => ({
     name,
-    score: search.target?.byDistance ? away / search.unit : score,
+    score: search.target?.byDistance ? distance / search.unit : score,
   }));
 
 export const pointsFrom = (args: Args): Buffer[] => {

@@ -3,8 +3,8 @@
  * have nearby scores. Ranges and constants are those of Redis, because its data and answers depend on them.
  */
 const STEPS = 26;
-const LATITUDES = { least: -85.05112878, most: 85.05112878 };
-const LONGITUDES = { least: -180, most: 180 };
+const LATITUDES = { min: -85.05112878, max: 85.05112878 };
+const LONGITUDES = { min: -180, max: 180 };
 const EARTH_RADIUS_M = 6372797.560856;
 const RADIANS = Math.PI / 180;
 
@@ -16,14 +16,11 @@ export interface Point {
 type Scale = typeof LATITUDES;
 
 export const isPoint = ({ longitude, latitude }: Point): boolean =>
-  longitude >= LONGITUDES.least &&
-  longitude <= LONGITUDES.most &&
-  latitude >= LATITUDES.least &&
-  latitude <= LATITUDES.most;
+  longitude >= LONGITUDES.min && longitude <= LONGITUDES.max && latitude >= LATITUDES.min && latitude <= LATITUDES.max;
 
 /** The index of the cell that has the value, when the scale is divided into 2^steps equal cells. */
-const cellOf = (value: number, { least, most }: Scale, steps: number): number =>
-  Math.floor(((value - least) / (most - least)) * 2 ** steps);
+const cellOf = (value: number, { min, max }: Scale, steps: number): number =>
+  Math.floor(((value - min) / (max - min)) * 2 ** steps);
 
 /** Interleaves the bits of the latitude's and the longitude's cell, the longitude's first. */
 function woven(latitude: number, longitude: number, steps: number): number {
@@ -46,9 +43,9 @@ export function pointOf(score: number): Point {
   return { longitude: middleOf(longitude, LONGITUDES), latitude: middleOf(latitude, LATITUDES) };
 }
 
-function middleOf(cell: number, { least, most }: Scale): number {
-  const edge = (index: number): number => least + (index / 2 ** STEPS) * (most - least);
-  return Math.min(most, Math.max(least, (edge(cell) + edge(cell + 1)) / 2));
+function middleOf(cell: number, { min, max }: Scale): number {
+  const edge = (index: number): number => min + (index / 2 ** STEPS) * (max - min);
+  return Math.min(max, Math.max(min, (edge(cell) + edge(cell + 1)) / 2));
 }
 
 /** The great-circle distance in metres. */
@@ -67,7 +64,7 @@ const ALPHABET = "0123456789bcdefghjkmnpqrstuvwxyz";
  * character.
  */
 export function geohashOf({ longitude, latitude }: Point): string {
-  const whole = { least: -90, most: 90 };
+  const whole = { min: -90, max: 90 };
   const bits = woven(cellOf(latitude, whole, STEPS), cellOf(longitude, LONGITUDES, STEPS), STEPS);
   const letters = Array.from(
     { length: 10 },
@@ -161,11 +158,11 @@ function stepsFor(centre: Point, { up, aside }: Area, radius: number): number {
   const width = aside / EARTH_RADIUS_M / RADIANS / Math.cos((latitude + height) * RADIANS);
   const isCovered = (value: number, by: number, scale: Scale): boolean => {
     const cell = cellOf(value, scale, steps);
-    const edge = (index: number): number => scale.least + (index / 2 ** steps) * (scale.most - scale.least);
+    const edge = (index: number): number => scale.min + (index / 2 ** steps) * (scale.max - scale.min);
     return edge(cell - 1) <= value - by && edge(cell + 2) >= value + by;
   };
   const isEnough = isCovered(centre.latitude, height, LATITUDES) && isCovered(centre.longitude, width, LONGITUDES);
   return isEnough ? steps : Math.max(1, steps - 1);
 }
 
-const clamp = (latitude: number): number => Math.min(LATITUDES.most, Math.max(LATITUDES.least, latitude));
+const clamp = (latitude: number): number => Math.min(LATITUDES.max, Math.max(LATITUDES.min, latitude));

@@ -3,15 +3,15 @@
  * marks that say which were removed.
  */
 import type { Row } from "../keyspace.ts";
-import { isDisposedMark, isNote, ownerOf } from "./spread.ts";
+import { hasNoOwner, isDisposedMark, ownerOf } from "./spread.ts";
 
-/** A filter to which all parts are passed in order; the notes come first. */
+/** A filter to which all parts are passed in order; the metadata comes first. */
 export function keptParts(): (parts: readonly Row[]) => readonly Row[] {
   const gone = new Set<number>();
   return (parts) =>
     parts.filter(({ key }) => {
       const disposed = isDisposedMark(key);
       if (disposed !== undefined) gone.add(disposed);
-      return disposed === undefined && (isNote(key) || !gone.has(ownerOf(key)));
+      return disposed === undefined && (hasNoOwner(key) || !gone.has(ownerOf(key)));
     });
 }

@@ -12,10 +12,10 @@ const NOTHING = Buffer.alloc(0);
 
 export interface ReadableItems {
   readonly size: number;
-  /** The item at this place, which must exist. Later changes do not affect it. */
-  at(place: number): Buffer;
-  /** Items from a place to the end or, in reverse, to the start. Finish the walk before you change anything. */
-  from(place: number, isReverse?: boolean): Iterable<Buffer>;
+  /** The item at this index, which must exist. Later changes do not affect it. */
+  at(index: number): Buffer;
+  /** Items from an index to the end or, in reverse, to the start. Finish the walk before you change anything. */
+  from(index: number, isReverse?: boolean): Iterable<Buffer>;
 }
 
 class PackedItems implements ReadableItems {
@@ -29,14 +29,14 @@ class PackedItems implements ReadableItems {
     return countIn(this.#run);
   }
 
-  at(place: number): Buffer {
-    return itemAt(this.#run, startOf(this.#run, place));
+  at(index: number): Buffer {
+    return itemAt(this.#run, startOf(this.#run, index));
   }
 
-  *from(place: number, isReverse = false): Generator<Buffer> {
+  *from(index: number, isReverse = false): Generator<Buffer> {
     const run = this.#run;
-    if (isReverse) yield* itemsIn(run.subarray(0, startOf(run, place + 1))).reverse();
-    else for (let at = startOf(run, place); at < run.length; at = endOf(run, at)) yield itemAt(run, at);
+    if (isReverse) yield* itemsIn(run.subarray(0, startOf(run, index + 1))).reverse();
+    else for (let at = startOf(run, index); at < run.length; at = endOf(run, at)) yield itemAt(run, at);
   }
 }
 
@@ -73,31 +73,31 @@ export class List implements ReadableItems {
     return this.#spread?.sequence.size ?? countIn(this.#packed);
   }
 
-  at(place: number): Buffer {
-    return this.#items.at(place);
+  at(index: number): Buffer {
+    return this.#items.at(index);
   }
 
-  from(place: number, isReverse = false): Iterable<Buffer> {
-    return this.#items.from(place, isReverse);
+  from(index: number, isReverse = false): Iterable<Buffer> {
+    return this.#items.from(index, isReverse);
   }
 
   get #items(): ReadableItems {
     return this.#spread?.sequence ?? new PackedItems(this.#packed);
   }
 
-  insert(place: number, items: readonly Buffer[]): void {
-    if (this.#spread) this.#spread.sequence.insert(place, items);
-    else this.#repack(place, 0, items);
+  insert(index: number, items: readonly Buffer[]): void {
+    if (this.#spread) this.#spread.sequence.insert(index, items);
+    else this.#repack(index, 0, items);
   }
 
-  replace(place: number, item: Buffer): void {
-    if (this.#spread) this.#spread.sequence.replace(place, item);
-    else this.#repack(place, 1, [item]);
+  replace(index: number, item: Buffer): void {
+    if (this.#spread) this.#spread.sequence.replace(index, item);
+    else this.#repack(index, 1, [item]);
   }
 
-  remove(place: number, count = 1): void {
-    if (this.#spread) this.#spread.sequence.remove(place, count);
-    else this.#repack(place, count, []);
+  remove(index: number, count = 1): void {
+    if (this.#spread) this.#spread.sequence.remove(index, count);
+    else this.#repack(index, count, []);
   }
 
   save(): void {
@@ -113,8 +113,8 @@ export class List implements ReadableItems {
     return { id, size: sequence.size, changes: (this.#head?.changes ?? 0) + 1, facts: rootBytes(sequence.root) };
   }
 
-  #repack(place: number, removed: number, items: readonly Buffer[]): void {
-    const from = startOf(this.#packed, place);
+  #repack(index: number, removed: number, items: readonly Buffer[]): void {
+    const from = startOf(this.#packed, index);
     const to = from + startOf(this.#packed.subarray(from), removed);
     this.#packed = spliced(this.#packed, from, to, items);
     if (this.#packed.length <= MAX_PACKED_BYTES || items.length === 0) return;

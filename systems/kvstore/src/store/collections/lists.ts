@@ -8,12 +8,12 @@ import {
   count,
   countedKeys,
   countOption,
+  indexRangeWithin,
   integer,
   keyword,
-  placesWithin,
   refusal,
 } from "./arguments.ts";
-import { gathered } from "./bounds.ts";
+import { collectBounded } from "./bounds.ts";
 import type { Edit } from "./edits.ts";
 import { List } from "./list.ts";
 
@@ -40,12 +40,12 @@ const push =
 /** Removes up to `number` items from one end and returns them, the outermost first. */
 function taken(list: List, side: Side, number: number): Buffer[] {
   const many = Math.min(number, list.size);
-  const place = side === "LEFT" ? 0 : list.size - many;
+  const index = side === "LEFT" ? 0 : list.size - many;
   const items =
     many === 1
-      ? [list.at(place)]
-      : gathered(upTo(many, list.from(side === "LEFT" ? 0 : list.size - 1, side === "RIGHT")));
-  list.remove(place, many);
+      ? [list.at(index)]
+      : collectBounded(upTo(many, list.from(side === "LEFT" ? 0 : list.size - 1, side === "RIGHT")));
+  list.remove(index, many);
   return items;
 }
 
@@ -100,9 +100,9 @@ const set: Edit = (space, args) => {
   const list = new List(space, at(args, 0));
   if (list.size === 0) return new ReplyError("ERR no such key");
   const index = integer(args[1]);
-  const place = index < 0 ? list.size + index : index;
-  if (place < 0 || place >= list.size) return new ReplyError("ERR index out of range");
-  list.replace(place, at(args, 2));
+  const position = index < 0 ? list.size + index : index;
+  if (position < 0 || position >= list.size) return new ReplyError("ERR index out of range");
+  list.replace(position, at(args, 2));
   list.save();
   return OK;
 };
@@ -113,23 +113,23 @@ const insert: Edit = (space, args) => {
   if (offset === undefined) return SYNTAX_ERROR;
   const list = new List(space, at(args, 0));
   if (list.size === 0) return 0;
-  const [place] = placesOf(list, at(args, 2), 1, false);
-  if (place === undefined) return -1;
-  list.insert(place + offset, [at(args, 3)]);
+  const [index] = indexesOf(list, at(args, 2), 1, false);
+  if (index === undefined) return -1;
+  list.insert(index + offset, [at(args, 3)]);
   list.save();
   return list.size;
 };
 
-/** Up to `most` places at which the item occurs. */
-function placesOf(list: List, item: Buffer, most: number, isReverse: boolean): number[] {
-  const places: number[] = [];
-  let place = isReverse ? list.size - 1 : 0;
-  for (const other of passing(list.from(place, isReverse))) {
-    if (item.equals(other)) places.push(place);
-    if (places.length >= most) break;
-    place += isReverse ? -1 : 1;
+/** Up to `max` indexes at which the item occurs. */
+function indexesOf(list: List, item: Buffer, max: number, isReverse: boolean): number[] {
+  const indexes: number[] = [];
+  let index = isReverse ? list.size - 1 : 0;
+  for (const other of passing(list.from(index, isReverse))) {
+    if (item.equals(other)) indexes.push(index);
+    if (indexes.length >= max) break;
+    index += isReverse ? -1 : 1;
   }
-  return places;
+  return indexes;
 }
 
 /** When more than one in this many items is removed, rewriting the others is cheaper. */
@@ -138,23 +138,23 @@ const MANY = 64;
 const remove: Edit = (space, args) => {
   const number = integer(args[1]);
   const list = new List(space, at(args, 0));
-  const places = placesOf(list, at(args, 2), Math.abs(number) || Number.POSITIVE_INFINITY, number < 0);
-  if (places.length === 0) return 0;
-  if (places.length * MANY > list.size) {
-    const gone = new Set(places);
-    const kept = [...list.from(0)].filter((_, place) => !gone.has(place));
+  const indexes = indexesOf(list, at(args, 2), Math.abs(number) || Number.POSITIVE_INFINITY, number < 0);
+  if (indexes.length === 0) return 0;
+  if (indexes.length * MANY > list.size) {
+    const gone = new Set(indexes);
+    const kept = [...list.from(0)].filter((_, index) => !gone.has(index));
     list.remove(0, list.size);
     list.insert(0, kept);
-  } else for (const place of places.sort((a, b) => b - a)) list.remove(place);
+  } else for (const index of indexes.sort((a, b) => b - a)) list.remove(index);
   list.save();
-  return places.length;
+  return indexes.length;
 };
 
 const trim: Edit = (space, args) => {
   const [first, last] = [integer(args[1]), integer(args[2])];
   const list = new List(space, at(args, 0));
   if (list.size === 0) return OK;
-  const [from, to] = placesWithin(list.size, first, last);
+  const [from, to] = indexRangeWithin(list.size, first, last);
   if (to - from === list.size) return OK;
   list.remove(to, list.size - to);
   list.remove(0, from);

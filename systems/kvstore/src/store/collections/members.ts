@@ -40,7 +40,7 @@ export interface PackingLimits {
   /** The longest name or value. */
   readonly bytes: number;
   /** Where a new member goes in the run. Default: at the end. */
-  placeOf?(run: Buffer, name: Buffer, value: Buffer): number;
+  rankOf?(run: Buffer, name: Buffer, value: Buffer): number;
   /** Rearranges the run after this member was removed. Default: the run stays as it is. */
   without?(run: Buffer, name: Uint8Array): Buffer;
 }
@@ -193,14 +193,14 @@ export class Members implements ReadableMembers {
 
   /** A changed member keeps its place unless the kind's order moves it. */
   #repacked(run: Buffer, [name, value]: Member, isNew: boolean): Buffer {
-    const { placeOf } = this.#limits;
+    const { rankOf } = this.#limits;
     if (!isNew) {
       const at = endOf(run, pairOf(run, name));
       if (isItemAt(run, at, value)) return run;
-      if (!placeOf) return spliced(run, at, endOf(run, at), [value]);
+      if (!rankOf) return spliced(run, at, endOf(run, at), [value]);
     }
     const others = isNew ? run : without(run, name);
-    const at = placeOf ? placeOf(others, name, value) : others.length;
+    const at = rankOf ? rankOf(others, name, value) : others.length;
     return spliced(others, at, at, [name, value]);
   }
 
@@ -289,9 +289,9 @@ class SpreadMembers implements ReadableMembers {
    * Therefore a second random choice picks one of the members that follow.
    */
   any(chance: number): Member | undefined {
-    const place = chance * CHECKSUMS;
-    let left = Math.floor((place % 1) * Math.min(FAIR, this.size));
-    for (const from of [{ start: checksumBytes(Math.floor(place)) }, {}])
+    const index = chance * CHECKSUMS;
+    let left = Math.floor((index % 1) * Math.min(FAIR, this.size));
+    for (const from of [{ start: checksumBytes(Math.floor(index)) }, {}])
       for (const part of this.#spread.range(MEMBERS, { ...from, limit: left + 1 }))
         if (left-- === 0) return memberOf(part);
     return undefined;

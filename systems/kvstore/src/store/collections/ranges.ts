@@ -1,23 +1,23 @@
-/** Turns ranges of sorted sets by rank, score or name into places. */
+/** Turns ranges of sorted sets by rank, score or name into indexes. */
 import { SYNTAX_ERROR } from "../../reply.ts";
-import { type Args, integer, placesWithin, readOptions, refusal } from "./arguments.ts";
-import { firstPlace } from "./runs.ts";
+import { type Args, indexRangeWithin, integer, readOptions, refusal } from "./arguments.ts";
+import { firstIndex } from "./runs.ts";
 import { parseBound, SCORE_BYTES, scoreBytes } from "./scores.ts";
 import { nameIn, type ReadableSorted } from "./sorted.ts";
 
 export type RangeKind = "rank" | "score" | "name";
 
-/** A range of places: `from` inclusive, `to` exclusive. */
-export type Places = readonly [from: number, to: number];
+/** A range of indexes: `from` inclusive, `to` exclusive. */
+export type IndexRange = readonly [from: number, to: number];
 
-/** Finds the places in a set. The bounds were parsed before. */
-export type Range = (sorted: ReadableSorted) => Places;
+/** Finds the indexes in a set. The bounds were parsed before. */
+export type Range = (sorted: ReadableSorted) => IndexRange;
 
 /** Pass the lower bound first. */
 export function rangeOf(kind: RangeKind, first: Buffer | undefined, last: Buffer | undefined): Range {
   if (kind === "rank") {
     const [from, to] = [integer(first), integer(last)];
-    return ({ size }) => placesWithin(size, from, to);
+    return ({ size }) => indexRangeWithin(size, from, to);
   }
   const parse = kind === "score" ? scoreBound : nameBound;
   const [low, high] = [parse(first, true), parse(last, false)];
@@ -36,7 +36,7 @@ function scoreBound(word: Buffer | undefined, isLow: boolean): Bound {
   const score = parseBound(isOpen ? text.slice(1) : text);
   if (score === undefined) throw refusal("min or max is not a float");
   const item = isOpen === isLow ? behindScore(score) : scoreBytes(score);
-  return (sorted) => sorted.placeOf(item);
+  return (sorted) => sorted.rankOf(item);
 }
 
 /** Sorts after all items with this score, and not after any with the next one. */
@@ -62,8 +62,8 @@ function nameBound(word: Buffer | undefined, isLow: boolean): Bound {
     if (sorted.size === 0) return 0;
     const first = sorted.at(0).subarray(0, SCORE_BYTES);
     return first.equals(sorted.at(sorted.size - 1).subarray(0, SCORE_BYTES))
-      ? sorted.placeOf(Buffer.concat([first, name]))
-      : firstPlace(sorted.size, (place) => Buffer.compare(nameIn(sorted.at(place)), name) >= 0);
+      ? sorted.rankOf(Buffer.concat([first, name]))
+      : firstIndex(sorted.size, (index) => Buffer.compare(nameIn(sorted.at(index)), name) >= 0);
   };
 }
 
@@ -118,9 +118,13 @@ interface Cut {
   readonly limit: number;
 }
 
-function* selected(sorted: ReadableSorted, places: Places, { kind, isReverse, offset, limit }: Cut): Generator<Buffer> {
+function* selected(
+  sorted: ReadableSorted,
+  indexes: IndexRange,
+  { kind, isReverse, offset, limit }: Cut,
+): Generator<Buffer> {
   // In reverse order, ranks count from the last member.
-  const [from, to] = isReverse && kind === "rank" ? [sorted.size - places[1], sorted.size - places[0]] : places;
+  const [from, to] = isReverse && kind === "rank" ? [sorted.size - indexes[1], sorted.size - indexes[0]] : indexes;
   let left = offset < 0 ? 0 : Math.min(to - from - offset, limit < 0 ? Number.POSITIVE_INFINITY : limit);
   if (left <= 0) return;
   for (const item of sorted.from(isReverse ? to - 1 - offset : from + offset, isReverse)) {

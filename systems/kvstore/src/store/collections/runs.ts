@@ -27,17 +27,17 @@ export function pieces<T>(entries: readonly T[], bytesOf: (entry: T) => number, 
       .reverse();
   const total = entries.reduce((sum, entry) => sum + bytesOf(entry), 0);
   const parts = side === "end" ? 1 : Math.max(2, Math.ceil(entries.length / MAX_ENTRIES), Math.ceil(total / MAX_BYTES));
-  const most = side === "end" ? MAX_ENTRIES : Math.ceil(entries.length / parts);
-  const mostBytes = side === "end" ? MAX_BYTES : Math.ceil(total / parts);
+  const max = side === "end" ? MAX_ENTRIES : Math.ceil(entries.length / parts);
+  const maxBytes = side === "end" ? MAX_BYTES : Math.ceil(total / parts);
   const found: T[][] = [];
   let room = 0;
   for (const entry of entries) {
     const piece = found.at(-1);
     const bytes = bytesOf(entry);
-    if (piece && piece.length < most && bytes <= room) piece.push(entry);
+    if (piece && piece.length < max && bytes <= room) piece.push(entry);
     else {
       found.push([entry]);
-      room = mostBytes;
+      room = maxBytes;
     }
     room -= bytes;
   }
@@ -72,10 +72,10 @@ export function itemAt(run: Buffer, start: number): Buffer {
   return run.subarray(from, from + varintAt(run, start));
 }
 
-/** Where the item at this place begins, counted from the item that begins at `start`. */
-export function startOf(run: Buffer, place: number, start = 0): number {
+/** Where the item at this index begins, counted from the item that begins at `start`. */
+export function startOf(run: Buffer, index: number, start = 0): number {
   let at = start;
-  for (let left = place; left > 0; left--) at = endOf(run, at);
+  for (let left = index; left > 0; left--) at = endOf(run, at);
   return at;
 }
 
@@ -128,8 +128,8 @@ export function isItemAt(run: Buffer, start: number, other: Uint8Array): boolean
   return true;
 }
 
-/** The first place from 0 to `size` at which `isBehind` is true. It must also be true at all later places. */
-export function firstPlace(size: number, isBehind: (place: number) => boolean): number {
+/** The first index from 0 to `size` at which `isBehind` is true. It must also be true at all later indexes. */
+export function firstIndex(size: number, isBehind: (index: number) => boolean): number {
   let [low, high] = [0, size];
   while (low < high) {
     const middle = (low + high) >>> 1;

@@ -1,5 +1,5 @@
 /**
- * Items by their place, in a B+ tree. Inner nodes count the items below each child, so that the millionth item is
+ * Items by their index, in a B+ tree. Inner nodes count the items below each child, so that the millionth item is
  * found, added and removed in a few steps. Nodes are parts of a collection. The counts change with every item, while
  * the list of children seldom does. So counts are stored apart from the children, and changed in place.
  *
@@ -13,7 +13,7 @@
  */
 import { type Span, setUint48, spanOf, uint32At, uint48At, viewOf } from "../bytes.ts";
 import { hold, OBJECT_BYTES, spend } from "../meter.ts";
-import { compareAt, compareSpan, endOf, firstPlace, itemAt, startOf, startsIn } from "./runs.ts";
+import { compareAt, compareSpan, endOf, firstIndex, itemAt, startOf, startsIn } from "./runs.ts";
 import type { SpreadReader } from "./spread.ts";
 
 export const NODES = 1;
@@ -57,17 +57,17 @@ export class SequenceReader {
     return this.items;
   }
 
-  at(place: number): Buffer {
-    const { leaf, first } = this.#leafAt(place);
-    return Buffer.from(charged(itemAt(leaf.bytes, startOf(leaf.bytes, place - first, leaf.start))));
+  at(index: number): Buffer {
+    const { leaf, first } = this.#leafAt(index);
+    return Buffer.from(charged(itemAt(leaf.bytes, startOf(leaf.bytes, index - first, leaf.start))));
   }
 
   /**
-   * Items from a place to the end or, in reverse, to the start. Finish the walk before you change anything. Leaves are
+   * Items from an index to the end or, in reverse, to the start. Finish the walk before you change anything. Leaves are
    * changed in place, so the items are views of copies, which stay as they are.
    */
-  *from(place: number, isReverse = false): Generator<Buffer> {
-    for (let next = place; next >= 0 && next < this.items; ) {
+  *from(index: number, isReverse = false): Generator<Buffer> {
+    for (let next = index; next >= 0 && next < this.items; ) {
       const { leaf, first } = this.#leafAt(next);
       const run = Buffer.from(viewOf(leaf));
       if (isReverse) {
@@ -80,27 +80,27 @@ export class SequenceReader {
   }
 
   /** How many items of a sorted sequence are less than `item`. */
-  placeOf(item: Buffer): number {
+  rankOf(item: Buffer): number {
     let { id, height } = this.root;
-    let place = 0;
+    let index = 0;
     for (; height > 0; height--) {
       const node = this.inner(id);
       const child = node.childOf(item);
-      place += node.before(child);
+      index += node.before(child);
       id = node.idOf(child);
     }
     const { bytes, start, end } = this.leaf(id);
-    for (let at = start; at < end && compareAt(bytes, at, item) < 0; at = endOf(bytes, at)) place++;
-    return place;
+    for (let at = start; at < end && compareAt(bytes, at, item) < 0; at = endOf(bytes, at)) index++;
+    return index;
   }
 
-  /** The leaf that has the place, and the place of the leaf's first item. */
-  #leafAt(place: number): { readonly leaf: Span; readonly first: number } {
+  /** The leaf that has the index, and the index of the leaf's first item. */
+  #leafAt(index: number): { readonly leaf: Span; readonly first: number } {
     let { id, height } = this.root;
     let first = 0;
     for (; height > 0; height--) {
       const node = this.inner(id);
-      const child = node.childAt(place - first);
+      const child = node.childAt(index - first);
       first += node.before(child);
       id = node.idOf(child);
     }
@@ -164,9 +164,9 @@ export class Inner {
     return sum;
   }
 
-  /** The child that holds the place. The last child also takes the place after its last item. */
-  childAt(place: number): number {
-    let left = place;
+  /** The child that holds the index. The last child also takes the index after its last item. */
+  childAt(index: number): number {
+    let left = index;
     let child = 0;
     for (; child < this.size - 1 && left >= this.countOf(child); child++) left -= this.countOf(child);
     return child;
@@ -174,7 +174,7 @@ export class Inner {
 
   /** The child whose span includes the item. */
   childOf(item: Buffer): number {
-    return firstPlace(this.size - 1, (i) => {
+    return firstIndex(this.size - 1, (i) => {
       const start = this.#boundAt(i + 1);
       return compareSpan(this.#bytes, start, this.#boundAt(i + 2) - start, item) > 0;
     });

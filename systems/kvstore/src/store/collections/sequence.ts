@@ -20,7 +20,7 @@ const NOTHING = Buffer.alloc(0);
 const EMPTY = spanOf(NOTHING);
 
 /** A leaf and the path to it. */
-interface Way {
+interface LeafPath {
   /** The inner nodes from the root down, each with the child that the path takes. Their counts may be changed. */
   readonly steps: readonly (readonly [node: Inner, child: number])[];
   readonly leaf: number;
@@ -40,53 +40,53 @@ export class Sequence extends SequenceReader {
   }
 
   /**
-   * Inserts items at a place. A sorted sequence must be empty and get all of its items at once; use `add` for later
+   * Inserts items at an index. A sorted sequence must be empty and get all of its items at once; use `add` for later
    * ones.
    */
-  insert(place: number, items: readonly Buffer[]): void {
+  insert(index: number, items: readonly Buffer[]): void {
     const [item] = items;
-    if (!item || (items.length === 1 && this.#changeAt(place, 0, item))) return;
-    this.#grow(this.#change(this.root.id, this.root.height, { place, removed: 0, items }));
+    if (!item || (items.length === 1 && this.#changeAt(index, 0, item))) return;
+    this.#grow(this.#change(this.root.id, this.root.height, { place: index, removed: 0, items }));
     this.items += items.length;
   }
 
-  replace(place: number, item: Buffer): void {
-    if (this.#changeAt(place, 1, item)) return;
-    this.#grow(this.#change(this.root.id, this.root.height, { place, removed: 1, items: [item] }));
+  replace(index: number, item: Buffer): void {
+    if (this.#changeAt(index, 1, item)) return;
+    this.#grow(this.#change(this.root.id, this.root.height, { place: index, removed: 1, items: [item] }));
   }
 
-  remove(place: number, count = 1): void {
-    if (count <= 0 || (count === 1 && this.#changeAt(place, 1))) return;
-    this.#grow(this.#change(this.root.id, this.root.height, { place, removed: count, items: [] }));
+  remove(index: number, count = 1): void {
+    if (count <= 0 || (count === 1 && this.#changeAt(index, 1))) return;
+    this.#grow(this.#change(this.root.id, this.root.height, { place: index, removed: count, items: [] }));
     this.items -= count;
     this.#shrink();
   }
 
-  /** Inserts an item into a sorted sequence at the place where it belongs. */
+  /** Inserts an item into a sorted sequence at the index where it belongs. */
   add(item: Buffer): void {
-    const way = this.#wayOf(item);
-    const run = this.leaf(way.leaf);
-    if (this.#changeLeafOf(way, run, placeIn(run, item), 0, item)) return;
-    this.#grow(this.#change(this.root.id, this.root.height, { place: this.placeOf(item), removed: 0, items: [item] }));
+    const path = this.#pathOf(item);
+    const run = this.leaf(path.leaf);
+    if (this.#changeLeafOf(path, run, offsetIn(run, item), 0, item)) return;
+    this.#grow(this.#change(this.root.id, this.root.height, { place: this.rankOf(item), removed: 0, items: [item] }));
     this.items++;
   }
 
   /** Removes an item from a sorted sequence. The item must exist. */
   delete(item: Buffer): void {
-    const way = this.#wayOf(item);
-    const run = this.leaf(way.leaf);
-    if (!this.#changeLeafOf(way, run, placeIn(run, item), 1)) this.remove(this.placeOf(item));
+    const path = this.#pathOf(item);
+    const run = this.leaf(path.leaf);
+    if (!this.#changeLeafOf(path, run, offsetIn(run, item), 1)) this.remove(this.rankOf(item));
   }
 
   /**
    * Tries to make the change in one leaf, which is enough in nearly all cases. Returns false, with nothing changed,
    * when it is not.
    */
-  #changeAt(place: number, removed: 0 | 1, item?: Buffer): boolean {
+  #changeAt(index: number, removed: 0 | 1, item?: Buffer): boolean {
     if (this.#isSorted && removed === 0) return false;
     const steps: [Inner, number][] = [];
     let { id, height } = this.root;
-    let [left, count] = [place, this.items];
+    let [left, count] = [index, this.items];
     for (; height > 0; height--) {
       const node = this.#ownInner(id);
       const child = left < count ? node.childAt(left) : node.size - 1;
@@ -103,7 +103,7 @@ export class Sequence extends SequenceReader {
   }
 
   /** The path to the leaf whose span includes the item. */
-  #wayOf(item: Buffer): Way {
+  #pathOf(item: Buffer): LeafPath {
     const steps: [Inner, number][] = [];
     let { id, height } = this.root;
     let count = this.items;
@@ -119,7 +119,7 @@ export class Sequence extends SequenceReader {
 
   /** Changes one leaf. `at` is where the change begins in the buffer that has the leaf's run. */
   #changeLeafOf(
-    { steps, leaf, count }: Way,
+    { steps, leaf, count }: LeafPath,
     { bytes, start, end }: Span,
     at: number,
     removed: 0 | 1,
@@ -166,11 +166,11 @@ export class Sequence extends SequenceReader {
   #change(id: number, height: number, change: Change): Child[] {
     if (height === 0) return this.#changeLeaf(id, change);
     const node = this.inner(id);
-    const { place, removed, items } = change;
-    const child = removed === 0 && this.#isSorted ? node.childOf(items[0] as Buffer) : node.childAt(place);
+    const { place: index, removed, items } = change;
+    const child = removed === 0 && this.#isSorted ? node.childOf(items[0] as Buffer) : node.childAt(index);
     const first = node.before(child);
-    if (place + removed > first + node.countOf(child)) return this.#removeAcross(id, height, node, change);
-    const nodes = this.#change(node.idOf(child), height - 1, { ...change, place: place - first });
+    if (index + removed > first + node.countOf(child)) return this.#removeAcross(id, height, node, change);
+    const nodes = this.#change(node.idOf(child), height - 1, { ...change, place: index - first });
     if (nodes.length === 1) {
       const difference = items.length - removed;
       const count = node.before(node.size) + difference;
@@ -182,7 +182,7 @@ export class Sequence extends SequenceReader {
     return this.#writeInner(id, children, sideOf(child, node.size));
   }
 
-  #changeLeaf(id: number, { place, removed, items }: Change): Child[] {
+  #changeLeaf(id: number, { place: index, removed, items }: Change): Child[] {
     const run = viewOf(this.leaf(id));
     const starts = startsIn(run);
     const size = starts.length - 1 - removed + items.length;
@@ -190,8 +190,8 @@ export class Sequence extends SequenceReader {
       this.#spread.remove(NODES, id);
       return [];
     }
-    const next = spliced(run, starts[place] as number, starts[place + removed] as number, items);
-    if (!fits(size, next.length)) return this.#writeLeaves(id, itemsIn(next), sideOf(place, starts.length));
+    const next = spliced(run, starts[index] as number, starts[index + removed] as number, items);
+    if (!fits(size, next.length)) return this.#writeLeaves(id, itemsIn(next), sideOf(index, starts.length));
     this.#spread.put(NODES, id, next);
     return [{ id, count: size, bound: NOTHING }];
   }
@@ -200,12 +200,12 @@ export class Sequence extends SequenceReader {
    * Removes items from several children: some lose all items, the first and the last may keep a few. Only removals
    * affect several children.
    */
-  #removeAcross(id: number, height: number, node: Inner, { place, removed }: Change): Child[] {
+  #removeAcross(id: number, height: number, node: Inner, { place: index, removed }: Change): Child[] {
     const children: Child[] = [];
     let first = 0;
     for (const child of node.children()) {
-      const from = Math.min(child.count, Math.max(0, place - first));
-      const to = Math.min(child.count, Math.max(0, place + removed - first));
+      const from = Math.min(child.count, Math.max(0, index - first));
+      const to = Math.min(child.count, Math.max(0, index + removed - first));
       if (to - from === child.count) this.#drop(child.id, height - 1);
       else if (from === to) children.push(child);
       else {
@@ -272,7 +272,7 @@ interface Change {
 }
 
 /** Where the first item begins that is not less than `item`. */
-function placeIn({ bytes, start, end }: Span, item: Buffer): number {
+function offsetIn({ bytes, start, end }: Span, item: Buffer): number {
   let at = start;
   while (at < end && compareAt(bytes, at, item) < 0) at = endOf(bytes, at);
   return at;
@@ -281,7 +281,7 @@ function placeIn({ bytes, start, end }: Span, item: Buffer): number {
 const withBound = ([first, ...others]: readonly Child[], { bound }: Child): Child[] =>
   first ? [{ ...first, bound }, ...others] : [];
 
-const sideOf = (place: number, ends: number): Side => (place >= ends - 1 ? "end" : place === 0 ? "start" : "middle");
+const sideOf = (index: number, ends: number): Side => (index >= ends - 1 ? "end" : index === 0 ? "start" : "middle");
 
 /** The shortest bytes that are greater than `last` and at most `first`. */
 function boundBetween(last: Buffer, first: Buffer): Buffer {

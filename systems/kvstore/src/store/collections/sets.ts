@@ -3,11 +3,11 @@ import type { Reply } from "../../reply.ts";
 import { ReplySet } from "../../reply.ts";
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
 import { type Args, at, count } from "./arguments.ts";
-import { gathered } from "./bounds.ts";
-import { chanceFrom, chosen } from "./chance.ts";
+import { collectBounded } from "./bounds.ts";
 import type { Edit } from "./edits.ts";
 import { compareIntegers, isInteger } from "./integers.ts";
 import { Members, type PackingLimits, readMembers } from "./members.ts";
+import { chosen, randomSourceFrom } from "./random.ts";
 import { endOf, itemAt, itemsIn, runOf } from "./runs.ts";
 import { difference, intersection, union } from "./set-algebra.ts";
 
@@ -15,20 +15,20 @@ import { difference, intersection, union } from "./set-algebra.ts";
 const LIMITS: PackingLimits = {
   members: 512,
   bytes: 64,
-  placeOf: (run, name) => (isInteger(name) ? placeOfInteger(run, name) : run.length),
+  rankOf: (run, name) => (isInteger(name) ? insertionPointOfInteger(run, name) : run.length),
   without: (run, name) => (isInteger(name as Buffer) ? run : arranged(run)),
 };
 const NOTHING = Buffer.alloc(0);
 
-/** Returns the place in numeric order or, if the set has other names too, the end. */
-function placeOfInteger(run: Buffer, name: Buffer): number {
-  let place = run.length;
+/** Returns the position in numeric order or, if the set has other names too, the end. */
+function insertionPointOfInteger(run: Buffer, name: Buffer): number {
+  let index = run.length;
   for (let at = 0; at < run.length; at = endOf(run, endOf(run, at))) {
     const other = itemAt(run, at);
     if (!isInteger(other)) return run.length;
-    if (place === run.length && compareIntegers(other, name) > 0) place = at;
+    if (index === run.length && compareIntegers(other, name) > 0) index = at;
   }
-  return place;
+  return index;
 }
 
 /** Sorts the integers once the last other name is gone. */
@@ -72,7 +72,7 @@ const move: Edit = (space, args) => {
 const pop: Edit = (space, [seed = NOTHING, key = NOTHING, number]) => {
   const wanted = number === undefined ? 1 : count(number);
   const set = openSet(space, key);
-  const names = gathered(chosen(set, wanted, chanceFrom(seed)), ([name]) => name);
+  const names = collectBounded(chosen(set, wanted, randomSourceFrom(seed)), ([name]) => name);
   for (const name of names) set.delete(name);
   if (names.length > 0) set.save();
   return number === undefined ? (names[0] ?? null) : new ReplySet(names);

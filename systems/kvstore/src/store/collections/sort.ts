@@ -5,7 +5,7 @@ import type { ReadableKeyspace } from "../keyspace.ts";
 import { comparing, spend } from "../meter.ts";
 import { isCollection, valueIn } from "../value.ts";
 import { type Args, at, integer, readOptions, refusal } from "./arguments.ts";
-import { checkWork, gathered } from "./bounds.ts";
+import { checkWork, collectBounded } from "./bounds.ts";
 import type { Edit } from "./edits.ts";
 import { readHash } from "./hash-reader.ts";
 import { typeOf } from "./head.ts";
@@ -56,7 +56,7 @@ function itemsAt(space: ReadableKeyspace, key: Buffer): Buffer[] {
   return [...members.all()].map(([name]) => name);
 }
 
-function counted(items: { readonly size: number; from(place: number): Iterable<Buffer> }): Buffer[] {
+function counted(items: { readonly size: number; from(index: number): Iterable<Buffer> }): Buffer[] {
   checkWork(items.size);
   return [...items.from(0)];
 }
@@ -117,9 +117,11 @@ function sorted(space: ReadableKeyspace, key: Buffer, options: Options): (Buffer
   else if (options.isReverse && !isSet) list = members.reverse();
   const from = Math.max(0, options.offset);
   const cut = list.slice(from, options.limit < 0 ? undefined : from + options.limit);
-  if (options.gets.length === 0) return gathered(cut);
+  if (options.gets.length === 0) return collectBounded(cut);
   checkWork(cut.length * options.gets.length);
-  return gathered(cut.flatMap((member) => options.gets.map((pattern) => lookedUp(space, pattern, member) ?? null)));
+  return collectBounded(
+    cut.flatMap((member) => options.gets.map((pattern) => lookedUp(space, pattern, member) ?? null)),
+  );
 }
 
 export const readSortedBy = (space: ReadableKeyspace, [key, ...words]: Args): Reply =>

@@ -2,7 +2,7 @@
 import { Decimal, NO_LIST, type Reply, ReplyPairs, SYNTAX_ERROR } from "../../reply.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { type Args, at, count, countedKeys, countOption, decimal, keyword, refusal } from "./arguments.ts";
-import { checkWork, gathered } from "./bounds.ts";
+import { checkWork, collectBounded } from "./bounds.ts";
 import type { Edit } from "./edits.ts";
 import { upTo } from "./lists.ts";
 import { type RangeKind, rangeOf, selectionOf } from "./ranges.ts";
@@ -89,7 +89,7 @@ function popped(set: SortedSet, end: End, many: number): readonly Scored[] {
   const number = Math.min(many, set.size);
   checkWork(number);
   // Check that all of them fit into a reply before any is removed.
-  if (number > 1) gathered(upTo(number, set.items.from(end === "MIN" ? 0 : set.size - number)));
+  if (number > 1) collectBounded(upTo(number, set.items.from(end === "MIN" ? 0 : set.size - number)));
   const taken = end === "MIN" ? set.take(0, number) : [...set.take(set.size - number, set.size)].reverse();
   if (taken.length > 0) set.save();
   return taken;

@@ -14,7 +14,7 @@ import { Sequence } from "./sequence.ts";
 import { rootBytes, rootIn, SequenceReader } from "./sequence-reader.ts";
 import { SpreadReader } from "./spread.ts";
 
-const LIMITS: PackingLimits = { members: 128, bytes: 64, placeOf };
+const LIMITS: PackingLimits = { members: 128, bytes: 64, rankOf };
 const NOTHING = Buffer.alloc(0);
 
 export interface Scored {
@@ -24,7 +24,7 @@ export interface Scored {
 
 export interface ReadableSorted extends ReadableItems {
   /** How many items are less than this one. */
-  placeOf(item: Buffer): number;
+  rankOf(item: Buffer): number;
 }
 
 const joined = ([name, score]: Member): Buffer => Buffer.concat([score, name]);
@@ -40,7 +40,7 @@ export const nameIn = (item: Buffer): Buffer => item.subarray(SCORE_BYTES);
 export const scoredIn = (item: Buffer): Scored => ({ name: nameIn(item), score: scoreIn(item) });
 
 /** Where the first pair begins that is not less. Packed members are stored in order. */
-function placeOf(run: Buffer, name: Buffer, score: Buffer): number {
+function rankOf(run: Buffer, name: Buffer, score: Buffer): number {
   let at = 0;
   while (at < run.length && (compareAt(run, endOf(run, at), score) || compareAt(run, at, name)) < 0)
     at = endOf(run, endOf(run, at));
@@ -58,22 +58,22 @@ class PackedSorted implements ReadableSorted {
     return countIn(this.#run) / 2;
   }
 
-  at(place: number): Buffer {
-    const at = startOf(this.#run, 2 * place);
+  at(index: number): Buffer {
+    const at = startOf(this.#run, 2 * index);
     return joined([itemAt(this.#run, at), itemAt(this.#run, endOf(this.#run, at))]);
   }
 
-  *from(place: number, isReverse = false): Generator<Buffer> {
+  *from(index: number, isReverse = false): Generator<Buffer> {
     const run = this.#run;
     if (isReverse)
-      for (const pair of pairsIn(run.subarray(0, startOf(run, 2 * place + 2))).reverse()) yield joined(pair);
+      for (const pair of pairsIn(run.subarray(0, startOf(run, 2 * index + 2))).reverse()) yield joined(pair);
     else
-      for (let at = startOf(run, 2 * place); at < run.length; at = endOf(run, endOf(run, at)))
+      for (let at = startOf(run, 2 * index); at < run.length; at = endOf(run, endOf(run, at)))
         yield joined([itemAt(run, at), itemAt(run, endOf(run, at))]);
   }
 
-  placeOf(item: Buffer): number {
-    const at = placeOf(this.#run, item.subarray(SCORE_BYTES), item.subarray(0, SCORE_BYTES));
+  rankOf(item: Buffer): number {
+    const at = rankOf(this.#run, item.subarray(SCORE_BYTES), item.subarray(0, SCORE_BYTES));
     return countIn(this.#run.subarray(0, at)) / 2;
   }
 }
@@ -141,7 +141,7 @@ export class SortedSet {
     return true;
   }
 
-  /** Removes and returns the members at the places from `from` (inclusive) to `to` (exclusive). */
+  /** Removes and returns the members at the indexes from `from` (inclusive) to `to` (exclusive). */
   take(from: number, to: number): readonly Scored[] {
     const taken: Scored[] = [];
     if (to - from === 1) taken.push(scoredIn(this.items.at(from)));

@@ -197,12 +197,12 @@ export function reapDisposed(parts: Parts, limit: number, after?: Buffer): Buffe
 /** The id of the collection that a row of the parts belongs to. */
 export const ownerOf = (key: Buffer): number => key.readUIntBE(0, ID_BYTES);
 
-/** Whether the row is a note about collections, which belongs to none of them. */
-export const isNote = (key: Buffer): boolean => ownerOf(key) === 0;
+/** Whether the row is metadata about collections, which belongs to none of them. */
+export const hasNoOwner = (key: Buffer): boolean => ownerOf(key) === 0;
 
 /** The id of a removed collection, if the row marks one. */
 export const isDisposedMark = (key: Buffer): number | undefined =>
-  isNote(key) && key[ID_BYTES] === DISPOSED ? key.readUIntBE(PREFIX_BYTES, ID_BYTES) : undefined;
+  hasNoOwner(key) && key[ID_BYTES] === DISPOSED ? key.readUIntBE(PREFIX_BYTES, ID_BYTES) : undefined;
 
 export function idBytes(id: number): Buffer {
   const bytes = Buffer.allocUnsafe(ID_BYTES);

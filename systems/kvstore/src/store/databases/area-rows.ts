@@ -1,7 +1,7 @@
 /** The keys of an area other than the first, which lie among the parts (directory.ts). */
 import { setUint48, uint48At } from "../bytes.ts";
 import { spreadIdIn } from "../collections/head.ts";
-import { isNote, Spread } from "../collections/spread.ts";
+import { hasNoOwner, Spread } from "../collections/spread.ts";
 import { MAX_KEY_BYTES, type RangeQuery, type Row } from "../keyspace.ts";
 import type { KeyRows, LayeredRows } from "../layered-rows.ts";
 import { expiryIn } from "../value.ts";
@@ -27,7 +27,7 @@ export function rowKeyOf(area: number, key: Uint8Array = NOTHING): Buffer {
 
 /** The area, if the row of the parts is that of a key. */
 export const areaOf = (rowKey: Buffer): number | undefined =>
-  rowKey[TABLE_AT] === TABLES.keys && isNote(rowKey) ? uint48At(rowKey, AREA_AT) : undefined;
+  rowKey[TABLE_AT] === TABLES.keys && hasNoOwner(rowKey) ? uint48At(rowKey, AREA_AT) : undefined;
 
 export const keyIn = (rowKey: Buffer): Buffer => rowKey.subarray(AREA_PREFIX_BYTES);
 

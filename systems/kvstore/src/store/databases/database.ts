@@ -1,5 +1,5 @@
 /** A database other than 0 as a keyspace. It keeps no state, so it stays valid through SWAPDB and FLUSHDB. */
-import type { Doing, Keyspace, Parts, RangeQuery, Row, Runner } from "../keyspace.ts";
+import type { CurrentOperation, Keyspace, Parts, RangeQuery, Row, Runner } from "../keyspace.ts";
 import type { LayeredKeyspace } from "../layered-keyspace.ts";
 import type { Fence } from "../slots/fence.ts";
 
@@ -40,11 +40,11 @@ export class Database implements Keyspace {
     return this.#all.runner;
   }
 
-  get doing(): Doing | undefined {
+  get doing(): CurrentOperation | undefined {
     return this.#all.doing;
   }
 
-  set doing(doing: Doing | undefined) {
+  set doing(doing: CurrentOperation | undefined) {
     this.#all.doing = doing;
   }
 

@@ -19,7 +19,7 @@ import type { Parts, ReadableParts } from "../keyspace.ts";
 export const DATABASES = 16;
 export const MAIN_AREA = 0;
 
-/** Tables of id 0, whose numbers must never change; spread.ts and notes.ts define the lower ones. */
+/** Tables of id 0, whose numbers must never change; spread.ts and metadata.ts define the lower ones. */
 export const TABLES = { directory: 5, counts: 6, spared: 7, keys: 8 } as const;
 
 export interface Directory {

@@ -20,7 +20,7 @@ export const ITEMS = {
   part: 5,
   removePart: 6,
   piece: 7,
-  /** The key is a kind of notes (notes.ts). */
+  /** The key is a kind of metadata (metadata.ts). */
   removeNotes: 8,
   /** The key is the kind, a space, and the name. */
   note: 9,

@@ -1,5 +1,5 @@
 /**
- * Copies the rows of some slots while clients go on writing. It walks the live keys in slices, and notes which rows change
+ * Copies the rows of some slots while clients go on writing. It walks the live keys in slices, and records which rows change
  * behind the walk; those are sent again, as they are by then. So no view of the tree stays open, a hot key costs one note,
  * and the target has the source's rows whenever no note is left.
  */
@@ -7,7 +7,7 @@ import type { Copy } from "../../shards/sender.ts";
 import { type SlotRanges, slotOf, slotTable } from "../../shards/slot.ts";
 import { spreadIdIn } from "../collections/head.ts";
 import { ID_BYTES, idBytes, ownerOf } from "../collections/spread.ts";
-import { markOf, type NoteKind, walkNotes } from "../notes.ts";
+import { type MetadataKind, markOf, walkMetadata } from "../metadata.ts";
 import { BatchWriter, ITEMS } from "./batch.ts";
 import type { Fence } from "./fence.ts";
 
@@ -25,7 +25,7 @@ const MAX_CATCH_UPS = 128;
 const WALK_SHARE = 1 / 64;
 const MAX_COLLECTIONS = 200_000;
 /** Users go first, so that they are replaced in one batch. */
-const NOTE_ORDER: readonly NoteKind[] = ["users", "libraries", "scripts"];
+const METADATA_ORDER: readonly MetadataKind[] = ["users", "libraries", "scripts"];
 
 /** A large collection whose head was sent. Keys are Latin-1 text here, which sorts as their bytes do. */
 interface Collection {
@@ -56,17 +56,17 @@ export class SlotCopy implements Copy {
   #last = { hadAll: false, wasWalking: false };
   readonly #byName = new Map<string, Collection>();
   readonly #byId = new Map<number, Collection>();
-  /** The marks of the notes that were sent, until they were compared for the last time. */
-  #marks: Map<NoteKind, string | undefined> | undefined;
+  /** The marks of the metadata that was sent, until they were compared for the last time. */
+  #marks: Map<MetadataKind, string | undefined> | undefined;
 
-  /** One copy may run on a store at a time. `withNotes`: the target gets the users, libraries and scripts too. */
-  constructor(fence: Fence, slots: SlotRanges, withNotes: boolean) {
+  /** One copy may run on a store at a time. `withMetadata`: the target gets the users, libraries and scripts too. */
+  constructor(fence: Fence, slots: SlotRanges, withMetadata: boolean) {
     this.#fence = fence;
     this.#slots = slotTable(slots);
     fence.keys.onWrite = (key) => this.#noteKey(key);
     fence.space.parts.onWrite = (key) => this.#notePart(key as Buffer);
-    this.#marks = withNotes ? new Map() : undefined;
-    this.#sendNotes();
+    this.#marks = withMetadata ? new Map() : undefined;
+    this.#sendMetadata();
   }
 
   get #backlog(): number {
@@ -92,7 +92,7 @@ export class SlotCopy implements Copy {
 
   next(isFrozen: boolean): Uint8Array {
     if (isFrozen) {
-      this.#sendNotes();
+      this.#sendMetadata();
       this.#marks = undefined;
     }
     this.#last.wasWalking = false;
@@ -219,14 +219,15 @@ export class SlotCopy implements Copy {
     return true;
   }
 
-  #sendNotes(): void {
+  #sendMetadata(): void {
     const { parts } = this.#fence.space;
-    for (const kind of NOTE_ORDER) {
+    for (const kind of METADATA_ORDER) {
       const mark = markOf(parts, kind)?.toString("hex");
       if (!this.#marks || (this.#marks.has(kind) && this.#marks.get(kind) === mark)) continue;
       this.#marks.set(kind, mark);
       this.#writer.add(ITEMS.removeNotes, bytesOf(kind));
-      for (const [name, text] of walkNotes(parts, kind)) this.#writer.add(ITEMS.note, bytesOf(`${kind} ${name}`), text);
+      for (const [name, text] of walkMetadata(parts, kind))
+        this.#writer.add(ITEMS.note, bytesOf(`${kind} ${name}`), text);
     }
   }
 }

@@ -9,7 +9,7 @@
 import { KvStoreError } from "../../errors.ts";
 import { afterWipe, applyChange, ownSlots, type ShardRecord } from "../../shards/record.ts";
 import { countSlots, SLOTS, slotOf, slotTable } from "../../shards/slot.ts";
-import { isNote, Spread } from "../collections/spread.ts";
+import { hasNoOwner, Spread } from "../collections/spread.ts";
 import { markShardsFormat } from "../format-mark.ts";
 import type { Expiring } from "../layer.ts";
 import type { LayeredKeyspace } from "../layered-keyspace.ts";
@@ -20,7 +20,7 @@ export const PIECES = 17;
 export const RECORD_KEY = Buffer.of(0, 0, 0, 0, 0, 0, RECORD);
 
 /** Whether the row of the parts is one of the above, which no backup has. */
-export const isSlotsRow = (key: Buffer): boolean => (key[6] === RECORD || key[6] === PIECES) && isNote(key);
+export const isSlotsRow = (key: Buffer): boolean => (key[6] === RECORD || key[6] === PIECES) && hasNoOwner(key);
 
 const [FOREIGN, OPEN, FROZEN] = [0, 1, 2];
 /** How many keys that it may not touch the search for expired keys passes. Those behind them wait until they are gone. */

@@ -2,7 +2,14 @@
 import { KvStoreError, newerVersion } from "../../errors.ts";
 import { decode, encode, spreadIdIn, typeOf } from "../collections/head.ts";
 import { idBytes, newSpread, Spread } from "../collections/spread.ts";
-import { markOf, NOTE_EDITS, type NoteChange, type NoteKind, noteArguments, walkNotes } from "../notes.ts";
+import {
+  METADATA_EDITS,
+  type MetadataChange,
+  type MetadataKind,
+  markOf,
+  metadataArguments,
+  walkMetadata,
+} from "../metadata.ts";
 import { rowBytes } from "../tally.ts";
 import { expiryIn } from "../value.ts";
 import { IS_JOINED, ITEMS, itemsIn } from "./batch.ts";
@@ -40,8 +47,8 @@ export class Import {
     else if (kind === ITEMS.part) this.#replacePart(key, value);
     else if (kind === ITEMS.removePart) this.#replacePart(key, undefined);
     else if (kind === ITEMS.piece) this.#addPiece(value);
-    else if (kind === ITEMS.removeNotes) this.#removeNotes(key.toString() as NoteKind);
-    else if (kind === ITEMS.note) this.#addNote(key.toString("latin1"), value);
+    else if (kind === ITEMS.removeNotes) this.#removeMetadata(key.toString() as MetadataKind);
+    else if (kind === ITEMS.note) this.#addMetadata(key.toString("latin1"), value);
     else throw newerVersion(`a moved row of kind ${kind}`);
   }
 
@@ -83,21 +90,21 @@ export class Import {
     return value;
   }
 
-  #removeNotes(kind: NoteKind): void {
+  #removeMetadata(kind: MetadataKind): void {
     const { parts } = this.#fence.space;
     if (markOf(parts, kind) === undefined) return;
-    const removals = Array.from(walkNotes(parts, kind), ([name]): NoteChange => [name, undefined]);
-    this.#changeNotes(kind, removals);
+    const removals = Array.from(walkMetadata(parts, kind), ([name]): MetadataChange => [name, undefined]);
+    this.#changeMetadata(kind, removals);
   }
 
-  #addNote(key: string, text: Buffer): void {
+  #addMetadata(key: string, text: Buffer): void {
     const space = key.indexOf(" ");
-    this.#changeNotes(key.slice(0, space) as NoteKind, [[key.slice(space + 1), text]]);
+    this.#changeMetadata(key.slice(0, space) as MetadataKind, [[key.slice(space + 1), text]]);
   }
 
-  #changeNotes(kind: NoteKind, changes: readonly NoteChange[]): void {
+  #changeMetadata(kind: MetadataKind, changes: readonly MetadataChange[]): void {
     const mark = Buffer.from(`${this.#fence.record?.incarnation} ${this.#version}`);
-    NOTE_EDITS.note(this.#fence.space, noteArguments(kind, mark, changes) as readonly Buffer[]);
+    METADATA_EDITS.note(this.#fence.space, metadataArguments(kind, mark, changes) as readonly Buffer[]);
   }
 }
 

@@ -145,9 +145,9 @@ export class World {
   }
 
   send(from: number, to: number, message: Message, rows: Uint8Array | undefined): void {
-    const told = this.flaw === "the target accepts before the release" ? releasedEarly(message) : message;
+    const received = this.flaw === "the target accepts before the release" ? releasedEarly(message) : message;
     const deliver = (): void => {
-      for (const process of this.shards[to]?.processes ?? []) process.run(() => process.receive(told, rows));
+      for (const process of this.shards[to]?.processes ?? []) process.run(() => process.receive(received, rows));
     };
     if (this.#isRough && this.random.chance(0.02)) this.scheduler.after(this.random.between(0, 15_000), deliver);
     this.#network.send(`${from}`, `${to}`, deliver, message.type === "stage" && message.batch === 0);

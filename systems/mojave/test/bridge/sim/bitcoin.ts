@@ -97,7 +97,7 @@ export class Network {
     if (this.#isKnown(sent)) return undefined;
     if (sent.inputs.length > MAX_INPUTS) return "tx-size";
     if (sent.outputs.some(({ value }) => value < DUST)) return "dust";
-    const pool = this.#possible([...this.#withoutRivals(sent), sent]);
+    const pool = this.#possible([...this.#withoutConflicts(sent), sent]);
     if (!pool.includes(sent)) return "bad-txns-inputs-missingorspent";
     const replaced = this.pool.filter((other) => !pool.includes(other)).reduce((sum, { fee }) => sum + fee, 0n);
     if (sent.fee < replaced + BigInt(sent.size)) return "insufficient fee";
@@ -108,7 +108,7 @@ export class Network {
   /** A miner takes a transaction that somebody has kept, whatever the mempool has instead. */
   revive(sent: Sent): void {
     if (this.#isKnown(sent)) return;
-    const pool = this.#possible([...this.#withoutRivals(sent), sent]);
+    const pool = this.#possible([...this.#withoutConflicts(sent), sent]);
     if (!pool.includes(sent)) return;
     this.pool = pool;
     this.mine(0);
@@ -172,7 +172,7 @@ export class Network {
     return this.pool.includes(sent) || this.chain.some(({ transactions }) => transactions.includes(sent));
   }
 
-  #withoutRivals(sent: Sent): readonly Sent[] {
+  #withoutConflicts(sent: Sent): readonly Sent[] {
     return this.pool.filter(({ spends }) => !spends.some((outpoint) => sent.spends.includes(outpoint)));
   }
 

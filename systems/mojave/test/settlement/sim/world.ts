@@ -17,7 +17,7 @@ import { faulty } from "../../support/faulty.ts";
 import { KEY, NETWORK, openRollup, ROLLUP, type TestRollup, WALLET } from "../../support/rollup.ts";
 import { type TestTerm, testTerm } from "../../support/term.ts";
 
-const OPTIONS = { confirmations: 2, mostFeeRate: 200, fromHeight: 0, maxPartBytes: 400 };
+const OPTIONS = { confirmations: 2, maxFeeRate: 200, fromHeight: 0, maxPartBytes: 400 };
 const STEPS = 24;
 const MAX_CALM_STEPS = 15;
 

@@ -1,5 +1,5 @@
 /** Commands that change when the fields of a hash expire. Times to live count from the time of the log's entry. */
-import type { Doing, Keyspace } from "../../keyspace.ts";
+import type { CurrentOperation, Keyspace } from "../../keyspace.ts";
 import { type Args, at, integer, integerFrom, keyword, refusal } from "../arguments.ts";
 import type { Edit } from "../edits.ts";
 import { type ExpiringHash, openExpiringHash } from "./hash.ts";
@@ -82,7 +82,7 @@ export function reapFields(space: Keyspace, key: Buffer, limit: number): number 
 function saveExpired(space: Keyspace, hash: ExpiringHash, event: string, expiredFields: number): void {
   if (expiredFields === 0) return;
   const { doing } = space;
-  space.doing = { ...(doing as Doing), event, expiredFields };
+  space.doing = { ...(doing as CurrentOperation), event, expiredFields };
   hash.save();
   space.doing = doing;
 }

@@ -111,7 +111,7 @@ const GROUP_SUBCOMMANDS: Readonly<Record<string, Sub>> = {
   },
 };
 
-/** Creates the consumer if needed, and notes when it was last seen. */
+/** Creates the consumer if needed, and records when it was last seen. */
 function see(space: Keyspace, groups: Groups, group: Buffer, name: Buffer, isActive: boolean): void {
   const { now } = space;
   const known = groups.consumer(group, name);
@@ -127,11 +127,11 @@ const readGroup: Edit = (space, [key, name, consumer, from, limit, noAck]) => {
   const group = groups?.get(nameIn(name));
   if (!stream || !groups || !group) throw noGroup(key, name, IN_XREADGROUP);
   const who = nameIn(consumer);
-  const most = Number(String(limit)) || Number.POSITIVE_INFINITY;
+  const max = Number(String(limit)) || Number.POSITIVE_INFINITY;
   if (String(from) !== ">") {
     see(space, groups, group.name, who, false);
     const start = idIn(from);
-    const ids = start === LAST_ID ? [] : [...take(groups.owned(group.name, who, start + 1n), most)];
+    const ids = start === LAST_ID ? [] : [...take(groups.owned(group.name, who, start + 1n), max)];
     const replies = ids.map((id): Reply => {
       const entry = stream.reader.get(id);
       if (!entry) return [textOfId(id), null];
@@ -143,7 +143,7 @@ const readGroup: Edit = (space, [key, name, consumer, from, limit, noAck]) => {
     return replies;
   }
   const { reader } = stream;
-  const entries = [...reader.range({ start: group.lastId + 1n, limit: most })];
+  const entries = [...reader.range({ start: group.lastId + 1n, limit: max })];
   const last = entries.at(-1);
   if (!last) return NO_LIST;
   see(space, groups, group.name, who, true);
@@ -259,19 +259,19 @@ const taken = (id: Id, consumer: Buffer, old: PendingEntry | undefined, wanted: 
 /** Redis' limit; the error text is also the one of Redis. */
 const MAX_CLAIMED = 2 ** 59;
 /** How many pending entries a call examines for each one that it may claim. */
-const LOOKS = 10;
+const ATTEMPTS_FACTOR = 10;
 
 /** XAUTOCLAIM key group consumer min-idle start [COUNT n] [JUSTID] */
 const autoClaim: Edit = (space, [key, name, consumer, idle, from, ...words]) => {
   const minIdle = Math.max(0, integer(idle, "Invalid min-idle-time argument for XAUTOCLAIM"));
   const start = boundIn(from, false);
-  let [most, justIds] = [100, false];
+  let [max, justIds] = [100, false];
   readOptions(words, {
     COUNT: [
       1,
       (word) => {
-        most = integerFrom(1, word, "COUNT must be > 0");
-        if (most > MAX_CLAIMED) throw refusal("COUNT must be > 0");
+        max = integerFrom(1, word, "COUNT must be > 0");
+        if (max > MAX_CLAIMED) throw refusal("COUNT must be > 0");
       },
     ],
     JUSTID: [
@@ -283,11 +283,11 @@ const autoClaim: Edit = (space, [key, name, consumer, idle, from, ...words]) => 
   });
   const { stream, groups, group } = claimable(space, key, name);
   const who = nameIn(consumer);
-  const looked = [...take(groups.pending(group.name, start), most * LOOKS + 1)];
+  const looked = [...take(groups.pending(group.name, start), max * ATTEMPTS_FACTOR + 1)];
   const [claimed, deleted]: [Reply[], Reply[]] = [[], []];
   let next: Id = 0n;
   for (const [i, old] of looked.entries()) {
-    if (i >= most * LOOKS || claimed.length + deleted.length >= most) {
+    if (i >= max * ATTEMPTS_FACTOR || claimed.length + deleted.length >= max) {
       next = old.id;
       break;
     }

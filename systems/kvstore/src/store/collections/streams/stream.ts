@@ -159,8 +159,8 @@ export class Stream {
    * Removes the oldest entries until `length` are left, or all below `minId`, but at most `limit`. Returns how many.
    */
   trim({ length, minId, limit = Number.POSITIVE_INFINITY, isLoose }: Trimming): number {
-    const most = Math.min(limit, length === undefined ? this.size : this.size - length);
-    const surplus = isLoose && length !== undefined ? this.#inBlocks(most) : most;
+    const max = Math.min(limit, length === undefined ? this.size : this.size - length);
+    const surplus = isLoose && length !== undefined ? this.#inBlocks(max) : max;
     if (surplus <= 0 || (minId !== undefined && minId <= this.facts.firstId)) return 0;
     const span = { start: idBytes(this.facts.firstId), ...(minId !== undefined && { end: idBytes(minId - 1n) }) };
     const old = [...this.spread.range(ENTRIES, { ...span, limit: surplus, keysOnly: true })];
@@ -172,13 +172,13 @@ export class Stream {
   }
 
   /**
-   * How many of the oldest entries form whole blocks, up to `most`. So only one trimming in a hundred has anything to
+   * How many of the oldest entries form whole blocks, up to `max`. So only one trimming in a hundred has anything to
    * do.
    */
-  #inBlocks(most: number): number {
-    if (most >= this.size) return this.size;
+  #inBlocks(max: number): number {
+    if (max >= this.size) return this.size;
     const first = BLOCK - ((this.facts.added - this.size) % BLOCK);
-    return most < first ? 0 : most - ((most - first) % BLOCK);
+    return max < first ? 0 : max - ((max - first) % BLOCK);
   }
 
   save(): void {

@@ -22,17 +22,17 @@ export const account = new Uint8Array(20).fill(9);
 export const accountScript = Buffer.concat([Buffer.from("6a14", "hex"), account]);
 
 /** A rollup, a simulated Bitcoin, and a leader that runs the bridge between them. */
-class Site {
+class BridgeFixture {
   bitcoin = new FakeBitcoin();
   rounds = 0;
 
   static async open() {
-    const site = new Site();
-    site.dir = mkdtempSync(join(tmpdir(), "mojave-bridge-"));
-    site.node = new ChainNode(await testChain(site.dir, [payer]));
-    site.bitcoin.mine(10);
-    await site.lead(testTerm(site.node.chain));
-    return site;
+    const fixture = new BridgeFixture();
+    fixture.dir = mkdtempSync(join(tmpdir(), "mojave-bridge-"));
+    fixture.node = new ChainNode(await testChain(fixture.dir, [payer]));
+    fixture.bitcoin.mine(10);
+    await fixture.lead(testTerm(fixture.node.chain));
+    return fixture;
   }
 
   async lead(term, given = {}) {
@@ -53,11 +53,11 @@ class Site {
       return term.news(ms);
     };
     this.running = createBridge(options).run({ ...term, news });
-    await this.look();
+    await this.nextRound();
   }
 
   /** Resolves when the bridge has done a whole round from now on. */
-  async look() {
+  async nextRound() {
     const before = this.rounds;
     await expect.poll(() => this.rounds - before, { interval: 2, timeout: 5000 }).toBeGreaterThan(1);
   }
@@ -117,9 +117,9 @@ class Site {
   /** Mines until no withdrawal waits. */
   async payAll() {
     for (let round = 0; round < 20 && this.status.withdrawalsWaiting > 0; round++) {
-      await this.look();
+      await this.nextRound();
       this.bitcoin.mine(CONFIRMATIONS);
-      await this.look();
+      await this.nextRound();
     }
   }
 
@@ -144,8 +144,8 @@ class Site {
 export const it = test.extend({
   // biome-ignore lint/correctness/noEmptyPattern: vitest looks for what a fixture takes
   site: async ({}, use) => {
-    const site = await Site.open();
-    await use(site);
-    await site.close();
+    const fixture = await BridgeFixture.open();
+    await use(fixture);
+    await fixture.close();
   },
 });

@@ -5,7 +5,7 @@
 import { areEqual, type Chain } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
 import { MojaveError, messageOf } from "../errors.ts";
-import { connectFeed, type FeedClient, type FeedPlace } from "../feed/connect.ts";
+import { connectFeed, type FeedAddress, type FeedClient } from "../feed/connect.ts";
 import type { CopyHead } from "../feed/protocol.ts";
 import { sealerOf } from "../leader/seal.ts";
 import { wait } from "../leader/wait.ts";
@@ -13,8 +13,8 @@ import { firstHeight } from "../records/first-height.ts";
 import { recordNames } from "../records/names.ts";
 import { type BlockOptions, SEALER } from "./blocks.ts";
 
-export interface BeginningOptions extends BlockOptions {
-  readonly bootnodes: readonly FeedPlace[];
+export interface InitialSyncOptions extends BlockOptions {
+  readonly bootnodes: readonly FeedAddress[];
   /** With fewer blocks than this, the node executes them instead of copying. Default: 10,000. */
   readonly manyBlocks?: number | undefined;
   readonly isArchive?: boolean | undefined;
@@ -36,11 +36,11 @@ const PAUSE_MS = 1000;
  * the state. So the node trusts that the sequencers executed the earlier blocks correctly, just as it trusts them for
  * the order of blocks.
  */
-export async function begin(options: BeginningOptions, signal: AbortSignal): Promise<Begun> {
+export async function begin(options: InitialSyncOptions, signal: AbortSignal): Promise<Begun> {
   const { chain, bootnodes, manyBlocks = MANY_BLOCKS, logger } = options;
   if (chain.head.number > 0n) return { seals: Promise.resolve() };
   const network = { chainId: chain.reader.chainId, genesisHash: chain.genesisHash };
-  const clients = bootnodes.map((place) => connectFeed(place, network));
+  const clients = bootnodes.map((address) => connectFeed(address, network));
   const stop = () => Promise.all(clients.map((client) => client.stop()));
   signal.addEventListener("abort", stop, { once: true });
   let last: FeedClient | undefined;
@@ -112,7 +112,7 @@ async function restore(
  * Fetches the seals of copied blocks. With them, other nodes can follow this one from the first block on. Without them,
  * they can follow it only from here on, which is no reason to stop.
  */
-async function takeSeals({ chain, records, logger }: BeginningOptions, client: FeedClient): Promise<void> {
+async function takeSeals({ chain, records, logger }: InitialSyncOptions, client: FeedClient): Promise<void> {
   const known = records.get(SEALER);
   let number = firstHeight(chain);
   try {

@@ -5,13 +5,13 @@
 import type { Member, ReadableMembers } from "./members.ts";
 
 /** At least 0 and less than 1. */
-export type Chance = () => number;
+export type RandomSource = () => number;
 
 /** A random seed of 32 bits. */
 export const newSeed = (): string => String(Math.floor(Math.random() * 2 ** 32));
 
 /** The generator known as mulberry32; two of its numbers make one of ours. */
-export function chanceFrom(seed: Buffer): Chance {
+export function randomSourceFrom(seed: Buffer): RandomSource {
   let state = Number(seed.toString("latin1")) | 0;
   const next = (): number => {
     state = (state + 0x6d2b79f5) | 0;
@@ -26,7 +26,7 @@ export function chanceFrom(seed: Buffer): Chance {
 const MANY = 16;
 
 /** Picks `count` different members, or all if there are fewer. Negative: that many members, with repetitions. */
-export function chosen(members: ReadableMembers, count: number, chance: Chance): readonly Member[] {
+export function chosen(members: ReadableMembers, count: number, chance: RandomSource): readonly Member[] {
   if (members.size === 0 || count === 0) return [];
   if (count >= members.size) return [...members.all()];
   const isMany = Math.abs(count) * MANY > members.size;
@@ -34,13 +34,13 @@ export function chosen(members: ReadableMembers, count: number, chance: Chance):
   return isMany ? shuffled([...members.all()], count, chance) : different(members, count, chance);
 }
 
-const picker = (list: readonly Member[], chance: Chance) => (): Member | undefined =>
+const picker = (list: readonly Member[], chance: RandomSource) => (): Member | undefined =>
   list[Math.floor(chance() * list.length)];
 
 const repeated = (count: number, pick: () => Member | undefined): Member[] =>
   Array.from({ length: count }, () => pick() as Member);
 
-function shuffled(list: Member[], count: number, chance: Chance): Member[] {
+function shuffled(list: Member[], count: number, chance: RandomSource): Member[] {
   for (let i = 0; i < count; i++) {
     const other = i + Math.floor(chance() * (list.length - i));
     [list[i], list[other]] = [list[other] as Member, list[i] as Member];
@@ -48,7 +48,7 @@ function shuffled(list: Member[], count: number, chance: Chance): Member[] {
   return list.slice(0, count);
 }
 
-function different(members: ReadableMembers, count: number, chance: Chance): Member[] {
+function different(members: ReadableMembers, count: number, chance: RandomSource): Member[] {
   const found = new Map<string, Member>();
   while (found.size < count) {
     const member = members.any(chance()) as Member;

@@ -11,9 +11,9 @@ export interface Holder {
 }
 
 /** A quarter of Node's heap limit. A single request of the largest size always fits. */
-export const defaultIntakeBytes = (): number => getHeapStatistics().heap_size_limit / 4;
+export const defaultInputBudgetBytes = (): number => getHeapStatistics().heap_size_limit / 4;
 
-export class Intake {
+export class InputBudget {
   readonly #maxBytes: number;
   readonly #holders = new Map<Holder, number>();
   #sizeBytes = 0;

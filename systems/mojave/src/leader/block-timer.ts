@@ -1,7 +1,7 @@
 import type { Chain } from "@coracle/evm";
 
 /** When the last block came, by the monotonic clock. Before the first block, when this object was created. */
-export class Beat {
+export class BlockTimer {
   readonly #now: () => number;
   readonly stop: () => void;
   #lastAt: number;

@@ -17,7 +17,7 @@ const MAX_DELAY_MS = 5;
 const MIN_DELAY_MS = 1;
 const MAX_PAUSE_ROUNDS = 63;
 
-export class Gathering {
+export class GroupCommitDelay {
   /** How many writes are enough. */
   #wanted = 0;
   #deadline = 0;

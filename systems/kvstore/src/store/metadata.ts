@@ -1,5 +1,5 @@
 /**
- * Texts that belong to the store and not to a key: function libraries, users, and loaded scripts. They are stored among
+ * Metadata: texts that belong to the store and not to a key, namely function libraries, users, and loaded scripts. They are stored among
  * the parts of collections, under the id 0, which no collection has (collections/spread.ts). So the log, snapshots and
  * backups include them like any other data. FLUSHALL leaves them.
  *
@@ -8,14 +8,14 @@
  */
 import { OK, type Reply } from "../reply.ts";
 import type { Edit } from "./collections/edits.ts";
-import { isNote, Spread, SpreadReader } from "./collections/spread.ts";
+import { hasNoOwner, Spread, SpreadReader } from "./collections/spread.ts";
 import { clearsOneDatabase, type Keyspace, type ReadableParts, type Row } from "./keyspace.ts";
 import { valueIn } from "./value.ts";
 
 /** Tables of id 0, whose numbers must never change; spread.ts defines the lower ones. */
 const KINDS = { libraries: 2, users: 3, scripts: 4 } as const;
-export type NoteKind = keyof typeof KINDS;
-export const NOTE_KINDS = Object.keys(KINDS) as readonly NoteKind[];
+export type MetadataKind = keyof typeof KINDS;
+export const METADATA_KINDS = Object.keys(KINDS) as readonly MetadataKind[];
 
 const OF_NOBODY = 0;
 const MARK = Buffer.alloc(0);
@@ -26,23 +26,26 @@ const PREFIX_BYTES = 7;
  * The mark of the present texts; undefined while there has never been one. As long as it stays the same, texts that
  * were read before are still valid.
  */
-export const markOf = (parts: ReadableParts, kind: NoteKind): Buffer | undefined =>
+export const markOf = (parts: ReadableParts, kind: MetadataKind): Buffer | undefined =>
   new SpreadReader(parts, OF_NOBODY).get(KINDS[kind], MARK);
 
-export const haveNotes = (parts: ReadableParts): boolean =>
-  NOTE_KINDS.some((kind) => markOf(parts, kind) !== undefined);
+export const hasMetadata = (parts: ReadableParts): boolean =>
+  METADATA_KINDS.some((kind) => markOf(parts, kind) !== undefined);
 
 /** The texts by name, in order of the names. */
-export const readNotes = (parts: ReadableParts, kind: NoteKind): ReadonlyMap<string, Buffer> =>
-  new Map([...walkNotes(parts, kind)].map(([name, text]) => [name, Buffer.from(text)]));
+export const readAllMetadata = (parts: ReadableParts, kind: MetadataKind): ReadonlyMap<string, Buffer> =>
+  new Map([...walkMetadata(parts, kind)].map(([name, text]) => [name, Buffer.from(text)]));
 
-/** Like `readNotes`, but the texts are only valid until the next change. */
-export function* walkNotes(parts: ReadableParts, kind: NoteKind): Generator<readonly [name: string, text: Buffer]> {
+/** Like `readAllMetadata`, but the texts are only valid until the next change. */
+export function* walkMetadata(
+  parts: ReadableParts,
+  kind: MetadataKind,
+): Generator<readonly [name: string, text: Buffer]> {
   for (const { key, value } of new SpreadReader(parts, OF_NOBODY).range(KINDS[kind]))
     if (key.length > 0) yield [key.toString("latin1"), value];
 }
 
-export const readNote = (parts: ReadableParts, kind: NoteKind, name: string): Buffer | undefined =>
+export const readMetadata = (parts: ReadableParts, kind: MetadataKind, name: string): Buffer | undefined =>
   new SpreadReader(parts, OF_NOBODY).get(KINDS[kind], Buffer.from(name, "latin1"));
 
 /** The code of a function library, if the row holds one. */
@@ -50,22 +53,22 @@ export const libraryIn = ({ key, stored }: Row): Buffer | undefined =>
   isOf("libraries", key) && key.length > PREFIX_BYTES ? valueIn(stored) : undefined;
 
 /** Whether the row with that key is a text of this kind, or its mark. */
-export const isOf = (kind: NoteKind, key: Buffer): boolean =>
-  key.length >= PREFIX_BYTES && isNote(key) && key[PREFIX_BYTES - 1] === KINDS[kind];
+export const isOf = (kind: MetadataKind, key: Buffer): boolean =>
+  key.length >= PREFIX_BYTES && hasNoOwner(key) && key[PREFIX_BYTES - 1] === KINDS[kind];
 
 /** Whether the row of a text is the mark of its kind. */
 export const isMark = (key: Buffer): boolean => key.length === PREFIX_BYTES;
 
-export const isStoreNote = (key: Buffer): boolean => NOTE_KINDS.some((kind) => isOf(kind, key));
+export const isMetadataKey = (key: Buffer): boolean => METADATA_KINDS.some((kind) => isOf(kind, key));
 
 /** A name and its new text; undefined removes it. Names have at least one byte. */
-export type NoteChange = readonly [name: string, text: Uint8Array | undefined];
+export type MetadataChange = readonly [name: string, text: Uint8Array | undefined];
 
 /** The arguments of the edit `note`. `mark` must be new. */
-export const noteArguments = (
-  kind: NoteKind,
+export const metadataArguments = (
+  kind: MetadataKind,
   mark: Uint8Array,
-  changes: readonly NoteChange[],
+  changes: readonly MetadataChange[],
 ): readonly Uint8Array[] => [
   Buffer.of(KINDS[kind]),
   mark,
@@ -74,16 +77,16 @@ export const noteArguments = (
 
 /** Arguments: kind, mark, then names and texts in turn; an empty text removes the name. */
 const note: Edit = (space, [kind, mark, ...changes]) => {
-  const notes = new Spread(space.parts, OF_NOBODY);
+  const metadata = new Spread(space.parts, OF_NOBODY);
   const table = kind?.[0] ?? 0;
   // A new shard has its copy by now, and no client knows it yet. Only a missing script is sent again.
   if (table !== KINDS.scripts) space.fence.endFreeze();
   for (let i = 0; i + 1 < changes.length; i += 2) {
     const [name, text] = [changes[i] as Buffer, changes[i + 1] as Buffer];
-    if (text.length > 0) notes.put(table, name, text);
-    else notes.remove(table, name);
+    if (text.length > 0) metadata.put(table, name, text);
+    else metadata.remove(table, name);
   }
-  notes.put(table, MARK, mark);
+  metadata.put(table, MARK, mark);
   return OK;
 };
 
@@ -98,9 +101,9 @@ function clearKeys(space: Keyspace, args: readonly Buffer[]): Reply {
     [...reader.range(table)].map(({ key, value }) => [table, Buffer.from(key), Buffer.from(value)] as const),
   );
   space.fence.keepThrough(() => space.clear());
-  const notes = new Spread(space.parts, OF_NOBODY);
-  for (const [table, key, value] of kept) notes.put(table, key, value);
+  const metadata = new Spread(space.parts, OF_NOBODY);
+  for (const [table, key, value] of kept) metadata.put(table, key, value);
   return OK;
 }
 
-export const NOTE_EDITS = { note, "clear-keys": clearKeys } as const satisfies Record<string, Edit>;
+export const METADATA_EDITS = { note, "clear-keys": clearKeys } as const satisfies Record<string, Edit>;

@@ -1,18 +1,18 @@
-/** Changes to function libraries, users and loaded scripts, which belong to the store and not to a key (store/notes.ts). */
+/** Changes to function libraries, users and loaded scripts, which belong to the store and not to a key (store/metadata.ts). */
 import { randomBytes } from "node:crypto";
 import { ReplyError } from "../reply.ts";
 import type { DecodedOperation, Operation } from "../store/entry.ts";
-import { haveNotes, type NoteChange, type NoteKind, noteArguments } from "../store/notes.ts";
+import { hasMetadata, type MetadataChange, type MetadataKind, metadataArguments } from "../store/metadata.ts";
 import { operation, operationOn, type Query, runOperation } from "../store/operations.ts";
-import { KNOWS_LOADED_SCRIPTS, KNOWS_NOTES } from "../store/versions.ts";
+import { KNOWS_LOADED_SCRIPTS, KNOWS_METADATA } from "../store/versions.ts";
 import { refuseForOlder, refuseWrite } from "./access.ts";
 import type { Backend } from "./backend.ts";
-import type { Moment } from "./command.ts";
+import type { ExecutionContext } from "./command.ts";
 
 const MARK_BYTES = 8;
 const NO_QUERIES: Query = (_, name) => new ReplyError(`ERR '${name}' does not change a note`);
 
-export class Notes {
+export class Metadata {
   readonly #backend: Backend;
   /** Whether this server has made a change, which the store may not show yet. */
   #wereChanged = false;
@@ -28,11 +28,11 @@ export class Notes {
 
   /** Why changes are refused now; undefined when they are accepted. */
   refusal(): ReplyError | undefined {
-    return refuseWrite(this.#backend, undefined) ?? refuseForOlder(this.#backend, KNOWS_NOTES);
+    return refuseWrite(this.#backend, undefined) ?? refuseForOlder(this.#backend, KNOWS_METADATA);
   }
 
-  /** Like `change`, but also makes the changes in the moment's scratch data. */
-  changeNow(kind: NoteKind, changes: readonly NoteChange[], { space }: Moment): readonly Operation[] {
+  /** Like `change`, but also makes the changes in the context's scratch data. */
+  changeNow(kind: MetadataKind, changes: readonly MetadataChange[], { space }: ExecutionContext): readonly Operation[] {
     if (changes.length === 0) return [];
     const operation = this.change(kind, changes);
     runOperation(space, operation as DecodedOperation, NO_QUERIES);
@@ -40,9 +40,9 @@ export class Notes {
   }
 
   /** The operation that makes the changes. Call `refusal` first. */
-  change(kind: NoteKind, changes: readonly NoteChange[]): Operation {
+  change(kind: MetadataKind, changes: readonly MetadataChange[]): Operation {
     this.#wereChanged = true;
-    return operationOn("edit", [Buffer.from("note"), ...noteArguments(kind, randomBytes(MARK_BYTES), changes)]);
+    return operationOn("edit", [Buffer.from("note"), ...metadataArguments(kind, randomBytes(MARK_BYTES), changes)]);
   }
 
   /**
@@ -51,7 +51,7 @@ export class Notes {
    */
   clearKeys(scope: "database" | "all"): Operation {
     const args = scope === "all" ? [] : [scope];
-    const areThere = this.#wereChanged || haveNotes(this.#backend.store.reader().parts);
+    const areThere = this.#wereChanged || hasMetadata(this.#backend.store.reader().parts);
     return areThere ? operation("edit", "clear-keys", ...args) : operation("clear", ...args);
   }
 }

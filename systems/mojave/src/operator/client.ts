@@ -53,7 +53,7 @@ const post = (dir: string, path: string, given: object): Promise<IncomingMessage
 export const readBackup = (dir: string): Promise<IncomingMessage> => post(dir, BACKUP, {});
 
 /** Rejects with `unreachable` if no sequencer is running in this folder, or with the sequencer's own error. */
-export async function askOperator<T>(dir: string, call: string, given: object = {}): Promise<T> {
+export async function callOperator<T>(dir: string, call: string, given: object = {}): Promise<T> {
   const answer = JSON.parse(await textOf(await post(dir, `/${call}`, given))) as Answer;
   if ("error" in answer) throw new MojaveError(answer.error.code, answer.error.message);
   return answer.result as T;

@@ -1,20 +1,20 @@
 /**
- * Replaces the whole content of the store in one step. The new content is first gathered, part by part, in the place
- * that nobody reads; then that place becomes the live one. Every step is an entry of the log. So all members switch at
+ * Replaces the whole content of the store in one step. The new content is first staged, part by part, in the bank
+ * that nobody reads; then that bank becomes the live one. Every step is an entry of the log. So all members switch at
  * the same entry, even if some crash meanwhile. The old content is removed later, bit by bit.
  *
- * A replacement belongs to one client of one primary. It is abandoned without a trace when that client disconnects (the
- * primary records this in the log), when another replacement begins, and at the first entry of the next primary.
+ * A staged restore belongs to one client of one primary. It is abandoned without a trace when that client disconnects (the
+ * primary records this in the log), when another staged restore begins, and at the first entry of the next primary.
  */
 import { OK, type Reply, ReplyError } from "../reply.ts";
 import { type DecodedOperation, decodeOperation, type Operation } from "./entry.ts";
 import type { LayeredKeyspace } from "./layered-keyspace.ts";
 import { MAX_VALUE_BYTES, type Query, runOperation } from "./operations.ts";
 import { HANDING_OVER, isSlotsRow, whyNotOneDatabase } from "./slots/fence.ts";
-import type { Place } from "./tree.ts";
+import type { Bank } from "./tree.ts";
 import { valueIn } from "./value.ts";
 
-/** A replacement whose content is still being gathered. */
+/** A staged restore whose content is still being staged. */
 export interface Staged {
   readonly id: string;
   /** The epoch of the primary to which the client is connected. */
@@ -23,24 +23,24 @@ export interface Staged {
   readonly keys: number;
 }
 
-/** A finished replacement. A client that did not receive the answer can ask again. */
-export interface Replaced {
+/** A finished staged restore. A client that did not receive the answer can ask again. */
+export interface FinishedRestore {
   readonly id: string;
   readonly keys: number;
 }
 
 /** Everything beside the rows on which all members agree. */
-export interface ReplacementState {
-  /** The place that clients read. */
-  readonly live: Place;
+export interface StagedRestoreState {
+  /** The bank that clients read. */
+  readonly live: Bank;
   readonly staged?: Staged | undefined;
   /** The most recent ones, the newest last. */
-  readonly replaced: readonly Replaced[];
+  readonly replaced: readonly FinishedRestore[];
 }
 
 const REMEMBERED = 4;
 
-export const otherPlace = (place: Place): Place => (place === 0 ? 1 : 0);
+export const otherBank = (bank: Bank): Bank => (bank === 0 ? 1 : 0);
 
 const GONE = new ReplyError(
   "GONE this restore was given up, since its client went away, another one began or the primary changed; begin anew",
@@ -50,10 +50,10 @@ const NO_QUERIES: Query = (_, name) => new ReplyError(`ERR '${name}' can't be pa
 const TOO_LONG = new ReplyError("ERR string exceeds maximum allowed size");
 
 type Args = readonly Buffer[];
-type Run = (replacement: Replacement, id: string, args: Args) => Reply;
+type Run = (replacement: StagedRestore, id: string, args: Args) => Reply;
 
 /** These codes, like those in operations.ts, must never change. The first argument is always the restore's id. */
-export const REPLACEMENT_OPERATIONS = {
+export const RESTORE_OPERATIONS = {
   /** No more arguments. */
   begin: { code: 32, run: (replacement, id) => replacement.begin(id) },
   /** Arguments: the part's number, from 0, then keys and stored values in turn. */
@@ -71,44 +71,44 @@ export const REPLACEMENT_OPERATIONS = {
   addParts: { code: 37, run: (replacement, id, [number, ...rows]) => replacement.addParts(id, Number(number), rows) },
   extendPart: { code: 38, run: (replacement, id, [number, ...row]) => replacement.extendPart(id, Number(number), row) },
   /**
-   * Runs encoded operations of operations.ts on the content gathered so far. Arguments: the part's number, then the
+   * Runs encoded operations of operations.ts on the content staged so far. Arguments: the part's number, then the
    * operations.
    */
   perform: { code: 39, run: (replacement, id, [number, ...rest]) => replacement.perform(id, Number(number), rest) },
 } as const satisfies Record<string, { readonly code: number; readonly run: Run }>;
 
-const BY_CODE = new Map<number, Run>(Object.values(REPLACEMENT_OPERATIONS).map(({ code, run }) => [code, run]));
+const BY_CODE = new Map<number, Run>(Object.values(RESTORE_OPERATIONS).map(({ code, run }) => [code, run]));
 
-export const isReplacementOperation = ({ code }: Operation): boolean => BY_CODE.has(code);
+export const isRestoreOperation = ({ code }: Operation): boolean => BY_CODE.has(code);
 
-export const replacementOperation = (
-  name: keyof typeof REPLACEMENT_OPERATIONS,
+export const restoreOperation = (
+  name: keyof typeof RESTORE_OPERATIONS,
   id: string,
   args: readonly (Uint8Array | string)[] = [],
 ): Operation => ({
-  code: REPLACEMENT_OPERATIONS[name].code,
+  code: RESTORE_OPERATIONS[name].code,
   args: [id, ...args].map((arg) => (typeof arg === "string" ? Buffer.from(arg) : arg)),
 });
 
-export class Replacement {
+export class StagedRestore {
   readonly #live: LayeredKeyspace;
   readonly #next: LayeredKeyspace;
-  #state: ReplacementState;
+  #state: StagedRestoreState;
   #epoch = 0;
 
-  /** `live` is the content that everybody reads. After a replacement it has the content of `next`. */
-  constructor(live: LayeredKeyspace, next: LayeredKeyspace, state: ReplacementState) {
+  /** `live` is the content that everybody reads. After a staged restore it has the content of `next`. */
+  constructor(live: LayeredKeyspace, next: LayeredKeyspace, state: StagedRestoreState) {
     this.#live = live;
     this.#next = next;
     this.#state = state;
   }
 
-  get state(): ReplacementState {
+  get state(): StagedRestoreState {
     return this.#state;
   }
 
   /** Call this after a snapshot with this state was copied in. */
-  restored(state: ReplacementState): void {
+  restored(state: StagedRestoreState): void {
     if (state.live !== this.#state.live) this.#live.exchange(this.#next);
     this.#state = state;
   }
@@ -187,7 +187,7 @@ export class Replacement {
     if (refusal) return refusal;
     this.#live.fence.keepThrough(() => this.#live.exchange(this.#next), true);
     const replaced = [...this.#state.replaced, { id, keys: staged.keys }].slice(-REMEMBERED);
-    this.#state = { live: otherPlace(this.#state.live), replaced };
+    this.#state = { live: otherBank(this.#state.live), replaced };
     this.#forget();
     return staged.keys;
   }
@@ -215,7 +215,7 @@ export class Replacement {
     return OK;
   }
 
-  /** Drops the gathered content from memory; write-behind.ts removes what is already in the tree. */
+  /** Drops the staged content from memory; write-behind.ts removes what is already in the tree. */
   #forget(): void {
     this.#next.abandon();
     this.#state = { ...this.#state, staged: undefined };

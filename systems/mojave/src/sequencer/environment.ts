@@ -1,5 +1,5 @@
 /**
- * Finds a sequencer's surroundings. In Kubernetes these are a Lease and other sequencers. Elsewhere the sequencer is
+ * Finds a sequencer's environment. In Kubernetes this is a Lease and other sequencers. Elsewhere the sequencer is
  * alone.
  */
 import { connectKube } from "@coracle/kube";
@@ -19,7 +19,7 @@ import {
 } from "@coracle/pod";
 import { parseSecrets } from "@coracle/wire";
 
-export interface Surroundings {
+export interface ClusterEnvironment {
   /** The name of this sequencer among the others. */
   readonly id: string;
   readonly lease: string;
@@ -32,7 +32,9 @@ export interface Surroundings {
   readonly phases: readonly Phase[];
 }
 
-type Ask = (record: Parameters<NonNullable<Parameters<typeof createElection>[0]["candidacy"]>>[0]) => Candidacy;
+type CandidacyCheck = (
+  record: Parameters<NonNullable<Parameters<typeof createElection>[0]["candidacy"]>>[0],
+) => Candidacy;
 
 /** The fixed name of a sequencer that is alone, so that its folder can be moved to another machine. */
 const ALONE = "standalone";
@@ -41,24 +43,28 @@ const LEASE = "sequencer-leader";
 const SELECTOR = "app=mojave-sequencer";
 
 /** `candidacy` is called before this sequencer takes the lead. */
-export async function findSurroundings(port: number, candidacy: Ask, logger: Logger): Promise<Surroundings> {
+export async function detectEnvironment(
+  port: number,
+  candidacy: CandidacyCheck,
+  logger: Logger,
+): Promise<ClusterEnvironment> {
   return podIdentity().inKubernetes ? inKubernetes(port, candidacy, logger) : alone(candidacy, logger);
 }
 
-function alone(candidacy: Ask, logger: Logger): Surroundings {
+function alone(candidacy: CandidacyCheck, logger: Logger): ClusterEnvironment {
   const identity = { name: ALONE, incarnation: ALONE };
   const arbiter = createElection({ access: memoryLease(LEASE), identity, candidacy, logger });
   return { id: ALONE, lease: LEASE, arbiter, peers: undefined, proof: undefined, hostOf: () => undefined, phases: [] };
 }
 
-async function inKubernetes(port: number, candidacy: Ask, logger: Logger): Promise<Surroundings> {
+async function inKubernetes(port: number, candidacy: CandidacyCheck, logger: Logger): Promise<ClusterEnvironment> {
   const { env } = process;
   const identity = podIdentity();
   const { name: id, namespace } = identity;
   const lease = env.LEASE_NAME || LEASE;
   const kube = await connectKube();
-  const isTold = env.PEERS_FILE || env.LABEL_SELECTOR || env.SERVICE_PORT_NAME;
-  const peers = discover({ kube, logger, port, env: isTold ? env : { ...env, LABEL_SELECTOR: SELECTOR } });
+  const isConfigured = env.PEERS_FILE || env.LABEL_SELECTOR || env.SERVICE_PORT_NAME;
+  const peers = discover({ kube, logger, port, env: isConfigured ? env : { ...env, LABEL_SELECTOR: SELECTOR } });
   const secretName = env.MEMBERS_SECRET;
   const secret = secretName
     ? followSharedSecret({ kube, name: secretName, namespace, parse: parseSecrets, logger })

@@ -16,7 +16,7 @@ export const firstRecords = (key: Bytes): readonly RecordChange[] => [
   policyChange(DEFAULT_POLICY),
 ];
 
-export interface BeginningOptions {
+export interface BootstrapOptions {
   readonly records: Records;
   readonly record: (changes: readonly RecordChange[]) => Promise<void>;
   /** The key from the Secret. Undefined if the Secret is empty. */
@@ -28,7 +28,7 @@ export interface BeginningOptions {
 /**
  * Resolves with the key by which all sequencers seal blocks. It never changes, since nodes identify the rollup by it.
  */
-export async function sequencersKey(options: BeginningOptions): Promise<Bytes> {
+export async function sequencersKey(options: BootstrapOptions): Promise<Bytes> {
   const { records, record, configuredKey, testCoins, logger } = options;
   const known = records.get(recordNames.key);
   if (known) {

@@ -1,6 +1,6 @@
 /**
  * REPLACEMENT: a client sends new content for the whole store in parts. Nobody sees it until the last step replaces the
- * old content (store/replacement.ts). If the client disconnects before, the parts are dropped.
+ * old content (store/staged-restore.ts). If the client disconnects before, the parts are dropped.
  */
 import { randomBytes } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
@@ -10,11 +10,11 @@ import { AREA_PREFIX_BYTES } from "../../store/databases/area-rows.ts";
 import { DIRECTORY_KEY } from "../../store/databases/directory.ts";
 import { encodeOperation, type Operation } from "../../store/entry.ts";
 import { MAX_KEY_BYTES } from "../../store/keyspace.ts";
-import { isOf, markOf, NOTE_KINDS, type NoteKind, readNotes } from "../../store/notes.ts";
+import { isOf, METADATA_KINDS, type MetadataKind, markOf, readAllMetadata } from "../../store/metadata.ts";
 import { parseInteger } from "../../store/numbers.ts";
-import { replacementOperation } from "../../store/replacement.ts";
+import { restoreOperation } from "../../store/staged-restore.ts";
 import { MAX_TIME_MS, storedValue } from "../../store/value.ts";
-import { KNOWS_REPLACEMENT } from "../../store/versions.ts";
+import { KNOWS_STAGED_RESTORE } from "../../store/versions.ts";
 import { refuseDatabases, refuseForOlder, refuseWrite } from "../access.ts";
 import { activeShards, isPrimary } from "../backend.ts";
 import { servedRanges } from "../cluster/layout.ts";
@@ -51,13 +51,13 @@ async function hold(session: Session): Promise<Reply> {
 /** Answers the id and the largest argument that the server accepts. */
 async function begin(session: Session): Promise<Reply> {
   const { backend } = session.server;
-  const refusal = refuseWrite(backend, undefined) ?? refuseForOlder(backend, KNOWS_REPLACEMENT);
+  const refusal = refuseWrite(backend, undefined) ?? refuseForOlder(backend, KNOWS_STAGED_RESTORE);
   if (refusal) return refusal;
   if (activeShards(backend) && !session.heldMoves) return NOT_HELD;
   const id = randomBytes(8).toString("hex");
   session.replacement = id;
-  sentNotes.set(session, new Set());
-  const reply = await session.commit(replacementOperation("begin", id));
+  sentMetadata.set(session, new Set());
+  const reply = await session.commit(restoreOperation("begin", id));
   return reply instanceof ReplyError ? reply : [id, session.server.maxBulkBytes];
 }
 
@@ -72,7 +72,7 @@ function planPart([, id, number, ...rows]: Args): Operation | ReplyError {
     if (expiresAt !== undefined && (expiresAt < 0 || expiresAt > MAX_TIME_MS)) return NOT_AN_INTEGER;
     pairs.push(key, storedValue(value, expiresAt));
   }
-  return replacementOperation("add", String(id), [String(number), ...pairs]);
+  return restoreOperation("add", String(id), [String(number), ...pairs]);
 }
 
 const planRows =
@@ -80,7 +80,7 @@ const planRows =
   ([, id, ...rest]: Args): Operation | ReplyError => {
     const maxBytes = name === "add" ? MAX_KEY_BYTES : AREA_PREFIX_BYTES + MAX_KEY_BYTES;
     const isWrong = rest.length % 2 === 0 || rest.some((key, i) => i % 2 === 1 && key.length > maxBytes);
-    return isWrong ? SYNTAX_ERROR : replacementOperation(name, String(id), rest);
+    return isWrong ? SYNTAX_ERROR : restoreOperation(name, String(id), rest);
   };
 
 function perform(session: Session, [, id, number, ...words]: Args): Reply | Promise<Reply> {
@@ -98,7 +98,7 @@ function perform(session: Session, [, id, number, ...words]: Args): Reply | Prom
     const isLibrary = command?.name === "function" && keyword(args[0]) === "LOAD";
     if (!isLibrary && (command?.kind !== "write" || !hasArity(command, count)))
       return new ReplyError(`ERR '${name}' can't be part of a restore`);
-    if (isLibrary) sentNotes.get(session)?.add("libraries");
+    if (isLibrary) sentMetadata.get(session)?.add("libraries");
     const planned =
       command.kind === "write"
         ? session.planWrite(command, args, Date.now(), database)
@@ -106,7 +106,7 @@ function perform(session: Session, [, id, number, ...words]: Args): Reply | Prom
     if (planned instanceof ReplyError) return planned;
     operations.push(encodeOperation(planned));
   }
-  return session.commit(replacementOperation("perform", String(id), [String(number), ...operations]));
+  return session.commit(restoreOperation("perform", String(id), [String(number), ...operations]));
 }
 
 const write =
@@ -117,19 +117,21 @@ const write =
   };
 
 /** Whether a client has sent users or function libraries besides keys. */
-const sentNotes = new WeakMap<Session, Set<NoteKind>>();
+const sentMetadata = new WeakMap<Session, Set<MetadataKind>>();
 
 /**
  * An extra part with the present users and function libraries, if the client sent none. A dump of Redis has no users,
  * and restoring it must not lock anybody out.
  */
-function notesToKeep(session: Session, id: string, number: number): readonly Operation[] {
-  const { backend, notes } = session.server;
+function metadataToKeep(session: Session, id: string, number: number): readonly Operation[] {
+  const { backend, metadata } = session.server;
   const { parts } = backend.store.reader();
-  const kept = NOTE_KINDS.filter((kind) => !sentNotes.get(session)?.has(kind) && markOf(parts, kind) !== undefined);
+  const kept = METADATA_KINDS.filter(
+    (kind) => !sentMetadata.get(session)?.has(kind) && markOf(parts, kind) !== undefined,
+  );
   if (kept.length === 0) return [];
-  const operations = kept.map((kind) => encodeOperation(notes.change(kind, [...readNotes(parts, kind)])));
-  return [replacementOperation("perform", id, [String(number), ...operations])];
+  const operations = kept.map((kind) => encodeOperation(metadata.change(kind, [...readAllMetadata(parts, kind)])));
+  return [restoreOperation("perform", id, [String(number), ...operations])];
 }
 
 /**
@@ -140,11 +142,11 @@ async function finish(session: Session, args: Args): Promise<Reply> {
   const refusal = refuseWrite(session.server.backend, undefined);
   if (refusal) return refusal;
   const [id, parts] = [String(args[1]), Number(args[2])];
-  const notes = notesToKeep(session, id, parts);
-  const older = notes.length > 0 ? session.server.notes.refusal() : undefined;
+  const metadata = metadataToKeep(session, id, parts);
+  const older = metadata.length > 0 ? session.server.metadata.refusal() : undefined;
   if (older) return older;
-  const last = replacementOperation("finish", id, [String(parts + notes.length)]);
-  const reply = (await session.commitAll([...notes, last])).at(-1) ?? null;
+  const last = restoreOperation("finish", id, [String(parts + metadata.length)]);
+  const reply = (await session.commitAll([...metadata, last])).at(-1) ?? null;
   if (!(reply instanceof ReplyError) && session.replacement === String(args[1])) session.replacement = undefined;
   return reply;
 }
@@ -155,7 +157,7 @@ function addParts(session: Session, args: Args): Reply | Promise<Reply> {
   const keys = args.slice(3).filter((_, i) => i % 2 === 0);
   const refusal = keys.some((key) => key.equals(DIRECTORY_KEY)) ? refuseDatabases(session.server.backend) : undefined;
   if (refusal) return refusal;
-  for (const kind of NOTE_KINDS) if (keys.some((key) => isOf(kind, key))) sentNotes.get(session)?.add(kind);
+  for (const kind of METADATA_KINDS) if (keys.some((key) => isOf(kind, key))) sentMetadata.get(session)?.add(kind);
   return commitParts(session, args);
 }
 
@@ -165,7 +167,7 @@ const ROWS: Subcommands<(session: Session, args: Args) => Reply | Promise<Reply>
   BEGIN: { arity: 2, run: begin },
   PART: { arity: -4, run: write(planPart) },
   /** `id number key bytes`: appends to the value of a key from an earlier part. */
-  MORE: { arity: 6, run: write(([, id, ...rest]) => replacementOperation("extend", String(id), rest)) },
+  MORE: { arity: 6, run: write(([, id, ...rest]) => restoreOperation("extend", String(id), rest)) },
   /** `id number (key row)*`: the stored rows of keys that hold collections. */
   ROWS: { arity: -6, run: write(planRows("add")) },
   /** Like ROWS, for the parts of collections. MORE-PART appends to a row from an earlier part. */
@@ -182,7 +184,7 @@ const ROWS: Subcommands<(session: Session, args: Args) => Reply | Promise<Reply>
 
 const { run, subcommands } = container("replacement", ROWS);
 
-export const REPLACEMENT_COMMAND: SessionCommand = {
+export const STAGED_RESTORE_COMMAND: SessionCommand = {
   kind: "session",
   name: "replacement",
   arity: -2,
@@ -196,10 +198,10 @@ export const REPLACEMENT_COMMAND: SessionCommand = {
 /**
  * Drops what a disconnected client has sent, on all members. The first entry of another primary has the same effect.
  */
-export async function dropReplacement({ backend, proposer }: ServerContext, id: string): Promise<void> {
+export async function abandonRestore({ backend, proposer }: ServerContext, id: string): Promise<void> {
   do {
     await new Promise<void>((resolve) => {
-      proposer.propose([replacementOperation("drop", id)], { acknowledged: () => resolve(), failed: () => resolve() });
+      proposer.propose([restoreOperation("drop", id)], { acknowledged: () => resolve(), failed: () => resolve() });
     });
     if (backend.store.staged?.id === id) await delay(RETRY_MS, undefined, { ref: false });
   } while (backend.store.staged?.id === id && isPrimary(backend.log.status()));
