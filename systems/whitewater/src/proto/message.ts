@@ -1,9 +1,8 @@
 /**
  * Protocol Buffers defined by tables: a message is a list of fields, and its TypeScript type is inferred from them.
  *
- * This was written for the speed of writes. Each put is decoded at least twice (when it arrives and when the log is
- * applied), and general libraries take more time for that than the store itself. Unknown fields are skipped, as the
- * format requires. Decoded values may share memory with the input.
+ * Unlike a general library, the reader stops at a given number of messages (docs/decisions/026). Unknown fields are
+ * skipped, as the format requires. Decoded values may share memory with the input.
  */
 import type { Field } from "./fields.ts";
 import { Reader } from "./reader.ts";
