@@ -33,3 +33,14 @@ export class JsonRpcError extends Error {
     this.body = options.body ?? "";
   }
 }
+
+/** Why a thread has not answered. An exception in the thread is passed on as it is. */
+export class ThreadError extends Error {
+  override readonly name = "ThreadError";
+  readonly code: "ended" | "stalled" | "aborted" | "failed";
+
+  constructor(code: ThreadError["code"], message: string) {
+    super(message);
+    this.code = code;
+  }
+}

@@ -6,11 +6,13 @@
  * with the same proof, so whatever stops or cuts off the process silences the thread too, and an idle process sends
  * nothing more than without it.
  */
+
 import { Worker } from "node:worker_threads";
+import { compiledUrl } from "@coracle/base/threads";
 import { WireError } from "./errors.ts";
 import type { WireBusy, WireOptions, WirePeer } from "./options.ts";
 
-const THREAD = new URL(new URL("./busy-thread.js", import.meta.url).href.replace(/\/src\/(?=[^/]+$)/, "/dist/"));
+const THREAD = compiledUrl("./busy-thread.js", import.meta.url);
 /** Secrets come from a function, which another thread can't call. So it is told of changes this often. */
 const REFRESH_MS = 2000;
 

@@ -1,7 +1,8 @@
 /** Long writes are prepared on another thread, while the server goes on. Here a hundred steps count as long. */
+
+import { JobThread, ThreadError } from "@coracle/base/threads";
 import { until } from "@coracle/testing";
 import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
-import { JobThread, Stalled } from "../src/server/job-thread.ts";
 import { LongReads } from "../src/server/reads/long-reads.ts";
 import { workLimitsOf } from "../src/server/work-limits.ts";
 import { LongWrites } from "../src/server/writes/long-writes.ts";
@@ -207,7 +208,7 @@ it("is prepared by every member of a group, and a primary whose thread hangs han
   expect(await send(replica.server.port, ["mset", ...pairs("v", 17_000)], ["del", "k0"])).toEqual(["+OK", ":1"]);
   await until(() => group.members.every((member) => member.replica.store.reader().size === 16_999), "equal data");
   expect(kept.map(({ mock }) => mock.calls.length)).toEqual([1, 1]);
-  vi.spyOn(JobThread.prototype, "call").mockResolvedValueOnce(new Stalled("it hangs"));
+  vi.spyOn(JobThread.prototype, "call").mockResolvedValueOnce(new ThreadError("stalled", "it hangs"));
   expect(await send(replica.server.port, ["mset", ...pairs("w", 17_000)])).toEqual([
     "-ERR the write was ended, and nothing was changed: it hangs",
   ]);

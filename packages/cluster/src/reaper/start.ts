@@ -7,7 +7,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import type { Server, Socket } from "node:net";
-import { compiledPath } from "../network/compiled.ts";
+import { compiledPath } from "@coracle/base/threads";
 
 /** A line means that the cluster has cleaned up by itself. */
 const script = 'read -r line || exec "$@"';
@@ -18,7 +18,7 @@ const script = 'read -r line || exec "$@"';
  * machine that does not have these addresses has no such claim.
  */
 export async function startReaper(dir: string, lock: Server): Promise<() => Promise<void>> {
-  const command = [process.execPath, compiledPath(import.meta.url, "./reap.ts"), dir];
+  const command = [process.execPath, compiledPath("./reap.js", import.meta.url), dir];
   const child = spawn("/bin/sh", ["-c", script, "coracle-reaper", ...command], {
     cwd: "/",
     // Without the host program's NODE_OPTIONS, which may load its test tools or wait for a debugger.

@@ -1,4 +1,5 @@
 import { Worker } from "node:worker_threads";
+import { compiledUrl, nextMessage } from "@coracle/base/threads";
 import { EvmError } from "../errors.ts";
 import type { BlockId } from "../state/versions.ts";
 import type { CopyOptions } from "./copy.ts";
@@ -10,8 +11,7 @@ export interface CopyFileOptions extends CopyOptions {
   readonly file: string;
 }
 
-/** Threads run compiled code, even if this module runs as TypeScript, as it does in tests. */
-const threadUrl = new URL(new URL("./copy-worker.js", import.meta.url).href.replace("/src/chain/", "/dist/chain/"));
+const threadUrl = compiledUrl("./copy-worker.js", import.meta.url);
 
 /**
  * Copies a chain into a file on another thread, while the chain continues. Resolves with the newest block in the copy.
@@ -20,22 +20,9 @@ const threadUrl = new URL(new URL("./copy-worker.js", import.meta.url).href.repl
  */
 export async function writeCopy(options: CopyFileOptions, signal?: AbortSignal): Promise<BlockId> {
   const worker = new Worker(threadUrl, { workerData: options });
-  const end = () => void worker.terminate();
-  let copied: BlockId | undefined;
-  let reason: Error | undefined;
-  worker.once("message", (message: BlockId) => {
-    copied = message;
-    // The thread would not end by itself, because it has the chain's files open.
-    end();
-  });
-  worker.once("error", (error) => {
-    reason = error;
-  });
-  signal?.addEventListener("abort", end, { once: true });
-  if (signal?.aborted) end();
-  await new Promise((resolve) => worker.once("exit", resolve));
-  signal?.removeEventListener("abort", end);
-  if (copied) return copied;
-  const why = reason?.message ?? "it was broken off";
-  throw new EvmError("disk", `The chain was not copied to ${options.file}: ${why}`, { cause: reason });
+  const copied = await nextMessage<BlockId>(worker, { signal });
+  // The thread would not end by itself, because it has the chain's files open.
+  await worker.terminate();
+  if (!(copied instanceof Error)) return copied;
+  throw new EvmError("disk", `The chain was not copied to ${options.file}: ${copied.message}`, { cause: copied });
 }

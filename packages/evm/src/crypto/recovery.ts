@@ -1,5 +1,6 @@
 import { availableParallelism } from "node:os";
 import { Worker } from "node:worker_threads";
+import { compiledUrl } from "@coracle/base/threads";
 import type { Address } from "../types.ts";
 import { SharedBatch, type SignedHash } from "./shared-batch.ts";
 import { recoverAddress } from "./signature.ts";
@@ -11,7 +12,7 @@ import { recoverAddress } from "./signature.ts";
 const leastForThreads = 16;
 const MAX_THREADS = 3;
 
-const threadUrl = new URL(new URL("./recovery-worker.js", import.meta.url).href.replace("/src/", "/dist/"));
+const threadUrl = compiledUrl("./recovery-worker.js", import.meta.url);
 let threads: readonly Worker[] | undefined;
 
 /** Starts threads that wait for work. They do not keep the process alive. */

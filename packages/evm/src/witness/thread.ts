@@ -1,4 +1,5 @@
 import { Worker } from "node:worker_threads";
+import { compiledUrl, nextMessage, ThreadError } from "@coracle/base/threads";
 import { EvmError } from "../errors.ts";
 import type { GenesisConfig } from "../forks/schedule.ts";
 import type { Bytes } from "../types.ts";
@@ -23,8 +24,7 @@ export interface WorkerOptions extends WitnessOptions {
 /** The thread's answer. Errors are sent with their code, because they would lose it otherwise. */
 export type WitnessAnswer = { readonly witness: Bytes } | { readonly code: EvmError["code"]; readonly message: string };
 
-/** Threads run compiled code, even if this module runs as TypeScript, as it does in tests. */
-const threadUrl = new URL(new URL("./worker.js", import.meta.url).href.replace("/src/witness/", "/dist/witness/"));
+const threadUrl = compiledUrl("./worker.js", import.meta.url);
 
 /**
  * Creates the encoded witness of some blocks on another thread, while the chain continues. Rejects with `unknown-state`
@@ -35,23 +35,16 @@ export async function witnessOf(options: WitnessOptions, signal?: AbortSignal): 
   signal?.throwIfAborted();
   const stop = new Int32Array(new SharedArrayBuffer(4));
   const worker = new Worker(threadUrl, { workerData: { ...options, stop } satisfies WorkerOptions });
-  const end = () => {
-    // Terminating the thread while it writes would leave its folder locked.
-    if (options.rebuild) Atomics.store(stop, 0, 1);
-    else void worker.terminate();
-  };
-  signal?.addEventListener("abort", end, { once: true });
-  try {
-    const answer = await new Promise<WitnessAnswer | undefined>((resolve, reject) => {
-      worker.once("message", resolve).once("error", reject);
-      worker.once("exit", () => resolve(undefined));
-    });
-    signal?.throwIfAborted();
-    if (answer && "witness" in answer) return answer.witness;
-    throw new EvmError(answer?.code ?? "corrupt", answer?.message ?? "The thread that makes witnesses has ended.");
-  } finally {
-    signal?.removeEventListener("abort", end);
-    // The thread would not end by itself, because it has the chain's files open.
-    await worker.terminate();
-  }
+  const end = () => Atomics.store(stop, 0, 1);
+  signal?.addEventListener("abort", end);
+  // Terminating a thread that rebuilds would leave its folder locked. That one answers once it has seen `stop`.
+  const answer = await nextMessage<WitnessAnswer>(worker, { signal: options.rebuild ? undefined : signal });
+  signal?.removeEventListener("abort", end);
+  // The thread would not end by itself, because it has the chain's files open.
+  await worker.terminate();
+  signal?.throwIfAborted();
+  if (answer instanceof ThreadError) throw new EvmError("corrupt", "The thread that makes witnesses has ended.");
+  if (answer instanceof Error) throw answer;
+  if ("witness" in answer) return answer.witness;
+  throw new EvmError(answer.code, answer.message);
 }

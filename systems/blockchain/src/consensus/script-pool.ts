@@ -1,5 +1,7 @@
 /** Worker threads that check batches of inputs. */
+
 import { Worker } from "node:worker_threads";
+import { compiledUrl } from "@coracle/base/threads";
 import { BlockchainError, messageOf } from "../errors.ts";
 import type { FailedInput } from "./script-batch.ts";
 
@@ -24,12 +26,7 @@ interface Thread {
   readonly running: Task[];
 }
 
-/** Always the compiled worker, even when tests run this file from its source. */
-const workerUrl = new URL(
-  import.meta.url.endsWith(".ts")
-    ? import.meta.url.replace("/src/", "/dist/").replace(/script-pool\.ts$/, "script-worker.js")
-    : import.meta.url.replace(/script-pool\.js$/, "script-worker.js"),
-);
+const workerUrl = compiledUrl("./script-worker.js", import.meta.url);
 
 /**
  * Starts threads as batches come, and keeps them until `close`. If a thread dies, its batches fail and another replaces

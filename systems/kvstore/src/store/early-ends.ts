@@ -3,10 +3,11 @@
  * without any message, at every start. So this counts starts that end early. After the second one in a row, a separate
  * process reads the whole file before this process opens it.
  */
+
 import { spawn } from "node:child_process";
 import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { compiledPath } from "@coracle/base/threads";
 import { corrupt } from "./datafile.ts";
 
 const FILE = "early-ends";
@@ -14,7 +15,7 @@ const FILE = "early-ends";
 const STEADY_MS = 30_000;
 /** After this many early ends in a row, the file is suspected to be damaged. */
 const SUSPICIOUS = 2;
-const READER = fileURLToPath(new URL("./read-all.js", import.meta.url)).replace("/src/store/", "/dist/store/");
+const READER = compiledPath("./read-all.js", import.meta.url);
 
 /**
  * Call this before opening the file. Rejects with `damaged` when reading the file ends a process. Call the returned

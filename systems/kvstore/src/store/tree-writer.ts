@@ -7,8 +7,9 @@
  * faster than it writes them, and then all writers wait for it: on a busy machine ten times as long as its work takes. A
  * thread may not raise its own priority again, so `hurry` has it replaced by one of normal priority for a while.
  */
-import { fileURLToPath } from "node:url";
+
 import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
+import { compiledPath } from "@coracle/base/threads";
 import type { Position } from "@coracle/lease-log";
 import { KvStoreError, type KvStoreErrorCode } from "../errors.ts";
 import type { Progress } from "./applier.ts";
@@ -18,10 +19,7 @@ import type { StagedRestoreState } from "./staged-restore.ts";
 import type { Bank } from "./tree.ts";
 import { waitForMessage } from "./wait-for-message.ts";
 
-const THREAD = fileURLToPath(new URL("./tree-writer-thread.js", import.meta.url)).replace(
-  "/src/store/",
-  "/dist/store/",
-);
+const THREAD = compiledPath("./tree-writer-thread.js", import.meta.url);
 /** After this long without an answer, the disk counts as broken. */
 const TIMEOUT_MS = 120_000;
 const HURRY_MS = 30_000;

@@ -2,17 +2,17 @@
  * Runs members as processes on the loopback interface, so that they can be killed, paused and measured. This process
  * holds the Lease.
  */
+
 import { type ChildProcess, fork } from "node:child_process";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { compiledPath } from "@coracle/base/threads";
 import { memoryLease } from "@coracle/pod";
 import { readStatus } from "../cli/status.ts";
 import { KvStoreError } from "../errors.ts";
 import type { FromMember, PeerAddress, ToMember } from "./messages.ts";
 
 const HOST = "127.0.0.1";
-/** The compiled program, also when this file is run from source. */
-const PROGRAM = fileURLToPath(new URL("./member.js", import.meta.url)).replace("/src/testing/", "/dist/testing/");
+const PROGRAM = compiledPath("./member.js", import.meta.url);
 
 export interface ProcessGroupOptions {
   /** The folder in which the members' data folders are created. */

@@ -2,9 +2,11 @@
  * Runs CometBFT's RPC on a separate thread. So no client can delay a block, and expensive calls of Ethereum's JSON-RPC
  * can't delay the health checks of load balancers.
  */
+
 import { Worker } from "node:worker_threads";
+import { compiledUrl, superviseThread, type ThreadFailure } from "@coracle/base/threads";
 import { backendSource, type NodeService, threadLimits } from "@coracle/evm";
-import { MezoError } from "../errors.ts";
+import { MezoError, messageOf } from "../errors.ts";
 import type { CometOptions } from "./serve.ts";
 import { type Consensus, extensionOf } from "./source.ts";
 
@@ -22,14 +24,10 @@ export interface ThreadOptions extends CometOptions {
   readonly onExit: (reason: string) => void;
 }
 
-export type FromThread =
-  | { readonly type: "listening"; readonly host: string; readonly port: number }
-  | { readonly type: "failed"; readonly message: string };
+type Listening = { readonly type: "listening"; readonly host: string; readonly port: number };
+export type FromThread = Listening | ThreadFailure;
 
-type Listening = Extract<FromThread, { type: "listening" }>;
-
-/** Threads run compiled code, even if this module runs as TypeScript, as it does in tests. */
-const threadUrl = new URL(new URL("./worker.js", import.meta.url).href.replace("/src/comet/", "/dist/comet/"));
+const threadUrl = compiledUrl("./worker.js", import.meta.url);
 
 const RESTART_MS = 1000;
 /** A thread that has not stopped after this time is in the middle of an answer, and is terminated. */
@@ -49,68 +47,22 @@ export async function serveComet({
     extension: extensionOf(consensus),
     subscribe: (listener) => service.subscribe((event) => event.type === "head" && listener(event)),
   };
-  const start = (where = options) => new CometWorker(backendSource(quiet, chain), where);
-  let worker = start();
-  const { host, port } = await worker.started;
-  let isStopping = false;
-  const keep = async (): Promise<void> => {
-    for (let reason = await worker.ended; !isStopping; reason = await worker.ended) {
-      onExit(reason);
-      await new Promise((resolve) => setTimeout(resolve, RESTART_MS));
-      if (isStopping) return;
-      worker = start({ ...options, server: { ...options.server, port } });
-      // The same failure is reported when the thread ends.
-      worker.started.catch(() => undefined);
-    }
-  };
-  const kept = keep();
-  return {
-    host,
-    port,
-    stop: async () => {
-      isStopping = true;
-      worker.stop();
-      await kept;
-    },
-  };
-}
-
-class CometWorker {
-  readonly started: Promise<Listening>;
-  /** Resolves with the reason when the thread has ended. */
-  readonly ended: Promise<string>;
-  readonly #worker: Worker;
-
-  constructor({ module, connect }: ReturnType<typeof backendSource>, options: CometOptions) {
+  const start = (options: CometOptions): Worker => {
+    const { module, connect } = backendSource(quiet, chain);
     const { data, transfer = [], close } = connect();
-    const worker = new Worker(threadUrl, {
+    return new Worker(threadUrl, {
       workerData: { module, data, options },
       transferList: [...transfer],
       resourceLimits: threadLimits(),
-    });
-    this.#worker = worker;
-    let reason = "the thread ended";
-    this.started = new Promise((resolve, reject) => {
-      worker.on("message", (message: FromThread) => {
-        if (message.type === "listening") resolve(message);
-        else reason = message.message;
-      });
-      worker.once("exit", () => reject(new MezoError("unreachable", `CometBFT's RPC can't be served: ${reason}`)));
-    });
-    worker.on("error", (error: Error) => {
-      reason = error.message;
-    });
-    this.ended = new Promise((resolve) => {
-      worker.once("exit", () => {
-        close?.();
-        resolve(reason);
-      });
-    });
-  }
-
-  stop(): void {
-    this.#worker.postMessage("stop");
-    const timer = setTimeout(() => void this.#worker.terminate(), STOP_MS);
-    void this.ended.then(() => clearTimeout(timer));
-  }
+    }).once("exit", () => close?.());
+  };
+  const { ready, stop } = await superviseThread<Listening>(start(options), {
+    restart: ({ port }) => start({ ...options, server: { ...options.server, port } }),
+    onExit: ({ message }) => onExit(message),
+    restartMs: RESTART_MS,
+    stopMs: STOP_MS,
+  }).catch((error: unknown) => {
+    throw new MezoError("unreachable", `CometBFT's RPC can't be served: ${messageOf(error)}`);
+  });
+  return { host: ready.host, port: ready.port, stop };
 }

@@ -8,11 +8,7 @@ import type { FromThread } from "./thread.ts";
 const { module, data, options } = workerData as { module: string; data: unknown; options: CometOptions };
 const tell = (message: FromThread) => parentPort?.postMessage(message);
 
-const fail = (error: unknown): void => {
-  tell({ type: "failed", message: messageOf(error) });
-  // Exit later, so that the message is still delivered.
-  setImmediate(() => process.exit(1));
-};
+const fail = (error: unknown): void => tell({ type: "failed", message: messageOf(error) });
 
 try {
   const { createBackend } = (await import(module)) as { createBackend(data: unknown): Promise<Backend> | Backend };

@@ -2,6 +2,7 @@
  * All precompiles of the chain. The machines of both threads use this table. The thread of JSON-RPC imports this module
  * by its URL, because functions can't be sent to it.
  */
+import { compiledUrl } from "@coracle/base/threads";
 import { type Address, type HostPrecompile, type OwnParts, toHex } from "@coracle/evm";
 import { absent } from "./absent.ts";
 import { assetsBridge } from "./assets-bridge/assets-bridge.ts";
@@ -26,8 +27,5 @@ export const machine: OwnParts = {
   startCalls: [{ to: validatorPool.address, data: selectorOf("noteBlock", []) }],
 };
 
-/**
- * The URL for `backendSource`. It always names the compiled module, even if this one runs as TypeScript, as it does in
- * tests.
- */
-export const machineUrl = new URL("./precompiles.js", import.meta.url).href.replace("/src/", "/dist/");
+/** The URL for `backendSource`. */
+export const machineUrl = compiledUrl("./precompiles.js", import.meta.url).href;

@@ -1,5 +1,7 @@
 /** Hashes passwords with bcrypt, as etcd does. That is slow on purpose, so it runs on its own thread. */
+
 import { Worker } from "node:worker_threads";
+import { compiledUrl } from "@coracle/base/threads";
 import { refuse } from "../kv/refusals.ts";
 
 /** bcrypt ignores everything after this many bytes. */
@@ -19,7 +21,7 @@ interface Waiting {
   readonly reject: (error: unknown) => void;
 }
 
-const threadUrl = new URL(new URL("./password-thread.js", import.meta.url).href.replace("/src/", "/dist/"));
+const threadUrl = compiledUrl("./password-thread.js", import.meta.url);
 
 export class Passwords {
   readonly #cost: number;

@@ -1,7 +1,7 @@
 /** Type declarations of the npm packages that describe Kubernetes' types. scripts/declarations.mjs extracts them. */
 import { readFileSync } from "node:fs";
 import { inflateRawSync } from "node:zlib";
-import { compiledFile } from "../../network/compiled.ts";
+import { compiledUrl } from "@coracle/base/threads";
 
 interface Archive {
   readonly index: Readonly<Record<string, readonly [place: number, size: number]>>;
@@ -23,7 +23,7 @@ export function readDeclaration(name: string): string | undefined {
 }
 
 function open(): Archive {
-  const bytes = readFileSync(compiledFile(import.meta.url, "../../declarations.bin"));
+  const bytes = readFileSync(compiledUrl("../../declarations.bin", import.meta.url));
   const start = 4 + bytes.readUInt32LE(0);
   return {
     index: JSON.parse(inflateRawSync(bytes.subarray(4, start)).toString("utf8")) as Archive["index"],

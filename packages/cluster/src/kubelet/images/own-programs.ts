@@ -1,7 +1,7 @@
 /** The folder of Coracle's own programs (see ../programs). It is put in front of every container's PATH. */
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { compiledPath } from "../../network/compiled.ts";
+import { compiledPath } from "@coracle/base/threads";
 import { quote } from "../isolation/shim.ts";
 import { realCurl } from "../programs/types.ts";
 import { findProgram } from "./find-program.ts";
@@ -61,7 +61,7 @@ set -- --server "https://$at" "$@"; fi`,
 /** Creates the programs in `folder` and returns it. */
 export function linkOwnPrograms(folder: string, hostPath: string): string {
   mkdirSync(folder, { recursive: true });
-  const main = compiledPath(import.meta.url, "../programs/main.ts");
+  const main = compiledPath("../programs/main.js", import.meta.url);
   const runOurs = (name: string): string => `exec ${[process.execPath, main, name].map(quote).join(" ")} "$@"`;
   for (const name of nodePrograms) writeScript(join(folder, name), runOurs(name));
   if (!findProgram("stress", hostPath)) writeScript(join(folder, "stress"), runOurs("stress"));

@@ -5,8 +5,8 @@
 
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { compiledPath } from "@coracle/base/threads";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { compiledPath } from "../compiled.ts";
 import type { AddressPlan } from "../types.ts";
 
 export interface PodNetworkOptions {
@@ -52,7 +52,7 @@ export function preloadEnvironment(options: PodNetworkOptions): Record<string, s
  * Then the modules are used, which do the same but take three times as long to load.
  */
 function preloadFile(): string {
-  const modules = compiledPath(import.meta.url, "./preload.ts");
+  const modules = compiledPath("./preload.js", import.meta.url);
   const bundle = modules.replace(/\.js$/, ".cjs");
   const folders = [
     dirname(modules),

@@ -1,6 +1,6 @@
 /** The interface between the cluster's thread and the thread of the data path. */
 import { Worker } from "node:worker_threads";
-import { compiledFile } from "../compiled.ts";
+import { compiledUrl } from "@coracle/base/threads";
 import { NetworkError } from "../errors.ts";
 import type { IngressTable, SiteReport } from "../ingress/types.ts";
 import type { PortMapLocation } from "../ports/port-map.ts";
@@ -29,7 +29,7 @@ export interface DataPathThreadOptions {
 const advice = "Services and Ingress do not work until the cluster is started again";
 
 export function startDataPathThread({ ports, onRefused, onFailure }: DataPathThreadOptions): DataPathThread {
-  const worker = new Worker(compiledFile(import.meta.url, "./worker.ts"), { name: "service-proxy", workerData: ports });
+  const worker = new Worker(compiledUrl("./worker.js", import.meta.url), { name: "service-proxy", workerData: ports });
   const say = (message: ToWorker): void => worker.postMessage(message);
   const waiting = new Map<number, () => void>();
   let hearSite = (_report: SiteReport): void => {};

@@ -1,11 +1,11 @@
 import { Worker } from "node:worker_threads";
+import { compiledUrl, JobThread, ThreadError } from "@coracle/base/threads";
 import type { BackendSource } from "../backend.ts";
 import { busy, codes, type errorBody, failed, RpcError } from "../errors.ts";
 import { type RpcLimits, threadLimits } from "../limits.ts";
 import { RawJson } from "../raw-json.ts";
 
-/** Threads run compiled code, even if this module runs as TypeScript, as it does in tests. */
-const threadUrl = new URL(new URL("./worker.js", import.meta.url).href.replace("/src/rpc/", "/dist/rpc/"));
+const threadUrl = compiledUrl("./worker.js", import.meta.url);
 
 const MAX_WAITING = 100;
 /** A thread without work ends after this time, which returns its memory. */
@@ -31,10 +31,9 @@ export type QueryAnswer = { readonly text: string } | { readonly error: ReturnTy
 export class QueryThread {
   readonly #source: BackendSource;
   readonly #limits: RpcLimits;
-  #worker: Worker | undefined;
+  readonly #thread = new JobThread<Query, QueryAnswer>(() => this.#start(), { idleMs: IDLE_MS });
   #last: Promise<unknown> = Promise.resolve();
   #waiting = 0;
-  #idle: NodeJS.Timeout | undefined;
   #isClosed = false;
 
   constructor(source: BackendSource, limits: RpcLimits) {
@@ -46,7 +45,6 @@ export class QueryThread {
   async ask(method: string, params: unknown, isGone: () => boolean): Promise<RawJson> {
     if (this.#waiting >= MAX_WAITING) throw busy(`${MAX_WAITING} long queries are waiting`);
     this.#waiting++;
-    clearTimeout(this.#idle);
     const end = performance.now() + (this.#limits.httpTimeoutMs || Number.POSITIVE_INFINITY);
     const answered = this.#last.then(() => {
       if (this.#isClosed || isGone()) throw failed("the client has disconnected");
@@ -60,41 +58,23 @@ export class QueryThread {
       if ("error" in answer) throw new RpcError(answer.error.code, answer.error.message, answer.error.data);
       return new RawJson(answer.text);
     } finally {
-      if (--this.#waiting === 0) this.#idle = setTimeout(() => void this.#end(), IDLE_MS).unref();
+      this.#waiting--;
     }
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    clearTimeout(this.#idle);
-    await this.#end();
+    await this.#thread.end();
   }
 
-  #run(query: Query): Promise<QueryAnswer> {
-    this.#worker ??= this.#start();
-    const worker = this.#worker;
+  async #run(query: Query): Promise<QueryAnswer> {
     const { evmTimeoutMs, traceTimeoutMs } = this.#limits;
     const hasDeadline = evmTimeoutMs > 0 && traceTimeoutMs > 0;
-    return new Promise((resolve) => {
-      let reason = "it was stopped";
-      const overdue = () => {
-        reason = "it took too long";
-        void this.#end();
-      };
-      const timer = hasDeadline ? setTimeout(overdue, Math.max(evmTimeoutMs, traceTimeoutMs) + GRACE_MS) : undefined;
-      const onError = (error: Error) => {
-        reason = error.message;
-      };
-      const onExit = () =>
-        settle({ error: { code: codes.internal, message: `the query ended its thread: ${reason}; ask for less` } });
-      const settle = (answer: QueryAnswer) => {
-        clearTimeout(timer);
-        worker.off("message", settle).off("error", onError).off("exit", onExit);
-        resolve(answer);
-      };
-      worker.on("message", settle).on("error", onError).on("exit", onExit);
-      worker.postMessage(query);
-    });
+    const watchdog = hasDeadline ? { maxStallMs: Math.max(evmTimeoutMs, traceTimeoutMs) + GRACE_MS } : undefined;
+    const answer = await this.#thread.call(query, { watchdog });
+    if (!(answer instanceof Error)) return answer;
+    const reason = answer instanceof ThreadError && answer.code === "stalled" ? "it took too long" : answer.message;
+    return { error: { code: codes.internal, message: `the query ended its thread: ${reason}; ask for less` } };
   }
 
   #start(): Worker {
@@ -102,18 +82,7 @@ export class QueryThread {
     const workerData: QueryThreadData = { module: this.#source.module, data, limits: this.#limits };
     const resourceLimits = threadLimits(this.#limits);
     const worker = new Worker(threadUrl, { workerData, transferList: [...transfer], resourceLimits });
-    // The query that runs reports the error, and the next one starts another thread.
-    worker.on("error", ignore).once("exit", () => {
-      close?.();
-      if (this.#worker === worker) this.#worker = undefined;
-    });
-    return worker;
-  }
-
-  async #end(): Promise<void> {
-    const worker = this.#worker;
-    this.#worker = undefined;
-    await worker?.terminate();
+    return worker.once("exit", () => close?.());
   }
 }
 

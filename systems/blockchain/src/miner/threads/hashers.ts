@@ -1,5 +1,7 @@
 /** Threads that search for a nonce together. */
+
 import { Worker } from "node:worker_threads";
+import { compiledUrl } from "@coracle/base/threads";
 import { targetOf } from "../../consensus/target.ts";
 import { BlockchainError, messageOf } from "../../errors.ts";
 import { type Block, encodeHeader } from "../../primitives/block.ts";
@@ -22,12 +24,7 @@ interface Search extends SearchOptions {
   hashes: number;
 }
 
-/** Always the compiled worker, even when tests run this file from its source. */
-const workerUrl = new URL(
-  import.meta.url.endsWith(".ts")
-    ? import.meta.url.replace("/src/", "/dist/").replace(/hashers\.ts$/, "hash-worker.js")
-    : import.meta.url.replace(/hashers\.js$/, "hash-worker.js"),
-);
+const workerUrl = compiledUrl("./hash-worker.js", import.meta.url);
 
 export class Hashers {
   readonly #count: number;

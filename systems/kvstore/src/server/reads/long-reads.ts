@@ -5,6 +5,9 @@
  * That thread sees only the tree. So the changes in memory are written first, and the read has the data of one moment
  * between its request and its reply. One read runs at a time, which bounds their memory.
  */
+
+import { Worker } from "node:worker_threads";
+import { compiledUrl, JobThread } from "@coracle/base/threads";
 import { KvStoreError, type KvStoreErrorCode } from "../../errors.ts";
 import { Encoded, type Reply, ReplyError } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
@@ -13,7 +16,6 @@ import type { WorkLimits } from "../../store/meter.ts";
 import type { Store } from "../../store/store.ts";
 import type { Args } from "../command.ts";
 import type { ScanCursors } from "../cursors.ts";
-import { JobThread } from "../job-thread.ts";
 
 /** Nobody but other long reads waits for the thread, so a read may take some minutes there. */
 const MAX_STEPS = 250_000_000;
@@ -70,10 +72,13 @@ export class LongReads {
   constructor(store: ReadStore, cursors: ScanCursors, limits: Pick<WorkLimits, "maxBytes">) {
     this.#store = store;
     this.#cursors = cursors;
-    this.#thread = new JobThread(new URL("./long-read-thread.js", import.meta.url), () => ({
-      workerData: { dir: store.dir, limits: { ...limits, maxSteps: MAX_STEPS } } satisfies ThreadData,
-      resourceLimits: { maxOldGenerationSizeMb: Math.max(MIN_HEAP_MIB, (2 * limits.maxBytes) / 2 ** 20) },
-    }));
+    const start = () =>
+      new Worker(compiledUrl("./long-read-thread.js", import.meta.url), {
+        workerData: { dir: store.dir, limits: { ...limits, maxSteps: MAX_STEPS } } satisfies ThreadData,
+        resourceLimits: { maxOldGenerationSizeMb: Math.max(MIN_HEAP_MIB, (2 * limits.maxBytes) / 2 ** 20) },
+        execArgv: [],
+      });
+    this.#thread = new JobThread(start, { idleMs: 10_000 });
   }
 
   /** Calls `turn` when those before it are over. */

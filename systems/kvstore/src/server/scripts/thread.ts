@@ -3,8 +3,9 @@
  * that the program calls run here, one by one, and long ones in the thread for long writes. Meanwhile the program's
  * thread waits.
  */
-import { fileURLToPath } from "node:url";
+
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from "node:worker_threads";
+import { compiledPath } from "@coracle/base/threads";
 import { KvStoreError, messageOf } from "../../errors.ts";
 import { madeOf, type Plain, plainOf } from "../../lua/plain.ts";
 import { ReplyError } from "../../reply.ts";
@@ -12,7 +13,7 @@ import type { RespVersion } from "../../resp/encode.ts";
 import type { Calls } from "./calls.ts";
 import type { Result } from "./program.ts";
 
-const THREAD = fileURLToPath(new URL("./thread-program.js", import.meta.url)).replace("/src/server/", "/dist/server/");
+const THREAD = compiledPath("./thread-program.js", import.meta.url);
 /** The least memory for a program, which includes its garbage. The thread's heap has twice as much. */
 const MIN_PROGRAM_BYTES = 96 * 1024 * 1024;
 /**

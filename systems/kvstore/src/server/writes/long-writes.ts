@@ -3,6 +3,9 @@
  * (store/prepared.ts), while its event loop answers reads and renews the Lease. On the primary that is also the write's
  * trial, before it is logged. A replica does it once the entry is committed.
  */
+
+import { Worker } from "node:worker_threads";
+import { compiledUrl, JobThread, ThreadError } from "@coracle/base/threads";
 import type { LongEntries } from "@coracle/lease-log";
 import { KvStoreError, type KvStoreErrorCode } from "../../errors.ts";
 import type { Reply } from "../../reply.ts";
@@ -15,7 +18,6 @@ import { buffersOf, copyOfOverlay } from "../../store/overlay.ts";
 import { type Base, isLongEntry } from "../../store/prepared.ts";
 import type { Store } from "../../store/store.ts";
 import type { Trial } from "../../store/trial.ts";
-import { JobThread, Stalled } from "../job-thread.ts";
 import { type PackedReply, unpacked } from "./packed-reply.ts";
 
 /** More changes than this are written to the tree first, rather than copied for the thread. */
@@ -83,10 +85,13 @@ export class LongWrites implements LongEntries {
 
   constructor(store: PreparingStore, limits: WorkLimits) {
     this.#store = store;
-    this.#thread = new JobThread(new URL("./long-write-thread.js", import.meta.url), () => ({
-      workerData: { dir: store.dir, limits, progress: this.#watchdog.progress } satisfies ThreadData,
-      resourceLimits: { stackSizeMb: STACK_MIB },
-    }));
+    const start = () =>
+      new Worker(compiledUrl("./long-write-thread.js", import.meta.url), {
+        workerData: { dir: store.dir, limits, progress: this.#watchdog.progress } satisfies ThreadData,
+        resourceLimits: { stackSizeMb: STACK_MIB },
+        execArgv: [],
+      });
+    this.#thread = new JobThread(start, { idleMs: 10_000 });
   }
 
   /** Prepares a committed entry. If this rejects, the store applies it unprepared. */
@@ -155,8 +160,8 @@ export class LongWrites implements LongEntries {
 
   async #call(job: Job): Promise<Answer> {
     const buffers = job.base.generations.flatMap(({ rows, parts }) => buffersOf(rows, parts));
-    const answer = await this.#thread.call(job, buffers, this.#watchdog);
-    if (answer instanceof Stalled) this.onHang?.();
+    const answer = await this.#thread.call(job, { transfer: buffers, watchdog: this.#watchdog });
+    if (answer instanceof ThreadError && answer.code === "stalled") this.onHang?.();
     if (answer instanceof Error) throw ended(answer.message);
     if (answer.heldBytes > MUCH_BYTES) await this.#thread.end();
     return answer;

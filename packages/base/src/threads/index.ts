@@ -1,0 +1,7 @@
+/** Worker threads: where their code is, how to wait for them, and how to keep them running. */
+
+export { ThreadError } from "../errors.ts";
+export { compiledPath, compiledUrl } from "./compiled.ts";
+export { JobThread } from "./job-thread.ts";
+export { nextMessage, type Watchdog } from "./next-message.ts";
+export { superviseThread, type ThreadFailure } from "./supervise.ts";

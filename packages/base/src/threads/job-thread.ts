@@ -1,0 +1,49 @@
+import type { Worker } from "node:worker_threads";
+import { nextMessage, type WaitOptions } from "./next-message.ts";
+
+/** A thread that does one job at a time. It starts with the first job, and again after a job has ended it. */
+export class JobThread<Job, Answer> {
+  readonly #start: () => Worker;
+  readonly #idleMs: number | undefined;
+  #worker: Worker | undefined;
+  #idle: NodeJS.Timeout | undefined;
+
+  /** The thread must answer each message with one. After `idleMs` without a job it ends, which returns its memory. */
+  constructor(start: () => Worker, { idleMs }: { readonly idleMs?: number } = {}) {
+    this.#start = start;
+    this.#idleMs = idleMs;
+  }
+
+  /** Call this when no other job is under way. Resolves like `nextMessage`. A thread that does not answer is ended. */
+  async call(
+    job: Job,
+    options: WaitOptions & { readonly transfer?: readonly ArrayBuffer[] } = {},
+  ): Promise<Answer | Error> {
+    clearTimeout(this.#idle);
+    this.#worker ??= this.#started();
+    const worker = this.#worker;
+    worker.postMessage(job, [...(options.transfer ?? [])]);
+    const answer = await nextMessage<Answer>(worker, options);
+    if (this.#worker !== worker) return answer;
+    // Don't wait for the end: a thread that hangs in a system call ends only when that returns.
+    if (answer instanceof Error) void this.end();
+    else if (this.#idleMs !== undefined) this.#idle = setTimeout(() => void this.end(), this.#idleMs).unref();
+    return answer;
+  }
+
+  /** Also ends a job that is under way. A later one starts the thread again. */
+  async end(): Promise<void> {
+    const worker = this.#worker;
+    this.#worker = undefined;
+    clearTimeout(this.#idle);
+    await worker?.terminate();
+  }
+
+  #started(): Worker {
+    const worker = this.#start();
+    const forget = (): void => {
+      if (this.#worker === worker) this.#worker = undefined;
+    };
+    return worker.on("error", forget).on("exit", forget);
+  }
+}

@@ -1,0 +1,50 @@
+import type { Worker } from "node:worker_threads";
+import { ThreadError } from "../errors.ts";
+
+/** Tells a job that hangs from one that takes long. */
+export interface Watchdog {
+  /** The thread changes the first number as it works. Without it, `maxStallMs` limits the whole job. */
+  readonly progress?: Int32Array;
+  readonly maxStallMs: number;
+}
+
+export interface WaitOptions {
+  readonly signal?: AbortSignal | undefined;
+  readonly watchdog?: Watchdog | undefined;
+}
+
+const POLLS = 10;
+
+/** Counts polls instead of time, so that the thread is not blamed while the whole process is paused. */
+export function watch({ progress, maxStallMs }: Watchdog, fail: (error: ThreadError) => void): NodeJS.Timeout {
+  const read = (): number => (progress ? Atomics.load(progress, 0) : 0);
+  let [seen, idlePolls] = [read(), 0];
+  return setInterval(() => {
+    const now = read();
+    [seen, idlePolls] = [now, now === seen ? idlePolls + 1 : 0];
+    if (idlePolls === POLLS) fail(new ThreadError("stalled", `it has made no progress for ${maxStallMs / 1000} s`));
+  }, maxStallMs / POLLS);
+}
+
+/**
+ * Resolves with the next message of a thread that has not ended yet, or with the reason why none comes: what the thread
+ * threw, or a ThreadError. Never rejects, and never ends the thread.
+ */
+export function nextMessage<T>(worker: Worker, { signal, watchdog }: WaitOptions = {}): Promise<T | Error> {
+  // An error that nobody waits for would end the process.
+  if (worker.listenerCount("error") === 0) worker.on("error", () => undefined);
+  return new Promise((resolve) => {
+    const done = (result: T | Error): void => {
+      clearInterval(timer);
+      worker.off("message", done).off("error", done).off("exit", ended);
+      signal?.removeEventListener("abort", aborted);
+      resolve(result);
+    };
+    const ended = (): void => done(new ThreadError("ended", "the thread has ended"));
+    const aborted = (): void => done(new ThreadError("aborted", "it was aborted"));
+    const timer = watchdog && watch(watchdog, done);
+    worker.on("message", done).on("error", done).on("exit", ended);
+    signal?.addEventListener("abort", aborted);
+    if (signal?.aborted) aborted();
+  });
+}

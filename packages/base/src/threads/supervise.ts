@@ -1,0 +1,90 @@
+/**
+ * Keeps a server's thread running. The thread's first message says that it is ready. It may send a `ThreadFailure` at
+ * any time, and ends itself when it receives "stop".
+ */
+import { setTimeout as delay } from "node:timers/promises";
+import type { Worker } from "node:worker_threads";
+import { ThreadError } from "../errors.ts";
+import { watch } from "./next-message.ts";
+
+export interface ThreadFailure {
+  readonly type: "failed";
+  readonly message: string;
+}
+
+export interface Supervision<Ready> {
+  /** Starts a replacement. Gets the first thread's first message, and how many threads in a row have died early. */
+  restart(ready: Ready, earlyDeaths: number): Worker;
+  /** Called when a thread has died or hung, before it is replaced. */
+  onExit(reason: Error): void;
+  /** The pause before a replacement starts. Default: none. */
+  readonly restartMs?: number;
+  /** A thread that has not ended this long after "stop" is terminated. */
+  readonly stopMs: number;
+  /** If set, a ready thread that sends no message for this long is replaced. */
+  readonly maxSilenceMs?: number;
+}
+
+/** A thread that has served for this long did not die early. */
+const STEADY_MS = 10_000;
+
+/** Resolves once the first thread is ready. If that one fails, rejects with the reason, and starts no other. */
+export async function superviseThread<Ready>(
+  first: Worker,
+  supervision: Supervision<Ready>,
+): Promise<{ readonly ready: Ready; stop(): Promise<void> }> {
+  const { restart, onExit, restartMs, stopMs, maxSilenceMs } = supervision;
+  let thread = run<Ready>(first, maxSilenceMs);
+  const ready = await thread.started;
+  if (ready === undefined) throw (await thread.ended).reason;
+  let isStopping = false;
+  const supervise = async (): Promise<void> => {
+    for (let earlyDeaths = 0; ; ) {
+      const { reason, servedMs } = await thread.ended;
+      if (isStopping) return;
+      onExit(reason);
+      if (restartMs) await delay(restartMs);
+      if (isStopping) return;
+      earlyDeaths = servedMs > STEADY_MS ? 0 : earlyDeaths + 1;
+      thread = run(restart(ready, earlyDeaths), maxSilenceMs);
+    }
+  };
+  const supervised = supervise();
+  return {
+    ready,
+    async stop() {
+      isStopping = true;
+      thread.worker.postMessage("stop");
+      const timer = setTimeout(() => void thread.worker.terminate(), stopMs);
+      await supervised.finally(() => clearTimeout(timer));
+    },
+  };
+}
+
+/** Follows one thread from its start until it has exited. `started` is undefined if it never got ready. */
+function run<Ready>(worker: Worker, maxStallMs: number | undefined) {
+  const progress = new Int32Array(1);
+  let reason: Error | undefined;
+  let readyAt: number | undefined;
+  let timer: NodeJS.Timeout | undefined;
+  const fail = (error: Error): void => {
+    if (!reason) void worker.terminate();
+    reason ??= error;
+  };
+  const started = new Promise<Ready | undefined>((resolve) => {
+    worker.on("error", fail).once("exit", () => resolve(undefined));
+    worker.on("message", (message) => {
+      Atomics.add(progress, 0, 1);
+      if (message.type === "failed") return fail(new ThreadError("failed", message.message));
+      readyAt ??= performance.now();
+      if (maxStallMs) timer ??= watch({ progress, maxStallMs }, fail);
+      resolve(message);
+    });
+  });
+  const ended = new Promise((resolve) => worker.once("exit", resolve)).then(() => {
+    clearInterval(timer);
+    const servedMs = readyAt === undefined ? 0 : performance.now() - readyAt;
+    return { reason: reason ?? new ThreadError("ended", "the thread has ended"), servedMs };
+  });
+  return { worker, started, ended };
+}

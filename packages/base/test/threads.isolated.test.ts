@@ -1,0 +1,83 @@
+import { Worker } from "node:worker_threads";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { compiledUrl, JobThread, superviseThread } from "../src/threads/index.ts";
+
+/** Sends its first message if it has one. Then it runs each message as code, and answers with the value. */
+const PROGRAM = `const { parentPort, workerData } = require("node:worker_threads");
+if (workerData) parentPort.postMessage(workerData);
+parentPort.on("message", (code) => code === "stop" ? process.exit() : parentPort.postMessage(eval(code)));`;
+const start = (workerData?: object) => new Worker(PROGRAM, { eval: true, workerData });
+
+function fakeIntervals(): void {
+  vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
+  onTestFinished(() => void vi.useRealTimers());
+}
+
+function jobThread() {
+  const thread = new JobThread(start);
+  onTestFinished(() => thread.end());
+  return thread;
+}
+
+it.each([
+  ["file:///src/house/wal/src/log/open.ts", "file:///src/house/wal/dist/log/worker.js"],
+  ["file:///src/house/wal/dist/log/open.js", "file:///src/house/wal/dist/log/worker.js"],
+])("finds compiled code from %s, in a checkout below a folder named src", (from, url) =>
+  expect(compiledUrl("./worker.js", from).href).toBe(url),
+);
+
+it("gives up a job that hangs, but not one that takes longer and makes progress", async () => {
+  fakeIntervals();
+  const thread = jobThread();
+  const watchdog = { progress: new Int32Array(1), maxStallMs: 10_000 };
+  const hung = thread.call("for (;;);", { watchdog });
+  vi.advanceTimersByTime(10_000);
+  expect(await hung).toMatchObject({ code: "stalled", message: "it has made no progress for 10 s" });
+  const slow = thread.call("1", { watchdog });
+  for (let left = 20; left > 0; left--) {
+    vi.advanceTimersByTime(9000);
+    Atomics.add(watchdog.progress, 0, 1);
+  }
+  expect(await slow).toBe(1);
+});
+
+it("tells why a job has no answer, and does the next one on a new thread", async () => {
+  const thread = jobThread();
+  expect(await thread.call("throw new RangeError('too deep')")).toMatchObject({ message: "too deep" });
+  expect(await thread.call("process.exit()")).toMatchObject({ code: "ended" });
+  expect(await thread.call("for (;;);", { signal: AbortSignal.abort() })).toMatchObject({ code: "aborted" });
+  expect(await thread.call("1")).toBe(1);
+});
+
+it("replaces a server's thread that throws or falls silent, and terminates one that does not stop", async () => {
+  fakeIntervals();
+  const [restarts, reasons] = [[], []];
+  let worker = start({ port: 7 });
+  const { ready, stop } = await superviseThread(worker, {
+    restart(...args) {
+      restarts.push(args);
+      worker = start({ port: 8 });
+      return worker;
+    },
+    onExit: ({ message }) => reasons.push(message),
+    stopMs: 1,
+    maxSilenceMs: 10_000,
+  });
+  onTestFinished(stop);
+  worker.postMessage("throw new RangeError('too deep')");
+  await expect.poll(() => vi.advanceTimersByTime(restarts.length * 10_000) && restarts.length).toBe(2);
+  worker.postMessage("for (;;);");
+  await stop();
+  expect(reasons).toEqual(["too deep", "it has made no progress for 10 s"]);
+  expect(restarts).toEqual([
+    [ready, 1],
+    [{ port: 7 }, 2],
+  ]);
+  expect(worker.threadId).toBe(-1);
+});
+
+it("rejects if the first thread fails, and ends it", async () => {
+  const [worker, restart] = [start({ type: "failed", message: "port in use" }), vi.fn()];
+  await expect(superviseThread(worker, { restart, onExit() {}, stopMs: 1 })).rejects.toThrow("port in use");
+  expect([worker.threadId, restart.mock.calls]).toEqual([-1, []]);
+});
