@@ -30,7 +30,7 @@ export async function rpcMethods() {
     Object.entries(method.parameters).map(([name, { isOptional }]) => (isOptional ? `[${name}]` : name));
   const comet = Object.entries(await exported("systems/mezo", "ROUTES", "comet"));
   return [
-    "whitewater serves [etcd's API](../../systems/whitewater/proto/README.md). blockchain's REST API describes itself at `/swagger-ui`.",
+    "whitewater serves [etcd's API](../guides/whitewater-and-etcd.md). blockchain's REST API describes itself at `/swagger-ui`.",
     "## Bitcoin's JSON-RPC",
     "Of blockchain. `blockchain rpc help METHOD` explains the parameters.",
     table(
