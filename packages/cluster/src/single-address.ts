@@ -4,7 +4,8 @@ import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { ClusterError } from "./errors.ts";
 import { endPodsIn } from "./kubelet/pod/left-pods.ts";
-import { type PortMapLocation, portsFolder } from "./network/ports/port-map.ts";
+import type { PortMapLocation } from "./machinery/address-plan.ts";
+import { portsFolder } from "./network/ports/port-map.ts";
 import type { ResolvedOptions } from "./options.ts";
 
 /**

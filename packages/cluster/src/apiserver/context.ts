@@ -1,15 +1,16 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 import type { Kubelet, PodRef } from "../kubelet/types.ts";
+import type { AddressPlan } from "../machinery/address-plan.ts";
 import type { ApiRegistry } from "../machinery/api-registry.ts";
-import type { Clock } from "../machinery/types.ts";
-import type { AddressPlan } from "../network/types.ts";
-import type { RemoteApis } from "./aggregation/remote.ts";
+import type { ApiObject, Clock, Stored } from "../machinery/types.ts";
 import type { Rbac } from "./auth/rbac.ts";
 import type { Tokens } from "./auth/tokens.ts";
 import type { UserInfo } from "./auth/user.ts";
 import type { RequestInfo } from "./http/request-info.ts";
+import type { Upgrade } from "./http/web-socket-response.ts";
 import type { RequestCounters } from "./metrics.ts";
+import type { ServedVersion } from "./served.ts";
 
 /** What request handlers need. There is one per server. */
 export interface ApiContext {
@@ -58,3 +59,26 @@ export interface PodStreamContext {
 }
 
 export type PodStreamHandler = (context: PodStreamContext) => void;
+
+export interface UpgradeCall extends Upgrade {
+  readonly info: RequestInfo;
+  readonly user: UserInfo;
+}
+
+/** An APIService that names a Service. */
+export type RemoteApi = Stored<ApiObject>;
+
+export interface RemoteApis {
+  /** The registration of a version that another server serves. */
+  find(group: string, version: string): RemoteApi | undefined;
+  /** Whether that server answered when it was last asked. */
+  isAvailable(api: RemoteApi): boolean;
+  /** Passes the request on, and the response back. Rejects with ServiceUnavailable. */
+  forward(call: Call, api: RemoteApi): Promise<void>;
+  /** Does the same for a request that switches protocols. */
+  upgrade(call: UpgradeCall, api: RemoteApi): Promise<void>;
+  /** Asks the server of an APIService which resources it has. Rejects with the reason if it does not tell. */
+  discover(name: string): Promise<void>;
+  /** What the other servers serve, as far as they have told. */
+  served(): readonly (ServedVersion & { readonly group: string })[];
+}

@@ -1,6 +1,7 @@
 /** Paths that are not resources: discovery, version, health, metrics, OpenAPI. */
-import { keysPath, serveIssuer, serveKeys } from "./auth/issuer.ts";
+
 import type { ApiContext, Call } from "./context.ts";
+import { keysPath, serveIssuer, serveKeys } from "./discovery/issuer.ts";
 import { serveOpenApi } from "./discovery/openapi.ts";
 import { serveCoreVersions, serveGroup, serveGroups, serveVersion as serveGroupVersion } from "./discovery/serve.ts";
 import { health, isHealthPath } from "./health.ts";

@@ -1,13 +1,14 @@
 /** Finds the handler of a request. */
-import type { ResourceDescriptor } from "../machinery/api-registry.ts";
+import type { ResourceDescriptor } from "../machinery/descriptor.ts";
 import { keyOfResource } from "../machinery/resources/row.ts";
 import { whenConverted } from "../machinery/versions/unconverted.ts";
 import type { ApiContext, Call } from "./context.ts";
+import type { ResourceHandler } from "./handler.ts";
 import { methodNotAllowed, noSuchRoute, notServed } from "./http/refusals.ts";
 import { addWarnings } from "./http/respond.ts";
 import { servePath } from "./paths.ts";
 import { findSubresource } from "./resources/subresources.ts";
-import { type ResourceHandler, resourceVerbs } from "./resources/verbs.ts";
+import { resourceVerbs } from "./resources/verbs.ts";
 import { findVirtual } from "./resources/virtual.ts";
 
 /** Handles `call`. Throws a StatusError or rejects with one. */

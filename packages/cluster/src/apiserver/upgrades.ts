@@ -7,24 +7,15 @@ import type { Duplex } from "node:stream";
 import { StatusError } from "../machinery/errors.ts";
 import { authenticate } from "./auth/authenticate.ts";
 import { authorize } from "./auth/authorize.ts";
-import type { UserInfo } from "./auth/user.ts";
-import type { ApiContext } from "./context.ts";
+import type { ApiContext, UpgradeCall } from "./context.ts";
+import type { UpgradeHandler } from "./handler.ts";
 import { closeSoon } from "./http/limits.ts";
 import { noSuchRoute } from "./http/refusals.ts";
 import { parseRequest, type RequestInfo } from "./http/request-info.ts";
 import { asStatusError } from "./http/respond.ts";
-import type { Upgrade } from "./http/web-socket-response.ts";
 import { upgradeProxied } from "./pods/proxy.ts";
 import { isPodStream, streamIntoPod } from "./pods/streams.ts";
 import { route } from "./route.ts";
-
-export interface UpgradeCall extends Upgrade {
-  readonly info: RequestInfo;
-  readonly user: UserInfo;
-}
-
-/** Resolves when the handler has taken over the socket. If it rejects before that, the client gets the error. */
-export type UpgradeHandler = (context: ApiContext, call: UpgradeCall) => Promise<void> | void;
 
 export function serveUpgrade(context: ApiContext, request: IncomingMessage, socket: Duplex, head: Buffer): void {
   socket.on("error", () => socket.destroy());

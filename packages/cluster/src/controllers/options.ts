@@ -1,7 +1,9 @@
 import { isAbsolute } from "node:path";
 import { ClusterError } from "../errors.ts";
-import type { MetricsSource } from "./autoscaler/metrics.ts";
-import type { FailureLog } from "./harness/controller.ts";
+import type { MetricsSource } from "./metrics-source.ts";
+
+/** Called for reconciles that failed, except for errors that are expected and that a retry resolves. */
+export type FailureLog = (controller: string, key: string, error: unknown, retryInMs: number) => void;
 
 /** The address on which the API server listens. It is the endpoint of the service `kubernetes`. */
 export interface ApiServerAddress {

@@ -1,11 +1,4 @@
 /** How often a fault takes effect. */
-import { integer, number } from "./parameter.ts";
-
-export const budgetParameters = {
-  count: integer("strike this often at most (default: always)", { min: 1, max: 1_000_000 }),
-  probability: number("strike with this probability (default 1)", { min: 0, max: 1 }),
-  seed: integer("makes `probability` strike the same calls again (default 1)", { min: 0, max: 0xffff_ffff }),
-};
 
 export interface Budget {
   readonly count?: number | undefined;

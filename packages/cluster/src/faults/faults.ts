@@ -4,10 +4,10 @@
  * cluster.
  */
 import { StatusError } from "../machinery/errors.ts";
-import type { Registry, Stored } from "../machinery/types.ts";
+import { type FaultStatus, faultApiVersion, faultResource } from "../machinery/fault-spec/api.ts";
+import type { FaultSpec } from "../machinery/fault-spec/table.ts";
+import type { Fault, Registry, Stored } from "../machinery/types.ts";
 import { FaultError } from "./errors.ts";
-import type { FaultSpec } from "./kinds.ts";
-import { type Fault, type FaultStatus, faultApiVersion, faultResource } from "./types.ts";
 
 /** A fault and its current state. */
 export interface ListedFault {

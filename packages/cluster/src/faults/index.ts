@@ -3,7 +3,9 @@
  * for the command line. To run a cluster, import the package itself.
  */
 
-export { commonParameters, type FaultKind, type FaultSpec, faultKinds, faultTable, findFaultRow } from "./kinds.ts";
+export { type FaultStatus, faultApiVersion } from "../machinery/fault-spec/api.ts";
+export type { Parameter, Parameters } from "../machinery/fault-spec/parameter.ts";
+export { commonParameters, type FaultKind, type FaultSpec, faultKinds } from "../machinery/fault-spec/table.ts";
+export type { Fault } from "../machinery/types.ts";
+export { faultTable, findFaultRow } from "./kinds.ts";
 export { nodeFaultName } from "./nodes.ts";
-export type { Parameter, Parameters } from "./parameter.ts";
-export { type Fault, type FaultStatus, faultApiVersion } from "./types.ts";

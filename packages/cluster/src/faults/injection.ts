@@ -1,15 +1,16 @@
 /** Connects the fault injector with the parts of the cluster in which it causes faults. */
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { RequestFaults } from "../apiserver/context.ts";
+import type { Machines } from "../kubelet/types.ts";
+import type { AddressPlan } from "../machinery/address-plan.ts";
 import type { Clock } from "../machinery/types.ts";
 import type { DnsIntercept } from "../network/dns/responder.ts";
-import type { AddressPlan } from "../network/types.ts";
 import { ApiFaults } from "./api-faults.ts";
 import { DnsFaults } from "./dns-faults.ts";
 import { type Faults, openFaults } from "./faults.ts";
 import { FaultInjector } from "./injector.ts";
 import { LiveFaults } from "./live-faults.ts";
-import type { FaultWorld, Machines } from "./types.ts";
+import type { FaultWorld } from "./types.ts";
 
 export interface FaultInjectionOptions {
   readonly registry: FaultWorld["registry"];

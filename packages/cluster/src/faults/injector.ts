@@ -4,12 +4,14 @@
  */
 
 import { messageOf } from "../kubelet/errors.ts";
+import { type FaultStatus, faultResource } from "../machinery/fault-spec/api.ts";
+import type { FaultSpec } from "../machinery/fault-spec/table.ts";
 import { timestamp } from "../machinery/time.ts";
-import type { Change, Stored } from "../machinery/types.ts";
+import type { Change, Fault, Stored } from "../machinery/types.ts";
 import { FaultError } from "./errors.ts";
-import { type FaultSpec, findFaultRow } from "./kinds.ts";
+import { findFaultRow } from "./kinds.ts";
 import { objectionTo } from "./objections.ts";
-import { type Fault, type FaultStatus, type FaultWorld, faultResource, type Injected } from "./types.ts";
+import type { FaultWorld, Injected } from "./types.ts";
 
 /** How long a fault stays listed after its end. */
 const keepMs = 60_000;

@@ -1,263 +1,48 @@
-/** All kinds of faults. Each row has the parameters, what the fault does, and how it ends. To add a kind, add a row. */
+/** Gives each kind of fault its effect. The API describes the kinds, in `machinery/fault-spec/table.ts`. */
+import type { Parameters, ValuesOf } from "../machinery/fault-spec/parameter.ts";
+import { type FaultDescription, type FaultKind, faultDescriptions, faultKinds } from "../machinery/fault-spec/table.ts";
 import * as api from "./effects/api.ts";
 import * as dns from "./effects/dns.ts";
 import * as live from "./effects/live.ts";
 import { kill, pause, stopNode } from "./effects/machines.ts";
 import { partition } from "./effects/partition.ts";
-import { boolean, choice, integer, needed, number, type Parameters, text, texts, type ValuesOf } from "./parameter.ts";
-import { podParameters } from "./targets.ts";
 import type { FaultWorld, Injected, Named } from "./types.ts";
 
-/** A fault needs at least one of these targets. */
-export type Aim = "pods" | "clients" | "askers" | "node";
-
-export interface FaultRow<P extends Parameters> {
-  readonly aim: Aim;
-  /** Whether the pods that it is aimed at only feel it if their programs run on Node.js. */
-  readonly needsNodeJs?: true;
-  /** A summary of the effect, for help. */
-  readonly summary: string;
-  /** How the fault is caused, and how it is undone. */
-  readonly means: string;
-  readonly undone: string;
-  readonly parameters: P;
+export interface FaultRow<P extends Parameters> extends FaultDescription<P> {
   /** Throws or rejects with FaultError if there is nothing to affect. */
   readonly inject: (values: ValuesOf<P>, world: FaultWorld, fault: Named) => Promise<Injected> | Injected;
 }
 
-const row = <P extends Parameters>(given: FaultRow<P>): FaultRow<P> => given;
+type FaultTable = { [K in FaultKind]: FaultRow<(typeof faultDescriptions)[K]["parameters"]> };
 
-const dayMs = 86_400_000;
-const delay = (help: string) => needed(integer(help, { min: 1, max: 600_000 }));
-const onVolume = {
-  ...podParameters,
-  volume: text("the volume's name in the pod (default: all folders that the pod writes to)"),
-};
-const viaPreload = "the pods' Node.js programs follow a file; pods with other programs are refused";
-const fileGone = "removes the file";
-const ruleGone = "removes the rule";
-const atServer = "adds a rule to the API server, which applies after authorization";
-const inDns = "adds a rule to the cluster's DNS; only Node.js programs are recognized, by their pod's address";
-
-export const faultTable = {
-  kill: row({
-    aim: "pods",
-    summary: "kill the processes of pods",
-    means: "sends SIGKILL to the containers' processes",
-    undone: "ends at once; the kubelet restarts containers as their restart policy says",
-    parameters: { ...podParameters, container: text("only this container") },
-    inject: kill,
-  }),
-  pause: row({
-    aim: "pods",
-    summary: "freeze the processes of pods",
-    means: "sends SIGSTOP to all present processes of the pods",
-    undone: "SIGCONT",
-    parameters: podParameters,
-    inject: pause,
-  }),
-  partition: row({
-    aim: "pods",
-    needsNodeJs: true,
-    summary: "cut pods off from others or from everybody",
-    means: "creates a NetworkPolicy named fault-NAME; adds a label to pods that no label distinguishes",
-    undone: "removes the NetworkPolicy and the label",
-    parameters: {
-      ...podParameters,
-      direction: choice("which connections to cut: those to the pods (in), those from them (out), or both (default)", [
-        "both",
-        "in",
-        "out",
-      ]),
-      from: texts("names of the pods from which to cut them off (default: everybody)"),
-      fromSelector: text("a label selector instead of those names"),
-      keepApi: boolean("whether pods that are cut off from everybody can still reach the API server (default false)"),
-      reset: boolean("whether open connections are reset instead of going silent (default false)"),
-    },
-    inject: partition,
-  }),
-  "network-delay": row({
-    aim: "pods",
-    needsNodeJs: true,
-    summary: "delay the data that pods receive",
-    means: `${viaPreload}. Data of node:http2 is not delayed`,
-    undone: fileGone,
-    parameters: {
-      ...podParameters,
-      delayMs: delay("the delay in milliseconds"),
-      from: texts("only data from these pods"),
-      fromSelector: text("a label selector instead of those names"),
-    },
-    inject: live.delayNetwork,
-  }),
-  "api-hang": row({
-    aim: "clients",
-    summary: "never answer API calls, and do not perform them",
-    means: atServer,
-    undone: "removes the rule and closes the waiting connections",
-    parameters: api.clientParameters,
-    inject: api.hang,
-  }),
-  "api-error": row({
-    aim: "clients",
-    summary: "answer API calls with an error",
-    means: atServer,
-    undone: ruleGone,
-    parameters: { ...api.clientParameters, code: needed(choice("the HTTP status", api.errorCodes)) },
-    inject: api.refuse,
-  }),
-  "api-lose-answer": row({
-    aim: "clients",
-    summary: "perform API calls, but close the connection instead of answering",
-    means: atServer,
-    undone: ruleGone,
-    parameters: api.clientParameters,
-    inject: api.loseAnswers,
-  }),
-  "api-delay": row({
-    aim: "clients",
-    summary: "delay API calls",
-    means: atServer,
-    undone: "removes the rule; delayed calls still wait for their time",
-    parameters: { ...api.clientParameters, delayMs: delay("the delay in milliseconds") },
-    inject: api.delayCalls,
-  }),
-  "api-drop-watches": row({
-    aim: "clients",
-    summary: "close all open watches, and each new one",
-    means: atServer,
-    undone: ruleGone,
-    parameters: {
-      ...api.clientParameters,
-      afterMs: integer("after how many milliseconds a new watch is closed (default 1000)", { min: 0, max: 600_000 }),
-    },
-    inject: api.dropWatches,
-  }),
-  "dns-delay": row({
-    aim: "askers",
-    needsNodeJs: true,
-    summary: "delay answers to DNS queries",
-    means: inDns,
-    undone: ruleGone,
-    parameters: { ...dns.dnsParameters, delayMs: delay("the delay in milliseconds") },
-    inject: dns.delayAnswers,
-  }),
-  "dns-error": row({
-    aim: "askers",
-    needsNodeJs: true,
-    summary: "refuse DNS queries",
-    means: inDns,
-    undone: ruleGone,
-    parameters: { ...dns.dnsParameters, code: choice("the answer (default SERVFAIL)", dns.dnsCodes) },
-    inject: dns.refuseNames,
-  }),
-  "dns-stale": row({
-    aim: "askers",
-    needsNodeJs: true,
-    summary: "give outdated answers to DNS queries, as caches do",
-    means: `${inDns}; it answers from a second zone that gets changes late`,
-    undone: "removes the rule and its zone",
-    parameters: {
-      ...dns.dnsParameters,
-      ageMs: needed(
-        integer("age of the answers in milliseconds, but at most that of the fault", { min: 1, max: dayMs }),
-      ),
-    },
-    inject: dns.staleAnswers,
-  }),
-  "dns-negative-cache": row({
-    aim: "askers",
-    needsNodeJs: true,
-    summary: 'keep answering "no such name" after the first such answer',
-    means: inDns,
-    undone: "removes the rule and what it remembers",
-    parameters: {
-      ...dns.dnsParameters,
-      ttlMs: needed(integer("how long to keep such an answer, in milliseconds", { min: 1, max: dayMs })),
-    },
-    inject: dns.cacheNegatives,
-  }),
-  "clock-skew": row({
-    aim: "pods",
-    needsNodeJs: true,
-    summary: "set the clock of pods wrong; monotonic clocks and timers are not affected",
-    means: `${viaPreload}. Date is replaced`,
-    undone: "removes the file; the clock jumps back",
-    parameters: {
-      ...podParameters,
-      offsetMs: integer("how many milliseconds the clock is ahead; negative if it is behind (default 0)", {
-        min: -3650 * dayMs,
-        max: 3650 * dayMs,
-      }),
-      rate: number("how fast the clock runs (default 1)", { min: 0, max: 1000 }),
-    },
-    inject: live.skewClock,
-  }),
-  "volume-full": row({
-    aim: "pods",
-    needsNodeJs: true,
-    summary: "make writes to a volume fail with ENOSPC",
-    means: `${viaPreload}. node:fs is wrapped`,
-    undone: fileGone,
-    parameters: onVolume,
-    inject: live.fillVolume,
-  }),
-  "fsync-delay": row({
-    aim: "pods",
-    needsNodeJs: true,
-    summary: "make fsync, fdatasync and writes with O_DSYNC take longer",
-    means: `${viaPreload}. node:fs is wrapped`,
-    undone: fileGone,
-    parameters: { ...onVolume, delayMs: delay("the additional time in milliseconds") },
-    inject: live.slowSync,
-  }),
-  "fsync-error": row({
-    aim: "pods",
-    needsNodeJs: true,
-    summary: "make fsync, fdatasync and writes with O_DSYNC fail",
-    means: `${viaPreload}. node:fs is wrapped`,
-    undone: fileGone,
-    parameters: { ...onVolume, code: choice("the error (default EIO)", live.diskCodes) },
-    inject: live.failSync,
-  }),
-  "node-stop": row({
-    aim: "node",
-    summary: "take a node away as a power failure would",
-    means: "kills the node's pods and stops its kubelet, which then no longer renews its Lease",
-    undone: "starts the node's kubelet, which deletes unwanted pods and restarts the others",
-    parameters: {
-      node: needed(text("the node's name")),
-      outOfService: boolean("whether to taint the node out-of-service, so that its pods move at once (default false)"),
-    },
-    inject: stopNode,
-  }),
+const effects: { readonly [K in FaultKind]: FaultTable[K]["inject"] } = {
+  kill: kill,
+  pause: pause,
+  partition: partition,
+  "network-delay": live.delayNetwork,
+  "api-hang": api.hang,
+  "api-error": api.refuse,
+  "api-lose-answer": api.loseAnswers,
+  "api-delay": api.delayCalls,
+  "api-drop-watches": api.dropWatches,
+  "dns-delay": dns.delayAnswers,
+  "dns-error": dns.refuseNames,
+  "dns-stale": dns.staleAnswers,
+  "dns-negative-cache": dns.cacheNegatives,
+  "clock-skew": live.skewClock,
+  "volume-full": live.fillVolume,
+  "fsync-delay": live.slowSync,
+  "fsync-error": live.failSync,
+  "node-stop": stopNode,
 };
 
-export type FaultKind = keyof typeof faultTable;
-
-/** The parameters of all faults. */
-export const commonParameters = {
-  durationMs: integer("duration in milliseconds (default: until it is cleared)", {
-    min: 1,
-    max: 365 * dayMs,
-  }),
-  force: boolean("whether to inject it even if it seems to affect nothing, or not all programs (default false)"),
-};
-
-type Common = ValuesOf<typeof commonParameters>;
-
-/**
- * The description of a fault. Its type depends on the kind: `{ kind: "clock-skew", pods: ["db-0"], offsetMs: 3_600_000
- * }`.
- */
-export type FaultSpec = {
-  [K in FaultKind]: { readonly kind: K } & Common & ValuesOf<(typeof faultTable)[K]["parameters"]>;
-}[FaultKind];
+/** All kinds of faults, each with its parameters, its description and its effect. */
+export const faultTable = Object.fromEntries(
+  faultKinds.map((kind) => [kind, { ...faultDescriptions[kind], inject: effects[kind] }]),
+) as FaultTable;
 
 /** The row of a kind that is only known at run time. Undefined if there is no such kind. */
 export const findFaultRow = (kind: unknown): FaultRow<Parameters> | undefined =>
   typeof kind === "string" && Object.hasOwn(faultTable, kind)
     ? (faultTable[kind as FaultKind] as unknown as FaultRow<Parameters>)
     : undefined;
-
-export const faultKinds = Object.keys(faultTable) as readonly FaultKind[];

@@ -5,7 +5,7 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 import { inNextTurn } from "../machinery/background.ts";
 import type { Registry, Stored } from "../machinery/types.ts";
 import { LiveFiles } from "../network/live-files.ts";
-import { joined, type PodFaults } from "./pod-faults.ts";
+import { joined, type PodFaults } from "../network/preload/faults/pod-faults.ts";
 
 /** What one fault does to a pod. Undefined if the pod is not affected. Called again whenever a pod changes. */
 export type LiveRule = (pod: Stored<Pod>) => PodFaults | undefined;

@@ -4,9 +4,11 @@
  */
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { virtualResources } from "../apiserver/resources/virtual.ts";
+import { apiVerbs } from "../machinery/fault-spec/common-parameters.ts";
+import type { FaultSpec } from "../machinery/fault-spec/table.ts";
 import type { Stored } from "../machinery/types.ts";
-import { accountNameOf, apiVerbs, type ClientTarget } from "./effects/api.ts";
-import { type FaultSpec, findFaultRow } from "./kinds.ts";
+import { accountNameOf, type ClientTarget } from "./effects/api.ts";
+import { findFaultRow } from "./kinds.ts";
 import { isAimedAtPods, labelOf, namespaceOf, noneRuns, type PodTarget, podFilter, podsOf, refOf } from "./targets.ts";
 import type { FaultWorld } from "./types.ts";
 

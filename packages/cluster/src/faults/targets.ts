@@ -2,14 +2,6 @@
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { matchesSelector, parseSelector } from "../machinery/selectors.ts";
 import type { Registry, Stored } from "../machinery/types.ts";
-import { text, texts } from "./parameter.ts";
-
-/** The parameters of all faults that affect pods. */
-export const podParameters = {
-  namespace: text('the namespace of the pods (default "default")'),
-  pods: texts("names of pods"),
-  selector: text("a label selector instead of names; pods that come later are hit too, where the effect lasts"),
-};
 
 export interface PodTarget {
   readonly namespace?: string | undefined;

@@ -3,13 +3,13 @@ import { cpus, totalmem } from "node:os";
 import { join } from "node:path";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { placeOf } from "../controllers/volumes/folders.ts";
+import type { NodeCapacity } from "./downward-api.ts";
 import type { EnvFiles } from "./env/env-file.ts";
 import type { EnvironmentSources } from "./env/environment.ts";
-import type { NodeCapacity } from "./env/fields.ts";
 import { filesOfImage, type ImageOptions } from "./images/resolve.ts";
 import type { Isolation } from "./isolation/types.ts";
 import type { KubeletOptions, Timing } from "./options.ts";
-import type { PodAddressPool } from "./pod/addresses.ts";
+import type { PodAddressPool } from "./pod-addresses.ts";
 import type { VolumeSources } from "./volumes/types.ts";
 
 export interface Host {

@@ -9,6 +9,7 @@ import { join } from "node:path";
 import type { Pod, Volume } from "kubernetes-types/core/v1.js";
 import { quantityValue } from "../machinery/quantity.ts";
 import type { Clock } from "../machinery/types.ts";
+import { containerLimitOf, type Limited, limitIn } from "./pod/memory-limit.ts";
 import type { PodWorker } from "./pod/pod-worker.ts";
 import type { RunningContainer } from "./pod/running-container.ts";
 import { Members } from "./process/members.ts";
@@ -100,25 +101,6 @@ function overLimit(
   return excessive.map(({ running }) => running);
 }
 
-interface Limited {
-  readonly resources?: { readonly limits?: { readonly memory?: string } };
-}
-
-/** In bytes. Undefined if there is none. */
-function limitIn(limited: Limited | undefined): number | undefined {
-  const limit = limited?.resources?.limits?.memory;
-  return limit === undefined ? undefined : quantityValue(limit);
-}
-
-function containerLimitOf({ spec }: Pod, name: string): number | undefined {
-  const all = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
-  return limitIn(all.find((each) => each.name === name) as Limited | undefined);
-}
-
-/** The limit of the container in bytes, or else that of the whole pod. Undefined if there is none. */
-export const memoryLimitOf = (pod: Pod, name: string): number | undefined =>
-  containerLimitOf(pod, name) ?? limitIn(pod.spec as Limited | undefined);
-
 /** Resident memory that does not belong to files, so that code shared by many processes is not counted. */
 function ownBytes(pid: number): number {
   try {
@@ -151,16 +133,3 @@ async function sizeOf(folder: string): Promise<number> {
     );
   return bytes;
 }
-
-/**
- * The option that tells a Node program its memory limit. Otherwise Node would use the limit of its cgroup, which here
- * is the whole machine, and its heap could grow far too large. In a container, Node itself would choose half of the
- * limit.
- */
-export function heapOption(limitBytes: number | undefined, nodeOptions: string): string | undefined {
-  if (limitBytes === undefined || nodeOptions.includes("--max-old-space-size")) return undefined;
-  return `--max-old-space-size=${Math.max(smallestHeap, Math.floor(limitBytes / 2 / 1024 / 1024))}`;
-}
-
-/** In MiB. */
-const smallestHeap = 32;

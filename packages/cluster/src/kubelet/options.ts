@@ -1,9 +1,9 @@
 /** The kubelet's options: the other parts of the cluster, its folder, and its timing. */
 import type { Pod } from "kubernetes-types/core/v1.js";
-import type { IssuedToken, TokenRequest } from "../apiserver/auth/tokens.ts";
+import type { AddressPlan } from "../machinery/address-plan.ts";
 import type { EventRecorder } from "../machinery/events.ts";
+import type { IssuedToken, TokenRequest } from "../machinery/token-request.ts";
 import type { Clock, Registry } from "../machinery/types.ts";
-import type { AddressPlan } from "../network/types.ts";
 import type { ImageTable } from "./images/types.ts";
 
 export type IsolationLevel = "namespaces" | "plain";

@@ -3,6 +3,7 @@
  * port-forward`.
  */
 import type { Duplex, Readable, Writable } from "node:stream";
+import type { ContainerUsage } from "../controllers/metrics-source.ts";
 
 export interface PodRef {
   readonly namespace: string;
@@ -43,12 +44,6 @@ export interface ExecSession {
   readonly exitCode: Promise<number>;
 }
 
-export interface ContainerUsage {
-  readonly name: string;
-  readonly cpuNanoCores: number;
-  readonly memoryBytes: number;
-}
-
 /**
  * All methods reject with StatusError: NotFound if the pod or container does not exist, BadRequest if the container has
  * not started.
@@ -68,4 +63,27 @@ export interface Kubelet {
   start(): Promise<void>;
   /** Ends all processes of pods (with TERM, and with KILL after `graceMs`), but leaves the objects as they are. */
   stop(graceMs?: number): Promise<void>;
+}
+
+/** The kubelet's functions for faults. They return false if the pod is not running here. */
+export interface Machines {
+  /** Sends SIGKILL to the programs of one or all containers of the pod. */
+  killPod(pod: PodRef, container?: string): boolean;
+  /** Sends SIGSTOP to every process of the pod. */
+  freezePod(pod: PodRef): boolean;
+  /** Sends SIGCONT to every process of the pod. */
+  thawPod(pod: PodRef): boolean;
+  /** The mounts of all running containers of the pod. */
+  mountsOf(pod: PodRef): readonly { readonly hostPath: string; readonly mountPath: string }[];
+  /** The programs of all running containers of the pod. `unknown` if this machine does not list processes. */
+  programsOf(pod: PodRef): readonly RunningProgram[] | "not-running" | "unknown";
+  /** Stops a node with all its processes, like a power failure. */
+  stopNode(name: string): Promise<void>;
+  startNode(name: string): Promise<void>;
+}
+
+export interface RunningProgram {
+  readonly name: string;
+  /** Whether it runs on Node.js with the preload, which makes it feel network, clock and disk faults. */
+  readonly isNodeJs: boolean;
 }

@@ -1,9 +1,10 @@
 /** How much CPU and memory containers use, from /proc. */
+
+import type { ContainerUsage } from "../controllers/metrics-source.ts";
 import type { Clock } from "../machinery/types.ts";
 import type { RunningContainer } from "./pod/running-container.ts";
 import { Members } from "./process/members.ts";
 import { statOf, ticksPerSecond } from "./process/proc.ts";
-import type { ContainerUsage } from "./types.ts";
 
 interface Sample {
   readonly at: number;

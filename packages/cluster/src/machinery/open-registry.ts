@@ -1,4 +1,4 @@
-import type { AddressPlan } from "../network/types.ts";
+import type { AddressPlan } from "./address-plan.ts";
 import type { ApiRegistry } from "./api-registry.ts";
 import { systemClock } from "./clock.ts";
 import type { SchemaSource } from "./fields/schema.ts";

@@ -6,13 +6,14 @@ import type {
   PageOptions,
   PatchType,
   RequestOptions,
-  ResourceDescriptor,
   WatchMessage,
   WatchOptions,
   WriteResult,
 } from "./api-registry.ts";
 import { applyConfig, readConfig } from "./apply/apply.ts";
 import { checkTyped } from "./apply/typed.ts";
+import { Catalogue } from "./catalogue/catalogue.ts";
+import type { ResourceDescriptor } from "./descriptor.ts";
 import { isStatus } from "./errors.ts";
 import type { FieldSchema } from "./fields/schema.ts";
 import { Gate } from "./gate/gate.ts";
@@ -23,7 +24,7 @@ import { withBinding } from "./kinds/pod/binding.ts";
 import { patched, quotePatch } from "./patch/patch.ts";
 import { readPage } from "./read/page.ts";
 import { startWatch } from "./read/watch.ts";
-import { Catalogue } from "./resources/catalogue.ts";
+import { notFound } from "./resources/refusals.ts";
 import { apiVersionOf, keyOfResource, type ResourceRow } from "./resources/row.ts";
 import { matchesSelector, parseSelector, selectorOfLabels } from "./selectors.ts";
 import type { Storage } from "./storage/storage.ts";
@@ -32,7 +33,6 @@ import { invalidObject, required } from "./validation/field-error.ts";
 import { whenConverted } from "./versions/unconverted.ts";
 import { Versions } from "./versions/versions.ts";
 import { checkName } from "./write/identity.ts";
-import { notFound } from "./write/refusals.ts";
 import { scaleOf, withScale } from "./write/scale.ts";
 import { type Intent, Writer, type WriterParts } from "./write/writer.ts";
 

@@ -3,8 +3,8 @@
  * descent parser. The error messages are those of Kubernetes (`k8s.io/apimachinery/pkg/labels`).
  */
 import { StatusError } from "./errors.ts";
+import { labelValueProblems, qualifiedNameProblems } from "./name-formats.ts";
 import type { Operator, Requirement } from "./selectors.ts";
-import { labelValueProblems, qualifiedNameProblems } from "./validation/names.ts";
 
 interface Token {
   readonly kind: "end" | "word" | "symbol";

@@ -26,7 +26,8 @@ import type { Ingress, IngressClass, NetworkPolicy } from "kubernetes-types/netw
 import type { PodDisruptionBudget } from "kubernetes-types/policy/v1.js";
 import type { ClusterRole, ClusterRoleBinding, Role, RoleBinding } from "kubernetes-types/rbac/v1.js";
 import type { StorageClass } from "kubernetes-types/storage/v1.js";
-import type { Fault } from "../faults/types.ts";
+import type { FaultStatus } from "./fault-spec/api.ts";
+import type { FaultSpec } from "./fault-spec/table.ts";
 
 /** The metadata of an object under construction: fields that only the server sets can be assigned too. */
 export type MutableMeta = { -readonly [Field in keyof ObjectMeta]: ObjectMeta[Field] };
@@ -178,4 +179,12 @@ export interface Clock {
    * Calls `callback` once after `ms` and returns a function that cancels this. The timer never keeps the process alive.
    */
   after(ms: number, callback: () => void): () => void;
+}
+
+export interface Fault {
+  apiVersion?: string;
+  kind?: string;
+  metadata?: MutableMeta;
+  spec?: FaultSpec;
+  status?: FaultStatus;
 }

@@ -1,5 +1,5 @@
+import type { AddressPlan, AddressRange } from "../machinery/address-plan.ts";
 import { NetworkError } from "./errors.ts";
-import type { AddressPlan, AddressRange } from "./types.ts";
 
 /**
  * The last octet is never 0 or 255: programs that validate addresses take those for network and broadcast addresses.

@@ -5,12 +5,12 @@ import { openModels } from "../../src/apiserver/discovery/models.ts";
 import { openPki, type Pki } from "../../src/apiserver/pki/pki.ts";
 import { type ApiServer, type ApiServerOptions, startApiServer } from "../../src/apiserver/server.ts";
 import type { Kubelet } from "../../src/kubelet/types.ts";
+import type { AddressPlan, AddressRange } from "../../src/machinery/address-plan.ts";
 import type { ApiRegistry } from "../../src/machinery/api-registry.ts";
 import { systemClock } from "../../src/machinery/clock.ts";
 import { StatusError } from "../../src/machinery/errors.ts";
 import { schemasOfModels } from "../../src/machinery/fields/models.ts";
 import { openRegistry } from "../../src/machinery/open-registry.ts";
-import type { AddressPlan, AddressRange } from "../../src/network/types.ts";
 
 const range = (prefix: string): AddressRange => ({
   size: 200,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { readJsonPath } from "../../src/apiserver/table/jsonpath.ts";
 import { printerFor } from "../../src/apiserver/table/printers.ts";
-import type { ResourceDescriptor } from "../../src/machinery/api-registry.ts";
+import type { ResourceDescriptor } from "../../src/machinery/descriptor.ts";
 import type { ApiObject, Registry, Stored } from "../../src/machinery/types.ts";
 
 const now = Date.parse("2026-01-01T00:05:00Z");

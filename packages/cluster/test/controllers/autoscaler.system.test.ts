@@ -3,7 +3,7 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 import { describe, expect, it } from "vitest";
 import { measure, type Sample } from "../../src/controllers/autoscaler/measure.ts";
 import { type Memory, recommend } from "../../src/controllers/autoscaler/recommend.ts";
-import type { ContainerUsage } from "../../src/kubelet/types.ts";
+import type { ContainerUsage } from "../../src/controllers/metrics-source.ts";
 import { container, statefulSet, template } from "./support/manifests.ts";
 import { openWorld } from "./support/world.ts";
 

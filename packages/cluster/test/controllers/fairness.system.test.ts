@@ -1,8 +1,8 @@
 /** The expected values are those of kube-apiserver 1.34. */
 import { expect, it } from "vitest";
 import { renderTable } from "../../src/apiserver/table/render.ts";
+import { builtInRows } from "../../src/machinery/catalogue/built-in.ts";
 import type { Printer } from "../../src/machinery/print/columns.ts";
-import { builtInRows } from "../../src/machinery/resources/built-in.ts";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { openWorld } from "./support/world.ts";
 

@@ -4,9 +4,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { type FaultInjection, openFaultInjection } from "../../src/faults/injection.ts";
-import { type Fault, faultApiVersion, faultResource, type Machines } from "../../src/faults/types.ts";
+import type { Machines } from "../../src/kubelet/types.ts";
 import type { ApiRegistry } from "../../src/machinery/api-registry.ts";
+import { faultApiVersion, faultResource } from "../../src/machinery/fault-spec/api.ts";
 import { openRegistry } from "../../src/machinery/open-registry.ts";
+import type { Fault } from "../../src/machinery/types.ts";
 import { fixedClock, plan } from "../machinery/support.ts";
 
 let dir: string;

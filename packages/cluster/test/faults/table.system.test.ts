@@ -4,8 +4,8 @@ import type { Call } from "../../src/apiserver/context.ts";
 import { striker } from "../../src/faults/budget.ts";
 import { clientFilter } from "../../src/faults/effects/api.ts";
 import { commonParameters, faultTable } from "../../src/faults/index.ts";
-import { delayFrom, diskVerdict, joined, skewed } from "../../src/faults/pod-faults.ts";
-import { validateFault, validateFaultUpdate } from "../../src/faults/validation.ts";
+import { validateFault, validateFaultUpdate } from "../../src/machinery/kinds/fault/validation.ts";
+import { delayFrom, diskVerdict, joined, skewed } from "../../src/network/preload/faults/pod-faults.ts";
 
 test("every kind says what it does, how, and how it ends; no parameter means two things", () => {
   const meanings = new Map<string, string>();

@@ -1,7 +1,7 @@
 /** Tests containers and volumes that exceed their limits. */
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { heapOption } from "../../src/kubelet/limits.ts";
+import { heapOption } from "../../src/kubelet/pod/memory-limit.ts";
 import { type Fixture, isolationLevels, openFixture, phaseIs, sh } from "../kubelet/cluster-fixture.ts";
 
 const lastEnd = (pod: Pod | undefined) => pod?.status?.containerStatuses?.[0]?.lastState?.terminated;

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { invalid } from "../../src/machinery/validation/field-error.ts";
-import { newErrors } from "../../src/machinery/validation/new-errors.ts";
+import { newErrors } from "../../src/machinery/write/new-errors.ts";
 
 it("lets an object keep the faults that it was stored with, but have no other", () => {
   const validate = (object) =>

@@ -1,10 +1,10 @@
 import { ManualClock } from "@coracle/testing";
 import type { Pod } from "kubernetes-types/core/v1.js";
+import type { AddressPlan, AddressRange } from "../../src/machinery/address-plan.ts";
 import type { ApiRegistry } from "../../src/machinery/api-registry.ts";
+import { builtInRows } from "../../src/machinery/catalogue/built-in.ts";
 import { openRegistry } from "../../src/machinery/open-registry.ts";
-import { builtInRows } from "../../src/machinery/resources/built-in.ts";
 import type { ResourceRow } from "../../src/machinery/resources/row.ts";
-import type { AddressPlan, AddressRange } from "../../src/network/types.ts";
 
 const range = (third: number): AddressRange => ({
   size: 1000,

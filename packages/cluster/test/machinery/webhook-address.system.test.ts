@@ -3,7 +3,7 @@ import { createServer } from "node:https";
 import { networkInterfaces } from "node:os";
 import { expect, it } from "vitest";
 import { issueAuthority, issueServingCertificate } from "../../src/apiserver/pki/issue.ts";
-import { askWebhook } from "../../src/machinery/gate/call.ts";
+import { askWebhook } from "../../src/machinery/webhooks/call.ts";
 
 const hasIPv6 = Object.values(networkInterfaces()).some((each) => each?.some(({ address }) => address === "::1"));
 

@@ -2,9 +2,9 @@ import type { HTTPIngressPath, Ingress, IngressClass } from "kubernetes-types/ne
 import { describe, expect, test } from "vitest";
 import type { Stored } from "../../src/machinery/types.ts";
 import { assignAddresses } from "../../src/network/ingress/addresses.ts";
-import { chooseBackend, hostName, pathOf } from "../../src/network/ingress/match.ts";
 import { groupByAddress, ownIngresses } from "../../src/network/ingress/ownership.ts";
 import { mergeRoutes } from "../../src/network/ingress/routes.ts";
+import { chooseBackend, hostName, pathOf } from "../../src/network/proxy/gateway/match.ts";
 
 type Path = [path: string, pathType: string, service: string];
 

@@ -6,12 +6,12 @@ import { join } from "node:path";
 import { eventually } from "@coracle/testing";
 import type { NetworkPolicy } from "kubernetes-types/networking/v1.js";
 import { afterAll, beforeAll, expect } from "vitest";
-import { faultApiVersion, resetAnnotation } from "../../src/faults/types.ts";
+import type { AddressPlan } from "../../src/machinery/address-plan.ts";
+import { faultApiVersion, resetAnnotation } from "../../src/machinery/fault-spec/api.ts";
 import { addressPlan } from "../../src/network/addresses.ts";
 import { claimNetwork, type NetworkClaim } from "../../src/network/claim.ts";
 import { type NetworkPolicies, startNetworkPolicies } from "../../src/network/policy/network-policies.ts";
 import { preloadEnvironment } from "../../src/network/preload/environment.ts";
-import type { AddressPlan } from "../../src/network/types.ts";
 import { FakeRegistry } from "./fake-registry.ts";
 import { test } from "./real-addresses.ts";
 

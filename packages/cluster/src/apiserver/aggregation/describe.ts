@@ -2,7 +2,7 @@
 import { items } from "../../machinery/fill.ts";
 import { isObject } from "../../machinery/json.ts";
 import type { ApiObject } from "../../machinery/types.ts";
-import type { ServedResource, ServedSubresource } from "../discovery/catalogue.ts";
+import type { ServedResource, ServedSubresource } from "../served.ts";
 
 const texts = (value: unknown): string[] => (Array.isArray(value) ? value.map(String) : []);
 

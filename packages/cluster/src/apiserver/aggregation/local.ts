@@ -5,7 +5,7 @@ import { isStatus } from "../../machinery/errors.ts";
 import { jsonEqual } from "../../machinery/json.ts";
 import type { ApiObject, Stored } from "../../machinery/types.ts";
 import { groupVersion, servedGroups } from "../discovery/catalogue.ts";
-import { groupPriority, isKubernetesGroup } from "../discovery/groups.ts";
+import { groupPriority, isKubernetesGroup } from "../groups.ts";
 
 const resource = "apiservices.apiregistration.k8s.io";
 const automanaged = "kube-aggregator.kubernetes.io/automanaged";

@@ -1,12 +1,10 @@
 /** Requests to the servers behind APIServices. They trust this server's certificate to name the user. */
 import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders } from "node:http";
 import { request as httpsRequest } from "node:https";
-import type { ApiObject, Registry, Stored } from "../../machinery/types.ts";
+import type { Registry } from "../../machinery/types.ts";
+import type { RemoteApi } from "../context.ts";
 import type { Pki } from "../pki/pki.ts";
 import { serviceTarget, type Target, unreachable } from "../pods/service-target.ts";
-
-/** An APIService that names a Service. */
-export type RemoteApi = Stored<ApiObject>;
 
 interface Request {
   readonly method: string | undefined;

@@ -7,33 +7,16 @@ import { StatusError } from "../../machinery/errors.ts";
 import { parseJsonText } from "../../machinery/json-text.ts";
 import type { ApiObject, Registry } from "../../machinery/types.ts";
 import type { UserInfo } from "../auth/user.ts";
-import type { Call } from "../context.ts";
-import type { ServedVersion } from "../discovery/catalogue.ts";
+import type { Call, RemoteApi, RemoteApis, UpgradeCall } from "../context.ts";
 import { readBody } from "../http/body.ts";
 import { passUpgrade, upgradeHeaders } from "../http/pass-upgrade.ts";
 import type { Pki } from "../pki/pki.ts";
 import { framingOf, withoutHops } from "../pods/proxy.ts";
 import { unreachable } from "../pods/service-target.ts";
-import type { UpgradeCall } from "../upgrades.ts";
 import { describeResources } from "./describe.ts";
 import { identityHeaders, withoutIdentity } from "./identity.ts";
-import { type RemoteApi, RemoteCalls } from "./remote-calls.ts";
+import { RemoteCalls } from "./remote-calls.ts";
 import { Told } from "./told.ts";
-
-export interface RemoteApis {
-  /** The registration of a version that another server serves. */
-  find(group: string, version: string): RemoteApi | undefined;
-  /** Whether that server answered when it was last asked. */
-  isAvailable(api: RemoteApi): boolean;
-  /** Passes the request on, and the response back. Rejects with ServiceUnavailable. */
-  forward(call: Call, api: RemoteApi): Promise<void>;
-  /** Does the same for a request that switches protocols. */
-  upgrade(call: UpgradeCall, api: RemoteApi): Promise<void>;
-  /** Asks the server of an APIService which resources it has. Rejects with the reason if it does not tell. */
-  discover(name: string): Promise<void>;
-  /** What the other servers serve, as far as they have told. */
-  served(): readonly (ServedVersion & { readonly group: string })[];
-}
 
 const resource = "apiservices.apiregistration.k8s.io";
 const discoveryTimeoutMs = 5000;

@@ -1,6 +1,6 @@
 /** What other servers have told about their resources, for as long as their APIServices exist. */
 import type { ApiObject, Registry, Stored } from "../../machinery/types.ts";
-import type { ServedResource } from "../discovery/catalogue.ts";
+import type { ServedResource } from "../served.ts";
 
 type RemoteApi = Stored<ApiObject>;
 

@@ -7,26 +7,11 @@ import { randomUUID, timingSafeEqual } from "node:crypto";
 import type { PodRef } from "../../kubelet/types.ts";
 import { StatusError } from "../../machinery/errors.ts";
 import { timestamp } from "../../machinery/time.ts";
+import type { IssuedToken, TokenRequest } from "../../machinery/token-request.ts";
 import type { Clock, Registry } from "../../machinery/types.ts";
 import type { Pki } from "../pki/pki.ts";
 import { keyId, type PublicJwk, publicJwk, signJwt, verifyJwt } from "./jwt.ts";
 import { adminUser, serviceAccountGroups, serviceAccountUsername, type UserInfo, withAuthenticated } from "./user.ts";
-
-export interface TokenRequest {
-  readonly namespace: string;
-  readonly serviceAccount: string;
-  /** Binds the token to this pod of the same namespace. */
-  readonly pod?: string | undefined;
-  readonly audiences?: readonly string[] | undefined;
-  /** The default is 3600. The minimum is checked where TokenRequests are validated. */
-  readonly expirationSeconds?: number | undefined;
-}
-
-export interface IssuedToken {
-  readonly token: string;
-  /** RFC 3339. */
-  readonly expiresAt: string;
-}
 
 export interface Tokens {
   readonly issuer: string;

@@ -1,5 +1,7 @@
 /** Discovery as a single document (`apidiscovery.k8s.io`), which kubectl prefers. Pure. */
-import { type ServedGroup, type ServedResource, type ServedVersion, servedSubresources } from "./catalogue.ts";
+
+import type { ServedGroup, ServedResource, ServedVersion } from "../served.ts";
+import { servedSubresources } from "./catalogue.ts";
 
 export type AggregatedVersion = "v2" | "v2beta1";
 

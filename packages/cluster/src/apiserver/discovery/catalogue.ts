@@ -1,31 +1,11 @@
 /** Groups everything that is served as discovery presents it. Pure. */
 
-import type { ResourceDescriptor } from "../../machinery/api-registry.ts";
+import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
 import { keyOfResource } from "../../machinery/resources/row.ts";
-import { findSubresource, type Subresource } from "../resources/subresources.ts";
+import { groupRank } from "../groups.ts";
+import { findSubresource } from "../resources/subresources.ts";
 import { virtualResources } from "../resources/virtual.ts";
-import { groupRank } from "./groups.ts";
-
-/** How discovery describes a subresource. */
-export type ServedSubresource = readonly [name: string, row: Pick<Subresource, "kind" | "verbs">];
-
-export interface ServedResource extends ResourceDescriptor {
-  /** The subresources of a resource that another server serves. */
-  readonly described?: readonly ServedSubresource[];
-}
-
-export interface ServedVersion {
-  readonly version: string;
-  readonly resources: readonly ServedResource[];
-  /** Whether the version belongs to another server, which does not answer at the moment. */
-  readonly isStale?: boolean;
-}
-
-export interface ServedGroup {
-  readonly group: string;
-  /** The preferred version comes first. */
-  readonly versions: readonly ServedVersion[];
-}
+import type { ServedGroup, ServedResource, ServedSubresource, ServedVersion } from "../served.ts";
 
 const byName = (a: ResourceDescriptor, b: ResourceDescriptor): number => (a.plural < b.plural ? -1 : 1);
 

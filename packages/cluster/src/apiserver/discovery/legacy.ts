@@ -1,11 +1,7 @@
 /** The older form of discovery, which all clients support: one document per group and version. Pure. */
-import {
-  groupVersion,
-  type ServedGroup,
-  type ServedResource,
-  type ServedVersion,
-  servedSubresources,
-} from "./catalogue.ts";
+
+import type { ServedGroup, ServedResource, ServedVersion } from "../served.ts";
+import { groupVersion, servedSubresources } from "./catalogue.ts";
 
 export const apiVersions = (serverAddress: string) => ({
   kind: "APIVersions",

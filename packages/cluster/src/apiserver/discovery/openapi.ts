@@ -2,16 +2,18 @@
  * The OpenAPI documents. They list the operations, from which kubectl learns that this server validates fields, and
  * describe the kinds.
  */
-import { faultSchema } from "../../faults/schema.ts";
-import { faultResource } from "../../faults/types.ts";
-import type { ResourceDescriptor } from "../../machinery/api-registry.ts";
+
+import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
+import { faultResource } from "../../machinery/fault-spec/api.ts";
+import { faultSchema } from "../../machinery/fault-spec/schema.ts";
 import { keyOfResource } from "../../machinery/resources/row.ts";
 import type { Registry } from "../../machinery/types.ts";
 import type { ApiContext, Call } from "../context.ts";
 import { noSuchRoute } from "../http/refusals.ts";
 import { sendBytes, sendJson, sendLarge } from "../http/respond.ts";
+import type { ServedGroup } from "../served.ts";
 import { serverVersion } from "../version.ts";
-import { groupVersion, type ServedGroup, servedGroups, withRemote } from "./catalogue.ts";
+import { groupVersion, servedGroups, withRemote } from "./catalogue.ts";
 import { readDocumentedType as readType } from "./documented-types.ts";
 import { openModels } from "./models.ts";
 import { emptyDocument, protoMediaType, wantsProto } from "./openapi-v2-proto.ts";

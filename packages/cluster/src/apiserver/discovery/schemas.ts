@@ -1,5 +1,5 @@
 /** Builds OpenAPI component schemas from the documented types. `kubectl explain` shows them. */
-import type { ResourceDescriptor } from "../../machinery/api-registry.ts";
+import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
 import type { DocumentedField, DocumentedType, ReadType } from "./documented-types.ts";
 
 export type Schema = Readonly<Record<string, unknown>>;

@@ -1,8 +1,9 @@
 import type { ApiContext, Call } from "../context.ts";
 import { notServed } from "../http/refusals.ts";
 import { sendBytes, sendJson } from "../http/respond.ts";
+import type { ServedGroup } from "../served.ts";
 import { aggregatedDiscovery, aggregatedMediaType, aggregatedVersion } from "./aggregated.ts";
-import { type ServedGroup, servedGroups, withRemote } from "./catalogue.ts";
+import { servedGroups, withRemote } from "./catalogue.ts";
 import { apiGroup, apiGroupList, apiResourceList, apiVersions } from "./legacy.ts";
 
 const served = ({ registry, remoteApis }: ApiContext): readonly ServedGroup[] =>

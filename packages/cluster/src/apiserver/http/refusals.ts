@@ -1,5 +1,5 @@
 import { StatusError } from "../../machinery/errors.ts";
-import { isKubernetesGroup } from "../discovery/groups.ts";
+import { isKubernetesGroup } from "../groups.ts";
 
 /** Nothing is served at this path of a group. */
 export const noSuchRoute = () => new StatusError("NotFound", "the server could not find the requested resource", {});

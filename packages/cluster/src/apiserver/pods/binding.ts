@@ -1,12 +1,11 @@
 import type { ApiObject } from "../../machinery/types.ts";
 import type { ApiContext, Call } from "../context.ts";
+import type { ResourceHandler, VirtualResource } from "../handler.ts";
 import { parseBody, readBody } from "../http/body.ts";
 import { refuseTable } from "../http/negotiate.ts";
 import { writeOptions } from "../http/options.ts";
 import { methodNotAllowed } from "../http/refusals.ts";
 import { sendJson } from "../http/respond.ts";
-import type { ResourceHandler } from "../resources/verbs.ts";
-import type { VirtualResource } from "../resources/virtual.ts";
 
 /** Handles POST of a pod's `binding`, with which a scheduler assigns the pod to a node. */
 export const serveBinding: ResourceHandler = async (context, call) => bind(context, call, call.info.name);

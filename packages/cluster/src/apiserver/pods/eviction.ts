@@ -5,18 +5,18 @@
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { Eviction, PodDisruptionBudget } from "kubernetes-types/policy/v1.js";
 import { markDisrupted } from "../../controllers/harness/disruption.ts";
-import type { ResourceDescriptor } from "../../machinery/api-registry.ts";
+import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
 import { StatusError } from "../../machinery/errors.ts";
 import { hasCondition } from "../../machinery/kinds/pod/summary.ts";
 import { matchesSelector, selectorOf } from "../../machinery/selectors.ts";
 import { timestamp } from "../../machinery/time.ts";
 import type { Clock, DeleteOptions, Registry, Stored } from "../../machinery/types.ts";
 import { checkPreconditions } from "../../machinery/write/deletion.ts";
+import { existing, type ResourceHandler } from "../handler.ts";
 import { parseBody, readBody } from "../http/body.ts";
 import { refuseTable } from "../http/negotiate.ts";
 import { deleteOptions } from "../http/options.ts";
 import { sendJson } from "../http/respond.ts";
-import { existing, type ResourceHandler } from "../resources/verbs.ts";
 
 const budgets = "poddisruptionbudgets.policy";
 const maxTracked = 2000;

@@ -3,10 +3,10 @@ import { pipeline } from "node:stream/promises";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { LogOptions } from "../../kubelet/types.ts";
 import { StatusError } from "../../machinery/errors.ts";
+import { existing, type ResourceHandler } from "../handler.ts";
 import { integer } from "../http/options.ts";
 import { isTrue } from "../http/request-info.ts";
 import { sendText } from "../http/respond.ts";
-import { existing, type ResourceHandler } from "../resources/verbs.ts";
 
 export const serveLog: ResourceHandler = async (context, call, resource) => {
   const { info, response } = call;

@@ -1,8 +1,8 @@
 /** Where a request to a Service goes: to any of its ready endpoints. */
 import type { Service } from "kubernetes-types/core/v1.js";
 import { StatusError } from "../../machinery/errors.ts";
+import { notFound } from "../../machinery/resources/refusals.ts";
 import type { Registry } from "../../machinery/types.ts";
-import { notFound } from "../../machinery/write/refusals.ts";
 
 export interface Target {
   readonly host: string;

@@ -1,11 +1,11 @@
 /** exec, attach and port-forward: hands the connection over to the handler of those protocols. */
 import { StatusError } from "../../machinery/errors.ts";
-import { notFound } from "../../machinery/write/refusals.ts";
+import { notFound } from "../../machinery/resources/refusals.ts";
 import { authorize } from "../auth/authorize.ts";
 import type { PodStreamContext } from "../context.ts";
+import type { UpgradeHandler } from "../handler.ts";
 import { methodNotAllowed } from "../http/refusals.ts";
 import type { RequestInfo } from "../http/request-info.ts";
-import type { UpgradeHandler } from "../upgrades.ts";
 import { admitConnection } from "./connect.ts";
 
 type Subresource = PodStreamContext["subresource"];

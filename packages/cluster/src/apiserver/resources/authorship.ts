@@ -3,10 +3,10 @@
  * permission for their signer.
  */
 
-import type { ResourceDescriptor } from "../../machinery/api-registry.ts";
+import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
 import { isObject } from "../../machinery/json.ts";
+import { forbiddenObject } from "../../machinery/resources/refusals.ts";
 import type { ApiObject } from "../../machinery/types.ts";
-import { forbiddenObject } from "../../machinery/write/refusals.ts";
 import type { UserInfo } from "../auth/user.ts";
 import type { ApiContext, Call } from "../context.ts";
 

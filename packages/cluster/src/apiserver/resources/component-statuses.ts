@@ -2,12 +2,13 @@
  * For `kubectl get componentstatuses`. The objects are not stored: all components are part of this process, so they are
  * healthy if it can respond.
  */
+
+import { notFound } from "../../machinery/resources/refusals.ts";
 import type { ApiObject, Stored } from "../../machinery/types.ts";
-import { notFound } from "../../machinery/write/refusals.ts";
 import type { ApiContext, Call } from "../context.ts";
+import type { VirtualResource } from "../handler.ts";
 import { sendJson } from "../http/respond.ts";
 import { formOf } from "./forms.ts";
-import type { VirtualResource } from "./virtual.ts";
 
 const resource = {
   group: "",

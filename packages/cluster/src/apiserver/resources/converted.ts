@@ -3,22 +3,23 @@
  * written. Tables show the stored version.
  */
 
-import type { ResourceDescriptor, WriteResult } from "../../machinery/api-registry.ts";
+import type { WriteResult } from "../../machinery/api-registry.ts";
+import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
 import { isStatus } from "../../machinery/errors.ts";
 import { isObject } from "../../machinery/json.ts";
 import { type PlainPatchType, patched } from "../../machinery/patch/patch.ts";
+import { badRequest } from "../../machinery/resources/refusals.ts";
 import type { ResourceRow } from "../../machinery/resources/row.ts";
 import type { ApiObject, Stored } from "../../machinery/types.ts";
-import { badRequest } from "../../machinery/write/refusals.ts";
+import { existing, type ResourceHandler, type VirtualResource } from "../handler.ts";
 import { parseBody, readBody } from "../http/body.ts";
 import { listOptions, writeOptions } from "../http/options.ts";
 import { parsePatch } from "../http/patch.ts";
 import { noSuchRoute } from "../http/refusals.ts";
 import { addWarnings, sendJson } from "../http/respond.ts";
-import { serveWatch } from "../http/watch.ts";
 import { formOf } from "./forms.ts";
-import { existing, type ResourceHandler, resourceVerbs } from "./verbs.ts";
-import type { VirtualResource } from "./virtual.ts";
+import { resourceVerbs } from "./verbs.ts";
+import { serveWatch } from "./watch.ts";
 
 export interface Conversion {
   readonly stored: Pick<ResourceDescriptor, "group" | "version" | "plural">;

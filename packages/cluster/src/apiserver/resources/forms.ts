@@ -1,13 +1,13 @@
 /** The alternative forms of a response: tables for people, and bare metadata for programs that need nothing else. */
 import type { IncomingMessage } from "node:http";
-import type { ResourceDescriptor } from "../../machinery/api-registry.ts";
+import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
 import type { ApiObject, Stored } from "../../machinery/types.ts";
 import type { ApiContext, Call } from "../context.ts";
 import { negotiate } from "../http/negotiate.ts";
 import { sendBytes, sendJson } from "../http/respond.ts";
-import type { ObjectForm } from "../http/watch.ts";
 import { printerFor } from "../table/printers.ts";
 import { type IncludeObject, partialMetadata, renderTable, type TableOptions } from "../table/render.ts";
+import type { ObjectForm } from "./watch.ts";
 
 export interface ListMetadata {
   readonly resourceVersion: string;

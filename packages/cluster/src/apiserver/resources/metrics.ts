@@ -1,14 +1,14 @@
 /** `metrics.k8s.io/v1beta1`: resource usage measured by the kubelet, for `kubectl top` and autoscaling. */
 import type { Pod } from "kubernetes-types/core/v1.js";
-import type { ContainerUsage } from "../../kubelet/types.ts";
+import type { ContainerUsage } from "../../controllers/metrics-source.ts";
 import { StatusError } from "../../machinery/errors.ts";
+import { notFound } from "../../machinery/resources/refusals.ts";
 import { timestamp } from "../../machinery/time.ts";
 import type { ApiObject, Stored } from "../../machinery/types.ts";
-import { notFound } from "../../machinery/write/refusals.ts";
 import type { ApiContext, Call } from "../context.ts";
+import type { VirtualResource } from "../handler.ts";
 import { listOptions } from "../http/options.ts";
 import { sendJson } from "../http/respond.ts";
-import type { VirtualResource } from "./virtual.ts";
 
 const group = "metrics.k8s.io";
 const version = "v1beta1";

@@ -10,11 +10,11 @@ import {
   subjectAccessReview,
   tokenReview,
 } from "../auth/reviews.ts";
+import type { VirtualResource } from "../handler.ts";
 import { parseBody, readBody } from "../http/body.ts";
 import { refuseTable } from "../http/negotiate.ts";
 import { methodNotAllowed } from "../http/refusals.ts";
 import { sendJson } from "../http/respond.ts";
-import type { VirtualResource } from "./virtual.ts";
 
 const authorization = { group: "authorization.k8s.io", version: "v1" };
 const authentication = { group: "authentication.k8s.io", version: "v1" };

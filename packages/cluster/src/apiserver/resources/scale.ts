@@ -1,8 +1,9 @@
 /** Reads the `scale` subresource (`autoscaling/v1`). The registry handles writes. */
-import type { ResourceDescriptor } from "../../machinery/api-registry.ts";
+import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
 import { scaleOf } from "../../machinery/write/scale.ts";
+import { existing, type ResourceHandler } from "../handler.ts";
 import { sendObject } from "./forms.ts";
-import { existing, type ResourceHandler, resourceVerbs } from "./verbs.ts";
+import { resourceVerbs } from "./verbs.ts";
 
 /** Tables of a Scale have its own columns, whatever kind is scaled. */
 const scales = { group: "autoscaling", version: "v1", kind: "Scale", plural: "scales" };

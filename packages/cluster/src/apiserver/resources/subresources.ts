@@ -1,19 +1,18 @@
 /** Subresources other than `status`: one row each, with their description for discovery and their handler. */
 
-import type { ResourceKey } from "../../machinery/api-registry.ts";
+import type { ResourceKey } from "../../machinery/descriptor.ts";
 import { StatusError } from "../../machinery/errors.ts";
+import type { ResourceHandler } from "../handler.ts";
 import { serveBinding } from "../pods/binding.ts";
 import { serveEviction } from "../pods/eviction.ts";
 import { serveLog } from "../pods/log.ts";
 import { servePodProxy, serveServiceProxy } from "../pods/proxy.ts";
+import type { SubresourceDescriptor } from "../served.ts";
 import { serveScale } from "./scale.ts";
 import { serveTokenRequest } from "./token-request.ts";
-import { type ResourceHandler, resourceVerbs } from "./verbs.ts";
+import { resourceVerbs } from "./verbs.ts";
 
-export interface Subresource {
-  /** The kind of its objects, if it is not that of the parent resource. */
-  readonly kind?: { readonly group: string; readonly version: string; readonly kind: string };
-  readonly verbs: readonly string[];
+export interface Subresource extends SubresourceDescriptor {
   /** Whether requests with other methods, such as OPTIONS, are served too. */
   readonly takesAnyMethod?: true;
   readonly serve: ResourceHandler;

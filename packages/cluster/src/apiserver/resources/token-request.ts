@@ -1,9 +1,9 @@
 import { StatusError } from "../../machinery/errors.ts";
 import type { ApiObject } from "../../machinery/types.ts";
+import { existing, type ResourceHandler } from "../handler.ts";
 import { parseBody, readBody } from "../http/body.ts";
 import { refuseTable } from "../http/negotiate.ts";
 import { sendJson } from "../http/respond.ts";
-import { existing, type ResourceHandler } from "./verbs.ts";
 
 const minExpirationSeconds = 600;
 const maxExpirationSeconds = 2 ** 32;

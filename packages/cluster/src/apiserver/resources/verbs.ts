@@ -1,33 +1,25 @@
 /** The verbs that all resources share, one row each. */
 
-import type {
-  PageOptions,
-  PatchType,
-  RequestOptions,
-  ResourceDescriptor,
-  WriteResult,
-} from "../../machinery/api-registry.ts";
+import type { PageOptions, PatchType, RequestOptions, WriteResult } from "../../machinery/api-registry.ts";
+import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
 import { isStatus, StatusError } from "../../machinery/errors.ts";
 import { isObject } from "../../machinery/json.ts";
 import { duplicateFields } from "../../machinery/json-error.ts";
 import { apiVersionOf, keyOfResource } from "../../machinery/resources/row.ts";
 import type { ApiObject, DeleteOptions, Stored } from "../../machinery/types.ts";
 import { whenConverted } from "../../machinery/versions/unconverted.ts";
-import { notFound } from "../../machinery/write/refusals.ts";
 import { checkEscalation } from "../auth/escalation.ts";
 import type { ApiContext, Call } from "../context.ts";
+import { existing, type ResourceHandler } from "../handler.ts";
 import { mediaType, parseBody, readBody } from "../http/body.ts";
 import { deleteOptions, listOptions, writeOptions } from "../http/options.ts";
 import { parsePatch } from "../http/patch.ts";
 import { methodNotAllowed } from "../http/refusals.ts";
 import { addWarnings, sendBytes, sendJson, sendLarge } from "../http/respond.ts";
 import { kindPrefix, listBytes } from "../http/serialize.ts";
-import { serveWatch } from "../http/watch.ts";
 import { checkSigner, signAsAuthor } from "./authorship.ts";
 import { formOf, sendObject } from "./forms.ts";
-
-/** Handles a request for `resource`, which exists and supports the verb. Rejects with StatusError. */
-export type ResourceHandler = (context: ApiContext, call: Call, resource: ResourceDescriptor) => Promise<void> | void;
+import { serveWatch } from "./watch.ts";
 
 export const resourceVerbs: Readonly<Record<string, ResourceHandler>> = {
   get,
@@ -42,14 +34,6 @@ export const resourceVerbs: Readonly<Record<string, ResourceHandler>> = {
 
 function get(context: ApiContext, call: Call, resource: ResourceDescriptor): void {
   sendObject(context, call, resource, 200, existing(context, call, resource));
-}
-
-/** The object that the URL names, in its version. Throws NotFound. */
-export function existing({ registry }: ApiContext, { info }: Call, resource: ResourceDescriptor): Stored<ApiObject> {
-  const namespace = resource.namespaced ? info.namespace : "";
-  const object = registry.read(resource, namespace, info.name);
-  if (object === undefined) throw notFound(resource, info.name);
-  return object;
 }
 
 async function list(context: ApiContext, call: Call, resource: ResourceDescriptor): Promise<void> {

@@ -1,17 +1,12 @@
 /** Resources whose objects are not stored in this form: reviews, metrics, and other versions of a kind. */
-import type { ResourceDescriptor } from "../../machinery/api-registry.ts";
-import type { ApiContext, Call } from "../context.ts";
+
+import type { VirtualResource } from "../handler.ts";
 import { bindings } from "../pods/binding.ts";
 import { autoscalingV1 } from "./autoscaling-v1.ts";
 import { componentStatuses } from "./component-statuses.ts";
 import { eventsV1 } from "./events-v1.ts";
 import { metricsResources } from "./metrics.ts";
 import { reviewResources } from "./reviews.ts";
-
-export interface VirtualResource extends ResourceDescriptor {
-  /** Handles all verbs of the resource. */
-  serve(context: ApiContext, call: Call): Promise<void> | void;
-}
 
 export const virtualResources: readonly VirtualResource[] = [
   ...reviewResources,

@@ -1,6 +1,6 @@
 /** Printers of custom resources, made from the `additionalPrinterColumns` of their definition. */
 
-import type { ResourceDescriptor } from "../../machinery/api-registry.ts";
+import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
 import {
   ageColumn,
   type Cell,

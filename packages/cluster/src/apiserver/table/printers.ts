@@ -1,6 +1,7 @@
 /** How the objects of a resource are shown in tables. */
 import type { Scale } from "kubernetes-types/autoscaling/v1.js";
-import type { ResourceDescriptor, ResourceKey } from "../../machinery/api-registry.ts";
+import { builtInRows } from "../../machinery/catalogue/built-in.ts";
+import type { ResourceDescriptor, ResourceKey } from "../../machinery/descriptor.ts";
 import {
   ageColumn,
   column,
@@ -10,7 +11,6 @@ import {
   type Printer,
   printer,
 } from "../../machinery/print/columns.ts";
-import { builtInRows } from "../../machinery/resources/built-in.ts";
 import { keyOfResource } from "../../machinery/resources/row.ts";
 import type { ApiObject, Registry } from "../../machinery/types.ts";
 import { customPrinter } from "./custom.ts";

@@ -4,9 +4,9 @@
  */
 import type { MetricSpec, MetricStatus } from "kubernetes-types/autoscaling/v2.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import type { ContainerUsage } from "../../kubelet/types.ts";
 import { quantityMilli, quantityValue } from "../../machinery/quantity.ts";
 import { isActive } from "../harness/pods.ts";
+import type { ContainerUsage } from "../metrics-source.ts";
 import { isStarting } from "./starting.ts";
 
 export interface Sample {

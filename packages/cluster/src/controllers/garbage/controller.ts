@@ -2,7 +2,8 @@
  * Kubernetes' garbage collector: deletes objects whose owners are gone, and carries out foreground and orphan deletion.
  */
 import type { OwnerReference } from "kubernetes-types/meta/v1.js";
-import type { ApiRegistry, ResourceDescriptor } from "../../machinery/api-registry.ts";
+import type { ApiRegistry } from "../../machinery/api-registry.ts";
+import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
 import { isStatus } from "../../machinery/errors.ts";
 import { jsonEqual } from "../../machinery/json.ts";
 import type { ApiObject, Change, Stored } from "../../machinery/types.ts";

@@ -1,5 +1,6 @@
-import type { ApiRegistry, ResourceDescriptor } from "../../machinery/api-registry.ts";
+import type { ApiRegistry } from "../../machinery/api-registry.ts";
 import { inBackground } from "../../machinery/background.ts";
+import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
 import type { ApiObject, Change } from "../../machinery/types.ts";
 
 export const resourceName = ({ group, plural }: Pick<ResourceDescriptor, "group" | "plural">) =>

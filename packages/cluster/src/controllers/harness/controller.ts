@@ -20,9 +20,6 @@ export interface Controller {
   readonly concurrency?: number;
 }
 
-/** Called for reconciles that failed, except for errors that are expected and that a retry resolves. */
-export type FailureLog = (controller: string, key: string, error: unknown, retryInMs: number) => void;
-
 export interface RunningController {
   readonly isIdle: boolean;
   idle(): Promise<void>;

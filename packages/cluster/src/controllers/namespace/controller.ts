@@ -1,6 +1,7 @@
 /** Deletes the contents of namespaces that are being deleted, and then the namespaces themselves. */
 import type { Namespace } from "kubernetes-types/core/v1.js";
-import type { ApiRegistry, ResourceDescriptor } from "../../machinery/api-registry.ts";
+import type { ApiRegistry } from "../../machinery/api-registry.ts";
+import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
 import { isStatus } from "../../machinery/errors.ts";
 import type { ApiObject, Stored } from "../../machinery/types.ts";
 import { resourceName, subscribeAll } from "../harness/all-resources.ts";

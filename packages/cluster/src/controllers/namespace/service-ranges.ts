@@ -1,7 +1,7 @@
 /** Protects ServiceCIDRs: a deleted one stays until no Service has an address that only it contains. */
 import { isOwnAddress } from "../../machinery/kinds/service/addresses.ts";
+import { cidrContains } from "../../machinery/kinds/service/ranges.ts";
 import type { ApiObject, Stored } from "../../machinery/types.ts";
-import { cidrContains } from "../../network/service-ranges.ts";
 import { withCondition } from "../harness/conditions.ts";
 import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";

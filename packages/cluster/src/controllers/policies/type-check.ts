@@ -4,8 +4,9 @@
  * (https://kubernetes.io/docs/reference/access-authn-authz/validating-admission-policy/#type-checking).
  */
 
-import type { ApiRegistry, ResourceDescriptor } from "../../machinery/api-registry.ts";
+import type { ApiRegistry } from "../../machinery/api-registry.ts";
 import { loadCel } from "../../machinery/cel/load.ts";
+import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
 import { items } from "../../machinery/fill.ts";
 import type { ApiObject } from "../../machinery/types.ts";
 import type { ControllerContext } from "../harness/context.ts";

@@ -3,34 +3,12 @@
 import { serviceAccountUsername } from "../../apiserver/auth/user.ts";
 import type { Call } from "../../apiserver/context.ts";
 import { StatusError, type StatusReason } from "../../machinery/errors.ts";
+import type { errorCodes } from "../../machinery/fault-spec/common-parameters.ts";
 import type { Registry } from "../../machinery/types.ts";
 import { type ApiRule, cut, gone, loseAnswer } from "../api-faults.ts";
-import { type Budget, budgetParameters, striker } from "../budget.ts";
-import { text, texts } from "../parameter.ts";
-import { isAimedAtPods, namespaceOf, type PodTarget, podParameters, podsOf } from "../targets.ts";
+import { type Budget, striker } from "../budget.ts";
+import { isAimedAtPods, namespaceOf, type PodTarget, podsOf } from "../targets.ts";
 import type { FaultWorld, Injected, Named } from "../types.ts";
-
-export const apiVerbs: readonly string[] = [
-  "get",
-  "list",
-  "watch",
-  "create",
-  "update",
-  "patch",
-  "delete",
-  "deletecollection",
-];
-
-/** The parameters of all faults that affect clients of the API. Without them, all clients are affected. */
-export const clientParameters = {
-  ...podParameters,
-  user: text("a user name, such as kubernetes-admin"),
-  serviceAccount: text("a service account: its name in `namespace`, or namespace/name"),
-  userAgent: text("how the client's User-Agent begins"),
-  verbs: texts(`only these verbs: ${apiVerbs.join(", ")}`),
-  resources: texts("only these resources, by plural, such as leases"),
-  ...budgetParameters,
-};
 
 export interface ClientTarget extends PodTarget, Budget {
   readonly user?: string | undefined;
@@ -65,7 +43,6 @@ const reasons: Readonly<Record<number, StatusReason>> = {
   503: "ServiceUnavailable",
   504: "Timeout",
 };
-export const errorCodes = [409, 410, 429, 500, 503, 504] as const;
 
 export function refuse(
   target: ClientTarget & { readonly code: (typeof errorCodes)[number] },

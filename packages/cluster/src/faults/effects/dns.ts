@@ -7,15 +7,8 @@ import { canonical, rcodes } from "../../network/dns/resolve.ts";
 import type { DnsQuery } from "../../network/dns/responder.ts";
 import type { DnsRule } from "../dns-faults.ts";
 import { FaultError } from "../errors.ts";
-import { texts } from "../parameter.ts";
-import { isAimedAtPods, type PodTarget, podParameters, podsOf } from "../targets.ts";
+import { isAimedAtPods, type PodTarget, podsOf } from "../targets.ts";
 import type { FaultWorld, Injected } from "../types.ts";
-
-/** The parameters of all DNS faults. Without them, all clients and all names are affected. */
-export const dnsParameters = {
-  ...podParameters,
-  names: texts("only these names: the whole name, its first labels (web.demo) or a domain that it lies in"),
-};
 
 export interface DnsTarget extends PodTarget {
   readonly names?: readonly string[] | undefined;
@@ -28,7 +21,6 @@ export const delayAnswers = (target: DnsTarget & { readonly delayMs: number }, w
   });
 
 const codes = { SERVFAIL: rcodes.servFail, NXDOMAIN: rcodes.nxDomain, REFUSED: rcodes.refused } as const;
-export const dnsCodes = ["SERVFAIL", "NXDOMAIN", "REFUSED"] as const;
 
 export const refuseNames = (
   { code = "SERVFAIL", ...target }: DnsTarget & { readonly code?: keyof typeof codes | undefined },

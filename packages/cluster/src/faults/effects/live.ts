@@ -3,11 +3,13 @@
  */
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { hasProc } from "../../kubelet/process/proc.ts";
+import type { Machines } from "../../kubelet/types.ts";
+import type { diskCodes } from "../../machinery/fault-spec/common-parameters.ts";
 import type { Registry, Stored } from "../../machinery/types.ts";
+import type { DiskFault, PodFaults } from "../../network/preload/faults/pod-faults.ts";
 import { FaultError } from "../errors.ts";
-import type { DiskFault, PodFaults } from "../pod-faults.ts";
 import { isAimedAtPods, labelOf, namespaceOf, type PodTarget, podFilter, podsOf, refOf } from "../targets.ts";
-import type { FaultWorld, Injected, Machines } from "../types.ts";
+import type { FaultWorld, Injected } from "../types.ts";
 
 export function skewClock(
   { offsetMs = 0, rate = 1, ...target }: PodTarget & { offsetMs?: number | undefined; rate?: number | undefined },
@@ -26,8 +28,6 @@ export const fillVolume = (target: VolumeTarget, world: FaultWorld): Injected =>
 
 export const slowSync = ({ delayMs, ...target }: VolumeTarget & { readonly delayMs: number }, world: FaultWorld) =>
   disturbDisk(target, world, { on: "sync", delayMs });
-
-export const diskCodes = ["EIO", "ENOSPC", "EROFS"] as const;
 
 export const failSync = (
   { code = "EIO", ...target }: VolumeTarget & { readonly code?: (typeof diskCodes)[number] | undefined },

@@ -5,11 +5,12 @@
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { LabelSelector } from "kubernetes-types/meta/v1.js";
 import type { NetworkPolicy, NetworkPolicyPeer } from "kubernetes-types/networking/v1.js";
+import { faultApiVersion, resetAnnotation } from "../../machinery/fault-spec/api.ts";
 import { parseSelector } from "../../machinery/selectors.ts";
 import type { Registry, Stored } from "../../machinery/types.ts";
 import { FaultError } from "../errors.ts";
 import { isAimedAtPods, labelOf, namespaceOf, type PodTarget, podFilter, podsOf } from "../targets.ts";
-import { type FaultWorld, faultApiVersion, type Injected, type Named, resetAnnotation } from "../types.ts";
+import type { FaultWorld, Injected, Named } from "../types.ts";
 
 export interface PartitionTarget extends PodTarget {
   readonly direction?: "both" | "in" | "out" | undefined;

@@ -1,9 +1,9 @@
 /** A container's environment. In order of increasing precedence, as in Kubernetes: Services, envFrom, env. */
 import type { ConfigMap, Container, EnvVar, EnvVarSource, Pod, Secret, Service } from "kubernetes-types/core/v1.js";
+import { fieldValue, type NodeCapacity, type PodAddresses, resourceValue } from "../downward-api.ts";
 import { ContainerError } from "../errors.ts";
+import { expand } from "../expand.ts";
 import { type EnvFiles, type FileKey, placeOf, valueIn } from "./env-file.ts";
-import { expand } from "./expand.ts";
-import { fieldValue, type NodeCapacity, type PodAddresses, resourceValue } from "./fields.ts";
 import { serviceVariables } from "./services.ts";
 
 /** The sources of environment variables. */

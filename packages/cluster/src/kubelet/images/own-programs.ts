@@ -1,9 +1,10 @@
 /** The folder of Coracle's own programs (see ../programs). It is put in front of every container's PATH. */
+
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { compiledPath } from "@coracle/base/threads";
-import { quote } from "../isolation/shim.ts";
 import { realCurl } from "../programs/types.ts";
+import { quote } from "../shell-quote.ts";
 import { findProgram } from "./find-program.ts";
 
 /**

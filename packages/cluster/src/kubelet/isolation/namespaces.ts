@@ -6,10 +6,11 @@
  */
 import { readFile, writeFile } from "node:fs/promises";
 import { findProgram } from "../images/find-program.ts";
-import { containerMark } from "../process/proc.ts";
+import { quote } from "../shell-quote.ts";
+import { containerMark } from "./container-mark.ts";
 import { type Entry, hostTree } from "./host-tree.ts";
 import { planRoot, type RootPlan, shimPath, writeTemplate } from "./root.ts";
-import { enterArgs, quote, shellFor, shimArgs } from "./shim.ts";
+import { enterArgs, shellFor, shimArgs } from "./shim.ts";
 import type { ContainerSpec, Isolation, ProcessUser } from "./types.ts";
 
 export interface NamespaceOptions {

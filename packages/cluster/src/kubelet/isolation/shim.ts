@@ -82,7 +82,3 @@ exec "$@" 3>&-
  * descriptor 3.
  */
 export const enterArgs = (command: readonly string[]): readonly string[] => ["-c", enterScript, "sh", ...command];
-
-/** Quotes a word for a POSIX shell. */
-export const quote = (word: string): string =>
-  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;

@@ -1,7 +1,8 @@
 /** Pod conditions. Each row defines when a condition is true, and how Kubernetes explains it if it is not. */
 import type { Pod, PodCondition } from "kubernetes-types/core/v1.js";
 import { timestamp } from "../../machinery/time.ts";
-import { type ContainerState, containersOf, isInitialized, isReady, type PodState } from "./state.ts";
+import { containersOf } from "../containers.ts";
+import { type ContainerState, isInitialized, isReady, type PodState } from "./state.ts";
 
 interface Verdict {
   readonly holds: boolean;

@@ -7,6 +7,7 @@ import type {
   VolumeMount,
 } from "kubernetes-types/core/v1.js";
 import { timestamp } from "../../machinery/time.ts";
+import type { NamedContainer } from "../containers.ts";
 import { imageIdOf } from "../images/reference.ts";
 import { isReadyNow } from "./conditions.ts";
 import {
@@ -14,7 +15,6 @@ import {
   hasProcess,
   hasStarted,
   isInitialized,
-  type NamedContainer,
   type PodState,
   type Termination,
 } from "./state.ts";

@@ -1,15 +1,8 @@
 /** Decides what to do next for a pod, based on its spec, its state and the time. */
 import type { Container, Pod } from "kubernetes-types/core/v1.js";
+import { type ContainerKind, containersOf } from "../containers.ts";
 import { isActive, probeKinds } from "./probes.ts";
-import {
-  type ContainerKind,
-  type ContainerState,
-  containersOf,
-  hasProcess,
-  isInitialized,
-  type PodState,
-  type ProbeKind,
-} from "./state.ts";
+import { type ContainerState, hasProcess, isInitialized, type PodState, type ProbeKind } from "./state.ts";
 
 export type Action =
   | { readonly type: "prepare" }

@@ -1,6 +1,6 @@
 /** The files that Kubernetes puts into a pod's /etc. Pure. */
 import type { Pod } from "kubernetes-types/core/v1.js";
-import type { AddressPlan } from "../../network/types.ts";
+import type { AddressPlan } from "../../machinery/address-plan.ts";
 
 const maxHostname = 63;
 

@@ -2,13 +2,13 @@
  * The events ("facts") in the life of a pod, and how each of them changes its state. Pure: one reducer for each type of
  * fact.
  */
-import type { Container, Pod } from "kubernetes-types/core/v1.js";
+import type { Pod } from "kubernetes-types/core/v1.js";
+import { containerNamed } from "../containers.ts";
 import type { Timing } from "../options.ts";
 import { afterExit, grow, noBackoff } from "./backoff.ts";
 import { afterProbe, initialProbes, isFatal } from "./probes.ts";
 import {
   type ContainerState,
-  containersOf,
   type PodState,
   type ProbeKind,
   type ProbeState,
@@ -167,11 +167,6 @@ const changeProbe = (state: PodState, name: string, kind: ProbeKind, patch: (bef
     const before = probes[kind];
     return before === undefined ? {} : { probes: { ...probes, [kind]: patch(before) } };
   });
-
-export function containerNamed(pod: Pod, name: string): Container {
-  const found = containersOf(pod).find(({ container }) => container.name === name);
-  return found?.container ?? { name };
-}
 
 const announceDelay = (delayMs: number, { announceMs }: Timing) => Math.min(announceMs, delayMs / 10);
 

@@ -1,6 +1,7 @@
 /** The Kubernetes events that belong to each fact. Pure. */
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { containerNamed, type Fact } from "./facts.ts";
+import { containerNamed } from "../containers.ts";
+import type { Fact } from "./facts.ts";
 import type { PodState } from "./state.ts";
 
 export interface Note {

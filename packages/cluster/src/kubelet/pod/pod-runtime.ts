@@ -4,6 +4,7 @@ import { randomBytes } from "node:crypto";
 import { chmod, chown, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import type { Container, Pod } from "kubernetes-types/core/v1.js";
 import { inBackground } from "../../machinery/background.ts";
+import { containersOf } from "../containers.ts";
 import { ContainerError } from "../errors.ts";
 import { type Host, volumeSources } from "../host.ts";
 import type { Launch } from "../isolation/types.ts";
@@ -23,7 +24,6 @@ import type { FoundRun } from "./restore.ts";
 import { type RunRecord, writeRecord } from "./run-record.ts";
 import { RunningContainer } from "./running-container.ts";
 import { withServiceAccount } from "./service-account.ts";
-import { containersOf } from "./state.ts";
 
 const runtimeName = "coracle";
 

@@ -3,12 +3,13 @@
  * still running. Pure.
  */
 import type { ContainerStatus, Pod } from "kubernetes-types/core/v1.js";
+import { containersOf } from "../containers.ts";
 import type { BackoffTiming } from "./backoff.ts";
 import { afterExit } from "./backoff.ts";
 import { isComplete } from "./decide.ts";
 import { initialProbes } from "./probes.ts";
 import type { PodRecord, RunRecord } from "./run-record.ts";
-import { type ContainerState, containersOf, initialState, type PodState, type Termination } from "./state.ts";
+import { type ContainerState, initialState, type PodState, type Termination } from "./state.ts";
 
 export interface FoundRun {
   readonly record: RunRecord;

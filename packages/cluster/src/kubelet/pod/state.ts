@@ -9,10 +9,9 @@
  * 3. `retryAt` is set exactly while a failed start or an ended container waits for its next attempt.
  */
 import type { Container, Pod } from "kubernetes-types/core/v1.js";
+import { type ContainerKind, containersOf } from "../containers.ts";
 import type { Backoff } from "./backoff.ts";
 
-/** `kubectl debug` adds ephemeral containers to a running pod. They don't affect when the pod ends. */
-export type ContainerKind = "init" | "sidecar" | "main" | "ephemeral";
 export type ProbeKind = "startup" | "liveness" | "readiness";
 export type ContainerPhase = "waiting" | "starting" | "running" | "stopping" | "terminated";
 
@@ -74,21 +73,6 @@ export interface PodState {
   /** Set if the kubelet ended the pod, for example with DeadlineExceeded. */
   readonly failed?: { readonly reason: string; readonly message: string };
 }
-
-export interface NamedContainer {
-  readonly kind: ContainerKind;
-  readonly container: Container;
-}
-
-/** All containers of the pod in the order in which they start. */
-export const containersOf = (pod: Pod): readonly NamedContainer[] => [
-  ...(pod.spec?.initContainers ?? []).map((container) => ({ kind: kindOfInit(container), container })),
-  ...(pod.spec?.containers ?? []).map((container) => ({ kind: "main" as const, container })),
-  ...(pod.spec?.ephemeralContainers ?? []).map((container) => ({ kind: "ephemeral" as const, container })),
-];
-
-const kindOfInit = (container: Container): ContainerKind =>
-  (container as { restartPolicy?: string }).restartPolicy === "Always" ? "sidecar" : "init";
 
 export const probeOf = (container: Container, kind: ProbeKind) => container[`${kind}Probe`];
 

@@ -2,10 +2,11 @@
 import type { Pod, PodStatus } from "kubernetes-types/core/v1.js";
 import { qosClassOf } from "../../machinery/kinds/pod/qos.ts";
 import { timestamp } from "../../machinery/time.ts";
+import { type ContainerKind, containersOf } from "../containers.ts";
 import { conditionsOf } from "./conditions.ts";
 import { containerStatusOf } from "./container-status.ts";
 import { isComplete } from "./decide.ts";
-import { type ContainerKind, type ContainerState, containersOf, hasProcess, type PodState } from "./state.ts";
+import { type ContainerState, hasProcess, type PodState } from "./state.ts";
 
 export type PodPhase = "Pending" | "Running" | "Succeeded" | "Failed";
 

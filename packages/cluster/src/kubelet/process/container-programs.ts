@@ -2,13 +2,8 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync, readlinkSync } from "node:fs";
 import { basename } from "node:path";
+import type { RunningProgram } from "../types.ts";
 import { environmentOf, hasProc, treeOf } from "./proc.ts";
-
-export interface RunningProgram {
-  readonly name: string;
-  /** Whether it runs on Node.js with the preload, which makes it feel network, clock and disk faults. */
-  readonly isNodeJs: boolean;
-}
 
 export interface ListedProcess extends RunningProgram {
   readonly pid: number;

@@ -3,6 +3,7 @@
  * their usage is unknown.
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { containerMark } from "../isolation/container-mark.ts";
 
 export const hasProc = existsSync(`/proc/${process.pid}/stat`);
 
@@ -117,12 +118,6 @@ function listedChildren(pid: number): number[] {
 
 const childrenAmong = (processes: readonly ProcessStat[]) => (pid: number) =>
   processes.filter(({ parent }) => parent === pid).map((child) => child.pid);
-
-/**
- * The environment variable that marks the processes of a container, so that they can be found even if they left its
- * process group.
- */
-export const containerMark = "CORACLE_CONTAINER_ID";
 
 /** The container's identifier without the name of the runtime in front. */
 export const bareID = (containerID: string): string => containerID.slice(containerID.indexOf("//") + 2);

@@ -5,8 +5,8 @@
 import { spawn } from "node:child_process";
 import { readlinkSync } from "node:fs";
 import { findProgram } from "../images/find-program.ts";
-import { quote } from "../isolation/shim.ts";
 import type { Launch } from "../isolation/types.ts";
+import { quote } from "../shell-quote.ts";
 import { treeOf } from "./proc.ts";
 
 /** Returns a launch that runs the same program on a pty. */

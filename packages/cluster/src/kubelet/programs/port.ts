@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { localhost, PortMap } from "../../network/ports/port-map.ts";
 import { readSettings } from "../../network/preload/settings.ts";
-import type { Address } from "../../network/proxy/messages.ts";
+import type { Address } from "../../network/socket-address.ts";
 import { type OwnProgram, say, UsageError } from "./types.ts";
 
 const usage = "usage: coracle-port listen PORT PID, or coracle-port find HOST PORT. Both print ADDRESS:PORT";

@@ -2,8 +2,8 @@
 import { mkdir, stat } from "node:fs/promises";
 import { isAbsolute, normalize } from "node:path";
 import type { Container, VolumeMount } from "kubernetes-types/core/v1.js";
-import { expand } from "../env/expand.ts";
 import { ContainerError } from "../errors.ts";
+import { expand } from "../expand.ts";
 import type { Mount } from "../isolation/types.ts";
 import { exists, resolveBelow, safeRelativePath } from "./paths.ts";
 import type { MountedVolume } from "./types.ts";

@@ -13,9 +13,9 @@ import type {
   Volume,
   VolumeProjection,
 } from "kubernetes-types/core/v1.js";
-import { fieldValue, resourceValue } from "../env/fields.ts";
+import { containerNamed } from "../containers.ts";
+import { fieldValue, resourceValue } from "../downward-api.ts";
 import { ContainerError } from "../errors.ts";
-import { containerNamed } from "../pod/facts.ts";
 import { safeRelativePath } from "./paths.ts";
 import type { ProjectedFile, Projection, VolumeContext } from "./types.ts";
 

@@ -1,6 +1,6 @@
 import type { ConfigMap, PersistentVolume, PersistentVolumeClaim, Pod, Secret } from "kubernetes-types/core/v1.js";
-import type { IssuedToken } from "../../apiserver/auth/tokens.ts";
-import type { NodeCapacity, PodAddresses } from "../env/fields.ts";
+import type { IssuedToken } from "../../machinery/token-request.ts";
+import type { NodeCapacity, PodAddresses } from "../downward-api.ts";
 
 /** Where volumes get their content. */
 export interface VolumeSources {

@@ -4,10 +4,10 @@
  * forced.
  */
 import { dropNulls, isObject, type JsonObject } from "../json.ts";
+import { badRequest } from "../resources/refusals.ts";
 import { apiVersionOf, type ResourceRow } from "../resources/row.ts";
 import { timestamp } from "../time.ts";
 import type { ApiObject } from "../types.ts";
-import { badRequest } from "../write/refusals.ts";
 import { differenceOf, fieldsOf } from "./compare.ts";
 import { refuseConflicts } from "./conflicts.ts";
 import { subtract, union } from "./fields.ts";

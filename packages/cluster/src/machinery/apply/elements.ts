@@ -1,7 +1,7 @@
 /** Path elements that identify the items of a list. */
 import { isObject, type JsonObject } from "../json.ts";
+import { badRequest } from "../resources/refusals.ts";
 import type { ListShape } from "../shape/shape.ts";
-import { badRequest } from "../write/refusals.ts";
 
 export const fieldElement = (name: string): string => `f:${name}`;
 

@@ -6,7 +6,7 @@ import {
   labelValueProblems,
   qualifiedNameProblems,
   subdomainProblems,
-} from "../validation/names.ts";
+} from "../name-formats.ts";
 import { register } from "./functions.ts";
 
 type Problems = (text: string) => readonly string[];

@@ -1,5 +1,5 @@
 /** The fields of a kind, as far as reading a request needs them. Schemas are looked up lazily, since they are large. */
-import type { ResourceDescriptor } from "../api-registry.ts";
+import type { ResourceDescriptor } from "../descriptor.ts";
 
 export type FieldSchema =
   /** The value is not checked. */

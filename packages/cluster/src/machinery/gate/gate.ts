@@ -11,12 +11,12 @@
 import type { Author, Connection, WriteResult } from "../api-registry.ts";
 import { celAtHand, hasRules, loadCel } from "../cel/load.ts";
 import { jsonClone, jsonEqual } from "../json.ts";
+import { conflict } from "../resources/refusals.ts";
 import type { ResourceRow } from "../resources/row.ts";
 import type { Storage } from "../storage/storage.ts";
 import type { ApiObject, DeleteOptions, Stored } from "../types.ts";
 import { whenConverted } from "../versions/unconverted.ts";
 import type { Versions } from "../versions/versions.ts";
-import { conflict } from "../write/refusals.ts";
 import type { Intent, Writer } from "../write/writer.ts";
 import type { Attributes, Operation } from "./attributes.ts";
 import { Webhooks } from "./hooks.ts";

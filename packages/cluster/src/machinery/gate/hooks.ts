@@ -5,10 +5,10 @@ import { items } from "../fill.ts";
 import { jsonEqual } from "../json.ts";
 import type { Storage } from "../storage/storage.ts";
 import type { ApiObject } from "../types.ts";
+import { askWebhook } from "../webhooks/call.ts";
+import { destinationOf } from "../webhooks/destination.ts";
 import { type Attributes, isMeant, requestOf } from "./attributes.ts";
-import { askWebhook } from "./call.ts";
 import { holdsAll } from "./conditions.ts";
-import { destinationOf } from "./destination.ts";
 import { readVerdict, reviewOf, type Verdict } from "./review.ts";
 
 const mutating = "mutatingwebhookconfigurations.admissionregistration.k8s.io";

@@ -1,10 +1,10 @@
 import { fill } from "../fill.ts";
+import { subdomainProblems } from "../name-formats.ts";
 import { ageColumn, column, nameColumn, printer } from "../print/columns.ts";
+import type { Kind, WriteContext } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, invalid, required } from "../validation/field-error.ts";
-import { subdomainProblems } from "../validation/names.ts";
 import { portNumber, present } from "../validation/rules.ts";
-import type { Kind, WriteContext } from "./kind.ts";
 import { statusWith } from "./status.ts";
 
 /** An APIService says which server serves a version of an API group: this one, or one behind a Service. */

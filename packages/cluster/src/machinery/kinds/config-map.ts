@@ -1,10 +1,10 @@
 import type { ConfigMap } from "kubernetes-types/core/v1.js";
 import { checkBase64 } from "../base64.ts";
 import { ageColumn, count, nameColumn, printer, sizeOf } from "../print/columns.ts";
+import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { keepsImmutable, maxDataBytes, sizeOfData, validateKeys } from "../validation/config-data.ts";
 import { type FieldError, invalid, tooLong } from "../validation/field-error.ts";
-import type { Kind } from "./kind.ts";
 
 export const configMap: Kind = {
   apiVersion: "v1",

@@ -1,7 +1,7 @@
 import type { ControllerRevision } from "kubernetes-types/apps/v1.js";
 import { ageColumn, column, count, nameColumn, none, printer } from "../print/columns.ts";
+import type { Kind } from "../resources/kind.ts";
 import { atomic } from "../shape/shape.ts";
-import type { Kind } from "./kind.ts";
 
 export const controllerRevision: Kind = {
   apiVersion: "apps/v1",

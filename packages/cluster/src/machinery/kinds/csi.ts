@@ -5,10 +5,10 @@
 import { fill, items, specOf } from "../fill.ts";
 import { jsonEqual } from "../json.ts";
 import { ageColumn, column, count, nameColumn, none, printer, sizeOf, unset } from "../print/columns.ts";
+import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, forbidden, required } from "../validation/field-error.ts";
 import { distinct, each, isSet, keepsSpec, listed, oneOf, present } from "../validation/rules.ts";
-import type { Kind } from "./kind.ts";
 import { warnOnWrite } from "./warn-on-write.ts";
 
 const apiVersion = "storage.k8s.io/v1";

@@ -14,10 +14,10 @@ import {
   printer,
   selectorColumn,
 } from "../print/columns.ts";
+import type { Kind, WriteContext } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, invalid, required } from "../validation/field-error.ts";
 import { oneOf, validateAmount } from "../validation/rules.ts";
-import type { Kind, WriteContext } from "./kind.ts";
 import { beginStatus } from "./status.ts";
 
 export const daemonSet: Kind = {

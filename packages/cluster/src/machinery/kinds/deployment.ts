@@ -12,10 +12,10 @@ import {
   printer,
   selectorColumn,
 } from "../print/columns.ts";
+import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, forbidden, invalid } from "../validation/field-error.ts";
 import { notNegative, oneOf, validateAmount } from "../validation/rules.ts";
-import type { Kind } from "./kind.ts";
 import { beginStatus } from "./status.ts";
 
 export const deployment: Kind = {

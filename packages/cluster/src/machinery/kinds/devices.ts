@@ -3,9 +3,9 @@
  * stores the objects.
  */
 import { ageColumn, column, nameColumn, printer, sizeOf } from "../print/columns.ts";
+import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { keepsSpec } from "../validation/rules.ts";
-import type { Kind } from "./kind.ts";
 import { warnOnWrite } from "./warn-on-write.ts";
 
 const apiVersion = "resource.k8s.io/v1";

@@ -1,6 +1,7 @@
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
 import { fill, items } from "../fill.ts";
 import { ageColumn, column, firstThree, nameColumn, printer, unset } from "../print/columns.ts";
+import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, required } from "../validation/field-error.ts";
 import {
@@ -15,7 +16,6 @@ import {
   present,
   protocols,
 } from "../validation/rules.ts";
-import type { Kind } from "./kind.ts";
 
 export const endpointSlice: Kind = {
   apiVersion: "discovery.k8s.io/v1",

@@ -2,10 +2,10 @@ import { isIPv6 } from "node:net";
 import type { Endpoints } from "kubernetes-types/core/v1.js";
 import { defaultPortProtocols, items } from "../fill.ts";
 import { ageColumn, column, firstThree, nameColumn, none, printer } from "../print/columns.ts";
+import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, required } from "../validation/field-error.ts";
 import { each, ipAddress, isSet, labelName, objectName, portNumber } from "../validation/rules.ts";
-import type { Kind } from "./kind.ts";
 
 export const endpoints: Kind = {
   apiVersion: "v1",

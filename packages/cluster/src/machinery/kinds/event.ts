@@ -1,8 +1,8 @@
 import type { Event } from "kubernetes-types/core/v1.js";
 import { column, printer, wide } from "../print/columns.ts";
 import { since } from "../print/duration.ts";
+import type { Kind } from "../resources/kind.ts";
 import { atomic } from "../shape/shape.ts";
-import type { Kind } from "./kind.ts";
 
 export const event: Kind = {
   apiVersion: "v1",

@@ -4,10 +4,10 @@
  */
 import { fill } from "../fill.ts";
 import { ageColumn, column, count, nameColumn, none, printer } from "../print/columns.ts";
+import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, invalid } from "../validation/field-error.ts";
 import { oneOf, present } from "../validation/rules.ts";
-import type { Kind } from "./kind.ts";
 import { warnOnWrite } from "./warn-on-write.ts";
 
 const apiVersion = "flowcontrol.apiserver.k8s.io/v1";

@@ -1,11 +1,11 @@
 import type { IngressClass } from "kubernetes-types/networking/v1.js";
 import { fill } from "../fill.ts";
+import { subdomainProblems } from "../name-formats.ts";
 import { ageColumn, column, nameColumn, none, printer } from "../print/columns.ts";
+import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, invalid, required, tooLong } from "../validation/field-error.ts";
-import { subdomainProblems } from "../validation/names.ts";
 import { isSet, oneOf, present } from "../validation/rules.ts";
-import type { Kind } from "./kind.ts";
 
 export const ingressClass: Kind = {
   apiVersion: "networking.k8s.io/v1",

@@ -1,9 +1,9 @@
 import { isIP } from "node:net";
 import { column, nameColumn, printer } from "../print/columns.ts";
+import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, invalid, required } from "../validation/field-error.ts";
 import { immutable, present } from "../validation/rules.ts";
-import type { Kind } from "./kind.ts";
 
 /** The server keeps one for the cluster IP of each Service. Whoever creates another reserves that address. */
 export const ipAddress: Kind = {

@@ -1,10 +1,10 @@
 import type { Lease } from "kubernetes-types/coordination/v1.js";
 import { DecodeError } from "../errors.ts";
 import { ageColumn, column, nameColumn, printer } from "../print/columns.ts";
+import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import type { FieldError } from "../validation/field-error.ts";
 import { notNegative, positive } from "../validation/rules.ts";
-import type { Kind } from "./kind.ts";
 
 export const lease: Kind = {
   apiVersion: "coordination.k8s.io/v1",

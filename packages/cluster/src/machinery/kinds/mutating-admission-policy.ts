@@ -1,11 +1,11 @@
 /** Policies in CEL that change what is written, and where they apply. `gate/` evaluates them. */
 import { fill, items } from "../fill.ts";
+import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { unreadable } from "../validation/expressions.ts";
 import { type FieldError, notSupported, required } from "../validation/field-error.ts";
 import { defaultMatchResources, defaultPolicy, validatePolicy } from "../validation/matching.ts";
 import { each, isSet, oneOf, present } from "../validation/rules.ts";
-import type { Kind } from "./kind.ts";
 
 export const mutatingAdmissionPolicy: Kind = {
   apiVersion: "admissionregistration.k8s.io/v1",

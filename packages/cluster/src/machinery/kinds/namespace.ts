@@ -1,9 +1,9 @@
 import type { Namespace } from "kubernetes-types/core/v1.js";
 import { admitNamespace, validatePodSecurityLabels } from "../pod-spec/security.ts";
 import { ageColumn, column, nameColumn, printer } from "../print/columns.ts";
+import type { Kind, WriteContext } from "../resources/kind.ts";
 import { statusWithConditions } from "../shape/shape.ts";
 import type { ApiObject } from "../types.ts";
-import type { Kind, WriteContext } from "./kind.ts";
 
 export const namespace: Kind = {
   apiVersion: "v1",

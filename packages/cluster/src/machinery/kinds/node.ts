@@ -1,9 +1,9 @@
 import type { Node } from "kubernetes-types/core/v1.js";
 import { canonicalQuantities, fill } from "../fill.ts";
 import { ageColumn, column, nameColumn, none, printer, wide } from "../print/columns.ts";
+import type { Kind } from "../resources/kind.ts";
 import { conditions, granular, mergedBy, setOfValues } from "../shape/shape.ts";
 import type { ApiObject } from "../types.ts";
-import type { Kind } from "./kind.ts";
 
 const unknown = "<unknown>";
 

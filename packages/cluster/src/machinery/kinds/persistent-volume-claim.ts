@@ -3,13 +3,13 @@ import { canonicalQuantities, fill } from "../fill.ts";
 import { jsonEqual } from "../json.ts";
 import { ageColumn, column, formatAccessModes, nameColumn, printer, unset, wide } from "../print/columns.ts";
 import { compareQuantities, isQuantity } from "../quantity.ts";
+import type { Kind, WriteContext } from "../resources/kind.ts";
+import { forbiddenObject } from "../resources/refusals.ts";
 import { atomic, statusWithConditions } from "../shape/shape.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, forbidden, required } from "../validation/field-error.ts";
 import { objectName, oneOf } from "../validation/rules.ts";
 import { unserved } from "../validation/unserved.ts";
-import { forbiddenObject } from "../write/refusals.ts";
-import type { Kind, WriteContext } from "./kind.ts";
 import { attributesClassOf, beginVolume, classOf, phaseOf, positiveQuantity, validateAccessModes } from "./volumes.ts";
 
 export const persistentVolumeClaim: Kind = {

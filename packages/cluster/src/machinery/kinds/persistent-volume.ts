@@ -3,12 +3,12 @@ import { canonicalQuantities, fill, items } from "../fill.ts";
 import { nodeTermWarnings } from "../pod-spec/label-warnings.ts";
 import { validateNodeSelector } from "../pod-spec/settings-validation.ts";
 import { ageColumn, column, formatAccessModes, nameColumn, printer, unset, wide } from "../print/columns.ts";
+import type { Kind } from "../resources/kind.ts";
 import { atomic } from "../shape/shape.ts";
 import { timestamp } from "../time.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, forbidden, notSupported, required } from "../validation/field-error.ts";
 import { objectName, oneOf, present } from "../validation/rules.ts";
-import type { Kind } from "./kind.ts";
 import { attributesClassOf, beginVolume, classOf, phaseOf, positiveQuantity, validateAccessModes } from "./volumes.ts";
 
 export const persistentVolume: Kind = {

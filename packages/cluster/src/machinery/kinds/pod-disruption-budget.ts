@@ -1,11 +1,11 @@
 import type { PodDisruptionBudget } from "kubernetes-types/policy/v1.js";
 import { ageColumn, column, count, nameColumn, printer } from "../print/columns.ts";
+import type { Kind } from "../resources/kind.ts";
 import { atomic, statusWithConditions } from "../shape/shape.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, invalid } from "../validation/field-error.ts";
 import { oneOf, validateAmount } from "../validation/rules.ts";
 import { validateSelector } from "../validation/selector.ts";
-import type { Kind } from "./kind.ts";
 import { beginStatus } from "./status.ts";
 
 export const podDisruptionBudget: Kind = {

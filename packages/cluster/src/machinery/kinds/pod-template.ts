@@ -2,7 +2,7 @@ import type { PodTemplate } from "kubernetes-types/core/v1.js";
 import { defaultTemplate } from "../pod-spec/defaults.ts";
 import { podTemplate as templateShape } from "../pod-spec/shape.ts";
 import { column, formatLabels, nameColumn, printer } from "../print/columns.ts";
-import type { Kind } from "./kind.ts";
+import type { Kind } from "../resources/kind.ts";
 
 export const podTemplate: Kind = {
   apiVersion: "v1",

@@ -1,11 +1,11 @@
 import type { PriorityClass } from "kubernetes-types/scheduling/v1.js";
 import { fill } from "../fill.ts";
 import { ageColumn, column, count, nameColumn, printer } from "../print/columns.ts";
+import type { Kind, WriteContext } from "../resources/kind.ts";
+import { forbiddenObject } from "../resources/refusals.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, forbidden } from "../validation/field-error.ts";
 import { immutable, oneOf } from "../validation/rules.ts";
-import { forbiddenObject } from "../write/refusals.ts";
-import type { Kind, WriteContext } from "./kind.ts";
 
 export const priorityClass: Kind = {
   apiVersion: "scheduling.k8s.io/v1",

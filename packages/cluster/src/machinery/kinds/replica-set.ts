@@ -10,7 +10,7 @@ import {
   workloadShape,
 } from "../pod-spec/workload.ts";
 import { printer, selectorColumn } from "../print/columns.ts";
-import type { Kind } from "./kind.ts";
+import type { Kind } from "../resources/kind.ts";
 import { beginStatus } from "./status.ts";
 
 export const replicaSet: Kind = {

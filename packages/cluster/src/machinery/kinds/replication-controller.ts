@@ -3,8 +3,8 @@ import { fill, specOf } from "../fill.ts";
 import { defaultTemplate } from "../pod-spec/defaults.ts";
 import { replicaColumns, templateWarnings, warnOfPods, workloadShape } from "../pod-spec/workload.ts";
 import { formatLabels, printer, wide } from "../print/columns.ts";
+import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
-import type { Kind } from "./kind.ts";
 import { beginStatus } from "./status.ts";
 
 export const replicationController: Kind = {

@@ -3,11 +3,11 @@ import type { RoleBinding, Subject } from "kubernetes-types/rbac/v1.js";
 import { fill, items } from "../fill.ts";
 import { jsonEqual } from "../json.ts";
 import { ageColumn, column, nameColumn, printer, wide } from "../print/columns.ts";
+import type { Kind } from "../resources/kind.ts";
 import { atomic, granular } from "../shape/shape.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, invalid, required } from "../validation/field-error.ts";
 import { each, objectName, oneOf, present } from "../validation/rules.ts";
-import type { Kind } from "./kind.ts";
 
 const rbacGroup = "rbac.authorization.k8s.io";
 

@@ -2,10 +2,10 @@
 import type { ClusterRole } from "kubernetes-types/rbac/v1.js";
 import { fill, items } from "../fill.ts";
 import { createdColumn, nameColumn, printer } from "../print/columns.ts";
+import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, invalid, required } from "../validation/field-error.ts";
 import { each, isSet } from "../validation/rules.ts";
-import type { Kind } from "./kind.ts";
 
 export const role: Kind = {
   apiVersion: "rbac.authorization.k8s.io/v1",

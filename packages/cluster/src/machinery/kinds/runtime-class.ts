@@ -1,7 +1,7 @@
 import { ageColumn, column, nameColumn, printer } from "../print/columns.ts";
+import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { immutable, labelName } from "../validation/rules.ts";
-import type { Kind } from "./kind.ts";
 import { warnOnWrite } from "./warn-on-write.ts";
 
 export const runtimeClass: Kind = {

@@ -3,11 +3,11 @@ import { checkBase64 } from "../base64.ts";
 import { fill } from "../fill.ts";
 import { jsonSyntaxError } from "../json-error.ts";
 import { ageColumn, column, count, nameColumn, printer, sizeOf } from "../print/columns.ts";
+import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { keepsImmutable, maxDataBytes, sizeOfData, validateKeys } from "../validation/config-data.ts";
 import { type FieldError, invalid, required, tooLong } from "../validation/field-error.ts";
 import { immutable, present } from "../validation/rules.ts";
-import type { Kind } from "./kind.ts";
 
 export const secret: Kind = {
   apiVersion: "v1",

@@ -1,7 +1,7 @@
 import type { ServiceAccount } from "kubernetes-types/core/v1.js";
 import { ageColumn, nameColumn, printer } from "../print/columns.ts";
+import type { Kind } from "../resources/kind.ts";
 import { listBy } from "../shape/shape.ts";
-import type { Kind } from "./kind.ts";
 
 export const serviceAccount: Kind = {
   apiVersion: "v1",

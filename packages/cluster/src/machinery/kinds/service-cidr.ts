@@ -1,11 +1,11 @@
-import { serviceRange } from "../../network/service-ranges.ts";
 import { canonicalRange } from "../cel/addresses.ts";
 import { ageColumn, column, nameColumn, printer } from "../print/columns.ts";
+import type { Kind, WriteContext } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { validateCidr } from "../validation/cidr.ts";
 import { type FieldError, invalid, required } from "../validation/field-error.ts";
 import { immutable } from "../validation/rules.ts";
-import type { Kind, WriteContext } from "./kind.ts";
+import { serviceRange } from "./service/ranges.ts";
 import { statusWith } from "./status.ts";
 
 export const serviceCidr: Kind = {

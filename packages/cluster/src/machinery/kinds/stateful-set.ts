@@ -4,10 +4,10 @@ import { jsonEqual } from "../json.ts";
 import { defaultTemplate } from "../pod-spec/defaults.ts";
 import { templateWarnings, validateWorkload, warnOfPods, workloadShape } from "../pod-spec/workload.ts";
 import { ageColumn, column, containersColumn, imagesColumn, nameColumn, printer } from "../print/columns.ts";
+import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, forbidden } from "../validation/field-error.ts";
 import { labelName, notNegative, oneOf } from "../validation/rules.ts";
-import type { Kind } from "./kind.ts";
 import { defaultClaimSpec, validateClaimSpec } from "./persistent-volume-claim.ts";
 import { beginStatus } from "./status.ts";
 

@@ -1,8 +1,8 @@
 /** The status of new objects. */
 
+import type { WriteContext } from "../resources/kind.ts";
 import { timestamp } from "../time.ts";
 import type { ApiObject } from "../types.ts";
-import type { WriteContext } from "./kind.ts";
 
 /** Sets the initial status if there is none. An empty status stays in the object as `{}`. */
 export const beginStatus =

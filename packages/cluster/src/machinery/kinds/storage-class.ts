@@ -2,10 +2,10 @@ import type { StorageClass } from "kubernetes-types/storage/v1.js";
 import { fill } from "../fill.ts";
 import { jsonEqual } from "../json.ts";
 import { ageColumn, column, printer } from "../print/columns.ts";
+import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, forbidden, required } from "../validation/field-error.ts";
 import { immutable, oneOf, qualifiedName } from "../validation/rules.ts";
-import type { Kind } from "./kind.ts";
 
 export const storageClass: Kind = {
   apiVersion: "storage.k8s.io/v1",

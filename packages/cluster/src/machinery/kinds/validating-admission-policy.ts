@@ -1,12 +1,12 @@
 /** Policies in CEL that refuse what is written, and where they apply. `gate/` evaluates them. */
 import { items } from "../fill.ts";
 import { ageColumn, column, count, nameColumn, printer, sizeOf, unset } from "../print/columns.ts";
+import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { unreadable } from "../validation/expressions.ts";
 import { duplicate, type FieldError, invalid, required } from "../validation/field-error.ts";
 import { defaultMatchResources, defaultPolicy, validatePolicy } from "../validation/matching.ts";
 import { each, isSet, oneOf, present, repeatsIn } from "../validation/rules.ts";
-import type { Kind } from "./kind.ts";
 
 export const validatingAdmissionPolicy: Kind = {
   apiVersion: "admissionregistration.k8s.io/v1",

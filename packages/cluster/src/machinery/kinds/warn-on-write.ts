@@ -1,4 +1,4 @@
-import type { Strategy } from "./kind.ts";
+import type { Strategy } from "../resources/kind.ts";
 
 /**
  * An `admit` hook for kinds that this cluster stores, but does not act on. Warns users only: the cluster's own parts

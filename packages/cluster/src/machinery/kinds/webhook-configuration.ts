@@ -1,13 +1,13 @@
 /** Webhooks that may change or refuse what is written. `gate/` calls them. */
 import { fill, items } from "../fill.ts";
+import { subdomainProblems } from "../name-formats.ts";
 import { ageColumn, count, nameColumn, printer, sizeOf } from "../print/columns.ts";
+import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { validateClientConfig } from "../validation/client-config.ts";
 import { type FieldError, invalid, required } from "../validation/field-error.ts";
 import { defaultMatching, defaultRules, validateConditions, validateRule } from "../validation/matching.ts";
-import { subdomainProblems } from "../validation/names.ts";
 import { distinct, each, isSet, oneOf } from "../validation/rules.ts";
-import type { Kind } from "./kind.ts";
 
 export const validatingWebhookConfiguration: Kind = {
   apiVersion: "admissionregistration.k8s.io/v1",

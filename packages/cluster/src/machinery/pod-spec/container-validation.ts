@@ -1,10 +1,10 @@
 /** Rules of containers. */
 import { items } from "../fill.ts";
+import { qualifiedNameProblems } from "../name-formats.ts";
 import { compareQuantities } from "../quantity.ts";
 import type { ApiObject } from "../types.ts";
 import { configKey } from "../validation/config-data.ts";
 import { type FieldError, forbidden, invalid, notFound, required, tooLong } from "../validation/field-error.ts";
-import { qualifiedNameProblems } from "../validation/names.ts";
 import {
   distinct,
   each,

@@ -1,8 +1,8 @@
 /** The PodSecurity plug-in: a namespace's labels say which pods are allowed in it, and which cause a warning. */
-import type { WriteContext } from "../kinds/kind.ts";
+import type { WriteContext } from "../resources/kind.ts";
+import { forbiddenObject } from "../resources/refusals.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, invalid } from "../validation/field-error.ts";
-import { forbiddenObject } from "../write/refusals.ts";
 import { type Level, type Violation, violationsOf } from "./security-checks.ts";
 
 const prefix = "pod-security.kubernetes.io/";

@@ -1,10 +1,10 @@
 /** Rules for the settings of a pod other than containers and volumes: names, DNS, security, placement. */
 import { isIP } from "node:net";
 import { items } from "../fill.ts";
+import { qualifiedNameProblems, subdomainProblems } from "../name-formats.ts";
 import type { ApiObject } from "../types.ts";
 import { duplicate, type FieldError, invalid, required } from "../validation/field-error.ts";
 import { validateLabels } from "../validation/metadata.ts";
-import { qualifiedNameProblems, subdomainProblems } from "../validation/names.ts";
 import {
   each,
   ipAddress,

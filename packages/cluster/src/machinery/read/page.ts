@@ -5,12 +5,12 @@
 
 import type { Page, PageOptions } from "../api-registry.ts";
 import { StatusError } from "../errors.ts";
+import { badRequest } from "../resources/refusals.ts";
 import type { ResourceRow } from "../resources/row.ts";
 import { keyOf } from "../storage/history.ts";
 import type { Storage } from "../storage/storage.ts";
 import type { ApiObject, Stored } from "../types.ts";
 import type { Versions } from "../versions/versions.ts";
-import { badRequest } from "../write/refusals.ts";
 import { decodeContinue, encodeContinue } from "./continue.ts";
 import { filterOf } from "./filter.ts";
 import { checkNotFuture, parseVersion } from "./version.ts";

@@ -1,5 +1,5 @@
 import { StatusError } from "../errors.ts";
-import { badRequest } from "../write/refusals.ts";
+import { badRequest } from "../resources/refusals.ts";
 
 /** Throws BadRequest if the text is not a version. */
 export function parseVersion(text: string): number {

@@ -1,11 +1,11 @@
 /** A resource that is served: a built-in kind, or one version of a custom kind. */
 
-import type { ResourceDescriptor, ResourceKey } from "../api-registry.ts";
+import type { ResourceDescriptor, ResourceKey } from "../descriptor.ts";
 import type { FieldSchema } from "../fields/schema.ts";
-import type { Strategy } from "../kinds/kind.ts";
 import type { Printer } from "../print/columns.ts";
 import type { Shape } from "../shape/shape.ts";
 import type { ApiObject } from "../types.ts";
+import type { Strategy } from "./kind.ts";
 
 export interface ResourceRow extends ResourceDescriptor {
   readonly key: ResourceKey;

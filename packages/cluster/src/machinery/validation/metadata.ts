@@ -1,8 +1,5 @@
 /** Rules for metadata, which all kinds share. */
-import type { NameRule } from "../kinds/kind.ts";
-import type { ResourceRow } from "../resources/row.ts";
-import type { ApiObject } from "../types.ts";
-import { type FieldError, forbidden, invalid, required, tooLong } from "./field-error.ts";
+
 import {
   label1035Problems,
   labelProblems,
@@ -10,7 +7,15 @@ import {
   pathSegmentProblems,
   qualifiedNameProblems,
   subdomainProblems,
-} from "./names.ts";
+} from "../name-formats.ts";
+import type { ApiObject } from "../types.ts";
+import { type FieldError, forbidden, invalid, required, tooLong } from "./field-error.ts";
+
+export type NameRule = "subdomain" | "label" | "label1035" | "pathSegment";
+
+interface Naming {
+  readonly nameRule?: NameRule;
+}
 
 const nameRules: Readonly<Record<NameRule, (value: string) => string[]>> = {
   subdomain: subdomainProblems,
@@ -21,10 +26,10 @@ const nameRules: Readonly<Record<NameRule, (value: string) => string[]>> = {
 
 const maxAnnotationsBytes = 256 * 1024;
 
-export function validateMetadata(row: ResourceRow, object: ApiObject, old?: ApiObject): FieldError[] {
+export function validateMetadata(kind: Naming, object: ApiObject, old?: ApiObject): FieldError[] {
   const { name, labels, annotations, finalizers } = object.metadata ?? {};
   return [
-    ...(old ? [] : validateName(row, name)),
+    ...(old ? [] : validateName(kind, name)),
     ...validateLabels("metadata.labels", labels),
     ...validateAnnotations(annotations),
     ...(finalizers ?? []).flatMap((finalizer) =>
@@ -35,11 +40,9 @@ export function validateMetadata(row: ResourceRow, object: ApiObject, old?: ApiO
   ];
 }
 
-function validateName(row: ResourceRow, name: string | undefined): FieldError[] {
+function validateName({ nameRule = "subdomain" }: Naming, name: string | undefined): FieldError[] {
   if (!name) return [required("metadata.name", "name or generateName is required")];
-  return nameRules[row.strategy.nameRule ?? "subdomain"](name).map((problem) =>
-    invalid("metadata.name", name, problem),
-  );
+  return nameRules[nameRule](name).map((problem) => invalid("metadata.name", name, problem));
 }
 
 export function validateLabels(field: string, labels: Readonly<Record<string, string>> = {}): FieldError[] {

@@ -4,10 +4,10 @@
  */
 import { isIP } from "node:net";
 import { jsonEqual } from "../json.ts";
+import { labelProblems, labelValueProblems, qualifiedNameProblems, subdomainProblems } from "../name-formats.ts";
 import { compareQuantities, isQuantity } from "../quantity.ts";
 import type { ApiObject } from "../types.ts";
 import { duplicate, type FieldError, invalid, notSupported, required } from "./field-error.ts";
-import { labelProblems, labelValueProblems, qualifiedNameProblems, subdomainProblems } from "./names.ts";
 
 export const isSet = (value: unknown): boolean =>
   value !== undefined && value !== null && value !== "" && !(Array.isArray(value) && value.length === 0);

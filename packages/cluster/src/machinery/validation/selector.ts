@@ -1,9 +1,9 @@
 /** Rules of label selectors, for all kinds that have one. */
 import { items } from "../fill.ts";
+import { labelValueProblems, qualifiedNameProblems } from "../name-formats.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, forbidden, invalid, required } from "./field-error.ts";
 import { validateLabels } from "./metadata.ts";
-import { labelValueProblems, qualifiedNameProblems } from "./names.ts";
 import { each, isSet } from "./rules.ts";
 
 export const validateSelector = (path: string, selector: ApiObject = {}): FieldError[] => [

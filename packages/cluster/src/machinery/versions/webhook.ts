@@ -2,11 +2,11 @@
 import { randomUUID } from "node:crypto";
 import { StatusError } from "../errors.ts";
 import { items as listOf } from "../fill.ts";
-import { askWebhook } from "../gate/call.ts";
-import { destinationOf } from "../gate/destination.ts";
 import { apiVersionOf, qualifiedKind, type ResourceRow } from "../resources/row.ts";
 import type { Storage } from "../storage/storage.ts";
 import type { ApiObject, Stored } from "../types.ts";
+import { askWebhook } from "../webhooks/call.ts";
+import { destinationOf } from "../webhooks/destination.ts";
 
 type Item = Stored<ApiObject>;
 

@@ -1,18 +1,9 @@
 /** Allocates addresses and node ports of Services, and records which service holds them. */
 import { randomInt } from "node:crypto";
-import type { AddressPlan, AddressRange } from "../../network/types.ts";
-import type { Allocations } from "../kinds/kind.ts";
+import type { AddressPlan, AddressRange } from "../address-plan.ts";
+import { nodePortRange } from "../kinds/service/node-ports.ts";
+import type { Allocations } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
-
-const nodePortRange = { first: 30000, last: 32767 } as const;
-
-/** Why no Service can have this node port; undefined if one can. */
-export function nodePortProblem(port: number): string | undefined {
-  const { first, last } = nodePortRange;
-  return port >= first && port <= last
-    ? undefined
-    : `provided port is not in the valid range. The range of valid ports is ${first}-${last}`;
-}
 
 /** Host numbers below this are kept for services that ask for a fixed address, such as the API server's. */
 const reservedAddresses = 16;

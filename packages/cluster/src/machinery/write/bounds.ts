@@ -1,11 +1,11 @@
 /** The admission checks that run after validation: LimitRanger's bounds, then ResourceQuota, as in kube-apiserver. */
 
-import type { WriteContext } from "../kinds/kind.ts";
 import { claimLimitErrors, podLimitErrors } from "../kinds/limit-range/bounds.ts";
 import { refusalOf, withoutOverdue } from "../kinds/resource-quota/quota.ts";
+import type { WriteContext } from "../resources/kind.ts";
+import { forbiddenObject } from "../resources/refusals.ts";
 import type { ResourceRow } from "../resources/row.ts";
 import type { ApiObject } from "../types.ts";
-import { forbiddenObject } from "./refusals.ts";
 
 /** Throws Forbidden if a new object exceeds the limit ranges of its namespace. */
 export function checkBounds(row: ResourceRow, object: ApiObject, context: WriteContext): void {

@@ -6,10 +6,10 @@ import type { RequestOptions } from "../api-registry.ts";
 import { DecodeError, type StatusError } from "../errors.ts";
 import { findProblems } from "../fields/check.ts";
 import type { FieldSchema } from "../fields/schema.ts";
+import { badRequest } from "../resources/refusals.ts";
 import type { ResourceRow } from "../resources/row.ts";
 import type { ApiObject } from "../types.ts";
 import { invalid, invalidObject } from "../validation/field-error.ts";
-import { badRequest } from "./refusals.ts";
 
 export interface DecodeOptions extends Pick<RequestOptions, "fieldValidation" | "duplicates"> {
   /** Only for patches: how an error quotes the patch. */

@@ -1,9 +1,9 @@
 /** Decides what a deletion does to an object. Pure. */
 import { jsonClone } from "../json.ts";
+import { conflict } from "../resources/refusals.ts";
 import type { ResourceRow } from "../resources/row.ts";
 import { timestamp } from "../time.ts";
 import type { ApiObject, DeleteOptions, Stored } from "../types.ts";
-import { conflict } from "./refusals.ts";
 
 export type Deletion =
   /** The object is removed at once. */

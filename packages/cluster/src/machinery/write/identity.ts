@@ -1,8 +1,8 @@
 /** Checks that the body of a request matches its URL. */
 import { dropNulls, isObject } from "../json.ts";
+import { badRequest } from "../resources/refusals.ts";
 import { apiVersionOf, type ResourceRow } from "../resources/row.ts";
 import type { ApiObject } from "../types.ts";
-import { badRequest } from "./refusals.ts";
 
 /** An object on its way to the registry; its metadata exists. */
 export type Draft = ApiObject & { metadata: NonNullable<ApiObject["metadata"]> };

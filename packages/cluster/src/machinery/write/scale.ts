@@ -1,12 +1,12 @@
 /** The scale subresource: the number of replicas of a workload, in the same form for every kind. */
 
-import type { ResourceDescriptor, ScalePaths } from "../api-registry.ts";
+import type { ResourceDescriptor, ScalePaths } from "../descriptor.ts";
 import { isObject } from "../json.ts";
+import { badRequest } from "../resources/refusals.ts";
 import { keyOfResource, qualifiedKind } from "../resources/row.ts";
 import { formatSelector, selectorOf, selectorOfLabels } from "../selectors.ts";
 import type { ApiObject, Stored } from "../types.ts";
 import { invalid, invalidObject } from "../validation/field-error.ts";
-import { badRequest } from "./refusals.ts";
 
 type Scaled = Pick<ResourceDescriptor, "group" | "plural" | "scale">;
 

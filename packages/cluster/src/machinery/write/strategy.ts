@@ -1,13 +1,13 @@
 /** Applies the rules of a kind to a draft. */
 import { jsonClone, jsonEqual } from "../json.ts";
-import type { Strategy, WriteContext } from "../kinds/kind.ts";
+import type { Strategy, WriteContext } from "../resources/kind.ts";
 import { qualifiedKind, type ResourceRow } from "../resources/row.ts";
 import type { ApiObject, Stored } from "../types.ts";
 import { type FieldError, invalidObject } from "../validation/field-error.ts";
 import { validateMetadata } from "../validation/metadata.ts";
-import { newErrors, templateOf } from "../validation/new-errors.ts";
 import { decoding, undecodable } from "./decoding.ts";
 import type { Draft } from "./identity.ts";
+import { newErrors, templateOf } from "./new-errors.ts";
 
 /** Throws BadRequest if the defaults find a value that they can't read. */
 export const applyDefaults = (row: ResourceRow, draft: ApiObject): void =>
@@ -30,7 +30,7 @@ export function applyStrategy(row: ResourceRow, draft: Draft, context: WriteCont
   );
   const findKnown = () => old ?? templateOf(draft, context);
   refuse(row, draft, [
-    ...validateMetadata(row, draft, old),
+    ...validateMetadata(row.strategy, draft, old),
     ...(validate ? newErrors((object) => validate(object, old), draft, findKnown) : []),
     ...(old ? changeErrors(row, draft, old, context) : []),
   ]);

@@ -2,13 +2,21 @@
  * Creates, replaces and deletes objects of every kind. Each operation runs without a pause from reading the latest
  * state to taking its place in the journal, so no other write can come between. Only then does it wait.
  */
-import type { AddressPlan } from "../../network/types.ts";
+import type { AddressPlan } from "../address-plan.ts";
 import type { RequestOptions, WriteResult } from "../api-registry.ts";
 import { trackUpdate } from "../apply/track.ts";
 import type { SchemaSource } from "../fields/schema.ts";
 import { jsonClone, jsonEqual } from "../json.ts";
-import type { WriteContext } from "../kinds/kind.ts";
 import { generateName } from "../names.ts";
+import type { WriteContext } from "../resources/kind.ts";
+import {
+  alreadyExists,
+  badRequest,
+  conflict,
+  forbiddenObject,
+  namespaceTerminating,
+  notFound,
+} from "../resources/refusals.ts";
 import { qualifiedKind, type ResourceRow } from "../resources/row.ts";
 import type { Storage, Unversioned } from "../storage/storage.ts";
 import type { ApiObject, Clock, DeleteOptions, Stored } from "../types.ts";
@@ -22,7 +30,6 @@ import { type DecodeOptions, readFields } from "./decoding.ts";
 import { checkPreconditions, decideDeletion, isReleased } from "./deletion.ts";
 import { checkName, type Draft, dropNullFields, identify } from "./identity.ts";
 import { beginMetadata, carryMetadata, differsInSpec } from "./metadata.ts";
-import { alreadyExists, badRequest, conflict, forbiddenObject, namespaceTerminating, notFound } from "./refusals.ts";
 import { applyDefaults, applyStrategy, refuse } from "./strategy.ts";
 import { mergeSubresource } from "./subresources.ts";
 
@@ -208,7 +215,7 @@ export class Writer {
   #composeSubresource(row: ResourceRow, old: Item, body: Draft, subresource: string, context: WriteContext): Draft {
     const draft = mergeSubresource(row, subresource, body, old);
     if (!draft) throw badRequest(`${row.key} has no subresource ${subresource} that can be written`);
-    refuse(row, draft, validateMetadata(row, draft, old));
+    refuse(row, draft, validateMetadata(row.strategy, draft, old));
     const rules = row.strategy.subresourceRules?.[subresource];
     if (rules) {
       // Without the defaults, the next write of the object would seem to change it.

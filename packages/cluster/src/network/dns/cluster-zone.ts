@@ -1,8 +1,8 @@
 import type { Service } from "kubernetes-types/core/v1.js";
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
+import type { AddressPlan } from "../../machinery/address-plan.ts";
 import type { Registry } from "../../machinery/types.ts";
 import { SliceIndex } from "../slices.ts";
-import type { AddressPlan } from "../types.ts";
 import { serviceRecords } from "./service-records.ts";
 import { Zone, type ZoneEntry } from "./zone.ts";
 

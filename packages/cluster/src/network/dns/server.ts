@@ -1,11 +1,11 @@
 import { createSocket, type Socket as UdpSocket } from "node:dgram";
 import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";
+import type { AddressPlan } from "../../machinery/address-plan.ts";
 import { reportError } from "../../machinery/background.ts";
 import { systemClock } from "../../machinery/clock.ts";
 import type { Clock, Registry } from "../../machinery/types.ts";
 import { NetworkError } from "../errors.ts";
-import type { AddressPlan } from "../types.ts";
 import { AnswerCache } from "./cache.ts";
 import { followCluster } from "./cluster-zone.ts";
 import { Forwarder, hostResolvers, type Upstream } from "./forward.ts";

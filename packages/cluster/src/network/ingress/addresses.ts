@@ -1,8 +1,8 @@
 /** Assigns a load-balancer address to each group of Ingresses. Pure. */
 import type { Ingress } from "kubernetes-types/networking/v1.js";
+import type { AddressRange } from "../../machinery/address-plan.ts";
 import type { Stored } from "../../machinery/types.ts";
 import { ingressAddresses } from "../proxy/load-balancers.ts";
-import type { AddressRange } from "../types.ts";
 
 /** The last addresses of the range, in descending order. The first of them is the shared one. */
 export const addressesOfIngress = ({ size, at }: AddressRange): string[] =>

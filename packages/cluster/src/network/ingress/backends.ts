@@ -1,8 +1,8 @@
 /** Finds the endpoints of the backends that rules name. Pure. */
 import type { Service, ServicePort } from "kubernetes-types/core/v1.js";
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
+import type { IngressBackend } from "../proxy/ingress-table.ts";
 import { affinityOf, backendsOf } from "../proxy/service-rows.ts";
-import type { IngressBackend } from "./types.ts";
 
 /** The `namespace/service` part of a backend's id. */
 export const serviceKey = (id: string): string => id.slice(0, id.lastIndexOf(":"));

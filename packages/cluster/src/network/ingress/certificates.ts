@@ -2,7 +2,7 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import type { Secret } from "kubernetes-types/core/v1.js";
 import type { Ingress, IngressTLS } from "kubernetes-types/networking/v1.js";
-import type { IngressCertificate } from "./types.ts";
+import type { IngressCertificate } from "../proxy/ingress-table.ts";
 
 /** All `tls` entries, each with the key of its Secret (`namespace/name`). */
 export const tlsEntries = (ingresses: readonly Ingress[]): { readonly secret: string; readonly entry: IngressTLS }[] =>

@@ -3,10 +3,10 @@ import type { Secret, Service } from "kubernetes-types/core/v1.js";
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
 import type { Ingress } from "kubernetes-types/networking/v1.js";
 import type { Stored } from "../../machinery/types.ts";
+import type { IngressCertificate, IngressSite, IngressTable } from "../proxy/ingress-table.ts";
 import { resolveBackend, serviceKey } from "./backends.ts";
 import { certificateOf, hostsOf, tlsEntries } from "./certificates.ts";
 import { backendIds, mergeRoutes } from "./routes.ts";
-import type { IngressCertificate, IngressSite, IngressTable } from "./types.ts";
 
 export interface TableInputs {
   /** The Ingresses of each address, oldest first. */

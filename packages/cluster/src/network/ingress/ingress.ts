@@ -6,18 +6,18 @@
 import { isDeepStrictEqual } from "node:util";
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
 import type { Ingress, IngressClass } from "kubernetes-types/networking/v1.js";
+import type { AddressPlan } from "../../machinery/address-plan.ts";
 import { inNextTurn } from "../../machinery/background.ts";
 import type { EventRecorder } from "../../machinery/events.ts";
 import type { Change, Registry, Stored } from "../../machinery/types.ts";
 import type { DataPathThread } from "../proxy/data-path-thread.ts";
+import type { IngressCertificate, IngressTable, SiteReport } from "../proxy/ingress-table.ts";
 import { SliceIndex } from "../slices.ts";
-import type { AddressPlan } from "../types.ts";
 import { addressesOfIngress, assignAddresses } from "./addresses.ts";
 import { certificateOf, tlsEntries } from "./certificates.ts";
 import { dependencies, ingressTable } from "./gateway-table.ts";
 import { groupByAddress, ingressController, ownIngresses } from "./ownership.ts";
 import { IngressStatuses } from "./status.ts";
-import type { IngressCertificate, IngressTable, SiteReport } from "./types.ts";
 
 const ingresses = "ingresses.networking.k8s.io";
 const classes = "ingressclasses.networking.k8s.io";

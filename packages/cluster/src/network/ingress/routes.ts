@@ -1,6 +1,6 @@
 /** Computes the routes of each address from Ingress objects. Pure. */
 import type { IngressBackend as BackendRef, HTTPIngressPath, Ingress } from "kubernetes-types/networking/v1.js";
-import type { IngressPath, IngressRoutes } from "./types.ts";
+import type { IngressPath, IngressRoutes } from "../proxy/ingress-table.ts";
 
 /**
  * Merges Ingresses, oldest first. Rules for the same host are combined; if two define the same path, the older one

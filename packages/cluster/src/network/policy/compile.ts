@@ -5,7 +5,7 @@
  */
 import type { Namespace, Pod } from "kubernetes-types/core/v1.js";
 import type { NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from "kubernetes-types/networking/v1.js";
-import { faultApiVersion, resetAnnotation } from "../../faults/types.ts";
+import { faultApiVersion, resetAnnotation } from "../../machinery/fault-spec/api.ts";
 import { type Labels, matchesSelector, selectorOf } from "../../machinery/selectors.ts";
 import {
   type Direction,

@@ -1,9 +1,10 @@
 /** The cluster's side of its port map: it uses the map, and removes what ended processes leave in it. */
+
+import type { AddressPlan, PortMapLocation } from "../../machinery/address-plan.ts";
 import type { Registry } from "../../machinery/types.ts";
-import type { AddressPlan } from "../types.ts";
 import { announceAddresses } from "./announce.ts";
 import { freePort } from "./free-port.ts";
-import { PortMap, type PortMapLocation } from "./port-map.ts";
+import { PortMap } from "./port-map.ts";
 import { translate } from "./translate.ts";
 
 const sweepMs = 10_000;

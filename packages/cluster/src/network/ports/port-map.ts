@@ -14,8 +14,9 @@
  * A process that is killed leaves its links behind, so a link only counts while its process runs.
  */
 import fs from "node:fs";
+import type { PortMapLocation } from "../../machinery/address-plan.ts";
 import { systemCode } from "../errors.ts";
-import type { Address } from "../proxy/messages.ts";
+import type { Address } from "../socket-address.ts";
 
 // Copied before the preload wraps them: a pod whose disk fails on purpose must keep its network.
 const { readdirSync, readlinkSync, renameSync, symlinkSync, unlinkSync } = fs;
@@ -26,13 +27,6 @@ export const localhost = "127.0.0.1";
 export const portsFolder = (clusterDir: string): string => `${clusterDir}/live/ports`;
 
 export type Protocol = "tcp" | "udp";
-
-/** What a process needs to open the map. */
-export interface PortMapLocation {
-  readonly dir: string;
-  /** The names are the addresses of 127.<net>.0.0/16. */
-  readonly net: number;
-}
 
 export interface Listener {
   /** The port of 127.0.0.1. */

@@ -1,6 +1,6 @@
 /** What the translations of TCP and UDP have in common. */
 import { constants } from "node:os";
-import type { Address } from "../proxy/messages.ts";
+import type { Address } from "../socket-address.ts";
 import type { Listener, PortMap } from "./port-map.ts";
 
 /** The map that contains an address. Undefined for addresses that are not names. */

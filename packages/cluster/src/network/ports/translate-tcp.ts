@@ -1,6 +1,7 @@
 /** TCP sockets that use names; see translate.ts. */
-import { type ConnectRequest, type TcpHandle, tcpPrototype } from "../preload/handles.ts";
-import type { Address } from "../proxy/messages.ts";
+
+import type { Address } from "../socket-address.ts";
+import { type ConnectRequest, type TcpHandle, tcpPrototype } from "./handles.ts";
 import { localhost, type Source } from "./port-map.ts";
 import {
   addressInUse,

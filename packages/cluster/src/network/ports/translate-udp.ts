@@ -1,6 +1,7 @@
 /** UDP sockets that use names; see translate.ts. */
-import { lost, type UdpHandle, udpPrototype } from "../preload/handles.ts";
-import type { Address } from "../proxy/messages.ts";
+
+import type { Address } from "../socket-address.ts";
+import { lost, type UdpHandle, udpPrototype } from "./handles.ts";
 import { localhost, type PortMap } from "./port-map.ts";
 import {
   addressInUse,

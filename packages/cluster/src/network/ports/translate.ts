@@ -5,8 +5,10 @@
  * Like the rest of the preload, this changes the handles under `net` and `dgram`. It is the lowest layer. So everything
  * above it, from NetworkPolicy to the service proxy, is the same as on a machine that has the addresses.
  */
-import type { Address } from "../proxy/messages.ts";
-import { localhost, PortMap, type PortMapLocation, type Protocol } from "./port-map.ts";
+
+import type { PortMapLocation } from "../../machinery/address-plan.ts";
+import type { Address } from "../socket-address.ts";
+import { localhost, PortMap, type Protocol } from "./port-map.ts";
 import type { FindMap } from "./sockets.ts";
 import { translateTcp } from "./translate-tcp.ts";
 import { translateUdp } from "./translate-udp.ts";

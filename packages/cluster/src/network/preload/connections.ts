@@ -2,8 +2,8 @@
 import { constants } from "node:os";
 import { SystemError } from "../errors.ts";
 import type { Flow } from "../policy/decide.ts";
+import { ownerOf, type TcpHandle } from "../ports/handles.ts";
 import type { PolicyGuard } from "./guard.ts";
-import { ownerOf, type TcpHandle } from "./handles.ts";
 import type { Silences } from "./silences.ts";
 
 interface Connection {

@@ -7,7 +7,7 @@ import { existsSync, readdirSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { compiledPath } from "@coracle/base/threads";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import type { AddressPlan } from "../types.ts";
+import type { AddressPlan } from "../../machinery/address-plan.ts";
 
 export interface PodNetworkOptions {
   readonly plan: Pick<AddressPlan, "dns" | "dnsPort" | "domain" | "ports">;
@@ -58,7 +58,7 @@ function preloadFile(): string {
     dirname(modules),
     join(dirname(modules), "../policy"),
     join(dirname(modules), "../ports"),
-    join(dirname(modules), "../../faults/preload"),
+    join(dirname(modules), "faults"),
   ];
   const newest = Math.max(...folders.filter(existsSync).flatMap(filesOf).map(changedAt));
   return changedAt(bundle) >= newest ? bundle : modules;

@@ -1,10 +1,10 @@
 /** TCP in pods; see handles.ts. */
 import { constants } from "node:os";
 import type { Flow } from "../policy/decide.ts";
+import { type ConnectRequest, ownerOf, ownTarget, patchBind, type TcpHandle, tcpPrototype } from "../ports/handles.ts";
 import { announcedName } from "../ports/translate.ts";
 import { Connections } from "./connections.ts";
 import type { PolicyGuard } from "./guard.ts";
-import { type ConnectRequest, ownerOf, ownTarget, patchBind, type TcpHandle, tcpPrototype } from "./handles.ts";
 import { Silences } from "./silences.ts";
 
 /** libuv's error code for a timeout. */

@@ -1,8 +1,9 @@
 /** UDP in pods; see handles.ts. */
-import type { Address } from "../proxy/messages.ts";
+
+import { lost, ownAddress, ownTarget, patchBind, type UdpHandle, udpPrototype } from "../ports/handles.ts";
+import type { Address } from "../socket-address.ts";
 import { Conversations } from "./conversations.ts";
 import type { PolicyGuard } from "./guard.ts";
-import { lost, ownAddress, ownTarget, patchBind, type UdpHandle, udpPrototype } from "./handles.ts";
 
 export function patchUdp(podIp: string, guard: PolicyGuard): void {
   const prototype = udpPrototype();

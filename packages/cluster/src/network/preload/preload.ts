@@ -4,8 +4,8 @@
  * dependencies and takes a few milliseconds.
  */
 import { syncBuiltinESMExports } from "node:module";
-import { installFaults } from "../../faults/preload/install.ts";
 import { translate } from "../ports/translate.ts";
+import { installFaults } from "./faults/install.ts";
 import { followPolicy } from "./guard.ts";
 import { patchDns } from "./patch-dns.ts";
 import { patchTcp } from "./patch-tcp.ts";

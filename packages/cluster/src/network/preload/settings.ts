@@ -2,7 +2,7 @@
  * Reads the preload's environment variables. Has no imports, since every module makes the start of every Node.js
  * process in a pod slower.
  */
-import type { PortMapLocation } from "../ports/port-map.ts";
+import type { PortMapLocation } from "../../machinery/address-plan.ts";
 
 export interface Settings {
   readonly podIp: string;

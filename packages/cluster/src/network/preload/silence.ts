@@ -6,7 +6,7 @@
  */
 import { constants } from "node:os";
 import { SystemError } from "../errors.ts";
-import { ownerOf, type TcpHandle } from "./handles.ts";
+import { ownerOf, type TcpHandle } from "../ports/handles.ts";
 
 type Callback = (error?: Error | null) => void;
 

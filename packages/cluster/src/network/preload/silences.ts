@@ -4,9 +4,9 @@
  * only held back by a peer that stops reading.
  */
 import net from "node:net";
-import { type Method, wrap } from "../../faults/preload/wrap.ts";
-import { type TcpHandle, tcpHandleOf } from "./handles.ts";
+import { type TcpHandle, tcpHandleOf } from "../ports/handles.ts";
 import { Silence } from "./silence.ts";
+import { type Method, wrap } from "./wrap.ts";
 
 type Callback = (error?: Error | null) => void;
 

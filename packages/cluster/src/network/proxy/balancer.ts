@@ -1,4 +1,5 @@
-import { type Address, addressKey } from "./messages.ts";
+import type { Address } from "../socket-address.ts";
+import { addressKey } from "./messages.ts";
 
 /**
  * How many clients are remembered for session affinity, for each port. Beyond this, the one that was idle for the

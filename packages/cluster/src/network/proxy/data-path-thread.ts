@@ -1,9 +1,10 @@
 /** The interface between the cluster's thread and the thread of the data path. */
+
 import { Worker } from "node:worker_threads";
 import { compiledUrl } from "@coracle/base/threads";
+import type { PortMapLocation } from "../../machinery/address-plan.ts";
 import { NetworkError } from "../errors.ts";
-import type { IngressTable, SiteReport } from "../ingress/types.ts";
-import type { PortMapLocation } from "../ports/port-map.ts";
+import type { IngressTable, SiteReport } from "./ingress-table.ts";
 import type { FromWorker, ProxyRow, ToWorker } from "./messages.ts";
 
 export interface DataPathThread {

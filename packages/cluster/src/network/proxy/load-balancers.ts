@@ -3,8 +3,8 @@
  * would.
  */
 import type { Service } from "kubernetes-types/core/v1.js";
+import type { AddressRange } from "../../machinery/address-plan.ts";
 import type { Change, Registry } from "../../machinery/types.ts";
-import type { AddressRange } from "../types.ts";
 
 /** The last addresses of the range are reserved for the Ingress. */
 export const ingressAddresses = 64;

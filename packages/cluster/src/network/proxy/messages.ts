@@ -1,11 +1,7 @@
 /** Messages between the cluster's thread and the proxy's worker thread. */
 
-import type { IngressTable, SiteReport } from "../ingress/types.ts";
-
-export interface Address {
-  readonly address: string;
-  readonly port: number;
-}
+import type { Address } from "../socket-address.ts";
+import type { IngressTable, SiteReport } from "./ingress-table.ts";
 
 export interface ListenAddress extends Address {
   /**

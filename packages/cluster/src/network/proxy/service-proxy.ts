@@ -1,8 +1,8 @@
+import type { AddressPlan } from "../../machinery/address-plan.ts";
 import { reportError } from "../../machinery/background.ts";
 import type { EventRecorder } from "../../machinery/events.ts";
 import type { Registry } from "../../machinery/types.ts";
 import type { NetworkError } from "../errors.ts";
-import type { AddressPlan } from "../types.ts";
 import { type DataPathThread, startDataPathThread } from "./data-path-thread.ts";
 import { LoadBalancers, type ReportProblem } from "./load-balancers.ts";
 import { addressKey, type FromWorker } from "./messages.ts";

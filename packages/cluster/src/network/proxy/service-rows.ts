@@ -1,7 +1,8 @@
 /** Computes the rows for the data path from a Service and its EndpointSlices. Pure. */
 import type { Service, ServicePort } from "kubernetes-types/core/v1.js";
 import type { EndpointSlice, Endpoint as SliceEndpoint } from "kubernetes-types/discovery/v1.js";
-import type { Address, Endpoint, ListenAddress, ProxyRow } from "./messages.ts";
+import type { Address } from "../socket-address.ts";
+import type { Endpoint, ListenAddress, ProxyRow } from "./messages.ts";
 
 export interface TableContext {
   /** The addresses on which node ports are served, in addition to 127.0.0.1, and the node of each. */

@@ -1,8 +1,9 @@
 /** The TCP data path of one Service port. */
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { isLoopback } from "../addresses.ts";
+import type { Address } from "../socket-address.ts";
 import { Balancer } from "./balancer.ts";
-import { type Address, addressKey, endpointsFor, type ListenAddress, type ProxyRow } from "./messages.ts";
+import { addressKey, endpointsFor, type ListenAddress, type ProxyRow } from "./messages.ts";
 import { reset, splice } from "./splice.ts";
 
 /** How many more connections the whole proxy can hold. Beyond this, new ones are reset. */

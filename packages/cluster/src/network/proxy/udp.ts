@@ -4,8 +4,9 @@
  */
 import { createSocket, type RemoteInfo, type Socket } from "node:dgram";
 import { isLoopback } from "../addresses.ts";
+import type { Address } from "../socket-address.ts";
 import { Balancer } from "./balancer.ts";
-import { type Address, addressKey, endpointsFor, type ListenAddress, type ProxyRow } from "./messages.ts";
+import { addressKey, endpointsFor, type ListenAddress, type ProxyRow } from "./messages.ts";
 
 const idleMs = 60_000;
 /** The maximum number of clients for each listener. Datagrams from further clients are dropped. */

@@ -4,11 +4,11 @@
  */
 
 import { parentPort, workerData } from "node:worker_threads";
+import type { PortMapLocation } from "../../machinery/address-plan.ts";
 import { reportError } from "../../machinery/background.ts";
-import { Gateway } from "../ingress/gateway/gateway.ts";
-import type { PortMapLocation } from "../ports/port-map.ts";
 import { translate } from "../ports/translate.ts";
 import { DataPath } from "./data-path.ts";
+import { Gateway } from "./gateway/gateway.ts";
 import type { FromWorker, ToWorker } from "./messages.ts";
 
 const port = parentPort;

@@ -1,12 +1,12 @@
 import type { CertificateSigningRequest } from "kubernetes-types/certificates/v1.js";
 import { ageColumn, column, nameColumn, none, printer } from "../../print/columns.ts";
 import { humanDuration } from "../../print/duration.ts";
+import type { Kind, WriteContext } from "../../resources/kind.ts";
+import { forbiddenObject } from "../../resources/refusals.ts";
 import { ownedBy } from "../../shape/shape.ts";
 import type { ApiObject } from "../../types.ts";
 import { type FieldError, invalid, required } from "../../validation/field-error.ts";
 import { present } from "../../validation/rules.ts";
-import { forbiddenObject } from "../../write/refusals.ts";
-import type { Kind, WriteContext } from "../kind.ts";
 import { readCertificateRequest } from "./request.ts";
 
 /** The server records who asks. The request itself never changes, and approval is a subresource. */

@@ -17,12 +17,12 @@ import {
   wide,
 } from "../../print/columns.ts";
 import { since } from "../../print/duration.ts";
+import type { Kind } from "../../resources/kind.ts";
 import { metadata } from "../../shape/shape.ts";
 import type { ApiObject } from "../../types.ts";
 import { type FieldError, invalid, required } from "../../validation/field-error.ts";
 import { notNegative, oneOf } from "../../validation/rules.ts";
 import { jobSpec, validateJobTemplate } from "../job/job.ts";
-import type { Kind } from "../kind.ts";
 import { beginStatus } from "../status.ts";
 import { validateSchedule, validateTimeZone } from "./schedule.ts";
 

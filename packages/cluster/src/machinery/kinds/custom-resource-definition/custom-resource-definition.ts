@@ -1,12 +1,12 @@
 import { fill, items } from "../../fill.ts";
+import type { Kind, WriteContext } from "../../resources/kind.ts";
 import { keyOfResource } from "../../resources/row.ts";
 import { ownedBy } from "../../shape/shape.ts";
 import { timestamp } from "../../time.ts";
 import type { ApiObject } from "../../types.ts";
-import type { Kind, WriteContext } from "../kind.ts";
 import { validateCustomResourceDefinition } from "./validation.ts";
 
-/** `resources/custom.ts` makes a resource of each definition. */
+/** `catalogue/custom.ts` makes a resource of each definition. */
 export const customResourceDefinition: Kind = {
   apiVersion: "apiextensions.k8s.io/v1",
   kind: "CustomResourceDefinition",

@@ -1,9 +1,9 @@
 import type { HorizontalPodAutoscaler } from "kubernetes-types/autoscaling/v2.js";
 import { fill, items, specOf } from "../../fill.ts";
 import { ageColumn, column, count, nameColumn, printer, unset } from "../../print/columns.ts";
+import type { Kind } from "../../resources/kind.ts";
 import { ownedBy } from "../../shape/shape.ts";
 import type { ApiObject } from "../../types.ts";
-import type { Kind } from "../kind.ts";
 import { beginStatus } from "../status.ts";
 import { formatTargets } from "./targets.ts";
 import { validateHorizontalPodAutoscaler } from "./validation.ts";

@@ -1,9 +1,9 @@
 import type { LoadBalancerStatus } from "kubernetes-types/core/v1.js";
 import type { Ingress } from "kubernetes-types/networking/v1.js";
 import { ageColumn, column, firstThree, formatIngress, nameColumn, none, printer } from "../../print/columns.ts";
+import type { Kind, WriteContext } from "../../resources/kind.ts";
 import { atomic } from "../../shape/shape.ts";
 import type { ApiObject, Stored } from "../../types.ts";
-import type { Kind, WriteContext } from "../kind.ts";
 import { beginStatus } from "../status.ts";
 import { validateIngress } from "./validation.ts";
 

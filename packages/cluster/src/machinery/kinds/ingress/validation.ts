@@ -1,9 +1,9 @@
 /** Rules of Ingresses. */
 import { isIP } from "node:net";
 import { items } from "../../fill.ts";
+import { label1035Problems, subdomainProblems, wildcardProblems } from "../../name-formats.ts";
 import type { ApiObject } from "../../types.ts";
 import { type FieldError, invalid, required } from "../../validation/field-error.ts";
-import { label1035Problems, subdomainProblems, wildcardProblems } from "../../validation/names.ts";
 import { each, isSet, oneOf, portName, portNumber, present } from "../../validation/rules.ts";
 
 export function validateIngress({ spec = {} }: ApiObject): FieldError[] {

@@ -14,11 +14,11 @@ import {
   selectorColumn,
 } from "../../print/columns.ts";
 import { humanDuration } from "../../print/duration.ts";
+import type { Kind, WriteContext } from "../../resources/kind.ts";
 import { atomic, type Shape, statusWithConditions } from "../../shape/shape.ts";
 import type { ApiObject } from "../../types.ts";
 import { type FieldError, required } from "../../validation/field-error.ts";
 import { immutable, notNegative, oneOf } from "../../validation/rules.ts";
-import type { Kind, WriteContext } from "../kind.ts";
 import { beginStatus } from "../status.ts";
 import { validateJobPolicies } from "./policies.ts";
 

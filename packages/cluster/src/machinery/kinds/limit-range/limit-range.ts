@@ -1,9 +1,9 @@
 import { canonicalQuantities, items } from "../../fill.ts";
 import { compareQuantities } from "../../quantity.ts";
+import type { Kind } from "../../resources/kind.ts";
 import type { ApiObject } from "../../types.ts";
 import { type FieldError, invalid } from "../../validation/field-error.ts";
 import { distinct, each, qualifiedName } from "../../validation/rules.ts";
-import type { Kind } from "../kind.ts";
 
 /** `bounds.ts` applies the ranges of a namespace to its new pods and claims. */
 export const limitRange: Kind = {

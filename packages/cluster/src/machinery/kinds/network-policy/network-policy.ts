@@ -1,9 +1,9 @@
 import type { NetworkPolicy } from "kubernetes-types/networking/v1.js";
 import { defaultPortProtocols, fill, items, specOf } from "../../fill.ts";
 import { ageColumn, column, formatSelector, nameColumn, printer } from "../../print/columns.ts";
+import type { Kind } from "../../resources/kind.ts";
 import { atomic } from "../../shape/shape.ts";
 import type { ApiObject } from "../../types.ts";
-import type { Kind } from "../kind.ts";
 import { validateNetworkPolicy } from "./validation.ts";
 
 export const networkPolicy: Kind = {

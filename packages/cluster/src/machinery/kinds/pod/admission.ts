@@ -1,8 +1,8 @@
 /** Admission of pods, in the order of kube-apiserver's default plug-ins. */
 import { items } from "../../fill.ts";
 import { admitPodSecurity } from "../../pod-spec/security.ts";
+import type { WriteContext } from "../../resources/kind.ts";
 import type { ApiObject } from "../../types.ts";
-import type { WriteContext } from "../kind.ts";
 import { applyLimitDefaults } from "../limit-range/bounds.ts";
 import { keepPriority, resolvePriority } from "./priority.ts";
 import { admitRuntimeClass } from "./runtime-class.ts";

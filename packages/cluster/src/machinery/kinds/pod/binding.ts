@@ -1,8 +1,8 @@
 /** The binding subresource: assigns a pod to a node, once. */
 
+import { badRequest, conflict } from "../../resources/refusals.ts";
 import { timestamp } from "../../time.ts";
 import type { ApiObject, Stored } from "../../types.ts";
-import { badRequest, conflict } from "../../write/refusals.ts";
 
 const pods = { group: "", plural: "pods" };
 

@@ -2,9 +2,9 @@
 
 import { pick } from "../../amounts.ts";
 import { fill } from "../../fill.ts";
+import type { WriteContext } from "../../resources/kind.ts";
+import { forbiddenObject } from "../../resources/refusals.ts";
 import type { ApiObject } from "../../types.ts";
-import { forbiddenObject } from "../../write/refusals.ts";
-import type { WriteContext } from "../kind.ts";
 import { systemPriorityClasses } from "../priority-class.ts";
 
 const classes = "priorityclasses.scheduling.k8s.io";

@@ -1,9 +1,9 @@
 /** The RuntimeClass plug-in: a pod gets the overhead of its class, and runs where the class says. */
 import { items } from "../../fill.ts";
 import { jsonEqual } from "../../json.ts";
+import type { WriteContext } from "../../resources/kind.ts";
+import { forbiddenObject } from "../../resources/refusals.ts";
 import type { ApiObject } from "../../types.ts";
-import { forbiddenObject } from "../../write/refusals.ts";
-import type { WriteContext } from "../kind.ts";
 
 const reject = ({ metadata }: ApiObject, why: string) =>
   forbiddenObject({ group: "", plural: "pods" }, metadata?.name ?? "", `pod rejected: ${why}`);

@@ -3,9 +3,9 @@
  */
 import { items } from "../../fill.ts";
 import { randomSuffix } from "../../names.ts";
+import type { WriteContext } from "../../resources/kind.ts";
+import { forbiddenObject } from "../../resources/refusals.ts";
 import type { ApiObject } from "../../types.ts";
-import { forbiddenObject } from "../../write/refusals.ts";
-import type { WriteContext } from "../kind.ts";
 
 const tokenMountPath = "/var/run/secrets/kubernetes.io/serviceaccount";
 const tokenSeconds = 3607;

@@ -1,9 +1,9 @@
 /** Which parts of an existing pod may change. */
 import { items } from "../../fill.ts";
 import { jsonClone, jsonEqual } from "../../json.ts";
+import type { WriteContext } from "../../resources/kind.ts";
 import type { ApiObject } from "../../types.ts";
 import { type FieldError, forbidden } from "../../validation/field-error.ts";
-import type { WriteContext } from "../kind.ts";
 
 const onlyThese =
   "pod updates may not change fields other than `spec.containers[*].image`,`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`," +

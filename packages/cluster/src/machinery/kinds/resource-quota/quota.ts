@@ -1,7 +1,7 @@
 /** ResourceQuota: how much of a quota is used, and whether another object still fits. Pure. */
 
 import { type Amounts, add, formatAmounts, isMore, pick, subtractQuantities } from "../../amounts.ts";
-import type { ResourceKey } from "../../api-registry.ts";
+import type { ResourceKey } from "../../descriptor.ts";
 import { items } from "../../fill.ts";
 import type { ApiObject } from "../../types.ts";
 import { computeUsage, countedKinds, usageOf } from "./usage.ts";

@@ -1,10 +1,10 @@
 import type { ResourceQuota } from "kubernetes-types/core/v1.js";
 import { canonicalQuantities } from "../../fill.ts";
+import { qualifiedNameProblems } from "../../name-formats.ts";
 import { ageColumn, column, nameColumn, printer } from "../../print/columns.ts";
+import type { Kind } from "../../resources/kind.ts";
 import type { ApiObject } from "../../types.ts";
 import { type FieldError, invalid } from "../../validation/field-error.ts";
-import { qualifiedNameProblems } from "../../validation/names.ts";
-import type { Kind } from "../kind.ts";
 import { beginStatus } from "../status.ts";
 
 /** `quota.ts` decides whether an object still fits into the quotas of its namespace. */

@@ -1,7 +1,7 @@
 /** How much an object uses of each resource that a ResourceQuota can limit. Pure. */
 
 import type { Amounts } from "../../amounts.ts";
-import type { ResourceKey } from "../../api-registry.ts";
+import type { ResourceKey } from "../../descriptor.ts";
 import { items } from "../../fill.ts";
 import { podTotal } from "../../pod-spec/total.ts";
 import type { ApiObject } from "../../types.ts";

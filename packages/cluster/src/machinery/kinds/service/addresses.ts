@@ -1,14 +1,15 @@
 /** Addresses and node ports of Services: kept from the old object, or allocated if a new one needs them. */
-import { serviceRange } from "../../../network/service-ranges.ts";
-import type { AddressRange } from "../../../network/types.ts";
+
+import type { AddressRange } from "../../address-plan.ts";
 import { items } from "../../fill.ts";
 import { jsonEqual } from "../../json.ts";
+import type { WriteContext } from "../../resources/kind.ts";
 import type { ApiObject } from "../../types.ts";
 import { type FieldError, invalid } from "../../validation/field-error.ts";
-import { nodePortProblem } from "../../write/allocator.ts";
-import type { WriteContext } from "../kind.ts";
 import { isHeadless, setFamilies } from "./families.ts";
 import { allocateHealthPort, carryHealthPort } from "./health-port.ts";
+import { nodePortProblem } from "./node-ports.ts";
+import { serviceRange } from "./ranges.ts";
 
 const hasAddress = (spec: ApiObject) => spec.type !== "ExternalName" && !isHeadless(spec);
 

@@ -3,10 +3,10 @@
  * port whether the Service has endpoints there.
  */
 import { StatusError } from "../../errors.ts";
+import type { Allocations } from "../../resources/kind.ts";
 import type { ApiObject } from "../../types.ts";
 import { type FieldError, forbidden, invalid } from "../../validation/field-error.ts";
-import { nodePortProblem } from "../../write/allocator.ts";
-import type { Allocations } from "../kind.ts";
+import { nodePortProblem } from "./node-ports.ts";
 
 const field = "spec.healthCheckNodePort";
 

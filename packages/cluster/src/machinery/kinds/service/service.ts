@@ -10,10 +10,10 @@ import {
   printer,
   wide,
 } from "../../print/columns.ts";
+import type { Kind } from "../../resources/kind.ts";
 import { atomic, conditions, listBy } from "../../shape/shape.ts";
 import type { ApiObject } from "../../types.ts";
 import { unserved } from "../../validation/unserved.ts";
-import type { Kind } from "../kind.ts";
 import { allocateService, prepareService } from "./addresses.ts";
 import { validateService, validateServiceUpdate } from "./validation.ts";
 

@@ -1,0 +1,24 @@
+/** What the handlers of resources and subresources have in common. */
+import type { ResourceDescriptor } from "../machinery/descriptor.ts";
+import { notFound } from "../machinery/resources/refusals.ts";
+import type { ApiObject, Stored } from "../machinery/types.ts";
+import type { ApiContext, Call, UpgradeCall } from "./context.ts";
+
+/** Handles a request for `resource`, which exists and supports the verb. Rejects with StatusError. */
+export type ResourceHandler = (context: ApiContext, call: Call, resource: ResourceDescriptor) => Promise<void> | void;
+
+/** The object that the URL names, in its version. Throws NotFound. */
+export function existing({ registry }: ApiContext, { info }: Call, resource: ResourceDescriptor): Stored<ApiObject> {
+  const namespace = resource.namespaced ? info.namespace : "";
+  const object = registry.read(resource, namespace, info.name);
+  if (object === undefined) throw notFound(resource, info.name);
+  return object;
+}
+
+/** Resolves when the handler has taken over the socket. If it rejects before that, the client gets the error. */
+export type UpgradeHandler = (context: ApiContext, call: UpgradeCall) => Promise<void> | void;
+
+export interface VirtualResource extends ResourceDescriptor {
+  /** Handles all verbs of the resource. */
+  serve(context: ApiContext, call: Call): Promise<void> | void;
+}

@@ -1,0 +1,29 @@
+/** What is served, as discovery presents it. */
+import type { ResourceDescriptor } from "../machinery/descriptor.ts";
+
+/** How discovery describes a subresource. */
+export interface SubresourceDescriptor {
+  /** The kind of its objects, if it is not that of the parent resource. */
+  readonly kind?: { readonly group: string; readonly version: string; readonly kind: string };
+  readonly verbs: readonly string[];
+}
+
+export type ServedSubresource = readonly [name: string, row: SubresourceDescriptor];
+
+export interface ServedResource extends ResourceDescriptor {
+  /** The subresources of a resource that another server serves. */
+  readonly described?: readonly ServedSubresource[];
+}
+
+export interface ServedVersion {
+  readonly version: string;
+  readonly resources: readonly ServedResource[];
+  /** Whether the version belongs to another server, which does not answer at the moment. */
+  readonly isStale?: boolean;
+}
+
+export interface ServedGroup {
+  readonly group: string;
+  /** The preferred version comes first. */
+  readonly versions: readonly ServedVersion[];
+}

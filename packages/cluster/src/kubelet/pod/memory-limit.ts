@@ -1,0 +1,35 @@
+/** The memory limit of a container, and how a Node.js program is told of it. */
+import type { Pod } from "kubernetes-types/core/v1.js";
+import { quantityValue } from "../../machinery/quantity.ts";
+
+export interface Limited {
+  readonly resources?: { readonly limits?: { readonly memory?: string } };
+}
+
+/** In bytes. Undefined if there is none. */
+export function limitIn(limited: Limited | undefined): number | undefined {
+  const limit = limited?.resources?.limits?.memory;
+  return limit === undefined ? undefined : quantityValue(limit);
+}
+
+export function containerLimitOf({ spec }: Pod, name: string): number | undefined {
+  const all = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
+  return limitIn(all.find((each) => each.name === name) as Limited | undefined);
+}
+
+/** The limit of the container in bytes, or else that of the whole pod. Undefined if there is none. */
+export const memoryLimitOf = (pod: Pod, name: string): number | undefined =>
+  containerLimitOf(pod, name) ?? limitIn(pod.spec as Limited | undefined);
+
+/**
+ * The option that tells a Node program its memory limit. Otherwise Node would use the limit of its cgroup, which here
+ * is the whole machine, and its heap could grow far too large. In a container, Node itself would choose half of the
+ * limit.
+ */
+export function heapOption(limitBytes: number | undefined, nodeOptions: string): string | undefined {
+  if (limitBytes === undefined || nodeOptions.includes("--max-old-space-size")) return undefined;
+  return `--max-old-space-size=${Math.max(smallestHeap, Math.floor(limitBytes / 2 / 1024 / 1024))}`;
+}
+
+/** In MiB. */
+const smallestHeap = 32;

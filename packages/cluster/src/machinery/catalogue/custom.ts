@@ -1,0 +1,94 @@
+/** Makes the rows of custom resources from their definitions. */
+import { hasRules } from "../cel/load.ts";
+import { schemaOfOpenApi } from "../fields/openapi.ts";
+import { items } from "../fill.ts";
+import { isObject, type JsonObject } from "../json.ts";
+import type { Strategy } from "../resources/kind.ts";
+import { keyOfResource, type ResourceRow } from "../resources/row.ts";
+import { granular, listBy, metadata, type Shape, setOfValues } from "../shape/shape.ts";
+import type { ApiObject } from "../types.ts";
+import { violations } from "../validation/structural.ts";
+import { allVerbs } from "./built-in.ts";
+
+/** One row for each served version of the definition, the stored version first. */
+export function rowsOfDefinition({ spec }: ApiObject): readonly ResourceRow[] {
+  const versions = items(spec?.versions);
+  const stored = versions.find(({ storage }) => storage)?.name;
+  return versions
+    .filter(({ served }) => served)
+    .sort((a, b) => Number(b.storage ?? false) - Number(a.storage ?? false))
+    .map((version) => rowOfVersion(spec, version, stored ?? version.name));
+}
+
+function rowOfVersion(
+  { group, names, scope, conversion }: ApiObject,
+  version: ApiObject,
+  storageVersion: string,
+): ResourceRow {
+  const { plural, kind, singular, shortNames = [], categories = [] } = names;
+  const subresources = ["scale", "status"].filter((name) => isObject(version.subresources?.[name]));
+  return {
+    key: keyOfResource({ group, plural }),
+    group,
+    version: version.name,
+    kind,
+    plural,
+    singular,
+    shortNames,
+    categories,
+    namespaced: scope === "Namespaced",
+    verbs: allVerbs,
+    subresources,
+    ...(subresources.includes("scale") && { scale: version.subresources.scale }),
+    strategy: strategyOf(version),
+    shape: objectShape(version.schema?.openAPIV3Schema),
+    fields: schemaOfOpenApi(version.schema?.openAPIV3Schema),
+    isCustom: true,
+    storageVersion,
+    ...(conversion?.strategy === "Webhook" && { converter: conversion.webhook ?? {} }),
+    hasExpressions: hasRules(version.schema?.openAPIV3Schema),
+  };
+}
+
+const strategyOf = ({ schema, selectableFields }: ApiObject): Strategy => ({
+  hasGeneration: true,
+  isVersionRequired: true,
+  selectableFields: items(selectableFields).map(({ jsonPath }) => String(jsonPath).replace(/^\./, "")),
+  defaults: (object) => applyDefaults(object, schema?.openAPIV3Schema),
+  validate: (object, old) => violations(object, schema?.openAPIV3Schema, old),
+});
+
+const objectShape = (schema: unknown): Shape => ({ fields: { ...shapeOfSchema(schema).fields, metadata } });
+
+/** `x-kubernetes-list-type` says how lists merge, and `x-kubernetes-map-type` how maps merge. */
+function shapeOfSchema(schema: unknown): Shape {
+  if (!isObject(schema)) return granular;
+  if (schema["x-kubernetes-map-type"] === "atomic") return { isAtomic: true };
+  if (schema["x-kubernetes-list-type"] === "set") return setOfValues;
+  if (schema["x-kubernetes-list-type"] === "map") return keyedList(schema);
+  const fields = isObject(schema.properties) ? schema.properties : {};
+  const values = isObject(schema.additionalProperties) ? { values: shapeOfSchema(schema.additionalProperties) } : {};
+  return {
+    fields: Object.fromEntries(Object.entries(fields).map(([name, field]) => [name, shapeOfSchema(field)])),
+    ...values,
+  };
+}
+
+/** Fills in the `default`s of a structural schema. */
+function applyDefaults(value: unknown, schema: unknown): void {
+  if (!isObject(schema)) return;
+  if (Array.isArray(value)) for (const item of value) applyDefaults(item, schema.items);
+  if (!isObject(value) || !isObject(schema.properties)) return;
+  for (const [name, field] of Object.entries(schema.properties)) {
+    if (value[name] === undefined && isObject(field) && field.default !== undefined)
+      value[name] = structuredClone(field.default);
+    applyDefaults(value[name], field);
+  }
+}
+
+function keyedList(schema: JsonObject): Shape {
+  const keys = (schema["x-kubernetes-list-map-keys"] as string[] | undefined) ?? [];
+  const { list } = listBy(keys, shapeOfSchema(schema.items));
+  const fields = (schema.items as ApiObject | undefined)?.properties ?? {};
+  return { list: { ...list, keyDefaults: Object.fromEntries(keys.map((key) => [key, fields[key]?.default])) } };
+}

@@ -1,0 +1,248 @@
+/**
+ * All kinds of faults. Each row has the parameters, what the fault does, and how it ends. To add a kind, add a row here,
+ * and its effect to `faults/kinds.ts`.
+ */
+
+import {
+  clientParameters,
+  diskCodes,
+  dnsCodes,
+  dnsParameters,
+  errorCodes,
+  podParameters,
+} from "./common-parameters.ts";
+import { boolean, choice, integer, needed, number, type Parameters, text, texts, type ValuesOf } from "./parameter.ts";
+
+/** A fault needs at least one of these targets. */
+export type Aim = "pods" | "clients" | "askers" | "node";
+
+export interface FaultDescription<P extends Parameters> {
+  readonly aim: Aim;
+  /** Whether the pods that it is aimed at only feel it if their programs run on Node.js. */
+  readonly needsNodeJs?: true;
+  /** A summary of the effect, for help. */
+  readonly summary: string;
+  /** How the fault is caused, and how it is undone. */
+  readonly means: string;
+  readonly undone: string;
+  readonly parameters: P;
+}
+
+const row = <P extends Parameters>(given: FaultDescription<P>): FaultDescription<P> => given;
+
+const dayMs = 86_400_000;
+const delay = (help: string) => needed(integer(help, { min: 1, max: 600_000 }));
+const onVolume = {
+  ...podParameters,
+  volume: text("the volume's name in the pod (default: all folders that the pod writes to)"),
+};
+const viaPreload = "the pods' Node.js programs follow a file; pods with other programs are refused";
+const fileGone = "removes the file";
+const ruleGone = "removes the rule";
+const atServer = "adds a rule to the API server, which applies after authorization";
+const inDns = "adds a rule to the cluster's DNS; only Node.js programs are recognized, by their pod's address";
+
+export const faultDescriptions = {
+  kill: row({
+    aim: "pods",
+    summary: "kill the processes of pods",
+    means: "sends SIGKILL to the containers' processes",
+    undone: "ends at once; the kubelet restarts containers as their restart policy says",
+    parameters: { ...podParameters, container: text("only this container") },
+  }),
+  pause: row({
+    aim: "pods",
+    summary: "freeze the processes of pods",
+    means: "sends SIGSTOP to all present processes of the pods",
+    undone: "SIGCONT",
+    parameters: podParameters,
+  }),
+  partition: row({
+    aim: "pods",
+    needsNodeJs: true,
+    summary: "cut pods off from others or from everybody",
+    means: "creates a NetworkPolicy named fault-NAME; adds a label to pods that no label distinguishes",
+    undone: "removes the NetworkPolicy and the label",
+    parameters: {
+      ...podParameters,
+      direction: choice("which connections to cut: those to the pods (in), those from them (out), or both (default)", [
+        "both",
+        "in",
+        "out",
+      ]),
+      from: texts("names of the pods from which to cut them off (default: everybody)"),
+      fromSelector: text("a label selector instead of those names"),
+      keepApi: boolean("whether pods that are cut off from everybody can still reach the API server (default false)"),
+      reset: boolean("whether open connections are reset instead of going silent (default false)"),
+    },
+  }),
+  "network-delay": row({
+    aim: "pods",
+    needsNodeJs: true,
+    summary: "delay the data that pods receive",
+    means: `${viaPreload}. Data of node:http2 is not delayed`,
+    undone: fileGone,
+    parameters: {
+      ...podParameters,
+      delayMs: delay("the delay in milliseconds"),
+      from: texts("only data from these pods"),
+      fromSelector: text("a label selector instead of those names"),
+    },
+  }),
+  "api-hang": row({
+    aim: "clients",
+    summary: "never answer API calls, and do not perform them",
+    means: atServer,
+    undone: "removes the rule and closes the waiting connections",
+    parameters: clientParameters,
+  }),
+  "api-error": row({
+    aim: "clients",
+    summary: "answer API calls with an error",
+    means: atServer,
+    undone: ruleGone,
+    parameters: { ...clientParameters, code: needed(choice("the HTTP status", errorCodes)) },
+  }),
+  "api-lose-answer": row({
+    aim: "clients",
+    summary: "perform API calls, but close the connection instead of answering",
+    means: atServer,
+    undone: ruleGone,
+    parameters: clientParameters,
+  }),
+  "api-delay": row({
+    aim: "clients",
+    summary: "delay API calls",
+    means: atServer,
+    undone: "removes the rule; delayed calls still wait for their time",
+    parameters: { ...clientParameters, delayMs: delay("the delay in milliseconds") },
+  }),
+  "api-drop-watches": row({
+    aim: "clients",
+    summary: "close all open watches, and each new one",
+    means: atServer,
+    undone: ruleGone,
+    parameters: {
+      ...clientParameters,
+      afterMs: integer("after how many milliseconds a new watch is closed (default 1000)", { min: 0, max: 600_000 }),
+    },
+  }),
+  "dns-delay": row({
+    aim: "askers",
+    needsNodeJs: true,
+    summary: "delay answers to DNS queries",
+    means: inDns,
+    undone: ruleGone,
+    parameters: { ...dnsParameters, delayMs: delay("the delay in milliseconds") },
+  }),
+  "dns-error": row({
+    aim: "askers",
+    needsNodeJs: true,
+    summary: "refuse DNS queries",
+    means: inDns,
+    undone: ruleGone,
+    parameters: { ...dnsParameters, code: choice("the answer (default SERVFAIL)", dnsCodes) },
+  }),
+  "dns-stale": row({
+    aim: "askers",
+    needsNodeJs: true,
+    summary: "give outdated answers to DNS queries, as caches do",
+    means: `${inDns}; it answers from a second zone that gets changes late`,
+    undone: "removes the rule and its zone",
+    parameters: {
+      ...dnsParameters,
+      ageMs: needed(
+        integer("age of the answers in milliseconds, but at most that of the fault", { min: 1, max: dayMs }),
+      ),
+    },
+  }),
+  "dns-negative-cache": row({
+    aim: "askers",
+    needsNodeJs: true,
+    summary: 'keep answering "no such name" after the first such answer',
+    means: inDns,
+    undone: "removes the rule and what it remembers",
+    parameters: {
+      ...dnsParameters,
+      ttlMs: needed(integer("how long to keep such an answer, in milliseconds", { min: 1, max: dayMs })),
+    },
+  }),
+  "clock-skew": row({
+    aim: "pods",
+    needsNodeJs: true,
+    summary: "set the clock of pods wrong; monotonic clocks and timers are not affected",
+    means: `${viaPreload}. Date is replaced`,
+    undone: "removes the file; the clock jumps back",
+    parameters: {
+      ...podParameters,
+      offsetMs: integer("how many milliseconds the clock is ahead; negative if it is behind (default 0)", {
+        min: -3650 * dayMs,
+        max: 3650 * dayMs,
+      }),
+      rate: number("how fast the clock runs (default 1)", { min: 0, max: 1000 }),
+    },
+  }),
+  "volume-full": row({
+    aim: "pods",
+    needsNodeJs: true,
+    summary: "make writes to a volume fail with ENOSPC",
+    means: `${viaPreload}. node:fs is wrapped`,
+    undone: fileGone,
+    parameters: onVolume,
+  }),
+  "fsync-delay": row({
+    aim: "pods",
+    needsNodeJs: true,
+    summary: "make fsync, fdatasync and writes with O_DSYNC take longer",
+    means: `${viaPreload}. node:fs is wrapped`,
+    undone: fileGone,
+    parameters: { ...onVolume, delayMs: delay("the additional time in milliseconds") },
+  }),
+  "fsync-error": row({
+    aim: "pods",
+    needsNodeJs: true,
+    summary: "make fsync, fdatasync and writes with O_DSYNC fail",
+    means: `${viaPreload}. node:fs is wrapped`,
+    undone: fileGone,
+    parameters: { ...onVolume, code: choice("the error (default EIO)", diskCodes) },
+  }),
+  "node-stop": row({
+    aim: "node",
+    summary: "take a node away as a power failure would",
+    means: "kills the node's pods and stops its kubelet, which then no longer renews its Lease",
+    undone: "starts the node's kubelet, which deletes unwanted pods and restarts the others",
+    parameters: {
+      node: needed(text("the node's name")),
+      outOfService: boolean("whether to taint the node out-of-service, so that its pods move at once (default false)"),
+    },
+  }),
+};
+
+export type FaultKind = keyof typeof faultDescriptions;
+
+/** The parameters of all faults. */
+export const commonParameters = {
+  durationMs: integer("duration in milliseconds (default: until it is cleared)", {
+    min: 1,
+    max: 365 * dayMs,
+  }),
+  force: boolean("whether to inject it even if it seems to affect nothing, or not all programs (default false)"),
+};
+
+type Common = ValuesOf<typeof commonParameters>;
+
+/**
+ * The description of a fault. Its type depends on the kind: `{ kind: "clock-skew", pods: ["db-0"], offsetMs: 3_600_000
+ * }`.
+ */
+export type FaultSpec = {
+  [K in FaultKind]: { readonly kind: K } & Common & ValuesOf<(typeof faultDescriptions)[K]["parameters"]>;
+}[FaultKind];
+
+/** The description of a kind that is only known at run time. Undefined if there is no such kind. */
+export const findFaultDescription = (kind: unknown): FaultDescription<Parameters> | undefined =>
+  typeof kind === "string" && Object.hasOwn(faultDescriptions, kind)
+    ? (faultDescriptions[kind as FaultKind] as unknown as FaultDescription<Parameters>)
+    : undefined;
+
+export const faultKinds = Object.keys(faultDescriptions) as readonly FaultKind[];

@@ -1,0 +1,17 @@
+/** What the kubelet asks of the API server for the tokens of its pods, and what it gets. */
+
+export interface TokenRequest {
+  readonly namespace: string;
+  readonly serviceAccount: string;
+  /** Binds the token to this pod of the same namespace. */
+  readonly pod?: string | undefined;
+  readonly audiences?: readonly string[] | undefined;
+  /** The default is 3600. The minimum is checked where TokenRequests are validated. */
+  readonly expirationSeconds?: number | undefined;
+}
+
+export interface IssuedToken {
+  readonly token: string;
+  /** RFC 3339. */
+  readonly expiresAt: string;
+}

@@ -1,0 +1,159 @@
+/**
+ * Simulates a disk that is full, slow or broken. Wraps the functions of `node:fs` that use disk space, report it, or
+ * make data durable, in all three forms: callback, synchronous and promise.
+ */
+import fs from "node:fs";
+import { constants, devNull } from "node:os";
+import { SystemError } from "../../errors.ts";
+import { type Method, wrap } from "../wrap.ts";
+import { type OpenFiles, trackOpenFiles } from "./open-files.ts";
+import { type DiskFault, diskVerdict } from "./pod-faults.ts";
+
+interface Operation {
+  readonly name: string;
+  readonly on: DiskFault["on"];
+  /** The index of the argument that is the descriptor or path. */
+  readonly at?: number;
+  /** The name of the method on a FileHandle, if there is one. */
+  readonly ofHandle?: string;
+}
+
+const operations: readonly Operation[] = [
+  { name: "write", on: "write", ofHandle: "write" },
+  { name: "writev", on: "write", ofHandle: "writev" },
+  { name: "writeFile", on: "write", ofHandle: "writeFile" },
+  { name: "appendFile", on: "write", ofHandle: "appendFile" },
+  { name: "copyFile", on: "write", at: 1 },
+  { name: "mkdir", on: "write" },
+  { name: "fsync", on: "sync", ofHandle: "sync" },
+  { name: "fdatasync", on: "sync", ofHandle: "datasync" },
+];
+
+type Faults = () => readonly DiskFault[] | undefined;
+
+export function wrapDisk(faults: Faults): void {
+  // The class FileHandle is not exported, so its prototype is taken from the first handle that is opened.
+  let hasWrappedHandles = false;
+  const files = trackOpenFiles((handle) => {
+    if (!hasWrappedHandles) wrapHandle(Object.getPrototypeOf(handle), meet);
+    hasWrappedHandles = true;
+  });
+  const meet = verdicts(faults, files);
+  for (const operation of operations) {
+    const { name, at = 0 } = operation;
+    wrap(fs, name, (original) => withCallback(original, (args) => meet(operation, args[at])));
+    wrap(fs, `${name}Sync`, (original) => synchronous(original, (args) => meet(operation, args[at])));
+    wrap(fs.promises, name, (original) => withPromise(original, (_, args) => meet(operation, args[at])));
+  }
+  // With the option `flush`, these sync a handle of their own, which may be the program's first.
+  for (const name of ["writeFile", "appendFile"])
+    wrap(fs.promises, name, (original) => async (...args) => {
+      if (!hasWrappedHandles && faults() !== undefined) await (await fs.promises.open(devNull)).close();
+      return original(...args);
+    });
+  wrapFreeSpace((path) => {
+    const present = faults();
+    return present !== undefined && diskVerdict(present, "write", files.pathOf(path)).code === "ENOSPC";
+  });
+}
+
+function wrapHandle(prototype: object, meet: Meet): void {
+  for (const operation of operations) {
+    const { ofHandle } = operation;
+    if (ofHandle === undefined) continue;
+    wrap(prototype, ofHandle, (original) =>
+      withPromise(original, (handle) => meet(operation, (handle as { readonly fd: number }).fd)),
+    );
+  }
+}
+
+/** A full volume shows no free blocks. This is how programs learn of it whose add-ons write the files. */
+function wrapFreeSpace(isFull: (path: unknown) => boolean): void {
+  const shown = (path: unknown, stats: unknown): unknown => {
+    if (!stats || !isFull(path)) return stats;
+    const none = typeof (stats as { bfree: unknown }).bfree === "bigint" ? 0n : 0;
+    return Object.assign(stats, { bfree: none, bavail: none });
+  };
+  wrap(
+    fs,
+    "statfsSync",
+    (statfs) =>
+      (...args) =>
+        shown(args[0], statfs(...args)),
+  );
+  wrap(
+    fs.promises,
+    "statfs",
+    (statfs) =>
+      async (...args) =>
+        shown(args[0], await statfs(...args)),
+  );
+  wrap(fs, "statfs", (statfs) => (...args) => {
+    const callback = args.at(-1);
+    if (typeof callback !== "function") return statfs(...args);
+    return statfs(...args.slice(0, -1), (error: unknown, stats: unknown) => callback(error, shown(args[0], stats)));
+  });
+}
+
+interface Verdict {
+  readonly delayMs: number;
+  readonly error: SystemError | undefined;
+}
+
+/** A container's output belongs to the node, not to a volume, so it is never affected. */
+const [STDOUT, STDERR] = [1, 2];
+
+type Meet = (operation: Operation, place: unknown) => Verdict | undefined;
+
+function verdicts(faults: Faults, files: OpenFiles): Meet {
+  return ({ name, on }, place) => {
+    const present = faults();
+    if (present === undefined || place === STDOUT || place === STDERR) return undefined;
+    const path = files.pathOf(place);
+    const own = diskVerdict(present, on, path);
+    const sync = on === "write" && files.syncsOnWrite(place) ? diskVerdict(present, "sync", path) : undefined;
+    const delayMs = own.delayMs + (sync?.delayMs ?? 0);
+    const code = own.code ?? sync?.code;
+    if (delayMs === 0 && code === undefined) return undefined;
+    return { delayMs, error: code === undefined ? undefined : systemError(name, code) };
+  };
+}
+
+function systemError(syscall: string, code: string): SystemError {
+  const errno = constants.errno[code as keyof typeof constants.errno] ?? 0;
+  return new SystemError(syscall, code, -errno);
+}
+
+function synchronous(original: Method, meet: (args: readonly unknown[]) => Verdict | undefined): Method {
+  return function (...args) {
+    const verdict = meet(args);
+    if (verdict === undefined) return original.apply(this, args);
+    if (verdict.delayMs > 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, verdict.delayMs);
+    if (verdict.error !== undefined) throw verdict.error;
+    return original.apply(this, args);
+  };
+}
+
+function withCallback(original: Method, meet: (args: readonly unknown[]) => Verdict | undefined): Method {
+  return function (...args) {
+    const verdict = meet(args);
+    if (verdict === undefined) return original.apply(this, args);
+    const callback = args.at(-1);
+    const { error, delayMs } = verdict;
+    const proceed = (): unknown =>
+      error !== undefined && typeof callback === "function" ? callback(error) : original.apply(this, args);
+    setTimeout(proceed, delayMs);
+    return undefined;
+  };
+}
+
+function withPromise(original: Method, meet: (self: unknown, args: readonly unknown[]) => Verdict | undefined): Method {
+  return function (...args) {
+    const verdict = meet(this, args);
+    if (verdict === undefined) return original.apply(this, args);
+    return new Promise((resolve) => setTimeout(resolve, verdict.delayMs)).then(() => {
+      if (verdict.error !== undefined) throw verdict.error;
+      return original.apply(this, args);
+    });
+  };
+}

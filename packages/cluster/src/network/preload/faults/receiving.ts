@@ -1,0 +1,112 @@
+/**
+ * Simulates a slow network: received data is passed on later and in order, without blocking the data behind it. This
+ * wraps `push`, which makes the data of a socket readable, after decryption. node:http2 reads the data at a lower
+ * level, so it is not delayed.
+ */
+import net from "node:net";
+import type { FollowedFile } from "../follow-file.ts";
+import { wrap } from "../wrap.ts";
+import { type DelayFault, delayFrom, type PodFaults } from "./pod-faults.ts";
+
+/** When this much data of a socket is delayed, the sender must wait. */
+const maxInFlightBytes = 4 * 1024 * 1024;
+
+type Push = (this: net.Socket, chunk: Buffer | null, encoding?: BufferEncoding) => boolean;
+
+interface Parcel {
+  readonly chunk: Buffer | null;
+  readonly encoding: BufferEncoding | undefined;
+  readonly dueMs: number;
+}
+
+/** The data that a socket has received but not yet passed on, in order. */
+class Flight {
+  bytes = 0;
+  readonly #parcels: Parcel[] = [];
+  readonly #deliver: (parcel: Parcel) => void;
+
+  constructor(deliver: (parcel: Parcel) => void) {
+    this.#deliver = deliver;
+  }
+
+  get isEmpty(): boolean {
+    return this.#parcels.length === 0;
+  }
+
+  add(chunk: Buffer | null, encoding: BufferEncoding | undefined, delayMs: number): void {
+    this.bytes += chunk?.length ?? 0;
+    const isFirst = this.isEmpty;
+    this.#parcels.push({ chunk, encoding, dueMs: performance.now() + delayMs });
+    if (isFirst) this.#wait(delayMs);
+  }
+
+  /** Uses one timer at a time, so that the order stays the same if the delay changes. */
+  #wait(ms: number): void {
+    setTimeout(() => {
+      const parcel = this.#parcels.shift();
+      if (parcel === undefined) return;
+      this.bytes -= parcel.chunk?.length ?? 0;
+      this.#deliver(parcel);
+      const [next] = this.#parcels;
+      if (next !== undefined) this.#wait(Math.max(0, next.dueMs - performance.now()));
+    }, ms);
+  }
+}
+
+export function wrapReceiving(file: FollowedFile<PodFaults>): void {
+  wrapPush(() => file.current().network);
+  wrapHttpServers(file);
+}
+
+/**
+ * An HTTP server lets its parser read directly from the handle, past `push`, until somebody listens for the socket's
+ * data. That is slower, so the listener is only added under a fault.
+ */
+function wrapHttpServers({ current, onChange }: FollowedFile<PodFaults>): void {
+  const direct = new Set<net.Socket>();
+  const divert = (): void => {
+    if (current().network === undefined) return;
+    for (const socket of direct) readThroughPush(socket);
+    direct.clear();
+  };
+  onChange(divert);
+  wrap(
+    net.Server.prototype,
+    "emit",
+    (emit) =>
+      function (...args) {
+        const hadListeners = emit.apply(this, args);
+        const [event, socket] = args;
+        const isNew = event === "connection" || event === "secureConnection";
+        if (isNew && socket instanceof net.Socket && Reflect.get(socket, "parser")) {
+          direct.add(socket.once("close", () => direct.delete(socket)));
+          divert();
+        }
+        return hadListeners;
+      },
+  );
+}
+
+function readThroughPush(socket: net.Socket): void {
+  // A socket that was upgraded has no parser any more, and its data belongs to the program.
+  if (!Reflect.get(socket, "parser")) return;
+  // If the server has stopped the handle, it must start it again itself: the stream does not know of the stop.
+  if (socket.isPaused()) socket.once("resume", () => readThroughPush(socket));
+  else socket.on("data", () => {});
+}
+
+function wrapPush(faults: () => readonly DelayFault[] | undefined): void {
+  const flights = new WeakMap<net.Socket, Flight>();
+  const push: Push = net.Socket.prototype.push;
+  const late: Push = function (chunk, encoding) {
+    const delayMs = delayFrom(faults(), this.remoteAddress);
+    const flight = flights.get(this);
+    if (delayMs === 0 && (flight === undefined || flight.isEmpty)) return push.call(this, chunk, encoding);
+    const own =
+      flight ?? new Flight((parcel) => void (this.destroyed || push.call(this, parcel.chunk, parcel.encoding)));
+    flights.set(this, own);
+    own.add(chunk, encoding, delayMs);
+    return own.bytes < maxInFlightBytes;
+  };
+  Object.assign(net.Socket.prototype, { push: late });
+}

@@ -1,0 +1,59 @@
+/** The endpoints of all routes, and the connections to them. */
+import { Agent } from "node:http";
+import type { Address } from "../../socket-address.ts";
+import { Balancer } from "../balancer.ts";
+import type { IngressBackend } from "../ingress-table.ts";
+import { addressKey } from "../messages.ts";
+
+/** The maximum number of parallel connections to one endpoint. Further requests wait until one is free. */
+const maxConnectionsEach = 256;
+/** Shorter than the five seconds after which servers in Node.js close idle connections. */
+const idleMs = 4_000;
+
+export class Upstreams {
+  readonly agent = new Agent({ keepAlive: true, maxSockets: maxConnectionsEach, maxFreeSockets: 32, timeout: idleMs });
+  readonly #backends = new Map<string, { backend: IngressBackend; readonly balancer: Balancer }>();
+  /** Functions that close upgraded connections, by backend and endpoint. */
+  readonly #open = new Map<string, Set<() => void>>();
+
+  /**
+   * Closes upgraded connections to endpoints that no longer belong to their Service, as the proxy does for the
+   * Service's own address (tcp.ts).
+   */
+  update(backends: readonly IngressBackend[]): void {
+    const wanted = new Set(backends.map(({ id }) => id));
+    for (const id of this.#backends.keys()) if (!wanted.has(id)) this.#backends.delete(id);
+    for (const backend of backends) {
+      const known = this.#backends.get(backend.id);
+      if (known) known.backend = backend;
+      else this.#backends.set(backend.id, { backend, balancer: new Balancer() });
+    }
+    const kept = new Set(
+      backends.flatMap(({ id, endpoints, draining }) => [...endpoints, ...draining].map((at) => key(id, at))),
+    );
+    for (const [endpoint, cuts] of this.#open) if (!kept.has(endpoint)) for (const cut of [...cuts]) cut();
+  }
+
+  stop(): void {
+    this.agent.destroy();
+    for (const cuts of this.#open.values()) for (const cut of [...cuts]) cut();
+  }
+
+  /** A ready endpoint that is not in `tried`. Undefined if there is none. */
+  choose(id: string, client: string, tried: ReadonlySet<string>): Address | undefined {
+    const known = this.#backends.get(id);
+    return known?.balancer.choose(known.backend.endpoints, client, Date.now(), known.backend.affinitySeconds, tried);
+  }
+
+  /** Registers `cut` to be called when the endpoint is removed. Returns a function that cancels this. */
+  hold(id: string, endpoint: Address, cut: () => void): () => void {
+    const cuts = this.#open.get(key(id, endpoint)) ?? new Set();
+    this.#open.set(key(id, endpoint), cuts.add(cut));
+    return () => {
+      cuts.delete(cut);
+      if (cuts.size === 0) this.#open.delete(key(id, endpoint));
+    };
+  }
+}
+
+const key = (id: string, endpoint: Address): string => `${id} ${addressKey(endpoint)}`;

@@ -1,0 +1,69 @@
+/**
+ * Messages between the cluster's thread and the gateway, which runs in the proxy's worker thread. They are plain data.
+ */
+import type { Address } from "../socket-address.ts";
+
+/** A port of a Service, as named in a rule. */
+export interface IngressBackend {
+  /** In the form `namespace/service:port`. */
+  readonly id: string;
+  /** Endpoints that accept new requests. If there are none, the response is 503. */
+  readonly endpoints: readonly Address[];
+  /**
+   * Endpoints that only finish their current requests: they are unready or terminating, but still belong to the
+   * Service.
+   */
+  readonly draining: readonly Address[];
+  readonly affinitySeconds?: number;
+}
+
+export interface IngressPath {
+  /** Begins with "/". A prefix has no "/" at the end; "" is the prefix of all paths. */
+  readonly path: string;
+  readonly isExact: boolean;
+  readonly backend: string;
+}
+
+export interface IngressHost {
+  /** Sorted by precedence: longest first, and exact paths before prefixes. */
+  readonly paths: readonly IngressPath[];
+  /** The backend for requests to this host that match no path. */
+  readonly defaultBackend?: string;
+}
+
+export interface IngressRoutes {
+  /** The key is a host name in lower case, `*.domain`, or "" for rules without a host. */
+  readonly hosts: Readonly<Record<string, IngressHost>>;
+  readonly defaultBackend?: string;
+}
+
+export interface IngressCertificate {
+  /**
+   * The server names of the certificate, possibly `*.domain`. If empty, it is used for all names without a certificate
+   * of their own.
+   */
+  readonly names: readonly string[];
+  readonly certificatePem: string;
+  readonly keyPem: string;
+}
+
+/** Everything that is served at one load-balancer address. */
+export interface IngressSite {
+  readonly address: string;
+  /** Also served at 127.0.0.1. */
+  readonly isOnLoopback: boolean;
+  readonly routes: IngressRoutes;
+  /** The last one is used for names that no other certificate covers. */
+  readonly certificates: readonly IngressCertificate[];
+}
+
+export interface IngressTable {
+  readonly sites: readonly IngressSite[];
+  readonly backends: readonly IngressBackend[];
+}
+
+/** The URLs on which a site is now listening, such as `http://127.10.255.254` or `https://127.0.0.1:8443`. */
+export interface SiteReport {
+  readonly address: string;
+  readonly urls: readonly string[];
+}
