@@ -5,9 +5,10 @@ import type { BlockRef } from "../bitcoin/client.ts";
 import { recordNames } from "../records/names.ts";
 import { coinAt, sumOf } from "./coins.ts";
 import { type Context, commit } from "./context.ts";
-import { encodeSeen } from "./deposits.ts";
+import { encodeSeen, receivedIn } from "./deposits.ts";
 import { Draft } from "./ledger.ts";
-import { receivedIn, visitBlock } from "./reading.ts";
+import { visitBlock } from "./reading.ts";
+import { ownScript } from "./vaults.ts";
 
 interface Arrived {
   /** The records of the deposits. */
@@ -60,8 +61,9 @@ export class Arrivals {
     const { bitcoin, records, wallet, pause } = this.#context;
     const block = await bitcoin.block(blockRef);
     const [deposits, spent] = [new Map<string, Bytes>(), new Set<string>()];
+    const own = ownScript(records, wallet.script);
     await visitBlock(block, pause, (transaction) => {
-      const received = receivedIn(transaction, wallet.script);
+      const received = receivedIn(transaction, own);
       const spends = transaction.inputs.map(outpointOf);
       const isPayout = spends.some((outpoint) => coinAt(records, outpoint));
       if (isPayout || received.length > 0) for (const outpoint of spends) spent.add(outpoint);

@@ -25,6 +25,7 @@ import { addWithdrawal, endingOf } from "./queue.ts";
 import { takeBlock, undoAbove } from "./reading.ts";
 import { beginRescan, rescan } from "./rescan.ts";
 import { upgradeRecords } from "./upgrade.ts";
+import { ownScript, vaultWith } from "./vaults.ts";
 
 /** The rollup's blocks, and the withdrawals, between two pauses. */
 const BLOCKS_AT_ONCE = 250n;
@@ -98,11 +99,13 @@ export class Bridge {
 
   /** Records the address together with the place from which Bitcoin is read, so that no deposit comes before it. */
   async #begin(): Promise<Trail> {
-    const { records, wallet } = this.#context;
+    const { records, wallet, vaults } = this.#context;
     const draft = new Draft(records);
-    const address = Buffer.from(wallet.address);
-    if (!areEqual(records.get(recordNames.bridgeAddress) ?? EMPTY, address))
-      draft.set(recordNames.bridgeAddress, address);
+    const own = ownScript(records, wallet.script);
+    const address = areEqual(own, wallet.script) ? wallet.address : vaultWith(vaults?.list ?? [], own)?.address;
+    if (address === undefined) draft.delete(recordNames.bridgeAddress);
+    else if (!areEqual(records.get(recordNames.bridgeAddress) ?? EMPTY, Buffer.from(address)))
+      draft.set(recordNames.bridgeAddress, Buffer.from(address));
     if (!records.get(recordNames.bridgeTrail))
       draft.set(recordNames.bridgeTrail, encodeTrail(await startTrail(this.#confirmed, await this.#startHeight())));
     await commit(this.#context, draft);
@@ -111,7 +114,10 @@ export class Bridge {
 
   /** Not Bitcoin's tip: these records may be from a backup that was made before the address was first given out. */
   async #startHeight(): Promise<number> {
-    const { rollup, startHeight } = this.#context;
+    const { rollup, startHeight, vaults } = this.#context;
+    // It would begin earlier than the signers, and might take another coin for the oldest.
+    if (vaults && (startHeight ?? 0) > (await this.#confirmed.tip()).height + 1)
+      throw new MojaveError("refused", `The bridge begins once Bitcoin has confirmed the blocks below ${startHeight}.`);
     try {
       return startHeight ?? (await heightAt(this.#confirmed, rollup.oldestTime() - START_MARGIN_SECONDS));
     } catch (cause) {

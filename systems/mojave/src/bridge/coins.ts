@@ -14,6 +14,8 @@ export interface Coin {
   readonly spentAt?: number | undefined;
   /** Whether the next payout must spend it. See `anchorsFirst`. */
   readonly isAnchor?: boolean;
+  /** The script of its vault. Default: the one with which the bridge began. */
+  readonly script?: Bytes;
 }
 
 /** No reorganisation has ever been this deep, so coins that were spent earlier are forgotten. */
@@ -23,13 +25,15 @@ const MAX_FORGOTTEN_AT_ONCE = 5_000;
 export const COINS = recordNames.coin("");
 
 export function decodeCoin(name: string, value: Bytes): Coin {
-  const [satoshis, height, spentAt, isAnchor] = (decodeRlp(value) as Bytes[]).map(toInteger);
+  const fields = decodeRlp(value) as Bytes[];
+  const [satoshis, height, spentAt, isAnchor] = fields.slice(0, 4).map(toInteger);
   return {
     outpoint: name.slice(COINS.length),
     satoshis: satoshis as bigint,
     height: Number(height),
     spentAt: spentAt ? Number(spentAt) : undefined,
     isAnchor: Boolean(isAnchor),
+    ...(fields[4] && { script: fields[4] }),
   };
 }
 
@@ -42,9 +46,10 @@ export function coinAt(records: Records, outpoint: string): Coin | undefined {
 export const isUnspent = (coin: Coin | undefined): coin is Coin => coin !== undefined && coin.spentAt === undefined;
 
 /** Adds or changes a coin. */
-export function putCoin(draft: Draft, { outpoint, satoshis, height, spentAt, isAnchor }: Coin): void {
+export function putCoin(draft: Draft, { outpoint, satoshis, height, spentAt, isAnchor, script }: Coin): void {
   removeCoin(draft, outpoint);
-  draft.set(recordNames.coin(outpoint), encodeRlp([satoshis, height, spentAt ?? 0, isAnchor ? 1 : 0]));
+  const fields = [satoshis, height, spentAt ?? 0, isAnchor ? 1 : 0];
+  draft.set(recordNames.coin(outpoint), encodeRlp(script ? [...fields, script] : fields));
   if (spentAt === undefined) draft.totals.held += satoshis;
   else draft.set(recordNames.spent(spentAt, outpoint), PRESENT);
 }
@@ -76,6 +81,15 @@ export const coinsIn = (records: Records): readonly Coin[] =>
     .filter(isUnspent)
     .sort(largestFirst);
 
+export async function unspentCoins(records: Records, pause: Pause): Promise<readonly Coin[]> {
+  const coins: Coin[] = [];
+  await walk({ records, pause }, COINS, (name, value) => {
+    const coin = decodeCoin(name, value);
+    if (isUnspent(coin)) coins.push(coin);
+  });
+  return coins;
+}
+
 /** Coins in the order in which a payout takes them. It must take the first `required`. */
 export interface CoinOrder {
   readonly coins: readonly Coin[];
@@ -90,10 +104,7 @@ export interface CoinOrder {
 export async function anchorsFirst(records: Records, pause: Pause): Promise<CoinOrder> {
   const anchors: Coin[] = [];
   const others: Coin[] = [];
-  await walk({ records, pause }, COINS, (name, value) => {
-    const coin = decodeCoin(name, value);
-    if (isUnspent(coin)) (coin.isAnchor ? anchors : others).push(coin);
-  });
+  for (const coin of await unspentCoins(records, pause)) (coin.isAnchor ? anchors : others).push(coin);
   if (anchors.length === 0 && others.length > 0) anchors.push(...others.splice(others.indexOf(oldestOf(others)), 1));
   return { coins: anchors.concat(others.sort(largestFirst)), required: anchors.length };
 }

@@ -3,12 +3,16 @@ import type { Bitcoin } from "../bitcoin/client.ts";
 import type { Term } from "../leader/task.ts";
 import type { Draft, Pause } from "./ledger.ts";
 import type { Rollup } from "./rollup.ts";
+import type { Vaults } from "./vaults.ts";
 import type { Wallet } from "./wallet.ts";
 
 export interface Context extends Pick<Term, "records" | "record" | "logger"> {
   readonly bitcoin: Bitcoin;
   readonly rollup: Rollup;
+  /** Its address and script are those with which the bridge began. */
   readonly wallet: Wallet;
+  /** Undefined if the sequencers' key holds the coins, and is to go on doing so. */
+  readonly vaults?: Vaults | undefined;
   readonly pause: Pause;
   /** The last block of the rollup whose withdrawals may be paid. */
   readonly settled: () => bigint | undefined;

@@ -1,6 +1,6 @@
 /** A deposit pays the bridge and names an account of the rollup, as 20 bytes after OP_RETURN. */
 import { areEqual, type Bytes, fromInteger, toChecksumAddress, toInteger } from "@coracle/evm";
-import type { BitcoinTransaction } from "../bitcoin/block.ts";
+import { type BitcoinTransaction, outpointOf } from "../bitcoin/block.ts";
 import { GWEI_PER_SATOSHI, origins } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
@@ -22,6 +22,14 @@ type Mined = Pick<SeenDeposit, "height" | "time">;
 /** OP_RETURN and a push of 20 bytes. */
 const ACCOUNT_PREFIX = Buffer.from("6a14", "hex");
 const ACCOUNT_SCRIPT_BYTES = 22;
+
+/** What a transaction pays to this script. */
+export const receivedIn = ({ id, outputs }: BitcoinTransaction, own: Bytes) =>
+  outputs.flatMap(({ value, script }, index) =>
+    areEqual(script, own) ? [{ outpoint: outpointOf({ txid: id, index }), satoshis: value }] : [],
+  );
+
+export const accountScript = (account: Bytes): Bytes => Buffer.concat([ACCOUNT_PREFIX, account]);
 
 /** The account that a payment names. Undefined if it names none or several. */
 export function accountIn(outputs: BitcoinTransaction["outputs"]): Bytes | undefined {

@@ -7,9 +7,13 @@
  *   stays replaceable (BIP 125). For payments, the detail is the last number minus the first. For a merge, it is the
  *   fingerprint of the withdrawal that pays the fee.
  *
+ * A move of coins to another vault has the first number `MOVE`, and one output. When the coins leave the sequencers' key,
+ * its detail is the first withdrawal that the signers pay.
+ *
  * Payments are in the order of their numbers, and the change comes last.
  */
 import { createHash } from "node:crypto";
+import type { Bytes } from "@coracle/evm";
 import type { BitcoinTransaction } from "../bitcoin/block.ts";
 import type { Withdrawal } from "./withdrawals.ts";
 
@@ -21,6 +25,8 @@ export interface Marker {
 const FIRST_TIME = 500_000_000;
 const NO_RELATIVE_LOCK = 2 ** 31;
 const DETAILS = 2 ** 30;
+/** No rollup comes near this number of withdrawals. */
+export const MOVE = 499_999_999n;
 
 export const markerFields = ({ first, detail }: Marker) => ({
   lockTime: FIRST_TIME + Number(first),
@@ -32,6 +38,13 @@ export function markerIn({ lockTime, inputs }: BitcoinTransaction): Marker | und
   const detail = (inputs[0]?.sequence ?? 0) - NO_RELATIVE_LOCK;
   if (lockTime < FIRST_TIME || detail < 0 || detail >= DETAILS) return undefined;
   return { first: BigInt(lockTime - FIRST_TIME), detail };
+}
+
+/** Where a transaction that spends the bridge's coins moves them. Undefined if it is no move. */
+export function moveIn(transaction: BitcoinTransaction): { script: Bytes; firstWithdrawal: bigint } | undefined {
+  const [marker, [output, ...others]] = [markerIn(transaction), transaction.outputs];
+  if (marker?.first !== MOVE || !output || others.length > 0) return undefined;
+  return { script: Uint8Array.from(output.script), firstWithdrawal: BigInt(marker.detail) };
 }
 
 /** Tells a withdrawal from another that has got its number after a restore. */

@@ -8,10 +8,20 @@ import { GWEI_PER_SATOSHI, origins } from "../records/credits.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import type { Arrivals } from "./arrivals.ts";
-import { anchorsFirst, type Coin, type CoinOrder, coinAt, isUnspent, putCoin, withFormerLargest } from "./coins.ts";
+import {
+  anchorsFirst,
+  type Coin,
+  type CoinOrder,
+  coinAt,
+  isUnspent,
+  putCoin,
+  unspentCoins,
+  withFormerLargest,
+} from "./coins.ts";
 import { type Context, commit } from "./context.ts";
 import { Draft, totalsIn } from "./ledger.ts";
-import { markerIn } from "./marker.ts";
+import { markerIn, moveIn } from "./marker.ts";
+import { Mover } from "./mover.ts";
 import { mergeFeesOf } from "./payments.ts";
 import {
   dropPayout,
@@ -24,9 +34,11 @@ import {
   pendingPayouts,
   pendingSince,
 } from "./payout.ts";
-import { type Claim, MAX_PAYMENTS, type Planned, plan, planMerge } from "./plan.ts";
+import { type Claim, KEY_INPUT_SIZE, MAX_PAYMENTS, type Planned, plan, planMerge } from "./plan.ts";
 import { problemChange, problemIn, report } from "./problems.ts";
 import { dueFrom, dueIn, end, type IndexedWithdrawal, type Obstacle, putDue, takeUp, withdrawalIn } from "./queue.ts";
+import { Signing } from "./signing.ts";
+import { headIn, type LineOrder, laterScripts, lineOrder, ownScript, type Vault, vaultWith } from "./vaults.ts";
 
 /** The fee is estimated for confirmation within this many blocks, since payouts are not urgent. */
 const WITHIN_BLOCKS = 6;
@@ -49,10 +61,14 @@ export class Payer {
   #fruitless: string | undefined;
   /** Whether this term has once found none of the coins spent. */
   #hasCheckedCoins = false;
+  readonly #signing: Signing;
+  readonly #mover: Mover | undefined;
 
   constructor(context: Context, arrivals: Pick<Arrivals, "isSpent">) {
     this.#context = context;
     this.#arrivals = arrivals;
+    this.#signing = new Signing(context, "signers");
+    this.#mover = context.vaults && new Mover(context, context.vaults.list);
   }
 
   /** Call this only when all blocks of Bitcoin have been read. */
@@ -61,8 +77,51 @@ export class Payer {
     const returned = problemIn(records, "returned");
     if (returned && heightRead(records) >= returned.height + RETURN_SHOWN_BLOCKS)
       await report(this.#context, "returned", undefined);
+    const isKnown = this.#vault !== undefined;
+    const problem =
+      "the coins have moved to a vault that the sequencers don't know. Set CUSTODY as the signers have it";
+    await report(this.#context, "vault", isKnown ? undefined : problem);
+    if (!isKnown) return;
     const [oldest] = pendingPayouts(records);
-    await (oldest ? this.#follow(oldest) : this.#payDue());
+    if (oldest) await this.#follow(oldest);
+    else if (!(await this.#move())) await this.#payDue();
+    await this.#mover?.forward(() => this.#feeRate());
+  }
+
+  /** The vault that takes deposits. Undefined if the records lack its signers, as after restoring an old backup. */
+  get #vault(): Vault | undefined {
+    const { records, wallet, vaults } = this.#context;
+    return vaultWith(vaults?.list ?? [{ ...wallet, inputSize: KEY_INPUT_SIZE }], ownScript(records, wallet.script));
+  }
+
+  /** What all plans have in common. */
+  #terms(feeRate: number) {
+    const { script: own, inputSize } = this.#vault as Vault;
+    return { own, inputSize, feeRate, maxInputs: this.#context.maxInputs };
+  }
+
+  /** Resolves with true if payouts must wait for a move of the coins. */
+  async #move(): Promise<boolean> {
+    const { records, bitcoin } = this.#context;
+    if (!this.#mover?.isDue()) return false;
+    const order = await this.#coinOrder(records);
+    if (await this.#awaitsUnknownPayout(order, await this.#firstSpent(order))) return true;
+    const transaction = await this.#recordMove(
+      recordNames.payout(lastPayout(records) + 1n),
+      order,
+      await this.#feeRate(),
+    );
+    if (transaction) await bitcoin.send(transaction);
+    return transaction !== undefined;
+  }
+
+  async #recordMove(name: string, order: LineOrder, feeRate: number): Promise<Bytes | undefined> {
+    const move = await this.#mover?.next(order, feeRate);
+    if (!move) return undefined;
+    this.#context.logger.info("moving coins to the last vault", { coins: move.coins.length, feeRate });
+    const draft = new Draft(this.#context.records);
+    anchor(draft, order);
+    return this.#keep(draft, name, { ...move, feeRate });
   }
 
   /** Sends a payout again until it has enough confirmations. */
@@ -103,8 +162,13 @@ export class Payer {
   async #hurry(payout: NamedPayout, coins: readonly Coin[]): Promise<Bytes | undefined> {
     const { feeRate } = payout;
     const step = Math.min(Math.max(feeRate * FEE_STEP, feeRate + MIN_INCREMENT), this.#context.maxFeeRate);
-    if (step < feeRate + MIN_INCREMENT) return undefined;
+    if (step < feeRate + MIN_INCREMENT || !this.#signing.isDue()) return undefined;
     const wanted = await this.#feeRate(step);
+    if (moveIn(readTransaction(payout.transaction))) {
+      const order = await this.#coinOrder(this.#context.records);
+      const moved = this.#mover?.isDue() ? await this.#recordMove(payout.name, order, wanted) : undefined;
+      return moved ?? this.#replace(payout, wanted);
+    }
     return (
       (await this.#raise(payout, coins, wanted)) ??
       (await this.#replace(payout, wanted)) ??
@@ -114,15 +178,18 @@ export class Payer {
 
   /** A version with the same coins, so only one of the two can be confirmed. Undefined if nobody can afford it. */
   async #raise(payout: NamedPayout, coins: readonly Coin[], feeRate: number): Promise<Bytes | undefined> {
-    const { records, wallet, logger } = this.#context;
-    const request = { coins, required: coins.length, maxInputs: coins.length, own: wallet.script, feeRate };
+    const { records, logger } = this.#context;
+    const request = { ...this.#terms(feeRate), coins, required: coins.length, maxInputs: coins.length };
     const mergesFor = payout.numbers.length === 0 ? markerIn(readTransaction(payout.transaction))?.first : undefined;
     const claims = (mergesFor === undefined ? payout.numbers : [mergesFor])
       .toSorted((a, b) => Number(a - b))
       .flatMap((number) => (dueIn(records, number) && withdrawalIn(records, number)) ?? [])
       .map((withdrawal) => this.#claimOf(withdrawal));
-    const planned =
+    // Signers choose the coins anew. The head is always among them.
+    const anew = this.#vault?.quorum && plan({ ...this.#terms(feeRate), ...(await this.#coinOrder(records)), claims });
+    const same = () =>
       mergesFor === undefined ? plan({ ...request, claims }).payout : claims[0] && planMerge(request, claims[0]);
+    const planned = anew ? (anew.payout ?? anew.merge) : same();
     if (!planned) return undefined;
     logger.info("a payout is not in a block yet: sending it again with a higher fee", { payout: payout.name, feeRate });
     return this.#record(new Draft(records), payout.name, planned, feeRate);
@@ -130,14 +197,14 @@ export class Payer {
 
   /** A payout for other withdrawals. It spends the same anchor, so only one of the two can be confirmed. */
   async #replace({ name, spends }: NamedPayout, feeRate: number): Promise<Bytes | undefined> {
-    const { records, wallet, maxInputs, logger } = this.#context;
+    const { records, logger } = this.#context;
     const claims = this.#settledClaims();
     const situation = `${name} ${situationOf(records, claims, feeRate)}`;
     if (claims.length === 0 || situation === this.#fruitless) return undefined;
     const without = new Draft(records);
     dropPayout(without, name, spends);
     const order = await this.#coinOrder(without);
-    const { payout, merge, obstacles } = plan({ ...order, claims, own: wallet.script, feeRate, maxInputs });
+    const { payout, merge, obstacles } = plan({ ...order, ...this.#terms(feeRate), claims });
     const planned = payout ?? merge;
     const draft = planned ? without : new Draft(records);
     for (const claim of claims) this.#noteObstacle(draft, claim, obstacles.get(claim), false);
@@ -155,16 +222,17 @@ export class Payer {
   }
 
   async #payDue(): Promise<void> {
-    const { records, bitcoin, wallet, maxInputs } = this.#context;
+    const { records, bitcoin } = this.#context;
     const claims = this.#settledClaims();
-    if (claims.length === 0) return report(this.#context, "payout", undefined);
+    if (claims.length === 0) return this.#signing.clear().then(() => report(this.#context, "payout", undefined));
+    if (!this.#signing.isDue()) return;
     const feeRate = await this.#feeRate();
     const situation = situationOf(records, claims, feeRate);
     if (situation === this.#fruitless) return;
     const order = await this.#coinOrder(records);
     const spent = await this.#firstSpent(order);
     if (await this.#awaitsUnknownPayout(order, spent)) return;
-    const { payout, merge, obstacles } = plan({ ...order, claims, own: wallet.script, feeRate, maxInputs });
+    const { payout, merge, obstacles } = plan({ ...order, ...this.#terms(feeRate), claims });
     const last = lastPayout(records);
     // Merges and payouts take turns, so that neither kind of withdrawal holds up the other.
     const wasMerge = payoutIn(records, recordNames.payout(last))?.numbers.length === 0;
@@ -175,7 +243,9 @@ export class Payer {
     this.#fruitless = planned ? undefined : situation;
     if (!planned) return commit(this.#context, draft);
     anchor(draft, order);
-    await bitcoin.send(await this.#record(draft, recordNames.payout(last + 1n), planned, feeRate));
+    const transaction = await this.#record(draft, recordNames.payout(last + 1n), planned, feeRate);
+    // Returns need no signature.
+    await (transaction ? bitcoin.send(transaction) : commit(this.#context, draft));
   }
 
   /**
@@ -200,15 +270,20 @@ export class Payer {
   /** A payment to the bridge itself would belong to nobody, so its address counts as none. */
   #claimOf(withdrawal: IndexedWithdrawal): Claim {
     const { records, wallet } = this.#context;
-    const isCircular = areEqual(withdrawal.script, wallet.script) && !dueIn(records, withdrawal.number)?.wasSigned;
+    const isOwn = [wallet.script, ...laterScripts(records)].some((script) => areEqual(withdrawal.script, script));
+    // A payment to a vault that was signed before the coins moved there has lost its head to the move.
+    const isCircular = isOwn && (this.#vault?.quorum || !dueIn(records, withdrawal.number)?.wasSigned);
     return { ...withdrawal, ...(isCircular && { script: EMPTY }), mergeFees: mergeFeesOf(records, withdrawal) };
   }
 
-  async #coinOrder(records: Records): Promise<CoinOrder> {
-    const { maxInputs, pause } = this.#context;
+  async #coinOrder(records: Records): Promise<LineOrder> {
+    const { wallet, maxInputs, pause } = this.#context;
+    const { quorum, script: own } = this.#vault as Vault;
+    if (quorum)
+      return lineOrder({ coins: await unspentCoins(records, pause), own, head: headIn(records) }, wallet.script);
     const order = await anchorsFirst(records, pause);
-    if (!followsEarlierVersion(records)) return order;
-    return withFormerLargest(order, Math.min(maxInputs, order.required + MAX_FORMER_LARGEST));
+    const required = Math.min(maxInputs, order.required + MAX_FORMER_LARGEST);
+    return { ...(followsEarlierVersion(records) ? withFormerLargest(order, required) : order), left: [] };
   }
 
   /**
@@ -241,11 +316,15 @@ export class Payer {
     return isMined || !mayCompete;
   }
 
-  /** Returns the coins of a withdrawal that can't be paid, unless a transaction for it may still be confirmed. */
+  /**
+   * Returns the coins of a withdrawal that can't be paid, unless a transaction for it may still be confirmed. Signers can't
+   * know that none may, so they accept a return only for the address.
+   */
   #noteObstacle(draft: Draft, claim: Claim, obstacle: Obstacle | undefined, areCoinsFree: boolean): void {
     const { number, from, satoshis, to, mergeFees } = claim;
     const due = dueIn(draft, number);
-    if (obstacle === undefined || (obstacle !== "address" && (!areCoinsFree || due?.wasSigned || mergeFees > 0n))) {
+    const mustWait = this.#context.vaults || !areCoinsFree || due?.wasSigned || mergeFees > 0n;
+    if (obstacle === undefined || (obstacle !== "address" && mustWait)) {
       if (due?.obstacle !== obstacle) putDue(draft, number, { ...due, obstacle });
       return;
     }
@@ -258,16 +337,28 @@ export class Payer {
     if (obstacle === "coins") draft.set(...problemChange(draft, "returned", problem));
   }
 
-  /** Signs a transaction, and records it with the draft. Only then may it be sent. */
-  async #record(draft: Draft, name: string, planned: Planned, feeRate: number): Promise<Bytes> {
-    const { claims, coins, outputs } = planned;
-    const transaction = await this.#context.wallet.sign(planned);
+  /** Gets a transaction signed, and records it with the draft. Resolves with undefined if signers refuse. */
+  async #record(draft: Draft, name: string, planned: Planned, feeRate: number): Promise<Bytes | undefined> {
+    const kind = planned.outputs.length > 1 ? "payout" : "merge";
+    const numbers = planned.claims.map(({ number }) => Number(number));
+    const transaction = await this.#signing.sign(planned, { kind, numbers, feeRate });
+    return transaction && this.#keep(draft, name, { ...planned, transaction, feeRate });
+  }
+
+  /** Only a transaction that is recorded may be sent. */
+  async #keep(
+    draft: Draft,
+    name: string,
+    signed: Planned & Pick<NamedPayout, "transaction" | "feeRate">,
+  ): Promise<Bytes> {
+    const { claims, coins, outputs, transaction, feeRate } = signed;
+    const height = claims[0]?.height ?? this.#context.rollup.head();
     const numbers = outputs.length > 1 ? claims.map(({ number }) => number) : [];
     const spends = coins.map(({ outpoint }) => outpoint);
-    draft.set(name, encodePayout({ numbers, height: (claims[0] as Claim).height, transaction, spends, feeRate }));
+    draft.set(name, encodePayout({ numbers, height, transaction, spends, feeRate }));
     markPending(draft, name);
     for (const claim of claims) putDue(draft, claim.number, { wasSigned: true });
-    takeUp(draft, claims.at(-1) as Claim);
+    for (const last of claims.slice(-1)) takeUp(draft, last);
     await commit(this.#context, draft);
     return transaction;
   }

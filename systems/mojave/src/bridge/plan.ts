@@ -19,6 +19,8 @@ export interface PlanRequest extends CoinOrder {
   /** In satoshis per virtual byte. */
   readonly feeRate: number;
   readonly maxInputs: number;
+  /** In virtual bytes. Default: that of an input which is signed by its key. */
+  readonly inputSize?: number | undefined;
 }
 
 /** A transaction without its signatures. */
@@ -49,6 +51,7 @@ export const MAX_PAYMENTS = 100;
  * output without its script.
  */
 const SIZES = { frame: 11, input: 58, output: 9 } as const;
+export const KEY_INPUT_SIZE: number = SIZES.input;
 
 export const virtualSize = (inputs: number, outputs: readonly { readonly script: Bytes }[]): number =>
   outputs.reduce((sum, { script }) => sum + SIZES.output + script.length, SIZES.frame + SIZES.input * inputs);
@@ -153,8 +156,8 @@ class Prices {
   }
 
   #fee(inputs: number, claims: readonly Claim[]): bigint {
-    const { own, feeRate } = this.#request;
-    return BigInt(Math.ceil(virtualSize(inputs, [...claims, { script: own }]) * feeRate));
+    const { own, feeRate, inputSize = KEY_INPUT_SIZE } = this.#request;
+    return BigInt(Math.ceil((virtualSize(0, [...claims, { script: own }]) + inputs * inputSize) * feeRate));
   }
 
   /** How many coins it takes to have this amount; all of them if they are too few. */

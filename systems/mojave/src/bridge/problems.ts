@@ -16,6 +16,12 @@ const SUBJECTS = {
   payout: "withdrawals",
   /** A sequencer of the first version could take over. */
   upgrade: "withdrawals",
+  /** Too few of the vault's signers sign, or the sequencers don't know them. */
+  signers: "withdrawals",
+  vault: "withdrawals",
+  /** Coins are not in the last vault yet. */
+  move: "custody",
+  forward: "late deposits",
   returned: "withdrawals",
   missing: "withdrawals",
 } as const;

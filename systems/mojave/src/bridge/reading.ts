@@ -3,11 +3,14 @@ import { areEqual, type Bytes } from "@coracle/evm";
 import { type BitcoinBlock, type BitcoinTransaction, eachTransaction, outpointOf, timeOf } from "../bitcoin/block.ts";
 import { recordNames } from "../records/names.ts";
 import { COINS, coinAt, decodeCoin, forgetSpent, putCoin, removeCoin, sumOf } from "./coins.ts";
-import { takeDeposit, undoDeposit } from "./deposits.ts";
+import { receivedIn, takeDeposit, undoDeposit } from "./deposits.ts";
+import { takeLate, undoLate } from "./late.ts";
 import { type Draft, type Pause, walk } from "./ledger.ts";
+import { moveIn } from "./marker.ts";
 import { forgetSpending, takeSpending } from "./payments.ts";
 import { dropPayout, markPending, payoutIn } from "./payout.ts";
 import { reopen } from "./queue.ts";
+import { continuesLine, headIn, laterScripts, undoVaults } from "./vaults.ts";
 
 /** The inputs and outputs between two pauses. */
 const SLICE = 500;
@@ -28,22 +31,37 @@ export async function visitBlock(
   }
 }
 
-/** What a transaction pays to this script. */
-export const receivedIn = ({ id, outputs }: BitcoinTransaction, own: Bytes) =>
-  outputs.flatMap(({ value, script }, index) =>
-    areEqual(script, own) ? [{ outpoint: outpointOf({ txid: id, index }), satoshis: value }] : [],
-  );
-
-/** Takes the next block that has enough confirmations. Its cost depends on the block, not on what the bridge holds. */
-export async function takeBlock(draft: Draft, block: BitcoinBlock, own: Bytes, pause: Pause): Promise<void> {
+/**
+ * Takes the next block that has enough confirmations. Its cost depends on the block, not on what the bridge holds. `first`
+ * is the script with which the bridge began.
+ */
+export async function takeBlock(draft: Draft, block: BitcoinBlock, first: Bytes, pause: Pause): Promise<void> {
   const { height } = block;
+  const earlier = [first, ...laterScripts(draft)];
+  let own = earlier.pop() as Bytes;
   forgetSpent(draft, height);
   await visitBlock(block, pause, (transaction) => {
     const spent = transaction.inputs.flatMap((input) => coinAt(draft, outpointOf(input)) ?? []);
     for (const coin of spent) putCoin(draft, { ...coin, spentAt: height });
+    const next = spent.length > 0 ? moveIn(transaction)?.script : undefined;
+    const isHandover = next !== undefined && !areEqual(next, own);
+    if (isHandover) {
+      earlier.push(own);
+      own = next;
+      draft.set(recordNames.vault(BigInt(height)), own);
+    }
     const received = receivedIn(transaction, own);
     const change = spent.length > 0 && outpointOf({ txid: transaction.id, index: transaction.outputs.length - 1 });
-    for (const coin of received) putCoin(draft, { ...coin, height, isAnchor: coin.outpoint === change });
+    if (change && (isHandover || continuesLine(headIn(draft), spent)))
+      draft.set(recordNames.head(BigInt(height)), Buffer.from(change));
+    for (const coin of received)
+      putCoin(draft, {
+        ...coin,
+        height,
+        isAnchor: coin.outpoint === change,
+        ...(earlier.length > 0 && { script: own }),
+      });
+    if (spent.length === 0 && earlier.length > 0) takeLate(draft, transaction, earlier, height);
     if (spent.length > 0) takeSpending(draft, { transaction, spent, height, own });
     else if (received.length > 0) takeDeposit(draft, transaction, sumOf(received), { height, time: timeOf(block) });
   });
@@ -63,6 +81,8 @@ export async function undoAbove(draft: Draft, height: number, pause: Pause): Pro
       undoDeposit(draft, coin.outpoint.slice(0, 64));
     } else if ((coin.spentAt ?? 0) > height) putCoin(draft, { ...coin, spentAt: undefined });
   });
+  undoVaults(draft, height);
+  await undoLate(draft, height, pause);
   const after = recordNames.mined(height + 1, "");
   for (const [name] of [...draft.list("mined/", { after })]) {
     draft.delete(name);

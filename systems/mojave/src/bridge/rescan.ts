@@ -13,9 +13,9 @@ import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { sumOf } from "./coins.ts";
 import { type Context, commit } from "./context.ts";
-import { encodeSeen } from "./deposits.ts";
+import { encodeSeen, receivedIn } from "./deposits.ts";
 import { Draft, decodeJson, encodeJson, type Pause, walk } from "./ledger.ts";
-import { receivedIn, visitBlock } from "./reading.ts";
+import { visitBlock } from "./reading.ts";
 import { type FoundSpending, reconcile } from "./reconcile.ts";
 
 const FOUND = "rescanned-";

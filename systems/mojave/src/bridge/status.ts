@@ -15,6 +15,8 @@ import { WITHDRAWALS_ADDRESS } from "./withdrawals.ts";
 export interface BridgeStatus extends BridgeHealth {
   /** The address for deposits on Bitcoin. Undefined until a leader has reached a Bitcoin node. */
   readonly address?: string;
+  /** The vaults, as in the setting CUSTODY. Undefined if the sequencers' key holds the coins. */
+  readonly custody?: string;
   /** The bridge's coins on Bitcoin. */
   readonly satoshis: string;
   /** Deposits and returned withdrawals that no block has paid out yet. */
@@ -34,8 +36,10 @@ export function bridgeStatus(records: Records, chain: Chain): BridgeStatus {
   const { isCurrent, held } = totalsIn(records);
   const problem = problemsIn(records).join("; ");
   const address = records.get(recordNames.bridgeAddress);
+  const custody = records.get(recordNames.custody);
   return {
     ...(address && { address: Buffer.from(address).toString() }),
+    ...(custody && { custody: Buffer.from(custody).toString() }),
     satoshis: String(isCurrent ? held : sumOf(coinsIn(records))),
     creditsWaiting: Number(freeCredit(records) - nextCredit(records)),
     withdrawals: toChecksumAddress(WITHDRAWALS_ADDRESS),

@@ -1,7 +1,7 @@
 /** The leader's task that moves coins between Bitcoin and the rollup. */
 import { setImmediate } from "node:timers/promises";
 import type { Bitcoin } from "../bitcoin/client.ts";
-import type { LeaderTask } from "../leader/task.ts";
+import type { LeaderTask, Term } from "../leader/task.ts";
 import type { Records } from "../records/records.ts";
 import { DEFAULT_CONFIRMATIONS, DEFAULT_MAX_FEE_RATE } from "../settlement/committer.ts";
 import { onSameChain } from "../settlement/same-chain.ts";
@@ -10,6 +10,7 @@ import { Bridge } from "./bridge.ts";
 import { type Backing, requireFit } from "./fitness.ts";
 import { MAX_INPUTS } from "./plan.ts";
 import { rollupOf } from "./rollup.ts";
+import type { Vaults } from "./vaults.ts";
 import { openWallet } from "./wallet.ts";
 
 export interface BridgeOptions extends Backing {
@@ -31,6 +32,15 @@ export interface BridgeOptions extends Backing {
   readonly startHeight?: number | undefined;
   /** Whether a sequencer of the first version follows, and could take over. Default: none does. */
   readonly hasOlderStandby?: () => boolean;
+  /** Called before each round, with the name of Bitcoin's chain. Resolves with the same object while nothing changes. */
+  readonly custody?: (term: Term, chain: string) => Promise<Held | undefined>;
+}
+
+/** What is different if signers hold the coins, or are to. */
+export interface Held {
+  readonly vaults: Vaults;
+  readonly maxInputs: number;
+  readonly startHeight: number;
 }
 
 /** Converts deposits to credits, and pays withdrawals on Bitcoin. */
@@ -45,16 +55,22 @@ export const createBridge = (options: BridgeOptions): LeaderTask => ({
     const { chain } = await bitcoin.tip();
     await requireFit(term, chain, options);
     const pause = () => setImmediate(undefined, { signal });
-    const bridge = new Bridge({
-      ...{ records, record, logger, bitcoin, pause, confirmations, maxFeeRate, maxInputs, startHeight },
-      rollup: rollupOf(term.chain),
-      wallet: openWallet(term.key, chain, pause),
-      settled: () => settled(records),
-      hasOlderStandby: options.hasOlderStandby,
-    });
+    const wallet = openWallet(term.key, chain, pause);
+    const open = (held: Held | undefined) =>
+      new Bridge({
+        ...{ records, record, logger, bitcoin, pause, confirmations, maxFeeRate, maxInputs, startHeight },
+        rollup: rollupOf(term.chain),
+        wallet: { ...wallet, ...held?.vaults.list[0] },
+        settled: () => settled(records),
+        hasOlderStandby: options.hasOlderStandby,
+        ...held,
+      });
     try {
+      let current: { readonly held: Held | undefined; readonly bridge: Bridge } | undefined;
       while (!signal.aborted) {
-        if (await bridge.round()) continue;
+        const held = await options.custody?.(term, chain);
+        if (!current || current.held !== held) current = { held, bridge: open(held) };
+        if (await current.bridge.round()) continue;
         onWorking?.();
         await term.news(everyMs);
       }

@@ -8,6 +8,7 @@ import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { settledHeight } from "../settlement/status.ts";
 import { creditOfDeposit, seenDeposit } from "./deposits.ts";
+import { lateDeposit } from "./late.ts";
 import { totalsIn } from "./ledger.ts";
 import { markerIn } from "./marker.ts";
 import { pendingPayouts } from "./payout.ts";
@@ -57,12 +58,22 @@ export function depositTransfer(records: Records, id: string): Transfer | undefi
     return { ...names, ...creditProgress(records, id, number), amount, to: toChecksumAddress(credit.to) };
   }
   const seen = seenDeposit(records, "unnamed", id) ?? seenDeposit(records, "confirming", id);
-  if (!seen) return undefined;
+  if (!seen) return lateTransfer(records, id);
   const { satoshis, to, height, time } = seen;
   const progress: Progress = to
     ? { state: "confirming", waitsFor: `more confirmations of Bitcoin's block ${height}` }
     : { state: "stuck", waitsFor: "the operator: it does not name exactly one account, as 20 bytes after OP_RETURN" };
   return { ...names, ...progress, amount: String(BigInt(satoshis) * WEI_PER_SATOSHI), to, since: isoOf(time) };
+}
+
+/** Once it is forwarded, it has the state of the deposit that has forwarded it. */
+function lateTransfer(records: Records, id: string): Transfer | undefined {
+  const late = lateDeposit(records, id);
+  const forwarded = late?.spentBy && depositTransfer(records, late.spentBy);
+  if (!late || forwarded) return forwarded ? { ...forwarded, id } : undefined;
+  const waitsFor = "the bridge to forward it from an earlier address, which it does if the fee takes less than half";
+  const [amount, to] = [String(BigInt(late.satoshis) * WEI_PER_SATOSHI), toChecksumAddress(fromHex(late.to))];
+  return { id, direction: "deposit", transactions: { bitcoin: id }, state: "waiting", waitsFor, amount, to };
 }
 
 function creditProgress(records: Records, id: string, credit: bigint): Progress {

@@ -5,7 +5,7 @@ import { schnorr } from "@noble/curves/secp256k1.js";
 import { RawTx } from "@scure/btc-signer";
 import { RawOutput } from "@scure/btc-signer/script.js";
 import { tagSchnorr, taprootTweakPrivKey } from "@scure/btc-signer/utils.js";
-import { parseOutpoint } from "../bitcoin/block.ts";
+import { type BitcoinTransaction, parseOutpoint, readTransaction } from "../bitcoin/block.ts";
 import { bitcoinKey, networkOf, taprootOf } from "../bitcoin/keys.ts";
 import type { Pause } from "./ledger.ts";
 import { markerFields } from "./marker.ts";
@@ -25,12 +25,13 @@ export interface Wallet {
 /** Signals that the transaction may be replaced by one that pays more (BIP 125). */
 const REPLACEABLE = 0xfffffffd;
 const NO_RANDOMNESS = new Uint8Array(32);
+/** Version 0 of keys, and the position -1. */
+const NO_CODE_SEPARATOR = Uint8Array.of(0, 0xff, 0xff, 0xff, 0xff);
 
 /** `chain` is the name of the Bitcoin chain. Signing pauses after each input. */
 export function openWallet(sequencersKey: Bytes, chain: string, pause: Pause): Wallet {
-  const key = bitcoinKey(sequencersKey, "deposits");
-  const { address, script } = taprootOf(key, chain);
-  const tweaked = taprootTweakPrivKey(key);
+  const { address, script } = taprootOf(bitcoinKey(sequencersKey, "deposits"), chain);
+  const signHash = keySigner(sequencersKey);
   return {
     address,
     script,
@@ -40,12 +41,25 @@ export function openWallet(sequencersKey: Bytes, chain: string, pause: Pause): W
       const witnesses: Bytes[][] = [];
       for (const index of transaction.coins.keys()) {
         await pause();
-        witnesses.push([schnorr.sign(hashFor(index), tweaked, NO_RANDOMNESS)]);
+        witnesses.push([signHash(hashFor(index))]);
       }
-      return RawTx.encode({ ...fieldsOf(transaction), segwitFlag: true, witnesses });
+      return withWitnesses(transaction, witnesses);
     },
   };
 }
+
+/** Returns the function that signs for coins at the address of the sequencers' key. */
+export function keySigner(sequencersKey: Bytes): (hash: Bytes) => Bytes {
+  const tweaked = taprootTweakPrivKey(bitcoinKey(sequencersKey, "deposits"));
+  return (hash) => schnorr.sign(hash, tweaked, NO_RANDOMNESS);
+}
+
+export const withWitnesses = (transaction: Unsigned, witnesses: Bytes[][]): Bytes =>
+  RawTx.encode({ ...fieldsOf(transaction), segwitFlag: true, witnesses });
+
+/** It has the id that it will have with them. */
+export const withoutSignatures = (transaction: Unsigned): BitcoinTransaction =>
+  readTransaction(RawTx.encode({ ...fieldsOf(transaction), segwitFlag: false, witnesses: undefined }));
 
 export function fieldsOf({ coins, outputs, marker }: Unsigned) {
   const { lockTime, sequence } = markerFields(marker);
@@ -58,10 +72,11 @@ export function fieldsOf({ coins, outputs, marker }: Unsigned) {
 }
 
 /**
- * The hashes that BIP 341 signs for the key path with SIGHASH_DEFAULT. The library hashes all inputs again for each
- * one, which takes time with the square of their number.
+ * The hashes that BIP 341 signs with SIGHASH_DEFAULT: for the key path, or for the script with this leaf hash (BIP 342).
+ * `first` is the script of coins that name none. The library hashes all inputs again for each one, which takes time with
+ * the square of their number.
  */
-function signatureHashes(transaction: Unsigned, own: Bytes): (index: number) => Bytes {
+export function signatureHashes(transaction: Unsigned, first: Bytes): (index: number, leafHash?: Bytes) => Bytes {
   const { version, inputs, outputs, lockTime } = fieldsOf(transaction);
   const shared = Buffer.concat([
     Uint8Array.of(0, 0),
@@ -69,12 +84,14 @@ function signatureHashes(transaction: Unsigned, own: Bytes): (index: number) => 
     littleEndian(lockTime, 4),
     sha256(inputs.flatMap(({ txid, index }) => [txid.toReversed(), littleEndian(index, 4)])),
     sha256(transaction.coins.map(({ satoshis }) => littleEndian(satoshis, 8))),
-    sha256(inputs.flatMap(() => [Uint8Array.of(own.length), own])),
+    sha256(transaction.coins.flatMap(({ script = first }) => [Uint8Array.of(script.length), script])),
     sha256(inputs.map(({ sequence }) => littleEndian(sequence, 4))),
     sha256(outputs.map((output) => RawOutput.encode(output))),
-    Uint8Array.of(0),
   ]);
-  return (index) => tagSchnorr("TapSighash", shared, littleEndian(index, 4));
+  return (index, leafHash) => {
+    const extension = leafHash ? [leafHash, NO_CODE_SEPARATOR] : [];
+    return tagSchnorr("TapSighash", shared, Uint8Array.of(leafHash ? 2 : 0), littleEndian(index, 4), ...extension);
+  };
 }
 
 const sha256 = (parts: readonly Bytes[]): Bytes => createHash("sha256").update(Buffer.concat(parts)).digest();

@@ -38,6 +38,14 @@ export const recordNames = {
   spent: (height: number, outpoint: string) => `${numbered("spent")(BigInt(height))}/${outpoint}`,
   /** A deposit that is not credited as usual, by why and by its transaction (`bridge/deposits.ts`). */
   uncredited: (why: "confirming" | "unnamed" | "undone", id: string) => `${why}-deposit/${id}`,
+  /** Who is to hold the bridge's coins, in UTF-8 (`custody/vault.ts`). Without it, the sequencers' key does. */
+  custody: "custody",
+  /** The script of a vault, by the height of Bitcoin at which it began to take deposits (`bridge/vaults.ts`). */
+  vault: numbered("vault"),
+  /** The coin that the next payout of a vault spends, by the height of its block. */
+  head: numbered("head"),
+  /** A payment to an earlier vault, by `ID:INDEX` (`bridge/late.ts`). */
+  late: (outpoint: string) => `late/${outpoint}`,
   /** What the bridge holds and owes (`bridge/ledger.ts`). */
   bridgeTotals: "bridge-totals",
   /** A withdrawal, by its number (`bridge/queue.ts`). */

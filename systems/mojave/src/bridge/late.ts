@@ -1,0 +1,67 @@
+/**
+ * Payments to earlier vaults. They can't count as deposits, since who has the old keys could take them back after their
+ * credit. So each is forwarded to the present vault, in a transaction that is a deposit like any other.
+ */
+import { type Bytes, fromHex, toHex } from "@coracle/evm";
+import { type BitcoinTransaction, outpointOf } from "../bitcoin/block.ts";
+import { recordNames } from "../records/names.ts";
+import type { Records } from "../records/records.ts";
+import { accountIn, receivedIn } from "./deposits.ts";
+import { type Draft, decodeJson, encodeJson, type Pause, walk } from "./ledger.ts";
+import type { LateDeposit } from "./moves.ts";
+
+export interface StoredLate {
+  readonly satoshis: string;
+  readonly script: string;
+  readonly to: string;
+  readonly height: number;
+  /** The transaction that has forwarded it, and the height of its block. */
+  readonly spentBy?: string | undefined;
+  readonly spentAt?: number | undefined;
+}
+
+const LATE = recordNames.late("");
+
+/** The coins that a transaction pays to these earlier scripts. Empty if it names no account. */
+export function lateDepositsIn(transaction: BitcoinTransaction, earlier: readonly Bytes[], height: number) {
+  const coins = earlier.flatMap((script) => receivedIn(transaction, script).map((coin) => ({ ...coin, script })));
+  const to = coins.length > 0 && accountIn(transaction.outputs);
+  return to ? coins.map((coin): LateDeposit => ({ ...coin, height, to: Uint8Array.from(to) })) : [];
+}
+
+/** Takes a confirmed transaction that spends none of the bridge's coins. */
+export function takeLate(draft: Draft, transaction: BitcoinTransaction, earlier: readonly Bytes[], height: number) {
+  for (const name of transaction.inputs.map((input) => LATE + outpointOf(input))) {
+    const found = draft.get(name);
+    if (found)
+      draft.set(name, encodeJson({ ...decodeJson<StoredLate>(found), spentBy: transaction.id, spentAt: height }));
+  }
+  for (const { outpoint, satoshis, script, to } of lateDepositsIn(transaction, earlier, height))
+    draft.set(LATE + outpoint, encodeJson({ satoshis, script: toHex(script), to: toHex(to), height }));
+}
+
+export const undoLate = (draft: Draft, height: number, pause: Pause): Promise<void> =>
+  walk({ records: draft, pause }, LATE, (name, value) => {
+    const late = decodeJson<StoredLate>(value);
+    if (late.height > height) draft.delete(name);
+    else if ((late.spentAt ?? 0) > height)
+      draft.set(name, encodeJson({ ...late, spentBy: undefined, spentAt: undefined }));
+  });
+
+/** Those that are not forwarded yet, largest first. */
+export async function waitingLate(records: Records, pause: Pause): Promise<readonly LateDeposit[]> {
+  const waiting: LateDeposit[] = [];
+  await walk({ records, pause }, LATE, (name, value) => {
+    const { satoshis, script, to, height, spentBy } = decodeJson<StoredLate>(value);
+    const outpoint = name.slice(LATE.length);
+    if (!spentBy)
+      waiting.push({ outpoint, satoshis: BigInt(satoshis), script: fromHex(script), to: fromHex(to), height });
+  });
+  return waiting.sort((a, b) => Number(b.satoshis - a.satoshis));
+}
+
+/** The first late payment of this transaction. */
+export function lateDeposit(records: Records, id: string): StoredLate | undefined {
+  for (const [, value] of records.list(`${LATE}${id}:`, { limit: 1 })) return decodeJson(value);
+  return undefined;
+}

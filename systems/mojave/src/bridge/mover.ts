@@ -1,0 +1,114 @@
+/** The leader's part in bringing coins to the last vault: moves of the bridge's own coins, and late deposits. */
+import { btc } from "@coracle/bridge";
+import { areEqual, type Bytes } from "@coracle/evm";
+import { numberOf } from "../records/names.ts";
+import type { Records } from "../records/records.ts";
+import type { Context } from "./context.ts";
+import { waitingLate } from "./late.ts";
+import { totalsIn } from "./ledger.ts";
+import { type Move, planForward, planMove } from "./moves.ts";
+import { heightRead } from "./payout.ts";
+import { report } from "./problems.ts";
+import { nextIn, nextIndexed } from "./progress.ts";
+import { isRescanning } from "./rescan.ts";
+import { Signing } from "./signing.ts";
+import { WEI_PER_SATOSHI } from "./transfers.ts";
+import { type LineOrder, laterScripts, ownScript, type Vault, type Vaults, vaultWith } from "./vaults.ts";
+
+/** For each block of Bitcoin. */
+const MAX_FORWARDS = 8;
+/** Coins that are split between two vaults stop payouts. So the first move waits for enough to pay rising fees too. */
+const FEE_MARGIN = 2n;
+
+export interface SignedMove extends Move {
+  readonly transaction: Bytes;
+}
+
+export class Mover {
+  readonly #context: Context;
+  readonly #vaults: Vaults["list"];
+  readonly #moves: Signing;
+  readonly #forwards: Signing;
+  /** The heights of Bitcoin at which nothing more was to be done. */
+  #movedAt: number | undefined;
+  #forwardedAt: number | undefined;
+
+  constructor(context: Context, vaults: Vaults["list"]) {
+    this.#context = context;
+    this.#vaults = vaults;
+    this.#moves = new Signing(context, "move");
+    this.#forwards = new Signing(context, "forward");
+  }
+
+  /** Whether a move may be needed. It is cheap to ask. */
+  isDue(): boolean {
+    return this.#vaults.length > 1 && this.#movedAt !== heightRead(this.#context.records) && this.#moves.isDue();
+  }
+
+  /** The next move, if one is needed and can be made. The caller records and sends it. */
+  async next(order: LineOrder, feeRate: number): Promise<SignedMove | undefined> {
+    const move = await this.#plan(order, feeRate);
+    if (typeof move === "object") {
+      const transaction = await this.#moves.sign(move, { kind: "move", numbers: [], feeRate });
+      return transaction && { ...move, transaction };
+    }
+    this.#movedAt = heightRead(this.#context.records);
+    await report(this.#context, "move", move && `the coins wait to move to ${this.#target.address} until ${move}`);
+    return undefined;
+  }
+
+  get #target(): Vault {
+    return this.#vaults.at(-1) as Vault;
+  }
+
+  /** Resolves with what the move waits for, if it can't be made. */
+  async #plan(order: LineOrder, feeRate: number): Promise<Move | string | undefined> {
+    const { records, wallet, maxInputs } = this.#context;
+    const own = ownScript(records, wallet.script);
+    const isFirst = !areEqual(own, this.#target.script);
+    if (!isFirst && order.left.length === 0) return undefined;
+    const firstWithdrawal = vaultWith(this.#vaults, own)?.quorum ? 0n : firstUntouched(records);
+    if (firstWithdrawal === undefined) return "the withdrawals that the sequencers' key has begun to pay have ended";
+    const move = planMove({ ...order, vaults: this.#vaults, own, feeRate, maxInputs, firstWithdrawal });
+    const gift = "a deposit for the address of the withdrawal contract";
+    if (!move) return `${gift} pays for that`;
+    const { held, owed } = totalsIn(records);
+    const lacking = (isFirst ? FEE_MARGIN * move.totalFee : move.fee) - (held - owed);
+    return lacking > 0n ? `${gift} brings ${btc(lacking * WEI_PER_SATOSHI)} for the fees` : move;
+  }
+
+  /**
+   * Sends late deposits on, at the present fee rate, once for each block of Bitcoin. Nothing is recorded: each version
+   * spends the same coin for the same account, so it does not matter which is confirmed.
+   */
+  async forward(feeRate: () => Promise<number>): Promise<void> {
+    const { records, wallet, bitcoin, pause } = this.#context;
+    const height = heightRead(records);
+    if (this.#forwardedAt === height || laterScripts(records).length === 0 || !this.#forwards.isDue()) return;
+    const waiting = (await waitingLate(records, pause)).slice(0, MAX_FORWARDS);
+    const request = { vaults: this.#vaults, own: ownScript(records, wallet.script), feeRate: await feeRate() };
+    let isDone = true;
+    for (const late of waiting) {
+      const planned = planForward(request, late);
+      if (!planned) continue;
+      const proposal = { kind: "forward", numbers: [], coin: late.outpoint, feeRate: request.feeRate } as const;
+      const transaction = await this.#forwards.sign(planned, proposal);
+      if (transaction) await bitcoin.send(transaction);
+      else isDone = false;
+    }
+    if (!isDone) return;
+    this.#forwardedAt = height;
+    await this.#forwards.clear();
+  }
+}
+
+/**
+ * Signers can't know what the sequencers' key has paid. So the first move names a number: all withdrawals below it have
+ * ended, and none from it on was touched. Undefined while there is no such number.
+ */
+function firstUntouched(records: Records): bigint | undefined {
+  const [[due], [ended]] = [records.list("due/", { limit: 1 }), records.list("ended/", { isReversed: true, limit: 1 })];
+  const first = due ? numberOf(due[0]) : nextIndexed(records).number;
+  const isTouched = nextIn(records).number > first || (ended !== undefined && numberOf(ended[0]) >= first);
+  return isTouched || isRescanning(records) ? undefined : first;
+}

@@ -1,0 +1,62 @@
+/** Plans the transactions that bring coins from earlier vaults to the last one. Pure. */
+import { areEqual, type Bytes } from "@coracle/evm";
+import { type Coin, sumOf } from "./coins.ts";
+import { accountScript } from "./deposits.ts";
+import { MOVE } from "./marker.ts";
+import { DUST } from "./payout.ts";
+import { type Planned, type Unsigned, virtualSize } from "./plan.ts";
+import { type LineOrder, type Vault, vaultWith } from "./vaults.ts";
+
+export interface MoveRequest extends LineOrder {
+  readonly vaults: readonly [Vault, ...Vault[]];
+  readonly own: Bytes;
+  readonly feeRate: number;
+  readonly maxInputs: number;
+  /** When the coins leave the sequencers' key: the first withdrawal that the signers will pay. */
+  readonly firstWithdrawal?: bigint;
+}
+
+export interface Move extends Planned {
+  /** No user pays it, so the bridge must hold this much more than it owes. */
+  readonly fee: bigint;
+  /** Roughly, of this move and of those that must follow. */
+  readonly totalFee: bigint;
+}
+
+/** A payment to an earlier vault that names an account. */
+export interface LateDeposit extends Coin {
+  readonly script: Bytes;
+  readonly to: Bytes;
+}
+
+const inputsSize = (vaults: MoveRequest["vaults"], coins: readonly Coin[]): number =>
+  coins.reduce((sum, { script }) => sum + ((script && vaultWith(vaults, script)) ?? vaults[0]).inputSize, 0);
+
+/** Like a payout, a move spends the head. Undefined if all coins are in the last vault, or too few to pay the fee. */
+export function planMove(request: MoveRequest): Move | undefined {
+  const { vaults, own, left, required, feeRate, maxInputs, firstWithdrawal = 0n } = request;
+  const { script } = vaults.at(-1) as Vault;
+  const isThere = areEqual(own, script);
+  if (required === 0 || (isThere && left.length === 0)) return undefined;
+  const all = [...request.coins.slice(0, isThere ? required : undefined), ...left];
+  const coins = all.slice(0, maxInputs);
+  const feeOf = (some: readonly Coin[]) =>
+    BigInt(Math.ceil((virtualSize(0, [{ script }]) + inputsSize(vaults, some)) * feeRate));
+  const fee = feeOf(coins);
+  const value = sumOf(coins) - fee;
+  if (value < DUST) return undefined;
+  const marker = { first: MOVE, detail: Number(firstWithdrawal) };
+  return { claims: [], coins, outputs: [{ script, value }], marker, fee, totalFee: feeOf(all) };
+}
+
+/** An ordinary deposit for the same account, less the fee. Undefined if that would take more than half. */
+export function planForward(
+  { vaults, own, feeRate }: Pick<MoveRequest, "vaults" | "own" | "feeRate">,
+  late: LateDeposit,
+): Unsigned | undefined {
+  const account = { script: accountScript(late.to), value: 0n };
+  const fee = BigInt(Math.ceil((virtualSize(0, [{ script: own }, account]) + inputsSize(vaults, [late])) * feeRate));
+  const value = late.satoshis - fee;
+  if (value < fee || value < DUST) return undefined;
+  return { coins: [late], outputs: [{ script: own, value }, account], marker: { first: MOVE, detail: 0 } };
+}

@@ -1,0 +1,56 @@
+/** Gets the leader's transactions signed: by the sequencers' key, or by a vault's signers, who may refuse. */
+import type { Bytes } from "@coracle/evm";
+import { codeOf, messageOf } from "../errors.ts";
+import type { Context } from "./context.ts";
+import { heightRead } from "./payout.ts";
+import type { Unsigned } from "./plan.ts";
+import { report } from "./problems.ts";
+import type { Proposal } from "./vaults.ts";
+
+/** Signers read Bitcoin on their own, and are often a few seconds behind. So the first refusals are no problem. */
+const QUICK_ATTEMPTS = 4;
+const ATTEMPTS_BEFORE_PROBLEM = 8;
+/** After the quick attempts, signers are asked in one of so many rounds, and after each block of Bitcoin. */
+const ROUNDS_PER_ATTEMPT = 8;
+
+export class Signing {
+  readonly #context: Context;
+  readonly #problem: "signers" | "move" | "forward";
+  #refusals = 0;
+  #rounds = 0;
+  #height = 0;
+
+  /** Refusals that last are reported as this kind of problem. */
+  constructor(context: Context, problem: "signers" | "move" | "forward") {
+    this.#context = context;
+    this.#problem = problem;
+  }
+
+  /** Whether this round should try. Call it once in each. */
+  isDue(): boolean {
+    if (this.#refusals < QUICK_ATTEMPTS) return true;
+    return ++this.#rounds % ROUNDS_PER_ATTEMPT === 0 || heightRead(this.#context.records) !== this.#height;
+  }
+
+  /** Resolves with undefined if too few signers sign. */
+  async sign(transaction: Unsigned, proposal: Proposal): Promise<Bytes | undefined> {
+    const { vaults, wallet, records } = this.#context;
+    if (!vaults) return wallet.sign(transaction);
+    try {
+      const signed = await vaults.sign(transaction, proposal);
+      await this.clear();
+      return signed;
+    } catch (error) {
+      if (codeOf(error) !== "refused") throw error;
+      this.#height = heightRead(records);
+      if (++this.#refusals >= ATTEMPTS_BEFORE_PROBLEM) await report(this.#context, this.#problem, messageOf(error));
+      return undefined;
+    }
+  }
+
+  /** Nothing waits for signatures any more. */
+  clear(): Promise<void> {
+    this.#refusals = 0;
+    return report(this.#context, this.#problem, undefined);
+  }
+}

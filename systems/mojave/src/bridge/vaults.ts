@@ -1,0 +1,101 @@
+/**
+ * Where the bridge keeps its coins. At each point of Bitcoin's chain exactly one vault takes deposits: the first, until a
+ * move names the next (`marker.ts`). So Bitcoin alone says which it is, and only who can spend the coins can change it.
+ */
+import { areEqual, type Bytes } from "@coracle/evm";
+import { recordNames } from "../records/names.ts";
+import type { Records } from "../records/records.ts";
+import type { Coin, CoinOrder } from "./coins.ts";
+import type { Draft } from "./ledger.ts";
+import type { Unsigned } from "./plan.ts";
+
+export interface Vault {
+  readonly address: string;
+  readonly script: Bytes;
+  /** Of an input that spends one of its coins, in virtual bytes. */
+  readonly inputSize: number;
+  /** Undefined if the sequencers' key spends the coins. */
+  readonly quorum?: Quorum;
+}
+
+export interface Quorum {
+  readonly threshold: number;
+  /** X-only public keys in hex, in the order of the script. */
+  readonly keys: readonly string[];
+  readonly leaf: Bytes;
+  readonly controlBlock: Bytes;
+}
+
+/** All that signers are told of a transaction. They plan it themselves. */
+export interface Proposal {
+  readonly kind: "payout" | "merge" | "move" | "forward";
+  /** The withdrawals that it pays, or the one for which it merges coins. */
+  readonly numbers: readonly number[];
+  /** The late deposit that it forwards, as `ID:INDEX`. */
+  readonly coin?: string;
+  readonly feeRate: number;
+}
+
+export interface Vaults {
+  /** Oldest first. The coins belong in the last. */
+  readonly list: readonly [Vault, ...Vault[]];
+  /** Rejects with `refused` if too few signers sign. */
+  sign(transaction: Unsigned, proposal: Proposal): Promise<Bytes>;
+}
+
+export interface Holdings {
+  /** The unspent coins of all vaults. */
+  readonly coins: readonly Coin[];
+  /** The script of the vault that takes deposits. */
+  readonly own: Bytes;
+  /** The change of the last transaction of the line, as `ID:INDEX`. Undefined before the first. */
+  readonly head: string | undefined;
+}
+
+export const vaultWith = (vaults: readonly Vault[], script: Bytes): Vault | undefined =>
+  vaults.find((vault) => areEqual(vault.script, script));
+
+/** The scripts of the vaults after the first, oldest first. */
+export const laterScripts = (records: Records): readonly Bytes[] =>
+  Array.from(records.list("vault/"), ([, script]) => script);
+
+/** The script that takes deposits now. `first` is the one with which the bridge began. */
+export const ownScript = (records: Records, first: Bytes): Bytes => laterScripts(records).at(-1) ?? first;
+
+export function headIn(records: Records): string | undefined {
+  for (const [, head] of records.list("head/", { isReversed: true, limit: 1 })) return Buffer.from(head).toString();
+  return undefined;
+}
+
+export function undoVaults(draft: Draft, height: number): void {
+  for (const kind of ["head", "vault"] as const)
+    for (const [name] of [...draft.list(`${kind}/`, { after: `${recordNames[kind](BigInt(height))}~` })])
+      draft.delete(name);
+}
+
+/** Whether a transaction that spends these coins continues the line, so that its change is the next head. */
+export const continuesLine = (head: string | undefined, spent: readonly Coin[]): boolean =>
+  head === undefined || spent.some(({ outpoint }) => outpoint === head);
+
+const byName = (a: Coin, b: Coin): number => (a.outpoint < b.outpoint ? -1 : 1);
+const largestFirst = (a: Coin, b: Coin): number => Number(b.satoshis - a.satoshis) || byName(a, b);
+const isOlder = (a: Coin, b: Coin): boolean => (a.height - b.height || byName(a, b)) < 0;
+
+export interface LineOrder extends CoinOrder {
+  /** The coins that are still in earlier vaults, largest first. */
+  readonly left: readonly Coin[];
+}
+
+/**
+ * The order in which the leader and all signers take coins. The head comes first, or the oldest coin while there is none.
+ * So all transactions form one line, and of two that were signed for the same place Bitcoin confirms at most one.
+ */
+export function lineOrder({ coins, own, head }: Holdings, first: Bytes): LineOrder {
+  const sorted = coins.toSorted(largestFirst);
+  const isOwn = ({ script = first }: Coin) => areEqual(script, own);
+  const [current, left] = [sorted.filter(isOwn), sorted.filter((coin) => !isOwn(coin))];
+  const oldest = () => current.reduce((a, b) => (isOlder(b, a) ? b : a), current[0] as Coin);
+  const anchor = head === undefined ? oldest() : current.find(({ outpoint }) => outpoint === head);
+  if (!anchor) return { coins: [], required: 0, left };
+  return { coins: [anchor, ...current.filter((coin) => coin !== anchor)], required: 1, left };
+}

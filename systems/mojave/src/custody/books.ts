@@ -1,0 +1,114 @@
+/**
+ * A signer's books: which withdrawals are paid, and what the bridge owes. They follow from the two chains alone, so a
+ * signer that has lost its disk comes to the same ones. Pure.
+ *
+ * Whatever a sequencer invents makes the bridge owe more: a credit without a deposit, or the return of a withdrawal that
+ * can be paid. A payment whose withdrawal it erases makes the bridge hold less. Both show as a shortfall.
+ */
+import { areEqual, type Bytes, EMPTY, toHex } from "@coracle/evm";
+import { fingerprintOf } from "../bridge/marker.ts";
+import type { Payment } from "../bridge/payments.ts";
+import type { Claim } from "../bridge/plan.ts";
+import { WITHDRAWALS_ADDRESS } from "../bridge/withdrawals.ts";
+import { GWEI_PER_SATOSHI, origins } from "../records/credits.ts";
+import type { Spending, VaultState } from "./reader.ts";
+import type { Minted, SettledTransfers } from "./transfers.ts";
+
+export interface BookSources {
+  readonly state: VaultState;
+  readonly transfers: Pick<SettledTransfers, "credits" | "withdrawals">;
+  /** Whether the sequencers' key has held the coins until the first move. */
+  readonly beganWithKey: boolean;
+  /** Undefined if the text is no address. */
+  readonly scriptOf: (address: string) => Bytes | undefined;
+  /** Whether the rollup may begin with test coins. */
+  readonly allowsUnbacked: boolean;
+}
+
+export interface Books {
+  /** The withdrawals that are to be paid, by their numbers. */
+  readonly due: ReadonlyMap<bigint, Claim>;
+  /** The number of those that signers have paid. */
+  readonly paid: number;
+  /** In satoshis. */
+  readonly owed: bigint;
+  /** The first credit that neither a deposit nor a withdrawal explains. */
+  readonly unexplained: Minted | undefined;
+}
+
+export function booksOf(sources: BookSources): Books {
+  const { state, transfers, beganWithKey, scriptOf } = sources;
+  const first = beganWithKey ? state.firstWithdrawal : 0n;
+  let owed = 0n;
+  for (const { to, satoshis } of state.deposits) if (!to || !isGift(to)) owed += satoshis;
+  const due = new Map<bigint, Claim>();
+  for (const made of transfers.withdrawals) {
+    if (made.number < first) owed -= made.satoshis;
+    else due.set(made.number, { ...made, script: scriptOf(made.to) ?? EMPTY, mergeFees: 0n });
+  }
+  const count = due.size;
+  for (const spending of state.spendings)
+    if (spending.vault > 0 || !beganWithKey) owed -= settle(due, spending, BigInt(transfers.withdrawals.length));
+  const paid = count - due.size;
+  // The address alone decides between paying and returning. So no signature that a sequencer has kept outlives a return.
+  const isUnpayable = ({ script }: Claim) => script.length === 0 || state.scripts.some((own) => areEqual(own, script));
+  const returnable = [...due.values()].filter(isUnpayable);
+  for (const { number } of returnable) due.delete(number);
+  const extra = unexplainedCredits(sources, returnable);
+  for (const { gwei } of extra) owed += (gwei + GWEI_PER_SATOSHI - 1n) / GWEI_PER_SATOSHI;
+  // Returns from the time of the sequencers' key only undo what was subtracted for their withdrawals.
+  return { due, paid, owed, unexplained: extra.find(({ origin }) => first === 0n || origin !== origins.returned) };
+}
+
+/** Coins never leave the contract. */
+const isGift = (to: Bytes): boolean => areEqual(to, WITHDRAWALS_ADDRESS);
+
+/** Returns by how much the bridge owes less. */
+function settle(due: Map<bigint, Claim>, { marker, fee, payments }: Spending, count: bigint): bigint {
+  if (!marker) return 0n;
+  if (payments.length === 0) {
+    const claim = due.get(marker.first);
+    if (!claim || fingerprintOf(claim) !== marker.detail) return 0n;
+    due.set(claim.number, { ...claim, mergeFees: claim.mergeFees + fee });
+    return fee;
+  }
+  let sum = 0n;
+  for (const { number, satoshis, mergeFees } of claimsPaidBy(due, payments, count)) {
+    due.delete(number);
+    sum += satoshis - mergeFees;
+  }
+  return sum;
+}
+
+/** Each payment ends the first withdrawal that it fits, as it does for the leader. None exists from `count` on. */
+export function claimsPaidBy(due: Books["due"], payments: readonly Payment[], count: bigint): readonly Claim[] {
+  const paid = new Set<Claim>();
+  for (const { script, satoshis, numbers } of payments)
+    for (let number = BigInt(numbers[0]); number <= BigInt(numbers[1]) && number < count; number++) {
+      const claim = due.get(number);
+      if (!claim || paid.has(claim) || toHex(claim.script) !== script) continue;
+      const worth = claim.satoshis - claim.mergeFees;
+      if (worth < BigInt(satoshis[0]) || worth > BigInt(satoshis[1])) continue;
+      paid.add(claim);
+      break;
+    }
+  return [...paid];
+}
+
+/** A block does not say which transfer a credit ends, so each takes any with its account and amount. */
+function unexplainedCredits(sources: BookSources, returnable: readonly Claim[]): readonly Minted[] {
+  const { state, transfers, allowsUnbacked } = sources;
+  const open = new Map<string, number>();
+  const add = (origin: bigint, to: Bytes, gwei: bigint, change: number): number => {
+    const key = `${origin} ${toHex(to)} ${gwei}`;
+    const count = (open.get(key) ?? 0) + change;
+    open.set(key, count);
+    return count;
+  };
+  for (const { to, satoshis } of state.deposits) if (to) add(origins.bitcoin, to, satoshis * GWEI_PER_SATOSHI, 1);
+  for (const { from, satoshis } of returnable) add(origins.returned, from, satoshis * GWEI_PER_SATOSHI, 1);
+  return transfers.credits.filter(({ number, origin, to, gwei }) => {
+    const isTestCoins = allowsUnbacked && number === 0n && origin === origins.beginning;
+    return gwei > 0n && !isGift(to) && !isTestCoins && add(origin, to, gwei, -1) < 0;
+  });
+}

@@ -1,0 +1,78 @@
+/** Asks all signers at once, and is done as soon as enough have signed. So a slow or lying one costs nothing. */
+import type { Bytes } from "@coracle/evm";
+import { schnorr } from "@noble/curves/secp256k1.js";
+import type { Pause } from "../bridge/ledger.ts";
+import { MojaveError, messageOf } from "../errors.ts";
+import type { Input } from "./inputs.ts";
+import type { RemoteSigner, SignRequest } from "./protocol.ts";
+
+export interface Collecting {
+  readonly signers: readonly RemoteSigner[];
+  readonly timeoutMs: number;
+  readonly pause: Pause;
+  readonly signal: AbortSignal;
+}
+
+/** By the public key: its valid signature for each input whose vault has the key. */
+export type Signatures = ReadonlyMap<string, readonly (Bytes | undefined)[]>;
+
+const MAX_REASON_LENGTH = 200;
+
+/** Rejects with `refused`, and each signer's reason, if too few sign in time. */
+export async function collect(
+  options: Collecting,
+  request: SignRequest,
+  inputs: readonly Input[],
+): Promise<Signatures> {
+  const { signers, timeoutMs } = options;
+  const signatures = new Map<string, readonly (Bytes | undefined)[]>();
+  const quorums = [...new Set(inputs.flatMap(({ vault }) => vault.quorum ?? []))];
+  const isComplete = () =>
+    quorums.every(({ threshold, keys }) => keys.filter((key) => signatures.has(key)).length >= threshold);
+  if (isComplete()) return signatures;
+  const done = new AbortController();
+  const signal = AbortSignal.any([options.signal, done.signal]);
+  const ended = new Promise((resolve) => signal.addEventListener("abort", resolve, { once: true }));
+  const reasons = new Map(signers.map((signer) => [signer, `no answer within ${timeoutMs} ms`]));
+  const ask = async (signer: RemoteSigner) => {
+    try {
+      signatures.set(...(await verified(await signer.sign(request, signal), inputs, { ...options, signal })));
+      reasons.set(signer, "has signed");
+      if (isComplete()) done.abort();
+    } catch (error) {
+      if (!signal.aborted) reasons.set(signer, printable(messageOf(error)));
+    }
+  };
+  const timer = setTimeout(() => done.abort(), timeoutMs);
+  if (!signal.aborted) await Promise.race([Promise.all(signers.map(ask)), ended]);
+  clearTimeout(timer);
+  done.abort();
+  options.signal.throwIfAborted();
+  if (isComplete()) return signatures;
+  const told = Array.from(reasons, ([{ name }, reason]) => `${name}: ${reason}`).join("; ") || "none is configured";
+  throw new MojaveError("refused", `too few signers sign (${told})`);
+}
+
+/** A stranger's text goes into logs and terminals. */
+const printable = (text: string): string => text.slice(0, MAX_REASON_LENGTH).replace(/[^ -~]/g, "?");
+
+async function verified(answer: unknown, inputs: readonly Input[], { pause, signal }: Collecting) {
+  const { refusal, key, signatures } = (answer ?? {}) as Record<string, unknown>;
+  if (typeof refusal === "string") throw new MojaveError("refused", refusal);
+  const isMember = ({ vault }: Input) => vault.quorum?.keys.includes(key as string);
+  if (typeof key !== "string" || !Array.isArray(signatures) || !inputs.some(isMember))
+    throw new MojaveError("invalid", "its answer has no signatures by a key of the vault");
+  const valid: (Bytes | undefined)[] = [];
+  for (const [index, input] of inputs.entries()) {
+    await pause();
+    signal.throwIfAborted();
+    const signature = isMember(input) ? signatureIn(signatures[index]) : undefined;
+    if (isMember(input) && !(signature && schnorr.verify(signature, input.hash, Buffer.from(key, "hex"))))
+      throw new MojaveError("invalid", "its signature is not valid");
+    valid.push(signature);
+  }
+  return [key, valid] as const;
+}
+
+const signatureIn = (text: unknown): Bytes | undefined =>
+  typeof text === "string" && /^[0-9a-f]{128}$/.test(text) ? Buffer.from(text, "hex") : undefined;

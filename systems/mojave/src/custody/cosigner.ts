@@ -1,0 +1,146 @@
+/** A signer without its process: it reads the two chains, decides, and signs. Only its key must survive a restart. */
+import type { Bytes } from "@coracle/evm";
+import { schnorr } from "@noble/curves/secp256k1.js";
+import type { Source } from "../bitcoin/follow.ts";
+import { networkOf } from "../bitcoin/keys.ts";
+import { sumOf } from "../bridge/coins.ts";
+import type { Pause } from "../bridge/ledger.ts";
+import { scriptOf } from "../bridge/payout.ts";
+import { type Proposal, type Vault, vaultWith } from "../bridge/vaults.ts";
+import { withoutSignatures } from "../bridge/wallet.ts";
+import { type Books, booksOf } from "./books.ts";
+import { type Decision, decide, orderOf, type View } from "./decide.ts";
+import { type Input, inputsOf } from "./inputs.ts";
+import { acceptanceOf, type SignAnswer, type SignRequest } from "./protocol.ts";
+import { VaultReader } from "./reader.ts";
+import type { SettledTransfers } from "./transfers.ts";
+import { type Custody, MAX_VAULT_INPUTS, publicKeyOf } from "./vault.ts";
+
+export interface CosignerOptions {
+  readonly key: Bytes;
+  /** The signer's own setting. Whoever can change it for enough signers can move the coins. */
+  readonly custody: Custody;
+  /** The name of Bitcoin's chain. */
+  readonly chain: string;
+  /** Only the blocks that have enough confirmations. */
+  readonly bitcoin: Source;
+  readonly rollup: SettledTransfers;
+  /** In satoshis per virtual byte. */
+  readonly maxFeeRate: number;
+  /** Whether the rollup may begin with test coins. */
+  readonly allowsUnbacked: boolean;
+  readonly pause: Pause;
+  /** Must be the leader's. Default: 200. */
+  readonly maxInputs?: number;
+  /** Default: by the addresses of the chain. */
+  readonly scriptOf?: (address: string) => Bytes | undefined;
+}
+
+export interface CosignerStatus {
+  /** Of the vault that takes deposits. Undefined if the signer's setting lacks it. */
+  readonly address: string | undefined;
+  /** The last block of Bitcoin that was read. */
+  readonly height: number | undefined;
+  /** In satoshis. Until a payout's commitment or a credit's deposit is read, they may show a shortfall. */
+  readonly held: string;
+  readonly owed: string;
+  readonly shortfall: string;
+  /** The number of withdrawals that signers have paid, and of the first one that was theirs to pay. */
+  readonly paid: number;
+  readonly firstWithdrawal: number;
+  /** Whether the key is one of that vault's. */
+  readonly isMember: boolean;
+}
+
+export class Cosigner {
+  readonly #options: CosignerOptions;
+  readonly #reader: VaultReader;
+  #publicKey: string | undefined;
+  #books: { readonly version: string; readonly books: Books } | undefined;
+
+  constructor(options: CosignerOptions) {
+    const { bitcoin, custody } = options;
+    this.#options = options;
+    this.#reader = new VaultReader(bitcoin, custody.vaults[0].script, custody.fromHeight);
+  }
+
+  /** Reads what is new on both chains. Don't call it twice at once. */
+  async update(): Promise<void> {
+    await this.#reader.update();
+    await this.#options.rollup.update(this.#options.pause);
+  }
+
+  decide(proposal: Proposal): Decision {
+    return decide(this.#view(), proposal);
+  }
+
+  async sign(request: SignRequest): Promise<SignAnswer> {
+    const inputs = this.#inputsFor(request);
+    if (typeof inputs === "string") return { refusal: inputs };
+    if (!inputs.some(({ vault }) => this.#isMemberOf(vault))) return { refusal: "its key is not one of this vault" };
+    const signatures: string[] = [];
+    for (const { vault, hash } of inputs) {
+      await this.#options.pause();
+      signatures.push(
+        this.#isMemberOf(vault) ? Buffer.from(schnorr.sign(hash, this.#options.key)).toString("hex") : "",
+      );
+    }
+    return { key: this.#key, signatures };
+  }
+
+  status(): CosignerStatus {
+    const view = this.#view();
+    const { books, state, vaults } = view;
+    const [vault, held] = [vaultWith(vaults, state.own), sumOf(orderOf(view).coins)];
+    // Signers don't follow the payouts of the sequencers' key, so until the first move they know of no debt.
+    const owed = vault?.quorum ? books.owed : 0n;
+    return {
+      ...{ address: vault?.address, height: this.#reader.height, held: String(held), owed: String(owed) },
+      shortfall: String(owed > held ? owed - held : 0n),
+      ...{ paid: books.paid, firstWithdrawal: Number(state.firstWithdrawal) },
+      isMember: vault !== undefined && this.#isMemberOf(vault),
+    };
+  }
+
+  get #key(): string {
+    this.#publicKey ??= publicKeyOf(this.#options.key);
+    return this.#publicKey;
+  }
+
+  #isMemberOf({ quorum }: Vault): boolean {
+    return quorum?.keys.includes(this.#key) ?? false;
+  }
+
+  #inputsFor(request: SignRequest): readonly Input[] | string {
+    const { vaults } = this.#options.custody;
+    if (request.kind === "accept") {
+      const vault = vaults.at(-1) as Vault;
+      return vault.address === request.address
+        ? [{ vault, hash: acceptanceOf(vault) }]
+        : "its CUSTODY ends with another vault";
+    }
+    const decision = this.decide(request);
+    if (typeof decision === "string") return decision;
+    if (withoutSignatures(decision).id === request.txid) return inputsOf(decision, vaults);
+    return `it plans another transaction, having read Bitcoin up to block ${this.#reader.height}`;
+  }
+
+  #view(): View {
+    const {
+      custody,
+      rollup: transfers,
+      chain,
+      maxFeeRate,
+      allowsUnbacked,
+      maxInputs = MAX_VAULT_INPUTS,
+    } = this.#options;
+    const [{ vaults }, { state }] = [custody, this.#reader];
+    const version = `${this.#reader.version} ${transfers.version}`;
+    if (this.#books?.version !== version) {
+      const read = this.#options.scriptOf ?? ((address) => scriptOf(address, networkOf(chain)));
+      const books = booksOf({ state, transfers, allowsUnbacked, scriptOf: read, beganWithKey: !vaults[0].quorum });
+      this.#books = { version, books };
+    }
+    return { vaults, maxFeeRate, maxInputs, state, books: this.#books.books };
+  }
+}

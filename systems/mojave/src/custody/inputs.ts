@@ -1,0 +1,34 @@
+/** What must be signed to spend coins of vaults, and the witnesses that the signatures go into. */
+import { type Bytes, EMPTY } from "@coracle/evm";
+import { tapLeafHash } from "@scure/btc-signer/payment.js";
+import type { Unsigned } from "../bridge/plan.ts";
+import { type Quorum, type Vault, vaultWith } from "../bridge/vaults.ts";
+import { signatureHashes } from "../bridge/wallet.ts";
+import { MojaveError } from "../errors.ts";
+import type { Custody } from "./vault.ts";
+
+export interface Input {
+  readonly vault: Vault;
+  /** What its signers sign. */
+  readonly hash: Bytes;
+}
+
+/** Throws `refused` if a coin is in none of the vaults. */
+export function inputsOf(transaction: Unsigned, vaults: Custody["vaults"]): readonly Input[] {
+  const hashFor = signatureHashes(transaction, vaults[0].script);
+  return transaction.coins.map(({ outpoint, script = vaults[0].script }, index) => {
+    const vault = vaultWith(vaults, script);
+    if (!vault) throw new MojaveError("refused", `coin ${outpoint} is in a vault that CUSTODY lacks`);
+    return { vault, hash: hashFor(index, vault.quorum && tapLeafHash(vault.quorum.leaf)) };
+  });
+}
+
+/** The script wants exactly `threshold` signatures, and takes that of its first key from the top of the stack. */
+export function witnessOf(
+  { threshold, keys, leaf, controlBlock }: Quorum,
+  signatureBy: (key: string) => Bytes | undefined,
+) {
+  const chosen = keys.filter((key) => signatureBy(key)).slice(0, threshold);
+  const stack = keys.map((key) => (chosen.includes(key) && signatureBy(key)) || EMPTY);
+  return [...stack.reverse(), leaf, controlBlock];
+}

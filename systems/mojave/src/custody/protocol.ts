@@ -1,0 +1,54 @@
+/** What the leader and a signer say to each other. Neither believes the other. */
+import type { Bytes } from "@coracle/evm";
+import { tagSchnorr } from "@scure/btc-signer/utils.js";
+import { MAX_PAYMENTS } from "../bridge/plan.ts";
+import type { Proposal, Vault } from "../bridge/vaults.ts";
+import { MojaveError } from "../errors.ts";
+
+/** Its parameters are `[SignRequest]`, and its result is a `SignAnswer`. */
+export const SIGN_METHOD = "moj_sign";
+export const MAX_ANSWER_BYTES = 64 * 1024;
+
+export type SignRequest =
+  /** `txid` is what the leader has planned. It only spares a signer that plans something else the work of signing. */
+  | (Proposal & { readonly txid: string })
+  /** Asks for the signature of `acceptanceOf` the vault, before coins move there. */
+  | { readonly kind: "accept"; readonly address: string };
+
+/** There is a signature in hex for each input. It is empty where the key is not one of the input's vault. */
+export type SignAnswer =
+  | { readonly key: string; readonly signatures: readonly string[] }
+  | { readonly refusal: string };
+
+export interface RemoteSigner {
+  /** For people. */
+  readonly name: string;
+  /** Should resolve with a `SignAnswer`. */
+  sign(request: SignRequest, signal: AbortSignal): Promise<unknown>;
+}
+
+/** The tag keeps it from being the hash of any transaction. */
+export const acceptanceOf = ({ script }: Vault): Bytes => tagSchnorr("mojave/vault", script);
+
+const KINDS: readonly unknown[] = ["payout", "merge", "move", "forward"] satisfies Proposal["kind"][];
+
+const matches = (value: unknown, pattern: RegExp): value is string => typeof value === "string" && pattern.test(value);
+
+const areAscending = (numbers: unknown): numbers is number[] =>
+  Array.isArray(numbers) &&
+  numbers.length <= MAX_PAYMENTS &&
+  numbers.every((number, index) => Number.isSafeInteger(number) && number > (numbers[index - 1] ?? -1));
+
+/** Throws `invalid`. */
+export function parseRequest(value: unknown): SignRequest {
+  const { kind, address, numbers, coin, feeRate, txid } = (value ?? {}) as Record<string, unknown>;
+  if (kind === "accept" && matches(address, /^\w{1,90}$/)) return { kind, address };
+  const isRate = typeof feeRate === "number" && feeRate > 0 && Number.isFinite(feeRate);
+  const isCoin = coin === undefined || matches(coin, /^[0-9a-f]{64}:\d{1,9}$/);
+  if (!KINDS.includes(kind) || !areAscending(numbers) || !isRate || !isCoin || !matches(txid, /^[0-9a-f]{64}$/))
+    throw new MojaveError(
+      "invalid",
+      `A request to sign needs a kind, at most ${MAX_PAYMENTS} ascending numbers, a feeRate and a txid.`,
+    );
+  return { kind: kind as Proposal["kind"], numbers, feeRate, txid, ...(coin !== undefined && { coin }) };
+}

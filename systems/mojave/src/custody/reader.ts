@@ -1,0 +1,149 @@
+/** Reads the bridge's coins, deposits and payouts from Bitcoin alone, and keeps them in memory. */
+import { areEqual, type Bytes } from "@coracle/evm";
+import { type BitcoinBlock, type BitcoinTransaction, eachTransaction, outpointOf } from "../bitcoin/block.ts";
+import { nextBlocks, type Source, startTrail, type Trail } from "../bitcoin/follow.ts";
+import { type Coin, sumOf } from "../bridge/coins.ts";
+import { accountIn, receivedIn } from "../bridge/deposits.ts";
+import { lateDepositsIn } from "../bridge/late.ts";
+import { type Marker, markerIn, moveIn } from "../bridge/marker.ts";
+import type { LateDeposit } from "../bridge/moves.ts";
+import { type Payment, paymentsIn } from "../bridge/payments.ts";
+import { continuesLine } from "../bridge/vaults.ts";
+
+export interface Deposit {
+  readonly id: string;
+  /** Undefined if it names no account, or several. */
+  readonly to: Bytes | undefined;
+  readonly satoshis: bigint;
+  readonly height: number;
+}
+
+/** A transaction that spends the bridge's coins, and is no move. */
+export interface Spending {
+  /** The position of the vault that took deposits at the time, in `scripts`. */
+  readonly vault: number;
+  readonly marker: Marker | undefined;
+  readonly fee: bigint;
+  /** A merge has none. */
+  readonly payments: readonly Payment[];
+}
+
+/** What a prefix of Bitcoin's chain says about the bridge. */
+export class VaultState {
+  /** Of all vaults that have taken deposits. The last one does now. */
+  readonly scripts: Bytes[];
+  readonly deposits: Deposit[] = [];
+  readonly spendings: Spending[] = [];
+  /** By `ID:INDEX`. Only the unspent ones. */
+  readonly coins = new Map<string, Coin>();
+  readonly late = new Map<string, LateDeposit>();
+  /** The change of the last transaction of the line. */
+  head: string | undefined;
+  /** The number that the first move has named. */
+  firstWithdrawal = 0n;
+
+  constructor(first: Bytes) {
+    this.scripts = [first];
+  }
+
+  get own(): Bytes {
+    return this.scripts.at(-1) as Bytes;
+  }
+
+  /** Returns whether the transaction concerns the bridge. */
+  take(transaction: BitcoinTransaction, height: number): boolean {
+    const { id, inputs, outputs } = transaction;
+    const spends = inputs.map(outpointOf);
+    const spent = spends.flatMap((outpoint) => this.coins.get(outpoint) ?? []);
+    const forwarded = spends.filter((outpoint) => this.late.delete(outpoint));
+    if (spent.length > 0) this.#spend(transaction, spent);
+    const received = receivedIn(transaction, this.own);
+    for (const coin of received) this.coins.set(coin.outpoint, { ...coin, height, script: this.own });
+    if (spent.length > 0) return true;
+    const to = received.length > 0 ? accountIn(outputs) : undefined;
+    if (received.length > 0)
+      this.deposits.push({ id, to: to && Uint8Array.from(to), satoshis: sumOf(received), height });
+    const late = lateDepositsIn(transaction, this.scripts.slice(0, -1), height);
+    for (const coin of late) this.late.set(coin.outpoint, coin);
+    return received.length + late.length + forwarded.length > 0;
+  }
+
+  #spend(transaction: BitcoinTransaction, spent: readonly Coin[]): void {
+    const { id, inputs, outputs } = transaction;
+    const [move, vault] = [moveIn(transaction), this.scripts.length - 1];
+    const isHandover = move !== undefined && !areEqual(move.script, this.own);
+    for (const { outpoint } of spent) this.coins.delete(outpoint);
+    if (isHandover || continuesLine(this.head, spent)) this.head = outpointOf({ txid: id, index: outputs.length - 1 });
+    if (isHandover && vault === 0) this.firstWithdrawal = move.firstWithdrawal;
+    if (isHandover) this.scripts.push(move.script);
+    if (move || spent.length < inputs.length) return;
+    const fee = outputs.reduce((rest, { value }) => rest - value, sumOf(spent));
+    this.spendings.push({
+      vault,
+      marker: markerIn(transaction),
+      fee,
+      payments: paymentsIn(transaction, fee, this.own, 0n),
+    });
+  }
+}
+
+export class VaultReader {
+  /** It changes only between two awaits, so it is always that of a whole number of blocks. */
+  state: VaultState;
+  /** Counts the changes of the state. */
+  version = 0;
+  readonly #bitcoin: Source;
+  readonly #fromHeight: number;
+  #trail: Trail | undefined;
+  /** The transactions that have changed the state. It is made again from them when Bitcoin undoes blocks. */
+  #taken: { readonly transaction: BitcoinTransaction; readonly height: number }[] = [];
+
+  /** `first` is the script with which the bridge began. */
+  constructor(bitcoin: Source, first: Bytes, fromHeight: number) {
+    this.state = new VaultState(first);
+    this.#bitcoin = bitcoin;
+    this.#fromHeight = fromHeight;
+  }
+
+  /** Of the last block that was read. */
+  get height(): number | undefined {
+    return this.#trail?.[0].height;
+  }
+
+  /** Reads up to the tip. After an error, the next call goes on from where this one was. */
+  async update(): Promise<void> {
+    this.#trail ??= await startTrail(this.#bitcoin, this.#fromHeight);
+    for (;;) {
+      const { undoneAbove, blocks, trail } = await nextBlocks(this.#bitcoin, this.#trail, 1);
+      if (blocks.length === 0 && undoneAbove === undefined) return;
+      if (undoneAbove !== undefined) this.#undoAbove(undoneAbove);
+      for (const block of blocks) if (block.height >= this.#fromHeight) this.#take(block);
+      this.#trail = trail;
+    }
+  }
+
+  #undoAbove(height: number): void {
+    this.#taken = this.#taken.filter((taken) => taken.height <= height);
+    this.state = new VaultState(this.state.scripts[0] as Bytes);
+    for (const taken of this.#taken) this.state.take(taken.transaction, taken.height);
+    this.version++;
+  }
+
+  /** Like the leader, it leaves out the coinbase. */
+  #take(block: BitcoinBlock): void {
+    const { height } = block;
+    const [, ...transactions] = eachTransaction(block);
+    for (const transaction of transactions) {
+      if (!this.state.take(transaction, height)) continue;
+      this.#taken.push({ transaction: withoutWitnesses(transaction), height });
+      this.version++;
+    }
+  }
+}
+
+/** A copy. Views would keep the whole block in memory. */
+const withoutWitnesses = ({ id, inputs, outputs, lockTime }: BitcoinTransaction): BitcoinTransaction => ({
+  ...{ id, lockTime, bytes: new Uint8Array() },
+  inputs: inputs.map((input) => ({ ...input, witness: [] })),
+  outputs: outputs.map(({ value, script }) => ({ value, script: Uint8Array.from(script) })),
+});

@@ -1,0 +1,49 @@
+/** The sequencers keep the setting CUSTODY as a record. So they agree on it, and never fall back to their own key. */
+import { bitcoinKey, taprootOf } from "../bitcoin/keys.ts";
+import { laterScripts, vaultWith } from "../bridge/vaults.ts";
+import { MojaveError } from "../errors.ts";
+import { recordNames } from "../records/names.ts";
+import type { RecordChange, Records } from "../records/records.ts";
+import { checkCustody, parseCustody } from "./vault.ts";
+
+const textIn = (records: Records, name: string): string | undefined => {
+  const found = records.get(name);
+  return found && Buffer.from(found).toString();
+};
+
+/** Undefined if the sequencers' key holds the coins, and is to go on doing so. */
+export const custodyIn = (records: Records): string | undefined => textIn(records, recordNames.custody);
+
+/**
+ * Throws `config` if the text contradicts the bridge's past. `chain` is the name of Bitcoin's chain, by default from the
+ * records. Before a leader has reached Bitcoin, there is no past.
+ */
+export function custodyChange(
+  records: Records,
+  text: string,
+  chain = textIn(records, recordNames.bitcoinChain)?.split(" ")[0],
+): RecordChange {
+  if (chain) requireSamePast(records, text, chain);
+  else checkCustody(text);
+  return [recordNames.custody, Buffer.from(text)];
+}
+
+function requireSamePast(records: Records, text: string, chain: string): void {
+  const { vaults } = parseCustody(text, chain);
+  const [key, known] = [records.get(recordNames.key), custodyIn(records)];
+  const own = key && taprootOf(bitcoinKey(key, "deposits"), chain).address;
+  const hasBegun = records.get(recordNames.bridgeTrail) !== undefined;
+  const first = known ? parseCustody(known, chain).vaults[0].address : own;
+  if (hasBegun && vaults[0].address !== first)
+    throw new MojaveError(
+      "config",
+      `CUSTODY must keep the vault with which the bridge began, and add new ones after it: "${known ?? `HEIGHT;${own}`};K:KEY,KEY,..."`,
+    );
+  if (!vaults[0].quorum && vaults[0].address !== own)
+    throw new MojaveError("config", `The address in CUSTODY must be that of the sequencers' key, ${own}.`);
+  if (!laterScripts(records).every((script) => vaultWith(vaults, script)))
+    throw new MojaveError(
+      "config",
+      "CUSTODY must keep every vault that has held the coins, and add new ones after them.",
+    );
+}

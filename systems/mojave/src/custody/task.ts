@@ -1,0 +1,49 @@
+/** The leader's bridge, with the vaults that the records name. Without any, it is the bridge of the sequencers' key. */
+import { setImmediate } from "node:timers/promises";
+import { type BridgeOptions, createBridge, type Held } from "../bridge/task.ts";
+import { MojaveError } from "../errors.ts";
+import type { LeaderTask, Term } from "../leader/task.ts";
+import type { RemoteSigner } from "./protocol.ts";
+import { custodyChange, custodyIn } from "./record.ts";
+import { MAX_VAULT_INPUTS, parseCustody } from "./vault.ts";
+import { openVaults } from "./vaults.ts";
+
+export interface CustodyBridgeOptions extends Omit<BridgeOptions, "custody"> {
+  /** Those of all vaults. */
+  readonly signers: () => readonly RemoteSigner[];
+  /**
+   * Called before each round. Resolves with the setting to record, or with undefined to leave the record. While it
+   * rejects, the bridge does not run.
+   */
+  readonly wanted?: ((term: Term) => Promise<string | undefined>) | undefined;
+  /** How long to wait for signatures. Default: 30 s. */
+  readonly timeoutMs?: number;
+}
+
+export function createCustodyBridge(options: CustodyBridgeOptions): LeaderTask {
+  const { signers, wanted, hasOlderStandby, timeoutMs = 30_000, maxInputs = MAX_VAULT_INPUTS } = options;
+  const opened = new WeakMap<Term, Held & { readonly text: string }>();
+
+  async function custody(term: Term, chain: string): Promise<Held | undefined> {
+    const { records, record, key, signal, logger } = term;
+    const next = await wanted?.(term);
+    if (next !== undefined && next !== custodyIn(records)) {
+      // As a leader, it would give out the address of the sequencers' key again.
+      if (hasOlderStandby?.())
+        throw new MojaveError("refused", "CUSTODY takes effect once all sequencers are upgraded");
+      await record([custodyChange(records, next, chain)]);
+      logger.info("the vaults have changed", { custody: next });
+    }
+    const text = custodyIn(records);
+    if (text === undefined) return undefined;
+    if (opened.get(term)?.text !== text) {
+      const { fromHeight, vaults: list } = parseCustody(text, chain);
+      const pause = () => setImmediate(undefined, { signal });
+      const vaults = openVaults({ list, signers, sequencersKey: key, timeoutMs, pause, signal });
+      opened.set(term, { text, vaults, maxInputs, startHeight: fromHeight });
+    }
+    return opened.get(term);
+  }
+
+  return createBridge({ ...options, custody });
+}

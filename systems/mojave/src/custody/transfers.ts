@@ -1,0 +1,77 @@
+/** The credits and withdrawals of the rollup's blocks that a signer has derived from Bitcoin and executed. */
+import { type Address, areEqual, type Bytes, type Chain, EMPTY, EMPTY_ROOT, mayContain } from "@coracle/evm";
+import type { Pause } from "../bridge/ledger.ts";
+import type { MadeWithdrawal } from "../bridge/rollup.ts";
+import { WITHDRAWALS_ADDRESS, withdrawalsIn } from "../bridge/withdrawals.ts";
+import { MojaveError } from "../errors.ts";
+
+export interface Minted {
+  readonly number: bigint;
+  readonly origin: bigint;
+  readonly to: Address;
+  readonly gwei: bigint;
+}
+
+/** Both lists are those of the same first blocks of the rollup, at every moment. */
+export interface SettledTransfers {
+  readonly credits: readonly Minted[];
+  /** At the index of their number. */
+  readonly withdrawals: readonly MadeWithdrawal[];
+  /** Counts the changes of the lists. */
+  readonly version: number;
+  update(pause: Pause): Promise<void>;
+}
+
+const BLOCKS_AT_ONCE = 250n;
+
+/** `verified` returns the last block whose hash is in a confirmed commitment. `update` rejects with `missing`. */
+export const settledTransfers = (chain: Pick<Chain, "reader">, verified: () => bigint): SettledTransfers =>
+  new ChainTransfers(chain, verified);
+
+class ChainTransfers implements SettledTransfers {
+  credits: Minted[] = [];
+  withdrawals: MadeWithdrawal[] = [];
+  version = 0;
+  readonly #chain: Pick<Chain, "reader">;
+  readonly #verified: () => bigint;
+  #height = 0n;
+  #hash: Bytes | undefined;
+
+  constructor(chain: Pick<Chain, "reader">, verified: () => bigint) {
+    this.#chain = chain;
+    this.#verified = verified;
+  }
+
+  async update(pause: Pause): Promise<void> {
+    for (; ; await pause()) {
+      const verified = this.#verified();
+      const isReplaced = this.#hash && !areEqual(this.#hash, this.#chain.reader.hashAt(this.#height) ?? EMPTY);
+      if (isReplaced || verified < this.#height) this.#forget();
+      const end = this.#height + BLOCKS_AT_ONCE;
+      while (this.#height < verified && this.#height < end) this.#take(this.#height + 1n);
+      if (this.#height === verified) return;
+    }
+  }
+
+  #forget(): void {
+    [this.credits, this.withdrawals, this.#height, this.#hash] = [[], [], 0n, undefined];
+    this.version++;
+  }
+
+  #take(height: bigint): void {
+    const { reader } = this.#chain;
+    const need = <Value>(value: Value | undefined): Value => {
+      if (value) return value;
+      throw new MojaveError("missing", `A signer needs all blocks of the rollup, but block ${height} is pruned.`);
+    };
+    const hash = need(reader.hashAt(height));
+    const { withdrawalsRoot = EMPTY_ROOT, logsBloom, timestamp } = need(reader.header(hash));
+    const credits = areEqual(withdrawalsRoot, EMPTY_ROOT) ? [] : (need(reader.block(hash)).withdrawals ?? []);
+    const made = mayContain(logsBloom, WITHDRAWALS_ADDRESS) ? withdrawalsIn(need(reader.receipts(hash))) : [];
+    for (const { index, validatorIndex, address, amount } of credits)
+      this.credits.push({ number: index, origin: validatorIndex, to: Uint8Array.from(address), gwei: amount });
+    for (const withdrawal of made) this.withdrawals.push({ ...withdrawal, height, time: Number(timestamp), hash: "" });
+    if (credits.length + made.length > 0) this.version++;
+    [this.#height, this.#hash] = [height, hash];
+  }
+}

@@ -1,0 +1,87 @@
+/**
+ * The setting that says who holds the bridge's coins: `HEIGHT;VAULT;VAULT...`, oldest first. Bitcoin is read from that
+ * height. A vault is `K:KEY,KEY,...`. The first may instead be the address of the sequencers' key.
+ *
+ * A vault's output is `tr(H, sortedmulti_a(K, KEY...))` of BIP 387. H is BIP 341's point without a known private key, so
+ * the script is the only way to spend it.
+ */
+import type { Bytes } from "@coracle/evm";
+import { p2tr, p2tr_ms, TaprootControlBlock, taprootNumsKey } from "@scure/btc-signer";
+import { pubSchnorr } from "@scure/btc-signer/utils.js";
+import { networkOf } from "../bitcoin/keys.ts";
+import { scriptOf } from "../bridge/payout.ts";
+import { KEY_INPUT_SIZE } from "../bridge/plan.ts";
+import type { Quorum, Vault } from "../bridge/vaults.ts";
+import { MojaveError, messageOf } from "../errors.ts";
+
+export interface Custody {
+  /** The first block of Bitcoin that is read. */
+  readonly fromHeight: number;
+  /** Oldest first. The coins belong in the last. */
+  readonly vaults: readonly [Vault, ...Vault[]];
+}
+
+/** With these limits, a payout has at most 90,000 of the 100,000 virtual bytes that Bitcoin's nodes relay. */
+export const MAX_SIGNERS = 15;
+export const MAX_VAULT_INPUTS = 200;
+const MAX_VAULTS = 64;
+const QUORUM = /^(\d{1,2}):([0-9a-f]{64}(?:,[0-9a-f]{64})*)$/;
+
+const wrong = (why: string) =>
+  new MojaveError("config", `CUSTODY must be like "HEIGHT;2:KEY,KEY,KEY", with x-only public keys in hex: ${why}.`);
+
+export const publicKeyOf = (privateKey: Bytes): string => Buffer.from(pubSchnorr(privateKey)).toString("hex");
+
+/** The setting for a rollup that begins with these signers. */
+export const custodyText = (fromHeight: number, threshold: number, keys: readonly string[]): string =>
+  `${fromHeight};${threshold}:${keys.toSorted().join()}`;
+
+/** `chain` is the name of Bitcoin's chain. Throws `config`. */
+export function parseCustody(text: string, chain: string): Custody {
+  const [height = "", first, ...later] = text.split(";").map((part) => part.trim());
+  if (!/^\d{1,9}$/.test(height)) throw wrong("it does not begin with a height of Bitcoin");
+  if (first === undefined || later.length >= MAX_VAULTS) throw wrong(`it must have 1 to ${MAX_VAULTS} vaults`);
+  const vaults: Custody["vaults"] = [
+    first.includes(":") || later.length === 0 ? signersVault(first, chain) : keyVault(first, chain),
+    ...later.map((entry) => signersVault(entry, chain)),
+  ];
+  if (new Set(vaults.map(({ address }) => address)).size < vaults.length) throw wrong("it has a vault twice");
+  return { fromHeight: Number(height), vaults };
+}
+
+/** Checks all that can be checked without knowing the chain of Bitcoin. Throws `config`. */
+export function checkCustody(text: string): void {
+  const prefix = /;\s*(bc|bcrt|cdev)1/.exec(text)?.[1];
+  parseCustody(text, { bc: "main", bcrt: "regtest", cdev: "devnet" }[prefix ?? ""] ?? "test");
+}
+
+function keyVault(address: string, chain: string): Vault {
+  const script = scriptOf(address, networkOf(chain));
+  if (!script) throw wrong(`"${address.slice(0, 90)}" is no address on Bitcoin's chain "${chain}"`);
+  return { address: address.toLowerCase(), script, inputSize: KEY_INPUT_SIZE };
+}
+
+function signersVault(entry: string, chain: string): Vault {
+  const [, count, list] = QUORUM.exec(entry.toLowerCase()) ?? [];
+  if (!list) throw wrong(`"${entry.slice(0, 90)}" is no number of signatures with a list of keys`);
+  const [threshold, keys] = [Number(count), list.split(",").sort()];
+  if (keys.length > MAX_SIGNERS) throw wrong(`a vault has at most ${MAX_SIGNERS} signers`);
+  if (threshold < 1 || threshold > keys.length)
+    throw wrong(`${keys.length} signers can't give ${threshold} signatures`);
+  try {
+    const bytes = keys.map((key) => Buffer.from(key, "hex"));
+    const leaf = p2tr_ms(threshold, bytes).script;
+    const { address, script, tapLeafScript = [] } = p2tr(taprootNumsKey(), { script: leaf }, networkOf(chain));
+    const controlBlock = Buffer.concat(tapLeafScript.map(([block]) => TaprootControlBlock.encode(block)));
+    const quorum = { threshold, keys, leaf, controlBlock };
+    return { address, script, quorum, inputSize: inputSizeOf(quorum) };
+  } catch (error) {
+    throw wrong(`a key is there twice, or is no point of the curve (${messageOf(error)})`);
+  }
+}
+
+/** 41 bytes, and a quarter for each of the witness: its count, a length for each key, the signatures, and the script. */
+function inputSizeOf({ threshold, keys, leaf, controlBlock }: Quorum): number {
+  const lengths = 1 + keys.length + (leaf.length < 253 ? 1 : 3) + 1;
+  return 41 + Math.ceil((lengths + 64 * threshold + leaf.length + controlBlock.length) / 4);
+}

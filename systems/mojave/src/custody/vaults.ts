@@ -1,0 +1,40 @@
+/** The leader's access to the vaults: it gathers the signatures for a transaction, and puts it together. */
+import { areEqual, type Bytes } from "@coracle/evm";
+import type { Unsigned } from "../bridge/plan.ts";
+import type { Proposal, Vault, Vaults } from "../bridge/vaults.ts";
+import { keySigner, withoutSignatures, withWitnesses } from "../bridge/wallet.ts";
+import { type Collecting, collect } from "./collect.ts";
+import { inputsOf, witnessOf } from "./inputs.ts";
+import { acceptanceOf, type RemoteSigner } from "./protocol.ts";
+
+export interface VaultsOptions extends Omit<Collecting, "signers"> {
+  readonly list: Vaults["list"];
+  readonly signers: () => readonly RemoteSigner[];
+  /** It spends the coins of a first vault that has no signers. */
+  readonly sequencersKey: Bytes;
+}
+
+export function openVaults(options: VaultsOptions): Vaults {
+  const { list, pause } = options;
+  const signByKey = keySigner(options.sequencersKey);
+
+  async function sign(transaction: Unsigned, proposal: Proposal): Promise<Bytes> {
+    const collecting = { ...options, signers: options.signers() };
+    const inputs = inputsOf(transaction, list);
+    const target = list.at(-1) as Vault;
+    // Coins that went to keys which nobody has would be lost.
+    if (proposal.kind === "move" && !inputs.some(({ vault }) => areEqual(vault.script, target.script)))
+      await collect(collecting, { kind: "accept", address: target.address }, [
+        { vault: target, hash: acceptanceOf(target) },
+      ]);
+    const signatures = await collect(collecting, { ...proposal, txid: withoutSignatures(transaction).id }, inputs);
+    const witnesses: Bytes[][] = [];
+    for (const [index, { vault, hash }] of inputs.entries()) {
+      await pause();
+      witnesses.push(vault.quorum ? witnessOf(vault.quorum, (key) => signatures.get(key)?.[index]) : [signByKey(hash)]);
+    }
+    return withWitnesses(transaction, witnesses);
+  }
+
+  return { list, sign };
+}
