@@ -1,6 +1,13 @@
 /** The message of whatever was thrown. */
 export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
+/** The `code` of an error, such as ENOENT. */
+export const codeOf = (error: unknown): string | undefined =>
+  error instanceof Error && "code" in error && typeof error.code === "string" ? error.code : undefined;
+
+/** Whether a write failed because the disk or the user's quota is full. */
+export const isNoSpace = (error: unknown): boolean => codeOf(error) === "ENOSPC" || codeOf(error) === "EDQUOT";
+
 /**
  * - `unreachable`: no complete response came in time. The server may have executed the call.
  * - `too-large`: the response exceeds the limit.

@@ -4,4 +4,4 @@
  * Each job has an entry point of its own, such as `@coracle/base/json-rpc`, so that a program loads only what it uses.
  */
 
-export { messageOf } from "./errors.ts";
+export { codeOf, isNoSpace, messageOf } from "./errors.ts";

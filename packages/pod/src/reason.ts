@@ -1,12 +1,9 @@
 /** What an error says, and to the user why a program ends. */
+
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { codeOf, messageOf } from "@coracle/base";
 
-/** The message of anything thrown. */
-export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
-
-/** The `code` of an error, such as ENOENT or that of a PodError. */
-export const codeOf = (error: unknown): string | undefined =>
-  error instanceof Error && "code" in error && typeof error.code === "string" ? error.code : undefined;
+export { codeOf, messageOf };
 
 /** Returns the error's message. If an address is taken, also says by which process, and what to do. */
 export function reasonOf(error: unknown): string {

@@ -3,8 +3,10 @@
  * order of the calls. Indexes change synchronously with each call; the disk follows. Appends that wait at the same time
  * are written and synced together (group commit).
  */
+
 import { mkdir, open, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { isNoSpace } from "@coracle/base";
 import { WalError } from "./errors.ts";
 import { lockFolder } from "./lock.ts";
 import { encodeRecord } from "./record.ts";
@@ -360,9 +362,6 @@ class SegmentedWal implements Wal {
     await syncFolder(this.#options.dir);
   }
 }
-
-const isNoSpace = (error: unknown): boolean =>
-  error instanceof Error && "code" in error && (error.code === "ENOSPC" || error.code === "EDQUOT");
 
 async function syncFolder(dir: string): Promise<void> {
   const folder = await open(dir, "r");

@@ -39,7 +39,7 @@ export class ContainerNotRunningError extends Error {
   }
 }
 
-export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+export { messageOf } from "@coracle/base";
 
 /** Whether a system call failed with this code, such as `ENOENT`. */
 export const hasCode = (error: unknown, code: string): boolean =>

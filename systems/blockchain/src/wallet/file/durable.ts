@@ -1,7 +1,9 @@
 /** Replaces a file atomically: after a crash it has either the old content or the new, never a mixture. */
+
 import { randomBytes } from "node:crypto";
 import { mkdir, open, readdir, rename, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { isNoSpace } from "@coracle/base";
 import { BlockchainError } from "../../errors.ts";
 
 /** Only the owner may read and write the file, since it may contain an unencrypted secret. */
@@ -34,9 +36,6 @@ export async function removePartial(path: string): Promise<void> {
   for (const name of await readdir(dirname(path)))
     if (isPartial(name)) await rm(join(dirname(path), name), { force: true });
 }
-
-const isNoSpace = (error: unknown): boolean =>
-  error instanceof Error && "code" in error && (error.code === "ENOSPC" || error.code === "EDQUOT");
 
 const diskFull = (path: string, cause: unknown): BlockchainError =>
   new BlockchainError(
