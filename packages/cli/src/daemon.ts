@@ -1,5 +1,6 @@
 /** The cluster's own process. `coracle cluster start` starts it, and SIGTERM ends it. */
-import { rename, rm, writeFile } from "node:fs/promises";
+import { rm } from "node:fs/promises";
+import { replaceFile } from "@coracle/base/files";
 import { type Cluster, type ClusterOptions, startCluster } from "@coracle/cluster";
 import { identityOf } from "@coracle/cluster/identity";
 import { readClusterConfig } from "./cluster-config.ts";
@@ -60,11 +61,6 @@ async function announce(home: Home, cluster: Cluster, dashboard: string): Promis
   // The command that started this process may have ended. That is no reason to stop the cluster.
   if (process.connected) process.send?.("ready", () => undefined);
   return record;
-}
-
-async function replaceFile(path: string, text: string): Promise<void> {
-  await writeFile(`${path}.new`, text, { mode: 0o600 });
-  await rename(`${path}.new`, path);
 }
 
 const askedToEnd = (): Promise<void> =>

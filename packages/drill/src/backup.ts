@@ -3,10 +3,11 @@
  * system's package.json names the module (`coracle.backup`).
  */
 import { createWriteStream } from "node:fs";
-import { mkdir, open, readdir, rename, rm } from "node:fs/promises";
+import { mkdir, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { Readable, Writable } from "node:stream";
 import { finished } from "node:stream/promises";
+import { renameDurably, syncPath } from "@coracle/base/files";
 import type { KubeClient } from "@coracle/kube";
 import { waitUntilNone } from "./wait.ts";
 
@@ -51,20 +52,14 @@ export async function saveFolder<T extends { readonly label: string }>(
   await mkdir(draft, { recursive: true, mode: 0o700 });
   try {
     const { label, ...facts } = await fill(draft);
-    for (const file of [...(await readdir(draft)), "."]) await sync(join(draft, file));
+    for (const file of [...(await readdir(draft)), "."]) await syncPath(join(draft, file));
     const folder = join(parent, `${name}-${label}`);
-    await rename(draft, folder);
-    await sync(parent);
+    await renameDurably(draft, folder);
     return { folder, ...facts };
   } catch (error) {
     await rm(draft, { recursive: true, force: true });
     throw error;
   }
-}
-
-async function sync(path: string): Promise<void> {
-  const file = await open(path);
-  await file.sync().finally(() => file.close());
 }
 
 /** Writes the output of a command in a container to a file. */

@@ -1,5 +1,4 @@
 /** What an error says, and to the user why a program ends. */
-
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { codeOf, messageOf } from "@coracle/base";
 

@@ -3,7 +3,6 @@
  * order of the calls. Indexes change synchronously with each call; the disk follows. Appends that wait at the same time
  * are written and synced together (group commit).
  */
-
 import { mkdir, open, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { isNoSpace } from "@coracle/base";

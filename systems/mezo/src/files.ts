@@ -3,8 +3,9 @@
  * promise resolves.
  */
 import { randomBytes } from "node:crypto";
-import { link, mkdir, open, readFile, realpath, rename, rm, stat } from "node:fs/promises";
+import { type FileHandle, mkdir, open, readFile, realpath, stat } from "node:fs/promises";
 import { dirname } from "node:path";
+import { replaceFile as replaceDurably } from "@coracle/base/files";
 import { decodeText, parseJson } from "@coracle/base/text";
 import { codeOf, MezoError, messageOf } from "./errors.ts";
 
@@ -12,7 +13,7 @@ import { codeOf, MezoError, messageOf } from "./errors.ts";
 const MAX_BYTES = 256 * 1024 * 1024;
 
 /** Creates a file. If it already exists, leaves it unchanged and rejects with MezoError `exists`. */
-export const createFile = (path: string, text: string): Promise<void> => write(path, text, link);
+export const createFile = (path: string, text: string): Promise<void> => write(path, text, false);
 
 /** Creates or replaces a file. Keeps the permissions of an existing one, and follows a symbolic link. */
 export async function replaceFile(path: string, text: string): Promise<void> {
@@ -21,26 +22,22 @@ export async function replaceFile(path: string, text: string): Promise<void> {
     (found) => found.mode & 0o777,
     () => undefined,
   );
-  await write(target, text, rename, mode);
+  await write(target, text, true, mode);
 }
 
-async function write(path: string, text: string, put: typeof link, mode?: number): Promise<void> {
+async function write(path: string, text: string, overwrite: boolean, mode?: number): Promise<void> {
   await mkdir(dirname(path), { recursive: true });
   // Use a new name each time, because a killed process may have left its file behind.
-  const temporary = `${path}.${randomBytes(6).toString("hex")}.new`;
-  try {
-    await using file = await open(temporary, "wx");
+  const draft = `${path}.${randomBytes(6).toString("hex")}.new`;
+  const fill = async (file: FileHandle): Promise<void> => {
     if (mode !== undefined) await file.chmod(mode);
     await file.writeFile(text);
-    await file.sync();
-    await put(temporary, path);
-    await using folder = await open(dirname(path), "r");
-    await folder.sync();
+  };
+  try {
+    await replaceDurably(path, fill, { draft, overwrite, mode: 0o666 });
   } catch (error) {
     if (codeOf(error) === "EEXIST") throw new MezoError("exists", `${path} already exists and was not changed`);
     throw new MezoError("invalid", `${path} can't be written (${codeOf(error)})`, { cause: error });
-  } finally {
-    await rm(temporary, { force: true });
   }
 }
 

@@ -1,9 +1,9 @@
 /** Collects facts about this machine without changing it. */
 import { execFile } from "node:child_process";
-import { statfs } from "node:fs/promises";
 import { createServer } from "node:net";
 import { dirname } from "node:path";
 import { promisify } from "node:util";
+import { freeBytesOn } from "@coracle/base/disk";
 import { hasProc, isSingleAddress } from "@coracle/cluster/ports";
 import type { DaemonRecord } from "../daemon-record.ts";
 import { CliError } from "../errors.ts";
@@ -58,8 +58,7 @@ const said = (program: string, ...args: readonly string[]): Promise<string | und
 /** The free space in the folder or, if it does not exist, in its nearest existing ancestor. */
 async function freeBytesOf(dir: string): Promise<number> {
   try {
-    const { bavail, bsize } = await statfs(dir);
-    return bavail * bsize;
+    return await freeBytesOn(dir);
   } catch (error) {
     if (dir === dirname(dir)) throw error;
     return freeBytesOf(dirname(dir));

@@ -1,6 +1,7 @@
 /** Anvil's options that load the chain from a file, and dump it to one. */
-import { accessSync, constants, existsSync, readFileSync, renameSync, statSync, writeFileSync } from "node:fs";
+import { accessSync, constants, existsSync, readFileSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { replaceFileSync } from "@coracle/base/files";
 import type { Chain } from "../chain/chain.ts";
 import { dumpOf } from "../dev/dump.ts";
 import { readDump } from "../dev/load.ts";
@@ -60,9 +61,7 @@ export function startDumping(file: string, chain: Chain, intervalMs: number, out
     const { block, state } = chain.place;
     const place = `${block} ${state?.id}`;
     if (place === dumped) return;
-    // A crash must not leave half a file in place of the last dump.
-    writeFileSync(`${file}.new`, dumpOf(chain), { flush: true });
-    renameSync(`${file}.new`, file);
+    replaceFileSync(file, [dumpOf(chain)], 0o666);
     dumped = place;
   };
   const timer = setInterval(() => {

@@ -1,39 +1,4 @@
-/** Replaces files as a whole: writes a new file beside the old one, syncs it, renames it, and syncs the folder. */
-import { type FileHandle, open, rename, rm } from "node:fs/promises";
-import { dirname } from "node:path";
-
-export async function replaceFile(path: string, write: (file: FileHandle) => Promise<void>): Promise<void> {
-  const next = `${path}.new`;
-  const file = await open(next, "w", 0o600);
-  try {
-    await writeAndSync(file, write);
-  } catch (error) {
-    // On a full disk, the unfinished file may take the last free space.
-    await rm(next, { force: true });
-    throw error;
-  }
-  await moveFile(next, path);
-}
-
-async function writeAndSync(file: FileHandle, write: (file: FileHandle) => Promise<void>): Promise<void> {
-  try {
-    await write(file);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
-}
-
-/** Resolves once the move is durable. The file's content must be durable before. */
-export async function moveFile(from: string, to: string): Promise<void> {
-  await rename(from, to);
-  const folder = await open(dirname(to), "r");
-  try {
-    await folder.sync();
-  } finally {
-    await folder.close();
-  }
-}
+import type { FileHandle } from "node:fs/promises";
 
 const PIECE_BYTES = 4 << 20;
 

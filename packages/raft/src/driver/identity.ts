@@ -4,8 +4,9 @@
  */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { replaceFile } from "@coracle/base/files";
 import { RaftError } from "../errors.ts";
-import { isMissing, replaceFile } from "./files.ts";
+import { isMissing } from "./files.ts";
 
 interface Identity {
   readonly id: string;
@@ -38,9 +39,7 @@ export async function isOwnFolder(dir: string, { id, clusterId }: Identity): Pro
 /** Call this last, once log and membership are durable: a folder without this file is treated as empty. */
 export async function claimFolder(dir: string, { id, clusterId }: Identity): Promise<void> {
   const text = `${JSON.stringify({ version: VERSION, id, clusterId })}\n`;
-  await replaceFile(join(dir, "member.json"), async (file) => {
-    await file.writeFile(text);
-  });
+  await replaceFile(join(dir, "member.json"), text);
 }
 
 async function readIdentity(path: string): Promise<Identity | undefined> {

@@ -1,9 +1,11 @@
 /** Keeps the newest snapshot in the folder, and the one that is being received. */
-import { mkdir, open, readdir, rm, stat, statfs } from "node:fs/promises";
+import { mkdir, open, readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { diskSpace } from "@coracle/base/disk";
+import { renameDurably, replaceFile } from "@coracle/base/files";
 import type { SnapshotMeta } from "../core/types.ts";
 import { RaftError } from "../errors.ts";
-import { isMissing, moveFile, replaceFile, syncPiecewise } from "./files.ts";
+import { isMissing, syncPiecewise } from "./files.ts";
 import { checkSnapshot, readChunks, readHead, type SnapshotHead, writeSnapshot } from "./snapshot-file.ts";
 
 const NAME = /^([0-9a-f]{14})\.snapshot$/;
@@ -108,7 +110,7 @@ export class SnapshotStore {
   /** Makes the received snapshot the newest one. */
   async adopt(path: string, meta: SnapshotMeta): Promise<StoredSnapshot> {
     const target = join(this.#dir, nameOf(meta.index));
-    await moveFile(path, target);
+    await renameDurably(path, target);
     return this.#adopt(await this.#describe(target));
   }
 
@@ -149,9 +151,9 @@ async function* leavingRoom(dir: string, chunks: AsyncIterable<Uint8Array>): Asy
   for await (const chunk of chunks) {
     unseen += chunk.length;
     if (unseen > LOOK_BYTES) {
-      const { bavail, blocks, bsize } = await statfs(dir);
-      const logRoom = Math.min(LOG_ROOM_BYTES, (blocks * bsize) / 16);
-      if (bavail * bsize < logRoom + chunk.length) throw new RaftError("disk-full", NO_ROOM);
+      const { freeBytes, totalBytes } = await diskSpace(dir);
+      const logRoom = Math.min(LOG_ROOM_BYTES, totalBytes / 16);
+      if (freeBytes < logRoom + chunk.length) throw new RaftError("disk-full", NO_ROOM);
       unseen = 0;
     }
     yield chunk;

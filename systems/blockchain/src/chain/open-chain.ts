@@ -1,4 +1,5 @@
-import { mkdir, statfs } from "node:fs/promises";
+import { mkdir } from "node:fs/promises";
+import { diskSpace } from "@coracle/base/disk";
 import { BlockchainError } from "../errors.ts";
 import { NodeChain } from "./chain.ts";
 import { asDatabaseError, prunedBefore } from "./errors.ts";
@@ -32,6 +33,5 @@ export async function openChain(options: ChainOptions): Promise<NodeChain> {
 
 async function diskBytesOf(dir: string): Promise<number> {
   await mkdir(dir, { recursive: true });
-  const { blocks, bsize } = await statfs(dir);
-  return blocks * bsize;
+  return (await diskSpace(dir)).totalBytes;
 }

@@ -3,8 +3,8 @@
  * is replaced as a whole, so it is never half written.
  */
 import { createHash } from "node:crypto";
-import { open, rename, writeFile } from "node:fs/promises";
-import { dirname } from "node:path";
+import { open } from "node:fs/promises";
+import { replaceFile } from "@coracle/base/files";
 import { ByteReader, ByteWriter } from "../primitives/bytes.ts";
 import { decodeTransactionSteps, encodeTransaction, type Transaction } from "../primitives/transaction.ts";
 import { chainSteps, inSlices, mapSteps, type Steps } from "../turns.ts";
@@ -86,21 +86,5 @@ async function readIfPool(path: string): Promise<Buffer | undefined> {
   }
 }
 
-export async function writePool(path: string, file: PoolFile): Promise<void> {
-  const temporary = `${path}.new`;
-  await flushed(temporary, (handle) => writeFile(handle, withChecksum(encodePool(file))));
-  await rename(temporary, path);
-  await flushed(dirname(path), async () => undefined, "r");
-}
-
-type Handle = Awaited<ReturnType<typeof open>>;
-
-async function flushed(path: string, work: (handle: Handle) => Promise<unknown>, flags = "w"): Promise<void> {
-  const handle = await open(path, flags);
-  try {
-    await work(handle);
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
-}
+export const writePool = async (path: string, file: PoolFile): Promise<void> =>
+  replaceFile(path, withChecksum(encodePool(file)));

@@ -3,8 +3,9 @@
  * newest few are kept.
  */
 import { createHash } from "node:crypto";
-import { mkdir, open, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
+import { mkdir, open, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
+import { renameDurably } from "@coracle/base/files";
 import { KvStoreError } from "../errors.ts";
 import { itemsIn } from "../rdb/content.ts";
 import { dumpOf, type RdbTarget } from "../rdb/writer.ts";
@@ -76,8 +77,7 @@ export async function backup(options: BackupOptions): Promise<BackupResult> {
     const written = await (format === "rdb" ? writeDump : writeChecked)(partial, source.chunks, options.rdbFor);
     // Write the checksum first, so that every backup with its final name has one.
     await writeFile(`${file}.sha256`, `${written.sha256}  ${basename(file)}\n`, { flush: true });
-    await rename(partial, file);
-    await syncFolder(dir);
+    await renameDurably(partial, file);
     return { file, from, missing, ...written, removed: await prune(dir, keep, kind, format) };
   } catch (error) {
     await rm(partial, { force: true });
@@ -96,11 +96,6 @@ async function snapshotOf(target: Target): Promise<Snapshot> {
     await close();
     throw error;
   }
-}
-
-async function syncFolder(dir: string): Promise<void> {
-  const folder = await open(dir, "r");
-  await folder.sync().finally(() => folder.close());
 }
 
 function position(reply: Reply): RegExpExecArray {

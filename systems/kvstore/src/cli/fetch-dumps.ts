@@ -1,8 +1,9 @@
 /** Fetches the dump of a running Redis or Valkey, which sends it as it would to a replica. */
-import { mkdir, open, rename, rm } from "node:fs/promises";
+import { mkdir } from "node:fs/promises";
 import { connect, isIP, type Socket } from "node:net";
 import { join } from "node:path";
 import { TLSSocket } from "node:tls";
+import { replaceFile } from "@coracle/base/files";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { itemsOf, type Reply, ReplyError } from "../reply.ts";
 import { ReplyParser } from "../resp/replies.ts";
@@ -139,19 +140,8 @@ async function repliesFrom(socket: Socket, count: number): Promise<readonly Repl
   throw error ? refused(error.message) : new KvStoreError("connection", "it closed the connection");
 }
 
-async function save(chunks: AsyncIterable<Buffer>, file: string): Promise<void> {
-  const output = await open(`${file}.partial`, "wx", 0o600);
-  try {
-    for await (const bytes of chunks) await output.writeFile(bytes);
-    await output.sync();
-    await rename(`${file}.partial`, file);
-  } catch (error) {
-    await rm(`${file}.partial`, { force: true });
-    throw error;
-  } finally {
-    await output.close();
-  }
-}
+const save = (chunks: AsyncIterable<Buffer>, file: string): Promise<void> =>
+  replaceFile(file, chunks, { draft: `${file}.partial` });
 
 const MARK_BYTES = 40;
 

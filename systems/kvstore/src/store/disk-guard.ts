@@ -10,12 +10,7 @@
  * While room is short, the log is kept short and transactions are kept small; then removals always find the little room
  * that they need.
  */
-import { statfs } from "node:fs/promises";
-
-export interface DiskSpace {
-  readonly freeBytes: number;
-  readonly totalBytes: number;
-}
+import { type DiskSpace, diskSpace } from "@coracle/base/disk";
 
 export interface DiskUse {
   /** Bytes of free pages inside the data file. */
@@ -88,7 +83,7 @@ export function createDiskGuard(
   dir: string,
   reserveBytes: number,
   useOf: () => DiskUse,
-  spaceOf: (dir: string) => Promise<DiskSpace> = spaceOn,
+  spaceOf: (dir: string) => Promise<DiskSpace> = diskSpace,
   now: () => number = () => performance.now(),
 ): DiskGuard {
   let sample: DiskSample = UNKNOWN;
@@ -154,8 +149,3 @@ const mib = (bytes: number): string => `${Math.max(0, Math.floor(bytes / 1024 / 
 const refusalText = (room: number, reserve: number): string =>
   `The data disk has room for ${mib(room)} and ${mib(reserve)} are kept in reserve, so nothing was written. ` +
   "Reads and removals go on. Delete keys or enlarge the volume; writes go on by themselves then.";
-
-async function spaceOn(dir: string): Promise<DiskSpace> {
-  const { bavail, blocks, bsize } = await statfs(dir);
-  return { freeBytes: bavail * bsize, totalBytes: blocks * bsize };
-}

@@ -1,5 +1,5 @@
 /** Turns LMDB's various errors into ones that say clearly that the disk is full or damaged. */
-import { statfsSync } from "node:fs";
+import { diskSpaceSync } from "@coracle/base/disk";
 import { KvStoreError, messageOf, systemCode } from "../errors.ts";
 import { corrupt } from "./datafile.ts";
 
@@ -21,10 +21,7 @@ export function asDiskError(error: unknown, dir: string): unknown {
   return DAMAGED.test(message) ? corrupt(dir, message, error) : error;
 }
 
-export function isNearlyFull(dir: string): boolean {
-  const { bavail, bsize } = statfsSync(dir);
-  return bavail * bsize < HARDLY_ANY_BYTES;
-}
+export const isNearlyFull = (dir: string): boolean => diskSpaceSync(dir).freeBytes < HARDLY_ANY_BYTES;
 
 export const diskFull = (dir: string, cause?: unknown): KvStoreError =>
   new KvStoreError(

@@ -4,8 +4,9 @@
  */
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
-import { mkdtemp, rename, rm } from "node:fs/promises";
+import { mkdtemp, rm } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
+import { renameDurably } from "@coracle/base/files";
 import { codeOf, MezoError } from "../errors.ts";
 import { TEST_BRIDGE, TEST_TOKEN } from "../ethereum/addresses.ts";
 import { createFile, jsonText, readText, replaceFile } from "../files.ts";
@@ -74,7 +75,7 @@ export async function createTestnet(options: TestnetOptions): Promise<Genesis> {
     const peers = members.flatMap(({ genval }) => genval?.memo ?? []);
     await createFile(join(draft, "seeds.txt"), `${peers.join("\n")}\n`);
     for (const { name } of members) await finish(homeAt(join(draft, name)), chainId, genesis, peers);
-    await rename(draft, target);
+    await renameDurably(draft, target);
     return genesis;
   } catch (error) {
     await rm(draft, { recursive: true, force: true });
@@ -96,7 +97,7 @@ export async function addNode(folder: string, name: string): Promise<Uint8Array>
     const home = homeAt(draft);
     const { address } = await createMember(home, name, genesis.chain_id, undefined);
     await finish(home, genesis.chain_id, genesis, peers);
-    await rename(draft, target);
+    await renameDurably(draft, target);
     return address;
   } catch (error) {
     await rm(draft, { recursive: true, force: true });

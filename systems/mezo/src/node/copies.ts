@@ -1,8 +1,9 @@
 /** Writes a node's chain to a stream, and restores it. Keys and the sign state are not included. */
 import { once } from "node:events";
-import { mkdir, readdir, rename, rm } from "node:fs/promises";
+import { mkdir, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { Writable } from "node:stream";
+import { renameDurably } from "@coracle/base/files";
 import { type Chain, openChain, openCopy, toHex } from "@coracle/evm";
 import { lockFolder } from "@coracle/wal";
 import type { LastBlock } from "../genesis/beginning.ts";
@@ -45,7 +46,7 @@ export async function restoreCopy(home: Home, chunks: AsyncIterable<Uint8Array>)
     // Delete the blocks of consensus first: a chain without them asks its peers for them.
     const old = (await readdir(data)).filter((name) => name.startsWith("consensus") || name === "snapshots");
     for (const name of [...old, "evm"]) await rm(join(data, name), { recursive: true, force: true });
-    await rename(draft, join(data, "evm"));
+    await renameDurably(draft, join(data, "evm"));
     return newest;
   } finally {
     await unlock();

@@ -3,8 +3,9 @@
  * from peers.
  */
 import { createReadStream } from "node:fs";
-import { mkdir, readdir, rename, rm } from "node:fs/promises";
+import { mkdir, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { renameDurably } from "@coracle/base/files";
 import type { BftLogger, Snapshots } from "@coracle/bft";
 import { type Chain, writeCopy } from "@coracle/evm";
 import { messageOf } from "../errors.ts";
@@ -66,7 +67,7 @@ export class SnapshotFiles implements Snapshots {
     try {
       await mkdir(dir, { recursive: true, mode: 0o700 });
       const { number } = await writeCopy({ dir: chainDir, file: draft, blocks: BLOCKS }, this.#stopping.signal);
-      await rename(draft, this.#fileOf(Number(number)));
+      await renameDurably(draft, this.#fileOf(Number(number)));
       const old = keepRecent > 0 ? (await this.#heights()).slice(keepRecent) : [];
       for (const height of old) await rm(this.#fileOf(height), { force: true });
       logger?.info({ height: Number(number) }, "snapshot made for nodes that join");

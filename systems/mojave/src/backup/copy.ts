@@ -6,6 +6,7 @@
  */
 import { mkdir, readdir, rename, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { renameDurably } from "@coracle/base/files";
 import { type Bytes, ChainNode, openChain } from "@coracle/evm";
 import { beginLog, type Position } from "@coracle/lease-log";
 import { privateFolder } from "@coracle/pod";
@@ -76,7 +77,7 @@ export async function replaceByBackup(options: RestoreOptions, chunks: AsyncIter
   await mkdir(dir, { recursive: true });
   const aside = (await mayHaveOtherKey(dir, draft)) ? `${dir}.kept-${Date.now()}` : old;
   await rename(dir, aside);
-  await rename(draft, dir);
+  await renameDurably(draft, dir);
   await rm(old, { recursive: true, force: true });
   // Also those of an earlier attempt, which may have ended before anybody was told.
   for (const name of await readdir(dirname(dir)))

@@ -1,7 +1,6 @@
 /** `node_config.json`: the sources that a node last followed. They are used if the next start names none. */
-
-import { rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { replaceFile } from "@coracle/base/files";
 import { parseJson, readText } from "@coracle/kube/text";
 
 const fileIn = (dir: string): string => join(dir, "node_config.json");
@@ -16,8 +15,5 @@ export async function knownPeers(dir: string): Promise<readonly string[]> {
   }
 }
 
-export async function keepPeers(dir: string, peers: readonly string[]): Promise<void> {
-  const draft = `${fileIn(dir)}.new`;
-  await writeFile(draft, `${JSON.stringify({ known_peers: peers }, undefined, 2)}\n`);
-  await rename(draft, fileIn(dir));
-}
+export const keepPeers = (dir: string, peers: readonly string[]): Promise<void> =>
+  replaceFile(fileIn(dir), `${JSON.stringify({ known_peers: peers }, undefined, 2)}\n`);

@@ -6,6 +6,7 @@
 import { closeSync, mkdirSync, openSync, readdirSync, readSync, rmSync } from "node:fs";
 import { open, rename } from "node:fs/promises";
 import { join } from "node:path";
+import { syncPath } from "@coracle/base/files";
 import { type Bytes, writeCopy } from "@coracle/evm";
 import type { NamedValue } from "./records.ts";
 
@@ -92,8 +93,7 @@ export class Checkpoints {
   /** Blocks are pruned up to a checkpoint only once its name is on the disk. */
   async #keep(height: bigint): Promise<void> {
     if (this.#heights.includes(height)) return;
-    const folder = await open(this.#dir, "r");
-    await folder.sync().finally(() => folder.close());
+    await syncPath(this.#dir);
     this.#heights = [...this.#heights, height];
   }
 }

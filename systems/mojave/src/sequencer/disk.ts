@@ -1,7 +1,7 @@
 /**
  * Checks whether there is disk space for more blocks. A leader without space hands over to a sequencer that has some.
  */
-import { statfs } from "node:fs/promises";
+import { freeBytesOn } from "@coracle/base/disk";
 
 const RESERVE_BYTES = 64 << 20;
 const POLL_MS = 1000;
@@ -14,8 +14,7 @@ export interface DiskWatch {
 export function watchDisk(dir: string): DiskWatch {
   let isFull = false;
   const poll = async (): Promise<void> => {
-    const { bavail, bsize } = await statfs(dir);
-    isFull = bavail * bsize < RESERVE_BYTES;
+    isFull = (await freeBytesOn(dir)) < RESERVE_BYTES;
   };
   // Ignore errors. If the disk does not answer, writes fail too, and that is noticed elsewhere.
   const timer = setInterval(() => void poll().catch(() => undefined), POLL_MS);

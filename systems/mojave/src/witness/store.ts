@@ -4,8 +4,10 @@
  * A witness is created as soon as there is a batch, while the state before it is still available. It can then wait for
  * a prover as long as necessary. A later leader creates those that it lacks once a prover is there.
  */
-import { mkdir, readdir, readFile, rename, rm, statfs, writeFile } from "node:fs/promises";
+import { mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { freeBytesOn } from "@coracle/base/disk";
+import { replaceFile } from "@coracle/base/files";
 import { type Bytes, toHex } from "@coracle/evm";
 import type { Batch } from "../batch/batch.ts";
 
@@ -61,11 +63,8 @@ export class WitnessStore {
     if (known) return known;
     const witness = await make(batch, signal, mayRebuild);
     await mkdir(dir, { recursive: true });
-    const { bavail, bsize } = await statfs(dir);
-    if (bavail * bsize - witness.length < MIN_FREE_BYTES) return witness;
-    // Write to a temporary name first, so that no incomplete file ever has the final name.
-    await writeFile(`${file}.new`, witness);
-    await rename(`${file}.new`, file);
+    if ((await freeBytesOn(dir)) - witness.length < MIN_FREE_BYTES) return witness;
+    await replaceFile(file, witness);
     return witness;
   }
 

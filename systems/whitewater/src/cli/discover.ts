@@ -2,7 +2,7 @@
  * Prints the peers that this pod finds, in the way that its environment or flags select. An init container uses this to
  * write them to a file.
  */
-import { chmod, rename, writeFile } from "node:fs/promises";
+import { replaceFile } from "@coracle/base/files";
 import { silentLogger } from "@coracle/pod";
 import { WhitewaterError } from "../errors.ts";
 import { addressOf } from "../membership/pod-locations.ts";
@@ -30,7 +30,7 @@ export async function printPeers(options: DiscoverOptions, isJson: boolean): Pro
   const found = await look(options);
   const peers = found?.peers ?? [];
   const list = { peers: peers.map(addressOf) };
-  if (options.write !== undefined) await replaceFile(options.write, `${JSON.stringify(list)}\n`);
+  if (options.write !== undefined) await publish(options.write, `${JSON.stringify(list)}\n`);
   if (isWriting) print("Discovered peers:");
   if (isWriting || isJson) print(JSON.stringify(list));
   else print(found ? peerLines(found.source, peers) : "Peers: []");
@@ -74,8 +74,5 @@ async function look({ service, portName, namespace, selector, file, wait, port }
 /**
  * Replaces the file as a whole, so that readers never see half of it. They may be another container with another user.
  */
-async function replaceFile(path: string, text: string): Promise<void> {
-  await writeFile(`${path}.new`, text);
-  await chmod(`${path}.new`, 0o644);
-  await rename(`${path}.new`, path);
-}
+const publish = (path: string, text: string): Promise<void> =>
+  replaceFile(path, (file) => file.writeFile(text).then(() => file.chmod(0o644)));

@@ -1,7 +1,8 @@
 /** Saves a copy of the store to a file. */
 import { createWriteStream } from "node:fs";
-import { open, rename, rm, stat } from "node:fs/promises";
+import { rm, stat } from "node:fs/promises";
 import { pipeline } from "node:stream/promises";
+import { renameDurably, syncPath } from "@coracle/base/files";
 import type { BackupFormat } from "../kv/backup.ts";
 import { refusalOf } from "./answered.ts";
 import { answeredBy, open as openAnswer, type Target } from "./client.ts";
@@ -26,8 +27,8 @@ export async function save(target: Target, file: string, format: BackupFormat = 
       if (response.statusCode !== 200) throw refusalOf(await answeredBy(endpoint, response));
       await pipeline(response, createWriteStream(part, { mode: 0o600 }));
       await checkFile(part);
-      await synced(part);
-      await rename(part, file);
+      await syncPath(part);
+      await renameDurably(part, file);
       return { revision: Number(response.headers["x-whitewater-revision"]), sizeBytes: (await stat(file)).size };
     } catch (error) {
       failure = error;
@@ -35,10 +36,4 @@ export async function save(target: Target, file: string, format: BackupFormat = 
   }
   await rm(part, { force: true });
   throw failure;
-}
-
-async function synced(path: string): Promise<void> {
-  const file = await open(path, "r");
-  await file.sync();
-  await file.close();
 }

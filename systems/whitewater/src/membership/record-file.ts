@@ -1,7 +1,8 @@
 /** Stores the disk's record in a file, which is replaced as a whole and synced before it counts. */
 import { randomBytes } from "node:crypto";
-import { mkdir, open, readFile, rename } from "node:fs/promises";
+import { mkdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { replaceFile } from "@coracle/base/files";
 import { systemCode, WhitewaterError } from "../errors.ts";
 import { parseRecord } from "./parse.ts";
 import { type DiskRecord, NO_BALLOT } from "./types.ts";
@@ -42,25 +43,5 @@ function parseFile(path: string, text: string): DiskRecord {
 }
 
 /** Resolves once `record` would survive a crash. */
-export async function writeRecord(dir: string, record: DiskRecord): Promise<void> {
-  const path = join(dir, FILE);
-  const file = await open(`${path}.new`, "w", 0o600);
-  try {
-    await file.writeFile(`${JSON.stringify(record, undefined, 2)}\n`);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
-  await rename(`${path}.new`, path);
-  await syncFolder(dir);
-}
-
-/** A rename survives a crash only once its folder is synced. */
-export async function syncFolder(dir: string): Promise<void> {
-  const folder = await open(dir, "r");
-  try {
-    await folder.sync();
-  } finally {
-    await folder.close();
-  }
-}
+export const writeRecord = (dir: string, record: DiskRecord): Promise<void> =>
+  replaceFile(join(dir, FILE), `${JSON.stringify(record, undefined, 2)}\n`);

@@ -8,12 +8,12 @@
  */
 import { open, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { syncPath } from "@coracle/base/files";
 import type { Logger } from "@coracle/pod";
 import type { Raft, RaftOptions } from "@coracle/raft";
 import { isSeal, sealAs } from "@coracle/wire";
 import { messageOf } from "../errors.ts";
 import type { Seals } from "../http/seals.ts";
-import { syncFolder } from "../membership/record-file.ts";
 import type { MembersSecret } from "./members-secret.ts";
 
 const FILE = "members-proof";
@@ -115,7 +115,7 @@ export class Admission {
     if (secret.values().length === 0) return false;
     const file = await open(join(dataDir, FILE), "w", 0o600);
     await file.close();
-    await syncFolder(dataDir);
+    await syncPath(dataDir);
     this.#isClosed = true;
     return true;
   }

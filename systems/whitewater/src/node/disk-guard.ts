@@ -1,5 +1,5 @@
 /** Watches the free space on the data disk. A member without space accepts no writes and does not lead. */
-import { statfs } from "node:fs/promises";
+import { freeBytesOn } from "@coracle/base/disk";
 import type { Logger } from "@coracle/pod";
 import type { Raft } from "@coracle/raft";
 import { messageOf, WhitewaterError } from "../errors.ts";
@@ -71,8 +71,3 @@ const noSpace = (dir: string, free: number): WhitewaterError =>
     `The disk of ${dir} has ${Math.floor(free / 1024 / 1024)} MiB left, so nothing was written. Reads, deletions and compactions go on. Free space or enlarge the volume; ` +
       "writes go on by themselves then.",
   );
-
-async function freeBytesOn(dir: string): Promise<number> {
-  const { bavail, bsize } = await statfs(dir);
-  return bavail * bsize;
-}

@@ -12,9 +12,10 @@ import {
   randomBytes,
   X509Certificate,
 } from "node:crypto";
-import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
+import { mkdir, readFile } from "node:fs/promises";
 import { isIP } from "node:net";
 import { join } from "node:path";
+import { replaceFile } from "@coracle/base/files";
 import { issueAuthority, issueClientCertificate, issueClientPair, issueServingCertificate } from "./issue.ts";
 
 export interface PkiOptions {
@@ -157,8 +158,5 @@ async function readOptional(dir: string | undefined, name: string): Promise<stri
 
 /** Writes a file that only its owner can read. The file is written completely or not at all. */
 async function writePrivate(dir: string | undefined, name: string, text: string): Promise<void> {
-  if (dir === undefined) return;
-  const temporary = join(dir, `.${name}.${process.pid}`);
-  await writeFile(temporary, text, { mode: 0o600 });
-  await rename(temporary, join(dir, name));
+  if (dir !== undefined) await replaceFile(join(dir, name), text, { draft: join(dir, `.${name}.${process.pid}`) });
 }

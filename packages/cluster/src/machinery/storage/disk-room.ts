@@ -7,13 +7,8 @@
  * so a change that leaves no room for it is refused. Otherwise the state could fill the disk for good: there would be
  * no room to cut the log, nor to log the deletions that would help.
  */
-import { statfs } from "node:fs/promises";
+import { type DiskSpace, diskSpace } from "@coracle/base/disk";
 import { StatusError } from "../errors.ts";
-
-export interface DiskSpace {
-  readonly freeBytes: number;
-  readonly totalBytes: number;
-}
 
 /** How much is kept free. On small disks, an eighth of the disk if that is less. */
 const marginBytes = 32 << 20;
@@ -43,7 +38,7 @@ export class DiskRoom {
   /** How much disk space is already reserved for the next snapshot. */
   reservedBytes = 0;
 
-  constructor(dir: string, spaceOf: (dir: string) => Promise<DiskSpace> = spaceOn) {
+  constructor(dir: string, spaceOf: (dir: string) => Promise<DiskSpace> = diskSpace) {
     this.#dir = dir;
     this.#spaceOf = spaceOf;
   }
@@ -108,9 +103,4 @@ export class DiskRoom {
   get #leftBytes(): number {
     return this.freeBytes + Math.min(0, this.surplusBytes);
   }
-}
-
-async function spaceOn(dir: string): Promise<DiskSpace> {
-  const { bavail, blocks, bsize } = await statfs(dir);
-  return { freeBytes: bavail * bsize, totalBytes: blocks * bsize };
 }

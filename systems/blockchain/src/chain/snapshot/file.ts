@@ -3,7 +3,8 @@
  * number of coins (8 bytes), and each coin after its transaction id (32 bytes) and index (4 bytes). Sorted by these two.
  */
 import { createHash } from "node:crypto";
-import { type FileHandle, open, rename, rm } from "node:fs/promises";
+import { type FileHandle, open, rm } from "node:fs/promises";
+import { renameDurably } from "@coracle/base/files";
 import { BlockchainError } from "../../errors.ts";
 import { sha256 } from "../../primitives/hash.ts";
 import { serialized } from "../coins/scan.ts";
@@ -70,7 +71,7 @@ export async function writeSnapshot(
     await file.write(encodeHead({ block: entry.hash, coinCount }), 0, HEAD_BYTES, 0);
     await file.sync();
     await file.close();
-    await rename(partial, path);
+    await renameDurably(partial, path);
     return { entry, coinCount, hash: sha256(hasher.digest()) };
   } catch (error) {
     await file.close().catch(() => undefined);

@@ -2,7 +2,8 @@
  * The chain's view of LevelDB: keys and values are bytes, and a batch is written completely or not at all. Tests
  * replace it to simulate failures.
  */
-import { mkdir, statfs } from "node:fs/promises";
+import { mkdir } from "node:fs/promises";
+import { freeBytesOn } from "@coracle/base/disk";
 import { ClassicLevel } from "classic-level";
 import type { BlockchainError } from "../../errors.ts";
 import { eachSteps, inSlices } from "../../turns.ts";
@@ -162,9 +163,4 @@ function scan(
       await iterator.close();
     }
   })();
-}
-
-async function freeBytesOn(dir: string): Promise<number> {
-  const { bavail, bsize } = await statfs(dir);
-  return bavail * bsize;
 }

@@ -1,6 +1,7 @@
 /** Decides who may call: anyone who can read the cookie file, and the user from the settings. */
 import { createHash, createHmac, randomBytes, timingSafeEqual } from "node:crypto";
-import { rename, rm, writeFile } from "node:fs/promises";
+import { rm } from "node:fs/promises";
+import { replaceFile } from "@coracle/base/files";
 import { BlockchainError } from "../../errors.ts";
 
 const COOKIE_USER = "__cookie__";
@@ -26,9 +27,7 @@ export async function openAccess(
   const cookie = `${COOKIE_USER}:${randomBytes(32).toString("hex")}`;
   await rm(cookiePath, { force: true });
   // Tools wait for the file and read it at once, so it must be complete when it appears.
-  await rm(`${cookiePath}.tmp`, { force: true });
-  await writeFile(`${cookiePath}.tmp`, cookie, { mode: 0o600 });
-  await rename(`${cookiePath}.tmp`, cookiePath);
+  await replaceFile(cookiePath, cookie, { draft: `${cookiePath}.tmp` });
   const allowed = [cookie, ...(user !== undefined && password ? [`${user}:${password}`] : [])].map(digest);
   return {
     isAllowed(header) {

@@ -1,13 +1,10 @@
 /** Replaces a file atomically: after a crash it has either the old content or the new, never a mixture. */
-
 import { randomBytes } from "node:crypto";
-import { mkdir, open, readdir, rename, rm } from "node:fs/promises";
+import { mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { isNoSpace } from "@coracle/base";
+import { replaceFile as replaceDurably } from "@coracle/base/files";
 import { BlockchainError } from "../../errors.ts";
-
-/** Only the owner may read and write the file, since it may contain an unencrypted secret. */
-const OWNER_ONLY = 0o600;
 
 /**
  * Resolves once the content and the name are on disk. Creates missing folders, accessible only to the owner. Rejects
@@ -15,15 +12,12 @@ const OWNER_ONLY = 0o600;
  */
 export async function replaceFile(path: string, content: string): Promise<void> {
   await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-  const partial = `${path}.${randomBytes(4).toString("hex")}.partial`;
-  try {
-    await writeDurably(partial, content);
-    await rename(partial, path);
-  } catch (error) {
-    await rm(partial, { force: true });
-    throw isNoSpace(error) ? diskFull(path, error) : error;
-  }
-  await syncFolder(dirname(path));
+  const draft = `${path}.${randomBytes(4).toString("hex")}.partial`;
+  await replaceDurably(path, content, { draft }).catch(async (error: unknown) => {
+    // If only the folder's sync failed, the file has been replaced.
+    const isUnchanged = (await readFile(path, "utf8").catch(() => undefined)) !== content;
+    throw isNoSpace(error) && isUnchanged ? diskFull(path, error) : error;
+  });
 }
 
 /**
@@ -43,23 +37,3 @@ const diskFull = (path: string, cause: unknown): BlockchainError =>
     `The disk that holds ${basename(path)} has no room. The file is as it was before. Free space or enlarge the volume, then try again.`,
     { cause },
   );
-
-async function writeDurably(path: string, content: string): Promise<void> {
-  const file = await open(path, "wx", OWNER_ONLY);
-  try {
-    await file.writeFile(content);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
-}
-
-/** A rename survives a power cut only once the folder is synced too. */
-async function syncFolder(path: string): Promise<void> {
-  const folder = await open(path, "r");
-  try {
-    await folder.sync();
-  } finally {
-    await folder.close();
-  }
-}

@@ -1,0 +1,93 @@
+/** Replaces files as a whole: after a crash or a power failure there is the old content or the new, never a mixture. */
+import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { type FileHandle, link, open, rename, rm, writeFile } from "node:fs/promises";
+import { dirname } from "node:path";
+
+type Chunk = string | Uint8Array;
+type Content = Chunk | Iterable<Chunk> | AsyncIterable<Chunk> | ((file: FileHandle) => Promise<void>);
+
+export interface ReplaceOptions {
+  /** Before the umask. Default: only the owner may read and write. */
+  readonly mode?: number;
+  /**
+   * Where the content is written first, in the same folder. What a crash left there is removed. Calls in one thread take
+   * turns; others need drafts of their own. Default: the path with `.new` added.
+   */
+  readonly draft?: string;
+  /** If false, an existing file stays as it is, and the call rejects with EEXIST. Default: true. */
+  readonly overwrite?: boolean;
+}
+
+const OWNER_ONLY = 0o600;
+/** For each draft in use, the call that the next one has to wait for. */
+const lastCalls = new Map<string, Promise<void>>();
+
+/**
+ * Resolves once the content and its name are on the disk. `content` may be a function that writes it. Rejects with the
+ * system's error or the content's, and leaves no draft, which might take a full disk's last space.
+ */
+export function replaceFile(path: string, content: Content, options: ReplaceOptions = {}): Promise<void> {
+  const { mode = OWNER_ONLY, draft = `${path}.new`, overwrite = true } = options;
+  const run = () => replace(path, content, { mode, draft, overwrite });
+  const replaced = (lastCalls.get(draft) ?? Promise.resolve()).then(run, run).finally(() => {
+    if (lastCalls.get(draft) === replaced) lastCalls.delete(draft);
+  });
+  lastCalls.set(draft, replaced);
+  return replaced;
+}
+
+async function replace(
+  path: string,
+  content: Content,
+  { mode, draft, overwrite }: Required<ReplaceOptions>,
+): Promise<void> {
+  // An old draft would keep its permissions, or might be a symbolic link.
+  await rm(draft, { force: true });
+  const file = await open(draft, "wx", mode);
+  try {
+    try {
+      await (typeof content === "function" ? content(file) : writeFile(file, content));
+      await file.sync();
+    } finally {
+      await file.close();
+    }
+    await (overwrite ? rename : link)(draft, path);
+  } finally {
+    await rm(draft, { force: true });
+  }
+  await syncPath(dirname(path));
+}
+
+/** Like `replaceFile`, for content that must be read without a turn of the event loop. */
+export function replaceFileSync(path: string, chunks: Iterable<Chunk>, mode = OWNER_ONLY): void {
+  const draft = `${path}.new`;
+  rmSync(draft, { force: true });
+  try {
+    syncAndClose(openSync(draft, "wx", mode), chunks);
+    renameSync(draft, path);
+  } finally {
+    rmSync(draft, { force: true });
+  }
+  syncAndClose(openSync(dirname(path), "r"), []);
+}
+
+function syncAndClose(descriptor: number, chunks: Iterable<Chunk>): void {
+  try {
+    for (const chunk of chunks) writeFileSync(descriptor, chunk);
+    fsyncSync(descriptor);
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+/** Renames a file or folder whose content is on the disk already. Resolves once the new name is, too. */
+export async function renameDurably(from: string, to: string): Promise<void> {
+  await rename(from, to);
+  await syncPath(dirname(to));
+}
+
+/** Resolves once a file's content, or the names in a folder, are on the disk. */
+export async function syncPath(path: string): Promise<void> {
+  const file = await open(path, "r");
+  await file.sync().finally(() => file.close());
+}
