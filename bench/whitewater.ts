@@ -6,7 +6,7 @@
  *         [--wide] [--large 200000] [--only etcd]
  */
 import { execFileSync, spawn } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { loadavg, tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -236,7 +236,7 @@ try {
     "## `kill -9` of the leader to the next acknowledged write, ms",
     table(["", "each round", "median", "longest"], killRows),
     memory,
-    readFileSync(new URL("./whitewater/bounds.md", import.meta.url), "utf8").trim(),
+    "See [what bounds it](../whitewater/bounds.md).",
   ]);
 } finally {
   for (const system of systems) await system.stop();
