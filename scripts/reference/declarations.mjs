@@ -114,11 +114,17 @@ function exportsOf(home, path) {
 
 export const libraries = () => [
   "The first sentence of each doc comment; your editor shows the rest. Each library's README has an example.",
-  ...manifests.flatMap(({ home, name, exports }) =>
-    Object.entries(exports).flatMap(([entry, target]) => {
-      const path = (target.default ?? target).replace("./dist/", "").replace(/\.js$/, ".ts");
-      const rows = [...exportsOf(home, path)].sort(byFirstCell).map(([name, rest]) => [code(name), ...rest]);
-      return [`## ${name}${entry.slice(1)}`, table(["name", "kind", "what it is"], rows)];
-    }),
-  ),
+  ...manifests.flatMap(({ home, name, exports }) => {
+    const at = (target) => exportsOf(home, (target.default ?? target).replace("./dist/", "").replace(/\.js$/, ".ts"));
+    const main = exports["."] ? at(exports["."]) : new Map();
+    return Object.entries(exports).flatMap(([entry, target]) => {
+      const found = [...at(target)].sort(byFirstCell);
+      const rows = found.map(([name, rest]) => [code(name), ...rest]);
+      const isPart = entry !== "." && found.every(([name]) => main.has(name));
+      const body = isPart
+        ? `A part of ${code(name)}: ${rows.map(([name]) => name).join(", ")}.`
+        : table(["name", "kind", "what it is"], rows);
+      return [`## ${name}${entry.slice(1)}`, body];
+    });
+  }),
 ];

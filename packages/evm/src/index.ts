@@ -7,8 +7,23 @@
  * node.submit(signTransaction(fields, privateKey).encoded);
  * const { receipts } = node.mine({ timestamp });
  * ```
+ *
+ * This entry point has everything. `@coracle/evm/machine`, `/chain`, `/rpc` and `/dev` each have one part of it.
  */
 
+export type {
+  Backend,
+  BackendConnection,
+  BackendSource,
+  ChainEvent,
+  ChainReader,
+  NetworkAccess,
+  OwnMethod,
+  OwnMethods,
+  PoolAccess,
+  Signer,
+  SyncProgress,
+} from "./backend.ts";
 export {
   type Block,
   decodeBlock,
@@ -28,7 +43,6 @@ export { validateHeader } from "./block/validate.ts";
 export { areEqual, compare, concat, EMPTY } from "./bytes/bytes.ts";
 export { fromHex, toHex, toQuantity } from "./bytes/hex.ts";
 export { fromInteger, toCanonicalInteger, toInteger, toWord } from "./bytes/integers.ts";
-export { EMPTY_CODE_HASH, keccak256 } from "./bytes/keccak.ts";
 export type { BlockTemplate } from "./chain/build.ts";
 export { type Candidate, Chain, type HeadEvent, type Place } from "./chain/chain.ts";
 export { type ChainCopy, type CopyOptions, openCopy } from "./chain/copy.ts";
@@ -36,11 +50,14 @@ export { type CopyFileOptions, writeCopy } from "./chain/copy-file.ts";
 export type { NodeService } from "./chain/gateway.ts";
 export type { ExportedState, Genesis } from "./chain/genesis.ts";
 export { type Imported, importBlocks } from "./chain/import.ts";
+export type { BlockRange } from "./chain/make-witness.ts";
 export { ChainNode, type NodeOptions } from "./chain/node.ts";
 export { type ChainOptions, openChain } from "./chain/open.ts";
 export { backendSource, type ThreadChain } from "./chain/thread.ts";
 export { type ChainView, openView } from "./chain/view.ts";
+export { type WitnessOptions, witnessOf } from "./chain/witness-thread.ts";
 export { createdAddress, toChecksumAddress } from "./crypto/address.ts";
+export { EMPTY_CODE_HASH, keccak256 } from "./crypto/keccak.ts";
 export { addressOfKey, isLowS, publicKeyOf, recoverAddress, type Signature, sign } from "./crypto/signature.ts";
 export { type DevelopmentAccount, mnemonicAccounts, randomAccounts } from "./dev/accounts.ts";
 export { commonContracts } from "./dev/contracts.ts";
@@ -72,19 +89,6 @@ export { loadFastCurves } from "./precompiles/fast.ts";
 export { precompileAddresses, precompiles } from "./precompiles/precompiles.ts";
 export { decodeRlp, type Rlp, type RlpLimits, splitRlp, splitRlpList } from "./rlp/decode.ts";
 export { encodeRlp, encodeRlpList, type RlpInput } from "./rlp/encode.ts";
-export type {
-  Backend,
-  BackendConnection,
-  BackendSource,
-  ChainEvent,
-  ChainReader,
-  NetworkAccess,
-  OwnMethod,
-  OwnMethods,
-  PoolAccess,
-  Signer,
-  SyncProgress,
-} from "./rpc/backend.ts";
 export { invalidParameters, RpcError } from "./rpc/errors.ts";
 export { tellingLag } from "./rpc/events/lag.ts";
 export { type RpcLimits, threadLimits } from "./rpc/limits.ts";
@@ -143,6 +147,4 @@ export type {
   TransactionResult,
 } from "./types.ts";
 export { executeWitness, type WitnessedBlocks } from "./witness/execute.ts";
-export type { BlockRange } from "./witness/make.ts";
-export { type WitnessOptions, witnessOf } from "./witness/thread.ts";
 export { decodeWitness, encodeWitness, type Witness } from "./witness/witness.ts";

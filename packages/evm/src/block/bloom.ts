@@ -1,4 +1,4 @@
-import { keccak256 } from "../bytes/keccak.ts";
+import { keccak256 } from "../crypto/keccak.ts";
 import type { Bytes, Log } from "../types.ts";
 
 const bloomSize = 256;

@@ -1,5 +1,5 @@
 import { toCanonicalInteger } from "../bytes/integers.ts";
-import { keccak256 } from "../bytes/keccak.ts";
+import { keccak256 } from "../crypto/keccak.ts";
 import { EvmError } from "../errors.ts";
 import { asRlpBytes, asRlpList, decodeRlp, type Rlp } from "../rlp/decode.ts";
 import { encodeRlp, type RlpInput } from "../rlp/encode.ts";

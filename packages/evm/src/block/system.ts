@@ -2,7 +2,7 @@ import { sha256 } from "@noble/hashes/sha2.js";
 import { areEqual, concat, EMPTY } from "../bytes/bytes.ts";
 import { fromHex, toHex } from "../bytes/hex.ts";
 import { toInteger } from "../bytes/integers.ts";
-import { EMPTY_CODE_HASH } from "../bytes/keccak.ts";
+import { EMPTY_CODE_HASH } from "../crypto/keccak.ts";
 import { EvmError } from "../errors.ts";
 import type { Machine } from "../execute/machine.ts";
 import type { ChainRules } from "../forks/rules.ts";

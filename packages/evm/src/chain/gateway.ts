@@ -4,8 +4,8 @@
  * they happen.
  */
 import type { MessagePort } from "node:worker_threads";
+import type { Backend, ChainEvent, UnsignedTransaction } from "../backend.ts";
 import { fromText, toText } from "../bytes/text.ts";
-import type { Backend, ChainEvent, UnsignedTransaction } from "../rpc/backend.ts";
 import type { Address, Bytes, Hash } from "../types.ts";
 import { bundled } from "./bundle.ts";
 import {

@@ -1,3 +1,4 @@
+import type { ChainEvent } from "../backend.ts";
 import { blobBaseFee, nextBaseFee, nextExcessBlobGas } from "../block/fees.ts";
 import type { Header } from "../block/header.ts";
 import { areEqual } from "../bytes/bytes.ts";
@@ -7,7 +8,6 @@ import type { PoolLimits } from "../pool/limits.ts";
 import { Pool } from "../pool/pool.ts";
 import type { PoolHead } from "../pool/validate.ts";
 import { versionedHashOf } from "../precompiles/point-evaluation.ts";
-import type { ChainEvent } from "../rpc/backend.ts";
 import { requireProvenBlobs } from "../transaction/blobs.ts";
 import { checkTransaction } from "../transaction/check.ts";
 import { decodeTransaction } from "../transaction/codec.ts";

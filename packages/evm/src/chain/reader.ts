@@ -1,9 +1,9 @@
+import type { AccountProof, ChainReader, Heads, StateDraft } from "../backend.ts";
 import type { Block } from "../block/block.ts";
 import { decodeHeader, type Header } from "../block/header.ts";
 import type { Receipt } from "../block/receipt.ts";
 import { EvmError } from "../errors.ts";
 import type { ForkSchedule } from "../forks/schedule.ts";
-import type { AccountProof, ChainReader, Heads, StateDraft } from "../rpc/backend.ts";
 import { Draft } from "../state/draft.ts";
 import type { StateStore } from "../state/store.ts";
 import type { Address, Hash, StateChanges, StateReader } from "../types.ts";

@@ -4,11 +4,11 @@
  */
 import { join } from "node:path";
 import { MessageChannel, type MessagePort } from "node:worker_threads";
+import type { Backend, BackendSource, OwnMethods } from "../backend.ts";
 import type { OwnParts } from "../execute/machine.ts";
 import { ForkSchedule, type GenesisConfig } from "../forks/schedule.ts";
 import { loadFastCurves } from "../precompiles/fast.ts";
 import { precompiles } from "../precompiles/precompiles.ts";
-import type { Backend, BackendSource, OwnMethods } from "../rpc/backend.ts";
 import { openStateStore } from "../state/store.ts";
 import { connectNode, type NodeService, type Offer, serveNode } from "./gateway.ts";
 import { StoredChain } from "./reader.ts";

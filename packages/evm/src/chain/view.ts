@@ -1,9 +1,9 @@
 /** A chain's folder as another process sees it, for work that would take the chain's own thread too long. */
 import { join } from "node:path";
+import type { ChainReader } from "../backend.ts";
 import { areEqual } from "../bytes/bytes.ts";
 import { EvmError } from "../errors.ts";
 import { ForkSchedule } from "../forks/schedule.ts";
-import type { ChainReader } from "../rpc/backend.ts";
 import { decodeAccountRow } from "../state/account.ts";
 import { decodeChunk } from "../state/snapshot.ts";
 import { openStateStore } from "../state/store.ts";

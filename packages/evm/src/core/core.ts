@@ -1,7 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { toInteger } from "../bytes/integers.ts";
 import { type CoreLayout, layoutOf } from "../translate/layout.ts";
-import { type TranslateOptions, Translator } from "../translate/translator.ts";
 import type {
   Account,
   Address,
@@ -14,11 +13,12 @@ import type {
   StateChanges,
   StateReader,
 } from "../types.ts";
+import { type CoreExports, instantiate } from "../wasm/module.ts";
 import { readChanges } from "./changes.ts";
 import { type CoreHost, importsOf } from "./imports.ts";
 import { readLogs, writeLog } from "./logs.ts";
-import { type CoreExports, instantiate } from "./module.ts";
 import { reasons } from "./reasons.ts";
+import { type TranslateOptions, Translator } from "./translator.ts";
 import { View } from "./view.ts";
 
 export interface Execution {

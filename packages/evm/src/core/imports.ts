@@ -1,6 +1,6 @@
 import { EMPTY } from "../bytes/bytes.ts";
 import type { Address, BlockContext, Bytes, Hash, StateReader } from "../types.ts";
-import type { CoreImports } from "./module.ts";
+import type { CoreImports } from "../wasm/module.ts";
 import type { View } from "./view.ts";
 
 /** The functions that the EVM in WebAssembly calls while it runs. */

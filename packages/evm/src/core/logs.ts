@@ -1,5 +1,5 @@
 import type { Log } from "../types.ts";
-import type { CoreExports } from "./module.ts";
+import type { CoreExports } from "../wasm/module.ts";
 import type { View } from "./view.ts";
 
 /** The format of assembly/frame.ts: address in 32 bytes, number of topics, size of the data, topics, padded data. */

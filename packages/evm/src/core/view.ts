@@ -1,5 +1,5 @@
 import type { Address, Bytes } from "../types.ts";
-import type { CoreExports } from "./module.ts";
+import type { CoreExports } from "../wasm/module.ts";
 
 const limb = 0xffffffffffffffffn;
 

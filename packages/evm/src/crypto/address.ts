@@ -1,7 +1,7 @@
 import { toHex } from "../bytes/hex.ts";
-import { keccak256 } from "../bytes/keccak.ts";
 import { encodeRlp } from "../rlp/encode.ts";
 import type { Address } from "../types.ts";
+import { keccak256 } from "./keccak.ts";
 
 /** Returns the address of a contract that `creator` creates with this nonce. */
 export const createdAddress = (creator: Address, nonce: bigint): Address =>

@@ -1,8 +1,8 @@
 import { fromInteger, padStart, toInteger } from "../bytes/integers.ts";
-import { keccak256 } from "../bytes/keccak.ts";
 import { EvmError } from "../errors.ts";
 import type { Address, Bytes, Hash } from "../types.ts";
 import { curve, isPrivateKey } from "./curve.ts";
+import { keccak256 } from "./keccak.ts";
 
 export interface Signature {
   readonly r: bigint;

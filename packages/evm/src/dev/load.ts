@@ -5,8 +5,8 @@ import { bloomOf } from "../block/bloom.ts";
 import { decodeHeader, encodeHeader, type Header, hashHeader } from "../block/header.ts";
 import { decodeReceipt, encodeReceipt } from "../block/receipt.ts";
 import { toHex } from "../bytes/hex.ts";
-import { EMPTY_CODE_HASH, keccak256 } from "../bytes/keccak.ts";
 import type { ExecutedBlock } from "../chain/codec.ts";
+import { EMPTY_CODE_HASH, keccak256 } from "../crypto/keccak.ts";
 import { callArguments, payloadOf } from "../rpc/call/arguments.ts";
 import { invalidParameters } from "../rpc/errors.ts";
 import {

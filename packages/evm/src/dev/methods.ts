@@ -1,6 +1,6 @@
 import { gzipSync } from "node:zlib";
+import type { Extension } from "../backend.ts";
 import { toHex, toQuantity } from "../bytes/hex.ts";
-import type { Extension } from "../rpc/backend.ts";
 import { callArguments } from "../rpc/call/arguments.ts";
 import { codes, failed, RpcError } from "../rpc/errors.ts";
 import { resolveLimits } from "../rpc/limits.ts";

@@ -3,10 +3,10 @@
  * module; see `ThreadChain.machine`.
  */
 import { randomBytes } from "node:crypto";
+import type { OwnMethod, OwnMethods } from "../backend.ts";
 import { toHex } from "../bytes/hex.ts";
 import { toWord } from "../bytes/integers.ts";
 import type { OwnParts } from "../execute/machine.ts";
-import type { OwnMethod, OwnMethods } from "../rpc/backend.ts";
 import { failed } from "../rpc/errors.ts";
 import { address, readParameters } from "../rpc/parameters.ts";
 import type { Address } from "../types.ts";

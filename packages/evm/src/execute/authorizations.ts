@@ -1,6 +1,6 @@
 import { areEqual, concat, EMPTY } from "../bytes/bytes.ts";
-import { EMPTY_CODE_HASH } from "../bytes/keccak.ts";
 import type { Core } from "../core/core.ts";
+import { EMPTY_CODE_HASH } from "../crypto/keccak.ts";
 import type { Authorization } from "../types.ts";
 import { isDelegation } from "./validate.ts";
 

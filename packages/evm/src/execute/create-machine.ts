@@ -2,7 +2,7 @@ import { EMPTY } from "../bytes/bytes.ts";
 import { toInteger } from "../bytes/integers.ts";
 import { Core } from "../core/core.ts";
 import type { PrecompileCall } from "../core/imports.ts";
-import type { TranslateOptions } from "../translate/translator.ts";
+import type { TranslateOptions } from "../core/translator.ts";
 import type {
   Account,
   Address,

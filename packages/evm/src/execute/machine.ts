@@ -1,4 +1,4 @@
-import type { TranslateOptions } from "../translate/translator.ts";
+import type { TranslateOptions } from "../core/translator.ts";
 import type {
   Account,
   Address,

@@ -1,6 +1,6 @@
 import { areEqual } from "../bytes/bytes.ts";
-import { EMPTY_CODE_HASH } from "../bytes/keccak.ts";
 import { toChecksumAddress } from "../crypto/address.ts";
+import { EMPTY_CODE_HASH } from "../crypto/keccak.ts";
 import type { Account, BlockContext, Bytes, Executable, ForkRules, Hash } from "../types.ts";
 import { InvalidTransaction } from "./errors.ts";
 import { floorGas, intrinsicGas } from "./intrinsic.ts";

@@ -1,5 +1,5 @@
-import { instantiateModule } from "../core/module.ts";
 import type { Bytes } from "../types.ts";
+import { instantiateModule } from "../wasm/module.ts";
 import { priced } from "./precompile.ts";
 
 /** The exports of `assembly/blake2f.ts`. WebAssembly is used because JavaScript has no fast 64-bit integers. */

@@ -2,8 +2,9 @@
  * Modular powers for moduli of up to 256 bits, in WebAssembly (`assembly/power.ts`). For the shortest ones,
  * JavaScript's bigints take ten times as long.
  */
-import { instantiateModule } from "../core/module.ts";
+
 import type { Bytes } from "../types.ts";
+import { instantiateModule } from "../wasm/module.ts";
 
 interface Ring {
   readonly memory: { readonly buffer: ArrayBuffer };

@@ -1,11 +1,11 @@
+import type { StateDraft } from "../backend.ts";
 import { toHex } from "../bytes/hex.ts";
-import { replay } from "../trace/replay.ts";
 import type { Hash } from "../types.ts";
-import type { StateDraft } from "./backend.ts";
 import { type BlockId, isPending, latest, requireHeader } from "./block-id.ts";
 import type { Base } from "./call/caller.ts";
+import type { Context } from "./context.ts";
 import { failed } from "./errors.ts";
-import type { Context } from "./methods/method.ts";
+import { replay } from "./trace/replay.ts";
 
 export interface KnownBase extends Base {
   /** The stored block after which the state is taken, or on which it is based. */

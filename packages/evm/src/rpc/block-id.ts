@@ -1,5 +1,5 @@
+import type { Block, ChainReader, Header } from "../backend.ts";
 import type { Hash } from "../types.ts";
-import type { Block, ChainReader, Header } from "./backend.ts";
 import { failed, pruned } from "./errors.ts";
 import { hash, type Parameter, readObject, readQuantity, Unreadable } from "./parameters.ts";
 

@@ -1,6 +1,6 @@
+import type { Block, ChainReader, Receipt } from "../backend.ts";
 import { toHex } from "../bytes/hex.ts";
 import type { Hash } from "../types.ts";
-import type { Block, ChainReader, Receipt } from "./backend.ts";
 
 const keptHeaders = 1_024;
 /** For whole blocks and for receipts. Most clients want the newest block, and all subscribers want the same one. */

@@ -1,10 +1,26 @@
-import type { Backend } from "./backend.ts";
+import type { Backend, ChainReader } from "../backend.ts";
 import { cacheBlocks } from "./cached-chain.ts";
 import { Caller } from "./call/caller.ts";
 import { Filters } from "./events/filters.ts";
 import { Subscriptions } from "./events/subscriptions.ts";
 import type { RpcLimits } from "./limits.ts";
-import type { Context } from "./methods/method.ts";
+import type { Client } from "./server/websocket.ts";
+
+/** What methods need to answer a request. */
+export interface Context {
+  readonly backend: Backend;
+  readonly chain: ChainReader;
+  readonly limits: RpcLimits;
+  readonly caller: Caller;
+  readonly filters: Filters;
+  readonly subscriptions: Subscriptions;
+  /** Undefined over HTTP, where the server can't send anything unasked. */
+  readonly client: Client | undefined;
+  /** The namespaces of the client's port. Undefined if it has all. */
+  readonly api?: ReadonlySet<string> | undefined;
+  /** Answers a query, on the query thread if it is long. The result is only for sending. */
+  readonly query?: (method: string, params: unknown) => unknown;
+}
 
 /** Creates what the methods of one thread share. The caller closes its filters and subscriptions. */
 export function openContext(backend: Backend, limits: RpcLimits): Context {

@@ -1,7 +1,7 @@
+import type { Block, ChainReader, Header, PoolAccess, Receipt } from "../backend.ts";
 import { blobBaseFee, nextBaseFee, nextExcessBlobGas } from "../block/fees.ts";
 import { toQuantity } from "../bytes/hex.ts";
 import type { Hash } from "../types.ts";
-import type { Block, ChainReader, Header, PoolAccess, Receipt } from "./backend.ts";
 import { type BlockNumber, isPending, latest, oldestNumber, requireHeader } from "./block-id.ts";
 import type { Deadline } from "./call/deadline.ts";
 import { failed, pruned } from "./errors.ts";

@@ -1,8 +1,8 @@
 import { crc32 } from "node:zlib";
+import type { ChainReader } from "../backend.ts";
 import { toHex, toQuantity } from "../bytes/hex.ts";
 import type { ForkSchedule } from "../forks/schedule.ts";
 import { precompileAddresses } from "../precompiles/precompiles.ts";
-import type { ChainReader } from "./backend.ts";
 import { latest, requireHeader } from "./block-id.ts";
 import type { Json } from "./format/header.ts";
 

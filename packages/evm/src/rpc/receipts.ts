@@ -1,6 +1,6 @@
+import type { Block, ChainReader, Receipt } from "../backend.ts";
 import { blobBaseFee } from "../block/fees.ts";
 import type { Hash } from "../types.ts";
-import type { Block, ChainReader, Receipt } from "./backend.ts";
 import { Budget, logBytes } from "./budget.ts";
 import type { ReceiptPlace } from "./format/receipt.ts";
 import type { RpcLimits } from "./limits.ts";

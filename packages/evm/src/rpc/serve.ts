@@ -1,7 +1,6 @@
-import type { Backend } from "./backend.ts";
-import { openContext } from "./context.ts";
+import type { Backend } from "../backend.ts";
+import { type Context, openContext } from "./context.ts";
 import { type RpcLimits, resolveLimits } from "./limits.ts";
-import type { Context } from "./methods/method.ts";
 import { callMethod, isServed, queryMethods } from "./methods/methods.ts";
 import { Queries } from "./queries/queries.ts";
 import { type AccessOptions, createAccess } from "./server/access.ts";

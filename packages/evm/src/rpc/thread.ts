@@ -1,7 +1,7 @@
 import { Worker } from "node:worker_threads";
 import { messageOf } from "@coracle/base";
 import { compiledUrl, superviseThread, type ThreadFailure } from "@coracle/base/threads";
-import type { BackendSource } from "./backend.ts";
+import type { BackendSource } from "../backend.ts";
 import { failed } from "./errors.ts";
 import { resolveLimits, threadLimits } from "./limits.ts";
 import type { Address, RpcServer, ServeOptions } from "./serve.ts";

@@ -4,7 +4,7 @@
  */
 import { setTimeout as wait } from "node:timers/promises";
 import { parentPort, workerData } from "node:worker_threads";
-import type { Backend } from "./backend.ts";
+import type { Backend } from "../backend.ts";
 import type { RpcServer, ServeOptions } from "./serve.ts";
 import type { RequestGuard } from "./server/access.ts";
 import { standIn } from "./server/stand-in.ts";

@@ -1,7 +1,7 @@
 /** The encodings of accounts in rows and in the trie. */
 import { areEqual, EMPTY } from "../bytes/bytes.ts";
 import { toInteger } from "../bytes/integers.ts";
-import { EMPTY_CODE_HASH } from "../bytes/keccak.ts";
+import { EMPTY_CODE_HASH } from "../crypto/keccak.ts";
 import { decodeRlp } from "../rlp/decode.ts";
 import { encodeRlp } from "../rlp/encode.ts";
 import { EMPTY_ROOT } from "../trie/node.ts";

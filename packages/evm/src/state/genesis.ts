@@ -2,7 +2,7 @@
 import { EMPTY } from "../bytes/bytes.ts";
 import { fromHex } from "../bytes/hex.ts";
 import { padStart } from "../bytes/integers.ts";
-import { EMPTY_CODE_HASH, keccak256 } from "../bytes/keccak.ts";
+import { EMPTY_CODE_HASH, keccak256 } from "../crypto/keccak.ts";
 import { EvmError } from "../errors.ts";
 import type { AccountChange, Bytes, StateChanges } from "../types.ts";
 

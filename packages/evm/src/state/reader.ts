@@ -1,6 +1,6 @@
 /** Read access to a state, for the machine and JSON-RPC. */
 import { areEqual, EMPTY } from "../bytes/bytes.ts";
-import { EMPTY_CODE_HASH } from "../bytes/keccak.ts";
+import { EMPTY_CODE_HASH } from "../crypto/keccak.ts";
 import { EMPTY_ROOT } from "../trie/node.ts";
 import { prove } from "../trie/read.ts";
 import type { Account, Address, Bytes, Hash, StateReader } from "../types.ts";

@@ -3,7 +3,7 @@
  * stored.
  */
 import { areEqual } from "../bytes/bytes.ts";
-import { EMPTY_CODE_HASH, keccak256 } from "../bytes/keccak.ts";
+import { EMPTY_CODE_HASH, keccak256 } from "../crypto/keccak.ts";
 import { EvmError } from "../errors.ts";
 import { encodeRlp } from "../rlp/encode.ts";
 import { checkPart } from "../trie/edge.ts";

@@ -2,8 +2,9 @@
  * A state as rows: accounts, slots, code, and the nodes of their tries. Keys are strings, so that they can be used in a
  * Map: a letter for the type, then hashes and trie paths in hexadecimal digits.
  */
-import { keccakHex } from "../bytes/keccak.ts";
+
 import { toText } from "../bytes/text.ts";
+import { keccakHex } from "../crypto/keccak.ts";
 import type { Bytes } from "../types.ts";
 
 export type RowKey = string;

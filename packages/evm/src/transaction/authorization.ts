@@ -1,5 +1,5 @@
 import { toCanonicalInteger } from "../bytes/integers.ts";
-import { keccak256 } from "../bytes/keccak.ts";
+import { keccak256 } from "../crypto/keccak.ts";
 import { isLowS, recoverAddress, type Signature, sign } from "../crypto/signature.ts";
 import { EvmError } from "../errors.ts";
 import { asRlpBytes, asRlpList, type Rlp } from "../rlp/decode.ts";

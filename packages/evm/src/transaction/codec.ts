@@ -1,4 +1,4 @@
-import { keccak256, keccakList } from "../bytes/keccak.ts";
+import { keccak256, keccakList } from "../crypto/keccak.ts";
 import { type Signature, sign } from "../crypto/signature.ts";
 import { EvmError } from "../errors.ts";
 import { asRlpList, decodeRlp, type Rlp } from "../rlp/decode.ts";

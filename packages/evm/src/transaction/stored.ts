@@ -1,4 +1,4 @@
-import { keccak256 } from "../bytes/keccak.ts";
+import { keccak256 } from "../crypto/keccak.ts";
 import type { Address, Bytes, Hash } from "../types.ts";
 import { decodeTransaction } from "./codec.ts";
 import type { Transaction } from "./transaction.ts";

@@ -3,7 +3,7 @@
  * digits, one for each nibble of a key. A parent contains a reference to each child: the node itself if it is shorter
  * than 32 bytes, and otherwise its hash as an RLP string.
  */
-import { keccak256, keccakString } from "../bytes/keccak.ts";
+import { keccak256, keccakString } from "../crypto/keccak.ts";
 import { encodeRlp, encodeRlpList } from "../rlp/encode.ts";
 import type { Bytes, Hash } from "../types.ts";
 

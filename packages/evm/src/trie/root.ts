@@ -1,5 +1,5 @@
-import { instantiateModule } from "../core/module.ts";
 import type { Bytes, Hash } from "../types.ts";
+import { instantiateModule } from "../wasm/module.ts";
 import { EMPTY_ROOT } from "./node.ts";
 
 /** The exports of `assembly/list.ts`. */

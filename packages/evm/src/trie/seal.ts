@@ -1,6 +1,6 @@
-import { instantiateModule } from "../core/module.ts";
 import { EvmError } from "../errors.ts";
 import type { Bytes } from "../types.ts";
+import { instantiateModule } from "../wasm/module.ts";
 import { type Branch, Stored } from "./subtree.ts";
 
 /** The exports of `assembly/nodes.ts`, which documents them. */

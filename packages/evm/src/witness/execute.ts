@@ -1,7 +1,7 @@
 import { decodeBlock } from "../block/block.ts";
 import { decodeHeader, type Header, hashHeader } from "../block/header.ts";
 import { areEqual } from "../bytes/bytes.ts";
-import { keccak256 } from "../bytes/keccak.ts";
+import { keccak256 } from "../crypto/keccak.ts";
 import { EvmError } from "../errors.ts";
 import { createMachine } from "../execute/create-machine.ts";
 import { precompiles } from "../precompiles/precompiles.ts";

@@ -3,7 +3,7 @@
  * manipulated, its hash differs, so the original is reported as missing.
  */
 import { areEqual, concat } from "../bytes/bytes.ts";
-import { keccak256 } from "../bytes/keccak.ts";
+import { keccak256 } from "../crypto/keccak.ts";
 import { EvmError } from "../errors.ts";
 import { asRlpBytes, decodeRlp, splitRlpList } from "../rlp/decode.ts";
 import { hexOf } from "../state/rows.ts";

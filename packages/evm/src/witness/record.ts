@@ -1,4 +1,4 @@
-import { keccak256 } from "../bytes/keccak.ts";
+import { keccak256 } from "../crypto/keccak.ts";
 import { EvmError } from "../errors.ts";
 import { codeKey, hexOf, type View } from "../state/rows.ts";
 import { accountTrie, existing, slotTrie } from "../state/tries.ts";

@@ -1,7 +1,7 @@
 import { keccak_256 } from "@noble/hashes/sha3.js";
 import { expect, it } from "vitest";
 import { toHex } from "../../src/bytes/hex.ts";
-import { keccak256 } from "../../src/bytes/keccak.ts";
+import { keccak256 } from "../../src/crypto/keccak.ts";
 import { contract, machineWith, message } from "./programs.ts";
 
 /** Returns the hash of its input. */

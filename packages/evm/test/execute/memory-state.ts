@@ -1,6 +1,6 @@
 import { fromHex, toHex } from "../../src/bytes/hex.ts";
 import { fromInteger } from "../../src/bytes/integers.ts";
-import { EMPTY_CODE_HASH, keccak256 } from "../../src/bytes/keccak.ts";
+import { EMPTY_CODE_HASH, keccak256 } from "../../src/crypto/keccak.ts";
 import { encodeRlp } from "../../src/rlp/encode.ts";
 import type { Account, Address, Bytes, Hash, StateChanges, StateReader } from "../../src/types.ts";
 import { rootOf } from "../trie/root-of.ts";

@@ -1,7 +1,7 @@
 import { blobBaseFee } from "../../src/block/fees.ts";
 import { fromHex, toHex } from "../../src/bytes/hex.ts";
 import { toWord } from "../../src/bytes/integers.ts";
-import { keccak256 } from "../../src/bytes/keccak.ts";
+import { keccak256 } from "../../src/crypto/keccak.ts";
 import { EvmError } from "../../src/errors.ts";
 import { InvalidTransaction } from "../../src/execute/errors.ts";
 import type { Machine } from "../../src/execute/machine.ts";

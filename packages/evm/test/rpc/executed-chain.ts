@@ -12,9 +12,9 @@ import { createMachine } from "../../src/execute/create-machine.ts";
 import { ForkSchedule } from "../../src/forks/schedule.ts";
 import { Pool } from "../../src/pool/pool.ts";
 import { precompiles } from "../../src/precompiles/precompiles.ts";
+import { again, begin } from "../../src/rpc/trace/replay.ts";
 import { genesisChanges } from "../../src/state/genesis.ts";
 import { openStateStore } from "../../src/state/store.ts";
-import { again, begin } from "../../src/trace/replay.ts";
 import { decodeTransaction } from "../../src/transaction/codec.ts";
 import { EMPTY_ROOT } from "../../src/trie/node.ts";
 

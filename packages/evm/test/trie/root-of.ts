@@ -1,5 +1,5 @@
 /** Calculates a trie's root from all its entries, node by node. The twin of the quicker ways in src/trie. */
-import { keccak256 } from "../../src/bytes/keccak.ts";
+import { keccak256 } from "../../src/crypto/keccak.ts";
 import { encodeRlp, encodeRlpList } from "../../src/rlp/encode.ts";
 import {
   digitAt,

@@ -1,6 +1,6 @@
 import { Random } from "@coracle/sim";
 import { describe, expect, it } from "vitest";
-import { keccak256 } from "../../src/bytes/keccak.ts";
+import { keccak256 } from "../../src/crypto/keccak.ts";
 import { decodeRlp, encodeRlp } from "../../src/index.ts";
 import { keysOf, prove } from "../../src/trie/read.ts";
 import { updateTrie } from "../../src/trie/update.ts";

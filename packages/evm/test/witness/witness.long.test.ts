@@ -6,12 +6,12 @@ import { toHex } from "../../src/bytes/hex.ts";
 import { toWord } from "../../src/bytes/integers.ts";
 import { ChainNode } from "../../src/chain/node.ts";
 import { openChain } from "../../src/chain/open.ts";
+import { witnessOf } from "../../src/chain/witness-thread.ts";
 import { createdAddress } from "../../src/crypto/address.ts";
 import { developmentGenesis } from "../../src/dev/genesis.ts";
 import { createMachine } from "../../src/execute/create-machine.ts";
 import { precompiles } from "../../src/precompiles/precompiles.ts";
 import { executeWitness } from "../../src/witness/execute.ts";
-import { witnessOf } from "../../src/witness/thread.ts";
 import { decodeWitness, encodeWitness } from "../../src/witness/witness.ts";
 import { accounts, folder, transfer } from "../chain/support.ts";
 

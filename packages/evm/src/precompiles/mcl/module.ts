@@ -3,9 +3,10 @@
  * functions directly on its memory, because the package's classes support only one curve at a time and copy every
  * value.
  */
-import { instantiateModule, Memory } from "../../core/module.ts";
+
 import { EvmError } from "../../errors.ts";
 import type { Bytes } from "../../types.ts";
+import { instantiateModule, Memory } from "../../wasm/module.ts";
 
 export type Call = (...values: readonly number[]) => number;
 type Calls = Readonly<Record<string, Call>>;

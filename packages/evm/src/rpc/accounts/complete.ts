@@ -1,10 +1,10 @@
 import { baseAt, estimateBase } from "../base.ts";
 import { type CallArguments, dataOf, requireChain, zeroAddress } from "../call/arguments.ts";
 import { estimateGas } from "../call/estimate.ts";
+import { fieldsOf } from "../call/transaction.ts";
+import type { Context } from "../context.ts";
 import { failed } from "../errors.ts";
 import { suggestTip } from "../fees.ts";
-import type { Context } from "../methods/method.ts";
-import { fieldsOf } from "../simulate/transaction.ts";
 
 /** Fills in nonce, gas and fees if the caller left them out. The result is not signed yet. */
 export async function complete(context: Context, given: CallArguments) {

@@ -1,6 +1,6 @@
 import { concat } from "../../bytes/bytes.ts";
 import { padStart, toWord } from "../../bytes/integers.ts";
-import { keccak256 } from "../../bytes/keccak.ts";
+import { keccak256 } from "../../crypto/keccak.ts";
 import type { Bytes, Hash } from "../../types.ts";
 import { invalidParameters } from "../errors.ts";
 import { list, type Parameter, readBytes, readObject, text } from "../parameters.ts";

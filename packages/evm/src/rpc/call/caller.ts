@@ -1,9 +1,9 @@
+import type { Backend, ChainReader, Header } from "../../backend.ts";
 import { createMachine } from "../../execute/create-machine.ts";
 import { ExecutionAborted, InvalidTransaction } from "../../execute/errors.ts";
 import type { Machine, Message } from "../../execute/machine.ts";
 import type { Tracer } from "../../execute/tracer.ts";
 import type { BlockContext, ForkRules, StateReader, TransactionResult } from "../../types.ts";
-import type { Backend, ChainReader, Header } from "../backend.ts";
 import { failed } from "../errors.ts";
 import type { RpcLimits } from "../limits.ts";
 import { type CallArguments, feesOf, payloadOf, requireChain, zeroAddress } from "./arguments.ts";

@@ -1,6 +1,6 @@
+import type { ChainReader, Header } from "../../backend.ts";
 import { blobBaseFee } from "../../block/fees.ts";
 import type { BlockContext, Hash } from "../../types.ts";
-import type { ChainReader, Header } from "../backend.ts";
 import { failed } from "../errors.ts";
 import type { BlockOverrides } from "./overrides.ts";
 

@@ -1,6 +1,6 @@
 import { toHex } from "../../bytes/hex.ts";
 import { withoutLeadingZeros } from "../../bytes/integers.ts";
-import { EMPTY_CODE_HASH, keccak256 } from "../../bytes/keccak.ts";
+import { EMPTY_CODE_HASH, keccak256 } from "../../crypto/keccak.ts";
 import type { Account, AccountChange, Bytes, Hash, StateChanges, StateReader } from "../../types.ts";
 import { failed } from "../errors.ts";
 import { layer } from "./layer.ts";

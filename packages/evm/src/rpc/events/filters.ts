@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
+import type { Backend, ChainEvent } from "../../backend.ts";
 import { toHex } from "../../bytes/hex.ts";
-import type { Backend, ChainEvent } from "../backend.ts";
 import { Budget } from "../budget.ts";
 import { busy, failed, invalidParameters, OverLimit } from "../errors.ts";
 import type { RpcLimits } from "../limits.ts";

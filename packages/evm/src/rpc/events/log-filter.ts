@@ -1,5 +1,5 @@
 import { toHex, toQuantity } from "../../bytes/hex.ts";
-import { keccak256 } from "../../bytes/keccak.ts";
+import { keccak256 } from "../../crypto/keccak.ts";
 import type { Address, Bytes, Hash, Log } from "../../types.ts";
 import { type BlockNumber, blockNumber } from "../block-id.ts";
 import { failed, invalidParameters } from "../errors.ts";

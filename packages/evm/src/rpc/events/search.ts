@@ -1,7 +1,7 @@
 import { setImmediate as turn } from "node:timers/promises";
+import type { ChainReader, Header } from "../../backend.ts";
 import { areEqual } from "../../bytes/bytes.ts";
 import type { Hash } from "../../types.ts";
-import type { ChainReader, Header } from "../backend.ts";
 import { type BlockNumber, latest, oldestNumber, requireHeader } from "../block-id.ts";
 import { Budget, logBytes } from "../budget.ts";
 import { codes, failed, invalidParameters, OverLimit, pruned } from "../errors.ts";

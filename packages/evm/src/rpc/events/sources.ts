@@ -1,5 +1,5 @@
+import type { Backend, ChainEvent, ChainReader } from "../../backend.ts";
 import { toHex } from "../../bytes/hex.ts";
-import type { Backend, ChainEvent, ChainReader } from "../backend.ts";
 import { formatHeader } from "../format/header.ts";
 import { formatTransaction } from "../format/transaction.ts";
 import { countValues, type LogFilter, logTest } from "./log-filter.ts";

@@ -1,5 +1,5 @@
 import { setImmediate as turn } from "node:timers/promises";
-import type { Backend, ChainEvent } from "../backend.ts";
+import type { Backend, ChainEvent } from "../../backend.ts";
 import { busy, failed } from "../errors.ts";
 import type { RpcLimits } from "../limits.ts";
 import type { Client } from "../server/websocket.ts";

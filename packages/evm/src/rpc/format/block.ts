@@ -1,8 +1,8 @@
+import type { Block } from "../../backend.ts";
 import { encodeBlock } from "../../block/block.ts";
 import { hashHeader } from "../../block/header.ts";
 import { toHex, toQuantity } from "../../bytes/hex.ts";
 import type { Hash } from "../../types.ts";
-import type { Block } from "../backend.ts";
 import { formatHeader, type Json } from "./header.ts";
 import { formatTransaction } from "./transaction.ts";
 

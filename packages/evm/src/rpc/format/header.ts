@@ -1,6 +1,6 @@
+import type { Header } from "../../backend.ts";
 import { toHex, toQuantity } from "../../bytes/hex.ts";
 import type { Hash } from "../../types.ts";
-import type { Header } from "../backend.ts";
 
 export type Json = Readonly<Record<string, unknown>>;
 

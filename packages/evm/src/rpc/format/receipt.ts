@@ -1,8 +1,8 @@
+import type { Header, Receipt } from "../../backend.ts";
 import { toHex, toQuantity } from "../../bytes/hex.ts";
 import { createdAddress } from "../../crypto/address.ts";
 import type { Transaction } from "../../transaction/transaction.ts";
 import type { Hash, Log } from "../../types.ts";
-import type { Header, Receipt } from "../backend.ts";
 import type { Json } from "./header.ts";
 import { effectiveGasPrice } from "./transaction.ts";
 

@@ -1,7 +1,7 @@
+import type { Header } from "../../backend.ts";
 import { toHex, toQuantity } from "../../bytes/hex.ts";
 import type { SignedAuthorization, Transaction } from "../../transaction/transaction.ts";
 import type { Hash } from "../../types.ts";
-import type { Header } from "../backend.ts";
 import type { Json } from "./header.ts";
 
 /** Where the transaction is on the chain. Undefined if it waits in the pool. */

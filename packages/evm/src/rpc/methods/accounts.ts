@@ -3,9 +3,9 @@ import { complete } from "../accounts/complete.ts";
 import { accountsOf, resend, send, signMessage, signTransaction, signTypedData } from "../accounts/sign.ts";
 import { typedData } from "../accounts/typed-data.ts";
 import { callArguments, zeroAddress } from "../call/arguments.ts";
+import { unsignedTransaction } from "../call/transaction.ts";
 import { formatTransaction } from "../format/transaction.ts";
 import { address, bytes, optional, uint64, uint256 } from "../parameters.ts";
-import { unsignedTransaction } from "../simulate/transaction.ts";
 import { type Methods, method } from "./method.ts";
 
 /** Methods for accounts whose keys this node holds, which only development chains have. */

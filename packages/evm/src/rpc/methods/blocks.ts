@@ -1,6 +1,6 @@
+import type { Block, Header } from "../../backend.ts";
 import { hashHeader } from "../../block/header.ts";
 import { toHex, toQuantity } from "../../bytes/hex.ts";
-import type { Block, Header } from "../backend.ts";
 import {
   type BlockId,
   blockId,
@@ -10,6 +10,7 @@ import {
   isPending,
   type Located,
 } from "../block-id.ts";
+import type { Context } from "../context.ts";
 import { failed } from "../errors.ts";
 import { formatBlock, formatPending } from "../format/block.ts";
 import { formatHeader } from "../format/header.ts";
@@ -17,7 +18,7 @@ import { formatReceipt } from "../format/receipt.ts";
 import { formatTransaction } from "../format/transaction.ts";
 import { boolean, hash, optional, type Parameter, uint64 } from "../parameters.ts";
 import { receiptPlace, requireRoomFor } from "../receipts.ts";
-import { type Context, type Methods, method } from "./method.ts";
+import { type Methods, method } from "./method.ts";
 
 /** Accepts only a hash, like geth's methods of these names. */
 const byHash: Parameter<BlockId> = { read: (value) => ({ hash: hash.read(value), requireCanonical: false }) };

@@ -1,21 +1,22 @@
+import type { Block } from "../../backend.ts";
 import { encodeBlock } from "../../block/block.ts";
 import { encodeHeader } from "../../block/header.ts";
 import { encodeReceipt } from "../../block/receipt.ts";
 import { toHex } from "../../bytes/hex.ts";
-import { type TraceConfig, traceConfig } from "../../trace/config.ts";
-import { again, begin } from "../../trace/replay.ts";
-import { beginTracing, traceBlock } from "../../trace/trace.ts";
-import { traceCall } from "../../trace/trace-call.ts";
 import type { Hash } from "../../types.ts";
-import type { Block } from "../backend.ts";
 import { baseAt, baseOrPending } from "../base.ts";
 import { type BlockId, blockId, blockNumber, findWholeBlock, type Located } from "../block-id.ts";
 import { Budget } from "../budget.ts";
 import { callArguments } from "../call/arguments.ts";
+import type { Context } from "../context.ts";
 import { failed } from "../errors.ts";
 import { hash, optional, uint64OrNumber } from "../parameters.ts";
 import { RawJson } from "../raw-json.ts";
-import { type Context, type Methods, method } from "./method.ts";
+import { type TraceConfig, traceConfig } from "../trace/config.ts";
+import { again, begin } from "../trace/replay.ts";
+import { beginTracing, traceBlock } from "../trace/trace.ts";
+import { traceCall } from "../trace/trace-call.ts";
+import { type Methods, method } from "./method.ts";
 
 function requireBlock({ chain }: Context, id: BlockId): Located<Block> {
   const found = findWholeBlock(chain, id);

@@ -1,3 +1,4 @@
+import type { Context } from "../context.ts";
 import { codes, failed, invalidParameters, RpcError } from "../errors.ts";
 import { requireFuture } from "../events/filters.ts";
 import { formatQuery, type LogQuery, logQuery } from "../events/log-filter.ts";
@@ -6,7 +7,7 @@ import { type Source, sources } from "../events/sources.ts";
 import type { RpcLimits } from "../limits.ts";
 import { anything, boolean, optional, readParameters, text } from "../parameters.ts";
 import type { Client } from "../server/websocket.ts";
-import { type Context, type Methods, method } from "./method.ts";
+import { type Methods, method } from "./method.ts";
 
 function clientOf({ client }: Context): Client {
   if (!client) throw new RpcError(codes.methodNotFound, "notifications not supported");

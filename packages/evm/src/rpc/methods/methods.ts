@@ -1,4 +1,5 @@
-import type { Backend } from "../backend.ts";
+import type { Backend } from "../../backend.ts";
+import type { Context } from "../context.ts";
 import { codes, RpcError } from "../errors.ts";
 import { accountMethods } from "./accounts.ts";
 import { blockMethods } from "./blocks.ts";
@@ -6,7 +7,7 @@ import { debugMethods } from "./debug.ts";
 import { executionMethods } from "./execution.ts";
 import { feeMethods } from "./fees.ts";
 import { filterMethods } from "./filters.ts";
-import type { Context, Method, Methods } from "./method.ts";
+import type { Method, Methods } from "./method.ts";
 import { nodeMethods } from "./node.ts";
 import { personalMethods } from "./personal.ts";
 import { poolMethods } from "./pool.ts";

@@ -1,10 +1,11 @@
 import { toHex, toQuantity } from "../../bytes/hex.ts";
-import { keccak256 } from "../../bytes/keccak.ts";
+import { keccak256 } from "../../crypto/keccak.ts";
 import { version } from "../../version.ts";
 import { latest, oldestNumber, requireHeader } from "../block-id.ts";
+import type { Context } from "../context.ts";
 import { forkConfig } from "../fork-config.ts";
 import { bytes } from "../parameters.ts";
-import { type Context, type Methods, method, namespaces } from "./method.ts";
+import { type Methods, method, namespaces } from "./method.ts";
 
 /**
  * Describes what this node can answer. Blocks, transactions and receipts are pruned together, and states earlier.

@@ -3,9 +3,10 @@ import { toChecksumAddress } from "../../crypto/address.ts";
 import type { Transaction } from "../../transaction/transaction.ts";
 import type { Address } from "../../types.ts";
 import { Budget } from "../budget.ts";
+import type { Context } from "../context.ts";
 import { formatTransaction } from "../format/transaction.ts";
 import { address } from "../parameters.ts";
-import { type Context, type Methods, method } from "./method.ts";
+import { type Methods, method } from "./method.ts";
 
 type Format = (transaction: Transaction) => unknown;
 

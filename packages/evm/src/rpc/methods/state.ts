@@ -1,6 +1,6 @@
 import { toHex, toQuantity } from "../../bytes/hex.ts";
 import { padStart, toInteger } from "../../bytes/integers.ts";
-import { EMPTY_CODE_HASH } from "../../bytes/keccak.ts";
+import { EMPTY_CODE_HASH } from "../../crypto/keccak.ts";
 import type { Address, Hash, StateReader } from "../../types.ts";
 import { baseAt, baseOrPending, withBase } from "../base.ts";
 import { blockId, isPending, latest } from "../block-id.ts";

@@ -1,10 +1,11 @@
+import type { ChainReader } from "../../backend.ts";
 import { toHex } from "../../bytes/hex.ts";
 import { requireProvenBlobs } from "../../transaction/blobs.ts";
 import { decodeTransaction } from "../../transaction/codec.ts";
 import type { Transaction } from "../../transaction/transaction.ts";
 import type { Address, Bytes, Hash } from "../../types.ts";
-import type { ChainReader } from "../backend.ts";
 import { latest, requireHeader } from "../block-id.ts";
+import type { Context } from "../context.ts";
 import { codes, failed, RpcError } from "../errors.ts";
 import type { Json } from "../format/header.ts";
 import { formatReceipt } from "../format/receipt.ts";
@@ -12,7 +13,7 @@ import { formatTransaction } from "../format/transaction.ts";
 import { bytes, hash, optional, uint64OrNumber } from "../parameters.ts";
 import { receiptPlace, requireRoomFor } from "../receipts.ts";
 import { requireAffordable } from "../transaction-fee.ts";
-import { type Context, type Methods, method } from "./method.ts";
+import { type Methods, method } from "./method.ts";
 import { contentOf } from "./pool.ts";
 
 /** Returns a transaction of the canonical chain and its block. */

@@ -7,9 +7,9 @@
 import type { MachineOptions } from "../../execute/machine.ts";
 import type { Precompile } from "../../types.ts";
 import { Caller } from "../call/caller.ts";
+import type { Context } from "../context.ts";
 import { codes, OverLimit } from "../errors.ts";
 import type { RpcLimits } from "../limits.ts";
-import type { Context } from "../methods/method.ts";
 import { callMethod } from "../methods/methods.ts";
 import { Turns } from "../turns.ts";
 import { QueryThread } from "./thread.ts";

@@ -1,6 +1,6 @@
 import { Worker } from "node:worker_threads";
 import { compiledUrl, JobThread, ThreadError } from "@coracle/base/threads";
-import type { BackendSource } from "../backend.ts";
+import type { BackendSource } from "../../backend.ts";
 import { busy, codes, type errorBody, failed, RpcError } from "../errors.ts";
 import { type RpcLimits, threadLimits } from "../limits.ts";
 import { RawJson } from "../raw-json.ts";

@@ -1,6 +1,6 @@
 /** The thread that `QueryThread` starts. */
 import { parentPort, workerData } from "node:worker_threads";
-import type { Backend } from "../backend.ts";
+import type { Backend } from "../../backend.ts";
 import { openContext } from "../context.ts";
 import { errorBody } from "../errors.ts";
 import { callMethod } from "../methods/methods.ts";

@@ -1,3 +1,4 @@
+import type { Block, Header, Receipt } from "../../backend.ts";
 import { transactionsRootOf, withdrawalsRootOf } from "../../block/block.ts";
 import { bloomOf, joinBlooms } from "../../block/bloom.ts";
 import { receiptsRootOf } from "../../block/receipt.ts";
@@ -7,15 +8,14 @@ import { ExecutionAborted, InvalidTransaction } from "../../execute/errors.ts";
 import type { ChainRules } from "../../forks/rules.ts";
 import type { Transaction } from "../../transaction/transaction.ts";
 import type { Address, BlockContext, Bytes, Hash, StateChanges, TransactionResult } from "../../types.ts";
-import type { Block, Header, Receipt } from "../backend.ts";
 import { type Budget, logBytes } from "../budget.ts";
 import { type CallArguments, zeroAddress } from "../call/arguments.ts";
 import type { Caller } from "../call/caller.ts";
 import type { Deadline } from "../call/deadline.ts";
+import { fieldsOf, unsignedTransaction } from "../call/transaction.ts";
 import { codes, RpcError } from "../errors.ts";
 import type { SimulatedBlock } from "./plan.ts";
 import { refusal } from "./refusal.ts";
-import { fieldsOf, unsignedTransaction } from "./transaction.ts";
 import { type IndexedLog, SimulatedLogs } from "./transfers.ts";
 
 const gasPerBlob = 131_072n;

@@ -1,9 +1,9 @@
+import type { ChainReader, Header } from "../../backend.ts";
 import { ommersHashOf } from "../../block/block.ts";
 import { nextBaseFee, nextExcessBlobGas } from "../../block/fees.ts";
 import { hashHeader } from "../../block/header.ts";
 import type { ChainRules } from "../../forks/rules.ts";
 import { EMPTY_ROOT } from "../../trie/node.ts";
-import type { ChainReader, Header } from "../backend.ts";
 import type { PlannedBlock } from "./plan.ts";
 
 const zeroHash = new Uint8Array(32);

@@ -1,4 +1,4 @@
-import type { Header } from "../backend.ts";
+import type { Header } from "../../backend.ts";
 import { callArguments } from "../call/arguments.ts";
 import { blockOverrides, stateOverrides } from "../call/overrides.ts";
 import { codes, invalidParameters, RpcError } from "../errors.ts";

@@ -1,16 +1,16 @@
+import type { Header } from "../../backend.ts";
 import { hashHeader } from "../../block/header.ts";
 import { fromHex, toHex, toQuantity } from "../../bytes/hex.ts";
-import type { Header } from "../backend.ts";
 import type { KnownBase } from "../base.ts";
 import { Budget } from "../budget.ts";
 import { environmentOf, overrideEnvironment } from "../call/environment.ts";
 import { changesOf } from "../call/layer-overrides.ts";
 import { revertError, reverted } from "../call/revert.ts";
+import type { Context } from "../context.ts";
 import { codes, errorBody } from "../errors.ts";
 import { formatBlock } from "../format/block.ts";
 import type { Json } from "../format/header.ts";
 import { formatLog } from "../format/receipt.ts";
-import type { Context } from "../methods/method.ts";
 import { type Executed, executeBlock, type Settings, type SimulatedCall } from "./block.ts";
 import { draftHeader } from "./header.ts";
 import { planBlocks, type Simulation } from "./plan.ts";

@@ -1,8 +1,8 @@
 import { fromHex } from "../../bytes/hex.ts";
 import { padStart, toWord } from "../../bytes/integers.ts";
 import type { FrameEnd, FrameStart, Step, Tracer } from "../../execute/tracer.ts";
-import { logOf } from "../../trace/call-tracer.ts";
 import type { Log } from "../../types.ts";
+import { logOf } from "../trace/call-tracer.ts";
 
 /** The address that stands for ether (ERC-7528), and the topic of ERC-20's `Transfer`. */
 const ether = fromHex("0xeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeee");

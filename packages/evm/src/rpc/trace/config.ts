@@ -1,6 +1,6 @@
-import { blockOverrides, stateOverrides } from "../rpc/call/overrides.ts";
-import { failed } from "../rpc/errors.ts";
-import { anything, boolean, record, text, uint64 } from "../rpc/parameters.ts";
+import { blockOverrides, stateOverrides } from "../call/overrides.ts";
+import { failed } from "../errors.ts";
+import { anything, boolean, record, text, uint64 } from "../parameters.ts";
 
 /** For each transaction. `RpcLimits.traceTimeoutMs` limits the whole request. */
 const defaultTimeoutMs = 5_000;

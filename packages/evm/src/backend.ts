@@ -1,11 +1,11 @@
 import type { MessagePort } from "node:worker_threads";
-import type { Block } from "../block/block.ts";
-import type { Header } from "../block/header.ts";
-import type { Receipt } from "../block/receipt.ts";
-import type { MachineOptions } from "../execute/machine.ts";
-import type { ForkSchedule } from "../forks/schedule.ts";
-import type { Transaction, TransactionFields } from "../transaction/transaction.ts";
-import type { Address, Hash, StateChanges, StateReader } from "../types.ts";
+import type { Block } from "./block/block.ts";
+import type { Header } from "./block/header.ts";
+import type { Receipt } from "./block/receipt.ts";
+import type { MachineOptions } from "./execute/machine.ts";
+import type { ForkSchedule } from "./forks/schedule.ts";
+import type { Transaction, TransactionFields } from "./transaction/transaction.ts";
+import type { Address, Hash, StateChanges, StateReader } from "./types.ts";
 
 export type { Block, Header, Receipt };
 

@@ -1,7 +1,7 @@
-import type { Tracer } from "../execute/tracer.ts";
-import type { Budget } from "../rpc/budget.ts";
-import { failed } from "../rpc/errors.ts";
-import type { Address, ForkRules, StateReader, TransactionResult } from "../types.ts";
+import type { Tracer } from "../../execute/tracer.ts";
+import type { Address, ForkRules, StateReader, TransactionResult } from "../../types.ts";
+import type { Budget } from "../budget.ts";
+import { failed } from "../errors.ts";
 import { callTracer } from "./call-tracer.ts";
 import { fourByteTracer } from "./four-byte-tracer.ts";
 import { prestateTracer } from "./prestate-tracer.ts";

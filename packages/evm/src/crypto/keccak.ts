@@ -1,8 +1,8 @@
 import { keccak_256 } from "@noble/hashes/sha3.js";
-import { type CoreImports, instantiate } from "../core/module.ts";
+import { concat, EMPTY } from "../bytes/bytes.ts";
 import { prefixSize, writePrefix } from "../rlp/encode.ts";
 import type { Bytes, Hash } from "../types.ts";
-import { concat, EMPTY } from "./bytes.ts";
+import { type CoreImports, instantiate } from "../wasm/module.ts";
 
 /**
  * An instance of the EVM's WebAssembly module, used only for its hash function. That function calls no imports, so they

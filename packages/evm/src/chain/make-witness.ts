@@ -1,14 +1,14 @@
 import { type Block, encodeBlock } from "../block/block.ts";
 import { encodeHeader, type Header } from "../block/header.ts";
-import type { StoredChain } from "../chain/reader.ts";
 import { EvmError } from "../errors.ts";
 import { createMachine } from "../execute/create-machine.ts";
 import { precompiles } from "../precompiles/precompiles.ts";
 import type { StateStore } from "../state/store.ts";
 import type { Hash } from "../types.ts";
-import { Recorder } from "./record.ts";
-import { type RunOptions, runBlocks } from "./run.ts";
-import type { Witness } from "./witness.ts";
+import { Recorder } from "../witness/record.ts";
+import { type RunOptions, runBlocks } from "../witness/run.ts";
+import type { Witness } from "../witness/witness.ts";
+import type { StoredChain } from "./reader.ts";
 
 /** The heights of the first and the last block. */
 export interface BlockRange {

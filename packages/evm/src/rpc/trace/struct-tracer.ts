@@ -1,8 +1,8 @@
-import { toHex } from "../bytes/hex.ts";
-import { toWord } from "../bytes/integers.ts";
-import type { FrameEnd, Step } from "../execute/tracer.ts";
-import type { Budget } from "../rpc/budget.ts";
-import type { TransactionResult } from "../types.ts";
+import { toHex } from "../../bytes/hex.ts";
+import { toWord } from "../../bytes/integers.ts";
+import type { FrameEnd, Step } from "../../execute/tracer.ts";
+import type { TransactionResult } from "../../types.ts";
+import type { Budget } from "../budget.ts";
 import { opcodeName, opcodes } from "./opcodes.ts";
 import type { Recorder, TracerFactory } from "./tracers.ts";
 

@@ -1,10 +1,10 @@
-import type { CallArguments } from "../rpc/call/arguments.ts";
-import { feesOf, requireChain, zeroAddress } from "../rpc/call/arguments.ts";
-import type { Base } from "../rpc/call/caller.ts";
-import { environmentOf, overrideEnvironment } from "../rpc/call/environment.ts";
-import { layerOverrides } from "../rpc/call/layer-overrides.ts";
-import type { Context } from "../rpc/methods/method.ts";
-import { fieldsOf, unsignedTransaction } from "../rpc/simulate/transaction.ts";
+import type { CallArguments } from "../call/arguments.ts";
+import { feesOf, requireChain, zeroAddress } from "../call/arguments.ts";
+import type { Base } from "../call/caller.ts";
+import { environmentOf, overrideEnvironment } from "../call/environment.ts";
+import { layerOverrides } from "../call/layer-overrides.ts";
+import { fieldsOf, unsignedTransaction } from "../call/transaction.ts";
+import type { Context } from "../context.ts";
 import type { TraceConfig } from "./config.ts";
 import { beginTracing, traceOne } from "./trace.ts";
 

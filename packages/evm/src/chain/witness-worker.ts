@@ -4,16 +4,16 @@
  */
 import { join } from "node:path";
 import { parentPort, workerData } from "node:worker_threads";
-import { StoredChain } from "../chain/reader.ts";
-import { ChainStore } from "../chain/store.ts";
 import { EvmError } from "../errors.ts";
 import { ForkSchedule } from "../forks/schedule.ts";
 import { loadFastCurves } from "../precompiles/fast.ts";
 import { openStateStore, type StateStore } from "../state/store.ts";
-import { makeWitness } from "./make.ts";
-import { beginAtCheckpoint, rebuildState } from "./rebuild.ts";
-import type { WitnessAnswer, WorkerOptions } from "./thread.ts";
-import { encodeWitness } from "./witness.ts";
+import { encodeWitness } from "../witness/witness.ts";
+import { makeWitness } from "./make-witness.ts";
+import { StoredChain } from "./reader.ts";
+import { beginAtCheckpoint, rebuildState } from "./rebuild-state.ts";
+import { ChainStore } from "./store.ts";
+import type { WitnessAnswer, WorkerOptions } from "./witness-thread.ts";
 
 const MAX_BYTES = 256 * 1024 * 1024;
 

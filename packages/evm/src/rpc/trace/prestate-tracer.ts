@@ -1,11 +1,11 @@
-import { areEqual } from "../bytes/bytes.ts";
-import { toHex, toQuantity } from "../bytes/hex.ts";
-import { padStart, toWord } from "../bytes/integers.ts";
-import { EMPTY_CODE_HASH } from "../bytes/keccak.ts";
-import type { FrameStart, Step } from "../execute/tracer.ts";
-import type { Budget } from "../rpc/budget.ts";
-import { failed } from "../rpc/errors.ts";
-import type { Address, Hash, StateReader } from "../types.ts";
+import { areEqual } from "../../bytes/bytes.ts";
+import { toHex, toQuantity } from "../../bytes/hex.ts";
+import { padStart, toWord } from "../../bytes/integers.ts";
+import { EMPTY_CODE_HASH } from "../../crypto/keccak.ts";
+import type { FrameStart, Step } from "../../execute/tracer.ts";
+import type { Address, Hash, StateReader } from "../../types.ts";
+import type { Budget } from "../budget.ts";
+import { failed } from "../errors.ts";
 import { opcodes } from "./opcodes.ts";
 import type { Recorder, Traced, TracerFactory } from "./tracers.ts";
 

@@ -1,9 +1,9 @@
-import { keccak256 } from "../../bytes/keccak.ts";
+import { keccak256 } from "../../crypto/keccak.ts";
 import { encodeTyped } from "../../rlp/encode.ts";
 import { formats } from "../../transaction/formats.ts";
 import type { Transaction, TransactionFields, TransactionType } from "../../transaction/transaction.ts";
 import type { Address } from "../../types.ts";
-import { type CallArguments, feesOf, payloadOf } from "../call/arguments.ts";
+import { type CallArguments, feesOf, payloadOf } from "./arguments.ts";
 
 /** Creates an unsigned transaction of this sender. Its signature consists of zeros, and its hash includes them. */
 export function unsignedTransaction(fields: TransactionFields, sender: Address): Transaction {

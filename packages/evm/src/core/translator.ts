@@ -1,9 +1,9 @@
 /** Decides which contracts are translated and when, and limits the time for it. */
 import { setImmediate as turn } from "node:timers/promises";
-import type { Core } from "../core/core.ts";
-import { compile, compileNow, type Module, start } from "../core/module.ts";
-import type { Contract, Rule } from "./contract.ts";
-import { type Translation, type TranslationLimits, translate } from "./module.ts";
+import type { Contract, Rule } from "../translate/contract.ts";
+import { type Translation, type TranslationLimits, translate } from "../translate/module.ts";
+import { compile, compileNow, type Module, start } from "../wasm/module.ts";
+import type { Core } from "./core.ts";
 
 export interface TranslateOptions {
   /**

@@ -1,12 +1,12 @@
-import { startBlock } from "../block/system.ts";
-import { ExecutionAborted, InvalidTransaction } from "../execute/errors.ts";
-import type { Machine, TransactOptions } from "../execute/machine.ts";
-import type { Block, ChainReader } from "../rpc/backend.ts";
-import type { Deadline } from "../rpc/call/deadline.ts";
-import { environmentOf } from "../rpc/call/environment.ts";
-import { failed } from "../rpc/errors.ts";
-import type { Transaction } from "../transaction/transaction.ts";
-import type { StateReader, TransactionResult } from "../types.ts";
+import type { Block, ChainReader } from "../../backend.ts";
+import { startBlock } from "../../block/system.ts";
+import { ExecutionAborted, InvalidTransaction } from "../../execute/errors.ts";
+import type { Machine, TransactOptions } from "../../execute/machine.ts";
+import type { Transaction } from "../../transaction/transaction.ts";
+import type { StateReader, TransactionResult } from "../../types.ts";
+import type { Deadline } from "../call/deadline.ts";
+import { environmentOf } from "../call/environment.ts";
+import { failed } from "../errors.ts";
 
 /** What is needed to execute transactions again. */
 export interface Replayer {

@@ -1,9 +1,9 @@
-import { toHex, toQuantity } from "../bytes/hex.ts";
-import { toWord } from "../bytes/integers.ts";
-import type { FrameEnd, FrameStart, Step } from "../execute/tracer.ts";
-import { type Budget, logBytes } from "../rpc/budget.ts";
-import { reverted, revertReason } from "../rpc/call/revert.ts";
-import type { Log, TransactionResult } from "../types.ts";
+import { toHex, toQuantity } from "../../bytes/hex.ts";
+import { toWord } from "../../bytes/integers.ts";
+import type { FrameEnd, FrameStart, Step } from "../../execute/tracer.ts";
+import type { Log, TransactionResult } from "../../types.ts";
+import { type Budget, logBytes } from "../budget.ts";
+import { reverted, revertReason } from "../call/revert.ts";
 import { opcodes } from "./opcodes.ts";
 import type { Recorder, Traced, TracerFactory } from "./tracers.ts";
 

@@ -3,18 +3,18 @@ import { createReadStream } from "node:fs";
 import { decodeBlock } from "../block/block.ts";
 import { hashHeader } from "../block/header.ts";
 import { areEqual, EMPTY } from "../bytes/bytes.ts";
-import { COPY_NAME } from "../chain/copy.ts";
-import { Executor } from "../chain/executor.ts";
-import { firstState } from "../chain/first-state.ts";
-import type { Genesis } from "../chain/genesis.ts";
-import { rlpItems } from "../chain/import.ts";
-import type { StoredChain } from "../chain/reader.ts";
 import { EvmError } from "../errors.ts";
 import { asRlpBytes, asRlpList, decodeRlp } from "../rlp/decode.ts";
 import type { Restore } from "../state/restore.ts";
 import { openStateStore, type StateStore } from "../state/store.ts";
 import type { BlockId } from "../state/versions.ts";
 import type { Hash } from "../types.ts";
+import { COPY_NAME } from "./copy.ts";
+import { Executor } from "./executor.ts";
+import { firstState } from "./first-state.ts";
+import type { Genesis } from "./genesis.ts";
+import { rlpItems } from "./import.ts";
+import type { StoredChain } from "./reader.ts";
 
 export interface RebuildOptions {
   /**

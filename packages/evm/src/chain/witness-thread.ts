@@ -3,8 +3,8 @@ import { compiledUrl, nextMessage, ThreadError } from "@coracle/base/threads";
 import { EvmError } from "../errors.ts";
 import type { GenesisConfig } from "../forks/schedule.ts";
 import type { Bytes } from "../types.ts";
-import type { BlockRange } from "./make.ts";
-import type { RebuildOptions } from "./rebuild.ts";
+import type { BlockRange } from "./make-witness.ts";
+import type { RebuildOptions } from "./rebuild-state.ts";
 
 export interface WitnessOptions extends BlockRange {
   /** The chain's folder. The chain must stay open until this settles. */
@@ -24,7 +24,7 @@ export interface WorkerOptions extends WitnessOptions {
 /** The thread's answer. Errors are sent with their code, because they would lose it otherwise. */
 export type WitnessAnswer = { readonly witness: Bytes } | { readonly code: EvmError["code"]; readonly message: string };
 
-const threadUrl = compiledUrl("./worker.js", import.meta.url);
+const threadUrl = compiledUrl("./witness-worker.js", import.meta.url);
 
 /**
  * Creates the encoded witness of some blocks on another thread, while the chain continues. Rejects with `unknown-state`

@@ -1,5 +1,5 @@
-import { toHex } from "../bytes/hex.ts";
-import type { FrameStart } from "../execute/tracer.ts";
+import { toHex } from "../../bytes/hex.ts";
+import type { FrameStart } from "../../execute/tracer.ts";
 import type { TracerFactory } from "./tracers.ts";
 
 const ENTRY_BYTES = 24;

@@ -1,0 +1,38 @@
+/** One canonical chain on disk: its blocks, its state and its transaction pool. */
+
+export type {
+  Backend,
+  BackendConnection,
+  BackendSource,
+  ChainEvent,
+  ChainReader,
+  NetworkAccess,
+  OwnMethod,
+  OwnMethods,
+  PoolAccess,
+  Signer,
+  SyncProgress,
+} from "../backend.ts";
+export { WRITE_BEHIND_OPTIONS, WriteBehind } from "../lmdb/write-behind.ts";
+export { WriteQueue } from "../lmdb/write-queue.ts";
+export { PoolError, type PoolReason } from "../pool/errors.ts";
+export type { PoolLimits } from "../pool/limits.ts";
+export { type Added, Pool } from "../pool/pool.ts";
+export type { Draft } from "../state/draft.ts";
+export { type GenesisAccount, type GenesisAllocation, genesisChanges } from "../state/genesis.ts";
+export type { AccountProof } from "../state/reader.ts";
+export { type KeptState, openStateStore, type StateStore, type StateStoreOptions } from "../state/store.ts";
+export type { BlockId } from "../state/versions.ts";
+export type { BlockTemplate } from "./build.ts";
+export { type Candidate, Chain, type HeadEvent, type Place } from "./chain.ts";
+export { type ChainCopy, type CopyOptions, openCopy } from "./copy.ts";
+export { type CopyFileOptions, writeCopy } from "./copy-file.ts";
+export type { NodeService } from "./gateway.ts";
+export type { ExportedState, Genesis } from "./genesis.ts";
+export { type Imported, importBlocks } from "./import.ts";
+export type { BlockRange } from "./make-witness.ts";
+export { ChainNode, type NodeOptions } from "./node.ts";
+export { type ChainOptions, openChain } from "./open.ts";
+export { backendSource, type ThreadChain } from "./thread.ts";
+export { type ChainView, openView } from "./view.ts";
+export { type WitnessOptions, witnessOf } from "./witness-thread.ts";
