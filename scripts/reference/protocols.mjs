@@ -3,14 +3,24 @@ import { byFirstCell, code, exported, list, table } from "./tables.mjs";
 
 export async function redisCommands() {
   const commands = await exported("systems/kvstore", "COMMANDS", "server/commands");
-  const rows = commands.map(({ name, kind, summary, subcommands = {} }) => {
-    const words = Object.keys(subcommands).filter((word) => word !== "HELP");
-    return [code(name.toUpperCase()), kind, `${summary} ${list(words.sort())}`.trim()];
-  });
+  const categoriesOf = await exported("systems/kvstore", "categoriesOf", "acl");
+  const row = (command) => {
+    const words = Object.keys(command.subcommands ?? {}).filter((word) => word !== "HELP");
+    const about = `${command.summary} ${list(words.sort())}`.trim();
+    return [code(command.name.toUpperCase()), categoriesOf(command, command.name).join(" "), about];
+  };
   return [
-    "A `read` looks at the data, a `write` goes through the primary's log, and a `session` command is run by the connection. " +
-      "See also the [differences from Redis](../guides/kvstore-and-redis.md).",
-    table(["command", "kind", "what it does, and its subcommands"], rows.sort(byFirstCell)),
+    "See also the [differences from Redis](../guides/kvstore-and-redis.md).",
+    ...[...new Set(commands.map(({ group }) => group))].flatMap((name) => [
+      `## ${name}`,
+      table(
+        ["command", "ACL categories", "what it does, and its subcommands"],
+        commands
+          .filter(({ group }) => group === name)
+          .map(row)
+          .sort(byFirstCell),
+      ),
+    ]),
   ];
 }
 
