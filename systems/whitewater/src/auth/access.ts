@@ -12,25 +12,25 @@ export interface Signer {
 }
 
 export class Access {
-  private readonly accounts: Accounts;
-  private readonly signer: Signer | undefined;
+  readonly #accounts: Accounts;
+  readonly #signer: Signer | undefined;
 
   constructor(accounts: Accounts, signer: Signer | undefined) {
-    this.accounts = accounts;
-    this.signer = signer;
+    this.#accounts = accounts;
+    this.#signer = signer;
   }
 
-  private get rights(): UserRights | undefined {
-    return this.signer && this.accounts.rights.of(this.signer.user);
+  get #rights(): UserRights | undefined {
+    return this.#signer && this.#accounts.rights.of(this.#signer.user);
   }
 
   get isRoot(): boolean {
-    return !this.accounts.isEnabled || this.rights?.isRoot === true;
+    return !this.#accounts.isEnabled || this.#rights?.isRoot === true;
   }
 
   /** Throws Refused unless the sender has signed in. All methods below throw Refused, too. */
   known(): void {
-    if (this.accounts.isEnabled && this.signer === undefined) throw new Refused("user-empty");
+    if (this.#accounts.isEnabled && this.#signer === undefined) throw new Refused("user-empty");
   }
 
   /**
@@ -38,38 +38,39 @@ export class Access {
    * in a row.
    */
   root(): void {
-    if (!this.accounts.isEnabled) return;
+    if (!this.#accounts.isEnabled) return;
     this.known();
-    const { rights } = this;
+    const rights = this.#rights;
     if (rights === undefined) throw new Refused("user-not-found");
     if (!rights.isRoot) throw new Refused("permission-denied");
   }
 
   read(key: string, rangeEnd = ""): void {
-    this.keys("read", key, rangeEnd);
+    this.#keys("read", key, rangeEnd);
   }
 
   write(key: string, rangeEnd = ""): void {
-    this.keys("write", key, rangeEnd);
+    this.#keys("write", key, rangeEnd);
   }
 
   /** Access to a user's own record, or to any with the role root. */
   user(name: string): void {
-    if ((this.signer?.user ?? "") !== name) this.root();
+    if ((this.#signer?.user ?? "") !== name) this.root();
   }
 
   /** Access to a role that the sender has, or to any with the role root. */
   role(name: string): void {
-    if (this.rights?.roles.includes(name) !== true) this.root();
+    if (this.#rights?.roles.includes(name) !== true) this.root();
   }
 
-  private keys(kind: "read" | "write", key: string, rangeEnd: string): void {
-    const { accounts, signer } = this;
+  #keys(kind: "read" | "write", key: string, rangeEnd: string): void {
+    const accounts = this.#accounts;
+    const signer = this.#signer;
     if (!accounts.isEnabled) return;
     if (signer === undefined) throw new Refused("user-empty");
     // Rights may have changed since the sender signed in, so it must sign in again.
     if (signer.revision < accounts.revision) throw new Refused("auth-old-revision");
-    const { rights } = this;
+    const rights = this.#rights;
     if (rights === undefined || !(rights.isRoot || rights[kind].covers(spanOf(key, rangeEnd))))
       throw new Refused("permission-denied");
   }

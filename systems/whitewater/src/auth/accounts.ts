@@ -22,15 +22,15 @@ export class Accounts {
   /** By name. Records are replaced as a whole, never modified. */
   readonly users = new Map<string, User>();
   readonly roles = new Map<string, Role>();
-  private known: Rights | undefined;
+  #known: Rights | undefined;
 
   /**
    * The rights that follow from all of it. Each change makes a new object, so anyone who kept the old one can see that
    * it is outdated.
    */
   get rights(): Rights {
-    this.known ??= new Rights(this);
-    return this.known;
+    this.#known ??= new Rights(this);
+    return this.#known;
   }
 
   /** About how much memory they take. */
@@ -48,7 +48,7 @@ export class Accounts {
 
   /** Call this after each change. */
   forgetRights(): void {
-    this.known = undefined;
+    this.#known = undefined;
   }
 
   /** Whether there is nothing here that earlier versions of whitewater would not understand. */

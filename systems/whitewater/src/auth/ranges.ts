@@ -16,19 +16,19 @@ export function spanOf(key: string, rangeEnd: string): Span {
 }
 
 export class Ranges {
-  private readonly spans: Span[] = [];
+  readonly #spans: Span[] = [];
 
   constructor(spans: Iterable<Span>) {
     const sorted = [...spans].filter(hasKeys).sort((a, b) => (a.begin < b.begin ? -1 : 1));
-    for (const span of sorted) this.add(span);
+    for (const span of sorted) this.#add(span);
   }
 
   /** `span` must not begin before the last one. If the two touch or overlap, they are merged. */
-  private add(span: Span): void {
-    const last = this.spans.at(-1);
-    if (last === undefined || (last.end !== undefined && last.end < span.begin)) this.spans.push(span);
+  #add(span: Span): void {
+    const last = this.#spans.at(-1);
+    if (last === undefined || (last.end !== undefined && last.end < span.begin)) this.#spans.push(span);
     else if (last.end !== undefined && (span.end === undefined || span.end > last.end))
-      this.spans[this.spans.length - 1] = { begin: last.begin, end: span.end };
+      this.#spans[this.#spans.length - 1] = { begin: last.begin, end: span.end };
   }
 
   /**
@@ -36,20 +36,20 @@ export class Ranges {
    * be.
    */
   covers({ begin, end }: Span): boolean {
-    const found = this.lastUpTo(begin);
+    const found = this.#lastUpTo(begin);
     if (found === undefined) return false;
     if (found.end === undefined) return true;
     return begin < found.end && end !== undefined && end <= found.end;
   }
 
-  private lastUpTo(begin: string): Span | undefined {
-    let [low, high] = [0, this.spans.length];
+  #lastUpTo(begin: string): Span | undefined {
+    let [low, high] = [0, this.#spans.length];
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (this.spans[middle]!.begin <= begin) low = middle + 1;
+      if (this.#spans[middle]!.begin <= begin) low = middle + 1;
       else high = middle;
     }
-    return this.spans[low - 1];
+    return this.#spans[low - 1];
   }
 }
 

@@ -15,21 +15,21 @@ export interface UserRights {
 const given = { read: [0, 2], write: [1, 2] } as const;
 
 export class Rights {
-  private readonly accounts: Pick<Accounts, "users" | "roles">;
-  private readonly known = new Map<string, UserRights>();
+  readonly #accounts: Pick<Accounts, "users" | "roles">;
+  readonly #known = new Map<string, UserRights>();
 
   constructor(accounts: Pick<Accounts, "users" | "roles">) {
-    this.accounts = accounts;
+    this.#accounts = accounts;
   }
 
   /** Undefined if there is no such user. */
   of(name: string): UserRights | undefined {
-    const known = this.known.get(name);
+    const known = this.#known.get(name);
     if (known !== undefined) return known;
-    const user = this.accounts.users.get(name);
+    const user = this.#accounts.users.get(name);
     if (user === undefined) return undefined;
-    const made = rightsOf(user, this.accounts.roles);
-    this.known.set(name, made);
+    const made = rightsOf(user, this.#accounts.roles);
+    this.#known.set(name, made);
     return made;
   }
 }

@@ -151,30 +151,31 @@ const sizeOf = (elements: readonly Element[]): number =>
 
 /** Elements that wait to be put on a page. Keeps those of a full page until there are enough for the next one. */
 class Run {
-  private elements: Element[] = [];
-  private bytes = headerBytes;
+  #elements: Element[] = [];
+  #bytes = headerBytes;
   /** How many of them fill a page; undefined as long as they don't. */
-  private full: number | undefined;
+  #full: number | undefined;
 
   /** Returns the elements of a full page once enough are left for another one. */
   add(element: Element): Element[] | undefined {
-    const { length } = this.elements;
+    const { length } = this.#elements;
     const size = elementSize(element);
-    if (this.full === undefined && length >= fewest && isFilled(this.bytes, size)) {
-      this.full = length;
-      this.bytes = headerBytes;
+    if (this.#full === undefined && length >= fewest && isFilled(this.#bytes, size)) {
+      this.#full = length;
+      this.#bytes = headerBytes;
     }
-    this.bytes += size;
-    this.elements.push(element);
-    if (this.full === undefined || this.elements.length < this.full + fewest) return undefined;
-    const page = this.elements.splice(0, this.full);
-    this.full = undefined;
+    this.#bytes += size;
+    this.#elements.push(element);
+    if (this.#full === undefined || this.#elements.length < this.#full + fewest) return undefined;
+    const page = this.#elements.splice(0, this.#full);
+    this.#full = undefined;
     return page;
   }
 
   /** Returns what is left at the end: the elements of one page, or of two pages with equal numbers. */
   rest(): Element[][] {
-    const { elements, full } = this;
+    const elements = this.#elements;
+    const full = this.#full;
     const half = elements.length >>> 1;
     return full === undefined || half < fewest ? [elements] : [elements.slice(0, half), elements.slice(half)];
   }

@@ -9,15 +9,15 @@ import type { Guest } from "./http2/crowd.ts";
 const start = "PR";
 
 export class Arrival implements Guest {
-  private readonly socket: Duplex;
-  private guest: Guest | undefined;
+  readonly #socket: Duplex;
+  #guest: Guest | undefined;
 
   /**
    * `seat` gets the first bytes, and must process them before all others. A client that sends nothing for `greetingMs`
    * is disconnected.
    */
   constructor(socket: Duplex, greetingMs: number, seat: (isHttp2: boolean, first: Buffer) => Guest) {
-    this.socket = socket;
+    this.#socket = socket;
     const silence = setTimeout(() => socket.destroy(), greetingMs).unref();
     let first: Buffer = Buffer.alloc(0);
     const look = (chunk: Buffer): void => {
@@ -26,7 +26,7 @@ export class Arrival implements Guest {
       if (text.length < start.length && start.startsWith(text)) return;
       socket.off("data", look);
       clearTimeout(silence);
-      this.guest = seat(text === start, first);
+      this.#guest = seat(text === start, first);
     };
     socket.on("data", look);
     socket.on("error", () => socket.destroy());
@@ -34,23 +34,23 @@ export class Arrival implements Guest {
   }
 
   get isIdle(): boolean {
-    return this.guest?.isIdle ?? true;
+    return this.#guest?.isIdle ?? true;
   }
 
   get keptBytes(): number {
-    return this.guest?.keptBytes ?? 0;
+    return this.#guest?.keptBytes ?? 0;
   }
 
   get movedBytes(): number {
-    return this.guest?.movedBytes ?? 0;
+    return this.#guest?.movedBytes ?? 0;
   }
 
   drain(): void {
-    if (this.guest === undefined) this.destroy();
-    else this.guest.drain();
+    if (this.#guest === undefined) this.destroy();
+    else this.#guest.drain();
   }
 
   destroy(): void {
-    this.socket.destroy();
+    this.#socket.destroy();
   }
 }

@@ -164,49 +164,49 @@ const COUNTED_REQUEST_BYTES = 2048;
 
 /** One call of a unary method. */
 class Answering implements CallHandler, Asking {
-  private readonly call: ServerCall;
-  private readonly method: Unary;
-  private readonly onFault: (error: unknown) => void;
-  private body: Buffer | undefined;
+  readonly #call: ServerCall;
+  readonly #method: Unary;
+  readonly #onFault: (error: unknown) => void;
+  #body: Buffer | undefined;
   /** Set while a long answer is sent, for which memory stays reserved. */
-  private isSending = false;
+  #isSending = false;
   /** Created only if needed: most methods don't wait for anything that could be aborted. */
-  private over: AbortController | undefined;
+  #over: AbortController | undefined;
 
   constructor(call: ServerCall, method: Unary, onFault: (error: unknown) => void) {
-    this.call = call;
-    this.method = method;
-    this.onFault = onFault;
+    this.#call = call;
+    this.#method = method;
+    this.#onFault = onFault;
   }
 
   message(bytes: Buffer): void {
-    if (this.body === undefined) this.body = bytes;
-    else this.call.end(grpc.internal, "grpc: a second request for a method that takes one");
+    if (this.#body === undefined) this.#body = bytes;
+    else this.#call.end(grpc.internal, "grpc: a second request for a method that takes one");
   }
 
   ended(): void {
-    if (this.body === undefined) this.call.end(grpc.internal, "grpc: no request");
-    else this.answer(this.body);
+    if (this.#body === undefined) this.#call.end(grpc.internal, "grpc: no request");
+    else this.#answer(this.#body);
   }
 
   closed(): void {
-    this.over?.abort();
-    if (this.isSending) this.call.worked();
-    this.isSending = false;
+    this.#over?.abort();
+    if (this.#isSending) this.#call.worked();
+    this.#isSending = false;
   }
 
   signal(): AbortSignal {
-    this.over ??= new AbortController();
-    if (this.call.isClosed) this.over.abort();
-    return this.over.signal;
+    this.#over ??= new AbortController();
+    if (this.#call.isClosed) this.#over.abort();
+    return this.#over.signal;
   }
 
-  private answer(body: Buffer): void {
-    const { call } = this;
+  #answer(body: Buffer): void {
+    const call = this.#call;
     call.work();
     const refuse = (error: unknown): void => {
       call.worked();
-      refuseCall(call, error, this.onFault);
+      refuseCall(call, error, this.#onFault);
     };
     try {
       // A request stays in memory for as long as it waits, which for a lock has no limit.
@@ -215,23 +215,23 @@ class Answering implements CallHandler, Asking {
       refuse(error);
       return;
     }
-    this.method.run(body, this).then((answer) => {
-      if (answer instanceof Long && !call.isClosed) return this.sendLong(answer, refuse);
+    this.#method.run(body, this).then((answer) => {
+      if (answer instanceof Long && !call.isClosed) return this.#sendLong(answer, refuse);
       call.worked();
       if (!(answer instanceof Long)) call.respond(answer);
     }, refuse);
   }
 
-  private sendLong(answer: Long, refuse: (error: unknown) => void): void {
+  #sendLong(answer: Long, refuse: (error: unknown) => void): void {
     try {
-      this.call.reserve(answer.keptBytes);
+      this.#call.reserve(answer.keptBytes);
     } catch (error) {
       refuse(error);
       return;
     }
-    this.isSending = true;
-    this.call.sendLong(answer);
-    this.call.end(grpc.ok, "");
+    this.#isSending = true;
+    this.#call.sendLong(answer);
+    this.#call.end(grpc.ok, "");
   }
 }
 

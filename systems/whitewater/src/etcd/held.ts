@@ -8,35 +8,35 @@ import type { CallHandler } from "./http2/call.ts";
 const heldBytes = 200;
 
 export class Held implements CallHandler {
-  private readonly call: ServerCall;
-  private readonly messages: Buffer[] = [];
-  private hasEnded = false;
+  readonly #call: ServerCall;
+  readonly #messages: Buffer[] = [];
+  #hasEnded = false;
 
   constructor(call: ServerCall) {
-    this.call = call;
+    this.#call = call;
     call.work();
   }
 
   message(body: Buffer): void {
     try {
-      this.call.reserve(body.length + heldBytes);
-      this.messages.push(body);
+      this.#call.reserve(body.length + heldBytes);
+      this.#messages.push(body);
     } catch (error) {
       if (!(error instanceof WhitewaterError)) throw error;
-      this.call.end(grpc.exhausted, error.message);
+      this.#call.end(grpc.exhausted, error.message);
     }
   }
 
   ended(): void {
-    this.hasEnded = true;
+    this.#hasEnded = true;
   }
 
   closed(): void {}
 
   /** Makes `handler` the call's handler, and passes on what arrived meanwhile. */
   release(handler: CallHandler): void {
-    this.call.handler = handler;
-    for (const body of this.messages) if (!this.call.isClosed) handler.message(body);
-    if (this.hasEnded && !this.call.isClosed) handler.ended();
+    this.#call.handler = handler;
+    for (const body of this.#messages) if (!this.#call.isClosed) handler.message(body);
+    if (this.#hasEnded && !this.#call.isClosed) handler.ended();
   }
 }

@@ -28,31 +28,31 @@ export class Tally {
 }
 
 class Counted implements CallHandler {
-  private readonly call: ServerCall;
-  private readonly handler: CallHandler;
-  private readonly calls: Calls;
+  readonly #call: ServerCall;
+  readonly #handler: CallHandler;
+  readonly #calls: Calls;
 
   constructor(call: ServerCall, handler: CallHandler, calls: Calls) {
-    this.call = call;
-    this.handler = handler;
-    this.calls = calls;
+    this.#call = call;
+    this.#handler = handler;
+    this.#calls = calls;
   }
 
   message(body: Buffer): void {
-    this.handler.message(body);
+    this.#handler.message(body);
   }
 
   ended(): void {
-    this.handler.ended();
+    this.#handler.ended();
   }
 
   drained(): void {
-    this.handler.drained?.();
+    this.#handler.drained?.();
   }
 
   closed(): void {
-    const { outcome } = this.call;
-    this.calls.ended.set(outcome, (this.calls.ended.get(outcome) ?? 0) + 1);
-    this.handler.closed();
+    const { outcome } = this.#call;
+    this.#calls.ended.set(outcome, (this.#calls.ended.get(outcome) ?? 0) + 1);
+    this.#handler.closed();
   }
 }

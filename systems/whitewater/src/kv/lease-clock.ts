@@ -40,77 +40,77 @@ const MAX_DETOUR_MS = 60_000;
 const spareMs = 3000;
 
 export class LeaseClock {
-  private readonly deadlines = new Map<bigint, Deadline>();
-  private readonly options: LeaseClockOptions;
-  private leaderSeenMs: number;
-  private reign: string | undefined;
-  private isExpiring = false;
+  readonly #deadlines = new Map<bigint, Deadline>();
+  readonly #options: LeaseClockOptions;
+  #leaderSeenMs: number;
+  #reign: string | undefined;
+  #isExpiring = false;
 
   constructor(options: LeaseClockOptions) {
-    this.options = options;
-    this.leaderSeenMs = options.nowMs();
-    this.reign = options.reign();
+    this.#options = options;
+    this.#leaderSeenMs = options.nowMs();
+    this.#reign = options.reign();
   }
 
   restart({ id, ttl }: Lease): void {
-    this.deadlines.set(id, { id, ttlMs: ttl * 1000, atMs: this.options.nowMs() + ttl * 1000 });
+    this.#deadlines.set(id, { id, ttlMs: ttl * 1000, atMs: this.#options.nowMs() + ttl * 1000 });
   }
 
   forget(id: bigint): void {
-    this.deadlines.delete(id);
+    this.#deadlines.delete(id);
   }
 
   /** Call this after the state was replaced: every lease gets its full time. */
   reset(leases: Iterable<Lease>): void {
-    this.deadlines.clear();
+    this.#deadlines.clear();
     for (const lease of leases) this.restart(lease);
   }
 
   /** Remaining whole seconds; 0 if the lease has expired and is about to be revoked. */
   remaining(id: bigint): number {
-    const deadline = this.deadlines.get(id)?.atMs ?? 0;
-    return Math.max(0, Math.floor((deadline - this.options.nowMs()) / 1000));
+    const deadline = this.#deadlines.get(id)?.atMs ?? 0;
+    return Math.max(0, Math.floor((deadline - this.#options.nowMs()) / 1000));
   }
 
   /** Call this a few times a second. */
   tick(): void {
-    const now = this.options.nowMs();
-    const reign = this.options.reign();
+    const now = this.#options.nowMs();
+    const reign = this.#options.reign();
     if (reign === undefined) return;
-    this.addLeaderless(now);
-    if (reign !== this.reign) this.grantAnew(now);
-    this.reign = reign;
-    if (!this.options.isLeader() || this.isExpiring) return;
-    const over = this.overdue(now);
+    this.#addLeaderless(now);
+    if (reign !== this.#reign) this.#grantAnew(now);
+    this.#reign = reign;
+    if (!this.#options.isLeader() || this.#isExpiring) return;
+    const over = this.#overdue(now);
     if (over.length === 0) return;
-    this.isExpiring = true;
-    this.options
+    this.#isExpiring = true;
+    this.#options
       .expire(over)
       // Refused or undecided: the leases are still overdue at the next tick.
       .catch(() => undefined)
       .finally(() => {
-        this.isExpiring = false;
+        this.#isExpiring = false;
       });
   }
 
-  private addLeaderless(now: number): void {
-    const lost = now - this.leaderSeenMs;
-    this.leaderSeenMs = now;
+  #addLeaderless(now: number): void {
+    const lost = now - this.#leaderSeenMs;
+    this.#leaderSeenMs = now;
     if (lost < 1000) return;
-    for (const deadline of this.deadlines.values()) deadline.atMs += lost;
+    for (const deadline of this.#deadlines.values()) deadline.atMs += lost;
   }
 
-  private grantAnew(now: number): void {
-    for (const deadline of this.deadlines.values())
+  #grantAnew(now: number): void {
+    for (const deadline of this.#deadlines.values())
       deadline.atMs = Math.max(deadline.atMs, now + Math.min(deadline.ttlMs, MAX_DETOUR_MS) + spareMs);
   }
 
-  private overdue(now: number): { id: bigint; renewals: number }[] {
+  #overdue(now: number): { id: bigint; renewals: number }[] {
     const over: { id: bigint; renewals: number }[] = [];
-    let keysLeft = this.options.maxKeys();
-    for (const { id, atMs } of this.deadlines.values()) {
+    let keysLeft = this.#options.maxKeys();
+    for (const { id, atMs } of this.#deadlines.values()) {
       if (atMs > now) continue;
-      const lease = this.options.find(id);
+      const lease = this.#options.find(id);
       if (lease === undefined || lease.keys.size > keysLeft) continue;
       keysLeft -= lease.keys.size;
       over.push({ id, renewals: lease.renewals });

@@ -11,44 +11,44 @@ interface Batch {
 }
 
 export class Renewals {
-  private readonly renew: Renew;
+  readonly #renew: Renew;
   /** Batches that have not started. Only the last one may have room. */
-  private readonly waiting: Batch[] = [];
-  private isBusy = false;
+  readonly #waiting: Batch[] = [];
+  #isBusy = false;
 
   constructor(renew: Renew) {
-    this.renew = renew;
+    this.#renew = renew;
   }
 
   /** Resolves with the lease's TTL; 0 if there is no such lease. */
   async add(id: bigint): Promise<number> {
-    if ((this.waiting.at(-1)?.ids.size ?? MAX_AT_ONCE) >= MAX_AT_ONCE) this.waiting.push(this.batch());
-    const { ids, result } = this.waiting.at(-1)!;
+    if ((this.#waiting.at(-1)?.ids.size ?? MAX_AT_ONCE) >= MAX_AT_ONCE) this.#waiting.push(this.#batch());
+    const { ids, result } = this.#waiting.at(-1)!;
     ids.add(id);
-    if (!this.isBusy) this.run();
+    if (!this.#isBusy) this.#run();
     return (await result).get(id) ?? 0;
   }
 
-  private batch(): Batch {
+  #batch(): Batch {
     const ids = new Set<bigint>();
     let start = (): void => {};
     const started = new Promise<void>((resolve) => {
       start = resolve;
     });
-    return { ids, result: started.then(() => this.renew([...ids])), start };
+    return { ids, result: started.then(() => this.#renew([...ids])), start };
   }
 
-  private run(): void {
-    const [batch] = this.waiting;
+  #run(): void {
+    const [batch] = this.#waiting;
     if (batch === undefined) return;
-    this.isBusy = true;
+    this.#isBusy = true;
     const done = (): void => {
-      this.isBusy = false;
-      this.run();
+      this.#isBusy = false;
+      this.#run();
     };
     batch.result.then(done, done);
     setImmediate(() => {
-      this.waiting.shift();
+      this.#waiting.shift();
       batch.start();
     });
   }

@@ -13,83 +13,83 @@ const wireOf = { bytes: 2, key: 2, text: 2, message: 2, int: 0, id: 0, uid: 0, b
 
 export class Reader {
   readonly end: number;
-  private at = 0;
-  private readonly input: Buffer;
-  private messagesLeft: number;
+  #at = 0;
+  readonly #input: Buffer;
+  #messagesLeft: number;
 
   constructor(input: Uint8Array, maxMessages = input.length + 1) {
-    this.messagesLeft = maxMessages;
-    this.input = Buffer.isBuffer(input) ? input : Buffer.from(input.buffer, input.byteOffset, input.byteLength);
-    this.end = this.input.length;
+    this.#messagesLeft = maxMessages;
+    this.#input = Buffer.isBuffer(input) ? input : Buffer.from(input.buffer, input.byteOffset, input.byteLength);
+    this.end = this.#input.length;
   }
 
   message(type: Message<unknown>, end: number, depth: number): Record<string, unknown> {
     if (depth > deepest) throw malformed("nested too deep");
-    if (--this.messagesLeft < 0) throw refuse("too-many-ops");
+    if (--this.#messagesLeft < 0) throw refuse("too-many-ops");
     const made = type.make();
-    while (this.at < end) {
-      const tag = this.varint(end);
+    while (this.#at < end) {
+      const tag = this.#varint(end);
       const row = type.rows[tag >>> 3];
       const wire = tag & 7;
-      if (row === undefined) this.skip(wire, end);
-      else if (wire === wireOf[row.kind]) this.field(made, row, end, depth);
-      else if (wire === 2 && row.isRepeated) this.packed(made, row, end);
+      if (row === undefined) this.#skip(wire, end);
+      else if (wire === wireOf[row.kind]) this.#field(made, row, end, depth);
+      else if (wire === 2 && row.isRepeated) this.#packed(made, row, end);
       else throw malformed(`field ${row.name} of ${type.name} has another type`);
     }
     return made;
   }
 
-  private field(made: Record<string, unknown>, row: Row, end: number, depth: number): void {
-    const value = this.value(row, end, depth);
+  #field(made: Record<string, unknown>, row: Row, end: number, depth: number): void {
+    const value = this.#value(row, end, depth);
     if (row.isRepeated) (made[row.name] as unknown[]).push(value);
     else made[row.name] = value;
   }
 
-  private packed(made: Record<string, unknown>, row: Row, end: number): void {
-    const stop = this.length(end);
-    while (this.at < stop) (made[row.name] as unknown[]).push(this.value(row, stop, 0));
+  #packed(made: Record<string, unknown>, row: Row, end: number): void {
+    const stop = this.#length(end);
+    while (this.#at < stop) (made[row.name] as unknown[]).push(this.#value(row, stop, 0));
   }
 
-  private value(row: Row, end: number, depth: number): unknown {
+  #value(row: Row, end: number, depth: number): unknown {
     switch (row.kind) {
       case "int":
-        return this.varint(end);
+        return this.#varint(end);
       case "bool":
-        return this.varint(end) !== 0;
+        return this.#varint(end) !== 0;
       case "id":
-        return BigInt.asIntN(64, this.bigVarint(end));
+        return BigInt.asIntN(64, this.#bigVarint(end));
       case "uid":
-        return BigInt.asUintN(64, this.bigVarint(end));
+        return BigInt.asUintN(64, this.#bigVarint(end));
       default:
-        return this.sized(row, this.length(end), depth);
+        return this.#sized(row, this.#length(end), depth);
     }
   }
 
-  private sized(row: Row, stop: number, depth: number): unknown {
-    const start = this.at;
+  #sized(row: Row, stop: number, depth: number): unknown {
+    const start = this.#at;
     if (row.of !== undefined) return this.message(row.of(), stop, depth + 1);
-    this.at = stop;
-    if (row.kind === "key") return this.input.toString("latin1", start, stop);
-    if (row.kind === "text") return this.input.toString("utf8", start, stop);
-    return this.input.subarray(start, stop);
+    this.#at = stop;
+    if (row.kind === "key") return this.#input.toString("latin1", start, stop);
+    if (row.kind === "text") return this.#input.toString("utf8", start, stop);
+    return this.#input.subarray(start, stop);
   }
 
   /** Reads a length, and returns where the field ends. */
-  private length(end: number): number {
-    const size = this.varint(end);
-    const stop = this.at + size;
+  #length(end: number): number {
+    const size = this.#varint(end);
+    const stop = this.#at + size;
     if (size < 0 || stop > end) throw malformed("a field is longer than its message");
     return stop;
   }
 
   /** Exact up to 2^53 in both directions. Larger numbers are rounded, but no request that is accepted contains them. */
-  private varint(end: number): number {
+  #varint(end: number): number {
     let value = 0;
     let scale = 1;
     for (let count = 0; count < 10; count++) {
-      if (this.at >= end) throw malformed("it ends within a number");
-      const byte = this.input[this.at++]!;
-      if (count === 9) return this.negative(this.at - 10);
+      if (this.#at >= end) throw malformed("it ends within a number");
+      const byte = this.#input[this.#at++]!;
+      if (count === 9) return this.#negative(this.#at - 10);
       value += (byte & 127) * scale;
       if (byte < 128) return value;
       scale *= 128;
@@ -97,28 +97,28 @@ export class Reader {
     throw malformed("a number of more than ten bytes");
   }
 
-  private negative(from: number): number {
-    this.at = from;
-    return Number(BigInt.asIntN(64, this.bigVarint(this.end)));
+  #negative(from: number): number {
+    this.#at = from;
+    return Number(BigInt.asIntN(64, this.#bigVarint(this.end)));
   }
 
-  private bigVarint(end: number): bigint {
+  #bigVarint(end: number): bigint {
     let value = 0n;
     for (let count = 0n; count < 10n; count++) {
-      if (this.at >= end) throw malformed("it ends within a number");
-      const byte = this.input[this.at++]!;
+      if (this.#at >= end) throw malformed("it ends within a number");
+      const byte = this.#input[this.#at++]!;
       value |= BigInt(byte & 127) << (7n * count);
       if (byte < 128) return value;
     }
     throw malformed("a number of more than ten bytes");
   }
 
-  private skip(wire: number, end: number): void {
-    if (wire === 0) this.varint(end);
-    else if (wire === 1) this.at += 8;
-    else if (wire === 2) this.at = this.length(end);
-    else if (wire === 5) this.at += 4;
+  #skip(wire: number, end: number): void {
+    if (wire === 0) this.#varint(end);
+    else if (wire === 1) this.#at += 8;
+    else if (wire === 2) this.#at = this.#length(end);
+    else if (wire === 5) this.#at += 4;
     else throw malformed(`wire type ${wire}`);
-    if (this.at > end) throw malformed("a field is longer than its message");
+    if (this.#at > end) throw malformed("a field is longer than its message");
   }
 }

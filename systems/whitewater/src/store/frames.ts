@@ -115,20 +115,20 @@ async function* contentsOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Bu
 /** Joins chunks only once enough bytes are there, because a long frame arrives in very many of them. */
 class Input {
   bytes = 0;
-  private chunks: Buffer[] = [];
+  #chunks: Buffer[] = [];
 
   push(chunk: Buffer): void {
-    this.chunks.push(chunk);
+    this.#chunks.push(chunk);
     this.bytes += chunk.length;
   }
 
   /** There must be at least `length` bytes. */
   take(length: number): Buffer {
-    if ((this.chunks[0]?.length ?? 0) < length) this.chunks = [Buffer.concat(this.chunks)];
-    const [first = Buffer.alloc(0)] = this.chunks;
+    if ((this.#chunks[0]?.length ?? 0) < length) this.#chunks = [Buffer.concat(this.#chunks)];
+    const [first = Buffer.alloc(0)] = this.#chunks;
     this.bytes -= length;
-    if (first.length > length) this.chunks[0] = first.subarray(length);
-    else this.chunks.shift();
+    if (first.length > length) this.#chunks[0] = first.subarray(length);
+    else this.#chunks.shift();
     return first.subarray(0, length);
   }
 }

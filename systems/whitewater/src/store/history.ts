@@ -24,23 +24,23 @@ export interface Changes {
 }
 
 export class History {
-  private blocks: KeyVersion[][] = [];
+  #blocks: KeyVersion[][] = [];
   /** Bytes of slabs that freed revisions have left between a block's values. */
-  private readonly gaps = new WeakMap<Block, number>();
+  readonly #gaps = new WeakMap<Block, number>();
 
   push(version: KeyVersion): void {
-    const last = this.blocks.at(-1);
-    if (last === undefined || last.length >= blockLength) this.blocks.push([version]);
+    const last = this.#blocks.at(-1);
+    if (last === undefined || last.length >= blockLength) this.#blocks.push([version]);
     else last.push(version);
   }
 
   get last(): KeyVersion | undefined {
-    return this.blocks.at(-1)?.at(-1);
+    return this.#blocks.at(-1)?.at(-1);
   }
 
   /** The present blocks. Only the last one may still grow. */
   capture(): readonly Block[] {
-    return this.blocks.slice();
+    return this.#blocks.slice();
   }
 
   /**
@@ -50,13 +50,13 @@ export class History {
   from(revision: number, last: number, limit: number, maxOfRevision = Number.POSITIVE_INFINITY): Changes {
     const found: KeyVersion[] = [];
     let size = 0;
-    for (let at = this.blockOf(revision); at < this.blocks.length; at++) {
-      for (const version of this.blocks[at]!) {
+    for (let at = this.#blockOf(revision); at < this.#blocks.length; at++) {
+      for (const version of this.#blocks[at]!) {
         if (version.modRevision < revision) continue;
         if (version.modRevision > last) return { found, isWhole: true };
         const isFull = found.length >= limit || size > MAX_BYTES;
         if (isFull && found.at(-1)!.modRevision !== version.modRevision) return { found, isWhole: false };
-        if (version.sub >= maxOfRevision) return this.before(version.modRevision, found);
+        if (version.sub >= maxOfRevision) return this.#before(version.modRevision, found);
         found.push(version);
         size += version.sizeBytes;
       }
@@ -64,8 +64,8 @@ export class History {
     return { found, isWhole: true };
   }
 
-  private before(revision: number, found: readonly KeyVersion[]): Changes {
-    const blocks = this.blocks.slice(this.blockOf(revision), this.blockOf(revision + 1) + 1);
+  #before(revision: number, found: readonly KeyVersion[]): Changes {
+    const blocks = this.#blocks.slice(this.#blockOf(revision), this.#blockOf(revision + 1) + 1);
     const earlier = found.filter(({ modRevision }) => modRevision < revision);
     return { found: earlier, isWhole: false, large: { revision, blocks } };
   }
@@ -79,8 +79,8 @@ export class History {
     dropped: (version: KeyVersion) => void,
     moved: (version: KeyVersion) => void,
   ): Steps<void> {
-    for (let at = 0; at < this.blocks.length; at++) {
-      const block = this.blocks[at]!;
+    for (let at = 0; at < this.#blocks.length; at++) {
+      const block = this.#blocks[at]!;
       if (block[0]!.modRevision > compactRevision) return;
       for (const version of block) if (version.modRevision <= compactRevision) version.previous = undefined;
       const dead = block.filter((version) => version.isDeadAt(compactRevision));
@@ -90,11 +90,11 @@ export class History {
       }
       for (const version of dead) dropped(version);
       const kept = block.filter((version) => !version.isDeadAt(compactRevision));
-      const gaps = (this.gaps.get(block) ?? 0) + slabBytesOf(dead);
+      const gaps = (this.#gaps.get(block) ?? 0) + slabBytesOf(dead);
       const keptBytes = slabBytesOf(kept);
       const isSparse = gaps > keptBytes * MAX_GAPS;
       if (isSparse) for (const version of kept) if (version.length <= largestShared) moved(version);
-      at = this.replace(at, kept, isSparse ? 0 : gaps);
+      at = this.#replace(at, kept, isSparse ? 0 : gaps);
       yield block.length + keptBytes / bytesPerKey;
     }
   }
@@ -103,31 +103,31 @@ export class History {
    * Merges the remaining revisions into the block before, if both fit into one. Returns the position of the last block
    * that is done.
    */
-  private replace(at: number, kept: KeyVersion[], gaps: number): number {
-    const before = this.blocks[at - 1];
+  #replace(at: number, kept: KeyVersion[], gaps: number): number {
+    const before = this.#blocks[at - 1];
     if (kept.length > 0 && (before === undefined || before.length + kept.length > blockLength)) {
-      this.blocks[at] = kept;
-      this.gaps.set(kept, gaps);
+      this.#blocks[at] = kept;
+      this.#gaps.set(kept, gaps);
       return at;
     }
     if (kept.length > 0 && before !== undefined) {
       const merged = [...before, ...kept];
-      this.blocks[at - 1] = merged;
-      this.gaps.set(merged, gaps + (this.gaps.get(before) ?? 0));
+      this.#blocks[at - 1] = merged;
+      this.#gaps.set(merged, gaps + (this.#gaps.get(before) ?? 0));
     }
-    this.blocks.splice(at, 1);
+    this.#blocks.splice(at, 1);
     return at - 1;
   }
 
   /**
    * The last block that begins before `revision`, because the changes of one revision may be spread over two blocks.
    */
-  private blockOf(revision: number): number {
+  #blockOf(revision: number): number {
     let low = 0;
-    let high = this.blocks.length;
+    let high = this.#blocks.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (this.blocks[middle]![0]!.modRevision < revision) low = middle + 1;
+      if (this.#blocks[middle]![0]!.modRevision < revision) low = middle + 1;
       else high = middle;
     }
     return Math.max(0, low - 1);

@@ -32,19 +32,19 @@ export class Keyspace implements Footprint {
   /** Everything that `reclaim` has taken off the two figures above. */
   readonly freed = { heapBytes: 0, bufferBytes: 0 };
   readonly history = new History();
-  private readonly index = new KeyIndex();
-  private readonly ordered = new OrderedKeys(this.index);
-  private readonly slabs = new Slabs();
-  private changes: KeyVersion[] = [];
+  readonly #index = new KeyIndex();
+  readonly #ordered = new OrderedKeys(this.#index);
+  readonly #slabs = new Slabs();
+  #changes: KeyVersion[] = [];
 
   /** The revision for reads within the open transaction, which can see its own changes. */
   get openRevision(): number {
-    return this.changes.length > 0 ? this.revision + 1 : this.revision;
+    return this.#changes.length > 0 ? this.revision + 1 : this.revision;
   }
 
   /** The key's state at `revision`, which must not be before the compacted one. Undefined if the key does not exist. */
   get(key: string, revision: number): KeyVersion | undefined {
-    return visibleAt(this.index.get(key), revision);
+    return visibleAt(this.#index.get(key), revision);
   }
 
   /**
@@ -57,7 +57,7 @@ export class Keyspace implements Footprint {
       const found: KeyVersion[] = [];
       let scanned = 0;
       let next: string | undefined;
-      this.ordered.walk(from, end, (newest) => {
+      this.#ordered.walk(from, end, (newest) => {
         if (scanned === stepKeys) {
           next = newest.key;
           return false;
@@ -74,29 +74,29 @@ export class Keyspace implements Footprint {
 
   /** An upper bound for the keys that `pieces` would look at. */
   span(key: string, rangeEnd: string): number {
-    return this.ordered.span(key, rangeEnd === "\0" ? undefined : rangeEnd);
+    return this.#ordered.span(key, rangeEnd === "\0" ? undefined : rangeEnd);
   }
 
   put(key: string, value: Uint8Array, lease: bigint): KeyVersion {
     const revision = this.revision + 1;
-    const slot = this.index.slotOf(key);
-    const newest = this.index.at(slot);
+    const slot = this.#index.slotOf(key);
+    const newest = this.#index.at(slot);
     const before = newest?.isTombstone === false ? newest : undefined;
     const created = before?.createRevision ?? revision;
     const count = (before?.version ?? 0) + 1;
     // All revisions of a key share one string.
-    const version = new KeyVersion(newest?.key ?? key, created, revision, this.changes.length, count, lease, noBytes);
-    this.slabs.place(version, value);
-    this.changes.push(version);
-    return this.link(slot, version);
+    const version = new KeyVersion(newest?.key ?? key, created, revision, this.#changes.length, count, lease, noBytes);
+    this.#slabs.place(version, value);
+    this.#changes.push(version);
+    return this.#link(slot, version);
   }
 
   /** `version` must be the key's present state. */
   remove(version: KeyVersion): KeyVersion {
     const { key } = version;
-    const tombstone = new KeyVersion(key, 0, this.revision + 1, this.changes.length, 0, 0n, noBytes);
-    this.changes.push(tombstone);
-    return this.link(this.index.slotOf(key), tombstone);
+    const tombstone = new KeyVersion(key, 0, this.revision + 1, this.#changes.length, 0, 0n, noBytes);
+    this.#changes.push(tombstone);
+    return this.#link(this.#index.slotOf(key), tombstone);
   }
 
   /**
@@ -104,9 +104,9 @@ export class Keyspace implements Footprint {
    * stays the same.
    */
   commit(): readonly KeyVersion[] {
-    const { changes } = this;
+    const changes = this.#changes;
     if (changes.length === 0) return changes;
-    this.changes = [];
+    this.#changes = [];
     this.revision++;
     return changes;
   }
@@ -120,7 +120,7 @@ export class Keyspace implements Footprint {
       for (const version of block) version.moveTo(revision);
       yield block.length;
     }
-    this.changes = [];
+    this.#changes = [];
     this.revision = revision + 1;
     this.compactRevision = this.revision;
   }
@@ -128,11 +128,11 @@ export class Keyspace implements Footprint {
   /** Loads one revision of a snapshot. They must come in order. */
   load(from: KeyValue & { readonly sub: number }): KeyVersion {
     const { createRevision, modRevision, sub, version, lease } = from;
-    const slot = this.index.slotOf(from.key);
-    const key = this.index.at(slot)?.key ?? from.key;
+    const slot = this.#index.slotOf(from.key);
+    const key = this.#index.at(slot)?.key ?? from.key;
     const loaded = new KeyVersion(key, createRevision, modRevision, sub, version, lease, noBytes);
-    this.slabs.place(loaded, from.value);
-    return this.link(slot, loaded);
+    this.#slabs.place(loaded, from.value);
+    return this.#link(slot, loaded);
   }
 
   /**
@@ -141,15 +141,15 @@ export class Keyspace implements Footprint {
   reclaim(): Steps<void> {
     return this.history.reclaim(
       this.compactRevision,
-      (version) => this.drop(version),
-      (version) => this.slabs.place(version, version.value),
+      (version) => this.#drop(version),
+      (version) => this.#slabs.place(version, version.value),
     );
   }
 
-  private link(slot: number, version: KeyVersion): KeyVersion {
-    const previous = this.index.at(slot);
-    this.index.set(slot, version);
-    if (previous === undefined) this.ordered.insert(slot);
+  #link(slot: number, version: KeyVersion): KeyVersion {
+    const previous = this.#index.at(slot);
+    this.#index.set(slot, version);
+    if (previous === undefined) this.#ordered.insert(slot);
     else previous.supersededAt = version.modRevision;
     version.previous = previous;
     this.liveKeys += Number(!version.isTombstone) - Number(previous?.isTombstone === false);
@@ -161,7 +161,7 @@ export class Keyspace implements Footprint {
     return version;
   }
 
-  private drop(version: KeyVersion): void {
+  #drop(version: KeyVersion): void {
     const isLast = version.supersededAt === 0;
     const heapBytes = heapOf(version, isLast);
     const bufferBytes = buffersOf(version, isLast);
@@ -172,8 +172,8 @@ export class Keyspace implements Footprint {
     this.freed.heapBytes += heapBytes;
     this.freed.bufferBytes += bufferBytes;
     if (!isLast) return;
-    this.ordered.remove(version.key);
-    this.index.remove(version.key);
+    this.#ordered.remove(version.key);
+    this.#index.remove(version.key);
   }
 }
 

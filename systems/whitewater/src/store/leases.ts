@@ -15,23 +15,23 @@ export interface Lease {
 }
 
 export class Leases {
-  private readonly byId = new Map<bigint, Lease>();
+  readonly #byId = new Map<bigint, Lease>();
 
   get size(): number {
-    return this.byId.size;
+    return this.#byId.size;
   }
 
   get(id: bigint): Lease | undefined {
-    return this.byId.get(id);
+    return this.#byId.get(id);
   }
 
   all(): IterableIterator<Lease> {
-    return this.byId.values();
+    return this.#byId.values();
   }
 
   grant(id: bigint, ttl: number, renewals = 0): Lease {
     const lease = { id, ttl, renewals, keys: new Set<string>() };
-    this.byId.set(id, lease);
+    this.#byId.set(id, lease);
     return lease;
   }
 
@@ -41,21 +41,21 @@ export class Leases {
    */
   follow(copied: Iterable<Pick<Lease, "id" | "ttl">>, held: ReadonlyMap<bigint, Set<string>>): void {
     for (const { id, ttl } of copied) {
-      const lease = this.byId.get(id) ?? this.grant(id, ttl);
+      const lease = this.#byId.get(id) ?? this.grant(id, ttl);
       // Count this as a renewal: a proposal to expire the lease may be on its way, from when it had other keys.
       lease.renewals++;
     }
-    for (const lease of this.byId.values()) lease.keys = held.get(lease.id) ?? new Set();
+    for (const lease of this.#byId.values()) lease.keys = held.get(lease.id) ?? new Set();
   }
 
   remove(id: bigint): void {
-    this.byId.delete(id);
+    this.#byId.delete(id);
   }
 
   /** Moves a key from one lease to another; 0n stands for none. */
   move(key: string, from: bigint, to: bigint): void {
     if (from === to) return;
-    if (from !== 0n) this.byId.get(from)?.keys.delete(key);
-    if (to !== 0n) this.byId.get(to)?.keys.add(key);
+    if (from !== 0n) this.#byId.get(from)?.keys.delete(key);
+    if (to !== 0n) this.#byId.get(to)?.keys.add(key);
   }
 }

@@ -9,36 +9,36 @@ import type { KeyVersion } from "./version.ts";
 const runLength = 512;
 
 export class OrderedKeys {
-  private readonly runs: number[][] = [];
+  readonly #runs: number[][] = [];
   /** For each run but the first, a key that is above all keys of the run before, and not above any of its own. */
-  private readonly starts: string[] = [];
-  private readonly index: Pick<KeyIndex, "at">;
+  readonly #starts: string[] = [];
+  readonly #index: Pick<KeyIndex, "at">;
 
   constructor(index: Pick<KeyIndex, "at">) {
-    this.index = index;
+    this.#index = index;
   }
 
   /** The slot's key must not be here yet. */
   insert(slot: number): void {
-    const key = this.keyOf(slot);
-    const at = this.runOf(key);
-    const run = this.runs[at];
+    const key = this.#keyOf(slot);
+    const at = this.#runOf(key);
+    const run = this.#runs[at];
     if (run === undefined) {
-      this.runs.push([slot]);
+      this.#runs.push([slot]);
       return;
     }
-    run.splice(this.firstAtLeast(run, key), 0, slot);
-    if (run.length > runLength) this.split(at, run);
+    run.splice(this.#firstAtLeast(run, key), 0, slot);
+    if (run.length > runLength) this.#split(at, run);
   }
 
   /** The key must be here, and still in the index. */
   remove(key: string): void {
-    const at = this.runOf(key);
-    const run = this.runs[at]!;
-    run.splice(this.firstAtLeast(run, key), 1);
+    const at = this.#runOf(key);
+    const run = this.#runs[at]!;
+    run.splice(this.#firstAtLeast(run, key), 1);
     if (run.length > 0) return;
-    this.runs.splice(at, 1);
-    this.starts.splice(Math.max(0, at - 1), 1);
+    this.#runs.splice(at, 1);
+    this.#starts.splice(Math.max(0, at - 1), 1);
   }
 
   /**
@@ -46,12 +46,12 @@ export class OrderedKeys {
    * order, until it returns false.
    */
   walk(from: string, end: string | undefined, visit: (newest: KeyVersion) => boolean): void {
-    let at = this.runOf(from);
-    let place = this.firstAtLeast(this.runs[at] ?? [], from);
-    for (; at < this.runs.length; at++, place = 0) {
-      const run = this.runs[at]!;
+    let at = this.#runOf(from);
+    let place = this.#firstAtLeast(this.#runs[at] ?? [], from);
+    for (; at < this.#runs.length; at++, place = 0) {
+      const run = this.#runs[at]!;
       for (; place < run.length; place++) {
-        const newest = this.index.at(run[place]!)!;
+        const newest = this.#index.at(run[place]!)!;
         if (end !== undefined && newest.key >= end) return;
         if (!visit(newest)) return;
       }
@@ -60,42 +60,42 @@ export class OrderedKeys {
 
   /** An upper bound for the keys that `walk` would visit, found without visiting them. */
   span(from: string, end: string | undefined): number {
-    const last = end === undefined ? this.runs.length - 1 : this.runOf(end);
-    return Math.max(0, last - this.runOf(from) + 1) * runLength;
+    const last = end === undefined ? this.#runs.length - 1 : this.#runOf(end);
+    return Math.max(0, last - this.#runOf(from) + 1) * runLength;
   }
 
-  private keyOf(slot: number): string {
-    return this.index.at(slot)!.key;
+  #keyOf(slot: number): string {
+    return this.#index.at(slot)!.key;
   }
 
   /** The run to which `key` belongs. */
-  private runOf(key: string): number {
+  #runOf(key: string): number {
     let low = 0;
-    let high = this.starts.length;
+    let high = this.#starts.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (this.starts[middle]! <= key) low = middle + 1;
+      if (this.#starts[middle]! <= key) low = middle + 1;
       else high = middle;
     }
     return low;
   }
 
-  private firstAtLeast(run: readonly number[], key: string): number {
+  #firstAtLeast(run: readonly number[], key: string): number {
     let low = 0;
     let high = run.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (this.keyOf(run[middle]!) < key) low = middle + 1;
+      if (this.#keyOf(run[middle]!) < key) low = middle + 1;
       else high = middle;
     }
     return low;
   }
 
   /** If keys arrive in order, a full run stays full. Otherwise it is split in half. */
-  private split(at: number, run: number[]): void {
-    const isLast = at === this.runs.length - 1;
+  #split(at: number, run: number[]): void {
+    const isLast = at === this.#runs.length - 1;
     const upper = run.splice(isLast ? runLength - 1 : runLength >>> 1);
-    this.runs.splice(at + 1, 0, upper);
-    this.starts.splice(at, 0, this.keyOf(upper[0]!));
+    this.#runs.splice(at + 1, 0, upper);
+    this.#starts.splice(at, 0, this.#keyOf(upper[0]!));
   }
 }

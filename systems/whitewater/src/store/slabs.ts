@@ -9,8 +9,8 @@ const slabBytes = 64 * 1024;
 export const largestShared = 8 * 1024;
 
 export class Slabs {
-  private slab: Buffer = Buffer.allocUnsafeSlow(slabBytes);
-  private used = 0;
+  #slab: Buffer = Buffer.allocUnsafeSlow(slabBytes);
+  #used = 0;
 
   /** Copies `value` into a slab, and notes its place in `version`. */
   place(version: KeyVersion, value: Uint8Array): void {
@@ -20,17 +20,17 @@ export class Slabs {
       version.slab = Buffer.allocUnsafeSlow(length);
       version.start = 0;
     } else {
-      if (this.used + length > slabBytes) this.renew();
-      version.slab = this.slab;
-      version.start = this.used;
-      this.used += length;
+      if (this.#used + length > slabBytes) this.#renew();
+      version.slab = this.#slab;
+      version.start = this.#used;
+      this.#used += length;
     }
     version.slab.set(value, version.start);
     version.length = length;
   }
 
-  private renew(): void {
-    this.slab = Buffer.allocUnsafeSlow(slabBytes);
-    this.used = 0;
+  #renew(): void {
+    this.#slab = Buffer.allocUnsafeSlow(slabBytes);
+    this.#used = 0;
   }
 }

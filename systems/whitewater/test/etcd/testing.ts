@@ -107,12 +107,12 @@ export const servicePaths = Object.entries(definitions).flatMap(([name, definiti
 );
 
 export class RawClient {
-  private readonly client: Client;
+  readonly #client: Client;
 
   /** With `ca`, connects by TLS. */
   constructor(port: number, ca?: Buffer) {
     const secured = ca === undefined ? credentials.createInsecure() : credentials.createSsl(ca);
-    this.client = new Client(`127.0.0.1:${port}`, secured, {
+    this.#client = new Client(`127.0.0.1:${port}`, secured, {
       "grpc.max_receive_message_length": -1,
       "grpc.max_send_message_length": -1,
       // Otherwise all clients of one server share a connection.
@@ -130,7 +130,7 @@ export class RawClient {
     let cancel = (): void => {};
     const outcome = new Promise<Outcome>((resolve) => {
       const said = metadataOf(token);
-      const made = this.client.makeUnaryRequest(
+      const made = this.#client.makeUnaryRequest(
         full,
         requestSerialize,
         responseDeserialize,
@@ -153,12 +153,12 @@ export class RawClient {
   stream(path: string, said?: string | Metadata): ClientDuplexStream<object, unknown> {
     const { requestSerialize, responseDeserialize, path: full } = method(path);
     const metadata = said instanceof Metadata ? said : metadataOf(said);
-    const stream = this.client.makeBidiStreamRequest(full, requestSerialize, responseDeserialize, metadata);
+    const stream = this.#client.makeBidiStreamRequest(full, requestSerialize, responseDeserialize, metadata);
     stream.on("error", (_error: ServiceError) => undefined);
     return stream;
   }
 
   close(): void {
-    this.client.close();
+    this.#client.close();
   }
 }

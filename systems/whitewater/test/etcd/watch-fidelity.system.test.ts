@@ -65,17 +65,17 @@ class Watches {
   readonly told = new Map<string, unknown[]>();
   isProgressTold = false;
   ended = "";
-  private readonly stream;
+  readonly #stream;
 
   constructor(client: RawClient) {
-    this.stream = client.stream("Watch/Watch");
-    this.stream.on("data", (answer: Told) => this.take(answer));
-    this.stream.on("error", ({ message }) => {
+    this.#stream = client.stream("Watch/Watch");
+    this.#stream.on("data", (answer: Told) => this.#take(answer));
+    this.#stream.on("error", ({ message }) => {
       this.ended = message;
     });
   }
 
-  private take({ watchId, created, canceled, compactRevision, cancelReason, events }: Told): void {
+  #take({ watchId, created, canceled, compactRevision, cancelReason, events }: Told): void {
     if (watchId === "-1" && !created) {
       this.isProgressTold = true;
       return;
@@ -87,11 +87,11 @@ class Watches {
   }
 
   write(request: object): void {
-    this.stream.write(request);
+    this.#stream.write(request);
   }
 
   end(): void {
-    this.stream.cancel();
+    this.#stream.cancel();
   }
 
   summary(): unknown {

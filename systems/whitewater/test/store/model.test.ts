@@ -46,32 +46,32 @@ type Command = typeof command extends fc.Arbitrary<infer T> ? T : never;
 class Pair {
   store: Store = createStore();
   readonly twin = new Twin();
-  private index = 0;
+  #index = 0;
 
   apply<N extends CommandName>(name: N, request: Parameters<typeof encodeCommand<N>>[1]): Results[N] | Refused {
-    const entry = { index: ++this.index, term: 1, command: encodeCommand(name, request) };
+    const entry = { index: ++this.#index, term: 1, command: encodeCommand(name, request) };
     return atOnce(this.store.apply([entry]))[0] as Results[N] | Refused;
   }
 
   async step(one: Command): Promise<void> {
-    if (one.kind === "put") this.put(one);
-    else if (one.kind === "delete") this.delete(one);
+    if (one.kind === "put") this.#put(one);
+    else if (one.kind === "delete") this.#delete(one);
     else if (one.kind === "grant") {
       this.apply("leaseGrant", { id: one.id, ttl: 5 });
       this.twin.grant(one.id);
     } else if (one.kind === "revoke") {
       const result = this.apply("leaseRevoke", { id: one.id });
       expect(result instanceof Refused).toBe(!this.twin.revoke(one.id));
-    } else if (one.kind === "compact") await this.compact(one.back);
-    else if (one.kind === "restart") await this.restart();
+    } else if (one.kind === "compact") await this.#compact(one.back);
+    else if (one.kind === "restart") await this.#restart();
     else {
       const revision = one.back === undefined ? 0 : Math.max(1, this.twin.revision - one.back);
-      this.range({ ...rangeRequest.decode(Buffer.alloc(0)), ...one, revision });
+      this.#range({ ...rangeRequest.decode(Buffer.alloc(0)), ...one, revision });
     }
     expect(this.store.revision).toBe(this.twin.revision);
   }
 
-  private put({ key, value, lease, ignore }: Extract<Command, { kind: "put" }>): void {
+  #put({ key, value, lease, ignore }: Extract<Command, { kind: "put" }>): void {
     const request: Request<"put"> = {
       key,
       value: ignore === 0 ? Buffer.alloc(0) : value,
@@ -86,13 +86,13 @@ class Pair {
     else expect(result.prevKv && plain(result.prevKv)).toEqual(before);
   }
 
-  private delete({ key, rangeEnd }: Extract<Command, { kind: "delete" }>): void {
+  #delete({ key, rangeEnd }: Extract<Command, { kind: "delete" }>): void {
     const request = { key, rangeEnd, prevKv: true };
     const result = this.apply("deleteRange", request) as Results["deleteRange"];
     expect(result.prevKvs.map(plain)).toEqual(this.twin.deleteRange(request));
   }
 
-  private async compact(back: number): Promise<void> {
+  async #compact(back: number): Promise<void> {
     const revision = this.twin.revision - back;
     const result = this.apply("compact", { revision });
     expect(result instanceof Refused ? result.refusal : undefined).toBe(this.twin.compact(revision));
@@ -100,7 +100,7 @@ class Pair {
   }
 
   /** Restores the store from a snapshot whose chunks are divided anywhere. */
-  private async restart(): Promise<void> {
+  async #restart(): Promise<void> {
     const { index, chunks } = this.store.snapshot();
     const restored = createStore();
     await restored.restore(index, recut(chunks));
@@ -123,7 +123,7 @@ class Pair {
     expect(leasesOf(this.store)).toEqual(leasesOf(before));
   }
 
-  private range(request: RangeRequest): void {
+  #range(request: RangeRequest): void {
     const expected = this.twin.range(request);
     try {
       const { kvs, count, more } = atOnce(this.store.range(request));

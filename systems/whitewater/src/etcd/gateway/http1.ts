@@ -10,14 +10,14 @@ import type { Exchange, ExchangeHandler, HttpHeaders } from "./exchange.ts";
 const lookMs = 1000;
 
 export class Http1 {
-  private readonly server: Server;
-  private readonly budget: Budget;
-  private readonly visitors = new WeakMap<Duplex, Visitor>();
+  readonly #server: Server;
+  readonly #budget: Budget;
+  readonly #visitors = new WeakMap<Duplex, Visitor>();
 
   constructor(limits: Http2Limits, budget: Budget) {
-    this.budget = budget;
+    this.#budget = budget;
     const { greetingMs, maxHeaderBytes } = limits;
-    this.server = createServer(
+    this.#server = createServer(
       {
         headersTimeout: greetingMs,
         // As in etcd, no time limit: the requests of a stream may arrive for as long as it lasts, and connections stay
@@ -27,27 +27,27 @@ export class Http1 {
         connectionsCheckingInterval: Math.min(lookMs, greetingMs),
         maxHeaderSize: maxHeaderBytes,
       },
-      (request, response) => this.visitors.get(request.socket)?.ask(request, response),
+      (request, response) => this.#visitors.get(request.socket)?.ask(request, response),
     );
-    this.server.on("clientError", (_error, socket) => refuseBroken(socket));
+    this.#server.on("clientError", (_error, socket) => refuseBroken(socket));
     // This event makes the server start to check for requests whose headers arrive too slowly.
-    this.server.emit("listening");
+    this.#server.emit("listening");
   }
 
   /** `first` was already read from the socket. */
   take(socket: Duplex, first: Buffer, open: (exchange: Exchange) => void): Guest {
-    const visitor = new Visitor(socket, new Account(this.budget), open);
-    this.visitors.set(socket, visitor);
+    const visitor = new Visitor(socket, new Account(this.#budget), open);
+    this.#visitors.set(socket, visitor);
     socket.pause();
     socket.unshift(first);
-    this.server.emit("connection", socket);
+    this.#server.emit("connection", socket);
     // Resume in the next turn. In this one, the server would miss the bytes that were put back.
     process.nextTick(() => socket.resume());
     return visitor;
   }
 
   stop(): void {
-    this.server.close();
+    this.#server.close();
   }
 }
 
@@ -60,19 +60,19 @@ function refuseBroken(socket: Duplex): void {
 class Visitor implements Guest {
   movedBytes = 0;
   readonly account: Account;
-  private readonly socket: Duplex;
-  private readonly open: (exchange: Exchange) => void;
-  private underWay = 0;
+  readonly #socket: Duplex;
+  readonly #open: (exchange: Exchange) => void;
+  #underWay = 0;
   isLeaving = false;
 
   constructor(socket: Duplex, account: Account, open: (exchange: Exchange) => void) {
-    this.socket = socket;
+    this.#socket = socket;
     this.account = account;
-    this.open = open;
+    this.#open = open;
   }
 
   get isIdle(): boolean {
-    return this.underWay === 0;
+    return this.#underWay === 0;
   }
 
   get keptBytes(): number {
@@ -80,22 +80,22 @@ class Visitor implements Guest {
   }
 
   ask(request: IncomingMessage, response: ServerResponse): void {
-    this.underWay++;
-    this.open(new Http1Exchange(request, response, this));
+    this.#underWay++;
+    this.#open(new Http1Exchange(request, response, this));
   }
 
   left(): void {
-    this.underWay--;
+    this.#underWay--;
     if (this.isLeaving) this.drain();
   }
 
   drain(): void {
     this.isLeaving = true;
-    if (this.isIdle) this.socket.end();
+    if (this.isIdle) this.#socket.end();
   }
 
   destroy(): void {
-    this.socket.destroy();
+    this.#socket.destroy();
   }
 }
 
@@ -105,18 +105,18 @@ class Http1Exchange implements Exchange {
   readonly headers: ReadonlyMap<string, string>;
   handler: ExchangeHandler | undefined;
   isClosed = false;
-  private readonly response: ServerResponse;
-  private readonly visitor: Visitor;
-  private reservedBytes = 0;
+  readonly #response: ServerResponse;
+  readonly #visitor: Visitor;
+  #reservedBytes = 0;
   /** Bytes that are written but not yet taken by the client. */
-  private waitingBytes = 0;
+  #waitingBytes = 0;
 
   constructor(request: IncomingMessage, response: ServerResponse, visitor: Visitor) {
     this.method = request.method ?? "";
     this.target = request.url ?? "/";
     this.headers = new Map(Object.entries(request.headers).map(([name, value]) => [name, String(value)]));
-    this.response = response;
-    this.visitor = visitor;
+    this.#response = response;
+    this.#visitor = visitor;
     request.on("data", (bytes: Buffer) => {
       visitor.movedBytes += bytes.length;
       if (!this.isClosed) this.handler?.data(bytes);
@@ -127,54 +127,54 @@ class Http1Exchange implements Exchange {
     request.on("error", () => undefined);
     response.on("drain", () => this.handler?.drained?.());
     response.on("error", () => undefined);
-    response.on("close", () => this.closed());
+    response.on("close", () => this.#closed());
   }
 
   work(): void {}
 
   reserve(bytes: number): void {
-    if (!this.visitor.account.hasRoomFor(bytes)) throw refuse("answers-unread");
-    this.reservedBytes += bytes;
-    this.visitor.account.keep(bytes);
+    if (!this.#visitor.account.hasRoomFor(bytes)) throw refuse("answers-unread");
+    this.#reservedBytes += bytes;
+    this.#visitor.account.keep(bytes);
   }
 
   keep(bytes: number): void {
-    this.visitor.account.keep(bytes);
+    this.#visitor.account.keep(bytes);
   }
 
   worked(): void {
-    this.visitor.account.keep(-this.reservedBytes);
-    this.reservedBytes = 0;
+    this.#visitor.account.keep(-this.#reservedBytes);
+    this.#reservedBytes = 0;
   }
 
   begin(status: number, headers: HttpHeaders): void {
     if (this.isClosed) return;
-    this.response.writeHead(status, { ...headers, ...(this.visitor.isLeaving && { connection: "close" }) });
+    this.#response.writeHead(status, { ...headers, ...(this.#visitor.isLeaving && { connection: "close" }) });
   }
 
   write(bytes: Buffer): boolean {
     if (this.isClosed) return true;
-    this.wait(bytes.length);
-    return this.response.write(bytes, () => this.wait(-bytes.length));
+    this.#wait(bytes.length);
+    return this.#response.write(bytes, () => this.#wait(-bytes.length));
   }
 
   end(bytes?: Buffer): void {
     if (this.isClosed) return;
-    this.wait(bytes?.length ?? 0);
-    this.response.end(bytes);
+    this.#wait(bytes?.length ?? 0);
+    this.#response.end(bytes);
   }
 
-  private wait(bytes: number): void {
+  #wait(bytes: number): void {
     if (this.isClosed) return;
-    this.waitingBytes += bytes;
-    this.visitor.account.keep(bytes);
-    if (bytes < 0) this.visitor.movedBytes -= bytes;
+    this.#waitingBytes += bytes;
+    this.#visitor.account.keep(bytes);
+    if (bytes < 0) this.#visitor.movedBytes -= bytes;
   }
 
-  private closed(): void {
-    this.wait(-this.waitingBytes);
+  #closed(): void {
+    this.#wait(-this.#waitingBytes);
     this.isClosed = true;
     this.handler?.closed();
-    this.visitor.left();
+    this.#visitor.left();
   }
 }

@@ -23,16 +23,16 @@ export class JsonCall implements ServerCall, ExchangeHandler {
   readonly headers: ReadonlyMap<string, string>;
   handler: CallHandler | undefined;
   outcome: number = grpc.canceled;
-  private readonly exchange: Exchange;
-  private readonly method: Method;
-  private readonly values: JsonValues;
-  private readonly isUnary: boolean;
-  private readonly onFault: (error: unknown) => void;
-  private hasAsked = false;
-  private hasBegun = false;
-  private isOver = false;
+  readonly #exchange: Exchange;
+  readonly #method: Method;
+  readonly #values: JsonValues;
+  readonly #isUnary: boolean;
+  readonly #onFault: (error: unknown) => void;
+  #hasAsked = false;
+  #hasBegun = false;
+  #isOver = false;
   /** Made with the first long answer. */
-  private spool: Spool | undefined;
+  #spool: Spool | undefined;
 
   /** `path` is the method's path in gRPC. */
   constructor(
@@ -41,23 +41,23 @@ export class JsonCall implements ServerCall, ExchangeHandler {
     method: Method,
     { maxBytes, onFault }: { readonly maxBytes: number; readonly onFault: (error: unknown) => void },
   ) {
-    this.exchange = exchange;
+    this.#exchange = exchange;
     this.path = path;
-    this.method = method;
-    this.onFault = onFault;
+    this.#method = method;
+    this.#onFault = onFault;
     this.headers = exchange.headers;
-    this.values = new JsonValues(maxBytes);
-    this.isUnary = !("open" in method);
+    this.#values = new JsonValues(maxBytes);
+    this.#isUnary = !("open" in method);
   }
 
   get isClosed(): boolean {
-    return this.isOver || this.exchange.isClosed;
+    return this.#isOver || this.#exchange.isClosed;
   }
 
   data(bytes: Buffer): void {
-    if (this.isOver) return;
-    this.orRefuse(() => {
-      for (const value of this.values.push(bytes)) this.ask(value);
+    if (this.#isOver) return;
+    this.#orRefuse(() => {
+      for (const value of this.#values.push(bytes)) this.#ask(value);
     });
   }
 
@@ -65,116 +65,116 @@ export class JsonCall implements ServerCall, ExchangeHandler {
    * If a method takes one request but several arrive, the first one counts, as in etcd's gateway. No request at all
    * counts as an empty one.
    */
-  private ask(value: unknown): void {
-    if ((this.isUnary && this.hasAsked) || this.isOver) return;
-    this.hasAsked = true;
-    this.handler?.message(this.method.request.encode(fromJson(this.method.request, value)));
+  #ask(value: unknown): void {
+    if ((this.#isUnary && this.#hasAsked) || this.#isOver) return;
+    this.#hasAsked = true;
+    this.handler?.message(this.#method.request.encode(fromJson(this.#method.request, value)));
   }
 
   ended(): void {
-    if (this.isOver) return;
-    this.orRefuse(() => {
-      this.values.finish();
-      if (!this.hasAsked && this.isUnary) this.ask({});
+    if (this.#isOver) return;
+    this.#orRefuse(() => {
+      this.#values.finish();
+      if (!this.#hasAsked && this.#isUnary) this.#ask({});
       this.handler?.ended();
     });
   }
 
-  private orRefuse(take: () => void): void {
+  #orRefuse(take: () => void): void {
     try {
       take();
     } catch (error) {
-      refuseCall(this, error, this.onFault);
+      refuseCall(this, error, this.#onFault);
     }
   }
 
   closed(): void {
-    this.isOver = true;
-    this.spool?.close();
+    this.#isOver = true;
+    this.#spool?.close();
     this.handler?.closed();
   }
 
   drained(): void {
-    if (this.spool === undefined) this.handler?.drained?.();
-    else this.spool.drained();
+    if (this.#spool === undefined) this.handler?.drained?.();
+    else this.#spool.drained();
   }
 
   work(): void {
-    this.exchange.work();
+    this.#exchange.work();
   }
 
   worked(): void {
-    this.exchange.worked();
+    this.#exchange.worked();
   }
 
   reserve(bytes: number): void {
-    this.exchange.reserve(bytes);
+    this.#exchange.reserve(bytes);
   }
 
   /** Sends one of several answers, as a line. */
   send(...parts: readonly Buffer[]): boolean {
     if (this.isClosed) return true;
-    const line = Buffer.from(`{"result":${textOf(this.method.answer, Buffer.concat(parts))}}\n`);
-    return this.spool?.isBusy === true ? this.spool.addBytes([line]) : this.write(line);
+    const line = Buffer.from(`{"result":${textOf(this.#method.answer, Buffer.concat(parts))}}\n`);
+    return this.#spool?.isBusy === true ? this.#spool.addBytes([line]) : this.#write(line);
   }
 
   sendLong(long: Long): boolean {
     if (this.isClosed) return true;
-    this.spool ??= new Spool({
-      write: (bytes) => this.write(bytes),
-      keep: (bytes) => this.exchange.keep(bytes),
+    this.#spool ??= new Spool({
+      write: (bytes) => this.#write(bytes),
+      keep: (bytes) => this.#exchange.keep(bytes),
       drained: () => this.handler?.drained?.(),
-      fail: (error) => refuseCall(this, error, this.onFault),
+      fail: (error) => refuseCall(this, error, this.#onFault),
     });
-    return this.spool.add(piecesOf(long, !this.isUnary), long.hold);
+    return this.#spool.add(piecesOf(long, !this.#isUnary), long.hold);
   }
 
   respond(message: Buffer): void {
     if (this.isClosed) return;
     try {
-      this.exchange.work();
-      this.exchange.reserve(growth * message.length);
+      this.#exchange.work();
+      this.#exchange.reserve(growth * message.length);
     } catch {
-      this.exchange.worked();
+      this.#exchange.worked();
       this.end(...refusals["answers-unread"]);
       return;
     }
-    this.exchange.worked();
+    this.#exchange.worked();
     this.outcome = grpc.ok;
-    this.finish(200, textOf(this.method.answer, message));
+    this.#finish(200, textOf(this.#method.answer, message));
   }
 
   end(code: number, message: string): void {
-    if (this.spool?.isBusy === true) this.spool.after(() => this.endNow(code, message));
-    else this.endNow(code, message);
+    if (this.#spool?.isBusy === true) this.#spool.after(() => this.#endNow(code, message));
+    else this.#endNow(code, message);
   }
 
-  private endNow(code: number, message: string): void {
+  #endNow(code: number, message: string): void {
     if (this.isClosed) return;
     this.outcome = code;
-    if (!this.hasBegun && code !== grpc.ok) this.finish(statusFor(code), refusalText(code, message));
+    if (!this.#hasBegun && code !== grpc.ok) this.#finish(statusFor(code), refusalText(code, message));
     else {
-      this.begin(200);
-      this.isOver = true;
-      this.exchange.end(code === grpc.ok ? undefined : Buffer.from(`${brokenText(code, message)}\n`));
+      this.#begin(200);
+      this.#isOver = true;
+      this.#exchange.end(code === grpc.ok ? undefined : Buffer.from(`${brokenText(code, message)}\n`));
     }
   }
 
-  private write(bytes: Buffer): boolean {
-    this.begin(200);
-    return this.exchange.write(bytes);
+  #write(bytes: Buffer): boolean {
+    this.#begin(200);
+    return this.#exchange.write(bytes);
   }
 
-  private begin(status: number): void {
-    if (!this.hasBegun) this.exchange.begin(status, type);
-    this.hasBegun = true;
+  #begin(status: number): void {
+    if (!this.#hasBegun) this.#exchange.begin(status, type);
+    this.#hasBegun = true;
   }
 
-  private finish(status: number, text: string): void {
+  #finish(status: number, text: string): void {
     if (this.isClosed) return;
     const body = Buffer.from(text);
-    this.isOver = true;
-    this.exchange.begin(status, { ...type, "content-length": String(body.length) });
-    this.exchange.end(body);
+    this.#isOver = true;
+    this.#exchange.begin(status, { ...type, "content-length": String(body.length) });
+    this.#exchange.end(body);
   }
 }

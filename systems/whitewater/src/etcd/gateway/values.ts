@@ -25,25 +25,25 @@ const badJson = (why: string, cause?: unknown): WhitewaterError =>
 type Span = readonly [start: number, end: number];
 
 export class JsonValues {
-  private readonly maxBytes: number;
-  private readonly gathered = new Gathered();
-  private depth = 0;
+  readonly #maxBytes: number;
+  readonly #gathered = new Gathered();
+  #depth = 0;
   /** Objects and lists in the current value. */
-  private opened = 0;
-  private isText = false;
-  private isEscaped = false;
+  #opened = 0;
+  #isText = false;
+  #isEscaped = false;
   /** Where the current number began; undefined outside of numbers. */
-  private number: number | undefined;
-  private isInteger = true;
-  private longs: Span[] = [];
+  #number: number | undefined;
+  #isInteger = true;
+  #longs: Span[] = [];
 
   constructor(maxBytes: number) {
-    this.maxBytes = maxBytes;
+    this.#maxBytes = maxBytes;
   }
 
   /** Bytes of a value that is not complete yet. */
   get keptBytes(): number {
-    return this.gathered.sizeBytes;
+    return this.#gathered.sizeBytes;
   }
 
   /** Returns the values that end in this chunk. Throws WhitewaterError `bad-json` or `request-too-large`. */
@@ -51,70 +51,70 @@ export class JsonValues {
     const values: unknown[] = [];
     let from = 0;
     for (let at = 0; at < chunk.length; at++) {
-      const isDone = this.read(chunk[at]!, this.gathered.length + at - from);
+      const isDone = this.#read(chunk[at]!, this.#gathered.length + at - from);
       if (isDone) {
-        this.gather(chunk.subarray(from, at + 1));
-        values.push(this.parse());
+        this.#gather(chunk.subarray(from, at + 1));
+        values.push(this.#parse());
       }
-      if (this.depth === 0) from = at + 1;
+      if (this.#depth === 0) from = at + 1;
     }
-    if (from < chunk.length) this.gather(chunk.subarray(from));
+    if (from < chunk.length) this.#gather(chunk.subarray(from));
     return values;
   }
 
   /** Throws if the body ended within a value. */
   finish(): void {
-    if (this.depth > 0) throw badJson("it ends too early");
+    if (this.#depth > 0) throw badJson("it ends too early");
   }
 
-  private gather(bytes: Buffer): void {
-    if (this.gathered.length + bytes.length > this.maxBytes)
-      throw new WhitewaterError("request-too-large", `whitewater: a request may have ${this.maxBytes} bytes as JSON`);
-    this.gathered.add(bytes, this.maxBytes);
+  #gather(bytes: Buffer): void {
+    if (this.#gathered.length + bytes.length > this.#maxBytes)
+      throw new WhitewaterError("request-too-large", `whitewater: a request may have ${this.#maxBytes} bytes as JSON`);
+    this.#gathered.add(bytes, this.#maxBytes);
   }
 
   /** `place` is the position of the byte in the value. Returns whether the value ends with it. */
-  private read(byte: number, place: number): boolean {
-    if (this.isText) {
-      if (this.isEscaped) this.isEscaped = false;
-      else if (byte === backslash) this.isEscaped = true;
-      else if (byte === quote) this.isText = false;
+  #read(byte: number, place: number): boolean {
+    if (this.#isText) {
+      if (this.#isEscaped) this.#isEscaped = false;
+      else if (byte === backslash) this.#isEscaped = true;
+      else if (byte === quote) this.#isText = false;
       return false;
     }
-    if (this.depth === 0 && !opens.has(byte)) {
+    if (this.#depth === 0 && !opens.has(byte)) {
       if (blank.has(byte)) return false;
       throw badJson("an object is expected");
     }
-    this.readNumber(byte, place);
-    if (byte === quote) this.isText = true;
-    else if (opens.has(byte)) this.open();
-    else if (closes.has(byte)) return --this.depth === 0;
-    if (this.depth > deepest) throw badJson("it is nested too deep");
+    this.#readNumber(byte, place);
+    if (byte === quote) this.#isText = true;
+    else if (opens.has(byte)) this.#open();
+    else if (closes.has(byte)) return --this.#depth === 0;
+    if (this.#depth > deepest) throw badJson("it is nested too deep");
     return false;
   }
 
-  private open(): void {
-    this.opened = this.depth++ === 0 ? 1 : this.opened + 1;
-    if (this.opened > MAX_MESSAGES) throw refuse("too-many-ops");
+  #open(): void {
+    this.#opened = this.#depth++ === 0 ? 1 : this.#opened + 1;
+    if (this.#opened > MAX_MESSAGES) throw refuse("too-many-ops");
   }
 
-  private readNumber(byte: number, place: number): void {
+  #readNumber(byte: number, place: number): void {
     const isDigit = byte >= zero && byte <= nine;
-    if (this.number === undefined) {
+    if (this.#number === undefined) {
       if (!isDigit && byte !== minus) return;
-      this.number = place;
-      this.isInteger = true;
-    } else if (fractional.has(byte)) this.isInteger = false;
+      this.#number = place;
+      this.#isInteger = true;
+    } else if (fractional.has(byte)) this.#isInteger = false;
     else if (!isDigit && byte !== minus) {
-      if (this.isInteger && place - this.number >= longDigits) this.longs.push([this.number, place]);
-      this.number = undefined;
+      if (this.#isInteger && place - this.#number >= longDigits) this.#longs.push([this.#number, place]);
+      this.#number = undefined;
     }
   }
 
-  private parse(): unknown {
-    const { longs } = this;
-    this.longs = [];
-    const bytes = this.gathered.take();
+  #parse(): unknown {
+    const longs = this.#longs;
+    this.#longs = [];
+    const bytes = this.#gathered.take();
     let text = longs.length === 0 ? bytes.toString() : "";
     let from = 0;
     for (const [start, end] of longs) {

@@ -12,28 +12,28 @@ const perMs = 1;
 const perAnswer = 4;
 
 export class Allowance {
-  private left = most;
-  private refilledMs: number;
-  private readonly nowMs: () => number;
+  #left = most;
+  #refilledMs: number;
+  readonly #nowMs: () => number;
 
   constructor(nowMs: () => number = () => performance.now()) {
-    this.nowMs = nowMs;
-    this.refilledMs = nowMs();
+    this.#nowMs = nowMs;
+    this.#refilledMs = nowMs();
   }
 
   /** Throws Fault if nothing is left. */
   spend(count = 1): void {
-    this.left -= count;
-    if (this.left >= 0) return;
+    this.#left -= count;
+    if (this.#left >= 0) return;
     // Read the clock only here, because that takes longer than handling a frame.
-    const now = this.nowMs();
-    this.left = Math.min(most, this.left + (now - this.refilledMs) * perMs);
-    this.refilledMs = now;
-    if (this.left < 0) throw new Fault(http2Error.calm);
+    const now = this.#nowMs();
+    this.#left = Math.min(most, this.#left + (now - this.#refilledMs) * perMs);
+    this.#refilledMs = now;
+    if (this.#left < 0) throw new Fault(http2Error.calm);
   }
 
   /** Call this when something was sent for a call. */
   earn(): void {
-    this.left = Math.min(most, this.left + perAnswer);
+    this.#left = Math.min(most, this.#left + perAnswer);
   }
 }

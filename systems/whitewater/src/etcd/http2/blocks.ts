@@ -11,18 +11,18 @@ export interface HeaderBlock {
 const MAX_PARTS = 16;
 
 export class HeaderBlocks {
-  private readonly maxBytes: number;
-  private open: { stream: number; flags: number; parts: Buffer[]; size: number } | undefined;
+  readonly #maxBytes: number;
+  #open: { stream: number; flags: number; parts: Buffer[]; size: number } | undefined;
 
   constructor(maxBytes: number) {
-    this.maxBytes = maxBytes;
+    this.#maxBytes = maxBytes;
   }
 
   /** Throws Fault if another frame arrives in the middle of a block. */
   checkOrder(type: number, stream: number): void {
-    const expectsMore = this.open !== undefined;
+    const expectsMore = this.#open !== undefined;
     if (expectsMore !== (type === frameType.continuation)) throw new Fault(http2Error.protocol);
-    if (expectsMore && stream !== this.open?.stream) throw new Fault(http2Error.protocol);
+    if (expectsMore && stream !== this.#open?.stream) throw new Fault(http2Error.protocol);
   }
 
   /**
@@ -30,21 +30,21 @@ export class HeaderBlocks {
    * of endlessly many empty parts.
    */
   add(type: number, flags: number, stream: number, payload: Buffer): HeaderBlock | undefined {
-    if (type === frameType.headers) this.begin(flags, stream, payload);
-    const block = this.open!;
+    if (type === frameType.headers) this.#begin(flags, stream, payload);
+    const block = this.#open!;
     if (type === frameType.continuation) block.parts.push(payload);
     block.size += payload.length;
-    if (block.size > this.maxBytes || block.parts.length > MAX_PARTS) throw new Fault(http2Error.calm);
+    if (block.size > this.#maxBytes || block.parts.length > MAX_PARTS) throw new Fault(http2Error.calm);
     if ((flags & flag.endHeaders) === 0) return undefined;
-    this.open = undefined;
+    this.#open = undefined;
     const { parts } = block;
     return { stream, flags: block.flags, bytes: parts.length === 1 ? parts[0]! : Buffer.concat(parts) };
   }
 
-  private begin(flags: number, stream: number, payload: Buffer): void {
+  #begin(flags: number, stream: number, payload: Buffer): void {
     if (stream % 2 === 0) throw new Fault(http2Error.protocol);
     const content = unpadded(flags, payload);
-    this.open = { stream, flags, parts: [(flags & flag.priority) === 0 ? content : content.subarray(5)], size: 0 };
+    this.#open = { stream, flags, parts: [(flags & flag.priority) === 0 ? content : content.subarray(5)], size: 0 };
   }
 }
 

@@ -15,19 +15,19 @@ export class Budget {
 /** One connection's share. Whoever keeps bytes must give them back, even after the connection has ended. */
 export class Account {
   usedBytes = 0;
-  private readonly budget: Budget;
+  readonly #budget: Budget;
 
   constructor(budget: Budget) {
-    this.budget = budget;
+    this.#budget = budget;
   }
 
   /** A negative number gives bytes back. */
   keep(bytes: number): void {
     this.usedBytes += bytes;
-    this.budget.usedBytes += bytes;
+    this.#budget.usedBytes += bytes;
   }
 
   hasRoomFor(bytes: number): boolean {
-    return this.usedBytes + bytes <= this.budget.mostBytes - this.budget.usedBytes - bytes;
+    return this.usedBytes + bytes <= this.#budget.mostBytes - this.#budget.usedBytes - bytes;
   }
 }

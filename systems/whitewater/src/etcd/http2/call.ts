@@ -19,11 +19,11 @@ const MAX_ANSWER_BYTES = 2 ** 31 - 1;
 
 export class Call extends Stream<CallHandler> {
   /** Bytes of a message that is not complete yet. */
-  private readonly gathered = new Gathered();
+  readonly #gathered = new Gathered();
   /** Bytes needed before anything can be decoded: a prefix, or the message that it announced. */
-  private needed = prefixBytes;
+  #needed = prefixBytes;
   /** Made with the first long message. */
-  private spool: Spool | undefined;
+  #spool: Spool | undefined;
 
   get path(): string {
     return this.headers.get(":path") ?? "";
@@ -31,24 +31,24 @@ export class Call extends Stream<CallHandler> {
 
   receive(bytes: Buffer): void {
     let rest = bytes;
-    if (this.gathered.length > 0) {
-      this.gather(bytes);
-      if (this.gathered.length < this.needed) return;
-      this.carrier.keep(-this.gathered.sizeBytes);
-      rest = this.gathered.take();
+    if (this.#gathered.length > 0) {
+      this.#gather(bytes);
+      if (this.#gathered.length < this.#needed) return;
+      this.carrier.keep(-this.#gathered.sizeBytes);
+      rest = this.#gathered.take();
     }
-    while (rest.length >= this.needed && !this.isClosed) rest = this.take(rest);
-    if (rest.length > 0 && !this.isClosed) this.gather(rest);
+    while (rest.length >= this.#needed && !this.isClosed) rest = this.#take(rest);
+    if (rest.length > 0 && !this.isClosed) this.#gather(rest);
   }
 
-  private gather(bytes: Buffer): void {
-    const before = this.gathered.sizeBytes;
-    this.gathered.add(bytes, this.needed);
-    this.carrier.keep(this.gathered.sizeBytes - before);
-    if (!this.carrier.hasRoomFor(0)) this.refuseMore();
+  #gather(bytes: Buffer): void {
+    const before = this.#gathered.sizeBytes;
+    this.#gathered.add(bytes, this.#needed);
+    this.carrier.keep(this.#gathered.sizeBytes - before);
+    if (!this.carrier.hasRoomFor(0)) this.#refuseMore();
   }
 
-  private refuseMore(): void {
+  #refuseMore(): void {
     this.end(...refusals["answers-unread"]);
   }
 
@@ -56,22 +56,22 @@ export class Call extends Stream<CallHandler> {
    * `bytes` holds what was needed. Reads a message's length from it, or passes a message on. Returns the bytes that
    * follow.
    */
-  private take(bytes: Buffer): Buffer {
-    if (this.needed === prefixBytes) {
+  #take(bytes: Buffer): Buffer {
+    if (this.#needed === prefixBytes) {
       const length = bytes.readUInt32BE(1);
       if (bytes[0] !== 0) this.end(12, "grpc: Decompressor is not installed for the message's encoding");
-      else if (length > this.carrier.limits.maxMessageBytes) this.tooLarge(length);
-      else this.needed = prefixBytes + length;
-      if (this.needed > prefixBytes) return bytes;
+      else if (length > this.carrier.limits.maxMessageBytes) this.#tooLarge(length);
+      else this.#needed = prefixBytes + length;
+      if (this.#needed > prefixBytes) return bytes;
     }
-    const { needed } = this;
-    this.needed = prefixBytes;
+    const needed = this.#needed;
+    this.#needed = prefixBytes;
     if (!this.isClosed) this.handler?.message(bytes.subarray(prefixBytes, needed));
     return bytes.subarray(needed);
   }
 
   protected override inputEnded(): void {
-    if (this.gathered.length > 0) this.end(13, "grpc: a message that ends too early");
+    if (this.#gathered.length > 0) this.end(13, "grpc: a message that ends too early");
     else super.inputEnded();
   }
 
@@ -80,8 +80,8 @@ export class Call extends Stream<CallHandler> {
    */
   send(...parts: readonly Buffer[]): boolean {
     if (this.isClosed || this.last !== undefined) return true;
-    if (this.spool?.isBusy === true) return this.spool.addBytes([prefixOf(totalOf(parts)), ...parts]);
-    this.open();
+    if (this.#spool?.isBusy === true) return this.#spool.addBytes([prefixOf(totalOf(parts)), ...parts]);
+    this.#open();
     const size = prefixBytes + totalOf(parts);
     if (this.canSendNow(size)) this.sendNow(framed(this.id, parts, size), size);
     else for (const part of [prefixOf(totalOf(parts)), ...parts]) this.enqueue(part);
@@ -91,9 +91,9 @@ export class Call extends Stream<CallHandler> {
   /** Like `send`. */
   sendLong(long: Long): boolean {
     if (this.isClosed || this.last !== undefined) return true;
-    this.spool ??= new Spool({
+    this.#spool ??= new Spool({
       write: (bytes) => {
-        this.open();
+        this.#open();
         this.enqueue(bytes);
         return this.hasRoom();
       },
@@ -101,17 +101,17 @@ export class Call extends Stream<CallHandler> {
       drained: () => super.drained(),
       fail: (error) => this.end(statusOf(error).code, statusOf(error).message),
     });
-    return this.spool.add(piecesOf(long), long.hold);
+    return this.#spool.add(piecesOf(long), long.hold);
   }
 
-  private open(): void {
+  #open(): void {
     if (!this.hasOpened) this.carrier.write(opening(this.id));
     this.hasOpened = true;
   }
 
   protected override drained(): void {
-    if (this.spool === undefined) super.drained();
-    else this.spool.drained();
+    if (this.#spool === undefined) super.drained();
+    else this.#spool.drained();
   }
 
   /** Sends the only answer of a unary call, in one piece if the windows allow it. */
@@ -119,7 +119,7 @@ export class Call extends Stream<CallHandler> {
     if (this.isClosed) return;
     const size = message.length + prefixBytes;
     if (this.hasOpened || !this.canSendNow(size)) {
-      this.respondInParts(message);
+      this.#respondInParts(message);
       return;
     }
     this.outcome = 0;
@@ -127,9 +127,9 @@ export class Call extends Stream<CallHandler> {
     this.close();
   }
 
-  private respondInParts(message: Buffer): void {
+  #respondInParts(message: Buffer): void {
     if (!this.carrier.hasRoomFor(message.length)) {
-      this.refuseMore();
+      this.#refuseMore();
       return;
     }
     this.send(message);
@@ -137,11 +137,11 @@ export class Call extends Stream<CallHandler> {
   }
 
   end(status: number, message: string): void {
-    if (this.spool?.isBusy === true) this.spool.after(() => this.endNow(status, message));
-    else this.endNow(status, message);
+    if (this.#spool?.isBusy === true) this.#spool.after(() => this.#endNow(status, message));
+    else this.#endNow(status, message);
   }
 
-  private endNow(status: number, message: string): void {
+  #endNow(status: number, message: string): void {
     if (this.isClosed || this.last !== undefined) return;
     this.outcome = status;
     this.last = trailers(this.id, status, message, !this.hasOpened);
@@ -150,13 +150,13 @@ export class Call extends Stream<CallHandler> {
   }
 
   protected override release(): void {
-    this.carrier.keep(-this.gathered.sizeBytes);
-    this.gathered.take();
-    this.spool?.close();
+    this.carrier.keep(-this.#gathered.sizeBytes);
+    this.#gathered.take();
+    this.#spool?.close();
     super.release();
   }
 
-  private tooLarge(length: number): void {
+  #tooLarge(length: number): void {
     const { maxMessageBytes } = this.carrier.limits;
     this.end(8, `grpc: received message larger than max (${length} vs. ${maxMessageBytes})`);
   }

@@ -52,190 +52,190 @@ export class Connection implements Carrier, Guest {
   sendWindow = defaultWindow;
   /** Bytes of messages, in both directions. */
   movedBytes = 0;
-  private readonly socket: Duplex;
-  private readonly open: Openers;
-  private readonly calls = new Map<number, Stream>();
+  readonly #socket: Duplex;
+  readonly #open: Openers;
+  readonly #calls = new Map<number, Stream>();
   /** Calls that have data to send, but no window left on the connection. */
-  private readonly waiting = new Set<Stream>();
-  private readonly hpack = new HpackDecoder();
-  private readonly blocks: HeaderBlocks;
-  private readonly outbox: Outbox;
-  private initialWindow = defaultWindow;
-  private unacknowledged = 0;
-  private lastStream = 0;
-  private readonly account: Account;
-  private readonly allowance = new Allowance();
+  readonly #waiting = new Set<Stream>();
+  readonly #hpack = new HpackDecoder();
+  readonly #blocks: HeaderBlocks;
+  readonly #outbox: Outbox;
+  #initialWindow = defaultWindow;
+  #unacknowledged = 0;
+  #lastStream = 0;
+  readonly #account: Account;
+  readonly #allowance = new Allowance();
   /** Number of calls that were cancelled while work on them was under way. */
-  private lingering = 0;
+  #lingering = 0;
   /** Whether a call was told to wait until there is room. */
-  private hasWaiting = false;
-  private rest: Buffer | undefined;
-  private isGreeted = false;
-  private readonly silence: NodeJS.Timeout;
-  private isOver = false;
-  private isDraining = false;
+  #hasWaiting = false;
+  #rest: Buffer | undefined;
+  #isGreeted = false;
+  readonly #silence: NodeJS.Timeout;
+  #isOver = false;
+  #isDraining = false;
 
   constructor(socket: Duplex, limits: Http2Limits, budget: Budget, open: Openers) {
-    this.socket = socket;
+    this.#socket = socket;
     this.limits = limits;
-    this.open = open;
-    this.blocks = new HeaderBlocks(limits.maxHeaderBytes);
-    this.account = new Account(budget);
+    this.#open = open;
+    this.#blocks = new HeaderBlocks(limits.maxHeaderBytes);
+    this.#account = new Account(budget);
     const keep = (bytes: number): void => this.keep(bytes);
-    this.outbox = new Outbox(socket, limits.maxUnsentBytes, keep, () => this.emptied());
-    this.silence = setTimeout(() => socket.destroy(), limits.greetingMs).unref();
-    socket.on("data", (chunk: Buffer) => this.receive(chunk));
+    this.#outbox = new Outbox(socket, limits.maxUnsentBytes, keep, () => this.#emptied());
+    this.#silence = setTimeout(() => socket.destroy(), limits.greetingMs).unref();
+    socket.on("data", (chunk: Buffer) => this.#receive(chunk));
     socket.on("error", () => socket.destroy());
-    socket.on("close", () => this.closed());
+    socket.on("close", () => this.#closed());
   }
 
   get isCongested(): boolean {
-    const isCongested = this.outbox.unsentBytes > this.limits.maxQueuedBytes;
-    this.hasWaiting ||= isCongested;
+    const isCongested = this.#outbox.unsentBytes > this.limits.maxQueuedBytes;
+    this.#hasWaiting ||= isCongested;
     return isCongested;
   }
 
   get isIdle(): boolean {
-    return this.calls.size === 0;
+    return this.#calls.size === 0;
   }
 
   get keptBytes(): number {
-    return this.account.usedBytes;
+    return this.#account.usedBytes;
   }
 
   /** Accepts no new calls. Those under way may finish, then the connection ends. */
   drain(): void {
-    if (this.isOver || this.isDraining) return;
-    this.isDraining = true;
-    this.goaway(http2Error.none);
-    this.endIfIdle();
+    if (this.#isOver || this.#isDraining) return;
+    this.#isDraining = true;
+    this.#goaway(http2Error.none);
+    this.#endIfIdle();
   }
 
   destroy(): void {
-    this.socket.destroy();
+    this.#socket.destroy();
   }
 
   write(bytes: Buffer): void {
-    this.outbox.push(bytes);
+    this.#outbox.push(bytes);
   }
 
   answer(...parts: readonly Buffer[]): void {
-    this.allowance.earn();
+    this.#allowance.earn();
     for (const part of parts) {
       this.movedBytes += part.length;
-      this.open.tally.sentBytes += part.length;
-      this.outbox.push(part);
+      this.#open.tally.sentBytes += part.length;
+      this.#outbox.push(part);
     }
   }
 
   hasRoomFor(bytes: number): boolean {
-    return this.account.hasRoomFor(bytes);
+    return this.#account.hasRoomFor(bytes);
   }
 
   keep(bytes: number): void {
-    this.account.keep(bytes);
+    this.#account.keep(bytes);
   }
 
   linger(calls: 1 | -1): void {
-    this.lingering += calls;
+    this.#lingering += calls;
   }
 
   finished(call: Stream): void {
-    this.calls.delete(call.id);
-    this.waiting.delete(call);
+    this.#calls.delete(call.id);
+    this.#waiting.delete(call);
     // The call was answered before all of its request arrived. Tell the client that it need not send the rest.
     if (!call.isEndedByClient) this.write(numberFrame(frameType.reset, call.id, http2Error.none));
-    this.endIfIdle();
+    this.#endIfIdle();
   }
 
   waitForWindow(call: Stream): void {
-    this.waiting.add(call);
+    this.#waiting.add(call);
   }
 
-  private endIfIdle(): void {
-    if (!this.isDraining || this.calls.size > 0) return;
-    this.outbox.flush();
-    this.socket.end();
+  #endIfIdle(): void {
+    if (!this.#isDraining || this.#calls.size > 0) return;
+    this.#outbox.flush();
+    this.#socket.end();
   }
 
-  private emptied(): void {
-    if (!this.hasWaiting) return;
-    this.hasWaiting = false;
-    for (const call of [...this.calls.values()]) call.pump();
+  #emptied(): void {
+    if (!this.#hasWaiting) return;
+    this.#hasWaiting = false;
+    for (const call of [...this.#calls.values()]) call.pump();
   }
 
-  private closed(): void {
-    this.isOver = true;
-    clearTimeout(this.silence);
-    this.outbox.close();
-    for (const call of [...this.calls.values()]) call.abandon();
-    this.calls.clear();
-    this.waiting.clear();
+  #closed(): void {
+    this.#isOver = true;
+    clearTimeout(this.#silence);
+    this.#outbox.close();
+    for (const call of [...this.#calls.values()]) call.abandon();
+    this.#calls.clear();
+    this.#waiting.clear();
   }
 
-  private receive(chunk: Buffer): void {
-    if (this.isOver) return;
+  #receive(chunk: Buffer): void {
+    if (this.#isOver) return;
     try {
-      this.read(this.rest === undefined ? chunk : Buffer.concat([this.rest, chunk]));
+      this.#read(this.#rest === undefined ? chunk : Buffer.concat([this.#rest, chunk]));
     } catch (error) {
-      if (error instanceof Fault) this.fail(error.code);
-      else if (error instanceof HpackError) this.fail(http2Error.compression);
+      if (error instanceof Fault) this.#fail(error.code);
+      else if (error instanceof HpackError) this.#fail(http2Error.compression);
       else throw error;
     }
   }
 
-  private read(input: Buffer): void {
+  #read(input: Buffer): void {
     let at = 0;
-    this.rest = undefined;
-    if (!this.isGreeted) {
+    this.#rest = undefined;
+    if (!this.#isGreeted) {
       const start = input.subarray(0, preface.length);
       if (!preface.subarray(0, start.length).equals(start)) throw new Fault(http2Error.protocol);
       if (start.length === preface.length) {
         at = preface.length;
-        this.isGreeted = true;
-        clearTimeout(this.silence);
+        this.#isGreeted = true;
+        clearTimeout(this.#silence);
         this.write(greeting(this.limits));
       }
     }
-    while (this.isGreeted && !this.isOver && input.length - at >= headBytes) {
+    while (this.#isGreeted && !this.#isOver && input.length - at >= headBytes) {
       const length = input.readUIntBE(at, 3);
       if (length > frameBytes) throw new Fault(http2Error.frameSize);
       const stop = at + headBytes + length;
       if (stop > input.length) break;
       const stream = input.readUInt32BE(at + 5) & 0x7fffffff;
-      this.frame(input[at + 3]!, input[at + 4]!, stream, input.subarray(at + headBytes, stop));
+      this.#frame(input[at + 3]!, input[at + 4]!, stream, input.subarray(at + headBytes, stop));
       at = stop;
     }
-    if (at < input.length) this.rest = input.subarray(at);
+    if (at < input.length) this.#rest = input.subarray(at);
   }
 
-  private frame(type: number, flags: number, stream: number, payload: Buffer): void {
-    this.blocks.checkOrder(type, stream);
-    if (type === frameType.data) this.data(flags, stream, payload);
+  #frame(type: number, flags: number, stream: number, payload: Buffer): void {
+    this.#blocks.checkOrder(type, stream);
+    if (type === frameType.data) this.#data(flags, stream, payload);
     else if (type === frameType.headers || type === frameType.continuation) {
-      const block = this.blocks.add(type, flags, stream, payload);
-      if (block !== undefined) this.headers(block);
-    } else if (type === frameType.windowUpdate) this.windowUpdate(stream, payload);
-    else if (type === frameType.reset) this.resetByClient(stream, payload);
-    else if (type === frameType.settings) this.settings(flags, stream, payload);
-    else if (type === frameType.ping) this.ping(flags, payload);
+      const block = this.#blocks.add(type, flags, stream, payload);
+      if (block !== undefined) this.#headers(block);
+    } else if (type === frameType.windowUpdate) this.#windowUpdate(stream, payload);
+    else if (type === frameType.reset) this.#resetByClient(stream, payload);
+    else if (type === frameType.settings) this.#settings(flags, stream, payload);
+    else if (type === frameType.ping) this.#ping(flags, payload);
     else if (type === frameType.push) throw new Fault(http2Error.protocol);
     else {
-      this.allowance.spend();
-      if (type === frameType.goaway) this.isDraining = true;
+      this.#allowance.spend();
+      if (type === frameType.goaway) this.#isDraining = true;
     }
   }
 
-  private data(flags: number, stream: number, payload: Buffer): void {
-    if (stream === 0 || stream > this.lastStream) throw new Fault(http2Error.protocol);
-    const call = this.calls.get(stream);
+  #data(flags: number, stream: number, payload: Buffer): void {
+    if (stream === 0 || stream > this.#lastStream) throw new Fault(http2Error.protocol);
+    const call = this.#calls.get(stream);
     if (call?.isEndedByClient === true) throw new Fault(http2Error.streamClosed);
     const content = unpadded(flags, payload);
     this.movedBytes += content.length;
-    this.open.tally.receivedBytes += content.length;
+    this.#open.tally.receivedBytes += content.length;
     if (content.length > 0) call?.receive(content);
-    else if (!endsStream(flags)) this.allowance.spend();
-    this.acknowledge(call, payload.length);
+    else if (!endsStream(flags)) this.#allowance.spend();
+    this.#acknowledge(call, payload.length);
     if (endsStream(flags)) call?.endedByClient();
   }
 
@@ -243,11 +243,11 @@ export class Connection implements Carrier, Guest {
    * Gives the client new window once half of it is used. For a call that has ended, only the connection's window
    * matters.
    */
-  private acknowledge(call: Stream | undefined, bytes: number): void {
-    this.unacknowledged += bytes;
-    if (this.unacknowledged >= connectionWindow / 2) {
-      this.write(numberFrame(frameType.windowUpdate, 0, this.unacknowledged));
-      this.unacknowledged = 0;
+  #acknowledge(call: Stream | undefined, bytes: number): void {
+    this.#unacknowledged += bytes;
+    if (this.#unacknowledged >= connectionWindow / 2) {
+      this.write(numberFrame(frameType.windowUpdate, 0, this.#unacknowledged));
+      this.#unacknowledged = 0;
     }
     if (call === undefined || call.isClosed) return;
     call.unacknowledged += bytes;
@@ -257,134 +257,134 @@ export class Connection implements Carrier, Guest {
     call.unacknowledged = 0;
   }
 
-  private headers({ stream, flags, bytes }: HeaderBlock): void {
-    const { headers, isTooLarge } = this.hpack.decode(bytes, this.limits.maxHeaderBytes);
-    if (stream > this.lastStream) this.begin(stream, flags, headers, isTooLarge);
+  #headers({ stream, flags, bytes }: HeaderBlock): void {
+    const { headers, isTooLarge } = this.#hpack.decode(bytes, this.limits.maxHeaderBytes);
+    if (stream > this.#lastStream) this.#begin(stream, flags, headers, isTooLarge);
     else if (!endsStream(flags)) throw new Fault(http2Error.protocol);
     // A client's trailers end its side of the call. Their content is ignored.
-    else this.calls.get(stream)?.endedByClient();
+    else this.#calls.get(stream)?.endedByClient();
   }
 
-  private begin(stream: number, flags: number, headers: Map<string, string>, isTooLarge: boolean): void {
-    this.lastStream = stream;
+  #begin(stream: number, flags: number, headers: Map<string, string>, isTooLarge: boolean): void {
+    this.#lastStream = stream;
     // Cancelled calls count until work on them has ended. Otherwise a client could exceed its limit by cancelling.
-    if (this.isDraining || this.calls.size + this.lingering >= this.limits.maxStreams) {
+    if (this.#isDraining || this.#calls.size + this.#lingering >= this.limits.maxStreams) {
       this.write(numberFrame(frameType.reset, stream, http2Error.refused));
-      this.allowance.spend();
+      this.#allowance.spend();
       return;
     }
     if (isTooLarge || !headers.has(":path")) {
-      this.allowance.spend();
+      this.#allowance.spend();
       this.write(plainReply(stream, isTooLarge ? 431 : 400));
       return;
     }
-    const call = this.opened(stream, headers, endsStream(flags));
+    const call = this.#opened(stream, headers, endsStream(flags));
     if (call.isEndedByClient) call.endedByClient();
   }
 
-  private opened(id: number, headers: ReadonlyMap<string, string>, isEndedByClient: boolean): Stream {
+  #opened(id: number, headers: ReadonlyMap<string, string>, isEndedByClient: boolean): Stream {
     if (isGrpc(headers)) {
-      const call = new Call(id, headers, this, this.initialWindow);
-      this.enter(call, isEndedByClient);
-      this.open.call(call);
+      const call = new Call(id, headers, this, this.#initialWindow);
+      this.#enter(call, isEndedByClient);
+      this.#open.call(call);
       return call;
     }
-    const exchange = new WebStream(id, headers, this, this.initialWindow);
-    this.enter(exchange, isEndedByClient);
-    this.open.web(exchange);
+    const exchange = new WebStream(id, headers, this, this.#initialWindow);
+    this.#enter(exchange, isEndedByClient);
+    this.#open.web(exchange);
     return exchange;
   }
 
-  private enter(call: Stream, isEndedByClient: boolean): void {
-    this.calls.set(call.id, call);
+  #enter(call: Stream, isEndedByClient: boolean): void {
+    this.#calls.set(call.id, call);
     call.isEndedByClient = isEndedByClient;
   }
 
-  private windowUpdate(stream: number, payload: Buffer): void {
-    this.allowance.spend();
+  #windowUpdate(stream: number, payload: Buffer): void {
+    this.#allowance.spend();
     const increment = numberIn(payload) & 0x7fffffff;
     if (increment === 0) throw new Fault(http2Error.protocol);
-    if (stream === 0) this.widen(increment);
-    else this.widenCall(this.calls.get(stream), increment);
+    if (stream === 0) this.#widen(increment);
+    else this.#widenCall(this.#calls.get(stream), increment);
   }
 
-  private widen(increment: number): void {
+  #widen(increment: number): void {
     this.sendWindow += increment;
     if (this.sendWindow > largestWindow) throw new Fault(http2Error.flowControl);
     // Stop when the window is used up. Each call costs more than the client's frame, which may widen the window by only
     // one byte. Stop too when nothing can be sent: each call would begin to wait again, and this loop would never end.
-    for (const call of this.waiting) {
+    for (const call of this.#waiting) {
       if (this.sendWindow <= 0 || this.isCongested) return;
-      this.waiting.delete(call);
+      this.#waiting.delete(call);
       call.pump();
     }
   }
 
-  private widenCall(call: Stream | undefined, increment: number): void {
+  #widenCall(call: Stream | undefined, increment: number): void {
     if (call === undefined) return;
     call.sendWindow += increment;
     if (call.sendWindow > largestWindow) throw new Fault(http2Error.flowControl);
     call.pump();
   }
 
-  private resetByClient(stream: number, payload: Buffer): void {
+  #resetByClient(stream: number, payload: Buffer): void {
     numberIn(payload);
-    if (stream === 0 || stream > this.lastStream) throw new Fault(http2Error.protocol);
-    const call = this.calls.get(stream);
+    if (stream === 0 || stream > this.#lastStream) throw new Fault(http2Error.protocol);
+    const call = this.#calls.get(stream);
     // Cancelling a stream that was already answered is free: etcd's clients do that for each lease that they renew
     // once.
-    if (call?.hasAnswered !== true) this.allowance.spend();
+    if (call?.hasAnswered !== true) this.#allowance.spend();
     if (call === undefined) return;
-    this.calls.delete(stream);
-    this.waiting.delete(call);
+    this.#calls.delete(stream);
+    this.#waiting.delete(call);
     call.abandon();
-    this.endIfIdle();
+    this.#endIfIdle();
   }
 
-  private settings(flags: number, stream: number, payload: Buffer): void {
+  #settings(flags: number, stream: number, payload: Buffer): void {
     if (stream !== 0) throw new Fault(http2Error.protocol);
-    this.allowance.spend();
+    this.#allowance.spend();
     if ((flags & flag.ack) !== 0) return;
     if (payload.length % 6 !== 0) throw new Fault(http2Error.frameSize);
-    this.setInitialWindow(initialWindowOf(payload) ?? this.initialWindow);
+    this.#setInitialWindow(initialWindowOf(payload) ?? this.#initialWindow);
     this.write(frame(frameType.settings, flag.ack, 0, Buffer.alloc(0)));
   }
 
-  private setInitialWindow(size: number): void {
+  #setInitialWindow(size: number): void {
     if (size > largestWindow) throw new Fault(http2Error.flowControl);
-    const change = size - this.initialWindow;
-    this.initialWindow = size;
+    const change = size - this.#initialWindow;
+    this.#initialWindow = size;
     if (change === 0) return;
-    if (this.calls.size > 0) this.allowance.spend(windowChangePrice);
-    for (const call of [...this.calls.values()]) {
+    if (this.#calls.size > 0) this.#allowance.spend(windowChangePrice);
+    for (const call of [...this.#calls.values()]) {
       call.sendWindow += change;
       call.pump();
     }
   }
 
-  private ping(flags: number, payload: Buffer): void {
+  #ping(flags: number, payload: Buffer): void {
     if (payload.length !== 8) throw new Fault(http2Error.frameSize);
-    this.allowance.spend();
+    this.#allowance.spend();
     if ((flags & flag.ack) === 0) this.write(frame(frameType.ping, flag.ack, 0, payload));
   }
 
-  private goaway(code: number): void {
+  #goaway(code: number): void {
     const payload = Buffer.alloc(8);
-    payload.writeUInt32BE(this.lastStream, 0);
+    payload.writeUInt32BE(this.#lastStream, 0);
     payload.writeUInt32BE(code, 4);
     this.write(frame(frameType.goaway, 0, 0, payload));
   }
 
-  private fail(code: number): void {
-    this.goaway(code);
-    this.part();
+  #fail(code: number): void {
+    this.#goaway(code);
+    this.#part();
   }
 
-  private part(): void {
-    this.outbox.flush();
-    this.closed();
-    this.socket.end();
-    setTimeout(() => this.socket.destroy(), partingMs).unref();
+  #part(): void {
+    this.#outbox.flush();
+    this.#closed();
+    this.#socket.end();
+    setTimeout(() => this.#socket.destroy(), partingMs).unref();
   }
 }
 

@@ -39,30 +39,30 @@ const largeBytes = 64 * 1024;
  * send the rest of their requests, and disconnects them.
  */
 export class Crowd {
-  private readonly connections: ReadonlySet<Guest>;
-  private readonly budget: Budget;
-  private readonly timer: NodeJS.Timeout;
-  private seen = new Map<Guest, number>();
+  readonly #connections: ReadonlySet<Guest>;
+  readonly #budget: Budget;
+  readonly #timer: NodeJS.Timeout;
+  #seen = new Map<Guest, number>();
 
   constructor(connections: ReadonlySet<Guest>, budget: Budget) {
-    this.connections = connections;
-    this.budget = budget;
-    this.timer = setInterval(() => this.look(), lookMs).unref();
+    this.#connections = connections;
+    this.#budget = budget;
+    this.#timer = setInterval(() => this.look(), lookMs).unref();
   }
 
   look(): void {
-    const before = this.seen;
-    this.seen = new Map();
-    if (this.budget.usedBytes * 2 <= this.budget.mostBytes) return;
-    for (const connection of this.connections) {
+    const before = this.#seen;
+    this.#seen = new Map();
+    if (this.#budget.usedBytes * 2 <= this.#budget.mostBytes) return;
+    for (const connection of this.#connections) {
       const { keptBytes, movedBytes } = connection;
       if (keptBytes < largeBytes) continue;
       if (movedBytes - (before.get(connection) ?? Number.NEGATIVE_INFINITY) < largeBytes) connection.destroy();
-      else this.seen.set(connection, movedBytes);
+      else this.#seen.set(connection, movedBytes);
     }
   }
 
   stop(): void {
-    clearInterval(this.timer);
+    clearInterval(this.#timer);
   }
 }

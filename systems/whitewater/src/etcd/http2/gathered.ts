@@ -3,29 +3,29 @@ const nothing = Buffer.alloc(0);
 
 export class Gathered {
   length = 0;
-  private memory: Buffer = nothing;
+  #memory: Buffer = nothing;
 
   /** Memory in use: at most twice the length. */
   get sizeBytes(): number {
-    return this.memory.length;
+    return this.#memory.length;
   }
 
   /** `expected` is the final length, as far as known. */
   add(bytes: Buffer, expected: number): void {
     const length = this.length + bytes.length;
-    if (length > this.memory.length) {
-      const grown = Buffer.allocUnsafe(Math.max(length, Math.min(2 * this.memory.length, expected)));
-      this.memory.copy(grown, 0, 0, this.length);
-      this.memory = grown;
+    if (length > this.#memory.length) {
+      const grown = Buffer.allocUnsafe(Math.max(length, Math.min(2 * this.#memory.length, expected)));
+      this.#memory.copy(grown, 0, 0, this.length);
+      this.#memory = grown;
     }
-    bytes.copy(this.memory, this.length);
+    bytes.copy(this.#memory, this.length);
     this.length = length;
   }
 
   /** Returns all bytes and empties this. */
   take(): Buffer {
-    const all = this.memory.subarray(0, this.length);
-    this.memory = nothing;
+    const all = this.#memory.subarray(0, this.length);
+    this.#memory = nothing;
     this.length = 0;
     return all;
   }

@@ -42,23 +42,23 @@ const sizeOf = ([name, value]: Header): number => name.length + value.length + o
 
 export class HpackDecoder {
   /** The dynamic table, newest entry first. */
-  private readonly table: Header[] = [];
-  private used = 0;
-  private limit = tableBytes;
-  private input: Uint8Array = new Uint8Array();
-  private at = 0;
+  readonly #table: Header[] = [];
+  #used = 0;
+  #limit = tableBytes;
+  #input: Uint8Array = new Uint8Array();
+  #at = 0;
 
   /**
    * Decodes a header block. Throws HpackError. If the headers exceed `maxBytes`, they are reported as too large, but
    * still decoded, to keep the table correct.
    */
   decode(block: Uint8Array, maxBytes: number): { headers: Map<string, string>; isTooLarge: boolean } {
-    this.input = block;
-    this.at = 0;
+    this.#input = block;
+    this.#at = 0;
     const headers = new Map<string, string>();
     let size = 0;
-    while (this.at < block.length) {
-      const header = this.field();
+    while (this.#at < block.length) {
+      const header = this.#field();
       if (header === undefined) continue;
       size += sizeOf(header);
       if (size <= maxBytes) headers.set(header[0], header[1]);
@@ -66,71 +66,71 @@ export class HpackDecoder {
     return { headers, isTooLarge: size > maxBytes };
   }
 
-  private field(): Header | undefined {
-    const first = this.input[this.at]!;
-    if (first >= 128) return this.entry(this.int(127));
-    if (first >= 64) return this.remember(this.literal(63));
+  #field(): Header | undefined {
+    const first = this.#input[this.#at]!;
+    if (first >= 128) return this.#entry(this.#int(127));
+    if (first >= 64) return this.#remember(this.#literal(63));
     if (first >= 32) {
-      this.resize(this.int(31));
+      this.#resize(this.#int(31));
       return undefined;
     }
-    return this.literal(15);
+    return this.#literal(15);
   }
 
-  private literal(mask: number): Header {
-    const index = this.int(mask);
-    const name = index === 0 ? this.text() : this.entry(index)[0];
-    return [name, this.text()];
+  #literal(mask: number): Header {
+    const index = this.#int(mask);
+    const name = index === 0 ? this.#text() : this.#entry(index)[0];
+    return [name, this.#text()];
   }
 
-  private entry(index: number): Header {
-    const found = index <= fixed.length ? fixed[index - 1] : this.table[index - fixed.length - 1];
+  #entry(index: number): Header {
+    const found = index <= fixed.length ? fixed[index - 1] : this.#table[index - fixed.length - 1];
     if (found === undefined) throw new HpackError("a header that was never sent");
     return found;
   }
 
-  private remember(header: Header): Header {
-    this.table.unshift(header);
-    this.used += sizeOf(header);
-    this.evict();
+  #remember(header: Header): Header {
+    this.#table.unshift(header);
+    this.#used += sizeOf(header);
+    this.#evict();
     return header;
   }
 
-  private resize(limit: number): void {
+  #resize(limit: number): void {
     if (limit > tableBytes) throw new HpackError("a header table larger than allowed");
-    this.limit = limit;
-    this.evict();
+    this.#limit = limit;
+    this.#evict();
   }
 
-  private evict(): void {
-    while (this.used > this.limit) this.used -= sizeOf(this.table.pop()!);
+  #evict(): void {
+    while (this.#used > this.#limit) this.#used -= sizeOf(this.#table.pop()!);
   }
 
-  private text(): string {
-    const isHuffman = (this.input[this.at] ?? 0) >= 128;
-    const length = this.int(127);
-    const stop = this.at + length;
-    if (stop > this.input.length) throw new HpackError("a header that ends too early");
-    const bytes = this.input.subarray(this.at, stop);
-    this.at = stop;
+  #text(): string {
+    const isHuffman = (this.#input[this.#at] ?? 0) >= 128;
+    const length = this.#int(127);
+    const stop = this.#at + length;
+    if (stop > this.#input.length) throw new HpackError("a header that ends too early");
+    const bytes = this.#input.subarray(this.#at, stop);
+    this.#at = stop;
     return isHuffman ? decodeHuffman(bytes) : Buffer.from(bytes).toString("latin1");
   }
 
-  private int(mask: number): number {
-    const first = this.next() & mask;
+  #int(mask: number): number {
+    const first = this.#next() & mask;
     if (first < mask) return first;
     let value = mask;
     for (let shift = 0; shift <= 21; shift += 7) {
-      const byte = this.next();
+      const byte = this.#next();
       value += (byte & 127) * 2 ** shift;
       if (byte < 128) return value;
     }
     throw new HpackError("a header with a number too large");
   }
 
-  private next(): number {
-    if (this.at >= this.input.length) throw new HpackError("a header that ends too early");
-    return this.input[this.at++]!;
+  #next(): number {
+    if (this.#at >= this.#input.length) throw new HpackError("a header that ends too early");
+    return this.#input[this.#at++]!;
   }
 }
 

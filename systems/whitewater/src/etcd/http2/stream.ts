@@ -54,24 +54,24 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
   protected hasOpened = false;
   /** The frame that ends the answer, once it is known. */
   protected last: Buffer | undefined;
-  private readonly priceBytes: number;
-  private isWorking = false;
+  readonly #priceBytes: number;
+  #isWorking = false;
   /** Whether the client left while work was under way. */
-  private isLingering = false;
+  #isLingering = false;
   /** Bytes reserved for the answer that is being made. */
-  private reservedBytes = 0;
-  private readonly queue: Buffer[] = [];
-  private queuedBytes = 0;
-  private wantsDrain = false;
+  #reservedBytes = 0;
+  readonly #queue: Buffer[] = [];
+  #queuedBytes = 0;
+  #wantsDrain = false;
 
   constructor(id: number, headers: ReadonlyMap<string, string>, carrier: Carrier, sendWindow: number) {
     this.id = id;
     this.headers = headers;
     this.carrier = carrier;
     this.sendWindow = sendWindow;
-    this.priceBytes = priceBytes;
-    for (const [name, value] of headers) this.priceBytes += name.length + value.length;
-    carrier.keep(this.priceBytes);
+    this.#priceBytes = priceBytes;
+    for (const [name, value] of headers) this.#priceBytes += name.length + value.length;
+    carrier.keep(this.#priceBytes);
   }
 
   /** Whether anything was sent for it. */
@@ -93,13 +93,13 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
 
   /** Call this when work on the answer begins. That work continues even if the client cancels. */
   work(): void {
-    this.isWorking = true;
+    this.#isWorking = true;
   }
 
   /** Throws WhitewaterError `answers-unread`. */
   reserve(bytes: number): void {
     if (!this.carrier.hasRoomFor(bytes)) throw refuse("answers-unread");
-    this.reservedBytes += bytes;
+    this.#reservedBytes += bytes;
     this.carrier.keep(bytes);
   }
 
@@ -109,12 +109,12 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
   }
 
   worked(): void {
-    this.isWorking = false;
-    this.carrier.keep(-this.reservedBytes);
-    this.reservedBytes = 0;
+    this.#isWorking = false;
+    this.carrier.keep(-this.#reservedBytes);
+    this.#reservedBytes = 0;
     if (!this.isClosed) return;
-    this.carrier.keep(-this.priceBytes);
-    if (this.isLingering) this.carrier.linger(-1);
+    this.carrier.keep(-this.#priceBytes);
+    if (this.#isLingering) this.carrier.linger(-1);
   }
 
   /** Called when the connection is gone, or when the client cancelled the stream. */
@@ -122,29 +122,29 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
     if (this.isClosed) return;
     this.isClosed = true;
     this.release();
-    this.isLingering = this.isWorking;
-    if (this.isLingering) this.carrier.linger(1);
+    this.#isLingering = this.#isWorking;
+    if (this.#isLingering) this.carrier.linger(1);
     this.handler?.closed();
   }
 
   /** Sends as much as the windows allow. */
   pump(): void {
     const { carrier } = this;
-    while (this.queue.length > 0 && this.sendWindow > 0 && carrier.sendWindow > 0 && !carrier.isCongested)
-      this.sendPart();
-    if (this.queue.length > 0) {
+    while (this.#queue.length > 0 && this.sendWindow > 0 && carrier.sendWindow > 0 && !carrier.isCongested)
+      this.#sendPart();
+    if (this.#queue.length > 0) {
       if (this.sendWindow > 0) carrier.waitForWindow(this);
       return;
     }
     if (this.last !== undefined) {
       this.carrier.write(this.last);
       this.close();
-    } else this.notifyDrained();
+    } else this.#notifyDrained();
   }
 
-  private notifyDrained(): void {
-    if (!this.wantsDrain || this.queue.length > 0 || this.carrier.isCongested) return;
-    this.wantsDrain = false;
+  #notifyDrained(): void {
+    if (!this.#wantsDrain || this.#queue.length > 0 || this.carrier.isCongested) return;
+    this.#wantsDrain = false;
     this.drained();
   }
 
@@ -156,7 +156,7 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
   protected canSendNow(bytes: number): boolean {
     const { carrier } = this;
     const isWithinWindows = bytes <= this.sendWindow && bytes <= carrier.sendWindow;
-    return isWithinWindows && bytes <= frameBytes && this.queue.length === 0 && !carrier.isCongested;
+    return isWithinWindows && bytes <= frameBytes && this.#queue.length === 0 && !carrier.isCongested;
   }
 
   /** `frame` has so many bytes of data. */
@@ -168,30 +168,30 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
 
   /** Queues data. The answer's headers must have been sent before. */
   protected enqueue(bytes: Buffer): void {
-    this.queue.push(bytes);
-    this.queuedBytes += bytes.length;
+    this.#queue.push(bytes);
+    this.#queuedBytes += bytes.length;
     this.carrier.keep(bytes.length);
     this.pump();
   }
 
   /** Whether more may be sent at once. If not, `drained` is called later. */
   protected hasRoom(): boolean {
-    const isFull = this.queuedBytes > this.carrier.limits.maxQueuedBytes || this.carrier.isCongested;
-    this.wantsDrain ||= isFull;
+    const isFull = this.#queuedBytes > this.carrier.limits.maxQueuedBytes || this.carrier.isCongested;
+    this.#wantsDrain ||= isFull;
     return !isFull;
   }
 
-  private sendPart(): void {
-    const first = this.queue[0]!;
+  #sendPart(): void {
+    const first = this.#queue[0]!;
     const size = Math.min(first.length, frameBytes, this.sendWindow, this.carrier.sendWindow);
     const head = Buffer.allocUnsafe(headBytes);
     writeHead(head, size, frameType.data, 0, this.id);
     this.sendWindow -= size;
     this.carrier.sendWindow -= size;
-    this.queuedBytes -= size;
+    this.#queuedBytes -= size;
     this.carrier.keep(-size);
-    if (size === first.length) this.queue.shift();
-    else this.queue[0] = first.subarray(size);
+    if (size === first.length) this.#queue.shift();
+    else this.#queue[0] = first.subarray(size);
     this.carrier.answer(head, first.subarray(0, size));
   }
 
@@ -203,9 +203,9 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
   }
 
   protected release(): void {
-    this.carrier.keep(-this.queuedBytes - (this.isWorking ? 0 : this.priceBytes));
-    this.queue.length = 0;
-    this.queuedBytes = 0;
+    this.carrier.keep(-this.#queuedBytes - (this.#isWorking ? 0 : this.#priceBytes));
+    this.#queue.length = 0;
+    this.#queuedBytes = 0;
   }
 }
 

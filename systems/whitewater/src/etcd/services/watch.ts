@@ -31,31 +31,31 @@ interface Open {
 }
 
 class WatchStream implements CallHandler {
-  private readonly context: EtcdContext;
-  private readonly call: ServerCall;
-  private readonly shared: SharedEvents;
-  private readonly watches = new Map<bigint, Open>();
+  readonly #context: EtcdContext;
+  readonly #call: ServerCall;
+  readonly #shared: SharedEvents;
+  readonly #watches = new Map<bigint, Open>();
   /** Ids of watches that ended because of a compaction. As in etcd, each stays taken until the client cancels it. */
-  private readonly compacted = new Set<bigint>();
-  private nextId = 0n;
-  private progress: NodeJS.Timeout | undefined;
-  private asked: NodeJS.Timeout | undefined;
+  readonly #compacted = new Set<bigint>();
+  #nextId = 0n;
+  #progress: NodeJS.Timeout | undefined;
+  #asked: NodeJS.Timeout | undefined;
 
   constructor(context: EtcdContext, call: ServerCall, shared: SharedEvents) {
-    this.context = context;
-    this.call = call;
-    this.shared = shared;
+    this.#context = context;
+    this.#call = call;
+    this.#shared = shared;
   }
 
   message(body: Buffer): void {
     try {
       const { createRequest, cancelRequest, progressRequest } = watchRequest.decode(body);
-      if (createRequest !== undefined) this.create(createRequest);
-      else if (cancelRequest !== undefined) this.cancel(cancelRequest.watchId);
-      else if (progressRequest !== undefined) this.tellAll();
+      if (createRequest !== undefined) this.#create(createRequest);
+      else if (cancelRequest !== undefined) this.#cancel(cancelRequest.watchId);
+      else if (progressRequest !== undefined) this.#tellAll();
     } catch (error) {
       if (!(error instanceof WhitewaterError)) throw error;
-      this.call.end(grpc.internal, error.message);
+      this.#call.end(grpc.internal, error.message);
     }
   }
 
@@ -63,58 +63,58 @@ class WatchStream implements CallHandler {
   ended(): void {}
 
   drained(): void {
-    for (const { watcher } of this.watches.values()) watcher.resume();
+    for (const { watcher } of this.#watches.values()) watcher.resume();
   }
 
   closed(): void {
-    clearInterval(this.progress);
-    clearTimeout(this.asked);
-    for (const { watcher } of this.watches.values()) watcher.cancel();
-    this.watches.clear();
+    clearInterval(this.#progress);
+    clearTimeout(this.#asked);
+    for (const { watcher } of this.#watches.values()) watcher.cancel();
+    this.#watches.clear();
   }
 
-  private send(response: Response): boolean {
-    return this.call.send(watchResponse.encode({ header: this.context.header(), ...response }));
+  #send(response: Response): boolean {
+    return this.#call.send(watchResponse.encode({ header: this.#context.header(), ...response }));
   }
 
-  private create(request: Create): void {
-    const cancelReason = this.refusalOf(request);
+  #create(request: Create): void {
+    const cancelReason = this.#refusalOf(request);
     if (cancelReason !== undefined) {
-      this.send({ watchId: noWatch, created: true, canceled: true, cancelReason });
+      this.#send({ watchId: noWatch, created: true, canceled: true, cancelReason });
       return;
     }
-    const watchId = request.watchId === 0n ? this.freshId() : request.watchId;
-    this.send({ watchId, created: true });
-    this.watches.set(watchId, this.begin(watchId, request));
-    if (request.progressNotify) this.progress ??= this.startProgress();
+    const watchId = request.watchId === 0n ? this.#freshId() : request.watchId;
+    this.#send({ watchId, created: true });
+    this.#watches.set(watchId, this.#begin(watchId, request));
+    if (request.progressNotify) this.#progress ??= this.#startProgress();
   }
 
-  private refusalOf(request: Create): string | undefined {
+  #refusalOf(request: Create): string | undefined {
     if (request.startRevision < 0) return "etcdserver: mvcc: required revision has been compacted";
-    const refusal = this.refusalToRead(request);
+    const refusal = this.#refusalToRead(request);
     if (refusal !== undefined) return refusal;
     if (isEmpty(request)) return "mvcc: watcher range is empty";
-    if (request.watchId !== 0n && this.isTaken(request.watchId))
+    if (request.watchId !== 0n && this.#isTaken(request.watchId))
       return "mvcc: duplicate watch ID provided on the WatchStream";
-    const { watchers, watchedBytes } = this.context.kv.status();
-    const count = watchers + this.compacted.size + Math.floor(watchedBytes / WATCH_BYTES);
-    return count >= this.context.maxWatches ? "etcdserver: too many requests" : undefined;
+    const { watchers, watchedBytes } = this.#context.kv.status();
+    const count = watchers + this.#compacted.size + Math.floor(watchedBytes / WATCH_BYTES);
+    return count >= this.#context.maxWatches ? "etcdserver: too many requests" : undefined;
   }
 
-  private refusalToRead(request: Create): string | undefined {
+  #refusalToRead(request: Create): string | undefined {
     try {
-      this.context.kv.checkWatch(rangeOf(request));
+      this.#context.kv.checkWatch(rangeOf(request));
       return undefined;
     } catch (error) {
       return reasonOf(error);
     }
   }
 
-  private isTaken(watchId: bigint): boolean {
-    return this.watches.has(watchId) || this.compacted.has(watchId);
+  #isTaken(watchId: bigint): boolean {
+    return this.#watches.has(watchId) || this.#compacted.has(watchId);
   }
 
-  private begin(watchId: bigint, request: Create): Open {
+  #begin(watchId: bigint, request: Create): Open {
     const { startRevision, prevKv, filters } = request;
     const options = {
       ...rangeOf(request),
@@ -123,17 +123,17 @@ class WatchStream implements CallHandler {
       noPut: filters.includes(filter.noPut),
       noDelete: filters.includes(filter.noDelete),
     };
-    const watcher = this.context.kv.watch(options, {
-      events: (events, revision) => this.events(watchId, events, revision),
-      manyEvents: (events, revision) => this.manyEvents(watchId, events, revision),
+    const watcher = this.#context.kv.watch(options, {
+      events: (events, revision) => this.#events(watchId, events, revision),
+      manyEvents: (events, revision) => this.#manyEvents(watchId, events, revision),
       compacted: (compactRevision) => {
-        this.watches.delete(watchId);
-        this.compacted.add(watchId);
-        this.send({ watchId, canceled: true, compactRevision });
+        this.#watches.delete(watchId);
+        this.#compacted.add(watchId);
+        this.#send({ watchId, canceled: true, compactRevision });
       },
       refused: (error) => {
-        this.watches.delete(watchId);
-        this.send({ watchId, canceled: true, cancelReason: reasonOf(error) });
+        this.#watches.delete(watchId);
+        this.#send({ watchId, canceled: true, cancelReason: reasonOf(error) });
       },
     });
     return {
@@ -144,62 +144,62 @@ class WatchStream implements CallHandler {
     };
   }
 
-  private events(watchId: bigint, events: readonly WatchEvent[], revision: number): boolean {
-    const encoded = this.shared.encode(events);
-    if (encoded === undefined) return this.manyEvents(watchId, events, revision);
-    return this.call.send(encoded, watchResponse.encode(this.headOf(watchId, revision)));
+  #events(watchId: bigint, events: readonly WatchEvent[], revision: number): boolean {
+    const encoded = this.#shared.encode(events);
+    if (encoded === undefined) return this.#manyEvents(watchId, events, revision);
+    return this.#call.send(encoded, watchResponse.encode(this.#headOf(watchId, revision)));
   }
 
-  private manyEvents(watchId: bigint, events: List<WatchEvent>, revision: number): boolean {
-    const { kv, maxRequestBytes } = this.context;
-    const head = this.headOf(watchId, revision);
+  #manyEvents(watchId: bigint, events: List<WatchEvent>, revision: number): boolean {
+    const { kv, maxRequestBytes } = this.#context;
+    const head = this.#headOf(watchId, revision);
     const drafts = mapped(events, eventDraft);
     const messages =
-      this.watches.get(watchId)?.isFragmented === true
+      this.#watches.get(watchId)?.isFragmented === true
         ? mapped(fragmentsOf(drafts, maxRequestBytes), (fragment) => ({ ...head, ...fragment }))
         : [{ ...head, events: drafts }];
-    return this.call.sendLong(Long.of(watchResponse, messages, kv, 0));
+    return this.#call.sendLong(Long.of(watchResponse, messages, kv, 0));
   }
 
   /** Also notes that events are sent. */
-  private headOf(watchId: bigint, revision: number) {
-    const open = this.watches.get(watchId);
+  #headOf(watchId: bigint, revision: number) {
+    const open = this.#watches.get(watchId);
     if (open !== undefined) open.hasSent = true;
-    return { header: this.context.header(revision), watchId };
+    return { header: this.#context.header(revision), watchId };
   }
 
-  private cancel(watchId: bigint): void {
-    if (!this.isTaken(watchId)) return;
-    this.watches.get(watchId)?.watcher.cancel();
-    this.watches.delete(watchId);
-    this.compacted.delete(watchId);
-    this.send({ watchId, canceled: true });
+  #cancel(watchId: bigint): void {
+    if (!this.#isTaken(watchId)) return;
+    this.#watches.get(watchId)?.watcher.cancel();
+    this.#watches.delete(watchId);
+    this.#compacted.delete(watchId);
+    this.#send({ watchId, canceled: true });
   }
 
   /** Reports progress for the whole stream, once every watch is up to date. Several requests are answered together. */
-  private tellAll(): void {
-    if (this.asked !== undefined) return;
-    const isCurrent = [...this.watches.values()].every(({ watcher }) => watcher.isCurrent());
-    if (isCurrent) this.send({ watchId: noWatch });
+  #tellAll(): void {
+    if (this.#asked !== undefined) return;
+    const isCurrent = [...this.#watches.values()].every(({ watcher }) => watcher.isCurrent());
+    if (isCurrent) this.#send({ watchId: noWatch });
     else
-      this.asked = setTimeout(() => {
-        this.asked = undefined;
-        this.tellAll();
+      this.#asked = setTimeout(() => {
+        this.#asked = undefined;
+        this.#tellAll();
       }, progressRetryMs);
   }
 
-  private startProgress(): NodeJS.Timeout {
+  #startProgress(): NodeJS.Timeout {
     return setInterval(() => {
-      for (const [watchId, open] of this.watches) {
-        if (open.wantsProgress && !open.hasSent && open.watcher.isCurrent()) this.send({ watchId });
+      for (const [watchId, open] of this.#watches) {
+        if (open.wantsProgress && !open.hasSent && open.watcher.isCurrent()) this.#send({ watchId });
         open.hasSent = false;
       }
-    }, this.context.progressIntervalMs).unref();
+    }, this.#context.progressIntervalMs).unref();
   }
 
-  private freshId(): bigint {
-    while (this.isTaken(this.nextId)) this.nextId++;
-    return this.nextId++;
+  #freshId(): bigint {
+    while (this.#isTaken(this.#nextId)) this.#nextId++;
+    return this.#nextId++;
   }
 }
 

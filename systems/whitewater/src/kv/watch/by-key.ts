@@ -6,47 +6,47 @@ import { prefixEnd } from "../keys.ts";
 import type { Watching } from "./watching.ts";
 
 export class WatchesByKey {
-  private readonly single = new Map<string, Set<Watching>>();
-  private readonly prefixes = new Map<string, Set<Watching>>();
+  readonly #single = new Map<string, Set<Watching>>();
+  readonly #prefixes = new Map<string, Set<Watching>>();
   /** Number of watched prefixes of each length. */
-  private readonly lengths = new Map<number, number>();
-  private readonly others = new Set<Watching>();
+  readonly #lengths = new Map<number, number>();
+  readonly #others = new Set<Watching>();
 
   get isEmpty(): boolean {
-    return this.single.size + this.prefixes.size + this.others.size === 0;
+    return this.#single.size + this.#prefixes.size + this.#others.size === 0;
   }
 
   add(watching: Watching): void {
-    if (watching.isSingle) group(this.single, watching.key).add(watching);
-    else if (!isPrefix(watching)) this.others.add(watching);
+    if (watching.isSingle) group(this.#single, watching.key).add(watching);
+    else if (!isPrefix(watching)) this.#others.add(watching);
     else {
       const { length } = watching.key;
-      if (!this.prefixes.has(watching.key)) this.lengths.set(length, (this.lengths.get(length) ?? 0) + 1);
-      group(this.prefixes, watching.key).add(watching);
+      if (!this.#prefixes.has(watching.key)) this.#lengths.set(length, (this.#lengths.get(length) ?? 0) + 1);
+      group(this.#prefixes, watching.key).add(watching);
     }
   }
 
   remove(watching: Watching): void {
-    this.others.delete(watching);
-    if (watching.isSingle) leave(this.single, watching);
-    else if (leave(this.prefixes, watching)) this.forget(watching.key.length);
+    this.#others.delete(watching);
+    if (watching.isSingle) leave(this.#single, watching);
+    else if (leave(this.#prefixes, watching)) this.#forget(watching.key.length);
   }
 
   /** Returns how many prefixes and ranges it had to try. */
   visit(key: string, found: (watching: Watching) => void): number {
-    for (const watching of this.single.get(key) ?? []) found(watching);
-    for (const length of this.lengths.keys()) {
+    for (const watching of this.#single.get(key) ?? []) found(watching);
+    for (const length of this.#lengths.keys()) {
       if (length > key.length) continue;
-      for (const watching of this.prefixes.get(key.slice(0, length)) ?? []) found(watching);
+      for (const watching of this.#prefixes.get(key.slice(0, length)) ?? []) found(watching);
     }
-    for (const watching of this.others) if (watching.covers(key)) found(watching);
-    return this.lengths.size + this.others.size;
+    for (const watching of this.#others) if (watching.covers(key)) found(watching);
+    return this.#lengths.size + this.#others.size;
   }
 
-  private forget(length: number): void {
-    const left = (this.lengths.get(length) ?? 0) - 1;
-    if (left > 0) this.lengths.set(length, left);
-    else this.lengths.delete(length);
+  #forget(length: number): void {
+    const left = (this.#lengths.get(length) ?? 0) - 1;
+    if (left > 0) this.#lengths.set(length, left);
+    else this.#lengths.delete(length);
   }
 }
 
