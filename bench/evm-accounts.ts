@@ -21,7 +21,7 @@ import { median, mib } from "./blockchain/measure.ts";
 import { publish, type Row, table } from "./parts/report.ts";
 
 const loadBefore = loadavg()[0] ?? 0;
-const most = Number(process.argv[2] ?? 1_000_000);
+const max = Number(process.argv[2] ?? 1_000_000);
 const SIZES = [1_000, 100_000, 1_000_000, 10_000_000];
 const AT_ONCE = 20_000;
 const BLOCKS = 12;
@@ -102,7 +102,7 @@ async function measure(node: ChainNode, accounts: number, dir: string): Promise<
 
 async function main(): Promise<void> {
   const { bavail, bsize } = statfsSync(tmpdir());
-  if (bavail * bsize < most * 1_000) throw new RangeError(`${tmpdir()} is too small for ${most} accounts`);
+  if (bavail * bsize < max * 1_000) throw new RangeError(`${tmpdir()} is too small for ${max} accounts`);
   const dir = mkdtempSync(join(tmpdir(), "evm-accounts-"));
   const chainId = 1337n;
   const funds = { accounts: senders, balance: 10n ** 24n };
@@ -112,14 +112,14 @@ async function main(): Promise<void> {
     const node = new ChainNode(chain);
     const rows: Row[] = [];
     let from = 0;
-    for (const accounts of SIZES.filter((size) => size <= most)) {
+    for (const accounts of SIZES.filter((size) => size <= max)) {
       const before = cpuMicros();
       addAccounts(chain, from, accounts);
       const each = (cpuMicros() - before) / (accounts - from);
       from = accounts;
       rows.push([...(await measure(node, accounts, dir)), each.toFixed(0)]);
     }
-    publish("evm-accounts", `npm run bench -- evm-accounts ${most}`, loadBefore, [
+    publish("evm-accounts", `npm run bench -- evm-accounts ${max}`, loadBefore, [
       `Blocks of ${PAYMENTS} payments to accounts at random, from raw transactions on, in one process without JSON-RPC.`,
       table(
         ["accounts", "CPU µs a payment", "ms to make a block", "memory", "state on disk", "CPU µs to add an account"],

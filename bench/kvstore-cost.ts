@@ -158,8 +158,8 @@ async function costOf({ pid, port }: MemberProcess, { words, first }: Pick<Row, 
     const after = cpuOf(pid);
     if (round >= 0) found.push([after[0] - before[0], after[1] - before[1]]);
   }
-  const least = (pick: 0 | 1): number => Math.min(...found.map((cost) => cost[pick])) / operations / 1000;
-  return [least(0), least(1)];
+  const min = (pick: 0 | 1): number => Math.min(...found.map((cost) => cost[pick])) / operations / 1000;
+  return [min(0), min(1)];
 }
 
 const BATCH = 1000;

@@ -75,7 +75,7 @@ function holdersOf(file) {
 
 const signals = ["SIGINT", "SIGTERM", "SIGHUP"];
 /** How often the programs that are left behind receive SIGTERM before they are killed. */
-const patience = 40;
+const GRACE_TURNS = 40;
 
 function endGroup(pid, signal) {
   try {
@@ -103,7 +103,7 @@ function run(command, args, options, announce) {
     child.once("error", reject);
     child.once("exit", async (code) => {
       for (let turn = 0; isGroupAlive(child.pid); turn++) {
-        endGroup(child.pid, turn < patience ? "SIGTERM" : "SIGKILL");
+        endGroup(child.pid, turn < GRACE_TURNS ? "SIGTERM" : "SIGKILL");
         await delay(50);
       }
       for (const signal of signals) process.off(signal, pass);

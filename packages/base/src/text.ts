@@ -43,8 +43,8 @@ export function parseJson(text: string): unknown {
 /** Adds line and column to the error. Never quotes the text, which may be a secret. */
 function located({ message }: Error, text: string): SyntaxError {
   if (/end of JSON/.test(message)) return new SyntaxError("no valid JSON: it ends too early");
-  const [, place] = /position (\d+)/.exec(message) ?? [];
-  if (place === undefined) return new SyntaxError("no valid JSON");
-  const lines = text.slice(0, Number(place)).split("\n");
+  const [, position] = /position (\d+)/.exec(message) ?? [];
+  if (position === undefined) return new SyntaxError("no valid JSON");
+  const lines = text.slice(0, Number(position)).split("\n");
   return new SyntaxError(`no valid JSON at line ${lines.length}, column ${(lines.at(-1)?.length ?? 0) + 1}`);
 }

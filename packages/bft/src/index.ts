@@ -13,16 +13,17 @@
 
 export type { Block, ChainState, Commit, CommitSignature, Evidence, Header, HeightState, Vote } from "./core/types.ts";
 export type { Validator, ValidatorSet } from "./core/validators.ts";
+export type { Contradiction, Witness, WitnessOptions } from "./deprecated.ts";
 export type { StoredBlock } from "./driver/block-store.ts";
+export {
+  type DecidedBlock,
+  type Equivocation,
+  type EquivocationMonitor,
+  type EquivocationMonitorOptions,
+  watchValidators,
+} from "./driver/equivocation-monitor.ts";
 export { createKey, type Key, nodeIdOf } from "./driver/keys.ts";
 export type { Bft, BftStatus } from "./driver/node.ts";
-export {
-  type Contradiction,
-  type DecidedBlock,
-  type Witness,
-  type WitnessOptions,
-  watchValidators,
-} from "./driver/witness.ts";
 export { BftError, type BftErrorCode } from "./errors.ts";
 export { openBft } from "./open.ts";
 export type { BftConnections, BftLimits, BftLogger, BftOptions, BftTiming, Genesis, StateSync } from "./options.ts";

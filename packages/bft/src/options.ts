@@ -76,6 +76,8 @@ export interface StateSync {
    */
   readonly trust?: { readonly height: number; readonly hash: string } | undefined;
   /** How long to look for a peer that has a snapshot, in milliseconds; default 60000. */
+  readonly timeoutMs?: number | undefined;
+  /** @deprecated Use `timeoutMs`. */
   readonly patienceMs?: number | undefined;
 }
 

@@ -101,6 +101,8 @@ export interface Application {
    * Receives what another node's application sent with `Bft.tell`. Anybody who may connect can send anything, in any
    * order and repeatedly.
    */
+  onBroadcast?(data: Uint8Array): void;
+  /** @deprecated Use `onBroadcast`. */
   told?(data: Uint8Array): void;
   readonly snapshots?: Snapshots | undefined;
 }

@@ -2,7 +2,7 @@
 import { loadBroken } from "@coracle/testing/broken";
 import { describe, expect, it } from "vitest";
 import { Core } from "../src/core/core.ts";
-import { createBlock, extensionText, hashHeader, proposalText, voteText } from "../src/core/texts.ts";
+import { createBlock, extensionText, hashHeader, proposalText, voteText } from "../src/core/sign-bytes.ts";
 import type { Batch, ChainState, CoreConfig, Input, Message, Restored, Vote } from "../src/core/types.ts";
 import { createValidators, Rotation } from "../src/core/validators.ts";
 import { keyOf, signAs, simCrypto } from "./sim/crypto.ts";

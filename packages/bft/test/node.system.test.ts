@@ -174,7 +174,7 @@ describe("a node that joins late", () => {
   it("refuses one that they do not, and does not go on with half a state", async () => {
     const source = await start(0, [], { ...alone, application: new Archive() });
     await reach(source.node, 3);
-    const stranger = { trust: { height: 2, hash: "00" }, patienceMs: 500 };
+    const stranger = { trust: { height: 2, hash: "00" }, timeoutMs: 500 };
     const follower = await join1(source.address, new Archive(), stranger);
     await reach(follower.node, 3);
     expect(follower.application.heights[0]).toBe(1n);
@@ -183,7 +183,7 @@ describe("a node that joins late", () => {
 
     const application = new Archive();
     application.isForged = true;
-    await expect(join1(source.address, application, { patienceMs: 2000 })).rejects.toMatchObject({ code: "failed" });
+    await expect(join1(source.address, application, { timeoutMs: 2000 })).rejects.toMatchObject({ code: "failed" });
     await expect(join1(source.address, application, undefined)).rejects.toMatchObject({ code: "failed" });
   });
 });

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { createEndpoint } from "@coracle/wire";
 import { expect, it, onTestFinished } from "vitest";
 import { MAX_FETCHED } from "../src/core/gossip.ts";
-import { createBlock } from "../src/core/texts.ts";
+import { createBlock } from "../src/core/sign-bytes.ts";
 import { createValidators } from "../src/core/validators.ts";
 import { BlockStore } from "../src/driver/block-store.ts";
 import { decodeMessage, encodeMessage } from "../src/driver/codec.ts";

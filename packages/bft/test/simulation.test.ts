@@ -99,7 +99,7 @@ describe.skipIf(isQuickRun)("the simulation finds a core that is broken on purpo
     [
       "signs although its sign state was lost",
       500,
-      [TRUSTS_DISK, change("signer.ts", 'node.standing = "doubtful";\n  node.watched', "node.watched")],
+      [TRUSTS_DISK, change("signer.ts", 'node.signingState = "doubtful";\n  node.watched', "node.watched")],
     ],
   ])("%s", { timeout: 600_000 }, async (_, first, changes) => {
     const broken = await loadBroken<{ run: typeof run }>(new URL("./sim/world.ts", import.meta.url), changes);

@@ -1,16 +1,16 @@
 import { expect, it } from "vitest";
-import { joinTold, MAX_TOLD_BYTES, Telling, takeTold } from "../src/driver/told.ts";
+import { BroadcastBatcher, decodeBatch, encodeBatch, MAX_BROADCAST_BYTES } from "../src/driver/broadcast.ts";
 
 const texts = async (bundle: Uint8Array): Promise<string[]> => {
   const found: string[] = [];
-  await takeTold(bundle, (item) => found.push(Buffer.from(item).toString()));
+  await decodeBatch(bundle, (item) => found.push(Buffer.from(item).toString()));
   return found;
 };
 const turn = () => new Promise((resolve) => setImmediate(resolve));
 
 it("what is told in one turn goes together, in order", async () => {
   const bundles: Uint8Array[] = [];
-  const telling = new Telling((bundle) => bundles.push(bundle));
+  const telling = new BroadcastBatcher((bundle) => bundles.push(bundle));
   const all = Array.from({ length: 100 }, (_, index) => `item ${index}`);
   for (const text of all) telling.add(Buffer.from(text));
   await turn();
@@ -24,17 +24,17 @@ it("what is told in one turn goes together, in order", async () => {
 
 it("bundles have a bound, and what is longer is not told", async () => {
   const sizes: number[] = [];
-  const telling = new Telling((bundle) => sizes.push(bundle.length));
-  for (let index = 0; index < 3; index++) telling.add(Buffer.alloc(MAX_TOLD_BYTES / 2));
-  telling.add(Buffer.alloc(MAX_TOLD_BYTES));
+  const telling = new BroadcastBatcher((bundle) => sizes.push(bundle.length));
+  for (let index = 0; index < 3; index++) telling.add(Buffer.alloc(MAX_BROADCAST_BYTES / 2));
+  telling.add(Buffer.alloc(MAX_BROADCAST_BYTES));
   await turn();
   await turn();
-  expect(sizes).toEqual(Array(3).fill(MAX_TOLD_BYTES / 2 + 4));
+  expect(sizes).toEqual(Array(3).fill(MAX_BROADCAST_BYTES / 2 + 4));
 });
 
 it("bundles that end early, or are too long, are refused", async () => {
-  const bundle = joinTold([Buffer.from("one"), Buffer.from("two")]);
+  const bundle = encodeBatch([Buffer.from("one"), Buffer.from("two")]);
   for (const length of [1, 5, 9, bundle.length - 1])
     await expect(texts(bundle.subarray(0, length))).rejects.toThrow("malformed");
-  await expect(texts(Buffer.alloc(MAX_TOLD_BYTES + 4))).rejects.toThrow("malformed");
+  await expect(texts(Buffer.alloc(MAX_BROADCAST_BYTES + 4))).rejects.toThrow("malformed");
 });

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { type Bft, createKey, nodeIdOf, openBft, type Witness, watchValidators } from "../src/index.ts";
+import { type Bft, createKey, type EquivocationMonitor, nodeIdOf, openBft, watchValidators } from "../src/index.ts";
 
 const [validatorKey, nodeKey] = [1, 2].map((n) => createKey(Buffer.alloc(32, n))) as [
   ReturnType<typeof createKey>,
@@ -17,7 +17,7 @@ const application = {
 
 let dir = "";
 let node: Bft | undefined;
-let witness: Witness;
+let witness: EquivocationMonitor;
 beforeEach(async () => {
   dir = await mkdtemp(join(tmpdir(), "bft-"));
   witness = watchValidators({

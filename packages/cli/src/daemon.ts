@@ -6,7 +6,7 @@ import { identityOf } from "@coracle/cluster/identity";
 import { readClusterConfig } from "./cluster-config.ts";
 import type { StartOptions } from "./daemon-control.ts";
 import type { SavedDaemon } from "./daemon-record.ts";
-import { Door } from "./dashboard/door.ts";
+import { LazyListener } from "./dashboard/lazy-listener.ts";
 import { folderInUse } from "./exit-codes.ts";
 import { coracleHome, type Home, programsRoot } from "./home.ts";
 import { watchSettings } from "./settings-watch.ts";
@@ -27,8 +27,8 @@ async function run(home: Home, options: StartOptions): Promise<void> {
   process.on("uncaughtException", (error) =>
     console.error("coracle: unexpected error; the cluster keeps running:", error),
   );
-  const door = new Door();
-  const record = await announce(home, cluster, await door.open());
+  const listener = new LazyListener();
+  const record = await announce(home, cluster, await listener.open());
   const unwatch = watchSettings(home.configFile, settings, cluster, (note) => {
     if (note !== undefined) process.stderr.write(`${home.configFile}: ${note}\n`);
     // If the note can't be written, for example to a full disk, that is no reason to end the cluster.
@@ -39,7 +39,7 @@ async function run(home: Home, options: StartOptions): Promise<void> {
   await isAsked;
   unwatch();
   // A drill that a page has started undoes its fault, for which it needs the cluster.
-  await door.close();
+  await listener.close();
   await cluster.stop();
   await rm(home.daemonFile, { force: true });
 }

@@ -8,10 +8,10 @@ import { identityOf } from "@coracle/cluster/identity";
 import type { DrillProgress } from "@coracle/drill";
 import type { Counts, DrillRow, MarkRow } from "./dashboard/protocol.ts";
 import { type RowChanges, Rows } from "./dashboard/rows.ts";
-import type { Place } from "./hints.ts";
+import type { ClusterRef } from "./hints.ts";
 import type { System } from "./systems.ts";
 
-export const recordFile = ({ home, context }: Place, { name, folder = name }: System): string =>
+export const recordFile = ({ home, context }: ClusterRef, { name, folder = name }: System): string =>
   join(home.dir, "drills", "live", `${encodeURIComponent(`${folder} ${context ?? ""}`.trim())}.jsonl`);
 
 const slicesPerSecond = 10;
@@ -35,8 +35,8 @@ export class DrillRecord {
     this.#write({ drill: this.#drill, process: identityOf(process.pid) });
   }
 
-  say(text: string): void {
-    this.#tell({ text });
+  log(text: string): void {
+    this.#notify({ text });
   }
 
   progress({ slices, faults }: DrillProgress): void {
@@ -58,10 +58,10 @@ export class DrillRecord {
 
   /** `broken` are the promises that were broken. Undefined if there is no verdict, for the reason in `text`. */
   end(broken: readonly string[] | undefined, text: string): void {
-    this.#tell({ state: broken === undefined ? "ended" : broken.length === 0 ? "held" : "broken", text });
+    this.#notify({ state: broken === undefined ? "ended" : broken.length === 0 ? "held" : "broken", text });
   }
 
-  #tell(change: Partial<DrillRow>): void {
+  #notify(change: Partial<DrillRow>): void {
     this.#drill = { ...this.#drill, ...change };
     this.#write({ drill: this.#drill });
   }

@@ -8,7 +8,7 @@ import { delimiter, join } from "node:path";
 import { type Home, workspaceRoot } from "./home.ts";
 
 /** The cluster to which a command refers. */
-export interface Place {
+export interface ClusterRef {
   readonly home: Home;
   /** The context in the user's own kubeconfig. Undefined for the embedded cluster. */
   readonly context: string | undefined;
@@ -59,7 +59,7 @@ export const sameCluster = (context: string | undefined): string =>
   context === undefined ? "" : ` --context ${quoted(context)}`;
 
 /** The `kubectl` command for that cluster. Includes `$KUBECONFIG`, since it may only have been set for a single command. */
-export function kubectlCommand({ home, context }: Place, env: Variables = process.env): string {
+export function kubectlCommand({ home, context }: ClusterRef, env: Variables = process.env): string {
   if (context === undefined) return `kubectl --kubeconfig ${quoted(home.kubeconfig)}`;
   const files = isPrepared(home, env) ? filesWith(context, home, env) : env.KUBECONFIG;
   return `${files ? `KUBECONFIG=${quoted(files)} ` : ""}kubectl --context ${quoted(context)}`;

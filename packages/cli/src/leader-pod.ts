@@ -3,7 +3,7 @@ import { isPodReady, type KubeClient } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { CliError } from "./errors.ts";
 import { findDeployment } from "./find-deployment.ts";
-import { type Place, sameCluster } from "./hints.ts";
+import { type ClusterRef, sameCluster } from "./hints.ts";
 import type { PodCommand } from "./pod-streams.ts";
 import { isLeader, rolesOf } from "./roles.ts";
 import type { System } from "./systems.ts";
@@ -16,13 +16,13 @@ import { podsOf } from "./wait.ts";
 export async function leaderPod(
   kube: KubeClient,
   system: System,
-  place: Place,
+  clusterRef: ClusterRef,
   container?: string,
 ): Promise<Omit<PodCommand, "command">> {
   const { name, role } = system;
   const deployment = await findDeployment(kube, system);
   const pods = await podsOf(deployment);
-  const roles = await rolesOf(deployment, pods, place);
+  const roles = await rolesOf(deployment, pods, clusterRef);
   const containerOf = ({ spec }: Pod) => spec?.containers.find((each) => (container ?? each.name) === each.name)?.name;
   const leaders = pods.filter(
     (pod) => containerOf(pod) && (!role || isLeader(role, roles.get(pod.metadata?.name ?? ""))),
@@ -31,7 +31,7 @@ export async function leaderPod(
   const pod = leaders.find(isPodReady) ?? (role && leaders[0]);
   if (!pod)
     throw new CliError(
-      `${name} has no ${role ? "leader" : "pod that could answer"} now. See: coracle status ${name}${sameCluster(place.context)}`,
+      `${name} has no ${role ? "leader" : "pod that could answer"} now. See: coracle status ${name}${sameCluster(clusterRef.context)}`,
     );
   return { namespace: pod.metadata?.namespace ?? "", pod: pod.metadata?.name ?? "", container: containerOf(pod) ?? "" };
 }

@@ -20,14 +20,14 @@ interface Maker {
 }
 
 /** Identifies a cluster. Each has its own objects, since two chains with the same keys could contradict each other. */
-export interface Place {
+export interface ClusterIdentity {
   readonly home: Home;
   /** The context in the user's kubeconfig. Undefined for the embedded cluster. */
   readonly context: string | undefined;
 }
 
 /** The folder for the objects of a system. The names of contexts can contain any characters, including slashes. */
-export const folderOf = (system: System, { home, context }: Place): string =>
+export const folderOf = (system: System, { home, context }: ClusterIdentity): string =>
   context === undefined
     ? join(home.dir, system.name)
     : join(home.dir, "contexts", encodeURIComponent(context), system.name);
@@ -36,11 +36,11 @@ export const folderOf = (system: System, { home, context }: Place): string =>
 export async function createMissing(
   kube: KubeClient,
   system: System,
-  place: Place,
+  identity: ClusterIdentity,
   report: (name: string) => void,
 ): Promise<void> {
   const find = resourceFinder(kube);
-  for (const object of await madeBy(system, place)) {
+  for (const object of await madeBy(system, identity)) {
     report(`${object.kind.toLowerCase()}/${object.metadata.name}`);
     await kube.create(await find(object), object).catch((error) => {
       if (!isKubeError(error, "already-exists") && !isKubeError(error, "conflict")) throw error;
@@ -49,11 +49,11 @@ export async function createMissing(
 }
 
 /** The objects that were already created on this machine. Does not create new ones. */
-export const madeHere = async (system: System, place: Place): Promise<readonly Manifest[]> =>
-  existsSync(folderOf(system, place)) ? madeBy(system, place) : [];
+export const generatedHere = async (system: System, identity: ClusterIdentity): Promise<readonly Manifest[]> =>
+  existsSync(folderOf(system, identity)) ? madeBy(system, identity) : [];
 
-async function madeBy(system: System, place: Place): Promise<readonly Manifest[]> {
+async function madeBy(system: System, identity: ClusterIdentity): Promise<readonly Manifest[]> {
   if (system.makes === undefined) return [];
   const { makeObjects } = (await import(pathToFileURL(system.makes).href)) as Maker;
-  return makeObjects(folderOf(system, place));
+  return makeObjects(folderOf(system, identity));
 }

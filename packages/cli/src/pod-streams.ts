@@ -70,8 +70,8 @@ export async function pipeInPod(config: OfficialConfig, what: PodPipe): Promise<
   const { Exec } = await import("@kubernetes/client-node/dist/exec.js");
   const { namespace, pod, container, command, input, output } = what;
   const errors = new PassThrough();
-  const said: Buffer[] = [];
-  errors.on("data", (chunk: Buffer) => said.push(chunk));
+  const stderr: Buffer[] = [];
+  errors.on("data", (chunk: Buffer) => stderr.push(chunk));
   const stdin = input && new PassThrough();
   let finish: (status: V1Status) => void = () => {};
   const ended = new Promise<V1Status>((resolve) => {
@@ -94,7 +94,7 @@ export async function pipeInPod(config: OfficialConfig, what: PodPipe): Promise<
   if (input && stdin) void feed(input, stdin, socket);
   const code = exitCodeOf(await ended);
   stdin?.end();
-  return { code, output: Buffer.concat(said).toString() };
+  return { code, output: Buffer.concat(stderr).toString() };
 }
 
 /** The socket has more methods than the official client declares. */

@@ -3,7 +3,7 @@ import { isPodReady } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { type OfficialConfig, officialConfig } from "./connect.ts";
 import type { Deployment } from "./deployment.ts";
-import type { Place } from "./hints.ts";
+import type { ClusterRef } from "./hints.ts";
 import { execInPod } from "./pod-streams.ts";
 
 /** How the roles of a system's pods are determined. */
@@ -28,19 +28,24 @@ export type Roles = ReadonlyMap<string, string>;
 const MAX_ASKED = 3;
 
 /** The roles by pod name. If no pod responds, all have the role `otherwise`. */
-export async function rolesOf(deployment: Deployment, pods: readonly Pod[], place: Place): Promise<Roles> {
+export async function rolesOf(deployment: Deployment, pods: readonly Pod[], clusterRef: ClusterRef): Promise<Roles> {
   const rule = deployment.system.role;
   if (!rule || pods.length === 0) return new Map();
-  const told = await toldRoles(rule, deployment, pods, place);
+  const reported = await reportedRoles(rule, deployment, pods, clusterRef);
   return new Map(
-    pods.map(({ metadata }) => metadata?.name ?? "").map((name) => [name, told.get(name) ?? rule.otherwise]),
+    pods.map(({ metadata }) => metadata?.name ?? "").map((name) => [name, reported.get(name) ?? rule.otherwise]),
   );
 }
 
-async function toldRoles(rule: RoleRule, deployment: Deployment, pods: readonly Pod[], place: Place): Promise<Roles> {
+async function reportedRoles(
+  rule: RoleRule,
+  deployment: Deployment,
+  pods: readonly Pod[],
+  clusterRef: ClusterRef,
+): Promise<Roles> {
   if ("label" in rule) return labels(rule.label, pods);
-  if ("command" in rule) return asked(rule.command, pods, () => officialConfig(place.home, place.context));
-  return (await import("./drill-site.ts")).serviceRoles(deployment, place);
+  if ("command" in rule) return asked(rule.command, pods, () => officialConfig(clusterRef.home, clusterRef.context));
+  return (await import("./drill-context.ts")).serviceRoles(deployment, clusterRef);
 }
 
 export const isLeader = (rule: RoleRule, role: string | undefined): boolean =>

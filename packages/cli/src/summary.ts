@@ -12,7 +12,7 @@ import type { OfficialConfig } from "./connect.ts";
 import { type Deployment, type Item, ofKind } from "./deployment.ts";
 import { cellsOf, type Details, type DetailsRule, detailsOf } from "./details.ts";
 import { table } from "./format-table.ts";
-import { aligned, coracleCommand, kubectlCommand, type Place } from "./hints.ts";
+import { aligned, type ClusterRef, coracleCommand, kubectlCommand } from "./hints.ts";
 import { openAddress } from "./listeners.ts";
 import { isLeader, type Roles, rolesOf } from "./roles.ts";
 import { shardLines, shardsOf } from "./shards.ts";
@@ -65,30 +65,30 @@ export interface Summary {
 /** `config` is only called for systems whose pods must be asked. */
 export async function summarize(
   deployment: Deployment,
-  place: Place,
+  clusterRef: ClusterRef,
   config: () => Promise<OfficialConfig>,
 ): Promise<Summary> {
   const found = await podsOf(deployment);
-  const roles = await rolesOf(deployment, found, place);
+  const roles = await rolesOf(deployment, found, clusterRef);
   const rule = deployment.system.details;
   const details = await detailsOf(rule, found, { kube: deployment.kube, config });
   const shards = await shardsOf(deployment, found);
   const pods = found.map((pod) => ({ ...podLine(roles, details, pod), ...(shards && { shard: shardOfPod(pod) }) }));
   const isServing = pods.some(({ ready }) => ready);
-  const addresses = await serviceAddresses(deployment, isServing && place.context === undefined);
+  const addresses = await serviceAddresses(deployment, isServing && clusterRef.context === undefined);
   const { tryNext, tryElsewhere, role, switchover } = deployment.system;
   const bridge = worstBridge(pods);
   // The hints for a prepared shell require the embedded cluster. If they contain an address, the cluster must also have
   // been able to open it.
   const isReachable = addresses.length > 0 || !tryNext.some((line) => /\{(host|url)\}/.test(line));
-  const hints = pods.length === 0 ? [] : place.context === undefined && isReachable ? tryNext : tryElsewhere;
+  const hints = pods.length === 0 ? [] : clusterRef.context === undefined && isReachable ? tryNext : tryElsewhere;
   return {
     system: deployment.system.name,
     namespaces: deployment.namespaces,
     ready: pods.filter(({ ready }) => ready).length,
     pods,
     addresses,
-    tryNext: aligned(hints.map((line) => fillIn(line, { deployment, pods, addresses, place }))),
+    tryNext: aligned(hints.map((line) => fillIn(line, { deployment, pods, addresses, place: clusterRef }))),
     missing: await missingParts(deployment),
     ...(rule && { details: rule }),
     ...(role &&
@@ -189,14 +189,14 @@ interface Known {
   readonly deployment: Deployment;
   readonly pods: readonly PodLine[];
   readonly addresses: readonly AddressLine[];
-  readonly place: Place;
+  readonly place: ClusterRef;
 }
 
-function fillIn(line: string, { deployment, pods, addresses, place }: Known): string {
+function fillIn(line: string, { deployment, pods, addresses, place: clusterRef }: Known): string {
   const { role } = deployment.system;
   const values: Record<string, string> = {
-    coracle: coracleCommand(place.home),
-    kubectl: kubectlCommand(place),
+    coracle: coracleCommand(clusterRef.home),
+    kubectl: kubectlCommand(clusterRef),
     leader: (role && pods.find((pod) => isLeader(role, pod.role))?.name) ?? pods[0]?.name ?? "",
     namespace: deployment.namespaces[0] ?? "default",
     host: addresses[0]?.host ?? "",

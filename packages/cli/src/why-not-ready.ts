@@ -13,12 +13,12 @@ export function whyNotReady(pod: Pod): string | undefined {
   const unscheduled = conditions.find(({ type, status }) => type === "PodScheduled" && status === "False");
   if (unscheduled) return `waits for a node: ${unscheduled.message ?? unscheduled.reason ?? "none fits"}`;
   const all = [...initContainerStatuses, ...containerStatuses];
-  const trouble = all.map(troubleOf).find((text) => text !== undefined);
-  if (trouble !== undefined) return trouble;
+  const problem = all.map(problemOf).find((text) => text !== undefined);
+  if (problem !== undefined) return problem;
   return containerStatuses.some(({ state }) => state?.running) ? "runs, but is not ready yet" : "is starting";
 }
 
-function troubleOf({ state }: ContainerStatus): string | undefined {
+function problemOf({ state }: ContainerStatus): string | undefined {
   const { waiting, terminated } = state ?? {};
   if (waiting?.reason && !ordinary.has(waiting.reason))
     return `waits: ${waiting.reason}${waiting.message ? `, ${waiting.message}` : ""}`;

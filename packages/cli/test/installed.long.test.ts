@@ -31,7 +31,7 @@ const npm = [
   "--fetch-retries=0",
 ];
 /** Reads, writes and compiles a lot, which takes seconds on an idle machine but minutes on a busy one. */
-const patienceMs = 600_000;
+const timeoutMs = 600_000;
 const env = { ...process.env, CORACLE_HOME: join(dir, "home") };
 
 /** Packs copies outside of the checkout. Inside it, npm would read all installed packages for each one. */
@@ -71,7 +71,7 @@ async function install(): Promise<string | undefined> {
 
 const missing = await install();
 if (missing) process.stderr.write(`Skipped, how packages install: ${missing}.\n`);
-afterAll(() => rmSync(dir, { recursive: true, force: true }), patienceMs);
+afterAll(() => rmSync(dir, { recursive: true, force: true }), timeoutMs);
 
 describe.skipIf(missing)("a project that has the packages installed", () => {
   const examples = names.flatMap((name) => {
@@ -97,7 +97,7 @@ describe.skipIf(missing)("a project that has the packages installed", () => {
       const { stdout } = await run(process.execPath, [compiler], { cwd: project }).catch((error) => error);
       expect(stdout).toBe("");
     },
-    patienceMs,
+    timeoutMs,
   );
 
   it.each([
@@ -111,7 +111,7 @@ describe.skipIf(missing)("a project that has the packages installed", () => {
       const { stdout } = await run(process.execPath, [`${name}.js`], { cwd: project, env });
       expect(stdout).toMatch(expected);
     },
-    patienceMs,
+    timeoutMs,
   );
 
   it(
@@ -128,6 +128,6 @@ describe.skipIf(missing)("a project that has the packages installed", () => {
         await coracle("cluster", "delete", "--yes");
       }
     },
-    patienceMs,
+    timeoutMs,
   );
 });

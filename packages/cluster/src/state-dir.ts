@@ -27,7 +27,7 @@ export async function openStateDir(given: string | undefined): Promise<StateDir>
   }
   const path = resolve(given);
   await mkdir(path, { recursive: true, mode: 0o700 });
-  await closeToOthers(path);
+  await makePrivate(path);
   return { path, isKept: true, release: await lockFolder(path) };
 }
 
@@ -38,7 +38,7 @@ const sticky = 0o1000;
  * could write. Pods that run as other users access their volumes through mounts, not through this folder. A folder that
  * is shared on purpose, such as /tmp, is not changed.
  */
-async function closeToOthers(path: string): Promise<void> {
+async function makePrivate(path: string): Promise<void> {
   const { mode, uid } = await stat(path);
   const isOurs = uid === process.getuid?.();
   if (isOurs && (mode & 0o077) !== 0 && (mode & sticky) === 0) await chmod(path, mode & 0o700);

@@ -11,15 +11,22 @@ import { renameDurably, syncPath } from "@coracle/base/files";
 import type { KubeClient } from "@coracle/kube";
 import { waitUntilNone } from "./wait.ts";
 
-export interface BackupSite {
+export interface BackupContext {
   readonly kube: KubeClient;
   readonly namespace: string;
-  /** Runs a command in a container and connects its standard streams. `said` is its output on stderr. */
+  /** Runs a command in a container and connects its standard streams. */
   pipe(
     pod: { readonly name: string; readonly container: string },
     command: readonly string[],
     streams: { readonly input?: Readable; readonly output: Writable },
-  ): Promise<{ readonly code: number; readonly said: string }>;
+  ): Promise<{
+    readonly code: number;
+    readonly stderr: string;
+    /** @deprecated Use `stderr`. */
+    readonly said: string;
+  }>;
+  log(line: string): void;
+  /** @deprecated Use `log`. */
   say(line: string): void;
 }
 
@@ -30,10 +37,10 @@ export interface BackupResult {
 
 export interface BackupModule {
   /** Creates the backup as a folder in `parent`; see `saveFolder`. */
-  save(site: BackupSite, options: { readonly parent: string; readonly withKeys: boolean }): Promise<BackupResult>;
+  save(context: BackupContext, options: { readonly parent: string; readonly withKeys: boolean }): Promise<BackupResult>;
   /** `only` is the name of a pod, if only that one is to be restored. */
   restore(
-    site: BackupSite,
+    context: BackupContext,
     options: { readonly folder: string; readonly only: string | undefined },
   ): Promise<BackupResult>;
 }
@@ -64,15 +71,15 @@ export async function saveFolder<T extends { readonly label: string }>(
 
 /** Writes the output of a command in a container to a file. */
 export async function copyOutput(
-  site: BackupSite,
-  pod: Parameters<BackupSite["pipe"]>[0],
+  context: BackupContext,
+  pod: Parameters<BackupContext["pipe"]>[0],
   command: readonly string[],
   file: string,
-): ReturnType<BackupSite["pipe"]> {
-  site.say(`copying from ${pod.name}`);
+): ReturnType<BackupContext["pipe"]> {
+  context.log(`copying from ${pod.name}`);
   const output = createWriteStream(file, { mode: 0o600 });
   const [ended] = await Promise.all([
-    site.pipe(pod, command, { output }).finally(() => output.end()),
+    context.pipe(pod, command, { output }).finally(() => output.end()),
     finished(output),
   ]);
   return ended;

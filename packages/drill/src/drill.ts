@@ -1,5 +1,6 @@
 /** Runs a whole drill: load, one fault after the other, reading back, and the verdict. */
 import { Random } from "@coracle/sim";
+import type { DrillContext } from "./context.ts";
 import { DrillError, isDrillError } from "./errors.ts";
 import { FaultRun } from "./fault-run.ts";
 import type { FaultName } from "./faults/faults.ts";
@@ -16,7 +17,6 @@ import {
   NOTHING_SHOWN,
   outOfReach,
 } from "./report.ts";
-import type { Site } from "./site.ts";
 import { followTerms } from "./terms.ts";
 import { judge, percentile } from "./verdict.ts";
 
@@ -25,7 +25,7 @@ export interface DrillOptions {
   /** Name of the cluster, for the report. */
   readonly cluster: string;
   readonly plugin: DrillPlugin;
-  readonly site: Site;
+  readonly site: DrillContext;
   readonly faults: readonly FaultName[];
   readonly seed: number;
   readonly clients: number;

@@ -50,7 +50,7 @@ export class FaultRun {
   /** Number of pods when the system was last settled. */
   #size = 0;
   /** Tells the user what happens, under the title of the current fault. */
-  #say: (line: string) => void;
+  #log: (line: string) => void;
   /** Reports on the fault that is in force. */
   #current: (() => FaultReport) | undefined;
 
@@ -59,7 +59,7 @@ export class FaultRun {
     this.#recorder = recorder;
     this.#members = members;
     this.#terms = terms;
-    this.#say = options.report;
+    this.#log = options.report;
   }
 
   /** Injects all faults in a random order that the seed determines. */
@@ -69,8 +69,8 @@ export class FaultRun {
     for (const [n, name] of shuffled(names, new Random(seed)).entries()) {
       const title = `${name} ${n + 1}/${names.length}`;
       report(title);
-      this.#say = (line) => report(`${title}: ${line}`);
-      await this.#one(name, this.#say);
+      this.#log = (line) => report(`${title}: ${line}`);
+      await this.#one(name, this.#log);
     }
     await this.#pause(CALM_MS);
   }
@@ -158,8 +158,8 @@ export class FaultRun {
       );
   }
 
-  #strike(before: number, say: Strike["say"]): Strike {
-    const { site, plugin, holdMs, timeoutMs, shardCounts } = this.#options;
+  #strike(before: number, log: Strike["log"]): Strike {
+    const { site: context, plugin, holdMs, timeoutMs, shardCounts } = this.#options;
     const name = this.#terms.leader();
     const leader = this.#members.members().find((member) => member.name === name);
     const pod = leader && this.#members.pod(leader.name);
@@ -169,7 +169,7 @@ export class FaultRun {
         name === undefined ? "Nobody leads." : `${name} is reported as the leader, but is not a member.`,
       );
     return {
-      ground: { ...site, access: this.#members },
+      context: { ...context, access: this.#members },
       plugin,
       leader,
       pod,
@@ -180,7 +180,7 @@ export class FaultRun {
       shardCounts,
       pods: () => this.#members.pods(),
       newLeaders: () => this.#leadersAfter(before),
-      say,
+      log,
     };
   }
 
@@ -229,7 +229,7 @@ export class FaultRun {
   }
 
   #wait(missing: Missing, timeoutMs = this.#options.timeoutMs): Promise<void> {
-    return waitUntilNone(missing, { timeoutMs, pollMs: POLL_MS, signal: this.#options.signal, say: this.#say });
+    return waitUntilNone(missing, { timeoutMs, pollMs: POLL_MS, signal: this.#options.signal, log: this.#log });
   }
 
   #pause(forMs: number): Promise<void> {

@@ -1,6 +1,6 @@
 /** Sends a system's largest and slowest legal requests, and finds out whether a member restarted meanwhile. */
 import type { Pod } from "kubernetes-types/core/v1.js";
-import type { ScenarioSite, ScenarioVerdict } from "./scenarios/types.ts";
+import type { ScenarioContext, ScenarioVerdict } from "./scenarios/types.ts";
 
 export interface HeavyRequest {
   /** What it is, with its size, such as "KEYS over 1,000,000 keys". */
@@ -16,13 +16,13 @@ export interface HeavyResult {
   readonly problem?: string;
 }
 
-type Site = Pick<ScenarioSite, "waitFor" | "say">;
+type HeavyContext = Pick<ScenarioContext, "waitFor" | "log">;
 
 /** Sends one request after the other. Later ones may need what earlier ones wrote, so it ends at the first failure. */
-export async function sendHeavy(site: Site, requests: readonly HeavyRequest[]): Promise<HeavyResult[]> {
+export async function sendHeavy(context: HeavyContext, requests: readonly HeavyRequest[]): Promise<HeavyResult[]> {
   const results: HeavyResult[] = [];
   for (const request of requests) {
-    const result = await sendOne(site, request);
+    const result = await sendOne(context, request);
     results.push(result);
     if (result.problem !== undefined) break;
   }
@@ -30,8 +30,8 @@ export async function sendHeavy(site: Site, requests: readonly HeavyRequest[]): 
 }
 
 /** Waits through the site, which knows the drill's time limit and whether it was aborted. */
-async function sendOne({ waitFor, say }: Site, { name, send }: HeavyRequest): Promise<HeavyResult> {
-  say(name);
+async function sendOne({ waitFor, log }: HeavyContext, { name, send }: HeavyRequest): Promise<HeavyResult> {
+  log(name);
   const begun = performance.now();
   let isDone = false;
   const result = send()
@@ -69,12 +69,15 @@ export function restartsOf(before: readonly Pod[], after: readonly Pod[]): strin
 const REPORT_MS = 2000;
 
 /** The act of a scenario: every request must be answered, and no pod may restart. */
-export async function heavyVerdict(site: ScenarioSite, requests: readonly HeavyRequest[]): Promise<ScenarioVerdict> {
-  const before = await site.pods();
-  const results = await sendHeavy(site, requests);
-  await site.pause(REPORT_MS);
+export async function heavyVerdict(
+  context: ScenarioContext,
+  requests: readonly HeavyRequest[],
+): Promise<ScenarioVerdict> {
+  const before = await context.pods();
+  const results = await sendHeavy(context, requests);
+  await context.pause(REPORT_MS);
   return {
     facts: Object.fromEntries(results.map(({ name, tookMs }) => [name, `${(tookMs / 1000).toFixed(1)} s`])),
-    broken: [...failuresOf(results), ...restartsOf(before, await site.pods())],
+    broken: [...failuresOf(results), ...restartsOf(before, await context.pods())],
   };
 }

@@ -16,7 +16,9 @@
  */
 
 export type { Model } from "@coracle/sim";
-export { type BackupModule, type BackupResult, type BackupSite, copyOutput, saveFolder, until } from "./backup.ts";
+export { type BackupContext, type BackupModule, type BackupResult, copyOutput, saveFolder, until } from "./backup.ts";
+export type { DrillContext, ExecResult } from "./context.ts";
+export type { ScenarioSite, Site } from "./deprecated.ts";
 export { type DrillOptions, runDrill } from "./drill.ts";
 export { DrillError, type DrillErrorCode, isDrillError } from "./errors.ts";
 export { type FaultName, faultNames, faults } from "./faults/faults.ts";
@@ -62,10 +64,10 @@ export {
 export {
   isScenarioPlugin,
   type Scenario,
+  type ScenarioContext,
   type ScenarioPlugin,
   type ScenarioReport,
   type ScenarioResult,
-  type ScenarioSite,
   type ScenarioVerdict,
 } from "./scenarios/types.ts";
 export type { ServiceClient, ServiceTarget } from "./service/client.ts";
@@ -73,7 +75,6 @@ export { protocols, type ServiceOptions, serviceDrill } from "./service/service.
 export type { Increment } from "./shards/owners.ts";
 export type { ShardsReport, ShardsRule } from "./shards/report.ts";
 export { scaleShards } from "./shards/scale.ts";
-export type { ExecResult, Site } from "./site.ts";
 export { summaryOf } from "./summary.ts";
 export { findLeader } from "./terms.ts";
 export { claimOf, volumePodOf } from "./volume-pod.ts";

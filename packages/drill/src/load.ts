@@ -125,9 +125,9 @@ export async function readBack<State, In, Out>(options: LoadOptions<State, In, O
 /** Name of the client that reads everything back. */
 export const READER = "reader";
 
-async function insist<Out>(ask: () => Promise<Outcome<Out>>, signal: AbortSignal | undefined): Promise<Outcome<Out>> {
+async function insist<Out>(call: () => Promise<Outcome<Out>>, signal: AbortSignal | undefined): Promise<Outcome<Out>> {
   for (let left = MAX_READ_BACK_TRIES; ; left--) {
-    const outcome = await ask();
+    const outcome = await call();
     if (outcome.kind === "done" || left === 0 || signal?.aborted) return outcome;
     await delay(RETRY_MS);
   }

@@ -1,9 +1,9 @@
 /** The members as the Kubernetes API reports them, followed while the drill runs. */
 import { type KubeWatch, resources, servesTls } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
+import type { DrillContext } from "./context.ts";
 import type { Access, Member } from "./plugin.ts";
 import { shardOfPod } from "./shards/report.ts";
-import type { Site } from "./site.ts";
 
 export interface Members extends Access {
   pod(name: string): Pod | undefined;
@@ -12,26 +12,26 @@ export interface Members extends Access {
 }
 
 /** Resolves once the pods are known. */
-export async function followMembers(site: Site, port: number): Promise<Members> {
+export async function followMembers(context: DrillContext, port: number): Promise<Members> {
   const pods = new Map<string, Pod>();
-  const labelSelector = Object.entries(site.labels)
+  const labelSelector = Object.entries(context.labels)
     .map(([key, value]) => `${key}=${value}`)
     .join(",");
-  const watch = site.kube.watch(resources.pods, { namespace: site.namespace, labelSelector });
+  const watch = context.kube.watch(resources.pods, { namespace: context.namespace, labelSelector });
   await new Promise<void>((resolve) => void follow(watch, pods, resolve));
   const member = (pod: Pod): Member[] => {
     const { name = "" } = pod.metadata ?? {};
     const address = pod.status?.podIP;
     if (!address || pod.metadata?.deletionTimestamp) return [];
     const aliases = [address, pod.metadata?.annotations?.["coracle.dev/announce-address"] ?? []].flat();
-    const reached = site.reach({ name, address }, port);
+    const reached = context.reach({ name, address }, port);
     return [{ name, ...reached, servesTls: servesTls(pod, port), aliases, shard: shardOfPod(pod) }];
   };
   return {
     members: () => [...pods.values()].flatMap(member),
     pod: (name) => pods.get(name),
     pods: () => [...pods.values()],
-    secret: rememberingSecrets(site),
+    secret: rememberingSecrets(context),
     stop: () => watch.stop(),
   };
 }
@@ -52,18 +52,18 @@ async function follow(watch: KubeWatch<Pod>, pods: Map<string, Pod>, onKnown: ()
  * Reads each secret only once. It is needed for every connection, and while a system is down, clients try to connect
  * hundreds of times a second.
  */
-function rememberingSecrets(site: Site): Access["secret"] {
+function rememberingSecrets(context: DrillContext): Access["secret"] {
   const known = new Map<string, Promise<string | undefined>>();
   return (name, key) => {
     const id = `${name}/${key}`;
-    const value = known.get(id) ?? readSecret(site, name, key);
+    const value = known.get(id) ?? readSecret(context, name, key);
     known.set(id, value);
     value.catch(() => known.delete(id));
     return value;
   };
 }
 
-async function readSecret({ kube, namespace }: Site, name: string, key: string): Promise<string | undefined> {
+async function readSecret({ kube, namespace }: DrillContext, name: string, key: string): Promise<string | undefined> {
   const { items } = await kube.list(resources.secrets, { namespace, fieldSelector: `metadata.name=${name}` });
   const encoded = items[0]?.data?.[key];
   return encoded === undefined ? undefined : Buffer.from(encoded, "base64").toString();

@@ -16,19 +16,19 @@ export interface DrillProgress {
 
 const PERIOD_MS = 250;
 
-/** Calls `tell` several times a second. Returns the function that ends this, after a last call. */
+/** Calls `notify` several times a second. Returns the function that ends this, after a last call. */
 export function followProgress(
-  tell: ((progress: DrillProgress) => void) | undefined,
+  notify: ((progress: DrillProgress) => void) | undefined,
   recorder: Recorder<unknown, unknown>,
   run: FaultRun,
   terms: Terms,
 ): () => void {
-  if (!tell) return () => {};
+  if (!notify) return () => {};
   let next = 0;
   const report = (): void => {
     const slices = recorder.slices(next);
     next += slices.length - 1;
-    tell({ atMs: recorder.now(), slices, faults: run.soFar(), leader: terms.leader() });
+    notify({ atMs: recorder.now(), slices, faults: run.soFar(), leader: terms.leader() });
   };
   const timer = setInterval(report, PERIOD_MS);
   return () => {

@@ -3,10 +3,10 @@ import { setTimeout as delay } from "node:timers/promises";
 import { type KubeWatch, resources } from "@coracle/kube";
 import type { Lease } from "kubernetes-types/coordination/v1.js";
 import { Claims } from "./claims.ts";
+import type { DrillContext } from "./context.ts";
 import { DrillError } from "./errors.ts";
 import { followMembers, type Members } from "./members.ts";
 import type { Access, DrillPlugin, Leader, LeaderRule, Member } from "./plugin.ts";
-import type { Site } from "./site.ts";
 import { reasonOf } from "./wait.ts";
 
 export interface Term {
@@ -56,12 +56,12 @@ class TermLog implements Terms {
   after = (transitions: number) => this.#terms.find((term) => term.transitions > transitions);
   stop = () => this.#end.abort();
 
-  /** Calls `look` again and again until `stop`. */
-  async repeat(everyMs: number, look: () => unknown): Promise<void> {
+  /** Calls `check` again and again until `stop`. */
+  async repeat(everyMs: number, check: () => unknown): Promise<void> {
     for (;;) {
       await delay(everyMs);
       if (this.signal.aborted) return;
-      await look();
+      await check();
     }
   }
 }
@@ -69,13 +69,18 @@ class TermLog implements Terms {
 type Leadership = Pick<DrillPlugin, "leader" | "container">;
 
 /** Resolves once it is known which member leads, or that none does. */
-export async function followTerms(site: Site, plugin: Leadership, members: Members, now: () => number): Promise<Terms> {
+export async function followTerms(
+  context: DrillContext,
+  plugin: Leadership,
+  members: Members,
+  now: () => number,
+): Promise<Terms> {
   const log = new TermLog(now);
   const { leader } = plugin;
   if (typeof leader === "function") await followNumbered(log, () => leader(members));
-  else if (typeof leader === "string") await followLease(log, site, leader, members);
-  else if ("lease" in leader) await followLease(log, site, leader.lease, members);
-  else await followClaims(log, members, questionOf(leader, site, plugin.container, members));
+  else if (typeof leader === "string") await followLease(log, context, leader, members);
+  else if ("lease" in leader) await followLease(log, context, leader.lease, members);
+  else await followClaims(log, members, questionOf(leader, context, plugin.container, members));
   return log;
 }
 
@@ -88,10 +93,13 @@ export interface Leaders {
 }
 
 /** The members' names, and which of them leads now. */
-export async function findLeader(site: Site, plugin: Leadership & Pick<DrillPlugin, "port">): Promise<Leaders> {
-  const members = await followMembers(site, plugin.port);
+export async function findLeader(
+  context: DrillContext,
+  plugin: Leadership & Pick<DrillPlugin, "port">,
+): Promise<Leaders> {
+  const members = await followMembers(context, plugin.port);
   try {
-    const terms = await followTerms(site, plugin, members, () => 0);
+    const terms = await followTerms(context, plugin, members, () => 0);
     terms.stop();
     const names = members.members().map(({ name }) => name);
     return { members: names, leader: terms.leader(), leads: new Map(names.map((name) => [name, terms.leads(name)])) };
@@ -103,18 +111,18 @@ export async function findLeader(site: Site, plugin: Leadership & Pick<DrillPlug
 const POLL_MS = 25;
 
 /** A former leader may not know yet that it was replaced, so only a newer term counts. */
-async function followNumbered(log: TermLog, ask: () => Promise<Leader | undefined>): Promise<void> {
-  const look = async (): Promise<void> => {
-    const found = await ask().catch(() => undefined);
+async function followNumbered(log: TermLog, call: () => Promise<Leader | undefined>): Promise<void> {
+  const check = async (): Promise<void> => {
+    const found = await call().catch(() => undefined);
     if (found && found.term > log.newest()) log.begin(found.name, found.term);
   };
-  await look();
-  void log.repeat(POLL_MS, look);
+  await check();
+  void log.repeat(POLL_MS, check);
 }
 
-async function followLease(log: TermLog, site: Site, name: string, access: Access): Promise<void> {
-  const watch = site.kube.watch(resources.leases, {
-    namespace: site.namespace,
+async function followLease(log: TermLog, context: DrillContext, name: string, access: Access): Promise<void> {
+  const watch = context.kube.watch(resources.leases, {
+    namespace: context.namespace,
     fieldSelector: `metadata.name=${name}`,
   });
   log.signal.addEventListener("abort", () => watch.stop());
@@ -158,14 +166,14 @@ const NOT_RUN = [126, 127];
 
 function questionOf(
   rule: Exclude<LeaderRule, { lease: string }>,
-  site: Site,
+  context: DrillContext,
   container: string,
   members: Members,
 ): Question {
   if ("ask" in rule) return { sign: "to say that it leads", everyMs: 100, isLeader: (each) => rule.ask(members, each) };
   if ("command" in rule) {
     const isLeader = async ({ name }: Member) => {
-      const { code, output } = await site.exec(name, container, rule.command);
+      const { code, output } = await context.exec(name, container, rule.command);
       if (!NOT_RUN.includes(code)) return code === 0;
       // Container runtimes put a long chain of their own causes first.
       throw new DrillError("bad-plan", `it could not be run: ${output.split("exec: ").at(-1)?.trim() || code}`);
@@ -193,7 +201,7 @@ async function followClaims(log: TermLog, access: Access, { sign, everyMs, isLea
     if (claims.leader === undefined) log.holder = undefined;
     else if (claims.leader !== log.holder) log.begin(claims.leader);
   };
-  const ask = async (member: Member): Promise<void> => {
+  const call = async (member: Member): Promise<void> => {
     asked.add(member.name);
     const answer = await isLeader(member).catch((error: unknown) => {
       failure = ` (${member.name}: ${reasonOf(error)})`;
@@ -201,16 +209,16 @@ async function followClaims(log: TermLog, access: Access, { sign, everyMs, isLea
     asked.delete(member.name);
     if (answer !== undefined) note(member.name, answer);
   };
-  const look = (): Promise<unknown> => {
+  const check = (): Promise<unknown> => {
     const all = access.members();
     for (const name of claims.all) if (!all.some((member) => member.name === name)) note(name, false);
-    return Promise.all(all.filter(({ name }) => !asked.has(name)).map(ask));
+    return Promise.all(all.filter(({ name }) => !asked.has(name)).map(call));
   };
   log.leads = (member) => claims.answerOf(member);
   log.missing = () => {
     if (claims.all.length === 0) return `a member ${sign}${failure}`;
     return claims.all.length > 1 ? `only one of ${claims.all.join(", ")} to lead` : undefined;
   };
-  await Promise.race([look(), delay(FIRST_ANSWERS_MS, undefined, { ref: false })]);
-  void log.repeat(everyMs, () => void look());
+  await Promise.race([check(), delay(FIRST_ANSWERS_MS, undefined, { ref: false })]);
+  void log.repeat(everyMs, () => void check());
 }

@@ -7,21 +7,21 @@ export interface WaitLimits {
   readonly pollMs: number;
   readonly signal?: AbortSignal | undefined;
   /** Told every few seconds what a long wait is for. */
-  readonly say?: (line: string) => void;
+  readonly log?: (line: string) => void;
 }
 
 /** Returns what is still missing, in words that follow "waiting for"; undefined if nothing is. */
 export type Missing = () => string | undefined | Promise<string | undefined>;
 
-const SAY_MS = 5000;
+const LOG_EVERY_MS = 5000;
 
 /**
  * Calls `missing` until nothing is. It may reject with `unreachable`, and is then called again. When the time is over,
  * its last result decides: the wait rejects with that error, or with `not-settled`.
  */
-export async function waitUntilNone(missing: Missing, { timeoutMs, pollMs, signal, say }: WaitLimits): Promise<void> {
+export async function waitUntilNone(missing: Missing, { timeoutMs, pollMs, signal, log }: WaitLimits): Promise<void> {
   const begun = performance.now();
-  let saidAt = begun;
+  let loggedAt = begun;
   for (;;) {
     let code: "not-settled" | "unreachable" = "not-settled";
     let what: string | undefined;
@@ -34,9 +34,9 @@ export async function waitUntilNone(missing: Missing, { timeoutMs, pollMs, signa
     if (what === undefined) return;
     const now = performance.now();
     if (now - begun > timeoutMs) throw new DrillError(code, `Waited ${timeoutMs / 1000} s in vain for ${what}.`);
-    if (now - saidAt > SAY_MS) {
-      saidAt = now;
-      say?.(`waiting for ${what}`);
+    if (now - loggedAt > LOG_EVERY_MS) {
+      loggedAt = now;
+      log?.(`waiting for ${what}`);
     }
     await delay(pollMs, undefined, signal && { signal });
   }

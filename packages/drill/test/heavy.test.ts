@@ -26,12 +26,12 @@ async function findingsOf({ pod = podOf("a"), leaders = [], error }: Effect) {
   const requests = ["first", "second"].map((name) => ({ name, send: call(name) }));
   const injection = await heavy.inject({
     plugin: { heavy: () => ({ requests, cleanUp: call("clean up") }) },
-    ground: {},
+    context: {},
     leader: { name: "kv-0" },
     pods: () => [calls.length > 0 ? pod : podOf("a")],
     newLeaders: () => leaders,
     waitFor: async () => {},
-    say: () => {},
+    log: () => {},
   } as unknown as Strike);
   await injection.completed?.();
   await injection.heal?.();

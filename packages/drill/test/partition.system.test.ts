@@ -5,9 +5,9 @@ import { type AddressInfo, createServer } from "node:net";
 import { promisify } from "node:util";
 import { type KubeClient, KubeError } from "@coracle/kube";
 import { expect, it, onTestFinished, vi } from "vitest";
+import type { DrillContext } from "../src/context.ts";
 import { partitionFaults } from "../src/faults/partition.ts";
 import type { Strike } from "../src/faults/types.ts";
-import type { Site } from "../src/site.ts";
 
 const podOf = (name: string, containerPort: number) => ({
   metadata: { name, labels: { "statefulset.kubernetes.io/pod-name": name } },
@@ -15,7 +15,7 @@ const podOf = (name: string, containerPort: number) => ({
   status: { phase: "Running", podIP: "127.0.0.1", conditions: [{ type: "Ready", status: "True" }] },
 });
 
-function clusterOf(port: number, exec: Site["exec"], onPolicy = () => {}) {
+function clusterOf(port: number, exec: DrillContext["exec"], onPolicy = () => {}) {
   const pods = [podOf("a-0", port), podOf("a-1", port)];
   const changes: string[] = [];
   const kube = {
@@ -24,7 +24,11 @@ function clusterOf(port: number, exec: Site["exec"], onPolicy = () => {}) {
     create: async () => void (changes.push("cut") && onPolicy()),
     delete: async () => void changes.push("healed"),
   } as unknown as KubeClient;
-  const strike = { ground: { kube, namespace: "n", exec }, leader: { name: "a-0" }, pod: pods[0] } as unknown as Strike;
+  const strike = {
+    context: { kube, namespace: "n", exec },
+    leader: { name: "a-0" },
+    pod: pods[0],
+  } as unknown as Strike;
   return { changes, inject: () => partitionFaults["one-way"].inject(strike) };
 }
 
@@ -33,7 +37,7 @@ it("one-way is in force once another pod's connection fails", async () => {
   onTestFinished(() => void server.close());
   await once(server, "listening");
   const seen: string[] = [];
-  const exec: Site["exec"] = async (pod, _, [program = "", ...words]) => {
+  const exec: DrillContext["exec"] = async (pod, _, [program = "", ...words]) => {
     const { stdout } = await promisify(execFile)(program, words);
     seen.push(`${pod}: ${stdout.trim()}`);
     return { code: 0, output: stdout };

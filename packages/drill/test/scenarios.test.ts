@@ -7,7 +7,7 @@ import {
   replacePods,
   runScenarios,
   type Scenario,
-  type ScenarioSite,
+  type ScenarioContext,
   scenarioSummary,
 } from "../src/index.ts";
 
@@ -91,12 +91,12 @@ it("counts pods of a Deployment as replaced only when there are as many new ones
   const answers: boolean[] = [];
   const fake = {
     kube: { delete: async () => {} },
-    say: () => {},
+    log: () => {},
     pods: async () => stages.shift()?.map(pod),
     async waitFor(_: string, isSo: () => Promise<boolean>) {
       while (stages.length > 0) answers.push(await isSo());
     },
   };
-  await replacePods(fake as unknown as ScenarioSite, ["a", "b"].map(pod) as never, 0);
+  await replacePods(fake as unknown as ScenarioContext, ["a", "b"].map(pod) as never, 0);
   expect(answers).toEqual([false, false, true]);
 });

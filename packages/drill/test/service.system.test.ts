@@ -4,12 +4,12 @@ import type { AddressInfo } from "node:net";
 import type { Operation } from "@coracle/sim";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { Claims } from "../src/claims.ts";
+import type { DrillContext } from "../src/context.ts";
 import { serviceDrill } from "../src/index.ts";
 import { READER } from "../src/load.ts";
 import type { Members } from "../src/members.ts";
 import { counter, type ServiceInput, store } from "../src/service/models.ts";
 import { replyOf } from "../src/service/redis.ts";
-import type { Site } from "../src/site.ts";
 import { followTerms } from "../src/terms.ts";
 import { judge } from "../src/verdict.ts";
 
@@ -101,7 +101,7 @@ describe("a command that says who leads", () => {
     const exec = async (pod: string) => ({ code: codes[pod], output: "nosuch: not found\n" });
     const members = { members: () => Object.keys(codes).map((name) => ({ name })) } as unknown as Members;
     const plugin = { container: "a", leader: { command: ["nosuch"] } };
-    const terms = await followTerms({ exec } as unknown as Site, plugin, members, () => 0);
+    const terms = await followTerms({ exec } as unknown as DrillContext, plugin, members, () => 0);
     terms.stop();
     return terms;
   }

@@ -40,12 +40,12 @@ const nothing = changetype<Code>(memory.data(offsetof<Code>(), 8));
 /** A PUSH's data is read in whole limbs, so there must be bytes before the code, and zeros (STOP) after it. */
 const before: usize = 32;
 const after: usize = 40;
-const mostBytes: u64 = 128 << 20;
+const maxBytes: u64 = 128 << 20;
 let bytesHeld: u64 = 0;
 
 /** Between blocks alone: frames point to code. */
 export function limitCodes(): void {
-  if (codes.items != 0 && bytesHeld < mostBytes) return;
+  if (codes.items != 0 && bytesHeld < maxBytes) return;
   for (let i: u32 = 0; codes.items != 0 && i <= codes.mask; i++) {
     const item = load<usize>(codes.items + (i << 2));
     if (item != 0) release(changetype<Code>(item));

@@ -27,13 +27,13 @@ describe.each(Object.entries(machines))("%s", (_, machine) => {
         const { hash, logs, result } = runStateCase(machine, test, post, fork);
         const refused = "reason" in result;
         // Older suites do not say which transactions are refused, but the expected hashes show it.
-        const isTold = post.txbytes !== undefined;
+        const hasEncoding = post.txbytes !== undefined;
         expect(
           { name, fork, index, hash, logs, refused },
           JSON.stringify(result, (_, value) => `${value}`),
         ).toEqual({
           ...{ name, fork, index, hash: post.hash, logs: post.logs },
-          refused: isTold ? post.expectException !== undefined : refused,
+          refused: hasEncoding ? post.expectException !== undefined : refused,
         });
       }
     }

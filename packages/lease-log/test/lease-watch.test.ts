@@ -8,12 +8,12 @@ it("tells of every renewal once, and has the disk remember one every 30 seconds"
   const core = { isPrimarySilent: () => false, mayTakeEarly: () => false, isUndisputed: () => true };
   const submit = ({ observed, isKept }) => told.push([observed.renewal, isKept]);
   const watch = new LeaseWatch(arbiter, { now: () => now }, submit, core);
-  watch.look();
+  watch.check();
   expect(told).toEqual([]);
   for (let renewal = 1; renewal <= 5; renewal++, now += 10_000) {
     arbiter.observed = { holder: "a", epoch: 1, renewal, annotations: {} };
-    watch.look();
-    watch.look();
+    watch.check();
+    watch.check();
   }
   expect(told).toEqual([
     [1, true],

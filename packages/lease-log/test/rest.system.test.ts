@@ -67,9 +67,9 @@ describe("a primary", () => {
       node.now = now;
       return node.step({ type: "tick" }).sends.some(({ message }) => message.type === "heartbeat");
     };
-    const toldAt = node.now;
+    const sentAt = node.now;
     expect(restOf(node)).toBe(idleMs);
-    expect([isSent(toldAt + idleMs * 0.8), isSent(toldAt + idleMs)]).toEqual([false, true]);
+    expect([isSent(sentAt + idleMs * 0.8), isSent(sentAt + idleMs)]).toEqual([false, true]);
   });
 
   it.each([

@@ -1,5 +1,5 @@
 import { uptime } from "node:os";
-import { wakefulTime } from "./wakeful-time.ts";
+import { bootTimeClock } from "./boot-time-clock.ts";
 
 /**
  * Time as a pod sees it. Measure durations with `now`, which ignores corrections of the wall clock. `wallMs` is only
@@ -22,7 +22,7 @@ export const systemClock: PodClock = {
   // Other systems don't stop the monotonic clock during suspension.
   now:
     process.platform === "linux"
-      ? wakefulTime({ monotonicMs, wallMs: () => Date.now(), uptimeMs: () => uptime() * 1000 })
+      ? bootTimeClock({ monotonicMs, wallMs: () => Date.now(), uptimeMs: () => uptime() * 1000 })
       : monotonicMs,
   wallMs: () => Date.now(),
   after(ms, callback) {

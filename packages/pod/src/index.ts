@@ -34,6 +34,7 @@ export { describeConfig } from "./config/describe.ts";
 export { loadConfig } from "./config/load.ts";
 export { setting } from "./config/settings.ts";
 export type { ConfigOf, ConfigSources, ConfigSpec, Setting } from "./config/types.ts";
+export { oneByOne } from "./deprecated.ts";
 export { type DiscoverOptions, discover } from "./discovery/discover.ts";
 export type { SrvResolver } from "./discovery/dns.ts";
 export type { Discovery, DiscoverySource, Peer } from "./discovery/types.ts";
@@ -70,7 +71,7 @@ export type { Phase, PodProcess, PodRuntime, RunPodOptions } from "./lifecycle/t
 export { listenHost } from "./listen-host.ts";
 export { createLogger, silentLogger } from "./logging/logger.ts";
 export type { LogFields, Logger, LoggerOptions, LogLevel } from "./logging/types.ts";
-export { oneByOne } from "./one-by-one.ts";
-export { closeToOthers, privateFolder } from "./private-files.ts";
+export { closeToOthers, privateFolder, setPrivateUmask } from "./private-files.ts";
 export { keepRoleLabel, type RoleLabelOptions } from "./role-label.ts";
+export { createSerialQueue } from "./serial-queue.ts";
 export { followSharedSecret, type SharedSecret, type SharedSecretOptions } from "./shared-secret.ts";

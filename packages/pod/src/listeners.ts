@@ -16,11 +16,11 @@ export class Listeners<T> {
     return () => this.#listeners.delete(entry);
   }
 
-  tell(state: T): void {
-    for (const listener of [...this.#listeners]) this.tellOne(listener, state);
+  notify(state: T): void {
+    for (const listener of [...this.#listeners]) this.notifyOne(listener, state);
   }
 
-  tellOne(listener: (state: T) => void, state: T): void {
+  notifyOne(listener: (state: T) => void, state: T): void {
     try {
       listener(state);
     } catch (error) {

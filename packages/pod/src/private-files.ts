@@ -12,7 +12,7 @@ const stickyBit = 0o1000;
  * keeps its access: a volume belongs to a group (`fsGroup`), and the user id may differ between two pods. Call this
  * first in a program.
  */
-export function closeToOthers(env: Environment = process.env): void {
+export function setPrivateUmask(env: Environment = process.env): void {
   process.umask(env.KUBERNETES_SERVICE_HOST ? 0o007 : 0o077);
 }
 
@@ -39,3 +39,6 @@ function homeFolder(): string | undefined {
     return undefined;
   }
 }
+
+/** @deprecated Use `setPrivateUmask`. */
+export const closeToOthers = setPrivateUmask;

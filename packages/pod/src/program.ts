@@ -3,7 +3,7 @@
  * because pods start often and people wait for every command.
  */
 import { endWithReader, outliveReader } from "./output.ts";
-import { closeToOthers } from "./private-files.ts";
+import { setPrivateUmask } from "./private-files.ts";
 import { codeOf, reasonOf } from "./reason.ts";
 
 export interface Program {
@@ -19,7 +19,7 @@ export interface Program {
 /** Runs the program and sets the process's exit code. Never rejects. */
 export async function runProgram({ name, exitCodes, isServer, run }: Program): Promise<void> {
   // This comes first, because most programs write files next to keys.
-  closeToOthers();
+  setPrivateUmask();
   if (isServer) outliveReader();
   else endWithReader();
   try {

@@ -33,9 +33,9 @@ export interface RoleLabelOptions {
  * label is gone, or after two seconds at most.
  */
 export function keepRoleLabel(options: RoleLabelOptions): { refresh(): void; stop(): Promise<void> } {
-  const keeper = new RoleLabel(options);
-  keeper.start();
-  return keeper;
+  const label = new RoleLabel(options);
+  label.start();
+  return label;
 }
 
 const stopWithinMs = 2_000;
@@ -70,7 +70,7 @@ class RoleLabel {
       this.#want(this.#word());
     });
     if (this.#options.among === undefined) return;
-    this.#timer = setInterval(() => this.#look(), lookEveryMs);
+    this.#timer = setInterval(() => this.#reconcile(), lookEveryMs);
     this.#timer.unref();
   }
 
@@ -85,7 +85,7 @@ class RoleLabel {
   }
 
   /** While this pod leads, writes the label again, which also checks the other pods. */
-  #look(): void {
+  #reconcile(): void {
     if (!this.#isLeading || this.#isSettling) return;
     this.#written = undefined;
     this.#work = this.#settle();

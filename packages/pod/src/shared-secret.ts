@@ -15,6 +15,8 @@ export interface SharedSecretOptions {
   readonly parse: (text: string) => readonly string[];
   readonly logger: Logger;
   /** How often to look for a changed text; default 20 000. */
+  readonly pollMs?: number;
+  /** @deprecated Use `pollMs`. */
   readonly lookMs?: number;
 }
 
@@ -39,7 +41,8 @@ const FIRST_POLL_MS = 250;
  * and the last known values stay in use.
  */
 export function followSharedSecret(options: SharedSecretOptions): SharedSecret {
-  const { kube, name, namespace, parse, logger, lookMs = 20_000 } = options;
+  const { kube, name, namespace, parse, logger } = options;
+  const pollMs = options.pollMs ?? options.lookMs ?? 20_000; // Former name
   const stopping = new AbortController();
   const { signal } = stopping;
   const make = { secret: () => randomBytes(32).toString("hex") };
@@ -48,7 +51,7 @@ export function followSharedSecret(options: SharedSecretOptions): SharedSecret {
   let state: ReturnType<SharedSecret["state"]> = "unknown";
   let lastProblem = "";
 
-  const look = async (): Promise<void> => {
+  const check = async (): Promise<void> => {
     try {
       const { secret = "" } = await keptSecret({ kube, name, namespace, make, isUnset, signal });
       values = parse(secret);
@@ -64,11 +67,11 @@ export function followSharedSecret(options: SharedSecretOptions): SharedSecret {
   };
   const follow = async (): Promise<void> => {
     while (!signal.aborted) {
-      await delay(state === "unknown" ? FIRST_POLL_MS : lookMs, undefined, { signal, ref: false }).catch(() => {});
-      if (!signal.aborted) await look();
+      await delay(state === "unknown" ? FIRST_POLL_MS : pollMs, undefined, { signal, ref: false }).catch(() => {});
+      if (!signal.aborted) await check();
     }
   };
-  const first = look();
+  const first = check();
   void first.then(follow);
   return { values: () => values, state: () => state, looked: () => first, stop: () => stopping.abort() };
 }

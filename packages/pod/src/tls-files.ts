@@ -79,7 +79,7 @@ export interface FollowTlsOptions {
 export function followTlsFiles(files: TlsFiles, options: FollowTlsOptions): () => void {
   let { current } = options;
   let problem: string | undefined;
-  const look = (): string | undefined => {
+  const check = (): string | undefined => {
     try {
       const found = readTlsFiles(files);
       if (found.cert === current?.cert && found.key === current.key && found.ca === current.ca) return undefined;
@@ -91,7 +91,7 @@ export function followTlsFiles(files: TlsFiles, options: FollowTlsOptions): () =
     }
   };
   const timer = setInterval(() => {
-    const found = look();
+    const found = check();
     if (found !== problem) options.onProblem(found);
     problem = found;
   }, options.intervalMs ?? 1000).unref();

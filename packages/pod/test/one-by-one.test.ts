@@ -1,9 +1,9 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, it } from "vitest";
-import { oneByOne } from "../src/one-by-one.ts";
+import { createSerialQueue } from "../src/serial-queue.ts";
 
 it("runs tasks in the order of the calls, and goes on after one that failed", async () => {
-  const inTurn = oneByOne();
+  const inTurn = createSerialQueue();
   const done: string[] = [];
   const task = (name: string, ms: number) => async () => {
     await delay(ms);

@@ -2,7 +2,7 @@ import { chmod, mkdir, mkdtemp, readFile, rm, stat, writeFile } from "node:fs/pr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { closeToOthers, privateFolder } from "../src/private-files.ts";
+import { privateFolder, setPrivateUmask } from "../src/private-files.ts";
 
 const inKubernetes = { KUBERNETES_SERVICE_HOST: "10.0.0.1" };
 const modeOf = async (path) => (await stat(path)).mode & 0o7777;
@@ -22,7 +22,7 @@ test.each([
   ["for its user alone", {}, 0o600],
   ["in Kubernetes for the volume's group too", inKubernetes, 0o660],
 ])("what a program writes is %s", async (_, env, mode) => {
-  closeToOthers(env);
+  setPrivateUmask(env);
   await writeFile(join(base, "f"), "");
   expect(await modeOf(join(base, "f"))).toBe(mode);
 });

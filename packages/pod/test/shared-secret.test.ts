@@ -20,7 +20,7 @@ function follow(texts: { now: string | undefined }) {
     return text.split("\n");
   };
   const logger = { ...silentLogger, warn: (_: string, fields?: object) => void warnings.push(fields) };
-  followed = followSharedSecret({ kube, name: "members", namespace: "x", parse, logger, lookMs: 5 });
+  followed = followSharedSecret({ kube, name: "members", namespace: "x", parse, logger, pollMs: 5 });
   return { secret: followed, warnings };
 }
 

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
+import { bootTimeClock } from "../src/boot-time-clock.ts";
 import { LiveTerm } from "../src/election/term.ts";
-import { wakefulTime } from "../src/wakeful-time.ts";
 import { manualClock } from "./manual-clock.ts";
 
 /** A machine whose monotonic clock is `awake` and whose uptime is shown in steps of 10 ms. */
 function machine() {
   const state = { awake: 5_000, asleep: 700, wall: 1_700_000_000_000, looks: 0 };
-  const now = wakefulTime({
+  const now = bootTimeClock({
     monotonicMs: () => state.awake,
     wallMs: () => state.wall + state.awake,
     uptimeMs: () => {

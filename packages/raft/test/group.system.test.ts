@@ -167,15 +167,15 @@ describe("snapshots", () => {
   });
 });
 
-/** Connects members. While `isNarrow`, no new connection ever carries more than `mostBytes` in one direction. */
+/** Connects members. While `isNarrow`, no new connection ever carries more than `maxBytes` in one direction. */
 class Gate {
   isNarrow = false;
   readonly isShut: Promise<void>;
-  readonly #mostBytes: number;
+  readonly #maxBytes: number;
   #shut = () => {};
 
-  constructor(mostBytes: number) {
-    this.#mostBytes = mostBytes;
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes;
     this.isShut = new Promise((resolve) => {
       this.#shut = resolve;
     });
@@ -190,7 +190,7 @@ class Gate {
   }
 
   #neck(): Transform {
-    let left = this.#mostBytes;
+    let left = this.#maxBytes;
     return new Transform({
       transform: (chunk: Buffer, _, done) => {
         left -= chunk.length;

@@ -54,10 +54,10 @@ it("a large snapshot goes to the disk piece by piece", async () => {
   async function* chunks() {
     for (let i = 0; i < 20; i++) yield chunk;
   }
-  let [unsynced, most] = [0, 0];
+  let [unsynced, max] = [0, 0];
   const wrote = (bytes: number) => {
     unsynced += bytes;
-    most = Math.max(most, unsynced);
+    max = Math.max(max, unsynced);
   };
   const file = {
     write: async (bytes: Buffer) => wrote(bytes.length),
@@ -67,5 +67,5 @@ it("a large snapshot goes to the disk piece by piece", async () => {
     },
   };
   await writeSnapshot(file as never, { clusterId: "blue", index: 1, term: 1, membership: NOBODY }, chunks());
-  expect(most).toBeLessThan(5 << 20);
+  expect(max).toBeLessThan(5 << 20);
 });

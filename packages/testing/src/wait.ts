@@ -16,20 +16,20 @@ export async function until(condition: Ask<unknown>, what = String(condition), t
   await repeat(condition, Boolean, () => `waiting for ${what}`, timeoutMs);
 }
 
-/** Asks until the answer is the wanted one, and returns it. Rejects as soon as `ask` does. */
-export const poll = <T>(ask: Ask<T>, isWanted: (answer: T) => boolean, timeoutMs?: number): Promise<T> =>
-  repeat(ask, isWanted, (last) => `the last answer was ${show(last)}`, timeoutMs);
+/** Asks until the answer is the wanted one, and returns it. Rejects as soon as `call` does. */
+export const poll = <T>(call: Ask<T>, isWanted: (answer: T) => boolean, timeoutMs?: number): Promise<T> =>
+  repeat(call, isWanted, (last) => `the last answer was ${show(last)}`, timeoutMs);
 
-/** Like `poll`, but an error means "not yet". Without `isWanted`, it waits until `ask` throws nothing. */
+/** Like `poll`, but an error means "not yet". Without `isWanted`, it waits until `call` throws nothing. */
 export async function eventually<T>(
-  ask: Ask<T>,
+  call: Ask<T>,
   isWanted: (answer: T) => boolean = () => true,
   timeoutMs?: number,
 ): Promise<T> {
   let last: unknown;
   const attempt = async (): Promise<{ readonly answer: T } | undefined> => {
     try {
-      const answer = await ask();
+      const answer = await call();
       last = answer;
       return isWanted(answer) ? { answer } : undefined;
     } catch (error) {
@@ -42,7 +42,7 @@ export async function eventually<T>(
 }
 
 async function repeat<T>(
-  ask: Ask<T>,
+  call: Ask<T>,
   isWanted: (answer: T) => boolean,
   explain: (last: T) => string,
   timeoutMs = DEFAULT_TIMEOUT_MS,
@@ -50,7 +50,7 @@ async function repeat<T>(
   const began = performance.now();
   for (;;) {
     const asked = performance.now();
-    const answer = await ask();
+    const answer = await call();
     if (isWanted(answer)) return answer;
     const now = performance.now();
     if (now - began > timeoutMs) throw new RangeError(`Timed out after ${timeoutMs} ms: ${explain(answer)}`);

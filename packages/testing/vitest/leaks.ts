@@ -33,7 +33,7 @@ interface Leftovers {
 }
 
 const settleMs = 5_000;
-const lookMs = 100;
+const pollMs = 100;
 
 /** Waits a moment, because a process that was just killed may still be ending. */
 export async function leftovers(dir: string): Promise<Leftovers> {
@@ -41,7 +41,7 @@ export async function leftovers(dir: string): Promise<Leftovers> {
   for (;;) {
     const found = { files: readdirSync(dir), processes: processesNaming(dir) };
     if ((found.processes.length === 0 && found.files.length === 0) || Date.now() > limit) return found;
-    await new Promise((resolve) => setTimeout(resolve, lookMs));
+    await new Promise((resolve) => setTimeout(resolve, pollMs));
   }
 }
 

@@ -23,7 +23,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(root, { recursive: true, force: true }));
 
-/** What a log may hold: all records from `first` on, at least up to `least`. */
+/** What a log may hold: all records from `first` on, at least up to `min`. */
 interface Bounds {
   readonly first: number;
   readonly records: readonly string[];
@@ -44,12 +44,12 @@ async function all(wal: Wal): Promise<string[]> {
 }
 
 /** Opens what is left after the loss of power, and checks that it is within the bounds. */
-async function expectWithin(image: Image, { first, records, least }: Bounds, name: string): Promise<void> {
+async function expectWithin(image: Image, { first, records, least: min }: Bounds, name: string): Promise<void> {
   const left = join(root, name);
   await image.restore(left);
   const wal = await openWal({ dir: left });
   expect(wal.firstIndex, name).toBeLessThanOrEqual(first);
-  expect(wal.lastIndex, name).toBeGreaterThanOrEqual(least);
+  expect(wal.lastIndex, name).toBeGreaterThanOrEqual(min);
   expect(await all(wal), name).toEqual(records.slice(wal.firstIndex - 1, wal.lastIndex));
   expect(wal.lastIndex, name).toBeLessThanOrEqual(records.length);
   await wal.close();

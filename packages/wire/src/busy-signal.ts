@@ -41,8 +41,8 @@ export class BusySignal {
   readonly #data: BusyThreadData;
   #worker: Worker | undefined;
   #peers: readonly WirePeer[] = [];
-  #told = "";
-  #toldAt = 0n;
+  #reported = "";
+  #reportedAt = 0n;
 
   /** Throws WireError `protocol` for options that the thread can't follow. */
   constructor(options: WireOptions, busy: WireBusy) {
@@ -64,7 +64,7 @@ export class BusySignal {
   expectTurn(withinMs: number): void {
     const now = sharedNow();
     Atomics.store(this.#data.dueAt, 0, now + BigInt(Math.ceil(withinMs)));
-    if (now - this.#toldAt >= REFRESH_MS) this.#update();
+    if (now - this.#reportedAt >= REFRESH_MS) this.#update();
   }
 
   async stop(): Promise<void> {
@@ -80,13 +80,13 @@ export class BusySignal {
   }
 
   #update(): void {
-    this.#toldAt = sharedNow();
+    this.#reportedAt = sharedNow();
     const proof = this.#proof();
     if (!this.#worker || !proof) return;
     const update: BusyThreadUpdate = { peers: this.#peers, ...proof };
     const text = JSON.stringify(update);
-    if (text !== this.#told) this.#worker.postMessage(update);
-    this.#told = text;
+    if (text !== this.#reported) this.#worker.postMessage(update);
+    this.#reported = text;
   }
 
   /** Undefined if the secrets can't be read now. The thread then keeps those that it has. */

@@ -35,17 +35,17 @@ function signal(peer: string): void {
   endpoint.request(peer, "busy", NOTHING, { timeoutMs: busy.maxMs }).catch(() => {});
 }
 
-function look(): void {
+function check(): void {
   if (isBusy()) {
     signalledAt = performance.now();
     endpoint.setPeers(known.peers);
     for (const peer of known.peers) signal(peer.id);
   } else if (performance.now() - signalledAt > LINGER_MS) endpoint.setPeers([]);
   const untilLateMs = busy.everyMs - lateMs();
-  setTimeout(look, untilLateMs > 0 ? untilLateMs : busy.everyMs);
+  setTimeout(check, untilLateMs > 0 ? untilLateMs : busy.everyMs);
 }
 
 parentPort?.on("message", (update: BusyThreadUpdate) => {
   known = update;
 });
-look();
+check();

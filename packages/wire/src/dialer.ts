@@ -22,7 +22,7 @@ export class Dialer {
   #socket: Duplex | undefined;
   #attempt = new AbortController();
   #retry: NodeJS.Timeout | undefined;
-  #patience: NodeJS.Timeout | undefined;
+  #timeout: NodeJS.Timeout | undefined;
   #failures = 0;
   #isStopped = false;
 
@@ -57,7 +57,7 @@ export class Dialer {
   stop(): void {
     this.#isStopped = true;
     clearTimeout(this.#retry);
-    clearTimeout(this.#patience);
+    clearTimeout(this.#timeout);
     this.#attempt.abort(new WireError("closed", "the peer is no longer wanted"));
     this.#socket?.destroy();
   }
@@ -87,20 +87,20 @@ export class Dialer {
     const attempt = new AbortController();
     this.#attempt = attempt;
     const giveUp = (): void => attempt.abort(new WireError("unreachable", "no connection was made in time"));
-    this.#patience = setTimeout(giveUp, this.#limits.handshakeMs);
-    this.#patience.unref();
+    this.#timeout = setTimeout(giveUp, this.#limits.handshakeMs);
+    this.#timeout.unref();
     return attempt.signal;
   }
 
   readonly #run = (channel: Channel): void => {
-    clearTimeout(this.#patience);
+    clearTimeout(this.#timeout);
     this.#socket = channel.socket;
     if (this.#isStopped) channel.socket.destroy();
     else runSession(channel, this.#context, this.#peer.id);
   };
 
   readonly #failed = (error: unknown): void => {
-    clearTimeout(this.#patience);
+    clearTimeout(this.#timeout);
     if (this.#isStopped) return;
     const message = error instanceof Error ? error.message : String(error);
     this.#context.closed(new WireError("unreachable", message, { cause: error }), undefined);

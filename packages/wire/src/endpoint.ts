@@ -83,7 +83,7 @@ class Endpoint implements WireEndpoint {
   readonly #busySignal: BusySignal | undefined;
   /** When each connected peer last said that it is busy. */
   readonly #busyAt = new Map<string, number>();
-  #toldOfRefusalAt = Number.NEGATIVE_INFINITY;
+  #refusalReportedAt = Number.NEGATIVE_INFINITY;
   #server: Server | TlsServer | undefined;
   #tlsTimer: NodeJS.Timeout | undefined;
   #isStopped = false;
@@ -166,7 +166,7 @@ class Endpoint implements WireEndpoint {
       if (this.#accepted.know(socket)) context.opened(connection, isProven);
     };
     const closed: SessionContext["closed"] = (reason, connection) => {
-      if (!connection) this.#tellOfRefusal(address, reason);
+      if (!connection) this.#reportRefusal(address, reason);
       context.closed(reason, connection);
     };
     runSession(channel, { ...context, opened, closed }, undefined);
@@ -259,11 +259,11 @@ class Endpoint implements WireEndpoint {
   }
 
   /** Reports a refused connection, but only now and then, because anyone can cause this as often as they like. */
-  #tellOfRefusal(address: string | undefined, reason: Error): void {
+  #reportRefusal(address: string | undefined, reason: Error): void {
     const now = performance.now();
     if (!(reason instanceof WireError) || reason.code !== "refused") return;
-    if (this.#isStopped || now - this.#toldOfRefusalAt < REFUSALS_MS) return;
-    this.#toldOfRefusalAt = now;
+    if (this.#isStopped || now - this.#refusalReportedAt < REFUSALS_MS) return;
+    this.#refusalReportedAt = now;
     this.#options.handlers.refused?.(address, reason);
   }
 

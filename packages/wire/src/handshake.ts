@@ -52,7 +52,7 @@ export function beginDialling(
 ): { readonly first: Answer; readonly take: Handshake } {
   const prover = proverOf(proof);
   const hello = encodeHello(prover ? { ...own, nonce: newNonce() } : own);
-  let said: readonly Buffer[] | undefined;
+  let transcript: readonly Buffer[] | undefined;
 
   const greeted: Handshake = ({ type, payload }) => {
     if (type !== FrameType.welcome && (type !== FrameType.challenge || !prover)) throw unexpected(type);
@@ -60,20 +60,20 @@ export function beginDialling(
     if (id !== expected) throw new WireError("unreachable", `the address of ${expected} leads to ${id}`);
     if (type === FrameType.welcome || !prover) return { peer: unproven(id, proof) };
     if (nonce === undefined) throw new WireError("protocol", "a challenge without a nonce");
-    said = saidIn(hello, payload, binding);
-    return { answer: { type: FrameType.prove, payload: prover.prove("dialler", said) } };
+    transcript = transcriptOf(hello, payload, binding);
+    return { answer: { type: FrameType.prove, payload: prover.prove("dialler", transcript) } };
   };
   const take: Handshake = (frame) => {
-    if (!said) return greeted(frame);
+    if (!transcript) return greeted(frame);
     if (frame.type !== FrameType.welcome) throw unexpected(frame.type);
-    if (!prover?.isProof("acceptor", said, frame.payload, expected)) throw notProven(proof);
+    if (!prover?.isProof("acceptor", transcript, frame.payload, expected)) throw notProven(proof);
     return { peer: { id: expected, isProven: true } };
   };
   return { first: { type: FrameType.hello, payload: hello }, take };
 }
 
 export function beginAccepting(own: Hello, proof: Proof, binding?: Buffer): Handshake {
-  let challenged: { readonly id: string; readonly prover: Prover; readonly said: readonly Buffer[] } | undefined;
+  let challenged: { readonly id: string; readonly prover: Prover; readonly transcript: readonly Buffer[] } | undefined;
 
   const greeted: Handshake = ({ type, payload }) => {
     if (type !== FrameType.hello) throw unexpected(type);
@@ -81,20 +81,20 @@ export function beginAccepting(own: Hello, proof: Proof, binding?: Buffer): Hand
     const prover = nonce === undefined ? undefined : proverOf(proof);
     if (!prover) return { peer: unproven(id, proof), answer: { type: FrameType.welcome, payload: encodeHello(own) } };
     const challenge = encodeHello({ ...own, nonce: newNonce() });
-    challenged = { id, prover, said: saidIn(payload, challenge, binding) };
+    challenged = { id, prover, transcript: transcriptOf(payload, challenge, binding) };
     return { answer: { type: FrameType.challenge, payload: challenge } };
   };
   return (frame) => {
     if (!challenged) return greeted(frame);
     if (frame.type !== FrameType.prove) throw unexpected(frame.type);
-    const { id, prover, said } = challenged;
-    if (!prover.isProof("dialler", said, frame.payload, id)) throw notProven(proof);
-    const payload = prover.prove("acceptor", said);
+    const { id, prover, transcript } = challenged;
+    if (!prover.isProof("dialler", transcript, frame.payload, id)) throw notProven(proof);
+    const payload = prover.prove("acceptor", transcript);
     return { peer: { id, isProven: true }, answer: { type: FrameType.welcome, payload } };
   };
 }
 
-const saidIn = (hello: Buffer, challenge: Buffer, binding: Buffer | undefined): readonly Buffer[] =>
+const transcriptOf = (hello: Buffer, challenge: Buffer, binding: Buffer | undefined): readonly Buffer[] =>
   binding ? [hello, challenge, binding] : [hello, challenge];
 
 function greetingIn(payload: Buffer, own: Hello, binding: Buffer | undefined): Hello {

@@ -46,9 +46,9 @@ export interface WireProof {
  * nobody can take another's id, and with TLS nobody can be between two peers. Always required.
  */
 export interface WireIdentity {
-  sign(said: Uint8Array): Uint8Array;
-  /** Whether the peer with this id signed `said`. `signature` may have any length and content. */
-  isSignedBy(peer: string, said: Uint8Array, signature: Uint8Array): boolean;
+  sign(transcript: Uint8Array): Uint8Array;
+  /** Whether the peer with this id signed `transcript`. `signature` may have any length and content. */
+  isSignedBy(peer: string, transcript: Uint8Array, signature: Uint8Array): boolean;
 }
 
 /**

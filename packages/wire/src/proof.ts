@@ -25,51 +25,51 @@ export type Side = "dialler" | "acceptor" | "asker" | "answerer";
 export const newNonce = (): string => randomBytes(32).toString("base64");
 
 export interface Prover {
-  prove(side: Side, said: readonly Buffer[]): Buffer;
-  isProof(side: Side, said: readonly Buffer[], proof: Buffer, peer: string): boolean;
+  prove(side: Side, transcript: readonly Buffer[]): Buffer;
+  isProof(side: Side, transcript: readonly Buffer[], proof: Buffer, peer: string): boolean;
 }
 
 /** Returns what this side proves itself with; undefined if there is nothing. Throws if the secrets can't be read. */
 export function proverOf(proof: WireProof | WireIdentity | undefined): Prover | undefined {
   if (proof && "sign" in proof)
     return {
-      prove: (side, said) => Buffer.from(proof.sign(textOf(side, said))),
-      isProof: (side, said, signature, peer) => proof.isSignedBy(peer, textOf(side, said), signature),
+      prove: (side, transcript) => Buffer.from(proof.sign(textOf(side, transcript))),
+      isProof: (side, transcript, signature, peer) => proof.isSignedBy(peer, textOf(side, transcript), signature),
     };
   const secrets = proof?.secrets() ?? [];
   if (secrets.length === 0) return undefined;
   return {
-    prove: (side, said) => proveAs(side, secrets, said),
-    isProof: (side, said, proofs) => isProof(side, secrets, said, proofs),
+    prove: (side, transcript) => proveAs(side, secrets, transcript),
+    isProof: (side, transcript, proofs) => isProof(side, secrets, transcript, proofs),
   };
 }
 
 /** Returns one proof per secret, because the other side may know only the old one, or only the new one. */
-function proveAs(side: Side, secrets: readonly string[], said: readonly Buffer[]): Buffer {
-  return Buffer.concat(secrets.map((secret) => proofOf(side, secret, said)));
+function proveAs(side: Side, secrets: readonly string[], transcript: readonly Buffer[]): Buffer {
+  return Buffer.concat(secrets.map((secret) => proofOf(side, secret, transcript)));
 }
 
 /** Whether `proofs` contains a proof by any of `secrets`. */
-function isProof(side: Side, secrets: readonly string[], said: readonly Buffer[], proofs: Buffer): boolean {
+function isProof(side: Side, secrets: readonly string[], transcript: readonly Buffer[], proofs: Buffer): boolean {
   const count = proofs.length / PROOF_BYTES;
   if (!Number.isInteger(count) || count > MAX_SECRETS) return false;
   const given = Array.from({ length: count }, (_, n) => proofs.subarray(n * PROOF_BYTES, (n + 1) * PROOF_BYTES));
   return secrets.some((secret) => {
-    const wanted = proofOf(side, secret, said);
+    const wanted = proofOf(side, secret, transcript);
     return given.some((proof) => timingSafeEqual(proof, wanted));
   });
 }
 
-function proofOf(side: Side, secret: string, said: readonly Buffer[]): Buffer {
-  return createHmac("sha256", secret).update(textOf(side, said)).digest();
+function proofOf(side: Side, secret: string, transcript: readonly Buffer[]): Buffer {
+  return createHmac("sha256", secret).update(textOf(side, transcript)).digest();
 }
 
 /** Includes the length of each part, so that no byte can be moved from one part to the next. */
-const textOf = (side: Side, said: readonly Buffer[]): Buffer =>
+const textOf = (side: Side, transcript: readonly Buffer[]): Buffer =>
   Buffer.concat([
     toBuffer(`coracle wire 1 ${side}
 `),
-    ...said.flatMap((part) => [
+    ...transcript.flatMap((part) => [
       toBuffer(`${part.length}
 `),
       part,
@@ -77,21 +77,21 @@ const textOf = (side: Side, said: readonly Buffer[]): Buffer =>
   ]);
 
 /**
- * Seals data that is sent outside of a connection, for example over HTTP. The seal shows that `said` comes from someone
+ * Seals data that is sent outside of a connection, for example over HTTP. The seal shows that `transcript` comes from someone
  * who knows one of the secrets. `by` prevents a question from being used as an answer. The seal does not show when it
  * was made, and anyone who has seen it can repeat it. So use it only for data that does no harm when it arrives twice.
  */
-export function sealAs(by: "asker" | "answerer", secrets: readonly string[], said: readonly string[]): string {
-  return proveAs(by, secrets, said.map(toBuffer)).toString("base64");
+export function sealAs(by: "asker" | "answerer", secrets: readonly string[], transcript: readonly string[]): string {
+  return proveAs(by, secrets, transcript.map(toBuffer)).toString("base64");
 }
 
 export function isSeal(
   by: "asker" | "answerer",
   secrets: readonly string[],
-  said: readonly string[],
+  transcript: readonly string[],
   seal: string,
 ): boolean {
-  return isProof(by, secrets, said.map(toBuffer), Buffer.from(seal, "base64"));
+  return isProof(by, secrets, transcript.map(toBuffer), Buffer.from(seal, "base64"));
 }
 
 const toBuffer = (text: string): Buffer => Buffer.from(text);

@@ -50,11 +50,11 @@ export function runSession(channel: Channel, context: SessionContext, expected: 
     } else socket.destroy();
     context.closed(error, connection);
   };
-  const say = (type: FrameType, payload: Buffer) => {
+  const send = (type: FrameType, payload: Buffer) => {
     socket.write(Buffer.concat([frameHeader(type, 0, payload.length), payload]));
   };
   const go = ({ answer, peer }: Step) => {
-    if (answer) say(answer.type, answer.payload);
+    if (answer) send(answer.type, answer.payload);
     if (!peer) return;
     isProven = peer.isProven;
     connection = new Connection(peer.id, socket, context.handlersOf(peer.id), limits, context.flushLater);
@@ -74,7 +74,7 @@ export function runSession(channel: Channel, context: SessionContext, expected: 
       action();
     } catch (error) {
       const cause = error instanceof Error ? error : new WireError("protocol", String(error));
-      if (!connection && !reason) say(FrameType.refuse, Buffer.from(cause.message));
+      if (!connection && !reason) send(FrameType.refuse, Buffer.from(cause.message));
       finish(cause);
     }
   };
@@ -117,7 +117,7 @@ export function runSession(channel: Channel, context: SessionContext, expected: 
     else {
       const { first, take } = beginDialling(own, expected, proof, binding);
       shake = take;
-      say(first.type, first.payload);
+      send(first.type, first.payload);
     }
   });
   if (head && head.length > 0) onData(Buffer.from(head));

@@ -10,9 +10,9 @@
 import { podScenarios, type ScenarioPlugin } from "@coracle/drill";
 import { ofOne, outage, wipe } from "./drill/deletions.ts";
 import { heavy } from "./drill/heavy.ts";
-import { apiAway, clock } from "./drill/injected.ts";
+import { apiUnavailable, clock } from "./drill/injected.ts";
 import { partition } from "./drill/partition.ts";
-import { redisAway } from "./drill/redis.ts";
+import { redisUnavailable } from "./drill/redis.ts";
 import { restart, scale } from "./drill/rollouts.ts";
 import { scenario } from "./drill/scenario.ts";
 
@@ -28,7 +28,7 @@ export const drill: ScenarioPlugin = {
     heavy: scenario("the largest and slowest legal requests: no pod restarts", heavy),
     "clock-forward": scenario("one miner's clock an hour ahead (embedded cluster only)", clock("clock-forward")),
     "clock-back": scenario("one miner's clock an hour behind (embedded cluster only)", clock("clock-back")),
-    "api-away": scenario("the API answers 503 to everybody (embedded cluster only)", apiAway),
-    "redis-away": scenario("Redis gone: webservers count requests for themselves, and say so", redisAway),
+    "api-away": scenario("the API answers 503 to everybody (embedded cluster only)", apiUnavailable),
+    "redis-away": scenario("Redis gone: webservers count requests for themselves, and say so", redisUnavailable),
   },
 };

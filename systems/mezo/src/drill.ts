@@ -9,7 +9,7 @@
 import { podScenarios, type ScenarioPlugin, wipePod } from "@coracle/drill";
 import { judgeAll } from "./drill/check.ts";
 import { heavy } from "./drill/heavy.ts";
-import { apiAway, injected, pause, restart, sidecarAway } from "./drill/lasting.ts";
+import { apiUnavailable, injected, pause, restart, sidecarUnavailable } from "./drill/lasting.ts";
 import { type Observation, observe } from "./drill/observation.ts";
 import { ofOne, outage } from "./drill/pods.ts";
 import { halves, minority, tooFew } from "./drill/quorum.ts";
@@ -31,12 +31,12 @@ export const drill: ScenarioPlugin<Observation> = {
     "too-few": scenario("validators gone until two thirds are missing, then one comes back", tooFew),
     heavy: scenario("the largest and slowest legal requests: no pod restarts", heavy),
     restart: scenario("every validator restarted, one after the other", restart),
-    "sidecar-away": scenario("the Ethereum sidecar gone", sidecarAway),
-    "api-away": scenario(`the API server answers 503 to everybody ${HERE}`, apiAway),
+    "sidecar-away": scenario("the Ethereum sidecar gone", sidecarUnavailable),
+    "api-away": scenario(`the API server answers 503 to everybody ${HERE}`, apiUnavailable),
     "clock-forward": scenario(`one validator's clock an hour ahead ${HERE}`, injected("clock-forward")),
     "clock-back": scenario(`one validator's clock an hour behind ${HERE}`, injected("clock-back")),
     "disk-full": scenario(`no room on one validator's disk: it signs nothing ${HERE}`, injected("disk-full")),
   },
   begin: observe,
-  end: (site, watch) => judgeAll(site, watch).finally(() => watch.stop()),
+  end: (context, watch) => judgeAll(context, watch).finally(() => watch.stop()),
 };

@@ -48,5 +48,5 @@ export const drill: ScenarioPlugin<Observation> = {
     "disk-slow": scenario(`a slow disk under the leader ${HERE}`, ofLeader("disk-slow")),
   },
   begin: observe,
-  end: (site, watch) => judgeAll(site, watch).finally(() => watch.stop()),
+  end: (context, watch) => judgeAll(context, watch).finally(() => watch.stop()),
 };

@@ -1,6 +1,6 @@
 /** The commands `mojave-sequencer`, `mojave-node` and `mojave-prover`. */
 import { endWithReader, outliveReader } from "@coracle/pod/output";
-import { closeToOthers } from "@coracle/pod/private-files";
+import { setPrivateUmask } from "@coracle/pod/private-files";
 import { reasonOf } from "@coracle/pod/reason";
 import { codeOf } from "./errors.ts";
 
@@ -24,7 +24,7 @@ export async function main(
   argv: readonly string[] = process.argv.slice(2),
 ): Promise<void> {
   // Do this first: most files that these programs write are in the same folders as keys.
-  closeToOthers();
+  setPrivateUmask();
   if (mayServe(argv)) outliveReader();
   else endWithReader();
   try {

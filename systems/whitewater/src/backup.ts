@@ -7,7 +7,7 @@ import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { text as textOf } from "node:stream/consumers";
-import { type BackupSite, copyOutput, saveFolder } from "@coracle/drill";
+import { type BackupContext, copyOutput, saveFolder } from "@coracle/drill";
 import { isPodReady, resources } from "@coracle/kube";
 import { checkFile, summaryOf } from "./cli/copy-file.ts";
 import { WhitewaterError } from "./errors.ts";
@@ -17,13 +17,13 @@ const CONTAINER = "whitewater";
 const FILE = "store";
 
 /** Writes a backup. The folder appears only once it is complete, and other users can't read it. */
-export async function save(site: BackupSite, { parent }: { readonly parent: string }) {
-  const name = await memberOf(site);
+export async function save(context: BackupContext, { parent }: { readonly parent: string }) {
+  const name = await memberOf(context);
   const saved = await saveFolder(parent, "whitewater", async (draft) => {
     const file = join(draft, FILE);
     const command = ["whitewater", "snapshot", "save", "-"];
-    const { code, said } = await copyOutput(site, { name, container: CONTAINER }, command, file);
-    if (code !== 0) throw new WhitewaterError("refused", `${name} could not be copied: ${said.trim()}`);
+    const { code, stderr } = await copyOutput(context, { name, container: CONTAINER }, command, file);
+    if (code !== 0) throw new WhitewaterError("refused", `${name} could not be copied: ${stderr.trim()}`);
     await checkFile(file);
     const { revision, keys } = await summaryOf(file);
     return { label: `revision-${revision}`, revision, keys, sizeBytes: (await stat(file)).size };
@@ -33,28 +33,28 @@ export async function save(site: BackupSite, { parent }: { readonly parent: stri
 
 /** Replaces all keys with those of the backup in one step. If it fails, nothing has changed. */
 export async function restore(
-  site: BackupSite,
+  context: BackupContext,
   { folder, only }: { readonly folder: string; readonly only: string | undefined },
 ) {
   if (only !== undefined)
     throw new WhitewaterError("usage", `${only} can copy its data from the others: delete its claim and its pod.`);
   const file = join(folder, FILE);
   await checkFile(file);
-  const name = await memberOf(site);
-  site.say(`restoring through ${name}`);
+  const name = await memberOf(context);
+  context.log(`restoring through ${name}`);
   const output = new PassThrough();
   const printed = textOf(output);
   const size = String((await stat(file)).size);
   const command = ["whitewater", "--json", "snapshot", "restore", "-", "--replace", "--size", size];
   const streams = { input: createReadStream(file), output };
-  const { code, said } = await site.pipe({ name, container: CONTAINER }, command, streams);
+  const { code, stderr } = await context.pipe({ name, container: CONTAINER }, command, streams);
   output.end();
-  if (code !== 0) throw new WhitewaterError("refused", said.trim() || (await printed).trim());
+  if (code !== 0) throw new WhitewaterError("refused", stderr.trim() || (await printed).trim());
   const { keys, revision } = JSON.parse(await printed) as { readonly keys: number; readonly revision: number };
   return { keys, revision, text: `${keys} keys as of revision ${revision} took the place of all that was there.` };
 }
 
-async function memberOf({ kube, namespace }: BackupSite): Promise<string> {
+async function memberOf({ kube, namespace }: BackupContext): Promise<string> {
   const { items } = await kube.list(resources.pods, { namespace, labelSelector: "app=whitewater" });
   const pod = items.find((each) => isPodReady(each) && each.metadata?.deletionTimestamp === undefined);
   if (pod) return pod.metadata?.name ?? "";

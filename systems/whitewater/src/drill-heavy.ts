@@ -1,6 +1,6 @@
 /** The requests of `coracle drill whitewater --fault heavy`. They are within the limits of the default settings. */
 import type { HeavyWork } from "@coracle/drill";
-import type { Asked } from "./cli/client.ts";
+import type { HttpRequest } from "./cli/client.ts";
 
 const SMALL_KEYS = 20_000;
 const LARGE_KEYS = 32;
@@ -9,24 +9,24 @@ const VALUE_BYTES = (1536 << 10) - 1024;
 /** How many writes are under way at once. */
 const WRITERS = 32;
 
-export function heavyWork(prefix: string, ask: (asked: Asked) => Promise<unknown>): HeavyWork {
+export function heavyWork(prefix: string, call: (asked: HttpRequest) => Promise<unknown>): HeavyWork {
   const pathOf = (name: string): string => `/v1/kv/${encodeURIComponent(prefix + name)}`;
   const putAll = (group: string, count: number, body: Uint8Array): Promise<unknown> => {
     let next = 0;
     const write = async (): Promise<void> => {
-      while (next < count) await ask({ method: "PUT", path: pathOf(group + next++), body });
+      while (next < count) await call({ method: "PUT", path: pathOf(group + next++), body });
     };
     return Promise.all(Array.from({ length: WRITERS }, write));
   };
-  const readAll = (group: string) => ask({ path: `${pathOf(group)}?prefix&limit=${SMALL_KEYS}` });
-  const deleteAll = async (): Promise<void> => void (await ask({ method: "DELETE", path: `${pathOf("")}?prefix` }));
+  const readAll = (group: string) => call({ path: `${pathOf(group)}?prefix&limit=${SMALL_KEYS}` });
+  const deleteAll = async (): Promise<void> => void (await call({ method: "DELETE", path: `${pathOf("")}?prefix` }));
   return {
     requests: [
       { name: "32 puts of 1.5 MiB at once", send: () => putAll("large/", LARGE_KEYS, Buffer.alloc(VALUE_BYTES, "v")) },
       { name: "a range of 48 MiB", send: () => readAll("large/") },
       { name: "20,000 puts, 32 at once", send: () => putAll("small/", SMALL_KEYS, Buffer.alloc(100, "v")) },
       { name: "a range of 20,000 keys", send: () => readAll("small/") },
-      { name: "a snapshot of the store", send: () => ask({ path: "/v1/snapshot" }) },
+      { name: "a snapshot of the store", send: () => call({ path: "/v1/snapshot" }) },
       { name: "one delete of all those keys", send: deleteAll },
     ],
     cleanUp: deleteAll,

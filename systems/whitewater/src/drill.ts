@@ -13,7 +13,7 @@ import {
 } from "@coracle/drill";
 import { isKubeError } from "@coracle/kube";
 import type { RaftStatus } from "@coracle/raft";
-import { ask, askJson, type Target } from "./cli/client.ts";
+import { requestJson, sendRequest, type Target } from "./cli/client.ts";
 import { Session } from "./cli/session.ts";
 import { heavyWork } from "./drill-heavy.ts";
 import { messageOf, systemCode, type WhitewaterErrorCode } from "./errors.ts";
@@ -54,7 +54,7 @@ export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = 
   processId: async (access, member) => (await statusOf(access, member)).pid,
   unsettled,
   heavy: (access, leader, prefix) =>
-    heavyWork(prefix, async (asked) => ask(await targetOf(access, leader, HEAVY_MS), asked)),
+    heavyWork(prefix, async (asked) => sendRequest(await targetOf(access, leader, HEAVY_MS), asked)),
 };
 
 interface Status {
@@ -97,7 +97,7 @@ async function targetOf(access: Access, { host, port, servesTls }: Member, timeo
 }
 
 const statusOf = async (access: Access, member: Member): Promise<Status> =>
-  askJson<Status>(await targetOf(access, member, STATUS_MS), { path: "/v1/status" });
+  requestJson<Status>(await targetOf(access, member, STATUS_MS), { path: "/v1/status" });
 
 const statuses = (access: Access): Promise<(Status | undefined)[]> =>
   Promise.all(access.members().map((member) => statusOf(access, member).catch(() => undefined)));
@@ -172,8 +172,9 @@ class RoamingClient implements DrillClient<RegisterInput, RegisterOutput> {
 async function perform(access: Access, member: Member, key: string, input: RegisterInput): Promise<RegisterOutput> {
   const path = `/v1/kv/${encodeURIComponent(key)}`;
   const target = await targetOf(access, member, TIMEOUT_MS);
-  if (input.op === "get") return (await askJson<{ value: string }>(target, { path })).value;
-  if (input.op === "delete") return (await askJson<{ deleted: number }>(target, { method: "DELETE", path })).deleted;
-  await askJson(target, { method: "PUT", path, body: input.value });
+  if (input.op === "get") return (await requestJson<{ value: string }>(target, { path })).value;
+  if (input.op === "delete")
+    return (await requestJson<{ deleted: number }>(target, { method: "DELETE", path })).deleted;
+  await requestJson(target, { method: "PUT", path, body: input.value });
   return "OK";
 }

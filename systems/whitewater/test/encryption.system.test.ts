@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Relay, startRelay } from "@coracle/testing";
 import { expect, it } from "vitest";
-import { ask } from "../src/cli/client.ts";
+import { sendRequest } from "../src/cli/client.ts";
 import { ProcessGroup } from "../src/testing/process-group.ts";
 
 it.each([
@@ -24,7 +24,7 @@ it.each([
     try {
       await group.startAll();
       const target = { endpoints: group.endpoints, timeoutMs: 20_000 };
-      await ask(target, { method: "PUT", path: "/v1/kv/plan", body: "fire at dawn" });
+      await sendRequest(target, { method: "PUT", path: "/v1/kv/plan", body: "fire at dawn" });
       const heard = Buffer.concat(relays.map((relay) => relay.heard()));
       expect(heard.length).toBeGreaterThan(1000);
       expect(heard.includes("fire at dawn")).toBe(isReadable);

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { openToOthers, program } from "@coracle/testing";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { ask, askJson, type Target } from "../src/cli/client.ts";
+import { requestJson, sendRequest, type Target } from "../src/cli/client.ts";
 import { restore, save } from "../src/cli/snapshot.ts";
 import { ProcessGroup, type ProcessGroupOptions } from "../src/testing/process-group.ts";
 
@@ -30,9 +30,9 @@ function groupIn(name: string, options: Partial<ProcessGroupOptions> = {}): Proc
 
 const target = (group: ProcessGroup): Target => ({ endpoints: group.endpoints, timeoutMs: 10_000 });
 const put = (group: ProcessGroup, key: string, body: string) =>
-  ask(target(group), { method: "PUT", path: `/v1/kv/${key}`, body });
+  sendRequest(target(group), { method: "PUT", path: `/v1/kv/${key}`, body });
 const get = async (group: ProcessGroup, key: string) =>
-  (await askJson<{ value: string }>(target(group), { path: `/v1/kv/${key}` })).value;
+  (await requestJson<{ value: string }>(target(group), { path: `/v1/kv/${key}` })).value;
 const idOf = async (group: ProcessGroup, name: string): Promise<string> =>
   JSON.parse(await readFile(join(group.dirOf(name), "membership.json"), "utf8")).disk;
 
@@ -185,7 +185,7 @@ it("takes a member in as a new one that was removed while it was away", async ()
   const old = await idOf(group, "w-3");
   await group.until(({ members }) => members.every(({ role }) => role !== "learner"));
   await group.members.find(({ name }) => name === "w-3")?.kill("SIGKILL");
-  await ask(target(group), { method: "DELETE", path: "/v1/members/w-3" });
+  await sendRequest(target(group), { method: "DELETE", path: "/v1/members/w-3" });
   await put(group, "meanwhile", "written");
   await group.start("w-3");
   const { members } = await group.until(

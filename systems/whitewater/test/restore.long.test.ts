@@ -4,7 +4,7 @@ import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
-import { ask, askJson } from "../src/cli/client.ts";
+import { requestJson, sendRequest } from "../src/cli/client.ts";
 import { restore, save } from "../src/cli/snapshot.ts";
 import { ProcessGroup } from "../src/testing/process-group.ts";
 
@@ -13,9 +13,9 @@ const longest = 1536 * 1024 - 16;
 let dir: string;
 let group: ProcessGroup;
 const target = () => ({ endpoints: group.endpoints, timeoutMs: 10_000 });
-const put = (key, body) => ask(target(), { method: "PUT", path: `/v1/kv/${key}`, body });
+const put = (key, body) => sendRequest(target(), { method: "PUT", path: `/v1/kv/${key}`, body });
 const sizes = async () => {
-  const { kvs } = await askJson(target(), { path: "/v1/kv/?prefix" });
+  const { kvs } = await requestJson(target(), { path: "/v1/kv/?prefix" });
   return Object.fromEntries(kvs.map(({ key, value }) => [key, value.length]));
 };
 
@@ -30,7 +30,7 @@ afterAll(async () => {
 });
 beforeEach(async () => {
   await group.startAll();
-  await ask(target(), { method: "DELETE", path: "/v1/kv/?prefix" });
+  await sendRequest(target(), { method: "DELETE", path: "/v1/kv/?prefix" });
 }, 60_000);
 
 it("brings back values of 1.2 MB and of the longest length", async () => {
@@ -47,14 +47,14 @@ it.each(["etcd", "whitewater"])("brings back keys with their revisions, from a f
   const file = join(dir, format);
   await put("a", "first");
   await put("a", "copied");
-  const { modRevision, version } = await askJson(target(), { path: "/v1/kv/a" });
+  const { modRevision, version } = await requestJson(target(), { path: "/v1/kv/a" });
   await save(target(), file, format);
   await put("a", "later");
   expect(await restore(target(), file, true)).toEqual({ keys: 1, revision: modRevision });
-  expect(await askJson(target(), { path: "/v1/kv/a" })).toMatchObject({ value: "copied", modRevision, version });
+  expect(await requestJson(target(), { path: "/v1/kv/a" })).toMatchObject({ value: "copied", modRevision, version });
   await put("b", "new");
   // Revisions that were used after the copy are not used again.
-  const { modRevision: next } = await askJson(target(), { path: "/v1/kv/b" });
+  const { modRevision: next } = await requestJson(target(), { path: "/v1/kv/b" });
   expect(next).toBe(modRevision + 4);
 });
 
@@ -75,12 +75,12 @@ it("changes nothing when a member refuses a part, and says so", async () => {
   try {
     await small.startAll(1);
     const there = { endpoints: small.endpoints, timeoutMs: 10_000 };
-    await ask(there, { method: "PUT", path: "/v1/kv/old", body: "kept" });
+    await sendRequest(there, { method: "PUT", path: "/v1/kv/old", body: "kept" });
     await expect(restore(there, file, true)).rejects.toMatchObject({
       code: "too-large",
       message: expect.stringMatching(/MAX_REQUEST_KIB\)\. Nothing was changed\.$/),
     });
-    expect(await askJson(there, { path: "/v1/kv/old" })).toMatchObject({ value: "kept" });
+    expect(await requestJson(there, { path: "/v1/kv/old" })).toMatchObject({ value: "kept" });
   } finally {
     await small[Symbol.asyncDispose]();
   }
@@ -113,13 +113,13 @@ it("leaves all as it was when its client dies in the middle, and can be run agai
   await put("a", "copied");
   await save(target(), file);
   await put("a", "now");
-  const { id } = await askJson(target(), { method: "POST", path: "/v1/restore" });
-  await ask(target(), { method: "PUT", path: `/v1/restore/${id}/0`, body: "" });
-  expect(await askJson(target(), { path: "/v1/kv/a" })).toMatchObject({ value: "now" });
+  const { id } = await requestJson(target(), { method: "POST", path: "/v1/restore" });
+  await sendRequest(target(), { method: "PUT", path: `/v1/restore/${id}/0`, body: "" });
+  expect(await requestJson(target(), { path: "/v1/kv/a" })).toMatchObject({ value: "now" });
   expect(await restore(target(), file, true)).toMatchObject({ keys: 1 });
-  expect(await askJson(target(), { path: "/v1/kv/a" })).toMatchObject({ value: "copied" });
+  expect(await requestJson(target(), { path: "/v1/kv/a" })).toMatchObject({ value: "copied" });
   const finish = { method: "POST", path: `/v1/restore/${id}`, body: JSON.stringify({ parts: 1, sum: 0 }) };
-  await expect(ask(target(), finish)).rejects.toMatchObject({ code: "replacement-gone" });
+  await expect(sendRequest(target(), finish)).rejects.toMatchObject({ code: "replacement-gone" });
 });
 
 it("tells that the outcome is not known when the answer to the last step is lost for good", async () => {

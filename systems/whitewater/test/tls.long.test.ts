@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { connect } from "node:tls";
 import { program } from "@coracle/testing";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { ask, askJson } from "../src/cli/client.ts";
+import { requestJson, sendRequest } from "../src/cli/client.ts";
 import type { ClusterAnswer } from "../src/cli/text.ts";
 import { ProcessGroup } from "../src/testing/process-group.ts";
 import { makeCertificates, makeOther, renewCertificate } from "./certificates.ts";
@@ -50,7 +50,7 @@ it.runIf(hasOpenssl)(
     for (const n of [0, 1, 2]) await group.start(`w-${n}`);
     const target = { endpoints: group.endpoints, timeoutMs: 2000, caFile };
     const members = () =>
-      askJson<ClusterAnswer>(target, { path: "/v1/members" }).then(
+      requestJson<ClusterAnswer>(target, { path: "/v1/members" }).then(
         ({ members: all }) => all.length,
         () => 0,
       );
@@ -58,7 +58,7 @@ it.runIf(hasOpenssl)(
     await expect
       .poll(
         () =>
-          ask(target, { method: "PUT", path: "/v1/kv/a", body: "secret" }).then(
+          sendRequest(target, { method: "PUT", path: "/v1/kv/a", body: "secret" }).then(
             () => true,
             () => false,
           ),
@@ -69,7 +69,7 @@ it.runIf(hasOpenssl)(
     expect(await stranger(address)).toBe(403);
     expect(await stranger(address, makeOther(dir, "other", "IP:127.0.0.1"))).toBe(403);
     expect(await stranger(address, { cert: env.TLS_CERT_FILE, key: env.TLS_KEY_FILE })).toBe(400);
-    await expect(ask({ endpoints: [address], timeoutMs: 2000 }, { path: "/v1/kv/a" })).rejects.toThrow();
+    await expect(sendRequest({ endpoints: [address], timeoutMs: 2000 }, { path: "/v1/kv/a" })).rejects.toThrow();
 
     const [member] = group.members;
     if (etcdctl !== undefined) speakToEtcdPort(etcdctl, member?.etcdAddress ?? "", caFile);

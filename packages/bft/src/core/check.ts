@@ -1,5 +1,5 @@
 /** Checks what other nodes send: signatures, commits, evidence, and blocks that follow the chain. */
-import { evidenceText, extensionText, hashCommit, hashEvidence, hashValidators, voteText } from "./texts.ts";
+import { evidenceText, extensionText, hashCommit, hashEvidence, hashValidators, voteText } from "./sign-bytes.ts";
 import type { Block, ChainState, Commit, CommitSignature, CoreConfig, Evidence, Vote } from "./types.ts";
 import { hasOneThird, hasTwoThirds, powerOf, type ValidatorSet } from "./validators.ts";
 

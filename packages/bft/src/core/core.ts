@@ -13,7 +13,7 @@ import { accusationOf } from "./check.ts";
 import { onMessage, onTick, takeFetched } from "./gossip.ts";
 import { type Node, Out, type Step, votesOf } from "./node.ts";
 import { advance, begin, onExtended, onPrepared, onTimeout, pause } from "./rounds.ts";
-import { makeUp, onDecided, standingAtStart } from "./signer.ts";
+import { makeUp, onDecided, signingStateAtStart } from "./signer.ts";
 import type {
   Batch,
   Block,
@@ -50,11 +50,11 @@ export class Core {
       deciding: undefined,
       signed,
       ownVotes: [],
-      standing: standingAtStart({ config, signed, chain }, lastSeenSigning),
+      signingState: signingStateAtStart({ config, signed, chain }, lastSeenSigning),
       hasBegun: false,
       watched: 0,
       heard: undefined,
-      toldRefusalAt: -1,
+      refusalReportedAt: -1,
       evidence: new Map(),
       punished: new Map(),
       early: new Map(),
@@ -119,7 +119,7 @@ export class Core {
 
   /** False while the validator only watches; see `signer.ts`. */
   get maySign(): boolean {
-    return this.#node.standing === "sure";
+    return this.#node.signingState === "sure";
   }
 }
 
@@ -141,7 +141,7 @@ const INPUTS: {
   readonly [Type in Input["type"]]: (step: Step, input: Extract<Input, { readonly type: Type }>) => void;
 } = {
   start: (step) => {
-    if (step.node.standing !== "listening") begin(step);
+    if (step.node.signingState !== "listening") begin(step);
   },
   tick: onTick,
   message: (step, { from, message }) => onMessage(step, from, message),
@@ -154,7 +154,7 @@ const INPUTS: {
   extended: onExtended,
   committed: onCommitted,
   "allow-signing": (step) => {
-    step.node.standing = "sure";
+    step.node.signingState = "sure";
     if (!step.node.hasBegun) begin(step);
     makeUp(step);
   },

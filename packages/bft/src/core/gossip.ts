@@ -6,8 +6,8 @@
 import { accusationOf, isCommitted, isPolka, isSigned, problemOf, withSoundExtension } from "./check.ts";
 import { heightOf, isQuorum, type Node, type Step, send, votesOf } from "./node.ts";
 import { begin, commit, isSignedByAll, isTimelyNow, pause } from "./rounds.ts";
+import { hashHeader, proposalText } from "./sign-bytes.ts";
 import { listen, onOwnVote } from "./signer.ts";
-import { hashHeader, proposalText } from "./texts.ts";
 import type { Block, Evidence, Hash, Message, Status, Vote } from "./types.ts";
 import { powerOf, type ValidatorSet } from "./validators.ts";
 import type { VoteSet } from "./votes.ts";
@@ -177,7 +177,7 @@ export function onTick(step: Step): void {
   node.ticks++;
   node.answered.clear();
   listen(node);
-  if (!node.hasBegun && node.standing !== "listening") begin(step);
+  if (!node.hasBegun && node.signingState !== "listening") begin(step);
   send(step, statusOf(node));
 }
 
@@ -202,9 +202,9 @@ function onStatus(step: Step, status: Status, from: string): void {
   if (status.height !== heightOf(node)) return;
   sendMissing(step, status, from);
   if (status.hasProposal && status.round === node.round && !node.proposals.has(node.round))
-    ask(step, from, { type: "ask-proposal", height: status.height, round: node.round });
+    request(step, from, { type: "ask-proposal", height: status.height, round: node.round });
   const hash = wantedBlocks(node).find((wanted) => status.blocks.includes(wanted));
-  if (hash) ask(step, from, { type: "ask-block", height: status.height, hash });
+  if (hash) request(step, from, { type: "ask-block", height: status.height, hash });
 }
 
 /** Asks for the first decided block that this node lacks. */
@@ -212,7 +212,7 @@ function fetch(step: Step, end: number, from: string): void {
   const { node } = step;
   let height = heightOf(node);
   while (node.fetched.has(height)) height++;
-  if (height < end && height < heightOf(node) + MAX_FETCHED / 2) ask(step, from, { type: "ask-decided", height });
+  if (height < end && height < heightOf(node) + MAX_FETCHED / 2) request(step, from, { type: "ask-decided", height });
 }
 
 /**
@@ -247,7 +247,7 @@ function missingOf(votes: VoteSet, heard: string, validators: ValidatorSet): rea
  * Asks one question at a time, so that not every peer sends the same block. Repeats a question to another peer if there
  * is one, because the last may have lied.
  */
-function ask(step: Step, to: string, message: MessageOf<"ask-proposal" | "ask-block" | "ask-decided">): void {
+function request(step: Step, to: string, message: MessageOf<"ask-proposal" | "ask-block" | "ask-decided">): void {
   const { node } = step;
   const what = JSON.stringify(message);
   const { asked, ticks } = node;

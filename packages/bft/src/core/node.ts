@@ -63,14 +63,14 @@ export interface Node {
   signed: SignState | undefined;
   ownVotes: readonly Vote[];
   /** Whether this validator may sign or must watch first; see `signer.ts`. */
-  standing: "sure" | "listening" | "doubtful";
+  signingState: "sure" | "listening" | "doubtful";
   /** Whether this node takes part in rounds. It does not while it listens after a start. */
   hasBegun: boolean;
   /** The heights or ticks for which this validator has been watching. */
   watched: number;
   /** What peers reported about their heights since the last tick. */
   heard: "level" | "ahead" | undefined;
-  toldRefusalAt: number;
+  refusalReportedAt: number;
 
   /**
    * Evidence that is not in a block yet, and the heights at which offences were recorded in blocks. Both by accusation.

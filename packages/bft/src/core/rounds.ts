@@ -5,8 +5,8 @@
  */
 import { isTimely, MAX_EVIDENCE } from "./check.ts";
 import { heightOf, isQuorum, type Step, send, votesOf, weightOf } from "./node.ts";
+import { createBlock, hashHeader } from "./sign-bytes.ts";
 import { castVote, signProposal } from "./signer.ts";
-import { createBlock, hashHeader } from "./texts.ts";
 import type { ChainState, Commit, Hash, Input, Timer } from "./types.ts";
 import { hasOneThird } from "./validators.ts";
 
@@ -14,7 +14,7 @@ type Rule = (step: Step) => boolean;
 
 export function advance(step: Step): void {
   // While it listens, a validator only follows what others decide.
-  const rules = step.node.standing === "listening" ? [decide] : RULES;
+  const rules = step.node.signingState === "listening" ? [decide] : RULES;
   while (step.node.step !== "commit" && rules.some((rule) => rule(step)));
 }
 
@@ -233,7 +233,7 @@ const RULES: readonly Rule[] = [decide, skip, judge, prevote, lock, precommitNot
 export function onTimeout(step: Step, timer: Timer): void {
   const { node } = step;
   const isPast = timer.height !== heightOf(node) || timer.round !== node.round || node.step === "commit";
-  if (isPast || node.standing === "listening") return;
+  if (isPast || node.signingState === "listening") return;
   if (timer.step === "pause") startRound(step, 0);
   else if (timer.step === "precommit") startRound(step, node.round + 1);
   else if (timer.step === node.step) voteForNothing(step, timer.step);

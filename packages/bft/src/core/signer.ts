@@ -13,7 +13,7 @@
  */
 
 import { heightOf, type Node, type Step, send, votesOf } from "./node.ts";
-import { extensionText, proposalText, voteText } from "./texts.ts";
+import { extensionText, proposalText, voteText } from "./sign-bytes.ts";
 import type { Commit, Proposal, SignState, Vote } from "./types.ts";
 import { hasTwoThirds, powerOf } from "./validators.ts";
 
@@ -23,13 +23,14 @@ const CALM_TICKS = 3;
 const TIMEOUT_TICKS = 60;
 const STEPS = { proposal: 1, prevote: 2, precommit: 3 };
 
-type Place = Pick<SignState, "height" | "round" | "step">;
+type SignPosition = Pick<SignState, "height" | "round" | "step">;
 
-const comparePlaces = (a: Place, b: Place): number => a.height - b.height || a.round - b.round || a.step - b.step;
+const comparePositions = (a: SignPosition, b: SignPosition): number =>
+  a.height - b.height || a.round - b.round || a.step - b.step;
 
 export function signProposal(step: Step, proposal: Omit<Proposal, "signature">): Proposal | undefined {
-  const place = { height: proposal.height, round: proposal.round, step: STEPS.proposal };
-  const signature = sign(step, place, proposalText(step.node.config.chainId, proposal));
+  const position = { height: proposal.height, round: proposal.round, step: STEPS.proposal };
+  const signature = sign(step, position, proposalText(step.node.config.chainId, proposal));
   if (signature === undefined) return undefined;
   save(step);
   return { ...proposal, signature };
@@ -55,21 +56,21 @@ export function castVote(step: Step, type: Vote["type"], hash: Vote["hash"], ext
   send(step, { type: "vote", vote: signed });
 }
 
-function sign(step: Step, place: Place, text: string): string | undefined {
+function sign(step: Step, position: SignPosition, text: string): string | undefined {
   const { node } = step;
   const { key } = node.config;
   if (!key || powerOf(node.chain.validators, key.publicKey) === 0) return undefined;
-  if (node.standing !== "sure") {
-    refuse(step, place.height);
+  if (node.signingState !== "sure") {
+    refuse(step, position.height);
     return undefined;
   }
-  const order = node.signed ? comparePlaces(place, node.signed) : 1;
+  const order = node.signed ? comparePositions(position, node.signed) : 1;
   if (order <= 0) {
-    tellOfLater(step, place.height);
+    reportSignStateAhead(step, position.height);
     return order === 0 && node.signed?.text === text ? node.signed.signature : undefined;
   }
   const signature = key.sign(text);
-  node.signed = { height: place.height, round: place.round, step: place.step, text, signature };
+  node.signed = { height: position.height, round: position.round, step: position.step, text, signature };
   return signature;
 }
 
@@ -82,8 +83,8 @@ function save({ node, out }: Step): void {
 /** Handles a vote that was signed with this node's key and came from a peer. */
 export function onOwnVote(node: Node, vote: Vote): void {
   if (node.ownVotes.some((own) => own.signature === vote.signature)) return;
-  const place = { ...vote, step: STEPS[vote.type] };
-  const order = node.signed ? comparePlaces(place, node.signed) : 1;
+  const position = { ...vote, step: STEPS[vote.type] };
+  const order = node.signed ? comparePositions(position, node.signed) : 1;
   const isOther = order === 0 && node.signed?.signature !== vote.signature;
   if (order > 0 || isOther) doubt(node);
 }
@@ -92,25 +93,25 @@ const watchedHeights = ({ config }: Pick<Node, "config">): number =>
   Math.max(WATCHED_HEIGHTS, config.watchedHeights ?? 0);
 
 function doubt(node: Node): void {
-  node.standing = "doubtful";
+  node.signingState = "doubtful";
   node.watched = 0;
 }
 
 function refuse({ node, out }: Step, height: number): void {
-  if (node.standing === "doubtful" && node.toldRefusalAt !== height)
+  if (node.signingState === "doubtful" && node.refusalReportedAt !== height)
     out.refusal = `at height ${height} this validator does not sign: its key has signed what its sign state does not know of, or a block shortly before this start. It signs again by itself once the chain has moved on. If the chain waits for it, make sure that no other process has this key, and allow it to sign.`;
-  node.toldRefusalAt = height;
+  node.refusalReportedAt = height;
 }
 
 /**
  * Reports that the sign state is ahead of the chain, which happens when the chain's data was lost. Does so once per
  * signed height.
  */
-function tellOfLater({ node, out }: Step, height: number): void {
+function reportSignStateAhead({ node, out }: Step, height: number): void {
   const last = node.signed?.height ?? 0;
-  if (last <= height || node.toldRefusalAt === last) return;
+  if (last <= height || node.refusalReportedAt === last) return;
   out.refusal = `at height ${height} this validator does not sign: its sign state says that it signed up to height ${last}. It goes on after that height. Only if no node has that chain any more, as with a test network that begins anew, remove the sign state.`;
-  node.toldRefusalAt = last;
+  node.refusalReportedAt = last;
 }
 
 /** `isLive`: the block was decided by votes that this node heard, and not fetched afterwards. */
@@ -118,14 +119,15 @@ export function onDecided(node: Node, commit: Commit, isLive: boolean): void {
   const { key } = node.config;
   const isOwnThere = commit.signatures.some(({ validator }) => validator === key?.publicKey);
   if (isOwnThere && (node.signed?.height ?? -1) < commit.height) doubt(node);
-  else if (isLive && node.standing === "doubtful" && ++node.watched >= watchedHeights(node)) node.standing = "sure";
+  else if (isLive && node.signingState === "doubtful" && ++node.watched >= watchedHeights(node))
+    node.signingState = "sure";
 }
 
 /** A validator that can decide alone has nobody to listen to. */
-export function standingAtStart(
+export function signingStateAtStart(
   { config, signed, chain }: Pick<Node, "config" | "signed" | "chain">,
   lastSeenSigning: number,
-): Node["standing"] {
+): Node["signingState"] {
   if (!config.key) return "sure";
   if (lastSeenSigning > (signed?.height ?? -1)) return "doubtful";
   if (lastSeenSigning > chain.height - (config.watchedHeights ?? 0)) return "doubtful";
@@ -135,12 +137,12 @@ export function standingAtStart(
 
 /** Counts the ticks in which peers were heard and none was ahead. */
 export function listen(node: Node): void {
-  if (node.standing !== "listening") return;
+  if (node.signingState !== "listening") return;
   const { heard } = node;
   node.heard = undefined;
   if (heard === "ahead" && node.ticks - node.heightSince < TIMEOUT_TICKS) node.watched = 0;
   else if (heard) node.watched++;
-  if (node.watched >= CALM_TICKS) node.standing = "sure";
+  if (node.watched >= CALM_TICKS) node.signingState = "sure";
 }
 
 /**

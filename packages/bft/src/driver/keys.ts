@@ -61,9 +61,9 @@ export const crypto: Crypto = {
 
 /** The proof consists of the public key, from which the id is derived, and a signature. */
 export const identityOf = (key: Key): WireIdentity => ({
-  sign: (said) => Buffer.concat([Buffer.from(key.publicKey, "hex"), key.sign(said)]),
-  isSignedBy: (peer, said, proof) => {
+  sign: (transcript) => Buffer.concat([Buffer.from(key.publicKey, "hex"), key.sign(transcript)]),
+  isSignedBy: (peer, transcript, proof) => {
     const publicKey = Buffer.from(proof.subarray(0, PUBLIC_BYTES)).toString("hex");
-    return nodeIdOf(publicKey) === peer && isSigned(publicKey, said, proof.subarray(PUBLIC_BYTES));
+    return nodeIdOf(publicKey) === peer && isSigned(publicKey, transcript, proof.subarray(PUBLIC_BYTES));
   },
 });

@@ -53,6 +53,8 @@ export interface Bft {
   /** The progress of the next block. */
   readonly heightState: HeightState;
   /** Sends up to 1 MiB to the applications of connected peers (`Application.told`). Delivery is not guaranteed. */
+  broadcast(data: Uint8Array): void;
+  /** @deprecated Use `broadcast`. */
   tell(data: Uint8Array): void;
   /**
    * Returns a decided block with the commit that proves it and the chain's state before it. Undefined if this node does
@@ -179,8 +181,13 @@ export class BftNode implements Bft {
     };
   }
 
+  broadcast(data: Uint8Array): void {
+    this.#peers.broadcast(data);
+  }
+
+  /** @deprecated Use `broadcast`. */
   tell(data: Uint8Array): void {
-    this.#peers.tell(data);
+    this.broadcast(data);
   }
 
   get chain(): ChainState {
@@ -226,7 +233,7 @@ export class BftNode implements Bft {
           this.#serveOthers(batch);
           continue;
         }
-        if (core.chain.height === chain.height && core.round > round) this.#tellOfFailure(round);
+        if (core.chain.height === chain.height && core.round > round) this.#logFailure(round);
         if (batch.save) await this.#whenRoom(() => writeSignState(signStateFile, batch.save as DurableState));
         if (!this.#isOver) this.#perform(batch);
       }
@@ -314,7 +321,7 @@ export class BftNode implements Bft {
   }
 
   /** A halted chain can go through rounds for days. So after the first few, only one failure in ten is logged. */
-  #tellOfFailure(round: number): void {
+  #logFailure(round: number): void {
     const { core, settings } = this.#parts;
     if (round < 0 || (round > 3 && round % 10 !== 0)) return;
     const failure = failedRound(core.heightState, round, core.chain.validators);

@@ -5,13 +5,13 @@ import { createEndpoint, type WireEndpoint, WireError, type WirePeer } from "@co
 import type { Message } from "../core/types.ts";
 import { BftError } from "../errors.ts";
 import type { Settings } from "../options.ts";
+import { BroadcastBatcher, decodeBatch } from "./broadcast.ts";
 import { decodeMessage, encodeMessage } from "./codec.ts";
 import { identityOf, nodeIdOf } from "./keys.ts";
-import { Telling, takeTold } from "./told.ts";
 
 export const PROTOCOL = "bft/1";
-/** The wire method that `tell` uses. */
-const TELL = "tell";
+/** The wire method that `broadcast` uses. */
+const BROADCAST = "tell";
 
 export class Peers {
   readonly #endpoint: WireEndpoint;
@@ -20,8 +20,8 @@ export class Peers {
   readonly #connected = new Map<string, number>();
   /** Peers in `#dialled` whose address refused the last connection. */
   readonly #down = new Set<string>();
-  readonly #telling = new Telling((bundle) => {
-    for (const peer of this.connected) this.#endpoint.request(peer, TELL, bundle).catch(() => {});
+  readonly #batcher = new BroadcastBatcher((bundle) => {
+    for (const peer of this.connected) this.#endpoint.request(peer, BROADCAST, bundle).catch(() => {});
   });
 
   constructor(
@@ -47,8 +47,9 @@ export class Peers {
           take(from, message, bytes.length);
         },
         request: async (from, method, payload) => {
-          if (method !== TELL) return answer(from, method, payload);
-          await takeTold(payload, (item) => application.told?.(item));
+          if (method !== BROADCAST) return answer(from, method, payload);
+          const receive = application.onBroadcast ?? application.told; // Former name
+          await decodeBatch(payload, (item) => receive?.call(application, item));
           return new Uint8Array(0);
         },
         up: (peer) => {
@@ -109,8 +110,8 @@ export class Peers {
   }
 
   /** Sends data to the applications of all connected peers. Peers that are away or busy miss it. */
-  tell(data: Uint8Array): void {
-    this.#telling.add(data);
+  broadcast(data: Uint8Array): void {
+    this.#batcher.add(data);
   }
 
   /**

@@ -68,7 +68,7 @@ function parse({
 }: Stored): DurableState | undefined {
   const text = Buffer.from(signbytes, "hex").toString();
   const signed: SignState = { height: Number(height), round, step, text, signature };
-  if (![signed.height, round, step].every((place) => Number.isSafeInteger(place) && place >= 0))
+  if (![signed.height, round, step].every((value) => Number.isSafeInteger(value) && value >= 0))
     throw new BftError("corrupt", "height, round and step must be whole numbers");
   if (signed.height === 0) return undefined;
   return { signed, votes, locked, valid: valid && { ...valid, block: withPayload(valid.block, valid.payload) } };

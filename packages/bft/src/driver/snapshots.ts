@@ -9,7 +9,7 @@
  */
 
 import { isCommitted, isVouchedFor, problemOf, type Rules } from "../core/check.ts";
-import { hashHeader, hashValidators } from "../core/texts.ts";
+import { hashHeader, hashValidators } from "../core/sign-bytes.ts";
 import type { Header } from "../core/types.ts";
 import type { ValidatorSet } from "../core/validators.ts";
 import { BftError } from "../errors.ts";

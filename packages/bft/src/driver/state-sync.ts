@@ -101,17 +101,20 @@ class Joining {
     });
   }
 
-  async #askAll(ask: (endpoint: WireEndpoint, peer: string) => Promise<Offer | undefined>): Promise<Offer | undefined> {
+  async #askAll(
+    call: (endpoint: WireEndpoint, peer: string) => Promise<Offer | undefined>,
+  ): Promise<Offer | undefined> {
     const { peers = [], stateSync, logger } = this.#settings;
     const wanted = peers.map(parsePeer);
     const endpoint = this.#endpoint();
     endpoint.setPeers(wanted);
-    const end = performance.now() + (stateSync?.patienceMs ?? TIMEOUT_MS);
+    const timeoutMs = stateSync?.timeoutMs ?? stateSync?.patienceMs ?? TIMEOUT_MS; // Former name
+    const end = performance.now() + timeoutMs;
     try {
       while (performance.now() < end) {
         for (const { id } of wanted) {
           if (!endpoint.isConnected(id)) continue;
-          const offer = await ask(endpoint, id).catch((error: unknown) =>
+          const offer = await call(endpoint, id).catch((error: unknown) =>
             logger.info({ peer: id, reason: String(error) }, "this peer could not help to join"),
           );
           if (offer) return offer;

@@ -3,7 +3,7 @@
  * it has ever received.
  */
 import type { Random } from "@coracle/sim";
-import { createBlock, hashHeader, proposalText, voteText } from "../../src/core/texts.ts";
+import { createBlock, hashHeader, proposalText, voteText } from "../../src/core/sign-bytes.ts";
 import type { Block, ChainState, Message, Vote } from "../../src/core/types.ts";
 import { signAs, simCrypto } from "./crypto.ts";
 
@@ -37,9 +37,9 @@ export class Dishonest {
     const random = this.#random;
     if (this.manner === "silent") return random.chance(0.7) ? [] : [{ message, delayMs: 0 }];
     if (this.manner === "late") return [{ message, delayMs: random.between(0, 150) }];
-    const told =
+    const onBroadcast =
       this.manner === "lying" && random.chance(0.3) ? this.#lie(message, chain) : this.#contradict(message, chain);
-    return [{ message: told, delayMs: 0 }];
+    return [{ message: onBroadcast, delayMs: 0 }];
   }
 
   #remember(message: Message, chain: ChainState): void {

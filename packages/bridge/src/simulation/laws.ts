@@ -25,12 +25,14 @@ export async function checkEnds(world: BridgeWorld): Promise<readonly string[]> 
   let hopeless = 0;
   for (const { direction, id, end } of transfersIn(books)) {
     const isHopeless = end === undefined && (world.isHopeless?.(direction, id) ?? false);
-    const told = await world.transfer(direction, id);
+    const reported = await world.transfer(direction, id);
     const name = `${direction} ${id}`;
     if (isHopeless) hopeless++;
-    if (!end && !isHopeless) problems.push(`${name} has not ended: ${told?.state}, waits for ${told?.waitsFor}`);
-    else if (told?.state !== (end ?? "stuck")) problems.push(`${name} is ${end ?? "stuck"}, not ${told?.state}`);
-    else if (!hasEnded(told) && !told.waitsFor) problems.push(`${name} does not say what it waits for`);
+    if (!end && !isHopeless)
+      problems.push(`${name} has not ended: ${reported?.state}, waits for ${reported?.waitsFor}`);
+    else if (reported?.state !== (end ?? "stuck"))
+      problems.push(`${name} is ${end ?? "stuck"}, not ${reported?.state}`);
+    else if (!hasEnded(reported) && !reported.waitsFor) problems.push(`${name} does not say what it waits for`);
   }
   if (problems.length > 0) return problems;
   const { waiting, shortfall } = await world.health();

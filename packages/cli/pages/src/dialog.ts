@@ -4,11 +4,11 @@ import { command } from "./copy.ts";
 import { h, text } from "./dom.ts";
 import { filled } from "./format.ts";
 
-type Act = (pod: PodRow, action: string, seconds: number) => Promise<void>;
+type InjectFault = (pod: PodRow, action: string, seconds: number) => Promise<void>;
 
 export class FaultDialog {
   readonly element: HTMLDialogElement;
-  readonly #act: Act;
+  readonly #injectFault: InjectFault;
   readonly #title = h("h2", { class: "title" });
   readonly #choices = h("div", { class: "choices", role: "radiogroup", "aria-label": "What happens to the pod" });
   readonly #effect = h("p");
@@ -27,8 +27,8 @@ export class FaultDialog {
   #pod: PodRow | undefined;
   #actions: readonly ActionRow[] = [];
 
-  constructor(act: Act) {
-    this.#act = act;
+  constructor(injectFault: InjectFault) {
+    this.#injectFault = injectFault;
     const cancel = h("button", { type: "button", class: "quiet", click: () => this.element.close() }, "Cancel");
     const form = h(
       "form",
@@ -81,7 +81,7 @@ export class FaultDialog {
     if (!pod || !action) return;
     this.#button.disabled = true;
     try {
-      await this.#act(pod, action.id, Number(this.#seconds.value));
+      await this.#injectFault(pod, action.id, Number(this.#seconds.value));
       this.element.close();
     } catch (error) {
       text(this.#error, (error as Error).message);

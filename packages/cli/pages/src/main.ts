@@ -18,10 +18,10 @@ const connection = new Connection(takeKey(), {
     state.take(message);
     plan();
   },
-  lost: tell,
+  lost: showNotice,
 });
 
-function tell(notice: string): void {
+function showNotice(notice: string): void {
   state.notice = notice;
   plan();
 }
@@ -34,7 +34,7 @@ const parts = [
   head(choose),
   pods({
     choose: (pod, action) => dialog.open(pod, state.one("actions") ?? [], action),
-    end: (name) => void connection.call("/api/faults/end", { name }).catch((error: Error) => tell(error.message)),
+    end: (name) => void connection.call("/api/faults/end", { name }).catch((error: Error) => showNotice(error.message)),
   }),
   drill({
     start: (fault) => connection.call("/api/drills", { system: state.one("view"), fault }),

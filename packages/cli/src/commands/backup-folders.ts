@@ -16,11 +16,11 @@ export async function folderBackups(system: System, home: Home, options: OptionV
   const module = (await import(pathToFileURL(system.backup as string).href)) as BackupModule;
   const parent = typeof options.out === "string" ? resolve(options.out) : join(home.dir, "backups");
   return {
-    save: (site) => module.save(site, { parent, withKeys: options.keys !== false }),
+    save: (context) => module.save(context, { parent, withKeys: options.keys !== false }),
     async find(from) {
       const folder = isAbsolute(from) ? from : await findBackup(parent, basename(system.folder ?? system.name), from);
       const only = options.only as string | undefined;
-      return { name: folder, restore: (site) => module.restore(site, { folder, only }) };
+      return { name: folder, restore: (context) => module.restore(context, { folder, only }) };
     },
   };
 }

@@ -3,7 +3,7 @@
  * the volume.
  */
 import { setTimeout as delay } from "node:timers/promises";
-import type { BackupSite } from "@coracle/drill";
+import type { BackupContext } from "@coracle/drill";
 import { isKubeError, type KubeClient, resource, resources } from "@coracle/kube";
 import type { CronJob, Job } from "kubernetes-types/batch/v1.js";
 import { CliError } from "../errors.ts";
@@ -28,19 +28,19 @@ export function jobBackups({ name, restore: rules }: System, options: OptionValu
   if (!rules) throw new CliError(`${name} has no backups (coracle.backup or coracle.restore in its package.json).`);
   if (options.only !== undefined)
     throw new CliError(`${name} can only be restored as a whole. Nothing was changed.`, { exitCode: 2 });
-  const run = async ({ kube, namespace, say }: BackupSite, work: Work) => {
+  const run = async ({ kube, namespace, log: logLine }: BackupContext, work: Work) => {
     const cronJob = await kube.get(cronJobs, rules.cronJob, { namespace });
     const created = await kube.create(jobs, jobFrom(cronJob, work, rules.args), { namespace });
-    say(`job/${created.metadata?.name}`);
+    logLine(`job/${created.metadata?.name}`);
     const log = await outcomeOf(kube, namespace, created.metadata?.name ?? "", timeoutMs);
     return { system: name, ...work, log, text: log };
   };
   return {
-    save: (site) => run(site, { title: `Back up ${name}`, verb: "backup" }),
+    save: (context) => run(context, { title: `Back up ${name}`, verb: "backup" }),
     // Only the job sees the volume with the backups.
     find: async (from) => ({
       name: from,
-      restore: (site) => run(site, { title: `Restore ${name} from ${from}`, verb: "restore", from }),
+      restore: (context) => run(context, { title: `Restore ${name} from ${from}`, verb: "restore", from }),
     }),
   };
 }

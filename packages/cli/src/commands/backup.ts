@@ -1,6 +1,6 @@
 /** `backup` and `restore`: they find the system, and hand it to its way of making backups. */
 import { createInterface } from "node:readline/promises";
-import type { BackupResult, BackupSite } from "@coracle/drill";
+import type { BackupContext, BackupResult } from "@coracle/drill";
 import { connect, officialConfig } from "../connect.ts";
 import { ofKind } from "../deployment.ts";
 import { CliError } from "../errors.ts";
@@ -15,14 +15,14 @@ import type { CommandContext, OptionValues } from "./types.ts";
 
 /** A system's backups, with the user's options applied. */
 export interface Backups {
-  save(site: BackupSite): Promise<BackupResult>;
+  save(context: BackupContext): Promise<BackupResult>;
   /** Finds the backup that the user means, and changes nothing yet. */
-  find(from: string): Promise<{ readonly name: string; restore(site: BackupSite): Promise<BackupResult> }>;
+  find(from: string): Promise<{ readonly name: string; restore(context: BackupContext): Promise<BackupResult> }>;
 }
 
 interface Work {
   readonly title: string;
-  readonly run: (site: BackupSite) => Promise<BackupResult>;
+  readonly run: (context: BackupContext) => Promise<BackupResult>;
 }
 
 export const backup = (call: CommandContext, [name = ""]: readonly string[], options: OptionValues): Promise<void> =>
@@ -65,14 +65,14 @@ async function perform(
   try {
     const config = await officialConfig(home, context);
     const namespace = ofKind(await findDeployment(kube, system), "StatefulSet")[0]?.namespace ?? kube.namespace;
-    const pipe: BackupSite["pipe"] = async ({ name: pod, container }, command, streams) => {
+    const pipe: BackupContext["pipe"] = async ({ name: pod, container }, command, streams) => {
       const ended = await pipeInPod(config, { namespace, pod, container, command, ...streams });
-      return { code: ended.code, said: ended.output };
+      return { code: ended.code, stderr: ended.output, said: ended.output }; // Former name
     };
     const { title, run } = await plan(backups, `in namespace ${namespace}`);
     let result: BackupResult = { text: "" };
-    const step = async (say: (line: string) => void): Promise<void> => {
-      result = await run({ kube, namespace, pipe, say });
+    const step = async (log: (line: string) => void): Promise<void> => {
+      result = await run({ kube, namespace, pipe, log, say: log }); // Former name
     };
     await runSteps([{ title, run: step }]);
     output.result(result, () => result.text);

@@ -3,11 +3,11 @@
 import type { Service } from "kubernetes-types/core/v1.js";
 import { connect } from "../connect.ts";
 import { runningDaemon } from "../daemon-record.ts";
-import { lookAtCluster } from "../doctor/cluster-facts.ts";
+import { inspectCluster } from "../doctor/cluster-facts.ts";
 import { clusterRules } from "../doctor/cluster-rules.ts";
 import { findingsText } from "../doctor/findings-text.ts";
 import { lowestPortOf, lowPorts } from "../doctor/low-ports.ts";
-import { lookAtMachine } from "../doctor/machine-facts.ts";
+import { inspectMachine } from "../doctor/machine-facts.ts";
 import { machineRules } from "../doctor/machine-rules.ts";
 import type { Finding, Rule } from "../doctor/types.ts";
 import { kubectlCommand } from "../hints.ts";
@@ -29,20 +29,22 @@ export async function doctor(
   const objects = (await Promise.all(systems.map(({ manifests }) => readManifests(manifests)))).flat();
   const findings: Finding[] = [];
   if (context === undefined) {
-    const machine = await lookAtMachine(home, running ? [] : shownPorts(objects), running);
+    const machine = await inspectMachine(home, running ? [] : shownPorts(objects), running);
     const lowestPort = machine.hasLoopbackRange ? await lowestPortOf(running ?? { pid: process.pid }) : 0;
     findings.push(...judge(machineRules, machine), ...lowPorts(objects, lowestPort));
   }
   if (context !== undefined || running) {
     const kube = await connect(home, context);
     try {
-      findings.push(...judge(clusterRules, await lookAtCluster(kube, systems, kubectlCommand({ home, context }))));
+      findings.push(...judge(clusterRules, await inspectCluster(kube, systems, kubectlCommand({ home, context }))));
     } finally {
       kube.close();
     }
   }
-  const place = context === undefined ? "this machine" : `the cluster of context ${context}`;
-  output.result({ place, systems: systems.map((system) => system.name), findings }, () => told(place, findings));
+  const subject = context === undefined ? "this machine" : `the cluster of context ${context}`;
+  output.result({ place: subject, systems: systems.map((system) => system.name), findings }, () =>
+    formatFindings(subject, findings),
+  );
   if (findings.some(({ level }) => level === "fault")) process.exitCode = 1;
 }
 
@@ -58,7 +60,7 @@ function shownPorts(objects: readonly Manifest[]): readonly number[] {
   return [...new Set(balancers.flatMap(({ spec }) => (spec?.ports ?? []).map(({ port }) => port)))];
 }
 
-function told(place: string, findings: readonly Finding[]): string {
-  if (findings.length === 0) return `Nothing on ${place} keeps the systems from working.`;
+function formatFindings(subject: string, findings: readonly Finding[]): string {
+  if (findings.length === 0) return `Nothing on ${subject} keeps the systems from working.`;
   return findingsText(findings);
 }

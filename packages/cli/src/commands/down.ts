@@ -5,7 +5,7 @@ import type { PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
 import { connect } from "../connect.ts";
 import { type Deployment, type Item, itemName, ofKind, planDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
-import { madeHere } from "../made-objects.ts";
+import { generatedHere } from "../made-objects.ts";
 import { numberOption } from "../options.ts";
 import { runSteps } from "../progress.ts";
 import { findSystem } from "../systems.ts";
@@ -34,7 +34,11 @@ export async function down(
   try {
     const system = await findSystem(name, options.variant as string | undefined);
     // Keys count as data: if a chain is kept, its keys are needed.
-    const deployment = await planDeployment(kube, system, deletesData ? await madeHere(system, { home, context }) : []);
+    const deployment = await planDeployment(
+      kube,
+      system,
+      deletesData ? await generatedHere(system, { home, context }) : [],
+    );
     const listed = deployment.items.filter(({ object }) => deletesData || !holdsData.has(object.kind)).reverse();
     const doomed = deletesData ? [...listed, ...(await claimsOf(deployment))] : listed;
     await runSteps([

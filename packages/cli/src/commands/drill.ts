@@ -19,15 +19,15 @@ import {
   verdictOf,
 } from "@coracle/drill";
 import { connect } from "../connect.ts";
+import { type OpenDrillContext, openDrillContext } from "../drill-context.ts";
 import { drillLine } from "../drill-line.ts";
 import { drillPluginOf, startRemedy } from "../drill-plugin.ts";
 import { DrillRecord, recordFile } from "../drill-record.ts";
-import { type OpenSite, openSite } from "../drill-site.ts";
 import { CliError } from "../errors.ts";
 import { noVerdict } from "../exit-codes.ts";
 import { drillName } from "../fault-names.ts";
 import { findDeployment } from "../find-deployment.ts";
-import type { Place } from "../hints.ts";
+import type { ClusterRef } from "../hints.ts";
 import { rememberFolder } from "../known-folders.ts";
 import { folderOf } from "../made-objects.ts";
 import { numberOption } from "../options.ts";
@@ -62,10 +62,10 @@ export async function drill(
   for (const signal of STOP_SIGNALS) process.once(signal, interrupt);
   const usual = isScenarioPlugin(plugin) ? plugin.usual.join(",") : "kill";
   const record = new DrillRecord(recordFile({ home, context }, system), String(options.fault ?? usual));
-  let site: OpenSite | undefined;
+  let site: OpenDrillContext | undefined;
   try {
     const ports = isScenarioPlugin(plugin) ? (plugin.ports ?? []) : [plugin.port];
-    site = await openSite(await findDeployment(kube, system), { home, context }, ports);
+    site = await openDrillContext(await findDeployment(kube, system), { home, context }, ports);
     await rememberFolder(home, system);
     const cluster = context === undefined ? "embedded cluster" : `context ${context}`;
     const done = await run({ site, system, home, context, cluster, signal: breakOff.signal, record });
@@ -89,8 +89,8 @@ export async function drill(
   }
 }
 
-interface DrillPlace extends Place {
-  readonly site: OpenSite;
+interface DrillRun extends ClusterRef {
+  readonly site: OpenDrillContext;
   readonly system: System;
   /** The cluster's name in the report. */
   readonly cluster: string;
@@ -102,7 +102,7 @@ interface DrillPlace extends Place {
 const shortName = ({ name, folder }: System): string => basename(folder ?? name);
 
 /** Names the namespace, since the system may have been found in another one than that of its manifests. */
-const titleOf = ({ system, site }: DrillPlace, faults: readonly string[], seed: number): string =>
+const titleOf = ({ system, site }: DrillRun, faults: readonly string[], seed: number): string =>
   `Drill ${shortName(system)} in namespace ${site.namespace}: ${faults.join(", ")} (seed ${seed})`;
 
 interface Done {
@@ -112,28 +112,28 @@ interface Done {
   readonly page?: string;
 }
 
-type Run = (place: DrillPlace) => Promise<Done>;
+type Run = (drillRun: DrillRun) => Promise<Done>;
 
 function loadDrill(plugin: DrillPlugin, options: OptionValues): Run {
   const settings = drillSettings(options);
-  return (place) => runLoad(place, plugin, settings);
+  return (drillRun) => runLoad(drillRun, plugin, settings);
 }
 
 async function runLoad(
-  place: DrillPlace,
+  drillRun: DrillRun,
   plugin: DrillPlugin,
   settings: ReturnType<typeof drillSettings>,
 ): Promise<Done> {
-  const { site, system, cluster, signal, record } = place;
+  const { site, system, cluster, signal, record } = drillRun;
   const start = system.folder !== undefined && { startTimeoutMs: Math.min(START_TIMEOUT_MS, settings.timeoutMs) };
   const options = { system: shortName(system), cluster, plugin, site, ...settings, ...start, signal };
   const lineOf = drillLine();
-  const report = await unlessBrokenOff(place, titleOf(place, settings.faults, settings.seed), (say, show) => {
+  const report = await unlessBrokenOff(drillRun, titleOf(drillRun, settings.faults, settings.seed), (log, show) => {
     const progress = (now: DrillProgress): void => {
       record.progress(now);
       show(lineOf(now));
     };
-    return runDrill({ ...options, report: say, progress });
+    return runDrill({ ...options, report: log, progress });
   });
   return { report, summary: summaryOf(report), verdict: verdictOf(report), page: pageOf(report) };
 }
@@ -147,19 +147,19 @@ function scenarioDrill(plugin: ScenarioPlugin<unknown>, options: OptionValues): 
       exitCode: 2,
     });
   const scenarios = Array.from({ length: repeat }, () => named).flat();
-  return (place) => runNamed(place, plugin, scenarios, times);
+  return (drillRun) => runNamed(drillRun, plugin, scenarios, times);
 }
 
 async function runNamed(
-  place: DrillPlace,
+  drillRun: DrillRun,
   plugin: ScenarioPlugin<unknown>,
   scenarios: readonly string[],
   times: Omit<ReturnType<typeof timesOf>, "repeat">,
 ): Promise<Done> {
-  const { system, cluster, signal } = place;
-  const site = { ...place.site, ownFolder: folderOf(system, place) };
-  const report = await unlessBrokenOff(place, titleOf(place, scenarios, times.seed), (say) =>
-    runScenarios({ system: shortName(system), cluster, plugin, site, scenarios, ...times, signal, report: say }),
+  const { system, cluster, signal } = drillRun;
+  const site = { ...drillRun.site, ownFolder: folderOf(system, drillRun) };
+  const report = await unlessBrokenOff(drillRun, titleOf(drillRun, scenarios, times.seed), (log) =>
+    runScenarios({ system: shortName(system), cluster, plugin, site, scenarios, ...times, signal, report: log }),
   );
   return { report, summary: scenarioSummary(report), verdict: scenarioVerdict(report) };
 }
@@ -169,26 +169,26 @@ async function runNamed(
  * terminals only.
  */
 async function unlessBrokenOff<T>(
-  { signal, record }: DrillPlace,
+  { signal, record }: DrillRun,
   title: string,
-  run: (say: (line: string) => void, show: (details: string) => void) => Promise<T>,
+  run: (log: (line: string) => void, show: (details: string) => void) => Promise<T>,
 ): Promise<T> {
   let result: { readonly value: T } | undefined;
   try {
     await runSteps([
       {
         title,
-        run: async (say) => {
+        run: async (log) => {
           let last = title;
-          const sayAll = (line: string): void => {
+          const logAll = (line: string): void => {
             last = line;
-            say(line);
-            record.say(line);
+            log(line);
+            record.log(line);
           };
           const show = (details: string): void => {
-            if (process.stderr.isTTY) say(`${last} (${details})`);
+            if (process.stderr.isTTY) log(`${last} (${details})`);
           };
-          result = { value: await run(sayAll, show) };
+          result = { value: await run(logAll, show) };
         },
       },
     ]);

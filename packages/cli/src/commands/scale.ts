@@ -35,10 +35,10 @@ export async function scale(
       throw new CliError(`${name} is not up. Bring it up: coracle up ${name}${sameCluster(context)}`);
     const { namespace, object } = set;
     let result: ShardsReport | undefined;
-    const run = async (say: (line: string) => void): Promise<void> => {
+    const run = async (log: (line: string) => void): Promise<void> => {
       const site = { kube, namespace, statefulSet: object.metadata.name, pods: () => podsOf(deployment) };
       const request = { shards, membersPerShard: members || undefined };
-      result = await scaleShards({ ...site, wait: waiting(timeoutMs, say) }, rule, request);
+      result = await scaleShards({ ...site, wait: waiting(timeoutMs, log) }, rule, request);
     };
     await runSteps([
       { title: `Scale ${name} in namespace ${namespace} to ${shards} shard${shards > 1 ? "s" : ""}`, run },
@@ -60,12 +60,12 @@ export async function scale(
 
 /** Says what it waits for whenever that changes. */
 const waiting =
-  (timeoutMs: number, say: (line: string) => void) =>
+  (timeoutMs: number, log: (line: string) => void) =>
   (missing: Parameters<typeof waitUntilNone>[0]): Promise<void> => {
     let last: string | undefined;
     const telling = async (): Promise<string | undefined> => {
       const what = await missing();
-      if (what !== undefined && what !== last) say(`waiting for ${what}`);
+      if (what !== undefined && what !== last) log(`waiting for ${what}`);
       last = what;
       return what;
     };

@@ -5,7 +5,7 @@ import { connect, officialConfig } from "../connect.ts";
 import { CliError } from "../errors.ts";
 import { faults, reportOf } from "../faults.ts";
 import { findDeployment } from "../find-deployment.ts";
-import { type Place, sameCluster } from "../hints.ts";
+import { type ClusterRef, sameCluster } from "../hints.ts";
 import { knownFolders, rememberFolder } from "../known-folders.ts";
 import { type Summary, summarize, summaryText } from "../summary.ts";
 import { findSystem, systemNames } from "../systems.ts";
@@ -26,8 +26,9 @@ export async function status(
   const kube = await connect(home, context);
   try {
     do {
-      const place = { home, context };
-      const summaries = name === undefined ? await allSummaries(kube, place) : await summariesOf(kube, name, place);
+      const clusterRef = { home, context };
+      const summaries =
+        name === undefined ? await allSummaries(kube, clusterRef) : await summariesOf(kube, name, clusterRef);
       const inForce = isWatching && context === undefined ? await faultsInForce(kube) : "";
       const start = isWatching && process.stdout.isTTY ? clear : "";
       output.result(
@@ -48,11 +49,11 @@ async function faultsInForce(kube: KubeClient): Promise<string> {
 }
 
 /** A folder is left out if its pods are shown already, as those of a changed copy of a system's manifests are. */
-async function allSummaries(kube: KubeClient, place: Place): Promise<Summary[]> {
-  const systems = (await systemNames()).map((name) => summariesOf(kube, name, place));
+async function allSummaries(kube: KubeClient, clusterRef: ClusterRef): Promise<Summary[]> {
+  const systems = (await systemNames()).map((name) => summariesOf(kube, name, clusterRef));
   // One folder whose files are wrong must not hide the others.
-  const folders = (await knownFolders(place.home)).map((folder) =>
-    summariesOf(kube, folder, place).catch((error: Error) => {
+  const folders = (await knownFolders(clusterRef.home)).map((folder) =>
+    summariesOf(kube, folder, clusterRef).catch((error: Error) => {
       if (!(error instanceof CliError) && error.name !== "DrillError") throw error;
       process.stderr.write(`${folder} is left out. ${error.message}\n`);
       return [];
@@ -66,12 +67,12 @@ async function allSummaries(kube: KubeClient, place: Place): Promise<Summary[]> 
   });
 }
 
-async function summariesOf(kube: KubeClient, name: string, place: Place): Promise<Summary[]> {
+async function summariesOf(kube: KubeClient, name: string, clusterRef: ClusterRef): Promise<Summary[]> {
   try {
     const system = await findSystem(name);
     const deployment = await findDeployment(kube, system);
-    const summary = await summarize(deployment, place, () => officialConfig(place.home, place.context));
-    if (summary.pods.length > 0) await rememberFolder(place.home, system);
+    const summary = await summarize(deployment, clusterRef, () => officialConfig(clusterRef.home, clusterRef.context));
+    if (summary.pods.length > 0) await rememberFolder(clusterRef.home, system);
     return [summary];
   } catch (error) {
     if (isKubeError(error, "not-found")) return [];

@@ -3,7 +3,7 @@ import { applyAll } from "../apply.ts";
 import { connect, officialConfig } from "../connect.ts";
 import { ensureDaemon } from "../daemon-control.ts";
 import { type Deployment, planDeployment } from "../deployment.ts";
-import { lookAtImages } from "../doctor/cluster-facts.ts";
+import { inspectImages } from "../doctor/cluster-facts.ts";
 import { findingsText } from "../doctor/findings-text.ts";
 import { lowestPortOf, lowPorts } from "../doctor/low-ports.ts";
 import { rememberFolder } from "../known-folders.ts";
@@ -63,7 +63,7 @@ export async function up(
     await runSteps([connecting]);
     deployment = await withShards(await planDeployment(kube as KubeClient, system));
     const objects = deployment.items.map(({ object }) => object);
-    const warnings = context === undefined ? lowPorts(objects, lowestPort) : await lookAtImages(deployment);
+    const warnings = context === undefined ? lowPorts(objects, lowestPort) : await inspectImages(deployment);
     if (warnings.length > 0) process.stderr.write(`${findingsText(warnings)}\n`);
     await rememberFolder(home, system);
     await runSteps(steps);

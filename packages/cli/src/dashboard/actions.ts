@@ -1,6 +1,6 @@
 /** What a person can do to a pod from its card, and the same as a command to copy. To add an action, add a row. */
 import type { FaultKind } from "@coracle/cluster/faults";
-import { coracleCommand, kubectlCommand, type Place } from "../hints.ts";
+import { type ClusterRef, coracleCommand, kubectlCommand } from "../hints.ts";
 import type { ActionRow } from "./protocol.ts";
 
 export interface Action {
@@ -66,12 +66,12 @@ export const actions: readonly Action[] = [
 ];
 
 /** Other clusters can't inject faults. There, pods are deleted without grace, which is no crash and so not called a kill. */
-export const actionsFor = (place: Place): readonly ActionRow[] =>
-  place.context === undefined
-    ? actions.map((action) => rowOf(action, embeddedCommand(place, action)))
+export const actionsFor = (clusterRef: ClusterRef): readonly ActionRow[] =>
+  clusterRef.context === undefined
+    ? actions.map((action) => rowOf(action, embeddedCommand(clusterRef, action)))
     : actions
         .filter(({ id }) => id === "kill")
-        .map((action) => rowOf({ ...action, title: "Delete", effect: DELETED }, deletion(place)));
+        .map((action) => rowOf({ ...action, title: "Delete", effect: DELETED }, deletion(clusterRef)));
 
 const DELETED =
   "The pod is deleted without grace. Its programs still get SIGTERM and about two seconds, so this is no crash.";
@@ -84,11 +84,11 @@ const rowOf = ({ id, title, effect, lasts }: Action, command: string): ActionRow
   command,
 });
 
-function embeddedCommand({ home }: Place, { kind, settings, lasts }: Action): string {
+function embeddedCommand({ home }: ClusterRef, { kind, settings, lasts }: Action): string {
   const words = Object.entries(settings).map(([name, value]) => `${name}=${value}`);
   const end = lasts ? ["--for {seconds}"] : [];
   return [coracleCommand(home), "fault add", kind, "namespace={namespace} pods={pod}", ...words, ...end].join(" ");
 }
 
-const deletion = (place: Place): string =>
-  `${kubectlCommand(place)} delete pod -n {namespace} {pod} --grace-period=0 --force`;
+const deletion = (clusterRef: ClusterRef): string =>
+  `${kubectlCommand(clusterRef)} delete pod -n {namespace} {pod} --grace-period=0 --force`;

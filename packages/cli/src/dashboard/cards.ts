@@ -13,14 +13,19 @@ import { actions } from "./actions.ts";
 import type { FaultRow, PodRow } from "./protocol.ts";
 
 /** What only the pods themselves know. */
-export interface Told {
+export interface PodReports {
   readonly roles: Roles;
   readonly details: ReadonlyMap<string, Details>;
   readonly shards?: ShardsReport | undefined;
 }
 
-export function podRow(pod: Pod, system: System | undefined, told: Told, cuts: readonly NetworkPolicy[]): PodRow {
-  const { phase, details, ...line } = podLine(told.roles, told.details, pod);
+export function podRow(
+  pod: Pod,
+  system: System | undefined,
+  reports: PodReports,
+  cuts: readonly NetworkPolicy[],
+): PodRow {
+  const { phase, details, ...line } = podLine(reports.roles, reports.details, pod);
   const { role, details: rule } = system ?? {};
   const titles = Object.keys(rule?.columns ?? {});
   const cells = rule ? cellsOf(rule, details) : [];
@@ -30,7 +35,7 @@ export function podRow(pod: Pod, system: System | undefined, told: Told, cuts: r
     ...(why !== undefined && { why }),
     leads: role?.leader !== undefined && line.role === role.leader,
     facts: [
-      ...shardFacts(pod, told.shards),
+      ...shardFacts(pod, reports.shards),
       ...titles.map((title, n) => [title, cells[n] ?? ""] as const).filter(([, value]) => value !== ""),
     ],
     isCut: cuts.some((policy) => isCutBy(policy, pod)),

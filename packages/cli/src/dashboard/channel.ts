@@ -33,7 +33,7 @@ export class Channel {
     this.#plan();
   }
 
-  tell(line: Omit<FeedLine, "id">): void {
+  publish(line: Omit<FeedLine, "id">): void {
     this.#news.push({ id: this.#count++, ...line });
     if (this.#news.length > 2 * keptLines) this.#news = this.#news.slice(-keptLines);
     this.#plan();

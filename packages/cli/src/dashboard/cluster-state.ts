@@ -27,7 +27,7 @@ export class ClusterState {
   /** Resolves when the pods are known, or when it is known why they can't be. */
   readonly known: Promise<void>;
   #begun = (): void => {};
-  #trouble: string | undefined;
+  #problem: string | undefined;
   #timer: NodeJS.Timeout | undefined;
   #isAsking = false;
   #isStopped = false;
@@ -72,8 +72,8 @@ export class ClusterState {
   }
 
   /** Why the pods may have changed unnoticed; undefined if all is well. */
-  get trouble(): string | undefined {
-    return this.#trouble;
+  get problem(): string | undefined {
+    return this.#problem;
   }
 
   stop(): void {
@@ -88,19 +88,19 @@ export class ClusterState {
     this.#isAsking = true;
     clearTimeout(this.#timer);
     const question = { method: "GET", path: "/api/v1/pods?limit=1", timeoutMs: 3_000 } as const;
-    const trouble = await this.#kube.raw(question).then(() => undefined, troubleOf);
+    const problem = await this.#kube.raw(question).then(() => undefined, problemOf);
     this.#isAsking = false;
     if (this.#isStopped) return;
-    if (trouble !== this.#trouble) {
-      this.#trouble = trouble;
+    if (problem !== this.#problem) {
+      this.#problem = problem;
       this.#begun();
       this.#changed();
     }
-    if (trouble !== undefined) this.#timer = setTimeout(() => void this.#doubt(), askAgainMs);
+    if (problem !== undefined) this.#timer = setTimeout(() => void this.#doubt(), askAgainMs);
   }
 }
 
-const troubleOf = (error: Error): string =>
+const problemOf = (error: Error): string =>
   isKubeError(error, "forbidden") || isKubeError(error, "unauthorized")
     ? error.message
     : "The cluster's API does not answer.";

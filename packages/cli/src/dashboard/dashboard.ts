@@ -4,7 +4,7 @@ import { isPodReady, type KubeClient, resources } from "@coracle/kube";
 import { connect, officialConfig } from "../connect.ts";
 import { CliError } from "../errors.ts";
 import { freeName, inject, removeFault } from "../faults.ts";
-import type { Place } from "../hints.ts";
+import type { ClusterRef } from "../hints.ts";
 import { actions } from "./actions.ts";
 import { ClusterState } from "./cluster-state.ts";
 import { DrillStart } from "./drill-start.ts";
@@ -16,7 +16,7 @@ const collectMs = 50;
 const MAX_SECONDS = 86_400;
 
 export class Dashboard {
-  readonly #place: Place;
+  readonly #clusterRef: ClusterRef;
   readonly #kube: KubeClient;
   readonly #logKube: KubeClient;
   readonly #builtIn: readonly Group[];
@@ -28,27 +28,27 @@ export class Dashboard {
   #timer: NodeJS.Timeout | undefined;
 
   /** Rejects with CliError or KubeError if the cluster can't be reached. */
-  static async open(place: Place): Promise<Dashboard> {
-    const [kube, logKube] = await Promise.all([1, 2].map(() => connect(place.home, place.context)));
+  static async open(clusterRef: ClusterRef): Promise<Dashboard> {
+    const [kube, logKube] = await Promise.all([1, 2].map(() => connect(clusterRef.home, clusterRef.context)));
     const systems = await systemGroups(kube as KubeClient);
-    const dashboard = new Dashboard(place, kube as KubeClient, logKube as KubeClient, systems);
+    const dashboard = new Dashboard(clusterRef, kube as KubeClient, logKube as KubeClient, systems);
     await dashboard.#state.known;
     return dashboard;
   }
 
-  private constructor(place: Place, kube: KubeClient, logKube: KubeClient, systems: readonly Group[]) {
-    this.#place = place;
+  private constructor(clusterRef: ClusterRef, kube: KubeClient, logKube: KubeClient, systems: readonly Group[]) {
+    this.#clusterRef = clusterRef;
     this.#kube = kube;
     this.#logKube = logKube;
     this.#builtIn = systems;
     this.#systems = systems;
-    this.#drill = new DrillStart(place);
-    this.#state = new ClusterState(kube, place.context === undefined, {
+    this.#drill = new DrillStart(clusterRef);
+    this.#state = new ClusterState(kube, clusterRef.context === undefined, {
       changed: () => {
         this.#timer ??= setTimeout(() => this.#update(), collectMs);
       },
       event: (event) => {
-        for (const view of this.#views.values()) view.tell(event);
+        for (const view of this.#views.values()) view.publish(event);
       },
     });
   }
@@ -61,15 +61,15 @@ export class Dashboard {
   /** Shows a group of pods to a page until the page closes. If there is no such group, shows the first one. */
   async show(id: string, page: Writable): Promise<void> {
     // Folders come and go while the dashboard runs. While the API does not answer, the known ones stay.
-    const folders = await folderGroups(this.#kube, this.#place.home).catch(() => undefined);
+    const folders = await folderGroups(this.#kube, this.#clusterRef.home).catch(() => undefined);
     if (folders) this.#systems = [...this.#builtIn, ...folders];
     if (page.destroyed) return;
     const all = membersOf(this.#state.pods, this.#systems);
     const { group, pods } = all.get(id) ?? [...all.values()][0] ?? { group: nothing, pods: [] };
-    const line = { kube: this.#kube, config: () => officialConfig(this.#place.home, this.#place.context) };
+    const line = { kube: this.#kube, config: () => officialConfig(this.#clusterRef.home, this.#clusterRef.context) };
     const view =
       this.#views.get(group.id) ??
-      new View({ group, state: this.#state, place: this.#place, logKube: this.#logKube, ...line });
+      new View({ group, state: this.#state, place: this.#clusterRef, logKube: this.#logKube, ...line });
     this.#views.set(group.id, view);
     view.join(page, pods, this.#rowsOf(all));
   }
@@ -78,7 +78,7 @@ export class Dashboard {
   async act(id: string, namespace: string, pod: string, seconds: number): Promise<string> {
     const action = actions.find((each) => each.id === id);
     if (!action) throw new CliError(`There is no action ${id}.`);
-    if (this.#place.context !== undefined) return this.#deleteAtOnce(id, namespace, pod);
+    if (this.#clusterRef.context !== undefined) return this.#deleteAtOnce(id, namespace, pod);
     if (action.lasts && !(seconds >= 1 && seconds <= MAX_SECONDS))
       throw new CliError(`A fault lasts from 1 to ${MAX_SECONDS} seconds.`);
     const { kind, settings, lasts } = action;

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { faultNames, faults, isScenarioPlugin } from "@coracle/drill";
 import { drillPluginOf } from "../drill-plugin.ts";
 import { CliError } from "../errors.ts";
-import { coracleCommand, type Place, quoted, sameCluster } from "../hints.ts";
+import { type ClusterRef, coracleCommand, quoted, sameCluster } from "../hints.ts";
 import { programsRoot } from "../home.ts";
 import type { System } from "../systems.ts";
 import type { DrillChoice } from "./protocol.ts";
@@ -18,23 +18,23 @@ const wordsOf = (system: string, fault: string): readonly string[] => [
   ...["--clients", String(clients)],
 ];
 
-export async function drillChoice(system: System, place: Place): Promise<DrillChoice> {
+export async function drillChoice(system: System, clusterRef: ClusterRef): Promise<DrillChoice> {
   const plugin = await drillPluginOf(system);
   const known = isScenarioPlugin(plugin)
     ? Object.entries(plugin.scenarios).map(([name, { summary }]) => ({ name, summary }))
     : faultNames
         .filter((name) => (name !== "heavy" || plugin.heavy) && (name !== "reshard" || plugin.shards))
         .map((name) => ({ name, summary: faults[name].summary }));
-  const words = [coracleCommand(place.home), ...wordsOf(quoted(system.name), "{fault}")];
-  return { faults: known, command: `${words.join(" ")}${sameCluster(place.context)}` };
+  const words = [coracleCommand(clusterRef.home), ...wordsOf(quoted(system.name), "{fault}")];
+  return { faults: known, command: `${words.join(" ")}${sameCluster(clusterRef.context)}` };
 }
 
 export class DrillStart {
-  readonly #place: Place;
+  readonly #clusterRef: ClusterRef;
   #child: ChildProcess | undefined;
 
-  constructor(place: Place) {
-    this.#place = place;
+  constructor(clusterRef: ClusterRef) {
+    this.#clusterRef = clusterRef;
   }
 
   get isRunning(): boolean {
@@ -44,7 +44,7 @@ export class DrillStart {
   /** Throws CliError if a drill that was started here is still running. */
   start(system: string, fault: string): void {
     if (this.#child) throw new CliError("A drill is running already. Stop it first.");
-    const { home, context } = this.#place;
+    const { home, context } = this.#clusterRef;
     const cluster = context === undefined ? [] : ["--context", context];
     const child = spawn(process.execPath, [program, ...wordsOf(system, fault), ...cluster], {
       stdio: "ignore",

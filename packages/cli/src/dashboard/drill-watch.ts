@@ -4,7 +4,7 @@ import { isAlive, type ProcessIdentity } from "@coracle/cluster/identity";
 import type { DrillRow } from "./protocol.ts";
 import type { RowChanges } from "./rows.ts";
 
-const lookMs = 250;
+const pollMs = 250;
 const chunkBytes = 1 << 20;
 
 export class DrillWatch {
@@ -26,7 +26,7 @@ export class DrillWatch {
   start(): void {
     // While nobody looked, the file may have been replaced twice, and have the same inode again. So read all of it.
     this.#inode = -1;
-    this.#timer ??= setInterval(() => void this.#look(), lookMs);
+    this.#timer ??= setInterval(() => void this.#check(), pollMs);
   }
 
   stop(): void {
@@ -34,7 +34,7 @@ export class DrillWatch {
     this.#timer = undefined;
   }
 
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     if (this.#isReading) return;
     this.#isReading = true;
     // A file that can't be read now may be readable the next time.

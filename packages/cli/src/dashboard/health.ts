@@ -9,8 +9,8 @@ export function healthOf(pods: readonly PodRow[], wanted: number, elects: boolea
   if (pods.length === 0) return { state: "waiting", text: "No pod runs here." };
   if (elects && !leader)
     return { state: "ill", text: `Nobody leads; ${countText(pods.length - unready.length, wanted)}.` };
-  const trouble = shards && shardsTrouble(shards);
-  if (trouble) return trouble;
+  const problem = shards && shardsProblem(shards);
+  if (problem) return problem;
   const count = shards?.layout?.shards ?? 1;
   const end = count > 1 ? `; there are ${count} shards.` : leader ? `, and ${leader.name} leads.` : ".";
   if (unready.length > 0) return { state: "waiting", text: `${unreadyText(unready)}${end}` };
@@ -18,7 +18,7 @@ export function healthOf(pods: readonly PodRow[], wanted: number, elects: boolea
   return { state: "well", text: `${allText(pods.length)}${end}` };
 }
 
-function shardsTrouble({ slotsUnavailable, slotsLeft, shards, problems }: ShardsReport): Health | undefined {
+function shardsProblem({ slotsUnavailable, slotsLeft, shards, problems }: ShardsReport): Health | undefined {
   const leaderless = shards.find(({ primary, slots }) => primary === null && slots > 0);
   if (leaderless) return { state: "ill", text: `Nobody leads shard ${leaderless.shard}.` };
   if (slotsUnavailable > 0) return { state: "ill", text: `${slotsUnavailable} slots are unavailable.` };

@@ -15,14 +15,14 @@ const pauseMs = 1_000;
 
 export class Logs {
   readonly #kube: KubeClient;
-  readonly #tell: (line: Omit<FeedLine, "id">) => void;
+  readonly #notify: (line: Omit<FeedLine, "id">) => void;
   readonly #open = new Map<string, AbortController>();
   /** When the newest line of each pod was written. */
   readonly #last = new Map<string, string>();
 
-  constructor(kube: KubeClient, tell: (line: Omit<FeedLine, "id">) => void) {
+  constructor(kube: KubeClient, publish: (line: Omit<FeedLine, "id">) => void) {
     this.#kube = kube;
-    this.#tell = tell;
+    this.#notify = publish;
   }
 
   /** Begins to follow pods that are new, and stops with those that have gone. */
@@ -57,7 +57,7 @@ export class Logs {
         for await (const { at, text } of this.#lines(pod, signal)) {
           if (at <= known) continue;
           this.#last.set(uid, at);
-          this.#tell({ at, from: pod.metadata?.name ?? "", ...readable(text) });
+          this.#notify({ at, from: pod.metadata?.name ?? "", ...readable(text) });
         }
       } catch {
         // The container does not run at the moment.

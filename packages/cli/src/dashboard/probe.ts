@@ -2,10 +2,10 @@
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { Deployment } from "../deployment.ts";
 import { detailsOf, type Line } from "../details.ts";
-import type { Place } from "../hints.ts";
+import type { ClusterRef } from "../hints.ts";
 import { rolesOf } from "../roles.ts";
 import { shardsOf } from "../shards.ts";
-import type { Told } from "./cards.ts";
+import type { PodReports } from "./cards.ts";
 
 /** Asking costs the pods CPU time. So the pauses are much longer than the questions take. */
 const restFactor = 15;
@@ -16,19 +16,24 @@ const hurryMs = 500;
 
 export class Probe {
   readonly #deployment: Deployment;
-  readonly #line: Line & Place;
+  readonly #line: Line & ClusterRef;
   readonly #pods: () => readonly Pod[];
-  readonly #told: (told: Told) => void;
+  readonly #reports: (reports: PodReports) => void;
   #timer: NodeJS.Timeout | undefined;
   #dueAt = 0;
   #isAsking = false;
   #isStopped = true;
 
-  constructor(deployment: Deployment, line: Line & Place, pods: () => readonly Pod[], told: (told: Told) => void) {
+  constructor(
+    deployment: Deployment,
+    line: Line & ClusterRef,
+    pods: () => readonly Pod[],
+    reports: (reports: PodReports) => void,
+  ) {
     this.#deployment = deployment;
     this.#line = line;
     this.#pods = pods;
-    this.#told = told;
+    this.#reports = reports;
   }
 
   start(): void {
@@ -57,14 +62,14 @@ export class Probe {
     this.#isAsking = true;
     const begun = performance.now();
     const pods = this.#pods();
-    const told = await Promise.all([
+    const reports = await Promise.all([
       rolesOf(this.#deployment, pods, this.#line),
       detailsOf(this.#deployment.system.details, pods, this.#line),
       shardsOf(this.#deployment, pods),
     ]).catch(() => undefined);
     this.#isAsking = false;
     if (this.#isStopped) return;
-    if (told) this.#told({ roles: told[0], details: told[1], shards: told[2] });
+    if (reports) this.#reports({ roles: reports[0], details: reports[1], shards: reports[2] });
     this.#plan(Math.min(MAX_MS, Math.max(shortestMs, restFactor * (performance.now() - begun))));
   }
 }

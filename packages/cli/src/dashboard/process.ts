@@ -1,4 +1,4 @@
-/** Serves the dashboard of the embedded cluster while somebody uses it. The cluster's process starts this; see door.ts. */
+/** Serves the dashboard of the embedded cluster while somebody uses it. The cluster's process starts this; see lazy-listener.ts. */
 import { once } from "node:events";
 import { coracleHome } from "../home.ts";
 import { Dashboard } from "./dashboard.ts";

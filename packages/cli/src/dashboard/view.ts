@@ -5,10 +5,10 @@ import type { Event, Pod } from "kubernetes-types/core/v1.js";
 import type { Line } from "../details.ts";
 import { recordFile } from "../drill-record.ts";
 import { reportOf } from "../faults.ts";
-import type { Place } from "../hints.ts";
+import type { ClusterRef } from "../hints.ts";
 import { rolesOf } from "../roles.ts";
 import { actionsFor } from "./actions.ts";
-import { faultRow, podRow, type Told } from "./cards.ts";
+import { faultRow, type PodReports, podRow } from "./cards.ts";
 import { Channel } from "./channel.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { drillChoice } from "./drill-start.ts";
@@ -25,7 +25,7 @@ const earlierEvents = 50;
 export interface ViewOptions extends Line {
   readonly group: Group;
   readonly state: ClusterState;
-  readonly place: Place;
+  readonly place: ClusterRef;
   /** Another client, because logs need many connections. */
   readonly logKube: KubeClient;
 }
@@ -33,40 +33,40 @@ export interface ViewOptions extends Line {
 export class View {
   readonly group: Group;
   readonly #state: ClusterState;
-  readonly #place: Place;
+  readonly #clusterRef: ClusterRef;
   readonly #channel = new Channel();
   readonly #logs: Logs;
   readonly #probe: Probe | undefined;
   readonly #drills: DrillWatch | undefined;
   #pages = 0;
-  #hasToldEarlier = false;
+  #hasPublishedEarlier = false;
   #pods: readonly Pod[] = [];
   #wanted = 0;
-  #told: Told = { roles: new Map(), details: new Map() };
+  #reports: PodReports = { roles: new Map(), details: new Map() };
   #keys: readonly string[] = [];
 
-  constructor({ group, state, place, logKube, ...line }: ViewOptions) {
+  constructor({ group, state, place: clusterRef, logKube, ...line }: ViewOptions) {
     this.group = group;
     this.#state = state;
-    this.#place = place;
+    this.#clusterRef = clusterRef;
     const { deployment } = group;
     const system = deployment?.system;
-    this.#logs = new Logs(logKube, (each) => this.#channel.tell(each));
+    this.#logs = new Logs(logKube, (each) => this.#channel.publish(each));
     if (deployment) {
       this.#probe = new Probe(
         deployment,
-        { ...line, ...place },
+        { ...line, ...clusterRef },
         () => this.#pods,
-        (told) => {
-          this.#told = told;
+        (reports) => {
+          this.#reports = reports;
           void this.#show();
         },
       );
-      this.#drills = new DrillWatch(recordFile(place, deployment.system), (rows) => this.#channel.put(rows));
+      this.#drills = new DrillWatch(recordFile(clusterRef, deployment.system), (rows) => this.#channel.put(rows));
     }
-    this.#channel.put({ actions: actionsFor(place) });
+    this.#channel.put({ actions: actionsFor(clusterRef) });
     if (system?.drill)
-      void drillChoice(system, place).then(
+      void drillChoice(system, clusterRef).then(
         (drills) => this.#channel.put({ drills }),
         () => undefined, // Without a choice, pages offer no drill.
       );
@@ -79,7 +79,7 @@ export class View {
   join(page: Writable, pods: readonly Pod[], groups: readonly GroupRow[]): void {
     this.#pages++;
     this.update(pods, groups);
-    if (!this.#hasToldEarlier) this.#tellEarlierEvents();
+    if (!this.#hasPublishedEarlier) this.#publishEarlierEvents();
     if (this.#pages === 1) {
       this.#probe?.start();
       this.#drills?.start();
@@ -100,8 +100,8 @@ export class View {
     void this.#show();
   }
 
-  tell(event: Event): void {
-    if (this.#isOurs(event)) this.#channel.tell(eventLine(event));
+  publish(event: Event): void {
+    if (this.#isOurs(event)) this.#channel.publish(eventLine(event));
   }
 
   stop(): void {
@@ -115,11 +115,11 @@ export class View {
     this.#drills?.stop();
   }
 
-  #tellEarlierEvents(): void {
-    this.#hasToldEarlier = true;
+  #publishEarlierEvents(): void {
+    this.#hasPublishedEarlier = true;
     const earlier = this.#state.events.filter((event) => this.#isOurs(event));
     const sorted = earlier.sort((a, b) => timeOf(a).localeCompare(timeOf(b)));
-    for (const event of sorted.slice(-earlierEvents)) this.#channel.tell(eventLine(event));
+    for (const event of sorted.slice(-earlierEvents)) this.#channel.publish(eventLine(event));
   }
 
   #isOurs(event: Event): boolean {
@@ -132,13 +132,13 @@ export class View {
     const system = deployment?.system;
     // Labels are known at once. Other roles are those that the pods told last.
     const isLabel = system?.role !== undefined && "label" in system.role;
-    const roles = deployment && isLabel ? await rolesOf(deployment, this.#pods, this.#place) : this.#told.roles;
-    const pods = this.#pods.map((pod) => podRow(pod, system, { ...this.#told, roles }, this.#state.cuts));
+    const roles = deployment && isLabel ? await rolesOf(deployment, this.#pods, this.#clusterRef) : this.#reports.roles;
+    const pods = this.#pods.map((pod) => podRow(pod, system, { ...this.#reports, roles }, this.#state.cuts));
     const faults = this.#state.faults.map((fault) => faultRow(reportOf(fault))).filter((row) => row !== undefined);
-    const { trouble } = this.#state;
-    const isToldYet = isLabel || this.#told.roles.size > 0;
-    const health = healthOf(pods, this.#wanted, isToldYet && system?.role?.leader !== undefined, this.#told.shards);
-    const rows: Record<string, unknown> = { health: trouble ? { state: "ill", text: trouble } : health };
+    const { problem } = this.#state;
+    const hasReports = isLabel || this.#reports.roles.size > 0;
+    const health = healthOf(pods, this.#wanted, hasReports && system?.role?.leader !== undefined, this.#reports.shards);
+    const rows: Record<string, unknown> = { health: problem ? { state: "ill", text: problem } : health };
     for (const pod of pods) rows[`pod/${pod.namespace}/${pod.name}`] = pod;
     for (const fault of faults) rows[`fault/${fault.name}`] = fault;
     const gone = this.#keys.filter((key) => !(key in rows)).map((key) => [key, null] as const);

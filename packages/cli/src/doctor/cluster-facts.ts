@@ -8,7 +8,7 @@ import type { System } from "../systems.ts";
 import { publicImages } from "./public-images.ts";
 import { quantity } from "./quantity.ts";
 import { missingRights } from "./rights.ts";
-import { lookAtSystem } from "./system-facts.ts";
+import { inspectSystem } from "./system-facts.ts";
 import type { ClusterFacts, Finding, NodeFacts } from "./types.ts";
 import { requestedBy } from "./workload-rules.ts";
 
@@ -25,7 +25,7 @@ const kinds = {
 /** Matches nodes of cloud providers, which also offer load balancers. */
 const CLOUD = /^(aws|gce|azure|digitalocean|hcloud|linode|openstack|oci|ibm|vultr|scaleway|ovh)/;
 
-export async function lookAtCluster(
+export async function inspectCluster(
   kube: KubeClient,
   systems: readonly System[],
   kubectl: string,
@@ -51,7 +51,7 @@ export async function lookAtCluster(
     kubectl,
     isEmbedded,
     version: { major: Number.parseInt(version.major, 10), minor: Number.parseInt(version.minor, 10) },
-    systems: await Promise.all(deployments.map(lookAtSystem)),
+    systems: await Promise.all(deployments.map(inspectSystem)),
     unknownKinds: plans.flatMap((each) => ("message" in each ? [each] : [])),
     missingRights: await missingRights(kube, deployments),
     storageClasses,
@@ -66,7 +66,7 @@ export async function lookAtCluster(
 }
 
 /** The warnings about images alone, for `coracle up`. The embedded cluster pulls no images. */
-export async function lookAtImages({ kube, items }: Deployment): Promise<readonly Finding[]> {
+export async function inspectImages({ kube, items }: Deployment): Promise<readonly Finding[]> {
   if (await isServed(kube, EMBEDDED_API)) return [];
   const nodes = (await ifAllowed(kube.list(kinds.nodes)))?.items.map((node) => nodeFacts(node, []));
   return publicImages(items, nodes);

@@ -17,17 +17,17 @@ const PROGRAM_MS = 10_000;
  * `shownPorts` are the ports on 127.0.0.1 on which the systems' load balancers also listen. `running` is the record of
  * the cluster, if one runs: it has decided about its addresses already.
  */
-export async function lookAtMachine(
+export async function inspectMachine(
   { dir }: Home,
   shownPorts: readonly number[],
   running?: DaemonRecord,
 ): Promise<MachineFacts> {
   const [kubectl, freeBytes, isSingle, hasLoopback, hasNamespaces, taken] = await Promise.all([
-    said("kubectl", "version", "--client"),
+    outputOf("kubectl", "version", "--client"),
     freeBytesOf(dir),
     running ? running.isSingleAddress : isSingleAddress().catch(refuse),
     canListen("127.0.0.1", 0),
-    said("unshare", "--user", "--map-root-user", "--mount", "true").then((text) => text !== undefined),
+    outputOf("unshare", "--user", "--map-root-user", "--mount", "true").then((text) => text !== undefined),
     Promise.all(shownPorts.map(async (port) => ((await canListen("127.0.0.1", port)) ? [] : [port]))),
   ]);
   return {
@@ -49,7 +49,7 @@ function refuse(cause: Error): never {
   throw new CliError(cause.message, { cause });
 }
 
-const said = (program: string, ...args: readonly string[]): Promise<string | undefined> =>
+const outputOf = (program: string, ...args: readonly string[]): Promise<string | undefined> =>
   run(program, args, { timeout: PROGRAM_MS }).then(
     ({ stdout }) => stdout.trim(),
     () => undefined,

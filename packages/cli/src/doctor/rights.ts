@@ -24,11 +24,11 @@ export async function missingRights(kube: KubeClient, deployments: readonly Depl
       rights.set(`${verb} ${resource.plural}${namespace && ` in ${namespace}`}`, { verb, resource, namespace });
   const missing: string[] = [];
   const left = [...rights];
-  const ask = async (): Promise<void> => {
+  const call = async (): Promise<void> => {
     for (let next = left.shift(); next; next = left.shift())
       if (!(await isAllowed(kube, next[1]))) missing.push(next[0]);
   };
-  await Promise.all(Array.from({ length: AT_ONCE }, ask));
+  await Promise.all(Array.from({ length: AT_ONCE }, call));
   return missing.sort();
 }
 

@@ -7,7 +7,7 @@ import { podHopeless } from "../readiness.ts";
 import { podsOf } from "../wait.ts";
 import type { SystemFacts } from "./types.ts";
 
-export async function lookAtSystem(deployment: Deployment): Promise<SystemFacts> {
+export async function inspectSystem(deployment: Deployment): Promise<SystemFacts> {
   const { system, items } = deployment;
   const pods = await podsOf(deployment).catch((error: unknown) => {
     if (isKubeError(error, "forbidden")) return [];

@@ -39,7 +39,7 @@ export const workloadRules: Readonly<Record<string, Rule<ClusterFacts>>> = {
         return [
           {
             level: "fault",
-            what: `${system.name} asks for ${told(wanted)}; the nodes have ${told(free)} left`,
+            what: `${system.name} asks for ${format(wanted)}; the nodes have ${format(free)} left`,
             means: "some of its pods stay Pending",
             fix: "add a node, remove what is not needed, or lower `replicas` and `requests` in its manifests",
           },
@@ -58,7 +58,7 @@ export const workloadRules: Readonly<Record<string, Rule<ClusterFacts>>> = {
 };
 
 const add = (a: Room, b: Room): Room => ({ cpu: a.cpu + b.cpu, memoryBytes: a.memoryBytes + b.memoryBytes });
-const told = ({ cpu, memoryBytes }: Room): string =>
+const format = ({ cpu, memoryBytes }: Room): string =>
   `${(cpu / 1000).toFixed(1)} cores and ${Math.round(memoryBytes / 2 ** 20)} MiB`;
 
 /** The sum of what all its pods request. */

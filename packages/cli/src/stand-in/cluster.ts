@@ -46,7 +46,7 @@ export async function deleteAs(
 }
 
 /** Connects to the cluster for one question. */
-export async function ask<T>(
+export async function call<T>(
   home: Home,
   question: (kube: Awaited<ReturnType<typeof connectEmbedded>>) => Promise<T>,
 ): Promise<T> {

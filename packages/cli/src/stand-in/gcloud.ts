@@ -6,14 +6,14 @@ import { nameContext } from "./context.ts";
 import type { Call, StandIn } from "./types.ts";
 
 const text = { type: "string" } as const;
-const placeOptions = ["project", "zone", "region", "location"];
+const locationOptions = ["project", "zone", "region", "location"];
 
 /** As gcloud names it. */
 function contextOf({ words, options }: Call): string {
   const [name] = words;
   if (!name) throw new CliError("argument NAME: Must be specified.", { exitCode: 2 });
-  const place = options.location ?? options.zone ?? options.region ?? "local";
-  return `gke_${options.project ?? "coracle"}_${place}_${name}`;
+  const location = options.location ?? options.zone ?? options.region ?? "local";
+  return `gke_${options.project ?? "coracle"}_${location}_${name}`;
 }
 
 /** Commands that prepare an account or a project. There is neither here. */
@@ -37,7 +37,7 @@ export const gcloud: StandIn = {
   commands: [
     {
       words: "container clusters get-credentials",
-      uses: placeOptions,
+      uses: locationOptions,
       async run(call) {
         const context = contextOf(call);
         if (!(await runningDaemon(call.home)))
@@ -48,7 +48,7 @@ export const gcloud: StandIn = {
     },
     {
       words: "container clusters create",
-      uses: [...placeOptions, "num-nodes"],
+      uses: [...locationOptions, "num-nodes"],
       async run(call) {
         const context = contextOf(call);
         const { url } = await startAs(call, context, nodeCount("--num-nodes", call.options["num-nodes"]));
@@ -57,7 +57,7 @@ export const gcloud: StandIn = {
     },
     {
       words: "container clusters delete",
-      uses: [...placeOptions, "quiet"],
+      uses: [...locationOptions, "quiet"],
       async run(call) {
         const context = contextOf(call);
         if (call.options.quiet !== true)

@@ -5,7 +5,7 @@ import { runningDaemon } from "../daemon-record.ts";
 import { CliError } from "../errors.ts";
 import { quoted } from "../hints.ts";
 import { disableAddon, enableAddon, listAddons } from "./addons.ts";
-import { ask, deleteAs, nodeCount, startAs } from "./cluster.ts";
+import { call, deleteAs, nodeCount, startAs } from "./cluster.ts";
 import { nameContext } from "./context.ts";
 import { standInFolder } from "./folders.ts";
 import { describeImages } from "./images.ts";
@@ -80,7 +80,7 @@ async function service({ home, words, options }: Call): Promise<string> {
   const scheme = options.https === true ? "https" : "http";
   // `-n` is the namespace here, but the number of nodes for `start`.
   const namespace = String(options.namespace ?? options.nodes ?? "default");
-  const urls = await ask(home, (kube) => urlsOf(kube, namespace, name, scheme));
+  const urls = await call(home, (kube) => urlsOf(kube, namespace, name, scheme));
   return urls.join("\n");
 }
 
@@ -123,7 +123,7 @@ export const minikube: StandIn = {
     {
       words: "ip",
       uses: ["node", "nodes"],
-      run: ({ home, options }) => ask(home, (kube) => nodeAddress(kube, named(options.node ?? options.nodes))),
+      run: ({ home, options }) => call(home, (kube) => nodeAddress(kube, named(options.node ?? options.nodes))),
     },
     { words: "addons list", uses: ["output"], run: async ({ options }) => listAddons(options.output) },
     { words: "addons enable", run: async ({ words }) => enableAddon(words[0]) },

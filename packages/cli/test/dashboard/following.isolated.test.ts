@@ -60,13 +60,13 @@ it("asks one question at a time while the API is away, none after the end, and f
   const state = new ClusterState({ watch, raw }, false, { changed: () => undefined, event: () => undefined });
   interrupt(new KubeError("unauthorized", "the token has expired"));
   await vi.advanceTimersByTimeAsync(10_000);
-  expect([state.trouble, raw.mock.calls.length]).toEqual([undefined, 1]);
+  expect([state.problem, raw.mock.calls.length]).toEqual([undefined, 1]);
 
   const away = () => new Promise((_, reject) => setTimeout(() => reject(new KubeError("timeout", "no answer")), 3_000));
   raw.mockImplementation(away);
   for (let n = 0; n < 5; n++) interrupt(new KubeError("timeout", "no answer"));
   await vi.advanceTimersByTimeAsync(4_500);
-  expect([state.trouble, raw.mock.calls.length]).toEqual(["The cluster's API does not answer.", 3]);
+  expect([state.problem, raw.mock.calls.length]).toEqual(["The cluster's API does not answer.", 3]);
   state.stop();
   await vi.advanceTimersByTimeAsync(60_000);
   expect(raw).toHaveBeenCalledTimes(3);
@@ -80,7 +80,7 @@ it("writes nothing to a page after the end", async () => {
   const channel = new Channel();
   channel.join(page);
   channel.stop();
-  channel.tell({ at: "", from: "store-0", text: "late", kind: "log" });
+  channel.publish({ at: "", from: "store-0", text: "late", kind: "log" });
   await vi.advanceTimersByTimeAsync(1_000);
   expect(failed).not.toHaveBeenCalled();
 });

@@ -62,7 +62,7 @@ describe.skipIf(!executablePath)("the page", () => {
   it("shows names, reasons and logs as text, whatever is in them", async () => {
     const html = "<img src=x onerror=alert(1)>";
     const { channel } = await open(rowsOf(podRow("store-0", { ready: false, why: html, role: html })));
-    channel.tell({ at: new Date().toISOString(), from: html, text: html, kind: "log" });
+    channel.publish({ at: new Date().toISOString(), from: html, text: html, kind: "log" });
     await expect.poll(() => page.getByText(html).count()).toBe(4);
     expect(await page.locator("body img").count()).toBe(0);
   });

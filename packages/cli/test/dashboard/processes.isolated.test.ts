@@ -4,8 +4,8 @@ import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { Door } from "../../src/dashboard/door.ts";
 import { DrillStart } from "../../src/dashboard/drill-start.ts";
+import { LazyListener } from "../../src/dashboard/lazy-listener.ts";
 
 /** Until the test ends, new processes run this program instead of Node.js. */
 function replaceNode(program: string): void {
@@ -18,7 +18,7 @@ function replaceNode(program: string): void {
 
 it("a dashboard that can't be started closes the connection, and does not end the cluster's process", async () => {
   replaceNode("/nowhere/node");
-  const door = new Door();
+  const door = new LazyListener();
   const port = Number(new URL(await door.open()).port);
   for (const _ of [1, 2])
     await new Promise((resolve) => {

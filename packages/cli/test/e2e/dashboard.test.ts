@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Installation, install } from "./installation.ts";
 
 const executablePath = program("chromium");
-const patience = { timeout: 120_000 };
+const longTimeout = { timeout: 120_000 };
 
 let coracle: Installation;
 let browser: Browser;
@@ -21,7 +21,7 @@ beforeAll(async () => {
   const { url } = JSON.parse(await coracle.ok("coracle dashboard --json"));
   browser = await chromium.launch({ executablePath, args: ["--disable-gpu", "--disable-quic"] });
   page = await browser.newPage();
-  page.setDefaultTimeout(patience.timeout);
+  page.setDefaultTimeout(longTimeout.timeout);
   page.on("pageerror", (error) => complaints.push(error.message));
   page.on("console", (message) => message.type() === "error" && complaints.push(message.text()));
   await page.goto(url.replace("#", "?view=kvstore#"));
@@ -71,7 +71,7 @@ describe.skipIf(!executablePath)("coracle dashboard", () => {
     const card = page.locator(".slot", { hasText: before });
     await card.getByRole("button", { name: "Kill" }).click();
     await page.getByRole("button", { name: `Kill ${before}` }).click();
-    await expect.poll(async () => (await seenWithCrown()).some((name) => name !== before), patience).toBe(true);
+    await expect.poll(async () => (await seenWithCrown()).some((name) => name !== before), longTimeout).toBe(true);
     await card.getByText("restarted once").waitFor();
     await leader();
   });

@@ -36,8 +36,8 @@ export async function loseValidatorsOfSubscribers(coracle: Installation, load: N
   /** Waits until each feed has received `count` more blocks. */
   const moreBlocks = async (count: number) => {
     const before = { ...blocks };
-    const least = () => Math.min(...Object.keys(feeds).map((name) => (blocks[name] ?? 0) - (before[name] ?? 0)));
-    await expect.poll(least, SOON).toBeGreaterThanOrEqual(count);
+    const min = () => Math.min(...Object.keys(feeds).map((name) => (blocks[name] ?? 0) - (before[name] ?? 0)));
+    await expect.poll(min, SOON).toBeGreaterThanOrEqual(count);
   };
   try {
     await moreBlocks(1);

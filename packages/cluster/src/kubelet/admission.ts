@@ -35,20 +35,20 @@ export function refusalOf(pod: Pod, registry: Registry, hasAccepted: (uid: strin
   return reasonFor(pod, { node, pods: registry.list("pods").filter(isOther) });
 }
 
-export function reasonFor(pod: Pod, place: NodeView): Refusal | undefined {
-  const lacking = demands(pod, place).find(({ wanted, used, offered }) => wanted > 0 && used + wanted > offered);
+export function reasonFor(pod: Pod, nodeView: NodeView): Refusal | undefined {
+  const lacking = demands(pod, nodeView).find(({ wanted, used, offered }) => wanted > 0 && used + wanted > offered);
   if (lacking !== undefined) {
     const { resource, wanted, used, offered } = lacking;
     const amounts = `requested: ${wanted}, used: ${used}, capacity: ${offered}`;
     return refuse(`OutOf${resource}`, `Node didn't have enough resource: ${resource}, ${amounts}`);
   }
-  const [name, why] = predicates.find(([, , isBroken]) => isBroken(pod, place)) ?? [];
+  const [name, why] = predicates.find(([, , isBroken]) => isBroken(pod, nodeView)) ?? [];
   return name === undefined ? undefined : refuse(name, `Predicate ${name} failed: ${why}`);
 }
 
 const refuse = (reason: string, message: string): Refusal => ({ reason, message: `Pod was rejected: ${message}` });
 
-const predicates: readonly (readonly [string, string, (pod: Pod, place: NodeView) => boolean])[] = [
+const predicates: readonly (readonly [string, string, (pod: Pod, nodeView: NodeView) => boolean])[] = [
   [
     "NodeAffinity",
     "node(s) didn't match Pod's node affinity/selector",
@@ -69,19 +69,19 @@ interface Demand {
   readonly offered: number;
 }
 
-function demands(pod: Pod, place: NodeView): readonly Demand[] {
-  const [wanted, used, offered] = [podRequests(pod), usedOn(place), allocatableOf(place.node)];
+function demands(pod: Pod, nodeView: NodeView): readonly Demand[] {
+  const [wanted, used, offered] = [podRequests(pod), usedOn(nodeView), allocatableOf(nodeView.node)];
   const others = otherRequests(pod)
     // As in Kubernetes, extended resources that the node doesn't know are the business of others.
-    .filter(([resource]) => place.node.status?.allocatable?.[resource] !== undefined)
+    .filter(([resource]) => nodeView.node.status?.allocatable?.[resource] !== undefined)
     .map(([resource, amount]) => ({
       resource,
       wanted: amount,
-      used: place.pods.reduce((sum, other) => sum + otherRequest(other, resource), 0),
-      offered: otherOffer(place.node, resource),
+      used: nodeView.pods.reduce((sum, other) => sum + otherRequest(other, resource), 0),
+      offered: otherOffer(nodeView.node, resource),
     }));
   return [
-    { resource: "pods", wanted: 1, used: place.pods.length, offered: offered.pods },
+    { resource: "pods", wanted: 1, used: nodeView.pods.length, offered: offered.pods },
     { resource: "cpu", wanted: wanted.cpu, used: used.cpu, offered: offered.cpu },
     { resource: "memory", wanted: wanted.memory, used: used.memory, offered: offered.memory },
     ...others,

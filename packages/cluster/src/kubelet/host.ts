@@ -2,7 +2,7 @@
 import { cpus, totalmem } from "node:os";
 import { join } from "node:path";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { placeOf } from "../controllers/volumes/folders.ts";
+import { pathOf } from "../controllers/volumes/folders.ts";
 import type { NodeCapacity } from "./downward-api.ts";
 import type { EnvFiles } from "./env/env-file.ts";
 import type { EnvironmentSources } from "./env/environment.ts";
@@ -44,7 +44,7 @@ export const volumeSources = ({ registry, issueToken, caPem, dir, images }: Kube
   secret: (namespace, name) => registry.get("secrets", namespace, name),
   claim: (namespace, name) => registry.get("persistentvolumeclaims", namespace, name),
   volume: (name) => registry.get("persistentvolumes", "", name),
-  placeOf: (volume) => placeOf(join(dir, "volumes"), volume),
+  pathOf: (volume) => pathOf(join(dir, "volumes"), volume),
   imageFiles: (image) => filesOfImage(image, images),
   token: ({ metadata, spec }, audience, expirationSeconds) =>
     issueToken({

@@ -238,11 +238,11 @@ class PodRunner implements LocalKubelet {
     return lists.every((list) => list !== undefined) ? lists.flat() : "unknown";
   }
 
-  /** Calls `act` for the running containers of the pod, or only for the named one. Returns whether there was any. */
-  #each(pod: PodRef, act: (running: RunningContainer) => void, container?: string): boolean {
+  /** Calls `action` for the running containers of the pod, or only for the named one. Returns whether there was any. */
+  #each(pod: PodRef, action: (running: RunningContainer) => void, container?: string): boolean {
     const all = [...(this.#find(pod)?.runtime.containers.values() ?? [])];
     const running = all.filter(({ name }) => container === undefined || name === container);
-    for (const each of running) act(each);
+    for (const each of running) action(each);
     return running.length > 0;
   }
 

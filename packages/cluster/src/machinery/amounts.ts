@@ -25,9 +25,9 @@ export function add(a: Amounts, b: Amounts): Amounts {
 
 /** The larger quantity for each name. */
 export function max(a: Amounts, b: Amounts): Amounts {
-  const most: Record<string, string> = { ...a };
-  for (const [name, quantity] of Object.entries(b)) if (isMore(quantity, most[name] ?? "0")) most[name] = quantity;
-  return most;
+  const maxima: Record<string, string> = { ...a };
+  for (const [name, quantity] of Object.entries(b)) if (isMore(quantity, maxima[name] ?? "0")) maxima[name] = quantity;
+  return maxima;
 }
 
 /** Keeps only the quantities in `names`. */

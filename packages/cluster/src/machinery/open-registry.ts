@@ -22,7 +22,7 @@ export interface RegistryOptions {
    * How often the free disk space is checked; default 500 ms. On a full disk, changes wait for space for about seven
    * checks.
    */
-  readonly lookMs?: number;
+  readonly pollMs?: number;
 }
 
 const systemNamespaces = ["default", "kube-system", "kube-public", "kube-node-lease"];
@@ -40,9 +40,9 @@ export async function openRegistry(options: RegistryOptions): Promise<ApiRegistr
 }
 
 async function openStorage(options: RegistryOptions): Promise<Storage> {
-  const { dir, historyLimit = 1000, snapshotBytes = 16 << 20, lookMs = 500 } = options;
+  const { dir, historyLimit = 1000, snapshotBytes = 16 << 20, pollMs = 500 } = options;
   if (dir === undefined) return new Storage({ historyLimit });
-  const journal = await DiskJournal.open({ dir, snapshotBytes, lookMs });
+  const journal = await DiskJournal.open({ dir, snapshotBytes, pollMs });
   const storage = new Storage({ historyLimit, journal });
   await journal.recover(storage).catch(async (error) => {
     await journal.close();

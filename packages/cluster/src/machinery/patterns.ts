@@ -75,14 +75,14 @@ const tokens = /\\Q(?:[^\\]|\\(?!E))*(?:\\E)?|\\[\s\S]|\[:\^?\w+:\]|\{(\d+)(?:,(
 function programSizeOf(pattern: string): number {
   const groups = [{ size: 0, last: 0 }];
   let isInClass = false;
-  for (const [token, least, most] of pattern.matchAll(tokens)) {
+  for (const [token, min, max] of pattern.matchAll(tokens)) {
     const group = groups.at(-1) as { size: number; last: number };
     if (isInClass) isInClass = token !== "]";
     else if (token === "(") groups.push({ size: 0, last: 0 });
     else if (token === ")" && groups.length > 1) {
       groups.pop();
       add(groups.at(-1), group.size);
-    } else if (least !== undefined) group.size += group.last * (Math.max(Number(least), Number(most ?? 0)) - 1);
+    } else if (min !== undefined) group.size += group.last * (Math.max(Number(min), Number(max ?? 0)) - 1);
     else {
       isInClass = token === "[";
       add(group, token.length);

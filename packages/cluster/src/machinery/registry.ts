@@ -248,9 +248,9 @@ export class StorageRegistry implements ApiRegistry {
   }
 
   subscribe<T>(resource: string, listener: (change: Change<T>) => void): () => void {
-    const tell = listener as unknown as (change: Change<ApiObject>) => void;
-    for (const object of this.#storage.collection(resource).list()) tell({ type: "ADDED", object });
-    return this.#storage.listen(resource, tell);
+    const notify = listener as unknown as (change: Change<ApiObject>) => void;
+    for (const object of this.#storage.collection(resource).list()) notify({ type: "ADDED", object });
+    return this.#storage.listen(resource, notify);
   }
 
   async close(): Promise<void> {

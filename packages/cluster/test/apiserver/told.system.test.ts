@@ -1,7 +1,7 @@
 /** What the server remembers of the APIs that others serve. */
 import { expect, it } from "vitest";
 import { describeResources } from "../../src/apiserver/aggregation/describe.ts";
-import { Told } from "../../src/apiserver/aggregation/told.ts";
+import { RemoteDiscovery } from "../../src/apiserver/aggregation/remote-discovery.ts";
 import { openRegistry } from "../../src/machinery/open-registry.ts";
 import { testPlan } from "./fixture.ts";
 
@@ -9,7 +9,7 @@ const resource = "apiservices.apiregistration.k8s.io";
 
 it("forgets a list when its APIService is deleted, even if the answer comes later", async () => {
   const registry = await openRegistry({ plan: testPlan });
-  const told = new Told(registry, new AbortController().signal);
+  const told = new RemoteDiscovery(registry, new AbortController().signal);
   const spec = { group: "sea.example", version: "v1", groupPriorityMinimum: 1, versionPriority: 1 };
   const api = await registry.create(resource, { metadata: { name: "v1.sea.example" }, spec });
   told.note(api, []);

@@ -36,17 +36,17 @@ describe("WorkQueue", () => {
 
   it("has no more in hand than its concurrency", async () => {
     let inHand = 0;
-    let most = 0;
+    let max = 0;
     const { queue } = openQueue(async () => {
       inHand += 1;
-      most = Math.max(most, inHand);
+      max = Math.max(max, inHand);
       await new Promise((resolve) => setImmediate(resolve));
       inHand -= 1;
       return undefined;
     }, 2);
     for (const key of ["a", "b", "c", "d", "e"]) queue.add(key);
     await queue.idle();
-    expect(most).toBe(2);
+    expect(max).toBe(2);
   });
 
   it("retries a failing key with growing delays and forgets them after a success", async () => {

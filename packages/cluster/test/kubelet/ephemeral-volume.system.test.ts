@@ -13,7 +13,7 @@ it("mounts the claim that was created for the pod, and no other of that name", a
     const sources = {
       claim: () => ({ metadata: { name: "p-data", ownerReferences }, spec: { volumeName: "pv" } }),
       volume: () => ({ metadata: { name: "pv" } }),
-      placeOf: () => join(folder, "pv"),
+      pathOf: () => join(folder, "pv"),
       clusterDir: "/unused",
     };
     const pod = {

@@ -5,8 +5,8 @@ import type { Container, Pod, PodSpec } from "kubernetes-types/core/v1.js";
 import { describe, expect, it } from "vitest";
 import { defaultTiming } from "../../src/kubelet/options.ts";
 import { type Action, decide } from "../../src/kubelet/pod/decide.ts";
+import { eventsFor } from "../../src/kubelet/pod/events.ts";
 import { type Fact, reduce } from "../../src/kubelet/pod/facts.ts";
-import { notesOn } from "../../src/kubelet/pod/notes.ts";
 import { initialState, type PodState, showSame } from "../../src/kubelet/pod/state.ts";
 import { podStatus } from "../../src/kubelet/pod/status.ts";
 
@@ -28,7 +28,7 @@ class Machine {
     for (const fact of facts) {
       const before = this.state;
       this.state = reduce(this.state, fact, { pod: this.pod, now: this.now, timing: defaultTiming });
-      this.events.push(...notesOn(fact, this.state, this.pod).map(({ reason }) => reason));
+      this.events.push(...eventsFor(fact, this.state, this.pod).map(({ reason }) => reason));
       if (showSame(before, this.state)) expect(this.status).toEqual(this.#statusOf(before));
     }
     return this;

@@ -26,7 +26,7 @@ afterEach(async () => {
 });
 
 const open = async (): Promise<ApiRegistry> => {
-  registry = await openRegistry({ dir: join(disk, "state"), plan, clock: fixedClock(), lookMs: 50 });
+  registry = await openRegistry({ dir: join(disk, "state"), plan, clock: fixedClock(), pollMs: 50 });
   return registry;
 };
 /** Room for the next snapshot is reserved soon after a change. */

@@ -7,17 +7,17 @@ import type { Fault } from "./types.ts";
 export const heavy: Fault = {
   endsTerm: false,
   summary: "the largest and slowest legal requests: no member may restart, and the leader must stay",
-  async inject({ plugin, ground, leader, pods, newLeaders, waitFor, say }) {
-    const work = plugin.heavy?.(ground.access, leader, `drill:heavy:${randomUUID().slice(0, 8)}:`);
+  async inject({ plugin, context, leader, pods, newLeaders, waitFor, log }) {
+    const work = plugin.heavy?.(context.access, leader, `drill:heavy:${randomUUID().slice(0, 8)}:`);
     if (!work) throw new DrillError("impossible", "this system names no heavy requests");
     const before = pods();
     let requests: readonly HeavyResult[] = [];
     return {
       how: `${work.requests.length} heavy requests to ${leader.name}`,
       async completed() {
-        requests = await sendHeavy({ waitFor, say }, work.requests);
+        requests = await sendHeavy({ waitFor, log }, work.requests);
       },
-      heal: () => work.cleanUp().catch((error: unknown) => say(`its data was not deleted: ${String(error)}`)),
+      heal: () => work.cleanUp().catch((error: unknown) => log(`its data was not deleted: ${String(error)}`)),
       findings() {
         const other = newLeaders().find((name) => name !== leader.name);
         const deposed = other === undefined ? [] : [`${other} took the lead from ${leader.name}.`];

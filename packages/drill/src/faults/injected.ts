@@ -5,8 +5,8 @@
  */
 import { randomUUID } from "node:crypto";
 import { isKubeError, type KubeClient, resource } from "@coracle/kube";
+import type { FaultContext } from "../context.ts";
 import { DrillError } from "../errors.ts";
-import type { Ground } from "../site.ts";
 import { waitUntilNone } from "../wait.ts";
 import { ifFound } from "../workloads.ts";
 import type { Fault, Strike } from "./types.ts";
@@ -82,7 +82,7 @@ const injected = (name: string, { on, summary, spec }: Row): Fault => ({
   inject: async (strike) => ({
     how: `${summary}, for ${strike.holdMs / 1000} s`,
     lasts: true,
-    heal: await injectFault(strike.ground, name, { ...spec, ...targetOf(strike, on) }, strike.holdMs),
+    heal: await injectFault(strike.context, name, { ...spec, ...targetOf(strike, on) }, strike.holdMs),
   }),
 });
 
@@ -92,7 +92,7 @@ const injected = (name: string, { on, summary, spec }: Row): Fault => ({
  * a duration, such as a kill. Rejects with `impossible` on other clusters, and if the fault can have no effect.
  */
 export async function injectFault(
-  { kube }: Pick<Ground, "kube">,
+  { kube }: Pick<FaultContext, "kube">,
   name: string,
   spec: Readonly<Record<string, unknown>>,
   holdMs: number | undefined,
@@ -112,11 +112,11 @@ export async function injectFault(
 }
 
 /** Whether this is the embedded cluster. Discovery tells, and every user may read it. */
-export const canInject = async ({ kube }: Pick<Ground, "kube">): Promise<boolean> =>
+export const canInject = async ({ kube }: Pick<FaultContext, "kube">): Promise<boolean> =>
   (await kube.raw({ method: "GET", path: `/apis/${API_VERSION}` }).catch(ifFound)) !== undefined;
 
-function targetOf({ ground, leader }: Strike, on: Row["on"]): Readonly<Record<string, unknown>> {
-  const { namespace, labels } = ground;
+function targetOf({ context, leader }: Strike, on: Row["on"]): Readonly<Record<string, unknown>> {
+  const { namespace, labels } = context;
   if (on === "leader") return { namespace, pods: [leader.name] };
   const selector = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
   return { namespace, selector: selector.join(",") };

@@ -6,8 +6,8 @@ import type { Fault, Strike } from "./types.ts";
 const deletePod: Fault = {
   endsTerm: true,
   summary: "the leader's pod deleted with its grace period",
-  async inject({ ground, leader }) {
-    await ground.kube.delete(resources.pods, leader.name, { namespace: ground.namespace });
+  async inject({ context, leader }) {
+    await context.kube.delete(resources.pods, leader.name, { namespace: context.namespace });
     return { how: `${leader.name} deleted` };
   },
 };
@@ -15,9 +15,9 @@ const deletePod: Fault = {
 const outage: Fault = {
   endsTerm: true,
   summary: "all pods deleted at once, without grace",
-  async inject({ ground }) {
-    const { namespace, kube } = ground;
-    const names = ground.access.members().map(({ name }) => name);
+  async inject({ context }) {
+    const { namespace, kube } = context;
+    const names = context.access.members().map(({ name }) => name);
     await Promise.all(names.map((name) => kube.delete(resources.pods, name, { namespace, gracePeriodSeconds: 0 })));
     return { how: `${names.join(", ")} deleted at once without grace` };
   },
@@ -26,15 +26,15 @@ const outage: Fault = {
 const wipe: Fault = {
   endsTerm: true,
   summary: "the leader's pod deleted together with its claims: it comes back with an empty disk",
-  async inject({ ground, leader, pod, waitFor }) {
-    const { names, renewed } = await deleteClaims({ ...ground, waitFor }, pod);
-    await ground.kube.delete(resources.pods, leader.name, { namespace: ground.namespace });
+  async inject({ context, leader, pod, waitFor }) {
+    const { names, renewed } = await deleteClaims({ ...context, waitFor }, pod);
+    await context.kube.delete(resources.pods, leader.name, { namespace: context.namespace });
     return { how: `${leader.name} deleted together with ${names.join(", ")}`, completed: renewed };
   },
 };
 
-const workloadOf = ({ ground, waitFor }: Strike): Promise<Workload> =>
-  findWorkload({ ...ground, waitFor }, ground.statefulSet);
+const workloadOf = ({ context, waitFor }: Strike): Promise<Workload> =>
+  findWorkload({ ...context, waitFor }, context.statefulSet);
 
 const restart: Fault = {
   endsTerm: false,

@@ -12,11 +12,11 @@ import { isKubeError, resource } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { LabelSelector } from "kubernetes-types/meta/v1.js";
 import type { NetworkPolicy, NetworkPolicySpec } from "kubernetes-types/networking/v1.js";
+import type { FaultContext } from "../context.ts";
 import { DrillError, isDrillError } from "../errors.ts";
-import type { Ground } from "../site.ts";
 import { canInject, injectFault } from "./injected.ts";
 import type { Fault, Strike } from "./types.ts";
-import { findWitness, type WitnessSite } from "./witness.ts";
+import { findWitness, type WitnessContext } from "./witness.ts";
 
 const policies = resource<NetworkPolicy>("networking.k8s.io/v1", "networkpolicies");
 const ISOLATION = "coracle-drill-isolation";
@@ -36,8 +36,8 @@ interface Cut {
  * The leader, and as many others as leave a majority on the other side: of three members only the leader, of five one
  * more.
  */
-function minority({ ground, leader }: Strike): readonly string[] {
-  const others = ground.access
+function minority({ context, leader }: Strike): readonly string[] {
+  const others = context.access
     .members()
     .filter(({ name, shard }) => name !== leader.name && shard === leader.shard)
     .map(({ name }) => name);
@@ -77,7 +77,7 @@ const faultOf = ({ summary, endsTerm, pods, left }: Cut): Fault => ({
   async inject(strike) {
     const cut = pods(strike);
     // A failover is proof enough, and the witness would add to the times that are measured.
-    const heal = await (endsTerm ? restrict : cutOff)(strike.ground, cut, [strike.pod], left(cut));
+    const heal = await (endsTerm ? restrict : cutOff)(strike.context, cut, [strike.pod], left(cut));
     const kind = endsTerm ? { isCut: true as const } : { lasts: true as const };
     return { how: `${cut.join(", ")} isolated by NetworkPolicy`, heal, ...kind };
   },
@@ -89,13 +89,13 @@ const faultOf = ({ summary, endsTerm, pods, left }: Cut): Fault => ({
  * another pod can no longer connect, unless this is the embedded cluster, which says itself what it enforces.
  */
 export async function cutOff(
-  site: Pick<Ground, "kube" | "namespace"> | WitnessSite,
+  context: Pick<FaultContext, "kube" | "namespace"> | WitnessContext,
   names: readonly string[],
   like: readonly Pod[],
   left: Omit<NetworkPolicySpec, "podSelector">,
 ): Promise<() => Promise<void>> {
-  const witness = "exec" in site && !(await canInject(site)) ? await findWitness(site, names) : undefined;
-  const heal = await restrict(site, names, like, left);
+  const witness = "exec" in context && !(await canInject(context)) ? await findWitness(context, names) : undefined;
+  const heal = await restrict(context, names, like, left);
   try {
     await witness?.confirmCut();
   } catch (error) {
@@ -106,18 +106,18 @@ export async function cutOff(
 }
 
 async function restrict(
-  site: Pick<Ground, "kube" | "namespace">,
+  context: Pick<FaultContext, "kube" | "namespace">,
   names: readonly string[],
   like: readonly Pod[],
   left: Omit<NetworkPolicySpec, "podSelector">,
 ): Promise<() => Promise<void>> {
-  const { kube, namespace } = site;
-  await checkCuttable(site, names, like);
+  const { kube, namespace } = context;
+  await checkCuttable(context, names, like);
   const all = (await kube.list(policies, { namespace })).items;
   const affected = all.filter(({ spec }) => like.some((pod) => selects(spec?.podSelector ?? {}, pod)));
-  const heal = () => restore(site, affected);
+  const heal = () => restore(context, affected);
   try {
-    for (const policy of affected) await setSelector(site, policy, without(policy.spec?.podSelector ?? {}, names));
+    for (const policy of affected) await setSelector(context, policy, without(policy.spec?.podSelector ?? {}, names));
     await kube.create(policies, isolationOf({ podSelector: named(names), ...left }), { namespace });
   } catch (error) {
     await heal();
@@ -130,12 +130,16 @@ async function restrict(
  * The embedded cluster enforces policies inside Node.js programs, where it also delays data. It accepts a policy for any
  * pod, but refuses a delay that would have no effect, and says why. So ask it for the shortest delay.
  */
-async function checkCuttable(site: Pick<Ground, "kube" | "namespace">, pods: readonly string[], like: readonly Pod[]) {
+async function checkCuttable(
+  context: Pick<FaultContext, "kube" | "namespace">,
+  pods: readonly string[],
+  like: readonly Pod[],
+) {
   if (like.some(({ metadata }) => metadata?.labels?.[POD_NAME] === undefined))
     throw new DrillError("impossible", "a NetworkPolicy can select a single pod only in a StatefulSet");
-  if (!(await canInject(site))) return;
-  const delay = { kind: "network-delay", delayMs: 1, namespace: site.namespace, pods };
-  const heal = await injectFault(site, "network", delay, 0).catch((error: unknown) => {
+  if (!(await canInject(context))) return;
+  const delay = { kind: "network-delay", delayMs: 1, namespace: context.namespace, pods };
+  const heal = await injectFault(context, "network", delay, 0).catch((error: unknown) => {
     if (!isDrillError(error, "impossible")) throw error;
     throw new DrillError("impossible", error.message.replace(delay.kind, "a partition"));
   });
@@ -162,15 +166,18 @@ const isolationOf = (spec: NetworkPolicySpec): NetworkPolicy => ({
   spec,
 });
 
-async function restore(ground: Pick<Ground, "kube" | "namespace">, affected: readonly NetworkPolicy[]): Promise<void> {
-  for (const policy of affected) await setSelector(ground, policy, policy.spec?.podSelector ?? {});
-  await ground.kube.delete(policies, ISOLATION, { namespace: ground.namespace }).catch((error: unknown) => {
+async function restore(
+  context: Pick<FaultContext, "kube" | "namespace">,
+  affected: readonly NetworkPolicy[],
+): Promise<void> {
+  for (const policy of affected) await setSelector(context, policy, policy.spec?.podSelector ?? {});
+  await context.kube.delete(policies, ISOLATION, { namespace: context.namespace }).catch((error: unknown) => {
     if (!isKubeError(error, "not-found")) throw error;
   });
 }
 
 function setSelector(
-  { kube, namespace }: Pick<Ground, "kube" | "namespace">,
+  { kube, namespace }: Pick<FaultContext, "kube" | "namespace">,
   policy: NetworkPolicy,
   selector: LabelSelector,
 ): Promise<unknown> {

@@ -3,17 +3,17 @@ import { resources } from "@coracle/kube";
 import { killProgram, pauseProgram, type Target } from "./signals.ts";
 import type { Fault, Strike } from "./types.ts";
 
-const targetOf = ({ plugin, ground, leader, pod }: Strike): Target => ({
+const targetOf = ({ plugin, context, leader, pod }: Strike): Target => ({
   pod,
   container: plugin.container,
-  processId: async () => plugin.processId?.(ground.access, leader),
+  processId: async () => plugin.processId?.(context.access, leader),
 });
 
 export const kill: Fault = {
   endsTerm: true,
   summary: "SIGKILL to the leader's process",
   async inject(strike) {
-    await killProgram(strike.ground, targetOf(strike));
+    await killProgram(strike.context, targetOf(strike));
     return { how: `SIGKILL in ${strike.leader.name}` };
   },
 };
@@ -22,8 +22,8 @@ export const kill: Fault = {
 export const killPod: Fault = {
   endsTerm: true,
   summary: "the leader's pod deleted without grace",
-  async inject({ ground, leader }) {
-    await ground.kube.delete(resources.pods, leader.name, { namespace: ground.namespace, gracePeriodSeconds: 0 });
+  async inject({ context, leader }) {
+    await context.kube.delete(resources.pods, leader.name, { namespace: context.namespace, gracePeriodSeconds: 0 });
     return {
       how: `${leader.name} deleted without grace; a real kubelet still sends SIGTERM first, so there this is no crash`,
     };
@@ -35,6 +35,6 @@ export const pause: Fault = {
   summary: "SIGSTOP to the leader's process until another leads, then SIGCONT",
   inject: async (strike) => ({
     how: `SIGSTOP in ${strike.leader.name}, later SIGCONT`,
-    heal: await pauseProgram(strike.ground, targetOf(strike), strike.timeoutMs),
+    heal: await pauseProgram(strike.context, targetOf(strike), strike.timeoutMs),
   }),
 };

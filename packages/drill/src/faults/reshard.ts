@@ -35,7 +35,7 @@ export const reshard: Fault = {
   async inject(strike) {
     const { shards: plugin } = strike.plugin;
     if (!plugin) throw new DrillError("impossible", "this system has no shards");
-    const report = await readShards(strike.ground.kube, plugin.rule, strike.pods());
+    const report = await readShards(strike.context.kube, plugin.rule, strike.pods());
     // A drill must not change what clients have to speak.
     if (!report?.layout)
       throw new DrillError("impossible", "there are no shards yet. Begin with: coracle scale SYSTEM --shards 1");
@@ -67,15 +67,15 @@ class Resharding {
   }
 
   async through(steps: readonly number[]): Promise<void> {
-    const { ground, say } = this.#strike;
+    const { context, log } = this.#strike;
     const prefix = `drill:reshard:${randomUUID().slice(0, 8)}:`;
-    say("writing keys, so that moves take time");
-    const takeBack = await this.#plugin.fill(ground.access, prefix);
-    const stopCounting = this.#plugin.count(ground.access, prefix, (each) => this.#increments.push(each));
+    log("writing keys, so that moves take time");
+    const takeBack = await this.#plugin.fill(context.access, prefix);
+    const stopCounting = this.#plugin.count(context.access, prefix, (each) => this.#increments.push(each));
     try {
       for (const shards of steps) await this.#step(shards);
     } catch (error) {
-      say(`the number of shards is not as before. To set it: coracle scale SYSTEM --shards ${steps.at(-1)}`);
+      log(`the number of shards is not as before. To set it: coracle scale SYSTEM --shards ${steps.at(-1)}`);
       throw error;
     } finally {
       await stopCounting();
@@ -109,10 +109,10 @@ class Resharding {
   }
 
   async #step(shards: number): Promise<void> {
-    const { ground, pods, wait, say } = this.#strike;
-    say(`setting the number of shards to ${shards}`);
+    const { context, pods, wait, log } = this.#strike;
+    log(`setting the number of shards to ${shards}`);
     let isOver = false;
-    const scaling = scaleShards({ ...ground, pods, wait }, this.#plugin.rule, { shards }).finally(() => {
+    const scaling = scaleShards({ ...context, pods, wait }, this.#plugin.rule, { shards }).finally(() => {
       isOver = true;
     });
     const attacking = async (): Promise<void> => {
@@ -134,18 +134,18 @@ class Resharding {
     this.#queue.push(...this.#queue.splice(this.#queue.indexOf(chosen.attack), 1));
     await this.#attack(chosen).catch((error: unknown) => {
       if (!isDrillError(error, "impossible")) throw error;
-      this.#strike.say(`left out: ${error.message}`);
+      this.#strike.log(`left out: ${error.message}`);
     });
   }
 
   async #attack({ attack, shard, primary, isAlone }: Victim): Promise<void> {
-    const { ground, pods, holdMs, waitFor, say } = this.#strike;
-    const leader = ground.access.members().find(({ name }) => name === primary);
+    const { context, pods, holdMs, waitFor, log } = this.#strike;
+    const leader = context.access.members().find(({ name }) => name === primary);
     const pod = pods().find(({ metadata }) => metadata?.name === primary);
     if (!leader || !pod) return;
     const from = performance.now();
     const { heal } = await ATTACKS[attack.verb].inject({ ...this.#strike, leader, pod });
-    say(`${attack.role} ${attack.verb}: ${primary}`);
+    log(`${attack.role} ${attack.verb}: ${primary}`);
     const until = performance.now() + (isAlone ? ALONE_MS : holdMs);
     const hasSuccessor = (): boolean =>
       pods().some((pod) => {
@@ -161,7 +161,7 @@ class Resharding {
   }
 
   async #report(): Promise<ShardsReport | undefined> {
-    const report = await readShards(this.#strike.ground.kube, this.#plugin.rule, this.#strike.pods());
+    const report = await readShards(this.#strike.context.kube, this.#plugin.rule, this.#strike.pods());
     return report?.isCoordinator ? report : undefined;
   }
 }

@@ -10,12 +10,12 @@
  * - for a kill: the image has `prlimit`. The kernel itself sends SIGKILL to a process whose CPU time is used up.
  */
 import type { Pod } from "kubernetes-types/core/v1.js";
+import type { DrillContext } from "../context.ts";
 import { DrillError } from "../errors.ts";
-import type { Site } from "../site.ts";
 import { canInject, injectFault } from "./injected.ts";
 
 type Signal = "KILL" | "STOP" | "CONT";
-type SignalSite = Pick<Site, "kube" | "namespace" | "exec">;
+type SignalContext = Pick<DrillContext, "kube" | "namespace" | "exec">;
 
 export interface Target {
   readonly pod: Pod;
@@ -46,10 +46,10 @@ export function signalCommand({ spec }: Pod, signal: Signal, pid: number | undef
 
 const nameOf = ({ pod }: Target): string => pod.metadata?.name ?? "";
 
-async function send(site: SignalSite, target: Target, signal: Signal, pid: number | undefined): Promise<void> {
+async function send(context: SignalContext, target: Target, signal: Signal, pid: number | undefined): Promise<void> {
   const command = signalCommand(target.pod, signal, pid);
   const { code, output } = command
-    ? await site.exec(nameOf(target), target.container, command)
+    ? await context.exec(nameOf(target), target.container, command)
     : { code: 1, output: "" };
   if (code === 0 || code === KILLED) return;
   const why = `SIG${signal} can't be sent inside ${nameOf(target)}${output.trim() && ` (${output.trim()})`}`;
@@ -58,21 +58,30 @@ async function send(site: SignalSite, target: Target, signal: Signal, pid: numbe
 }
 
 /** Sends SIGKILL. Rejects with `impossible` if it can't; nothing was changed then. */
-export async function killProgram(site: SignalSite, target: Target): Promise<void> {
-  if (!(await canInject(site))) return send(site, target, "KILL", await target.processId?.());
-  const spec = { kind: "kill", namespace: site.namespace, pods: [nameOf(target)], container: target.container };
-  const forget = await injectFault(site, "kill", spec, undefined);
+export async function killProgram(context: SignalContext, target: Target): Promise<void> {
+  if (!(await canInject(context))) return send(context, target, "KILL", await target.processId?.());
+  const spec = { kind: "kill", namespace: context.namespace, pods: [nameOf(target)], container: target.container };
+  const forget = await injectFault(context, "kill", spec, undefined);
   // It would stay listed for a minute.
   await forget();
 }
 
 /** Sends SIGSTOP, and returns the function that sends SIGCONT. Rejects like `killProgram`. */
-export async function pauseProgram(site: SignalSite, target: Target, forMs: number): Promise<() => Promise<void>> {
-  if (await canInject(site))
-    return injectFault(site, "pause", { kind: "pause", namespace: site.namespace, pods: [nameOf(target)] }, forMs);
+export async function pauseProgram(
+  context: SignalContext,
+  target: Target,
+  forMs: number,
+): Promise<() => Promise<void>> {
+  if (await canInject(context))
+    return injectFault(
+      context,
+      "pause",
+      { kind: "pause", namespace: context.namespace, pods: [nameOf(target)] },
+      forMs,
+    );
   const pid = await target.processId?.();
-  await send(site, target, "STOP", pid);
-  return () => send(site, target, "CONT", pid);
+  await send(context, target, "STOP", pid);
+  return () => send(context, target, "CONT", pid);
 }
 
 /** Whether the container has started again since `before`, in the same pod or in one that has replaced it. */

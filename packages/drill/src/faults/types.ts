@@ -1,11 +1,11 @@
 import type { Pod } from "kubernetes-types/core/v1.js";
+import type { FaultContext } from "../context.ts";
 import type { DrillPlugin, Member } from "../plugin.ts";
 import type { FaultReport } from "../report.ts";
-import type { Ground } from "../site.ts";
 import type { Missing } from "../wait.ts";
 
 export interface Strike {
-  readonly ground: Ground;
+  readonly context: FaultContext;
   readonly plugin: DrillPlugin<never, never, never> | DrillPlugin;
   /** The member that leads. */
   readonly leader: Member;
@@ -28,7 +28,7 @@ export interface Strike {
   /** Who has led each term that began since the fault did. */
   newLeaders(): readonly string[];
   /** Tells the user what happens now. */
-  say(line: string): void;
+  log(line: string): void;
 }
 
 export interface Injection {

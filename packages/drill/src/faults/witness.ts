@@ -5,11 +5,11 @@
  */
 import { isPodReady, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
+import type { DrillContext } from "../context.ts";
 import { DrillError, isDrillError } from "../errors.ts";
-import type { Site } from "../site.ts";
 import { waitUntilNone } from "../wait.ts";
 
-export type WitnessSite = Pick<Site, "kube" | "namespace" | "exec">;
+export type WitnessContext = Pick<DrillContext, "kube" | "namespace" | "exec">;
 
 const MAX_WITNESSES = 5;
 /** How long a network plug-in may take to enforce a new policy. */
@@ -34,13 +34,13 @@ export interface Witness {
 const nameOf = ({ metadata }: Pod): string => metadata?.name ?? "";
 
 /** Finds a pod that can connect to the first of the named ones. Rejects with `impossible` if there is none. */
-export async function findWitness(site: WitnessSite, names: readonly string[]): Promise<Witness> {
-  const pods = (await site.kube.list(resources.pods, { namespace: site.namespace })).items;
+export async function findWitness(context: WitnessContext, names: readonly string[]): Promise<Witness> {
+  const pods = (await context.kube.list(resources.pods, { namespace: context.namespace })).items;
   const target = pods.find((pod) => nameOf(pod) === names[0]);
   const ports = (target?.spec?.containers ?? []).flatMap(({ ports = [] }) => ports);
   for (const from of candidates(pods, names, target))
     for (const { containerPort } of ports) {
-      const connect = () => connectFrom(site, from, target?.status?.podIP ?? "", containerPort);
+      const connect = () => connectFrom(context, from, target?.status?.podIP ?? "", containerPort);
       if ((await connect()) === "open") return witnessOf(connect, `${nameOf(from)} still connects to ${names[0]}`);
     }
   throw new DrillError(
@@ -61,7 +61,7 @@ function candidates(pods: readonly Pod[], names: readonly string[], target: Pod 
 }
 
 /** Resolves with `open`, `shut`, or anything else if the attempt could not be made. */
-function connectFrom({ exec }: WitnessSite, from: Pod, host: string, port: number): Promise<string> {
+function connectFrom({ exec }: WitnessContext, from: Pod, host: string, port: number): Promise<string> {
   const command = ["sh", "-c", CONNECT_SCRIPT, "sh", host, String(port)];
   return exec(nameOf(from), from.spec?.containers[0]?.name ?? "", command).then(
     ({ output }) => output.trim(),

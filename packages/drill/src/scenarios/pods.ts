@@ -4,7 +4,7 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 import { injectFault } from "../faults/injected.ts";
 import { hasRestarted, killProgram, type Target } from "../faults/signals.ts";
 import { deleteClaims, ifFound } from "../workloads.ts";
-import type { ScenarioSite } from "./types.ts";
+import type { ScenarioContext } from "./types.ts";
 
 const nameOf = ({ metadata }: Pod): string => metadata?.name ?? "";
 
@@ -13,19 +13,19 @@ export const targetOf = (pod: Pod): Target => ({ pod, container: pod.spec?.conta
 
 /** Deletes pods and waits for their replacements. Without `gracePeriodSeconds`, each pod has its own grace period. */
 export async function replacePods(
-  site: ScenarioSite,
+  context: ScenarioContext,
   pods: readonly Pod[],
   gracePeriodSeconds?: number,
 ): Promise<void> {
-  const { kube, namespace } = site;
+  const { kube, namespace } = context;
   const names = pods.map(nameOf);
-  const known = new Set([...pods, ...(await site.pods())].map(({ metadata }) => metadata?.uid));
+  const known = new Set([...pods, ...(await context.pods())].map(({ metadata }) => metadata?.uid));
   const grace = gracePeriodSeconds !== undefined && { gracePeriodSeconds };
   // If a pod is already gone, still wait for its replacement.
   await Promise.all(names.map((name) => kube.delete(resources.pods, name, { namespace, ...grace }).catch(ifFound)));
-  site.say(`${names.join(", ")} deleted ${grace ? "without" : "with"} grace`);
-  await site.waitFor("new pods", async () => {
-    const fresh = (await site.pods()).filter(({ metadata }) => !known.has(metadata?.uid));
+  context.log(`${names.join(", ")} deleted ${grace ? "without" : "with"} grace`);
+  await context.waitFor("new pods", async () => {
+    const fresh = (await context.pods()).filter(({ metadata }) => !known.has(metadata?.uid));
     return pods.every((old) => countLike(old, fresh) >= countLike(old, pods));
   });
 }
@@ -42,14 +42,14 @@ const countLike = (pod: Pod, among: readonly Pod[]): number =>
  * Resolves with the names of those claims.
  */
 export async function wipePod(
-  site: ScenarioSite,
+  context: ScenarioContext,
   pod: Pod,
   isWiped?: (claim: string) => boolean,
 ): Promise<readonly string[]> {
-  const { names, renewed } = await deleteClaims(site, pod, isWiped);
-  await replacePods(site, [pod], 0);
+  const { names, renewed } = await deleteClaims(context, pod, isWiped);
+  await replacePods(context, [pod], 0);
   await renewed();
-  site.say(`${nameOf(pod)} begins anew, without ${names.join(", ")}`);
+  context.log(`${nameOf(pod)} begins anew, without ${names.join(", ")}`);
   return names;
 }
 
@@ -57,29 +57,29 @@ export async function wipePod(
  * Sends SIGKILL to the pod's server, and waits until it has started again in the same pod, on the same disk. Rejects
  * with `impossible` where the signal can't be sent.
  */
-export async function crashPod(site: ScenarioSite, pod: Pod): Promise<void> {
-  const current = async () => (await site.pods()).find((each) => nameOf(each) === nameOf(pod));
+export async function crashPod(context: ScenarioContext, pod: Pod): Promise<void> {
+  const current = async () => (await context.pods()).find((each) => nameOf(each) === nameOf(pod));
   const target = targetOf((await current()) ?? pod);
-  await killProgram(site, target);
-  site.say(`SIGKILL in ${nameOf(pod)}`);
-  await site.waitFor("the container to start again", async () => hasRestarted(target, await current()));
+  await killProgram(context, target);
+  context.log(`SIGKILL in ${nameOf(pod)}`);
+  await context.waitFor("the container to start again", async () => hasRestarted(target, await current()));
 }
 
 const SLOW_SYNC_MS = 400;
 
 /** With a slow disk, the server spends nearly all its time waiting for writes, so the kill interrupts one. */
-async function crashWriting(site: ScenarioSite, pod: Pod): Promise<void> {
-  const slow = { kind: "fsync-delay", delayMs: SLOW_SYNC_MS, namespace: site.namespace, pods: [nameOf(pod)] };
-  const heal = await injectFault(site, "slow-disk", slow, site.holdMs);
+async function crashWriting(context: ScenarioContext, pod: Pod): Promise<void> {
+  const slow = { kind: "fsync-delay", delayMs: SLOW_SYNC_MS, namespace: context.namespace, pods: [nameOf(pod)] };
+  const heal = await injectFault(context, "slow-disk", slow, context.holdMs);
   try {
-    await site.pause(SLOW_SYNC_MS * (5 + 5 * site.random()));
-    await crashPod(site, pod);
+    await context.pause(SLOW_SYNC_MS * (5 + 5 * context.random()));
+    await crashPod(context, pod);
   } finally {
     await heal();
   }
 }
 
-export type PodFault = (site: ScenarioSite, pod: Pod) => Promise<void>;
+export type PodFault = (context: ScenarioContext, pod: Pod) => Promise<void>;
 
 /**
  * The scenarios that end one pod, by name. `whose` says which, as in "the leader's". `scenarioOf` chooses the pod, calls
@@ -89,6 +89,6 @@ export const podScenarios = <S>(whose: string, scenarioOf: (summary: string, fau
   kill: scenarioOf(`SIGKILL to ${whose} process: it starts again on the same disk`, crashPod),
   crash: scenarioOf("another name for kill", crashPod),
   "crash-writing": scenarioOf("a kill while it writes to a slow disk (embedded cluster only)", crashWriting),
-  "kill-pod": scenarioOf(`${whose} pod deleted without grace`, (site, pod) => replacePods(site, [pod], 0)),
-  delete: scenarioOf(`${whose} pod deleted with its grace period`, (site, pod) => replacePods(site, [pod])),
+  "kill-pod": scenarioOf(`${whose} pod deleted without grace`, (context, pod) => replacePods(context, [pod], 0)),
+  delete: scenarioOf(`${whose} pod deleted with its grace period`, (context, pod) => replacePods(context, [pod])),
 });

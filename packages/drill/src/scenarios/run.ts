@@ -5,14 +5,14 @@ import { Random } from "@coracle/sim";
 import { DrillError, isDrillError } from "../errors.ts";
 import { NOTHING_SHOWN, outOfReach, skippedText } from "../report.ts";
 import { waitUntilNone } from "../wait.ts";
-import type { ScenarioPlugin, ScenarioReport, ScenarioResult, ScenarioSite, ScenarioVerdict } from "./types.ts";
+import type { ScenarioContext, ScenarioPlugin, ScenarioReport, ScenarioResult, ScenarioVerdict } from "./types.ts";
 
 export interface ScenarioOptions {
   readonly system: string;
   /** Name of the cluster, for the report. */
   readonly cluster: string;
   readonly plugin: ScenarioPlugin<unknown>;
-  readonly site: Pick<ScenarioSite, "kube" | "namespace" | "exec" | "reach" | "ownFolder">;
+  readonly site: Pick<ScenarioContext, "kube" | "namespace" | "exec" | "reach" | "ownFolder">;
   readonly scenarios: readonly string[];
   readonly seed: number;
   readonly timeoutMs: number;
@@ -39,7 +39,7 @@ export async function runScenarios(options: ScenarioOptions): Promise<ScenarioRe
     results.push({ scenario, durationMs: Math.round(performance.now() - begun), ...verdict });
     return !gaveUp;
   };
-  const around = siteOf(options, random, options.report);
+  const around = contextOf(options, random, options.report);
   const shared = await plugin.begin?.(around);
   let isOver = false;
   try {
@@ -48,8 +48,8 @@ export async function runScenarios(options: ScenarioOptions): Promise<ScenarioRe
       if (!scenario) throw new DrillError("bad-plan", `${system} has no scenario ${name}.`);
       const title = `${name} ${n + 1}/${scenarios.length}`;
       options.report(`${title}: ${scenario.summary}`);
-      const site = siteOf(options, random, (line) => options.report(`${title}: ${line}`));
-      if (!(await run(name, () => scenario.run(site, shared)))) break;
+      const context = contextOf(options, random, (line) => options.report(`${title}: ${line}`));
+      if (!(await run(name, () => scenario.run(context, shared)))) break;
     }
     isOver = true;
   } finally {
@@ -76,21 +76,22 @@ async function judged(run: () => Promise<ScenarioVerdict>): Promise<ScenarioVerd
   }
 }
 
-function siteOf(options: ScenarioOptions, random: Random, say: (line: string) => void): ScenarioSite {
-  const { site, holdMs, timeoutMs, signal } = options;
+function contextOf(options: ScenarioOptions, random: Random, log: (line: string) => void): ScenarioContext {
+  const { site: context, holdMs, timeoutMs, signal } = options;
   const pause = (forMs: number): Promise<void> => delay(forMs, undefined, signal && { signal });
   return {
-    ...site,
+    ...context,
     holdMs,
-    say,
+    log,
+    say: log, // Former name
     pause,
     random: () => random.next(),
     async pods() {
-      const { items } = await site.kube.list(resources.pods, { namespace: site.namespace });
+      const { items } = await context.kube.list(resources.pods, { namespace: context.namespace });
       return items.filter(({ metadata }) => metadata?.deletionTimestamp === undefined);
     },
     waitFor: (what, isSo) =>
-      waitUntilNone(async () => ((await isSo()) ? undefined : what), { timeoutMs, pollMs: POLL_MS, signal, say }),
+      waitUntilNone(async () => ((await isSo()) ? undefined : what), { timeoutMs, pollMs: POLL_MS, signal, log }),
   };
 }
 

@@ -5,19 +5,20 @@ import { pauseProgram } from "../faults/signals.ts";
 import { unreachable } from "../wait.ts";
 import { findWorkload } from "../workloads.ts";
 import { targetOf } from "./pods.ts";
-import type { ScenarioSite, ScenarioVerdict } from "./types.ts";
+import type { ScenarioContext, ScenarioVerdict } from "./types.ts";
 
 /** Ends a fault. */
 export type Heal = () => Promise<void>;
 
 /** Sends SIGSTOP to the pod's server. Rejects with `impossible` where the signal can't be sent. */
-export const pausePod = (site: ScenarioSite, pod: Pod): Promise<Heal> => pauseProgram(site, targetOf(pod), site.holdMs);
+export const pausePod = (context: ScenarioContext, pod: Pod): Promise<Heal> =>
+  pauseProgram(context, targetOf(pod), context.holdMs);
 
 /** Scales a StatefulSet or Deployment to zero. Healing waits until it is back. */
-export async function stopWorkload(site: ScenarioSite, name: string): Promise<Heal> {
-  const { replicas, scaleTo, rolledOut } = await findWorkload(site, name);
+export async function stopWorkload(context: ScenarioContext, name: string): Promise<Heal> {
+  const { replicas, scaleTo, rolledOut } = await findWorkload(context, name);
   await scaleTo(0);
-  site.say(`${name} is gone`);
+  context.log(`${name} is gone`);
   return async () => {
     await scaleTo(replicas);
     await rolledOut(`${name} to be back`);
@@ -25,29 +26,29 @@ export async function stopWorkload(site: ScenarioSite, name: string): Promise<He
 }
 
 /** Restarts the pods of StatefulSets or Deployments, one workload after the other. */
-export async function restartWorkloads(site: ScenarioSite, names: readonly string[]): Promise<undefined> {
+export async function restartWorkloads(context: ScenarioContext, names: readonly string[]): Promise<undefined> {
   for (const name of names) {
-    const { restart, rolledOut } = await findWorkload(site, name);
+    const { restart, rolledOut } = await findWorkload(context, name);
     await restart();
     await rolledOut(`${name} to be restarted`);
-    site.say(`${name} restarted`);
+    context.log(`${name} restarted`);
   }
 }
 
 /** Keeps a fault in force for the hold time, and then heals it. The chain must grow meanwhile. */
 export async function blocksDuring(
-  site: ScenarioSite,
+  context: ScenarioContext,
   chain: { readonly height: number },
   heal: Heal,
 ): Promise<ScenarioVerdict> {
   const before = chain.height;
   try {
-    site.say(`lasts for ${site.holdMs / 1000} s`);
-    await site.pause(site.holdMs);
+    context.log(`lasts for ${context.holdMs / 1000} s`);
+    await context.pause(context.holdMs);
     const blocks = chain.height - before;
     return {
       facts: { "blocks meanwhile": blocks },
-      broken: blocks === 0 ? [`no block came for ${site.holdMs / 1000} s`] : [],
+      broken: blocks === 0 ? [`no block came for ${context.holdMs / 1000} s`] : [],
     };
   } finally {
     await heal();
@@ -59,14 +60,14 @@ export async function blocksDuring(
  * is wrong, which the error names.
  */
 export async function recovery(
-  site: ScenarioSite,
+  context: ScenarioContext,
   what: string,
   missing: () => Promise<string | undefined>,
 ): Promise<number> {
   const begun = performance.now();
   let last: string | undefined;
   try {
-    await site.waitFor(what, async () => {
+    await context.waitFor(what, async () => {
       last = await missing();
       return last === undefined;
     });
@@ -96,11 +97,11 @@ export async function behind(members: readonly Callee[], height: number): Promis
 }
 
 /** The member for checks: it is asked until it answers, because no answer is not a wrong answer. */
-export const insisting = (site: ScenarioSite, member: Callee) => ({
+export const insisting = (context: ScenarioContext, member: Callee) => ({
   name: member.name,
   async ask<T>(method: string, ...params: readonly unknown[]): Promise<T | undefined> {
     let answer: T | undefined;
-    await site.waitFor(`an answer of ${member.name}`, async () => {
+    await context.waitFor(`an answer of ${member.name}`, async () => {
       answer = await answerOf<T>(member, method, params);
       return true;
     });

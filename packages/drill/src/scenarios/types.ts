@@ -4,9 +4,9 @@
  * afterwards. Its module exports them as `drill`.
  */
 import type { Pod } from "kubernetes-types/core/v1.js";
-import type { Site } from "../site.ts";
+import type { DrillContext } from "../context.ts";
 
-export interface ScenarioSite extends Pick<Site, "kube" | "namespace" | "exec" | "reach"> {
+export interface ScenarioContext extends Pick<DrillContext, "kube" | "namespace" | "exec" | "reach"> {
   /**
    * Folder on this machine with what it made for the system, such as keys. It does not exist for a system that others
    * started.
@@ -24,6 +24,8 @@ export interface ScenarioSite extends Pick<Site, "kube" | "namespace" | "exec" |
    */
   waitFor(what: string, isSo: () => boolean | Promise<boolean>): Promise<void>;
   pause(forMs: number): Promise<void>;
+  log(line: string): void;
+  /** @deprecated Use `log`. */
   say(line: string): void;
 }
 
@@ -45,7 +47,7 @@ export interface Scenario<Shared = undefined> {
    * Must remove its faults, even if it fails. Rejects with `impossible`, before it changes anything, if this cluster
    * can't run it.
    */
-  run(site: ScenarioSite, shared: Shared): Promise<ScenarioVerdict>;
+  run(context: ScenarioContext, shared: Shared): Promise<ScenarioVerdict>;
 }
 
 export interface ScenarioPlugin<Shared = undefined> {
@@ -55,9 +57,9 @@ export interface ScenarioPlugin<Shared = undefined> {
   /** Ports of the pods that the scenarios connect to. Default: none. */
   readonly ports?: readonly number[];
   /** Called once, before the first scenario. */
-  begin?(site: ScenarioSite): Promise<Shared>;
+  begin?(context: ScenarioContext): Promise<Shared>;
   /** Called once after the last scenario, even if one has failed. Checks what only all of them together can show. */
-  end?(site: ScenarioSite, shared: Shared): Promise<ScenarioVerdict>;
+  end?(context: ScenarioContext, shared: Shared): Promise<ScenarioVerdict>;
 }
 
 export interface ScenarioResult extends ScenarioVerdict {

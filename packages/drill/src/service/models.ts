@@ -60,16 +60,16 @@ export const counter: ServiceModel = {
   lostWrites(history) {
     const answered = history.filter(({ output }) => typeof output === "number");
     const byCall = answered.toSorted((a, b) => a.calledAt - b.calledAt);
-    let least = Infinity;
+    let min = Infinity;
     const lost = answered
       .filter(({ input }) => input.op === "add")
       .sort((a, b) => b.returnedAt - a.returnedAt)
       .flatMap((write) => {
         for (let next = byCall.at(-1); next && next.calledAt > write.returnedAt; next = byCall.at(-1)) {
-          least = Math.min(least, Number(next.output) - Number(next.input.op === "add"));
+          min = Math.min(min, Number(next.output) - Number(next.input.op === "add"));
           byCall.pop();
         }
-        return least < Number(write.output) ? [{ write, found: least }] : [];
+        return min < Number(write.output) ? [{ write, found: min }] : [];
       });
     return lost.reverse();
   },

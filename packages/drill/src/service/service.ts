@@ -43,8 +43,8 @@ export function serviceDrill(options: ServiceOptions): DrillPlugin<unknown, Serv
     const session = sessionWith(access, member);
     return work(session).finally(() => session.close());
   };
-  const ask = (access: Access, member: Member) => once(access, member, (session) => session.isLeader(QUESTION_MS));
-  const leader = options.leader ?? (can.isLeader && { ask });
+  const call = (access: Access, member: Member) => once(access, member, (session) => session.isLeader(QUESTION_MS));
+  const leader = options.leader ?? (can.isLeader && { ask: call });
   if (!leader)
     throw new DrillError(
       "bad-plan",

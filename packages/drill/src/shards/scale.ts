@@ -26,14 +26,14 @@ export interface ScaleRequest {
 }
 
 /** Resolves with the last report. Rejects with `impossible` if it can't be done; nothing was changed then. */
-export async function scaleShards(site: ScaleSite, rule: ShardsRule, request: ScaleRequest): Promise<ShardsReport> {
-  const { kube, namespace, statefulSet } = site;
+export async function scaleShards(context: ScaleSite, rule: ShardsRule, request: ScaleRequest): Promise<ShardsReport> {
+  const { kube, namespace, statefulSet } = context;
   const waitFor = (what: string, isSo: () => boolean | Promise<boolean>) =>
-    site.wait(async () => ((await isSo()) ? undefined : what));
+    context.wait(async () => ((await isSo()) ? undefined : what));
   const workload = await findWorkload({ kube, namespace, waitFor }, statefulSet);
-  if (!(await site.pods()).every(knowsShards))
+  if (!(await context.pods()).every(knowsShards))
     throw new DrillError("impossible", "Not all pods know shards. Apply the manifests of this version first.");
-  const before = await reportWhen(site, rule, () => undefined);
+  const before = await reportWhen(context, rule, () => undefined);
   const configMap = await kube.get(resources.configMaps, rule.configMap, { namespace });
   const configured = configMap.data?.MEMBERS_PER_SHARD;
   const members = membersPerShardOf(rule, { ...request, before, configured, replicas: workload.replicas });
@@ -41,21 +41,21 @@ export async function scaleShards(site: ScaleSite, rule: ShardsRule, request: Sc
   const replicas = shards * members;
   // While the coordinator does not know how many pods are needed, a shard without pods may still have slots.
   if (before.layout === null || before.minReplicas > 0)
-    await deleteUnusedLeases(site, rule, members, Math.max(workload.replicas, before.minReplicas));
+    await deleteUnusedLeases(context, rule, members, Math.max(workload.replicas, before.minReplicas));
   const data = { SHARDS: String(shards), MEMBERS_PER_SHARD: String(members) };
   await kube.patch(resources.configMaps, rule.configMap, { data }, { namespace });
-  await hurrySettings(site, members, shards);
+  await hurrySettings(context, members, shards);
   // Pods that were scaled away too early must come back, or their slots could never move.
   await workload.scaleTo(Math.max(workload.replicas, replicas, before.minReplicas));
-  await site.wait(() => laggingMember(site, rule, members, shards));
-  await slotsMoved(site, rule, (report) => unfinished(report, shards, replicas));
+  await context.wait(() => laggingMember(context, rule, members, shards));
+  await slotsMoved(context, rule, (report) => unfinished(report, shards, replicas));
   await workload.scaleTo(replicas);
   await waitFor(
     `the pods above ${statefulSet}-${replicas - 1} to end`,
-    async () => (await site.pods()).length <= replicas,
+    async () => (await context.pods()).length <= replicas,
   );
-  await deleteUnusedLeases(site, rule, members, replicas);
-  return reportWhen(site, rule, () => undefined);
+  await deleteUnusedLeases(context, rule, members, replicas);
+  return reportWhen(context, rule, () => undefined);
 }
 
 interface SizeFacts extends ScaleRequest {
@@ -93,21 +93,21 @@ export function unfinished(report: ShardsReport, shards: number, replicas: numbe
 }
 
 /** Moving may take any time. So each wait ends, and with it its limit, when fewer slots are left than ever before. */
-async function slotsMoved(site: ScaleSite, rule: ShardsRule, missing: (report: ShardsReport) => string | undefined) {
+async function slotsMoved(context: ScaleSite, rule: ShardsRule, missing: (report: ShardsReport) => string | undefined) {
   let fewest = Number.POSITIVE_INFINITY;
   const hasAdvanced = ({ slotsLeft }: ShardsReport): boolean => slotsLeft > 0 && slotsLeft < fewest;
   for (;;) {
-    const report = await reportWhen(site, rule, (now) => (hasAdvanced(now) ? undefined : missing(now)));
+    const report = await reportWhen(context, rule, (now) => (hasAdvanced(now) ? undefined : missing(now)));
     if (missing(report) === undefined) return;
     fewest = report.slotsLeft;
   }
 }
 
 /** Waits for a report of the coordinator in which nothing is missing. */
-async function reportWhen(site: ScaleSite, rule: ShardsRule, missing: (report: ShardsReport) => string | undefined) {
+async function reportWhen(context: ScaleSite, rule: ShardsRule, missing: (report: ShardsReport) => string | undefined) {
   let last: ShardsReport | undefined;
-  await site.wait(async () => {
-    const report = await readShards(site.kube, rule, await site.pods());
+  await context.wait(async () => {
+    const report = await readShards(context.kube, rule, await context.pods());
     last = report;
     return report?.isCoordinator ? missing(report) : "an answer of shard 0's primary";
   });
@@ -115,21 +115,21 @@ async function reportWhen(site: ScaleSite, rule: ShardsRule, missing: (report: S
 }
 
 const ordinalOf = ({ metadata }: Pod): number => Number(metadata?.name?.split("-").at(-1));
-const firstShard = async (site: ScaleSite, members: number): Promise<Pod[]> =>
-  (await site.pods()).filter((pod) => ordinalOf(pod) < members);
+const firstShard = async (context: ScaleSite, members: number): Promise<Pod[]> =>
+  (await context.pods()).filter((pod) => ordinalOf(pod) < members);
 
 /** A kubelet updates a mounted ConfigMap about once a minute, and at once when the pod changes. */
-async function hurrySettings(site: ScaleSite, members: number, shards: number): Promise<void> {
-  const { kube, namespace } = site;
+async function hurrySettings(context: ScaleSite, members: number, shards: number): Promise<void> {
+  const { kube, namespace } = context;
   const patch = { metadata: { annotations: { "coracle.dev/shards-setting": String(shards) } } };
-  for (const { metadata } of await firstShard(site, members))
+  for (const { metadata } of await firstShard(context, members))
     await kube.patch(resources.pods, metadata?.name ?? "", patch, { namespace }).catch(ifFound);
 }
 
 /** A member that still had the old setting would go back to it if it became the coordinator. */
-async function laggingMember(site: ScaleSite, rule: ShardsRule, members: number, shards: number) {
-  for (const pod of await firstShard(site, members)) {
-    const report = await askForShards(site.kube, rule, pod);
+async function laggingMember(context: ScaleSite, rule: ShardsRule, members: number, shards: number) {
+  for (const pod of await firstShard(context, members)) {
+    const report = await askForShards(context.kube, rule, pod);
     if (report && report.setting !== shards) return `the setting to reach ${pod.metadata?.name}`;
   }
   return undefined;
@@ -139,9 +139,9 @@ async function laggingMember(site: ScaleSite, rule: ShardsRule, members: number,
  * Deletes the Leases of shards that have neither slots nor pods. If such a shard's claims are deleted later, its Lease
  * would keep it from starting anew, because it names data that no disk has.
  */
-async function deleteUnusedLeases(site: ScaleSite, { lease }: ShardsRule, members: number, replicas: number) {
-  const { kube, namespace } = site;
-  const end = Math.max(replicas, ...(await site.pods()).map((pod) => ordinalOf(pod) + 1));
+async function deleteUnusedLeases(context: ScaleSite, { lease }: ShardsRule, members: number, replicas: number) {
+  const { kube, namespace } = context;
+  const end = Math.max(replicas, ...(await context.pods()).map((pod) => ordinalOf(pod) + 1));
   for (const { metadata: { name = "" } = {} } of (await kube.list(resources.leases, { namespace })).items) {
     const number = name.startsWith(`${lease}-`) ? name.slice(lease.length + 1) : "";
     if (/^[1-9]\d*$/.test(number) && Number(number) * members >= end)

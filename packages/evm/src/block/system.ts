@@ -50,7 +50,7 @@ export function collectRequests(
   logs: readonly Log[],
   depositContract: Address | undefined,
 ): readonly Bytes[] {
-  const ask = (contract: Address): Bytes => {
+  const call = (contract: Address): Bytes => {
     const { codeHash = EMPTY_CODE_HASH } = machine.account(contract) ?? {};
     if (areEqual(codeHash, EMPTY_CODE_HASH))
       throw new EvmError(
@@ -64,7 +64,7 @@ export function collectRequests(
   const deposits = concat(
     ...logs.filter((log) => isDeposit(log, depositContract)).map(({ data }) => readDeposit(data)),
   );
-  return [deposits, ask(systemContracts.withdrawalRequests), ask(systemContracts.consolidationRequests)].flatMap(
+  return [deposits, call(systemContracts.withdrawalRequests), call(systemContracts.consolidationRequests)].flatMap(
     (data, type) => (data.length === 0 ? [] : [concat(Uint8Array.of(type), data)]),
   );
 }

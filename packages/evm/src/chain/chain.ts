@@ -37,7 +37,7 @@ export interface Candidate extends ExecutedBlock {
 }
 
 /** A point to which a chain can return: a block, and the state if it was changed after that block. */
-export interface Place {
+export interface ChainPosition {
   readonly block: Hash;
   readonly state: ChangedState | undefined;
 }
@@ -105,17 +105,25 @@ export class Chain {
     return this.#parts.states.accounts(this.#root);
   }
 
-  get place(): Place {
-    return this.#placeOf(this.#headHash);
+  get position(): ChainPosition {
+    return this.#positionOf(this.#headHash);
   }
 
   /** Undefined if the chain is not that high. */
-  placeAt(number: bigint): Place | undefined {
+  positionAt(number: bigint): ChainPosition | undefined {
     const block = this.reader.hashAt(number);
-    return block && this.#placeOf(block);
+    return block && this.#positionOf(block);
   }
 
-  #placeOf(block: Hash): Place {
+  /** @deprecated Use `position`. */
+  get place(): ChainPosition {
+    return this.position;
+  }
+
+  /** @deprecated Use `positionAt`. */
+  readonly placeAt = this.positionAt;
+
+  #positionOf(block: Hash): ChainPosition {
     return { block, state: this.#parts.store.changedState(block) };
   }
 
@@ -192,7 +200,7 @@ export class Chain {
       this.#markFinal(writer, number, packed.hash);
     });
     this.#moveTo(packed.hash, block.header);
-    this.#tell({ type: "head", disconnected: [], connected: [packed.hash], changed });
+    this.#notify({ type: "head", disconnected: [], connected: [packed.hash], changed });
   }
 
   /** Marks this block and all earlier ones as final: they will never be undone, and wallets may rely on them. `safe` is a later block that is unlikely to be undone. */
@@ -243,28 +251,28 @@ export class Chain {
     return { id, root: draft.root };
   }
 
-  /** False if the state at `place` is too old, or was undone itself. */
-  canRewind(place: Place): boolean {
-    return this.#stateAt(place) !== undefined;
+  /** False if the state at `position` is too old, or was undone itself. */
+  canRewind(position: ChainPosition): boolean {
+    return this.#stateAt(position) !== undefined;
   }
 
-  /** Undoes all blocks and state changes after `place`. Throws `unknown-state` unless `canRewind`. */
-  rewind(place: Place): void {
-    const state = this.#stateAt(place);
+  /** Undoes all blocks and state changes after `position`. Throws `unknown-state` unless `canRewind`. */
+  rewind(position: ChainPosition): void {
+    const state = this.#stateAt(position);
     if (!state)
       throw new EvmError(
         "unknown-state",
-        `The chain can't go back to block ${toHex(place.block)}: its state is no longer kept.`,
+        `The chain can't go back to block ${toHex(position.block)}: its state is no longer kept.`,
       );
     this.#parts.states.rewind(state.block);
-    this.#switchTo(place);
+    this.#switchTo(position);
   }
 
-  #stateAt({ block, state }: Place): KeptState | undefined {
+  #stateAt({ block, state }: ChainPosition): KeptState | undefined {
     return this.#parts.store.has(block) ? this.#parts.states.find(state?.id ?? block) : undefined;
   }
 
-  #switchTo({ block, state }: Place): void {
+  #switchTo({ block, state }: ChainPosition): void {
     const header = this.reader.header(block) as Header;
     let change: BranchChange = { disconnected: [], connected: [] };
     this.#parts.store.write((writer) => {
@@ -274,7 +282,7 @@ export class Chain {
       this.#markFinal(writer, header.number, block);
     });
     this.#moveTo(block, header);
-    this.#tell({ type: "head", ...change, changed: undefined });
+    this.#notify({ type: "head", ...change, changed: undefined });
   }
 
   /**
@@ -284,7 +292,7 @@ export class Chain {
   async restore(chunks: AsyncIterable<Bytes>, expected?: Hash): Promise<Hash> {
     const hash = await restoreChain(this.#parts, chunks, expected);
     this.#moveTo(hash, this.reader.header(hash) as Header);
-    this.#tell({ type: "head", disconnected: [], connected: [hash], changed: undefined });
+    this.#notify({ type: "head", disconnected: [], connected: [hash], changed: undefined });
     return hash;
   }
 
@@ -329,7 +337,7 @@ export class Chain {
     this.#head = header;
   }
 
-  #tell(event: HeadEvent): void {
+  #notify(event: HeadEvent): void {
     for (const listener of this.#listeners) listener(event);
   }
 

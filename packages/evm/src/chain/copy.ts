@@ -42,7 +42,7 @@ export interface ChainCopy {
  * `corrupt` if no block has its state.
  */
 export function openCopy(dir: string): ChainCopy {
-  const store = new ChainStore(join(dir, "blocks"), { isReadOnly: true, isTold: true });
+  const store = new ChainStore(join(dir, "blocks"), { isReadOnly: true, manualRefresh: true });
   const states = openStateStore({ dir: join(dir, "state"), readOnly: true, isFrozen: true });
   // A block's state is stored a moment before the block, so take the newest state whose block exists.
   const head = states.kept.findLast(({ block }) => store.has(block.hash));

@@ -150,12 +150,12 @@ export function connectNode(
   const waiting = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>();
   const listeners = new Set<(event: ChainEvent) => void>();
   let count = 0;
-  const tell = (event: ChainEvent) => {
+  const notify = (event: ChainEvent) => {
     for (const listener of listeners) listener(event);
   };
   const take = (reply: Reply) => {
-    if ("pending" in reply) return tell({ type: "pending", transactions: reply.pending.map(fromText) });
-    if ("event" in reply) return tell(reply.event);
+    if ("pending" in reply) return notify({ type: "pending", transactions: reply.pending.map(fromText) });
+    if ("event" in reply) return notify(reply.event);
     const call = waiting.get(reply.id);
     waiting.delete(reply.id);
     if ("error" in reply) call?.reject(new RemoteError(reply.error));
@@ -166,7 +166,7 @@ export function connectNode(
     for (const reply of replies) take(reply);
   });
   const post = bundled<Request>(port);
-  const ask = <C extends CallName>(call: C, ...values: Rest<Calls[C]>): Promise<Answer<Calls[C]>> =>
+  const call = <C extends CallName>(call: C, ...values: Rest<Calls[C]>): Promise<Answer<Calls[C]>> =>
     new Promise((resolve, reject) => {
       const id = count++;
       waiting.set(id, { resolve: resolve as (value: unknown) => void, reject });
@@ -174,34 +174,34 @@ export function connectNode(
     });
   return {
     pool: {
-      add: async (raw, sender) => fromText(await ask("add", asText(raw), sender && asText(sender))),
+      add: async (raw, sender) => fromText(await call("add", asText(raw), sender && asText(sender))),
       transaction: async (hash) => {
-        const found = await ask("transaction", hash);
+        const found = await call("transaction", hash);
         return found && unpackTransaction(found);
       },
-      nonce: (address) => ask("nonce", address),
-      status: () => ask("status"),
-      ...(hasMinimumTip && { minimumTip: () => ask("minimumTip") }),
+      nonce: (address) => call("nonce", address),
+      status: () => call("status"),
+      ...(hasMinimumTip && { minimumTip: () => call("minimumTip") }),
       content: async (address) => {
-        const { pending, queued } = await ask("content", address);
+        const { pending, queued } = await call("content", address);
         return { pending: unpackTransactions(pending), queued: unpackTransactions(queued) };
       },
       pendingBlock: async () => {
-        const packed = await ask("pendingBlock");
+        const packed = await call("pendingBlock");
         return { block: unpackBlock(packed), receipts: unpackReceipts(packed.receipts) };
       },
     },
     ...(hasSigner && {
       signer: {
-        accounts: () => ask("accounts"),
-        send: (transaction) => ask("send", transaction) as Promise<Hash>,
-        sign: (address, digest) => ask("sign", address, digest) as Promise<Bytes>,
+        accounts: () => call("accounts"),
+        send: (transaction) => call("send", transaction) as Promise<Hash>,
+        sign: (address, digest) => call("sign", address, digest) as Promise<Bytes>,
       },
     }),
     ...(hasNetwork && {
-      network: { peerCount: () => ask("peerCount") as Promise<number>, syncing: () => ask("syncing") },
+      network: { peerCount: () => call("peerCount") as Promise<number>, syncing: () => call("syncing") },
     }),
-    extension: { methods, call: (method, parameters) => ask("extension", method, parameters) },
+    extension: { methods, call: (method, parameters) => call("extension", method, parameters) },
     subscribe(listener) {
       listeners.add(listener);
       return () => listeners.delete(listener);

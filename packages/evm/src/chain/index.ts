@@ -24,7 +24,7 @@ export type { AccountProof } from "../state/reader.ts";
 export { type KeptState, openStateStore, type StateStore, type StateStoreOptions } from "../state/store.ts";
 export type { BlockId } from "../state/versions.ts";
 export type { BlockTemplate } from "./build.ts";
-export { type Candidate, Chain, type HeadEvent, type Place } from "./chain.ts";
+export { type Candidate, Chain, type ChainPosition, type HeadEvent } from "./chain.ts";
 export { type ChainCopy, type CopyOptions, openCopy } from "./copy.ts";
 export { type CopyFileOptions, writeCopy } from "./copy-file.ts";
 export type { NodeService } from "./gateway.ts";

@@ -114,7 +114,7 @@ export class ChainNode {
   add(transaction: Transaction, size: number): void {
     const { pending } = this.pool.add(transaction, size, this.#now());
     this.#pending = undefined;
-    if (pending.length > 0) this.#tell({ type: "pending", transactions: pending.map(({ hash }) => hash) });
+    if (pending.length > 0) this.#notify({ type: "pending", transactions: pending.map(({ hash }) => hash) });
   }
 
   /** Builds the next block as it would be now. Transactions that turn out to be invalid are removed from the pool. */
@@ -176,7 +176,7 @@ export class ChainNode {
       this.pool.expire(this.#now());
       this.#nextExpiry = this.#now() + expiryEveryMs;
     }
-    this.#tell(event);
+    this.#notify(event);
   }
 
   /** Puts the transactions of an undone block back into the pool, except for those that are no longer valid. */
@@ -195,7 +195,7 @@ export class ChainNode {
     return poolHeadAfter(this.chain.head, this.chain, BigInt(Math.floor(this.#now() / 1000)));
   }
 
-  #tell(event: ChainEvent): void {
+  #notify(event: ChainEvent): void {
     for (const listener of this.#listeners) listener(event);
   }
 }

@@ -58,7 +58,7 @@ export interface StoreOptions {
    * If set, writes of other threads become visible only with `refresh`, all at once. Otherwise a caller could see a
    * transaction's receipt but still read the balances from before it.
    */
-  readonly isTold?: boolean;
+  readonly manualRefresh?: boolean;
   /** Lets the operating system decide when to write, for chains that need not survive. */
   readonly isTemporary?: boolean;
   /** If given, writes return at once, and reach the file and other threads through this queue. */
@@ -84,11 +84,14 @@ export class ChainStore {
 
   readonly queue: WriteQueue | undefined;
   readonly #behind: WriteBehind | undefined;
-  readonly #isTold: boolean;
+  readonly #manualRefresh: boolean;
   #view: View | undefined;
 
-  constructor(dir: string, { isReadOnly = false, isTold = false, isTemporary = false, queue }: StoreOptions = {}) {
-    this.#isTold = isTold;
+  constructor(
+    dir: string,
+    { isReadOnly = false, manualRefresh = false, isTemporary = false, queue }: StoreOptions = {},
+  ) {
+    this.#manualRefresh = manualRefresh;
     const encoding = { encoding: "binary", keyEncoding: "binary" } as const;
     this.#root = open({
       path: dir,
@@ -135,7 +138,7 @@ export class ChainStore {
   #get(table: Table, name: Bytes): Buffer | undefined {
     const changed = this.#behind?.find(table, name);
     if (changed) return changed.value && Buffer.from(changed.value);
-    if (this.#isTold) this.#view ??= { transaction: this.#root.useReadTransaction() };
+    if (this.#manualRefresh) this.#view ??= { transaction: this.#root.useReadTransaction() };
     return (table.getBinary as unknown as Read).call(table, name, this.#view);
   }
 
@@ -178,7 +181,7 @@ export class ChainStore {
         },
         part: (part, hash, value) => put(this.#parts[part], hash, value),
         canonical: (number, hash) => put(this.#canonical, heightKey(number), hash),
-        position: (transaction, place) => put(this.#positions, transaction, place && encodePosition(place)),
+        position: (transaction, location) => put(this.#positions, transaction, location && encodePosition(location)),
         mark: (name, hash) => put(this.#marks, Buffer.from(name), hash),
         changedState: (hash, state) => put(this.#changed, hash, state && concat(state.id, state.root)),
         clear: () => {

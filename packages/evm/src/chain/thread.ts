@@ -57,8 +57,8 @@ export async function createBackend(data: unknown): Promise<Backend> {
   const { dir, config, port, machine, ...offer } = data as ThreadData;
   const own = machine === undefined ? undefined : ((await import(machine)) as MachineModule);
   await loadFastCurves();
-  const store = new ChainStore(join(dir, "blocks"), { isReadOnly: true, isTold: true });
-  const states = openStateStore({ dir: join(dir, "state"), readOnly: true, isTold: true });
+  const store = new ChainStore(join(dir, "blocks"), { isReadOnly: true, manualRefresh: true });
+  const states = openStateStore({ dir: join(dir, "state"), readOnly: true, manualRefresh: true });
   const refresh = () => {
     store.refresh();
     states.refresh();

@@ -30,7 +30,7 @@ export interface ChainView {
  * `invalid-genesis` if the chain began with other accounts, and with `corrupt` if no block has its state.
  */
 export async function openView(dir: string, genesis: Genesis): Promise<ChainView> {
-  const store = new ChainStore(join(dir, "blocks"), { isReadOnly: true, isTold: true });
+  const store = new ChainStore(join(dir, "blocks"), { isReadOnly: true, manualRefresh: true });
   const states = openStateStore({ dir: join(dir, "state"), readOnly: true, isFrozen: true });
   const close = async () => void (await Promise.all([store.close(), states.close()]));
   try {

@@ -10,16 +10,16 @@ const ether = 10n ** 18n;
 
 /** Creates the genesis and the accounts that the options of `--dev` describe. */
 export function developmentBeginning(values: Values): Beginning {
-  const count = values.number("accounts", { least: 0, most: 1_000 }) ?? 10;
+  const count = values.number("accounts", { min: 0, max: 1_000 }) ?? 10;
   const words = values.text("mnemonic");
   const accounts = words === undefined ? randomAccounts(count) : mnemonicAccounts(words, count);
   const fork = values.text("hardfork") ?? "osaka";
   if (!forks.includes(fork as ForkName)) throw new UsageError(`--hardfork must be one of ${forks.join(", ")}.`);
   const genesis = developmentGenesis({
     accounts,
-    chainId: BigInt(values.number("chain-id", { least: 1, most: Number.MAX_SAFE_INTEGER }) ?? 31_337),
-    balance: BigInt(values.number("balance", { least: 0, most: 1e12 }) ?? 10_000) * ether,
-    gasLimit: BigInt(values.number("gas-limit", { least: 21_000, most: 1e12 }) ?? 30_000_000),
+    chainId: BigInt(values.number("chain-id", { min: 1, max: Number.MAX_SAFE_INTEGER }) ?? 31_337),
+    balance: BigInt(values.number("balance", { min: 0, max: 1e12 }) ?? 10_000) * ether,
+    gasLimit: BigInt(values.number("gas-limit", { min: 21_000, max: 1e12 }) ?? 30_000_000),
     timestamp: BigInt(Math.floor(Date.now() / 1000)),
     fork: fork as ForkName,
   });

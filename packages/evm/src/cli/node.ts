@@ -9,7 +9,7 @@ import { importBlocks } from "../chain/import.ts";
 import { ChainNode } from "../chain/node.ts";
 import { openChain } from "../chain/open.ts";
 import { backendSource } from "../chain/thread.ts";
-import { type Beginning, keptBeginning } from "../dev/kept.ts";
+import { type Beginning, storedGenesis } from "../dev/kept.ts";
 import { DevelopmentNode } from "../dev/node.ts";
 import { machine } from "../dev/tokens.ts";
 import type { ServeOptions } from "../rpc/serve.ts";
@@ -20,7 +20,7 @@ import type { Values } from "./options.ts";
 import { createOutput, type Output } from "./output.ts";
 import { loadStateFile, readStateFiles, type StateFiles, startDumping } from "./state-file.ts";
 
-const ports = { least: 0, most: 65_535 };
+const ports = { min: 0, max: 65_535 };
 
 interface Folder {
   readonly path: string;
@@ -69,7 +69,7 @@ async function runChain(values: Values, parts: Parts): Promise<void> {
       // People take a snapshot, run a whole test suite, and then go back.
       history: Number.POSITIVE_INFINITY,
       keepsPreimages: true,
-      finalityDistance: BigInt(values.number("finality", { least: 0, most: 1e6 }) ?? 0),
+      finalityDistance: BigInt(values.number("finality", { min: 0, max: 1e6 }) ?? 0),
     }),
   });
   try {
@@ -88,7 +88,7 @@ async function runChain(values: Values, parts: Parts): Promise<void> {
 
 async function develop(values: Values, node: ChainNode, parts: Parts): Promise<void> {
   const { beginning, files, output } = parts;
-  const seconds = values.number("block-time", { least: 1, most: 1e6 }) ?? 0;
+  const seconds = values.number("block-time", { min: 1, max: 1e6 }) ?? 0;
   const development = new DevelopmentNode(node, { accounts: beginning.accounts, miningIntervalMs: seconds * 1000 });
   if (files.load) loadStateFile(files.load, development, node.chain);
   const dumping = files.dump === undefined ? undefined : startDumping(files.dump, node.chain, files.intervalMs, output);
@@ -159,7 +159,7 @@ function beginDevelopment({ path, isTemporary }: Folder, values: Values, output:
       "warning",
       "Warning: whoever knows the words of --mnemonic has these accounts, and those of examples are public. Never send them real money.",
     );
-  return isTemporary ? make() : keptBeginning(path, make);
+  return isTemporary ? make() : storedGenesis(path, make);
 }
 
 function readGenesis(values: Values): Beginning {

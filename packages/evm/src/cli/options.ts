@@ -44,7 +44,7 @@ export interface Values {
   text(name: OptionName): string | undefined;
   all(name: OptionName): readonly string[];
   /** Returns a whole number within the bounds. Throws `UsageError` for anything else. */
-  number(name: OptionName, bounds: { readonly least: number; readonly most: number }): number | undefined;
+  number(name: OptionName, bounds: { readonly min: number; readonly max: number }): number | undefined;
 }
 
 /** Throws `UsageError` for options that are not in the table. */
@@ -56,12 +56,12 @@ export function readOptions(argv: readonly string[]): Values {
     has: (name) => values[name] !== undefined,
     text,
     all,
-    number(name, { least, most }) {
+    number(name, { min, max }) {
       const given = text(name);
       if (given === undefined) return undefined;
       const value = /^\d{1,15}$/.test(given) ? Number(given) : Number.NaN;
-      if (value >= least && value <= most) return value;
-      throw new UsageError(`--${name} must be a whole number from ${least} to ${most}, not "${given}".`);
+      if (value >= min && value <= max) return value;
+      throw new UsageError(`--${name} must be a whole number from ${min} to ${max}, not "${given}".`);
     },
   };
 }

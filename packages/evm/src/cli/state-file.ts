@@ -19,7 +19,7 @@ export interface StateFiles {
 /** Throws `UsageError`, also if the dump could not be written later. */
 export function readStateFiles(values: Values): StateFiles {
   const [both, load, dump] = (["state", "load-state", "dump-state"] as const).map((name) => fileOf(values.text(name)));
-  const seconds = values.number("state-interval", { least: 1, most: 1e6 });
+  const seconds = values.number("state-interval", { min: 1, max: 1e6 });
   const target = both ?? dump;
   if ((target ?? load) && !values.has("dev")) throw new UsageError("Only a chain of --dev can be loaded or dumped.");
   if (both && (load ?? dump)) throw new UsageError("--state stands for --load-state and --dump-state: give only it.");
@@ -38,7 +38,7 @@ function fileOf(path: string | undefined): string | undefined {
 }
 
 export function loadStateFile(file: string, node: DevelopmentNode, chain: Chain): void {
-  if (chain.head.number > 0n || chain.place.state)
+  if (chain.head.number > 0n || chain.position.state)
     throw new UsageError(`${file} would replace the chain in --data-dir. Leave out one of them, or use a new folder.`);
   try {
     node.beginWith(readDump(readFileSync(file)));
@@ -58,11 +58,11 @@ export function startDumping(file: string, chain: Chain, intervalMs: number, out
   Array.from(chain.accounts());
   let dumped = "";
   const dump = (): void => {
-    const { block, state } = chain.place;
-    const place = `${block} ${state?.id}`;
-    if (place === dumped) return;
+    const { block, state } = chain.position;
+    const version = `${block} ${state?.id}`;
+    if (version === dumped) return;
     replaceFileSync(file, [dumpOf(chain)], 0o666);
-    dumped = place;
+    dumped = version;
   };
   const timer = setInterval(() => {
     try {

@@ -76,9 +76,9 @@ function rememberHashes(around: Surroundings): (number: bigint) => Hash {
       known = [];
     }
     // Only the hashes of the last 256 blocks are requested, so the low byte identifies each.
-    const place = Number(number & 255n);
-    known[place] ??= block.blockHash(number);
-    return known[place];
+    const index = Number(number & 255n);
+    known[index] ??= block.blockHash(number);
+    return known[index];
   };
 }
 

@@ -13,12 +13,12 @@ export interface TranslateOptions {
   readonly afterGas: bigint;
 }
 
-const limits: TranslationLimits = { mostInstructions: 300, mostFunctions: 4_000, mostBytes: 4 << 20 };
+const limits: TranslationLimits = { maxInstructions: 300, maxFunctions: 4_000, maxBytes: 4 << 20 };
 /**
  * The maximum size of all modules of one machine. If it is exceeded, all are dropped, and contracts that are still used
  * are translated again.
  */
-const mostBytes = 32 << 20;
+const maxBytes = 32 << 20;
 /** How long a translation may block its thread before it yields. */
 const sliceMs = 1;
 /**
@@ -95,13 +95,13 @@ export class Translator {
     const field = (offset: number) => view.data.getUint32(code + offset, true);
     const size = field(layout.codeSize);
     const bytes = view.read(field(layout.codeBytes), size);
-    const places = new Uint16Array(view.read(field(layout.codePlaces), size * 2).buffer);
+    const targets = new Uint16Array(view.read(field(layout.codePlaces), size * 2).buffer);
     const isAll = this.#afterGas === 0n;
-    const isSeen = (at: number) => isAll || ((places[at] ?? 0) & 2) !== 0;
+    const isSeen = (at: number) => isAll || ((targets[at] ?? 0) & 2) !== 0;
     const contract: Contract = {
       code: bytes,
       rules: this.#rules(),
-      isJumpable: (at) => ((places[at] ?? 0) & 1) !== 0,
+      isJumpable: (at) => ((targets[at] ?? 0) & 1) !== 0,
       isSeen,
     };
     // The core stores words with the lowest byte first.
@@ -158,7 +158,7 @@ export class Translator {
   }
 
   #install({ hash }: Job, { bytes, entries }: Translation, module: Module): void {
-    if (this.#size + bytes.length > mostBytes) this.#forget();
+    if (this.#size + bytes.length > maxBytes) this.#forget();
     this.#size += bytes.length;
     const { exports } = this.#core;
     const first = this.#functions + 1;
@@ -176,11 +176,11 @@ export class Translator {
   #attach(code: number, { functions, entries }: Translated): void {
     const { exports, view, layout } = this.#core;
     exports.detach(code);
-    const places = view.data.getUint32(code + layout.codePlaces, true);
+    const targets = view.data.getUint32(code + layout.codePlaces, true);
     view.data.setUint32(code + layout.codeFunctions, functions, true);
     for (const [index, at] of entries.entries()) {
-      const place = places + at * 2;
-      view.data.setUint16(place, view.data.getUint16(place, true) | ((index + 1) << 2), true);
+      const target = targets + at * 2;
+      view.data.setUint16(target, view.data.getUint16(target, true) | ((index + 1) << 2), true);
     }
   }
 

@@ -4,5 +4,5 @@ export { type DevelopmentAccount, mnemonicAccounts, randomAccounts } from "./acc
 export { commonContracts } from "./contracts.ts";
 export { withContracts } from "./deployed.ts";
 export { type DevelopmentGenesis, developmentGenesis } from "./genesis.ts";
-export { type Beginning, keptBeginning } from "./kept.ts";
+export { type Beginning, storedGenesis } from "./kept.ts";
 export { DevelopmentNode, type DevelopmentOptions } from "./node.ts";

@@ -17,7 +17,7 @@ const fileName = "development.json";
  * Returns what the folder contains. If it is empty, calls `make` and saves the result. Only the user can read the file,
  * because it contains the keys.
  */
-export function keptBeginning(dir: string, make: () => Beginning): Beginning {
+export function storedGenesis(dir: string, make: () => Beginning): Beginning {
   const path = join(dir, fileName);
   const kept = readIfThere(path);
   if (kept === undefined) {

@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import type { UnsignedTransaction } from "../backend.ts";
 import { toHex } from "../bytes/hex.ts";
 import type { BlockTemplate } from "../chain/build.ts";
-import type { Chain, Place } from "../chain/chain.ts";
+import type { Chain, ChainPosition } from "../chain/chain.ts";
 import type { NodeService } from "../chain/gateway.ts";
 import type { ChainNode } from "../chain/node.ts";
 import { EMPTY_CODE_HASH, keccak256 } from "../crypto/keccak.ts";
@@ -32,7 +32,7 @@ export interface DevelopmentOptions {
 }
 
 interface Snapshot {
-  readonly place: Place;
+  readonly position: ChainPosition;
   readonly clock: ClockState;
   readonly next: Partial<BlockTemplate>;
   readonly waiting: readonly Transaction[];
@@ -61,7 +61,7 @@ export class DevelopmentNode {
   #isImpersonatingAll = false;
   /** Settings for the next block. Only `coinbase` and `gasLimit` stay for later blocks. */
   #next: Partial<BlockTemplate> = {};
-  #start: Place;
+  #start: ChainPosition;
 
   constructor(node: ChainNode, { accounts, miningIntervalMs = 0, now = seconds }: DevelopmentOptions) {
     this.#node = node;
@@ -72,7 +72,7 @@ export class DevelopmentNode {
       { mineWaiting: () => this.#mineWaiting(), mineOne: () => this.#mineOne() },
       { isAutomatic: miningIntervalMs === 0, intervalMs: miningIntervalMs },
     );
-    this.#start = this.#chain.place;
+    this.#start = this.#chain.position;
   }
 
   /** The interface for JSON-RPC. If mining is automatic, sending a transaction resolves once it is mined. */
@@ -240,7 +240,7 @@ export class DevelopmentNode {
 
   snapshot(): bigint {
     const waiting = this.#waiting;
-    return this.#snapshots.take({ place: this.#chain.place, clock: this.clock.state, next: this.#next, waiting });
+    return this.#snapshots.take({ position: this.#chain.position, clock: this.clock.state, next: this.#next, waiting });
   }
 
   get #waiting(): readonly Transaction[] {
@@ -251,8 +251,8 @@ export class DevelopmentNode {
   /** Returns false if there is no such snapshot, or if the chain has since gone back to before it. */
   revert(id: bigint): boolean {
     const snapshot = this.#snapshots.revert(id);
-    if (!snapshot || !this.#chain.canRewind(snapshot.place)) return false;
-    this.#return(snapshot.place, snapshot.waiting);
+    if (!snapshot || !this.#chain.canRewind(snapshot.position)) return false;
+    this.#return(snapshot.position, snapshot.waiting);
     this.clock.restore(snapshot.clock);
     this.#next = snapshot.next;
     return true;
@@ -294,11 +294,11 @@ export class DevelopmentNode {
 
   #undo(depth: bigint): void {
     const { number } = this.#chain.head;
-    const place = depth > number ? undefined : this.#chain.placeAt(number - depth);
-    if (!place) throw invalidParameters(`can't go back ${depth} blocks: the chain has ${number}`);
-    this.#return(place, []);
+    const position = depth > number ? undefined : this.#chain.positionAt(number - depth);
+    if (!position) throw invalidParameters(`can't go back ${depth} blocks: the chain has ${number}`);
+    this.#return(position, []);
     // A chain of an earlier run can be undone to before this program's start.
-    if (!this.#chain.canRewind(this.#start)) this.#start = place;
+    if (!this.#chain.canRewind(this.#start)) this.#start = position;
   }
 
   #waitAgain(transactions: readonly Transaction[]): void {
@@ -310,8 +310,8 @@ export class DevelopmentNode {
       }
   }
 
-  #return(place: Place, waiting: readonly Transaction[]): void {
-    this.#chain.rewind(place);
+  #return(position: ChainPosition, waiting: readonly Transaction[]): void {
+    this.#chain.rewind(position);
     // Also drop the transactions of the undone blocks, which were put back into the pool.
     this.dropAll();
     for (const transaction of waiting) this.#node.add(transaction, transaction.encoded.length);
@@ -336,7 +336,7 @@ export class DevelopmentNode {
   /** Like `load`, and `reset` returns here. */
   beginWith(dump: Dump): void {
     this.load(dump);
-    this.#start = this.#chain.place;
+    this.#start = this.#chain.position;
   }
 
   // The pool

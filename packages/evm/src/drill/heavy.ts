@@ -4,7 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { fromHex, toHex } from "../bytes/hex.ts";
 import { addressOfKey } from "../crypto/signature.ts";
 import { signTransaction } from "../transaction/codec.ts";
-import { callAt, type PeerPlace } from "./peer.ts";
+import { callAt, type PeerAddress } from "./peer.ts";
 
 const ANSWER_MS = 120_000;
 const POLL_MS = 250;
@@ -22,7 +22,7 @@ type Fail = (message: string) => Error;
 
 export class HeavyCalls {
   readonly #key = new Uint8Array(randomBytes(32));
-  readonly #place: PeerPlace;
+  readonly #address: PeerAddress;
   readonly #chainId: bigint;
   readonly #fail: Fail;
   #nonce = 0n;
@@ -30,8 +30,8 @@ export class HeavyCalls {
   readonly payer = toHex(addressOfKey(this.#key));
 
   /** `fail` makes the error for a transaction that is refused or gets into no block. */
-  constructor(place: PeerPlace, chainId: bigint, fail: Fail) {
-    this.#place = place;
+  constructor(address: PeerAddress, chainId: bigint, fail: Fail) {
+    this.#address = address;
     this.#chainId = chainId;
     this.#fail = fail;
   }
@@ -83,6 +83,6 @@ export class HeavyCalls {
   }
 
   #call<T>(method: string, ...params: readonly unknown[]) {
-    return callAt<T>(this.#place, method, params, ANSWER_MS);
+    return callAt<T>(this.#address, method, params, ANSWER_MS);
   }
 }

@@ -2,7 +2,9 @@
  * Tools for drills on any chain with Ethereum's JSON-RPC: payments that continue during faults, and a record of the
  * blocks that clients see.
  */
-export { Chronicle, type SeenBlock } from "./chronicle.ts";
+
+export { Chronicle, type PeerPlace } from "./deprecated.ts";
 export { HeavyCalls } from "./heavy.ts";
+export { ChainHistory, type SeenBlock } from "./history.ts";
 export { type PaymentOptions, Payments } from "./payments.ts";
-export { type ChainPeer, type CheckedPeer, callAt, type PeerPlace, peerAt, quantity } from "./peer.ts";
+export { type ChainPeer, type CheckedPeer, callAt, type PeerAddress, peerAt, quantity } from "./peer.ts";

@@ -6,7 +6,7 @@ import { randomBytes } from "node:crypto";
 import { fromHex, toHex } from "../bytes/hex.ts";
 import { addressOfKey } from "../crypto/signature.ts";
 import { signTransaction } from "../transaction/codec.ts";
-import type { SeenBlock } from "./chronicle.ts";
+import type { SeenBlock } from "./history.ts";
 import { type ChainPeer, quantity } from "./peer.ts";
 
 export interface PaymentOptions {
@@ -93,8 +93,8 @@ export class Payments {
     await Promise.all([...due, ...fresh].map((payment) => this.#sendOne(peer, payment)));
   }
 
-  async #sendOne({ ask }: ChainPeer, payment: Payment): Promise<void> {
-    if ((await ask("eth_sendRawTransaction", payment.raw)) === payment.hash) payment.takenAt ??= performance.now();
+  async #sendOne({ ask: call }: ChainPeer, payment: Payment): Promise<void> {
+    if ((await call("eth_sendRawTransaction", payment.raw)) === payment.hash) payment.takenAt ??= performance.now();
   }
 
   #mayBeLost({ sentAt, takenAt }: Payment, now: number): boolean {
@@ -148,12 +148,12 @@ export class Payments {
    * Compares a node's state after block `height` with the payments, and returns the differences. All payments must be
    * final.
    */
-  async problemsAt({ name, ask }: ChainPeer, height: number): Promise<readonly string[]> {
+  async problemsAt({ name, ask: call }: ChainPeer, height: number): Promise<readonly string[]> {
     const at = quantity(height);
-    const paid = BigInt((await ask<string>("eth_getBalance", toHex(this.#payee), at)) ?? -1);
+    const paid = BigInt((await call<string>("eth_getBalance", toHex(this.#payee), at)) ?? -1);
     const nonces = await Promise.all(
       this.#payers.map(async ({ address, payments }) => {
-        const nonce = Number(await ask("eth_getTransactionCount", address, at));
+        const nonce = Number(await call("eth_getTransactionCount", address, at));
         return nonce === payments.length ? [] : [`${name} knows ${nonce} of ${payments.length} payments of ${address}`];
       }),
     );

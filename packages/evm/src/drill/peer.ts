@@ -10,11 +10,11 @@ export interface ChainPeer {
 
 /** A node that checks can ask too. */
 export interface CheckedPeer extends ChainPeer {
-  /** Like `ask`, but waits long enough for a forwarded port to open on a busy machine, and rejects without an answer. */
+  /** Like `call`, but waits long enough for a forwarded port to open on a busy machine, and rejects without an answer. */
   call<T>(method: string, ...params: readonly unknown[]): Promise<T | undefined>;
 }
 
-export interface PeerPlace {
+export interface PeerAddress {
   readonly host: string;
   readonly port: number;
 }
@@ -24,28 +24,28 @@ const CHECK_MS = 20_000;
 /** Drills ask for the largest responses that a node gives. */
 const MAX_RESPONSE_BYTES = 256 << 20;
 
-/** `placeOf` is called for each request, because restarted pods have new addresses. */
-export const peerAt = (name: string, placeOf: () => PeerPlace | undefined): CheckedPeer => ({
+/** `addressOf` is called for each request, because restarted pods have new addresses. */
+export const peerAt = (name: string, addressOf: () => PeerAddress | undefined): CheckedPeer => ({
   name,
-  ask: (method, ...params) => ask(placeOf(), method, params),
+  ask: (method, ...params) => call(addressOf(), method, params),
   async call<T>(method: string, ...params: readonly unknown[]) {
-    const place = placeOf();
-    return place && (await callAt<T>(place, method, params, CHECK_MS)).result;
+    const address = addressOf();
+    return address && (await callAt<T>(address, method, params, CHECK_MS)).result;
   },
 });
 
-async function ask<T>(
-  place: PeerPlace | undefined,
+async function call<T>(
+  address: PeerAddress | undefined,
   method: string,
   params: readonly unknown[],
 ): Promise<T | undefined> {
-  if (!place) return undefined;
-  return (await callAt<T>(place, method, params, ANSWER_MS).catch(() => undefined))?.result;
+  if (!address) return undefined;
+  return (await callAt<T>(address, method, params, ANSWER_MS).catch(() => undefined))?.result;
 }
 
 /** Calls a JSON-RPC method. Rejects if there is no answer; a refusal is an answer. */
 export async function callAt<T>(
-  { host, port }: PeerPlace,
+  { host, port }: PeerAddress,
   method: string,
   params: readonly unknown[],
   timeoutMs: number,

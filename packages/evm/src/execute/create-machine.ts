@@ -67,7 +67,7 @@ class WasmMachine implements Machine {
     this.#callGas = undefined;
     this.#gasLeft = block.gasLimit;
     this.#checkpoints.clear();
-    this.#core.begin(block, rules, reader, isAsBefore ? undefined : this.#placesOf(rules));
+    this.#core.begin(block, rules, reader, isAsBefore ? undefined : this.#addressFlagsOf(rules));
   }
 
   beginCalls(block: BlockContext, rules: ForkRules, reader: StateReader): void {
@@ -79,13 +79,13 @@ class WasmMachine implements Machine {
   }
 
   /** Returns where precompiles run and which accounts are warm, in the format of `Core.begin`. */
-  #placesOf(rules: ForkRules): ReadonlyMap<string, number> {
+  #addressFlagsOf(rules: ForkRules): ReadonlyMap<string, number> {
     const { warm, hostPrecompiles = new Map<string, HostPrecompile>() } = this.#options;
     const running = [...this.#precompiles.keys(), ...hostPrecompiles.keys()];
-    const places = new Map(running.map((address) => [address, 1]));
+    const flags = new Map(running.map((address) => [address, 1]));
     for (const address of [...(warm?.(rules) ?? this.#precompiles.keys()), ...hostPrecompiles.keys()])
-      places.set(address, (places.get(address) ?? 0) | 2);
-    return places;
+      flags.set(address, (flags.get(address) ?? 0) | 2);
+    return flags;
   }
 
   transact(transaction: Executable, options: TransactOptions = {}): TransactionResult {

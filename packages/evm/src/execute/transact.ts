@@ -28,9 +28,9 @@ export function transact(
   const createdAddress = to || error ? undefined : core.createdAddress();
 
   const spent = gasLimit - gasLeft;
-  const most = spent / (rules.isLondon ? 5n : 2n);
+  const max = spent / (rules.isLondon ? 5n : 2n);
   const refund = core.exports.refunded();
-  const gasRefunded = refund < most ? refund : most;
+  const gasRefunded = refund < max ? refund : max;
   const floor = floorGas(data, rules);
   const gasUsed = spent - gasRefunded < floor ? floor : spent - gasRefunded;
   core.payGas(gasUsed, gasLimit - gasUsed, tip);

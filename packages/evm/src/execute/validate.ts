@@ -90,8 +90,8 @@ function checkBlobs(transaction: Executable, { rules, block, unchecked }: Validi
   if (!rules.isCancun) throw new InvalidTransaction("TYPE_NOT_SUPPORTED");
   if (!to) throw new InvalidTransaction("BLOB_CREATE");
   if (hashes.length === 0) throw new InvalidTransaction("BLOBS_MISSING");
-  const most = Math.min(rules.blobs?.max ?? Number.POSITIVE_INFINITY, rules.isOsaka ? 6 : Number.POSITIVE_INFINITY);
-  if (hashes.length > most) throw new InvalidTransaction("BLOBS_TOO_MANY", `have ${hashes.length}, at most ${most}`);
+  const max = Math.min(rules.blobs?.max ?? Number.POSITIVE_INFINITY, rules.isOsaka ? 6 : Number.POSITIVE_INFINITY);
+  if (hashes.length > max) throw new InvalidTransaction("BLOBS_TOO_MANY", `have ${hashes.length}, at most ${max}`);
   if (hashes.some((hash) => hash[0] !== 1)) throw new InvalidTransaction("BLOB_HASH_VERSION");
   if (unchecked.fee && maxFeePerBlobGas === 0n) return;
   if (maxFeePerBlobGas < block.blobBaseFee) throw new InvalidTransaction("BLOB_FEE_CAP_TOO_LOW");

@@ -12,7 +12,7 @@ export interface ScheduledFork {
 }
 
 /** The fields of a block on which its rules depend. */
-export interface Place {
+export interface BlockPosition {
   readonly number: bigint;
   readonly timestamp: bigint;
   /** 0 since the merge. */
@@ -85,7 +85,7 @@ export class ForkSchedule {
   /** Caches rules, because blocks need them often and there are only few different ones. */
   readonly #records = new Map<string, ChainRules>();
   /** The last result, because a block's rules are requested several times in a row. */
-  #last: (Omit<Place, "difficulty"> & { readonly isMerged: boolean; readonly rules: ChainRules }) | undefined;
+  #last: (Omit<BlockPosition, "difficulty"> & { readonly isMerged: boolean; readonly rules: ChainRules }) | undefined;
 
   private constructor(config: GenesisConfig) {
     this.chainId = quantity(config, "chainId") ?? 1n;
@@ -164,11 +164,11 @@ export class ForkSchedule {
   }
 
   /** Returns the rules of a block whose header is known. */
-  rulesOf(place: Place): ChainRules {
+  rulesOf(position: BlockPosition): ChainRules {
     return this.rules(
-      place.number,
-      place.timestamp,
-      place.difficulty === 0n && this.terminalTotalDifficulty !== undefined,
+      position.number,
+      position.timestamp,
+      position.difficulty === 0n && this.terminalTotalDifficulty !== undefined,
     );
   }
 

@@ -32,8 +32,8 @@ export const blake2f = priced(
     const isFinal = input[inputSize - 1];
     if (input.length !== inputSize || (isFinal !== 0 && isFinal !== 1)) return undefined;
     compression ??= instantiateModule("blake2f.wasm") as Compression;
-    const { memory, place, begin, rounds, end } = compression;
-    const area = new Uint8Array(memory.buffer, place(), 208);
+    const { memory, place: pointer, begin, rounds, end } = compression;
+    const area = new Uint8Array(memory.buffer, pointer(), 208);
     area.set(input.subarray(4, 212));
     begin(isFinal === 1);
     for (let left = roundsOf(input); left > 0; left -= roundsPerCall) rounds(Math.min(left, roundsPerCall));

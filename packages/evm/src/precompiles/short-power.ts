@@ -72,8 +72,8 @@ function run({ modulus, bits, one, base, exponent }: Task): bigint {
   return words.reduceRight((sum, word) => (sum << 64n) | word, 0n);
 }
 
-function write(buffer: ArrayBuffer, place: number, value: bigint): void {
-  const words = new BigUint64Array(buffer, place, 4);
+function write(buffer: ArrayBuffer, pointer: number, value: bigint): void {
+  const words = new BigUint64Array(buffer, pointer, 4);
   for (let i = 0; i < 4; i++) words[i] = value >> BigInt(i * limbBits);
 }
 

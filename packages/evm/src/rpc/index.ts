@@ -1,10 +1,10 @@
 /** Ethereum's JSON-RPC over HTTP and WebSocket, for any `Backend`. */
 
 export { invalidParameters, RpcError } from "./errors.ts";
-export { tellingLag } from "./events/lag.ts";
+export { withLagEvents } from "./events/lag.ts";
 export { type RpcLimits, threadLimits } from "./limits.ts";
 export { namespaces as rpcNamespaces } from "./methods/method.ts";
-export { type PortOptions, type RpcServer, type ServeOptions, serveHere } from "./serve.ts";
+export { type PortOptions, type RpcServer, type ServeOptions, serveOnThisThread } from "./serve.ts";
 export { type MethodHandler, type MethodServerOptions, serveMethods } from "./serve-methods.ts";
 export type { AccessOptions, RequestGuard } from "./server/access.ts";
 export { Backlog } from "./server/backlog.ts";

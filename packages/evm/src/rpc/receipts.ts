@@ -2,7 +2,7 @@ import type { Block, ChainReader, Receipt } from "../backend.ts";
 import { blobBaseFee } from "../block/fees.ts";
 import type { Hash } from "../types.ts";
 import { Budget, logBytes } from "./budget.ts";
-import type { ReceiptPlace } from "./format/receipt.ts";
+import type { ReceiptContext } from "./format/receipt.ts";
 import type { RpcLimits } from "./limits.ts";
 
 /** About as many characters as a receipt has in JSON beside its logs. */
@@ -15,12 +15,12 @@ export function requireRoomFor(receipts: readonly Receipt[], limits: Pick<RpcLim
 }
 
 /** Returns the block's data that `formatReceipt` needs. */
-export const receiptPlace = (
+export const receiptContext = (
   chain: ChainReader,
   { header, transactions }: Block,
   hash: Hash,
   receipts: readonly Receipt[],
-): ReceiptPlace => ({
+): ReceiptContext => ({
   header,
   hash,
   transactions,

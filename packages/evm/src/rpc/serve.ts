@@ -41,7 +41,11 @@ export interface Address {
 }
 
 /** Serves JSON-RPC on this thread. Use `serveRpc` if clients must not delay the program's blocks. */
-export async function serveHere(backend: Backend, options: ServeOptions, tally = new Tally()): Promise<RpcServer> {
+export async function serveOnThisThread(
+  backend: Backend,
+  options: ServeOptions,
+  tally = new Tally(),
+): Promise<RpcServer> {
   const limits = resolveLimits(options.limits);
   const shared = openContext(backend, limits);
   const queries = new Queries(shared);

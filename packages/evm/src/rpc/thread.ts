@@ -21,6 +21,8 @@ export interface ThreadOptions extends ServeOptions {
    * A thread that sends no sign of life for this long is replaced. Default: 120000, which is longer than any call may
    * take.
    */
+  readonly timeoutMs?: number | undefined;
+  /** @deprecated Use `timeoutMs`. */
   readonly patienceMs?: number | undefined;
 }
 
@@ -59,12 +61,13 @@ export async function serveRpc({
   backend,
   onExit,
   onCalls,
-  patienceMs = 120_000,
+  patienceMs = 120_000, // Former name
+  timeoutMs = patienceMs,
   ...options
 }: ThreadOptions): Promise<RpcServer> {
   const start = (serve: ServeOptions, restartDelayMs?: number): Worker => {
     const { data, transfer = [], close } = backend.connect();
-    const signMs = patienceMs / signsMissed;
+    const signMs = timeoutMs / signsMissed;
     const workerData: ThreadData = { module: backend.module, data, options: serve, restartDelayMs, signMs };
     const resourceLimits = threadLimits(resolveLimits(options.limits));
     return new Worker(threadUrl, { workerData, transferList: [...transfer], resourceLimits })
@@ -80,7 +83,7 @@ export async function serveRpc({
       ),
     onExit: (reason) => onExit?.(reason),
     stopMs,
-    maxSilenceMs: patienceMs,
+    maxSilenceMs: timeoutMs,
   }).catch((error: unknown) => {
     throw failed(`JSON-RPC can't be served: ${messageOf(error)}`);
   });

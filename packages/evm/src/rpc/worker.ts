@@ -19,7 +19,7 @@ interface BackendModule {
 
 const { module, data, options, restartDelayMs, signMs } = workerData as ThreadData;
 const port = parentPort!;
-const tell = (message: FromThread) => port.postMessage(message);
+const notify = (message: FromThread) => port.postMessage(message);
 
 const tally = new Tally();
 let server: RpcServer | undefined;
@@ -32,26 +32,26 @@ port.once("message", async () => {
 try {
   server = await (restartDelayMs === undefined ? serve(options) : serveAgain(options, restartDelayMs));
   const [http, ws] = [server.http, server.ws].map((at) => at && { host: at.host, port: at.port });
-  tell({ type: "listening", http, ws });
-  setInterval(() => tell({ type: "alive", calls: tally.take() }), signMs);
+  notify({ type: "listening", http, ws });
+  setInterval(() => notify({ type: "alive", calls: tally.take() }), signMs);
 } catch (error) {
-  tell({ type: "failed", message: (error as Error).message });
+  notify({ type: "failed", message: (error as Error).message });
 }
 
 async function serve(options: ServeOptions, ready?: () => Promise<void>): Promise<RpcServer> {
-  const { serveHere } = await import("./serve.ts");
+  const { serveOnThisThread } = await import("./serve.ts");
   const { createBackend, guard } = (await import(module)) as BackendModule;
   const access = { ...options.access, ...(guard && { guard }) };
   const backend = await createBackend(data);
   await ready?.();
-  return serveHere(backend, { ...options, access }, tally);
+  return serveOnThisThread(backend, { ...options, access }, tally);
 }
 
 async function serveAgain(options: ServeOptions, delayMs: number): Promise<RpcServer> {
-  const places = [options.http, options.ws].flatMap((place) =>
-    place ? [{ host: place.host ?? "127.0.0.1", port: place.port }] : [],
+  const addresses = [options.http, options.ws].flatMap((address) =>
+    address ? [{ host: address.host ?? "127.0.0.1", port: address.port }] : [],
   );
-  const leave = await standIn(places);
+  const leave = await standIn(addresses);
   await wait(delayMs);
   return serve(options, leave);
 }

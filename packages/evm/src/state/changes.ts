@@ -41,7 +41,7 @@ export function applyChanges(parent: View, parentRoot: Hash, { accounts, codes }
   }
   if (changes.length === 0) return { root: parentRoot, state: rows };
   const { root, nodes } = updateTrie(accountTrie(rows), inOrder(changes));
-  for (const [place, row] of nodes) rows.rows.set(accountNodeKey(place), row);
+  for (const [path, row] of nodes) rows.rows.set(accountNodeKey(path), row);
   return { root, state: rows };
 }
 
@@ -62,7 +62,7 @@ function changeSlots(rows: Overlay, account: string, change: AccountChange, oldR
   const changes = slotChanges(rows, account, change, oldRoot);
   if (changes.length === 0) return oldRoot;
   const { root, nodes } = updateTrie(slotTrie(rows, account), inOrder(changes));
-  for (const [place, row] of nodes) rows.rows.set(slotNodeKey(account, place), row);
+  for (const [path, row] of nodes) rows.rows.set(slotNodeKey(account, path), row);
   return root;
 }
 

@@ -59,11 +59,11 @@ export interface DiskOptions {
   readonly readOnly: boolean;
   readonly isTemporary: boolean;
   readonly isFrozen: boolean;
-  readonly isTold: boolean;
+  readonly manualRefresh: boolean;
   readonly queue: WriteQueue | undefined;
 }
 
-export function openDisk({ dir, readOnly, isTemporary, isFrozen, isTold, queue }: DiskOptions): Backend {
+export function openDisk({ dir, readOnly, isTemporary, isFrozen, manualRefresh, queue }: DiskOptions): Backend {
   const env = open<Bytes, RowKey>({
     ...ROWS,
     ...WRITE_BEHIND_OPTIONS,
@@ -90,7 +90,7 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, isTold, queue }
     if (!view) {
       env.resetReadTxn();
       view = { transaction: env.useReadTransaction() };
-      if (!isFrozen && !isTold) setImmediate(release);
+      if (!isFrozen && !manualRefresh) setImmediate(release);
     }
     return view;
   };

@@ -63,7 +63,7 @@ export class Restore {
       return restoreAccount(rows, entry, entry === last ? slotProof : []);
     });
     const { root, nodes } = updateTrie(accountTrie(rows), changes);
-    for (const [place, row] of nodes) rows.rows.set(accountNodeKey(place), row);
+    for (const [path, row] of nodes) rows.rows.set(accountNodeKey(path), row);
     const isComplete = !isPartial && accountProof.length === 0 && areEqual(root, this.#root);
     if (!isComplete) checkPart(accountTrie(rows), root, last.account, accountProof, this.#root);
     this.#backend.transact((writer) => {
@@ -104,7 +104,7 @@ function restoreAccount(rows: Overlay, entry: ChunkAccount, slotProof: readonly 
     return [slot, encodeRlp(value)];
   });
   const { root, nodes } = updateTrie(slotTrie(rows, account), changes);
-  for (const [place, node] of nodes) rows.rows.set(slotNodeKey(account, place), node);
+  for (const [path, node] of nodes) rows.rows.set(slotNodeKey(account, path), node);
   const last = slots.at(-1);
   if (slotProof.length > 0 && last) checkPart(slotTrie(rows, account), root, last[0], slotProof, stored.storageRoot);
   else if (!areEqual(root, stored.storageRoot)) throw malformed("An account in a chunk lacks some of its slots.");

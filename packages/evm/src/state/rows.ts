@@ -28,9 +28,9 @@ export const preimageKey = (hash: string): RowKey => `p${hash}`;
 /** Code and preimages are identified by their hashes, so they are correct in every state and are never removed. */
 export const isPermanent = (key: RowKey): boolean => key.startsWith("c") || key.startsWith("p");
 /** The key of a node in the account trie. */
-export const accountNodeKey = (place: string): RowKey => `n${place}`;
+export const accountNodeKey = (path: string): RowKey => `n${path}`;
 /** The key of a node in the trie of an account's slots. */
-export const slotNodeKey = (account: string, place: string): RowKey => `t${account}${place}`;
+export const slotNodeKey = (account: string, path: string): RowKey => `t${account}${path}`;
 
 /** A state with further changes on top. They are not written to the state below. */
 export class Overlay implements View {

@@ -41,6 +41,8 @@ export interface StateStoreOptions {
    * Whether changes of other threads become visible only with `refresh`. This is faster than checking in each turn of
    * the event loop.
    */
+  readonly manualRefresh?: boolean;
+  /** @deprecated Use `manualRefresh`. */
   readonly isTold?: boolean;
   /**
    * For how many blocks before the newest one the state is kept. It stays readable, and the store can return to it.
@@ -63,9 +65,12 @@ export interface KeptState {
 }
 
 export function openStateStore(options: StateStoreOptions = {}): StateStore {
-  const { dir, readOnly = false, isTemporary = false, isFrozen = false, isTold = false } = options;
+  const { dir, readOnly = false, isTemporary = false, isFrozen = false } = options;
+  const manualRefresh = options.manualRefresh ?? options.isTold ?? false; // Former name
   const backend =
-    dir === undefined ? openMemory() : openDisk({ dir, readOnly, isTemporary, isFrozen, isTold, queue: options.queue });
+    dir === undefined
+      ? openMemory()
+      : openDisk({ dir, readOnly, isTemporary, isFrozen, manualRefresh, queue: options.queue });
   return new StateStore(backend, options);
 }
 

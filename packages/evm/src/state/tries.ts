@@ -8,18 +8,18 @@ import { accountKey, accountNodeKey, type RowKey, slotKey, slotNodeKey, type Vie
 
 /** The trie of all accounts. */
 export const accountTrie = (rows: View): TrieRows => ({
-  node: (place) => node(rows, accountNodeKey(place), place),
+  node: (path) => node(rows, accountNodeKey(path), path),
   leaf: (account) => encodeAccount(decodeAccountRow(existing(rows, accountKey(account)))),
 });
 
 /** The trie of one account's slots. */
 export const slotTrie = (rows: View, account: string): TrieRows => ({
-  node: (place) => node(rows, slotNodeKey(account, place), place),
+  node: (path) => node(rows, slotNodeKey(account, path), path),
   leaf: (slot) => encodeRlp(existing(rows, slotKey(account, slot))),
 });
 
-const node = (rows: View, key: RowKey, place: string): Bytes | undefined =>
-  place === "" ? rows.get(key) : existing(rows, key);
+const node = (rows: View, key: RowKey, path: string): Bytes | undefined =>
+  path === "" ? rows.get(key) : existing(rows, key);
 
 export function existing(rows: View, key: RowKey): Bytes {
   const row = rows.get(key);

@@ -23,13 +23,13 @@ export interface SystemCall {
  * Converts the call into a transaction that can be part of a block. Ethereum's clients can read it like any other: it
  * has type 2, no fees, and a signature of zeros. `nonce` is the system sender's next nonce, which makes hashes unique.
  */
-export function systemTransaction(call: SystemCall, { chainId, nonce }: Place): Transaction {
+export function systemTransaction(call: SystemCall, { chainId, nonce }: SystemFields): Transaction {
   const fields = { ...call, type: 2, chainId, nonce, value: 0n, maxFeePerGas: 0n, maxPriorityFeePerGas: 0n } as const;
   const items = [...formats[2].map((field) => field.write(fields)), 0, 0, 0];
   return decodeTransaction(encodeTyped(2, items), SYSTEM_SENDER);
 }
 
-interface Place {
+interface SystemFields {
   readonly chainId: bigint;
   readonly nonce: bigint;
 }

@@ -19,7 +19,7 @@ export interface FunctionOptions {
    */
   readonly functionAt: (at: number, isNeeded: boolean) => number | undefined;
   /** The maximum number of instructions. After that, another function continues. */
-  readonly mostInstructions: number;
+  readonly maxInstructions: number;
 }
 
 /**
@@ -90,7 +90,7 @@ export class FunctionWriter {
     emit.code(op.i32Sub);
     const needed = reserve();
     emit.code(op.i32Sub);
-    const most = reserve();
+    const max = reserve();
     emit.code(op.i32More);
     emit.get(local.gas);
     emit.get(local.frame);
@@ -103,7 +103,7 @@ export class FunctionWriter {
     emit.i32(mostGrowth * 32);
     emit.code(op.i32Sub);
     emit.set(local.base);
-    return { needed, most };
+    return { needed, most: max };
   }
 
   /**
@@ -119,7 +119,7 @@ export class FunctionWriter {
       stack.top + 2 > mostGrowth ||
       stack.needed > MAX_NEEDED ||
       this.#emit.writer.length > MAX_BYTES ||
-      this.size >= this.#options.mostInstructions;
+      this.size >= this.#options.maxInstructions;
     if (!rule) return this.#leaveFor(at);
     if (isFull && this.size > 0) return this.#leaveFor(at, true);
     this.size++;
@@ -165,8 +165,8 @@ export class FunctionWriter {
     return this.#passed.has(to) ? this.#leaveFor(to) : to;
   }
 
-  #isJumpable(place: bigint): boolean {
-    return place < BigInt(this.#contract.code.length) && this.#contract.isJumpable(Number(place));
+  #isJumpable(target: bigint): boolean {
+    return target < BigInt(this.#contract.code.length) && this.#contract.isJumpable(Number(target));
   }
 
   /** Writes a JUMPI. */

@@ -6,7 +6,7 @@ import { type Stack, Word } from "./stack.ts";
 import { op, type } from "./wasm.ts";
 import * as words from "./words.ts";
 
-export interface Place {
+export interface InstructionContext {
   readonly code: Uint8Array;
   readonly at: number;
   readonly opcode: number;
@@ -35,7 +35,7 @@ export class InstructionWriter {
     this.#layout = layout;
   }
 
-  write({ code, at, opcode, takes }: Place): void {
+  write({ code, at, opcode, takes }: InstructionContext): void {
     const { stack } = this;
     if (opcode >= 0x5f && opcode < 0x80) this.#push(words.limbsOf(pushedAt(code, at)));
     else if (opcode >> 4 === 8) stack.push(stack.at(opcode - 0x80));
@@ -186,9 +186,9 @@ export class InstructionWriter {
 
   #storeMemory(): void {
     const { emit, stack } = this;
-    const place = stack.pop();
+    const target = stack.pop();
     const value = stack.pop();
-    const offset = this.#reach(place);
+    const offset = this.#reach(target);
     emit.get(local.address);
     emit.pushBytes(value[3], value[2]);
     emit.storeBytes(offset);
@@ -201,10 +201,10 @@ export class InstructionWriter {
    * Makes sure that 32 bytes of the contract's memory are available. They are then at `local.address` plus the returned
    * offset.
    */
-  #reach(place: Limbs): number {
+  #reach(target: Limbs): number {
     const { emit } = this;
     const { frameMemory, frameMemorySize } = this.#layout;
-    const known = words.knownValue(place);
+    const known = words.knownValue(target);
     if (known !== undefined && known < 1n << 30n) {
       const end = Number(known) + 32;
       if (end > this.#memorySize) {
@@ -220,7 +220,7 @@ export class InstructionWriter {
       emit.set(local.address);
       return Number(known);
     }
-    const [low, ...upper] = place;
+    const [low, ...upper] = target;
     const pushBeyond = () => {
       emit.push(low);
       emit.i64(32n);

@@ -6,10 +6,10 @@ import { op, sized, text, type, vectorOf, Writer } from "./wasm.ts";
 
 export interface TranslationLimits {
   /** The limit for one function. */
-  readonly mostInstructions: number;
+  readonly maxInstructions: number;
   /** Limits for the module. Contracts that exceed them are left to the interpreter. */
-  readonly mostFunctions: number;
-  readonly mostBytes: number;
+  readonly maxFunctions: number;
+  readonly maxBytes: number;
 }
 
 export interface Translation {
@@ -39,12 +39,12 @@ export function* translate(
   const bodies: Uint8Array[] = [jumpAnywhere(layout)];
   let size = 0;
   for (let next = 0; next < waiting.length; next++) {
-    if (waiting.length > limits.mostFunctions || size > limits.mostBytes) return undefined;
-    const { mostInstructions } = limits;
+    if (waiting.length > limits.maxFunctions || size > limits.maxBytes) return undefined;
+    const { maxInstructions } = limits;
     const body = new FunctionWriter(contract, waiting[next] as number, {
       layout,
       functionAt,
-      mostInstructions,
+      maxInstructions,
     }).write();
     size += body.length;
     bodies.push(body);
@@ -103,7 +103,7 @@ function elements(count: number): Uint8Array {
 
 /** Looks up the function that begins at the target. If there is none, the core checks whether the jump is valid. */
 function jumpAnywhere({ frameCode, codeSize, codePlaces, codeFunctions }: CoreLayout): Uint8Array {
-  const [frame, sp, gas, to, code, place] = [0, 1, 2, 3, 4, 5];
+  const [frame, sp, gas, to, code, target] = [0, 1, 2, 3, 4, 5];
   const writer = new Writer();
   const load = (offset: number, code: number = op.i32Load) => {
     writer.byte(code);
@@ -122,10 +122,24 @@ function jumpAnywhere({ frameCode, codeSize, codePlaces, codeFunctions }: CoreLa
   load(0, op.i32Load16);
   // The lowest bit tells whether the target is a valid jump destination. The bits from the third on are the number of
   // its function.
-  add(op.tee, place, op.i32Const, 3, op.i32More, op.get, place, op.i32Const, 1, op.i32And, op.i32And, op.if, type.void);
+  add(
+    op.tee,
+    target,
+    op.i32Const,
+    3,
+    op.i32More,
+    op.get,
+    target,
+    op.i32Const,
+    1,
+    op.i32And,
+    op.i32And,
+    op.if,
+    type.void,
+  );
   add(op.get, frame, op.get, sp, op.get, gas, op.get, code);
   load(codeFunctions);
-  add(op.get, place, op.i32Const, 2, op.i32Shr, op.i32Add, op.returnCallIndirect, signature.function, 0);
+  add(op.get, target, op.i32Const, 2, op.i32Shr, op.i32Add, op.returnCallIndirect, signature.function, 0);
   add(op.end, op.end, op.get, frame, op.get, sp, op.get, gas, op.get, to, op.call, indexOf.jump, op.end);
   return writer.bytes;
 }

@@ -48,12 +48,12 @@ export class Stack {
 
   /** Returns a word. Depth 0 is the top. */
   at(depth: number): Word {
-    const place = this.top - depth;
-    let word = this.#words.get(place);
+    const index = this.top - depth;
+    let word = this.#words.get(index);
     if (!word) {
       word = new Word();
-      this.#words.set(place, word);
-      this.#homes.set(place, word);
+      this.#words.set(index, word);
+      this.#homes.set(index, word);
     }
     return word;
   }
@@ -84,9 +84,9 @@ export class Stack {
   /** Returns the word's limbs. Reads them from memory if necessary. */
   load(word: Word): Limbs {
     if (word.limbs) return word.limbs;
-    const place = this.#homeOf(word);
+    const slot = this.#homeOf(word);
     const limb = (index: number): number => {
-      this.pushLimb(place, index);
+      this.pushLimb(slot, index);
       return this.#emit.keep();
     };
     word.limbs = [limb(0), limb(1), limb(2), limb(3)];
@@ -94,13 +94,13 @@ export class Stack {
   }
 
   /** Pushes one limb of the value in this position's home on WebAssembly's stack. */
-  pushLimb(place: number, index: number): void {
+  pushLimb(slot: number, index: number): void {
     this.#emit.get(local.base);
-    this.#emit.loadI64(offsetOf(place) + index * 8);
+    this.#emit.loadI64(offsetOf(slot) + index * 8);
   }
 
   #homeOf(word: Word): number {
-    for (const [place, held] of this.#homes) if (held === word) return place;
+    for (const [index, held] of this.#homes) if (held === word) return index;
     throw new RangeError("a word of the stack was lost");
   }
 
@@ -112,9 +112,9 @@ export class Stack {
 
   /** Call this before the homes of the topmost positions get other values. */
   forget(count: number): void {
-    for (let place = this.top; place > this.top - count; place--) {
-      this.#rescue(place);
-      this.#homes.delete(place);
+    for (let index = this.top; index > this.top - count; index--) {
+      this.#rescue(index);
+      this.#homes.delete(index);
     }
   }
 
@@ -127,7 +127,7 @@ export class Stack {
 
   /** Reads everything that the next `write` needs. Call it before a branch in which only one side writes. */
   ready(from = Number.NEGATIVE_INFINITY): void {
-    for (const [place, word] of this.#words) if (place >= from && this.#homes.get(place) !== word) this.load(word);
+    for (const [index, word] of this.#words) if (index >= from && this.#homes.get(index) !== word) this.load(word);
   }
 
   /**
@@ -135,28 +135,28 @@ export class Stack {
    * continues without these writes.
    */
   write(from = Number.NEGATIVE_INFINITY): void {
-    for (const [place, word] of this.#words) {
-      if (place < from || this.#homes.get(place) === word) continue;
+    for (const [slot, word] of this.#words) {
+      if (slot < from || this.#homes.get(slot) === word) continue;
       for (const [index, limb] of (word.limbs as Limbs).entries()) {
         this.#emit.get(local.base);
         this.#emit.push(limb);
-        this.#emit.storeI64(offsetOf(place) + index * 8);
+        this.#emit.storeI64(offsetOf(slot) + index * 8);
       }
     }
   }
 
   #write(from: number): void {
     this.ready(from);
-    for (const [place, word] of this.#words) if (place >= from && this.#homes.get(place) !== word) this.#rescue(place);
+    for (const [index, word] of this.#words) if (index >= from && this.#homes.get(index) !== word) this.#rescue(index);
     this.write(from);
-    for (const [place, word] of this.#words) if (place >= from) this.#homes.set(place, word);
+    for (const [index, word] of this.#words) if (index >= from) this.#homes.set(index, word);
   }
 
   /** Reads a word into locals if only this home contains it and another position still needs it. */
   #rescue(home: number): void {
     const held = this.#homes.get(home);
     if (!held || held.limbs) return;
-    for (const [place, word] of this.#words) if (word === held && place !== home) return void this.load(held);
+    for (const [index, word] of this.#words) if (word === held && index !== home) return void this.load(held);
   }
 
   /** Pushes the address of the top value on WebAssembly's stack. */
@@ -167,4 +167,4 @@ export class Stack {
   }
 }
 
-const offsetOf = (place: number): number => (mostGrowth - place) * 32;
+const offsetOf = (index: number): number => (mostGrowth - index) * 32;

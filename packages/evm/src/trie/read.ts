@@ -4,8 +4,8 @@ import { DIGITS, digitAt, encodeExtension, encodeLeaf, referenceTo } from "./nod
 import { decodeRow, encodeStoredBranch, type Stored, type TrieRows } from "./subtree.ts";
 
 /** Returns the keys after `after`, in order. */
-export function* keysOf(rows: TrieRows, after = "", place = ""): Generator<string> {
-  const row = rows.node(place);
+export function* keysOf(rows: TrieRows, after = "", path = ""): Generator<string> {
+  const row = rows.node(path);
   if (!row) return;
   const node = decodeRow(row);
   if (node.kind === "stored") {
@@ -15,7 +15,7 @@ export function* keysOf(rows: TrieRows, after = "", place = ""): Generator<strin
   for (const [digit, child] of node.children.entries()) {
     if (!child) continue;
     const leaf = (child as Stored).isLeaf ? (child as Stored).key : undefined;
-    const below = place + node.path + DIGITS[digit];
+    const below = path + node.path + DIGITS[digit];
     if (leaf !== undefined) {
       if (leaf > after) yield leaf;
     } else if (below >= after.slice(0, below.length)) yield* keysOf(rows, after, below);
@@ -32,13 +32,13 @@ export function prove(rows: TrieRows, key: string): Bytes[] {
   const add = (node: Bytes): void => {
     if (node.length >= 32 || nodes.length === 0) nodes.push(node);
   };
-  for (let place = ""; ; ) {
-    const row = rows.node(place);
+  for (let path = ""; ; ) {
+    const row = rows.node(path);
     if (!row) return nodes;
     const node = decodeRow(row);
     let leaf = node.kind === "stored" ? node.key : undefined;
     if (node.kind === "branch") {
-      const stem = place + node.path;
+      const stem = path + node.path;
       const branch = encodeStoredBranch(node);
       if (node.path) add(encodeExtension(node.path, referenceTo(branch)));
       if (!key.startsWith(stem)) return nodes;
@@ -46,11 +46,11 @@ export function prove(rows: TrieRows, key: string): Bytes[] {
       const digit = digitAt(key, stem.length);
       const child = node.children[digit] as Stored | undefined;
       if (!child) return nodes;
-      place = stem + DIGITS[digit];
+      path = stem + DIGITS[digit];
       leaf = child.isLeaf ? child.key : undefined;
     }
     if (leaf === undefined) continue;
-    add(encodeLeaf(leaf.slice(place.length), rows.leaf(leaf)));
+    add(encodeLeaf(leaf.slice(path.length), rows.leaf(leaf)));
     return nodes;
   }
 }

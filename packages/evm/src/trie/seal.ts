@@ -4,25 +4,26 @@ import { instantiateModule } from "../wasm/module.ts";
 import { type Branch, Stored } from "./subtree.ts";
 
 /** The exports of `assembly/nodes.ts`, which documents them. */
-interface Nodes extends Readonly<Record<`${"key" | "value" | "children" | "row" | "others" | "references"}At`, Place>> {
+interface Nodes
+  extends Readonly<Record<`${"key" | "value" | "children" | "row" | "others" | "references"}At`, WasmGlobal>> {
   readonly memory: { readonly buffer: ArrayBuffer };
   leaf(to: number, depth: number, size: number): void;
   branch(to: number, pathLength: number): number;
 }
-interface Place {
+interface WasmGlobal {
   readonly value: number;
 }
 
-const { memory, leaf, branch, ...places } = instantiateModule("nodes.wasm") as Nodes;
+const { memory, leaf, branch, ...globals } = instantiateModule("nodes.wasm") as Nodes;
 const bytes = Buffer.from(memory.buffer);
-const keyAt = places.keyAt.value;
-const valueAt = places.valueAt.value;
-const rowAt = places.rowAt.value;
-const othersAt = places.othersAt.value;
-const children = new Uint32Array(memory.buffer, places.childrenAt.value, 16);
+const keyAt = globals.keyAt.value;
+const valueAt = globals.valueAt.value;
+const rowAt = globals.rowAt.value;
+const othersAt = globals.othersAt.value;
+const children = new Uint32Array(memory.buffer, globals.childrenAt.value, 16);
 
 /** Where to write references. They stay there until the branch above them has its own. */
-export const firstReference = places.referencesAt.value;
+export const firstReference = globals.referencesAt.value;
 /** The size of the longest reference: a hash and a leaf's key. */
 export const referenceBytes = 65;
 

@@ -75,7 +75,7 @@ export type Subtree = Stored | Leaf | Branch;
 /** Access to the rows of a trie. A place is a path from the root, which is at "". */
 export interface TrieRows {
   /** Returns undefined only for the root of an empty trie. All other places that are requested exist. */
-  node(place: string): Bytes | undefined;
+  node(path: string): Bytes | undefined;
   /** Returns the value of an existing leaf, encoded as in the trie. */
   leaf(key: string): Bytes;
 }

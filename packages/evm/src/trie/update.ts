@@ -32,24 +32,24 @@ export function updateTrie(rows: TrieRows, changes: readonly Change[]): TrieUpda
 }
 
 /** Reads a row and removes it. `seal` writes the branch again at its new place. */
-function take({ rows, nodes }: Trie, place: string): Branch | Stored | undefined {
-  const row = rows.node(place);
+function take({ rows, nodes }: Trie, path: string): Branch | Stored | undefined {
+  const row = rows.node(path);
   if (!row) return undefined;
-  nodes.set(place, undefined);
+  nodes.set(path, undefined);
   return decodeRow(row);
 }
 
 function change(
   trie: Trie,
   subtree: Subtree | undefined,
-  place: string,
+  path: string,
   changes: readonly Change[],
 ): Subtree | undefined {
   if (changes.length === 0) return subtree;
-  const node = subtree?.kind === "stored" && !subtree.isLeaf ? take(trie, place) : subtree;
-  if (node?.kind !== "branch") return plant(withLeaf(node, changes), place.length) ?? undefined;
-  const branch = makeRoom(node, place.length, changes);
-  const stem = place + branch.path;
+  const node = subtree?.kind === "stored" && !subtree.isLeaf ? take(trie, path) : subtree;
+  if (node?.kind !== "branch") return plant(withLeaf(node, changes), path.length) ?? undefined;
+  const branch = makeRoom(node, path.length, changes);
+  const stem = path + branch.path;
   for (let start = 0; start < changes.length; ) {
     const [key] = changes[start] as Change;
     const end = endOfGroup(changes, start, stem.length);
@@ -125,21 +125,21 @@ function collapse(trie: Trie, branch: Branch, stem: string): Subtree | undefined
 }
 
 /** Writes references from `free` on. */
-function seal(trie: Trie, subtree: Subtree, place: string, free: number): Stored {
+function seal(trie: Trie, subtree: Subtree, nodePath: string, free: number): Stored {
   if (subtree.kind === "stored") return subtree;
   if (subtree.kind === "leaf") {
     const { key, value = trie.rows.leaf(key) } = subtree;
-    return sealLeaf(free, key, place.length, value);
+    return sealLeaf(free, key, nodePath.length, value);
   }
   const { path, children } = subtree;
   let next = free;
   for (let digit = 0; digit < 16; digit++) {
     const child = children[digit];
     if (!child || child.kind === "stored") continue;
-    children[digit] = seal(trie, child, place + path + DIGITS[digit], next);
+    children[digit] = seal(trie, child, nodePath + path + DIGITS[digit], next);
     next += referenceBytes;
   }
   const { node, row } = sealBranch(free, subtree);
-  trie.nodes.set(place, row);
+  trie.nodes.set(nodePath, row);
   return node;
 }

@@ -34,14 +34,14 @@ class PartialTrie implements TrieRows {
     if (!areEqual(root, EMPTY_ROOT)) this.#references.set("", concat(Uint8Array.of(HASH_PREFIX), root));
   }
 
-  node(place: string): Bytes | undefined {
-    const reference = this.#references.get(place);
-    if (!reference && place === "") return undefined;
+  node(path: string): Bytes | undefined {
+    const reference = this.#references.get(path);
+    if (!reference && path === "") return undefined;
     const encoded = reference && this.#read(reference);
-    if (!encoded) throw lacking(`a node of a trie, at ${place || "its root"}`);
+    if (!encoded) throw lacking(`a node of a trie, at ${path || "its root"}`);
     const node = parse(encoded);
-    if (node.kind === "leaf") return encodeRow(this.#leafAt(place, node, referenceTo(encoded)));
-    return encodeRow(node.kind === "branch" ? this.#branch(place, "", node) : this.#extended(place, node));
+    if (node.kind === "leaf") return encodeRow(this.#leafAt(path, node, referenceTo(encoded)));
+    return encodeRow(node.kind === "branch" ? this.#branch(path, "", node) : this.#extended(path, node));
   }
 
   leaf(key: string): Bytes {
@@ -50,18 +50,18 @@ class PartialTrie implements TrieRows {
     throw lacking(`the leaf ${key}`);
   }
 
-  #extended(place: string, { path, child }: Extension): Branch {
+  #extended(nodePath: string, { path, child }: Extension): Branch {
     const encoded = this.#read(child);
-    if (!encoded) throw lacking(`a node of a trie, at ${place + path}`);
+    if (!encoded) throw lacking(`a node of a trie, at ${nodePath + path}`);
     const node = parse(encoded);
     if (node.kind !== "branch" || path === "") throw malformed("an extension that leads to no branch");
-    return this.#branch(place, path, node);
+    return this.#branch(nodePath, path, node);
   }
 
-  #branch(place: string, path: string, { references }: ParsedBranch): Branch {
+  #branch(nodePath: string, path: string, { references }: ParsedBranch): Branch {
     const children = references.map((reference, digit) => {
       if (areEqual(reference, NO_NODE)) return undefined;
-      const below = place + path + DIGITS[digit];
+      const below = nodePath + path + DIGITS[digit];
       this.#references.set(below, reference);
       const encoded = this.#read(reference);
       const node = encoded && parse(encoded);
@@ -71,8 +71,8 @@ class PartialTrie implements TrieRows {
     return { kind: "branch", path, children };
   }
 
-  #leafAt(place: string, { path, value }: ParsedLeaf, reference: Bytes): Stored {
-    const key = place + path;
+  #leafAt(nodePath: string, { path, value }: ParsedLeaf, reference: Bytes): Stored {
+    const key = nodePath + path;
     if (key.length !== KEY_DIGITS) throw malformed(`a leaf whose key has ${key.length} digits`);
     this.#values.set(key, value);
     return storedFrom(reference, key);

@@ -45,9 +45,9 @@ export class Recorder implements StateTries {
     /** For leaves below the branches that were read, the depth at which each begins. */
     const depths = new Map<string, number>();
     return {
-      node: (place) => {
-        const row = trie.node(place);
-        if (row) this.#addRow(place, row, depths);
+      node: (path) => {
+        const row = trie.node(path);
+        if (row) this.#addRow(path, row, depths);
         return row;
       },
       leaf: (key) => {
@@ -62,10 +62,10 @@ export class Recorder implements StateTries {
    * Records the node or nodes of a row: a branch, and the extension before it if there is one. In a trie with a single
    * leaf, the row is that leaf, which is recorded when it is read.
    */
-  #addRow(place: string, row: Bytes, depths: Map<string, number>): void {
+  #addRow(path: string, row: Bytes, depths: Map<string, number>): void {
     const node = decodeRow(row);
     if (node.kind === "stored") return void depths.set(node.key, 0);
-    const depth = place.length + node.path.length + 1;
+    const depth = path.length + node.path.length + 1;
     for (const child of node.children as readonly (Stored | undefined)[])
       if (child?.isLeaf) depths.set(child.key, depth);
     const branch = encodeStoredBranch(node);

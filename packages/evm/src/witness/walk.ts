@@ -47,7 +47,7 @@ export class WalkedState implements View {
     const [account, rest] = [name.slice(0, KEY_DIGITS), name.slice(KEY_DIGITS)];
     const slots = this.#slotsOf(account);
     if (!slots || kind === "t") return slots?.node(rest);
-    const value = this.#valueIn(slots, (place) => slotNodeKey(account, place), rest);
+    const value = this.#valueIn(slots, (path) => slotNodeKey(account, path), rest);
     return value && asRlpBytes(decodeRlp(value));
   }
 
@@ -60,18 +60,18 @@ export class WalkedState implements View {
   }
 
   /** Returns undefined if the trie shows that the key does not exist. */
-  #valueIn(trie: TrieRows, rowKey: (place: string) => RowKey, key: string): Bytes | undefined {
-    for (let place = ""; ; ) {
-      const row = this.get(rowKey(place));
+  #valueIn(trie: TrieRows, rowKey: (path: string) => RowKey, key: string): Bytes | undefined {
+    for (let path = ""; ; ) {
+      const row = this.get(rowKey(path));
       if (!row) return undefined;
       const node = decodeRow(row);
       let leaf = node.kind === "stored" ? node : undefined;
       if (node.kind === "branch") {
-        const stem = place + node.path;
+        const stem = path + node.path;
         const digit = digitAt(key, stem.length);
         const child = key.startsWith(stem) ? (node.children[digit] as Stored | undefined) : undefined;
         if (!child) return undefined;
-        place = stem + DIGITS[digit];
+        path = stem + DIGITS[digit];
         leaf = child.isLeaf ? child : undefined;
       }
       if (!leaf) continue;

@@ -41,7 +41,7 @@ it("another chain goes on from a dump with its accounts, blocks and logs, and ca
   const [source, target] = [await used(), await start(900)];
   const own = await target.send(0, { value: 5n });
   await target.call("anvil_setStorageAt", contract, "0x2", "0x8");
-  const [place, snapshot] = [target.chain.place, await target.call("evm_snapshot")];
+  const [position, snapshot] = [target.chain.position, await target.call("evm_snapshot")];
   expect(await target.call("anvil_loadState", await source.call("anvil_dumpState"))).toBe(true);
 
   const { chain } = target;
@@ -63,8 +63,8 @@ it("another chain goes on from a dump with its accounts, blocks and logs, and ca
   expect([chain.head.number, chain.head.timestamp]).toEqual([4n, source.chain.head.timestamp + 10n]);
 
   expect(await target.call("evm_revert", snapshot)).toBe(true);
-  expect([chain.place.block, chain.reader.position(own).block, chain.reader.hashAt(0n)].map(toHex)).toEqual(
-    [place.block, place.block, chain.genesisHash].map(toHex),
+  expect([chain.position.block, chain.reader.position(own).block, chain.reader.hashAt(0n)].map(toHex)).toEqual(
+    [position.block, position.block, chain.genesisHash].map(toHex),
   );
   expect([chain.reader.hashAt(2n), chain.reader.position(source.hashes[0])]).toEqual([undefined, undefined]);
   expect(chain.state.storage(fromHex(contract), toWord(1))).toBeUndefined();
@@ -88,7 +88,7 @@ it("a faulty dump changes nothing, and what can't be done is refused", async () 
   const { chain, call } = await used();
   const good = JSON.parse(dumpOf(chain).replace(/\d{20}(?=,"balance")/, "1"));
   const load = (dump) => call("anvil_loadState", toHex(Buffer.from(JSON.stringify(dump))));
-  const { place } = chain;
+  const { position } = chain;
   await expect(call("anvil_loadState", "0x1f8b00")).rejects.toThrow("nothing was changed");
   await expect(load({})).rejects.toThrow("accounts is missing");
   await expect(load({ accounts: { [contract]: { ...good.accounts[contract], nonce: -1 } } })).rejects.toThrow(
@@ -98,7 +98,7 @@ it("a faulty dump changes nothing, and what can't be done is refused", async () 
   await expect(load({ ...good, best_block_number: 9 })).rejects.toThrow("best_block_number");
   await expect(load({ ...good, historical_states: [[]] })).rejects.toThrow("historical_states can't be loaded");
   await expect(call("anvil_dumpState", true)).rejects.toThrow("historical states can't be dumped");
-  expect(chain.place).toEqual(place);
+  expect(chain.position).toEqual(position);
   await load({ accounts: { [contract]: { nonce: 0, balance: "0x5", code: "0x", storage: {} } } });
   expect([chain.head.number, chain.state.account(fromHex(contract)).balance]).toEqual([3n, 5n]);
   const old = await start(900, { keepsPreimages: false });

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { fromHex, toHex } from "../../src/bytes/hex.ts";
-import { Chronicle } from "../../src/drill/chronicle.ts";
+import { ChainHistory } from "../../src/drill/history.ts";
 import { Payments } from "../../src/drill/payments.ts";
 import { decodeTransaction } from "../../src/transaction/codec.ts";
 
@@ -28,13 +28,13 @@ function fakePeer(name, hashes) {
 describe("the chronicle", () => {
   it("begins with the newest block, and notices one that does not follow", async () => {
     const peer = fakePeer("a", ["1", "2", "3"].map(hash));
-    const chronicle = new Chronicle();
-    await chronicle.advance([peer]);
-    expect([chronicle.firstHeight, chronicle.height]).toEqual([2, 2]);
+    const history = new ChainHistory();
+    await history.advance([peer]);
+    expect([history.firstHeight, history.height]).toEqual([2, 2]);
     peer.hashes = ["1", "2", "4", "5"].map(hash);
-    const [added] = await chronicle.advance([fakePeer("behind", [hash("1")]), peer]);
+    const [added] = await history.advance([fakePeer("behind", [hash("1")]), peer]);
     expect(added).toMatchObject({ height: 3, hash: hash("5") });
-    expect(chronicle.problems).toEqual([`block 3 follows ${hash("4")}, and block 2 is ${hash("3")}`]);
+    expect(history.problems).toEqual([`block 3 follows ${hash("4")}, and block 2 is ${hash("3")}`]);
   });
 
   it("says who shows other blocks than were seen", async () => {
@@ -42,10 +42,10 @@ describe("the chronicle", () => {
       ["1", "2", "3"],
       ["1", "2", "9"],
     ].map((texts, n) => fakePeer(`p${n}`, texts.map(hash)));
-    const chronicle = new Chronicle();
-    await chronicle.advance([one]);
-    expect(await chronicle.differences([one], 2, 2)).toEqual([]);
-    expect(await chronicle.differences([one, other], 2, 2)).toEqual([
+    const history = new ChainHistory();
+    await history.advance([one]);
+    expect(await history.differences([one], 2, 2)).toEqual([]);
+    expect(await history.differences([one, other], 2, 2)).toEqual([
       `block 2 is ${hash("9")} at p1, and was ${hash("3")}`,
     ]);
   });

@@ -103,7 +103,7 @@ it("a chain goes on while its disk hangs, and other threads hear of its blocks o
   const remote = connectNode(port2, { hasSigner: false, hasNetwork: false, methods: [] }, () => undefined);
   const resume = stall(queue);
   mineTransfers(chain, 4);
-  const back = chain.place;
+  const back = chain.position;
   mineTransfers(chain, 2);
   chain.rewind(back);
   mineTransfers(chain, 1);

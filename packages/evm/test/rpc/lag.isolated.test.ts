@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { tellingLag } from "../../src/rpc/events/lag.ts";
+import { withLagEvents } from "../../src/rpc/events/lag.ts";
 
 beforeEach(() => {
   vi.useFakeTimers();
@@ -11,7 +11,7 @@ afterEach(() => {
 it("tells listeners as long as the node is behind, and no longer than they listen", () => {
   let lag: string | undefined;
   const events: string[] = [];
-  const subscribe = tellingLag(
+  const subscribe = withLagEvents(
     () => () => events.push("end"),
     () => lag,
   );

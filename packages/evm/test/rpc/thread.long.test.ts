@@ -57,7 +57,7 @@ describe("JSON-RPC on a thread of its own", () => {
   it("counts calls by methods that there are, and is replaced when it hangs", async () => {
     const calls = [];
     const ends = [];
-    const watch = { patienceMs: 3000, onCalls: (some) => calls.push(...some), onExit: () => ends.push("hung") };
+    const watch = { timeoutMs: 3000, onCalls: (some) => calls.push(...some), onExit: () => ends.push("hung") };
     const { server, ports } = await start(watch);
     for (const method of ["eth_chainId", "made_up"]) await ask(server.http, method);
     await expect

@@ -79,7 +79,7 @@ it("keeps one view until it is told of commits, where it asked to be told", asyn
     writer.commit(root, { accounts: [change], codes: [] }, { number, hash: toWord(number) });
   };
   commit(1n);
-  const watcher = opened({ dir, readOnly: true, isTold: true });
+  const watcher = opened({ dir, readOnly: true, manualRefresh: true });
   expect(watcher.reader().account(addressOf(0))?.balance).toBe(1n);
   commit(2n);
   await new Promise((resolve) => setImmediate(resolve));

@@ -104,13 +104,13 @@ it.runIf(load)(
     });
     // viem logs each attempt to reconnect.
     const silence = vi.spyOn(console, "error").mockImplementation(() => {});
-    const least = () => Math.min(...Object.values(blocks));
+    const min = () => Math.min(...Object.values(blocks));
     try {
-      await expect.poll(least).toBeGreaterThan(0);
+      await expect.poll(min).toBeGreaterThan(0);
       await chain.stop();
       for (const name of Object.keys(blocks)) blocks[name] = 0;
       chain = await startChain(...mining, "--http-port", new URL(chain.url).port);
-      await expect.poll(least).toBeGreaterThan(1);
+      await expect.poll(min).toBeGreaterThan(1);
     } finally {
       for (const feed of open) feed.stop();
       silence.mockRestore();

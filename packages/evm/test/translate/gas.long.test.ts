@@ -28,9 +28,9 @@ it.each(Object.entries(programs))("gas ends at the same place as in the interpre
   const [enough] = run(100_000n);
   const spent = (enough?.gasUsed ?? 0n) + (enough?.gasRefunded ?? 0n) - 21_000n;
   // Writing a slot requires more gas than it uses.
-  const most = spent === 100_000n ? 600n : spent + 2_400n;
+  const max = spent === 100_000n ? 600n : spent + 2_400n;
   const seen = new Set<string | undefined>();
-  for (let gas = most > 3_000n ? most - 3_000n : 0n; gas <= most; gas++) {
+  for (let gas = max > 3_000n ? max - 3_000n : 0n; gas <= max; gas++) {
     const [expected, found] = run(gas);
     expect(`${gas}: ${show(found)}`).toBe(`${gas}: ${show(expected)}`);
     seen.add(expected?.error);

@@ -24,13 +24,13 @@ it.each<ForkName>(["berlin", "osaka"])("translated contracts do what interpreted
     const { gasUsed = 0n, gasRefunded = 0n } = expected?.result ?? {};
     return gasUsed + gasRefunded;
   };
-  const least = race([], new Uint8Array(640).fill(1), plenty);
+  const min = race([], new Uint8Array(640).fill(1), plenty);
   fc.assert(
     fc.property(fc.tuple(code, code, code), input, fc.nat(1000), (codes, data, part) => {
       const spent = race(codes, data, plenty);
       // In the first run, the gas ends somewhere on the way. In the second, only one unit is missing.
-      race(codes, data, least + ((spent - least) * BigInt(part)) / 1000n);
-      race(codes, data, spent > least ? spent - 1n : least);
+      race(codes, data, min + ((spent - min) * BigInt(part)) / 1000n);
+      race(codes, data, spent > min ? spent - 1n : min);
     }),
     { numRuns: Number(process.env.RACE_RUNS ?? 40) },
   );

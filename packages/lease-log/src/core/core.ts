@@ -36,7 +36,7 @@ import { isBound, isPrimarySilent, isUndisputed, mayTakeEarly } from "./promises
 import { learnFromReport, markOnDisk, observeLease, rememberLease } from "./put-back.ts";
 import { readRecord } from "./record.ts";
 import { feed, neededAfter, onAck, onFed, onPeerDown, onPeerUp, onSnapshotSent, onState } from "./replicas.ts";
-import { askOthers, reportOf, tellEnd } from "./reports.ts";
+import { askOthers, reportEnd, reportOf } from "./reports.ts";
 import { punctualMs, restMs } from "./rest.ts";
 import { type RoleStatus, roleOf, statusOf } from "./status.ts";
 import type { Batch, CoreConfig, Input, Instant, Restored } from "./types.ts";
@@ -264,7 +264,7 @@ const INPUTS: Handlers<Input, []> = {
     if (step.node.following) step.node.following.inSync = undefined;
     acknowledge(step, 0);
   },
-  ended: (step, { epoch }) => tellEnd(step, epoch),
+  ended: (step, { epoch }) => reportEnd(step, epoch),
 };
 
 const MESSAGES: Handlers<Message, [from: string]> = {

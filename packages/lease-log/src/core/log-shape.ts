@@ -7,7 +7,7 @@ import type { EpochCount, LogShape } from "./messages.ts";
  * How many runs a replica reports to the primary. Older runs are left out; the only effect is that a replica 1000
  * epochs behind takes a snapshot.
  */
-const MAX_TOLD_RUNS = 1000;
+const MAX_REPORTED_RUNS = 1000;
 
 interface Run {
   readonly epoch: number;
@@ -85,11 +85,11 @@ export class LogIndex {
   }
 
   shape(): LogShape {
-    const told = this.#runs.slice(-MAX_TOLD_RUNS);
-    const first = told[0];
-    const isCut = first !== undefined && told.length < this.#runs.length;
+    const reported = this.#runs.slice(-MAX_REPORTED_RUNS);
+    const first = reported[0];
+    const isCut = first !== undefined && reported.length < this.#runs.length;
     const base = isCut ? { epoch: first.epoch, index: first.first } : this.base;
-    return { base, runs: told, last: this.last };
+    return { base, runs: reported, last: this.last };
   }
 
   /** The highest index up to which both logs are the same; undefined if the parts that they keep don't overlap. */

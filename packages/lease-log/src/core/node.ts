@@ -51,8 +51,8 @@ export interface Replica {
   /** 0 until the replica reports one. */
   commandsVersion: number;
   echo: number;
-  toldCommit: number;
-  toldAt: number;
+  sentCommit: number;
+  sentAt: number;
   /** The replica does not take the Lease before this time, on this node's clock. */
   confirmedUntil: number;
   /** Since when its promises have held without a gap. */

@@ -45,8 +45,8 @@ export function newReplica(id: string, now: number): Replica {
     catchUp: undefined,
     commandsVersion: 0,
     echo: 0,
-    toldCommit: 0,
-    toldAt: -Infinity,
+    sentCommit: 0,
+    sentAt: -Infinity,
     confirmedUntil: -Infinity,
     confirmedSince: Infinity,
     keepsPromises: false,
@@ -120,7 +120,7 @@ export function feed({ node, out }: Step, leading: Leading, replica: Replica): v
     return;
   }
   replica.isFeeding = true;
-  replica.toldCommit = node.commit;
+  replica.sentCommit = node.commit;
   const after = positionAt(node, replica.next - 1);
   const { epoch } = leading;
   const { id: to, session, echo } = replica;
@@ -201,13 +201,13 @@ export function tend(step: Step, leading: Leading, replica: Replica): void {
   if (replica.state === "probing" && at.now - replica.probedAt >= pauseMs) probe(step, leading, replica);
   feed(step, leading, replica);
   const isCalm = replica.match === node.log.last && node.commit === node.log.last;
-  const isDue = at.now - replica.toldAt >= (isCalm ? calmMs(timing) : heartbeatMs) * ALMOST;
-  if (isDue || (replica.state === "streaming" && replica.toldCommit < node.commit)) heartbeat(step, leading, replica);
+  const isDue = at.now - replica.sentAt >= (isCalm ? calmMs(timing) : heartbeatMs) * ALMOST;
+  if (isDue || (replica.state === "streaming" && replica.sentCommit < node.commit)) heartbeat(step, leading, replica);
 }
 
 function heartbeat({ node, out, at }: Step, leading: Leading, replica: Replica): void {
-  replica.toldAt = at.now;
-  replica.toldCommit = node.commit;
+  replica.sentAt = at.now;
+  replica.sentCommit = node.commit;
   out.send(replica.id, {
     type: "heartbeat",
     epoch: leading.epoch,

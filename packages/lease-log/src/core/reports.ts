@@ -3,7 +3,7 @@ import { aliveAt } from "./busy.ts";
 import type { Message } from "./messages.ts";
 import type { Step } from "./node.ts";
 
-export function tellEnd(step: Step, epoch: number): void {
+export function reportEnd(step: Step, epoch: number): void {
   const { node, out } = step;
   if (node.leading || node.termEpoch !== undefined) return;
   node.endedEpoch = Math.max(node.endedEpoch, epoch);

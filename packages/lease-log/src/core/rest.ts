@@ -31,7 +31,7 @@ export function restMs(node: Node, at: Instant): number {
 
 /** Until the next heartbeat is due, or the term ends. */
 function leaderRestMs({ config }: Node, { replicas }: Leading, { now, termLeftMs }: Instant): number {
-  const sinceMs = [...replicas.values()].map(({ toldAt }) => now - toldAt);
+  const sinceMs = [...replicas.values()].map(({ sentAt }) => now - sentAt);
   return Math.min(termLeftMs, calmMs(config.timing) - Math.max(0, ...sinceMs));
 }
 
@@ -39,8 +39,8 @@ function isCalm({ config, commit, log }: Node, leading: Leading, { now, termLeft
   if (leading.handover || leading.joining || termLeftMs <= 0 || commit < log.last) return false;
   const recentMs = punctualMs(config.timing);
   return [...leading.replicas.values()].every(
-    ({ state, heardAt, match, toldCommit }) =>
-      state === "streaming" && now - heardAt < recentMs && match === log.last && toldCommit === commit,
+    ({ state, heardAt, match, sentCommit }) =>
+      state === "streaming" && now - heardAt < recentMs && match === log.last && sentCommit === commit,
   );
 }
 

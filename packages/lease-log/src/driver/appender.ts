@@ -20,7 +20,7 @@ export class Appender {
   readonly #storage: Storage;
   readonly #proposals: Proposals;
   readonly #hooks: AppenderHooks;
-  #isTelling = false;
+  #isReporting = false;
 
   constructor(core: Core, storage: Storage, proposals: Proposals, hooks: AppenderHooks) {
     this.#core = core;
@@ -33,7 +33,7 @@ export class Appender {
     const block = this.#blockOf(append, payload);
     if (payload.proposals) this.#proposals.appended(block.first, payload.proposals);
     this.#storage.append(block).then(
-      () => this.#tell(),
+      () => this.#notify(),
       (cause: unknown) =>
         this.#hooks.fail(new LeaseLogError("failed", `the log can't be written: ${String(cause)}`, { cause })),
     );
@@ -53,11 +53,11 @@ export class Appender {
   }
 
   /** Appends that shared a sync become durable together, so they are reported once. */
-  #tell(): void {
-    if (this.#isTelling) return;
-    this.#isTelling = true;
+  #notify(): void {
+    if (this.#isReporting) return;
+    this.#isReporting = true;
     queueMicrotask(() => {
-      this.#isTelling = false;
+      this.#isReporting = false;
       this.#hooks.durable(durableIn(this.#storage));
     });
   }

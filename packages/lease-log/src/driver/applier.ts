@@ -103,8 +103,8 @@ export class Applier {
     if (this.#due.length === 1) return 0;
     const lastLong = this.#due.findLastIndex(({ hasLong }) => hasLong);
     let index = 0;
-    for (const [place, { to, since }] of this.#due.entries()) {
-      const isLate = place < lastLong && clock.now() - since >= timing.maxBusyMs;
+    for (const [position, { to, since }] of this.#due.entries()) {
+      const isLate = position < lastLong && clock.now() - since >= timing.maxBusyMs;
       if (!isLate && this.#storage.bytesAfter(to) <= limits.cacheBytes) break;
       index = to;
     }

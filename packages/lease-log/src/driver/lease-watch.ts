@@ -30,8 +30,8 @@ export class LeaseWatch {
     this.#submit = submit;
   }
 
-  look(): void {
-    this.#primary.look();
+  check(): void {
+    this.#primary.check();
     const { observed } = this.#arbiter;
     if (observed === this.#seen) return;
     this.#seen = observed;

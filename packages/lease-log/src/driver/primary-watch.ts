@@ -29,7 +29,7 @@ export class PrimaryWatch {
     arbiter.takeEarly?.(this.#rules);
   }
 
-  look(): void {
+  check(): void {
     const now = this.#clock.now();
     if (!this.#core.isPrimarySilent(now)) this.#wokenAt = -Infinity;
     else if (now - this.#wokenAt >= WAKE_MS) {

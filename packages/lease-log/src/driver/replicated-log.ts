@@ -283,7 +283,7 @@ export class LogDriver implements OpenReplicatedLog {
   }
 
   #onTick(lease: LeaseWatch): void {
-    lease.look();
+    lease.check();
     this.#stepper.submit({ type: "tick" });
     this.#storage.cache.trim(this.#settings.stateMachine.applied().index);
     if (this.#compaction.isDue) this.#compact();

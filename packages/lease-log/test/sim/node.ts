@@ -464,7 +464,7 @@ export class SimNode {
 
   #tick(): void {
     this.#elector.tick();
-    this.#primary.look();
+    this.#primary.check();
     this.submit({ type: "tick" });
   }
 

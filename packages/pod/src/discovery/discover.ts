@@ -55,10 +55,10 @@ function choose(env: NonNullable<DiscoverOptions["env"]>, options: DiscoverOptio
 function counted({ resolver = nodeResolver, onQuestion = () => undefined }: DiscoverOptions): SrvResolver {
   const { hasAddress, namesOf } = resolver;
   const count =
-    <T>(ask: (name: string) => Promise<T>) =>
+    <T>(query: (name: string) => Promise<T>) =>
     (name: string): Promise<T> => {
       onQuestion();
-      return ask(name);
+      return query(name);
     };
   return {
     resolveSrv: count((name) => resolver.resolveSrv(name)),

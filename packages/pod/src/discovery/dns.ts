@@ -64,7 +64,7 @@ export function dnsSource(
   let isAnswered = false;
   const askAll = async (): Promise<Answer> => {
     try {
-      const answer = await ask(question, zone, resolver);
+      const answer = await query(question, zone, resolver);
       isAnswered = true;
       return answer;
     } catch (error) {
@@ -73,15 +73,15 @@ export function dnsSource(
       return { peers, nextInMs: maxFirstRetryMs };
     }
   };
-  const longestRetryMs = (): number => (isAnswered ? maxRetryMs : maxFirstRetryMs);
-  return { kind: "dns", run: (report, signal) => poll(askAll, clock, report, signal, longestRetryMs) };
+  const maxRetryDelayMs = (): number => (isAnswered ? maxRetryMs : maxFirstRetryMs);
+  return { kind: "dns", run: (report, signal) => poll(askAll, clock, report, signal, maxRetryDelayMs) };
 }
 
 /** The domain of a Service. */
 export const zoneOf = ({ service, namespace, clusterDomain }: Omit<DnsOptions, "portName">): string =>
   `${service}.${namespace}.svc.${clusterDomain}`;
 
-async function ask(question: string, zone: string, resolver: SrvResolver): Promise<Answer> {
+async function query(question: string, zone: string, resolver: SrvResolver): Promise<Answer> {
   const ttl = resolver.ttlSeconds(zone).catch(() => defaultTtlSeconds);
   const records = await resolver.resolveSrv(question);
   // This pod is a member itself. So an empty answer can only come from a cache, or from a service that does not exist

@@ -77,7 +77,7 @@ export class PeerFeed implements Discovery {
 
   async stop(): Promise<void> {
     this.#stopping.abort();
-    this.#listeners.tell();
+    this.#listeners.notify();
     await this.#running;
     this.#listeners.clear();
   }
@@ -116,7 +116,7 @@ export class PeerFeed implements Discovery {
       this.#logger.info("peers changed", { peers: ordered.map((peer) => peer.id) });
     this.#peers = ordered;
     this.#version++;
-    this.#listeners.tell();
+    this.#listeners.notify();
   }
 
   /** Logs a failure only once per outage. */

@@ -24,11 +24,11 @@ export function fileSource(
   clock: PodClock,
   siblings: SiblingSearch = async () => [],
 ): PeerSource {
-  const ask = async (): Promise<Answer> => {
+  const query = async (): Promise<Answer> => {
     const named = parsePeers(await readText(path), path, defaultPort);
     return { peers: named.length > 0 ? named : await siblings(), nextInMs: rereadMs };
   };
-  return { kind: "file", run: (report, signal) => poll(ask, clock, report, signal) };
+  return { kind: "file", run: (report, signal) => poll(query, clock, report, signal) };
 }
 
 /** Throws PodError `source` if the text is not a list of peers. */

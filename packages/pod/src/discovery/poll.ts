@@ -12,22 +12,22 @@ export interface Answer {
 
 /** Polls until `signal` aborts. Failures are reported, and retried with back-off. */
 export async function poll(
-  ask: () => Promise<Answer>,
+  query: () => Promise<Answer>,
   clock: PodClock,
   report: Report,
   signal: AbortSignal,
-  longestRetryMs: () => number = () => 10_000,
+  maxRetryDelayMs: () => number = () => 10_000,
 ): Promise<void> {
   const backoff = new Backoff({ minMs: 250, maxMs: 10_000 });
   while (!signal.aborted) {
     let waitMs: number;
     try {
-      const { peers, nextInMs } = await ask();
+      const { peers, nextInMs } = await query();
       report.peers(peers);
       backoff.reset();
       waitMs = nextInMs;
     } catch (error) {
-      waitMs = Math.min(backoff.next(), longestRetryMs());
+      waitMs = Math.min(backoff.next(), maxRetryDelayMs());
       report.failed(error, waitMs);
     }
     await sleep(waitMs, clock, signal);

@@ -41,7 +41,7 @@ export function siblingSearch(
   if (set === undefined || port === undefined || !hasAddress || !namesOf) return undefined;
   const beganAt = clock.now();
   const names = Array.from({ length: maxSiblings + 1 }, (_, n) => `${set}-${n}`).filter((each) => each !== name);
-  const ask = remembering(clock, (host) => hasAddress(host));
+  const query = remembering(clock, (host) => hasAddress(host));
   const askZone = remembering(clock, async (address) => zoneIn(await namesOf(address), name));
   return async () => {
     const turn = Math.floor((clock.now() - beganAt - firstAskMs) / stepMs);
@@ -49,7 +49,7 @@ export function siblingSearch(
     const zone = options.zone ?? (ip && (await askZone(ip)));
     for (const id of zone ? names.slice(0, Math.min(turn + 1, maxSiblings)) : []) {
       const host = `${id}.${zone}`;
-      if (await ask(host)) return [{ id, host, port }];
+      if (await query(host)) return [{ id, host, port }];
     }
     return [];
   };
@@ -63,12 +63,15 @@ const zoneIn = (names: readonly string[], pod: string): string | undefined =>
   names.find((each) => each.startsWith(`${pod}.`))?.slice(pod.length + 1);
 
 /** Asks the same question only once per `answerMs`, even if it failed. */
-function remembering<T>(clock: PodClock, ask: (what: string) => Promise<T>): (what: string) => Promise<T | undefined> {
+function remembering<T>(
+  clock: PodClock,
+  query: (what: string) => Promise<T>,
+): (what: string) => Promise<T | undefined> {
   const known = new Map<string, { readonly at: number; readonly answer: Promise<T | undefined> }>();
   return (what) => {
     const before = known.get(what);
     if (before && clock.now() - before.at < answerMs) return before.answer;
-    const answer = ask(what).catch(() => undefined);
+    const answer = query(what).catch(() => undefined);
     known.set(what, { at: clock.now(), answer });
     return answer;
   };

@@ -88,7 +88,7 @@ class LeaseElection implements Election {
   #loop: Promise<void> | undefined;
   #stopped: Promise<void> | undefined;
   #lastAbstention = "";
-  #isAway = false;
+  #isUnavailable = false;
   readonly now = (): number => this.#clock.now();
 
   constructor(options: ElectionOptions, decision: Decide) {
@@ -163,7 +163,7 @@ class LeaseElection implements Election {
   }
 
   subscribe(listener: ElectionListener): () => void {
-    this.#listeners.tellOne(listener, this.#state());
+    this.#listeners.notifyOne(listener, this.#state());
     return this.#listeners.add(listener);
   }
 
@@ -281,8 +281,8 @@ class LeaseElection implements Election {
    * once per outage.
    */
   #failed(error: unknown): number {
-    if (!this.#stopping.signal.aborted && !this.#isAway) {
-      this.#isAway = true;
+    if (!this.#stopping.signal.aborted && !this.#isUnavailable) {
+      this.#isUnavailable = true;
       const remainingMs = this.#term && Math.round(this.#term.remainingMs());
       this.#logger.warn("the Lease can't be reached; retrying", { reason: messageOf(error), remainingMs });
     }
@@ -291,8 +291,8 @@ class LeaseElection implements Election {
   }
 
   #succeeded(pauseMs: number): number {
-    if (this.#isAway) this.#logger.info("the Lease can be reached again");
-    this.#isAway = false;
+    if (this.#isUnavailable) this.#logger.info("the Lease can be reached again");
+    this.#isUnavailable = false;
     this.#haste.succeeded();
     return pauseMs;
   }
@@ -385,7 +385,7 @@ class LeaseElection implements Election {
   }
 
   #notify(): void {
-    this.#listeners.tell(this.#state());
+    this.#listeners.notify(this.#state());
   }
 
   /** Candidates wait between one and two periods, so that they don't all try at the same moment. */

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { requestGuard } from "../../src/http/request-guard.ts";
 
 const env = { POD_NAMESPACE: "shop", SERVICE_NAME: "store.shop.svc.cluster.local" };
-const ask = (headers, { method = "GET", ...options } = {}) =>
+const query = (headers, { method = "GET", ...options } = {}) =>
   requestGuard({ env, ...options })({ method, headers })?.status;
 
 describe("the name that a request is addressed to", () => {
@@ -21,7 +21,7 @@ describe("the name that a request is addressed to", () => {
     "store-0.store.shop.svc.cluster.local:8080",
     "host.docker.internal",
   ])("%s is served", (host) => {
-    expect(ask({ host })).toBeUndefined();
+    expect(query({ host })).toBeUndefined();
   });
 
   test.each([
@@ -31,7 +31,7 @@ describe("the name that a request is addressed to", () => {
     "store.shop.example",
     "1.2.3.4.5",
   ])("%s is not", (host) => {
-    expect(ask({ host })).toBe(421);
+    expect(query({ host })).toBe(421);
   });
 
   test("is told with what to set", () => {
@@ -50,12 +50,14 @@ describe("the name that a request is addressed to", () => {
     "*.example.com",
     "*",
   ])("ALLOWED_HOSTS=%s allows it", (ALLOWED_HOSTS) => {
-    expect(ask({ host: "shop.example.com:8080" }, { env: { ALLOWED_HOSTS } })).toBeUndefined();
-    expect(ask({ host: "shopxexample.com" }, { env: { ALLOWED_HOSTS } })).toBe(ALLOWED_HOSTS === "*" ? undefined : 421);
+    expect(query({ host: "shop.example.com:8080" }, { env: { ALLOWED_HOSTS } })).toBeUndefined();
+    expect(query({ host: "shopxexample.com" }, { env: { ALLOWED_HOSTS } })).toBe(
+      ALLOWED_HOSTS === "*" ? undefined : 421,
+    );
   });
 
   test("HTTP/2 names it elsewhere", () => {
-    expect(ask({ ":authority": "evil.example" })).toBe(421);
+    expect(query({ ":authority": "evil.example" })).toBe(421);
   });
 });
 
@@ -75,7 +77,7 @@ describe("the page that sent a request", () => {
       { "sec-fetch-site": "cross-site", "sec-fetch-mode": "navigate", "sec-fetch-dest": "document" },
     ],
   ])("%s is served", (_, headers) => {
-    expect(ask({ host, ...headers })).toBeUndefined();
+    expect(query({ host, ...headers })).toBeUndefined();
   });
 
   test.each([
@@ -91,17 +93,17 @@ describe("the page that sent a request", () => {
       { "sec-fetch-site": "same-site", "sec-fetch-mode": "navigate", "sec-fetch-dest": "iframe" },
     ],
   ])("%s is not", (_, headers) => {
-    expect(ask({ host, ...headers })).toBe(403);
+    expect(query({ host, ...headers })).toBe(403);
   });
 
   test("the port that a scheme implies may be left out", () => {
-    expect(ask({ host: "localhost", origin: "http://localhost:80" })).toBeUndefined();
-    expect(ask({ host: "localhost:443", origin: "https://localhost" })).toBeUndefined();
-    expect(ask({ host: "localhost:443", origin: "http://localhost" })).toBe(403);
+    expect(query({ host: "localhost", origin: "http://localhost:80" })).toBeUndefined();
+    expect(query({ host: "localhost:443", origin: "https://localhost" })).toBeUndefined();
+    expect(query({ host: "localhost:443", origin: "http://localhost" })).toBe(403);
   });
 
   test.each(["https://shop.example.com/", "*"])("ALLOWED_ORIGINS=%s lets it", (ALLOWED_ORIGINS) => {
-    expect(ask({ host, origin: "https://shop.example.com" }, { env: { ALLOWED_ORIGINS } })).toBeUndefined();
+    expect(query({ host, origin: "https://shop.example.com" }, { env: { ALLOWED_ORIGINS } })).toBeUndefined();
   });
 });
 
@@ -114,14 +116,14 @@ describe("a browser that doesn't name the origin of a form", () => {
     "multipart/form-data; boundary=x",
     undefined,
   ])("may not send %s", (type) => {
-    expect(ask({ ...old, "content-type": type }, { method: "POST" })).toBe(415);
+    expect(query({ ...old, "content-type": type }, { method: "POST" })).toBe(415);
   });
 
   test("may send JSON, and curl may send anything", () => {
-    expect(ask({ ...old, "content-type": "application/json" }, { method: "POST" })).toBeUndefined();
+    expect(query({ ...old, "content-type": "application/json" }, { method: "POST" })).toBeUndefined();
     const form = "application/x-www-form-urlencoded";
     expect(
-      ask({ host: "localhost", "user-agent": "curl/8", "content-type": form }, { method: "POST" }),
+      query({ host: "localhost", "user-agent": "curl/8", "content-type": form }, { method: "POST" }),
     ).toBeUndefined();
   });
 });
@@ -133,7 +135,7 @@ test("no name in public DNS is served unless it is listed", () => {
       fc.array(label, { minLength: 1, maxLength: 4 }),
       fc.constantFrom("com", "dev", "app", "io"),
       (labels, top) => {
-        expect(ask({ host: `${labels.join(".")}.${top}` })).toBe(421);
+        expect(query({ host: `${labels.join(".")}.${top}` })).toBe(421);
       },
     ),
   );

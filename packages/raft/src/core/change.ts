@@ -50,8 +50,8 @@ function dangerOf(node: Node, leading: Leading, change: MemberChange, next: Memb
     return id === node.config.id || (peer !== undefined && isHeard(node, peer));
   };
   if (hasQuorum(next, isReached)) return undefined;
-  const away = votersOf(next).filter((id) => !isReached(id));
-  const names = away.map((id) => memberOf(next, id)?.name ?? id).join(", ");
+  const unreachable = votersOf(next).filter((id) => !isReached(id));
+  const names = unreachable.map((id) => memberOf(next, id)?.name ?? id).join(", ");
   const message = `of ${votersOf(next).length} voters, ${names} can't be reached: the group could decide nothing more`;
   return { code: "unsafe", message };
 }

@@ -10,7 +10,7 @@ import type { Node } from "./node.ts";
 import type { Progress } from "./progress.ts";
 
 /** Answers wait behind data on a slow link. So a member counts as away only after this many election timeouts. */
-const AWAY_TIMEOUTS = 25;
+const ABSENCE_TIMEOUTS = 25;
 
 export function compact(node: Node, wanted: number): void {
   const { log, config } = node;
@@ -26,6 +26,6 @@ export function compact(node: Node, wanted: number): void {
 /** The index after which the member needs the log. */
 function heldFor({ log, ticks, config }: Node, peer: Progress): number {
   if (peer.state === "snapshot") return peer.snapshotFrom;
-  if (peer.isDown || ticks - peer.heardAt > AWAY_TIMEOUTS * config.electionTicks) return log.last;
+  if (peer.isDown || ticks - peer.heardAt > ABSENCE_TIMEOUTS * config.electionTicks) return log.last;
   return peer.state === "probe" ? peer.next - 1 : peer.match;
 }

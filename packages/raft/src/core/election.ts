@@ -78,10 +78,10 @@ export function campaign(step: Step, isPre: boolean, isTransfer: boolean): void 
 /** Asks all voters that have not answered. */
 function askAll(step: Step, isPre: boolean, isTransfer: boolean): void {
   const { log, votes } = step.node;
-  for (const voter of votersOf(log.membership)) if (!votes.has(voter)) ask(step, voter, isPre, isTransfer);
+  for (const voter of votersOf(log.membership)) if (!votes.has(voter)) requestVote(step, voter, isPre, isTransfer);
 }
 
-function ask(step: Step, voter: string, isPre: boolean, isTransfer: boolean): void {
+function requestVote(step: Step, voter: string, isPre: boolean, isTransfer: boolean): void {
   const { term, log } = step.node;
   const { last: lastIndex, lastTerm } = log;
   send(step, voter, { type: "vote", term: isPre ? term + 1 : term, isPre, isTransfer, lastIndex, lastTerm });
@@ -101,7 +101,7 @@ export function onVote(step: Step, from: string, vote: Vote): void {
   const { isPre, term } = vote;
   if (isPre && isRival(node, from, vote)) {
     // It may have ignored the first question, if it still had a leader then.
-    ask(step, from, true, false);
+    requestVote(step, from, true, false);
     return;
   }
   const isFree = node.vote === from || (node.vote === undefined && node.leader === undefined);

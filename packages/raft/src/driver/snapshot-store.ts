@@ -150,7 +150,7 @@ async function* leavingRoom(dir: string, chunks: AsyncIterable<Uint8Array>): Asy
   let unseen = Number.POSITIVE_INFINITY;
   for await (const chunk of chunks) {
     unseen += chunk.length;
-    if (unseen > LOOK_BYTES) {
+    if (unseen > CHECK_EVERY_BYTES) {
       const { freeBytes, totalBytes } = await diskSpace(dir);
       const logRoom = Math.min(LOG_ROOM_BYTES, totalBytes / 16);
       if (freeBytes < logRoom + chunk.length) throw new RaftError("disk-full", NO_ROOM);
@@ -160,7 +160,7 @@ async function* leavingRoom(dir: string, chunks: AsyncIterable<Uint8Array>): Asy
   }
 }
 
-const LOOK_BYTES = 1 << 20;
+const CHECK_EVERY_BYTES = 1 << 20;
 const NO_ROOM = "the disk has no room for a snapshot beside the log";
 
 async function sizeOf(path: string): Promise<number> {

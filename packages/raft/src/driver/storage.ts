@@ -25,7 +25,7 @@ const READ_BYTES = 4 << 20;
 export class Storage {
   readonly #wal: Wal;
   /** Which record holds the entries from `first` on; oldest first. */
-  #places: { readonly first: number; readonly record: number }[] = [];
+  #positions: { readonly first: number; readonly record: number }[] = [];
 
   private constructor(wal: Wal) {
     this.#wal = wal;
@@ -94,17 +94,17 @@ export class Storage {
   }
 
   #note(first: number, record: number): void {
-    while ((this.#places.at(-1)?.first ?? 0) >= first) this.#places.pop();
-    this.#places.push({ first, record });
+    while ((this.#positions.at(-1)?.first ?? 0) >= first) this.#positions.pop();
+    this.#positions.push({ first, record });
   }
 
   /** Drops, in whole segments, records that are needed only for entries up to `index`. */
   async compact(index: number, hardState: HardState): Promise<void> {
-    const keep = this.#places.findLast((place) => place.first <= index + 1);
+    const keep = this.#positions.findLast((position) => position.first <= index + 1);
     if (!keep) return;
     await this.append(hardState, undefined, []);
     await this.#wal.dropBefore(keep.record);
-    this.#places = this.#places.filter((place) => place.record >= keep.record);
+    this.#positions = this.#positions.filter((position) => position.record >= keep.record);
   }
 
   close(): Promise<void> {

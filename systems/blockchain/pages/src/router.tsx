@@ -2,21 +2,21 @@
 import { type AnchorHTMLAttributes, type MouseEvent, useSyncExternalStore } from "react";
 
 const listeners = new Set<() => void>();
-const tell = (): void => {
+const notify = (): void => {
   for (const listener of listeners) listener();
 };
-addEventListener("popstate", tell);
+addEventListener("popstate", notify);
 
 export function navigate(to: string): void {
   history.pushState(null, "", to);
   scrollTo(0, 0);
-  tell();
+  notify();
 }
 
 /** Changes the address without a step that "back" would return to. */
 export function replaceAddress(to: string): void {
   history.replaceState(null, "", to);
-  tell();
+  notify();
 }
 
 /** The current path and query. */

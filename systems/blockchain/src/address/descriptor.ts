@@ -2,7 +2,7 @@
 
 const CHARACTERS = "0123456789()[],'/*abcdefgh@:$%{}IJKLMNOPQRSTUVWXYZ&+-.;<=>?!^_|~ijklmnopqrstuvwxyzABCDEFGH`#\"\\ ";
 const CHECKSUM_CHARACTERS = "qpzry9x8gf2tvdw0s3jn54khce6mua7l";
-const PLACES = new Map([...CHARACTERS].map((character, place) => [character, place]));
+const INDEXES = new Map([...CHARACTERS].map((character, index) => [character, index]));
 const HALF_BITS = 20;
 const HALF = 2 ** HALF_BITS - 1;
 /** The generators of the code in two halves, since JavaScript's bit operations have 32 bits and a sum has 40. */
@@ -33,7 +33,7 @@ class Sum {
 }
 
 /** Whether a text has only characters that BIP 380 allows. */
-export const isDescriptorText = (text: string): boolean => [...text].every((character) => PLACES.has(character));
+export const isDescriptorText = (text: string): boolean => [...text].every((character) => INDEXES.has(character));
 
 /**
  * The checksum of a descriptor that is given in pieces. It must have none yet, and only characters that BIP 380 allows.
@@ -47,9 +47,9 @@ export class DescriptorChecksum {
 
   add(piece: string): this {
     for (const character of piece) {
-      const place = PLACES.get(character) ?? 0;
-      this.#sum.add(place & 31);
-      this.#groups = this.#groups * 3 + (place >>> 5);
+      const index = INDEXES.get(character) ?? 0;
+      this.#sum.add(index & 31);
+      this.#groups = this.#groups * 3 + (index >>> 5);
       if (++this.#count < 3) continue;
       this.#sum.add(this.#groups);
       this.#groups = this.#count = 0;

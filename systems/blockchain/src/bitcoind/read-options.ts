@@ -95,11 +95,11 @@ function includedLines(
 ): { readonly included: readonly ConfigLine[]; readonly warnings: readonly string[] } {
   const namesIn = (all: readonly { readonly name: string; readonly value: string }[]): readonly string[] =>
     all.filter(({ name }) => name === "includeconf").map(({ value }) => value);
-  const said = line.find(({ name }) => name === "includeconf");
-  if (said?.isOff) return { included: [], warnings: [] };
-  if (said)
+  const given = line.find(({ name }) => name === "includeconf");
+  if (given?.isOff) return { included: [], warnings: [] };
+  if (given)
     throw wrong(
-      `Error parsing command line arguments: -includeconf cannot be used from commandline; -includeconf=${said.value === "1" ? "true" : JSON.stringify(said.value)}`,
+      `Error parsing command line arguments: -includeconf cannot be used from commandline; -includeconf=${given.value === "1" ? "true" : JSON.stringify(given.value)}`,
     );
   const included = namesIn(main).flatMap((name) => configLines(readIncluded(datadir, name)));
   const warnings = namesIn(included).map(
@@ -149,18 +149,18 @@ function note(name: string, isOff: boolean, notes: Set<string>): void {
 }
 
 function read(name: string, kind: Kind, line: readonly Given[], file: readonly Given[]): unknown {
-  const [said, written] = [line, file].map((all) => all.filter((each) => each.name === name)) as [Given[], Given[]];
-  if (kind === "list") return list(said, written);
+  const [given, written] = [line, file].map((all) => all.filter((each) => each.name === name)) as [Given[], Given[]];
+  if (kind === "list") return list(given, written);
   // As in Bitcoin Core, the last value counts on the command line, and the first in the file.
-  const chosen = said.at(-1) ?? written[0];
+  const chosen = given.at(-1) ?? written[0];
   return chosen && READERS[kind](chosen.value, name);
 }
 
-function list(said: readonly Given[], written: readonly Given[]): readonly string[] | undefined {
-  if (said.length + written.length === 0) return undefined;
+function list(given: readonly Given[], written: readonly Given[]): readonly string[] | undefined {
+  if (given.length + written.length === 0) return undefined;
   const afterOff = (all: readonly Given[]): readonly Given[] => all.slice(all.findLastIndex(({ isOff }) => isOff) + 1);
-  const isCutOff = said.some(({ isOff }) => isOff);
-  return [...afterOff(said), ...(isCutOff ? [] : afterOff(written))].map(({ value }) => value);
+  const isCutOff = given.some(({ isOff }) => isOff);
+  return [...afterOff(given), ...(isCutOff ? [] : afterOff(written))].map(({ value }) => value);
 }
 
 const READERS: { readonly [K in Exclude<Kind, "list">]: (value: string, name: string) => Types[K] } = {

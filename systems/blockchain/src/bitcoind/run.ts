@@ -7,7 +7,7 @@ import { mkdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { type PodIdentity, podIdentity, privateFolder, runPod } from "@coracle/pod";
 import { endWithReader, outliveReader } from "@coracle/pod/output";
-import { closeToOthers } from "@coracle/pod/private-files";
+import { setPrivateUmask } from "@coracle/pod/private-files";
 import { reasonOf } from "@coracle/pod/reason";
 import { BlockchainError } from "../errors.ts";
 import { openNode } from "../node/open-node.ts";
@@ -19,11 +19,11 @@ import { notifyCommands } from "./notify.ts";
 import { OPTIONS, REASONS } from "./options.ts";
 import { type Options, readOptions } from "./read-options.ts";
 import { nodeFolder, settingsOf, tuningOf } from "./settings.ts";
-import { highFees } from "./wallet-habits.ts";
+import { highFees } from "./wallet-defaults.ts";
 
 /** Resolves once the node serves. Never rejects: a mistake is told on standard error, and the exit code is 1. */
 export async function bitcoind(argv: readonly string[] = process.argv.slice(2)): Promise<void> {
-  closeToOthers();
+  setPrivateUmask();
   if (argv.some((word) => /^--?(version|help|h|\?)$/.test(word))) {
     endWithReader();
     process.stdout.write(argv.some((word) => word.endsWith("version")) ? versionText : `${versionText}\n${helpText()}`);

@@ -10,7 +10,7 @@ import type { NodeTuning } from "../node/tuning.ts";
 import { NETWORK_DEFAULTS } from "../p2p/options.ts";
 import { permissionsOf } from "../p2p/permissions.ts";
 import type { Options } from "./read-options.ts";
-import { walletHabitsOf } from "./wallet-habits.ts";
+import { walletDefaultsOf } from "./wallet-defaults.ts";
 
 /** Where Bitcoin Core and this node keep things in the data folder. */
 const NETWORK_FOLDER = "regtest";
@@ -87,7 +87,7 @@ export function tuningOf(options: Options): NodeTuning {
     hasWallets: !options.disablewallet,
     loadedWallets: options.wallet,
     sendsPayments: options.walletbroadcast ?? true,
-    walletHabits: walletHabitsOf(options),
+    walletDefaults: walletDefaultsOf(options),
     savesMempool: options.persistmempool ?? true,
     mockTimeSeconds: options.mocktime,
     ...(options.testactivationheight && { softForks: softForkHeights(options.testactivationheight) }),
@@ -137,9 +137,9 @@ const GROUPS = 40;
 const USUAL_DESCENDANT_KB = 101;
 
 function poolBytes({ maxmempool, limitdescendantsize = USUAL_DESCENDANT_KB }: Options): number | undefined {
-  const least = Math.ceil((limitdescendantsize * GROUPS) / 1000);
-  if (maxmempool === undefined || maxmempool >= least) return maxmempool && maxmempool * 1_000_000;
-  throw new BlockchainError("config", `-maxmempool must be at least ${least} MB`);
+  const min = Math.ceil((limitdescendantsize * GROUPS) / 1000);
+  if (maxmempool === undefined || maxmempool >= min) return maxmempool && maxmempool * 1_000_000;
+  throw new BlockchainError("config", `-maxmempool must be at least ${min} MB`);
 }
 
 function policyOf(options: Options): Partial<MempoolPolicy> {

@@ -94,7 +94,7 @@ export class Activation {
     try {
       await work();
     } finally {
-      if (tree.tip !== before) settled.tell(tree.tip, { reorganised: !tree.isActive(before) });
+      if (tree.tip !== before) settled.notify(tree.tip, { reorganised: !tree.isActive(before) });
     }
   }
 
@@ -164,6 +164,6 @@ export class Activation {
     logger.warn("a block is invalid", { hash: hashText(entry.hash), height: entry.height, reason: refusal.reason });
     this.#refused = { entry, refusal };
     await this.fail(entry);
-    refused.tell(entry, refusal);
+    refused.notify(entry, refusal);
   }
 }

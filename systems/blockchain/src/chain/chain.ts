@@ -6,13 +6,13 @@ import { type Block, type BlockHeader, hashTransactions } from "../primitives/bl
 import { hashKey, hashText } from "../primitives/hash.ts";
 import { type OutPoint, txid as txidOf } from "../primitives/transaction.ts";
 import { inSlices } from "../turns.ts";
+import { BlockAcceptor } from "./accept-block.ts";
 import { Activation } from "./activation.ts";
 import { CoinSet } from "./coins/coin-set.ts";
 import { coinBatches, countCoins, type RowScan, startScan } from "./coins/scan.ts";
 import { DiskWatch, logState } from "./disk-watch.ts";
 import { closed, notUndoable } from "./errors.ts";
 import { type InspectOptions, inspect } from "./inspection.ts";
-import { Intake } from "./intake.ts";
 import { Listeners } from "./listeners.ts";
 import { formatMark } from "./load.ts";
 import { Lookahead } from "./lookahead.ts";
@@ -25,7 +25,7 @@ import { Serial } from "./serial.ts";
 import { SnapshotStart } from "./snapshot/start.ts";
 import { ChainStore } from "./store/chain-store.ts";
 import { transactionKey } from "./store/keys.ts";
-import { decodePlace } from "./store/records.ts";
+import { decodeTxPosition } from "./store/records.ts";
 import type { WriteBehind } from "./store/write-behind.ts";
 import { TipWriter } from "./tip-writer.ts";
 import { type Entry, forkOf } from "./tree/entry.ts";
@@ -46,7 +46,7 @@ export class NodeChain implements api.Chain {
   readonly #ahead: Lookahead;
   readonly #tipWriter: TipWriter;
   readonly #activation: Activation;
-  readonly #intake: Intake;
+  readonly #acceptor: BlockAcceptor;
   readonly #scripts: ScriptQueries;
   readonly #pruner: Pruner;
   readonly #serial = new Serial(MAX_WAITING);
@@ -83,7 +83,7 @@ export class NodeChain implements api.Chain {
       isPruned: () => this.#pruner.last > 0,
       hasRoom: (bytes) => this.#disk.hasRoom(bytes),
       change: (work) => this.#change(work),
-      moved: (tip) => this.#settled.tell(tip, { reorganised: false }),
+      moved: (tip) => this.#settled.notify(tip, { reorganised: false }),
       activate: () => this.#activation.run(),
       fail: (error) => this.#disk.failed(error),
     });
@@ -92,9 +92,15 @@ export class NodeChain implements api.Chain {
     this.#ahead = new Lookahead({ coins: this.#coins, rules, nowSeconds });
     const shared = { tree, store: this.#store, rules, ahead: this.#ahead };
     this.#tipWriter = new TipWriter({ ...shared, coins: this.#coins, indexes, events: this.#events });
-    const told = { settled: this.#settled, refused: this.#refused };
-    this.#activation = new Activation({ ...shared, ...told, tipWriter: this.#tipWriter, disk: this.#disk, logger });
-    this.#intake = new Intake({
+    const callbacks = { settled: this.#settled, refused: this.#refused };
+    this.#activation = new Activation({
+      ...shared,
+      ...callbacks,
+      tipWriter: this.#tipWriter,
+      disk: this.#disk,
+      logger,
+    });
+    this.#acceptor = new BlockAcceptor({
       ...shared,
       activation: this.#activation,
       disk: this.#disk,
@@ -188,7 +194,7 @@ export class NodeChain implements api.Chain {
 
   addHeaders(headers: readonly BlockHeader[]): Promise<api.HeadersResult> {
     if (headers.length === 0) return Promise.resolve({ ok: true, last: this.#tree.best, added: 0 });
-    return this.#change(() => this.#intake.headers(headers));
+    return this.#change(() => this.#acceptor.headers(headers));
   }
 
   async addBlock(block: Block, options: api.AddOptions = {}): Promise<api.BlockResult> {
@@ -196,7 +202,7 @@ export class NodeChain implements api.Chain {
     // Compute the ids now, while threads may be checking the block before. The block keeps its place in the queue.
     const hashed = inSlices(hashTransactions(block)).then(() => this.#ahead.expect(block));
     try {
-      return await this.#change(() => hashed.then(() => this.#intake.block(block, options)));
+      return await this.#change(() => hashed.then(() => this.#acceptor.block(block, options)));
     } catch (error) {
       if (!(error instanceof BlockchainError && error.code === "disk-full")) throw error;
       return refuse("refused", "disk-full", error.message);
@@ -304,12 +310,12 @@ export class NodeChain implements api.Chain {
   async transaction(txid: Buffer): Promise<api.FoundTransaction | undefined> {
     const bytes = await this.#store.database.get(transactionKey(txid));
     if (!bytes) return undefined;
-    const place = decodePlace(bytes);
-    const entry = this.#tree.at(place.height);
-    const inBlock = entry && (await this.#store.transactionAt(entry, place.offset));
+    const position = decodeTxPosition(bytes);
+    const entry = this.#tree.at(position.height);
+    const inBlock = entry && (await this.#store.transactionAt(entry, position.offset));
     const tx = inBlock ?? (await this.#store.kept(txid))?.tx;
     // A reorganisation may have happened between the two reads.
-    return entry && tx && txidOf(tx).equals(txid) ? { tx, entry, position: place.position } : undefined;
+    return entry && tx && txidOf(tx).equals(txid) ? { tx, entry, position: position.position } : undefined;
   }
 
   scriptSummary(script: Buffer): api.ScriptSummary {
@@ -386,7 +392,7 @@ export class NodeChain implements api.Chain {
 
   #stateChanged(state: api.ChainState): void {
     logState(this.#options.logger, state);
-    this.#states.tell(state);
+    this.#states.notify(state);
   }
 }
 

@@ -13,7 +13,7 @@ import type { ChainState } from "./types.ts";
 
 const RETRY_MS = 2_000;
 /** Free space is checked again after this many bytes of writes. */
-const LOOK_EVERY_BYTES = 4 * 2 ** 20;
+const CHECK_EVERY_BYTES = 4 * 2 ** 20;
 
 export interface DiskWatchOptions {
   readonly database: Database;
@@ -43,7 +43,7 @@ export class DiskWatch {
   async hasRoom(bytes: number): Promise<boolean> {
     if (this.#state.kind !== "running") return false;
     this.#unlooked += bytes;
-    if (this.#unlooked < LOOK_EVERY_BYTES) return true;
+    if (this.#unlooked < CHECK_EVERY_BYTES) return true;
     const { database, reserveBytes } = this.#options;
     if ((await database.freeBytes()) < reserveBytes + bytes) {
       this.#full(messageOf(diskFull(database.dir)));
@@ -79,7 +79,7 @@ export class DiskWatch {
     const { database, reserveBytes, onRoom } = this.#options;
     const { message } = this.#state;
     try {
-      if ((await database.freeBytes()) < reserveBytes + LOOK_EVERY_BYTES) return this.#full(message);
+      if ((await database.freeBytes()) < reserveBytes + CHECK_EVERY_BYTES) return this.#full(message);
       if (this.#mustReopen) await database.reopen();
     } catch {
       // The disk filled up again before the database was open.

@@ -16,7 +16,7 @@ export class Listeners<A extends readonly unknown[]> {
     return () => void this.#all.delete(own);
   }
 
-  tell(...args: A): void {
+  notify(...args: A): void {
     for (const listener of [...this.#all]) {
       try {
         listener(...args);

@@ -43,7 +43,7 @@ export async function loadTree(store: ChainStore, network: Network, indexes: Ind
   if (snapshot?.step === "loading") await undoLoad(store.database);
   const base = snapshot && snapshot.step !== "loading" ? hashKey(Buffer.from(snapshot.block, "hex")) : undefined;
   for await (const record of store.headers()) {
-    const entry = placeHeader(tree, record.header);
+    const entry = insertHeader(tree, record.header);
     entry.isFailed = record.isFailed;
     entry.isInvalid ||= record.isFailed;
     if (entry !== genesis) tree.add(entry);
@@ -74,7 +74,7 @@ const otherFormat = (dir: string, found: string, wanted: string): BlockchainErro
       "Start with the settings it was made with, or name another folder and let the node fetch the chain anew.",
   );
 
-function placeHeader(tree: HeaderTree, header: BlockHeader): Entry {
+function insertHeader(tree: HeaderTree, header: BlockHeader): Entry {
   const hash = blockHash(header);
   if (hash.equals(tree.genesis.hash)) return tree.genesis;
   const parent = tree.get(hashKey(header.previous));

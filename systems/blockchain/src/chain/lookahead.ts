@@ -14,11 +14,11 @@ import type { Rejection } from "../consensus/rejection.ts";
 import type { Block } from "../primitives/block.ts";
 import { hashKey } from "../primitives/hash.ts";
 import type { CoinChanges } from "./coins/changes.ts";
-import { type Examined, type Examiner, examine } from "./examination.ts";
 import type { Verdict } from "./rules.ts";
 import type { Entry } from "./tree/entry.ts";
+import { type ValidatedBlock, type ValidationContext, validateBlock } from "./validate-block.ts";
 
-export interface LookaheadParts extends Examiner {
+export interface LookaheadParts extends ValidationContext {
   readonly nowSeconds: () => number;
 }
 
@@ -33,7 +33,7 @@ interface Found {
   readonly parent: Entry;
   /** The result of the checks that need no coins. Only a block that passes them is examined further. */
   readonly verdict: Verdict;
-  readonly examined: Promise<Examined | Rejection> | undefined;
+  readonly examined: Promise<ValidatedBlock | Rejection> | undefined;
 }
 
 const ignore = (): void => undefined;
@@ -54,7 +54,7 @@ export class Lookahead {
     const parent = hashKey(block.header.previous);
     if (this.#waiting.has(parent)) return;
     this.#waiting.set(parent, block);
-    if (this.#current?.entry.key === parent) this.#look(this.#current, block);
+    if (this.#current?.entry.key === parent) this.#prefetch(this.#current, block);
   }
 
   forget(block: Block): void {
@@ -75,7 +75,7 @@ export class Lookahead {
     this.#current = { entry, changes };
     this.#found = undefined;
     const block = this.#waiting.get(entry.key);
-    if (block) this.#look(this.#current, block);
+    if (block) this.#prefetch(this.#current, block);
   }
 
   /** Resolves when the coins for the next block have been read. Don't change the coins before. */
@@ -90,28 +90,28 @@ export class Lookahead {
     return found ? found.verdict : this.#parts.rules.checkBlock(block, parent);
   }
 
-  /** The result of `examine`, reusing an earlier one. `parent` must be the tip. */
-  examine(block: Block, parent: Entry): Promise<Examined | Rejection> {
-    return this.#foundOf(block, parent)?.examined ?? examine(this.#parts, block, parent);
+  /** The result of `validateBlock`, reusing an earlier one. `parent` must be the tip. */
+  validateBlock(block: Block, parent: Entry): Promise<ValidatedBlock | Rejection> {
+    return this.#foundOf(block, parent)?.examined ?? validateBlock(this.#parts, block, parent);
   }
 
   #foundOf(block: Block, parent: Entry): Found | undefined {
     return this.#found?.block === block && this.#found.parent === parent ? this.#found : undefined;
   }
 
-  #look({ entry: parent, changes }: Current, block: Block): void {
+  #prefetch({ entry: parent, changes }: Current, block: Block): void {
     const { rules, nowSeconds } = this.#parts;
     // Do no work for a block whose header has no valid proof of work.
     if (rules.checkHeader(block.header, parent, nowSeconds())) return;
     const verdict = rules.checkBlock(block, parent);
-    const examined = verdict ? undefined : this.#examine(block, parent, changes);
-    this.#found = { block, parent, verdict, examined };
+    const validated = verdict ? undefined : this.#validateBlock(block, parent, changes);
+    this.#found = { block, parent, verdict, examined: validated };
   }
 
   /** Errors reach whoever asks for the result. They are caught here too, because perhaps nobody asks. */
-  #examine(block: Block, parent: Entry, changes: CoinChanges): Promise<Examined | Rejection> {
-    const examined = examine(this.#parts, block, parent, changes);
-    examined.then((result) => ("verdict" in result ? result.verdict.catch(ignore) : undefined)).catch(ignore);
-    return examined;
+  #validateBlock(block: Block, parent: Entry, changes: CoinChanges): Promise<ValidatedBlock | Rejection> {
+    const validated = validateBlock(this.#parts, block, parent, changes);
+    validated.then((result) => ("verdict" in result ? result.verdict.catch(ignore) : undefined)).catch(ignore);
+    return validated;
   }
 }

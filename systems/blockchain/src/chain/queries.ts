@@ -5,7 +5,7 @@ import { BlockchainError } from "../errors.ts";
 import type { IndexOptions } from "./blocks/index-rows.ts";
 import { decodeCoin } from "./store/coins.ts";
 import type { Database, Range } from "./store/database.ts";
-import { endOf, historyPlace, outpointAtEnd, scriptName, summaryKey, TABLES } from "./store/keys.ts";
+import { endOf, historyPosition, outpointAtEnd, scriptName, summaryKey, TABLES } from "./store/keys.ts";
 import { decodeSummary } from "./store/records.ts";
 import type { CoinItem, HistoryItem, Page, PageOptions, ScriptSummary } from "./types.ts";
 
@@ -30,7 +30,7 @@ export class ScriptQueries {
   async history(script: Buffer, options: PageOptions = {}): Promise<Page<HistoryItem>> {
     const prefix = Buffer.concat([TABLES.history, scriptName(script)]);
     const { rows, cursor } = await this.#page(prefix, options);
-    return { items: rows.map(([key, txid]) => ({ txid, ...historyPlace(key) })), cursor };
+    return { items: rows.map(([key, txid]) => ({ txid, ...historyPosition(key) })), cursor };
   }
 
   /** Leaves out coins that are spent between reading the list and reading the coins. */

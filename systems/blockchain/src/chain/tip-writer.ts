@@ -78,9 +78,9 @@ export class TipWriter {
     const { tree, ahead } = this.#parts;
     const parent = entry.parent as Entry;
     const [began, turns] = [performance.now(), new Turns()];
-    const examined = await ahead.examine(block, parent);
-    if ("reason" in examined) return examined;
-    const { spent, changes, verdict: checking } = examined;
+    const validated = await ahead.validateBlock(block, parent);
+    if ("reason" in validated) return validated;
+    const { spent, changes, verdict: checking } = validated;
     // Its error is taken up below, which may be some turns from now.
     checking.catch(() => undefined);
     if (turns.isOver) await turns.next();
@@ -121,8 +121,8 @@ export class TipWriter {
 
   /** How a block on the tip `parent` would change the coins, or why it is invalid. */
   async verify(block: Block, parent: Entry): Promise<Connected | Rejection> {
-    const examined = await this.#parts.ahead.examine(block, parent);
-    return "reason" in examined ? examined : ((await examined.verdict) ?? examined);
+    const validated = await this.#parts.ahead.validateBlock(block, parent);
+    return "reason" in validated ? validated : ((await validated.verdict) ?? validated);
   }
 
   async #move(move: Move, operations: readonly Operation[], done: () => void, verifyMs = 0): Promise<void> {
@@ -131,7 +131,7 @@ export class TipWriter {
     const options = this.#writeOptions(move);
     await coins.commit(changes, () => store.database.write(operations, options), done);
     const kind = direction === "connect" ? "connected" : "disconnected";
-    events.tell({ kind, block, entry, height: entry.height, hash: entry.hash, spent, verifyMs });
+    events.notify({ kind, block, entry, height: entry.height, hash: entry.hash, spent, verifyMs });
   }
 
   async #operations({ direction, entry, block, spent, changes, rows }: Move): Promise<readonly Operation[]> {

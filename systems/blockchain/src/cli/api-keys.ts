@@ -12,22 +12,22 @@ export interface ApiKeysOptions {
   /** The Secret's name. Used only in Kubernetes; elsewhere the keys are only in the file. */
   readonly secret: string | undefined;
   readonly env: Readonly<Record<string, string | undefined>>;
-  readonly say: (line: string) => void;
+  readonly log: (line: string) => void;
   /** Default: connects as the pod's service account. */
   readonly connect?: () => Promise<KubeClient>;
 }
 
-export async function prepareApiKeys({ secret, env, say, ...options }: ApiKeysOptions): Promise<void> {
+export async function prepareApiKeys({ secret, env, log, ...options }: ApiKeysOptions): Promise<void> {
   const chosen = chosenKeys({
     bitcoinApiAdminKey: env[KEY_VARIABLES.admin],
     bitcoinApiWalletKey: env[KEY_VARIABLES.wallet],
   });
-  if (chosen.admin && chosen.wallet) return say("The environment has both keys.");
+  if (chosen.admin && chosen.wallet) return log("The environment has both keys.");
   const path = keysPath(env.WALLET_FILE || "wallets/wallets.dat");
   const { connect = () => connectKube({ env }) } = options;
-  if (secret !== undefined && isInCluster(env)) return copyKeys(await connect(), secret, path, say);
+  if (secret !== undefined && isInCluster(env)) return copyKeys(await connect(), secret, path, log);
   await keepKeys(path, chosen);
-  say(`The keys are in ${path}, which only its owner can read.`);
+  log(`The keys are in ${path}, which only its owner can read.`);
 }
 
 /**
@@ -36,16 +36,16 @@ export async function prepareApiKeys({ secret, env, say, ...options }: ApiKeysOp
  * The pod must start even if only an operator can repair the Secret, and also if the API is away but the file already
  * has keys. So this reports such problems and resolves.
  */
-async function copyKeys(kube: KubeClient, secret: string, path: string, say: (line: string) => void): Promise<void> {
+async function copyKeys(kube: KubeClient, secret: string, path: string, log: (line: string) => void): Promise<void> {
   try {
     const make = { [KEY_VARIABLES.admin]: newKey, [KEY_VARIABLES.wallet]: newKey };
     const values = await keptSecret({ kube, name: secret, make, isUnset: isPublished });
     await writeKeys(path, { admin: values[KEY_VARIABLES.admin] ?? "", wallet: values[KEY_VARIABLES.wallet] ?? "" });
-    say(`The keys are those of the Secret ${secret}.`);
+    log(`The keys are those of the Secret ${secret}.`);
   } catch (error) {
     const kept = await readKeys(path);
     if (!(error instanceof PodError) && !(kept.admin && kept.wallet)) throw error;
-    say(`${messageOf(error)}. Going on with this pod's own keys, in ${path}.`);
+    log(`${messageOf(error)}. Going on with this pod's own keys, in ${path}.`);
   } finally {
     kube.close();
   }

@@ -1,5 +1,5 @@
 /** Prints the chain block by block, from the tip down. */
-import type { Ask } from "./status.ts";
+import type { RpcCall } from "./status.ts";
 
 export const BLOCK_LINES = 100;
 
@@ -12,10 +12,10 @@ interface BlockJson {
   readonly tx: readonly string[];
 }
 
-export async function* printBlocks(ask: Ask, limit: number): AsyncGenerator<string> {
-  let hash: string | undefined = (await ask("getbestblockhash")) as string;
+export async function* printBlocks(call: RpcCall, limit: number): AsyncGenerator<string> {
+  let hash: string | undefined = (await call("getbestblockhash")) as string;
   for (let count = 0; hash !== undefined && count < limit; count++) {
-    const block = (await ask("getblock", hash, 1)) as BlockJson;
+    const block = (await call("getblock", hash, 1)) as BlockJson;
     yield `Height: ${block.height}`;
     yield `Hash: ${block.hash}`;
     yield `Pre block hash: ${block.previousblockhash ?? "none"}`;

@@ -118,7 +118,7 @@ function addAsking(command: Command, input: StandardInput): void {
     .option("--secret <name>", "in a pod, the Kubernetes Secret in which all webservers share them")
     .action(async ({ secret }: { secret?: string }) => {
       const { prepareApiKeys } = await import("./api-keys.ts");
-      await prepareApiKeys({ secret, env: process.env, say: print });
+      await prepareApiKeys({ secret, env: process.env, log: print });
     });
   // For `coracle drill blockchain --fault heavy`.
   command.command("heavy-request <name>", { hidden: true }).action(async (name: string) => {
@@ -155,10 +155,10 @@ const resultText = (result: unknown): string => (typeof result === "string" ? re
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 const warn = (line: string): void => void process.stderr.write(`blockchain: ${line}\n`);
 
-function whole(text: string, least: number, most: number): number {
+function whole(text: string, min: number, max: number): number {
   const value = Number(text);
-  if (!Number.isInteger(value) || value < least || value > most)
-    throw new InvalidArgumentError(`expected a whole number from ${least} to ${most}`);
+  if (!Number.isInteger(value) || value < min || value > max)
+    throw new InvalidArgumentError(`expected a whole number from ${min} to ${max}`);
   return value;
 }
 

@@ -34,7 +34,7 @@ export function standardInput({ input, output }: InputStreams): StandardInput {
     open = { close: () => reader.close(), lines: reader[Symbol.asyncIterator]() };
     return open.lines;
   };
-  const ask = (what: string): void => {
+  const prompt = (what: string): void => {
     if (!isTerminal) return;
     // Start reading before asking, so that nothing typed after the question is shown.
     lines();
@@ -48,13 +48,13 @@ export function standardInput({ input, output }: InputStreams): StandardInput {
   return {
     isTerminal,
     async line(what) {
-      ask(what);
+      prompt(what);
       const line = await next();
       if (line !== undefined) return line;
       throw new BlockchainError("config", `no ${what} came on standard input; in a pod, use kubectl exec -i or -it`);
     },
     async rest(what) {
-      ask(`${what}, one a line, then Ctrl-D`);
+      prompt(`${what}, one a line, then Ctrl-D`);
       const all: string[] = [];
       for (let line = await next(); line !== undefined; line = await next()) all.push(line);
       return all;

@@ -1,5 +1,5 @@
 /** A summary of a node's state. */
-export type Ask = (method: string, ...params: unknown[]) => Promise<unknown>;
+export type RpcCall = (method: string, ...params: unknown[]) => Promise<unknown>;
 
 export interface NodeStatus {
   readonly network: string;
@@ -38,11 +38,11 @@ interface MiningJson {
   readonly networkhashps: number;
 }
 
-export async function nodeStatus(ask: Ask): Promise<NodeStatus> {
+export async function nodeStatus(call: RpcCall): Promise<NodeStatus> {
   const [chain, mining, peers] = (await Promise.all([
-    ask("getblockchaininfo"),
-    ask("getmininginfo"),
-    ask("getconnectioncount"),
+    call("getblockchaininfo"),
+    call("getmininginfo"),
+    call("getconnectioncount"),
   ])) as [ChainJson, MiningJson, number];
   return {
     network: chain.chain,

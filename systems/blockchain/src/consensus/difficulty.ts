@@ -7,7 +7,7 @@
  * - Time is measured by the median of eleven blocks, which never decreases. So no single clock can change it much,
  *   and setting a time back gains nothing.
  * - ASERT counts from its start. A network that was switched off overnight would then produce all missed blocks at
- *   once. Here each step counts separately, and at most `longestStepSeconds`, so after a pause blocks come at their
+ *   once. Here each step counts separately, and at most `maxStepSeconds`, so after a pause blocks come at their
  *   normal rate.
  *
  * The median lags six blocks behind. A half-life of 20 blocks is slow enough to avoid swings: see the simulation in the
@@ -47,7 +47,7 @@ export function nextBits(network: Network, parent: ChainNode): number {
   // easiest target.
   const grandparent = parent.parent;
   if (grandparent === undefined) return powLimitBits;
-  const seconds = Math.min(medianTimePast(parent) - medianTimePast(grandparent), difficulty.longestStepSeconds);
+  const seconds = Math.min(medianTimePast(parent) - medianTimePast(grandparent), difficulty.maxStepSeconds);
   const halfLives =
     (seconds - network.targetSpacingSeconds) / (network.targetSpacingSeconds * difficulty.halfLifeBlocks);
   return scaled(parent.bits, halfLives, powLimitBits);

@@ -15,7 +15,7 @@ export type DifficultyRule =
   /** Every block has the target of genesis. */
   | { readonly kind: "fixed" }
   /** The target follows the hash rate: see `difficulty.ts`. */
-  | { readonly kind: "follow"; readonly halfLifeBlocks: number; readonly longestStepSeconds: number };
+  | { readonly kind: "follow"; readonly halfLifeBlocks: number; readonly maxStepSeconds: number };
 
 export interface Network {
   readonly name: NetworkName;
@@ -130,7 +130,7 @@ export const devnet: Network = {
   genesisHash: blockHash(devnetGenesis.header),
   // 65,536 hashes on average. One worker needs a fraction of a second, so a new network starts at once.
   powLimitBits: 0x1f00ffff,
-  difficulty: { kind: "follow", halfLifeBlocks: 20, longestStepSeconds: 120 },
+  difficulty: { kind: "follow", halfLifeBlocks: 20, maxStepSeconds: 120 },
   targetSpacingSeconds: 10,
   // Bitcoin allows two hours. Here that would be 720 blocks, enough to lower the difficulty by setting clocks ahead.
   maxFutureSeconds: 120,

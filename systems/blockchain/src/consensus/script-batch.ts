@@ -21,25 +21,25 @@ export interface ScriptJob {
   /** The outputs that all inputs of the transaction spend, in the order of the inputs. */
   readonly spent: readonly TxOutput[];
   /** The transaction's index among those checked together. It identifies a failed input. */
-  readonly place: number;
+  readonly txIndex: number;
   readonly fromInput: number;
   readonly toInput: number;
 }
 
 export interface FailedInput {
-  readonly place: number;
+  readonly txIndex: number;
   readonly input: number;
   readonly error: ScriptError;
 }
 
 /** Checks the inputs one after the other and stops at the first that fails. */
-function checkJob({ tx, spent, place, fromInput, toInput }: ScriptJob, flags: number): FailedInput | undefined {
+function checkJob({ tx, spent, txIndex, fromInput, toInput }: ScriptJob, flags: number): FailedInput | undefined {
   const spending = new Spending(tx, spent);
   for (let i = fromInput; i < toInput; i++) {
     const { script, witness } = tx.inputs[i] as TxInput;
     const checked = { script, witness, spent: (spent[i] as TxOutput).script };
     const error = verifyScript(checked, flags, new TransactionChecker(spending, i));
-    if (error !== undefined) return { place, input: i, error };
+    if (error !== undefined) return { txIndex, input: i, error };
   }
   return undefined;
 }
@@ -64,8 +64,8 @@ export function encodeBatch(jobs: readonly ScriptJob[], flags: number): ArrayBuf
   const memory = new ArrayBuffer(jobs.reduce((size, job) => size + sizeOf(job), 8));
   const writer = new ByteWriter(Buffer.from(memory));
   writer.u32(flags).u32(jobs.length);
-  for (const { tx, spent, place, fromInput, toInput } of jobs) {
-    writer.u32(place).u32(fromInput).u32(toInput);
+  for (const { tx, spent, txIndex, fromInput, toInput } of jobs) {
+    writer.u32(txIndex).u32(fromInput).u32(toInput);
     writeTransaction(writer, tx);
     writer.list(spent, (output) => writeOutput(writer, output));
   }
@@ -73,7 +73,7 @@ export function encodeBatch(jobs: readonly ScriptJob[], flags: number): ArrayBuf
 }
 
 const readJob = (reader: ByteReader): ScriptJob => ({
-  place: reader.u32(),
+  txIndex: reader.u32(),
   fromInput: reader.u32(),
   toInput: reader.u32(),
   tx: readTransaction(reader),

@@ -75,10 +75,10 @@ export class ScriptPool {
 
   /** A thread that can take a batch. Starts a new one if none is idle and the limit allows it. */
   #leastBusy(): Thread | undefined {
-    const [least] = this.#threads.toSorted((a, b) => a.running.length - b.running.length);
-    if (least?.running.length === 0) return least;
+    const [min] = this.#threads.toSorted((a, b) => a.running.length - b.running.length);
+    if (min?.running.length === 0) return min;
     if (this.#threads.length < this.#size) return this.#start();
-    return least !== undefined && least.running.length < batchesPerThread ? least : undefined;
+    return min !== undefined && min.running.length < batchesPerThread ? min : undefined;
   }
 
   #give(thread: Thread, task: Task): void {

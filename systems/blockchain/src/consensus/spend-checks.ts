@@ -82,9 +82,9 @@ export function checkBlockSpends(
     sigOps += sigOpCost(tx, scriptsOf(coins), flags);
     if (sigOps > maxBlockSigOpCost) return rejection("bad-blk-sigops", "too many signature operations");
   }
-  const most = fees + blockSubsidy(network, parent.height + 1);
+  const max = fees + blockSubsidy(network, parent.height + 1);
   const taken = valueOut(block.transactions[0] as Transaction);
-  return taken > most ? rejection("bad-cb-amount", `coinbase takes ${taken} of ${most}`) : undefined;
+  return taken > max ? rejection("bad-cb-amount", `coinbase takes ${taken} of ${max}`) : undefined;
 }
 
 function spendInBlock(

@@ -96,8 +96,11 @@ export function createVerifier(options: VerifierOptions = {}): Verifier {
   };
 }
 
-const named = (transactions: readonly SpendingTransaction[], { place, input, error }: FailedInput): InvalidScript => ({
-  txid: txid((transactions[place] as SpendingTransaction).tx),
+const named = (
+  transactions: readonly SpendingTransaction[],
+  { txIndex, input, error }: FailedInput,
+): InvalidScript => ({
+  txid: txid((transactions[txIndex] as SpendingTransaction).tx),
   input,
   error,
 });
@@ -131,15 +134,15 @@ async function allSettled(all: readonly Promise<void>[]): Promise<void> {
 }
 
 const isBefore = (a: FailedInput, b: FailedInput): boolean =>
-  a.place < b.place || (a.place === b.place && a.input < b.input);
+  a.txIndex < b.txIndex || (a.txIndex === b.txIndex && a.input < b.input);
 
 const batchBytes = (batch: readonly ScriptJob[]): number => batch.reduce((sum, { tx }) => sum + totalSize(tx), 0);
 
 function* jobsOf(transactions: readonly SpendingTransaction[]): Generator<ScriptJob> {
-  for (const [place, { tx, spent }] of transactions.entries()) {
+  for (const [txIndex, { tx, spent }] of transactions.entries()) {
     const size = Math.max(inputsPerBatch, Math.ceil(tx.inputs.length / partsOfTransaction));
     for (let from = 0; from < tx.inputs.length; from += size) {
-      yield { tx, spent, place, fromInput: from, toInput: Math.min(from + size, tx.inputs.length) };
+      yield { tx, spent, txIndex, fromInput: from, toInput: Math.min(from + size, tx.inputs.length) };
     }
   }
 }

@@ -53,7 +53,7 @@ export function parseDescriptor(text: string, prefixes: DescriptorPrefixes, opti
 }
 
 const parseBody = (text: string, prefixes: DescriptorPrefixes): Descriptor =>
-  descriptorOf(parseExpression({ text, place: "top", prefixes }) as Expression, prefixes);
+  descriptorOf(parseExpression({ text, context: "top", prefixes }) as Expression, prefixes);
 
 /** The descriptors of one path that a text stands for, without checksums: see multipath.ts. Throws `DescriptorError`. */
 export const splitDescriptor = (text: string, options: ParseOptions = {}): readonly string[] =>

@@ -24,7 +24,7 @@ export interface Known {
 const nothing: Known = { publicKey: () => undefined, origin: () => undefined, script: () => undefined };
 
 /** Where a script stands, which decides what it may contain. */
-type Place = "top" | "sh" | "wsh";
+type ScriptContext = "top" | "sh" | "wsh";
 
 /** The descriptor with its checksum. */
 export function inferDescriptor(script: Buffer, prefixes: AddressPrefixes, known: Known = nothing): string {
@@ -37,12 +37,12 @@ function plainText(script: Buffer, prefixes: AddressPrefixes): string {
   return destination ? `addr(${formatAddress(destination, prefixes)})` : `raw(${script.toString("hex")})`;
 }
 
-function inferText(script: Buffer, place: Place, known: Known): string | undefined {
+function inferText(script: Buffer, context: ScriptContext, known: Known): string | undefined {
   const destination = destinationOf(script);
-  if (destination) return inferDestination(destination, place, known);
+  if (destination) return inferDestination(destination, context, known);
   const { required, keys = [] } = keysOf(script) ?? {};
-  const texts = keys.map((key) => keyText(key, place, known));
-  if (texts.length === 0 && place === "wsh") return inferMiniscript(script, known);
+  const texts = keys.map((key) => keyText(key, context, known));
+  if (texts.length === 0 && context === "wsh") return inferMiniscript(script, known);
   if (texts.length === 0 || texts.includes(undefined)) return undefined;
   return required === undefined ? `pk(${texts[0]})` : `multi(${[required, ...texts].join()})`;
 }
@@ -60,18 +60,18 @@ function inferMiniscript(script: Buffer, known: Known): string | undefined {
   return node && problemOf(node) === undefined ? miniscriptText(node, "public") : undefined;
 }
 
-function inferDestination(to: Destination, place: Place, known: Known): string | undefined {
+function inferDestination(to: Destination, context: ScriptContext, known: Known): string | undefined {
   switch (to.kind) {
     case "pubkeyhash":
-      return call("pkh", keyText(known.publicKey(to.hash), place, known));
+      return call("pkh", keyText(known.publicKey(to.hash), context, known));
     case "witness_v0_keyhash":
-      return place === "wsh" ? undefined : call("wpkh", keyText(known.publicKey(to.program), "wsh", known));
+      return context === "wsh" ? undefined : call("wpkh", keyText(known.publicKey(to.program), "wsh", known));
     case "scripthash":
-      return place === "top" ? call("sh", innerText(known.script(to.hash), "sh", known)) : undefined;
+      return context === "top" ? call("sh", innerText(known.script(to.hash), "sh", known)) : undefined;
     case "witness_v0_scripthash":
-      return place === "wsh" ? undefined : call("wsh", innerText(known.script(ripemd160(to.program)), "wsh", known));
+      return context === "wsh" ? undefined : call("wsh", innerText(known.script(ripemd160(to.program)), "wsh", known));
     case "witness_v1_taproot":
-      return place === "top" && isXOnlyPoint(to.program)
+      return context === "top" && isXOnlyPoint(to.program)
         ? call("rawtr", originText(known.origin(to.program)) + to.program.toString("hex"))
         : undefined;
     default:
@@ -81,12 +81,12 @@ function inferDestination(to: Destination, place: Place, known: Known): string |
 
 const call = (name: string, inner: string | undefined): string | undefined => inner && `${name}(${inner})`;
 
-const innerText = (script: Buffer | undefined, place: Place, known: Known): string | undefined =>
-  script && inferText(script, place, known);
+const innerText = (script: Buffer | undefined, context: ScriptContext, known: Known): string | undefined =>
+  script && inferText(script, context, known);
 
 /** Undefined for a key that descriptors don't take at this place, such as an uncompressed one in segwit. */
-function keyText(key: Buffer | undefined, place: Place, known: Known): string | undefined {
-  if (key === undefined || !isPlain(key) || (place === "wsh" && key.length !== 33)) return undefined;
+function keyText(key: Buffer | undefined, context: ScriptContext, known: Known): string | undefined {
+  if (key === undefined || !isPlain(key) || (context === "wsh" && key.length !== 33)) return undefined;
   return originText(known.origin(key)) + key.toString("hex");
 }
 

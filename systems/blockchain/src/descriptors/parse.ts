@@ -10,16 +10,16 @@ import { type DescriptorPrefixes, type KeyForms, parseKey } from "./parse-key.ts
 import { argumentsOf, splitExpression, splitList } from "./syntax.ts";
 
 /** Where a function stands: on its own, or inside `sh`, `wsh` or `tr`. */
-type Place = "top" | "sh" | "wsh" | "tr";
+type ScriptContext = "top" | "sh" | "wsh" | "tr";
 
 interface Reader {
   readonly text: string;
-  readonly place: Place;
+  readonly context: ScriptContext;
   readonly prefixes: DescriptorPrefixes;
 }
 
 interface Rule {
-  readonly places: readonly Place[];
+  readonly contexts: readonly ScriptContext[];
   /** The error at all other places. */
   readonly otherwise: string;
   read(name: string, reader: Reader): Expression | LeafExpression;
@@ -35,7 +35,12 @@ const fail = (message: string): never => {
   throw new DescriptorError(message);
 };
 
-const KEY_FORMS: Readonly<Record<Place, KeyForms>> = { top: "any", sh: "any", wsh: "compressed", tr: "taproot" };
+const KEY_FORMS: Readonly<Record<ScriptContext, KeyForms>> = {
+  top: "any",
+  sh: "any",
+  wsh: "compressed",
+  tr: "taproot",
+};
 
 function readKey(name: string, text: string, forms: KeyForms, prefixes: DescriptorPrefixes): KeyExpression {
   try {
@@ -46,40 +51,40 @@ function readKey(name: string, text: string, forms: KeyForms, prefixes: Descript
   }
 }
 
-const single = (name: string, { text, place, prefixes }: Reader): Expression =>
-  ({ name, key: readKey(`${name}()`, text, KEY_FORMS[place], prefixes) }) as Expression;
+const single = (name: string, { text, context, prefixes }: Reader): Expression =>
+  ({ name, key: readKey(`${name}()`, text, KEY_FORMS[context], prefixes) }) as Expression;
 
-function multisig(name: string, { text, place, prefixes }: Reader): Expression {
+function multisig(name: string, { text, context, prefixes }: Reader): Expression {
   const [threshold = "", ...texts] = splitList(text) ?? fail("Multi: expected ',', got ')'");
   const required = /^\d{1,9}$/.test(threshold)
     ? Number(threshold)
     : fail(`Multi threshold '${threshold}' is not valid`);
-  checkCount(texts.length, place);
-  const keys = texts.map((key) => readKey("Multi", key, KEY_FORMS[place], prefixes));
+  checkCount(texts.length, context);
+  const keys = texts.map((key) => readKey("Multi", key, KEY_FORMS[context], prefixes));
   if (required < 1) return fail(`Multisig threshold cannot be ${required}, must be at least 1`);
   if (required > keys.length)
     return fail(
       `Multisig threshold cannot be larger than the number of keys; threshold is ${required} but only ${keys.length} keys specified`,
     );
   const size = 3 + keys.reduce((sum, key) => sum + key.publicKeyBytes + 1, 0);
-  if (place === "sh" && size > MAX_REDEEM_SCRIPT_BYTES)
+  if (context === "sh" && size > MAX_REDEEM_SCRIPT_BYTES)
     return fail(`P2SH script is too large, ${size} bytes is larger than ${MAX_REDEEM_SCRIPT_BYTES} bytes`);
   return { name, required, keys } as Expression;
 }
 
-function checkCount(count: number, place: Place): void {
-  const [kind, most] = place === "tr" ? (["multi_a", MAX_KEYS_TAPSCRIPT] as const) : (["multisig", MAX_KEYS] as const);
-  if (count < 1 || count > most)
-    fail(`Cannot have ${count} keys in ${kind}; must have between 1 and ${most} keys, inclusive`);
-  if (place === "top" && count > MAX_KEYS_BARE)
+function checkCount(count: number, context: ScriptContext): void {
+  const [kind, max] = context === "tr" ? (["multi_a", MAX_KEYS_TAPSCRIPT] as const) : (["multisig", MAX_KEYS] as const);
+  if (count < 1 || count > max)
+    fail(`Cannot have ${count} keys in ${kind}; must have between 1 and ${max} keys, inclusive`);
+  if (context === "top" && count > MAX_KEYS_BARE)
     fail(`Cannot have ${count} pubkeys in bare multisig; only at most ${MAX_KEYS_BARE} pubkeys`);
 }
 
 const wrapper =
-  (place: "sh" | "wsh") =>
+  (context: "sh" | "wsh") =>
   (_: string, { text, prefixes }: Reader): Expression => ({
-    name: place,
-    inner: parseExpression({ text, place, prefixes }) as Expression,
+    name: context,
+    inner: parseExpression({ text, context, prefixes }) as Expression,
   });
 
 function taproot(_: string, { text, prefixes }: Reader): Expression {
@@ -97,7 +102,7 @@ function rawTaproot(_: string, { text, prefixes }: Reader): Expression {
 
 function parseTree(text: string, prefixes: DescriptorPrefixes, depth: number): TreeExpression {
   if (depth > MAX_TREE_DEPTH) return fail(`tr() supports at most ${MAX_TREE_DEPTH} nesting levels`);
-  if (!text.startsWith("{")) return parseExpression({ text, place: "tr", prefixes }) as LeafExpression;
+  if (!text.startsWith("{")) return parseExpression({ text, context: "tr", prefixes }) as LeafExpression;
   const [left, right, ...more] = (text.endsWith("}") ? splitList(text.slice(1, -1)) : undefined) ?? [];
   if (left === undefined) return fail("tr(): expected '}' after script expression");
   if (right === undefined) return fail("tr(): expected ',' after script expression");
@@ -120,67 +125,67 @@ function raw(_: string, { text }: Reader): Expression {
 }
 
 const RULES: Readonly<Record<string, Rule>> = {
-  pk: { places: ["top", "sh", "wsh", "tr"], otherwise: "", read: single },
+  pk: { contexts: ["top", "sh", "wsh", "tr"], otherwise: "", read: single },
   pkh: {
-    places: ["top", "sh", "wsh"],
+    contexts: ["top", "sh", "wsh"],
     otherwise: "Can only have pkh at top level, in sh(), or in wsh()",
     read: single,
   },
-  combo: { places: ["top"], otherwise: "Can only have combo() at top level", read: single },
+  combo: { contexts: ["top"], otherwise: "Can only have combo() at top level", read: single },
   multi: {
-    places: ["top", "sh", "wsh"],
+    contexts: ["top", "sh", "wsh"],
     otherwise: "Can only have multi/sortedmulti at top level, in sh(), or in wsh()",
     read: multisig,
   },
   sortedmulti: {
-    places: ["top", "sh", "wsh"],
+    contexts: ["top", "sh", "wsh"],
     otherwise: "Can only have multi/sortedmulti at top level, in sh(), or in wsh()",
     read: multisig,
   },
-  multi_a: { places: ["tr"], otherwise: "Can only have multi_a/sortedmulti_a inside tr()", read: multisig },
-  sortedmulti_a: { places: ["tr"], otherwise: "Can only have multi_a/sortedmulti_a inside tr()", read: multisig },
+  multi_a: { contexts: ["tr"], otherwise: "Can only have multi_a/sortedmulti_a inside tr()", read: multisig },
+  sortedmulti_a: { contexts: ["tr"], otherwise: "Can only have multi_a/sortedmulti_a inside tr()", read: multisig },
   wpkh: {
-    places: ["top", "sh"],
+    contexts: ["top", "sh"],
     otherwise: "Can only have wpkh() at top level or inside sh()",
     read: (name, { text, prefixes }) => ({ name, key: readKey("wpkh()", text, "compressed", prefixes) }) as Expression,
   },
-  sh: { places: ["top"], otherwise: "Can only have sh() at top level", read: wrapper("sh") },
-  wsh: { places: ["top", "sh"], otherwise: "Can only have wsh() at top level or inside sh()", read: wrapper("wsh") },
-  addr: { places: ["top"], otherwise: "Can only have addr() at top level", read: address },
-  tr: { places: ["top"], otherwise: "Can only have tr at top level", read: taproot },
-  rawtr: { places: ["top"], otherwise: "Can only have rawtr at top level", read: rawTaproot },
-  raw: { places: ["top"], otherwise: "Can only have raw() at top level", read: raw },
+  sh: { contexts: ["top"], otherwise: "Can only have sh() at top level", read: wrapper("sh") },
+  wsh: { contexts: ["top", "sh"], otherwise: "Can only have wsh() at top level or inside sh()", read: wrapper("wsh") },
+  addr: { contexts: ["top"], otherwise: "Can only have addr() at top level", read: address },
+  tr: { contexts: ["top"], otherwise: "Can only have tr at top level", read: taproot },
+  rawtr: { contexts: ["top"], otherwise: "Can only have rawtr at top level", read: rawTaproot },
+  raw: { contexts: ["top"], otherwise: "Can only have raw() at top level", read: raw },
 };
 
-const WITHOUT_FUNCTION: Readonly<Partial<Record<Place, string>>> = {
+const WITHOUT_FUNCTION: Readonly<Partial<Record<ScriptContext, string>>> = {
   sh: "A function is needed within P2SH",
   wsh: "A function is needed within P2WSH",
 };
 
 /** Reads what has no function of its own. */
-function miniscriptOr(otherwise: string, { text, place, prefixes }: Reader): MiniscriptExpression {
-  const forms = KEY_FORMS[place === "wsh" ? "wsh" : "tr"];
+function miniscriptOr(otherwise: string, { text, context, prefixes }: Reader): MiniscriptExpression {
+  const forms = KEY_FORMS[context === "wsh" ? "wsh" : "tr"];
   const node = parseMiniscript(text, {
-    isTapscript: place !== "wsh",
+    isTapscript: context !== "wsh",
     readKey: (key) => parseKey(key, forms, prefixes),
   });
   if (!node) return fail(otherwise);
-  if (place !== "wsh" && place !== "tr") return fail("Miniscript expressions can only be used in wsh or tr.");
+  if (context !== "wsh" && context !== "tr") return fail("Miniscript expressions can only be used in wsh or tr.");
   const problem = problemOf(node);
   return problem === undefined ? { name: "miniscript", node } : fail(problem);
 }
 
 /** Reads a descriptor without its checksum. Throws `DescriptorError`. */
 export function parseExpression(reader: Reader): Expression | LeafExpression {
-  const { text, place, prefixes } = reader;
+  const { text, context, prefixes } = reader;
   const name = text.slice(0, Math.max(0, text.indexOf("(")));
-  const rule = Object.hasOwn(RULES, name) && !(name === "pkh" && place === "tr") ? RULES[name] : undefined;
+  const rule = Object.hasOwn(RULES, name) && !(name === "pkh" && context === "tr") ? RULES[name] : undefined;
   const inner = argumentsOf(name, text);
   if (rule === undefined || inner === undefined)
     return miniscriptOr(
-      WITHOUT_FUNCTION[place] ?? `'${text.slice(0, 100)}' is not a valid descriptor function`,
+      WITHOUT_FUNCTION[context] ?? `'${text.slice(0, 100)}' is not a valid descriptor function`,
       reader,
     );
-  if (!rule.places.includes(place)) return fail(rule.otherwise);
-  return rule.read(name, { text: inner, place, prefixes });
+  if (!rule.contexts.includes(context)) return fail(rule.otherwise);
+  return rule.read(name, { text: inner, context, prefixes });
 }

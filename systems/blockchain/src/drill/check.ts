@@ -1,6 +1,6 @@
 /** Checks what must be true once a fault is over. */
 
-import type { ScenarioSite, ScenarioVerdict } from "@coracle/drill";
+import type { ScenarioContext, ScenarioVerdict } from "@coracle/drill";
 import { isPodReady } from "@coracle/kube";
 import { checkedNodesOf, type DrillNode, isAnswer, nodesOf } from "./nodes.ts";
 import type { Payments } from "./payments.ts";
@@ -11,38 +11,38 @@ export interface Agreed {
   readonly hash: string;
 }
 
-/** Waits until all nodes have the same block at the height of the lowest tip. That height must be at least `least`. */
-export async function agreement(site: ScenarioSite, least = 0): Promise<Agreed> {
+/** Waits until all nodes have the same block at the height of the lowest tip. That height must be at least `min`. */
+export async function agreement(context: ScenarioContext, min = 0): Promise<Agreed> {
   let agreed: Agreed | undefined;
-  await site.waitFor("the nodes to agree on a chain", async () => {
-    agreed = await agreedNow(await checkedNodesOf(site), least);
+  await context.waitFor("the nodes to agree on a chain", async () => {
+    agreed = await agreedNow(await checkedNodesOf(context), min);
     return agreed !== undefined;
   });
   return agreed as Agreed;
 }
 
-async function agreedNow(nodes: readonly DrillNode[], least: number): Promise<Agreed | undefined> {
+async function agreedNow(nodes: readonly DrillNode[], min: number): Promise<Agreed | undefined> {
   if (nodes.length === 0 || !nodes.every(({ pod }) => isPodReady(pod))) return undefined;
   const heights = (await Promise.all(nodes.map((node) => node.ask<number>("getblockcount")))).filter(isAnswer);
   const height = Math.min(...heights);
-  if (heights.length < nodes.length || height < least) return undefined;
+  if (heights.length < nodes.length || height < min) return undefined;
   const hashes = await Promise.all(nodes.map((node) => node.ask<string>("getblockhash", height)));
   const [hash] = hashes;
   return typeof hash === "string" && hashes.every((other) => other === hash) ? { height, hash } : undefined;
 }
 
 /** Judges the nodes after the fault. `before` is the block they agreed on before it. */
-export async function judge(site: ScenarioSite, before: Agreed, payments: Payments): Promise<ScenarioVerdict> {
+export async function judge(context: ScenarioContext, before: Agreed, payments: Payments): Promise<ScenarioVerdict> {
   const begun = performance.now();
-  const after = await agreement(site, before.height);
+  const after = await agreement(context, before.height);
   const agreedMs = Math.round(performance.now() - begun);
-  const nodes = await checkedNodesOf(site);
-  site.say(`${nodes.length} nodes agree on block ${after.height}`);
+  const nodes = await checkedNodesOf(context);
+  context.log(`${nodes.length} nodes agree on block ${after.height}`);
   const broken = [
     ...(await kept(nodes, before)),
     ...(await boundedTimes(nodes)),
-    ...(await equalCoins(site)),
-    ...(await replayedWallets(site, nodes)),
+    ...(await equalCoins(context)),
+    ...(await replayedWallets(context, nodes)),
     ...(await keptPayments(nodes, payments)),
   ];
   const facts = {
@@ -85,10 +85,10 @@ interface CoinSet {
  * Nodes with the same tip must have the same coins. New blocks may come meanwhile, so the nodes are asked until their
  * tips are the same.
  */
-async function equalCoins(site: ScenarioSite): Promise<string[]> {
+async function equalCoins(context: ScenarioContext): Promise<string[]> {
   let sets: readonly CoinSet[] = [];
-  await site.waitFor("the nodes' coins at one block", async () => {
-    const nodes = await nodesOf(site);
+  await context.waitFor("the nodes' coins at one block", async () => {
+    const nodes = await nodesOf(context);
     sets = (await Promise.all(nodes.map((node) => node.ask<CoinSet>("gettxoutsetinfo")))).filter(isAnswer);
     return sets.length === nodes.length && new Set(sets.map(({ bestblock }) => bestblock)).size === 1;
   });
@@ -102,14 +102,14 @@ interface WalletBalances {
 }
 
 /** A wallet must show the same balances after it has read the whole chain again. */
-async function replayedWallets(site: ScenarioSite, nodes: readonly DrillNode[]): Promise<string[]> {
+async function replayedWallets(context: ScenarioContext, nodes: readonly DrillNode[]): Promise<string[]> {
   const broken: string[] = [];
   for (const node of nodes) {
     const wallets = await node.ask<readonly string[]>("listwallets");
     // Webservers create their wallet only when it is needed.
     if (isAnswer(wallets) && wallets.length === 0) continue;
     let pair: readonly WalletBalances[] = [];
-    await site.waitFor(`the wallet of ${node.name} between two blocks`, async () => {
+    await context.waitFor(`the wallet of ${node.name} between two blocks`, async () => {
       const before = await node.ask<WalletBalances>("getbalances");
       const scanned = await node.ask<object>("rescanblockchain");
       const after = await node.ask<WalletBalances>("getbalances");

@@ -1,19 +1,21 @@
 /** Ends pods, and deletes volumes. */
 import { type PodFault, replacePods, wipePod } from "@coracle/drill";
-import type { Act } from "./scenario.ts";
+import type { FaultStep } from "./scenario.ts";
 
 export const ofOne =
-  (fault: PodFault): Act =>
-  async ({ site, node }) => {
-    await fault(site, node.pod);
+  (fault: PodFault): FaultStep =>
+  async ({ context, node }) => {
+    await fault(context, node.pod);
     return undefined;
   };
 
-export const outage: Act = async ({ site, nodes }) => {
+export const outage: FaultStep = async ({ context, nodes }) => {
   const pods = nodes.map(({ pod }) => pod);
-  await replacePods(site, pods, 0);
+  await replacePods(context, pods, 0);
   return undefined;
 };
 
 /** Deletes only the volume with the chain. The wallet's keys exist nowhere else. */
-export const wipe = ofOne(async (site, pod) => void (await wipePod(site, pod, (claim) => claim.includes("-data-"))));
+export const wipe = ofOne(
+  async (context, pod) => void (await wipePod(context, pod, (claim) => claim.includes("-data-"))),
+);

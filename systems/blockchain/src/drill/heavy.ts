@@ -4,19 +4,19 @@ import { BlockchainError } from "../errors.ts";
 import type { HeavyFigures } from "./heavy-client.ts";
 import { HEAVY_CALLS } from "./heavy-requests.ts";
 import { CONTAINER } from "./nodes.ts";
-import type { Act } from "./scenario.ts";
+import type { FaultStep } from "./scenario.ts";
 
-export const heavy: Act = async ({ site, nodes, node: chosen }) => {
+export const heavy: FaultStep = async ({ context, nodes, node: chosen }) => {
   // Webservers have the least memory.
   const node = nodes.find(({ name }) => name.startsWith("webserver")) ?? chosen;
   const seen: HeavyFigures[] = [];
   const send = async (name: string): Promise<void> => {
-    const { code, output } = await site.exec(node.name, CONTAINER, ["blockchain", "heavy-request", name]);
+    const { code, output } = await context.exec(node.name, CONTAINER, ["blockchain", "heavy-request", name]);
     if (code !== 0) throw new BlockchainError("refused", output.trim());
     seen.push(JSON.parse(output) as HeavyFigures);
   };
   const requests = Object.keys(HEAVY_CALLS).map((name) => ({ name, send: () => send(name) }));
-  const { facts, broken } = await heavyVerdict(site, requests);
+  const { facts, broken } = await heavyVerdict(context, requests);
   const highest = (figure: keyof HeavyFigures): number => Math.max(0, ...seen.map((each) => each[figure]));
   const figures = seen.length > 0 && {
     "longest silence": `${Math.round(highest("silenceMs"))} ms`,

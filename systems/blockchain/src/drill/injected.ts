@@ -1,7 +1,7 @@
 /** Faults that only the embedded cluster can inject. */
 import { injectedSpec, injectFault } from "@coracle/drill";
 import { type DrillNode, isAnswer } from "./nodes.ts";
-import type { Act } from "./scenario.ts";
+import type { FaultStep } from "./scenario.ts";
 
 /** The nodes that mine, or all nodes if none does. A wrong clock matters most to miners. */
 async function minersAmong(nodes: readonly DrillNode[]): Promise<readonly DrillNode[]> {
@@ -14,15 +14,15 @@ async function minersAmong(nodes: readonly DrillNode[]): Promise<readonly DrillN
 }
 
 export const clock =
-  (which: "clock-forward" | "clock-back"): Act =>
-  async ({ site, nodes }) => {
+  (which: "clock-forward" | "clock-back"): FaultStep =>
+  async ({ context, nodes }) => {
     const miners = await minersAmong(nodes);
-    const node = miners[Math.floor(site.random() * miners.length)] as DrillNode;
-    const spec = { ...injectedSpec(which), namespace: site.namespace, pods: [node.name] };
-    const heal = await injectFault(site, which, spec, site.holdMs);
+    const node = miners[Math.floor(context.random() * miners.length)] as DrillNode;
+    const spec = { ...injectedSpec(which), namespace: context.namespace, pods: [node.name] };
+    const heal = await injectFault(context, which, spec, context.holdMs);
     try {
-      site.say(`${node.name}'s clock is wrong by an hour`);
-      await site.pause(site.holdMs);
+      context.log(`${node.name}'s clock is wrong by an hour`);
+      await context.pause(context.holdMs);
       return { facts: { node: node.name } };
     } finally {
       await heal();
@@ -33,12 +33,12 @@ export const clock =
  * Makes the API fail for everybody, not only for the nodes. The nodes do not use it and must go on, even though nothing
  * could restart them now.
  */
-export const apiAway: Act = async ({ site, nodes }) => {
-  const heal = await injectFault(site, "api-away", injectedSpec("api-away"), site.holdMs);
+export const apiUnavailable: FaultStep = async ({ context, nodes }) => {
+  const heal = await injectFault(context, "api-away", injectedSpec("api-away"), context.holdMs);
   try {
-    site.say("the API answers 503 to everybody");
+    context.log("the API answers 503 to everybody");
     const before = await highest(nodes);
-    await site.pause(site.holdMs);
+    await context.pause(context.holdMs);
     const answers = await Promise.all(nodes.map((node) => node.ask<number>("getblockcount")));
     const silent = nodes.filter((_, n) => !isAnswer(answers[n] as number));
     return {

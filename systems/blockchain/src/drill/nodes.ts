@@ -1,5 +1,5 @@
 /** The nodes of a deployment. They are asked by running their own command in their pods. */
-import { type ScenarioSite, unreachable } from "@coracle/drill";
+import { type ScenarioContext, unreachable } from "@coracle/drill";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { BlockchainError } from "../errors.ts";
 
@@ -16,18 +16,22 @@ const nameOf = ({ metadata }: Pod): string => metadata?.name ?? "";
 
 const isNode = ({ spec }: Pod): boolean => (spec?.containers ?? []).some(({ name }) => name === CONTAINER);
 
-export async function nodesOf(site: ScenarioSite): Promise<readonly DrillNode[]> {
-  const pods = (await site.pods()).filter(isNode);
-  return ordered(pods).map((pod) => ({ name: nameOf(pod), pod, ask: (...call) => ask(site, nameOf(pod), ...call) }));
+export async function nodesOf(context: ScenarioContext): Promise<readonly DrillNode[]> {
+  const pods = (await context.pods()).filter(isNode);
+  return ordered(pods).map((pod) => ({
+    name: nameOf(pod),
+    pod,
+    ask: (...call) => request(context, nameOf(pod), ...call),
+  }));
 }
 
 /** The nodes for checks. Each is asked until its command could be run, because no answer is not a wrong answer. */
-export const checkedNodesOf = async (site: ScenarioSite): Promise<readonly DrillNode[]> =>
-  (await nodesOf(site)).map((node) => ({
+export const checkedNodesOf = async (context: ScenarioContext): Promise<readonly DrillNode[]> =>
+  (await nodesOf(context)).map((node) => ({
     ...node,
     async ask<T>(...call: Parameters<DrillNode["ask"]>) {
       let answer: unknown;
-      await site.waitFor(`an answer of ${node.name}`, async () => {
+      await context.waitFor(`an answer of ${node.name}`, async () => {
         answer = await node.ask(...call);
         if (answer instanceof BlockchainError && answer.code === "connection") throw unreachable(node.name, answer);
         return true;
@@ -38,15 +42,15 @@ export const checkedNodesOf = async (site: ScenarioSite): Promise<readonly Drill
 
 const ordered = (pods: readonly Pod[]): readonly Pod[] => [...pods].sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
 
-async function ask<T>(
-  site: ScenarioSite,
+async function request<T>(
+  context: ScenarioContext,
   pod: string,
   method: string,
   ...params: readonly (string | number | boolean)[]
 ): Promise<T | BlockchainError> {
   try {
     const command = ["blockchain", "rpc", method, ...params.map(String)];
-    const { code, output } = await site.exec(pod, CONTAINER, command);
+    const { code, output } = await context.exec(pod, CONTAINER, command);
     if (code !== 0) return new BlockchainError("refused", output.trim());
     return parsed(output.trim()) as T;
   } catch (cause) {

@@ -2,9 +2,9 @@
  * Separates half of the nodes from the other half. Both halves continue on branches of their own. After the partition,
  * one of the branches must lose.
  */
-import { amongThemselves, cutOff, DrillError, type ScenarioSite } from "@coracle/drill";
+import { amongThemselves, cutOff, DrillError, type ScenarioContext } from "@coracle/drill";
 import { type DrillNode, isAnswer, nodesOf } from "./nodes.ts";
-import type { Act, Seen } from "./scenario.ts";
+import type { FaultStep, Seen } from "./scenario.ts";
 
 type Side = readonly DrillNode[];
 
@@ -17,20 +17,20 @@ interface PeerInfo {
 const SILENT_SECONDS = 2;
 
 /** Takes every second node, so that both sides have miners if there are several. */
-export const partition: Act = async ({ site, nodes, before }) => {
+export const partition: FaultStep = async ({ context, nodes, before }) => {
   const cut = nodes.filter((_, n) => n % 2 === 0);
   const sides = [cut, nodes.filter((node) => !cut.includes(node))] as const;
   const [names, others] = sides.map(namesOf) as [string[], string[]];
   const pods = nodes.map(({ pod }) => pod);
-  const heal = await cutOff(site, names, pods, amongThemselves(names));
+  const heal = await cutOff(context, names, pods, amongThemselves(names));
   try {
-    await apart(site, sides);
-    site.say(`${names.join(", ")} cut off from ${others.join(", ")}`);
-    await site.pause(site.holdMs);
-    const isForked = await bothMined(site, sides);
+    await apart(context, sides);
+    context.log(`${names.join(", ")} cut off from ${others.join(", ")}`);
+    await context.pause(context.holdMs);
+    const isForked = await bothMined(context, sides);
     const tips = await Promise.all(sides.map(tipOf));
     const facts = { "at the end of the partition": `blocks ${tips.map(textOf).join(" and ")}` };
-    return { facts, afterwards: () => reorganisations(site, before.height, isForked) };
+    return { facts, afterwards: () => reorganisations(context, before.height, isForked) };
   } finally {
     await heal();
   }
@@ -40,10 +40,10 @@ export const partition: Act = async ({ site, nodes, before }) => {
  * Waits until the halves no longer hear each other. Some networks never close open connections, and then the drill is
  * impossible.
  */
-async function apart(site: ScenarioSite, [one, two]: readonly [Side, Side]): Promise<void> {
+async function apart(context: ScenarioContext, [one, two]: readonly [Side, Side]): Promise<void> {
   const areLinked = async (): Promise<boolean> => (await hears(one, two)) || (await hears(two, one));
   try {
-    await site.waitFor("the halves to be apart", async () => !(await areLinked()));
+    await context.waitFor("the halves to be apart", async () => !(await areLinked()));
   } catch (error) {
     if (!isNotSettled(error)) throw error;
     throw new DrillError(
@@ -88,9 +88,9 @@ async function tipOf([first]: Side): Promise<Tip | undefined> {
  * Waits until neither side knows the other's tip, even longer than the hold time. False if a side finds no block in
  * time.
  */
-async function bothMined(site: ScenarioSite, [one, two]: readonly [Side, Side]): Promise<boolean> {
+async function bothMined(context: ScenarioContext, [one, two]: readonly [Side, Side]): Promise<boolean> {
   try {
-    await site.waitFor("a block on each side", async () => {
+    await context.waitFor("a block on each side", async () => {
       const [a, b] = [await tipOf(one), await tipOf(two)];
       return a !== undefined && b !== undefined && !(await knows(one, b.hash)) && !(await knows(two, a.hash));
     });
@@ -111,8 +111,8 @@ interface Branch {
 }
 
 /** Reports how many blocks the nodes gave up in favour of the other branch. */
-async function reorganisations(site: ScenarioSite, agreedHeight: number, isForked: boolean): Promise<Seen> {
-  const nodes = await nodesOf(site);
+async function reorganisations(context: ScenarioContext, agreedHeight: number, isForked: boolean): Promise<Seen> {
+  const nodes = await nodesOf(context);
   const depths = await Promise.all(nodes.map((node) => lostBranch(node, agreedHeight)));
   const depth = Math.max(...depths);
   const who = namesOf(nodes.filter((_, n) => depths[n] === depth)).join(", ");

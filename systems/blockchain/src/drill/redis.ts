@@ -1,9 +1,9 @@
 /** Removes Redis. The webservers must continue to serve, count rate limits on their own, and say so. */
-import { DrillError, type ScenarioSite } from "@coracle/drill";
+import { DrillError, type ScenarioContext } from "@coracle/drill";
 import { isKubeError, resource } from "@coracle/kube";
 import type { Deployment } from "kubernetes-types/apps/v1.js";
 import type { DrillNode } from "./nodes.ts";
-import type { Act } from "./scenario.ts";
+import type { FaultStep } from "./scenario.ts";
 
 const deployments = resource<Deployment>("apps/v1", "deployments");
 const REDIS = "redis";
@@ -26,17 +26,17 @@ interface Answer {
   readonly header: string | null;
 }
 
-async function answerOf(site: ScenarioSite, { name }: DrillNode): Promise<Answer | undefined> {
+async function answerOf(context: ScenarioContext, { name }: DrillNode): Promise<Answer | undefined> {
   const command = ["node", "--input-type=module", "-e", QUESTION];
-  const { code, output } = await site.exec(name, CONTAINER, command);
+  const { code, output } = await context.exec(name, CONTAINER, command);
   return code === 0 ? (JSON.parse(output) as Answer) : undefined;
 }
 
-async function resize({ kube, namespace }: ScenarioSite, replicas: number): Promise<void> {
+async function resize({ kube, namespace }: ScenarioContext, replicas: number): Promise<void> {
   await kube.patch(deployments, REDIS, { spec: { replicas } }, { namespace });
 }
 
-async function sizeOf({ kube, namespace }: ScenarioSite): Promise<number> {
+async function sizeOf({ kube, namespace }: ScenarioContext): Promise<number> {
   try {
     const { spec, status } = await kube.get(deployments, REDIS, { namespace });
     if ((status?.readyReplicas ?? 0) > 0) return spec?.replicas ?? 1;
@@ -46,23 +46,23 @@ async function sizeOf({ kube, namespace }: ScenarioSite): Promise<number> {
   throw new DrillError("impossible", "no Redis runs here");
 }
 
-export const redisAway: Act = async ({ site, nodes }) => {
-  const size = await sizeOf(site);
+export const redisUnavailable: FaultStep = async ({ context, nodes }) => {
+  const size = await sizeOf(context);
   const webservers = nodes.filter(isWebserver);
   const all = async (isSo: (answer: Answer) => boolean): Promise<boolean> => {
-    const answers = await Promise.all(webservers.map((node) => answerOf(site, node)));
+    const answers = await Promise.all(webservers.map((node) => answerOf(context, node)));
     return answers.every((answer) => answer?.ready === true && isSo(answer));
   };
   const begun = performance.now();
   try {
-    await resize(site, 0);
-    site.say("Redis is gone");
-    await site.waitFor("ready webservers that count for themselves and say so", () =>
+    await resize(context, 0);
+    context.log("Redis is gone");
+    await context.waitFor("ready webservers that count for themselves and say so", () =>
       all(({ mode, header }) => mode === "local" && header === "local"),
     );
     return { facts: { "all said so after": `${Math.round(performance.now() - begun)} ms` } };
   } finally {
-    await resize(site, size);
-    await site.waitFor("shared rate limits", () => all(({ mode }) => mode === "shared"));
+    await resize(context, size);
+    await context.waitFor("shared rate limits", () => all(({ mode }) => mode === "shared"));
   }
 };

@@ -1,15 +1,15 @@
 /**
  * The common part of all scenarios: payments continue while something is done to the nodes. Then the nodes are judged.
  */
-import type { Scenario, ScenarioSite, ScenarioVerdict } from "@coracle/drill";
+import type { Scenario, ScenarioContext, ScenarioVerdict } from "@coracle/drill";
 import { type Agreed, agreement, judge } from "./check.ts";
 import { type DrillNode, nodesOf } from "./nodes.ts";
 import { Payments } from "./payments.ts";
 
 const PAY_EVERY_MS = 1000;
 
-export interface Scene {
-  readonly site: ScenarioSite;
+export interface StepInput {
+  readonly context: ScenarioContext;
   /** The block that all nodes had before. */
   readonly before: Agreed;
   /** The nodes as they were before. Pods of a StatefulSet keep their names, so these can still be asked later. */
@@ -25,20 +25,20 @@ export interface Seen extends Partial<ScenarioVerdict> {
 }
 
 /** Does something to the nodes. When this resolves, it is over and healed. */
-export type Act = (scene: Scene) => Promise<Seen | undefined>;
+export type FaultStep = (input: StepInput) => Promise<Seen | undefined>;
 
-export const scenario = (summary: string, act: Act): Scenario => ({
+export const scenario = (summary: string, step: FaultStep): Scenario => ({
   summary,
-  async run(site) {
-    const before = await agreement(site);
-    site.say(`all agree on block ${before.height}`);
-    const nodes = await nodesOf(site);
-    const node = nodes[Math.floor(site.random() * nodes.length)] as DrillNode;
+  async run(context) {
+    const before = await agreement(context);
+    context.log(`all agree on block ${before.height}`);
+    const nodes = await nodesOf(context);
+    const node = nodes[Math.floor(context.random() * nodes.length)] as DrillNode;
     const payments = new Payments();
-    const stop = keepPaying(site, payments, nodes);
-    const seen = await act({ site, before, nodes, node }).finally(stop);
-    await payments.pay(await nodesOf(site));
-    return verdictOf(seen, await judge(site, before, payments), await seen?.afterwards?.());
+    const stop = keepPaying(context, payments, nodes);
+    const seen = await step({ context, before, nodes, node }).finally(stop);
+    await payments.pay(await nodesOf(context));
+    return verdictOf(seen, await judge(context, before, payments), await seen?.afterwards?.());
   },
 });
 
@@ -48,13 +48,13 @@ const verdictOf = (...all: readonly (Seen | undefined)[]): ScenarioVerdict => ({
 });
 
 /** Pays now and then, each time from another node, so that both sides of a partition make payments. */
-function keepPaying(site: ScenarioSite, payments: Payments, nodes: readonly DrillNode[]): () => Promise<void> {
+function keepPaying(context: ScenarioContext, payments: Payments, nodes: readonly DrillNode[]): () => Promise<void> {
   let isOver = false;
   const loop = async (): Promise<void> => {
     for (let first = 0; !isOver; first++) {
       const turn = first % nodes.length;
       await payments.pay([...nodes.slice(turn), ...nodes.slice(0, turn)]);
-      await site.pause(PAY_EVERY_MS);
+      await context.pause(PAY_EVERY_MS);
     }
   };
   // If the drill is aborted, the pause rejects. Ignore that here: the act rejects too, and reports it.

@@ -129,7 +129,7 @@ export class Admission {
     if ("ok" in coins) return coins;
     const entry = this.entryOf(tx, coins);
     if ("ok" in entry) return entry;
-    const result = this.#judgeFees(entry, options) ?? this.#judgePlace(entry, conflicts);
+    const result = this.#judgeFees(entry, options) ?? this.#checkLimits(entry, conflicts);
     const { maxFeeRate = 0 } = options;
     const isTooMuch = result.ok && maxFeeRate > 0 && entry.fee > feeAt(maxFeeRate, entry.vsize);
     return isTooMuch ? refused("max-fee-exceeded") : result;
@@ -228,7 +228,7 @@ export class Admission {
     return fee < relay && !isPaidFor ? refused("min relay fee not met", `${fee} < ${relay}`) : undefined;
   }
 
-  #judgePlace(entry: PoolEntry, conflicts: ReadonlySet<PoolEntry>): Admitted | Refused {
+  #checkLimits(entry: PoolEntry, conflicts: ReadonlySet<PoolEntry>): Admitted | Refused {
     const { graph } = this.#parts;
     const tooLong = this.chainFault(entry, graph.withDescendants(conflicts));
     if (tooLong) return refused("too-long-mempool-chain", tooLong);

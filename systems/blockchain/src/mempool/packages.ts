@@ -151,7 +151,7 @@ function excessOf(
 ): string | undefined {
   const { maxAncestors, maxAncestorVbytes, maxDescendants, maxDescendantVbytes } = policy;
   const above = [...ancestors];
-  const most = (values: readonly number[]): number => values.reduce((a, b) => Math.max(a, b), 0);
+  const max = (values: readonly number[]): number => values.reduce((a, b) => Math.max(a, b), 0);
   const checks: readonly (readonly [value: number, limit: number, words: string])[] = [
     [count, maxAncestors, `package count ${count} exceeds ancestor count limit`],
     [count, maxDescendants, `package count ${count} exceeds descendant count limit`],
@@ -159,9 +159,9 @@ function excessOf(
     [vsize, maxDescendantVbytes, `package size ${vsize} exceeds descendant size limit`],
     [above.length + count, maxAncestors, "possibly too many unconfirmed ancestors"],
     [above.reduce((sum, entry) => sum + entry.vsize, vsize), maxAncestorVbytes, "possibly exceeds ancestor size limit"],
-    [most(above.map(({ descendants }) => descendants.count)) + count, maxDescendants, "possibly too many descendants"],
+    [max(above.map(({ descendants }) => descendants.count)) + count, maxDescendants, "possibly too many descendants"],
     [
-      most(above.map(({ descendants }) => descendants.vsize)) + vsize,
+      max(above.map(({ descendants }) => descendants.vsize)) + vsize,
       maxDescendantVbytes,
       "possibly exceeds descendant size limit",
     ],

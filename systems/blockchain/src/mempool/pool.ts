@@ -301,14 +301,14 @@ export class Pool {
     this.sequence++;
     const rate = (entry.fee * 1000) / entry.vsize;
     if (entry.parents.size === 0) this.estimator.added(entry.key, rate, this.#options.chain.tip.height);
-    this.#listeners.tell({ kind: "added", entry });
+    this.#listeners.notify({ kind: "added", entry });
   }
 
   #removeOne(entry: PoolEntry, reason: api.RemovalReason): void {
     this.graph.remove(entry);
     this.sequence++;
     if (reason !== "block") this.estimator.removed(entry.key);
-    this.#listeners.tell({ kind: "removed", entry, reason });
+    this.#listeners.notify({ kind: "removed", entry, reason });
   }
 
   /** Evicts entries until the pool is small enough. The fee rate of evicted entries sets the minimum for new ones. */
@@ -361,7 +361,7 @@ export class Pool {
     const { chain } = this.#options;
     const medianTime = chain.medianTimePast(chain.tip);
     const stale = [...this.graph.entries.values()].filter(
-      (entry) => entry.isDelicate && !this.#holds(entry, medianTime),
+      (entry) => entry.isReorgSensitive && !this.#holds(entry, medianTime),
     );
     this.remove(stale, "reorganisation");
   }

@@ -183,12 +183,12 @@ async function openWalletFile(
     network: chain.network,
     chain: walletChain(chain),
     pool: {
-      ...walletPool(mempool, tuning?.walletHabits?.rejectsLongChains),
+      ...walletPool(mempool, tuning?.walletDefaults?.rejectsLongChains),
       ...(tuning?.sendsPayments === false && { submit: async () => undefined }),
     },
     now: () => clock.wallMs(),
     onError: (message, error) => logger.error(message, { error }),
-    ...tuning?.walletHabits,
+    ...tuning?.walletDefaults,
   });
   closers.add("the wallets", () => wallets.close());
   for (const name of tuning?.loadedWallets ?? [])

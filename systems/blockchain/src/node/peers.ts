@@ -18,10 +18,10 @@ export function followDiscovery(
   fixed: readonly HostPort[],
   self: PodIdentity,
 ): () => void {
-  const tell = (): void => {
+  const notify = (): void => {
     const found = (discovery?.peers() ?? []).filter(({ id, terminating }) => id !== self.name && !terminating);
     network.setNamed([...fixed, ...found]);
   };
-  tell();
-  return discovery?.subscribe(tell) ?? (() => undefined);
+  notify();
+  return discovery?.subscribe(notify) ?? (() => undefined);
 }

@@ -2,7 +2,7 @@
 import type { SoftForkHeights } from "../consensus/soft-forks.ts";
 import type { MempoolPolicy } from "../mempool/types.ts";
 import type { NetworkOptions } from "../p2p/options.ts";
-import type { WalletHabits } from "../wallet/config.ts";
+import type { WalletDefaults } from "../wallet/config.ts";
 
 export interface NodeTuning {
   /** The folder of the chain's database, in the node's folder. Default: `chain`. */
@@ -21,7 +21,7 @@ export interface NodeTuning {
   readonly namesTransactionIndex?: boolean;
   /** With false, there are no wallets and none of their methods. */
   readonly hasWallets?: boolean;
-  readonly walletHabits?: WalletHabits;
+  readonly walletDefaults?: WalletDefaults;
   /** With false, the wallets' payments wait until somebody submits them by hand. Default: true. */
   readonly sendsPayments?: boolean;
   /** Wallets to load at the start, besides those that were loaded before. */

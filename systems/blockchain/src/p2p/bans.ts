@@ -1,4 +1,4 @@
-/** The addresses that the operator banned, and until when. For what misbehaviour leads to, see `conduct.ts`. */
+/** The addresses that the operator banned, and until when. For what misbehaviour leads to, see `misbehaviour.ts`. */
 import { anyOf } from "./subnet.ts";
 
 export interface Ban {

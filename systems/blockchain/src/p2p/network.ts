@@ -4,7 +4,6 @@
  */
 import type { ChainEntry } from "../chain/types.ts";
 import { BanList } from "./bans.ts";
-import { Conduct } from "./conduct.ts";
 import { Connections } from "./connections.ts";
 import { P2pError } from "./errors.ts";
 import { fixedState, type Settled } from "./fixed-state.ts";
@@ -13,13 +12,14 @@ import { handleMessage } from "./handlers/handlers.ts";
 import { announcePool, sendPing, sendVersion } from "./handlers/handshake.ts";
 import { announceTip } from "./handlers/headers.ts";
 import { queueTransaction } from "./handlers/inventory.ts";
+import { findInboundSlot } from "./inbound-slots.ts";
+import { Misbehaviour } from "./misbehaviour.ts";
 import { Dialer, type Target } from "./net/dialer.ts";
 import { KnownPeers } from "./net/known-peers.ts";
 import type { Listener, Transport } from "./net/transport.ts";
 import type { NetState } from "./net-state.ts";
 import { NETWORK_DEFAULTS, NETWORK_TIMING, type NetworkOptions, type NetworkTiming } from "./options.ts";
 import type { ConnectionKind, Peer } from "./peer.ts";
-import { placeFor } from "./places.ts";
 import { servicesOf } from "./pruned.ts";
 import { flushOutbox } from "./relay/flush.ts";
 import { afterSilence } from "./silence.ts";
@@ -46,7 +46,7 @@ export class PeerNetwork implements Network {
   readonly #connections: Connections;
   readonly #knownPeers = new KnownPeers();
   readonly #bans: BanList;
-  readonly #conduct: Conduct;
+  readonly #misbehaviour: Misbehaviour;
   readonly #dialer: Dialer;
   readonly #state: NetState;
   readonly #progress: SyncProgress;
@@ -79,7 +79,7 @@ export class PeerNetwork implements Network {
       onGone: (peer) => this.#onGone(peer),
     });
     this.#bans = new BanList(() => clock.wall(), options.bans, options.onBansChanged);
-    this.#conduct = new Conduct({
+    this.#misbehaviour = new Misbehaviour({
       knownPeers: this.#knownPeers,
       clock,
       logger,
@@ -97,7 +97,7 @@ export class PeerNetwork implements Network {
       protocol: this.#protocol,
       isConnected: (host, port) => this.#connections.isConnected(host, port),
       isUnwelcome: (host, source) =>
-        this.#bans.isBanned(host) || (source === "gossip" && this.#conduct.isDiscouraged(host)),
+        this.#bans.isBanned(host) || (source === "gossip" && this.#misbehaviour.isDiscouraged(host)),
       connected: (transport, ...how) => this.#open(transport, ...how),
     });
     this.#state = this.#makeState();
@@ -144,7 +144,7 @@ export class PeerNetwork implements Network {
     return {
       bytesSent: this.#connections.bytesSent,
       bytesReceived: this.#connections.bytesReceived,
-      peersBanned: this.#conduct.discouragements,
+      peersBanned: this.#misbehaviour.discouragements,
       messagesRefused: this.#messagesRefused,
     };
   }
@@ -208,12 +208,12 @@ export class PeerNetwork implements Network {
   }
 
   unban(address: string): boolean {
-    const isForgiven = this.#conduct.forgive(address);
+    const isForgiven = this.#misbehaviour.forgive(address);
     return this.#bans.remove(address) || isForgiven;
   }
 
   isDiscouraged(address: string): boolean {
-    return this.#conduct.isDiscouraged(address);
+    return this.#misbehaviour.isDiscouraged(address);
   }
 
   bans(): ReturnType<Network["bans"]> {
@@ -221,7 +221,7 @@ export class PeerNetwork implements Network {
   }
 
   clearBans(): void {
-    this.#conduct.forgiveAll();
+    this.#misbehaviour.forgiveAll();
     this.#bans.clear();
   }
 
@@ -277,7 +277,7 @@ export class PeerNetwork implements Network {
       get isSyncing() {
         return network.isSyncing;
       },
-      punish: (peer, reason) => this.#conduct.punish(peer, reason),
+      punish: (peer, reason) => this.#misbehaviour.punish(peer, reason),
       disconnect: (peer, reason) => this.#connections.disconnect(peer, reason),
       foundSelf: (peer) => this.#foundSelf(peer),
       schedule: () => this.#schedule(),
@@ -291,9 +291,10 @@ export class PeerNetwork implements Network {
     if (isBanned) logger.debug("banned peer refused", { host });
     const inbound = this.#peers().filter(({ isInbound, isClosed }) => isInbound && !isClosed);
     const isDiscouraged = (other: string): boolean => this.isDiscouraged(other);
-    const place = isBanned || !this.#isActive ? undefined : placeFor(host, inbound, { maxInbound, isDiscouraged });
-    if (place?.leaving) this.#connections.disconnect(place.leaving, "it makes room for another");
-    if (place) this.#open(transport);
+    const slot =
+      isBanned || !this.#isActive ? undefined : findInboundSlot(host, inbound, { maxInbound, isDiscouraged });
+    if (slot?.leaving) this.#connections.disconnect(slot.leaving, "it makes room for another");
+    if (slot) this.#open(transport);
     else transport.close();
   }
 
@@ -315,7 +316,7 @@ export class PeerNetwork implements Network {
   #onPeerError(peer: Peer, error: unknown): void {
     if (!(error instanceof P2pError) || (error.code !== "malformed" && error.code !== "misbehaving")) return;
     this.#messagesRefused++;
-    if (error.code === "misbehaving") this.#conduct.punish(peer, error.message);
+    if (error.code === "misbehaving") this.#misbehaviour.punish(peer, error.message);
     else this.#options.logger.debug("message passed over", { peer: peer.address, reason: error.message });
   }
 

@@ -134,9 +134,9 @@ export class ByteReader {
   #varInt(): number {
     const first = this.u8();
     if (first < 0xfd) return first;
-    const [size, least] =
+    const [size, min] =
       first === 0xfd ? [this.u16(), 0xfd] : first === 0xfe ? [this.u32(), 0x10000] : [this.#u64Size(), 0x100000000];
-    if (size < least) throw malformed("non-canonical compact size");
+    if (size < min) throw malformed("non-canonical compact size");
     return size;
   }
 

@@ -58,9 +58,9 @@ const WORD_BYTES = 8;
 function mixLast(v: State, bytes: Buffer, from: number): void {
   let [low, high] = [0, bytes.length << 24];
   for (let at = from; at < bytes.length; at++) {
-    const place = at - from;
-    if (place < 4) low |= (bytes[at] as number) << (8 * place);
-    else high |= (bytes[at] as number) << (8 * (place - 4));
+    const offset = at - from;
+    if (offset < 4) low |= (bytes[at] as number) << (8 * offset);
+    else high |= (bytes[at] as number) << (8 * (offset - 4));
   }
   mix(v, low, high);
 }

@@ -197,7 +197,7 @@ function byName(method: string, parameters: ParameterTable, given: unknown): Rea
   if (typeof given !== "object" && given !== undefined)
     throw new RpcError("invalidRequest", "Params must be an array or object");
   const named = new Map(Object.entries(given ?? {}));
-  placeFirst(names, named);
+  addPositional(names, named);
   // Bitcoin Core still takes the name from when it was only yes or no.
   if (named.has("verbose") && !names.includes("verbose") && names.includes("verbosity")) {
     named.set("verbosity", named.get("verbose"));
@@ -220,7 +220,7 @@ function gathered(parameters: ParameterTable, named: ReadonlyMap<string, unknown
 }
 
 /** `args` has the first parameters by position, as `bitcoin-cli -named` sends them beside the named ones. */
-function placeFirst(names: readonly string[], named: Map<string, unknown>): void {
+function addPositional(names: readonly string[], named: Map<string, unknown>): void {
   const first = named.get("args");
   if (!Array.isArray(first) || names.includes("args")) return;
   named.delete("args");

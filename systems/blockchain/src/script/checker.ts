@@ -8,11 +8,11 @@ import type { ScriptResult } from "./script-error.ts";
 import { parseDerLax } from "./signature-encoding.ts";
 import { legacySignatureHash, segwitSignatureHash } from "./signature-hash.ts";
 import type { Spending } from "./spending.ts";
-import { type TapscriptPlace, taprootSignatureHash } from "./taproot.ts";
+import { type TapscriptContext, taprootSignatureHash } from "./taproot.ts";
 
 export interface TaprootContext {
   readonly annex?: Buffer | undefined;
-  readonly tapscript?: TapscriptPlace | undefined;
+  readonly tapscript?: TapscriptContext | undefined;
 }
 
 /**
@@ -95,14 +95,14 @@ export class TransactionChecker implements Checker {
   }
 
   #signedHash(code: Buffer, hashType: number, isWitness: boolean): Buffer {
-    const place = isWitness ? hashType + 256 : hashType;
-    const known = this.#hashes?.get(place);
+    const cacheKey = isWitness ? hashType + 256 : hashType;
+    const known = this.#hashes?.get(cacheKey);
     if (known?.code.equals(code)) return known.hash;
     const hash = isWitness
       ? segwitSignatureHash(this.#spending, this.#index, code, hashType)
       : legacySignatureHash(this.#spending.tx, this.#index, code, hashType);
     this.#hashes ??= new Map();
-    this.#hashes.set(place, { code, hash });
+    this.#hashes.set(cacheKey, { code, hash });
     return hash;
   }
 }

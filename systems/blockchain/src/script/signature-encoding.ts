@@ -51,12 +51,12 @@ export function parseDerLax(sig: Buffer): Buffer | undefined {
   if (outer === undefined) return undefined;
   at = outer.at;
   const compact = Buffer.alloc(64);
-  for (const place of [0, 32]) {
+  for (const offset of [0, 32]) {
     if (sig[at++] !== 0x02) return undefined;
     const length = readLength(sig, at);
     if (length === undefined || length.size > sig.length - length.at) return undefined;
     at = length.at + length.size;
-    if (!putInteger(compact, place, sig.subarray(length.at, at))) return zeroSignature;
+    if (!putInteger(compact, offset, sig.subarray(length.at, at))) return zeroSignature;
   }
   return compact;
 }
@@ -85,13 +85,13 @@ function readLength(sig: Buffer, from: number): Length | undefined {
   return { size: width === 0 ? 0 : sig.readUIntBE(at, width), at: at + width };
 }
 
-function putInteger(compact: Buffer, place: number, bytes: Buffer): boolean {
+function putInteger(compact: Buffer, offset: number, bytes: Buffer): boolean {
   let start = 0;
   while (start < bytes.length && bytes[start] === 0) start += 1;
   const digits = bytes.subarray(start);
   if (digits.length > 32) return false;
-  digits.copy(compact, place + 32 - digits.length);
-  return compact.compare(order, 0, 32, place, place + 32) < 0;
+  digits.copy(compact, offset + 32 - digits.length);
+  return compact.compare(order, 0, 32, offset, offset + 32) < 0;
 }
 
 const isDefinedHashType = (type: number): boolean => {

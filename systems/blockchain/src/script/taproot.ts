@@ -12,7 +12,7 @@ const controlBase = 33;
 const MAX_BRANCHES = 128;
 
 /** What the signature in a tapscript covers besides the transaction. */
-export interface TapscriptPlace {
+export interface TapscriptContext {
   readonly leafHash: Buffer;
   /** The position of the last executed OP_CODESEPARATOR, counted in opcodes; 0xffffffff if there was none. */
   readonly separator: number;
@@ -24,7 +24,7 @@ export interface TaprootSigned {
   /** The annex, including its first byte. */
   readonly annex?: Buffer | undefined;
   /** Undefined for a signature of the key path. */
-  readonly tapscript?: TapscriptPlace | undefined;
+  readonly tapscript?: TapscriptContext | undefined;
 }
 
 const isTaprootHashType = (type: number): boolean => type <= 3 || (type >= 0x81 && type <= 0x83);

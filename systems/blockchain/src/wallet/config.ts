@@ -13,7 +13,7 @@ export interface WalletNetwork extends AddressPrefixes {
 }
 
 /** What wallets do unless a request says otherwise. */
-export interface WalletHabits {
+export interface WalletDefaults {
   /** The type of new addresses. Default: `bech32`. */
   readonly addressType?: AddressType | undefined;
   /** Whether new wallets have addresses of all types. Default: types beyond `bech32` and `bech32m` once asked for. */
@@ -40,9 +40,9 @@ export interface WalletHabits {
    * Whether a payment spends all coins of an address or none. It shows less of the wallet to others, but may cost more.
    * Default: only in wallets that avoid reuse.
    */
-  readonly keepsTogether?: boolean | undefined;
+  readonly avoidPartialSpends?: boolean | undefined;
   /** What a payment may cost more for that, in satoshis, though it need not do it. -1: never try. Default: 0. */
-  readonly highestFeeForTogether?: number | undefined;
+  readonly maxApsFee?: number | undefined;
   /**
    * How many addresses to watch after the last used one. Restoring a wallet finds no payments to later addresses.
    * Default: 100, and 1000 of imported descriptors.
@@ -54,7 +54,7 @@ export interface WalletHabits {
   readonly staysLoaded?: boolean | undefined;
 }
 
-export interface WalletConfig extends WalletHabits {
+export interface WalletConfig extends WalletDefaults {
   readonly network: WalletNetwork;
   readonly chain: WalletChain;
   readonly pool: WalletPool;

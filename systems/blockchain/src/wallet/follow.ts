@@ -12,12 +12,12 @@
 import { hashKey } from "../primitives/hash.ts";
 import { type Transaction, txid } from "../primitives/transaction.ts";
 import { inSlices, type Steps, sortSteps, Turns } from "../turns.ts";
+import { conflictsOf } from "./conflicts.ts";
 import { WalletError } from "./errors.ts";
 import type { Branch, KeyRing } from "./keys/ring.ts";
 import { Ledger, type RowChange } from "./ledger/ledger.ts";
 import { type Note, noNote, type Row } from "./ledger/row.ts";
 import type { ChainEvent, Placed, PoolEvent, WalletChain, WalletPool } from "./ports.ts";
-import { rivalsOf } from "./rivals.ts";
 
 /** What the wallet file remembers about a transaction that is in no block. */
 export interface Remembered {
@@ -171,25 +171,25 @@ export class Follower {
     await inSlices(replayAll(ledger, found));
     const { chain, ring } = this.#options;
     const waiting = remembered.map(({ transaction }) => transaction);
-    const rivals = await rivalsOf(chain, (script) => ring.ownerOf(script) !== undefined, waiting);
+    const conflicts = await conflictsOf(chain, (script) => ring.ownerOf(script) !== undefined, waiting);
     if (this.#stopped) return true;
     if (this.#held.length > MAX_HELD) return false;
 
     for (const { transaction, ...facts } of remembered)
       if (!this.#takenBack.has(hashKey(txid(transaction)))) ledger.restore(transaction, facts);
-    for (const placed of rivals) ledger.replay(placed);
+    for (const placed of conflicts) ledger.replay(placed);
     addPool(ledger, this.#options.pool);
     for (const [key, note] of notes) {
       const row = ledger.row(key);
       if (row) ledger.note(row, note);
     }
-    const isTold = this.#ready;
+    const wasReported = this.#ready;
     this.#ledger = ledger;
     this.#ready = true;
     this.#height = height;
     const held = this.#held;
     this.#held = undefined;
-    for (const event of held) this.#apply(event, isTold);
+    for (const event of held) this.#apply(event, wasReported);
     return true;
   }
 
@@ -253,10 +253,10 @@ export class Follower {
     if (!this.#held || this.#ready) this.#apply(held);
   }
 
-  /** `isTold`: its changes were reported before. */
-  #apply(held: Held, isTold = false): void {
+  /** `wasReported`: its changes were reported before. */
+  #apply(held: Held, wasReported = false): void {
     const changes = held.of === "chain" ? this.#applyChain(held.event) : this.#applyPool(held.event);
-    if (!isTold) for (const change of changes) this.#options.onChange(change);
+    if (!wasReported) for (const change of changes) this.#options.onChange(change);
   }
 
   #applyChain({ kind, block, height, hash }: ChainEvent): RowChange[] {

@@ -1,7 +1,7 @@
 /** Adapters that give wallets access to the node's chain and mempool. */
 import type { BlockHolder } from "../chain/prune/pruner.ts";
 import type { Chain, HistoryItem, ScriptSummary } from "../chain/types.ts";
-import { missingFee } from "../mempool/fees/ancestors.ts";
+import { bumpFee } from "../mempool/fees/ancestors.ts";
 import type { Mempool } from "../mempool/types.ts";
 import { WalletError } from "./errors.ts";
 import type { Placed, WalletChain, WalletPool } from "./ports.ts";
@@ -22,7 +22,7 @@ export function walletChain(chain: Chain): WalletChain {
     isUsed: (script) => isUsed(chain.scriptSummary(script)),
     requireHistory: async (script, fromHeight) => {
       if (chain.snapshot.isAssumed(script)) throw notChecked(chain);
-      if (await lacksHistory(chain, script, fromHeight)) throw prunedAway();
+      if (await lacksHistory(chain, script, fromHeight)) throw prunedError();
     },
     heightSince: (seconds) => heightSince(chain, seconds),
   };
@@ -38,7 +38,7 @@ export const walletBlocks = (wallets: Wallets): BlockHolder => ({
 });
 
 /** The first sentence is that of Bitcoin Core. */
-const prunedAway = (): WalletError =>
+const prunedError = (): WalletError =>
   new WalletError(
     "pruned",
     "Can't rescan beyond pruned data. This node has pruned blocks with payments of the wallet. Its coins are safe, and " +
@@ -132,7 +132,7 @@ export function walletPool(mempool: Mempool, rejectsLongChains = true): WalletPo
       return feeRate === undefined ? undefined : perByte(feeRate);
     },
     minimumFeeRate: () => perByte(mempool.info().minFeeRate),
-    missingFee: (feeRate, spent) => missingFee(mempool, feeRate, spent),
+    bumpFee: (feeRate, spent) => bumpFee(mempool, feeRate, spent),
     crowding: (txid) => crowding(mempool, txid),
   };
 }

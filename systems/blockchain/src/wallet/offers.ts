@@ -96,7 +96,7 @@ const mayOffer = (ledger: Ledger, row: Row): row is Row & { readonly transaction
   row.transaction !== undefined &&
   ledger.state(row) === "inactive" &&
   ledger.debitOf(row).value > 0 &&
-  !ledger.rivalsOf(row).some(({ inPool, received }) => inPool && received > row.received);
+  !ledger.conflictsOf(row).some(({ inPool, received }) => inPool && received > row.received);
 
 const isTrue = (): boolean => true;
 const isFalse = (): boolean => false;

@@ -57,7 +57,7 @@ export interface WalletPool {
    * Prepares to tell what the unconfirmed transactions that made some outputs lack to reach this fee rate, in satoshis.
    * `spent` are outputs that the payment spends in any case. It replaces what spends them in the mempool.
    */
-  missingFee(feeRate: number, spent: readonly OutPoint[]): (outpoints: readonly OutPoint[]) => number;
+  bumpFee(feeRate: number, spent: readonly OutPoint[]): (outpoints: readonly OutPoint[]) => number;
   /**
    * How close a payment that spends from this transaction comes to the most related transactions that the mempool
    * takes: 0 if the transaction is confirmed, and more than 1 if the payment would be refused.

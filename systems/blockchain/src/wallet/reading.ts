@@ -11,14 +11,14 @@ const MAX_SLICED_ATTEMPTS = 3;
  * Begins again if a payment or a block arrives between two slices. So only the last step of `read` may change anything.
  * `onTurn` is called between slices, and may throw.
  */
-export async function atOneMoment<T>(
-  wallet: Pick<Wallet, "moment">,
+export async function readConsistently<T>(
+  wallet: Pick<Wallet, "changeGuard">,
   read: () => Steps<T>,
   { signal, onTurn }: { readonly signal?: AbortSignal | undefined; readonly onTurn?: () => void } = {},
 ): Promise<T> {
   const turns = new Turns(signal);
   for (let attempt = 0; attempt < MAX_SLICED_ATTEMPTS; attempt++) {
-    const [isUnchanged, steps] = [wallet.moment(), read()];
+    const [isUnchanged, steps] = [wallet.changeGuard(), read()];
     for (let step = steps.next(); ; step = steps.next()) {
       if (step.done) return step.value;
       if (!turns.isOver) continue;
@@ -30,6 +30,9 @@ export async function atOneMoment<T>(
   return atOnce(read());
 }
 
-/** As `atOneMoment`, for lists that only the wallet's size bounds. Rejects with `busy` before they fill the heap. */
-export const readWallet = <T>(wallet: Pick<Wallet, "moment">, signal: AbortSignal, read: () => Steps<T>): Promise<T> =>
-  atOneMoment(wallet, read, { signal, onTurn: requireFreeHeap });
+/** As `readConsistently`, for lists that only the wallet's size bounds. Rejects with `busy` before they fill the heap. */
+export const readWallet = <T>(
+  wallet: Pick<Wallet, "changeGuard">,
+  signal: AbortSignal,
+  read: () => Steps<T>,
+): Promise<T> => readConsistently(wallet, read, { signal, onTurn: requireFreeHeap });

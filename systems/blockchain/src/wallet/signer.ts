@@ -66,18 +66,18 @@ export class WalletSigner {
     const { keychain, ring } = this.#parts;
     keychain.requireOpen();
     // Many coins may be of one address, whose key takes long to derive.
-    const places = new Map<Owned, number[]>();
+    const indexes = new Map<Owned, number[]>();
     for (const [index, { script }] of coins.entries()) {
       const owned = ring.ownerOf(script);
       // Most coins belong to accounts, whose keys unlock them without a search for what their scripts ask.
       if (!owned?.branch.account) return yield* this.#signFully({ transaction, coins });
-      const ours = places.get(owned);
+      const ours = indexes.get(owned);
       if (ours) ours.push(index);
-      else places.set(owned, [index]);
+      else indexes.set(owned, [index]);
     }
     const spending = new Spending(transaction, coins);
     const inputs = [...transaction.inputs];
-    for (const [{ branch, index }, ours] of places)
+    for (const [{ branch, index }, ours] of indexes)
       for (let from = 0; from < ours.length; from += INPUTS_PER_STEP) {
         keychain.withKey(branch.account!, index, (key) => {
           for (const at of ours.slice(from, from + INPUTS_PER_STEP))

@@ -269,7 +269,7 @@ export interface Wallet {
   info(): WalletInfo;
   balances(): Balances;
   /** Returns a function that tells whether transactions and height are still as now. Read steps with `readWallet`. */
-  moment(): () => boolean;
+  changeGuard(): () => boolean;
   coins(): Steps<readonly Coin[]>;
   /**
    * All entries, in the order in which they were first seen. Our own change has entries only if it has a label, or
@@ -304,7 +304,7 @@ export interface Wallet {
   addressGroups(): Steps<readonly (readonly string[])[]>;
   setLabel(address: string, label: string): Promise<void>;
   /** Watches at least this many addresses after the last one that was used. */
-  lookFurther(addresses: number): Promise<void>;
+  extendLookAhead(addresses: number): Promise<void>;
 
   /** Whether coins stay locked after a restart, unless `lockCoins` is told otherwise. */
   readonly locksLast: boolean;

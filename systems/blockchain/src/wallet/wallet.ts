@@ -77,7 +77,7 @@ export class ChainWallet implements Wallet {
     });
     this.signer = new WalletSigner({ view: () => this.#view, keychain, ring });
     this.payer = new Payer({
-      moment: () => this.moment(),
+      changeGuard: () => this.changeGuard(),
       view: () => this.#view,
       keychain,
       ring,
@@ -150,7 +150,7 @@ export class ChainWallet implements Wallet {
       ...keyFacts(keychain, ring),
       name: this.name,
       birthday: ring.branches.reduce(
-        (least, { birthday }) => Math.min(least, birthday),
+        (min, { birthday }) => Math.min(min, birthday),
         ring.size ? height : record.birthday,
       ),
       transactions: ledger.size,
@@ -167,7 +167,7 @@ export class ChainWallet implements Wallet {
     return balancesOf(ledger, this.#facts, this.#avoidReuse ? reusedScripts(ledger) : undefined);
   }
 
-  moment(): () => boolean {
+  changeGuard(): () => boolean {
     const { ledger, height } = this.#follower;
     const { version } = ledger;
     return () => this.#follower.ledger === ledger && ledger.version === version && this.#follower.height === height;
@@ -337,10 +337,10 @@ export class ChainWallet implements Wallet {
     return this.payer.inTurn(() => importDescriptors(parts, requests));
   }
 
-  async lookFurther(addresses: number): Promise<void> {
+  async extendLookAhead(addresses: number): Promise<void> {
     const { keychain, ring } = this.#parts;
     if (keychain.hasSecret) keychain.requireOpen();
-    await this.payer.inTurn(() => inSlices(ring.lookFurther(addresses)));
+    await this.payer.inTurn(() => inSlices(ring.extendLookAhead(addresses)));
     await this.#save();
   }
 

@@ -8,13 +8,13 @@ import type { WebBackend } from "./backend.ts";
 import { success } from "./envelope.ts";
 import type { EventHub } from "./events.ts";
 import { type FirstAnswers, keyIn, type Task } from "./first-answers.ts";
-import type { Keepers } from "./keepers/keepers.ts";
 import { addressOf } from "./limits/client-address.ts";
 import { accessAt, type Mount, type Route } from "./routes/route.ts";
 import { routes } from "./routes/routes.ts";
 import { securityHeaders } from "./safety.ts";
 import { envelope, eventsQuery, idempotencyKey } from "./schemas.ts";
 import type { WalletView } from "./views.ts";
+import type { WalletRouter } from "./wallet-routing/router.ts";
 
 declare module "fastify" {
   interface FastifyContextConfig {
@@ -28,7 +28,7 @@ declare module "fastify" {
 export interface ApiContext {
   readonly backend: WebBackend;
   readonly events: EventHub;
-  readonly keepers: Keepers;
+  readonly walletRouter: WalletRouter;
   readonly firstAnswers: FirstAnswers;
   readonly now: () => number;
   /** Whether `/api/v1` spends and mines without a key. */
@@ -61,7 +61,7 @@ export function installApi(server: FastifyInstance, context: ApiContext): void {
 }
 
 function serve(server: FastifyInstance, mount: Mount, row: Route, lane: Lane | undefined, context: ApiContext): void {
-  const { backend, keepers, firstAnswers, now, openSpending, trustedHops } = context;
+  const { backend, walletRouter, firstAnswers, now, openSpending, trustedHops } = context;
   const access = accessAt(mount, row, openSpending);
   const status = row.status ?? 200;
   server.route({
@@ -79,16 +79,16 @@ function serve(server: FastifyInstance, mount: Mount, row: Route, lane: Lane | u
       ...(access !== "open" && { security: [{ key: [] }] }),
     },
     handler: async (request, reply) => {
-      const { keeping, isRepeatable } = row;
+      const { ownerRule, isRepeatable } = row;
       const client = addressOf(request, trustedHops);
-      if (keeping && (await keepers.pass(request, reply, { keeping, isRepeatable, client }))) return reply;
+      if (ownerRule && (await walletRouter.pass(request, reply, { ownerRule, isRepeatable, client }))) return reply;
       const { params, query, body } = request;
-      const withOthers = (own: readonly WalletView[]) => keepers.withOthers(request, own);
+      const withOthers = (own: readonly WalletView[]) => walletRouter.withOthers(request, own);
       const once = <T>(task: Task<T>): Promise<T> => {
         const key = keyIn(request.headers["idempotency-key"]);
         return firstAnswers.once(key === undefined ? undefined : { key, request: [row.path, params, body] }, task);
       };
-      const { idOf } = keepers;
+      const { idOf } = walletRouter;
       const { find: made } = firstAnswers;
       const signal = goneSignal(reply);
       const handle = (): unknown => row.handle({ backend, params, query, body, signal, once, made, idOf, withOthers });
@@ -98,7 +98,7 @@ function serve(server: FastifyInstance, mount: Mount, row: Route, lane: Lane | u
   });
 }
 
-function serveEvents(server: FastifyInstance, mount: Mount, { events, keepers, trustedHops }: ApiContext): void {
+function serveEvents(server: FastifyInstance, mount: Mount, { events, walletRouter, trustedHops }: ApiContext): void {
   server.get(
     `/api/${mount}/events`,
     {
@@ -114,8 +114,8 @@ function serveEvents(server: FastifyInstance, mount: Mount, { events, keepers, t
     },
     async (request: FastifyRequest, reply: FastifyReply) => {
       const id = request.headers["last-event-id"];
-      const address = keepers.clientOf(request) ?? addressOf(request, trustedHops);
-      if (mount !== "v1" && (await keepers.pass(request, reply, { keeping: "events", client: address }))) return;
+      const address = walletRouter.clientOf(request) ?? addressOf(request, trustedHops);
+      if (mount !== "v1" && (await walletRouter.pass(request, reply, { ownerRule: "events", client: address }))) return;
       // Do this before `hijack`: afterwards Fastify no longer sends an error to the client.
       events.admit(address);
       reply.hijack();

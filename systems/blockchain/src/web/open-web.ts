@@ -4,12 +4,12 @@ import type { Registry } from "prom-client";
 import type { KeySettings } from "./api-keys.ts";
 import { confirmedWordsPath, openConfirmedWords } from "./confirmed-words.ts";
 import { firstAnswersPath, openFirstAnswers } from "./first-answers.ts";
-import { findWebservers } from "./keepers/webservers.ts";
 import { readLimitSettings, unlimited } from "./limits/settings.ts";
 import type { LimitSettings } from "./limits/types.ts";
 import { type NodeParts, nodeBackend } from "./node/backend.ts";
 import { openKeys } from "./open-keys.ts";
 import { createWebServer, type WebServer, type WebSettings } from "./server.ts";
+import { findWebservers } from "./wallet-routing/webservers.ts";
 
 export interface OpenWebOptions {
   readonly parts: Omit<NodeParts, "confirmedWords">;

@@ -18,8 +18,6 @@ import { createEventHub, type EventsOptions } from "./events.ts";
 import { failureOf } from "./failures.ts";
 import { createFirstAnswers, type FirstAnswers } from "./first-answers.ts";
 import { installHealth } from "./health.ts";
-import { createKeepers } from "./keepers/keepers.ts";
-import type { Webservers } from "./keepers/webservers.ts";
 import { type Buckets, createBuckets } from "./limits/buckets.ts";
 import { installGuard } from "./limits/guard.ts";
 import { createLocalStore } from "./limits/local-store.ts";
@@ -31,6 +29,8 @@ import { installOpenApi } from "./openapi.ts";
 import { installPages } from "./pages.ts";
 import { installSafety } from "./safety.ts";
 import { refuseStrangers } from "./strangers.ts";
+import { createWalletRouter } from "./wallet-routing/router.ts";
+import type { Webservers } from "./wallet-routing/webservers.ts";
 
 export interface WebSettings {
   readonly webHost: string;
@@ -88,7 +88,7 @@ export async function createWebServer(options: WebServerOptions): Promise<WebSer
   const requests = countRequests(server);
   const buckets = bucketsFor(limits, settings, logger, now);
   const events = createEventHub(backend, options.events);
-  const keepers = createKeepers(options.webservers, backend.wallets, keys.admin);
+  const walletRouter = createWalletRouter(options.webservers, backend.wallets, keys.admin);
   const metrics = registerWebMetrics(options.metrics);
   metrics.observe(buckets, events);
 
@@ -96,12 +96,12 @@ export async function createWebServer(options: WebServerOptions): Promise<WebSer
   server.addHook("onResponse", async (_, reply) => metrics.answered(reply.statusCode));
   installSafety(server);
   limitUnread(server, nodeLimits.answerBytes);
-  refuseStrangers(server, settings, now, keepers.sentByWebserver);
+  refuseStrangers(server, settings, now, walletRouter.sentByWebserver);
   installGuard(server, {
     settings: limits,
     buckets,
     trustedHops: settings.trustedProxyHops,
-    isCounted: keepers.sentByWebserver,
+    isCounted: walletRouter.sentByWebserver,
     refused: metrics.limited,
   });
   installKeys(server, keys);
@@ -109,15 +109,15 @@ export async function createWebServer(options: WebServerOptions): Promise<WebSer
   installHealth(server, { backend, buckets, version, now, startedAt: now() });
   const { openSpending, trustedProxyHops: trustedHops } = settings;
   const { firstAnswers = createFirstAnswers({ wallets: backend.wallets, now }) } = options;
-  installApi(server, { backend, events, keepers, firstAnswers, now, openSpending, trustedHops });
+  installApi(server, { backend, events, walletRouter, firstAnswers, now, openSpending, trustedHops });
   await installPages(server, options.pagesDir ?? defaultPages);
   // End the event streams first: they never end by themselves, and close() waits for them.
   server.addHook("preClose", async () => {
     events.stop();
-    keepers.endStreams();
+    walletRouter.endStreams();
   });
   server.addHook("onClose", async () => {
-    await keepers.stop();
+    await walletRouter.stop();
     await buckets.stop();
   });
 

@@ -81,7 +81,7 @@ export class Notifier {
     ];
   }
 
-  #tell(notice: Notice): void {
+  #notify(notice: Notice): void {
     for (const active of this.#active) {
       const body = bodyOf(active.topic, notice);
       if (!body) continue;
@@ -94,10 +94,10 @@ export class Notifier {
 
   #onBlock(event: ChainEvent): void {
     const { kind, block, hash } = event;
-    if (kind === "connected") this.#tellOfPool();
-    for (const transaction of block.transactions) this.#tell({ kind: "transaction", transaction });
-    this.#tell({ kind: "sequence", label: kind === "connected" ? "C" : "D", hash });
-    this.#tellOfPool();
+    if (kind === "connected") this.#notifyMempool();
+    for (const transaction of block.transactions) this.#notify({ kind: "transaction", transaction });
+    this.#notify({ kind: "sequence", label: kind === "connected" ? "C" : "D", hash });
+    this.#notifyMempool();
     this.#last = event;
   }
 
@@ -106,19 +106,19 @@ export class Notifier {
     const last = this.#last;
     this.#last = undefined;
     if (last?.kind === "connected" && !this.#options.isSyncing())
-      this.#tell({ kind: "tip", hash: last.hash, block: last.block });
+      this.#notify({ kind: "tip", hash: last.hash, block: last.block });
   }
 
   #onPool(event: MempoolEvent): void {
     if (event.kind === "removed" && event.reason === "block") return;
     const { tx: transaction, txid: hash } = event.entry;
     const { sequence } = this.#options.mempool;
-    if (this.#ofPool.length === 0) queueMicrotask(() => this.#tellOfPool());
+    if (this.#ofPool.length === 0) queueMicrotask(() => this.#notifyMempool());
     if (event.kind === "added") this.#ofPool.push({ kind: "transaction", transaction });
     this.#ofPool.push({ kind: "sequence", label: event.kind === "added" ? "A" : "R", hash, sequence });
   }
 
-  #tellOfPool(): void {
-    for (const notice of this.#ofPool.splice(0)) this.#tell(notice);
+  #notifyMempool(): void {
+    for (const notice of this.#ofPool.splice(0)) this.#notify(notice);
   }
 }

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { readOptions } from "../../src/bitcoind/read-options.ts";
 import { settingsOf, tuningOf } from "../../src/bitcoind/settings.ts";
-import { highFees } from "../../src/bitcoind/wallet-habits.ts";
+import { highFees } from "../../src/bitcoind/wallet-defaults.ts";
 
 const root = mkdtempSync(join(tmpdir(), "bitcoind-"));
 afterAll(() => rmSync(root, { recursive: true }));
@@ -61,27 +61,27 @@ describe("the options of bitcoind", () => {
   it("say which addresses and payments wallets make", () => {
     const { options } = read("", "-addresstype=legacy", "-changetype=bech32m", "-walletrbf=0", "-wallet=w");
     expect(tuningOf(options)).toMatchObject({
-      walletHabits: { addressType: "legacy", changeType: "bech32m", replaceable: false },
+      walletDefaults: { addressType: "legacy", changeType: "bech32m", replaceable: false },
       loadedWallets: ["w"],
     });
     const more = read("", "-paytxfee=0.0002", "-avoidpartialspends", "-keypool=0").options;
-    expect(tuningOf(more).walletHabits).toMatchObject({ usualFeeRate: 20, keepsTogether: true, gapLimit: 1 });
+    expect(tuningOf(more).walletDefaults).toMatchObject({ usualFeeRate: 20, avoidPartialSpends: true, gapLimit: 1 });
     expect(() => tuningOf(read("", "-addresstype=p2pk").options)).toThrow("Unknown address type 'p2pk'");
   });
 
   it("say what payments may cost, as Bitcoin Core reads it", () => {
-    const habits = (...words: string[]) => tuningOf(read("", ...words).options).walletHabits;
+    const defaults = (...words: string[]) => tuningOf(read("", ...words).options).walletDefaults;
     const fees = ["-fallbackfee=0", "-mintxfee=0.00002", "-maxtxfee=0.5", "-maxapsfee=-1", "-txconfirmtarget=3"];
-    expect(habits(...fees, "-spendzeroconfchange=0", "-walletrejectlongchains=0")).toMatchObject({
-      ...{ fallbackFeeRate: 0, lowestFeeRate: 2, highestFee: 50_000_000, highestFeeForTogether: -1 },
+    expect(defaults(...fees, "-spendzeroconfchange=0", "-walletrejectlongchains=0")).toMatchObject({
+      ...{ fallbackFeeRate: 0, lowestFeeRate: 2, highestFee: 50_000_000, maxApsFee: -1 },
       ...{ confirmationTarget: 3, spendsUnconfirmedChange: false, rejectsLongChains: false },
     });
-    expect(() => habits("-paytxfee=0.00000999")).toThrow(
+    expect(() => defaults("-paytxfee=0.00000999")).toThrow(
       "Invalid amount for -paytxfee=<amount>: '0.00000999' (must be at least 0.00001000 BTC/kvB)",
     );
-    expect(() => habits("-paytxfee=0.0001", "-minrelaytxfee=0.0002")).toThrow("must be at least 0.00020000 BTC/kvB");
-    expect(() => habits("-maxtxfee=0.000009")).toThrow("to prevent stuck transactions");
-    expect(habits("-paytxfee=0.000001", "-disablewallet")).toBeDefined();
+    expect(() => defaults("-paytxfee=0.0001", "-minrelaytxfee=0.0002")).toThrow("must be at least 0.00020000 BTC/kvB");
+    expect(() => defaults("-maxtxfee=0.000009")).toThrow("to prevent stuck transactions");
+    expect(defaults("-paytxfee=0.000001", "-disablewallet")).toBeDefined();
   });
 
   it("warn of fees that are probably a mistake", () => {
@@ -175,7 +175,7 @@ describe("what they mean here", () => {
   });
 
   it("bounds how many addresses a wallet derives ahead", () => {
-    const gapLimit = (...words) => tuningOf(read("", ...words).options).walletHabits.gapLimit;
+    const gapLimit = (...words) => tuningOf(read("", ...words).options).walletDefaults.gapLimit;
     expect([gapLimit(), gapLimit("-keypool=0"), gapLimit("-keypool=5000")]).toEqual([undefined, 1, 5000]);
     expect(() => gapLimit("-keypool=100001")).toThrow("-keypool can be at most 100000 here");
   });

@@ -47,17 +47,17 @@ it("lets the tip move meanwhile, and still finds the coins of the tip that it be
   const [first, second] = await node.ripe(2);
   mempool.accept(spend([second], [{ value: 49e8, owner: 2 }]));
   await node.mine(20);
-  const rival = await miner.generateBlock(scriptOf(1), [spend([first], [{ value: 49e8, owner: 2 }])], {
+  const conflict = await miner.generateBlock(scriptOf(1), [spend([first], [{ value: 49e8, owner: 2 }])], {
     submit: false,
   });
   const checking = chain.inspect({ level: 4, blocks: 100 });
-  const moved = Promise.all([chain.addBlock(rival), chain.invalidate(chain.at(8).hash)]);
+  const moved = Promise.all([chain.addBlock(conflict), chain.invalidate(chain.at(8).hash)]);
   expect(await Promise.race([checking, moved.then(() => chain.tip.height)])).toBe(7);
   expect(await checking).toBeUndefined();
 
-  await chain.reconsider(blockHash(rival.header));
-  await chain.invalidate(blockHash(rival.header));
+  await chain.reconsider(blockHash(conflict.header));
+  await chain.invalidate(blockHash(conflict.header));
   const again = chain.inspect({ level: 4, blocks: 100 });
-  await chain.reconsider(blockHash(rival.header));
+  await chain.reconsider(blockHash(conflict.header));
   expect([chain.coin(first), await again]).toEqual([undefined, undefined]);
 });

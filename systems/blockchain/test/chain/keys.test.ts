@@ -24,5 +24,5 @@ test("outpoints and places are read back from where keys have them", () => {
   for (const key of [keys.coinKey(outpoint), keys.scriptCoinKey(name, outpoint)]) {
     expect(keys.outpointAtEnd(key)).toEqual({ hash, index: 0x0102fffe });
   }
-  expect(keys.historyPlace(keys.historyKey(name, 7, 9))).toEqual({ height: 7, position: 9 });
+  expect(keys.historyPosition(keys.historyKey(name, 7, 9))).toEqual({ height: 7, position: 9 });
 });

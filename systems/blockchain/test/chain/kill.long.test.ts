@@ -26,8 +26,8 @@ afterEach(() => rm(dir, { recursive: true }));
 const MOMENTS = ["before", "during", "after"] as const;
 
 /** Lets the program work until it kills itself at its n-th write. Returns the last height that it reported. */
-async function workAndDie(write: number, moment: string, program = "line-writer"): Promise<number> {
-  const args = [join(here, `support/${program}.mjs`), join(here, "../../dist"), dir, String(write), moment];
+async function workAndDie(write: number, changeGuard: string, program = "line-writer"): Promise<number> {
+  const args = [join(here, `support/${program}.mjs`), join(here, "../../dist"), dir, String(write), changeGuard];
   const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit"] });
   let said = "";
   child.stdout.on("data", (bytes: Buffer) => {
@@ -78,8 +78,8 @@ it("knows after every kill which blocks it has pruned, and prunes on", { timeout
   for (const block of line) await chain.addBlock(block);
   const { hash } = await chain.coinStats("hash_serialized_3");
   await chain.close();
-  for (const [i, moment] of [...MOMENTS, ...MOMENTS].entries()) {
-    await workAndDie(3 + i, moment, "prune-writer");
+  for (const [i, changeGuard] of [...MOMENTS, ...MOMENTS].entries()) {
+    await workAndDie(3 + i, changeGuard, "prune-writer");
     chain = await open();
     const { last } = chain.pruning;
     expect(last).toBeGreaterThan(i);

@@ -23,7 +23,7 @@ async function pod(api) {
       prepareApiKeys({
         secret: "s",
         env,
-        say: (line) => said.push(line),
+        log: (line) => said.push(line),
         connect: async () => ({ close() {}, ...api }),
       }),
     keys: () => readKeys(join(dir, "api-keys.env")),

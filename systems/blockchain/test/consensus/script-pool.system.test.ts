@@ -8,7 +8,7 @@ afterEach(() => pool.close());
 
 test("a thread that dies fails its batches, and the next batch finds a new one", async () => {
   const spent = [{ value: 1000, script: Buffer.from([0x51]) }];
-  const job = { tx: transactionOf(), spent, place: 0, fromInput: 0, toInput: 1 };
+  const job = { tx: transactionOf(), spent, txIndex: 0, fromInput: 0, toInput: 1 };
   const good = () => encodeBatch([job], 0);
   expect(await pool.run(good, 100)).toBeUndefined();
   await expect(pool.run(() => new ArrayBuffer(3), 3)).rejects.toMatchObject({ code: "verifier" });

@@ -110,7 +110,7 @@ describe("the cache of valid scripts", () => {
 test("a batch fits the memory made for it", () => {
   const { tx, spent } = signed(3, 5);
   const outputs = spent.map((one, i) => ({ ...one, script: Buffer.alloc([0, 253, 70_000][i] as number) }));
-  const job = { tx, spent: outputs, place: 0, fromInput: 0, toInput: 3 };
+  const job = { tx, spent: outputs, txIndex: 0, fromInput: 0, toInput: 3 };
   expect(encodeBatch([job, job], consensusFlags).byteLength).toBeLessThan(2 * 80_000);
 });
 

@@ -33,7 +33,7 @@ async function runAll(isEncrypted) {
   await pay(`${name}: Core pays ours`, core, ours);
   await pay(`${name}: ours pays Core`, ours, core);
   const [peer] = await ours.call("getpeerinfo");
-  say(`${name}: the connection`, `${peer.transport_protocol_type}, ${peer.subver}`);
+  log(`${name}: the connection`, `${peer.transport_protocol_type}, ${peer.subver}`);
   for (const node of [core, ours]) await node.stop();
 }
 
@@ -54,7 +54,7 @@ async function sync(what, from, to) {
   await to.connect(from);
   await agree(from, to);
   const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
-  say(what, `${blocks} blocks in ${seconds} s, killed at ${reached} of ${height}`);
+  log(what, `${blocks} blocks in ${seconds} s, killed at ${reached} of ${height}`);
 }
 
 /** Both mine while they are apart. The one with fewer blocks gives way. */
@@ -66,7 +66,7 @@ async function reorganise(what, winner, loser) {
   await loser.connect(winner);
   await agree(winner, loser);
   const tips = await loser.call("getchaintips");
-  say(what, `${tips.filter(({ branchlen }) => branchlen === 5).length} branch of 5 blocks dropped for 8`);
+  log(what, `${tips.filter(({ branchlen }) => branchlen === 5).length} branch of 5 blocks dropped for 8`);
 }
 
 async function pay(what, from, to) {
@@ -76,7 +76,7 @@ async function pay(what, from, to) {
   await agree(from, to);
   const { confirmations, amount } = await to.call("gettransaction", txid);
   if (confirmations !== 1 || amount !== 1.5) throw new Error(`${what}: ${amount}, ${confirmations} confirmations`);
-  say(what, "1.5, confirmed by the receiver's block");
+  log(what, "1.5, confirmed by the receiver's block");
 }
 
 /** Both have the same tip, and the same coins at it. */
@@ -142,7 +142,7 @@ async function open(datadir, program, isEncrypted) {
   return node;
 }
 
-function say(what, result) {
+function log(what, result) {
   process.stdout.write(`${what}: ${result}\n`);
 }
 

@@ -46,8 +46,8 @@ try {
 process.stdout.write(broken.length === 0 ? "All pass.\n" : `Failed: ${broken.join(" ")}\n`);
 process.exitCode = broken.length === 0 ? 0 : 1;
 
-async function work(most) {
-  for (let count = 0; count < most && queue.length > 0; count++) {
+async function work(max) {
+  for (let count = 0; count < max && queue.length > 0; count++) {
     const name = queue.shift();
     const { code, output } = await run(name);
     process.stdout.write(`${name}: ${RESULTS[code] ?? "FAILS"}\n`);

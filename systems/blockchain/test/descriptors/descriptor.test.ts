@@ -76,9 +76,9 @@ it.each([
 
 it("reads the longest script that taproot's leaves may have, but none that is longer", () => {
   const leafOf = (wrappers: number) => parseDescriptor(`tr(${key},${"n".repeat(wrappers)}:pk(${key}))`, regtest);
-  const most = 329_448;
-  expect(leafOf(most).text("public")).toContain(`,${"n".repeat(most)}:pk(`);
-  expect(() => leafOf(most + 1)).toThrow("is not a valid descriptor function");
+  const max = 329_448;
+  expect(leafOf(max).text("public")).toContain(`,${"n".repeat(max)}:pk(`);
+  expect(() => leafOf(max + 1)).toThrow("is not a valid descriptor function");
 });
 
 it("refuses text that would take long to read", () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { missingFee } from "../../src/mempool/fees/ancestors.ts";
+import { bumpFee } from "../../src/mempool/fees/ancestors.ts";
 import type { Mempool, MempoolEntry } from "../../src/mempool/types.ts";
 
 interface Given {
@@ -30,7 +30,7 @@ function poolOf(given: Readonly<Record<string, Given>>): Pick<Mempool, "get" | "
 
 describe("what ancestors lack to reach 10 satoshis per byte", () => {
   const lacking = (given: Readonly<Record<string, Given>>, names: string, spent = "") =>
-    missingFee(poolOf(given), 10, [...spent].map(outputOf))([...names].map(outputOf));
+    bumpFee(poolOf(given), 10, [...spent].map(outputOf))([...names].map(outputOf));
   const cheap = { vsize: 200, fee: 200 };
 
   it("is nothing for confirmed ones, and those that pay enough", () => {

@@ -290,11 +290,11 @@ describe("reorganisations", () => {
     await using node = await TestNode.open();
     const [a] = await node.ripe(1);
     const waiting = pay(a!, 50 * COIN, 1000);
-    const rival = pay(a!, 50 * COIN, 5000, 2);
+    const conflict = pay(a!, 50 * COIN, 5000, 2);
     const removed: string[] = [];
     node.mempool.subscribe((event) => event.kind === "removed" && removed.push(event.reason));
     node.mempool.accept(waiting);
-    await node.miner.generateBlock(scriptOf(0), [rival]);
+    await node.miner.generateBlock(scriptOf(0), [conflict]);
     expect(node.mempool.size).toBe(0);
     expect(removed).toEqual(["conflict"]);
   });

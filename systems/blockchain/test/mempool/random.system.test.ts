@@ -128,9 +128,9 @@ describe("a random history of the pool", () => {
         const target = node.chain.at(height);
         if (target) await node.chain.invalidate(target.hash);
         // Mine another branch, which may conflict with the pool.
-        const rival = spender.next();
-        const fits = node.mempool.test(rival).ok && rival.inputs.every(({ prevout }) => node.chain.coin(prevout));
-        await node.miner.generateBlock(scriptOf(2), fits ? [rival] : []);
+        const conflict = spender.next();
+        const fits = node.mempool.test(conflict).ok && conflict.inputs.every(({ prevout }) => node.chain.coin(prevout));
+        await node.miner.generateBlock(scriptOf(2), fits ? [conflict] : []);
         if (random.chance(0.5) && target) await node.chain.reconsider(target.hash);
         isReorganising = false;
       } else if (action < 0.97) {

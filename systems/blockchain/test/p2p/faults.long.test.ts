@@ -20,7 +20,7 @@ const timing = {
   handshakeMs: 30_000 * SPEED,
   pingAnswerMs: 30_000 * SPEED,
   headers: { answerMs: 10_000 * SPEED, refreshMs: 100 * SPEED },
-  downloads: { perPeer: 4, stallMs: 2000 * SPEED, contestedMs: 200 * SPEED, patience: 2 },
+  downloads: { perPeer: 4, stallMs: 2000 * SPEED, contestedMs: 200 * SPEED, maxDelays: 2 },
 };
 
 let nodes: TestNodes;

@@ -164,7 +164,7 @@ describe("a hostile peer", () => {
   });
 
   it("that announces a better chain and holds its blocks back does not keep the node from others", async () => {
-    const a = await nodes.add([], { timing: { tickMs: 10, downloads: { perPeer: 16, stallMs: 300, patience: 2 } } });
+    const a = await nodes.add([], { timing: { tickMs: 10, downloads: { perPeer: 16, stallMs: 300, maxDelays: 2 } } });
     await extend(a.chain, 1);
     const raw = await RawPeer.greet(nodes.net, "10.9.9.9", a.host);
     raw.send({ command: "headers", headers: makeLine(a.chain.tip, 30).map(({ header }) => header) });

@@ -62,7 +62,7 @@ describe("header sync", () => {
 
 describe("block downloads", () => {
   const wanted = Array.from({ length: 10 }, (_, n) => ({ key: `b${n}`, height: n }));
-  const timing = { perPeer: 4, stallMs: 100, patience: 2 };
+  const timing = { perPeer: 4, stallMs: 100, maxDelays: 2 };
   const all = (peer: number) => ({ peer, has: () => true });
 
   it("are spread, bounded per peer, and never asked twice", () => {

@@ -14,7 +14,7 @@ import { RawPeer } from "./support/raw-peer.ts";
 
 const LENGTH = 60;
 const REFRESHED_SOON = { answerMs: 10_000, refreshMs: 50 };
-const CONTESTED_SOON = { perPeer: 16, stallMs: 600_000, contestedMs: 50, patience: 2 };
+const CONTESTED_SOON = { perPeer: 16, stallMs: 600_000, contestedMs: 50, maxDelays: 2 };
 
 let nodes: TestNodes;
 beforeEach(() => {

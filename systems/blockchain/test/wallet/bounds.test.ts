@@ -88,9 +88,10 @@ describe("a wallet", () => {
     const fund = () => node.call("walletcreatefundedpsbt", [], { [node.address]: 1040 });
     const { psbt } = await fund();
     const [first] = await node.call("listunspent");
-    const rival = foreignPayment([{ value: 1, script: elsewhere }], 1);
+    const conflict = foreignPayment([{ value: 1, script: elsewhere }], 1);
     const prevout = { hash: hashFromText(first.txid)!, index: first.vout };
-    const spendFirst = () => node.chain.mine(elsewhere, [{ ...rival, inputs: [{ ...rival.inputs[0]!, prevout }] }]);
+    const spendFirst = () =>
+      node.chain.mine(elsewhere, [{ ...conflict, inputs: [{ ...conflict.inputs[0]!, prevout }] }]);
     shortSlices();
     expect((await node.call("decodepsbt", psbt)).tx.vin).toHaveLength(21);
     await expect(turnsDuring(fund, (turn) => turn === 50 && spendFirst())).rejects.toThrow("Insufficient funds");

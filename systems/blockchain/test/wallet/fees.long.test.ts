@@ -28,20 +28,20 @@ describe("a payment", { timeout: 60_000 }, () => {
     [2719, 3],
     [2720, 5],
     [-1, 3],
-  ])("spends all coins of an address if that costs at most %s more", async (highestFeeForTogether, inputs) => {
-    const { on, sent } = await openWith(5, { highestFeeForTogether });
+  ])("spends all coins of an address if that costs at most %s more", async (maxApsFee, inputs) => {
+    const { on, sent } = await openWith(5, { maxApsFee });
     expect((await sent(await on("sendtoaddress", strangersAddress, 2.95))).vin).toHaveLength(inputs);
   });
 
   it("spends full groups of an address before the rest", async () => {
-    const { on, sent } = await openWith(101, { keepsTogether: true });
+    const { on, sent } = await openWith(101, { avoidPartialSpends: true });
     expect((await sent(await on("sendtoaddress", strangersAddress, 0.5))).vin).toHaveLength(100);
   });
 
   it("makes up for what its unconfirmed ancestors lack", async () => {
     const { on, pool } = await openWith(1);
     const usual = await on("gettransaction", await on("sendtoaddress", strangersAddress, 0.1));
-    pool.missingFee = () => (outpoints) => outpoints.length * 1000;
+    pool.bumpFee = () => (outpoints) => outpoints.length * 1000;
     const more = await on("gettransaction", await on("sendtoaddress", strangersAddress, 0.1));
     expect(Math.round((usual.fee - more.fee) * 1e8)).toBe(1000);
   });
@@ -49,7 +49,7 @@ describe("a payment", { timeout: 60_000 }, () => {
   it("gets a slightly higher rate from a bump, whatever it paid for its ancestors", async () => {
     const { on, pool } = await openWith(1);
     // An ancestor of 1000 bytes, at 1 satoshi per byte.
-    pool.missingFee = (rate) => (outpoints) => (outpoints.length > 0 ? Math.ceil((rate - 1) * 1000) : 0);
+    pool.bumpFee = (rate) => (outpoints) => (outpoints.length > 0 ? Math.ceil((rate - 1) * 1000) : 0);
     const id = await on("sendtoaddress", strangersAddress, 0.1);
     const { fee, origfee } = await on("bumpfee", id);
     expect(Math.round(origfee * 1e8)).toBe(20 * 144 + 19_000);

@@ -57,8 +57,8 @@ const steps: readonly ((world: World) => Promise<void>)[] = [
   },
   async (world) => {
     // A stranger's double spend: the same nonce, but it pays somebody else, and is in a block.
-    const rival = foreignPayment([{ value: 999, script: elsewhere }], 1 + world.random(world.nonce + 1));
-    world.node.chain.mine(elsewhere, [rival], world.node.pool);
+    const conflict = foreignPayment([{ value: 999, script: elsewhere }], 1 + world.random(world.nonce + 1));
+    world.node.chain.mine(elsewhere, [conflict], world.node.pool);
   },
   async ({ wallet, random }) => {
     const amount = 1_000 + random(Math.max(1, wallet.balances().trusted));

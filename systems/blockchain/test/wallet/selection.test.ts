@@ -127,10 +127,10 @@ describe("building", { timeout: 60_000 }, () => {
     const maySpend = [at(130_000, 1), at(150_000, 1), at(900_000, 2), at(120_000, 1)];
     const values = (result: { readonly coins: readonly SpendableCoin[] }) => result.coins.map(({ value }) => value);
     expect(values(build({ ...options, maySpend }))).toEqual([120_000]);
-    const keepsTogether = true;
-    expect(values(build({ ...options, maySpend, keepsTogether }))).toEqual([130_000, 150_000, 120_000]);
+    const avoidPartialSpends = true;
+    expect(values(build({ ...options, maySpend, avoidPartialSpends }))).toEqual([130_000, 150_000, 120_000]);
     const many = Array.from({ length: 250 }, () => at(2_000, 1));
-    expect(build({ ...options, maySpend: many, keepsTogether }).coins).toHaveLength(100);
+    expect(build({ ...options, maySpend: many, avoidPartialSpends }).coins).toHaveLength(100);
   });
 
   it("pays only once for an ancestor that coins share, and keeps the rest as change", () => {

@@ -21,7 +21,7 @@ async function startPods(wallets: readonly (readonly string[])[], limits?: strin
     const self = `web-${index}`;
     const backend = fakeBackend(30, names);
     const others = () => peers.filter((peer) => peer.id !== self);
-    const webservers = { self, keeper: "web-0", others, stop: async () => undefined };
+    const webservers = { self, defaultOwner: "web-0", others, stop: async () => undefined };
     const web = await startWeb({ backend, webservers, ...(limits && { limits }) });
     peers.push({ id: self, host: "127.0.0.1", port: web.web.port });
     pods.push({ web, backend });
@@ -46,7 +46,7 @@ const startBeside = ({ address: host, port }: AddressInfo): Promise<TestServer> 
     backend: fakeBackend(30, []),
     webservers: {
       self: "web-1",
-      keeper: "web-0",
+      defaultOwner: "web-0",
       others: () => [{ id: "web-0", host, port }],
       stop: async () => undefined,
     },
@@ -108,7 +108,7 @@ describe("webservers behind one address", () => {
     const { host, port } = keeper!.web.web;
     const webservers = {
       self: "web-1",
-      keeper: "web-0",
+      defaultOwner: "web-0",
       others: () => [{ id: "web-0", host, port }],
       stop: async () => undefined,
     };

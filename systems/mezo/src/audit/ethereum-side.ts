@@ -123,8 +123,8 @@ export class EthereumSide {
   async #isPaid(id: string, block: number): Promise<boolean> {
     const { node, identity } = this.#options;
     const client = new PrecompileClient(node, quantity(block));
-    const ask = () => client.view(bitcoinBridge(identity.bridge), "confirmedUnlocks", BigInt(id));
-    return (await retrying(this.#options, ask))[0];
+    const call = () => client.view(bitcoinBridge(identity.bridge), "confirmedUnlocks", BigInt(id));
+    return (await retrying(this.#options, call))[0];
   }
 
   #ranges(topic: string): LogRanges {

@@ -1,27 +1,27 @@
 /** Keeps what is newer than a backup and is recorded nowhere else: keys, and the withdrawals that were paid by hand. */
-import type { BackupSite } from "@coracle/drill";
+import type { BackupContext } from "@coracle/drill";
 import { isKubeError } from "@coracle/kube";
 import type { ConfigMap, Secret } from "kubernetes-types/core/v1.js";
 import { settledOf } from "../bridge/settled.ts";
 import { withValue } from "../toml/edit.ts";
 import { flatKeys } from "../toml/parse.ts";
 import { list } from "../toml/rows.ts";
-import { nameOf, secrets } from "./site.ts";
+import { nameOf, secrets } from "./context.ts";
 
 const APP = "app.toml";
 const SETTLED = "bridge.settled-withdrawals";
 
 /** Copies each Secret in which `saved` would replace a value. Returns what the operator must know, if it copied any. */
-export async function keepSecrets(site: BackupSite, saved: readonly Secret[]): Promise<string | undefined> {
+export async function keepSecrets(context: BackupContext, saved: readonly Secret[]): Promise<string | undefined> {
   if (saved.length === 0) return undefined;
-  const { items } = await site.kube.list(secrets, { namespace: site.namespace });
+  const { items } = await context.kube.list(secrets, { namespace: context.namespace });
   const copies: string[] = [];
   for (const secret of saved) {
     const present = items.find((one) => nameOf(one) === nameOf(secret))?.data ?? {};
     if (Object.entries(secret.data ?? {}).every(([key, value]) => (present[key] ?? value) === value)) continue;
-    const copy = await createCopy(site, nameOf(secret), present);
+    const copy = await createCopy(context, nameOf(secret), present);
     // Said at once, because the restore may fail, and the next one then finds no difference.
-    site.say(`the keys of ${nameOf(secret)} are not the backup's: keeping them in the Secret ${copy}`);
+    context.log(`the keys of ${nameOf(secret)} are not the backup's: keeping them in the Secret ${copy}`);
     copies.push(copy);
   }
   if (copies.length === 0) return undefined;
@@ -29,12 +29,12 @@ export async function keepSecrets(site: BackupSite, saved: readonly Secret[]): P
 }
 
 /** The copy has no labels, annotations or owners, so nothing uses or deletes it. Returns its name. */
-async function createCopy(site: BackupSite, original: string, data: Record<string, string>): Promise<string> {
+async function createCopy(context: BackupContext, original: string, data: Record<string, string>): Promise<string> {
   for (let number = 1; ; number++) {
     const name = `${original}-replaced-${number}`;
     try {
       const copy: Secret = { apiVersion: "v1", kind: "Secret", metadata: { name }, data };
-      await site.kube.create(secrets, copy, { namespace: site.namespace });
+      await context.kube.create(secrets, copy, { namespace: context.namespace });
       return name;
     } catch (error) {
       if (!isKubeError(error, "already-exists")) throw error;

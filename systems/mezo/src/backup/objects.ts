@@ -1,22 +1,22 @@
 /** Restores the objects that validators need: the genesis, the settings and the keys. Begins a new revision. */
 
-import type { BackupSite } from "@coracle/drill";
+import type { BackupContext } from "@coracle/drill";
 import { isKubeError } from "@coracle/kube";
 import type { ConfigMap } from "kubernetes-types/core/v1.js";
 import { type LastBlock, nextRevision, notBefore } from "../genesis/beginning.ts";
 import type { Genesis } from "../genesis/types.ts";
 import { genesisOf } from "../genesis/validate.ts";
 import { withValue } from "../toml/edit.ts";
+import { configMaps, GENESIS, nameOf, type Objects, SETTINGS, secrets } from "./context.ts";
 import { keepSecrets, keepSettled } from "./kept.ts";
-import { configMaps, GENESIS, nameOf, type Objects, SETTINGS, secrets } from "./site.ts";
 
 /**
  * Restores genesis, settings and, if the backup contains them, keys. With the keys of another chain, validators could
  * not sign. The genesis keeps the revision of the chain that is here, if that is higher than the backup's. Replaced keys
  * and settled withdrawals are kept too. Returns what the operator must know about these.
  */
-export async function putObjects(site: BackupSite, objects: Objects): Promise<readonly string[]> {
-  const { items } = await site.kube.list(configMaps, { namespace: site.namespace });
+export async function putObjects(context: BackupContext, objects: Objects): Promise<readonly string[]> {
+  const { items } = await context.kube.list(configMaps, { namespace: context.namespace });
   const present = (name: string) => items.find((map) => nameOf(map) === name);
   const id = chainIdIn(present(GENESIS.map));
   const notes: string[] = [];
@@ -30,13 +30,13 @@ export async function putObjects(site: BackupSite, objects: Objects): Promise<re
     return hasRevision ? { ...saved, data: dataOf(notBefore(genesisIn(saved), id)) } : saved;
   });
   // Said at once, because the restore may fail later.
-  for (const note of notes) site.say(note);
-  const copies = await keepSecrets(site, objects.secrets);
-  await putUnchanged(site, { ...objects, configMaps: maps });
+  for (const note of notes) context.log(note);
+  const copies = await keepSecrets(context, objects.secrets);
+  await putUnchanged(context, { ...objects, configMaps: maps });
   return copies ? [...notes, copies] : notes;
 }
 
-export async function putUnchanged({ kube, namespace }: BackupSite, objects: Objects): Promise<void> {
+export async function putUnchanged({ kube, namespace }: BackupContext, objects: Objects): Promise<void> {
   for (const map of objects.configMaps)
     await put(
       () => kube.create(configMaps, map, { namespace }),
@@ -72,7 +72,7 @@ export function unlessThere(error: unknown): void {
 }
 
 /** Starts a new revision of the chain. Returns its chain id. */
-export async function beginRevision({ kube, namespace }: BackupSite, last: LastBlock): Promise<string> {
+export async function beginRevision({ kube, namespace }: BackupContext, last: LastBlock): Promise<string> {
   const genesis = nextRevision(genesisIn(await kube.get(configMaps, GENESIS.map, { namespace })), last);
   await kube.patch(configMaps, GENESIS.map, { data: dataOf(genesis) }, { namespace });
   const settings = await kube.get(configMaps, SETTINGS.map, { namespace });

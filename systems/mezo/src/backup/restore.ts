@@ -8,15 +8,15 @@ import { createReadStream } from "node:fs";
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
-import { type BackupSite, claimOf, until, volumePodOf } from "@coracle/drill";
+import { type BackupContext, claimOf, until, volumePodOf } from "@coracle/drill";
 import { isKubeError, isPodReady, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { MezoError } from "../errors.ts";
 import { readJson } from "../files.ts";
 import type { LastBlock } from "../genesis/beginning.ts";
+import { claims, FILES, HOME, nameOf, type Objects, statefulSets, validatorSets } from "./context.ts";
 import { beginRevision, putObjects, putUnchanged, unlessThere } from "./objects.ts";
 import { objectsOf } from "./save.ts";
-import { claims, FILES, HOME, nameOf, type Objects, statefulSets, validatorSets } from "./site.ts";
 
 export interface Restored extends Pick<LastBlock, "height" | "hash"> {
   readonly validators: readonly string[];
@@ -25,36 +25,36 @@ export interface Restored extends Pick<LastBlock, "height" | "hash"> {
 
 /** `only` names the pod of a single validator to restore, while the others continue. */
 export async function restore(
-  site: BackupSite,
+  context: BackupContext,
   { folder, only }: { readonly folder: string; readonly only: string | undefined },
 ): Promise<Restored> {
   const objects = (await readJson(join(folder, FILES.objects), "Is this a backup of mezo?")) as Objects;
-  const all = await validatorSets(site);
+  const all = await validatorSets(context);
   const sets = only === undefined ? all : all.filter((set) => only === nameOf(set) || only === `${nameOf(set)}-0`);
   if (sets.length === 0)
     throw new MezoError(
       "missing",
       `${only ?? "mezo"} is not here. There are: ${all.map(nameOf).join(", ") || "none"}.`,
     );
-  const before = only === undefined ? await objectsHere(site) : undefined;
+  const before = only === undefined ? await objectsHere(context) : undefined;
   const blocks: LastBlock[] = [];
   const changed = new Set<StatefulSet>();
   const notes: string[] = [];
   try {
-    if (only === undefined) notes.push(...(await putObjects(site, objects)));
-    await Promise.all(sets.map((set) => stop(site, set)));
-    for (const set of sets) blocks.push(await fill(site, set, join(folder, FILES.chain), changed));
+    if (only === undefined) notes.push(...(await putObjects(context, objects)));
+    await Promise.all(sets.map((set) => stop(context, set)));
+    for (const set of sets) blocks.push(await fill(context, set, join(folder, FILES.chain), changed));
   } catch (error) {
     if (only === undefined && changed.size > 0) throw halfDone(error, changed.size, sets.length);
     // The validators go on with the chains that they had. Those that an earlier restore left stopped stay so.
-    if (before) await putUnchanged(site, before);
-    await Promise.all(sets.map((set) => resize(site, set, set.spec?.replicas ?? 1)));
+    if (before) await putUnchanged(context, before);
+    await Promise.all(sets.map((set) => resize(context, set, set.spec?.replicas ?? 1)));
     throw error;
   }
   const last = blocks[0] as LastBlock;
-  const revision = only === undefined ? await beginRevision(site, last) : undefined;
-  await Promise.all(sets.map((set) => resize(site, set, 1)));
-  if (revision) await Promise.all(sets.map((set) => untilReady(site, `${nameOf(set)}-0`)));
+  const revision = only === undefined ? await beginRevision(context, last) : undefined;
+  await Promise.all(sets.map((set) => resize(context, set, 1)));
+  if (revision) await Promise.all(sets.map((set) => untilReady(context, `${nameOf(set)}-0`)));
   const how = revision
     ? `The chain goes on after it as ${revision}.`
     : "It fetches what came after it from the others. To see when it is ready: coracle status mezo";
@@ -65,18 +65,18 @@ export async function restore(
   };
 }
 
-async function untilReady(site: BackupSite, name: string): Promise<void> {
-  const { kube, namespace } = site;
-  site.say(`waiting for ${name}`);
+async function untilReady(context: BackupContext, name: string): Promise<void> {
+  const { kube, namespace } = context;
+  context.log(`waiting for ${name}`);
   await until(
     `${name} to be ready with the restored chain`,
-    async () => (await podExists(site, name)) && isPodReady(await kube.get(resources.pods, name, { namespace })),
+    async () => (await podExists(context, name)) && isPodReady(await kube.get(resources.pods, name, { namespace })),
   );
 }
 
 /** Returns undefined if they were lost. */
-const objectsHere = (site: BackupSite): Promise<Objects | undefined> =>
-  objectsOf(site, true).catch((error: unknown) => {
+const objectsHere = (context: BackupContext): Promise<Objects | undefined> =>
+  objectsOf(context, true).catch((error: unknown) => {
     if (isKubeError(error, "not-found")) return undefined;
     throw error;
   });
@@ -89,20 +89,20 @@ const halfDone = (error: unknown, done: number, all: number): MezoError =>
     { cause: error },
   );
 
-const resize = ({ kube, namespace }: BackupSite, set: StatefulSet, replicas: number): Promise<unknown> =>
+const resize = ({ kube, namespace }: BackupContext, set: StatefulSet, replicas: number): Promise<unknown> =>
   kube.patch(statefulSets, nameOf(set), { spec: { replicas } }, { namespace });
 
 /**
  * Stops the validator and waits until its pod is gone. Two processes with the same volume or the same key would break
  * every guarantee of the chain.
  */
-async function stop(site: BackupSite, set: StatefulSet): Promise<void> {
-  await resize(site, set, 0);
-  site.say(`stopping ${nameOf(set)}`);
-  await until(`${nameOf(set)} to stop`, async () => !(await podExists(site, `${nameOf(set)}-0`)));
+async function stop(context: BackupContext, set: StatefulSet): Promise<void> {
+  await resize(context, set, 0);
+  context.log(`stopping ${nameOf(set)}`);
+  await until(`${nameOf(set)} to stop`, async () => !(await podExists(context, `${nameOf(set)}-0`)));
 }
 
-async function podExists({ kube, namespace }: BackupSite, name: string): Promise<boolean> {
+async function podExists({ kube, namespace }: BackupContext, name: string): Promise<boolean> {
   return kube.get(resources.pods, name, { namespace }).then(
     () => true,
     (error: unknown) => {
@@ -116,8 +116,13 @@ async function podExists({ kube, namespace }: BackupSite, name: string): Promise
  * Restores the data with a temporary pod that uses the validator's volume. Notes in `changed` that the validator may no
  * longer have its own chain: if the connection breaks, the command may still succeed.
  */
-async function fill(site: BackupSite, set: StatefulSet, file: string, changed: Set<StatefulSet>): Promise<LastBlock> {
-  const { kube, namespace } = site;
+async function fill(
+  context: BackupContext,
+  set: StatefulSet,
+  file: string,
+  changed: Set<StatefulSet>,
+): Promise<LastBlock> {
+  const { kube, namespace } = context;
   const restorer = volumePodOf(set, "mezo-restore");
   const name = nameOf(restorer);
   const container = restorer.spec?.containers[0]?.name ?? "";
@@ -128,20 +133,23 @@ async function fill(site: BackupSite, set: StatefulSet, file: string, changed: S
       const { status } = await kube.get(resources.pods, name, { namespace });
       return status?.containerStatuses?.[0]?.state?.running !== undefined;
     });
-    site.say(`restoring ${nameOf(set)}`);
+    context.log(`restoring ${nameOf(set)}`);
     const output = new PassThrough();
     const printed = text(output);
     const command = ["mezod", "restore", "--home", HOME];
     changed.add(set);
-    const { code, said } = await site.pipe({ name, container }, command, { input: createReadStream(file), output });
+    const { code, stderr } = await context.pipe({ name, container }, command, {
+      input: createReadStream(file),
+      output,
+    });
     output.end();
     if (code !== 0) {
       changed.delete(set);
-      throw new MezoError("invalid", `${nameOf(set)} has what it had: ${said.trim()}`);
+      throw new MezoError("invalid", `${nameOf(set)} has what it had: ${stderr.trim()}`);
     }
     return JSON.parse(await printed) as LastBlock;
   } finally {
     await kube.delete(resources.pods, name, { namespace, gracePeriodSeconds: 0 });
-    await until(`${name} to end`, async () => !(await podExists(site, name)));
+    await until(`${name} to end`, async () => !(await podExists(context, name)));
   }
 }

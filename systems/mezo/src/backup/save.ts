@@ -3,12 +3,12 @@
  */
 import { stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type BackupSite, copyOutput, saveFolder } from "@coracle/drill";
+import { type BackupContext, copyOutput, saveFolder } from "@coracle/drill";
 import { isPodReady, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { MezoError } from "../errors.ts";
 import { jsonText } from "../files.ts";
-import { CONTAINER, configMaps, FILES, GENESIS, HOME, nameOf, type Objects, SETTINGS, secrets } from "./site.ts";
+import { CONTAINER, configMaps, FILES, GENESIS, HOME, nameOf, type Objects, SETTINGS, secrets } from "./context.ts";
 
 export interface Saved {
   readonly folder: string;
@@ -21,14 +21,14 @@ export interface Saved {
 
 /** Creates the folder completely or not at all. Only the owner can read it. */
 export async function save(
-  site: BackupSite,
+  context: BackupContext,
   { parent, withKeys }: { readonly parent: string; readonly withKeys: boolean },
 ): Promise<Saved> {
-  const pod = await sourceOf(site);
+  const pod = await sourceOf(context);
   const saved = await saveFolder(parent, "mezo", async (draft) => {
-    await writeFile(join(draft, FILES.objects), jsonText(await objectsOf(site, withKeys)), { mode: 0o600 });
+    await writeFile(join(draft, FILES.objects), jsonText(await objectsOf(context, withKeys)), { mode: 0o600 });
     const file = join(draft, FILES.chain);
-    const height = await copyChain(site, nameOf(pod), file);
+    const height = await copyChain(context, nameOf(pod), file);
     return { label: `block-${height}`, height, sizeBytes: (await stat(file)).size };
   });
   const keys = withKeys ? "It has the validators' keys: keep it secret." : "It has no keys.";
@@ -36,7 +36,7 @@ export async function save(
 }
 
 /** Returns a validator that follows the chain, if there is one, because the others have fewer blocks. */
-async function sourceOf({ kube, namespace }: BackupSite): Promise<Pod> {
+async function sourceOf({ kube, namespace }: BackupContext): Promise<Pod> {
   const { items } = await kube.list(resources.pods, { namespace });
   const running = items.filter(({ status }) =>
     status?.containerStatuses?.some(({ name, state }) => name === CONTAINER && state?.running),
@@ -46,15 +46,16 @@ async function sourceOf({ kube, namespace }: BackupSite): Promise<Pod> {
   throw new MezoError("missing", "No validator is running, so there is nothing to copy. See: coracle status mezo");
 }
 
-async function copyChain(site: BackupSite, name: string, file: string): Promise<number> {
+async function copyChain(context: BackupContext, name: string, file: string): Promise<number> {
   const command = ["mezod", "backup", "--home", HOME];
-  const { code, said } = await copyOutput(site, { name, container: CONTAINER }, command, file);
-  const { height } = code === 0 ? (JSON.parse(said) as { readonly height: number }) : {};
-  if (height === undefined) throw new MezoError("invalid", `The chain of ${name} could not be copied: ${said.trim()}`);
+  const { code, stderr } = await copyOutput(context, { name, container: CONTAINER }, command, file);
+  const { height } = code === 0 ? (JSON.parse(stderr) as { readonly height: number }) : {};
+  if (height === undefined)
+    throw new MezoError("invalid", `The chain of ${name} could not be copied: ${stderr.trim()}`);
   return height;
 }
 
-export async function objectsOf({ kube, namespace }: BackupSite, withKeys: boolean): Promise<Objects> {
+export async function objectsOf({ kube, namespace }: BackupContext, withKeys: boolean): Promise<Objects> {
   const plain = <T extends { readonly metadata?: { readonly name?: string } }>(object: T): T => ({
     ...object,
     metadata: { name: nameOf(object) },

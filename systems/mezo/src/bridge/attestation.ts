@@ -59,8 +59,8 @@ const assetsUnlocked = struct({
 });
 
 /** The methods of contracts/BitcoinBridge.sol that are called here. */
-export const bitcoinBridge = (place: string) => ({
-  address: fromHex(place),
+export const bitcoinBridge = (contractAddress: string) => ({
+  address: fromHex(contractAddress),
   methods: {
     sequence: { inputs: [], outputs: [uint256] },
     tbtcToken: { inputs: [], outputs: [address] },

@@ -26,10 +26,10 @@ export interface Lock {
  */
 export interface SidecarClient extends ReaderClient {
   /**
-   * Returns the locks from number `first` on, at most `most`. Empty if there are none yet. If this fails, the chain
+   * Returns the locks from number `first` on, at most `max`. Empty if there are none yet. If this fails, the chain
    * continues without them.
    */
-  locksFrom(first: bigint, most: number): Promise<readonly Lock[]>;
+  locksFrom(first: bigint, max: number): Promise<readonly Lock[]>;
   /** Returns which contract pays out withdrawals. */
   payer(): Promise<Payer>;
   /**
@@ -52,7 +52,7 @@ export function connectSidecar(address: string, timeoutMs: number): SidecarClien
     // gRPC's pauses grow to two minutes, for which transfers would wait after the sidecar is back.
     "grpc.max_reconnect_backoff_ms": 3000,
   });
-  const ask = async <T>(name: keyof typeof METHODS, request: object): Promise<T> => {
+  const call = async <T>(name: keyof typeof METHODS, request: object): Promise<T> => {
     const { path, requestSerialize, responseDeserialize } = METHODS[name];
     const options = { deadline: Date.now() + timeoutMs };
     const answer = await new Promise<object>((resolve, reject) => {
@@ -65,13 +65,13 @@ export function connectSidecar(address: string, timeoutMs: number): SidecarClien
   };
   return {
     ...readerClient(client, address, timeoutMs),
-    async locksFrom(first, most) {
-      const request = { sequence_start: String(first), sequence_end: String(first + BigInt(most)) };
-      const { events } = await ask<{ readonly events: readonly Told[] }>("AssetsLockedEvents", request);
-      return locksOf(events, first, most);
+    async locksFrom(first, max) {
+      const request = { sequence_start: String(first), sequence_end: String(first + BigInt(max)) };
+      const { events } = await call<{ readonly events: readonly LockMessage[] }>("AssetsLockedEvents", request);
+      return locksOf(events, first, max);
     },
     async payer() {
-      const { chain_id, token, bridge, mezo_chain_id } = await ask<ContractMessage>("Contract", {});
+      const { chain_id, token, bridge, mezo_chain_id } = await call<ContractMessage>("Contract", {});
       if (!/^\d{1,78}$/.test(chain_id) || !/^\d{0,77}$/.test(mezo_chain_id))
         throw new MezoError("invalid", "The Ethereum sidecar named no chain.");
       return {
@@ -83,11 +83,11 @@ export function connectSidecar(address: string, timeoutMs: number): SidecarClien
     },
     async attest(withdrawal, signature) {
       const request = withdrawalMessage(withdrawal, signature);
-      return (await ask<{ readonly is_confirmed: boolean }>("AttestAssetsUnlocked", request)).is_confirmed;
+      return (await call<{ readonly is_confirmed: boolean }>("AttestAssetsUnlocked", request)).is_confirmed;
     },
     async payouts(request) {
       try {
-        return reportOf(await ask<ReportMessage>("Payouts", requestMessage(request)), request.withdrawals.length);
+        return reportOf(await call<ReportMessage>("Payouts", requestMessage(request)), request.withdrawals.length);
       } catch (error) {
         if ((error as { cause?: ServiceError }).cause?.code === status.UNIMPLEMENTED) return undefined;
         throw error;
@@ -99,7 +99,7 @@ export function connectSidecar(address: string, timeoutMs: number): SidecarClien
 
 type ContractMessage = Readonly<Record<"chain_id" | "token" | "bridge" | "mezo_chain_id", string>>;
 
-interface Told {
+interface LockMessage {
   readonly sequence: string;
   readonly recipient: string;
   readonly amount: string;
@@ -109,11 +109,11 @@ interface Told {
  * Converts the answer to locks. Throws MezoError `invalid` unless they begin with number `first` and are in order
  * without a gap.
  */
-function locksOf(events: readonly Told[], first: bigint, most: number): readonly Lock[] {
-  const isRight = ({ sequence, amount }: Told, index: number): boolean =>
+function locksOf(events: readonly LockMessage[], first: bigint, max: number): readonly Lock[] {
+  const isRight = ({ sequence, amount }: LockMessage, index: number): boolean =>
     sequence === String(first + BigInt(index)) && /^[1-9]\d{0,77}$/.test(amount);
-  if (events.length > most || !events.every(isRight)) {
-    throw new MezoError("invalid", `The Ethereum sidecar did not return the requested ${most} locks from ${first} on.`);
+  if (events.length > max || !events.every(isRight)) {
+    throw new MezoError("invalid", `The Ethereum sidecar did not return the requested ${max} locks from ${first} on.`);
   }
   return events.map(({ sequence, recipient, amount }) => ({
     sequence: BigInt(sequence),

@@ -26,11 +26,11 @@ export interface LockedEvent {
 const MAX_KEPT = 500_000;
 
 export class LockedEvents {
-  readonly #mostKept: number;
+  readonly #maxKept: number;
   #events: LockedEvent[] = [];
 
-  constructor(mostKept = MAX_KEPT) {
-    this.#mostKept = mostKept;
+  constructor(maxKept = MAX_KEPT) {
+    this.#maxKept = maxKept;
   }
 
   get size(): number {
@@ -74,7 +74,7 @@ export class LockedEvents {
     }
     for (const event of fresh) this.#events.push(event);
     // Remove a tenth at once. Otherwise every new event would copy the whole array.
-    if (this.#events.length > this.#mostKept * 1.1) this.#events = this.#events.slice(-this.#mostKept);
+    if (this.#events.length > this.#maxKept * 1.1) this.#events = this.#events.slice(-this.#maxKept);
     return fresh.length;
   }
 
@@ -110,7 +110,7 @@ export class LockedEvents {
   }
 }
 
-const clamp = (value: bigint, most: bigint): bigint => (value < 0n ? 0n : value > most ? most : value);
+const clamp = (value: bigint, max: bigint): bigint => (value < 0n ? 0n : value > max ? max : value);
 
 const isSame = (a: LockedEvent, b: LockedEvent): boolean =>
   a.recipient === b.recipient && a.amount === b.amount && a.block === b.block;

@@ -15,13 +15,13 @@ export interface Withdrawals {
   /** Address of the tBTC contract, from the chain's genesis. */
   readonly token: Address;
   /** Returns a withdrawal by its place, from 1 to `count`. Their numbers rise. */
-  get(place: bigint): Withdrawal;
+  get(index: bigint): Withdrawal;
   /** Returns when it was made, in ISO 8601. If that is no longer known, a later time. */
-  timeOf?(place: bigint): string | undefined;
+  timeOf?(index: bigint): string | undefined;
 }
 
 export interface OpenWithdrawal {
-  readonly place: bigint;
+  readonly index: bigint;
   readonly withdrawal: Withdrawal;
   /** Whether it was made before the start. Most of these are paid, so they don't count until that is known. */
   readonly isOld: boolean;
@@ -92,15 +92,15 @@ export class OpenWithdrawals {
     const { get } = this.#follow();
     let room = MAX_CHECKING - [...this.#entries.values()].filter(isChecking).length;
     for (; room > 0 && this.#unchecked > 0n; room--) {
-      const place = this.#unchecked--;
-      this.#add({ place, withdrawal: get(place), isOld: true, status: UNKNOWN });
+      const index = this.#unchecked--;
+      this.#add({ index, withdrawal: get(index), isOld: true, status: UNKNOWN });
     }
     this.#limitSpent(get);
     return this.#sorted();
   }
 
   note(entry: OpenWithdrawal, status: PayoutStatus): void {
-    if (status.state === "paid") this.#entries.delete(entry.place);
+    if (status.state === "paid") this.#entries.delete(entry.index);
     else if (status.isSpent) entry.status = SPENT;
     else if (status.state !== "unknown") entry.status = status;
     // A sidecar that has restarted knows less than it has told before.
@@ -109,13 +109,13 @@ export class OpenWithdrawals {
 
   transfer(sequence: bigint): Transfer | undefined {
     const chain = this.#follow();
-    const place = placeOf(chain, sequence);
-    if (place === undefined) return undefined;
-    const withdrawal = chain.get(place);
-    const isUnchecked = place <= this.#unchecked && !this.#isSettled(withdrawal);
-    const status = isUnchecked ? UNKNOWN : this.#deferred.has(place) ? SPENT : PAID;
-    const entry = this.#entries.get(place) ?? { place, withdrawal, isOld: true, status };
-    entry.since ??= chain.timeOf?.(place);
+    const index = indexOf(chain, sequence);
+    if (index === undefined) return undefined;
+    const withdrawal = chain.get(index);
+    const isUnchecked = index <= this.#unchecked && !this.#isSettled(withdrawal);
+    const status = isUnchecked ? UNKNOWN : this.#deferred.has(index) ? SPENT : PAID;
+    const entry = this.#entries.get(index) ?? { index, withdrawal, isOld: true, status };
+    entry.since ??= chain.timeOf?.(index);
     return transferOf(entry);
   }
 
@@ -124,38 +124,38 @@ export class OpenWithdrawals {
     // The node has jumped to a snapshot.
     if (chain.count < this.#taken || chain.count > this.#taken + BigInt(MAX_CHECKING)) this.forget();
     while (this.#taken < chain.count) {
-      const place = ++this.#taken;
+      const index = ++this.#taken;
       const status = { ...UNKNOWN, needsSignature: true };
-      this.#add({ place, withdrawal: chain.get(place), isOld: false, status });
+      this.#add({ index, withdrawal: chain.get(index), isOld: false, status });
     }
     return chain;
   }
 
   #add(entry: OpenWithdrawal): void {
-    if (!this.#isSettled(entry.withdrawal)) this.#entries.set(entry.place, entry);
+    if (!this.#isSettled(entry.withdrawal)) this.#entries.set(entry.index, entry);
   }
 
   /** Keeps asking about the newest ones, whose logs a provider is most likely to have. */
   #limitSpent(get: Withdrawals["get"]): void {
     const spent = this.#sorted().filter(isSpent);
-    for (const { place } of spent.slice(0, -MAX_CHECKING).reverse()) {
-      this.#entries.delete(place);
-      this.#deferred.add(place);
+    for (const { index } of spent.slice(0, -MAX_CHECKING).reverse()) {
+      this.#entries.delete(index);
+      this.#deferred.add(index);
     }
     let room = MAX_CHECKING - spent.length;
-    for (const place of this.#deferred) {
+    for (const index of this.#deferred) {
       if (room-- <= 0) return;
-      this.#deferred.delete(place);
-      this.#add({ place, withdrawal: get(place), isOld: true, status: SPENT });
+      this.#deferred.delete(index);
+      this.#add({ index, withdrawal: get(index), isOld: true, status: SPENT });
     }
   }
 
   #sorted(): readonly OpenWithdrawal[] {
-    return [...this.#entries.values()].sort((a, b) => Number(a.place - b.place));
+    return [...this.#entries.values()].sort((a, b) => Number(a.index - b.index));
   }
 }
 
-function placeOf({ count, get }: Withdrawals, sequence: bigint): bigint | undefined {
+function indexOf({ count, get }: Withdrawals, sequence: bigint): bigint | undefined {
   for (let [low, high] = [1n, count]; low <= high; ) {
     const middle = (low + high) / 2n;
     const found = get(middle).sequence;

@@ -64,7 +64,7 @@ export interface ReaderClient extends DepositSource {
 
 /** `address` is for messages. Methods reject with MezoError `invalid` after a refusal, and otherwise `unreachable`. */
 export function readerClient(client: Client, address: string, timeoutMs: number): ReaderClient {
-  const ask = <T>(name: Name, values: readonly unknown[], limitMs = timeoutMs): Promise<T> =>
+  const call = <T>(name: Name, values: readonly unknown[], limitMs = timeoutMs): Promise<T> =>
     new Promise((resolve, reject) => {
       const options = { deadline: Date.now() + limitMs };
       client.makeUnaryRequest(pathOf(name), encode, decode, values, options, (error, answer) => {
@@ -75,12 +75,12 @@ export function readerClient(client: Client, address: string, timeoutMs: number)
     });
   return {
     async report(first, limit) {
-      const report = await ask<DepositReport | undefined>("Report", [String(first), limit]);
+      const report = await call<DepositReport | undefined>("Report", [String(first), limit]);
       if (report === undefined || isSound(report, first, limit)) return report;
       return refuse(`The Ethereum sidecar did not return the requested ${limit} locks from ${first} on.`);
     },
-    find: (id) => ask<readonly Deposit[]>("Find", [id]),
-    read: (method, params) => ask("Read", [method, params], READ_TIMEOUT_MS),
+    find: (id) => call<readonly Deposit[]>("Find", [id]),
+    read: (method, params) => call("Read", [method, params], READ_TIMEOUT_MS),
   };
 }
 

@@ -78,13 +78,13 @@ export async function serveSidecar({
     is_confirmed: await payouts.offer(withdrawalOf(request), request.signature),
   }));
   const exchange = answering(async (request: RequestMessage) => reportMessage(payouts.exchange(requestOf(request))));
-  const tellVersion: handleUnaryCall<object, object> = (_call, answer) => answer(null, { version });
+  const getVersion: handleUnaryCall<object, object> = (_call, answer) => answer(null, { version });
   server.addService(METHODS, {
     AssetsLockedEvents: assetsLocked,
     Contract: contract,
     AttestAssetsUnlocked: attest,
     Payouts: exchange,
-    Version: tellVersion,
+    Version: getVersion,
   });
   if (reader) addReader(server, reader);
   const port = await new Promise<number>((resolve, reject) => {

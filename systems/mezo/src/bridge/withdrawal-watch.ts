@@ -262,10 +262,10 @@ export class WithdrawalWatch {
     if (!key) return [];
     const start = Math.max(
       0,
-      due.findIndex(({ place }) => place >= this.#resumeAt),
+      due.findIndex(({ index }) => index >= this.#resumeAt),
     );
     for (const entry of [...due.slice(start), ...due.slice(0, start)].slice(0, MAX_SIGNATURES)) {
-      this.#resumeAt = entry.place + 1n;
+      this.#resumeAt = entry.index + 1n;
       const isPaid = await this.#options.sidecar.attest(entry.withdrawal, this.#sign(entry, payer, key));
       this.#hasTrustedNumbers ||= isPaid;
       this.#open.note(entry, isPaid ? PAID : SIGNED);

@@ -99,8 +99,8 @@ export function addTransferCommand(program: Command, { print }: Globals): void {
         if (!/^(0x[0-9a-f]{64}|[1-9]\d{0,37})$/i.test(id))
           throw new MezoError("usage", "A transfer has a number from 1 on, or a transaction's hash: 0x and 64 digits");
         const { signal } = new AbortController();
-        const ask = (mezo: EthereumNode) => mezo.request("mezo_getTransfers", [id, flags.direction], signal);
-        const found = (await using(connectMezo(flags.node), ask)) as readonly Transfer[];
+        const call = (mezo: EthereumNode) => mezo.request("mezo_getTransfers", [id, flags.direction], signal);
+        const found = (await using(connectMezo(flags.node), call)) as readonly Transfer[];
         if (found.length === 0 && !flags.json)
           throw new MezoError(
             "missing",

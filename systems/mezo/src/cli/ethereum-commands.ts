@@ -70,7 +70,7 @@ export function addEthereumCommands(testnet: Command, { print }: Globals): void 
       await runEthereum({ dir, address, ...signers });
     });
 
-  withPlace(testnet.command("lock <amount>"))
+  withLocationOptions(testnet.command("lock <amount>"))
     .description(
       "lock test tBTC in the bridge's contract, for which an address gets as much BTC on the validators' chain",
     )
@@ -84,7 +84,7 @@ export function addEthereumCommands(testnet: Command, { print }: Globals): void 
       print(`Lock ${number}: ${text} tBTC for ${recipient}`);
     });
 
-  withPlace(testnet.command("faucet <address>"))
+  withLocationOptions(testnet.command("faucet <address>"))
     .description("give an address ether and test tBTC on the test Ethereum")
     .option("--amount <number>", "amount of each", "1")
     .action(async (address: string, { amount: text, ...where }: Where & { readonly amount: string }) => {
@@ -113,7 +113,7 @@ export function addEthereumCommands(testnet: Command, { print }: Globals): void 
     });
 }
 
-const withPlace = (command: Command): Command =>
+const withLocationOptions = (command: Command): Command =>
   command
     .option(
       "--ethereum-node-address <url>",

@@ -21,12 +21,12 @@ interface GenvalOptions {
   readonly outputDocument?: string;
 }
 
-export function addGenesisCommands(program: Command, { home, print, asking }: Globals): void {
+export function addGenesisCommands(program: Command, { home, print, withPrompter }: Globals): void {
   const genesis = program.command("genesis").description("create and check the chain's genesis");
   const addressFor = async (nameOrAddress: string): Promise<Uint8Array> =>
     /^(mezo1|0x)/.test(nameOrAddress)
       ? addressOf(nameOrAddress)
-      : (await asking(async (asker) => (await unlocked(home().keyring, asker)).get(nameOrAddress))).address;
+      : (await withPrompter(async (prompter) => (await unlocked(home().keyring, prompter)).get(nameOrAddress))).address;
 
   genesis
     .command("add-account <address-or-key> <coins>")

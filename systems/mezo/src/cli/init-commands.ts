@@ -42,7 +42,7 @@ function sourceOf({ token, ethereumChainId: chainId }: Pick<TestnetFlags, "token
   throw new MezoError("usage", "Give both --token, as 0x and 40 digits, and --ethereum-chain-id, as a number");
 }
 
-export function addInitCommand(program: Command, { home, print, asking }: Globals): void {
+export function addInitCommand(program: Command, { home, print, withPrompter }: Globals): void {
   program
     .command("init <moniker>")
     .description("create a node's folder with settings, keys and an empty genesis; never replaces existing keys")
@@ -51,7 +51,9 @@ export function addInitCommand(program: Command, { home, print, asking }: Global
     .option("--recover", "derive the validator's key from a recovery phrase, which is asked for")
     .option("--overwrite", "replace an existing genesis")
     .action(async (moniker: string, { chainId, hardfork, recover, overwrite = false }: InitOptions) => {
-      const mnemonic = recover ? checkedMnemonic(await asking(({ ask }) => ask("Your BIP-39 words"))) : undefined;
+      const mnemonic = recover
+        ? checkedMnemonic(await withPrompter(({ prompt }) => prompt("Your BIP-39 words")))
+        : undefined;
       const options = { moniker, chainId, hardfork, overwrite, ...(mnemonic && { mnemonic }) };
       const { nodeId } = await initNode(home(), options);
       print(`${home().dir} is ready. Node id: ${nodeId}`);

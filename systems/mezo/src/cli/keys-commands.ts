@@ -4,7 +4,7 @@ import { accountFromMnemonic, checkedMnemonic, newMnemonic } from "../keys/accou
 import { hasPassword, type Keyring, openKeyring } from "../keys/keyring.ts";
 import { accountName, operatorName } from "../keys/names.ts";
 import { readSettings } from "../toml/read.ts";
-import type { Asker, Globals } from "./shared.ts";
+import type { Globals, Prompter } from "./shared.ts";
 
 interface Options {
   readonly keyringBackend: string;
@@ -18,20 +18,20 @@ interface AddOptions extends Options {
 }
 
 /** Opens an existing keyring. Rejects with MezoError `missing` if there is none. */
-export async function unlocked(dir: string, { ask }: Asker): Promise<Keyring> {
-  if (await hasPassword(dir)) return openKeyring({ dir, password: await ask("Keyring password") });
+export async function unlocked(dir: string, { prompt }: Prompter): Promise<Keyring> {
+  if (await hasPassword(dir)) return openKeyring({ dir, password: await prompt("Keyring password") });
   throw new MezoError("missing", `There is no keyring in ${dir}. mezod keys add creates one.`);
 }
 
 /** Opens the keyring, or creates one and asks for its password twice. */
-async function unlockedOrNew(dir: string, asker: Asker): Promise<Keyring> {
-  if (await hasPassword(dir)) return unlocked(dir, asker);
-  const password = await asker.ask("New keyring password");
-  if ((await asker.ask("The same again")) === password) return openKeyring({ dir, password });
+async function unlockedOrNew(dir: string, prompter: Prompter): Promise<Keyring> {
+  if (await hasPassword(dir)) return unlocked(dir, prompter);
+  const password = await prompter.prompt("New keyring password");
+  if ((await prompter.prompt("The same again")) === password) return openKeyring({ dir, password });
   throw new MezoError("usage", "The passwords differ. Nothing was stored.");
 }
 
-export function addKeysCommands(program: Command, { home, print, note, asking }: Globals): void {
+export function addKeysCommands(program: Command, { home, print, note, withPrompter }: Globals): void {
   const keys = program.command("keys").description("manage the accounts in this node's encrypted keyring");
   const command = (usage: string, about: string): Command =>
     keys
@@ -57,10 +57,10 @@ export function addKeysCommands(program: Command, { home, print, note, asking }:
     .option("--no-backup", "do not show the new key's recovery phrase")
     .action(async (name: string, given: AddOptions & { readonly backup: boolean }) => {
       const options = await withFormat(given);
-      await asking(async (asker) => {
-        const mnemonic = options.recover ? checkedMnemonic(await asker.ask("Your BIP-39 words")) : newMnemonic();
+      await withPrompter(async (prompter) => {
+        const mnemonic = options.recover ? checkedMnemonic(await prompter.prompt("Your BIP-39 words")) : newMnemonic();
         const account = await accountFromMnemonic(mnemonic);
-        await (await unlockedOrNew(home().keyring, asker)).add(name, account);
+        await (await unlockedOrNew(home().keyring, prompter)).add(name, account);
         const isShown = options.backup && !options.recover;
         show(name, account.address, options, isShown && options.output === "json" ? mnemonic : undefined);
         if (isShown && options.output !== "json") {
@@ -78,7 +78,7 @@ export function addKeysCommands(program: Command, { home, print, note, asking }:
         const name = named ?? settings["keyring-default-keyname"];
         if (name === "")
           throw new MezoError("usage", "Which key? Name it, or set keyring-default-keyname in client.toml.");
-        const { address } = await asking(async (asker) => (await unlocked(home().keyring, asker)).get(name));
+        const { address } = await withPrompter(async (prompter) => (await unlocked(home().keyring, prompter)).get(name));
         if (options.bech === "val") print(operatorName(address));
         else if (options.address) print(accountName(address));
         else show(name, address, options);
@@ -86,8 +86,8 @@ export function addKeysCommands(program: Command, { home, print, note, asking }:
     );
   command("list", "all keys").action(async (given: Options) => {
     const options = await withFormat(given);
-    await asking(async (asker) => {
-      const keyring = await unlocked(home().keyring, asker);
+    await withPrompter(async (prompter) => {
+      const keyring = await unlocked(home().keyring, prompter);
       for (const name of await keyring.names()) show(name, (await keyring.get(name)).address, options);
     });
   });

@@ -89,7 +89,7 @@ async function addBridge(client: PrecompileClient, account: Account, operators: 
   return lacking.length === 0 ? undefined : client.send(account, pool, "addPrivilege", lacking, BRIDGE);
 }
 
-export function addPoaCommands(program: Command, { home, print, asking }: Globals): void {
+export function addPoaCommands(program: Command, { home, print, withPrompter }: Globals): void {
   const poa = program
     .command("poa")
     .description("manage the validators, applications, privileges and owner of the chain");
@@ -109,8 +109,8 @@ export function addPoaCommands(program: Command, { home, print, asking }: Global
     }
   };
   const send = async (options: Options, work: (client: PrecompileClient, account: Account) => Sent) => {
-    const account = await asking(async (asker) => {
-      const keyring = await unlocked(home().keyring, asker);
+    const account = await withPrompter(async (prompter) => {
+      const keyring = await unlocked(home().keyring, prompter);
       return keyring.get(options.from ?? onlyOf(await keyring.names()));
     });
     const hash = await withClient(options, (client) => work(client, account));

@@ -2,7 +2,7 @@
 import { Command, CommanderError } from "commander";
 import { defaultHome, homeAt } from "../home.ts";
 import { versionOf } from "../version.ts";
-import { asking } from "./ask.ts";
+import { withPrompter } from "./prompt.ts";
 import type { Globals, Terminal } from "./shared.ts";
 
 const USAGE_ERROR = 2;
@@ -46,7 +46,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<AddCommands>>> = {
 const ownTerminal: Terminal = {
   print: (line) => void process.stdout.write(`${line}\n`),
   note: (line) => void process.stderr.write(`${line}\n`),
-  asking,
+  withPrompter,
 };
 
 /** Resolves with the exit code. Rejects with the error if the command failed. */

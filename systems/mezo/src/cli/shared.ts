@@ -1,9 +1,9 @@
 import type { Home } from "../home.ts";
 
 /** Asks for secrets that must not be on the command line, such as passwords and mnemonics. */
-export interface Asker {
+export interface Prompter {
   /** Rejects with MezoError `usage` if no answer comes. */
-  ask(question: string): Promise<string>;
+  prompt(question: string): Promise<string>;
 }
 
 /** How a command communicates with the user. */
@@ -12,7 +12,7 @@ export interface Terminal {
   readonly print: (line: string) => void;
   /** Prints any other line to stderr. */
   readonly note: (line: string) => void;
-  readonly asking: <T>(work: (asker: Asker) => Promise<T>) => Promise<T>;
+  readonly withPrompter: <T>(work: (prompter: Prompter) => Promise<T>) => Promise<T>;
 }
 
 /**

@@ -15,12 +15,12 @@ export function addStatusCommand(program: Command, { home, print }: Globals): vo
     .action(async ({ node, output }: { readonly node?: string; readonly output: string }) => {
       if (output !== "json" && output !== "text") throw new MezoError("usage", "--output is json or text");
       const address = node ?? (await readSettings(home().dir)).settings.node;
-      const status = await ask(address.replace(/^tcp:/, "http:").replace(/\/$/, ""));
+      const status = await call(address.replace(/^tcp:/, "http:").replace(/\/$/, ""));
       print(JSON.stringify(status, undefined, output === "text" ? 2 : undefined));
     });
 }
 
-async function ask(address: string): Promise<unknown> {
+async function call(address: string): Promise<unknown> {
   const url = `${address}/status`;
   if (!URL.canParse(url))
     throw new MezoError("usage", `${address.slice(0, 100)} is not an address: write tcp://HOST:PORT`);

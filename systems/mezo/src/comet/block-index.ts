@@ -4,13 +4,13 @@
  */
 import { open, type RootDatabase } from "lmdb";
 
-export interface Place {
+export interface TxPosition {
   readonly height: number;
   readonly index: number;
 }
 
 const LAST = Buffer.from("last");
-const PLACE_BYTES = 12;
+const POSITION_BYTES = 12;
 
 export class BlockIndex {
   readonly #root: RootDatabase<Buffer, Buffer>;
@@ -23,12 +23,12 @@ export class BlockIndex {
 
   /** Height of the last block in the index; 0 if it is empty. */
   get last(): number {
-    return this.#place(LAST)?.height ?? 0;
+    return this.#position(LAST)?.height ?? 0;
   }
 
   /** Returns the place of a transaction. For a block, the index is 0. */
-  find(hash: Uint8Array): Place | undefined {
-    return hash.length === 32 ? this.#place(Buffer.from(hash)) : undefined;
+  find(hash: Uint8Array): TxPosition | undefined {
+    return hash.length === 32 ? this.#position(Buffer.from(hash)) : undefined;
   }
 
   /**
@@ -37,10 +37,10 @@ export class BlockIndex {
    */
   async add(height: number, blockHash: string, transactions: readonly string[]): Promise<void> {
     const put = (hash: string, index: number) =>
-      this.#root.put(Buffer.from(hash, "hex"), placeBytes({ height, index }));
+      this.#root.put(Buffer.from(hash, "hex"), encodePosition({ height, index }));
     put(blockHash, 0);
     for (const [index, hash] of transactions.entries()) put(hash, index);
-    await this.#root.put(LAST, placeBytes({ height, index: 0 }));
+    await this.#root.put(LAST, encodePosition({ height, index: 0 }));
   }
 
   /** Looks at the next entries, round and round, and removes those below this height with the next `add`. */
@@ -56,14 +56,14 @@ export class BlockIndex {
     return this.#root.close();
   }
 
-  #place(key: Buffer): Place | undefined {
+  #position(key: Buffer): TxPosition | undefined {
     const found = this.#root.getBinary(key);
     return found && { height: Number(found.readBigUInt64BE(0)), index: found.readUInt32BE(8) };
   }
 }
 
-function placeBytes({ height, index }: Place): Buffer {
-  const bytes = Buffer.alloc(PLACE_BYTES);
+function encodePosition({ height, index }: TxPosition): Buffer {
+  const bytes = Buffer.alloc(POSITION_BYTES);
   bytes.writeBigUInt64BE(BigInt(height));
   bytes.writeUInt32BE(index, 8);
   return bytes;

@@ -50,13 +50,13 @@ export type CallerFor = (id: Id) => Caller;
 
 export class Dispatch {
   readonly #environment: Environment;
-  readonly #mostInBatch: number;
+  readonly #maxBatchSize: number;
   readonly #workload = new Workload(ALL_BATCHES_BYTES);
 
-  /** `mostInBatch` is the maximum number of requests in a batch. 0 means no limit. */
-  constructor(environment: Environment, mostInBatch: number) {
+  /** `maxBatchSize` is the maximum number of requests in a batch. 0 means no limit. */
+  constructor(environment: Environment, maxBatchSize: number) {
     this.#environment = environment;
-    this.#mostInBatch = mostInBatch;
+    this.#maxBatchSize = maxBatchSize;
   }
 
   async byUrl(name: string, query: URLSearchParams): Promise<Reply> {
@@ -75,11 +75,11 @@ export class Dispatch {
       return { status: 500, text: errorText(parseError(`error unmarshaling request: ${messageOf(error)}`)) };
     }
     if (!Array.isArray(value)) return { status: 200, ...(await this.#one(value, callerFor)) };
-    if (this.#mostInBatch > 0 && value.length > this.#mostInBatch)
+    if (this.#maxBatchSize > 0 && value.length > this.#maxBatchSize)
       return {
         status: 200,
         text: errorText(
-          invalidRequest(`batch request exceeds maximum (${this.#mostInBatch}) allowed number of requests`),
+          invalidRequest(`batch request exceeds maximum (${this.#maxBatchSize}) allowed number of requests`),
         ),
       };
     const share = this.#workload.open();

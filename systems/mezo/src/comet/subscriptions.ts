@@ -78,11 +78,11 @@ export class Subscriptions {
     let count = 0;
     for await (const event of this.#eventsOf(height)) {
       if (++count % TURN === 0) await new Promise((resolve) => setImmediate(resolve));
-      this.#tell(event);
+      this.#notify(event);
     }
   }
 
-  #tell({ tags, data }: Published): void {
+  #notify({ tags, data }: Published): void {
     let rest: string | undefined;
     for (const subscription of [...this.#byClient.values()].flatMap((own) => [...own.values()])) {
       if (!isMatch(subscription.query, tags)) continue;

@@ -6,9 +6,9 @@ import { type CometOptions, serveHere } from "./serve.ts";
 import type { FromThread } from "./thread.ts";
 
 const { module, data, options } = workerData as { module: string; data: unknown; options: CometOptions };
-const tell = (message: FromThread) => parentPort?.postMessage(message);
+const notify = (message: FromThread) => parentPort?.postMessage(message);
 
-const fail = (error: unknown): void => tell({ type: "failed", message: messageOf(error) });
+const fail = (error: unknown): void => notify({ type: "failed", message: messageOf(error) });
 
 try {
   const { createBackend } = (await import(module)) as { createBackend(data: unknown): Promise<Backend> | Backend };
@@ -18,7 +18,7 @@ try {
     // Exit explicitly, because the backend's stores and ports would keep the thread alive.
     process.exit(0);
   });
-  tell({ type: "listening", host, port });
+  notify({ type: "listening", host, port });
 } catch (error) {
   fail(error);
 }

@@ -1,5 +1,5 @@
 /** Checks what must be true after a fault: all validators follow the same chain, and no key has contradicted itself. */
-import { behind, insisting, recovery, type ScenarioSite, type ScenarioVerdict, unreachable } from "@coracle/drill";
+import { behind, insisting, recovery, type ScenarioContext, type ScenarioVerdict, unreachable } from "@coracle/drill";
 import { isPodReady } from "@coracle/kube";
 import type { Observation } from "./observation.ts";
 
@@ -7,10 +7,10 @@ import type { Observation } from "./observation.ts";
 const FURTHER = 2;
 
 /** Waits until every validator is ready, has a new block, and signs. Resolves with how long that took. */
-export function recovered(site: ScenarioSite, watch: Observation, size: number): Promise<number> {
+export function recovered(context: ScenarioContext, watch: Observation, size: number): Promise<number> {
   const begun = performance.now();
-  const goal = watch.chronicle.height + FURTHER;
-  return recovery(site, "the validators to go on", async () => {
+  const goal = watch.history.height + FURTHER;
+  return recovery(context, "the validators to go on", async () => {
     const { all } = watch.validators;
     if (all.length < size) return `only ${all.length} of ${size} validators are there`;
     const unready = all.find(({ pod }) => !isPodReady(pod));
@@ -26,17 +26,17 @@ function silentSince({ chain, witness }: Observation, since: number): string | u
 }
 
 /** Checks everything since the last verdict. */
-export async function judge(site: ScenarioSite, watch: Observation): Promise<ScenarioVerdict> {
-  const { chronicle, witness, validators } = watch;
-  const [first, last] = [watch.judged.height + 1, chronicle.height];
+export async function judge(context: ScenarioContext, watch: Observation): Promise<ScenarioVerdict> {
+  const { history, witness, validators } = watch;
+  const [first, last] = [watch.judged.height + 1, history.height];
   const broken = [
-    ...chronicle.problems.splice(0),
-    ...(await chronicle.differences(
-      validators.all.map((validator) => insisting(site, validator)),
+    ...history.problems.splice(0),
+    ...(await history.differences(
+      validators.all.map((validator) => insisting(context, validator)),
       first,
       last,
     )),
-    ...(await forks(site, watch, first, last)),
+    ...(await forks(context, watch, first, last)),
     ...witness.contradictions.slice(watch.judged.contradictions).map(({ validator, texts }) => {
       const [one, other] = texts.map((text) => JSON.stringify(text));
       return `validator ${validator} has signed twice: ${one} and ${other}`;
@@ -48,7 +48,7 @@ export async function judge(site: ScenarioSite, watch: Observation): Promise<Sce
 
 /** Compares the decided blocks of all validators. The witness also checks the signatures in them. */
 async function forks(
-  site: ScenarioSite,
+  context: ScenarioContext,
   { chain, witness }: Observation,
   first: number,
   last: number,
@@ -58,7 +58,7 @@ async function forks(
   for (const [peer, service] of chain.services) {
     let blocks: Awaited<ReturnType<typeof witness.decided>> = [];
     // The witness gets fewer blocks if the validator does not answer in time.
-    await site.waitFor(`the blocks of ${service}`, async () => {
+    await context.waitFor(`the blocks of ${service}`, async () => {
       blocks = await witness.decided(peer, first, last);
       if (blocks.length === 0 && last >= first) throw unreachable(`${service}'s port for peers`);
       return blocks.length >= last + 1 - first;
@@ -75,21 +75,21 @@ async function forks(
 }
 
 /** Checks what only the end of a drill can show: the payments, and the bridge. */
-export async function judgeAll(site: ScenarioSite, watch: Observation): Promise<ScenarioVerdict> {
-  const payments = await judgePayments(site, watch);
+export async function judgeAll(context: ScenarioContext, watch: Observation): Promise<ScenarioVerdict> {
+  const payments = await judgePayments(context, watch);
   const bridge = await watch.crossings.judge();
   return { facts: { ...payments.facts, ...bridge.facts }, broken: [...payments.broken, ...bridge.broken] };
 }
 
 /** Checks all payments after the last one was sent: each must be in the chain exactly once, on every validator. */
-async function judgePayments(site: ScenarioSite, watch: Observation): Promise<ScenarioVerdict> {
-  const { payments, chronicle, validators, witness } = watch;
+async function judgePayments(context: ScenarioContext, watch: Observation): Promise<ScenarioVerdict> {
+  const { payments, history, validators, witness } = watch;
   watch.stopPaying();
-  await site.waitFor("the last payments to be final", () => payments.waiting === 0);
-  const goal = chronicle.height;
-  await recovery(site, "all validators to have them", () => behind(validators.all, goal));
+  await context.waitFor("the last payments to be final", () => payments.waiting === 0);
+  const goal = history.height;
+  await recovery(context, "all validators to have them", () => behind(validators.all, goal));
   const problems = await Promise.all(
-    validators.all.map((validator) => payments.problemsAt(insisting(site, validator), goal)),
+    validators.all.map((validator) => payments.problemsAt(insisting(context, validator), goal)),
   );
   const signatures = [...witness.heard.values()].reduce((sum, count) => sum + count, 0);
   return {

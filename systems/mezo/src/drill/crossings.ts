@@ -4,7 +4,7 @@
  */
 import { randomBytes } from "node:crypto";
 import { type AuditReport, btc as btcText } from "@coracle/bridge";
-import type { ScenarioSite, ScenarioVerdict } from "@coracle/drill";
+import type { ScenarioContext, ScenarioVerdict } from "@coracle/drill";
 import { fromHex, toHex } from "@coracle/evm";
 import { callAt } from "@coracle/evm/drill";
 import { readTotals, readWithdrawals } from "../audit/mezo-side.ts";
@@ -32,21 +32,21 @@ export interface Crossings {
   stop(): Promise<void>;
 }
 
-export async function startCrossings(site: ScenarioSite, validators: Validators): Promise<Crossings> {
-  const traffic = await Traffic.open(site, validators);
+export async function startCrossings(context: ScenarioContext, validators: Validators): Promise<Crossings> {
+  const traffic = await Traffic.open(context, validators);
   return {
     stop: async () => traffic?.stop(),
     async judge() {
       const moved =
         (await traffic?.settle()) ?? "none, because the validators name no Ethereum, or another than the one for tests";
-      const { facts, broken } = await auditIn(site, validators);
+      const { facts, broken } = await auditIn(context, validators);
       return { facts: { "transfers over the bridge": moved, ...facts }, broken };
     },
   };
 }
 
 class Traffic {
-  readonly #site: ScenarioSite;
+  readonly #context: ScenarioContext;
   readonly #validators: Validators;
   readonly #ethereum: EthereumNode;
   readonly #contracts: EthereumIdentity;
@@ -57,19 +57,24 @@ class Traffic {
   #turn = 0;
 
   /** Resolves with undefined unless the chain's Ethereum is the one in the pod for tests. */
-  static async open(site: ScenarioSite, validators: Validators): Promise<Traffic | undefined> {
-    const pod = (await site.pods()).find(({ metadata }) => metadata?.labels?.type === "ethereum");
+  static async open(context: ScenarioContext, validators: Validators): Promise<Traffic | undefined> {
+    const pod = (await context.pods()).find(({ metadata }) => metadata?.labels?.type === "ethereum");
     const [name, address] = [pod?.metadata?.name, pod?.status?.podIP];
     if (!name || !address) return undefined;
-    const ethereum = nodeAt(site, name, address);
+    const ethereum = nodeAt(context, name, address);
     const status = await validators.all[0]?.ask<{ readonly ethereum?: EthereumIdentity | null }>("mezo_bridgeStatus");
     const own = status?.ethereum;
     const hash = await readGenesisHash(ethereum, AbortSignal.timeout(ATTEMPT_MS)).catch(() => undefined);
-    return hash && own?.genesisHash === hash ? new Traffic(site, validators, ethereum, own) : undefined;
+    return hash && own?.genesisHash === hash ? new Traffic(context, validators, ethereum, own) : undefined;
   }
 
-  private constructor(site: ScenarioSite, validators: Validators, ethereum: EthereumNode, contracts: EthereumIdentity) {
-    this.#site = site;
+  private constructor(
+    context: ScenarioContext,
+    validators: Validators,
+    ethereum: EthereumNode,
+    contracts: EthereumIdentity,
+  ) {
+    this.#context = context;
     this.#validators = validators;
     this.#ethereum = ethereum;
     this.#contracts = contracts;
@@ -86,11 +91,11 @@ class Traffic {
 
   /** Resolves with words that say what was moved. */
   async settle(): Promise<string> {
-    const site = this.#site;
-    await site.waitFor("a deposit and a withdrawal", async () => (await this.#progress()).withdrawals > 0);
+    const context = this.#context;
+    await context.waitFor("a deposit and a withdrawal", async () => (await this.#progress()).withdrawals > 0);
     await this.stop();
     let withdrawals = 0;
-    await site.waitFor("the drill's deposits to be credited and its withdrawals to be paid", async () => {
+    await context.waitFor("the drill's deposits to be credited and its withdrawals to be paid", async () => {
       const progress = await this.#progress();
       withdrawals = progress.withdrawals;
       return progress.hasEnded;
@@ -100,7 +105,7 @@ class Traffic {
 
   /** Faults make attempts fail. What has got into a block counts, whatever its sender has heard. */
   async #repeat(attempt: (signal: AbortSignal) => Promise<void>): Promise<void> {
-    for (const { signal } = this.#stopping; !signal.aborted; await this.#site.pause(PAUSE_MS))
+    for (const { signal } = this.#stopping; !signal.aborted; await this.#context.pause(PAUSE_MS))
       await attempt(AbortSignal.any([signal, AbortSignal.timeout(ATTEMPT_MS)])).catch(() => undefined);
   }
 
@@ -140,23 +145,23 @@ class Traffic {
     const { name, pod } = all[this.#turn++ % all.length] ?? {};
     const address = pod?.status?.podIP;
     if (!name || !address) throw new MezoError("unreachable", "The validator has no address.");
-    const node = nodeAt(this.#site, name, address);
+    const node = nodeAt(this.#context, name, address);
     return { ...node, request: (method, params) => node.request(method, params, signal) };
   }
 }
 
-const nodeAt = (site: ScenarioSite, name: string, address: string): EthereumNode => ({
+const nodeAt = (context: ScenarioContext, name: string, address: string): EthereumNode => ({
   async request(method, params, signal) {
     signal.throwIfAborted();
-    const { result, error } = await callAt(site.reach({ name, address }, RPC_PORT), method, params, ANSWER_MS);
+    const { result, error } = await callAt(context.reach({ name, address }, RPC_PORT), method, params, ANSWER_MS);
     if (error) throw new MezoError("invalid", error.message);
     return result;
   },
   close() {},
 });
 
-async function auditIn(site: ScenarioSite, validators: Validators): Promise<ScenarioVerdict> {
-  const { code, output } = await site.exec(validators.all[0]?.name ?? "", CONTAINER, ["mezod", "audit", "--json"]);
+async function auditIn(context: ScenarioContext, validators: Validators): Promise<ScenarioVerdict> {
+  const { code, output } = await context.exec(validators.all[0]?.name ?? "", CONTAINER, ["mezod", "audit", "--json"]);
   const json = output.split("\n").find((line) => line.startsWith("{"));
   if (!json) return { facts: { audit: `not made: ${output.trim() || `exit code ${code}`}` }, broken: [] };
   const { isClean, deposits, withdrawals, shortfall, differences } = JSON.parse(json) as AuditReport;

@@ -3,15 +3,15 @@ import { DrillError, heavyVerdict } from "@coracle/drill";
 import { HeavyCalls } from "@coracle/evm/drill";
 import { readFunder } from "./installation.ts";
 import { FUNDS } from "./observation.ts";
-import type { Act } from "./scenario.ts";
+import type { FaultStep } from "./scenario.ts";
 import { RPC_PORT } from "./validators.ts";
 
-export const heavy: Act = async ({ site, watch: { chain, payments }, validators: [validator] }) => {
+export const heavy: FaultStep = async ({ context, watch: { chain, payments }, validators: [validator] }) => {
   const address = validator.pod.status?.podIP;
   if (!address) throw new DrillError("not-settled", `${validator.name} has no address.`);
-  const place = site.reach({ name: validator.name, address }, RPC_PORT);
-  const calls = new HeavyCalls(place, chain.evmChainId, (message) => new DrillError("not-settled", message));
-  await payments.fund((await readFunder(site)).privateKey, FUNDS, validator, [calls.payer]);
-  await site.waitFor("the drill's account to have coins", () => calls.isFunded());
-  return heavyVerdict(site, calls.requests);
+  const endpoint = context.reach({ name: validator.name, address }, RPC_PORT);
+  const calls = new HeavyCalls(endpoint, chain.evmChainId, (message) => new DrillError("not-settled", message));
+  await payments.fund((await readFunder(context)).privateKey, FUNDS, validator, [calls.payer]);
+  await context.waitFor("the drill's account to have coins", () => calls.isFunded());
+  return heavyVerdict(context, calls.requests);
 };

@@ -3,7 +3,7 @@
  * pays.
  */
 import { join } from "node:path";
-import { DrillError, type ScenarioSite } from "@coracle/drill";
+import { DrillError, type ScenarioContext } from "@coracle/drill";
 import { isKubeError, resource } from "@coracle/kube";
 import { hex } from "@scure/base";
 import type { ConfigMap } from "kubernetes-types/core/v1.js";
@@ -29,9 +29,12 @@ export interface Chain {
 }
 
 /** Rejects with `impossible` if the ConfigMaps are not those of mezo's manifests. */
-export async function readChain(site: Pick<ScenarioSite, "kube" | "namespace">): Promise<Chain> {
-  const config = await fileIn(site, "mezo-node-config", "config.toml");
-  const genesis: Genesis = genesisOf(JSON.parse(await fileIn(site, "mezo-genesis-config", "genesis.json")), "genesis");
+export async function readChain(context: Pick<ScenarioContext, "kube" | "namespace">): Promise<Chain> {
+  const config = await fileIn(context, "mezo-node-config", "config.toml");
+  const genesis: Genesis = genesisOf(
+    JSON.parse(await fileIn(context, "mezo-genesis-config", "genesis.json")),
+    "genesis",
+  );
   const { settings } = settingsOf(new Map([["config.toml", config]]));
   const services = settings["p2p.persistent_peers"].map((peer) => {
     const [id = "", address = ""] = peer.split("@");
@@ -46,7 +49,7 @@ export async function readChain(site: Pick<ScenarioSite, "kube" | "namespace">):
 }
 
 async function fileIn(
-  { kube, namespace }: Pick<ScenarioSite, "kube" | "namespace">,
+  { kube, namespace }: Pick<ScenarioContext, "kube" | "namespace">,
   name: string,
   file: string,
 ): Promise<string> {
@@ -63,7 +66,7 @@ async function fileIn(
  * Returns the account that funds the drill's own accounts: the faucet that `coracle up` has created, or an account
  * whose mnemonic is in a file. Rejects with `impossible` if there is neither.
  */
-export async function readFunder({ ownFolder }: Pick<ScenarioSite, "ownFolder">): Promise<Account> {
+export async function readFunder({ ownFolder }: Pick<ScenarioContext, "ownFolder">): Promise<Account> {
   const file = process.env[WORDS_VARIABLE] ?? join(ownFolder, "testnet", "mezo-faucet", "mnemonic.txt");
   const words = await readText(file).catch((cause: unknown) => {
     const hint = `Name a file with the 24 words of an account that has 50 BTC: ${WORDS_VARIABLE}=FILE`;

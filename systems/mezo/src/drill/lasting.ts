@@ -8,37 +8,39 @@ import {
   restartWorkloads,
   stopWorkload,
 } from "@coracle/drill";
-import type { Act, Scene } from "./scenario.ts";
+import type { FaultStep, StepInput } from "./scenario.ts";
 import { setOf } from "./validators.ts";
 
 const lasting =
-  (begin: (scene: Scene) => Promise<Heal>): Act =>
-  async (scene) =>
-    blocksDuring(scene.site, scene.watch.chronicle, await begin(scene));
+  (begin: (input: StepInput) => Promise<Heal>): FaultStep =>
+  async (input) =>
+    blocksDuring(input.context, input.watch.history, await begin(input));
 
 /** A fault of the first validator, which the report names. */
 const lastingForOne =
-  (begin: (scene: Scene) => Promise<Heal>): Act =>
-  async (scene) => {
-    const seen = await lasting(begin)(scene);
-    return { ...seen, facts: { validator: scene.validators[0].name, ...seen?.facts } };
+  (begin: (input: StepInput) => Promise<Heal>): FaultStep =>
+  async (input) => {
+    const seen = await lasting(begin)(input);
+    return { ...seen, facts: { validator: input.validators[0].name, ...seen?.facts } };
   };
 
-export const pause = lastingForOne(({ site, validators }) => pausePod(site, validators[0].pod));
+export const pause = lastingForOne(({ context, validators }) => pausePod(context, validators[0].pod));
 
-export const injected = (name: Parameters<typeof injectedSpec>[0]): Act =>
-  lastingForOne(({ site, validators }) =>
+export const injected = (name: Parameters<typeof injectedSpec>[0]): FaultStep =>
+  lastingForOne(({ context, validators }) =>
     injectFault(
-      site,
+      context,
       name,
-      { ...injectedSpec(name), namespace: site.namespace, pods: [validators[0].name] },
-      site.holdMs,
+      { ...injectedSpec(name), namespace: context.namespace, pods: [validators[0].name] },
+      context.holdMs,
     ),
   );
 
-export const apiAway = lasting(({ site }) => injectFault(site, "api-away", injectedSpec("api-away"), site.holdMs));
+export const apiUnavailable = lasting(({ context }) =>
+  injectFault(context, "api-away", injectedSpec("api-away"), context.holdMs),
+);
 
 /** Votes then contain no locks. */
-export const sidecarAway = lasting(({ site }) => stopWorkload(site, "ethereum-sidecar"));
+export const sidecarUnavailable = lasting(({ context }) => stopWorkload(context, "ethereum-sidecar"));
 
-export const restart: Act = ({ site, validators }) => restartWorkloads(site, validators.map(setOf));
+export const restart: FaultStep = ({ context, validators }) => restartWorkloads(context, validators.map(setOf));

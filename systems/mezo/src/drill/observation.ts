@@ -1,7 +1,7 @@
 /** What runs during the whole drill: payments, transfers over the bridge, a record of the blocks, and a witness of all signatures. */
-import { type Witness, watchValidators } from "@coracle/bft";
-import type { ScenarioSite } from "@coracle/drill";
-import { Chronicle, Payments } from "@coracle/evm/drill";
+import { type EquivocationMonitor, watchValidators } from "@coracle/bft";
+import type { ScenarioContext } from "@coracle/drill";
+import { ChainHistory, Payments } from "@coracle/evm/drill";
 import { type Crossings, startCrossings } from "./crossings.ts";
 import { type Chain, readChain, readFunder } from "./installation.ts";
 import { type Validator, Validators } from "./validators.ts";
@@ -13,9 +13,9 @@ export const FUNDS = 10n ** 19n;
 export interface Observation {
   readonly chain: Chain;
   readonly validators: Validators;
-  readonly chronicle: Chronicle;
+  readonly history: ChainHistory;
   readonly payments: Payments;
-  readonly witness: Witness;
+  readonly witness: EquivocationMonitor;
   readonly crossings: Crossings;
   /** How much the previous verdicts have covered. */
   judged: { readonly height: number; readonly contradictions: number };
@@ -25,11 +25,11 @@ export interface Observation {
 }
 
 /** Starts to pay and to watch. Resolves once the first payments are final. */
-export async function observe(site: ScenarioSite): Promise<Observation> {
-  const chain = await readChain(site);
-  const funder = await readFunder(site);
-  const validators = new Validators(site);
-  const chronicle = new Chronicle();
+export async function observe(context: ScenarioContext): Promise<Observation> {
+  const chain = await readChain(context);
+  const funder = await readFunder(context);
+  const validators = new Validators(context);
+  const history = new ChainHistory();
   const payments = new Payments({ chainId: chain.evmChainId });
   const final = new Set<string>();
   let [isPaying, isOver] = [false, false];
@@ -43,7 +43,7 @@ export async function observe(site: ScenarioSite): Promise<Observation> {
     // Don't wait for this, because the API server may be the target of the drill.
     void validators.refresh();
     const { all } = validators;
-    const blocks = await chronicle.advance(all);
+    const blocks = await history.advance(all);
     for (const hash of blocks.flatMap(({ transactions }) => transactions)) final.add(hash);
     payments.settle(blocks);
     await payments.send(all, isPaying);
@@ -52,7 +52,7 @@ export async function observe(site: ScenarioSite): Promise<Observation> {
   const running = (async () => {
     while (!isOver) {
       await turn();
-      await site.pause(TURN_MS);
+      await context.pause(TURN_MS);
     }
     // If the drill is cancelled, the pause rejects.
   })().catch(() => undefined);
@@ -64,13 +64,13 @@ export async function observe(site: ScenarioSite): Promise<Observation> {
     await witness.stop();
   };
   try {
-    await site.waitFor("blocks", () => chronicle.height > 0);
+    await context.waitFor("blocks", () => history.height > 0);
     const [first] = validators.all as readonly [Validator, ...Validator[]];
     const funds = await payments.fund(funder.privateKey, FUNDS, first);
-    await site.waitFor("the drill's accounts to have coins", () => funds.every((hash) => final.has(hash)));
+    await context.waitFor("the drill's accounts to have coins", () => funds.every((hash) => final.has(hash)));
     isPaying = true;
-    await site.waitFor("payments", () => payments.final > 0);
-    crossings = await startCrossings(site, validators);
+    await context.waitFor("payments", () => payments.final > 0);
+    crossings = await startCrossings(context, validators);
   } catch (error) {
     await stop();
     throw error;
@@ -78,6 +78,6 @@ export async function observe(site: ScenarioSite): Promise<Observation> {
   const stopPaying = (): void => {
     isPaying = false;
   };
-  const judged = { height: chronicle.firstHeight, contradictions: 0 };
-  return { chain, validators, chronicle, payments, witness, crossings, judged, stopPaying, stop };
+  const judged = { height: history.firstHeight, contradictions: 0 };
+  return { chain, validators, history, payments, witness, crossings, judged, stopPaying, stop };
 }

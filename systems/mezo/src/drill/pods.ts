@@ -1,17 +1,17 @@
 /** Scenarios in which validators stop. */
 import { type PodFault, replacePods } from "@coracle/drill";
-import type { Act } from "./scenario.ts";
+import type { FaultStep } from "./scenario.ts";
 
 export const ofOne =
-  (fault: (...call: Parameters<PodFault>) => Promise<unknown>): Act =>
-  async ({ site, validators: [{ pod, name }] }) => {
-    await fault(site, pod);
+  (fault: (...call: Parameters<PodFault>) => Promise<unknown>): FaultStep =>
+  async ({ context, validators: [{ pod, name }] }) => {
+    await fault(context, pod);
     return { facts: { validator: name } };
   };
 
-export const outage: Act = async ({ site, validators }) => {
+export const outage: FaultStep = async ({ context, validators }) => {
   await replacePods(
-    site,
+    context,
     validators.map(({ pod }) => pod),
     0,
   );

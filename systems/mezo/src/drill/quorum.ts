@@ -1,44 +1,44 @@
 /** Scenarios with too few connected validators: the chain must stop, and continue by itself afterwards. */
-import { amongThemselves, cutOff, type ScenarioSite } from "@coracle/drill";
+import { amongThemselves, cutOff, type ScenarioContext } from "@coracle/drill";
 import { resources } from "@coracle/kube";
-import type { Act, Scene } from "./scenario.ts";
+import type { FaultStep, StepInput } from "./scenario.ts";
 import { setOf, type Validator } from "./validators.ts";
 
 /** A block that already had two thirds of the votes may still be finished in this time. */
 const SETTLE_MS = 3000;
 
 /** Checks that no block is made during the hold time. */
-async function standStill({ site, watch }: Scene): Promise<{ readonly broken: readonly string[] }> {
-  await site.pause(SETTLE_MS);
-  const before = watch.chronicle.height;
-  await site.pause(site.holdMs);
-  const more = watch.chronicle.height - before;
+async function standStill({ context, watch }: StepInput): Promise<{ readonly broken: readonly string[] }> {
+  await context.pause(SETTLE_MS);
+  const before = watch.history.height;
+  await context.pause(context.holdMs);
+  const more = watch.history.height - before;
   return { broken: more === 0 ? [] : [`${more} blocks came without two thirds of the validators`] };
 }
 
 const namesOf = (validators: readonly Validator[]): readonly string[] => validators.map(({ name }) => name);
 
-async function cut({ site, validators }: Scene, side: readonly Validator[]): Promise<() => Promise<void>> {
+async function cut({ context, validators }: StepInput, side: readonly Validator[]): Promise<() => Promise<void>> {
   const names = namesOf(side);
   const heal = await cutOff(
-    site,
+    context,
     names,
     validators.map(({ pod }) => pod),
     amongThemselves(names),
   );
-  site.say(`${names.join(", ")} cut off from the others`);
+  context.log(`${names.join(", ")} cut off from the others`);
   return heal;
 }
 
 /** Cuts off less than a third of the validators. The others must continue. */
-export const minority: Act = async (scene) => {
-  const { site, watch, validators } = scene;
+export const minority: FaultStep = async (input) => {
+  const { context, watch, validators } = input;
   const side = validators.slice(0, Math.max(1, Math.ceil(validators.length / 3) - 1));
-  const heal = await cut(scene, side);
+  const heal = await cut(input, side);
   try {
-    const before = watch.chronicle.height;
-    await site.pause(site.holdMs);
-    const blocks = watch.chronicle.height - before;
+    const before = watch.history.height;
+    await context.pause(context.holdMs);
+    const blocks = watch.history.height - before;
     const broken = blocks === 0 ? ["the others stood still"] : [];
     return { facts: { "cut off": namesOf(side).join(", "), "blocks meanwhile": blocks }, broken };
   } finally {
@@ -47,38 +47,38 @@ export const minority: Act = async (scene) => {
 };
 
 /** Splits the validators so that neither side has two thirds. */
-export const halves: Act = async (scene) => {
-  const side = scene.validators.slice(0, Math.floor(scene.validators.length / 2));
-  const heal = await cut(scene, side);
+export const halves: FaultStep = async (input) => {
+  const side = input.validators.slice(0, Math.floor(input.validators.length / 2));
+  const heal = await cut(input, side);
   try {
-    return { facts: { "cut off": namesOf(side).join(", ") }, ...(await standStill(scene)) };
+    return { facts: { "cut off": namesOf(side).join(", ") }, ...(await standStill(input)) };
   } finally {
     await heal();
   }
 };
 
-const resize = ({ kube, namespace }: ScenarioSite, validator: Validator, replicas: number): Promise<unknown> =>
+const resize = ({ kube, namespace }: ScenarioContext, validator: Validator, replicas: number): Promise<unknown> =>
   kube.patch(resources.statefulSets, setOf(validator), { spec: { replicas } }, { namespace });
 
 /** Stops so many validators that the others have no two thirds. Once one is back, the chain must continue. */
-export const tooFew: Act = async (scene) => {
-  const { site, watch, validators } = scene;
+export const tooFew: FaultStep = async (input) => {
+  const { context, watch, validators } = input;
   const gone = validators.slice(0, Math.ceil(validators.length / 3));
   const [first] = gone as [Validator];
   try {
-    for (const validator of gone) await resize(site, validator, 0);
-    await site.waitFor("them to be gone", async () => {
+    for (const validator of gone) await resize(context, validator, 0);
+    await context.waitFor("them to be gone", async () => {
       const left = namesOf(await watch.validators.refresh());
       return gone.every(({ name }) => !left.includes(name));
     });
-    site.say(`${namesOf(gone).join(", ")} are gone`);
-    const seen = await standStill(scene);
-    const before = watch.chronicle.height;
-    await resize(site, first, 1);
-    await site.waitFor(`blocks with ${first.name}`, () => watch.chronicle.height > before + 1);
-    site.say(`the chain goes on with ${first.name}`);
+    context.log(`${namesOf(gone).join(", ")} are gone`);
+    const seen = await standStill(input);
+    const before = watch.history.height;
+    await resize(context, first, 1);
+    await context.waitFor(`blocks with ${first.name}`, () => watch.history.height > before + 1);
+    context.log(`the chain goes on with ${first.name}`);
     return { facts: { gone: namesOf(gone).join(", "), "goes on with": first.name }, ...seen };
   } finally {
-    for (const validator of gone) await resize(site, validator, 1);
+    for (const validator of gone) await resize(context, validator, 1);
   }
 };

@@ -2,33 +2,33 @@
  * The common part of all scenarios: something happens to validators while payments continue. Afterwards everything must
  * work again.
  */
-import type { Scenario, ScenarioSite, ScenarioVerdict } from "@coracle/drill";
+import type { Scenario, ScenarioContext, ScenarioVerdict } from "@coracle/drill";
 import { judge, recovered } from "./check.ts";
 import type { Observation } from "./observation.ts";
 import type { Validator } from "./validators.ts";
 
-export interface Scene {
-  readonly site: ScenarioSite;
+export interface StepInput {
+  readonly context: ScenarioContext;
   readonly watch: Observation;
   /** The validators before the fault, in an order that the drill's seed determines. */
   readonly validators: readonly [Validator, ...Validator[]];
 }
 
 /** The fault must be over and repaired when this resolves. */
-export type Act = (scene: Scene) => Promise<Partial<ScenarioVerdict> | undefined>;
+export type FaultStep = (input: StepInput) => Promise<Partial<ScenarioVerdict> | undefined>;
 
-export const scenario = (summary: string, act: Act): Scenario<Observation> => ({
+export const scenario = (summary: string, step: FaultStep): Scenario<Observation> => ({
   summary,
-  async run(site, watch) {
+  async run(context, watch) {
     const all = await watch.validators.refresh();
-    const order = all.map((validator) => ({ validator, at: site.random() })).sort((a, b) => a.at - b.at);
+    const order = all.map((validator) => ({ validator, at: context.random() })).sort((a, b) => a.at - b.at);
     const validators = order.map(({ validator }) => validator) as [Validator, ...Validator[]];
     const begun = performance.now();
-    const seen = await act({ site, watch, validators });
-    const recoveredMs = await recovered(site, watch, all.length);
-    const pause = watch.chronicle.longestPause(begun, performance.now());
-    const verdict = await judge(site, watch);
-    site.say(`all signed again after ${seconds(recoveredMs)}`);
+    const seen = await step({ context, watch, validators });
+    const recoveredMs = await recovered(context, watch, all.length);
+    const pause = watch.history.longestPause(begun, performance.now());
+    const verdict = await judge(context, watch);
+    context.log(`all signed again after ${seconds(recoveredMs)}`);
     return {
       facts: {
         ...seen?.facts,

@@ -2,8 +2,8 @@
  * The validators of a deployment during a drill. Restarted pods have new addresses, and the API server may be
  * unavailable.
  */
-import type { ScenarioSite } from "@coracle/drill";
-import { type CheckedPeer, type PeerPlace, peerAt } from "@coracle/evm/drill";
+import type { ScenarioContext } from "@coracle/drill";
+import { type CheckedPeer, type PeerAddress, peerAt } from "@coracle/evm/drill";
 import type { Pod } from "kubernetes-types/core/v1.js";
 
 export const RPC_PORT = 8545;
@@ -16,33 +16,33 @@ export interface Validator extends CheckedPeer {
 }
 
 export class Validators {
-  readonly #site: Pick<ScenarioSite, "pods" | "reach">;
+  readonly #context: Pick<ScenarioContext, "pods" | "reach">;
   #pods: readonly Pod[] = [];
 
-  constructor(site: Pick<ScenarioSite, "pods" | "reach">) {
-    this.#site = site;
+  constructor(context: Pick<ScenarioContext, "pods" | "reach">) {
+    this.#context = context;
   }
 
   /** Updates the list of validators. If the API server does not answer, the old list stays. */
   async refresh(): Promise<readonly Validator[]> {
-    const pods = await this.#site.pods().catch(() => undefined);
+    const pods = await this.#context.pods().catch(() => undefined);
     if (pods) this.#pods = pods.filter(isValidator).sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
     return this.all;
   }
 
   get all(): readonly Validator[] {
-    return this.#pods.map((pod) => ({ ...peerAt(nameOf(pod), () => this.#placeOf(pod, RPC_PORT)), pod }));
+    return this.#pods.map((pod) => ({ ...peerAt(nameOf(pod), () => this.#addressOf(pod, RPC_PORT)), pod }));
   }
 
   /** Returns the peer address of the validator whose Service has this name. Undefined while its pod has no address. */
-  peerAt(service: string): PeerPlace | undefined {
+  peerAt(service: string): PeerAddress | undefined {
     const pod = this.#pods.find((each) => nameOf(each).replace(/-\d+$/, "") === service);
-    return pod && this.#placeOf(pod, PEER_PORT);
+    return pod && this.#addressOf(pod, PEER_PORT);
   }
 
-  #placeOf(pod: Pod, port: number): PeerPlace | undefined {
+  #addressOf(pod: Pod, port: number): PeerAddress | undefined {
     const address = pod.status?.podIP;
-    return address ? this.#site.reach({ name: nameOf(pod), address }, port) : undefined;
+    return address ? this.#context.reach({ name: nameOf(pod), address }, port) : undefined;
   }
 }
 

@@ -33,19 +33,19 @@ export async function deployFor(options: DeploymentOptions): Promise<string> {
   const validators = foundersOf(genesis);
   if (validators.length === 0) refuse("No validator of the genesis has the bridge privilege, so nobody could pay out");
   const [from, data] = [toHex(account.address), bridgeCreation(token, validators, evmChainId(genesis.chain_id))];
-  const ask = async (method: string, ...params: readonly unknown[]) =>
+  const call = async (method: string, ...params: readonly unknown[]) =>
     BigInt(String(await node.request(method, params, signal)));
-  const tip = await ask("eth_maxPriorityFeePerGas");
+  const tip = await call("eth_maxPriorityFeePerGas");
   const fields = {
     type: 2,
     chainId: BigInt(chainId),
-    nonce: await ask("eth_getTransactionCount", from, "pending"),
+    nonce: await call("eth_getTransactionCount", from, "pending"),
     to: undefined,
     value: 0n,
     data: fromHex(data),
-    gasLimit: ((await ask("eth_estimateGas", { from, data })) * 12n) / 10n,
+    gasLimit: ((await call("eth_estimateGas", { from, data })) * 12n) / 10n,
     maxPriorityFeePerGas: tip,
-    maxFeePerGas: 2n * (await ask("eth_gasPrice")) + tip,
+    maxFeePerGas: 2n * (await call("eth_gasPrice")) + tip,
     accessList: [],
   } as const;
   const { encoded, hash } = signTransaction(fields, account.privateKey);

@@ -8,9 +8,9 @@ import {
   type Chain,
   ChainNode,
   DevelopmentNode,
-  keptBeginning,
   openChain,
   serveRpc,
+  storedGenesis,
 } from "@coracle/evm";
 import { privateFolder } from "@coracle/pod";
 import { listenerOf } from "../listener.ts";
@@ -50,7 +50,7 @@ export async function openEthereum({
 }: EthereumOptions): Promise<TestEthereum> {
   const http = listenerOf(address);
   await privateFolder(dir);
-  const { genesis, accounts } = keptBeginning(dir, () => testBeginning(validators, mezoChainId));
+  const { genesis, accounts } = storedGenesis(dir, () => testBeginning(validators, mezoChainId));
   const chain = await openChain({ dir, genesis, finalityDistance: FINALITY_DISTANCE });
   const node = new DevelopmentNode(new ChainNode(chain), { accounts, miningIntervalMs: blockMs });
   // Leave out the methods that change time, balances and the past.

@@ -9,7 +9,7 @@ import { nextChainId } from "./beginning.ts";
 import { hardforkOf, protocolContracts, withHardfork } from "./hardfork.ts";
 import { type AppState, type Genesis, HARDFORKS, type Hardfork } from "./types.ts";
 
-const place = fromHex(addresses.validatorPool);
+const address = fromHex(addresses.validatorPool);
 
 /**
  * Every node creates the same file from the same block. `leaving` are validators that will not take part, so that the
@@ -23,7 +23,7 @@ export function exportGenesis(
   hardfork = hardforkOf(genesis),
 ): Genesis {
   const { head, state } = chain;
-  const slots = new NewSlots(slotsAfter(state, place));
+  const slots = new NewSlots(slotsAfter(state, address));
   const pool = new PoolState(slots);
   for (const operator of leaving) {
     if (!pool.validators.has(operator)) throw new MezoError("usage", `${toHex(operator)} is not a validator.`);
@@ -57,8 +57,8 @@ type Exported = Pick<Chain, "head" | "state" | "exportState">;
 
 function changesIn(slots: NewSlots, state: Exported["state"]): StateChanges["accounts"] {
   const storage = slots.written.map(([key, value]) => ({ key, value }));
-  const account = state.account(place);
-  return storage.length === 0 ? [] : [{ address: place, account, isStorageCleared: false, storage }];
+  const account = state.account(address);
+  return storage.length === 0 ? [] : [{ address, account, isStorageCleared: false, storage }];
 }
 
 /** Adds the contracts that later rules need. Coins that were sent to their addresses stay there. */

@@ -76,8 +76,8 @@ const MAX_MISTAKES = 20;
 /** Returns the value as a genesis if it has the right structure. Throws MezoError `invalid` with a list of mistakes. */
 export function genesisOf(value: unknown, path: string): Genesis {
   refuse(
-    Object.entries(SHAPE).flatMap(([place, [check, expected]]) =>
-      placesOf(value, place.split(".")).flatMap(([at, found]) => (check(found) ? [] : [`${at} must be ${expected}`])),
+    Object.entries(SHAPE).flatMap(([path, [check, expected]]) =>
+      valuesAt(value, path.split(".")).flatMap(([at, found]) => (check(found) ? [] : [`${at} must be ${expected}`])),
     ),
     path,
   );
@@ -135,22 +135,22 @@ function refuse(mistakes: readonly string[], path: string): void {
 }
 
 /** Returns all values at a path with their full names. If the path does not exist, returns a single undefined value. */
-function placesOf(
+function valuesAt(
   value: unknown,
   [part, ...rest]: readonly string[],
   at = "",
 ): readonly (readonly [string, unknown])[] {
   if (part === undefined) return [[at.slice(1), value]];
   if (part === "*")
-    return isList(value) ? (value as unknown[]).flatMap((item, index) => placesOf(item, rest, `${at}[${index}]`)) : [];
+    return isList(value) ? (value as unknown[]).flatMap((item, index) => valuesAt(item, rest, `${at}[${index}]`)) : [];
   const next =
     typeof value === "object" && value !== null ? (value as Readonly<Record<string, unknown>>)[part] : undefined;
-  return placesOf(next, rest, `${at}.${part}`);
+  return valuesAt(next, rest, `${at}.${part}`);
 }
 
-function thrown(act: () => unknown): readonly string[] {
+function thrown(action: () => unknown): readonly string[] {
   try {
-    act();
+    action();
     return [];
   } catch (error) {
     return [messageOf(error)];

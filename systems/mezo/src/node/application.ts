@@ -146,13 +146,13 @@ export class EvmApplication implements Application {
       chain.add(candidate);
     }
     await chain.flush();
-    for (const { first } of evidence) this.#tellDoubleVote(first);
+    for (const { first } of evidence) this.#logDoubleVote(first);
     this.#executed.clear();
     return { appHash: hash, validatorUpdates: changesOf(validators, before, chain.state) };
   }
 
   /** Handles a transaction that another node has received. */
-  told(raw: Uint8Array): void {
+  onBroadcast(raw: Uint8Array): void {
     this.#options.submit(raw);
   }
 
@@ -160,7 +160,7 @@ export class EvmApplication implements Application {
    * Only logs the double vote: as in mezod, nobody loses coins for it. The pool's owner decides what to do, because
    * they may know whether it was a mistake.
    */
-  #tellDoubleVote({ validator, height, round }: CommitContext["evidence"][number]["first"]): void {
+  #logDoubleVote({ validator, height, round }: CommitContext["evidence"][number]["first"]): void {
     const operator = toHex(operatorOf(this.#chain.state, validator) ?? new Uint8Array());
     this.#options.logger?.warn(
       { validator, operator, height, round },

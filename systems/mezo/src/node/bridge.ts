@@ -134,8 +134,8 @@ export class Bridge {
   /** Returns the withdrawals from number `first` to before `end`, at most 1,000. */
   withdrawals(first: bigint, end: bigint): readonly Withdrawal[] {
     const state = bridgeAfter(this.#chain.state);
-    const from = state.placeOf(first);
-    const length = Math.min(Number(state.placeOf(end) - from), MAX_WITHDRAWALS);
+    const from = state.indexOf(first);
+    const length = Math.min(Number(state.indexOf(end) - from), MAX_WITHDRAWALS);
     return Array.from({ length }, (_, index) => state.withdrawal(from + BigInt(index)));
   }
 }

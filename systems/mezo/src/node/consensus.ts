@@ -1,10 +1,10 @@
 /** The answers of the node's main thread to the thread of CometBFT's RPC. */
 import type { SyncProgress } from "@coracle/evm";
 import type { Consensus } from "../comet/source.ts";
-import { lagOf, networkHeight, type Standing } from "./follows.ts";
 import type { MezoNode } from "./open.ts";
+import { lagOf, networkHeight, type SyncStatus } from "./sync-status.ts";
 
-export function standingOf({ bft }: Pick<MezoNode, "bft">): Standing {
+export function syncStatusOf({ bft }: Pick<MezoNode, "bft">): SyncStatus {
   const { height, time, peerHeights, arePeersDown } = bft.status();
   const isAlone = bft.chain.validators.members.length === 1;
   return { height, time, peerHeights: [...peerHeights.values()], isAlone, arePeersDown };
@@ -15,10 +15,10 @@ export function standingOf({ bft }: Pick<MezoNode, "bft">): Standing {
  * because nobody records where the synchronization began.
  */
 export function progressOf(mezo: Pick<MezoNode, "bft">): SyncProgress | undefined {
-  const standing = standingOf(mezo);
-  const highest = networkHeight(standing.peerHeights);
-  if (highest <= standing.height || lagOf(standing, Date.now()) === undefined) return undefined;
-  const currentBlock = BigInt(standing.height);
+  const syncStatus = syncStatusOf(mezo);
+  const highest = networkHeight(syncStatus.peerHeights);
+  if (highest <= syncStatus.height || lagOf(syncStatus, Date.now()) === undefined) return undefined;
+  const currentBlock = BigInt(syncStatus.height);
   return { startingBlock: currentBlock, currentBlock, highestBlock: BigInt(highest) };
 }
 
@@ -31,7 +31,7 @@ export const consensusOf = ({ bft, node }: Pick<MezoNode, "bft" | "node">): Cons
     return {
       height,
       firstHeight: Math.max(firstHeight, Number((oldest && reader.header(oldest)?.number) ?? 0)),
-      isCatchingUp: lagOf(standingOf({ bft }), Date.now()) !== undefined,
+      isCatchingUp: lagOf(syncStatusOf({ bft }), Date.now()) !== undefined,
       validators: bft.chain.validators,
       peers: [...peerHeights].map(([id, height]) => ({ id, height })),
     };

@@ -9,7 +9,7 @@ import {
   type StateSync,
   type Validator,
 } from "@coracle/bft";
-import { type Bytes, ChainNode, type NodeService, openChain, type PoolLimits, tellingLag } from "@coracle/evm";
+import { type Bytes, ChainNode, type NodeService, openChain, type PoolLimits, withLagEvents } from "@coracle/evm";
 import { hex } from "@scure/base";
 import { MezoError } from "../errors.ts";
 import { beginningOf } from "../genesis/beginning.ts";
@@ -19,12 +19,12 @@ import { admission } from "./admission.ts";
 import { EvmApplication } from "./application.ts";
 import { Bridge, type BridgeOptions } from "./bridge.ts";
 import { bridgeMethods } from "./bridge-methods.ts";
-import { progressOf, standingOf } from "./consensus.ts";
+import { progressOf, syncStatusOf } from "./consensus.ts";
 import { chainOptions } from "./evm-genesis.ts";
-import { lagOf } from "./follows.ts";
 import { identityFile } from "./identity-file.ts";
 import { TransactionSharing } from "./sharing.ts";
 import { SnapshotFiles, type SnapshotSettings } from "./snapshots.ts";
+import { lagOf } from "./sync-status.ts";
 import { votersOf } from "./validators.ts";
 
 /** Options that are passed on to consensus unchanged. */
@@ -98,7 +98,7 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
       record: identityFile(`${dir}/ethereum.json`),
       ethereumChainId: Number(genesis.app_state.bridge.source_chain_id) || undefined,
       lockedStart: BigInt(genesis.app_state.bridge.assets_locked_sequence_tip ?? 0),
-      isBehind: () => !bft || lagOf(standingOf({ bft }), Date.now()) !== undefined,
+      isBehind: () => !bft || lagOf(syncStatusOf({ bft }), Date.now()) !== undefined,
       logger: options.logger,
       onLocks: () => bft?.wake(),
       ...ethereum,
@@ -151,7 +151,7 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
     service.subscribe(({ type }) => type === "pending" && opened.wake());
     sharing.begin(opened);
     const pool = { ...service.pool, add: async (raw: Bytes, sender?: Bytes) => sharing.add(raw, sender) };
-    const subscribe = tellingLag(service.subscribe, () => lagOf(standingOf({ bft: opened }), Date.now()));
+    const subscribe = withLagEvents(service.subscribe, () => lagOf(syncStatusOf({ bft: opened }), Date.now()));
     const network = {
       peerCount: async () => opened.status().peers.length,
       syncing: async () => progressOf({ bft: opened }),

@@ -28,9 +28,8 @@ import type { Settings } from "../toml/keys.ts";
 import { readSettings } from "../toml/read.ts";
 import { versionOf } from "../version.ts";
 import { registerBridgeMetrics } from "./bridge-metrics.ts";
-import { consensusOf, standingOf } from "./consensus.ts";
+import { consensusOf, syncStatusOf } from "./consensus.ts";
 import { evmGenesis } from "./evm-genesis.ts";
-import { lagOf } from "./follows.ts";
 import { registerCalls, registerMetrics } from "./metrics.ts";
 import { type MetricsServer, serveMetrics } from "./metrics-server.ts";
 import { type MezoNode, openNode } from "./open.ts";
@@ -47,6 +46,7 @@ import {
 } from "./settings.ts";
 import { takePermits } from "./signing-permit.ts";
 import { statusOf } from "./status.ts";
+import { lagOf } from "./sync-status.ts";
 import { consensusLogger, namesIn, watchAttendance } from "./watch.ts";
 
 /** The time limit for closing the stores. Pods have 120 s. */
@@ -119,16 +119,16 @@ class RunningNode {
 
   /** Why this node is not up to date. */
   get #lag(): string | undefined {
-    return this.#mezo ? lagOf(standingOf(this.#mezo), Date.now()) : "the chain is being opened";
+    return this.#mezo ? lagOf(syncStatusOf(this.#mezo), Date.now()) : "the chain is being opened";
   }
 
   async #startMetrics(): Promise<void> {
     const { settings, health, log } = this.#options;
-    const places = [
+    const addresses = [
       [settings["instrumentation.prometheus"], settings["instrumentation.prometheus_listen_addr"], "/metrics"],
       [settings["telemetry.enabled"], settings["json-rpc.metrics-address"], "/debug/metrics/prometheus"],
     ] as const;
-    for (const [isWanted, address, path] of places) {
+    for (const [isWanted, address, path] of addresses) {
       if (!isWanted || address === "") continue;
       const server = await serveMetrics(health, { ...listenerOf(address), path });
       this.#metrics = [...this.#metrics, server];

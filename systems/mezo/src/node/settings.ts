@@ -81,7 +81,7 @@ export function joiningOptions(settings: Settings) {
   const [height, hash] = [settings["statesync.trust_height"], settings["statesync.trust_hash"].toLowerCase()];
   const trust = height > 0 && hash !== "" ? { height, hash } : undefined;
   return {
-    stateSync: settings["statesync.enable"] ? { trust, patienceMs: settings["statesync.discovery_time"] } : undefined,
+    stateSync: settings["statesync.enable"] ? { trust, timeoutMs: settings["statesync.discovery_time"] } : undefined,
     snapshots: {
       interval: settings["state-sync.snapshot-interval"],
       keepRecent: settings["state-sync.snapshot-keep-recent"],

@@ -4,7 +4,7 @@
  */
 import type { Bft } from "@coracle/bft";
 import { type Bytes, type Chain, type ChainNode, EvmError, type Hash, keccak256, PoolError } from "@coracle/evm";
-import { ToldTransactions } from "./told.ts";
+import { Rebroadcaster } from "./rebroadcast.ts";
 
 type Admit = Parameters<ChainNode["submit"]>[2];
 
@@ -12,9 +12,9 @@ export class TransactionSharing {
   readonly #node: ChainNode;
   readonly #chain: Chain;
   readonly #broadcasts: boolean;
-  readonly #told: ToldTransactions;
+  readonly #rebroadcaster: Rebroadcaster;
   readonly #admit: Admit | undefined;
-  #bft: Pick<Bft, "tell"> | undefined;
+  #bft: Pick<Bft, "broadcast"> | undefined;
 
   /** `admit` throws to refuse a client's transaction. Those of peers were admitted there. */
   constructor(node: ChainNode, chain: Chain, broadcasts: boolean, admit?: Admit) {
@@ -22,22 +22,22 @@ export class TransactionSharing {
     this.#node = node;
     this.#chain = chain;
     this.#broadcasts = broadcasts;
-    this.#told = new ToldTransactions({
-      tell: (raw) => this.#tell(raw),
+    this.#rebroadcaster = new Rebroadcaster({
+      broadcast: (raw) => this.#notify(raw),
       isWaiting: (hash) => node.pool.get(hash) !== undefined,
     });
   }
 
   /** Call this once there are peers. */
-  begin(bft: Pick<Bft, "tell">): void {
+  begin(bft: Pick<Bft, "broadcast">): void {
     this.#bft = bft;
-    this.#chain.subscribe(() => this.#told.follow(this.#chain.head.number));
+    this.#chain.subscribe(() => this.#rebroadcaster.follow(this.#chain.head.number));
   }
 
   /** Adds a client's transaction to the pool, and repeats it to the peers until it is in a block. */
   add(raw: Bytes, sender?: Bytes): Hash {
     const hash = this.#submit(raw, sender, this.#admit);
-    this.#told.add(hash, raw, this.#chain.head.number);
+    this.#rebroadcaster.add(hash, raw, this.#chain.head.number);
     return hash;
   }
 
@@ -56,11 +56,11 @@ export class TransactionSharing {
 
   #submit(raw: Bytes, sender?: Bytes, admit?: Admit): Hash {
     const hash = this.#node.submit(raw, sender, admit);
-    this.#tell(raw);
+    this.#notify(raw);
     return hash;
   }
 
-  #tell(raw: Bytes): void {
-    if (this.#broadcasts) this.#bft?.tell(raw);
+  #notify(raw: Bytes): void {
+    if (this.#broadcasts) this.#bft?.broadcast(raw);
   }
 }

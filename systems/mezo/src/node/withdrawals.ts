@@ -19,8 +19,8 @@ export const withdrawalSources = (
     return {
       count: state.unlockedCount.number,
       token: state.sourceToken.address,
-      get: (place) => state.withdrawal(place),
-      timeOf: (place) => timeOf(chain, place),
+      get: (index) => state.withdrawal(index),
+      timeOf: (index) => timeOf(chain, index),
     };
   },
   pool: () => poolOf(chain),
@@ -41,13 +41,13 @@ export const poolOf = (chain: WatchedChain): PoolView => ({
 });
 
 /** Returns the time of the first block that has the withdrawal, among those whose state is still kept. */
-function timeOf({ head, reader }: WatchedChain, place: bigint): string {
+function timeOf({ head, reader }: WatchedChain, index: bigint): string {
   let [low, high, time] = [0n, head.number, head.timestamp];
   while (low < high) {
     const middle = (low + high) / 2n;
     const hash = reader.hashAt(middle);
     const [state, header] = hash ? [reader.state(hash), reader.header(hash)] : [];
-    if (state && header && bridgeAfter(state).unlockedCount.number >= place) [high, time] = [middle, header.timestamp];
+    if (state && header && bridgeAfter(state).unlockedCount.number >= index) [high, time] = [middle, header.timestamp];
     else low = middle + 1n;
   }
   return new Date(Number(time) * 1000).toISOString();

@@ -13,8 +13,8 @@ const names = {
 } as const;
 
 export const absent: readonly { readonly address: Address; readonly run: HostPrecompile }[] = Object.entries(names).map(
-  ([place, name]) => ({
-    address: fromHex(addresses[place as keyof typeof names]),
+  ([address, name]) => ({
+    address: fromHex(addresses[address as keyof typeof names]),
     run: () => ({ gasUsed: 0n, output: reasonOf(`This chain does not have ${name} of mezod.`), isReverted: true }),
   }),
 );

@@ -1,7 +1,7 @@
 /** Calls precompiles and contracts over a node's JSON-RPC, and sends transactions to them. */
 import { setTimeout as delay } from "node:timers/promises";
 import { type Address, concat, fromHex, signTransaction, toHex } from "@coracle/evm";
-import { oneByOne } from "@coracle/pod";
+import { createSerialQueue } from "@coracle/pod";
 import type { EthereumNode } from "../bridge/ethereum-node.ts";
 import { quantityOf } from "../bridge/logs.ts";
 import { MezoError, messageOf } from "../errors.ts";
@@ -19,7 +19,7 @@ export class PrecompileClient {
   readonly #block: string;
   readonly #signal = new AbortController().signal;
   /** Two transactions that are made at the same time would get the same nonce. */
-  readonly #inTurn = oneByOne();
+  readonly #inTurn = createSerialQueue();
 
   /** `block` selects the state that `view` reads, such as `finalized`. */
   constructor(node: EthereumNode, block = "latest") {

@@ -26,18 +26,18 @@ export function precompileAccounts({ app_state: { bank, bridge, poa } }: Genesis
 }
 
 const storageOf = (slots: NewSlots | undefined): Readonly<Record<string, string>> =>
-  Object.fromEntries(slots?.written.map(([place, word]) => [toHex(place), toHex(word)]) ?? []);
+  Object.fromEntries(slots?.written.map(([slot, word]) => [toHex(slot), toHex(word)]) ?? []);
 
 function bridgeSlots(bridge: Genesis["app_state"]["bridge"]): NewSlots {
   const slots = new NewSlots();
   const state = new BridgeState(slots);
-  const { token_min_bridge_out_amounts: [least] = [], current_outflow_limits: [most] = [] } = bridge;
+  const { token_min_bridge_out_amounts: [min] = [], current_outflow_limits: [max] = [] } = bridge;
   if (bridge.source_btc_token) state.sourceToken.bytes = addressOf(bridge.source_btc_token);
   state.lockedTip.number = BigInt(bridge.assets_locked_sequence_tip ?? 0);
   if (bridge.assets_unlocked_sequence_tip) state.unlockedOffset.number = BigInt(bridge.assets_unlocked_sequence_tip);
   for (const recipient of bridge.refused_recipients ?? []) state.refusedRecipients.add(addressOf(recipient));
-  state.leastOut.number = BigInt(least?.amount ?? 0);
-  state.outflowLimit.number = BigInt(most?.limit ?? 0);
+  state.leastOut.number = BigInt(min?.amount ?? 0);
+  state.outflowLimit.number = BigInt(max?.limit ?? 0);
   return slots;
 }
 
@@ -45,7 +45,7 @@ function poolSlots(poa: Genesis["app_state"]["poa"]): NewSlots {
   const slots = new NewSlots();
   const pool = new PoolState(slots);
   pool.owner.bytes = addressOf(poa.owner);
-  pool.mostValidators.number = BigInt(poa.params.max_validators);
+  pool.maxValidators.number = BigInt(poa.params.max_validators);
   for (const { operator_bech32, cons_pub_key_bech32, description } of poa.validators) {
     const { security_contact: securityContact, ...texts } = description;
     const candidate = {

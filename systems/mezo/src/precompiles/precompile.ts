@@ -143,11 +143,11 @@ interface Meter {
 function callOf(own: Address, { caller, block, state }: HostCall, meter: Meter): MethodCall {
   const { read, write } = slotsIn(state, own);
   const slots: Slots = {
-    read(place) {
+    read(slot) {
       meter.used += GAS_PER_READ;
       // Stop early: the machine makes a call fail that used too much gas, whatever it returns.
       if (meter.used > meter.limit) throw new MezoError("invalid", "out of gas");
-      return read(place);
+      return read(slot);
     },
     write,
   };

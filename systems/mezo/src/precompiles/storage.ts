@@ -21,19 +21,19 @@ import { MezoError } from "../errors.ts";
 
 /** The slots of one address. Slots that were never written are 0. */
 export interface Slots {
-  read(place: Hash): Hash;
-  write(place: Hash, word: Hash): void;
+  read(slot: Hash): Hash;
+  write(slot: Hash, word: Hash): void;
 }
 
 /** Accesses the slots while a block is executed. */
 export const slotsIn = (state: HostState, address: Address): Slots => ({
-  read: (place) => state.storage(address, place),
-  write: (place, word) => state.setStorage(address, place, word),
+  read: (slot) => state.storage(address, slot),
+  write: (slot, word) => state.setStorage(address, slot, word),
 });
 
 /** Reads the slots after a block. */
 export const slotsAfter = (state: StateReader, address: Address): Slots => ({
-  read: (place) => padded(state.storage(address, place) ?? new Uint8Array()),
+  read: (slot) => padded(state.storage(address, slot) ?? new Uint8Array()),
   write: () => {
     throw new MezoError("invalid", "A state that a block has left can't be written to.");
   },
@@ -48,16 +48,16 @@ export class NewSlots implements Slots {
     this.#before = before;
   }
 
-  get written(): readonly (readonly [place: Hash, word: Hash])[] {
-    return Array.from(this.#words, ([place, word]) => [fromHex(place), word]);
+  get written(): readonly (readonly [slot: Hash, word: Hash])[] {
+    return Array.from(this.#words, ([slot, word]) => [fromHex(slot), word]);
   }
 
-  read(place: Hash): Hash {
-    return this.#words.get(toHex(place)) ?? this.#before?.read(place) ?? EMPTY_WORD;
+  read(slot: Hash): Hash {
+    return this.#words.get(toHex(slot)) ?? this.#before?.read(slot) ?? EMPTY_WORD;
   }
 
-  write(place: Hash, word: Hash): void {
-    this.#words.set(toHex(place), word);
+  write(slot: Hash, word: Hash): void {
+    this.#words.set(toHex(slot), word);
   }
 }
 
@@ -73,25 +73,25 @@ export const isEmpty = (word: Hash): boolean => areEqual(word, EMPTY_WORD);
  * Returns the key of a slot. Each of `keys` has at most 32 bytes. The same name must always be used with the same
  * number of keys.
  */
-const placeOf = (name: string, ...keys: readonly Bytes[]): Hash =>
+const slotOf = (name: string, ...keys: readonly Bytes[]): Hash =>
   keccak256(concat(padded(Buffer.from(name)), ...keys.map(padded)));
 
 /** A single value. */
 export class Word {
   readonly #slots: Slots;
-  readonly #place: Hash;
+  readonly #slot: Hash;
 
   constructor(slots: Slots, name: string, ...keys: readonly Bytes[]) {
     this.#slots = slots;
-    this.#place = placeOf(name, ...keys);
+    this.#slot = slotOf(name, ...keys);
   }
 
   get bytes(): Hash {
-    return this.#slots.read(this.#place);
+    return this.#slots.read(this.#slot);
   }
 
   set bytes(value: Bytes) {
-    this.#slots.write(this.#place, padded(value));
+    this.#slots.write(this.#slot, padded(value));
   }
 
   get number(): bigint {
@@ -157,7 +157,7 @@ export class WordSet {
   }
 
   has(word: Bytes): boolean {
-    return !isEmpty(this.#placeIn(word).bytes);
+    return !isEmpty(this.#slotIn(word).bytes);
   }
 
   /** Returns false if the word was already in the set. */
@@ -166,20 +166,20 @@ export class WordSet {
     const size = this.size + 1;
     this.#size.number = BigInt(size);
     this.#item(size).bytes = word;
-    this.#placeIn(word).number = BigInt(size);
+    this.#slotIn(word).number = BigInt(size);
     return true;
   }
 
   /** Removes a word and moves the last one to its place. Returns false if the word was not in the set. */
   remove(word: Bytes): boolean {
-    const place = Number(this.#placeIn(word).number);
-    if (place === 0) return false;
+    const slot = Number(this.#slotIn(word).number);
+    if (slot === 0) return false;
     const { size } = this;
     const last = this.#item(size).bytes;
-    this.#item(place).bytes = last;
-    this.#placeIn(last).number = BigInt(place);
+    this.#item(slot).bytes = last;
+    this.#slotIn(last).number = BigInt(slot);
     this.#item(size).number = 0n;
-    this.#placeIn(word).number = 0n;
+    this.#slotIn(word).number = 0n;
     this.#size.number = BigInt(size - 1);
     return true;
   }
@@ -193,11 +193,11 @@ export class WordSet {
     return this.#item(0);
   }
 
-  #item(place: number): Word {
-    return new Word(this.#slots, `${this.#name} at`, ...this.#keys, toWord(place));
+  #item(slot: number): Word {
+    return new Word(this.#slots, `${this.#name} at`, ...this.#keys, toWord(slot));
   }
 
-  #placeIn(word: Bytes): Word {
+  #slotIn(word: Bytes): Word {
     return new Word(this.#slots, `${this.#name} place`, ...this.#keys, word);
   }
 }

@@ -2,7 +2,7 @@
 import { KubeError } from "@coracle/kube";
 import { expect, it } from "vitest";
 import { beginRevision, putObjects } from "../../src/backup/objects.ts";
-import { GENESIS, SETTINGS } from "../../src/backup/site.ts";
+import { GENESIS, SETTINGS } from "../../src/backup/context.ts";
 import { genesisOf } from "../node/network.ts";
 
 function storing() {
@@ -19,20 +19,20 @@ function storing() {
       maps.set(name, { ...before, data: { ...before.data, ...data } });
     },
   };
-  return { maps, site: { kube, namespace: "default" } as never };
+  return { maps, context: { kube, namespace: "default" } as never };
 }
 
 const mapOf = ({ map, file }, text) => ({ metadata: { name: map }, data: { [file]: text } });
 const last = { height: 7, hash: `0x${"ab".repeat(32)}`, validators: ["cd".repeat(32)] };
 
 it("a backup that is restored again begins a revision that was never used", async () => {
-  const { maps, site } = storing();
+  const { maps, context } = storing();
   const saved = [mapOf(GENESIS, JSON.stringify(genesisOf(1))), mapOf(SETTINGS, 'chain-id = "mezo_31611-1"\n')];
   for (const id of ["mezo_31611-2", "mezo_31611-3"]) {
-    await putObjects(site, { configMaps: saved, secrets: [] });
+    await putObjects(context, { configMaps: saved, secrets: [] });
     // An attempt that ended here does not count as a revision, and changes nothing for the next one.
-    await putObjects(site, { configMaps: saved, secrets: [] });
-    expect(await beginRevision(site, last)).toBe(id);
+    await putObjects(context, { configMaps: saved, secrets: [] });
+    expect(await beginRevision(context, last)).toBe(id);
     expect(JSON.parse(maps.get(GENESIS.map).data[GENESIS.file])).toMatchObject({ chain_id: id, initial_height: 8 });
     expect(maps.get(SETTINGS.map).data[SETTINGS.file]).toBe(`chain-id = "${id}"\n`);
   }

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { KubeError } from "@coracle/kube";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { restore } from "../../src/backup/restore.ts";
-import { CONTAINER, FILES, GENESIS, SETTINGS } from "../../src/backup/site.ts";
+import { CONTAINER, FILES, GENESIS, SETTINGS } from "../../src/backup/context.ts";
 import { genesisOf } from "../node/network.ts";
 
 let folder: string;
@@ -71,12 +71,12 @@ function clusterThat(accepts: (count: number) => boolean | undefined) {
   const pipe = async (_pod, _command, { output }) => {
     const isAccepted = accepts(count++);
     if (isAccepted === undefined) throw new Error("the connection broke");
-    if (!isAccepted) return { code: 1, said: "the copy is damaged" };
+    if (!isAccepted) return { code: 1, stderr: "the copy is damaged" };
     output.write(JSON.stringify({ height: 7, hash: `0x${"ab".repeat(32)}`, validators: [] }));
-    return { code: 0, said: "" };
+    return { code: 0, stderr: "" };
   };
   const replicas = () => [0, 1].map((number) => objects.get(`statefulsets/mezo-node-${number}`).spec.replicas);
-  return { objects, replicas, isReady, site: { kube, namespace: "default", pipe, say: () => undefined } as never };
+  return { objects, replicas, isReady, context: { kube, namespace: "default", pipe, log: () => undefined } as never };
 }
 
 async function backup(maps: object[] = [], secrets: object[] = []) {
@@ -87,33 +87,33 @@ async function backup(maps: object[] = [], secrets: object[] = []) {
 
 it("starts the validators again, with their own genesis, if a backup is refused", async () => {
   await backup();
-  const { objects, replicas, site } = clusterThat(() => false);
+  const { objects, replicas, context } = clusterThat(() => false);
   const genesis = objects.get(`configmaps/${GENESIS.map}`).data;
-  await expect(restore(site, { folder, only: undefined })).rejects.toThrow("mezo-node-0 has what it had");
+  await expect(restore(context, { folder, only: undefined })).rejects.toThrow("mezo-node-0 has what it had");
   expect(replicas()).toEqual([1, 1]);
   expect(objects.get(`configmaps/${GENESIS.map}`).data).toEqual(genesis);
-  await expect(restore(site, { folder, only: "mezo-node-1" })).rejects.toThrow("mezo-node-1 has what it had");
+  await expect(restore(context, { folder, only: "mezo-node-1" })).rejects.toThrow("mezo-node-1 has what it had");
   expect(replicas()).toEqual([1, 1]);
 });
 
 it("leaves the validators stopped if only some have the backup's chain, and says how to go on", async () => {
   await backup();
-  const { replicas, site } = clusterThat((count) => count === 0);
-  await expect(restore(site, { folder, only: undefined })).rejects.toThrow(
+  const { replicas, context } = clusterThat((count) => count === 0);
+  await expect(restore(context, { folder, only: undefined })).rejects.toThrow(
     /1 of 2 validators may have the backup's chain, so all stay stopped\. Restore again/,
   );
   expect(replicas()).toEqual([0, 0]);
   // Another refusal must not start them with different chains.
-  await expect(restore(site, { folder, only: undefined })).rejects.toThrow("mezo-node-0 has what it had");
+  await expect(restore(context, { folder, only: undefined })).rejects.toThrow("mezo-node-0 has what it had");
   expect(replicas()).toEqual([0, 0]);
 });
 
 it("leaves them stopped if it can't know whether the first one has the backup's chain", async () => {
   await backup();
-  const { replicas, isReady, site } = clusterThat((count) => (count === 0 ? undefined : true));
-  await expect(restore(site, { folder, only: undefined })).rejects.toThrow(/the connection broke\. 1 of 2 validators/);
+  const { replicas, isReady, context } = clusterThat((count) => (count === 0 ? undefined : true));
+  await expect(restore(context, { folder, only: undefined })).rejects.toThrow(/the connection broke\. 1 of 2 validators/);
   expect(replicas()).toEqual([0, 0]);
-  await restore(site, { folder, only: undefined });
+  await restore(context, { folder, only: undefined });
   expect(replicas()).toEqual([1, 1]);
   expect(["mezo-node-0-0", "mezo-node-1-0"].map(isReady)).toEqual([true, true]);
 });
@@ -127,10 +127,10 @@ const PLAIN = "mezo-node-0, mezo-node-1: block 7. The chain goes on after it as 
 
 it("copies the keys that it replaces to a Secret with a free name, and says so", async () => {
   await backup([], [keystoreOf("b2xk")]);
-  const { objects, site } = clusterThat(() => true);
+  const { objects, context } = clusterThat(() => true);
   objects.set(`secrets/${KEYSTORE}`, keystoreOf("bmV3"));
   objects.set(`secrets/${KEYSTORE}-replaced-1`, keystoreOf("b3RoZXI=", `${KEYSTORE}-replaced-1`));
-  const { text } = await restore(site, { folder, only: undefined });
+  const { text } = await restore(context, { folder, only: undefined });
   const keys = ["", "-replaced-1", "-replaced-2"].map((end) => objects.get(`secrets/${KEYSTORE}${end}`)?.data.key);
   expect(keys).toEqual(["b2xk", "b3RoZXI=", "bmV3"]);
   expect(objects.get(`secrets/${KEYSTORE}-replaced-2`).metadata).toEqual({ name: `${KEYSTORE}-replaced-2` });
@@ -142,18 +142,18 @@ it.each([
   ["names the settled withdrawals of damaged settings", `${appOf(1, 2)}[`, appOf(1), `again: ${entryOf(2)}.`],
 ])("%s", async (_title, present, restored, note) => {
   await backup([settingsOf(`# saved\n${appOf(1)}`)]);
-  const { objects, site } = clusterThat(() => true);
+  const { objects, context } = clusterThat(() => true);
   objects.set(`configmaps/${SETTINGS.map}`, settingsOf(present));
-  const { text } = await restore(site, { folder, only: undefined });
+  const { text } = await restore(context, { folder, only: undefined });
   expect(objects.get(`configmaps/${SETTINGS.map}`).data["app.toml"]).toBe(`# saved\n${restored}`);
   expect(text).toContain(note);
 });
 
 it("copies and adds nothing if keys and settled withdrawals are the backup's", async () => {
   await backup([settingsOf(appOf(1))], [keystoreOf("b2xk"), keystoreOf("bG9zdA==", "mezo-node-1-keystore")]);
-  const { objects, site } = clusterThat(() => true);
+  const { objects, context } = clusterThat(() => true);
   objects.set(`secrets/${KEYSTORE}`, keystoreOf("b2xk"));
   objects.set(`configmaps/${SETTINGS.map}`, settingsOf(`# newer\n${appOf(1)}`));
-  expect((await restore(site, { folder, only: undefined })).text).toBe(PLAIN);
+  expect((await restore(context, { folder, only: undefined })).text).toBe(PLAIN);
   expect([...objects.keys()].filter((key) => key.startsWith("secrets/"))).toHaveLength(2);
 });

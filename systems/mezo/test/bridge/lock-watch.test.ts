@@ -12,8 +12,8 @@ it("has the next ten locks at hand, and keeps them while the sidecar is away", a
     info: (_fields, message) => told.push(message),
   };
   const sidecar = {
-    locksFrom: async (first, most) =>
-      Array.from({ length: 30 }, (_, index) => lock(Number(first) + index)).slice(0, most),
+    locksFrom: async (first, max) =>
+      Array.from({ length: 30 }, (_, index) => lock(Number(first) + index)).slice(0, max),
   };
   const watch = new LockWatch({ sidecar, tip: () => chain.tip, logger });
   expect(watch.after(3n)).toEqual([]);

@@ -60,7 +60,11 @@ afterAll(async () => {
 
 async function mezod(...args): Promise<string> {
   const lines: string[] = [];
-  await runProgram(args, { print: (line) => void lines.push(line), note: () => {}, asking: () => Promise.reject() });
+  await runProgram(args, {
+    print: (line) => void lines.push(line),
+    note: () => {},
+    withPrompter: () => Promise.reject(),
+  });
   return lines.join("\n");
 }
 const ask = async (...args) => JSON.parse(await mezod(...args, "--node", local(rpcPort), "--home", home, "--json"));

@@ -91,12 +91,12 @@ describe("a validator's client", () => {
     });
     const deceived = connectSidecar(`127.0.0.1:${lying.port}`, 5000);
     expect(await deceived.locksFrom(5n, 2)).toHaveLength(2);
-    for (const [first, most] of [
+    for (const [first, max] of [
       [4n, 10],
       [6n, 10],
       [5n, 1],
     ]) {
-      await expect(deceived.locksFrom(first, most)).rejects.toMatchObject({ code: "invalid" });
+      await expect(deceived.locksFrom(first, max)).rejects.toMatchObject({ code: "invalid" });
     }
     await lying.stop();
     await expect(deceived.locksFrom(5n, 2)).rejects.toMatchObject({ code: "unreachable" });

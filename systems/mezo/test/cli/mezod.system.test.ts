@@ -20,7 +20,7 @@ async function mezod(args, answers = []) {
   const left = [...answers];
   const print = (line) => void lines.push(line);
   const asking = (work) => work({ ask: async () => left.shift() });
-  expect(await runProgram(args, { print, note: () => {}, asking })).toBe(0);
+  expect(await runProgram(args, { print, note: () => {}, withPrompter })).toBe(0);
   return lines.join("\n");
 }
 

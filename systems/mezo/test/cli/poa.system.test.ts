@@ -34,7 +34,7 @@ async function mezod(...args): Promise<readonly string[]> {
   const lines: string[] = [];
   const print = (line) => void lines.push(line);
   const asking = (work) => work({ ask: async () => password });
-  expect(await runProgram([...args, "--home", home], { print, note: () => {}, asking })).toBe(0);
+  expect(await runProgram([...args, "--home", home], { print, note: () => {}, withPrompter })).toBe(0);
   return lines;
 }
 const poa = (...args) => mezod("poa", ...args, "--node", chain.url);

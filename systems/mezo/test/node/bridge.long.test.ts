@@ -24,10 +24,10 @@ const thief = new Uint8Array(20).fill(0xee);
  */
 const sidecars = members.map(() => ({ known: 25, isDead: false, isLying: false }));
 const sidecarOf = (index) => ({
-  locksFrom: async (first, most) => {
+  locksFrom: async (first, max) => {
     const { known, isDead, isLying } = sidecars[index];
     if (isDead) throw new TypeError("no answer");
-    const found = truth.slice(0, known).slice(Number(first) - 1, Number(first) - 1 + most);
+    const found = truth.slice(0, known).slice(Number(first) - 1, Number(first) - 1 + max);
     return isLying ? found.map((lock) => ({ ...lock, recipient: thief })) : found;
   },
 });

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { lagOf, networkHeight } from "../../src/node/follows.ts";
+import { lagOf, networkHeight } from "../../src/node/sync-status.ts";
 
 const NOW = 1e12;
-const standing = (height, ageMs, peerHeights, { isAlone = false, arePeersDown = false } = {}) =>
+const syncStatus = (height, ageMs, peerHeights, { isAlone = false, arePeersDown = false } = {}) =>
   lagOf({ height, time: NOW - ageMs, peerHeights, isAlone, arePeersDown }, NOW);
 
 describe("a node follows its chain", () => {
@@ -14,12 +14,12 @@ describe("a node follows its chain", () => {
     ["whatever one peer in four claims", 100, 60_000, [100, 100, 1e9, 100]],
     ["when its clock is an hour fast", 100, 3_600_000, [101, 100, 100, 101]],
   ])("%s", (_, height, ageMs, peerHeights) => {
-    expect(standing(height, ageMs, peerHeights)).toBeUndefined();
+    expect(syncStatus(height, ageMs, peerHeights)).toBeUndefined();
   });
 
   it("when it decides alone, or is the last one that runs, however old its block is", () => {
-    expect(standing(100, 86_400_000, [], { isAlone: true })).toBeUndefined();
-    expect(standing(100, 86_400_000, [], { arePeersDown: true })).toBeUndefined();
+    expect(syncStatus(100, 86_400_000, [], { isAlone: true })).toBeUndefined();
+    expect(syncStatus(100, 86_400_000, [], { arePeersDown: true })).toBeUndefined();
   });
 });
 
@@ -36,7 +36,7 @@ describe("a node does not follow", () => {
     ["it is cut off from all others", 100, 61_000, [], /^block 100 is 61 s old, and no other node is connected/],
     ["there is no block", 0, NOW, [0, 0], /^there is no block yet/],
   ])("when %s", (_, height, ageMs, peerHeights, reason) => {
-    expect(standing(height, ageMs, peerHeights)).toMatch(reason);
+    expect(syncStatus(height, ageMs, peerHeights)).toMatch(reason);
   });
 });
 

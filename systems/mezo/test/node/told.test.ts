@@ -1,11 +1,11 @@
 import { expect, it } from "vitest";
-import { ToldTransactions } from "../../src/node/told.ts";
+import { Rebroadcaster } from "../../src/node/rebroadcast.ts";
 
 it("a transaction is told again every few blocks, until it waits no more", () => {
   const told: number[] = [];
   const waiting = new Set([1, 2]);
-  const transactions = new ToldTransactions({
-    tell: ([first]) => void told.push(first!),
+  const transactions = new Rebroadcaster({
+    broadcast: ([first]) => void told.push(first!),
     isWaiting: ([first]) => waiting.has(first!),
   });
   for (const id of waiting) transactions.add(Uint8Array.of(id), Uint8Array.of(id), 10n);

@@ -92,8 +92,8 @@ it("gives withdrawals new numbers after a restore, and finds the old ones", asyn
   expect(all.map(({ sequence }) => sequence)).toEqual([1n, 2n, 1_800_000_000_000_003n, 1_800_000_001_000_004n]);
   expect(all.every((withdrawal) => toHex(withdrawal.recipient) === toHex(recipient))).toBe(true);
   for (const [place, { sequence }] of all.entries()) {
-    expect(bridge.placeOf(sequence)).toBe(BigInt(place) + 1n);
-    expect(bridge.placeOf(sequence + 1n)).toBe(BigInt(place) + 2n);
+    expect(bridge.indexOf(sequence)).toBe(BigInt(place) + 1n);
+    expect(bridge.indexOf(sequence + 1n)).toBe(BigInt(place) + 2n);
   }
 });
 

@@ -1,7 +1,7 @@
 import { keccak256, toHex } from "@coracle/evm";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { validatorPool as pool } from "../../src/precompiles/validator-pool/pool.ts";
-import { mayJoin, mayLeave, patienceOf } from "../../src/precompiles/validator-pool/progress.ts";
+import { mayJoin, mayLeave, timeoutBlocksOf } from "../../src/precompiles/validator-pool/progress.ts";
 import { accounts, inputOf, publicKeyOf, TestChain } from "./chain.ts";
 
 const [owner, second, third, fourth, applicant, stranger] = [0, 1, 2, 3, 4, 5] as const;
@@ -87,7 +87,7 @@ describe("the validator pool", () => {
   it("refuses changes after which too few would be left that work", async () => {
     const approve = () => attempt(owner, "approveApplication", accounts[applicant]);
     // Only three of the four validators make blocks.
-    for (let block = 0; block <= patienceOf(4); block++) chain.mine([owner, second, third][block % 3]);
+    for (let block = 0; block <= timeoutBlocksOf(4); block++) chain.mine([owner, second, third][block % 3]);
     expect(await approve()).toContain("3 of 4 validators have made a block lately");
     expect(await attempt(third, "leave")).toContain("the chain would stand still");
     expect(await attempt(owner, "kick", accounts[fourth])).toBe("ValidatorKicked");

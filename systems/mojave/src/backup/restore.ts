@@ -8,13 +8,13 @@ import { createReadStream } from "node:fs";
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
-import { type BackupSite, claimOf, until, volumePodOf } from "@coracle/drill";
+import { type BackupContext, claimOf, until, volumePodOf } from "@coracle/drill";
 import { isKubeError, type KubeObject, type Resource, resource, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
 import { MojaveError, messageOf } from "../errors.ts";
+import { CONTAINER, FILE, LEASE, SEQUENCERS } from "./context.ts";
 import { type LastBlock, untilServed } from "./served.ts";
-import { CONTAINER, FILE, LEASE, SEQUENCERS } from "./site.ts";
 import {
   ifThere,
   isInRestore,
@@ -45,12 +45,14 @@ interface Disk {
  * checked, so nothing is lost if this rejects before.
  */
 export async function restore(
-  site: BackupSite,
+  context: BackupContext,
   { folder, only }: { readonly folder: string; readonly only: string | undefined },
 ): Promise<Restored> {
   if (only !== undefined)
     throw new MojaveError("usage", `${only} can copy its data from the others: delete its claim and its pod.`);
-  const set = await site.kube.get(resources.statefulSets, SEQUENCERS, { namespace: site.namespace }).catch(ifThere);
+  const set = await context.kube
+    .get(resources.statefulSets, SEQUENCERS, { namespace: context.namespace })
+    .catch(ifThere);
   if (!set) throw new MojaveError("missing", `There is no StatefulSet ${SEQUENCERS}. Apply the manifests first.`);
   const sequencers = { kind: resources.statefulSets, object: set } as Workload;
   if (replicasOf(sequencers) === 0)
@@ -58,23 +60,23 @@ export async function restore(
       "refused",
       `${SEQUENCERS} has 0 replicas, so nobody would serve the backup. Scale it up first.`,
     );
-  const all = [sequencers, ...(await nodeWorkloads(site))];
-  const resumeAll = () => Promise.all(all.map((workload) => resume(site, workload)));
+  const all = [sequencers, ...(await nodeWorkloads(context))];
+  const resumeAll = () => Promise.all(all.map((workload) => resume(context, workload)));
   const disk = { mayBeReplaced: isInRestore(sequencers) };
   let last: LastBlock;
   try {
-    await Promise.all(all.map((workload) => stop(site, workload)));
-    last = await fill(site, set, join(folder, FILE), disk);
-    await Promise.all(all.map(({ object }) => removeClaims(site, object as StatefulSet)));
-    await leadAlone(site, sequencers);
+    await Promise.all(all.map((workload) => stop(context, workload)));
+    last = await fill(context, set, join(folder, FILE), disk);
+    await Promise.all(all.map(({ object }) => removeClaims(context, object as StatefulSet)));
+    await leadAlone(context, sequencers);
   } catch (cause) {
     if (disk.mayBeReplaced) throw halfDone(cause);
     await resumeAll();
     throw cause;
   }
   await resumeAll();
-  site.say("waiting for the other sequencers and the nodes");
-  await untilServed(site, all, last);
+  context.log("waiting for the other sequencers and the nodes");
+  await untilServed(context, all, last);
   const { height, keptIn = [] } = last;
   const lines = [
     `The rollup goes on after block ${height}. Blocks that came after the backup are gone.`,
@@ -90,11 +92,11 @@ const halfDone = (cause: unknown): MojaveError =>
     { cause },
   );
 
-async function leadAlone(site: BackupSite, sequencers: Workload): Promise<void> {
-  const { kube, namespace } = site;
-  await remove(site, resources.leases, LEASE);
-  await resize(site, sequencers, 1);
-  site.say(`starting ${FIRST}`);
+async function leadAlone(context: BackupContext, sequencers: Workload): Promise<void> {
+  const { kube, namespace } = context;
+  await remove(context, resources.leases, LEASE);
+  await resize(context, sequencers, 1);
+  context.log(`starting ${FIRST}`);
   await until(`${FIRST} to lead`, async () => {
     const lease = await kube.get(resources.leases, LEASE, { namespace }).catch(ifThere);
     return lease?.spec?.holderIdentity === FIRST;
@@ -103,12 +105,12 @@ async function leadAlone(site: BackupSite, sequencers: Workload): Promise<void> 
 
 /** Resolves once the object is gone. */
 async function remove<T extends KubeObject>(
-  site: BackupSite,
+  context: BackupContext,
   kind: Resource<T>,
   name: string,
   gracePeriodSeconds?: number,
 ): Promise<void> {
-  const { kube, namespace } = site;
+  const { kube, namespace } = context;
   await kube
     .delete(kind, name, { namespace, ...(gracePeriodSeconds !== undefined && { gracePeriodSeconds }) })
     .catch(ifThere);
@@ -116,32 +118,32 @@ async function remove<T extends KubeObject>(
 }
 
 /** Deletes all volume claims except that of the first sequencer, which has the backup. */
-async function removeClaims(site: BackupSite, set: StatefulSet): Promise<void> {
+async function removeClaims(context: BackupContext, set: StatefulSet): Promise<void> {
   if (!set.spec?.volumeClaimTemplates?.length) return;
   const start = nameOf(claimOf(set)).replace(/\d+$/, "");
-  const { items } = await site.kube.list(claims, { namespace: site.namespace });
+  const { items } = await context.kube.list(claims, { namespace: context.namespace });
   const own = items.map(nameOf).filter((name) => name.startsWith(start) && /^\d+$/.test(name.slice(start.length)));
   const doomed = own.filter((name) => nameOf(set) !== SEQUENCERS || name !== `${start}0`);
-  await Promise.all(doomed.map((name) => remove(site, claims, name)));
+  await Promise.all(doomed.map((name) => remove(context, claims, name)));
 }
 
 /** Writes the backup to the first sequencer's volume, using a temporary pod. */
-async function fill(site: BackupSite, set: StatefulSet, file: string, disk: Disk): Promise<LastBlock> {
-  const { kube, namespace } = site;
+async function fill(context: BackupContext, set: StatefulSet, file: string, disk: Disk): Promise<LastBlock> {
+  const { kube, namespace } = context;
   const restorer = volumePodOf(set, "mojave-restore");
   const name = nameOf(restorer);
   await kube.create(claims, claimOf(set), { namespace }).catch((error: unknown) => {
     if (!isKubeError(error, "already-exists") && !isKubeError(error, "conflict")) throw error;
   });
   // A restore that was broken off may have left its pod.
-  await remove(site, resources.pods, name, 0);
+  await remove(context, resources.pods, name, 0);
   await kube.create(resources.pods, restorer, { namespace });
   try {
     await until(`${name} to start`, async () => {
       const { status } = await kube.get(resources.pods, name, { namespace });
       return status?.containerStatuses?.[0]?.state?.running !== undefined;
     });
-    site.say(`restoring ${nameOf(set)}-0`);
+    context.log(`restoring ${nameOf(set)}-0`);
     const output = new PassThrough();
     const printed = text(output);
     const command = ["mojave-sequencer", "restore", "--replace", "--id", `${nameOf(set)}-0`];
@@ -149,12 +151,12 @@ async function fill(site: BackupSite, set: StatefulSet, file: string, disk: Disk
     const { mayBeReplaced } = disk;
     // If the connection breaks, the command may still succeed.
     disk.mayBeReplaced = true;
-    const { code, said: stderr } = await site.pipe({ name, container: CONTAINER }, command, streams);
+    const { code, stderr } = await context.pipe({ name, container: CONTAINER }, command, streams);
     output.end();
     if (code === 0) return JSON.parse(await printed) as LastBlock;
     disk.mayBeReplaced = mayBeReplaced;
     throw new MojaveError("invalid", `The backup was not taken: ${stderr.trim()}`);
   } finally {
-    await remove(site, resources.pods, name, 0);
+    await remove(context, resources.pods, name, 0);
   }
 }

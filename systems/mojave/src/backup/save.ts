@@ -1,10 +1,10 @@
 /** Saves a backup: a folder with the output of `mojave-sequencer backup`. */
 import { open, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { type BackupSite, copyOutput, saveFolder } from "@coracle/drill";
+import { type BackupContext, copyOutput, saveFolder } from "@coracle/drill";
 import { isPodReady, resources } from "@coracle/kube";
 import { MojaveError } from "../errors.ts";
-import { CONTAINER, FILE } from "./site.ts";
+import { CONTAINER, FILE } from "./context.ts";
 
 export interface Saved {
   readonly folder: string;
@@ -16,7 +16,7 @@ export interface Saved {
 
 /** Creates the folder completely or not at all. Only its owner can read it. */
 export async function save(
-  site: BackupSite,
+  context: BackupContext,
   { parent, withKeys }: { readonly parent: string; readonly withKeys: boolean },
 ): Promise<Saved> {
   if (!withKeys)
@@ -24,11 +24,11 @@ export async function save(
       "usage",
       "A rollup can't go on without its key, so every backup has it. Keep backups secret.",
     );
-  const name = await sourceOf(site);
+  const name = await sourceOf(context);
   const saved = await saveFolder(parent, "mojave", async (draft) => {
     const file = join(draft, FILE);
-    const { code, said: stderr } = await copyOutput(
-      site,
+    const { code, stderr } = await copyOutput(
+      context,
       { name, container: CONTAINER },
       ["mojave-sequencer", "backup"],
       file,
@@ -42,7 +42,7 @@ export async function save(
 }
 
 /** Prefers a standby, so that the leader has its time for blocks. */
-async function sourceOf({ kube, namespace }: BackupSite): Promise<string> {
+async function sourceOf({ kube, namespace }: BackupContext): Promise<string> {
   const { items } = await kube.list(resources.pods, { namespace, labelSelector: `app=${CONTAINER}` });
   const ready = items.filter(isPodReady);
   const pod = ready.find(({ metadata }) => metadata?.labels?.role === "standby") ?? ready[0];

@@ -1,7 +1,7 @@
 /** Checks that the restored chain is the one that wallets get. */
 import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
-import { type BackupSite, until } from "@coracle/drill";
+import { type BackupContext, until } from "@coracle/drill";
 import { isPodReady } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { MojaveError } from "../errors.ts";
@@ -26,18 +26,23 @@ const answer = await fetch("http://127.0.0.1:" + port, { method: "POST", headers
 console.log((await answer.json()).result?.hash ?? "");`;
 
 /** Resolves once all pods of the workloads are ready and have this block. Rejects if one has another in its place. */
-export async function untilServed(site: BackupSite, workloads: readonly Workload[], last: LastBlock): Promise<void> {
+export async function untilServed(
+  context: BackupContext,
+  workloads: readonly Workload[],
+  last: LastBlock,
+): Promise<void> {
   const wanted = workloads.reduce((sum, workload) => sum + replicasOf(workload), 0);
   const serving = new Set<string>();
   await until(`${wanted} sequencers and nodes to serve block ${last.height}`, async () => {
     for (const workload of workloads)
-      for (const pod of await podsOf(site, workload))
-        if (!serving.has(nameOf(pod)) && isPodReady(pod) && (await serves(site, pod, last))) serving.add(nameOf(pod));
+      for (const pod of await podsOf(context, workload))
+        if (!serving.has(nameOf(pod)) && isPodReady(pod) && (await serves(context, pod, last)))
+          serving.add(nameOf(pod));
     return serving.size >= wanted;
   });
 }
 
-async function serves(site: BackupSite, pod: Pod, { height, hash }: LastBlock): Promise<boolean> {
+async function serves(context: BackupContext, pod: Pod, { height, hash }: LastBlock): Promise<boolean> {
   const [container] = pod.spec?.containers ?? [];
   const port = container?.ports?.find(({ name }) => name === "http")?.containerPort;
   if (!container || !port)
@@ -45,7 +50,7 @@ async function serves(site: BackupSite, pod: Pod, { height, hash }: LastBlock): 
   const output = new PassThrough();
   const printed = text(output);
   const command = ["node", "--input-type=module", "-e", ASK, String(port), String(height)];
-  const { code } = await site.pipe({ name: nameOf(pod), container: container.name }, command, { output });
+  const { code } = await context.pipe({ name: nameOf(pod), container: container.name }, command, { output });
   output.end();
   const found = (await printed).trim();
   if (code !== 0 || found === "") return false;

@@ -1,10 +1,10 @@
 /** Stops and starts the StatefulSets and Deployments whose pods have a copy of the chain. */
 
-import { type BackupSite, until } from "@coracle/drill";
+import { type BackupContext, until } from "@coracle/drill";
 import { isKubeError, type KubeObject, type Resource, resource, resources } from "@coracle/kube";
 import type { Deployment, StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { NODES } from "./site.ts";
+import { NODES } from "./context.ts";
 
 export interface Workload<T extends StatefulSet | Deployment = StatefulSet | Deployment> {
   readonly kind: Resource<T>;
@@ -28,7 +28,7 @@ export const replicasOf = ({ object }: Workload): number =>
   Number(object.metadata?.annotations?.[REPLICAS] ?? object.spec?.replicas ?? 1);
 
 /** Every workload whose pods serve wallets through the nodes' Service. */
-export async function nodeWorkloads({ kube, namespace }: BackupSite): Promise<readonly Workload[]> {
+export async function nodeWorkloads({ kube, namespace }: BackupContext): Promise<readonly Workload[]> {
   const found: Workload[] = [];
   for (const kind of [resources.statefulSets, deployments] as Workload["kind"][])
     for (const object of (await kube.list(kind, { namespace })).items)
@@ -36,20 +36,25 @@ export async function nodeWorkloads({ kube, namespace }: BackupSite): Promise<re
   return found;
 }
 
-function patch({ kube, namespace }: BackupSite, { kind, object }: Workload, replicas: number, before: string | null) {
+function patch(
+  { kube, namespace }: BackupContext,
+  { kind, object }: Workload,
+  replicas: number,
+  before: string | null,
+) {
   const change = { metadata: { annotations: { [REPLICAS]: before } }, spec: { replicas } };
   return kube.patch(kind, nameOf(object), change, { namespace });
 }
 
 /** Changes the number of replicas until `resume`. */
-export const resize = (site: BackupSite, workload: Workload, replicas: number): Promise<unknown> =>
-  patch(site, workload, replicas, String(replicasOf(workload)));
+export const resize = (context: BackupContext, workload: Workload, replicas: number): Promise<unknown> =>
+  patch(context, workload, replicas, String(replicasOf(workload)));
 
-export const resume = (site: BackupSite, workload: Workload): Promise<unknown> =>
-  patch(site, workload, replicasOf(workload), null);
+export const resume = (context: BackupContext, workload: Workload): Promise<unknown> =>
+  patch(context, workload, replicasOf(workload), null);
 
 /** Both kinds of nodes have the same labels, so either gives the pods of both. */
-export async function podsOf({ kube, namespace }: BackupSite, { object }: Workload): Promise<readonly Pod[]> {
+export async function podsOf({ kube, namespace }: BackupContext, { object }: Workload): Promise<readonly Pod[]> {
   const labels = Object.entries(object.spec?.selector.matchLabels ?? {});
   const labelSelector = labels.map(([name, value]) => `${name}=${value}`).join();
   const { items } = await kube.list(resources.pods, { namespace, labelSelector });
@@ -57,9 +62,9 @@ export async function podsOf({ kube, namespace }: BackupSite, { object }: Worklo
   return items.filter(({ metadata, status }) => metadata?.ownerReferences?.length && status?.phase !== "Failed");
 }
 
-export async function stop(site: BackupSite, workload: Workload): Promise<void> {
+export async function stop(context: BackupContext, workload: Workload): Promise<void> {
   const name = nameOf(workload.object);
-  await resize(site, workload, 0);
-  site.say(`stopping ${name}`);
-  await until(`${name} to stop`, async () => (await podsOf(site, workload)).length === 0);
+  await resize(context, workload, 0);
+  context.log(`stopping ${name}`);
+  await until(`${name} to stop`, async () => (await podsOf(context, workload)).length === 0);
 }

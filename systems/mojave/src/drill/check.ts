@@ -1,5 +1,5 @@
 /** Checks what must be true once a fault is over: there is one chain without gaps, and every pod follows it. */
-import { behind, insisting, recovery, type ScenarioSite, type ScenarioVerdict } from "@coracle/drill";
+import { behind, insisting, recovery, type ScenarioContext, type ScenarioVerdict } from "@coracle/drill";
 import type { SeenBlock } from "@coracle/evm/drill";
 import { isPodReady } from "@coracle/kube";
 import type { Observation } from "./observation.ts";
@@ -17,11 +17,11 @@ export interface Size {
  * Waits until every pod is ready and has a block that was made from now on, and all sequencers are in sync. Resolves
  * with how long that took.
  */
-export function recovered(site: ScenarioSite, watch: Observation, size: Size): Promise<number> {
-  const goal = watch.chronicle.height + FURTHER;
-  return recovery(site, "the rollup to go on", async () => {
+export function recovered(context: ScenarioContext, watch: Observation, size: Size): Promise<number> {
+  const goal = watch.history.height + FURTHER;
+  return recovery(context, "the rollup to go on", async () => {
     await watch.members.refresh();
-    return lacking(watch, size) ?? (await behind(watch.members.all, goal)) ?? (await outOfSync(site, watch, size));
+    return lacking(watch, size) ?? (await behind(watch.members.all, goal)) ?? (await outOfSync(context, watch, size));
   });
 }
 
@@ -38,25 +38,25 @@ interface Status {
   readonly inSync: readonly string[];
 }
 
-async function outOfSync(site: ScenarioSite, { members }: Observation, size: Size): Promise<string | undefined> {
+async function outOfSync(context: ScenarioContext, { members }: Observation, size: Size): Promise<string | undefined> {
   const leader = await members.leader();
   if (!leader) return "nobody leads";
   const command = ["mojave-sequencer", "status", "--json"];
-  const { code, output } = await site.exec(leader.name, "mojave-sequencer", command);
+  const { code, output } = await context.exec(leader.name, "mojave-sequencer", command);
   if (code !== 0) return output.trim();
   const { inSync } = JSON.parse(output) as Status;
   return inSync.length < size.sequencers ? `only ${inSync.join(", ")} have every block` : undefined;
 }
 
 /** Judges everything since the last verdict. */
-export async function judge(site: ScenarioSite, watch: Observation): Promise<ScenarioVerdict> {
-  const { chronicle, members, payments } = watch;
-  const [first, last] = [watch.judged + 1, chronicle.height];
+export async function judge(context: ScenarioContext, watch: Observation): Promise<ScenarioVerdict> {
+  const { history, members, payments } = watch;
+  const [first, last] = [watch.judged + 1, history.height];
   const broken = [
-    ...chronicle.problems.splice(0),
-    ...epochsThatFall(Array.from({ length: last + 1 - first }, (_, n) => chronicle.at(first + n))),
-    ...(await chronicle.differences(
-      members.all.map((member) => insisting(site, member)),
+    ...history.problems.splice(0),
+    ...epochsThatFall(Array.from({ length: last + 1 - first }, (_, n) => history.at(first + n))),
+    ...(await history.differences(
+      members.all.map((member) => insisting(context, member)),
       first,
       last,
     )),
@@ -85,19 +85,21 @@ function epochsThatFall(blocks: readonly (SeenBlock | undefined)[]): readonly st
 /**
  * Checks that each payment is in the chain exactly once, on every pod. Call this when no more payments are being sent.
  */
-async function judgePayments(site: ScenarioSite, watch: Observation): Promise<ScenarioVerdict> {
-  const { payments, chronicle, members } = watch;
+async function judgePayments(context: ScenarioContext, watch: Observation): Promise<ScenarioVerdict> {
+  const { payments, history, members } = watch;
   watch.stopPaying();
-  await site.waitFor("the last payments", () => payments.waiting === 0 || payments.overdue.length > 0);
-  if (payments.overdue.length > 0) return judge(site, watch);
-  const goal = chronicle.height;
-  await recovery(site, "everybody to have them", () => behind(members.all, goal));
-  const problems = await Promise.all(members.all.map((member) => payments.problemsAt(insisting(site, member), goal)));
+  await context.waitFor("the last payments", () => payments.waiting === 0 || payments.overdue.length > 0);
+  if (payments.overdue.length > 0) return judge(context, watch);
+  const goal = history.height;
+  await recovery(context, "everybody to have them", () => behind(members.all, goal));
+  const problems = await Promise.all(
+    members.all.map((member) => payments.problemsAt(insisting(context, member), goal)),
+  );
   return { facts: { payments: `${payments.final}, each once at everybody` }, broken: problems.flat() };
 }
 
 /** Judges the payments and the bridge, after the last fault. */
-export async function judgeAll(site: ScenarioSite, watch: Observation): Promise<ScenarioVerdict> {
-  const [payments, bridge] = await Promise.all([judgePayments(site, watch), watch.transfers.judge()]);
+export async function judgeAll(context: ScenarioContext, watch: Observation): Promise<ScenarioVerdict> {
+  const [payments, bridge] = await Promise.all([judgePayments(context, watch), watch.transfers.judge()]);
   return { facts: { ...payments.facts, ...bridge.facts }, broken: [...payments.broken, ...bridge.broken] };
 }

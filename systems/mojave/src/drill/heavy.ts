@@ -4,23 +4,23 @@ import { HeavyCalls } from "@coracle/evm/drill";
 import { MojaveError } from "../errors.ts";
 import { RPC_PORTS } from "./members.ts";
 import { CHAIN_ID, fund } from "./observation.ts";
-import type { Act } from "./scenario.ts";
+import type { FaultStep } from "./scenario.ts";
 
-export const heavy: Act = async ({ site, watch: { members }, leader }) => {
+export const heavy: FaultStep = async ({ context, watch: { members }, leader }) => {
   const address = leader.pod.status?.podIP;
   if (!address) throw new DrillError("not-settled", `${leader.name} leads, but has no address.`);
-  const endpoint = site.reach({ name: leader.name, address }, RPC_PORTS["mojave-sequencer"]);
+  const endpoint = context.reach({ name: leader.name, address }, RPC_PORTS["mojave-sequencer"]);
   const calls = new HeavyCalls(endpoint, CHAIN_ID, (message) => new MojaveError("refused", message));
-  await fund(site, members, { payers: [calls.payer] });
-  await site.waitFor("the drill's account to have coins", () => calls.isFunded());
+  await fund(context, members, { payers: [calls.payer] });
+  await context.waitFor("the drill's account to have coins", () => calls.isFunded());
   const others = new Set<string>();
   const poll = async (): Promise<void> => {
     const { name = leader.name } = (await members.leader()) ?? {};
     if (name !== leader.name) others.add(name);
   };
   // Every wait looks at the Lease, so that a leader that lost it and got it back is noticed too.
-  const waitFor: typeof site.waitFor = (what, isSo) => site.waitFor(what, () => poll().then(isSo));
-  const { facts, broken } = await heavyVerdict({ ...site, waitFor }, calls.requests);
+  const waitFor: typeof context.waitFor = (what, isSo) => context.waitFor(what, () => poll().then(isSo));
+  const { facts, broken } = await heavyVerdict({ ...context, waitFor }, calls.requests);
   await poll();
   return { facts, broken: [...broken, ...[...others].map((name) => `${name} took the lead from ${leader.name}.`)] };
 };

@@ -2,8 +2,8 @@
  * Finds the pods of a rollup during a drill. Their addresses change when they are replaced, and the API server may be
  * unavailable.
  */
-import { DrillError, type ScenarioSite } from "@coracle/drill";
-import { type ChainPeer, type CheckedPeer, type PeerPlace, peerAt } from "@coracle/evm/drill";
+import { DrillError, type ScenarioContext } from "@coracle/drill";
+import { type ChainPeer, type CheckedPeer, type PeerAddress, peerAt } from "@coracle/evm/drill";
 import { resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 
@@ -25,23 +25,23 @@ export interface Leader {
   readonly leaseMs: number;
 }
 
-type Site = Pick<ScenarioSite, "pods" | "reach" | "kube" | "namespace">;
+type MembersContext = Pick<ScenarioContext, "pods" | "reach" | "kube" | "namespace">;
 
 const nameOf = ({ metadata }: Pod): string => metadata?.name ?? "";
 
 export class Members {
-  readonly #site: Site;
+  readonly #context: MembersContext;
   #pods: readonly Pod[] = [];
   /** The address of the nodes' Service, if it can be reached from here. */
-  #balancer: PeerPlace | undefined;
+  #balancer: PeerAddress | undefined;
 
-  constructor(site: Site) {
-    this.#site = site;
+  constructor(context: MembersContext) {
+    this.#context = context;
   }
 
   /** Finds the pods again. Keeps the known ones while the API server does not answer. */
   async refresh(): Promise<void> {
-    this.#pods = await this.#site.pods().catch(() => this.#pods);
+    this.#pods = await this.#context.pods().catch(() => this.#pods);
   }
 
   get sequencers(): readonly Member[] {
@@ -67,7 +67,7 @@ export class Members {
     await this.refresh();
     const [node] = this.nodes;
     if (!node) throw new DrillError("impossible", "payments go through a mojave-node, but none is running here");
-    const service = await this.#site.kube.get(resources.services, SERVICE, { namespace: this.#site.namespace });
+    const service = await this.#context.kube.get(resources.services, SERVICE, { namespace: this.#context.namespace });
     const [ingress] = service.status?.loadBalancer?.ingress ?? [];
     const isDirect = this.#addressOf(node.pod, "mojave-node")?.host === node.pod.status?.podIP;
     if (isDirect && ingress?.ip) this.#balancer = { host: ingress.ip, port: RPC_PORTS["mojave-node"] };
@@ -75,7 +75,7 @@ export class Members {
 
   /** Undefined while there is no leader. */
   async leader(): Promise<Leader | undefined> {
-    const { spec } = await this.#site.kube.get(resources.leases, LEASE, { namespace: this.#site.namespace });
+    const { spec } = await this.#context.kube.get(resources.leases, LEASE, { namespace: this.#context.namespace });
     if (!spec?.holderIdentity) return undefined;
     return {
       name: spec.holderIdentity,
@@ -90,8 +90,8 @@ export class Members {
       .map((pod) => ({ ...peerAt(nameOf(pod), () => this.#addressOf(pod, app)), pod }));
   }
 
-  #addressOf(pod: Pod | undefined, app: App): PeerPlace | undefined {
+  #addressOf(pod: Pod | undefined, app: App): PeerAddress | undefined {
     const address = pod?.status?.podIP;
-    return address ? this.#site.reach({ name: nameOf(pod as Pod), address }, RPC_PORTS[app]) : undefined;
+    return address ? this.#context.reach({ name: nameOf(pod as Pod), address }, RPC_PORTS[app]) : undefined;
   }
 }

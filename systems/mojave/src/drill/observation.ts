@@ -1,6 +1,6 @@
 /** Runs during a whole drill: sends payments through the nodes' Service and records all blocks. */
-import { DrillError, type ScenarioSite } from "@coracle/drill";
-import { Chronicle, Payments, type SeenBlock } from "@coracle/evm/drill";
+import { DrillError, type ScenarioContext } from "@coracle/drill";
+import { ChainHistory, Payments, type SeenBlock } from "@coracle/evm/drill";
 import { Members } from "./members.ts";
 import { Transfers } from "./transfers.ts";
 
@@ -10,7 +10,7 @@ const COINS = "10";
 
 export interface Observation {
   readonly members: Members;
-  readonly chronicle: Chronicle;
+  readonly history: ChainHistory;
   readonly payments: Payments;
   readonly transfers: Transfers;
   /** Everything up to this height has been judged. */
@@ -21,12 +21,12 @@ export interface Observation {
 }
 
 /** Starts to pay and to watch. Resolves once the first payments are in the chain. */
-export async function observe(site: ScenarioSite): Promise<Observation> {
-  const members = new Members(site);
+export async function observe(context: ScenarioContext): Promise<Observation> {
+  const members = new Members(context);
   await members.findWallet();
-  const chronicle = new Chronicle();
+  const history = new ChainHistory();
   const payments = new Payments({ chainId: CHAIN_ID, isAnswerFinal: true });
-  const transfers = new Transfers(site, members, CHAIN_ID);
+  const transfers = new Transfers(context, members, CHAIN_ID);
   const take = (blocks: readonly SeenBlock[]): void => payments.settle(blocks);
   const once = oneAtATime();
   let [isPaying, isOver] = [false, false];
@@ -34,9 +34,9 @@ export async function observe(site: ScenarioSite): Promise<Observation> {
     while (!isOver) {
       // Don't wait for any of these calls: the pod or API server that would answer may be down on purpose.
       once("pods", () => members.refresh());
-      for (const peer of members.all) once(peer.name, () => chronicle.advance([peer]).then(take));
+      for (const peer of members.all) once(peer.name, () => history.advance([peer]).then(take));
       once("payments", () => payments.send([members.wallet], isPaying));
-      await site.pause(TURN_MS);
+      await context.pause(TURN_MS);
     }
     // If the drill is aborted, the pause rejects.
   })().catch(() => undefined);
@@ -45,10 +45,13 @@ export async function observe(site: ScenarioSite): Promise<Observation> {
     await running;
   };
   try {
-    await site.waitFor("blocks", () => chronicle.height > 0);
-    await Promise.all([fund(site, members, { payers: [...payments.payers, ...transfers.payers] }), transfers.begin()]);
+    await context.waitFor("blocks", () => history.height > 0);
+    await Promise.all([
+      fund(context, members, { payers: [...payments.payers, ...transfers.payers] }),
+      transfers.begin(),
+    ]);
     isPaying = true;
-    await site.waitFor("payments", () => payments.final > 0);
+    await context.waitFor("payments", () => payments.final > 0);
   } catch (error) {
     await stop();
     throw error;
@@ -56,7 +59,7 @@ export async function observe(site: ScenarioSite): Promise<Observation> {
   const stopPaying = (): void => {
     isPaying = false;
   };
-  return { members, chronicle, payments, transfers, judged: chronicle.firstHeight, stopPaying, stop };
+  return { members, history, payments, transfers, judged: history.firstHeight, stopPaying, stop };
 }
 
 /** Returns a function that runs work unless work of the same name is still running. */
@@ -70,12 +73,16 @@ function oneAtATime(): (name: string, work: () => Promise<void>) => void {
 }
 
 /** Pays the payers from the sequencers' account, which has the first coins of a test network. */
-export async function fund(site: ScenarioSite, members: Members, { payers }: Pick<Payments, "payers">): Promise<void> {
-  await site.waitFor("somebody to lead", async () => (await members.leader()) !== undefined);
+export async function fund(
+  context: ScenarioContext,
+  members: Members,
+  { payers }: Pick<Payments, "payers">,
+): Promise<void> {
+  await context.waitFor("somebody to lead", async () => (await members.leader()) !== undefined);
   const leader = await members.leader();
   const pay = async (payer: string) => {
     const command = ["mojave-sequencer", "pay", payer, COINS];
-    const { code, output } = await site.exec(leader?.name ?? "", "mojave-sequencer", command);
+    const { code, output } = await context.exec(leader?.name ?? "", "mojave-sequencer", command);
     if (code !== 0) throw new DrillError("impossible", `nobody can pay: ${output.trim()}`);
   };
   await Promise.all(payers.map(pay));

@@ -1,35 +1,35 @@
 /** The common part of all scenarios: something fails while payments go on, and then everything must work again. */
-import { DrillError, type Scenario, type ScenarioSite, type ScenarioVerdict } from "@coracle/drill";
+import { DrillError, type Scenario, type ScenarioContext, type ScenarioVerdict } from "@coracle/drill";
 import { judge, recovered } from "./check.ts";
 import type { Leader, Member } from "./members.ts";
 import type { Observation } from "./observation.ts";
 
-export interface Scene {
-  readonly site: ScenarioSite;
+export interface StepInput {
+  readonly context: ScenarioContext;
   readonly watch: Observation;
   /** The leader before the fault. */
   readonly leader: Member & Omit<Leader, "name">;
 }
 
 /** Causes the fault. When this resolves, the fault is over and healed. */
-export type Act = (scene: Scene) => Promise<Partial<ScenarioVerdict> | undefined>;
+export type FaultStep = (input: StepInput) => Promise<Partial<ScenarioVerdict> | undefined>;
 
-export const scenario = (summary: string, act: Act): Scenario<Observation> => ({
+export const scenario = (summary: string, step: FaultStep): Scenario<Observation> => ({
   summary,
-  async run(site, watch) {
-    const { members, chronicle } = watch;
+  async run(context, watch) {
+    const { members, history } = watch;
     await watch.transfers.send();
-    const leader = await findLeader(site, watch);
+    const leader = await findLeader(context, watch);
     const size = { sequencers: members.sequencers.length, nodes: members.nodes.length };
     const begun = performance.now();
-    const height = chronicle.height;
-    const seen = await act({ site, watch, leader });
-    const recoveredMs = await recovered(site, watch, size);
-    const next = chronicle.at(height + 1)?.seenAt ?? performance.now();
-    const pause = chronicle.longestPause(begun, performance.now());
-    const verdict = await judge(site, watch);
+    const height = history.height;
+    const seen = await step({ context, watch, leader });
+    const recoveredMs = await recovered(context, watch, size);
+    const next = history.at(height + 1)?.seenAt ?? performance.now();
+    const pause = history.longestPause(begun, performance.now());
+    const verdict = await judge(context, watch);
     const now = await members.leader();
-    site.say(`the longest pause between blocks was ${seconds(pause)}`);
+    context.log(`the longest pause between blocks was ${seconds(pause)}`);
     return {
       facts: {
         leader: now?.name === leader.name ? leader.name : `${now?.name} in place of ${leader.name}`,
@@ -44,9 +44,9 @@ export const scenario = (summary: string, act: Act): Scenario<Observation> => ({
   },
 });
 
-async function findLeader(site: ScenarioSite, { members }: Observation): Promise<Scene["leader"]> {
+async function findLeader(context: ScenarioContext, { members }: Observation): Promise<StepInput["leader"]> {
   await members.refresh();
-  await site.waitFor("somebody to lead", async () => (await members.leader()) !== undefined);
+  await context.waitFor("somebody to lead", async () => (await members.leader()) !== undefined);
   const lease = await members.leader();
   const member = members.sequencers.find(({ name }) => name === lease?.name);
   if (!lease || !member)

@@ -1,5 +1,5 @@
 /** The Bitcoin chain of `k8s/complete/bitcoin.yaml`, whose wallet has worthless coins and which mines on request. */
-import { DrillError, type ScenarioSite } from "@coracle/drill";
+import { DrillError, type ScenarioContext } from "@coracle/drill";
 import { isPodReady } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { DEFAULT_CONFIRMATIONS } from "../settlement/committer.ts";
@@ -34,18 +34,18 @@ const settingOf = (pod: Pod | undefined, name: string): string | undefined =>
   pod?.spec?.containers[0]?.env?.find((each) => each.name === name)?.value;
 
 export class TestBitcoin {
-  readonly #site: ScenarioSite;
+  readonly #context: ScenarioContext;
 
-  private constructor(site: ScenarioSite) {
-    this.#site = site;
+  private constructor(context: ScenarioContext) {
+    this.#context = context;
   }
 
   /** Undefined unless it runs, and the sequencers use it. */
-  static async find(site: ScenarioSite, { sequencers }: Members): Promise<TestBitcoin | undefined> {
-    const pod = (await site.pods()).find(({ metadata }) => metadata?.name === POD);
+  static async find(context: ScenarioContext, { sequencers }: Members): Promise<TestBitcoin | undefined> {
+    const pod = (await context.pods()).find(({ metadata }) => metadata?.name === POD);
     const isUsed = sequencers.every((sequencer) => settingOf(sequencer.pod, "BITCOIN_URL") === URL);
     const isForTests = pod && isPodReady(pod) && settingOf(pod, "BLOCKCHAIN_NETWORK") === "regtest";
-    return isUsed && isForTests ? new TestBitcoin(site) : undefined;
+    return isUsed && isForTests ? new TestBitcoin(context) : undefined;
   }
 
   /** Deposits an amount in BTC, which the miner's next block confirms. Resolves with a new address of the wallet. */
@@ -61,7 +61,7 @@ export class TestBitcoin {
 
   async #run<T>(program: string, given: object): Promise<T> {
     const command = ["node", "--input-type=module", "-e", program, JSON.stringify(given)];
-    const { code, output } = await this.#site.exec(POD, "bitcoin", command);
+    const { code, output } = await this.#context.exec(POD, "bitcoin", command);
     if (code !== 0) throw new DrillError("not-settled", `The test Bitcoin has refused: ${output.trim()}`);
     return JSON.parse(output) as T;
   }

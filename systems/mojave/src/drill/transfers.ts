@@ -4,7 +4,7 @@
  */
 import { randomBytes } from "node:crypto";
 import { type AuditReport, auditText } from "@coracle/bridge";
-import { DrillError, type ScenarioSite, type ScenarioVerdict } from "@coracle/drill";
+import { DrillError, type ScenarioContext, type ScenarioVerdict } from "@coracle/drill";
 import { type DevelopmentAccount, randomAccounts, signTransaction, toHex } from "@coracle/evm";
 import type { BridgeStatus } from "../bridge/status.ts";
 import { withdrawalData } from "../bridge/withdrawal-data.ts";
@@ -28,7 +28,7 @@ interface Trip {
 }
 
 export class Transfers {
-  readonly #site: ScenarioSite;
+  readonly #context: ScenarioContext;
   readonly #members: Members;
   readonly #chainId: bigint;
   readonly #sender = randomAccounts(1)[0] as DevelopmentAccount;
@@ -37,8 +37,8 @@ export class Transfers {
   #bitcoin: TestBitcoin | undefined;
   #depositAddress = "";
 
-  constructor(site: ScenarioSite, members: Members, chainId: bigint) {
-    this.#site = site;
+  constructor(context: ScenarioContext, members: Members, chainId: bigint) {
+    this.#context = context;
     this.#members = members;
     this.#chainId = chainId;
   }
@@ -49,9 +49,9 @@ export class Transfers {
   }
 
   async begin(): Promise<void> {
-    this.#bitcoin = await TestBitcoin.find(this.#site, this.#members);
+    this.#bitcoin = await TestBitcoin.find(this.#context, this.#members);
     if (!this.#bitcoin) return;
-    await this.#site.waitFor("the bridge to have an address", async () => {
+    await this.#context.waitFor("the bridge to have an address", async () => {
       this.#depositAddress = (await this.#ask<BridgeStatus>("bridge")).address ?? "";
       return this.#depositAddress !== "";
     });
@@ -65,7 +65,7 @@ export class Transfers {
     const call = { to: WITHDRAWALS_ADDRESS, value: BigInt(WITHDRAWAL * WEI), data: withdrawalData(address) };
     const fields = { type: 2, chainId: this.#chainId, nonce: BigInt(this.#trips.length), ...call, ...FEES } as const;
     const raw = toHex(signTransaction(fields, this.#sender.privateKey).encoded);
-    await this.#site.waitFor("the withdrawal to be accepted", async () => {
+    await this.#context.waitFor("the withdrawal to be accepted", async () => {
       return (await this.#members.wallet.ask("eth_sendRawTransaction", raw)) !== undefined;
     });
     this.#trips.push({ account, address });
@@ -82,7 +82,7 @@ export class Transfers {
       wrong = await this.#wrongAmounts(await bitcoin.confirm(this.#trips.map(({ address }) => address)));
       return wrong.length === 0;
     };
-    await this.#site.waitFor("the bridge's transfers", haveArrived).catch((error: unknown) => {
+    await this.#context.waitFor("the bridge's transfers", haveArrived).catch((error: unknown) => {
       if (!(error instanceof DrillError && error.code === "not-settled") || wrong.length === 0) throw error;
     });
     const report = await this.#ask<AuditReport>("audit");
@@ -108,9 +108,9 @@ export class Transfers {
 
   /** Runs a command in the leader's pod. An audit that fails still prints its report. */
   async #ask<T>(command: string): Promise<T> {
-    await this.#site.waitFor("somebody to lead", async () => (await this.#members.leader()) !== undefined);
+    await this.#context.waitFor("somebody to lead", async () => (await this.#members.leader()) !== undefined);
     const { name = "" } = (await this.#members.leader()) ?? {};
-    const { output } = await this.#site.exec(name, "mojave-sequencer", ["mojave-sequencer", command, "--json"]);
+    const { output } = await this.#context.exec(name, "mojave-sequencer", ["mojave-sequencer", command, "--json"]);
     const answer = output.split("\n").find((line) => line.startsWith("{"));
     if (answer) return JSON.parse(answer) as T;
     throw new DrillError("not-settled", `mojave-sequencer ${command} has failed in ${name}: ${output.trim()}`);

@@ -1,19 +1,19 @@
 /** Deliberate actions of operators, and outages of parts that blocks do not depend on. */
 import { blocksDuring, findWorkload, restartWorkloads, stopWorkload } from "@coracle/drill";
-import type { Act } from "./scenario.ts";
+import type { FaultStep } from "./scenario.ts";
 
 const SEQUENCERS = "mojave-sequencer-deployment";
 
 /** Restarts one sequencer after the other, as an upgrade does. */
-export const restart: Act = ({ site }) => restartWorkloads(site, [SEQUENCERS]);
+export const restart: FaultStep = ({ context }) => restartWorkloads(context, [SEQUENCERS]);
 
 /** Adds one sequencer, then removes it. */
-export const scale: Act = async ({ site }) => {
-  const { replicas, scaleTo, rolledOut } = await findWorkload(site, SEQUENCERS);
+export const scale: FaultStep = async ({ context }) => {
+  const { replicas, scaleTo, rolledOut } = await findWorkload(context, SEQUENCERS);
   try {
     await scaleTo(replicas + 1);
     await rolledOut(`${replicas + 1} sequencers to be ready`);
-    site.say(`${replicas + 1} sequencers are ready`);
+    context.log(`${replicas + 1} sequencers are ready`);
   } finally {
     await scaleTo(replicas);
   }
@@ -23,6 +23,6 @@ export const scale: Act = async ({ site }) => {
 
 /** Stops a workload. Blocks must continue without it, and its own work waits. */
 export const unavailable =
-  (name: string): Act =>
-  async ({ site, watch }) =>
-    blocksDuring(site, watch.chronicle, await stopWorkload(site, name));
+  (name: string): FaultStep =>
+  async ({ context, watch }) =>
+    blocksDuring(context, watch.history, await stopWorkload(context, name));

@@ -13,8 +13,8 @@ import {
   openChain,
   PoolError,
   type SyncProgress,
-  tellingLag,
   WriteQueue,
+  withLagEvents,
 } from "@coracle/evm";
 import { type Logger, privateFolder } from "@coracle/pod";
 import { MojaveError, OtherBranch } from "../errors.ts";
@@ -166,7 +166,7 @@ export class MojaveNode {
       if ("hash" in submitted) return submitted.hash;
       throw Object.assign(new MojaveError("refused", submitted.error.message), submitted.error);
     };
-    const subscribe = tellingLag(service.subscribe, () => this.lag);
+    const subscribe = withLagEvents(service.subscribe, () => this.lag);
     return {
       ...service,
       pool: { ...service.pool, add, minimumTip: async () => this.#tip.value },

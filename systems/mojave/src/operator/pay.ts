@@ -2,7 +2,7 @@
  * Makes payments from the sequencers' account. That account receives the fees and, on a test network, the first coins.
  */
 import { addressOfKey, type Chain, fromHex, type Hash, signTransaction, toHex } from "@coracle/evm";
-import { oneByOne } from "@coracle/pod";
+import { createSerialQueue } from "@coracle/pod";
 import { MojaveError } from "../errors.ts";
 import { wait } from "../leader/wait.ts";
 import { recordNames } from "../records/names.ts";
@@ -26,7 +26,7 @@ const GAS_LIMIT = 100_000n;
 const TIP = 10n ** 9n;
 const TIMEOUT_MS = 20_000;
 /** Two payments that are made at the same time would get the same nonce. */
-const inTurn = oneByOne();
+const inTurn = createSerialQueue();
 
 /** Resolves once the payment is in a block. Rejects with `usage` if the address or the amount is invalid. */
 export async function pay({ node, records, service }: Sources, to = "", coins = ""): Promise<Payment> {

@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { KubeError } from "@coracle/kube";
 import { afterAll, expect, it } from "vitest";
+import { CONTAINER, FILE, LEASE, NODES, SEQUENCERS } from "../../src/backup/context.ts";
 import { restore } from "../../src/backup/restore.ts";
-import { CONTAINER, FILE, LEASE, NODES, SEQUENCERS } from "../../src/backup/site.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "mojave-restore-"));
 writeFileSync(join(folder, FILE), "");
@@ -73,11 +73,11 @@ function cluster() {
       world.seen.push(name);
       output.write(name === world.otherChainAt ? "0xcd" : HASH);
     } else if (world.fill === "breaks") throw new Error("the connection broke");
-    else if (world.fill === "refuses") return { code: 1, said: "the copy is damaged" };
+    else if (world.fill === "refuses") return { code: 1, stderr: "the copy is damaged" };
     else output.write(JSON.stringify({ height: 7, hash: HASH }));
-    return { code: 0, said: "" };
+    return { code: 0, stderr: "" };
   };
-  const site = { kube, namespace: "1sixtech", pipe, say: () => undefined } as never;
+  const site = { kube, namespace: "1sixtech", pipe, log: () => undefined } as never;
   return Object.assign(world, { restore: () => restore(site, { folder, only: undefined }) });
 }
 

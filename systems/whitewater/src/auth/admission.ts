@@ -9,24 +9,24 @@ import { Access, type Signer } from "./access.ts";
 import { deleteNeeds, leaseNeeds, type Need, onlyRoot, putNeeds, somebody, txnNeeds } from "./needs.ts";
 
 /** Checked where the call comes in (`calls.ts`). Members also send these commands themselves, without a sender. */
-const atTheDoor = undefined;
+const checkedByInterceptor = undefined;
 
-const needs: { readonly [N in CommandName]: Need<Request<N>> | typeof atTheDoor } = {
+const needs: { readonly [N in CommandName]: Need<Request<N>> | typeof checkedByInterceptor } = {
   put: putNeeds,
   deleteRange: deleteNeeds,
   txn: txnNeeds,
-  compact: atTheDoor,
+  compact: checkedByInterceptor,
   leaseGrant: somebody,
   leaseRevoke: leaseNeeds("write"),
-  leaseRenew: atTheDoor,
-  leaseExpire: atTheDoor,
-  alarm: atTheDoor,
-  replaceBegin: atTheDoor,
-  replacePart: atTheDoor,
-  replaceFinish: atTheDoor,
-  replaceDrop: atTheDoor,
-  replaceCopy: atTheDoor,
-  signIn: atTheDoor,
+  leaseRenew: checkedByInterceptor,
+  leaseExpire: checkedByInterceptor,
+  alarm: checkedByInterceptor,
+  replaceBegin: checkedByInterceptor,
+  replacePart: checkedByInterceptor,
+  replaceFinish: checkedByInterceptor,
+  replaceDrop: checkedByInterceptor,
+  replaceCopy: checkedByInterceptor,
+  signIn: checkedByInterceptor,
   authEnable: onlyRoot,
   authDisable: onlyRoot,
   userAdd: onlyRoot,

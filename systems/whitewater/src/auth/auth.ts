@@ -21,7 +21,7 @@ import { callerKv } from "./caller-kv.ts";
 import type { Rule } from "./calls.ts";
 import { signCommand } from "./commands.ts";
 import { Guard, type GuardOptions } from "./guard.ts";
-import { Guesses } from "./guesses.ts";
+import { LoginThrottle } from "./login-throttle.ts";
 import { onlyRoot, somebody } from "./needs.ts";
 import { Passwords } from "./passwords.ts";
 import { SignIn } from "./sign-in.ts";
@@ -107,7 +107,7 @@ export function createAuth(options: AuthOptions): Auth {
     barrier,
     passwords,
     tokens,
-    guesses: new Guesses({ nowMs, wait: options.wait ?? delay }),
+    guesses: new LoginThrottle({ nowMs, wait: options.wait ?? delay }),
     onWrongPassword: options.onWrongPassword ?? (() => undefined),
   });
 

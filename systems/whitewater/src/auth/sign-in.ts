@@ -2,7 +2,7 @@
 import { systemCode } from "../errors.ts";
 import { refuse } from "../kv/refusals.ts";
 import type { Store } from "../store/types.ts";
-import type { Guesses } from "./guesses.ts";
+import type { LoginThrottle } from "./login-throttle.ts";
 import type { Passwords } from "./passwords.ts";
 import type { User } from "./records.ts";
 import type { Tokens } from "./tokens.ts";
@@ -13,7 +13,7 @@ export interface SignInParts {
   readonly barrier: (signal?: AbortSignal) => Promise<void>;
   readonly passwords: Pick<Passwords, "isRight">;
   readonly tokens: Pick<Tokens, "issue">;
-  readonly guesses: Guesses;
+  readonly guesses: LoginThrottle;
   readonly onWrongPassword: (user: string, address: string) => void;
 }
 
@@ -53,13 +53,13 @@ export class SignIn {
 
   async #isRight(user: User | undefined, name: string, password: string, address: string): Promise<boolean> {
     const { guesses, passwords, onWrongPassword } = this.#parts;
-    const place = `${address} ${name}`;
-    await guesses.turn(place);
+    const key = `${address} ${name}`;
+    await guesses.turn(key);
     if (await passwords.isRight(password, user?.password ?? new Uint8Array())) {
-      guesses.right(place);
+      guesses.right(key);
       return true;
     }
-    guesses.wrong(place);
+    guesses.wrong(key);
     onWrongPassword(name, address);
     return false;
   }

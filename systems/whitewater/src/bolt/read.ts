@@ -34,7 +34,7 @@ export interface Bucket {
 /** Largest page that is read into memory at once. In etcd, a page is as long as the largest request. */
 const MAX_PAGE_BYTES = 256 * 1024 * 1024;
 /** How deep buckets may be nested. */
-const deepest = 32;
+const maxDepth = 32;
 
 const damaged = (why: string): WhitewaterError => new WhitewaterError("corrupt", `the database is damaged: ${why}`);
 
@@ -168,7 +168,7 @@ function* leafEntries(file: File, { bytes, count }: Page, order: Order, depth: n
 
 function bucketIn(file: File, value: Buffer, depth: number): Bucket {
   if (value.length < bucketBytes) throw damaged("a bucket is cut off");
-  if (depth > deepest) throw damaged("its buckets are nested too deep");
+  if (depth > maxDepth) throw damaged("its buckets are nested too deep");
   const root = readNumber(value, 0);
   return root === 0 ? new InlineBucket(file, value.subarray(bucketBytes), depth) : new PagedBucket(file, root, depth);
 }

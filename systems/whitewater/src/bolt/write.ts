@@ -86,7 +86,7 @@ interface Page {
 /** Yields all pages. The root bucket begins at the last one. */
 function* layOut(items: Iterable<Item>): Generator<Page, void, void> {
   let next = firstPage;
-  const place = (elements: readonly Element[], level: number): Page => {
+  const allocate = (elements: readonly Element[], level: number): Page => {
     const number = next;
     const pages = Math.ceil(sizeOf(elements) / pageBytes);
     next += pages;
@@ -97,7 +97,7 @@ function* layOut(items: Iterable<Item>): Generator<Page, void, void> {
     levels[level] ??= new Run();
     const full = levels[level].add(element);
     if (full === undefined) return;
-    const page = place(full, level);
+    const page = allocate(full, level);
     yield page;
     yield* add(levels, level + 1, parentOf(page));
   }
@@ -113,7 +113,7 @@ function* layOut(items: Iterable<Item>): Generator<Page, void, void> {
     for (let level = 0; ; level++) {
       const rest = levels[level]!.rest();
       for (const elements of rest) {
-        const page = place(elements, level);
+        const page = allocate(elements, level);
         yield page;
         if (rest.length === 1 && levels.length === level + 1) return page.number;
         yield* add(levels, level + 1, parentOf(page));

@@ -2,7 +2,7 @@
 import type { IncomingMessage } from "node:http";
 import { WhitewaterError, type WhitewaterErrorCode } from "../errors.ts";
 
-export interface Answered {
+export interface HttpResponse {
   readonly status: number;
   readonly headers: IncomingMessage["headers"];
   readonly body: Buffer;
@@ -12,7 +12,7 @@ export interface Answered {
 const advice: Readonly<Record<string, string>> = { "user-empty": "; --user NAME says who asks" };
 
 /** Makes an error from a refusal, with the server's own message. */
-export function refusalOf({ status, body }: Pick<Answered, "status" | "body">): WhitewaterError {
+export function refusalOf({ status, body }: Pick<HttpResponse, "status" | "body">): WhitewaterError {
   const text = body.toString();
   try {
     const { error } = JSON.parse(text) as { error: { code: WhitewaterErrorCode; message: string } };

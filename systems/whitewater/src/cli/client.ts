@@ -4,7 +4,7 @@ import { request as httpRequest, type IncomingMessage } from "node:http";
 import { request as httpsRequest } from "node:https";
 import type { ConnectionOptions } from "node:tls";
 import { messageOf, systemCode, WhitewaterError } from "../errors.ts";
-import { type Answered, refusalOf } from "./answered.ts";
+import { type HttpResponse, refusalOf } from "./answered.ts";
 import type { Session } from "./session.ts";
 
 export interface Target {
@@ -19,7 +19,7 @@ export interface Target {
   readonly session?: Session | undefined;
 }
 
-export interface Asked {
+export interface HttpRequest {
   readonly method?: string;
   readonly path: string;
   readonly body?: Uint8Array | string;
@@ -27,19 +27,19 @@ export interface Asked {
   readonly isRepeatable?: boolean;
 }
 
-export type { Answered };
+export type { HttpResponse };
 
 /**
  * Whether the request may be repeated at another endpoint after it was sent. Otherwise nobody knows whether it took
  * effect.
  */
-const isSafe = ({ method = "GET", isRepeatable = method === "GET" }: Asked): boolean => isRepeatable;
+const isSafe = ({ method = "GET", isRepeatable = method === "GET" }: HttpRequest): boolean => isRepeatable;
 
 /**
  * Rejects with `unreachable` if no endpoint can be reached, with `timeout` if no answer came, and otherwise with the
  * server's own code.
  */
-export async function ask(target: Target, asked: Asked): Promise<Answered> {
+export async function sendRequest(target: Target, asked: HttpRequest): Promise<HttpResponse> {
   let failure: unknown;
   for (const endpoint of target.endpoints) {
     try {
@@ -59,15 +59,15 @@ export async function ask(target: Target, asked: Asked): Promise<Answered> {
 }
 
 /** Resolves with the answer, parsed as JSON. */
-export async function askJson<T>(target: Target, asked: Asked): Promise<T> {
-  return JSON.parse((await ask(target, asked)).body.toString()) as T;
+export async function requestJson<T>(target: Target, asked: HttpRequest): Promise<T> {
+  return JSON.parse((await sendRequest(target, asked)).body.toString()) as T;
 }
 
-const askOne = async (target: Target, endpoint: string, asked: Asked): Promise<Answered> =>
+const askOne = async (target: Target, endpoint: string, asked: HttpRequest): Promise<HttpResponse> =>
   answeredBy(endpoint, await open(target, endpoint, asked));
 
 /** Reads the whole answer. */
-export async function answeredBy(endpoint: string, response: IncomingMessage): Promise<Answered> {
+export async function answeredBy(endpoint: string, response: IncomingMessage): Promise<HttpResponse> {
   const chunks: Buffer[] = [];
   try {
     for await (const chunk of response) chunks.push(chunk as Buffer);
@@ -78,10 +78,10 @@ export async function answeredBy(endpoint: string, response: IncomingMessage): P
 }
 
 /** For endless answers: the caller reads `response`. */
-export async function open(target: Target, endpoint: string, asked: Asked): Promise<IncomingMessage> {
+export async function open(target: Target, endpoint: string, asked: HttpRequest): Promise<IncomingMessage> {
   const { session } = target;
   if (session === undefined) return send(target, endpoint, asked);
-  const signIn = async (body: string): Promise<Answered> => {
+  const signIn = async (body: string): Promise<HttpResponse> => {
     try {
       return await answeredBy(
         endpoint,
@@ -105,7 +105,7 @@ export async function open(target: Target, endpoint: string, asked: Asked): Prom
 function send(
   target: Target,
   endpoint: string,
-  { method = "GET", path, body }: Asked,
+  { method = "GET", path, body }: HttpRequest,
   token?: string,
 ): Promise<IncomingMessage> {
   const tls = tlsOf(target);

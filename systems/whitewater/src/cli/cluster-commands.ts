@@ -1,6 +1,6 @@
 /** `status`, `members`, `move-leader`, `roles`. */
 import type { Command } from "commander";
-import { askJson, type Target } from "./client.ts";
+import { requestJson, type Target } from "./client.ts";
 import { type Globals, print } from "./shared.ts";
 import { type ClusterAnswer, clusterText, type MemberLine, membersText } from "./text.ts";
 
@@ -25,7 +25,7 @@ async function withActivity(target: Target, seen: readonly MemberLine[]): Promis
   const timeoutMs = Math.min(target.timeoutMs, LEADER_TIMEOUT_MS);
   for (const endpoint of [...target.endpoints.slice(1), leader.address]) {
     const one = { ...target, endpoints: [endpoint], timeoutMs };
-    const answer = await askJson<ClusterAnswer>(one, { path: "/v1/members" }).catch(() => undefined);
+    const answer = await requestJson<ClusterAnswer>(one, { path: "/v1/members" }).catch(() => undefined);
     if (answer && knowsActive(answer.members)) return answer.members;
   }
   return seen;
@@ -43,8 +43,8 @@ export function addClusterCommands(program: Command, globals: () => Globals): vo
     )
     .action(async () => {
       const { target } = globals();
-      const told = await askJson<ClusterAnswer>(target, { path: "/v1/cluster" });
-      const answer = { ...told, members: await withActivity(target, told.members) };
+      const reported = await requestJson<ClusterAnswer>(target, { path: "/v1/cluster" });
+      const answer = { ...reported, members: await withActivity(target, reported.members) };
       show(answer, () => clusterText(answer));
     });
 
@@ -52,7 +52,7 @@ export function addClusterCommands(program: Command, globals: () => Globals): vo
     .command("roles")
     .description("print each pod's role as JSON, for coracle status")
     .action(async () => {
-      const { members: all } = await askJson<ClusterAnswer>(globals().target, { path: "/v1/members" });
+      const { members: all } = await requestJson<ClusterAnswer>(globals().target, { path: "/v1/members" });
       print(JSON.stringify(Object.fromEntries(all.map(({ name, role }) => [name, role]))));
     });
 
@@ -62,7 +62,10 @@ export function addClusterCommands(program: Command, globals: () => Globals): vo
     .description("list the members")
     .action(async () => {
       const { target } = globals();
-      const all = await withActivity(target, (await askJson<ClusterAnswer>(target, { path: "/v1/members" })).members);
+      const all = await withActivity(
+        target,
+        (await requestJson<ClusterAnswer>(target, { path: "/v1/members" })).members,
+      );
       show(all, () => membersText(all));
     });
   group
@@ -75,7 +78,7 @@ export function addClusterCommands(program: Command, globals: () => Globals): vo
     )
     .action(async (name: string, address: string, { id }: { id?: string }) => {
       const body = JSON.stringify({ name, address, ...(id !== undefined && { id }) });
-      const added = await askJson<MemberLine>(globals().target, { method: "POST", path: "/v1/members", body });
+      const added = await requestJson<MemberLine>(globals().target, { method: "POST", path: "/v1/members", body });
       show(added, () => `${added.name} (${added.id}) is a learner`);
     });
   group
@@ -84,7 +87,7 @@ export function addClusterCommands(program: Command, globals: () => Globals): vo
     .addHelpText("after", "\nExample:\n  whitewater members remove whitewater-4")
     .action(async (member: string) => {
       const path = `/v1/members/${encodeURIComponent(member)}`;
-      const removed = await askJson<{ readonly name: string }>(globals().target, { method: "DELETE", path });
+      const removed = await requestJson<{ readonly name: string }>(globals().target, { method: "DELETE", path });
       show(removed, () => `${removed.name} is no longer a member`);
     });
   group
@@ -93,7 +96,7 @@ export function addClusterCommands(program: Command, globals: () => Globals): vo
     .addHelpText("after", "\nExample:\n  whitewater members promote whitewater-4")
     .action(async (member: string) => {
       const path = `/v1/members/${encodeURIComponent(member)}/promote`;
-      const promoted = await askJson<{ readonly name: string }>(globals().target, { method: "POST", path });
+      const promoted = await requestJson<{ readonly name: string }>(globals().target, { method: "POST", path });
       show(promoted, () => `${promoted.name} votes`);
     });
 
@@ -105,7 +108,7 @@ export function addClusterCommands(program: Command, globals: () => Globals): vo
     .action(async (argument: string | undefined, options: { to?: string }) => {
       const to = argument ?? options.to;
       const body = JSON.stringify(to === undefined ? {} : { to });
-      const moved = await askJson<Moved>(globals().target, { method: "POST", path: "/v1/leader", body });
+      const moved = await requestJson<Moved>(globals().target, { method: "POST", path: "/v1/leader", body });
       show(moved, () => `${moved.to} leads in place of ${moved.from}; ${moved.pauseMs} ms`);
     });
 }

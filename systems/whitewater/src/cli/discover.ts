@@ -27,7 +27,7 @@ export interface DiscoverOptions {
 export async function printPeers(options: DiscoverOptions, isJson: boolean): Promise<void> {
   const isWriting = options.write !== undefined && !isJson;
   if (isWriting) print(`Discovering peers via ${wayOf(options)}...`);
-  const found = await look(options);
+  const found = await discoverOnce(options);
   const peers = found?.peers ?? [];
   const list = { peers: peers.map(addressOf) };
   if (options.write !== undefined) await publish(options.write, `${JSON.stringify(list)}\n`);
@@ -42,7 +42,7 @@ export async function printPeers(options: DiscoverOptions, isJson: boolean): Pro
 const wayOf = ({ file, selector }: DiscoverOptions): string =>
   file ? "a file" : selector ? "the Kubernetes API" : "DNS";
 
-async function look({ service, portName, namespace, selector, file, wait, port }: DiscoverOptions) {
+async function discoverOnce({ service, portName, namespace, selector, file, wait, port }: DiscoverOptions) {
   const discovery = startDiscovery(
     {
       serviceName: service,

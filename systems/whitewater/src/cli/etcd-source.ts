@@ -69,7 +69,7 @@ export async function* watched(
   silenceMs = SILENCE_MS,
 ): AsyncGenerator<Draft<CopyPart>, number, void> {
   const next = ahead(client, from + 1);
-  let last: Place = { modRevision: from, sub: 0 };
+  let last: RevisionPosition = { modRevision: from, sub: 0 };
   let sent = { revision: from, atMs: performance.now() };
   let goal = Number.POSITIVE_INFINITY;
   for (let isWhole = true; last.modRevision < goal || !isWhole; ) {
@@ -92,13 +92,13 @@ export async function* watched(
   return last.modRevision;
 }
 
-type Told = ReturnType<typeof watchResponse.decode>;
+type WatchResponse = ReturnType<typeof watchResponse.decode>;
 
 /** Returns the next message of a watch; undefined if none comes for a moment. */
-function ahead(client: Pick<EtcdClient, "answers">, startRevision: number): () => Promise<Told | undefined> {
+function ahead(client: Pick<EtcdClient, "answers">, startRevision: number): () => Promise<WatchResponse | undefined> {
   const createRequest = { key: "\0", rangeEnd: "\0", startRevision, fragment: true };
   const answers = client.answers(methods.watch, { createRequest });
-  let waiting: Promise<IteratorResult<Told, void>> | undefined;
+  let waiting: Promise<IteratorResult<WatchResponse, void>> | undefined;
   return async () => {
     waiting ??= answers.next();
     // The last promise is never awaited, so its error must not go unhandled.
@@ -113,12 +113,12 @@ function ahead(client: Pick<EtcdClient, "answers">, startRevision: number): () =
   };
 }
 
-type Place = Pick<VersionRow, "modRevision" | "sub">;
+type RevisionPosition = Pick<VersionRow, "modRevision" | "sub">;
 
 /**
  * Converts an event. etcd sends the changes of one revision in their order, so counting them gives each one's place.
  */
-function versionOf({ type, kv }: ReturnType<typeof event.decode>, last: Place): VersionRow {
+function versionOf({ type, kv }: ReturnType<typeof event.decode>, last: RevisionPosition): VersionRow {
   if (kv === undefined) throw new WhitewaterError("refused", "etcd reported a change without its key.");
   const sub = kv.modRevision === last.modRevision ? last.sub + 1 : 0;
   if (type === 0) return { ...kv, sub };

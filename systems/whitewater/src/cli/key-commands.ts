@@ -1,7 +1,7 @@
 /** `get`, `put`, `del`, `watch`. */
 import type { Command } from "commander";
 import { refusalOf } from "./answered.ts";
-import { answeredBy, ask, askJson, open } from "./client.ts";
+import { answeredBy, open, requestJson, sendRequest } from "./client.ts";
 import { type Globals, print, type Rows } from "./shared.ts";
 import type { KeyLine } from "./text.ts";
 
@@ -26,12 +26,12 @@ function pathOf(base: string, key: string, query: Readonly<Record<string, string
 async function get(globals: Globals, [key = ""]: Rows, options: KeyOptions): Promise<number> {
   const { prefix, limit, revision, keysOnly: keys, stale, raw } = options;
   if (raw) {
-    const { body } = await ask(globals.target, { path: pathOf("kv", key, { revision, stale, raw }) });
+    const { body } = await sendRequest(globals.target, { path: pathOf("kv", key, { revision, stale, raw }) });
     process.stdout.write(body);
     return 0;
   }
   const path = pathOf("kv", key, { prefix, limit, revision, keys, stale });
-  const answer = await askJson<KeyLine & { readonly kvs?: readonly KeyLine[] }>(globals.target, { path });
+  const answer = await requestJson<KeyLine & { readonly kvs?: readonly KeyLine[] }>(globals.target, { path });
   if (globals.json) print(JSON.stringify(answer));
   else if (answer.kvs) for (const each of answer.kvs) print(keys ? each.key : `${each.key}\n${each.value}`);
   else print(answer.value);
@@ -41,7 +41,7 @@ async function get(globals: Globals, [key = ""]: Rows, options: KeyOptions): Pro
 async function put(globals: Globals, [key = "", value]: Rows, options: KeyOptions): Promise<number> {
   const body = value ?? (await standardInput());
   const path = pathOf("kv", key, { "if-revision": options.ifRevision, lease: options.lease });
-  const answer = await askJson<{ readonly revision: number }>(globals.target, { method: "PUT", path, body });
+  const answer = await requestJson<{ readonly revision: number }>(globals.target, { method: "PUT", path, body });
   print(globals.json ? JSON.stringify(answer) : "OK");
   return 0;
 }
@@ -54,7 +54,7 @@ async function standardInput(): Promise<Buffer> {
 
 async function del(globals: Globals, [key = ""]: Rows, { prefix, ifRevision }: KeyOptions): Promise<number> {
   const path = pathOf("kv", key, { prefix, "if-revision": ifRevision });
-  const answer = await askJson<{ readonly deleted: number }>(globals.target, { method: "DELETE", path });
+  const answer = await requestJson<{ readonly deleted: number }>(globals.target, { method: "DELETE", path });
   print(globals.json ? JSON.stringify(answer) : String(answer.deleted));
   return answer.deleted > 0 ? 0 : 1;
 }

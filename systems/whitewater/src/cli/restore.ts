@@ -8,7 +8,7 @@ import { crc32 } from "node:zlib";
 import { messageOf, systemCode, WhitewaterError, type WhitewaterErrorCode } from "../errors.ts";
 import type { Draft } from "../proto/message.ts";
 import type { CopyPart } from "../store/copied.ts";
-import { type Asked, ask, askJson, type Target } from "./client.ts";
+import { type HttpRequest, requestJson, sendRequest, type Target } from "./client.ts";
 import { checkFile, contentOf, partsOf } from "./copy-file.ts";
 
 export interface Restored {
@@ -48,28 +48,29 @@ export async function restore(
   target: Target,
   file: string,
   isReplacing: boolean,
-  patienceMs = 60_000,
+  timeoutMs = 60_000,
   following: Following = (content) => content,
 ): Promise<Restored> {
-  const asking = new Asking(target, patienceMs);
+  const client = new RetryingClient(target, timeoutMs);
   let id: string | undefined;
   try {
     await checkFile(file);
-    if (!isReplacing) await checkEmpty(asking);
-    const begun = await asking.json<Begun>({ method: "POST", path: "/v1/restore?copy" });
+    if (!isReplacing) await checkEmpty(client);
+    const begun = await client.json<Begun>({ method: "POST", path: "/v1/restore?copy" });
     id = begun.id;
     if (begun.isCopy !== true)
       throw new WhitewaterError(
         "conflict",
         "The members run an older version. Upgrade them, or use that version's command",
       );
-    const { revision, ...sent } = await send(asking, id, following(contentOf(file)), begun.partBytes);
-    const { keys } = await finish(asking, id, { ...sent, isFirst: !isReplacing });
+    const { revision, ...sent } = await send(client, id, following(contentOf(file)), begun.partBytes);
+    const { keys } = await finish(client, id, { ...sent, isFirst: !isReplacing });
     return { keys, revision };
   } catch (error) {
     if (systemCode(error) === "unknown") throw error;
     // If this fails, the members remove the parts by themselves after a minute.
-    if (id !== undefined) await ask(target, { method: "DELETE", path: `/v1/restore/${id}` }).catch(() => undefined);
+    if (id !== undefined)
+      await sendRequest(target, { method: "DELETE", path: `/v1/restore/${id}` }).catch(() => undefined);
     throw unchanged(error);
   }
 }
@@ -81,8 +82,8 @@ interface Begun {
   readonly isCopy?: boolean;
 }
 
-async function checkEmpty(asking: Asking): Promise<void> {
-  const { count } = await asking.json<{ count: number }>({ path: "/v1/kv/?prefix&count" });
+async function checkEmpty(client: RetryingClient): Promise<void> {
+  const { count } = await client.json<{ count: number }>({ path: "/v1/kv/?prefix&count" });
   if (count > 0) throw new WhitewaterError("conflict", `There are ${count} keys already; --replace replaces them all.`);
 }
 
@@ -92,10 +93,10 @@ interface Sent {
 }
 
 async function send(
-  asking: Asking,
+  client: RetryingClient,
   id: string,
   all: AsyncIterable<Draft<CopyPart>>,
-  mostBytes: number,
+  maxBytes: number,
 ): Promise<Sent & { readonly revision: number }> {
   let parts = 0;
   let sum = 0;
@@ -106,13 +107,13 @@ async function send(
       yield piece;
     }
   };
-  for await (const body of partsOf(content(), Math.min(PART_BYTES, mostBytes))) {
-    if (body.length > mostBytes)
+  for await (const body of partsOf(content(), Math.min(PART_BYTES, maxBytes))) {
+    if (body.length > maxBytes)
       throw new WhitewaterError(
         "too-large",
-        `A value of the copy is longer than the members take (${mostBytes} bytes; MAX_REQUEST_KIB).`,
+        `A value of the copy is longer than the members take (${maxBytes} bytes; MAX_REQUEST_KIB).`,
       );
-    await asking.json({ method: "PUT", path: `/v1/restore/${id}/${parts}`, body });
+    await client.json({ method: "PUT", path: `/v1/restore/${id}/${parts}`, body });
     sum = crc32(body, sum);
     parts++;
   }
@@ -120,17 +121,17 @@ async function send(
 }
 
 async function finish(
-  asking: Asking,
+  client: RetryingClient,
   id: string,
   what: Sent & { readonly isFirst: boolean },
 ): Promise<{ readonly keys: number }> {
   try {
-    return await asking.json({ method: "POST", path: `/v1/restore/${id}`, body: JSON.stringify(what) });
+    return await client.json({ method: "POST", path: `/v1/restore/${id}`, body: JSON.stringify(what) });
   } catch (error) {
     if (systemCode(error) === "not-empty")
       throw new WhitewaterError("conflict", "There are keys by now; --replace replaces them all.", { cause: error });
     // If no answer was lost, a refusal means that the restore did not take place.
-    if (!asking.wasLost && !PASSING.has(systemCode(error))) throw error;
+    if (!client.wasLost && !PASSING.has(systemCode(error))) throw error;
     throw new WhitewaterError(
       "unknown",
       `No member says whether the copy took the place of all keys: ${messageOf(error)}. Either all of it is there or nothing has changed. ` +
@@ -141,23 +142,23 @@ async function finish(
 }
 
 /** Sends requests that may be repeated, until each has an answer. */
-class Asking {
+class RetryingClient {
   /** Whether an attempt at the current request may have taken effect although no answer came. */
   wasLost = false;
   readonly #target: Target;
-  readonly #patienceMs: number;
+  readonly #timeoutMs: number;
 
-  constructor(target: Target, patienceMs: number) {
+  constructor(target: Target, timeoutMs: number) {
     this.#target = target;
-    this.#patienceMs = patienceMs;
+    this.#timeoutMs = timeoutMs;
   }
 
-  async json<T>(asked: Asked): Promise<T> {
+  async json<T>(asked: HttpRequest): Promise<T> {
     this.wasLost = false;
-    const deadline = performance.now() + this.#patienceMs;
+    const deadline = performance.now() + this.#timeoutMs;
     for (;;) {
       try {
-        return await askJson<T>(this.#target, { ...asked, isRepeatable: true });
+        return await requestJson<T>(this.#target, { ...asked, isRepeatable: true });
       } catch (error) {
         const code = systemCode(error);
         this.wasLost ||= code === "timeout" || code === "indeterminate";

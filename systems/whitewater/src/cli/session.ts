@@ -4,16 +4,16 @@ import { dirname, join } from "node:path";
 import { createInterface } from "node:readline/promises";
 import { Writable } from "node:stream";
 import { messageOf, WhitewaterError } from "../errors.ts";
-import { type Answered, refusalOf } from "./answered.ts";
+import { type HttpResponse, refusalOf } from "./answered.ts";
 
 /** Sends `body` to `/v1/authenticate`. */
-export type Authenticate = (body: string) => Promise<Answered>;
+export type Authenticate = (body: string) => Promise<HttpResponse>;
 
 export class Session {
   readonly #user: string;
   readonly #password: () => Promise<string>;
   /** The password, which is asked for only once. */
-  #said: Promise<string> | undefined;
+  #typedPassword: Promise<string> | undefined;
   #token: Promise<string | undefined> | undefined;
   /** The token that `#token` resolved with. */
   #current: string | undefined;
@@ -46,8 +46,8 @@ export class Session {
   }
 
   async #signIn(authenticate: Authenticate): Promise<string | undefined> {
-    this.#said ??= this.#password();
-    const answered = await authenticate(JSON.stringify({ user: this.#user, password: await this.#said }));
+    this.#typedPassword ??= this.#password();
+    const answered = await authenticate(JSON.stringify({ user: this.#user, password: await this.#typedPassword }));
     if (answered.status === 200) return (JSON.parse(answered.body.toString()) as { token: string }).token;
     const refusal = refusalOf(answered);
     if (refusal.code === "auth-not-enabled") return undefined;

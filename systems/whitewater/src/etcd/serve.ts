@@ -13,10 +13,9 @@ import type { Auth } from "../auth/auth.ts";
 import { WhitewaterError } from "../errors.ts";
 import { commonNameOf } from "../http/allowed-names.ts";
 import type { Kv } from "../kv/types.ts";
-import { Anteroom } from "./anteroom.ts";
-import { Arrival } from "./arrival.ts";
+import { createAuthInterceptor } from "./auth-interceptor.ts";
+import { ConnectionGate } from "./connection-gate.ts";
 import { type EtcdContext, type EtcdRaft, idOf, type OwnContext } from "./context.ts";
-import { createDoor } from "./door.ts";
 import type { Exchange } from "./gateway/exchange.ts";
 import { gateway } from "./gateway/gateway.ts";
 import { Http1 } from "./gateway/http1.ts";
@@ -24,8 +23,9 @@ import { dispatch, type Methods } from "./grpc.ts";
 import { Budget } from "./http2/budget.ts";
 import type { Call } from "./http2/call.ts";
 import { Connection } from "./http2/connection.ts";
-import { Crowd, type Guest, makeRoom } from "./http2/crowd.ts";
+import { ConnectionLimiter, type LimitedConnection, makeRoom } from "./http2/connection-limiter.ts";
 import { defaultLimits, type Http2Limits } from "./http2/limits.ts";
+import { ProtocolDetector } from "./protocol-detector.ts";
 import { authMethods } from "./services/auth.ts";
 import { clusterMethods } from "./services/cluster.ts";
 import { electionMethods } from "./services/election.ts";
@@ -97,13 +97,13 @@ export async function serveEtcd(options: ServeEtcdOptions): Promise<EtcdServer> 
   const { tally = new Tally() } = options;
   const limits = { ...defaultLimits, maxMessageBytes: maxRequestBytes + overheadBytes, ...options.limits };
   const { context, release } = contextOf(options, maxRequestBytes, onFault);
-  const { admit, methods } = createDoor(options.auth, context, methodsOf);
+  const { admit, methods } = createAuthInterceptor(options.auth, context, methodsOf);
   const open = dispatch(admit, tally, onFault);
   const { maxMessageBytes, maxKeptBytes, greetingMs } = limits;
   const web = gateway({ context, methods, open, guard: options.guard ?? requestGuard(), maxMessageBytes });
-  const connections = new Set<Guest>();
+  const connections = new Set<LimitedConnection>();
   const budget = new Budget(maxKeptBytes);
-  const crowd = new Crowd(connections, budget);
+  const limiter = new ConnectionLimiter(connections, budget);
   const http1 = new Http1(limits, budget);
 
   const accept = (socket: Socket): void => {
@@ -117,7 +117,7 @@ export async function serveEtcd(options: ServeEtcdOptions): Promise<EtcdServer> 
       web: (exchange: Exchange) => web(exchange, client),
       tally,
     };
-    const connection = new Arrival(socket, greetingMs, (isHttp2, first) => {
+    const connection = new ProtocolDetector(socket, greetingMs, (isHttp2, first) => {
       if (!isHttp2) return http1.take(socket, first, openers.web);
       const guest = new Connection(socket, limits, budget, openers);
       socket.emit("data", first);
@@ -127,12 +127,12 @@ export async function serveEtcd(options: ServeEtcdOptions): Promise<EtcdServer> 
     socket.once("close", () => connections.delete(connection));
   };
   const { tls, ready = Promise.resolve() } = options;
-  const anteroom = new Anteroom(ready, accept);
+  const gate = new ConnectionGate(ready, accept);
   const secured =
     tls === undefined
       ? undefined
-      : createTlsServer({ ...tlsOptions(tls, greetingMs), ALPNProtocols: ["h2", "http/1.1"] }, anteroom.arrive);
-  const server: Server = secured ?? createServer(anteroom.arrive);
+      : createTlsServer({ ...tlsOptions(tls, greetingMs), ALPNProtocols: ["h2", "http/1.1"] }, gate.arrive);
+  const server: Server = secured ?? createServer(gate.arrive);
   // Connections that are closed to make room still exist for a moment.
   server.maxConnections = maxConnections + leavingConnections;
   secured?.on("tlsClientError", (_error, socket) => socket.destroy());
@@ -145,8 +145,8 @@ export async function serveEtcd(options: ServeEtcdOptions): Promise<EtcdServer> 
     connections: () => connections.size,
     setTls: (renewed) => secured?.setSecureContext(tlsOptions(renewed, greetingMs)),
     stop(graceMs = 1000) {
-      crowd.stop();
-      anteroom.close();
+      limiter.stop();
+      gate.close();
       stopping ??= stop(server, connections, graceMs).finally(() => {
         http1.stop();
         release();
@@ -156,7 +156,7 @@ export async function serveEtcd(options: ServeEtcdOptions): Promise<EtcdServer> 
   };
 }
 
-async function stop(server: Server, connections: ReadonlySet<Guest>, graceMs: number): Promise<void> {
+async function stop(server: Server, connections: ReadonlySet<LimitedConnection>, graceMs: number): Promise<void> {
   const closed = new Promise<void>((resolve) => server.close(() => resolve()));
   for (const connection of connections) connection.drain();
   const cut = setTimeout(() => {

@@ -9,8 +9,8 @@ import type { RunningMember } from "./context.ts";
 export async function beginRestore({ raft, kv }: RunningMember, call: Call): Promise<Answer> {
   const isCopy = call.query.has("copy");
   await checkMembers(raft, (answer) => (isCopy ? answer === knowledge["knows-restore"] : answer !== ""));
-  const { partBytes } = kv.replacements;
-  return json({ id: await kv.replacements.begin(call.signal, isCopy), partBytes, isCopy }, 201);
+  const { partBytes } = kv.restores;
+  return json({ id: await kv.restores.begin(call.signal, isCopy), partBytes, isCopy }, 201);
 }
 
 /**
@@ -28,22 +28,22 @@ async function checkMembers(raft: Pick<Raft, "status" | "request">, isNew: (answ
 export async function addPart({ kv }: RunningMember, call: Call): Promise<Answer> {
   const [, id, number] = /^([0-9a-f]{16})\/(\d{1,9})$/.exec(call.rest) ?? [];
   if (id === undefined) throw badRequest("The path is /v1/restore/ID/NUMBER.");
-  const body = await call.body(kv.replacements.partBytes);
-  return json({ parts: await kv.replacements.add({ id, number: Number(number), body }, call.signal) });
+  const body = await call.body(kv.restores.partBytes);
+  return json({ parts: await kv.restores.add({ id, number: Number(number), body }, call.signal) });
 }
 
 export async function finishRestore({ kv }: RunningMember, call: Call): Promise<Answer> {
   const { parts, sum, isFirst = false } = await jsonBody(call);
   if (!isCount(parts) || !isCount(sum) || typeof isFirst !== "boolean")
     throw badRequest("parts and sum: whole numbers; isFirst: true or false.");
-  const { revision, keys } = await kv.replacements.finish({ id: idOf(call), parts, sum, isFirst }, call.signal);
+  const { revision, keys } = await kv.restores.finish({ id: idOf(call), parts, sum, isFirst }, call.signal);
   return json({ revision, keys });
 }
 
 const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
 
 export async function dropRestore({ kv }: RunningMember, call: Call): Promise<Answer> {
-  await kv.replacements.drop(idOf(call), call.signal);
+  await kv.restores.drop(idOf(call), call.signal);
   return json({});
 }
 

@@ -8,9 +8,9 @@ type By = "asker" | "answerer";
 
 export interface Seals {
   /** Undefined while there is no secret. */
-  make(by: By, ...said: string[]): string | undefined;
-  /** Whether `said` comes from a member. */
-  isGood(seal: string | undefined, by: By, ...said: string[]): boolean;
+  make(by: By, ...parts: string[]): string | undefined;
+  /** Whether `parts` comes from a member. */
+  isGood(seal: string | undefined, by: By, ...parts: string[]): boolean;
 }
 
 /** Without a secret, everyone is trusted. */

@@ -39,10 +39,10 @@ export function* checkTxn(request: TxnRequest, maxOps: number): Steps<void> {
 
 /** Returns the number of conditions and operations, including nested ones. */
 function checkOps({ compare, success, failure }: TxnRequest, maxOps: number): number {
-  const most = Math.max(compare.length, success.length, failure.length);
-  if (most > maxOps) throw refuse("too-many-ops");
+  const max = Math.max(compare.length, success.length, failure.length);
+  if (max > maxOps) throw refuse("too-many-ops");
   for (const { key } of compare) if (key === "") throw refuse("empty-key");
-  return [...success, ...failure].reduce((count, op) => count + checkOp(op, maxOps - most), compare.length);
+  return [...success, ...failure].reduce((count, op) => count + checkOp(op, maxOps - max), compare.length);
 }
 
 function checkOp({ requestRange, requestPut, requestDeleteRange, requestTxn }: RequestOp, maxOps: number): number {

@@ -1,6 +1,6 @@
 /**
- * The facade. It checks a request, sends it through the log or reads behind the barrier, and reports the outcome as
- * etcd does.
+ * The key-value service behind the gRPC and HTTP APIs. It validates each request, proposes writes to Raft, serves
+ * linearizable reads after Raft's read barrier, and answers as etcd does.
  */
 import { randomBytes } from "node:crypto";
 import type { Raft } from "@coracle/raft";
@@ -16,14 +16,14 @@ import { backupOf } from "./backup.ts";
 import { checkDelete, checkPut, checkRange, checkTxn, isReadOnly, isSerializable, mostTxnOps } from "./checks.ts";
 import { COST_OF_LEASE, costOfDeletion, costOfPut, costOfRevocation, costOfTxn, scansTooMuch } from "./cost.ts";
 import { Holds, whileHeld } from "./holds.ts";
+import { Maintenance } from "./maintenance.ts";
 import { type MemoryLimits, memoryLimits } from "./memory.ts";
 import { ALARMS, Proposer } from "./proposer.ts";
 import { refuse } from "./refusals.ts";
 import { Renewals } from "./renewals.ts";
-import { createReplacements } from "./replacements.ts";
 import { Space } from "./space.ts";
+import { createStagedRestores } from "./staged-restores.ts";
 import type { Header, Kv } from "./types.ts";
-import { Upkeep } from "./upkeep.ts";
 import { WatchHub } from "./watch/hub.ts";
 
 export interface KvOptions {
@@ -65,12 +65,12 @@ export function createKv(options: KvOptions): Kv {
   const { memory = memoryLimits(), onFull = () => {} } = options;
   const space = new Space({ store, proposer, quotaBytes, memory, onFull });
   const holds = new Holds(store, memory.peak);
-  const replacements = createReplacements({ store, proposer, space, maxRequestBytes, quotaBytes, nowMs });
-  const upkeep = new Upkeep({ store, proposer, space, holds, hub, replacements, keptHistoryMs, nowMs });
+  const restores = createStagedRestores({ store, proposer, space, maxRequestBytes, quotaBytes, nowMs });
+  const maintenance = new Maintenance({ store, proposer, space, holds, hub, restores, keptHistoryMs, nowMs });
   const parts = { store, proposer, space };
   return {
     ...rangesOf(parts, maxTxnOps),
-    ...leasesOf(parts, upkeep, minLeaseTtl),
+    ...leasesOf(parts, maintenance, minLeaseTtl),
     compact: (revision, signal) => proposer.propose("compact", { revision }, { signal }),
     checkWatch: () => undefined,
     watch: (watched, sink) => hub.watch(watched, sink),
@@ -93,7 +93,7 @@ export function createKv(options: KvOptions): Kv {
       const backup = backupOf(store, format);
       return { ...backup, chunks: whileHeld(holds.add, backup.chunks) };
     },
-    replacements,
+    restores,
     status: () => ({
       revision: store.revision,
       compactRevision: store.compactRevision,
@@ -108,7 +108,7 @@ export function createKv(options: KvOptions): Kv {
     hold: holds.add,
     settled: () => store.settled(),
     stop() {
-      upkeep.stop();
+      maintenance.stop();
       hub.stop();
     },
   };
@@ -159,7 +159,7 @@ function rangesOf(
 
 function leasesOf(
   { store, proposer, space }: Parts,
-  { clock }: Upkeep,
+  { clock }: Maintenance,
   minLeaseTtl: number,
 ): Pick<Kv, "leaseGrant" | "leaseRevoke" | "leaseKeepAlive" | "leaseTimeToLive" | "leases"> {
   const renewals = new Renewals((ids) => proposer.propose("leaseRenew", { leases: ids.map((id) => ({ id })) }));

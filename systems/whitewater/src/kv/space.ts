@@ -50,8 +50,8 @@ export class Space {
     const { peak } = memory;
     const { heapBytes, bufferBytes } = plus(this.#withReplacement(), this.#pending);
     const room = Math.min(peak.heapBytes, peak.totalBytes - bufferBytes) - heapBytes;
-    const least = store.compactRevision === store.revision ? MIN_DELETABLE_KEYS : 0;
-    return Math.max(0, Math.max(least, Math.floor(room / DELETION_BYTES)) - this.#pending.deletedKeys);
+    const min = store.compactRevision === store.revision ? MIN_DELETABLE_KEYS : 0;
+    return Math.max(0, Math.max(min, Math.floor(room / DELETION_BYTES)) - this.#pending.deletedKeys);
   }
 
   /** Calls `write` if there is room. Rejects with `no-space`, `deletion-too-large` or `too-many-requests`. */

@@ -12,7 +12,7 @@ import type {
 } from "../proto/kv.ts";
 import type { Draft } from "../proto/message.ts";
 import type { List } from "../proto/pieces.ts";
-import type { Finish, Part, Replaced } from "../store/replacement.ts";
+import type { Finish, FinishedRestore, Part } from "../store/staged-restore.ts";
 import type { Backup, BackupFormat } from "./backup.ts";
 
 export type { Compare, KeyValue, RequestOp };
@@ -145,7 +145,7 @@ export interface Replacements {
   begin(signal?: AbortSignal, isCopy?: boolean): Promise<string>;
   /** Resolves with the number of parts received. */
   add(part: Part, signal?: AbortSignal): Promise<number>;
-  finish(finish: Finish, signal?: AbortSignal): Promise<Replaced>;
+  finish(finish: Finish, signal?: AbortSignal): Promise<FinishedRestore>;
   drop(id: string, signal?: AbortSignal): Promise<void>;
 }
 
@@ -206,7 +206,7 @@ export interface Kv {
    * format.
    */
   snapshot(format?: BackupFormat): Backup;
-  readonly replacements: Replacements & { /** Call `tick` a few times a second. */ tick(): void };
+  readonly restores: Replacements & { /** Call `tick` a few times a second. */ tick(): void };
   /**
    * Call this while you keep a long answer for a client, and the returned function when you are done. If `drop` is called
    * before, the store needs the memory of old revisions, and you must let go of the answer.

@@ -2,15 +2,15 @@
 import { type Ask, type Ballot, compareBallots, type DiskRecord, type Roster } from "./types.ts";
 
 /** Returns the same object if nothing changes. */
-export function answerAsk(record: DiskRecord, ask: Ask): DiskRecord {
+export function answerAsk(record: DiskRecord, call: Ask): DiskRecord {
   // Invariant 3: a disk that belongs to a cluster does not change, and its report names that cluster.
   if (record.cluster) return record;
-  if (ask.kind === "prepare" && compareBallots(ask.ballot, record.promised) > 0)
-    return { ...record, promised: ask.ballot };
-  if (ask.kind === "accept" && compareBallots(ask.vote.ballot, record.promised) >= 0)
-    return { ...record, promised: ask.vote.ballot, accepted: ask.vote };
-  if (ask.kind === "form" && isNewest(record, ask.vote.ballot) && hasSeat(ask.vote.roster, record.disk))
-    return { ...record, cluster: ask.vote.roster };
+  if (call.kind === "prepare" && compareBallots(call.ballot, record.promised) > 0)
+    return { ...record, promised: call.ballot };
+  if (call.kind === "accept" && compareBallots(call.vote.ballot, record.promised) >= 0)
+    return { ...record, promised: call.vote.ballot, accepted: call.vote };
+  if (call.kind === "form" && isNewest(record, call.vote.ballot) && hasSeat(call.vote.roster, record.disk))
+    return { ...record, cluster: call.vote.roster };
   return record;
 }
 

@@ -36,7 +36,7 @@ export type Action =
   | { readonly kind: "hand-over"; readonly to: string; readonly reason: string };
 
 export function nextAction(view: FollowView): Action | undefined {
-  return replaceLostDisk(view) ?? removeScaledAway(view) ?? moveAddress(view) ?? promote(view) ?? admit(view);
+  return replaceLostDisk(view) ?? removeScaledDown(view) ?? moveAddress(view) ?? promote(view) ?? admit(view);
 }
 
 /** Whether all members are there, and nobody waits for a seat or a vote. */
@@ -67,15 +67,15 @@ const remove = (view: FollowView, { id, isLearner }: Member, reason: string): Ac
 function replaceLostDisk(view: FollowView): Action | undefined {
   for (const request of view.seatRequests) {
     const old = view.members.find(({ name, id }) => name === request.name && id !== request.id);
-    if (!old || old.id === view.self || view.isActive(old.id) || isAway(view, request.name)) continue;
+    if (!old || old.id === view.self || view.isActive(old.id) || isUnwanted(view, request.name)) continue;
     const action = remove(view, old, `${request.name} came back with another disk`);
     if (action) return action;
   }
   return undefined;
 }
 
-function removeScaledAway(view: FollowView): Action | undefined {
-  const away = view.members.filter(({ name }) => isScaledAway(view, name));
+function removeScaledDown(view: FollowView): Action | undefined {
+  const away = view.members.filter(({ name }) => isScaledDown(view, name));
   for (const member of away.sort((a, b) => ordinal(view, b) - ordinal(view, a))) {
     const action = member.id === view.self ? handOver(view) : remove(view, member, `${member.name} is scaled away`);
     if (action) return action;
@@ -86,14 +86,14 @@ function removeScaledAway(view: FollowView): Action | undefined {
 const ordinal = (view: FollowView, { name }: Member): number => view.ordinalOf(name) ?? -1;
 
 /** Whether the pod is known to be outside the wanted range. */
-function isAway({ wanted, ordinalOf }: FollowView, name: string): boolean {
+function isUnwanted({ wanted, ordinalOf }: FollowView, name: string): boolean {
   const own = ordinalOf(name);
   // A set with 0 replicas is stopped, not dissolved: its members stay for the next start.
   return own !== undefined && wanted !== undefined && wanted > 0 && (own >= wanted || own < 0);
 }
 
-function isScaledAway(view: FollowView, name: string): boolean {
-  if (view.wanted !== undefined) return isAway(view, name);
+function isScaledDown(view: FollowView, name: string): boolean {
+  if (view.wanted !== undefined) return isUnwanted(view, name);
   const own = view.ordinalOf(name);
   if (own === undefined || own === 0) return false;
   const isGone = (member: Member): boolean => {
@@ -109,7 +109,7 @@ function isScaledAway(view: FollowView, name: string): boolean {
 
 function handOver(view: FollowView): Action | undefined {
   const stays = (member: Member): boolean =>
-    isVoter(member) && member.id !== view.self && view.isActive(member.id) && !isScaledAway(view, member.name);
+    isVoter(member) && member.id !== view.self && view.isActive(member.id) && !isScaledDown(view, member.name);
   const to = view.members.find(stays);
   return to && { kind: "hand-over", to: to.id, reason: "the leader's pod is scaled away" };
 }
@@ -126,7 +126,7 @@ function moveAddress(view: FollowView): Action | undefined {
 function promote(view: FollowView): Action | undefined {
   const [ready] = view.members
     .filter(({ isLearner, id }) => isLearner && view.isActive(id) && view.isCaughtUp(id))
-    .filter((member) => ordinal(view, member) < view.maxVoters && !isScaledAway(view, member.name))
+    .filter((member) => ordinal(view, member) < view.maxVoters && !isScaledDown(view, member.name))
     .sort((a, b) => ordinal(view, a) - ordinal(view, b));
   if (!ready) return undefined;
   const voters = view.members.filter(isVoter);
@@ -142,7 +142,7 @@ function admit(view: FollowView): Action | undefined {
   const isNew = ({ id, name }: Seat): boolean =>
     (!isInSet || view.ordinalOf(name) !== undefined) &&
     !view.members.some((member) => member.id === id || member.name === name) &&
-    !isAway(view, name);
+    !isUnwanted(view, name);
   const request = view.seatRequests.find(isNew);
   return (
     request && {

@@ -100,13 +100,13 @@ function formFirst(view: FormationView): Step {
 }
 
 /** Asks for promises, then for acceptance, then to form the cluster. Each step needs all answers to the one before. */
-function propose({ asked: { ask }, self, clusterIdOf }: FormationView, founders: readonly Report[]): Step {
-  if (ask.kind === "accept" && founders.every(({ accepted }) => accepted && isSame(accepted, ask.vote)))
-    return { kind: "ask", ask: { kind: "form", vote: ask.vote } };
-  if (ask.kind === "prepare" && founders.every(({ promised }) => compareBallots(promised, ask.ballot) === 0))
+function propose({ asked: { ask: call }, self, clusterIdOf }: FormationView, founders: readonly Report[]): Step {
+  if (call.kind === "accept" && founders.every(({ accepted }) => accepted && isSame(accepted, call.vote)))
+    return { kind: "ask", ask: { kind: "form", vote: call.vote } };
+  if (call.kind === "prepare" && founders.every(({ promised }) => compareBallots(promised, call.ballot) === 0))
     return {
       kind: "ask",
-      ask: { kind: "accept", vote: { ballot: ask.ballot, roster: rosterOf(founders, clusterIdOf) } },
+      ask: { kind: "accept", vote: { ballot: call.ballot, roster: rosterOf(founders, clusterIdOf) } },
     };
   const highest =
     founders

@@ -71,8 +71,8 @@ const asks: Readonly<Record<string, (fields: Fields) => Ask>> = {
 
 /** Throws WhitewaterError `malformed`, like the other functions here. */
 export function parseQuestion(value: unknown): Question {
-  const { from, at, ask } = fieldsOf(value, "question");
-  const fields = fieldsOf(ask, "ask");
+  const { from, at, ask: call } = fieldsOf(value, "question");
+  const fields = fieldsOf(call, "ask");
   const parse = asks[text(fields.kind, "kind")];
   return { from: parseSeat(from), ...atOf(at), ask: parse ? parse(fields) : bad("an unknown question") };
 }

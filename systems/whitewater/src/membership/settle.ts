@@ -3,9 +3,9 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Logger } from "@coracle/pod";
 import { WhitewaterError } from "../errors.ts";
 import { nextStep } from "./formation.ts";
+import type { MemberRecord } from "./member-record.ts";
 import type { PodLocations } from "./pod-locations.ts";
 import { judgeReturn } from "./returning.ts";
-import type { Standing } from "./standing.ts";
 import { type Ask, askOf, type Question, type Report, type Roster, type Seat } from "./types.ts";
 
 const PAUSE_MS = 100;
@@ -13,7 +13,7 @@ const MAX_PAUSE_MS = 1000;
 const MAX_FIRST_ANSWER_MS = 2000;
 
 export interface SettleOptions {
-  readonly standing: Standing;
+  readonly memberRecord: MemberRecord;
   readonly locations: PodLocations;
   readonly size: number;
   /** Names of the pods that form the first cluster. */
@@ -35,27 +35,34 @@ export interface SettleOptions {
  * formed another cluster.
  */
 export async function settle(options: SettleOptions, signal: AbortSignal): Promise<Roster> {
-  const { standing } = options;
+  const { memberRecord } = options;
   await comeBack(options, signal);
-  let ask: Ask = { kind: "standing" };
+  let call: Ask = { kind: "standing" };
   let waits = "";
   for (let pauseMs = PAUSE_MS; ; pauseMs = Math.min(pauseMs * 1.5, MAX_PAUSE_MS)) {
-    const record = standing.record;
-    const reports = await round(options, ask, signal);
-    if (standing.record.cluster) return standing.record.cluster;
+    const record = memberRecord.record;
+    const reports = await round(options, call, signal);
+    if (memberRecord.record.cluster) return memberRecord.record.cluster;
     const { size, first, clusterIdOf } = options;
-    const view = { self: standing.seat, record: standing.record, asked: { ask, record }, size, first, clusterIdOf };
+    const view = {
+      self: memberRecord.seat,
+      record: memberRecord.record,
+      asked: { ask: call, record },
+      size,
+      first,
+      clusterIdOf,
+    };
     const step = nextStep({ ...view, others: options.others(), reports });
-    const isRepeated = ask.kind === "join";
-    ask = step.kind === "ask" ? step.ask : { kind: "standing" };
-    if (step.kind === "sit") await standing.sit(step.roster);
-    if (step.kind === "renew") await standing.renew();
+    const isRepeated = call.kind === "join";
+    call = step.kind === "ask" ? step.ask : { kind: "standing" };
+    if (step.kind === "sit") await memberRecord.sit(step.roster);
+    if (step.kind === "renew") await memberRecord.renew();
     const reason = reasonOf(step.kind === "wait" ? step.reason : step.kind === "ask" ? step.ask.kind : step.kind);
     if (reason !== waits) options.logger.info("no seat yet", { step: reason });
     waits = reason;
     options.waits(reason);
     // Don't pause between the steps of forming a cluster, because the other pods wait for them.
-    if (step.kind === "wait" || (isRepeated && ask.kind === "join")) await delay(pauseMs, undefined, { signal });
+    if (step.kind === "wait" || (isRepeated && call.kind === "join")) await delay(pauseMs, undefined, { signal });
   }
 }
 
@@ -69,14 +76,16 @@ const reasonOf = (step: string): string =>
 
 /** If the disk already belongs to a cluster, checks whether it is still wanted there. */
 async function comeBack(options: SettleOptions, signal: AbortSignal): Promise<void> {
-  const { standing, logger } = options;
-  const { cluster } = standing.record;
+  const { memberRecord, logger } = options;
+  const { cluster } = memberRecord.record;
   if (!cluster) return;
   await somebodyToAsk(options, signal);
   if (!(await isRemoved(options, signal))) return;
-  logger.warn("the cluster has removed this member; its disk is emptied, and joins as a new one", { ...standing.seat });
+  logger.warn("the cluster has removed this member; its disk is emptied, and joins as a new one", {
+    ...memberRecord.seat,
+  });
   await options.empty();
-  await standing.renew();
+  await memberRecord.renew();
 }
 
 /**
@@ -84,11 +93,11 @@ async function comeBack(options: SettleOptions, signal: AbortSignal): Promise<vo
  * another cluster.
  */
 export async function isRemoved(options: SettleOptions, signal: AbortSignal): Promise<boolean> {
-  const { standing } = options;
-  const { cluster } = standing.record;
+  const { memberRecord } = options;
+  const { cluster } = memberRecord.record;
   if (!cluster) return false;
   const reports = await round(options, { kind: "standing" }, signal);
-  reports.delete(standing.seat.name);
+  reports.delete(memberRecord.seat.name);
   const judgement = judgeReturn(cluster, [...reports.values()]);
   if (judgement.kind === "refuse") throw new WhitewaterError("wrong-cluster", judgement.reason);
   return judgement.kind === "rejoin";
@@ -106,23 +115,23 @@ async function somebodyToAsk({ locations }: SettleOptions, signal: AbortSignal):
 /**
  * Asks everyone the same question at the same time, including this pod. The result contains only those that answered.
  */
-async function round(options: SettleOptions, ask: Ask, signal: AbortSignal): Promise<Map<string, Report>> {
-  const { standing, locations, first } = options;
+async function round(options: SettleOptions, call: Ask, signal: AbortSignal): Promise<Map<string, Report>> {
+  const { memberRecord, locations, first } = options;
   const reports = new Map<string, Report>();
   const names = new Map(first.flatMap((name) => locations.addressesOf(name).map((address) => [address, name])));
   const askOne = async (address: string): Promise<void> => {
     // Only the answer shows for sure which pod is at an address. So promises are asked only of addresses whose pod is
     // known.
     const { at } = locations.self;
-    const question = { from: standing.seat, ...(at && { at }), ask: askOf(names.get(address) ?? "", ask, first) };
+    const question = { from: memberRecord.seat, ...(at && { at }), ask: askOf(names.get(address) ?? "", call, first) };
     const report = await options.ask(address, question, signal).catch(() => undefined);
     if (!report) return;
     reports.set(report.self.name, report);
     locations.hear({ ...report.self, ...(report.at && { at: report.at }) });
     for (const whereabouts of report.known) locations.hearsay(whereabouts);
   };
-  await standing.ask(askOf(standing.seat.name, ask, first));
+  await memberRecord.ask(askOf(memberRecord.seat.name, call, first));
   await Promise.all(locations.contacts().map(askOne));
-  reports.set(standing.seat.name, await standing.report(standing.seat.id));
+  reports.set(memberRecord.seat.name, await memberRecord.report(memberRecord.seat.id));
   return reports;
 }

@@ -104,8 +104,8 @@ export const NO_BALLOT: Ballot = { round: 0, disk: "" };
  * Returns the question for this pod. Promises are asked only of the pods that form the first cluster; the others are
  * only asked for their state.
  */
-export const askOf = (name: string, ask: Ask, first: readonly string[]): Ask =>
-  ask.kind === "join" || first.includes(name) ? ask : { kind: "standing" };
+export const askOf = (name: string, call: Ask, first: readonly string[]): Ask =>
+  call.kind === "join" || first.includes(name) ? call : { kind: "standing" };
 
 export const compareBallots = (a: Ballot, b: Ballot): number =>
   a.round - b.round || Number(a.disk > b.disk) - Number(a.disk < b.disk);

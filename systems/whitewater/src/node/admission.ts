@@ -62,17 +62,17 @@ export class Admission {
 
   /** Proofs for questions about membership and their answers, which use HTTP. */
   readonly seals: Seals = {
-    make: (by, ...said) => {
+    make: (by, ...parts) => {
       const secrets = this.#options.secret.values();
-      return secrets.length > 0 ? sealAs(by, secrets, said) : undefined;
+      return secrets.length > 0 ? sealAs(by, secrets, parts) : undefined;
     },
-    isGood: (seal, by, ...said) => {
+    isGood: (seal, by, ...parts) => {
       const secrets = this.#options.secret.values();
       if (seal === undefined || secrets.length === 0) {
         if (this.#isClosed && by === "answerer" && secrets.length > 0) this.#warn();
         return !this.#isClosed;
       }
-      return isSeal(by, secrets, said, seal);
+      return isSeal(by, secrets, parts, seal);
     },
   };
 

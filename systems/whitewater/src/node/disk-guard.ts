@@ -54,11 +54,11 @@ export function createDiskGuard(
       status: () => raft.status(),
     }),
     start: (raft) => {
-      const look = (): void => {
+      const poll = (): void => {
         check(raft).catch((error: unknown) => logger.debug("the disk guard goes on", { reason: messageOf(error) }));
       };
-      look();
-      timer = setInterval(look, CHECK_MS);
+      poll();
+      timer = setInterval(poll, CHECK_MS);
       timer.unref();
     },
     stop: () => clearInterval(timer),

@@ -16,16 +16,16 @@ const POLL_MS = 50;
  * risk. Resolves at once if the pod is not scaled away, or if that is unknown. Only the Kubernetes API can tell, and a
  * pod that merely restarts must not leave.
  */
-export async function leaveIfScaledAway(
+export async function leaveIfScaledDown(
   raft: Pick<Raft, "status">,
   /** The pod's place in its set: see `FollowView.ordinalOf`. */
-  place: () => number | undefined,
+  ordinal: () => number | undefined,
   wanted: Wanted,
   logger: Logger,
   hurry: AbortSignal,
 ): Promise<void> {
-  const replicas = place() === undefined ? undefined : await wanted.refresh();
-  const own = place();
+  const replicas = ordinal() === undefined ? undefined : await wanted.refresh();
+  const own = ordinal();
   if (own === undefined || replicas === undefined || replicas === 0 || (own >= 0 && own < replicas)) return;
   logger.info("scaled away: waits to be removed", { wanted: replicas });
   const giveUpAt = performance.now() + LEAVE_MS;

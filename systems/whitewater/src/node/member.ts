@@ -16,10 +16,10 @@ import { fitsBesideFullStore, memoryLimits, processMemory } from "../kv/memory.t
 import { refuse } from "../kv/refusals.ts";
 import type { Kv } from "../kv/types.ts";
 import { hasSeat } from "../membership/acceptor.ts";
-import { Keeper, type KeeperOptions } from "../membership/keeper.ts";
+import type { ClusterView } from "../membership/member-record.ts";
 import { parseSeat } from "../membership/parse.ts";
 import type { PodLocations } from "../membership/pod-locations.ts";
-import type { ClusterView } from "../membership/standing.ts";
+import { Reconciler, type ReconcilerOptions } from "../membership/reconciler.ts";
 import type { Roster, Seat } from "../membership/types.ts";
 import { verdictOn } from "../membership/verdict.ts";
 import { isKnowledge, knowledge, membersWithout } from "../membership/versions.ts";
@@ -50,7 +50,7 @@ export interface MemberOptions {
   readonly locations: PodLocations;
   readonly discovery: Pick<Discovery, "peers" | "staleMs" | "source">;
   readonly wanted: Wanted;
-  readonly placeOf: KeeperOptions["ordinalOf"];
+  readonly relativeOrdinalOf: ReconcilerOptions["ordinalOf"];
   readonly disk: DiskGuard;
   readonly metrics?: RaftMetrics;
   /** What etcd's port needs to serve HTTP. */
@@ -84,20 +84,20 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
   const store = createStore({ fitsTwice: (footprint) => fitsBesideFullStore(footprint, memory) });
   let ownPort = settings.etcdPort;
   const raft: Raft = await openRaft({
-    ...raftOptions(options, store, { raft: () => raft, keeper: () => keeper, etcdPort: () => ownPort }),
+    ...raftOptions(options, store, { raft: () => raft, reconciler: () => reconciler, etcdPort: () => ownPort }),
     limits: memory.log,
   });
-  const keeper = new Keeper({
+  const reconciler = new Reconciler({
     raft,
     discovery,
     wanted,
     graceMs: settings.removeAfter,
     maxVoters: settings.maxVoters,
-    ordinalOf: options.placeOf,
+    ordinalOf: options.relativeOrdinalOf,
     // In a pod, the file is as old as the pod. The first members stay all the same: a failure is likelier for them.
     trustsListing:
       discovery.source === "file" && options.self.inKubernetes
-        ? (name) => (options.placeOf(name) ?? 0) < settings.initialClusterSize
+        ? (name) => (options.relativeOrdinalOf(name) ?? 0) < settings.initialClusterSize
         : undefined,
     logger,
     now: () => performance.now(),
@@ -147,7 +147,7 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
     clientTls && followTls(clientTls.files, logger, (renewed) => etcd.setTls(clientTls.adapt(renewed)));
   ownPort = etcd.port;
   disk.start(raft);
-  keeper.start();
+  reconciler.start();
   admission?.follow(raft);
   return {
     raft,
@@ -155,12 +155,12 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
     auth,
     etcdPort: etcd.port,
     hasLeader: () => raft.status().leader !== undefined,
-    isWhole: () => askIfWhole(raft, keeper),
+    isWhole: () => askIfWhole(raft, reconciler),
     verdictOn: (id) => verdictOn(raft, id),
-    requestSeat: (seat) => forwardSeatRequest(raft, keeper, seat, logger),
+    requestSeat: (seat) => forwardSeatRequest(raft, reconciler, seat, logger),
     stop: async () => {
       admission?.stop();
-      keeper.stop();
+      reconciler.stop();
       disk.stop();
       ports.stop();
       unfollowTls?.();
@@ -172,11 +172,11 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
 /** The parts of the member that requests of other members reach. They exist by the time that a request comes. */
 interface Reached {
   readonly raft: () => Raft;
-  readonly keeper: () => Keeper;
+  readonly reconciler: () => Reconciler;
   readonly etcdPort: () => number;
 }
 
-const raftOptions = (options: MemberOptions, store: Store, { raft, keeper, etcdPort }: Reached): RaftOptions => {
+const raftOptions = (options: MemberOptions, store: Store, { raft, reconciler, etcdPort }: Reached): RaftOptions => {
   const { seat, roster, settings, tls, admission, locations, logger } = options;
   return {
     id: seat.id,
@@ -188,8 +188,8 @@ const raftOptions = (options: MemberOptions, store: Store, { raft, keeper, etcdP
     onRequest: async (_from, method, payload) => {
       if (isKnowledge(method)) return Buffer.from(knowledge[method]);
       if (method === ETCD_PORT) return Buffer.from(String(etcdPort()));
-      if (method === IS_WHOLE) return Buffer.from(keeper().isWhole() ? "yes" : "no");
-      if (method === SEAT_REQUEST) await granted(keeper(), parseSeat(JSON.parse(Buffer.from(payload).toString())));
+      if (method === IS_WHOLE) return Buffer.from(reconciler().isWhole() ? "yes" : "no");
+      if (method === SEAT_REQUEST) await granted(reconciler(), parseSeat(JSON.parse(Buffer.from(payload).toString())));
       return new Uint8Array();
     },
     proof: admission?.proof ?? NO_PROOF,
@@ -224,9 +224,9 @@ async function stopServing(etcd: EtcdServer, auth: Auth, kv: Kv, raft: Raft): Pr
 }
 
 /** A leader of an earlier version answers with nothing, which counts as yes. */
-async function askIfWhole(raft: Raft, keeper: Keeper): Promise<boolean | undefined> {
+async function askIfWhole(raft: Raft, reconciler: Reconciler): Promise<boolean | undefined> {
   const { role, leader } = raft.status();
-  if (role === "leader") return keeper.isWhole();
+  if (role === "leader") return reconciler.isWhole();
   if (leader === undefined) return undefined;
   return raft.request(leader, IS_WHOLE, new Uint8Array(), AbortSignal.timeout(1000)).then(
     (answer) => Buffer.from(answer).toString() !== "no",
@@ -235,9 +235,9 @@ async function askIfWhole(raft: Raft, keeper: Keeper): Promise<boolean | undefin
 }
 
 /** Passes a request for a seat to the leader, which decides. If it gets lost, the pod repeats it. */
-async function forwardSeatRequest(raft: Raft, keeper: Keeper, seat: Seat, logger: Logger): Promise<void> {
+async function forwardSeatRequest(raft: Raft, reconciler: Reconciler, seat: Seat, logger: Logger): Promise<void> {
   const { role, leader } = raft.status();
-  if (role === "leader") return granted(keeper, seat);
+  if (role === "leader") return granted(reconciler, seat);
   if (leader === undefined) return;
   const signal = AbortSignal.timeout(GRANT_MS);
   await raft.request(leader, SEAT_REQUEST, Buffer.from(JSON.stringify(seat)), signal).catch((error: unknown) => {
@@ -246,10 +246,10 @@ async function forwardSeatRequest(raft: Raft, keeper: Keeper, seat: Seat, logger
 }
 
 /** Waits briefly for the step that may grant the request, so that the pod learns of it in the same answer. */
-async function granted(keeper: Keeper, seat: Seat): Promise<void> {
+async function granted(reconciler: Reconciler, seat: Seat): Promise<void> {
   const over = new AbortController();
   const late = delay(GRANT_MS, undefined, { signal: over.signal, ref: false }).catch(() => undefined);
-  await Promise.race([keeper.requestSeat(seat), late]);
+  await Promise.race([reconciler.requestSeat(seat), late]);
   over.abort();
 }
 

@@ -21,9 +21,9 @@ import { messageOf } from "../errors.ts";
 import { askMembership } from "../http/dial.ts";
 import { type HttpServer, serveHttp } from "../http/server.ts";
 import { tlsFiles } from "../http/tls.ts";
+import { MemberRecord } from "../membership/member-record.ts";
 import { addressOf, PodLocations } from "../membership/pod-locations.ts";
 import { isRemoved, type SettleOptions, settle } from "../membership/settle.ts";
-import { Standing } from "../membership/standing.ts";
 import { followWanted, unknownWanted, type Wanted } from "../membership/wanted.ts";
 import { Admission } from "./admission.ts";
 import { announcePeers, announceRoles } from "./announce.ts";
@@ -31,7 +31,7 @@ import { clientTls } from "./client-tls.ts";
 import { createDiskGuard } from "./disk-guard.ts";
 import { liveness, readiness } from "./health.ts";
 import { clusterIdOf, hostsOf, ordinalIn, podsFrom, type Self, selfOf } from "./identity.ts";
-import { leaveIfScaledAway, waitForOthers } from "./leaving.ts";
+import { leaveIfScaledDown, waitForOthers } from "./leaving.ts";
 import { type MemberOptions, raftDir, startMember, type WhitewaterMember } from "./member.ts";
 import { membersSecret } from "./members-secret.ts";
 import { registerMetrics } from "./metrics.ts";
@@ -61,7 +61,7 @@ interface Parts extends Pick<MemberOptions, "host" | "tls" | "admission" | "loca
   readonly metrics: ReturnType<typeof registerMetrics>;
   readonly discovery: Discovery | undefined;
   readonly source: MemberOptions["discovery"] & Pick<Discovery, "peers">;
-  readonly standing: Standing;
+  readonly memberRecord: MemberRecord;
   readonly guard: ReturnType<typeof requestGuard>;
 }
 
@@ -123,7 +123,13 @@ class Server {
     if (watched && self.set !== undefined) this.#wanted = followWanted(watched, self.set, self.namespace, logger);
     const locations = new PodLocations(self, () => source.peers(), self.rendezvous);
     await privateFolder(dataDir);
-    const standing = await Standing.open({ dir: dataDir, name: self.name, address: self.address, size, locations });
+    const memberRecord = await MemberRecord.open({
+      dir: dataDir,
+      name: self.name,
+      address: self.address,
+      size,
+      locations,
+    });
     const admission = await this.#admission(kube);
     const disk = createDiskGuard(dataDir, mibToBytes(diskReserveMib), logger);
     health.ready(
@@ -142,10 +148,23 @@ class Server {
     health.live("disk", liveness(dataDir));
     const host = this.#settings.host ?? (self.inKubernetes ? undefined : self.ip);
     const guard = requestGuard({ hosts: hostsOf(self, this.#settings) });
-    return { tls, forClients, health, metrics, discovery, source, locations, standing, admission, disk, host, guard };
+    return {
+      tls,
+      forClients,
+      health,
+      metrics,
+      discovery,
+      source,
+      locations,
+      memberRecord,
+      admission,
+      disk,
+      host,
+      guard,
+    };
   }
 
-  #serve({ host, tls, guard, standing, source, admission, locations, health }: Parts): Promise<HttpServer> {
+  #serve({ host, tls, guard, memberRecord, source, admission, locations, health }: Parts): Promise<HttpServer> {
     const { port, maxConnections, maxRequests, maxRequestKib, requestTimeout: requestMs } = this.#settings;
     const { name, address } = this.#self;
     return serveHttp({
@@ -158,11 +177,11 @@ class Server {
       context: {
         member: () => this.#member,
         waitsFor: () => this.#waitsFor,
-        answer: (question) => standing.answer(question),
+        answer: (question) => memberRecord.answer(question),
         peers: () => source.peers().map((peer) => ({ name: peer.id, address: addressOf(peer) })),
         seals: admission?.seals,
         leaderAddress: () => this.#leaderAddress(locations),
-        facts: () => ({ name, address, member: standing.record.disk, pid: process.pid }),
+        facts: () => ({ name, address, member: memberRecord.record.disk, pid: process.pid }),
         health,
       },
     });
@@ -170,10 +189,10 @@ class Server {
 
   /** Gets this member's seat in the cluster, and runs it until the cluster removes it. */
   async #takePart(parts: Parts, pod: PodRuntime, signal: AbortSignal): Promise<void> {
-    const { standing, metrics, disk, health, guard } = parts;
+    const { memberRecord, metrics, disk, health, guard } = parts;
     const around = this.#around(parts);
     const roster = await settle(around, signal);
-    const { seat } = standing;
+    const { seat } = memberRecord;
     const member = await startMember({
       ...parts,
       ...parts.forClients,
@@ -182,7 +201,7 @@ class Server {
       roster,
       settings: this.#settings,
       wanted: this.#wanted,
-      placeOf: (name) => this.#placeOf(name),
+      relativeOrdinalOf: (name) => this.#relativeOrdinalOf(name),
       web: { guard, metrics: () => health.metrics.metrics(), tally: metrics.tally },
       logger: this.#logger,
       discovery: parts.source,
@@ -190,17 +209,17 @@ class Server {
     });
     this.#logger.info("takes part", { cluster: roster.clusterId, member: seat.id, etcdPort: member.etcdPort });
     this.#member = member;
-    standing.takePart(member);
+    memberRecord.takePart(member);
     metrics.observe({ ...member, disk, requests: () => this.#http?.requests() ?? 0 });
     announceRoles(member.raft, this.#logger);
     await this.#untilRemoved(member, around, signal);
-    if (!signal.aborted) await this.#startAnew(member, standing, pod);
+    if (!signal.aborted) await this.#startAnew(member, memberRecord, pod);
   }
 
-  #around({ standing, locations, source, tls, admission }: Parts): SettleOptions {
+  #around({ memberRecord, locations, source, tls, admission }: Parts): SettleOptions {
     const first = (): readonly string[] => this.#first();
     return {
-      standing,
+      memberRecord,
       locations,
       size: this.#self.first.length,
       // A getter, because the Kubernetes API may tell only later where the set's ordinals start.
@@ -271,18 +290,18 @@ class Server {
       await delay(LEADERLESS_MS, undefined, { signal }).catch(() => undefined);
       const { role } = member.raft.status();
       const isGone = role === "removed" || (!member.hasLeader() && (await isRemoved(around, signal)));
-      if (isGone && !this.#isScaledAway()) return;
+      if (isGone && !this.#isScaledDown()) return;
     }
   }
 
-  #isScaledAway(): boolean {
-    const [place, replicas] = [this.#placeOf(this.#self.name), this.#wanted.replicas()];
-    return place !== undefined && replicas !== undefined && (place >= replicas || place < 0);
+  #isScaledDown(): boolean {
+    const [ordinal, replicas] = [this.#relativeOrdinalOf(this.#self.name), this.#wanted.replicas()];
+    return ordinal !== undefined && replicas !== undefined && (ordinal >= replicas || ordinal < 0);
   }
 
   #isVoter(): boolean {
-    const place = this.#placeOf(this.#self.name);
-    return place !== undefined && place < this.#settings.maxVoters;
+    const ordinal = this.#relativeOrdinalOf(this.#self.name);
+    return ordinal !== undefined && ordinal < this.#settings.maxVoters;
   }
 
   #start(): number {
@@ -296,7 +315,7 @@ class Server {
   }
 
   /** A pod's ordinal, counted from the first one that the set wants. */
-  #placeOf(name: string): number | undefined {
+  #relativeOrdinalOf(name: string): number | undefined {
     const ordinal = ordinalIn(this.#self.set)(name);
     return ordinal === undefined ? undefined : ordinal - this.#start();
   }
@@ -305,19 +324,25 @@ class Server {
    * If a member was removed although its pod is wanted, the cluster thought that it was lost. It joins again with an
    * empty disk.
    */
-  async #startAnew(member: WhitewaterMember, standing: Standing, pod: PodRuntime): Promise<void> {
+  async #startAnew(member: WhitewaterMember, memberRecord: MemberRecord, pod: PodRuntime): Promise<void> {
     this.#logger.warn("the cluster has removed this member");
     this.#member = undefined;
     await member.stop();
     await rm(raftDir(this.#settings.dataDir), { recursive: true, force: true });
-    await standing.renew();
+    await memberRecord.renew();
     void pod.stop("removed from the cluster; starts again to join it with an empty disk", 1);
   }
 
   async #leave(hurry: AbortSignal): Promise<void> {
     const member = this.#member;
     if (!member) return;
-    await leaveIfScaledAway(member.raft, () => this.#placeOf(this.#self.name), this.#wanted, this.#logger, hurry);
+    await leaveIfScaledDown(
+      member.raft,
+      () => this.#relativeOrdinalOf(this.#self.name),
+      this.#wanted,
+      this.#logger,
+      hurry,
+    );
     const nowMs = (): number => performance.now();
     if (this.#self.inKubernetes && nowMs() - this.#probedAtMs > PROBED_MS && member.raft.status().role !== "removed")
       await waitForOthers({ isWhole: member.isWhole, nowMs, pause: () => delay(100) }, this.#logger, hurry);

@@ -89,14 +89,14 @@ function readBytes(row: Row, value: unknown): Buffer {
   return Buffer.from(value, "base64");
 }
 
-const [least, most] = [-(2n ** 63n), 2n ** 64n - 1n];
+const [min, max] = [-(2n ** 63n), 2n ** 64n - 1n];
 
 function readInteger(row: Row, value: unknown): number | bigint {
   const named = row.values?.indexOf(String(value)) ?? -1;
   if (named >= 0) return named;
   const isWhole = typeof value === "string" ? /^-?\d{1,20}$/.test(value) : Number.isSafeInteger(value);
   const whole = isWhole ? BigInt(value as string | number) : undefined;
-  if (whole === undefined || whole < least || whole > most)
+  if (whole === undefined || whole < min || whole > max)
     throw bad(row, row.values === undefined ? "a whole number" : `one of ${row.values.join(", ")}`);
   return row.kind === "int" ? Number(whole) : whole;
 }

@@ -10,8 +10,8 @@ import type { RowAllowance } from "./allowance.ts";
 import { type CommandName, commands, type Request } from "./commands.ts";
 import { type Lease, largestTtl } from "./leases.ts";
 import { Refused } from "./refused.ts";
-import * as replacement from "./replacement.ts";
 import { byKey, sorted } from "./sort.ts";
+import * as replacement from "./staged-restore.ts";
 import { alarmKey, corrupt, hasAlarm, noSpace, type State } from "./state.ts";
 import type { Steps } from "./steps.ts";
 import { checkPut, deleteRange, put, txn } from "./writes.ts";
@@ -41,7 +41,7 @@ export interface Results extends AccountResults {
   /** Number of parts received. */
   readonly replaceBegin: number;
   readonly replacePart: number;
-  readonly replaceFinish: replacement.Replaced;
+  readonly replaceFinish: replacement.FinishedRestore;
   readonly replaceDrop: number;
   readonly replaceCopy: number;
 }

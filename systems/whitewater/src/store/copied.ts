@@ -101,9 +101,9 @@ export function* settle(keys: Keyspace, copied: Copied, before: number): Steps<R
   const { revision, hasBeenCompacted } = known;
   const compactRevision = hasBeenCompacted ? known.compactRevision : neverCompacted;
   if ((keys.history.last?.modRevision ?? 0) > revision || compactRevision > revision) throw new Refused("malformed");
-  const least = before === firstRevision ? neverCompacted : before + 2;
-  keys.revision = Math.max(revision, firstRevision, least);
-  keys.compactRevision = Math.max(compactRevision, least);
+  const min = before === firstRevision ? neverCompacted : before + 2;
+  keys.revision = Math.max(revision, firstRevision, min);
+  keys.compactRevision = Math.max(compactRevision, min);
   const held = new Map<bigint, Set<string>>();
   for (const { found, scanned } of keys.pieces("", "\0", keys.revision)) {
     for (const { key, lease } of found) if (lease !== 0n) hold(held, lease, key);

@@ -10,7 +10,7 @@ import { int, many, one, text } from "../proto/fields.ts";
 import { alarmMember } from "../proto/maintenance.ts";
 import { message } from "../proto/message.ts";
 import { leaseRow, totals, versionRow } from "./records.ts";
-import { row } from "./replacement.ts";
+import { row } from "./staged-restore.ts";
 
 export const magic: Buffer = Buffer.from("WHITEWATER-1\n");
 /**
@@ -44,8 +44,8 @@ export const frame = message("whitewater.Frame", {
   end: one(5, () => end),
   replaced: one(6, () => replacedRow),
   replacement: one(7, () => replacementRow),
-  gathered: many(8, () => row),
-  gatheredVersions: many(16, () => versionRow),
+  stagedRows: many(8, () => row),
+  stagedVersions: many(16, () => versionRow),
   ...accountFields,
 });
 

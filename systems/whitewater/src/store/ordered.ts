@@ -47,11 +47,11 @@ export class OrderedKeys {
    */
   walk(from: string, end: string | undefined, visit: (newest: KeyVersion) => boolean): void {
     let at = this.#runOf(from);
-    let place = this.#firstAtLeast(this.#runs[at] ?? [], from);
-    for (; at < this.#runs.length; at++, place = 0) {
+    let index = this.#firstAtLeast(this.#runs[at] ?? [], from);
+    for (; at < this.#runs.length; at++, index = 0) {
       const run = this.#runs[at]!;
-      for (; place < run.length; place++) {
-        const newest = this.#index.at(run[place]!)!;
+      for (; index < run.length; index++) {
+        const newest = this.#index.at(run[index]!)!;
         if (end !== undefined && newest.key >= end) return;
         if (!visit(newest)) return;
       }

@@ -44,7 +44,7 @@ export function* rangePart(keyspace: Keyspace, request: RangeRequest, current: n
   checkRevision(keyspace, request.revision, current);
   const { key, limit, keysOnly } = request;
   const revision = request.revision > 0 ? request.revision : current;
-  const most = limit > 0 ? limit : Number.POSITIVE_INFINITY;
+  const max = limit > 0 ? limit : Number.POSITIVE_INFINITY;
   const kept: KeyVersion[] = [];
   let bytes = 0;
   const answer = function* (more: boolean): Steps<RangeResult> {
@@ -52,7 +52,7 @@ export function* rangePart(keyspace: Keyspace, request: RangeRequest, current: n
   };
   for (const { found, scanned } of keyspace.pieces(key, request.rangeEnd || `${key}\0`, revision)) {
     for (const version of found) {
-      if (kept.length === most || bytes >= partBytes) return yield* answer(true);
+      if (kept.length === max || bytes >= partBytes) return yield* answer(true);
       kept.push(version);
       bytes += rowBytes + version.key.length + (keysOnly ? 0 : version.length);
     }
@@ -83,10 +83,10 @@ function collector(request: RangeRequest) {
   // As in etcd, a sort target without a sort order does not count here, although `inOrder` then sorts by it. So only
   // the keys within the limit are sorted.
   const isWholeNeeded = (request.sortOrder !== 0 && !isKeyOrder(request)) || hasFilter(request);
-  const most = request.limit > 0 && !isWholeNeeded ? request.limit + 1 : Number.POSITIVE_INFINITY;
+  const max = request.limit > 0 && !isWholeNeeded ? request.limit + 1 : Number.POSITIVE_INFINITY;
   const visit = (version: KeyVersion): void => {
     count++;
-    if (!request.countOnly && found.length < most && passes(version, request)) found.push(version);
+    if (!request.countOnly && found.length < max && passes(version, request)) found.push(version);
   };
   return { visit, found, count: () => count };
 }

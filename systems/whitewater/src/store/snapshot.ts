@@ -1,6 +1,9 @@
 /**
  * Writes and reads the state as a stream. Writes may continue during a copy: revisions never change, and newer ones are
  * left out.
+ *
+ * A snapshot also contains a staged restore that is under way (staged-restore.ts), so that a member which starts from the
+ * snapshot can apply the remaining parts of that restore.
  */
 import { crc32 } from "node:zlib";
 import type { Accounts } from "../auth/accounts.ts";
@@ -9,7 +12,7 @@ import { loadAll } from "./copied.ts";
 import { type Frame, frame, framesOf, lengthOf, magic, magicWithAccounts } from "./frames.ts";
 import type { Block } from "./history.ts";
 import { Keyspace } from "./keyspace.ts";
-import { fill, type Replaced, type Replacement } from "./replacement.ts";
+import { type FinishedRestore, fill, type StagedRestore } from "./staged-restore.ts";
 import { alarmKey, attached, emptyState, type State } from "./state.ts";
 import type { Steps } from "./steps.ts";
 import type { KeyVersion } from "./version.ts";
@@ -25,9 +28,12 @@ export interface Captured {
   readonly alarms: readonly { readonly memberId: bigint; readonly alarm: number }[];
   readonly accounts: AccountRows;
   readonly blocks: readonly Block[];
-  readonly replaced: Replaced | undefined;
-  readonly replacement: Replacement | undefined;
-  readonly gathered: readonly Block[];
+  /** The last finished restore, for a client that asks for its outcome again. */
+  readonly replaced: FinishedRestore | undefined;
+  /** The restore that is under way. `copied` is set in it if it restores revisions, and not only keys and values. */
+  readonly replacement: StagedRestore | undefined;
+  /** What that restore has received so far. */
+  readonly stagedRows: readonly Block[];
 }
 
 const captureAccounts = ({ isEnabled, revision, users, roles, isUntouched }: Accounts): AccountRows => ({
@@ -46,7 +52,7 @@ export function capture({ keys, leases, alarms, accounts, replaced, replacement 
     blocks: keys.history.capture(),
     replaced,
     replacement,
-    gathered: replacement?.keys.history.capture() ?? [],
+    stagedRows: replacement?.keys.history.capture() ?? [],
   };
 }
 
@@ -81,7 +87,7 @@ function* contents(index: number, captured: Captured): Generator<Buffer, void, v
   yield* accountsOf(captured.accounts);
   for (const alive of aliveIn(captured)) for (const versions of grouped(alive)) yield frame.encode({ versions });
   if (captured.replaced !== undefined) yield frame.encode({ replaced: captured.replaced });
-  yield* replacementOf(captured);
+  yield* stagedRestoreFrames(captured);
 }
 
 function* accountsOf({ accounts, users, roles }: AccountRows): Generator<Buffer, void, void> {
@@ -98,19 +104,19 @@ export function* aliveIn({ blocks, revision, compactRevision }: Captured): Gener
 }
 
 /** The last block may by now contain rows that were added after the copied index. They are left out. */
-function* replacementOf({ replacement, gathered }: Captured): Generator<Buffer, void, void> {
+function* stagedRestoreFrames({ replacement, stagedRows }: Captured): Generator<Buffer, void, void> {
   if (replacement === undefined) return;
   const { id, parts, sum, rowCount, copied } = replacement;
   yield frame.encode({ replacement: { id, parts, sum, rowCount, copied } });
   let left = rowCount;
-  for (const block of gathered) {
+  for (const block of stagedRows) {
     const own = block.slice(0, left);
     left -= own.length;
     for (const group of grouped(own))
       yield frame.encode(
         copied === undefined
-          ? { gathered: group.map(({ key, value }) => ({ key, value })) }
-          : { gatheredVersions: group },
+          ? { stagedRows: group.map(({ key, value }) => ({ key, value })) }
+          : { stagedVersions: group },
       );
   }
 }
@@ -154,10 +160,10 @@ function load({ keys, leases, alarms }: State, part: Frame): void {
 }
 
 function* loadReplacement(state: State, part: Frame): Steps<void> {
-  const { replaced, replacement, gathered, gatheredVersions } = part;
+  const { replaced, replacement, stagedRows, stagedVersions } = part;
   if (replaced !== undefined) state.replaced = replaced;
   if (replacement !== undefined) state.replacement = { ...replacement, keys: new Keyspace() };
   if (state.replacement === undefined) return;
-  yield* fill(state.replacement.keys, gathered);
-  yield* loadAll(state.replacement.keys, gatheredVersions);
+  yield* fill(state.replacement.keys, stagedRows);
+  yield* loadAll(state.replacement.keys, stagedVersions);
 }

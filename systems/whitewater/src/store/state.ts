@@ -4,7 +4,7 @@ import type { Alarm } from "../kv/types.ts";
 import { type Footprint, LEASE_BYTES } from "./footprint.ts";
 import { Keyspace } from "./keyspace.ts";
 import { Leases } from "./leases.ts";
-import type { Replaced, Replacement } from "./replacement.ts";
+import type { FinishedRestore, StagedRestore } from "./staged-restore.ts";
 import type { KeyVersion } from "./version.ts";
 
 export interface State {
@@ -13,8 +13,8 @@ export interface State {
   readonly alarms: Map<string, Alarm>;
   readonly accounts: Accounts;
   /** The replacement that is being collected. */
-  replacement?: Replacement | undefined;
-  replaced?: Replaced | undefined;
+  replacement?: StagedRestore | undefined;
+  replaced?: FinishedRestore | undefined;
 }
 
 export const emptyState = (): State => ({

@@ -50,13 +50,13 @@ export async function nextTurn(): Promise<void> {
   );
 }
 
-function advance<T>(steps: Steps<T>, mostKeys: number): IteratorResult<number, T> {
+function advance<T>(steps: Steps<T>, maxKeys: number): IteratorResult<number, T> {
   let keys = 0;
   for (;;) {
     const result = steps.next();
     if (result.done === true) return result;
     keys += result.value;
-    if (keys >= mostKeys) return result;
+    if (keys >= maxKeys) return result;
   }
 }
 

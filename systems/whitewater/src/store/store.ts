@@ -36,12 +36,12 @@ class ReplicatedStore implements Store {
   readonly #listeners = new Set<StoreListener>();
   readonly #followers = new Set<AccountEvents>();
   readonly #events: Events = {
-    granted: (lease) => this.#tell((listener) => listener.granted(lease)),
-    renewed: (lease) => this.#tell((listener) => listener.renewed(lease)),
-    removed: (id) => this.#tell((listener) => listener.removed(id)),
-    signedIn: (user, token) => this.#tellFollowers((follower) => follower.signedIn(user, token)),
-    signedOut: (user) => this.#tellFollowers((follower) => follower.signedOut(user)),
-    rightsChanged: () => this.#tellFollowers((follower) => follower.rightsChanged()),
+    granted: (lease) => this.#notify((listener) => listener.granted(lease)),
+    renewed: (lease) => this.#notify((listener) => listener.renewed(lease)),
+    removed: (id) => this.#notify((listener) => listener.removed(id)),
+    signedIn: (user, token) => this.#notifyFollowers((follower) => follower.signedIn(user, token)),
+    signedOut: (user) => this.#notifyFollowers((follower) => follower.signedOut(user)),
+    rightsChanged: () => this.#notifyFollowers((follower) => follower.rightsChanged()),
   };
   readonly #reclaimer = new Reclaimer(() => this.#state);
   #state: State = emptyState();
@@ -135,7 +135,7 @@ class ReplicatedStore implements Store {
     this.#state = state;
     this.#loading = undefined;
     this.#applied = index;
-    this.#tell((listener) => listener.restored());
+    this.#notify((listener) => listener.restored());
     // Snapshots don't contain tokens, so clients must sign in again, as when a member of etcd restarts.
     this.#events.signedOut();
     this.#events.rightsChanged();
@@ -226,21 +226,21 @@ class ReplicatedStore implements Store {
     this.#replaced = plus(this.#replaced, plus(keys, keys.freed));
   }
 
-  #tell(say: (listener: StoreListener) => void): void {
-    for (const listener of this.#listeners) say(listener);
+  #notify(emit: (listener: StoreListener) => void): void {
+    for (const listener of this.#listeners) emit(listener);
   }
 
-  #tellFollowers(say: (follower: AccountEvents) => void): void {
-    for (const follower of this.#followers) say(follower);
+  #notifyFollowers(emit: (follower: AccountEvents) => void): void {
+    for (const follower of this.#followers) emit(follower);
   }
 
   *#performAll(entries: readonly Entry[]): Steps<readonly unknown[]> {
     const results: unknown[] = [];
     let changed: KeyVersion[] = [];
-    const tellChanged = (): void => {
-      const told = changed;
+    const notifyChanged = (): void => {
+      const reported = changed;
       changed = [];
-      if (told.length > 0) this.#tell((listener) => listener.changed(told));
+      if (reported.length > 0) this.#notify((listener) => listener.changed(reported));
     };
     const { keys } = this.#state;
     const before = keys.compactRevision;
@@ -248,20 +248,20 @@ class ReplicatedStore implements Store {
     for (const { index, command } of entries) {
       const outcome = command.length === 0 ? undefined : perform(this.#state, command, this.#events, allowance);
       // Tell listeners of every visible revision before other work gets a turn.
-      if (isSteps(outcome)) tellChanged();
+      if (isSteps(outcome)) notifyChanged();
       results.push(isSteps(outcome) ? yield* outcome : outcome);
       const committed = this.#state.keys.commit();
       if (committed.length <= stepKeys) for (const version of committed) changed.push(version);
       else {
-        tellChanged();
-        this.#tell((listener) => listener.changed(committed));
+        notifyChanged();
+        this.#notify((listener) => listener.changed(committed));
       }
       this.#applied = index;
     }
-    tellChanged();
+    notifyChanged();
     if (this.#state.keys !== keys) {
       this.#retire(keys);
-      this.#tell((listener) => listener.restored());
+      this.#notify((listener) => listener.restored());
     }
     if (this.#state.keys.compactRevision !== before) this.#reclaimer.start();
     this.#options.onApplied?.(this.#applied);

@@ -8,8 +8,8 @@ import type { LeaseEvents } from "./apply.ts";
 import type { Footprint } from "./footprint.ts";
 import type { Changes } from "./history.ts";
 import type { Lease } from "./leases.ts";
-import type { Replacement } from "./replacement.ts";
 import type { Captured } from "./snapshot.ts";
+import type { StagedRestore } from "./staged-restore.ts";
 import type { KeyVersion } from "./version.ts";
 
 export interface StoreListener extends LeaseEvents {
@@ -44,7 +44,7 @@ export interface Store extends StateMachine {
   /** Length of the key's present value; 0 if there is no such key. */
   valueBytesOf(key: string): number;
   /** The replacement for all keys that is being collected. */
-  readonly replacement: Replacement | undefined;
+  readonly replacement: StagedRestore | undefined;
   /** A snapshot of only what readers can see. */
   backup(): AsyncIterable<Uint8Array>;
   /** The same content, to be written in another format. */

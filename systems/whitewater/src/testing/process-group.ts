@@ -7,7 +7,7 @@ import { mkdir, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { askJson } from "../cli/client.ts";
+import { requestJson } from "../cli/client.ts";
 import type { ClusterAnswer } from "../cli/text.ts";
 import { WhitewaterError } from "../errors.ts";
 
@@ -42,7 +42,7 @@ export interface MemberProcess {
   output(): string;
 }
 
-interface Place {
+interface MemberPorts {
   readonly port: number;
   readonly etcdPort: number;
   readonly reachedAt: number;
@@ -50,7 +50,7 @@ interface Place {
 
 export class ProcessGroup implements AsyncDisposable {
   readonly #options: ProcessGroupOptions;
-  readonly #places = new Map<string, Place>();
+  readonly #ports = new Map<string, MemberPorts>();
   readonly #members = new Map<string, MemberProcess>();
 
   constructor(options: ProcessGroupOptions) {
@@ -73,7 +73,7 @@ export class ProcessGroup implements AsyncDisposable {
   /** Starts `w-0` to `w-(count - 1)`. Resolves once there is a leader and all of them are members. */
   async startAll(count = this.#options.size ?? 3): Promise<void> {
     const names = Array.from({ length: count }, (_, n) => `w-${n}`);
-    for (const name of names) await this.#place(name);
+    for (const name of names) await this.#portsOf(name);
     await Promise.all(names.map((name) => this.start(name)));
     await this.until(({ leader, members }) => leader !== null && members.length >= count);
   }
@@ -83,7 +83,7 @@ export class ProcessGroup implements AsyncDisposable {
     const running = this.#members.get(name);
     if (running) return running;
     const { dir, size = 3, flags = [], env = {}, onLine } = this.#options;
-    const { port, etcdPort, reachedAt } = await this.#place(name);
+    const { port, etcdPort, reachedAt } = await this.#portsOf(name);
     const address = `${HOST}:${reachedAt}`;
     const ports = ["--port", String(port), "--etcd-port", String(etcdPort), "--advertise", address];
     const argv = [PROGRAM, "server", "--data-dir", this.dirOf(name), ...ports, ...flags];
@@ -133,7 +133,7 @@ export class ProcessGroup implements AsyncDisposable {
 
   /** Returns the cluster's state, as reported by any running member. */
   status(): Promise<ClusterAnswer> {
-    return askJson<ClusterAnswer>({ endpoints: this.endpoints, timeoutMs: 2000 }, { path: "/v1/cluster" });
+    return requestJson<ClusterAnswer>({ endpoints: this.endpoints, timeoutMs: 2000 }, { path: "/v1/cluster" });
   }
 
   /** Resolves with the first answer that satisfies `isSo`. Rejects with what the members wrote. */
@@ -156,17 +156,17 @@ export class ProcessGroup implements AsyncDisposable {
     return `The group did not get there. Last answer: ${JSON.stringify(answer)}\n${logs.join("\n")}`;
   }
 
-  async #place(name: string): Promise<Place> {
-    const known = this.#places.get(name);
+  async #portsOf(name: string): Promise<MemberPorts> {
+    const known = this.#ports.get(name);
     if (known) return known;
     const port = await freePort();
     const reachedAt = (await this.#options.reachedAt?.(port)) ?? port;
-    const place = { port, etcdPort: await freePort(), reachedAt };
-    this.#places.set(name, place);
-    const peers = [...this.#places.values()].map((known) => `${HOST}:${known.reachedAt}`);
+    const ports = { port, etcdPort: await freePort(), reachedAt };
+    this.#ports.set(name, ports);
+    const peers = [...this.#ports.values()].map((known) => `${HOST}:${known.reachedAt}`);
     await mkdir(this.#options.dir, { recursive: true });
     await writeFile(join(this.#options.dir, "peers.json"), JSON.stringify({ peers }));
-    return place;
+    return ports;
   }
 }
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { Guesses } from "../../src/auth/guesses.ts";
+import { LoginThrottle } from "../../src/auth/login-throttle.ts";
 
 function watched() {
   const clock = { now: 0 };
@@ -8,7 +8,7 @@ function watched() {
     waits.push(ms);
     clock.now += ms;
   };
-  return { clock, waits, guesses: new Guesses({ nowMs: () => clock.now, wait }) };
+  return { clock, waits, guesses: new LoginThrottle({ nowMs: () => clock.now, wait }) };
 }
 
 it("makes who says wrong passwords wait longer each time, and nobody else", async () => {

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ownProgram } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { ask, askJson } from "../../src/cli/client.ts";
+import { requestJson, sendRequest } from "../../src/cli/client.ts";
 import { ProcessGroup } from "../../src/testing/process-group.ts";
 import { startServer } from "../etcd/testing.ts";
 
@@ -24,8 +24,8 @@ afterAll(async () => {
 });
 
 const target = () => ({ endpoints: group.endpoints, timeoutMs: 10_000 });
-const put = (key) => ask(target(), { method: "PUT", path: `/v1/kv/${key}`, body: "1" });
-const keys = async () => (await askJson(target(), { path: "/v1/kv/?prefix" })).kvs.map(({ key }) => key);
+const put = (key) => sendRequest(target(), { method: "PUT", path: `/v1/kv/${key}`, body: "1" });
+const keys = async () => (await requestJson(target(), { path: "/v1/kv/?prefix" })).kvs.map(({ key }) => key);
 
 /** Starts a command whose input stays open, as in a pod. */
 function start(...args) {

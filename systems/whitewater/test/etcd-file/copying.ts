@@ -33,7 +33,7 @@ export const sumOf = (parts: readonly Uint8Array[]): number => parts.reduce((sum
 /** What `whitewater snapshot restore` does. */
 export async function restoreInto(kv: Kv, content: AsyncIterable<Draft<CopyPart>>, isFirst = false) {
   const parts = await partsFrom(content);
-  const id = await kv.replacements.begin(undefined, true);
-  for (const [number, body] of parts.entries()) await kv.replacements.add({ id, number, body });
-  return kv.replacements.finish({ id, parts: parts.length, sum: sumOf(parts), isFirst });
+  const id = await kv.restores.begin(undefined, true);
+  for (const [number, body] of parts.entries()) await kv.restores.add({ id, number, body });
+  return kv.restores.finish({ id, parts: parts.length, sum: sumOf(parts), isFirst });
 }

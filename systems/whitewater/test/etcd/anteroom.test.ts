@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import { PassThrough } from "node:stream";
 import { expect, it } from "vitest";
-import { Anteroom } from "../../src/etcd/anteroom.ts";
+import { ConnectionGate } from "../../src/etcd/connection-gate.ts";
 
 const newSocket = () => new PassThrough() as unknown as Socket;
 
@@ -11,22 +11,22 @@ it("lets connections in once the member is ready, except those that are gone", a
     open = resolve;
   });
   const entered: Socket[] = [];
-  const anteroom = new Anteroom(ready, (socket) => void entered.push(socket));
+  const gate = new ConnectionGate(ready, (socket) => void entered.push(socket));
   const [patient, gone, late] = [newSocket(), newSocket(), newSocket()];
-  for (const socket of [patient, gone]) anteroom.arrive(socket);
+  for (const socket of [patient, gone]) gate.arrive(socket);
   gone.destroy();
   expect(entered).toEqual([]);
   open();
   await ready;
-  anteroom.arrive(late);
+  gate.arrive(late);
   expect(entered).toEqual([patient, late]);
 });
 
 it("disconnects who waits when the member stops", () => {
-  const anteroom = new Anteroom(new Promise(() => {}), () => {});
+  const gate = new ConnectionGate(new Promise(() => {}), () => {});
   const socket = newSocket();
-  anteroom.arrive(socket);
-  anteroom.close();
+  gate.arrive(socket);
+  gate.close();
   expect(socket.destroyed).toBe(true);
 });
 
@@ -36,9 +36,9 @@ it("keeps what HTTP/2 clients said first, and sends others away at once", async 
     open = resolve;
   });
   const heard: string[] = [];
-  const anteroom = new Anteroom(ready, (socket) => void socket.on("data", (bytes) => heard.push(String(bytes))));
+  const gate = new ConnectionGate(ready, (socket) => void socket.on("data", (bytes) => heard.push(String(bytes))));
   const [http2, http1] = [new PassThrough(), new PassThrough()];
-  for (const socket of [http2, http1]) anteroom.arrive(socket as unknown as Socket);
+  for (const socket of [http2, http1]) gate.arrive(socket as unknown as Socket);
   http2.write("PRI * HTTP/2.0");
   http1.write("POST /v3/kv/range HTTP/1.1");
   await expect.poll(() => http1.destroyed).toBe(true);

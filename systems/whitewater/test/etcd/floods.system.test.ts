@@ -6,7 +6,7 @@ import { connect } from "node:net";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { Allowance } from "../../src/etcd/http2/allowance.ts";
 import { Account, Budget } from "../../src/etcd/http2/budget.ts";
-import { Crowd, makeRoom } from "../../src/etcd/http2/crowd.ts";
+import { ConnectionLimiter, makeRoom } from "../../src/etcd/http2/connection-limiter.ts";
 import { Gathered } from "../../src/etcd/http2/gathered.ts";
 import { call, frame, goaway, preface, sendTo, settings } from "./frames.ts";
 import { RawClient, type RunningServer, startServer } from "./testing.ts";
@@ -68,12 +68,12 @@ describe("frames that carry nothing, without end", () => {
 
 it("a message in pieces of one byte takes the memory of one", () => {
   const gathered = new Gathered();
-  let most = 0;
+  let max = 0;
   for (let at = 0; at < 100_000; at++) {
     gathered.add(Buffer.of(at & 255), 100_000);
-    most = Math.max(most, gathered.sizeBytes / gathered.length);
+    max = Math.max(max, gathered.sizeBytes / gathered.length);
   }
-  expect([most <= 2, gathered.sizeBytes]).toEqual([true, 100_000]);
+  expect([max <= 2, gathered.sizeBytes]).toEqual([true, 100_000]);
   expect(gathered.take()).toEqual(Buffer.from(Array.from({ length: 100_000 }, (_, at) => at & 255)));
 });
 
@@ -126,10 +126,10 @@ describe("answers that nobody reads", () => {
       connection("sleeper", 500_000),
       connection("small", 100),
     ];
-    const crowd = new Crowd(new Set([reader, sleeper, small]), budget);
+    const limiter = new ConnectionLimiter(new Set([reader, sleeper, small]), budget);
     const looks = (): void => {
       for (let look = 0; look < 2; look++) {
-        crowd.look();
+        limiter.check();
         reader.movedBytes += 100_000;
       }
     };
@@ -137,7 +137,7 @@ describe("answers that nobody reads", () => {
     expect(cut).toEqual([]);
     budget.usedBytes = 900_000;
     looks();
-    crowd.stop();
+    limiter.stop();
     expect(cut).toEqual(["sleeper"]);
   });
 });

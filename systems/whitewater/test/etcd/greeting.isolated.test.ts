@@ -1,9 +1,9 @@
 import { PassThrough } from "node:stream";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { Arrival } from "../../src/etcd/arrival.ts";
 import { Budget } from "../../src/etcd/http2/budget.ts";
 import { Connection } from "../../src/etcd/http2/connection.ts";
 import { defaultLimits } from "../../src/etcd/http2/limits.ts";
+import { ProtocolDetector } from "../../src/etcd/protocol-detector.ts";
 import { Tally } from "../../src/etcd/tally.ts";
 
 const preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
@@ -13,7 +13,7 @@ afterEach(() => void vi.useRealTimers());
 
 const nobody = { call: () => undefined, web: () => undefined, tally: new Tally() };
 const open = (socket: PassThrough) =>
-  new Arrival(socket, defaultLimits.greetingMs, (_, first) => {
+  new ProtocolDetector(socket, defaultLimits.greetingMs, (_, first) => {
     const connection = new Connection(socket, defaultLimits, new Budget(1), nobody);
     socket.emit("data", first);
     return connection;

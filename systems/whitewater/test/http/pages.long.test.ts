@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { program } from "@coracle/testing";
 import { chromium } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { ask } from "../../src/cli/client.ts";
+import { sendRequest } from "../../src/cli/client.ts";
 import { type MemberProcess, ProcessGroup } from "../../src/testing/process-group.ts";
 
 const executablePath = program("chromium");
@@ -22,7 +22,7 @@ beforeAll(async () => {
   group = new ProcessGroup({ dir, size: 1, env: { ALLOWED_ORIGINS: "http://friend.test" } });
   await group.startAll(1);
   member = group.members[0];
-  await ask(target(), { method: "PUT", path: "/v1/kv/secret", body: "treasure" });
+  await sendRequest(target(), { method: "PUT", path: "/v1/kv/secret", body: "treasure" });
 }, 60_000);
 afterAll(async () => {
   await group?.[Symbol.asyncDispose]();
@@ -112,7 +112,7 @@ describe.skipIf(!executablePath)("a page of another origin", () => {
       await browser.close();
       server.close();
     }
-    const { body } = await ask(target(), { path: "/v1/kv/secret?raw" });
+    const { body } = await sendRequest(target(), { path: "/v1/kv/secret?raw" });
     expect(String(body)).toBe("treasure");
     expect((await group.status()).members.map(({ name }) => name)).toEqual(["w-0"]);
   }, 60_000);

@@ -10,7 +10,7 @@ function group(answers) {
     status: () => ({ id: "self", members: [{ id: "self", name: "self" }, ...members] }),
     request: async (id) => answers[id](),
   };
-  const kv = { replacements: { partBytes: 10, begin: async () => begun.push("begun") && "id" } };
+  const kv = { restores: { partBytes: 10, begin: async () => begun.push("begun") && "id" } };
   return { begun, begin: (query = "") => beginRestore({ raft, kv }, { query: new URLSearchParams(query) }) };
 }
 const yes = () => Buffer.from("yes");

@@ -69,14 +69,14 @@ describe("very many watches, or very many changes", () => {
     expect([last.seen.length, last.watcher.isCurrent()]).toEqual([0, false]);
     await kv.put({ key: "a" });
     const late = new Reader(kv, { key: "a" });
-    let [before, most] = [toldOf(), 0];
+    let [before, max] = [toldOf(), 0];
     await until(() => {
       const now = toldOf();
-      most = Math.max(most, now - before);
+      max = Math.max(max, now - before);
       before = now;
       return last.watcher.isCurrent();
     });
-    expect(most).toBeLessThanOrEqual(mostAtOnce);
+    expect(max).toBeLessThanOrEqual(mostAtOnce);
     expect(new Set(readers.map(({ story }) => story.join()))).toEqual(new Set(["put a@2,put a@3"]));
     expect(late.seen).toEqual([]);
     await kv.put({ key: "a" });
@@ -89,14 +89,14 @@ describe("very many watches, or very many changes", () => {
     for (let at = 0; at < 500; at++) await kv.put({ key: "a" });
     const readers = Array.from({ length: 100 }, () => new Reader(kv, { key: "a", startRevision: 1 }));
     const toldOf = (): number => readers.reduce((sum, { seen }) => sum + seen.length, 0);
-    let [before, most] = [0, 0];
+    let [before, max] = [0, 0];
     await until(() => {
       const now = toldOf();
-      most = Math.max(most, now - before);
+      max = Math.max(max, now - before);
       before = now;
       return now === 500 * readers.length;
     });
-    expect(most).toBeLessThanOrEqual(mostAtOnce + 500);
+    expect(max).toBeLessThanOrEqual(mostAtOnce + 500);
   });
 
   it("that one revision makes reach a watch as one batch, and before those of the next", async () => {

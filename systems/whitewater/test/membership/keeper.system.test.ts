@@ -2,14 +2,14 @@
 import { createLogger } from "@coracle/pod";
 import { type Member, type MemberChange, RaftError, type RaftStatus } from "@coracle/raft";
 import { expect, it } from "vitest";
-import { Keeper, type KeeperOptions } from "../../src/membership/keeper.ts";
+import { Reconciler, type ReconcilerOptions } from "../../src/membership/reconciler.ts";
 import { unknownWanted } from "../../src/membership/wanted.ts";
 import { waitForOthers } from "../../src/node/leaving.ts";
 
 const seat = (n: number, disk = `d${n}`) => ({ id: disk, name: `w-${n}`, address: `w-${n}:8090` });
 
 /** A leader `w-0` whose log refuses ids that were removed, as Raft does. */
-function leader(options: Partial<KeeperOptions> = {}) {
+function leader(options: Partial<ReconcilerOptions> = {}) {
   let members: readonly Member[] = [0, 1, 2].map((n) => ({ ...seat(n), isLearner: false }));
   let replicas = 4;
   const removed = new Set<string>();
@@ -41,7 +41,7 @@ function leader(options: Partial<KeeperOptions> = {}) {
     logBytes: 0,
     snapshotIndex: 0,
   });
-  const keeper = new Keeper({
+  const reconciler = new Reconciler({
     raft: { status, changeMembers, transferLeadership: async () => undefined },
     discovery: { peers: () => [], staleMs: () => 0, source: "api" },
     wanted: { replicas: () => replicas, start: () => 0, refresh: async () => replicas, stop: () => undefined },
@@ -56,64 +56,64 @@ function leader(options: Partial<KeeperOptions> = {}) {
   const scale = (to: number): void => {
     replicas = to;
   };
-  return { keeper, names, scale, silent };
+  return { reconciler, names, scale, silent };
 }
 
 it("grants a seat request within the call that made it", async () => {
-  const { keeper, names } = leader();
-  await keeper.requestSeat(seat(3));
+  const { reconciler, names } = leader();
+  await reconciler.requestSeat(seat(3));
   expect(names()).toEqual(["d0", "d1", "d2", "d3?"]);
 });
 
 it("gives a pod that was scaled away and is wanted again its seat at once, whatever became of its old disk's request", async () => {
-  const { keeper, names, scale } = leader();
-  await keeper.requestSeat(seat(3));
-  await keeper.step();
+  const { reconciler, names, scale } = leader();
+  await reconciler.requestSeat(seat(3));
+  await reconciler.step();
   expect(names()).toEqual(["d0", "d1", "d2", "d3"]);
   scale(3);
-  await keeper.step();
+  await reconciler.step();
   expect(names()).toEqual(["d0", "d1", "d2"]);
   scale(4);
-  await keeper.requestSeat(seat(3, "other"));
+  await reconciler.requestSeat(seat(3, "other"));
   expect(names()).toEqual(["d0", "d1", "d2", "other?"]);
 });
 
 it("tries a seat request that was refused after the others", async () => {
-  const { keeper, names, scale } = leader();
-  await keeper.requestSeat(seat(3));
+  const { reconciler, names, scale } = leader();
+  await reconciler.requestSeat(seat(3));
   scale(3);
-  await keeper.step();
+  await reconciler.step();
   scale(5);
-  await keeper.requestSeat(seat(3));
-  await keeper.requestSeat(seat(4));
-  await keeper.step();
+  await reconciler.requestSeat(seat(3));
+  await reconciler.requestSeat(seat(4));
+  await reconciler.step();
   expect(names()).toEqual(["d0", "d1", "d2", "d4?"]);
 });
 
 it("removes a silent pod that only an old file lists, but none of the first members", async () => {
   let nowMs = 0;
   const peers = [0, 1, 2, 3].map((n) => ({ id: `w-${n}` })) as never;
-  const { keeper, names, silent } = leader({
+  const { reconciler, names, silent } = leader({
     discovery: { peers: () => peers, staleMs: () => 0, source: "file" },
     wanted: unknownWanted,
     trustsListing: (name) => name < "w-3",
     now: () => nowMs,
   });
-  await keeper.requestSeat(seat(3));
+  await reconciler.requestSeat(seat(3));
   for (const id of ["d3", "d2"]) {
     silent.add(id);
-    await keeper.step();
+    await reconciler.step();
     nowMs += 60_000;
-    await keeper.step();
+    await reconciler.step();
     expect(names()).toEqual(["d0", "d1", "d2"]);
   }
 });
 
 it("a pod that stops waits until the one that was replaced before it votes again", async () => {
-  const { keeper, names, silent } = leader();
+  const { reconciler, names, silent } = leader();
   silent.add("d2");
-  const steps = [() => keeper.requestSeat(seat(2, "new")), () => keeper.step(), () => keeper.step()];
-  const waiting = { isWhole: async () => keeper.isWhole(), nowMs: () => 0, pause: () => steps.shift()!() };
+  const steps = [() => reconciler.requestSeat(seat(2, "new")), () => reconciler.step(), () => reconciler.step()];
+  const waiting = { isWhole: async () => reconciler.isWhole(), nowMs: () => 0, pause: () => steps.shift()!() };
   await waitForOthers(waiting, createLogger({ write: () => undefined }), new AbortController().signal);
   expect(names()).toEqual(["d0", "d1", "new"]);
 });

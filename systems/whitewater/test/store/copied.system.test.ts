@@ -19,9 +19,9 @@ function started() {
 
 async function restore(kv, ...parts) {
   const bodies = parts.map((part) => copyPart.encode(part));
-  const id = await kv.replacements.begin(undefined, true);
-  for (const [number, body] of bodies.entries()) await kv.replacements.add({ id, number, body });
-  return kv.replacements.finish({ id, parts: bodies.length, sum: sumOf(bodies), isFirst: false });
+  const id = await kv.restores.begin(undefined, true);
+  for (const [number, body] of bodies.entries()) await kv.restores.add({ id, number, body });
+  return kv.restores.finish({ id, parts: bodies.length, sum: sumOf(bodies), isFirst: false });
 }
 
 /** Resolves with the first events of a watch. */
@@ -129,7 +129,7 @@ describe("a copy", () => {
 
   it("goes on in a member that began in the middle with a snapshot", async () => {
     const { kv, store } = started();
-    const id = await kv.replacements.begin(undefined, true);
+    const id = await kv.restores.begin(undefined, true);
     const parts = [0, 1, 2].map((part) =>
       copyPart.encode({
         leases: [{ id: BigInt(part + 1), ttl: 100 }],
@@ -141,19 +141,19 @@ describe("a copy", () => {
         totals: totalsOf(5000),
       }),
     );
-    await kv.replacements.add({ id, number: 0, body: parts[0] });
+    await kv.restores.add({ id, number: 0, body: parts[0] });
     // The next part is only half added when the snapshot is taken.
-    const adding = kv.replacements.add({ id, number: 1, body: parts[1] });
+    const adding = kv.restores.add({ id, number: 1, body: parts[1] });
     const { index, chunks } = store.snapshot();
     const late = createStore();
     await Promise.all([adding, late.restore(index, chunks)]);
     expect(late.replacement.parts).toBe(1);
     const other = localRaft(late);
     const lateKv = createKv({ raft: other.raft, store: late });
-    await lateKv.replacements.add({ id, number: 1, body: parts[1] });
+    await lateKv.restores.add({ id, number: 1, body: parts[1] });
     for (const one of [kv, lateKv]) {
-      await one.replacements.add({ id, number: 2, body: parts[2] });
-      await one.replacements.finish({ id, parts: 3, sum: sumOf(parts), isFirst: true });
+      await one.restores.add({ id, number: 2, body: parts[2] });
+      await one.restores.finish({ id, parts: 3, sum: sumOf(parts), isFirst: true });
       one.stop();
     }
     const summary = async (one) => [

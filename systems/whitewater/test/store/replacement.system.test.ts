@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { createKv } from "../../src/kv/kv.ts";
 import { rangeRequest } from "../../src/proto/kv.ts";
 import { encodeCommand } from "../../src/store/commands.ts";
-import { rows } from "../../src/store/replacement.ts";
+import { rows } from "../../src/store/staged-restore.ts";
 import { createStore } from "../../src/store/store.ts";
 import { localRaft } from "../kv/local-raft.ts";
 
@@ -105,8 +105,8 @@ describe("the replacement of all keys", () => {
     const compacted = new Promise((resolve) => {
       kv.watch({ key: "a" }, { events: () => true, compacted: resolve });
     });
-    const begun = await kv.replacements.begin();
-    await kv.replacements.finish({ id: begun, parts: 0, sum: 0, isFirst: false });
+    const begun = await kv.restores.begin();
+    await kv.restores.finish({ id: begun, parts: 0, sum: 0, isFirst: false });
     expect(await compacted).toBe(3);
     kv.stop();
   });
@@ -115,16 +115,16 @@ describe("the replacement of all keys", () => {
     let now = 0;
     const { raft, store } = localRaft();
     const kv = createKv({ raft, store, nowMs: () => now });
-    const begun = await kv.replacements.begin();
-    kv.replacements.tick();
+    const begun = await kv.restores.begin();
+    kv.restores.tick();
     now = 59_000;
-    await kv.replacements.add({ id: begun, number: 0, body: partOf("a") });
-    kv.replacements.tick();
+    await kv.restores.add({ id: begun, number: 0, body: partOf("a") });
+    kv.restores.tick();
     now = 118_999;
-    kv.replacements.tick();
+    kv.restores.tick();
     expect(store.replacement?.parts).toBe(1);
     now = 119_000;
-    kv.replacements.tick();
+    kv.restores.tick();
     expect(store.replacement).toBeUndefined();
     kv.stop();
   });
@@ -136,10 +136,10 @@ describe("the replacement of all keys", () => {
     const value = Buffer.alloc(maxRequestBytes - 7);
     await kv.put({ key: "k", value });
     await expect(kv.put({ key: "kk", value })).rejects.toMatchObject({ code: "request-too-large" });
-    const begun = await kv.replacements.begin();
+    const begun = await kv.restores.begin();
     const body = rows.encode({ rows: [{ key: "k", value }] });
-    for (const number of [0, 1]) await kv.replacements.add({ id: begun, number, body });
-    await expect(kv.replacements.add({ id: begun, number: 2, body })).rejects.toMatchObject({ code: "no-space" });
+    for (const number of [0, 1]) await kv.restores.add({ id: begun, number, body });
+    await expect(kv.restores.add({ id: begun, number: 2, body })).rejects.toMatchObject({ code: "no-space" });
     kv.stop();
   });
 });

@@ -66,9 +66,9 @@ describe.each(removals)("%s of very many keys", (_, remove) => {
     const { store, apply } = filled();
     const { revision } = store;
     const tombstoneBytes = keyAt(0).length + 64;
-    let [before, most] = [store.sizeBytes, 0];
+    let [before, max] = [store.sizeBytes, 0];
     const turns = await turnsOf(remove(apply), () => {
-      most = Math.max(most, (store.sizeBytes - before) / tombstoneBytes);
+      max = Math.max(max, (store.sizeBytes - before) / tombstoneBytes);
       before = store.sizeBytes;
       expect(store.revision).toBe(revision);
       expect(atOnce(store.range({ ...everything, key: keyAt(0), rangeEnd: "" })).kvs.length).toBe(1);
@@ -85,7 +85,7 @@ describe.each(removals)("%s of very many keys", (_, remove) => {
       expect(store.lease(7n)).toBeDefined();
     });
     expect(turns).toBeGreaterThanOrEqual(Math.floor((count - firstKeys) / turnKeys));
-    expect(most).toBeLessThanOrEqual(firstKeys + turnKeys);
+    expect(max).toBeLessThanOrEqual(firstKeys + turnKeys);
     expect(store.revision).toBe(revision + 1);
     expect(await countOf(store)).toBe(0);
     const { found } = store.history(revision + 1, 10);
@@ -151,7 +151,7 @@ describe("a read of very many keys", () => {
 });
 
 it("many at once share the turns", async () => {
-  let [keys, most, done] = [0, 0, 0];
+  let [keys, max, done] = [0, 0, 0];
   function* work() {
     for (let at = 0; at < 100; at++) {
       keys += 256;
@@ -162,8 +162,8 @@ it("many at once share the turns", async () => {
   const all = Array.from({ length: 20 }, () => inTurns(work()));
   keys = 0;
   await turnsOf(Promise.all(all), () => {
-    most = Math.max(most, keys);
+    max = Math.max(max, keys);
     keys = 0;
   });
-  expect([most, done]).toEqual([turnKeys, 20]);
+  expect([max, done]).toEqual([turnKeys, 20]);
 });

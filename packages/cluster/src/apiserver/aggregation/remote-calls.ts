@@ -48,7 +48,7 @@ export class RemoteCalls {
   }
 
   /** Resolves with the response once its headers are there. Rejects with ServiceUnavailable. */
-  async ask(api: RemoteApi, { body, ...request }: Request): Promise<IncomingMessage> {
+  async request(api: RemoteApi, { body, ...request }: Request): Promise<IncomingMessage> {
     const target = this.targetOf(api);
     return new Promise((resolve, reject) => {
       const outgoing = this.open(api, target, request);

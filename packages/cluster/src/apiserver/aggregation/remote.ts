@@ -16,7 +16,7 @@ import { unreachable } from "../pods/service-target.ts";
 import { describeResources } from "./describe.ts";
 import { identityHeaders, withoutIdentity } from "./identity.ts";
 import { RemoteCalls } from "./remote-calls.ts";
-import { Told } from "./told.ts";
+import { RemoteDiscovery } from "./remote-discovery.ts";
 
 const resource = "apiservices.apiregistration.k8s.io";
 const discoveryTimeoutMs = 5000;
@@ -26,7 +26,7 @@ const aggregator: UserInfo = { username: "system:kube-aggregator", groups: ["sys
 
 export function openRemoteApis(registry: Registry, pki: Pki, stopping: AbortSignal): RemoteApis {
   const calls = new RemoteCalls(registry, pki);
-  const told = new Told(registry, stopping);
+  const discovered = new RemoteDiscovery(registry, stopping);
 
   const isAvailable = ({ status }: RemoteApi): boolean =>
     status?.conditions?.some(({ type, status: is }: ApiObject) => type === "Available" && is === "True") ?? false;
@@ -56,7 +56,7 @@ export function openRemoteApis(registry: Registry, pki: Pki, stopping: AbortSign
     requireAvailable(api);
     const gone = new AbortController();
     response.on("close", () => gone.abort());
-    const answer = await calls.ask(api, {
+    const answer = await calls.request(api, {
       method: request.method,
       path: request.url ?? "/",
       headers: { ...withoutIdentity(withoutHops(request.headers)), ...framingOf(request), ...identityHeaders(user) },
@@ -76,11 +76,11 @@ export function openRemoteApis(registry: Registry, pki: Pki, stopping: AbortSign
     const path = `/apis/${group}/${version}`;
     const signal = AbortSignal.any([AbortSignal.timeout(discoveryTimeoutMs), stopping]);
     const headers = { accept: "application/json", ...identityHeaders(aggregator) };
-    const answer = await calls.ask(api, { method: "GET", path, headers, signal });
+    const answer = await calls.request(api, { method: "GET", path, headers, signal });
     const body = await readBody(answer);
     if (answer.statusCode !== 200)
       throw new StatusError("ServiceUnavailable", `bad status from ${path}: ${answer.statusCode}`);
-    told.note(api, describeResources(group, version, parseJsonText(body)));
+    discovered.note(api, describeResources(group, version, parseJsonText(body)));
   }
 
   const remotes = () => registry.list(resource).filter(({ spec }) => spec.service);
@@ -98,7 +98,7 @@ export function openRemoteApis(registry: Registry, pki: Pki, stopping: AbortSign
       remotes().map((api) => ({
         group: api.spec.group,
         version: api.spec.version,
-        resources: told.of(api),
+        resources: discovered.of(api),
         isStale: !isAvailable(api),
       })),
   };

@@ -4,7 +4,7 @@ import { inflateRawSync } from "node:zlib";
 import { compiledUrl } from "@coracle/base/threads";
 
 interface Archive {
-  readonly index: Readonly<Record<string, readonly [place: number, size: number]>>;
+  readonly index: Readonly<Record<string, readonly [offset: number, size: number]>>;
   readonly texts: Buffer;
 }
 
@@ -18,8 +18,8 @@ export function readDeclaration(name: string): string | undefined {
   archive ??= open();
   const entry = Object.hasOwn(archive.index, name) ? archive.index[name] : undefined;
   if (entry === undefined) return undefined;
-  const [place, size] = entry;
-  return inflateRawSync(archive.texts.subarray(place, place + size)).toString("utf8");
+  const [offset, size] = entry;
+  return inflateRawSync(archive.texts.subarray(offset, offset + size)).toString("utf8");
 }
 
 function open(): Archive {

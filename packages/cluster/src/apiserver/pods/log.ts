@@ -65,9 +65,9 @@ function mustChoose(pod: string, names: string[], initNames: string[], ephemeral
   return new StatusError("BadRequest", message);
 }
 
-function check({ metadata }: Pod, field: string, value: number | undefined, least: number): void {
-  if (value === undefined || value >= least) return;
-  const bound = least === 0 ? "greater than or equal to 0" : "greater than 0";
+function check({ metadata }: Pod, field: string, value: number | undefined, min: number): void {
+  if (value === undefined || value >= min) return;
+  const bound = min === 0 ? "greater than or equal to 0" : "greater than 0";
   throw invalid(metadata?.name ?? "", field, `Invalid value: ${value}: must be ${bound}`);
 }
 

@@ -60,7 +60,7 @@ async function serve(context: ApiContext, call: Call, find: FindTarget): Promise
   const gone = new AbortController();
   response.on("close", () => gone.abort());
   const signal = AbortSignal.any([gone.signal, stopping]);
-  const answer = await ask(call, target, targetPath(path), wanted.isTls, signal);
+  const answer = await forward(call, target, targetPath(path), wanted.isTls, signal);
   const headers = withoutHops(answer.headers);
   if (headers.location !== undefined) {
     const { host } = new URL(`${wanted.isTls ? "https" : "http"}://${target.host}:${target.port}`);
@@ -99,7 +99,13 @@ function open(
   return isTls ? httpsRequest({ ...options, rejectUnauthorized: false }) : httpRequest(options);
 }
 
-function ask(call: Call, target: Target, path: string, isTls: boolean, signal: AbortSignal): Promise<IncomingMessage> {
+function forward(
+  call: Call,
+  target: Target,
+  path: string,
+  isTls: boolean,
+  signal: AbortSignal,
+): Promise<IncomingMessage> {
   const { request } = call;
   return new Promise((resolve, reject) => {
     const outgoing = open(call, target, path, isTls, signal, framingOf(request));

@@ -25,7 +25,7 @@ type Target = Stored<ApiObject>;
 type Status = Partial<HorizontalPodAutoscalerStatus>;
 
 /** One check of an autoscaler. */
-interface Look {
+interface Evaluation {
   readonly scaler: Scaler;
   readonly key: string;
   readonly report: Report;
@@ -48,22 +48,24 @@ class Autoscaler {
     this.#context = context;
   }
 
-  async reconcile(place: ObjectKey): Promise<number | undefined> {
-    const key = formatKey(place);
-    const scaler = this.#context.registry.get<string>(resource, place.namespace, place.name) as Scaler | undefined;
+  async reconcile(objectKey: ObjectKey): Promise<number | undefined> {
+    const key = formatKey(objectKey);
+    const scaler = this.#context.registry.get<string>(resource, objectKey.namespace, objectKey.name) as
+      | Scaler
+      | undefined;
     if (!scaler) {
       this.#memories.delete(key);
       return undefined;
     }
     const report = reportOf(this.#context, scaler);
-    const next = await this.#look({ scaler, key, report });
+    const next = await this.#evaluate({ scaler, key, report });
     await this.#writeStatus(scaler, { ...next, conditions: report.conditions() });
     return this.#context.options.autoscalerPeriodMs;
   }
 
   /** Measures the usage, decides, and scales the target. Returns the changes of the status. */
-  async #look(look: Look): Promise<Status> {
-    const { scaler, report } = look;
+  async #evaluate(evaluation: Evaluation): Promise<Status> {
+    const { scaler, report } = evaluation;
     const { namespace = "" } = scaler.metadata;
     const { metrics = [] } = scaler.spec!;
     const target = this.#targetOf(scaler);
@@ -74,18 +76,18 @@ class Autoscaler {
     const current: number = target.spec?.replicas ?? 1;
     report.target(current);
     if (current === 0) return { currentReplicas: 0, desiredReplicas: 0 };
-    this.#begin(look.key, current);
+    this.#begin(evaluation.key, current);
     const bound = outOfBounds(scaler, current);
-    if (bound) return this.#scaleToBound(look, target, current, bound);
+    if (bound) return this.#scaleToBound(evaluation, target, current, bound);
     const samples = await this.#sample(namespace, target.spec?.selector);
-    const rivals = this.#scalersOf(namespace, samples);
-    if (rivals.length > 1) {
-      report.ambiguous(formatSelector(selectorOf(target.spec?.selector)), rivals);
+    const competitors = this.#scalersOf(namespace, samples);
+    if (competitors.length > 1) {
+      report.ambiguous(formatSelector(selectorOf(target.spec?.selector)), competitors);
       return { currentReplicas: current };
     }
     const now = this.#context.clock.now();
     const measured = metrics.map((metric: MetricSpec) => measure(metric, samples, current, now));
-    return this.#decide(look, target, current, measured);
+    return this.#decide(evaluation, target, current, measured);
   }
 
   #targetOf({ metadata, spec }: Scaler): Target | undefined {
@@ -118,7 +120,7 @@ class Autoscaler {
   }
 
   /** The user's bounds apply at once, without measuring or stabilizing. */
-  async #scaleToBound({ key, report }: Look, target: Target, current: number, { replicas, cause }: Bound) {
+  async #scaleToBound({ key, report }: Evaluation, target: Target, current: number, { replicas, cause }: Bound) {
     const now = this.#context.clock.now();
     this.#memories.set(key, changed(this.#recall(key, now), replicas - current, now));
     await this.#scale(target, replicas);
@@ -134,7 +136,12 @@ class Autoscaler {
     );
   }
 
-  async #decide({ scaler, key, report }: Look, target: Target, current: number, measured: readonly Measurement[]) {
+  async #decide(
+    { scaler, key, report }: Evaluation,
+    target: Target,
+    current: number,
+    measured: readonly Measurement[],
+  ) {
     const failure = measured.find((each): each is Unmeasured => !isMeasured(each));
     const found = measured.filter(isMeasured);
     const wanted = Math.max(...found.map(({ replicas }) => replicas));

@@ -132,9 +132,9 @@ function byUtilization({ resource, unit }: Target, utilization: number, groups: 
   const averageValue = unit.format(used / measured.length);
   // When shrinking, pods without data are assumed to use all of their request, or the target utilization if that is
   // higher.
-  const most = Math.max(100, utilization) / 100;
+  const max = Math.max(100, utilization) / 100;
   const ratioWith: RatioWith = (silent, isGrowing) => {
-    const assumed = isGrowing ? 0 : requested(silent) * most;
+    const assumed = isGrowing ? 0 : requested(silent) * max;
     return (((used + assumed) / requested([...measured, ...silent])) * 100) / utilization;
   };
   return {

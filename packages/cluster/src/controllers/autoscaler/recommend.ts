@@ -7,7 +7,7 @@ import type {
 } from "kubernetes-types/autoscaling/v2.js";
 import { secondMs } from "../../machinery/time.ts";
 
-export interface Moment {
+export interface Sample {
   readonly atMs: number;
   readonly replicas: number;
 }
@@ -15,9 +15,9 @@ export interface Moment {
 /** The history of an autoscaler. It is limited to the longest window, an hour. */
 export interface Memory {
   /** What the metrics asked for. */
-  readonly recommendations: readonly Moment[];
+  readonly recommendations: readonly Sample[];
   /** The number of replicas that were added; negative if they were removed. */
-  readonly changes: readonly Moment[];
+  readonly changes: readonly Sample[];
 }
 
 export interface Limit {
@@ -54,7 +54,7 @@ const rulesOf = (behavior: HorizontalPodAutoscalerBehavior | undefined) => ({
 
 /** Drops entries that are older than the longest window. */
 export const recall = ({ recommendations, changes }: Memory, now: number): Memory => {
-  const isRecent = ({ atMs }: Moment) => now - atMs <= MAX_WINDOW_MS;
+  const isRecent = ({ atMs }: Sample) => now - atMs <= MAX_WINDOW_MS;
   return { recommendations: recommendations.filter(isRecent), changes: changes.filter(isRecent) };
 };
 
@@ -122,18 +122,18 @@ export function recommend(
   const rules = rulesOf(behavior);
   const stable = stabilize(wanted, current, memory, rules, now);
   const stabilized = stable === wanted ? undefined : stable < wanted ? "up" : "down";
-  const most = permitted(rules.up, current, memory, now, 1);
-  const least = permitted(rules.down, current, memory, now, -1);
+  const max = permitted(rules.up, current, memory, now, 1);
+  const min = permitted(rules.down, current, memory, now, -1);
   const bounded = Math.min(Math.max(stable, minReplicas), maxReplicas);
-  if (bounded > current && bounded > most)
+  if (bounded > current && bounded > max)
     return {
-      replicas: most,
+      replicas: max,
       stabilized,
       limit: limited("ScaleUpLimit", "increasing faster than the maximum scale rate"),
     };
-  if (bounded < current && bounded < least)
+  if (bounded < current && bounded < min)
     return {
-      replicas: least,
+      replicas: min,
       stabilized,
       limit: limited("ScaleDownLimit", "decreasing faster than the maximum scale rate"),
     };

@@ -37,7 +37,7 @@ const stabilizations = {
 
 export function reportOf({ clock, record }: Pick<ControllerContext, "clock" | "record">, scaler: Scaler): Report {
   let conditions = scaler.status?.conditions;
-  const say = (type: string, status: "True" | "False", reason: string, message: string): void => {
+  const setCondition = (type: string, status: "True" | "False", reason: string, message: string): void => {
     conditions = withCondition(conditions, { type, status, reason, message }, clock.now());
   };
   const warn = (reason: string, message: string): void => record(scaler, "Warning", reason, message, name);
@@ -46,43 +46,48 @@ export function reportOf({ clock, record }: Pick<ControllerContext, "clock" | "r
       const { kind, name: target } = scaler.spec!.scaleTargetRef;
       const message = `${kind.toLowerCase()}s "${target}" not found`;
       const failure = `the HPA controller was unable to get the target's current scale: ${message}`;
-      say("AbleToScale", "False", "FailedGetScale", failure);
+      setCondition("AbleToScale", "False", "FailedGetScale", failure);
       warn("FailedGetScale", message);
     },
     target(replicas) {
-      say("AbleToScale", "True", "SucceededGetScale", "the HPA controller was able to get the target's current scale");
+      setCondition(
+        "AbleToScale",
+        "True",
+        "SucceededGetScale",
+        "the HPA controller was able to get the target's current scale",
+      );
       const disabled = "scaling is disabled since the replica count of the target is zero";
-      if (replicas === 0) say("ScalingActive", "False", "ScalingDisabled", disabled);
+      if (replicas === 0) setCondition("ScalingActive", "False", "ScalingDisabled", disabled);
     },
     unmeasured(failure) {
       const { metrics } = scaler.spec!;
       const metric = metrics?.[0]?.resource?.name ?? "";
       const message = `the HPA was unable to compute the replica count: ${failure}`;
-      say("ScalingActive", "False", "FailedGetResourceMetric", message);
+      setCondition("ScalingActive", "False", "FailedGetResourceMetric", message);
       warn("FailedGetResourceMetric", failure);
       const all = `invalid metrics (1 invalid out of ${metrics?.length ?? 1}), first error is: failed to get ${metric} resource metric value: ${failure}`;
       warn("FailedComputeMetricsReplicas", all);
     },
     ambiguous(selector, scalers) {
       const failure = `pods by selector ${selector} are controlled by multiple HPAs: [${scalers.join(" ")}]`;
-      say("ScalingActive", "False", "AmbiguousSelector", failure);
+      setCondition("ScalingActive", "False", "AmbiguousSelector", failure);
       warn("AmbiguousSelector", failure);
       warn("FailedComputeMetricsReplicas", failure);
     },
     measured(what) {
       const message = `the HPA was able to successfully calculate a replica count from ${what}`;
-      say("ScalingActive", "True", "ValidMetricFound", message);
+      setCondition("ScalingActive", "True", "ValidMetricFound", message);
     },
     limits({ stabilized, limit, replicas }, current) {
-      say("ScalingLimited", limit.isLimited ? "True" : "False", limit.reason, limit.message);
+      setCondition("ScalingLimited", limit.isLimited ? "True" : "False", limit.reason, limit.message);
       if (replicas !== current) return;
       const matches = { reason: "ReadyForNewScale", message: "recommended size matches current size" };
       const { reason, message } = stabilized ? stabilizations[stabilized] : matches;
-      say("AbleToScale", "True", reason, message);
+      setCondition("AbleToScale", "True", reason, message);
     },
     rescaled(replicas, cause) {
       const message = `the HPA controller was able to update the target scale to ${replicas}`;
-      say("AbleToScale", "True", "SucceededRescale", message);
+      setCondition("AbleToScale", "True", "SucceededRescale", message);
       record(scaler, "Normal", "SuccessfulRescale", `New size: ${replicas}; reason: ${cause}`, name);
     },
     conditions: () => conditions,

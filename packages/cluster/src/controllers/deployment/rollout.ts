@@ -83,8 +83,8 @@ function shrinkOld({ deployment, oldSets }: Rollout, newSet: OwnedSet): Scaling 
   const active = oldSets.filter(isActive).sort(byCreation);
   let removable = total([...active, newSet]) - minAvailable - newUnavailable;
   const planned = new Map(active.map((set) => [set, replicasOf(set)]));
-  const take = (set: OwnedSet, most: number) => {
-    const count = Math.max(0, Math.min(most, removable, planned.get(set) ?? 0));
+  const take = (set: OwnedSet, max: number) => {
+    const count = Math.max(0, Math.min(max, removable, planned.get(set) ?? 0));
     planned.set(set, (planned.get(set) ?? 0) - count);
     removable -= count;
   };

@@ -21,7 +21,7 @@ import {
   type OwnerState,
   orphanFinalizer,
 } from "./decide.ts";
-import { OwnerGraph, ownersOf, type Place } from "./graph.ts";
+import { type ObjectRef, OwnerGraph, ownersOf } from "./graph.ts";
 
 const fieldManager = "garbage-collector";
 
@@ -29,19 +29,19 @@ export function garbageCollector({ registry }: ControllerContext): Controller {
   const graph = new OwnerGraph();
 
   async function reconcile({ resource = "", namespace, name }: ObjectKey): Promise<undefined> {
-    const place = { resource, namespace, name };
+    const ref = { resource, namespace, name };
     const object = registry.get<string>(resource, namespace, name);
     if (!object) return undefined;
-    if (isOrphaning(object)) return orphanDependents(registry, graph, place, object);
-    if (isForeground(object)) return awaitDependents(registry, graph, place, object);
-    if (!isDeleting(object)) await judgeOwned(registry, graph, place, object);
+    if (isOrphaning(object)) return orphanDependents(registry, graph, ref, object);
+    if (isForeground(object)) return awaitDependents(registry, graph, ref, object);
+    if (!isDeleting(object)) await judgeOwned(registry, graph, ref, object);
     return undefined;
   }
 
   return { name: fieldManager, watches: [watchGraph(graph)], reconcile };
 }
 
-const placeOf = (resource: ResourceDescriptor, { metadata }: Stored<ApiObject>): Place => ({
+const refOf = (resource: ResourceDescriptor, { metadata }: Stored<ApiObject>): ObjectRef => ({
   resource: resourceName(resource),
   namespace: metadata.namespace ?? "",
   name: metadata.name,
@@ -52,11 +52,11 @@ const watchGraph =
   (graph: OwnerGraph): Watch =>
   (registry, add) =>
     subscribeAll(registry, (resource, change) => {
-      const place = placeOf(resource, change.object);
+      const ref = refOf(resource, change.object);
       const { object, previous, type } = change;
-      graph.update(place, ownersOf(previous), type === "DELETED" ? [] : ownersOf(object));
+      graph.update(ref, ownersOf(previous), type === "DELETED" ? [] : ownersOf(object));
       if (type === "DELETED") for (const each of affectedByLoss(registry, graph, object)) add(formatKey(each));
-      else if (isNews(change)) add(formatKey(place));
+      else if (isNews(change)) add(formatKey(ref));
       // Former owners may have waited for this object.
       if (previous && !jsonEqual(ownersOf(object), ownersOf(previous)))
         for (const owner of ownersIn(registry, previous)) add(formatKey(owner));
@@ -70,18 +70,18 @@ const isNews = ({ type, object, previous }: Change<ApiObject>) =>
       !jsonEqual(object.metadata.finalizers, previous?.metadata.finalizers);
 
 /** The object's dependents, which have lost an owner, and its owners, which may have waited for it to be deleted. */
-function affectedByLoss(registry: ApiRegistry, graph: OwnerGraph, object: Stored<ApiObject>): Place[] {
+function affectedByLoss(registry: ApiRegistry, graph: OwnerGraph, object: Stored<ApiObject>): ObjectRef[] {
   return [...graph.dependentsOf(object.metadata.uid), ...ownersIn(registry, object)];
 }
 
-const ownersIn = (registry: ApiRegistry, object: Stored<ApiObject>): Place[] =>
-  ownersOf(object).flatMap((reference) => ownerPlace(registry, reference, object.metadata.namespace ?? "") ?? []);
+const ownersIn = (registry: ApiRegistry, object: Stored<ApiObject>): ObjectRef[] =>
+  ownersOf(object).flatMap((reference) => ownerRef(registry, reference, object.metadata.namespace ?? "") ?? []);
 
-function ownerPlace(
+function ownerRef(
   registry: ApiRegistry,
   { apiVersion, kind, name }: OwnerReference,
   namespace: string,
-): Place | undefined {
+): ObjectRef | undefined {
   const descriptor = registry
     .descriptors()
     .find((row) => row.kind === kind && (row.group ? `${row.group}/${row.version}` : row.version) === apiVersion);
@@ -89,9 +89,9 @@ function ownerPlace(
 }
 
 function ownerState(registry: ApiRegistry, reference: OwnerReference, namespace: string): OwnerState {
-  const place = ownerPlace(registry, reference, namespace);
-  if (!place) return "unknown";
-  const owner = registry.get<string>(place.resource, place.namespace, place.name);
+  const ref = ownerRef(registry, reference, namespace);
+  if (!ref) return "unknown";
+  const owner = registry.get<string>(ref.resource, ref.namespace, ref.name);
   if (owner?.metadata.uid !== reference.uid) return "gone";
   return isForeground(owner) ? "waiting" : "present";
 }
@@ -99,7 +99,7 @@ function ownerState(registry: ApiRegistry, reference: OwnerReference, namespace:
 async function judgeOwned(
   registry: ApiRegistry,
   graph: OwnerGraph,
-  place: Place,
+  ref: ObjectRef,
   object: Stored<ApiObject>,
 ): Promise<void> {
   const { namespace = "", uid } = object.metadata;
@@ -108,11 +108,11 @@ async function judgeOwned(
     state: ownerState(registry, reference, namespace),
   }));
   const verdict = judge(owners, graph.dependentsOf(uid).length > 0);
-  if (verdict.do === "drop-owners") await dropOwners(registry, place, verdict.uids);
+  if (verdict.do === "drop-owners") await dropOwners(registry, ref, verdict.uids);
   if (verdict.do === "delete" && verdict.propagationPolicy === "Foreground" && isInCircle(registry, graph, uid))
-    await unblockOwners(registry, place);
+    await unblockOwners(registry, ref);
   if (verdict.do === "delete")
-    await removeObject(registry, place, { propagationPolicy: verdict.propagationPolicy, preconditions: { uid } });
+    await removeObject(registry, ref, { propagationPolicy: verdict.propagationPolicy, preconditions: { uid } });
 }
 
 /**
@@ -125,14 +125,14 @@ const isInCircle = (registry: ApiRegistry, graph: OwnerGraph, uid: string): bool
     return dependent !== undefined && isForeground(dependent);
   });
 
-const unblockOwners = (registry: ApiRegistry, { resource, namespace, name }: Place) =>
+const unblockOwners = (registry: ApiRegistry, { resource, namespace, name }: ObjectRef) =>
   registry.modify(resource, namespace, name, ({ metadata }) => {
     for (const owner of metadata?.ownerReferences ?? []) owner.blockOwnerDeletion = false;
   });
 
 async function removeObject(
   registry: ApiRegistry,
-  { resource, namespace, name }: Place,
+  { resource, namespace, name }: ObjectRef,
   options: Parameters<ApiRegistry["delete"]>[3],
 ) {
   try {
@@ -142,7 +142,7 @@ async function removeObject(
   }
 }
 
-const dropOwners = (registry: ApiRegistry, { resource, namespace, name }: Place, uids: ReadonlySet<string>) =>
+const dropOwners = (registry: ApiRegistry, { resource, namespace, name }: ObjectRef, uids: ReadonlySet<string>) =>
   registry.modify(resource, namespace, name, ({ metadata }) => {
     metadata!.ownerReferences = (metadata?.ownerReferences ?? []).filter(({ uid }) => !uids.has(uid));
   });
@@ -150,35 +150,35 @@ const dropOwners = (registry: ApiRegistry, { resource, namespace, name }: Place,
 async function orphanDependents(
   registry: ApiRegistry,
   graph: OwnerGraph,
-  place: Place,
+  ref: ObjectRef,
   owner: Stored<ApiObject>,
 ): Promise<undefined> {
   const uids = new Set([owner.metadata.uid]);
   await Promise.all(graph.dependentsOf(owner.metadata.uid).map((dependent) => dropOwners(registry, dependent, uids)));
-  await removeFinalizer(registry, place, orphanFinalizer);
+  await removeFinalizer(registry, ref, orphanFinalizer);
 }
 
 /** Lets the owner be deleted when no blocking dependents are left. Until then, deletes its dependents. */
 async function awaitDependents(
   registry: ApiRegistry,
   graph: OwnerGraph,
-  place: Place,
+  ref: ObjectRef,
   owner: Stored<ApiObject>,
 ): Promise<undefined> {
   const { uid } = owner.metadata;
-  const places = graph.dependentsOf(uid);
-  const present = places.flatMap((each) => {
+  const refs = graph.dependentsOf(uid);
+  const present = refs.flatMap((each) => {
     const object = registry.get<string>(each.resource, each.namespace, each.name);
     return object ? [{ place: each, object }] : [];
   });
-  if (!present.some(({ object }) => blocks(object, uid))) return removeFinalizer(registry, place, foregroundFinalizer);
+  if (!present.some(({ object }) => blocks(object, uid))) return removeFinalizer(registry, ref, foregroundFinalizer);
   const staying = present.filter(({ object }) => !isDeleting(object));
   await Promise.all(staying.map(({ place: each, object }) => judgeOwned(registry, graph, each, object)));
 }
 
 async function removeFinalizer(
   registry: ApiRegistry,
-  { resource, namespace, name }: Place,
+  { resource, namespace, name }: ObjectRef,
   finalizer: string,
 ): Promise<undefined> {
   await registry.modify(resource, namespace, name, ({ metadata }) => {

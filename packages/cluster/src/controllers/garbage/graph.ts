@@ -3,7 +3,7 @@ import type { ApiObject } from "../../machinery/types.ts";
 import { formatKey } from "../harness/watch.ts";
 
 /** Identifies an object. */
-export interface Place {
+export interface ObjectRef {
   readonly resource: string;
   readonly namespace: string;
   readonly name: string;
@@ -11,23 +11,23 @@ export interface Place {
 
 /** The dependents of each owner, by the owner's uid. Has one entry per owner reference in the cluster. */
 export class OwnerGraph {
-  readonly #dependents = new Map<string, Map<string, Place>>();
+  readonly #dependents = new Map<string, Map<string, ObjectRef>>();
 
   /** The dependents of an owner. */
-  dependentsOf(uid: string): readonly Place[] {
+  dependentsOf(uid: string): readonly ObjectRef[] {
     return [...(this.#dependents.get(uid)?.values() ?? [])];
   }
 
   /** Replaces the previous owners of a dependent with its current ones. */
-  update(place: Place, before: readonly OwnerReference[], after: readonly OwnerReference[]): void {
-    const key = formatKey(place);
+  update(ref: ObjectRef, before: readonly OwnerReference[], after: readonly OwnerReference[]): void {
+    const key = formatKey(ref);
     for (const { uid } of before) this.#remove(uid, key);
-    for (const { uid } of after) this.#add(uid, key, place);
+    for (const { uid } of after) this.#add(uid, key, ref);
   }
 
-  #add(uid: string, key: string, place: Place): void {
-    const dependents = this.#dependents.get(uid) ?? new Map<string, Place>();
-    this.#dependents.set(uid, dependents.set(key, place));
+  #add(uid: string, key: string, ref: ObjectRef): void {
+    const dependents = this.#dependents.get(uid) ?? new Map<string, ObjectRef>();
+    this.#dependents.set(uid, dependents.set(key, ref));
   }
 
   #remove(uid: string, key: string): void {

@@ -40,7 +40,7 @@ export const isFinished = ({ status }: Job) =>
   ["Complete", "Failed"].some((type) => findCondition(status?.conditions, type)?.status === "True");
 
 /** The result that was already decided. It must not change while pods are being stopped. */
-function standingVerdict({ status }: Job): Verdict | undefined {
+function decidedVerdict({ status }: Job): Verdict | undefined {
   const find = (type: string): JobCondition | undefined => findCondition(status?.conditions, type);
   const failure = find("FailureTarget");
   const success = find("SuccessCriteriaMet");
@@ -156,7 +156,7 @@ export function planJob(sight: JobSight): JobPlan {
   const { job, pods } = sight;
   const active = pods.filter(isActive);
   if (isDeleting(job) || isFinished(job)) return { create: [], remove: [] };
-  const verdict = standingVerdict(job) ?? decideVerdict(sight);
+  const verdict = decidedVerdict(job) ?? decideVerdict(sight);
   if (verdict) return { verdict, create: [], remove: active };
   const deadline = deadlineInMs(sight);
   const missing = wantedActive(sight) - active.length - pods.filter((pod) => isInTheWay(pod, job)).length;

@@ -36,8 +36,8 @@ export function replicaSetStatus(
  * each change would trigger the next attempt.
  */
 function withFailure(conditions: ReplicaSetCondition[] | undefined, failure: Failure, now: number) {
-  const isTold = conditions?.some(({ type, reason }) => type === "ReplicaFailure" && reason === failure.reason);
-  if (conditions && isTold) return conditions;
+  const isReported = conditions?.some(({ type, reason }) => type === "ReplicaFailure" && reason === failure.reason);
+  if (conditions && isReported) return conditions;
   return withCondition(conditions, { type: "ReplicaFailure", status: "True", ...failure }, now);
 }
 

@@ -48,30 +48,32 @@ function isMeant(term: PodAffinityTerm, pod: Pod, other: Pod, { namespaces }: Cl
 const domainOf = ({ node }: NodeView, key: string) => node.metadata?.labels?.[key];
 
 /** The pods in the same domain as the node, such as its host or zone. */
-function podsInDomain({ nodes }: Cluster, place: NodeView, topologyKey: string): readonly Pod[] {
-  const domain = domainOf(place, topologyKey);
+function podsInDomain({ nodes }: Cluster, nodeView: NodeView, topologyKey: string): readonly Pod[] {
+  const domain = domainOf(nodeView, topologyKey);
   if (domain === undefined) return [];
   return nodes.filter((other) => domainOf(other, topologyKey) === domain).flatMap(({ pods }) => pods);
 }
 
 /** How many pods in the node's domain the term applies to. */
-export const countInDomain = (term: PodAffinityTerm, pod: Pod, cluster: Cluster, place: NodeView) =>
-  podsInDomain(cluster, place, term.topologyKey).filter((other) => isMeant(term, pod, other, cluster)).length;
+export const countInDomain = (term: PodAffinityTerm, pod: Pod, cluster: Cluster, nodeView: NodeView) =>
+  podsInDomain(cluster, nodeView, term.topologyKey).filter((other) => isMeant(term, pod, other, cluster)).length;
 
 const requiredAntiAffinity = ({ spec }: Pod): readonly PodAffinityTerm[] =>
   spec?.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
 
-export const breaksAntiAffinity = (pod: Pod, cluster: Cluster, place: NodeView) =>
-  requiredAntiAffinity(pod).some((term) => countInDomain(term, pod, cluster, place) > 0);
+export const breaksAntiAffinity = (pod: Pod, cluster: Cluster, nodeView: NodeView) =>
+  requiredAntiAffinity(pod).some((term) => countInDomain(term, pod, cluster, nodeView) > 0);
 
 /** Anti-affinity works both ways: a running pod may refuse to have the new one in its domain. */
-export const breaksOthersAntiAffinity = (pod: Pod, cluster: Cluster, place: NodeView) =>
+export const breaksOthersAntiAffinity = (pod: Pod, cluster: Cluster, nodeView: NodeView) =>
   cluster.nodes.some((other) =>
     other.pods.some((running) =>
       requiredAntiAffinity(running).some((term) => {
         const domain = domainOf(other, term.topologyKey);
         return (
-          domain !== undefined && domain === domainOf(place, term.topologyKey) && isMeant(term, running, pod, cluster)
+          domain !== undefined &&
+          domain === domainOf(nodeView, term.topologyKey) &&
+          isMeant(term, running, pod, cluster)
         );
       }),
     ),
@@ -81,11 +83,11 @@ export const breaksOthersAntiAffinity = (pod: Pod, cluster: Cluster, place: Node
  * Each required term needs a matching pod in the domain. The first pod of a group needs none, if its own term applies
  * to itself.
  */
-export function breaksAffinity(pod: Pod, cluster: Cluster, place: NodeView): boolean {
+export function breaksAffinity(pod: Pod, cluster: Cluster, nodeView: NodeView): boolean {
   const terms = pod.spec?.affinity?.podAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
   return terms.some((term) => {
-    if (domainOf(place, term.topologyKey) === undefined) return true;
-    if (countInDomain(term, pod, cluster, place) > 0) return false;
+    if (domainOf(nodeView, term.topologyKey) === undefined) return true;
+    if (countInDomain(term, pod, cluster, nodeView) > 0) return false;
     const isFirst =
       isMeant(term, pod, pod, cluster) &&
       !cluster.nodes.some(({ pods }) => pods.some((other) => isMeant(term, pod, other, cluster)));

@@ -101,16 +101,16 @@ const mattersToPods = ({ type, object, previous }: Change<Node>) =>
   !jsonEqual(object.metadata.labels, previous?.metadata.labels) ||
   !jsonEqual(object.status?.allocatable, previous?.status?.allocatable);
 
-type Places = ReadonlyMap<string, string>;
+type Assignments = ReadonlyMap<string, string>;
 
-function viewFor(registry: ApiRegistry, pod: Stored<Pod>, assumed: Places, reserved: Places): ClusterView {
+function viewFor(registry: ApiRegistry, pod: Stored<Pod>, assumed: Assignments, reserved: Assignments): ClusterView {
   const byNode = new Map<string, Pod[]>();
   for (const other of registry.list("pods")) {
-    const place = other.spec?.nodeName || assumed.get(other.metadata.uid) || nominatedFor(other, pod, reserved);
-    if (!place || isTerminated(other)) continue;
-    const pods = byNode.get(place);
+    const nodeName = other.spec?.nodeName || assumed.get(other.metadata.uid) || nominatedFor(other, pod, reserved);
+    if (!nodeName || isTerminated(other)) continue;
+    const pods = byNode.get(nodeName);
     if (pods) pods.push(other);
-    else byNode.set(place, [other]);
+    else byNode.set(nodeName, [other]);
   }
   const nodes = registry.list("nodes").map((node) => ({ node, pods: byNode.get(node.metadata.name) ?? [] }));
   const namespaces = new Map(registry.list("namespaces").map(({ metadata }) => [metadata.name, metadata.labels ?? {}]));
@@ -118,7 +118,7 @@ function viewFor(registry: ApiRegistry, pod: Stored<Pod>, assumed: Places, reser
 }
 
 /** Room that was made for a waiting pod is not free for others of at most the same priority. */
-const nominatedFor = (other: Stored<Pod>, pod: Stored<Pod>, reserved: Places): string | undefined =>
+const nominatedFor = (other: Stored<Pod>, pod: Stored<Pod>, reserved: Assignments): string | undefined =>
   other.metadata.uid !== pod.metadata.uid && !isDeleting(other) && priorityOf(other) >= priorityOf(pod)
     ? (reserved.get(other.metadata.uid) ?? other.status?.nominatedNodeName)
     : undefined;
@@ -135,9 +135,9 @@ function claimsOf(registry: ApiRegistry, pod: Stored<Pod>): ClaimView[] {
   });
 }
 
-/** `hasPlace`: whether room is being made for the pod. */
-async function refuse(context: ControllerContext, pod: Stored<Pod>, why: string, hasPlace: boolean): Promise<void> {
-  const message = hasPlace ? withoutPreemption(why) : why;
+/** `hasNode`: whether room is being made for the pod. */
+async function refuse(context: ControllerContext, pod: Stored<Pod>, why: string, hasNode: boolean): Promise<void> {
+  const message = hasNode ? withoutPreemption(why) : why;
   context.record(pod, "Warning", "FailedScheduling", message, name);
-  await setScheduled(context, pod, { status: "False", reason: "Unschedulable", message }, hasPlace);
+  await setScheduled(context, pod, { status: "False", reason: "Unschedulable", message }, hasNode);
 }

@@ -20,8 +20,8 @@ export function decideNode(pod: Pod, cluster: ClusterView): Decision {
   const obstacle = claims.map(claimObstacle).find((found) => found !== undefined);
   if (obstacle && "waitsFor" in obstacle) return obstacle;
   if (obstacle) return { message: refusal(nodes.length, [obstacle.reason], 0) };
-  const objections = new Map(nodes.map((place) => [place, objectionTo(pod, place, cluster)]));
-  const feasible = nodes.filter((place) => objections.get(place) === undefined);
+  const objections = new Map(nodes.map((nodeView) => [nodeView, objectionTo(pod, nodeView, cluster)]));
+  const feasible = nodes.filter((nodeView) => objections.get(nodeView) === undefined);
   const best = feasible.length > 0 ? bestOf(pod, feasible, cluster) : undefined;
   if (best) return { node: best.node.metadata?.name ?? "" };
   return { message: describe([...objections.values()]) };
@@ -40,9 +40,9 @@ export function claimObstacle(view: ClaimView): { reason: string } | { waitsFor:
 }
 
 /** Why the pod can't run on the node. Undefined if it can. */
-export function objectionTo(pod: Pod, place: NodeView, cluster: ClusterView): Objection | undefined {
+export function objectionTo(pod: Pod, nodeView: NodeView, cluster: ClusterView): Objection | undefined {
   for (const filter of filters) {
-    const objection = filter(pod, place, cluster);
+    const objection = filter(pod, nodeView, cluster);
     if (objection) return objection;
   }
   return undefined;
@@ -56,14 +56,14 @@ function bestOf(pod: Pod, feasible: readonly NodeView[], cluster: ClusterView): 
   const owner = controllerOf(pod)?.uid;
   const siblings = ({ pods }: NodeView) =>
     owner ? pods.filter((other) => controllerOf(other)?.uid === owner).length : 0;
-  const ranked = feasible.map((place) => ({
-    place,
+  const ranked = feasible.map((nodeView) => ({
+    place: nodeView,
     rank: [
-      Number(!toleratesAll(pod, place.node, ["PreferNoSchedule"])),
-      -preference(pod, place, cluster),
-      crowdAt(pod, cluster.nodes, place),
-      siblings(place),
-      place.pods.length,
+      Number(!toleratesAll(pod, nodeView.node, ["PreferNoSchedule"])),
+      -preference(pod, nodeView, cluster),
+      crowdAt(pod, cluster.nodes, nodeView),
+      siblings(nodeView),
+      nodeView.pods.length,
     ],
   }));
   ranked.sort((a, b) => compare(a.rank, b.rank));
@@ -76,15 +76,15 @@ function compare(a: readonly number[], b: readonly number[]): number {
 }
 
 /** The sum of the weights of the pod's preferences that the node meets. */
-function preference(pod: Pod, place: NodeView, cluster: ClusterView): number {
+function preference(pod: Pod, nodeView: NodeView, cluster: ClusterView): number {
   const { nodeAffinity, podAffinity, podAntiAffinity } = pod.spec?.affinity ?? {};
   let score = 0;
   for (const { weight, preference } of nodeAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [])
-    if (matchesNodeTerm(preference, place.node)) score += weight;
+    if (matchesNodeTerm(preference, nodeView.node)) score += weight;
   for (const { weight, podAffinityTerm } of podAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [])
-    score += weight * countInDomain(podAffinityTerm, pod, cluster, place);
+    score += weight * countInDomain(podAffinityTerm, pod, cluster, nodeView);
   for (const { weight, podAffinityTerm } of podAntiAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [])
-    score -= weight * countInDomain(podAffinityTerm, pod, cluster, place);
+    score -= weight * countInDomain(podAffinityTerm, pod, cluster, nodeView);
   return score;
 }
 

@@ -26,10 +26,14 @@ export interface Objection {
   readonly isResolvable: boolean;
 }
 
-type Filter = (pod: Pod, place: NodeView, cluster: ClusterView) => Objection | undefined;
+type Filter = (pod: Pod, nodeView: NodeView, cluster: ClusterView) => Objection | undefined;
 
 const objectIf =
-  (test: (pod: Pod, place: NodeView, cluster: ClusterView) => boolean, reason: string, isResolvable = false): Filter =>
+  (
+    test: (pod: Pod, nodeView: NodeView, cluster: ClusterView) => boolean,
+    reason: string,
+    isResolvable = false,
+  ): Filter =>
   (...args) =>
     test(...args) ? { reasons: [reason], isResolvable } : undefined;
 
@@ -55,28 +59,29 @@ export function hasTakenPort(pod: Pod, { pods }: NodeView): boolean {
   );
 }
 
-const fits: Filter = (pod, place) => {
+const fits: Filter = (pod, nodeView) => {
   const wanted = podRequests(pod);
-  const used = usedOn(place);
-  const offered = allocatableOf(place.node);
+  const used = usedOn(nodeView);
+  const offered = allocatableOf(nodeView.node);
   const reasons = [
-    place.pods.length + 1 > offered.pods && "Too many pods",
+    nodeView.pods.length + 1 > offered.pods && "Too many pods",
     wanted.cpu > 0 && used.cpu + wanted.cpu > offered.cpu && "Insufficient cpu",
     wanted.memory > 0 && used.memory + wanted.memory > offered.memory && "Insufficient memory",
     ...otherRequests(pod).map(([name, amount]) => {
-      const rest = otherOffer(place.node, name) - place.pods.reduce((sum, other) => sum + otherRequest(other, name), 0);
+      const rest =
+        otherOffer(nodeView.node, name) - nodeView.pods.reduce((sum, other) => sum + otherRequest(other, name), 0);
       return amount > rest && `Insufficient ${name}`;
     }),
   ].filter((reason) => reason !== false);
   const isResolvable =
     wanted.cpu <= offered.cpu &&
     wanted.memory <= offered.memory &&
-    otherRequests(pod).every(([name, amount]) => amount <= otherOffer(place.node, name));
+    otherRequests(pod).every(([name, amount]) => amount <= otherOffer(nodeView.node, name));
   return reasons.length > 0 ? { reasons, isResolvable } : undefined;
 };
 
 /** A bound volume may only be accessible from some nodes. */
-const isAwayFromVolume = (_: Pod, { node }: NodeView, { claims }: ClusterView) =>
+const cannotReachVolume = (_: Pod, { node }: NodeView, { claims }: ClusterView) =>
   claims.some(({ volume }) => {
     const terms = volume?.spec?.nodeAffinity?.required?.nodeSelectorTerms;
     return terms !== undefined && !terms.some((term) => matchesNodeTerm(term, node));
@@ -99,20 +104,23 @@ export const filters: readonly Filter[] = [
     ({ spec }) => ((spec as { resourceClaims?: readonly unknown[] } | undefined)?.resourceClaims?.length ?? 0) > 0,
     "cannot allocate all claims",
   ),
-  objectIf(isAwayFromVolume, "node(s) didn't match PersistentVolume's node affinity"),
+  objectIf(cannotReachVolume, "node(s) didn't match PersistentVolume's node affinity"),
   objectIf(
-    (pod, place, { nodes }) => breaksSpread(pod, nodes, place),
+    (pod, nodeView, { nodes }) => breaksSpread(pod, nodes, nodeView),
     "node(s) didn't match pod topology spread constraints",
     true,
   ),
-  objectIf((pod, place, cluster) => breaksAffinity(pod, cluster, place), "node(s) didn't match pod affinity rules"),
   objectIf(
-    (pod, place, cluster) => breaksAntiAffinity(pod, cluster, place),
+    (pod, nodeView, cluster) => breaksAffinity(pod, cluster, nodeView),
+    "node(s) didn't match pod affinity rules",
+  ),
+  objectIf(
+    (pod, nodeView, cluster) => breaksAntiAffinity(pod, cluster, nodeView),
     "node(s) didn't match pod anti-affinity rules",
     true,
   ),
   objectIf(
-    (pod, place, cluster) => breaksOthersAntiAffinity(pod, cluster, place),
+    (pod, nodeView, cluster) => breaksOthersAntiAffinity(pod, cluster, nodeView),
     "node(s) didn't satisfy existing pods anti-affinity rules",
     true,
   ),

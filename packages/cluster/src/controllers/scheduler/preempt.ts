@@ -24,9 +24,9 @@ export const priorityOf = ({ spec }: Pod): number => spec?.priority ?? 0;
 export function choosePreemption(pod: Pod, cluster: ClusterView): Preemption | undefined {
   const isPointless = cluster.claims.some(claimObstacle) || awaitsVictims(pod, cluster);
   if (pod.spec?.preemptionPolicy === "Never" || isPointless) return undefined;
-  const candidates = cluster.nodes.flatMap((place) => {
-    const found = victimsOn(place, pod, cluster);
-    return found === undefined ? [] : [{ node: place.node.metadata?.name ?? "", ...found }];
+  const candidates = cluster.nodes.flatMap((nodeView) => {
+    const found = victimsOn(nodeView, pod, cluster);
+    return found === undefined ? [] : [{ node: nodeView.node.metadata?.name ?? "", ...found }];
   });
   return candidates.sort(byHarm)[0];
 }
@@ -41,14 +41,14 @@ export const awaitsVictims = (pod: Pod, { nodes }: ClusterView): boolean =>
  * As few pods as possible: those within their budgets first, and the least important ones. Undefined if the pod would not
  * fit without all of them.
  */
-function victimsOn(place: NodeView, pod: Pod, cluster: ClusterView): Omit<Candidate, "node"> | undefined {
+function victimsOn(nodeView: NodeView, pod: Pod, cluster: ClusterView): Omit<Candidate, "node"> | undefined {
   const fitsBeside = (pods: readonly Pod[]): boolean => {
-    const changed = { ...place, pods };
-    const nodes = cluster.nodes.map((each) => (each === place ? changed : each));
+    const changed = { ...nodeView, pods };
+    const nodes = cluster.nodes.map((each) => (each === nodeView ? changed : each));
     return objectionTo(pod, changed, { ...cluster, nodes }) === undefined;
   };
-  const kept = place.pods.filter((other) => priorityOf(other) >= priorityOf(pod));
-  const lower = place.pods.filter((other) => priorityOf(other) < priorityOf(pod)) as readonly Stored<Pod>[];
+  const kept = nodeView.pods.filter((other) => priorityOf(other) >= priorityOf(pod));
+  const lower = nodeView.pods.filter((other) => priorityOf(other) < priorityOf(pod)) as readonly Stored<Pod>[];
   if (lower.length === 0 || !fitsBeside(kept)) return undefined;
   const victims: Stored<Pod>[] = [];
   const inOrder = lower.toSorted(byImportance);

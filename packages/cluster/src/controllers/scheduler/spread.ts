@@ -30,10 +30,10 @@ function countsOf(constraint: TopologySpreadConstraint, pod: Pod, nodes: readonl
 function countByDomain(constraint: TopologySpreadConstraint, pod: Pod, nodes: readonly NodeView[]): Counts {
   const { topologyKey, labelSelector } = constraint;
   const byDomain = new Map<string, number>();
-  for (const place of nodes) {
-    const domain = place.node.metadata?.labels?.[topologyKey];
-    if (domain === undefined || !counts(constraint, pod, place)) continue;
-    const matching = place.pods.filter(
+  for (const nodeView of nodes) {
+    const domain = nodeView.node.metadata?.labels?.[topologyKey];
+    if (domain === undefined || !counts(constraint, pod, nodeView)) continue;
+    const matching = nodeView.pods.filter(
       ({ metadata }) =>
         metadata?.namespace === pod.metadata?.namespace &&
         metadata?.deletionTimestamp === undefined &&
@@ -51,10 +51,10 @@ const constraintsOf = ({ spec }: Pod, whenUnsatisfiable: string): readonly Topol
  * Whether the pod would violate a spread constraint on this node: its domain would have more than maxSkew pods above
  * the emptiest one. If there are fewer than minDomains domains, the missing ones count as empty.
  */
-export function breaksSpread(pod: Pod, nodes: readonly NodeView[], place: NodeView): boolean {
+export function breaksSpread(pod: Pod, nodes: readonly NodeView[], nodeView: NodeView): boolean {
   return constraintsOf(pod, "DoNotSchedule").some((constraint) => {
     const { topologyKey, labelSelector, maxSkew, minDomains = 1 } = constraint;
-    const domain = place.node.metadata?.labels?.[topologyKey];
+    const domain = nodeView.node.metadata?.labels?.[topologyKey];
     if (domain === undefined) return true;
     const byDomain = countsOf(constraint, pod, nodes);
     const fewest = byDomain.size < minDomains ? 0 : Math.min(...byDomain.values());
@@ -67,10 +67,10 @@ export function breaksSpread(pod: Pod, nodes: readonly NodeView[], place: NodeVi
  * How many matching pods are in the node's domains, for constraints that the scheduler only tries to meet. A node outside
  * all domains is the last choice.
  */
-export const crowdAt = (pod: Pod, nodes: readonly NodeView[], place: NodeView): number =>
+export const crowdAt = (pod: Pod, nodes: readonly NodeView[], nodeView: NodeView): number =>
   constraintsOf(pod, "ScheduleAnyway")
     .map((constraint) => {
-      const domain = place.node.metadata?.labels?.[constraint.topologyKey];
+      const domain = nodeView.node.metadata?.labels?.[constraint.topologyKey];
       if (domain === undefined) return Number.POSITIVE_INFINITY;
       return countsOf(constraint, pod, nodes).get(domain) ?? 0;
     })

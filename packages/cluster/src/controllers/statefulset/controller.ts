@@ -9,14 +9,14 @@ import { listRevisions, syncRevision, trimHistory } from "../revisions/history.t
 import { perform, type SetWithHistory } from "./actions.ts";
 import { alignClaimOwners } from "./claims.ts";
 import { ordinalOf, podNameOf, revisionOf } from "./identity.ts";
-import { planStatefulSet, type Sight } from "./plan.ts";
+import { type Observed, planStatefulSet } from "./plan.ts";
 import { statusOf } from "./status.ts";
 import { createVacancies } from "./vacancies.ts";
 
 const name = "statefulset-controller";
 const resource = "statefulsets.apps";
 
-type View = Sight & SetWithHistory;
+type View = Observed & SetWithHistory;
 
 /**
  * Maintains the pods and claims of a StatefulSet: one pod for each ordinal, created in order and with the right
@@ -29,7 +29,7 @@ export function statefulSetController(context: ControllerContext): Controller {
   async function reconcile({ namespace, name }: ObjectKey): Promise<number | undefined> {
     const set = registry.get(resource, namespace, name);
     if (!set) return undefined;
-    const view = await look(context, set);
+    const view = await observe(context, set);
     const plan = planStatefulSet(view);
     for (const pod of view.pods) await alignClaimOwners(context, set, pod);
     const waits = plan.actions.map((action) =>
@@ -67,7 +67,7 @@ const watchLostClaims: Watch = watch("persistentvolumeclaims", ({ type, object }
     : [],
 );
 
-async function look({ registry, clock }: ControllerContext, set: Stored<StatefulSet>): Promise<View> {
+async function observe({ registry, clock }: ControllerContext, set: Stored<StatefulSet>): Promise<View> {
   const { selector, template } = set.spec!;
   const isOurs = (pod: Pod) => ordinalOf(set, pod) !== undefined;
   const pods = (await claimChildren(registry, "pods", set, selector, isOurs)) as Stored<Pod>[];

@@ -19,7 +19,7 @@ export type Action =
   | { readonly do: "restore-labels"; readonly pod: Stored<Pod>; readonly ordinal: number }
   | { readonly do: "delete"; readonly pod: Stored<Pod>; readonly why: "ended" | "scale-down" | "update" };
 
-export interface Sight {
+export interface Observed {
   readonly set: StatefulSet;
   /** The pods that the set controls. */
   readonly pods: readonly Stored<Pod>[];
@@ -41,7 +41,7 @@ interface Replica {
 }
 
 /** Sorts the set's pods: the wanted ordinals ascending, the surplus pods descending. */
-function sortReplicas({ set, pods }: Sight): { readonly wanted: Replica[]; readonly condemned: Stored<Pod>[] } {
+function sortReplicas({ set, pods }: Observed): { readonly wanted: Replica[]; readonly condemned: Stored<Pod>[] } {
   const { start, end } = ordinalRange(set);
   const byOrdinal = new Map(pods.map((pod) => [ordinalOf(set, pod) ?? -1, pod]));
   const wanted = Array.from({ length: end - start }, (_, i) => ({ ordinal: start + i, pod: byOrdinal.get(start + i) }));
@@ -53,23 +53,23 @@ function sortReplicas({ set, pods }: Sight): { readonly wanted: Replica[]; reado
 }
 
 /** Milliseconds until the pod counts as healthy: 0 if it is healthy, undefined if it must change first. */
-const healthyInMs = ({ set, now }: Sight, pod: Pod | undefined): number | undefined =>
+const healthyInMs = ({ set, now }: Observed, pod: Pod | undefined): number | undefined =>
   pod && !isDeleting(pod) && isRunningAndReady(pod)
     ? availableInMs(pod, set.spec?.minReadySeconds ?? 0, now)
     : undefined;
 
-const isHealthy = (sight: Sight, pod: Pod | undefined) => healthyInMs(sight, pod) === 0;
+const isHealthy = (observed: Observed, pod: Pod | undefined) => healthyInMs(observed, pod) === 0;
 
 /** New pods below the partition get the current revision; all others get the updated one. */
-function revisionFor({ set, currentRevision, updateRevision }: Sight, ordinal: number): string {
+function revisionFor({ set, currentRevision, updateRevision }: Observed, ordinal: number): string {
   const { type = "RollingUpdate", rollingUpdate } = set.spec?.updateStrategy ?? {};
   const isHeldBack = type === "RollingUpdate" && ordinal < ordinalRange(set).start + (rollingUpdate?.partition ?? 0);
   return isHeldBack ? currentRevision : updateRevision;
 }
 
 /** What a single ordinal needs, regardless of the others. */
-function placeAction(sight: Sight, { ordinal, pod }: Replica): Action | undefined {
-  if (!pod) return { do: "create", ordinal, revision: revisionFor(sight, ordinal) };
+function ordinalAction(observed: Observed, { ordinal, pod }: Replica): Action | undefined {
+  if (!pod) return { do: "create", ordinal, revision: revisionFor(observed, ordinal) };
   if (isDeleting(pod)) return undefined;
   if (isTerminated(pod)) return { do: "delete", pod, why: "ended" };
   const { labels } = pod.metadata;
@@ -82,12 +82,12 @@ function placeAction(sight: Sight, { ordinal, pod }: Replica): Action | undefine
  * Surplus pods that can be deleted now. If the set is ordered, this is only the highest one, once everything below it
  * is healthy.
  */
-function scaleDown(sight: Sight, condemned: readonly Stored<Pod>[], firstUnhealthy: Pod | undefined): Action[] {
+function scaleDown(observed: Observed, condemned: readonly Stored<Pod>[], firstUnhealthy: Pod | undefined): Action[] {
   const deletable = condemned.filter((pod) => !isDeleting(pod));
-  if (!isOrdered(sight.set)) return deletable.map((pod) => ({ do: "delete", pod, why: "scale-down" }));
+  if (!isOrdered(observed.set)) return deletable.map((pod) => ({ do: "delete", pod, why: "scale-down" }));
   const [highest] = condemned;
   if (!highest || isDeleting(highest)) return [];
-  const isBlocked = !isHealthy(sight, highest) && highest !== firstUnhealthy;
+  const isBlocked = !isHealthy(observed, highest) && highest !== firstUnhealthy;
   return isBlocked ? [] : [{ do: "delete", pod: highest, why: "scale-down" }];
 }
 
@@ -95,60 +95,66 @@ function scaleDown(sight: Sight, condemned: readonly Stored<Pod>[], firstUnhealt
  * Outdated pods that can be deleted now, from the highest ordinal down to the partition. At most maxUnavailable pods
  * are unavailable at a time.
  */
-function rollOut(sight: Sight, wanted: readonly Replica[]): Action[] {
-  const { type = "RollingUpdate", rollingUpdate } = sight.set.spec?.updateStrategy ?? {};
+function rollOut(observed: Observed, wanted: readonly Replica[]): Action[] {
+  const { type = "RollingUpdate", rollingUpdate } = observed.set.spec?.updateStrategy ?? {};
   if (type !== "RollingUpdate") return [];
-  const { start } = ordinalRange(sight.set);
+  const { start } = ordinalRange(observed.set);
   const limit = scaledValue(rollingUpdate?.maxUnavailable ?? 1, wanted.length, "up");
   const actions: Action[] = [];
   let budget = Math.max(1, limit);
   for (const { ordinal, pod } of [...wanted].reverse()) {
     if (budget === 0 || ordinal < start + (rollingUpdate?.partition ?? 0)) break;
-    const isOutdated = pod !== undefined && !isDeleting(pod) && revisionOf(pod) !== sight.updateRevision;
+    const isOutdated = pod !== undefined && !isDeleting(pod) && revisionOf(pod) !== observed.updateRevision;
     if (isOutdated) actions.push({ do: "delete", pod, why: "update" });
-    if (isOutdated || !isHealthy(sight, pod)) budget -= 1;
+    if (isOutdated || !isHealthy(observed, pod)) budget -= 1;
   }
   return actions;
 }
 
 const isOrdered = (set: StatefulSet) => set.spec?.podManagementPolicy !== "Parallel";
 
-function planOrdered(sight: Sight, wanted: readonly Replica[]): { actions: Action[]; isSettled: boolean } {
+function planOrdered(observed: Observed, wanted: readonly Replica[]): { actions: Action[]; isSettled: boolean } {
   const repairs: Action[] = [];
   for (const replica of wanted) {
-    const action = placeAction(sight, replica);
+    const action = ordinalAction(observed, replica);
     if (action?.do === "create" || action?.do === "delete") return { actions: [...repairs, action], isSettled: false };
     if (action) repairs.push(action);
-    if (!isHealthy(sight, replica.pod)) return { actions: repairs, isSettled: false };
+    if (!isHealthy(observed, replica.pod)) return { actions: repairs, isSettled: false };
   }
   return { actions: repairs, isSettled: true };
 }
 
-function planParallel(sight: Sight, wanted: readonly Replica[]): { actions: Action[]; isSettled: boolean } {
-  const actions = wanted.map((replica) => placeAction(sight, replica)).filter((action) => action !== undefined);
+function planParallel(observed: Observed, wanted: readonly Replica[]): { actions: Action[]; isSettled: boolean } {
+  const actions = wanted.map((replica) => ordinalAction(observed, replica)).filter((action) => action !== undefined);
   return { actions, isSettled: !actions.some(({ do: verb }) => verb === "create" || verb === "delete") };
 }
 
 /** The unhealthy pod with the lowest ordinal. Surplus pods come after the wanted ones. */
-function findFirstUnhealthy(sight: Sight, wanted: readonly Replica[], condemned: readonly Pod[]): Pod | undefined {
+function findFirstUnhealthy(
+  observed: Observed,
+  wanted: readonly Replica[],
+  condemned: readonly Pod[],
+): Pod | undefined {
   const upward = [...wanted.map(({ pod }) => pod), ...[...condemned].reverse()];
-  return upward.find((pod) => pod !== undefined && !isHealthy(sight, pod));
+  return upward.find((pod) => pod !== undefined && !isHealthy(observed, pod));
 }
 
-function soonest(sight: Sight): number | undefined {
-  const waits = sight.pods.map((pod) => healthyInMs(sight, pod)).filter((wait) => wait !== undefined && wait > 0);
+function soonest(observed: Observed): number | undefined {
+  const waits = observed.pods.map((pod) => healthyInMs(observed, pod)).filter((wait) => wait !== undefined && wait > 0);
   return waits.length > 0 ? Math.min(...(waits as number[])) : undefined;
 }
 
 /** Decides the next actions, in order. */
-export function planStatefulSet(sight: Sight): Plan {
-  if (isDeleting(sight.set)) return { actions: [] };
-  const { wanted, condemned } = sortReplicas(sight);
-  const againInMs = soonest(sight);
-  const { actions, isSettled } = isOrdered(sight.set) ? planOrdered(sight, wanted) : planParallel(sight, wanted);
-  if (isSettled || !isOrdered(sight.set)) {
-    actions.push(...scaleDown(sight, condemned, findFirstUnhealthy(sight, wanted, condemned)));
-    if (isSettled && (condemned.length === 0 || !isOrdered(sight.set))) actions.push(...rollOut(sight, wanted));
+export function planStatefulSet(observed: Observed): Plan {
+  if (isDeleting(observed.set)) return { actions: [] };
+  const { wanted, condemned } = sortReplicas(observed);
+  const againInMs = soonest(observed);
+  const { actions, isSettled } = isOrdered(observed.set)
+    ? planOrdered(observed, wanted)
+    : planParallel(observed, wanted);
+  if (isSettled || !isOrdered(observed.set)) {
+    actions.push(...scaleDown(observed, condemned, findFirstUnhealthy(observed, wanted, condemned)));
+    if (isSettled && (condemned.length === 0 || !isOrdered(observed.set))) actions.push(...rollOut(observed, wanted));
   }
   return { actions, ...(againInMs !== undefined && { againInMs }) };
 }

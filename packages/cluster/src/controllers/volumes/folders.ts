@@ -13,7 +13,7 @@ export const folderOf = (volumesDir: string, claim: Claim) =>
  * Where the data of a volume is now. Provisioned volumes move with the cluster's folder. But their objects can't be
  * changed, so they still contain the original path.
  */
-export function placeOf(volumesDir: string, { metadata, spec }: PersistentVolume): string | undefined {
+export function pathOf(volumesDir: string, { metadata, spec }: PersistentVolume): string | undefined {
   const path = spec?.hostPath?.path ?? spec?.local?.path;
   const isOurs = metadata?.annotations?.[provisionedBy] === provisioner;
   return path !== undefined && isOurs ? join(volumesDir, basename(path)) : path;

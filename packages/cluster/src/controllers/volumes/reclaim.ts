@@ -4,7 +4,7 @@ import type { Controller } from "../harness/controller.ts";
 import { isDeleting } from "../harness/owners.ts";
 import { type ObjectKey, watch, watchSelf } from "../harness/watch.ts";
 import { provisionedBy, setVolumePhase, type Volume } from "./binding.ts";
-import { placeOf, removeFolder } from "./folders.ts";
+import { pathOf, removeFolder } from "./folders.ts";
 
 const name = "persistentvolume-controller";
 const resource = "persistentvolumes";
@@ -46,7 +46,7 @@ export function volumeController(context: ControllerContext): Controller {
      * could leave data behind.
      */
     async remove(volume) {
-      const path = placeOf(options.volumesDir, volume);
+      const path = pathOf(options.volumesDir, volume);
       if (path && volume.metadata.annotations?.[provisionedBy]) await removeFolder(options.volumesDir, path);
       await registry.delete(resource, "", volume.metadata.name);
     },

@@ -16,7 +16,7 @@ export function skewClock(
   world: FaultWorld,
 ): Injected {
   const skew = { offsetMs, rate, sinceMs: world.clock.now() };
-  return tell(target, world, () => ({ clock: [skew] }));
+  return notify(target, world, () => ({ clock: [skew] }));
 }
 
 interface VolumeTarget extends PodTarget {
@@ -37,7 +37,7 @@ export const failSync = (
 function disturbDisk({ volume, ...target }: VolumeTarget, world: FaultWorld, fault: DiskFault): Injected {
   if (volume !== undefined && !hasProc)
     throw new FaultError("refused", "Without /proc, the volume of an open file is unknown. Name no volume.");
-  return tell(target, world, (pod) => {
+  return notify(target, world, (pod) => {
     const folders = volume === undefined ? undefined : foldersOf(pod, volume, world.machines);
     return { disk: [{ ...fault, ...(folders && { folders }) }] };
   });
@@ -71,7 +71,7 @@ interface NetworkTarget extends PodTarget {
 
 export function delayNetwork({ delayMs, from, fromSelector, ...target }: NetworkTarget, world: FaultWorld): Injected {
   const others: PodTarget = { namespace: namespaceOf(target), pods: from, selector: fromSelector };
-  return tell(target, world, () => {
+  return notify(target, world, () => {
     const peers = isAimedAtPods(others) ? addressesOf(world.registry, others) : undefined;
     return { network: [{ delayMs, ...(peers && { peers }) }] };
   });
@@ -80,7 +80,7 @@ export function delayNetwork({ delayMs, from, fromSelector, ...target }: Network
 const addressesOf = (registry: Registry, target: PodTarget): string[] =>
   podsOf(registry, target).flatMap(({ status }) => (status?.podIP ? [status.podIP] : []));
 
-function tell(target: PodTarget, { live, registry }: FaultWorld, faults: (pod: Stored<Pod>) => PodFaults): Injected {
+function notify(target: PodTarget, { live, registry }: FaultWorld, faults: (pod: Stored<Pod>) => PodFaults): Injected {
   const isHit = podFilter(target);
   const undo = live.add((pod) => (isHit(pod) ? faults(pod) : undefined));
   return { affected: podsOf(registry, target).map(labelOf), undo };

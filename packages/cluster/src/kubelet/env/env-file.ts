@@ -18,7 +18,7 @@ export interface FileKey {
 /** The contents of files in volumes, by volume and path. */
 export type EnvFiles = ReadonlyMap<string, string>;
 
-export const placeOf = ({ volumeName, path }: Pick<FileKey, "volumeName" | "path">): string => `${volumeName}/${path}`;
+export const pathOf = ({ volumeName, path }: Pick<FileKey, "volumeName" | "path">): string => `${volumeName}/${path}`;
 
 /** More than Linux allows for all variables of a process. */
 const maxBytes = 4 << 20;
@@ -29,11 +29,11 @@ export async function readEnvFiles(container: Container, volumes: readonly Mount
   for (const { valueFrom } of container.env ?? []) {
     const { fileKeyRef } = (valueFrom ?? {}) as { readonly fileKeyRef?: FileKey };
     const folder = volumes.find(({ name }) => name === fileKeyRef?.volumeName)?.hostPath;
-    if (!fileKeyRef || folder === undefined || files.has(placeOf(fileKeyRef))) continue;
+    if (!fileKeyRef || folder === undefined || files.has(pathOf(fileKeyRef))) continue;
     const text = await textOf(folder, fileKeyRef.path).catch((error: unknown) => {
       if (!hasCode(error, "ENOENT")) throw error;
     });
-    if (text !== undefined) files.set(placeOf(fileKeyRef), text);
+    if (text !== undefined) files.set(pathOf(fileKeyRef), text);
   }
   return files;
 }
@@ -43,8 +43,8 @@ export async function readEnvFiles(container: Container, volumes: readonly Mount
  * endless file.
  */
 async function textOf(folder: string, path: string): Promise<string> {
-  const place = await resolveBelow(folder, path, "fileKeyRef.path");
-  const file = await open(place, constants.O_RDONLY | constants.O_NONBLOCK | constants.O_NOFOLLOW);
+  const hostPath = await resolveBelow(folder, path, "fileKeyRef.path");
+  const file = await open(hostPath, constants.O_RDONLY | constants.O_NONBLOCK | constants.O_NOFOLLOW);
   try {
     const stats = await file.stat();
     if (!stats.isFile()) throw problem(`${path} is not a file`);

@@ -3,7 +3,7 @@ import type { ConfigMap, Container, EnvVar, EnvVarSource, Pod, Secret, Service }
 import { fieldValue, type NodeCapacity, type PodAddresses, resourceValue } from "../downward-api.ts";
 import { ContainerError } from "../errors.ts";
 import { expand } from "../expand.ts";
-import { type EnvFiles, type FileKey, placeOf, valueIn } from "./env-file.ts";
+import { type EnvFiles, type FileKey, pathOf, valueIn } from "./env-file.ts";
 import { serviceVariables } from "./services.ts";
 
 /** The sources of environment variables. */
@@ -86,7 +86,7 @@ type ValueSource = EnvVarSource & { readonly fileKeyRef?: FileKey };
 function fileValue(reference: FileKey, { files }: EnvironmentSources): string | undefined {
   const { volumeName, path, key, optional } = reference;
   const text = required(
-    files.get(placeOf(reference)),
+    files.get(pathOf(reference)),
     `environment file ${path} not found in volume ${volumeName}`,
     optional,
   );
@@ -123,6 +123,6 @@ function keyOf(
 ): string | undefined {
   const value = data?.[key];
   if (value !== undefined || optional) return value;
-  const place = `${pod.metadata?.namespace}/${name}`;
-  throw new ContainerError("CreateContainerConfigError", `couldn't find key ${key} in ${kind} ${place}`);
+  const qualifiedName = `${pod.metadata?.namespace}/${name}`;
+  throw new ContainerError("CreateContainerConfigError", `couldn't find key ${key} in ${kind} ${qualifiedName}`);
 }

@@ -4,8 +4,8 @@ import { join } from "node:path";
 /** The first executable called `name` on a PATH. Undefined if there is none. */
 export function findProgram(name: string, path: string | undefined): string | undefined {
   for (const folder of (path ?? "").split(":").filter((each) => each.startsWith("/"))) {
-    const place = join(folder, name);
-    if (isExecutable(place)) return place;
+    const path = join(folder, name);
+    if (isExecutable(path)) return path;
   }
   return undefined;
 }

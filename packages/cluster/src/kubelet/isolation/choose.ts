@@ -65,9 +65,9 @@ async function tryOut(isolation: Isolation, dir: string): Promise<string> {
       timeout: trialLimitMs,
     });
     (child.stdio[3] as Writable | undefined)?.on("error", () => undefined).write("\n"); // lets the program start
-    let said = "";
-    for (const stream of [child.stderr, child.stdio[3]]) stream?.on("data", (chunk: Buffer) => (said += chunk));
+    let output = "";
+    for (const stream of [child.stderr, child.stdio[3]]) stream?.on("data", (chunk: Buffer) => (output += chunk));
     child.on("error", ({ message }) => resolve(message));
-    child.on("close", (code) => resolve(code === 0 ? "" : said.replace(/\nok\n?/, "").trim() || `exit code ${code}`));
+    child.on("close", (code) => resolve(code === 0 ? "" : output.replace(/\nok\n?/, "").trim() || `exit code ${code}`));
   });
 }

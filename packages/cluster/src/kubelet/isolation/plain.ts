@@ -11,14 +11,14 @@ export const plainIsolation: Isolation = {
   async launch(spec, folder) {
     const cwd = `${folder}/root`;
     await mkdir(cwd, { recursive: true });
-    const args = shimArgs(workingDirOf(spec, cwd), spec.hasTty, mapAll(spec.command, placesOf(spec)));
+    const args = shimArgs(workingDirOf(spec, cwd), spec.hasTty, mapAll(spec.command, mappingsOf(spec)));
     return launchOf(spec, ["-c", shimScript, "shim", ...args], cwd);
   },
   async enter(spec, pid, command) {
-    const args = enterArgs(mapAll(command, placesOf(spec)));
+    const args = enterArgs(mapAll(command, mappingsOf(spec)));
     return launchOf(spec, args, currentFolderOf(pid));
   },
-  hostPath: (spec, path) => mapPaths(path, placesOf(spec)),
+  hostPath: (spec, path) => mapPaths(path, mappingsOf(spec)),
 };
 
 function launchOf(spec: ContainerSpec, args: readonly string[], cwd: string): Launch {
@@ -32,7 +32,7 @@ function launchOf(spec: ContainerSpec, args: readonly string[], cwd: string): La
  */
 function workingDirOf(spec: ContainerSpec, own: string): string {
   const { workingDir } = spec;
-  const mapped = mapPaths(workingDir, placesOf(spec));
+  const mapped = mapPaths(workingDir, mappingsOf(spec));
   return workingDir !== "/" && (mapped !== workingDir || existsSync(mapped)) ? mapped : join(own, workingDir);
 }
 
@@ -45,28 +45,28 @@ function currentFolderOf(pid: number): string {
   }
 }
 
-type Place = Pick<Mount, "mountPath" | "hostPath">;
+type PathMapping = Pick<Mount, "mountPath" | "hostPath">;
 
 /**
  * The image's own folders keep their path, even inside a volume's mount path. For example, a checkout may be under
  * /tmp, and the container may mount /tmp.
  */
-const placesOf = ({ mounts, hostDirs }: ContainerSpec): Place[] => [
+const mappingsOf = ({ mounts, hostDirs }: ContainerSpec): PathMapping[] => [
   ...mounts,
   ...hostDirs.map((path) => ({ mountPath: path, hostPath: path })),
 ];
 
-const mapAll = (texts: readonly string[], places: readonly Place[]): string[] =>
-  texts.map((text) => mapPaths(text, places));
+const mapAll = (texts: readonly string[], mappings: readonly PathMapping[]): string[] =>
+  texts.map((text) => mapPaths(text, mappings));
 
 /**
  * PATH and some others are not changed. For PATH this is safe, since volumes are never mounted over the host's folders.
  */
 function mapEnv(spec: ContainerSpec): Record<string, string> {
-  const places = placesOf(spec);
+  const mappings = mappingsOf(spec);
   const entries = Object.entries(spec.env);
   return Object.fromEntries(
-    entries.map(([name, value]) => [name, keepAsIs.has(name) ? value : mapPaths(value, places)]),
+    entries.map(([name, value]) => [name, keepAsIs.has(name) ? value : mapPaths(value, mappings)]),
   );
 }
 
@@ -77,11 +77,11 @@ const keepAsIs = new Set(["PATH", "NODE_OPTIONS", "KUBECONFIG", "HOSTNAME"]);
  * `--dir=/data`, or a whole script. Only complete paths are replaced: `/data` does not match in `/database` or
  * `/var/data`. The longest mount path wins.
  */
-export function mapPaths(text: string, mounts: readonly Place[]): string {
-  const places = new Map(mounts.map(({ mountPath, hostPath }) => [mountPath.replace(/(.)\/+$/, "$1"), hostPath]));
-  const paths = [...places.keys()].filter((path) => path !== "/").sort((a, b) => b.length - a.length);
+export function mapPaths(text: string, mounts: readonly PathMapping[]): string {
+  const mappings = new Map(mounts.map(({ mountPath, hostPath }) => [mountPath.replace(/(.)\/+$/, "$1"), hostPath]));
+  const paths = [...mappings.keys()].filter((path) => path !== "/").sort((a, b) => b.length - a.length);
   if (paths.length === 0) return text;
   const alternatives = paths.map((path) => path.replace(/[.*+?^${}()|[\]\\]/g, "\\$&")).join("|");
   const pattern = new RegExp(`(?<![\\w./-])(${alternatives})(?![\\w-]|\\.\\w)`, "g");
-  return text.replace(pattern, (path) => places.get(path) ?? path);
+  return text.replace(pattern, (path) => mappings.get(path) ?? path);
 }

@@ -135,7 +135,7 @@ class RootBuilder {
 
   mount({ hostPath, mountPath, isReadOnly, isFile }: Mount): void {
     const target = resolveInRoot(mountPath);
-    this.#makePlace(target, isFile);
+    this.#makeMountPoint(target, isFile);
     this.#line(hostPath, target, "none", isReadOnly ? "bind,ro" : "bind");
     this.#covers.set(target, isReadOnly ? "" : hostPath);
   }
@@ -144,7 +144,7 @@ class RootBuilder {
    * Creates the file or folder on which something is mounted: in the volume that surrounds it, in an overlay's upper
    * layer, or in the tmpfs.
    */
-  #makePlace(target: string, isFile: boolean): void {
+  #makeMountPoint(target: string, isFile: boolean): void {
     const cover = [...this.#covers.keys()].filter((path) => isWithin(target, path)).at(-1);
     if (cover !== undefined) {
       const inside = this.#covers.get(cover);
@@ -152,14 +152,14 @@ class RootBuilder {
       return;
     }
     const isOverlaid = this.#options.entries.some(({ type, path }) => type === "overlay" && isWithin(target, path));
-    const place = `${this.#options.stage}/${isOverlaid ? "upper" : "root"}${target}`;
-    this.#folders.add(isFile ? dirname(place) : place);
-    if (isFile) this.#files.push(place);
+    const path = `${this.#options.stage}/${isOverlaid ? "upper" : "root"}${target}`;
+    this.#folders.add(isFile ? dirname(path) : path);
+    if (isFile) this.#files.push(path);
   }
 
   #line(source: string, target: string, type: string, options: string): void {
-    const place = `${this.#options.stage}/root${target === "/" ? "" : target}`;
-    this.#lines.push(`${[source, place, type, options].map(escapeField).join(" ")} 0 0\n`);
+    const path = `${this.#options.stage}/root${target === "/" ? "" : target}`;
+    this.#lines.push(`${[source, path, type, options].map(escapeField).join(" ")} 0 0\n`);
   }
 
   plan(): RootPlan {

@@ -5,16 +5,16 @@
  */
 export class LogTimes {
   /** Sizes and times, both ascending. At most `limit` entries. */
-  #notes: (readonly [size: number, at: number])[];
+  #samples: (readonly [size: number, at: number])[];
   readonly #limit: number;
 
-  constructor(notes: readonly (readonly [number, number])[] = [], limit = 4096) {
-    this.#notes = [...notes];
+  constructor(samples: readonly (readonly [number, number])[] = [], limit = 4096) {
+    this.#samples = [...samples];
     this.#limit = limit;
   }
 
   get size(): number {
-    return this.#notes.at(-1)?.[0] ?? 0;
+    return this.#samples.at(-1)?.[0] ?? 0;
   }
 
   /**
@@ -23,23 +23,23 @@ export class LogTimes {
    */
   note(size: number, at: number): void {
     if (size <= this.size) return;
-    if (this.#notes.length >= this.#limit) this.#notes = this.#notes.filter((_, index) => index % 2 === 1);
-    this.#notes.push([size, at]);
+    if (this.#samples.length >= this.#limit) this.#samples = this.#samples.filter((_, index) => index % 2 === 1);
+    this.#samples.push([size, at]);
   }
 
   /** The time of the byte that ends at `end`. Returns `fallback` for bytes that are not recorded yet. */
   at(end: number, fallback: number): number {
     let low = 0;
-    let high = this.#notes.length;
+    let high = this.#samples.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if ((this.#notes[middle]?.[0] ?? 0) < end) low = middle + 1;
+      if ((this.#samples[middle]?.[0] ?? 0) < end) low = middle + 1;
       else high = middle;
     }
-    return this.#notes[low]?.[1] ?? fallback;
+    return this.#samples[low]?.[1] ?? fallback;
   }
 
   toJSON(): readonly (readonly [number, number])[] {
-    return this.#notes;
+    return this.#samples;
   }
 }

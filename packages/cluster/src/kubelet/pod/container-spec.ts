@@ -114,11 +114,11 @@ async function ownMounts(container: Container, mounts: readonly Mount[], context
   const { podFolder, folder, host } = context;
   await writeFile(folder.terminationMessage, "");
   const messagePath = container.terminationMessagePath || "/dev/termination-log";
-  const places: Record<string, string> = { [messagePath]: folder.terminationMessage };
+  const paths: Record<string, string> = { [messagePath]: folder.terminationMessage };
   if (host.isolation.level === "namespaces") {
-    for (const name of ["hosts", "resolv.conf", "hostname"]) places[`/etc/${name}`] = podFolder.etc(name);
+    for (const name of ["hosts", "resolv.conf", "hostname"]) paths[`/etc/${name}`] = podFolder.etc(name);
   }
-  return Object.entries(places)
+  return Object.entries(paths)
     .filter(([mountPath]) => mounts.every((each) => each.mountPath !== mountPath))
     .map(([mountPath, hostPath]) => ({ hostPath, mountPath, isReadOnly: false, isFile: true }));
 }
@@ -149,8 +149,8 @@ async function accountVariables(
   env: Readonly<Record<string, string>>,
   { host, pod, folder }: SpecContext,
 ): Promise<Record<string, string>> {
-  const place = mounts.find(({ mountPath }) => mountPath === serviceAccountPath)?.hostPath;
-  if (host.isolation.level === "namespaces" || place === undefined || env.KUBECONFIG !== undefined) return {};
+  const hostPath = mounts.find(({ mountPath }) => mountPath === serviceAccountPath)?.hostPath;
+  if (host.isolation.level === "namespaces" || hostPath === undefined || env.KUBECONFIG !== undefined) return {};
   const { host: address, port } = host.options.apiServer;
   const kubeconfig = {
     apiVersion: "v1",
@@ -158,10 +158,10 @@ async function accountVariables(
     clusters: [
       {
         name: "cluster",
-        cluster: { server: `https://${address}:${port}`, "certificate-authority": join(place, "ca.crt") },
+        cluster: { server: `https://${address}:${port}`, "certificate-authority": join(hostPath, "ca.crt") },
       },
     ],
-    users: [{ name: "pod", user: { tokenFile: join(place, "token") } }],
+    users: [{ name: "pod", user: { tokenFile: join(hostPath, "token") } }],
     contexts: [{ name: "pod", context: { cluster: "cluster", user: "pod", namespace: pod.metadata?.namespace } }],
     "current-context": "pod",
   };

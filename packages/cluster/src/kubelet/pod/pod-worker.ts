@@ -12,8 +12,8 @@ import { runHook } from "../probes/hooks.ts";
 import { runProbe } from "../probes/run-probe.ts";
 import { volumeReferences } from "../volumes/volumes.ts";
 import { type Action, decide } from "./decide.ts";
+import { eventsFor, fieldPathOf } from "./events.ts";
 import { type Fact, reduce } from "./facts.ts";
-import { fieldPathOf, notesOn } from "./notes.ts";
 import { PodRuntime, StartError } from "./pod-runtime.ts";
 import { restoreState } from "./restore.ts";
 import type { SavedPod } from "./run-record.ts";
@@ -141,7 +141,7 @@ export class PodWorker {
     const { clock } = this.#host.options;
     const context = { pod: this.#pod, now: clock.now(), timing: this.#host.timing };
     this.#state = reduce(this.#state, fact, context);
-    for (const { type, reason, message, container } of notesOn(fact, this.#state, this.#pod)) {
+    for (const { type, reason, message, container } of eventsFor(fact, this.#state, this.#pod)) {
       const { namespace = "", name = "", uid = "" } = this.#pod.metadata ?? {};
       const fieldPath = container === undefined ? undefined : fieldPathOf(this.#pod, container);
       const about = { apiVersion: "v1", kind: "Pod", namespace, name, uid, ...(fieldPath && { fieldPath }) };

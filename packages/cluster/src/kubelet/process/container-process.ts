@@ -71,11 +71,11 @@ async function handshake(child: ChildProcess, options: SpawnOptions): Promise<St
   const exit = exitOf(child);
   const cancel = clock.after(limitMs, () => child.pid !== undefined && signal(-child.pid, "SIGKILL"));
   const channel = child.stdio[3] as Duplex;
-  const said = await readAll(channel, child);
+  const output = await readAll(channel, child);
   cancel();
-  if (child.pid === undefined || !isGo(said)) {
+  if (child.pid === undefined || !isGo(output)) {
     if (child.pid !== undefined) await exit.then(() => sweep(containerID));
-    return { ok: false, message: said.trim() || "the container's first process ended before its program began" };
+    return { ok: false, message: output.trim() || "the container's first process ended before its program began" };
   }
   child.stdin?.on("error", () => undefined);
   const held = hold(containerID, identityOf(child.pid), exit, clock);
@@ -91,7 +91,7 @@ async function handshake(child: ChildProcess, options: SpawnOptions): Promise<St
   return { ok: true, process: { ...held, ...(child.stdin && { stdin: child.stdin }) } };
 }
 
-const isGo = (said: string): boolean => said === "ok\n" || said.endsWith("\nok\n");
+const isGo = (output: string): boolean => output === "ok\n" || output.endsWith("\nok\n");
 
 const maxHandshakeBytes = 64 * 1024;
 
@@ -130,11 +130,11 @@ export function adoptContainer(identity: ProcessIdentity, options: AdoptOptions)
   if (!isAlive(identity)) return undefined;
   const { clock, pollMs, exitRecord, containerID } = options;
   const exit = new Promise<Exit>((resolve) => {
-    const look = (): void => {
-      if (isAlive(identity)) clock.after(pollMs, look);
+    const check = (): void => {
+      if (isAlive(identity)) clock.after(pollMs, check);
       else resolve({ exitCode: recordedExit(exitRecord) ?? 137, wasKilled: false });
     };
-    clock.after(pollMs, look);
+    clock.after(pollMs, check);
   });
   return hold(containerID, identity, exit, clock);
 }
@@ -181,11 +181,11 @@ const endPollMs = 5;
 
 function endOf(process: ProcessIdentity, clock: Clock): Promise<void> {
   return new Promise((resolve) => {
-    const look = (waitedMs: number): void => {
+    const check = (waitedMs: number): void => {
       if (waitedMs >= endLimitMs || !isAlive(process)) resolve();
-      else clock.after(endPollMs, () => look(waitedMs + endPollMs));
+      else clock.after(endPollMs, () => check(waitedMs + endPollMs));
     };
-    look(0);
+    check(0);
   });
 }
 

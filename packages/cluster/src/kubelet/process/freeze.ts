@@ -5,7 +5,7 @@ import { hasProc, processesOf, signal, statOf, treeOf } from "./proc.ts";
  * Processes can fork while they are being paused, so they are searched again until no new ones are found, but at most
  * this often.
  */
-const maxLooks = 20;
+const MAX_ATTEMPTS = 20;
 
 /**
  * Sends SIGSTOP to the process, to all its descendants, and to processes of the container that are no longer
@@ -14,7 +14,7 @@ const maxLooks = 20;
 export function freeze(containerID: string, root: number): void {
   if (!hasProc) return void signal(-root, "SIGSTOP");
   const stopped = new Set<number>();
-  for (let look = 0; look < maxLooks; look++) {
+  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
     const moving = membersOf(containerID, root).filter((pid) => !stopped.has(pid));
     if (moving.length === 0) return;
     for (const pid of moving) {

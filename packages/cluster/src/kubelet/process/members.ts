@@ -43,7 +43,7 @@ export class Members {
         const old = before.get(pid);
         return [
           pid,
-          old && this.#isStill(pid, old) ? old : this.#look(pid, old !== undefined && old.containerID === undefined),
+          old && this.#isStill(pid, old) ? old : this.#inspect(pid, old !== undefined && old.containerID === undefined),
         ];
       }),
     );
@@ -54,7 +54,7 @@ export class Members {
     return containerID === undefined ? isSettled : this.#processes.statOf(pid)?.startTicks === startTicks;
   }
 
-  #look(pid: number, isSettled: boolean): Known {
+  #inspect(pid: number, isSettled: boolean): Known {
     const containerID = this.#processes.markOf(pid);
     const startTicks = containerID === undefined ? undefined : this.#processes.statOf(pid)?.startTicks;
     return { containerID, startTicks, isSettled };

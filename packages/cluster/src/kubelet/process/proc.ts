@@ -123,13 +123,13 @@ const childrenAmong = (processes: readonly ProcessStat[]) => (pid: number) =>
 export const bareID = (containerID: string): string => containerID.slice(containerID.indexOf("//") + 2);
 
 /** All processes with the container's mark in their environment, including those that left its process group. */
-export const processesOf = (containerID: string): number[] => lookFor(containerID).members;
+export const processesOf = (containerID: string): number[] => findProcesses(containerID).members;
 
 /**
  * Also returns whether the list is complete. While a process is being replaced by another program, its environment is
  * empty for a moment, so it may turn out to belong to the container.
  */
-export function lookFor(containerID: string): { readonly members: number[]; readonly isSettled: boolean } {
+export function findProcesses(containerID: string): { readonly members: number[]; readonly isSettled: boolean } {
   const mark = `${containerMark}=${containerID}`;
   const members: number[] = [];
   let isSettled = true;

@@ -1,6 +1,6 @@
 /** Kills all processes of a container, including those that left its process group. */
 import { setTimeout as delay } from "node:timers/promises";
-import { lookFor, signal } from "./proc.ts";
+import { findProcesses, signal } from "./proc.ts";
 
 /** Try no longer than this, since a process that waits for a broken disk can't be killed. */
 const limitMs = 2000;
@@ -13,7 +13,7 @@ const pauseMs = 5;
 export async function sweep(containerID: string): Promise<void> {
   const deadline = performance.now() + limitMs;
   for (;;) {
-    const { members, isSettled } = lookFor(containerID);
+    const { members, isSettled } = findProcesses(containerID);
     for (const pid of members) signal(pid, "SIGKILL");
     if ((members.length === 0 && isSettled) || performance.now() > deadline) return;
     await delay(pauseMs);

@@ -5,7 +5,7 @@ import { dial, find } from "./dial.ts";
 import { portOf } from "./echo-servers.ts";
 import { pause } from "./pause.ts";
 import { serve } from "./serve.ts";
-import { complain, type OwnProgram, say, UsageError } from "./types.ts";
+import { complain, type OwnProgram, printLine, UsageError } from "./types.ts";
 
 const hostname = (): string => process.env.HOSTNAME ?? "";
 
@@ -56,7 +56,7 @@ const subcommands: Readonly<Record<string, (args: readonly string[]) => Promise<
     return await serve({
       ports: [Number(values["http-port"])],
       onRefused: refused,
-      onListening: () => say(`Started HTTP server on port ${values["http-port"]}`),
+      onListening: () => printLine(`Started HTTP server on port ${values["http-port"]}`),
       handle: (request, response) => {
         const url = new URL(request.url ?? "/", "http://pod");
         if (url.pathname === "/clientip") response.end(`${request.socket.remoteAddress}:${request.socket.remotePort}`);
@@ -95,16 +95,16 @@ const subcommands: Readonly<Record<string, (args: readonly string[]) => Promise<
     });
   },
   "entrypoint-tester": async (args) => {
-    say(`[${["/agnhost", "entrypoint-tester", ...args].join(" ")}]`);
+    printLine(`[${["/agnhost", "entrypoint-tester", ...args].join(" ")}]`);
     return 0;
   },
   pause: (args) => pause.run(args),
   connect: async (args) => {
     const options = { timeout: { type: "string", default: "0s" } } as const;
     const { values, positionals } = parseArgs({ args: [...args], options, allowPositionals: true, strict: false });
-    const [place = ""] = positionals;
+    const [address = ""] = positionals;
     const socket = await dial(
-      await find(place.split(":")[0] ?? "", portOf(place)),
+      await find(address.split(":")[0] ?? "", portOf(address)),
       Number.parseFloat(String(values.timeout)) * 1000,
     ).catch(
       ({ message }: Error) =>

@@ -6,7 +6,7 @@ import type { IncomingMessage } from "node:http";
 import { hostname } from "node:os";
 import { parseArgs } from "node:util";
 import { commonLog, serve } from "./serve.ts";
-import { complain, type OwnProgram, say, UsageError } from "./types.ts";
+import { complain, type OwnProgram, printLine, UsageError } from "./types.ts";
 
 const podName = (): string => process.env.HOSTNAME ?? hostname();
 
@@ -27,7 +27,7 @@ export const httpEcho: OwnProgram = {
     return await serve({
       ports: [portOf(listen)],
       onRefused: refused,
-      onListening: () => say(`[INFO] server is listening on ${listen}`),
+      onListening: () => printLine(`[INFO] server is listening on ${listen}`),
       handle: (request, response) => {
         const isHealth = request.url === "/health";
         response.writeHead(isHealth ? 200 : Number(status), {
@@ -35,7 +35,7 @@ export const httpEcho: OwnProgram = {
           "Content-Type": "text/plain; charset=utf-8",
         });
         response.end(isHealth ? '{"status":"ok"}' : `${text}\n`);
-        if (!isHealth) say(commonLog(request, Number(status), text.length + 1));
+        if (!isHealth) printLine(commonLog(request, Number(status), text.length + 1));
       },
     });
   },
@@ -54,7 +54,7 @@ export const whoami: OwnProgram = {
     return await serve({
       ports: [Number(port)],
       onRefused: refused,
-      onListening: () => say(`Starting up on port ${port}`),
+      onListening: () => printLine(`Starting up on port ${port}`),
       handle: (request, response) => void response.end(name === "" ? who(request) : `Name: ${name}\n${who(request)}`),
     });
   },

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { commonLog, serve } from "./serve.ts";
 import { fileFor, send } from "./static-files.ts";
-import { complain, type OwnProgram, say } from "./types.ts";
+import { complain, type OwnProgram, printLine } from "./types.ts";
 
 const errorPage = (status: number): string =>
   `<!DOCTYPE HTML PUBLIC "-//IETF//DTD HTML 2.0//EN">\n<html><head>\n<title>${status} ${STATUS_CODES[status]}</title>\n</head><body>\n<h1>${STATUS_CODES[status]}</h1>\n</body></html>\n`;
@@ -48,6 +48,6 @@ const serveFiles = (root: string, port: number, isLogged: boolean, onListening: 
     handle: async (request, response) => {
       const served = await fileFor(request, { root, errorPage });
       const sizeBytes = send(request, response, served);
-      if (isLogged) say(commonLog(request, served.status, sizeBytes));
+      if (isLogged) printLine(commonLog(request, served.status, sizeBytes));
     },
   });

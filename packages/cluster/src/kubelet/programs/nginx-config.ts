@@ -8,7 +8,7 @@ export interface Location {
   readonly proxyPass: string | undefined;
 }
 
-export interface Site {
+export interface VirtualServer {
   readonly ports: readonly number[];
   readonly root: string | undefined;
   readonly locations: readonly Location[];
@@ -21,7 +21,7 @@ interface Directive {
 }
 
 /** All `server` blocks, at any level. Locations with regular expressions are ignored. */
-export function parseNginx(text: string): Site[] {
+export function parseNginx(text: string): VirtualServer[] {
   const directives = readBlock(tokens(text));
   return serversOf(directives).map(siteOf);
 }
@@ -58,7 +58,7 @@ const serversOf = (directives: readonly Directive[]): Directive[] =>
 const firstValue = (block: readonly Directive[], name: string): string | undefined =>
   block.find(({ words }) => words[0] === name)?.words[1];
 
-function siteOf({ block }: Directive): Site {
+function siteOf({ block }: Directive): VirtualServer {
   const listens = block
     .filter(({ words }) => words[0] === "listen")
     .map(({ words }) => Number(/(\d+)$/.exec(words[1] ?? "")?.[1]));
@@ -85,7 +85,7 @@ function locationOf({ words, block }: Directive): Location | undefined {
 }
 
 /** The exact location if there is one, otherwise that with the longest matching prefix. */
-export function matchLocation({ locations }: Site, path: string): Location | undefined {
+export function matchLocation({ locations }: VirtualServer, path: string): Location | undefined {
   const exact = locations.find(({ prefix, isExact }) => isExact && prefix === path);
   const prefixed = locations.filter(({ prefix, isExact }) => !isExact && path.startsWith(prefix));
   return exact ?? prefixed.sort((a, b) => b.prefix.length - a.prefix.length)[0];

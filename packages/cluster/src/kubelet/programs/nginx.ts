@@ -7,10 +7,10 @@ import { existsSync } from "node:fs";
 import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import http, { type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
 import { join } from "node:path";
-import { type Location, matchLocation, parseNginx, type Site } from "./nginx-config.ts";
+import { type Location, matchLocation, parseNginx, type VirtualServer } from "./nginx-config.ts";
 import { commonLog, serve } from "./serve.ts";
 import { fileFor, type Served, send } from "./static-files.ts";
-import { complain, type OwnProgram, say } from "./types.ts";
+import { complain, type OwnProgram, printLine } from "./types.ts";
 
 const version = "nginx/1.29.0";
 
@@ -32,11 +32,11 @@ export const nginx: OwnProgram = {
 
 async function start(): Promise<number> {
   await writePages();
-  const sites = await readSites();
-  const ports = [...new Set(sites.flatMap((site) => site.ports))];
+  const virtualServers = await readSites();
+  const ports = [...new Set(virtualServers.flatMap((virtualServer) => virtualServer.ports))];
   return await serve({
     ports,
-    handle: (request, response) => answer(sites, request, response),
+    handle: (request, response) => answer(virtualServers, request, response),
     onListening: () => {
       notice(version);
       notice("start worker processes");
@@ -56,22 +56,29 @@ async function writePages(): Promise<void> {
   await writeFile(join(folders.html, "50x.html"), errorPage(500));
 }
 
-async function readSites(): Promise<Site[]> {
+async function readSites(): Promise<VirtualServer[]> {
   const names = existsSync(folders.conf) ? (await readdir(folders.conf)).filter((name) => name.endsWith(".conf")) : [];
   const texts = await Promise.all(names.sort().map((name) => readFile(join(folders.conf, name), "utf8")));
   const main = await readFile("/etc/nginx/nginx.conf", "utf8").catch(() => "");
-  const sites = parseNginx([main, ...texts].join("\n"));
-  return sites.length > 0 ? sites : [{ ports: [Number(process.env.NGINX_PORT ?? 80)], root: undefined, locations: [] }];
+  const virtualServers = parseNginx([main, ...texts].join("\n"));
+  return virtualServers.length > 0
+    ? virtualServers
+    : [{ ports: [Number(process.env.NGINX_PORT ?? 80)], root: undefined, locations: [] }];
 }
 
-async function answer(sites: readonly Site[], request: IncomingMessage, response: ServerResponse): Promise<void> {
-  const site = sites.find(({ ports }) => ports.includes(request.socket.localPort ?? 0)) ?? sites[0];
-  const location = site && matchLocation(site, (request.url ?? "/").split("?", 1)[0] ?? "/");
+async function answer(
+  virtualServers: readonly VirtualServer[],
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  const virtualServer =
+    virtualServers.find(({ ports }) => ports.includes(request.socket.localPort ?? 0)) ?? virtualServers[0];
+  const location = virtualServer && matchLocation(virtualServer, (request.url ?? "/").split("?", 1)[0] ?? "/");
   response.setHeader("Server", version);
   if (location?.proxyPass !== undefined) return await proxy(location.proxyPass, location, request, response);
   const served = location?.answer
     ? { status: location.answer.status, headers: answerHeaders(location.answer.text), body: location.answer.text }
-    : await fileFor(request, { root: location?.root ?? site?.root ?? folders.html, errorPage });
+    : await fileFor(request, { root: location?.root ?? virtualServer?.root ?? folders.html, errorPage });
   log(request, served.status, send(request, response, served));
   if (served.status === 404)
     complain(`[error] 1#1: open() "${folders.html}${request.url}" failed (2: No such file or directory)`);
@@ -82,7 +89,7 @@ const answerHeaders = (text: string): Served["headers"] =>
 
 function log(request: IncomingMessage, status: number, sizeBytes: number): void {
   const { referer = "-", "user-agent": agent = "-", "x-forwarded-for": via = "-" } = request.headers;
-  say(`${commonLog(request, status, sizeBytes).replace(/-$/, "0")} "${referer}" "${agent}" "${via}"`);
+  printLine(`${commonLog(request, status, sizeBytes).replace(/-$/, "0")} "${referer}" "${agent}" "${via}"`);
 }
 
 /** If `proxy_pass` contains a path, it replaces the location's prefix. */

@@ -4,7 +4,7 @@
 import dns from "node:dns";
 import { candidates } from "../../network/preload/settings.ts";
 import { readResolvConf } from "./resolv-conf.ts";
-import { complain, type OwnProgram, say, UsageError } from "./types.ts";
+import { complain, type OwnProgram, printLine, UsageError } from "./types.ts";
 
 type Resolver = dns.promises.Resolver;
 
@@ -12,9 +12,9 @@ type Resolver = dns.promises.Resolver;
 type Question = (resolver: Resolver, name: string) => Promise<string[]>;
 
 const addresses =
-  (ask: (resolver: Resolver, name: string) => Promise<string[]>): Question =>
+  (resolveWith: (resolver: Resolver, name: string) => Promise<string[]>): Question =>
   async (resolver, name) => {
-    const found = await ask(resolver, name);
+    const found = await resolveWith(resolver, name);
     const chain = await aliasesOf(resolver, name);
     const aliases = chain.slice(1).map((target, index) => canonical(chain[index] as string, target));
     return [...aliases, ...found.map((address) => `Name:\t${chain.at(-1)}\nAddress: ${address}`)];
@@ -55,7 +55,7 @@ export const nslookup: OwnProgram = {
     const { nameserver, search, shown } = await readResolvConf(server);
     const resolver = new dns.promises.Resolver({ timeout: 2000, tries: 2 });
     resolver.setServers([nameserver]);
-    say(`Server:\t\t${shown.split(":")[0]}\nAddress:\t${shown}\n`);
+    printLine(`Server:\t\t${shown.split(":")[0]}\nAddress:\t${shown}\n`);
     const reversed = reverseName(name);
     const names = reversed === undefined ? candidates(name, search) : [reversed];
     const question = questions[reversed === undefined ? type : "ptr"];
@@ -87,8 +87,8 @@ async function answer(
   let rcode = "NXDOMAIN";
   for (const name of names) {
     try {
-      for (const line of await question(resolver, name)) say(line);
-      say("");
+      for (const line of await question(resolver, name)) printLine(line);
+      printLine("");
       return 0;
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;

@@ -8,7 +8,7 @@ import { type AddressInfo, createServer } from "node:net";
 import { localhost, PortMap } from "../../network/ports/port-map.ts";
 import { readSettings } from "../../network/preload/settings.ts";
 import type { Address } from "../../network/socket-address.ts";
-import { type OwnProgram, say, UsageError } from "./types.ts";
+import { type OwnProgram, printLine, UsageError } from "./types.ts";
 
 const usage = "usage: coracle-port listen PORT PID, or coracle-port find HOST PORT. Both print ADDRESS:PORT";
 
@@ -22,7 +22,7 @@ export const coraclePort: OwnProgram = {
       verb === "listen"
         ? await reserve(map, { address: settings.podIp, port: whole(first, 65_535) }, whole(second, 2 ** 31))
         : await find(map, first === localhost ? settings.podIp : first, whole(second, 65_535));
-    say(`${address}:${port}`);
+    printLine(`${address}:${port}`);
     return 0;
   },
 };

@@ -1,7 +1,7 @@
 /** The applications that Kubernetes' own tutorials run. */
-import { request as ask, type IncomingMessage, type ServerResponse } from "node:http";
+import { type IncomingMessage, request as resolveWith, type ServerResponse } from "node:http";
 import { commonLog, type Handler, serve } from "./serve.ts";
-import { complain, type OwnProgram, say, UsageError } from "./types.ts";
+import { complain, type OwnProgram, printLine, UsageError } from "./types.ts";
 
 interface Sample {
   readonly port: number;
@@ -19,7 +19,7 @@ const text =
 /** Sends the request to another server, and its answer back. */
 function forward(server: URL, path: string, request: IncomingMessage, response: ServerResponse): void {
   const { method, headers } = request;
-  const outgoing = ask(server, { path, method, headers: { ...headers, host: server.host } }, (answer) => {
+  const outgoing = resolveWith(server, { path, method, headers: { ...headers, host: server.host } }, (answer) => {
     response.writeHead(answer.statusCode ?? 502, answer.headers);
     answer.pipe(response);
   });
@@ -42,14 +42,14 @@ const samples: Readonly<Record<string, Sample>> = {
     port: Number(process.env.PORT ?? 8080),
     greeting: `Server listening on port ${process.env.PORT ?? 8080}`,
     handle: ({ url }, response) => {
-      say(`Serving request: ${url}`);
+      printLine(`Serving request: ${url}`);
       response.end(`Hello, world!\nVersion: ${process.env.HELLO_APP_VERSION ?? "1.0"}.0\nHostname: ${podName()}\n`);
     },
   },
   "node-hello": {
     port: 8080,
     handle: ({ url }, response) => {
-      say(`Received request for URL: ${url}`);
+      printLine(`Received request for URL: ${url}`);
       response.end("Hello Kubernetes!");
     },
   },
@@ -63,7 +63,7 @@ const samples: Readonly<Record<string, Sample>> = {
     handle: (request, response) => {
       const answer = compute();
       response.end(answer);
-      say(commonLog(request, 200, answer.length));
+      printLine(commonLog(request, 200, answer.length));
     },
   },
   goproxy: {
@@ -84,7 +84,7 @@ export const tutorialApp: OwnProgram = {
     return await serve({
       ports: [port],
       onRefused: (refused, reason) => complain(`listen tcp :${refused}: bind: ${reason}`),
-      onListening: () => greeting && say(greeting),
+      onListening: () => greeting && printLine(greeting),
       handle,
     });
   },

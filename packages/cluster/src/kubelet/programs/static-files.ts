@@ -45,23 +45,23 @@ export async function fileFor({ method = "", url = "/" }: IncomingMessage, optio
   if (method !== "GET" && method !== "HEAD") return failure(405);
   const path = decoded(url);
   if (path === undefined) return failure(400);
-  const place = await below(root, path);
-  if (place === undefined) return failure(404);
-  const info = await stat(place);
-  if (!info.isDirectory()) return await contentOf(place, info);
+  const hostPath = await below(root, path);
+  if (hostPath === undefined) return failure(404);
+  const info = await stat(hostPath);
+  if (!info.isDirectory()) return await contentOf(hostPath, info);
   if (!path.endsWith("/")) return { ...failure(301), headers: { "Content-Type": "text/html", Location: `${path}/` } };
   const index = await below(root, `${path}index.html`);
   return index === undefined ? failure(403) : await contentOf(index, await stat(index));
 }
 
-async function contentOf(place: string, info: Stats): Promise<Served> {
+async function contentOf(path: string, info: Stats): Promise<Served> {
   const headers = {
-    "Content-Type": types[extname(place)] ?? "application/octet-stream",
+    "Content-Type": types[extname(path)] ?? "application/octet-stream",
     "Last-Modified": info.mtime.toUTCString(),
     ETag: `"${Math.floor(info.mtimeMs / 1000).toString(16)}-${info.size.toString(16)}"`,
     "Accept-Ranges": "bytes",
   };
-  return { status: 200, headers, body: await readFile(place) };
+  return { status: 200, headers, body: await readFile(path) };
 }
 
 function decoded(url: string): string | undefined {
@@ -76,8 +76,8 @@ function decoded(url: string): string | undefined {
 async function below(root: string, path: string): Promise<string | undefined> {
   try {
     const base = await realpath(root);
-    const place = await realpath(join(base, path));
-    return place === base || place.startsWith(base + sep) ? place : undefined;
+    const hostPath = await realpath(join(base, path));
+    return hostPath === base || hostPath.startsWith(base + sep) ? hostPath : undefined;
   } catch {
     return undefined;
   }

@@ -1,6 +1,6 @@
 /** telnet, for what people use it for in clusters: to test whether a port responds, and to type text to a server. */
 import { DialError, dial, find } from "./dial.ts";
-import { complain, type OwnProgram, say, UsageError } from "./types.ts";
+import { complain, type OwnProgram, printLine, UsageError } from "./types.ts";
 
 const defaultPort = 23;
 
@@ -10,9 +10,9 @@ export const telnet: OwnProgram = {
     if (host === undefined) throw new UsageError("usage: telnet HOST [PORT]");
     try {
       const target = await find(host, Number(port));
-      say(`Trying ${target.address}...`);
+      printLine(`Trying ${target.address}...`);
       const socket = await dial(target, 0);
-      say(`Connected to ${host}.\nEscape character is '^]'.`);
+      printLine(`Connected to ${host}.\nEscape character is '^]'.`);
       process.stdin.pipe(socket);
       socket.pipe(process.stdout, { end: false });
       await new Promise((resolve) => socket.on("error", resolve).on("end", resolve));

@@ -55,8 +55,8 @@ export const wget: OwnProgram = {
 async function download(url: URL, values: Values, redirects: number): Promise<void> {
   const port = Number(url.port || (url.protocol === "https:" ? 443 : 80));
   const target = await find(url.hostname, port);
-  const tell = (line: string): void => void (values.quiet || complain(line));
-  tell(`Connecting to ${url.host} (${target.address}:${port})`);
+  const report = (line: string): void => void (values.quiet || complain(line));
+  report(`Connecting to ${url.host} (${target.address}:${port})`);
   const response = await request(url, values).catch((error: unknown) => {
     if (error instanceof Failure) throw error;
     throw new Failure(`can't connect to remote host (${target.address}): ${reasonOf(error)}`);
@@ -75,8 +75,8 @@ async function download(url: URL, values: Values, redirects: number): Promise<vo
   }
   if (values.spider) {
     response.destroy();
-    tell("remote file exists");
-  } else await save(response, url, values, tell);
+    report("remote file exists");
+  } else await save(response, url, values, report);
 }
 
 const headerLines = ({ rawHeaders }: http.IncomingMessage): string[] =>
@@ -106,12 +106,12 @@ async function save(
   response: http.IncomingMessage,
   url: URL,
   values: Values,
-  tell: (line: string) => void,
+  report: (line: string) => void,
 ): Promise<void> {
   const file =
     values["output-document"] ?? `${values["directory-prefix"] ?? "."}/${basename(url.pathname) || "index.html"}`;
   if (file === "-") return await pipeline(response, process.stdout, { end: false });
-  tell(`saving to '${file.replace(/^\.\//, "")}'`);
+  report(`saving to '${file.replace(/^\.\//, "")}'`);
   await pipeline(response, createWriteStream(file));
-  tell(`'${file.replace(/^\.\//, "")}' saved`);
+  report(`'${file.replace(/^\.\//, "")}' saved`);
 }

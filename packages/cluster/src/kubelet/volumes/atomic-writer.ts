@@ -66,11 +66,11 @@ const topLevel = (files: ReadonlyMap<string, ProjectedFile>): Set<string> =>
 async function writeFiles(folder: string, files: ReadonlyMap<string, ProjectedFile>): Promise<void> {
   await mkdir(folder, { recursive: true });
   for (const [path, { content, mode }] of files) {
-    const place = join(folder, path);
-    await mkdir(dirname(place), { recursive: true });
-    await writeFile(place, content, { mode });
+    const hostPath = join(folder, path);
+    await mkdir(dirname(hostPath), { recursive: true });
+    await writeFile(hostPath, content, { mode });
     // Set the mode again, since the umask may have removed some of its bits when the file was created.
-    await chmod(place, mode);
+    await chmod(hostPath, mode);
   }
 }
 

@@ -56,11 +56,11 @@ function mountPathOf(path: string): string {
  * lead to the newest content.
  */
 async function subPathOf(volume: MountedVolume, subPath: string): Promise<string> {
-  const place = `${volume.hostPath}/${safeRelativePath(subPath, "subPath")}`;
-  if (!volume.isReadOnly && !(await exists(place))) await mkdir(place, { recursive: true });
+  const path = `${volume.hostPath}/${safeRelativePath(subPath, "subPath")}`;
+  if (!volume.isReadOnly && !(await exists(path))) await mkdir(path, { recursive: true });
   try {
     await resolveBelow(volume.hostPath, subPath, "subPath");
-    return place;
+    return path;
   } catch (error) {
     if (error instanceof ContainerError) throw error;
     const message = `failed to prepare subPath for volumeMount "${volume.name}"`;

@@ -9,7 +9,7 @@ export interface VolumeSources {
   claim(namespace: string, name: string): PersistentVolumeClaim | undefined;
   volume(name: string): PersistentVolume | undefined;
   /** Where the volume's data is on this machine. Undefined if it is not on this machine. */
-  placeOf(volume: PersistentVolume): string | undefined;
+  pathOf(volume: PersistentVolume): string | undefined;
   /** The folder with the image's files. Throws if there is none. */
   imageFiles(image: string): string;
   token(pod: Pod, audience: string | undefined, expirationSeconds: number): Promise<IssuedToken>;

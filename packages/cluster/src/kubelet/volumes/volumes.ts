@@ -41,23 +41,23 @@ interface Made {
   readonly refreshAt: number;
 }
 
-async function mountVolume(place: string, volume: Volume, context: VolumeContext): Promise<Made> {
+async function mountVolume(path: string, volume: Volume, context: VolumeContext): Promise<Made> {
   try {
-    return await makeVolume(place, volume, context);
+    return await makeVolume(path, volume, context);
   } catch (error) {
     const message = `MountVolume.SetUp failed for volume "${volume.name}" : ${messageOf(error)}`;
     throw new ContainerError("FailedMount", message, { cause: error });
   }
 }
 
-async function makeVolume(place: string, volume: Volume, context: VolumeContext): Promise<Made> {
+async function makeVolume(path: string, volume: Volume, context: VolumeContext): Promise<Made> {
   const { name, hostPath, emptyDir, image } = volume as Volume & { readonly image?: ImageVolume };
   const claim = claimOf(context.pod, volume);
   const projection = await project(volume, context);
   const fsGroup = context.pod.spec?.securityContext?.fsGroup;
   if (projection !== undefined) {
-    await writeAtomically(place, projection.files, () => giveToGroup(place, fsGroup, "always", "readable"));
-    return { volume: { name, hostPath: place, isFile: false, isReadOnly: true }, refreshAt: projection.refreshAt };
+    await writeAtomically(path, projection.files, () => giveToGroup(path, fsGroup, "always", "readable"));
+    return { volume: { name, hostPath: path, isFile: false, isReadOnly: true }, refreshAt: projection.refreshAt };
   }
   const refreshAt = Number.POSITIVE_INFINITY;
   if (hostPath) {
@@ -80,9 +80,9 @@ async function makeVolume(place: string, volume: Volume, context: VolumeContext)
     const kind = Object.keys(volume).find((key) => key !== "name");
     throw new ContainerError("FailedMount", `volumes of kind ${kind} are not supported on this cluster`);
   }
-  await makeForAll(place);
-  await giveToGroup(place, fsGroup, "onMismatch");
-  return { volume: { name, hostPath: place, isFile: false, isReadOnly: false }, refreshAt };
+  await makeForAll(path);
+  await giveToGroup(path, fsGroup, "onMismatch");
+  return { volume: { name, hostPath: path, isFile: false, isReadOnly: false }, refreshAt };
 }
 
 /**
@@ -105,7 +105,7 @@ function claimPath({ pod, sources }: VolumeContext, claimName: string, isEphemer
     throw new ContainerError("FailedMount", `PVC ${claimName} was not created for this pod (pod is not owner)`);
   const volume = claim.spec?.volumeName ? sources.volume(claim.spec.volumeName) : undefined;
   if (volume === undefined) throw new ContainerError("FailedMount", `PVC ${claimName} is not bound`);
-  const path = sources.placeOf(volume);
+  const path = sources.pathOf(volume);
   if (!path)
     throw new ContainerError("FailedMount", `PersistentVolume ${volume.metadata?.name} is neither hostPath nor local`);
   return path;

@@ -17,18 +17,22 @@ export const fieldsOf = (value: unknown, shape: Shape): Fields => describe(value
 /** Every object of a kind has these parts, so no write counts as adding them. */
 const structs = new Set(["metadata", "spec", "status", "template", "strategy", "updateStrategy", "jobTemplate"]);
 
-function describe(value: unknown, shape: Shape, namesMaps: boolean): Fields {
+/**
+ * With `includesContainers`, a map that has fields counts as a field itself. Adding or removing a value affects the maps
+ * in it too, whereas an applied configuration owns only the leaves that it names.
+ */
+function describe(value: unknown, shape: Shape, includesContainers: boolean): Fields {
   const children: Record<string, Fields> = {};
   if (isObject(value) && !shape.isAtomic)
     for (const key in value)
       if (value[key] !== undefined)
-        children[fieldElement(key)] = describeField(value[key], fieldOf(shape, key), key, namesMaps);
-  if (Array.isArray(value) && isAssociative(shape.list)) describeItems(value, shape.list, children, namesMaps);
-  return node(namesMaps, children) ?? noFields;
+        children[fieldElement(key)] = describeField(value[key], fieldOf(shape, key), key, includesContainers);
+  if (Array.isArray(value) && isAssociative(shape.list)) describeItems(value, shape.list, children, includesContainers);
+  return node(includesContainers, children) ?? noFields;
 }
 
-function describeField(value: unknown, shape: Shape, key: string, namesMaps: boolean): Fields {
-  if (!namesMaps || !structs.has(key) || !isObject(value)) return describe(value, shape, namesMaps);
+function describeField(value: unknown, shape: Shape, key: string, includesContainers: boolean): Fields {
+  if (!includesContainers || !structs.has(key) || !isObject(value)) return describe(value, shape, includesContainers);
   const { ".": _, ...rest } = describe(value, shape, true);
   return rest;
 }
@@ -37,10 +41,10 @@ function describeItems(
   items: readonly unknown[],
   list: ListShape,
   children: Record<string, Fields>,
-  namesMaps: boolean,
+  includesContainers: boolean,
 ): void {
   for (const item of items) {
-    const { ".": _, ...inner } = list.isSet ? noFields : describe(item, list.item ?? {}, namesMaps);
+    const { ".": _, ...inner } = list.isSet ? noFields : describe(item, list.item ?? {}, includesContainers);
     children[itemElement(list, item)] = node(true, inner) as Fields;
   }
 }

@@ -31,12 +31,12 @@ function mergeMaps(live: JsonObject, config: JsonObject, shape: Shape): JsonObje
 /** The items of the configuration keep its order. Other items keep their place between them. */
 function mergeLists(live: readonly unknown[], config: readonly unknown[], list: ListShape): unknown[] {
   const present = itemsByElement(list, live);
-  const places = new Map([...present.keys()].map((element, index) => [element, index]));
+  const indexes = new Map([...present.keys()].map((element, index) => [element, index]));
   const named = new Set(config.map((item) => itemElement(list, item)));
-  const place = (item: unknown) => places.get(itemElement(list, item)) ?? live.length;
+  const indexOf = (item: unknown) => indexes.get(itemElement(list, item)) ?? live.length;
   const merged = config.map((item) => mergeConfig(present.get(itemElement(list, item)), item, list.item ?? {}));
   const others = live.filter((item) => !named.has(itemElement(list, item)));
-  return interleave(jsonClone(others), merged, place);
+  return interleave(jsonClone(others), merged, indexOf);
 }
 
 /**

@@ -33,10 +33,11 @@ function check(value: unknown, schema: FieldSchema, shape: Shape, path: string, 
   else if (schema.type === "array") checkItems(value as unknown[], schema.items, shape.list, path, problems);
   else if (schema.type === "map" || schema.type === "struct")
     for (const [name, field] of Object.entries(value as JsonObject)) {
-      const place = `${path}.${name}`;
+      const fieldPath = `${path}.${name}`;
       const known = schema.type === "map" ? schema.values : schema.field(name);
-      if (known) check(field, known, fieldOf(shape, name), place, problems);
-      else if (schema.type === "struct" && !schema.isFreeForm) problems.push(`${place}: field not declared in schema`);
+      if (known) check(field, known, fieldOf(shape, name), fieldPath, problems);
+      else if (schema.type === "struct" && !schema.isFreeForm)
+        problems.push(`${fieldPath}: field not declared in schema`);
     }
 }
 

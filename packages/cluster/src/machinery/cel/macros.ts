@@ -43,7 +43,7 @@ function nameOf(node: Call["args"][number] | undefined): string {
 /** Evaluates an argument of the macro for one item. */
 type Ask = (argument: number) => unknown;
 /** Runs the loop's body for each item, until `visit` returns true. */
-type Visit = (visit: (ask: Ask, key: unknown) => boolean | undefined) => void;
+type Visit = (visit: (call: Ask, key: unknown) => boolean | undefined) => void;
 
 /** `bodies` are the arguments after the two names. */
 const loop = (returned: string, run: (each: Visit, bodies: number) => unknown) => (call: Call) => {
@@ -88,12 +88,12 @@ function* entriesOf(items: unknown): Generator<readonly [unknown, unknown]> {
 }
 
 /** Whether `isWanted` holds for some item. An error only counts if no other item decides. */
-function some(each: Visit, isWanted: (ask: Ask) => boolean): boolean {
+function some(each: Visit, isWanted: (call: Ask) => boolean): boolean {
   let failure: { readonly error: unknown } | undefined;
   let isFound = false;
-  each((ask) => {
+  each((call) => {
     try {
-      isFound = isWanted(ask);
+      isFound = isWanted(call);
     } catch (error) {
       failure ??= { error };
     }
@@ -105,8 +105,8 @@ function some(each: Visit, isWanted: (ask: Ask) => boolean): boolean {
 
 const isOne = (each: Visit): boolean => {
   let count = 0;
-  each((ask) => {
-    count += Number(ask(0) === true);
+  each((call) => {
+    count += Number(call(0) === true);
     return undefined;
   });
   return count === 1;
@@ -114,8 +114,8 @@ const isOne = (each: Visit): boolean => {
 
 /** With two bodies, the first one decides whether the item is taken. */
 const transform = <T>(each: Visit, bodies: number, take: (value: unknown, key: unknown) => T): void =>
-  each((ask, key) => {
-    if (bodies === 1 || ask(0) === true) take(ask(bodies - 1), key);
+  each((call, key) => {
+    if (bodies === 1 || call(0) === true) take(call(bodies - 1), key);
     return undefined;
   });
 
@@ -145,8 +145,8 @@ function mergeMaps(each: Visit, bodies: number): object {
 }
 
 const loops = [
-  ["all", 1, "bool", (each: Visit) => !some(each, (ask) => ask(0) === false)],
-  ["exists", 1, "bool", (each: Visit) => some(each, (ask) => ask(0) === true)],
+  ["all", 1, "bool", (each: Visit) => !some(each, (call) => call(0) === false)],
+  ["exists", 1, "bool", (each: Visit) => some(each, (call) => call(0) === true)],
   ["exists_one", 1, "bool", isOne],
   ["existsOne", 1, "bool", isOne],
   ["transformList", 1, "list<dyn>", toList],

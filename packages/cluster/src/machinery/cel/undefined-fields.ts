@@ -14,48 +14,48 @@ const any: FieldSchema = { type: "any" };
 /** Each problem is described as cel-go does, with its place in the expression. Throws if the expression is invalid. */
 export function undefinedFields(expression: string, variables: VariableTypes): string[] {
   const problems: string[] = [];
-  const note = (place: number, what: string) => void problems.push(`ERROR: ${located(expression, place)(what)}`);
-  typeOf(compile(expression).ast, variables, note);
+  const report = (offset: number, what: string) => void problems.push(`ERROR: ${located(expression, offset)(what)}`);
+  typeOf(compile(expression).ast, variables, report);
   return problems;
 }
 
-type Note = (place: number, what: string) => void;
+type Note = (offset: number, what: string) => void;
 
-function typeOf(node: ASTNode, variables: VariableTypes, note: Note): FieldSchema {
+function typeOf(node: ASTNode, variables: VariableTypes, report: Note): FieldSchema {
   if (node.op === "id") return Object.hasOwn(variables, node.args) ? (variables[node.args] as FieldSchema) : any;
   if (node.op === "." || node.op === ".?") {
     const [inner, name] = node.args;
-    return fieldOf(typeOf(inner, variables, note), name, (what) => note(node.input.indexOf(".", inner.end), what));
+    return fieldOf(typeOf(inner, variables, report), name, (what) => report(node.input.indexOf(".", inner.end), what));
   }
   if (node.op === "[]" || node.op === "[?]") {
     const [inner, key] = node.args;
-    typeOf(key, variables, note);
-    return itemOf(typeOf(inner, variables, note));
+    typeOf(key, variables, report);
+    return itemOf(typeOf(inner, variables, report));
   }
-  if (node.op === "rcall") return typeOfCall(node, variables, note);
-  for (const part of nodesIn(node.args)) typeOf(part, variables, note);
+  if (node.op === "rcall") return typeOfCall(node, variables, report);
+  for (const part of nodesIn(node.args)) typeOf(part, variables, report);
   return any;
 }
 
 const loops = ["all", "exists", "exists_one", "filter", "map"];
 
 /** The first argument of a loop names the variable for the items. Loops with two variables are not checked. */
-function typeOfCall(node: ASTNode & { op: "rcall" }, variables: VariableTypes, note: Note): FieldSchema {
+function typeOfCall(node: ASTNode & { op: "rcall" }, variables: VariableTypes, report: Note): FieldSchema {
   const [name, receiver, args] = node.args;
-  const list = typeOf(receiver, variables, note);
+  const list = typeOf(receiver, variables, report);
   const [item] = args;
   const hasTwo = name !== "map" && args.length > 2;
   const isLoop = loops.includes(name) && item?.op === "id" && !hasTwo;
   const inner = isLoop ? { ...variables, [item.args as string]: list.type === "array" ? list.items : any } : variables;
-  for (const part of isLoop ? args.slice(1) : args) typeOf(part, inner, note);
+  for (const part of isLoop ? args.slice(1) : args) typeOf(part, inner, report);
   return name === "filter" ? list : any;
 }
 
-function fieldOf(schema: FieldSchema, name: string, note: (what: string) => void): FieldSchema {
+function fieldOf(schema: FieldSchema, name: string, report: (what: string) => void): FieldSchema {
   if (schema.type === "map") return schema.values;
   if (schema.type !== "struct") return any;
   const field = schema.field(name);
-  if (field === undefined) note(`undefined field '${name}'`);
+  if (field === undefined) report(`undefined field '${name}'`);
   return field ?? any;
 }
 
@@ -69,8 +69,8 @@ const nodesIn = (args: unknown): ASTNode[] =>
   isNode(args) ? [args] : Array.isArray(args) ? args.flatMap(nodesIn) : [];
 
 /** Shows the line of the expression, with a mark below the place. */
-const located = (expression: string, place: number) => {
-  const before = expression.slice(0, place).split("\n");
+const located = (expression: string, offset: number) => {
+  const before = expression.slice(0, offset).split("\n");
   const column = before.at(-1)?.length ?? 0;
   const line = expression.split("\n")[before.length - 1];
   return (what: string) => `<input>:${before.length}:${column + 1}: ${what}\n | ${line}\n | ${".".repeat(column)}^`;

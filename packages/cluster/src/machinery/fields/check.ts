@@ -7,7 +7,7 @@ import { isObject, type JsonObject } from "../json.ts";
 import type { FieldSchema } from "./schema.ts";
 
 /** Where a value is: its path with indexes, its path in the wording of Go (without indexes), and its struct. */
-interface Place {
+interface FieldContext {
   readonly path: string;
   readonly goPath: string;
   readonly struct: string;
@@ -44,12 +44,12 @@ export function findProblems(
   return [...findings.problems, ...[...findings.duplicates].map((path) => ({ message: duplicateField(path) }))];
 }
 
-function read(value: unknown, schema: FieldSchema, place: Place, findings: Findings): void {
+function read(value: unknown, schema: FieldSchema, context: FieldContext, findings: Findings): void {
   if (schema.type === "any" || value === null || value === undefined) return;
-  if (!accepts[schema.type](value)) throw mismatch(value, schema.goType, place);
-  if (schema.type === "array") readItems(value as unknown[], schema.items, place, findings);
-  else if (schema.type === "map") readValues(value as JsonObject, schema.values, place, findings);
-  else if (schema.type === "struct") readFields(value as JsonObject, schema, place, findings);
+  if (!accepts[schema.type](value)) throw mismatch(value, schema.goType, context);
+  if (schema.type === "array") readItems(value as unknown[], schema.items, context, findings);
+  else if (schema.type === "map") readValues(value as JsonObject, schema.values, context, findings);
+  else if (schema.type === "struct") readFields(value as JsonObject, schema, context, findings);
 }
 
 const accepts: Readonly<Record<Exclude<FieldSchema["type"], "any">, (value: unknown) => boolean>> = {
@@ -64,29 +64,29 @@ const accepts: Readonly<Record<Exclude<FieldSchema["type"], "any">, (value: unkn
   struct: isObject,
 };
 
-function readItems(list: readonly unknown[], items: FieldSchema, place: Place, findings: Findings): void {
+function readItems(list: readonly unknown[], items: FieldSchema, context: FieldContext, findings: Findings): void {
   for (const [index, item] of list.entries())
-    read(item, items, { ...place, path: `${place.path}[${index}]` }, findings);
+    read(item, items, { ...context, path: `${context.path}[${index}]` }, findings);
 }
 
-function readValues(map: JsonObject, values: FieldSchema, place: Place, findings: Findings): void {
-  for (const key of Object.keys(map)) read(map[key], values, { ...place, path: join(place.path, key) }, findings);
+function readValues(map: JsonObject, values: FieldSchema, context: FieldContext, findings: Findings): void {
+  for (const key of Object.keys(map)) read(map[key], values, { ...context, path: join(context.path, key) }, findings);
 }
 
 function readFields(
   object: JsonObject,
   schema: FieldSchema & { type: "struct" },
-  place: Place,
+  context: FieldContext,
   findings: Findings,
 ): void {
   const struct = schema.goType.split(".").at(-1) as string;
   for (const name of Object.keys(object)) {
-    const path = join(place.path, name);
+    const path = join(context.path, name);
     const field = schema.field(name);
     const isDuplicate = findings.duplicates.delete(path);
     if (field) {
       if (isDuplicate) findings.problems.push({ message: duplicateField(path) });
-      read(object[name], field, { path, goPath: join(place.goPath, name), struct }, findings);
+      read(object[name], field, { path, goPath: join(context.goPath, name), struct }, findings);
     } else findings.problems.push({ message: unknownField(path), remove: () => void delete object[name] });
   }
 }
@@ -100,7 +100,7 @@ const describe = (value: unknown) => {
 };
 
 /** Uses the words of Go's decoder, which users know from Kubernetes. */
-const mismatch = (value: unknown, goType: string, { struct, goPath }: Place) =>
+const mismatch = (value: unknown, goType: string, { struct, goPath }: FieldContext) =>
   new DecodeError(
     `json: cannot unmarshal ${describe(value)} into Go struct field ${struct}.${goPath} of type ${goType}`,
   );

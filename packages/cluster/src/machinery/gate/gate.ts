@@ -55,10 +55,10 @@ export class Gate {
     if (!this.#concerns(about)) return this.#writer.create(row, namespace, body, intent);
     const warn = (text: string) => void warnings.push(text);
     const wanted = (await this.#mutate(about, warn)) ?? draft;
-    const told: Intent = { ...intent, duplicates: [] };
-    const trial = await this.#writer.create(row, namespace, jsonClone(wanted), { ...told, dryRun: true });
+    const checked: Intent = { ...intent, duplicates: [] };
+    const trial = await this.#writer.create(row, namespace, jsonClone(wanted), { ...checked, dryRun: true });
     await this.#judge({ ...about, object: trial.object }, warn);
-    const result = intent.dryRun ? trial : await this.#writer.create(row, namespace, wanted, told);
+    const result = intent.dryRun ? trial : await this.#writer.create(row, namespace, wanted, checked);
     return { ...result, warnings: [...warnings, ...result.warnings] };
   }
 

@@ -19,7 +19,7 @@ interface InForce {
 }
 
 /** A policy that applies to a write. */
-export interface Say extends InForce {
+export interface MatchedPolicy extends InForce {
   /** Evaluates one of the policy's expressions; its variables are available. */
   value(expression: string): unknown;
 }
@@ -63,7 +63,7 @@ export class PoliciesInForce {
    * Yields each policy that applies, once for every parameter object of its binding. Calls `about` again for each,
    * since policies before it may have changed the object.
    */
-  async *saysOn(about: () => Attributes): AsyncGenerator<Say> {
+  async *matching(about: () => Attributes): AsyncGenerator<MatchedPolicy> {
     for (const each of this.#inForce) {
       if (!concerns(each, about())) continue;
       for (const params of this.#paramsOf(each, about())) {
@@ -108,7 +108,11 @@ const scopeOf = ({ resourceRules, excludeResourceRules, namespaceSelector, objec
   objectSelector,
 });
 
-async function valuesOf(spec: ApiObject, about: Attributes, params: ApiObject | undefined): Promise<Say["value"]> {
+async function valuesOf(
+  spec: ApiObject,
+  about: Attributes,
+  params: ApiObject | undefined,
+): Promise<MatchedPolicy["value"]> {
   const { run, toCel } = await loadCel();
   const variables = { ...(toCel(variablesOf(about, params)) as object), variables: {} };
   const budget = ruleBudget();

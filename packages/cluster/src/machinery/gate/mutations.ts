@@ -8,7 +8,7 @@ import { applyStrategicPatch } from "../patch/strategic.ts";
 import type { Storage } from "../storage/storage.ts";
 import type { ApiObject } from "../types.ts";
 import type { Attributes } from "./attributes.ts";
-import { type FindKind, PoliciesInForce, type Say } from "./in-force.ts";
+import { type FindKind, type MatchedPolicy, PoliciesInForce } from "./in-force.ts";
 
 export class Mutations {
   readonly #policies: PoliciesInForce;
@@ -38,14 +38,14 @@ export class Mutations {
   async #round(about: Attributes, isAsked: (spec: ApiObject) => boolean): Promise<ApiObject | undefined> {
     let { object } = about;
     if (object === undefined) return undefined;
-    for await (const say of this.#policies.saysOn(() => ({ ...about, object })))
-      if (isAsked(say.policy.spec)) object = changed(say, object as ApiObject, about);
+    for await (const matched of this.#policies.matching(() => ({ ...about, object })))
+      if (isAsked(matched.policy.spec)) object = changed(matched, object as ApiObject, about);
     return object;
   }
 }
 
-function changed(say: Say, object: ApiObject, about: Attributes): ApiObject {
-  const { policy, binding, value } = say;
+function changed(matched: MatchedPolicy, object: ApiObject, about: Attributes): ApiObject {
+  const { policy, binding, value } = matched;
   try {
     return items(policy.spec.mutations).reduce<ApiObject>(
       (each, mutation) => applied(mutation, each, value, about),
@@ -64,7 +64,12 @@ const plain = (value: unknown): unknown =>
   JSON.parse(JSON.stringify(value, (_, inner: unknown) => (typeof inner === "bigint" ? Number(inner) : inner)));
 
 /** An apply configuration describes the wanted fields; a JSON patch lists operations. */
-function applied(mutation: ApiObject, object: ApiObject, value: Say["value"], { row }: Attributes): ApiObject {
+function applied(
+  mutation: ApiObject,
+  object: ApiObject,
+  value: MatchedPolicy["value"],
+  { row }: Attributes,
+): ApiObject {
   const isPatch = mutation.patchType === "JSONPatch";
   const change = plain(value((isPatch ? mutation.jsonPatch : mutation.applyConfiguration).expression));
   const copy = jsonClone<ApiObject>(object);

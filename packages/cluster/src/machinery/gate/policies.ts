@@ -6,7 +6,7 @@ import { keyOfResource } from "../resources/row.ts";
 import type { Storage } from "../storage/storage.ts";
 import type { ApiObject } from "../types.ts";
 import type { Attributes } from "./attributes.ts";
-import { attempt, type FindKind, PoliciesInForce, type Say } from "./in-force.ts";
+import { attempt, type FindKind, type MatchedPolicy, PoliciesInForce } from "./in-force.ts";
 
 export class Policies {
   readonly #policies: PoliciesInForce;
@@ -25,11 +25,11 @@ export class Policies {
 
   /** Rejects with the first refusal of a binding whose action is to deny. Other bindings only warn. */
   async validate(about: Attributes, warn: (text: string) => void): Promise<void> {
-    for await (const say of this.#policies.saysOn(() => about)) judge(say, about, warn);
+    for await (const matched of this.#policies.matching(() => about)) judge(matched, about, warn);
   }
 }
 
-function judge({ policy, binding, value }: Say, about: Attributes, warn: (text: string) => void): void {
+function judge({ policy, binding, value }: MatchedPolicy, about: Attributes, warn: (text: string) => void): void {
   const { spec } = policy;
   const actions: readonly string[] = binding.spec?.validationActions ?? ["Deny"];
   for (const validation of items(spec.validations)) {
@@ -51,8 +51,8 @@ function problemOf(rule: ApiObject, value: (expression: string) => unknown, isLe
       ? undefined
       : `expression '${expression}' resulted in error: ${(error as Error).message.split("\n")[0]}`;
   }
-  const told = messageExpression ? attempt(() => value(messageExpression)) : undefined;
-  return (typeof told === "string" && told) || message || `failed expression: ${String(expression).trim()}`;
+  const evaluated = messageExpression ? attempt(() => value(messageExpression)) : undefined;
+  return (typeof evaluated === "string" && evaluated) || message || `failed expression: ${String(expression).trim()}`;
 }
 
 const codes: Readonly<Record<string, number>> = {

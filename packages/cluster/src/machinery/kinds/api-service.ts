@@ -55,8 +55,8 @@ function validate({ metadata, spec = {} }: ApiObject): FieldError[] {
   ];
 }
 
-const within = (field: string, value: number, most: number): FieldError[] =>
-  value > 0 && value <= most ? [] : [invalid(field, value, `must be positive and less than ${most}`)];
+const within = (field: string, value: number, max: number): FieldError[] =>
+  value > 0 && value <= max ? [] : [invalid(field, value, `must be positive and less than ${max}`)];
 
 const validateRemote = ({ service, caBundle, insecureSkipTLSVerify }: ApiObject): FieldError[] => [
   ...present("spec.service.namespace", service.namespace),

@@ -48,8 +48,8 @@ function validate({ spec }: ApiObject): FieldError[] {
       const field = patchFields[mutation.patchType];
       if (field === undefined) return [notSupported(`${path}.patchType`, mutation.patchType, Object.keys(patchFields))];
       const { expression } = mutation[field] ?? {};
-      const place = `${path}.${field}.expression`;
-      return isSet(expression) ? unreadable(place, expression) : [required(place)];
+      const fieldPath = `${path}.${field}.expression`;
+      return isSet(expression) ? unreadable(fieldPath, expression) : [required(fieldPath)];
     }),
   ];
 }

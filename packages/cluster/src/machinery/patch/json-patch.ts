@@ -11,7 +11,7 @@ interface Operation {
 }
 
 /** The place that the last step of a pointer refers to. */
-interface Place {
+interface Location {
   readonly parent: unknown;
   readonly key: string;
 }
@@ -42,9 +42,9 @@ const operations: Readonly<Record<string, (root: Root, operation: Operation) => 
   add: (root, { path, value }) => insert(locate(root, path), path, jsonClone(value)),
   remove: (root, { path }) => void take(locate(root, path), path),
   replace(root, { path, value }) {
-    const place = locate(root, path);
-    read(place, path);
-    replace(place, jsonClone(value));
+    const location = locate(root, path);
+    read(location, path);
+    replace(location, jsonClone(value));
   },
   move(root, { from = "", path }) {
     if (path.startsWith(`${from}/`)) throw unappliedPatch(`cannot move ${from} into itself`);
@@ -78,7 +78,7 @@ const unescapeStep = (step: string) => step.replaceAll("~1", "/").replaceAll("~0
 /**
  * Resolves a JSON pointer (RFC 6901). The document is a field of `root`, so it can be replaced like any other value.
  */
-function locate(root: Root, path: string): Place {
+function locate(root: Root, path: string): Location {
   if (path === "") return { parent: root, key: "document" };
   if (!path.startsWith("/")) throw badPatch(`${JSON.stringify(path)} is not a pointer`);
   const steps = path.slice(1).split("/").map(unescapeStep);
@@ -91,7 +91,7 @@ function locate(root: Root, path: string): Place {
 
 const missing = (path: string) => unappliedPatch(`doc is missing path: ${path}: missing value`);
 
-function read({ parent, key }: Place, path: string): unknown {
+function read({ parent, key }: Location, path: string): unknown {
   if (Array.isArray(parent)) return parent[indexIn(parent, key, parent.length - 1, path)];
   if (!isObject(parent) || !Object.hasOwn(parent, key)) throw missing(path);
   return parent[key];
@@ -103,21 +103,21 @@ function indexIn(list: readonly unknown[], key: string, last: number, path: stri
   return index;
 }
 
-function insert({ parent, key }: Place, path: string, value: unknown): void {
+function insert({ parent, key }: Location, path: string, value: unknown): void {
   if (path.split("/").length + depthOf(value) > maxNesting)
     throw badPatch(`objects and lists may be nested ${maxNesting} deep`);
   if (Array.isArray(parent)) parent.splice(indexIn(parent, key, parent.length, path), 0, value);
   else replace({ parent, key }, value);
 }
 
-function replace({ parent, key }: Place, value: unknown): void {
+function replace({ parent, key }: Location, value: unknown): void {
   if (Array.isArray(parent)) parent[Number(key)] = value;
   else if (isObject(parent)) setOwn(parent, key, value);
 }
 
-function take(place: Place, path: string): unknown {
-  const value = read(place, path);
-  const { parent, key } = place;
+function take(location: Location, path: string): unknown {
+  const value = read(location, path);
+  const { parent, key } = location;
   if (Array.isArray(parent)) parent.splice(Number(key), 1);
   else if (isObject(parent)) delete parent[key];
   return value;

@@ -89,12 +89,12 @@ function mergeItems(present: readonly unknown[], patch: readonly unknown[], key:
 class KeyedList {
   /** Removed items are undefined. */
   readonly #items: (unknown | undefined)[];
-  readonly #places = new Map<unknown, number>();
+  readonly #indexes = new Map<unknown, number>();
 
   constructor(items: readonly unknown[], key: string) {
     this.#items = [...items];
-    for (const [place, item] of items.entries())
-      if (isObject(item) && !this.#places.has(item[key])) this.#places.set(item[key], place);
+    for (const [index, item] of items.entries())
+      if (isObject(item) && !this.#indexes.has(item[key])) this.#indexes.set(item[key], index);
   }
 
   get items(): unknown[] {
@@ -102,16 +102,16 @@ class KeyedList {
   }
 
   get(id: unknown): JsonObject | undefined {
-    const place = this.#places.get(id);
-    return place === undefined ? undefined : (this.#items[place] as JsonObject);
+    const index = this.#indexes.get(id);
+    return index === undefined ? undefined : (this.#items[index] as JsonObject);
   }
 
   /** Removes the item if it is undefined. */
   set(id: unknown, item: JsonObject | undefined): void {
-    const place = this.#places.get(id) ?? this.#items.length;
-    if (item !== undefined) this.#places.set(id, place);
-    else if (!this.#places.delete(id)) return;
-    this.#items[place] = item;
+    const index = this.#indexes.get(id) ?? this.#items.length;
+    if (item !== undefined) this.#indexes.set(id, index);
+    else if (!this.#indexes.delete(id)) return;
+    this.#items[index] = item;
   }
 }
 
@@ -159,18 +159,18 @@ function reorder(target: JsonObject, before: JsonObject, field: string, order: u
  */
 function arrange(list: unknown[], present: readonly unknown[], order: readonly unknown[], key?: string): unknown[] {
   const identity = (item: unknown) => JSON.stringify(key && isObject(item) ? item[key] : item);
-  const rank = firstPlaces(order.map(identity));
+  const rank = firstIndexes(order.map(identity));
   const known = list
     .filter((item) => rank.has(identity(item)))
     .sort((a, b) => rank.get(identity(a))! - rank.get(identity(b))!);
   const others = list.filter((item) => !rank.has(identity(item)));
-  const place = firstPlaces(present.map(identity));
-  return interleave(others, known, (item) => place.get(identity(item)) ?? -1);
+  const index = firstIndexes(present.map(identity));
+  return interleave(others, known, (item) => index.get(identity(item)) ?? -1);
 }
 
 /** If several items have the same key, such as two ports 53, the first one counts. */
-function firstPlaces(identities: readonly string[]): ReadonlyMap<string, number> {
-  const places = new Map<string, number>();
-  for (const [index, identity] of identities.entries()) if (!places.has(identity)) places.set(identity, index);
-  return places;
+function firstIndexes(identities: readonly string[]): ReadonlyMap<string, number> {
+  const indexes = new Map<string, number>();
+  for (const [index, identity] of identities.entries()) if (!indexes.has(identity)) indexes.set(identity, index);
+  return indexes;
 }

@@ -13,13 +13,13 @@ const isOfWholePods = (resource: string): boolean =>
 export function containersTotal(spec: ApiObject | undefined, kind: "requests" | "limits"): Amounts {
   const amountsOf = ({ resources }: ApiObject): Amounts => resources?.[kind] ?? {};
   let sidecars: Amounts = {};
-  let most: Amounts = {};
+  let maxima: Amounts = {};
   for (const container of items(spec?.initContainers)) {
     const together = add(sidecars, amountsOf(container));
     if (container.restartPolicy === "Always") sidecars = together;
-    most = max(most, together);
+    maxima = max(maxima, together);
   }
-  return max(items(spec?.containers).map(amountsOf).reduce(add, sidecars), most);
+  return max(items(spec?.containers).map(amountsOf).reduce(add, sidecars), maxima);
 }
 
 /**

@@ -46,25 +46,27 @@ const checks: readonly Check[] = [
       requiredDuringSchedulingIgnoredDuringExecution: required,
       preferredDuringSchedulingIgnoredDuringExecution,
     } = spec.affinity?.nodeAffinity ?? {};
-    const place = `${path}spec.affinity.nodeAffinity`;
+    const fieldPath = `${path}spec.affinity.nodeAffinity`;
     return [
       ...nodeTermWarnings(
-        `${place}.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms`,
+        `${fieldPath}.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms`,
         items(required?.nodeSelectorTerms),
       ),
       ...items(preferredDuringSchedulingIgnoredDuringExecution).flatMap(({ preference }, i) =>
-        nodeTermWarnings(`${place}.preferredDuringSchedulingIgnoredDuringExecution[${i}].preference`, preference),
+        nodeTermWarnings(`${fieldPath}.preferredDuringSchedulingIgnoredDuringExecution[${i}].preference`, preference),
       ),
     ];
   },
   ({ metadata, spec }, path) => {
     const annotations = Object.keys(metadata?.annotations ?? {});
     const isSeccompSet = spec.securityContext?.seccompProfile !== undefined;
-    const place = (name: string) => `${path}metadata.annotations[${name}]`;
+    const fieldPath = (name: string) => `${path}metadata.annotations[${name}]`;
     return [
-      ...annotations.flatMap((name) => (formerAnnotations[name] ? [`${place(name)}: ${formerAnnotations[name]}`] : [])),
+      ...annotations.flatMap((name) =>
+        formerAnnotations[name] ? [`${fieldPath(name)}: ${formerAnnotations[name]}`] : [],
+      ),
       ...(annotations.includes(seccompAnnotation) && !isSeccompSet
-        ? [`${place(seccompAnnotation)}: non-functional in v1.27+; use the "seccompProfile" field instead`]
+        ? [`${fieldPath(seccompAnnotation)}: non-functional in v1.27+; use the "seccompProfile" field instead`]
         : []),
     ];
   },
@@ -77,8 +79,9 @@ const checks: readonly Check[] = [
   ({ spec }, path) => selectorlessTerms(spec, `${path}spec`),
   ({ spec }, path) => repeated(`${path}spec.hostAliases`, items(spec.hostAliases), "ip"),
   ({ spec }, path) => repeated(`${path}spec.imagePullSecrets`, items(spec.imagePullSecrets), "name"),
-  ({ spec }, path) => containersOf(spec, path).flatMap(([container, place]) => fractions(container, place)),
-  ({ spec }, path) => containersOf(spec, path).flatMap(([{ env }, place]) => hiddenVariables(items(env), place)),
+  ({ spec }, path) => containersOf(spec, path).flatMap(([container, fieldPath]) => fractions(container, fieldPath)),
+  ({ spec }, path) =>
+    containersOf(spec, path).flatMap(([{ env }, fieldPath]) => hiddenVariables(items(env), fieldPath)),
   ({ spec }, path) => repeatedPorts(containersOf(spec, path)),
   ({ spec }, path) =>
     spec.terminationGracePeriodSeconds < 0
@@ -120,10 +123,10 @@ function selectorlessTerms(spec: ApiObject, path: string): string[] {
   const terms = ["podAffinity", "podAntiAffinity"].flatMap((kind) => {
     const { requiredDuringSchedulingIgnoredDuringExecution: required, ...rest } = spec.affinity?.[kind] ?? {};
     const preferred = items(rest.preferredDuringSchedulingIgnoredDuringExecution);
-    const place = `${path}.affinity.${kind}`;
+    const fieldPath = `${path}.affinity.${kind}`;
     return [
-      ...listed(`${place}.requiredDuringSchedulingIgnoredDuringExecution`, items(required)),
-      ...listed(`${place}.preferredDuringSchedulingIgnoredDuringExecution`, preferred).map(
+      ...listed(`${fieldPath}.requiredDuringSchedulingIgnoredDuringExecution`, items(required)),
+      ...listed(`${fieldPath}.preferredDuringSchedulingIgnoredDuringExecution`, preferred).map(
         ([term, at]) => [term.podAffinityTerm ?? {}, `${at}.podAffinityTerm`] as const,
       ),
     ];
@@ -177,10 +180,10 @@ function repeatedPorts(containers: readonly [ApiObject, string][]): string[] {
   const all = containers.flatMap(([{ ports }, path]) =>
     items(ports).map((port, i) => ({ port, place: `${path}.ports[${i}]` })),
   );
-  return all.slice(0, MAX_PORTS).flatMap(({ port, place }, index) =>
+  return all.slice(0, MAX_PORTS).flatMap(({ port, place: fieldPath }, index) =>
     all.slice(0, index).flatMap((other) => {
       const how = overlap(port, other.port);
-      return how ? [`${place}: ${how} port definition with ${other.place}`] : [];
+      return how ? [`${fieldPath}: ${how} port definition with ${other.place}`] : [];
     }),
   );
 }

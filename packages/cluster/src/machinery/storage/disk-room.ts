@@ -43,7 +43,7 @@ export class DiskRoom {
     this.#spaceOf = spaceOf;
   }
 
-  async look(): Promise<void> {
+  async check(): Promise<void> {
     const ended = this.#ended;
     this.#space = await this.#spaceOf(this.#dir);
     this.#seen = ended;

@@ -23,7 +23,7 @@ export interface DiskOptions {
   readonly dir: string;
   /** How many bytes must be logged before a snapshot is worthwhile, however small the state is. */
   readonly snapshotBytes: number;
-  readonly lookMs: number;
+  readonly pollMs: number;
 }
 
 const segmentBytes = 8 << 20;
@@ -65,10 +65,10 @@ export class DiskJournal implements Journal {
    */
   #withdrawal: Promise<void> = Promise.resolve();
 
-  private constructor(wal: Wal, room: DiskRoom, { dir, snapshotBytes, lookMs }: DiskOptions) {
+  private constructor(wal: Wal, room: DiskRoom, { dir, snapshotBytes, pollMs }: DiskOptions) {
     this.#wal = wal;
     this.#room = room;
-    this.#watch = setInterval(() => inBackground(() => this.#look()), lookMs).unref();
+    this.#watch = setInterval(() => inBackground(() => this.#check()), pollMs).unref();
     this.#path = join(dir, "snapshot");
     this.#minBytes = snapshotBytes;
   }
@@ -76,13 +76,13 @@ export class DiskJournal implements Journal {
   static async open(options: DiskOptions): Promise<DiskJournal> {
     await mkdir(options.dir, { recursive: true, mode: 0o700 });
     const room = new DiskRoom(options.dir);
-    await room.look();
+    await room.check();
     const onFull = (isFull: boolean): void => {
       room.isFull = isFull;
     };
     const dir = join(options.dir, "log");
     // Retry several times before `MAX_POLLS` is over; otherwise changes could be refused although there is room.
-    const retryMs = options.lookMs / 2;
+    const retryMs = options.pollMs / 2;
     const wal = await openWal({ dir, segmentBytes, reserveBytes: logReserveBytes, onFull, retryMs });
     return new DiskJournal(wal, room, options);
   }
@@ -94,14 +94,14 @@ export class DiskJournal implements Journal {
     throw this.#room.refusal();
   }
 
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     const storage = this.#storage;
     if (!this.#room.isFull) this.#looksAtFull = 0;
     // Don't count while a snapshot is being written: it may free room.
     else if (storage && !this.#snapshot && ++this.#looksAtFull > MAX_POLLS) this.#withdraw(storage);
     // A snapshot that is being written would be counted twice: the space it already takes, and the space it needs.
     if (this.#snapshot || !storage) return;
-    await this.#room.look().catch(() => {});
+    await this.#room.check().catch(() => {});
     if (this.#snapshot) return;
     if (this.#room.isShort && this.#wal.sizeBytes > shortLogBytes) this.#startSnapshot();
     else if (this.#room.isFull || Math.abs(this.#room.surplusBytes - spareBytes) > spareBytes / 2) this.#reserve();
@@ -131,7 +131,7 @@ export class DiskJournal implements Journal {
   async #reserveRoom(): Promise<void> {
     const room = this.#room;
     const reserved = await sizeOfFile(`${this.#path}.new`);
-    await room.look();
+    await room.check();
     room.reservedBytes = reserved;
     // While the log waits for room, reserve only what is needed.
     const wanted = room.stateBytes + (room.isFull ? 0 : spareBytes);
@@ -227,7 +227,7 @@ export class DiskJournal implements Journal {
     const room = this.#room;
     this.#logged = 0;
     if (!storage) return;
-    await room.look();
+    await room.check();
     if (room.stateBytes > room.reservedBytes + room.freeBytes) return;
     // Begin a new segment: only whole segments can be dropped, and never the newest.
     await this.#wal.roll();

@@ -239,7 +239,7 @@ export class Storage {
    */
   #deliver(): void {
     for (let next = this.#deliveries[0]; next; next = this.#deliveries[0]) {
-      for (const listener of [...next.listeners]) tell(listener, next.change);
+      for (const listener of [...next.listeners]) notify(listener, next.change);
       this.#deliveries.shift();
     }
   }
@@ -256,7 +256,7 @@ export class Storage {
 }
 
 /** An exception in a listener must not fail the write or stop other listeners. */
-function tell(listener: ChangeListener, change: ObjectChange): void {
+function notify(listener: ChangeListener, change: ObjectChange): void {
   try {
     listener(change);
   } catch (error) {

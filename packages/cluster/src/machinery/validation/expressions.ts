@@ -6,14 +6,14 @@ import type { JsonObject } from "../json.ts";
 import type { ApiObject } from "../types.ts";
 import { duplicate, type FieldError, forbidden, invalid, required } from "./field-error.ts";
 
-interface Place {
+interface FieldContext {
   readonly path: string;
   readonly old: unknown;
   readonly budget: { readonly rules: CostBudget };
 }
 
 /** Checks a value against the rules at one place of a schema, and returns an error for each broken rule. */
-export function brokenRules({ path, old, budget }: Place, value: unknown, schema: JsonObject): FieldError[] {
+export function brokenRules({ path, old, budget }: FieldContext, value: unknown, schema: JsonObject): FieldError[] {
   const rules = items(schema[rulesField]).filter(
     // Rules that compare with the old value don't apply to new values.
     ({ rule, optionalOldSelf }) => old !== undefined || optionalOldSelf === true || !/\boldSelf\b/.test(rule),
@@ -37,8 +37,8 @@ function problemOf({ rule, message, messageExpression }: ApiObject, run: (expres
       return `'${firstLine(error)}': no further validation rules will be run due to call cost exceeds limit for rule: ${message ?? rule}`;
     return `rule ${JSON.stringify(rule)} can't be evaluated: ${firstLine(error)}`;
   }
-  const told = messageExpression ? attempt(() => run(messageExpression)) : undefined;
-  return (typeof told === "string" && told) || message || `failed rule: ${String(rule).trim()}`;
+  const evaluated = messageExpression ? attempt(() => run(messageExpression)) : undefined;
+  return (typeof evaluated === "string" && evaluated) || message || `failed rule: ${String(rule).trim()}`;
 }
 
 const firstLine = (error: unknown) => (error as Error).message.split("\n")[0] ?? "";

@@ -10,13 +10,13 @@ import { brokenRules } from "./expressions.ts";
 import { type FieldError, forbidden, invalid, notSupported, required, tooLong, tooMany } from "./field-error.ts";
 import { junctorErrors } from "./junctors.ts";
 
-interface Place {
+interface FieldContext {
   readonly path: string;
   readonly old: unknown;
   readonly budget: ValidationBudget;
 }
 
-type Check = (value: never, rule: never, place: Place) => FieldError | undefined;
+type Check = (value: never, rule: never, context: FieldContext) => FieldError | undefined;
 
 /** All errors in `object`. The schema does not apply to apiVersion, kind and metadata. */
 export function violations(object: JsonObject, schema: unknown, old?: JsonObject): readonly FieldError[] {
@@ -31,33 +31,33 @@ export function violations(object: JsonObject, schema: unknown, old?: JsonObject
 
 const tooLarge = (path: string) => forbidden(path, "the object is too large to be compared with its schema");
 
-function check(value: unknown, schema: unknown, place: Place): readonly FieldError[] {
-  if (!isObject(schema) || value === undefined || place.budget.steps < 0) return [];
-  if (!canPay(place.budget, Array.isArray(schema.enum) ? schema.enum.length : 0)) return [tooLarge(place.path)];
-  if (place.old !== undefined && jsonEqual(value, place.old)) return [];
+function check(value: unknown, schema: unknown, context: FieldContext): readonly FieldError[] {
+  if (!isObject(schema) || value === undefined || context.budget.steps < 0) return [];
+  if (!canPay(context.budget, Array.isArray(schema.enum) ? schema.enum.length : 0)) return [tooLarge(context.path)];
+  if (context.old !== undefined && jsonEqual(value, context.old)) return [];
   if (value === null && schema.nullable === true) return [];
-  const type = typeError(value, schema, place.path);
+  const type = typeError(value, schema, context.path);
   if (type !== undefined) return [type];
   // Pass no old value: otherwise an unchanged value would be skipped and seem to match every alternative.
-  const judge = (part: JsonObject) => check(value, part, { ...place, old: undefined });
+  const judge = (part: JsonObject) => check(value, part, { ...context, old: undefined });
   const errors = [
-    ...ownErrors(value, schema, place),
-    ...innerErrors(value, schema, place),
-    ...junctorErrors(place.path, schema, judge),
+    ...ownErrors(value, schema, context),
+    ...innerErrors(value, schema, context),
+    ...junctorErrors(context.path, schema, judge),
   ];
   // Rules run only if the schema holds, since they may rely on it.
-  return errors.length > 0 ? errors : brokenRules(place, value, schema);
+  return errors.length > 0 ? errors : brokenRules(context, value, schema);
 }
 
-function ownErrors(value: unknown, schema: JsonObject, place: Place): FieldError[] {
+function ownErrors(value: unknown, schema: JsonObject, context: FieldContext): FieldError[] {
   return Object.entries(rules).flatMap(([name, [kind, test]]) => {
     const rule = schema[name];
     if (rule === undefined || (kind !== "any" && kind !== kindOf(value))) return [];
-    return test(value as never, rule as never, place) ?? [];
+    return test(value as never, rule as never, context) ?? [];
   });
 }
 
-function innerErrors(value: unknown, schema: JsonObject, { path, old, budget }: Place): readonly FieldError[] {
+function innerErrors(value: unknown, schema: JsonObject, { path, old, budget }: FieldContext): readonly FieldError[] {
   if (Array.isArray(value))
     return value.flatMap((item, i) => check(item, schema.items, { path: `${path}[${i}]`, old: at(old, i), budget }));
   if (!isObject(value)) return [];
@@ -104,7 +104,7 @@ const mistyped = (path: string, wanted: string, kind: string): FieldError =>
 const inBody = (path: string): string => `${path} in body`;
 
 /** Returns an error that `value` breaks the rule, unless `isKept` is true. */
-const unless = (isKept: boolean, value: unknown, { path }: Place, rule: string): FieldError | undefined =>
+const unless = (isKept: boolean, value: unknown, { path }: FieldContext, rule: string): FieldError | undefined =>
   isKept ? undefined : invalid(path, value, `${inBody(path)} should ${rule}`);
 
 const length = (text: string): number => [...text].length;
@@ -121,33 +121,33 @@ const rules: Readonly<Record<string, readonly [kind: string, test: Check]>> = {
   ],
   minimum: [
     "any",
-    (value: unknown, least: number, place) =>
-      numeric(value, (n) => n >= least, place, `be greater than or equal to ${least}`),
+    (value: unknown, min: number, context) =>
+      numeric(value, (n) => n >= min, context, `be greater than or equal to ${min}`),
   ],
   maximum: [
     "any",
-    (value: unknown, most: number, place) =>
-      numeric(value, (n) => n <= most, place, `be less than or equal to ${most}`),
+    (value: unknown, max: number, context) =>
+      numeric(value, (n) => n <= max, context, `be less than or equal to ${max}`),
   ],
   multipleOf: [
     "any",
-    (value: unknown, factor: number, place) =>
-      numeric(value, (n) => Number.isInteger(n / factor), place, `be a multiple of ${factor}`),
+    (value: unknown, factor: number, context) =>
+      numeric(value, (n) => Number.isInteger(n / factor), context, `be a multiple of ${factor}`),
   ],
   minLength: [
     "string",
-    (value: string, least: number, place) =>
-      unless(length(value) >= least, value, place, `be at least ${least} chars long`),
+    (value: string, min: number, context) =>
+      unless(length(value) >= min, value, context, `be at least ${min} chars long`),
   ],
   maxLength: [
     "string",
-    (value: string, most: number, { path }) => (length(value) <= most ? undefined : tooLong(path, most)),
+    (value: string, max: number, { path }) => (length(value) <= max ? undefined : tooLong(path, max)),
   ],
   pattern: [
     "string",
-    (value: string, pattern: string, place) => {
-      const wanted = mismatchOf(pattern, value, place.budget);
-      return unless(wanted === undefined, value, place, wanted ?? "");
+    (value: string, pattern: string, context) => {
+      const wanted = mismatchOf(pattern, value, context.budget);
+      return unless(wanted === undefined, value, context, wanted ?? "");
     },
   ],
   format: [
@@ -159,33 +159,32 @@ const rules: Readonly<Record<string, readonly [kind: string, test: Check]>> = {
   ],
   minItems: [
     "array",
-    (value: unknown[], least: number, place) =>
-      unless(value.length >= least, value.length, place, `have at least ${least} items`),
+    (value: unknown[], min: number, context) =>
+      unless(value.length >= min, value.length, context, `have at least ${min} items`),
   ],
   maxItems: [
     "array",
-    (value: unknown[], most: number, { path }) =>
-      value.length <= most ? undefined : tooMany(path, value.length, most),
+    (value: unknown[], max: number, { path }) => (value.length <= max ? undefined : tooMany(path, value.length, max)),
   ],
   uniqueItems: [
     "array",
-    (value: unknown[], isUnique: boolean, place) =>
-      unless(!isUnique || isSet(value), value, place, "not contain duplicates"),
+    (value: unknown[], isUnique: boolean, context) =>
+      unless(!isUnique || isSet(value), value, context, "not contain duplicates"),
   ],
   minProperties: [
     "object",
-    (value: object, least: number, place) =>
-      unless(Object.keys(value).length >= least, Object.keys(value).length, place, `have at least ${least} properties`),
+    (value: object, min: number, context) =>
+      unless(Object.keys(value).length >= min, Object.keys(value).length, context, `have at least ${min} properties`),
   ],
   maxProperties: [
     "object",
-    (value: object, most: number, { path }) =>
-      Object.keys(value).length <= most ? undefined : tooMany(path, Object.keys(value).length, most),
+    (value: object, max: number, { path }) =>
+      Object.keys(value).length <= max ? undefined : tooMany(path, Object.keys(value).length, max),
   ],
 };
 
-const numeric = (value: unknown, holds: (value: number) => boolean, place: Place, rule: string) =>
-  typeof value === "number" ? unless(holds(value), value, place, rule) : undefined;
+const numeric = (value: unknown, holds: (value: number) => boolean, context: FieldContext, rule: string) =>
+  typeof value === "number" ? unless(holds(value), value, context, rule) : undefined;
 
 const enumText = (value: unknown): string => (typeof value === "string" ? value : JSON.stringify(value));
 

@@ -9,15 +9,15 @@ const withoutEffect = "this cluster stores the field, but it has no effect";
 
 /** Warns of each of the fields that is set. A path may have steps such as `containers[]`, for all items of a list. */
 export const unserved = (paths: readonly string[], spec: unknown, prefix: string, why = withoutEffect): string[] =>
-  paths.flatMap((path) => placesOf(spec, path.split("."), prefix)).map((place) => `${place}: ${why}`);
+  paths.flatMap((path) => pathsOf(spec, path.split("."), prefix)).map((fieldPath) => `${fieldPath}: ${why}`);
 
 /** Where the field is set. A step such as `containers[]` stands for all items of a list. */
-function placesOf(value: unknown, [step, ...rest]: readonly string[], place: string): string[] {
-  if (step === undefined) return isEmpty(value) ? [] : [place];
+function pathsOf(value: unknown, [step, ...rest]: readonly string[], fieldPath: string): string[] {
+  if (step === undefined) return isEmpty(value) ? [] : [fieldPath];
   if (!isObject(value)) return [];
-  if (!step.endsWith("[]")) return placesOf(value[step], rest, `${place}.${step}`);
+  if (!step.endsWith("[]")) return pathsOf(value[step], rest, `${fieldPath}.${step}`);
   const name = step.slice(0, -"[]".length);
-  return items(value[name]).flatMap((item, index) => placesOf(item, rest, `${place}.${name}[${index}]`));
+  return items(value[name]).flatMap((item, index) => pathsOf(item, rest, `${fieldPath}.${name}[${index}]`));
 }
 
 const isEmpty = (value: unknown): boolean =>

@@ -33,12 +33,12 @@ export class AnswerCache {
    * Returns the cached answer with its remaining time to live, or a new one. Undefined for names outside the cluster's
    * zone.
    */
-  resolve(question: Question, ask: () => Resolution | undefined): Resolution | undefined {
+  resolve(question: Question, query: () => Resolution | undefined): Resolution | undefined {
     const key = `${question.type} ${canonical(question.name)}`;
     const now = this.#clock.now();
     const known = this.#entries.get(key);
     if (known && known.untilMs > now) return retold(known.resolution, question, (known.untilMs - now) / 1000);
-    const resolution = ask();
+    const resolution = query();
     if (!resolution) return undefined;
     this.#keep(key, { resolution, untilMs: now + this.#seconds * 1000 });
     return retold(resolution, question, this.#seconds);

@@ -89,8 +89,8 @@ async function forwardOutside(
  */
 async function completed(forwarder: Forwarder, local: Resolution, { type }: Question): Promise<Resolution> {
   if (!local.continueAt || !forwarder.available) return local;
-  const ask = encode({ type: "query", id: 0, flags: 0x100, questions: [{ name: local.continueAt, type }] });
-  const reply = await forwarder.forward(ask);
+  const query = encode({ type: "query", id: 0, flags: 0x100, questions: [{ name: local.continueAt, type }] });
+  const reply = await forwarder.forward(query);
   return { ...local, answers: [...local.answers, ...(reply ? answersOf(reply) : [])] };
 }
 

@@ -70,7 +70,7 @@ class IngressController {
   readonly #slices = new SliceIndex((service) => this.#touchIfUsed(`services/${service}`));
   readonly #reports = new Map<string, SiteReport>();
   readonly #fallback: IngressOptions["issueCertificate"];
-  #sites: ReadonlyMap<string, readonly Stored<Ingress>[]> = new Map();
+  #groups: ReadonlyMap<string, readonly Stored<Ingress>[]> = new Map();
   #uses: ReadonlySet<string> = new Set();
   #served: IngressTable = { sites: [], backends: [] };
   #scheduled: NodeJS.Immediate | undefined;
@@ -116,10 +116,10 @@ class IngressController {
   async refresh(): Promise<void> {
     this.#scheduled = undefined;
     const own = ownIngresses(this.#options.registry.list(ingresses), this.#options.registry.list(classes));
-    this.#sites = assignAddresses(groupByAddress(own), this.#addresses);
+    this.#groups = assignAddresses(groupByAddress(own), this.#addresses);
     this.#uses = dependencies(own);
     const table = this.#table();
-    for (const address of this.#reports.keys()) if (!this.#sites.has(address)) this.#reports.delete(address);
+    for (const address of this.#reports.keys()) if (!this.#groups.has(address)) this.#reports.delete(address);
     if (!isDeepStrictEqual(table, this.#served)) {
       this.#served = table;
       await this.#options.thread.serveIngress(table);
@@ -135,7 +135,7 @@ class IngressController {
       return get(namespace, name);
     };
     return ingressTable({
-      sites: this.#sites,
+      sites: this.#groups,
       service: (key) => at(key, (namespace, name) => registry.get("services", namespace, name)),
       secret: (key) => at(key, (namespace, name) => registry.get("secrets", namespace, name)),
       slices: (service) => this.#slices.of(service),
@@ -146,7 +146,7 @@ class IngressController {
 
   #writeStatuses(): void {
     const served = new Set<string>();
-    for (const [address, group] of this.#sites)
+    for (const [address, group] of this.#groups)
       for (const ingress of group) {
         served.add(ingress.metadata.uid);
         const report = this.#reports.get(address);

@@ -9,7 +9,7 @@ export class IngressStatuses {
   readonly #registry: Pick<Registry, "modify">;
   readonly #recordEvent: EventRecorder | undefined;
   /** The last event text for each Ingress, by uid and reason. */
-  readonly #said = new Map<string, string>();
+  readonly #lastEvents = new Map<string, string>();
   #writing: Promise<void> = Promise.resolve();
 
   constructor(registry: Pick<Registry, "modify">, recordEvent: EventRecorder | undefined) {
@@ -26,7 +26,7 @@ export class IngressStatuses {
   serving(ingress: Stored<Ingress>, address: string, urls: readonly string[]): void {
     this.#write(ingress, urls.length > 0 ? address : undefined);
     const text = urls.length > 0 ? `Serving at ${urls.join(", ")}` : `cannot listen on ${address}: its ports are taken`;
-    this.#say(ingress, urls.length > 0 ? "Normal" : "Warning", urls.length > 0 ? "Sync" : "CannotListen", text);
+    this.#reportOnce(ingress, urls.length > 0 ? "Normal" : "Warning", urls.length > 0 ? "Sync" : "CannotListen", text);
   }
 
   /** For an Ingress that now belongs to another controller, or has no address. */
@@ -37,18 +37,18 @@ export class IngressStatuses {
 
   badCertificate(ingress: Stored<Ingress>, secret: string): void {
     const text = `Secret ${secret} holds no certificate with its key (tls.crt, tls.key); its hosts are served with the cluster's own certificate`;
-    this.#say(ingress, "Warning", "BadCertificate", text);
+    this.#reportOnce(ingress, "Warning", "BadCertificate", text);
   }
 
   forget({ metadata }: Stored<Ingress>): void {
-    for (const key of this.#said.keys()) if (key.startsWith(`${metadata.uid} `)) this.#said.delete(key);
+    for (const key of this.#lastEvents.keys()) if (key.startsWith(`${metadata.uid} `)) this.#lastEvents.delete(key);
   }
 
-  #say(ingress: Stored<Ingress>, type: "Normal" | "Warning", reason: string, text: string): void {
+  #reportOnce(ingress: Stored<Ingress>, type: "Normal" | "Warning", reason: string, text: string): void {
     const { uid } = ingress.metadata;
     const key = `${uid} ${reason}`;
-    if (this.#said.get(key) === text) return;
-    this.#said.set(key, text);
+    if (this.#lastEvents.get(key) === text) return;
+    this.#lastEvents.set(key, text);
     this.#recordEvent?.(ingress, type, reason, text, component);
   }
 

@@ -96,9 +96,9 @@ export function startNetworkPolicies({ registry, dir, clock = systemClock }: Net
   };
 }
 
-/** Whether the part of the object that `look` returns has changed. Ignores heartbeats and the like. */
-function isNews<T>({ type, object, previous }: Change<T>, look: (object: T) => unknown): boolean {
-  return type !== "MODIFIED" || !previous || !isDeepStrictEqual(look(object), look(previous));
+/** Whether the part of the object that `project` returns has changed. Ignores heartbeats and the like. */
+function isNews<T>({ type, object, previous }: Change<T>, project: (object: T) => unknown): boolean {
+  return type !== "MODIFIED" || !previous || !isDeepStrictEqual(project(object), project(previous));
 }
 
 /** Undefined if there are no policies. */

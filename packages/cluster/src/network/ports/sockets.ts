@@ -40,7 +40,7 @@ export function statusOf(change: () => void): number {
 }
 
 /** Calls `getsockname` or `getpeername`. The port is 0 if that fails. */
-export function ask<H>(handle: H, method: (this: H, into: object) => number): Address {
+export function call<H>(handle: H, method: (this: H, into: object) => number): Address {
   const found = { address: "", port: 0 };
   method.call(handle, found);
   return found;

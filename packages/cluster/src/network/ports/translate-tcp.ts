@@ -6,8 +6,8 @@ import { localhost, type Source } from "./port-map.ts";
 import {
   addressInUse,
   answering,
-  ask,
   type Binding,
+  call,
   connectionRefused,
   type FindMap,
   portToBind,
@@ -31,7 +31,7 @@ export function translateTcp(findMap: FindMap): void {
 
   function nameAccepted(client: TcpHandle, server: Binding): void {
     bindings.set(client, server);
-    const sender = server.map.sender(`tcp-${ask(client, getpeername).port}-${server.port}`);
+    const sender = server.map.sender(`tcp-${call(client, getpeername).port}-${server.port}`);
     if (sender) peers.set(client, sender);
   }
 
@@ -56,7 +56,7 @@ export function translateTcp(findMap: FindMap): void {
       const wanted = port === 0 ? 0 : portToBind(map.listener("tcp", { address, port }), isFree);
       if (wanted === undefined) return addressInUse;
       const status = bind.call(this, localhost, wanted, flags);
-      const actual = wanted || ask(this, getsockname).port;
+      const actual = wanted || call(this, getsockname).port;
       if (status === 0) bindings.set(this, { map, name: { address, port: port || actual }, port: actual });
       return status;
     },

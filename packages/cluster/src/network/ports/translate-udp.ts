@@ -6,8 +6,8 @@ import { localhost, type PortMap } from "./port-map.ts";
 import {
   addressInUse,
   answering,
-  ask,
   type Binding,
+  call,
   connectionRefused,
   type FindMap,
   portToBind,
@@ -54,7 +54,7 @@ export function translateUdp(findMap: FindMap): void {
       // Without flags: with `reuseAddr`, the system could choose a port that another name has.
       const status = bind.call(this, localhost, wanted, 0);
       if (status !== 0) return status;
-      const actual = ask(this, getsockname).port;
+      const actual = call(this, getsockname).port;
       const name = { address, port: port || actual };
       stateOf(this, map).binding = { map, name, port: actual };
       return statusOf(() => {

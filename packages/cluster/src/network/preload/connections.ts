@@ -39,7 +39,7 @@ export class Connections {
    * Turns away a connection that the kernel has accepted although it is forbidden. The peer hears nothing while it
    * stays forbidden, and the program never sees it.
    */
-  turnAway(handle: TcpHandle, flow: Flow): void {
+  reject(handle: TcpHandle, flow: Flow): void {
     if (!this.#guard.resets(flow)) {
       this.#silences.begin(handle);
       this.add(handle, flow);

@@ -39,7 +39,7 @@ export function createLookup(settings: Settings, resolver: () => dns.promises.Re
     const known = ownAddress(settings, hostname.toLowerCase());
     if (known && family !== 6) return [{ address: known, family: 4 }];
     for (const name of known ? [] : candidates(hostname, settings.search)) {
-      const addresses = await ask(resolver(), name, family, hostname);
+      const addresses = await query(resolver(), name, family, hostname);
       if (addresses.length > 0) return addresses;
     }
     throw lookupError("ENOTFOUND", hostname);
@@ -58,7 +58,7 @@ const familyOf = (family: LookupOptions["family"]): Family =>
  * Asks for IPv4 first, since the cluster has nothing else. Asks for IPv6 if that is requested, or if a name has no IPv4
  * address.
  */
-async function ask(
+async function query(
   resolver: dns.promises.Resolver,
   name: string,
   family: Family,

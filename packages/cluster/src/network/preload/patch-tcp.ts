@@ -40,7 +40,7 @@ export function patchTcp(podIp: string, guard: PolicyGuard): void {
       const accept = this.onconnection;
       this.onconnection = function (this: TcpHandle, status: number, client?: TcpHandle): void {
         const flow = client && incoming(client);
-        if (flow && !guard.permits(flow)) connections.turnAway(client, flow);
+        if (flow && !guard.permits(flow)) connections.reject(client, flow);
         else {
           accept.call(this, status, client);
           if (flow) connections.add(client, flow);

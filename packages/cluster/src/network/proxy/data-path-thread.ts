@@ -31,7 +31,7 @@ const advice = "Services and Ingress do not work until the cluster is started ag
 
 export function startDataPathThread({ ports, onRefused, onFailure }: DataPathThreadOptions): DataPathThread {
   const worker = new Worker(compiledUrl("./worker.js", import.meta.url), { name: "service-proxy", workerData: ports });
-  const say = (message: ToWorker): void => worker.postMessage(message);
+  const send = (message: ToWorker): void => worker.postMessage(message);
   const waiting = new Map<number, () => void>();
   let hearSite = (_report: SiteReport): void => {};
   let sequence = 0;
@@ -57,9 +57,9 @@ export function startDataPathThread({ ports, onRefused, onFailure }: DataPathThr
   const applied = (number: number): Promise<void> =>
     number <= done ? Promise.resolve() : new Promise((resolve) => void waiting.set(number, resolve));
   return {
-    change: (rows, removed) => say({ type: "change", sequence: ++sequence, rows, removed }),
+    change: (rows, removed) => send({ type: "change", sequence: ++sequence, rows, removed }),
     serveIngress(table) {
-      say({ type: "ingress", sequence: ++sequence, table });
+      send({ type: "ingress", sequence: ++sequence, table });
       return applied(sequence);
     },
     onSite(listener) {
@@ -69,7 +69,7 @@ export function startDataPathThread({ ports, onRefused, onFailure }: DataPathThr
     async stop() {
       if (isStopping) return;
       isStopping = true;
-      say({ type: "stop" });
+      send({ type: "stop" });
       await ended;
     },
   };

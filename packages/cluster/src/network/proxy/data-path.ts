@@ -17,13 +17,13 @@ interface Port {
 export class DataPath {
   readonly #ports = new Map<string, Port>();
   readonly #budget: Budget = { left: maxConnections };
-  readonly #say: (message: FromWorker) => void;
+  readonly #send: (message: FromWorker) => void;
   readonly #retries = new Set<NodeJS.Timeout>();
   /** Addresses that could not be opened. Each is reported once, until it can be opened. */
   readonly #refused = new Set<string>();
 
-  constructor(say: (message: FromWorker) => void) {
-    this.#say = say;
+  constructor(send: (message: FromWorker) => void) {
+    this.#send = send;
   }
 
   /** Resolves when every listener that the change requires is either open or refused. */
@@ -88,7 +88,7 @@ export class DataPath {
     const { id } = port.row;
     port.listeners.get(key)?.close();
     port.listeners.delete(key);
-    if (!this.#refused.has(`${id} ${key}`)) this.#say({ type: "refused", id, at, code: systemCode(error) });
+    if (!this.#refused.has(`${id} ${key}`)) this.#send({ type: "refused", id, at, code: systemCode(error) });
     this.#refused.add(`${id} ${key}`);
     const retry = setTimeout(() => {
       this.#retries.delete(retry);

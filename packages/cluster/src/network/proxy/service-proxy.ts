@@ -6,7 +6,7 @@ import type { NetworkError } from "../errors.ts";
 import { type DataPathThread, startDataPathThread } from "./data-path-thread.ts";
 import { LoadBalancers, type ReportProblem } from "./load-balancers.ts";
 import { addressKey, type FromWorker } from "./messages.ts";
-import { TableKeeper } from "./table-keeper.ts";
+import { TableReconciler } from "./table-reconciler.ts";
 
 export interface ServiceProxyOptions {
   readonly registry: Pick<Registry, "get" | "modify" | "subscribe">;
@@ -35,10 +35,10 @@ export async function startServiceProxy(options: ServiceProxyOptions): Promise<S
     onRefused: (refusal) => reportRefusal(refusal, report),
   });
   const balancers = new LoadBalancers(registry, plan.loadBalancers, report);
-  const keeper = new TableKeeper(options.loopbackLoadBalancer, thread.change);
-  const unfollow = keeper.follow(registry, (change) => balancers.observe(change));
+  const reconciler = new TableReconciler(options.loopbackLoadBalancer, thread.change);
+  const unfollow = reconciler.follow(registry, (change) => balancers.observe(change));
   await balancers.idle();
-  keeper.flush();
+  reconciler.flush();
   await thread.settled();
   let stopped: Promise<void> | undefined;
   return {

@@ -16,9 +16,9 @@ if (port) {
   // This handler sees only the errors of this thread. One failed connection must not end all Services.
   process.on("uncaughtException", reportError);
   if (workerData) translate(workerData as PortMapLocation);
-  const say = (message: FromWorker): void => port.postMessage(message);
-  const path = new DataPath(say);
-  const gateway = new Gateway((report) => say({ type: "site", report }));
+  const send = (message: FromWorker): void => port.postMessage(message);
+  const path = new DataPath(send);
+  const gateway = new Gateway((report) => send({ type: "site", report }));
   port.on("message", async (message: ToWorker) => {
     if (message.type === "stop") {
       path.stop();
@@ -29,6 +29,6 @@ if (port) {
     }
     if (message.type === "ingress") await gateway.apply(message.table).catch(reportError);
     else await path.apply(message.rows, message.removed).catch(reportError);
-    say({ type: "applied", sequence: message.sequence });
+    send({ type: "applied", sequence: message.sequence });
   });
 }

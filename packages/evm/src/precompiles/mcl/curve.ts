@@ -37,7 +37,7 @@ export class MclCurve implements PairingCurve {
     const [g1, g2] = [this.#g1, this.#g2];
     const pair = g1.encodedSize + g2.encodedSize;
     const count = input.length / pair;
-    const at = this.#place(input, (g1.size + g2.size) * count + targetSize);
+    const at = this.#copyIn(input, (g1.size + g2.size) * count + targetSize);
     const [firsts, seconds] = [at.free, at.free + g1.size * count];
     const target = seconds + g2.size * count;
     let used = 0;
@@ -62,7 +62,7 @@ export class MclCurve implements PairingCurve {
   }
 
   #add(group: MclGroup, input: Bytes): Bytes | undefined {
-    const at = this.#place(input, 2 * group.size);
+    const at = this.#copyIn(input, 2 * group.size);
     const [a, b] = [at.free, at.free + group.size];
     const second = group.encodedSize;
     if (group.read(a, at.input, input) === "none") return undefined;
@@ -74,7 +74,7 @@ export class MclCurve implements PairingCurve {
   #sum(group: MclGroup, input: Bytes): Bytes | undefined {
     const entry = group.encodedSize + scalarSize;
     const count = input.length / entry;
-    const at = this.#place(input, (group.size + scalarSize) * count + group.size);
+    const at = this.#copyIn(input, (group.size + scalarSize) * count + group.size);
     const scalars = at.free + group.size * count;
     const result = scalars + scalarSize * count;
     let used = 0;
@@ -99,7 +99,7 @@ export class MclCurve implements PairingCurve {
    * Copies the input into mcl's memory. `size` free bytes follow it. The input's own place may be overwritten once it
    * was read.
    */
-  #place(input: Bytes, size: number): { readonly input: number; readonly free: number } {
+  #copyIn(input: Bytes, size: number): { readonly input: number; readonly free: number } {
     const length = Math.max(Math.ceil(input.length / 16) * 16, fieldSize);
     const at = this.#module.room(length + size);
     this.#module.bytes.set(input, at);

@@ -64,8 +64,8 @@ export class MclGroup {
       const value = encoded.subarray(i * numberSize, (i + 1) * numberSize);
       if (Buffer.compare(value, this.#modulus) >= 0) return "none";
       if (isInfinity) isInfinity = Buffer.compare(value, this.#zero) === 0;
-      const place = Math.floor(i / parts.length) * coordinate + (parts[i % parts.length] as number) * fieldSize;
-      this.#setNumber(to + place, from + i * numberSize, numberSize);
+      const pointer = Math.floor(i / parts.length) * coordinate + (parts[i % parts.length] as number) * fieldSize;
+      this.#setNumber(to + pointer, from + i * numberSize, numberSize);
     }
     if (isInfinity) {
       this.#own.clear(to);
@@ -102,8 +102,8 @@ export class MclGroup {
     if (this.#own.isZero(at) === 1) return encoded;
     this.#own.normalize(at, at);
     for (let i = 0; i < 2 * parts.length; i++) {
-      const place = Math.floor(i / parts.length) * parts.length + (parts[i % parts.length] as number);
-      const length = this.#getNumber(scratch, fieldSize, at + place * fieldSize);
+      const pointer = Math.floor(i / parts.length) * parts.length + (parts[i % parts.length] as number);
+      const length = this.#getNumber(scratch, fieldSize, at + pointer * fieldSize);
       const end = (i + 1) * numberSize;
       const { bytes } = this.#module;
       for (let j = 0; j < length; j++) encoded[end - 1 - j] = bytes[scratch + j] as number;

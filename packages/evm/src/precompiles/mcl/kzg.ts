@@ -81,10 +81,10 @@ export class MclKzg {
     const target = scalars + count * scalarSize;
     const used: number[] = [];
     for (const [index, point] of points.entries()) {
-      const place = read + used.length * g1Size;
-      if (!this.#read(place, point, at)) return false;
+      const pointer = read + used.length * g1Size;
+      if (!this.#read(pointer, point, at)) return false;
       // Points at infinity add nothing.
-      if (module.call("G1_isZero", place) === 0) used.push(index);
+      if (module.call("G1_isZero", pointer) === 0) used.push(index);
     }
     for (const [i, weights] of [left, right].entries()) {
       for (const [j, index] of used.entries()) {

@@ -9,7 +9,7 @@ const CHECK_MS = 5_000;
  * and their subscriptions would become silent. The event is repeated because clients may connect to the same node again
  * until the load balancer avoids it.
  */
-export const tellingLag =
+export const withLagEvents =
   (subscribe: Subscribe, lag: () => string | undefined): Subscribe =>
   (listener) => {
     const unsubscribe = subscribe(listener);

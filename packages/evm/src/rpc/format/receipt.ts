@@ -9,7 +9,7 @@ import { effectiveGasPrice } from "./transaction.ts";
 /** EIP-4844. */
 const gasPerBlob = 131_072n;
 
-export interface ReceiptPlace {
+export interface ReceiptContext {
   readonly header: Header;
   readonly hash: Hash;
   readonly transactions: readonly Transaction[];
@@ -19,9 +19,9 @@ export interface ReceiptPlace {
 }
 
 /** Formats the receipt of the transaction at `index`. Several fields depend on the block and on earlier receipts. */
-export function formatReceipt(place: ReceiptPlace, index: number): Json {
-  const { header, hash, receipts } = place;
-  const [transaction, receipt] = [place.transactions[index]!, receipts[index]!];
+export function formatReceipt(position: ReceiptContext, index: number): Json {
+  const { header, hash, receipts } = position;
+  const [transaction, receipt] = [position.transactions[index]!, receipts[index]!];
   const before = receipts[index - 1]?.cumulativeGasUsed ?? 0n;
   return {
     blockHash: toHex(hash),
@@ -32,10 +32,10 @@ export function formatReceipt(place: ReceiptPlace, index: number): Json {
     from: toHex(transaction.sender),
     gasUsed: toQuantity(receipt.cumulativeGasUsed - before),
     ...(transaction.type === 3 && {
-      blobGasPrice: toQuantity(place.blobBaseFee),
+      blobGasPrice: toQuantity(position.blobBaseFee),
       blobGasUsed: toQuantity(gasPerBlob * BigInt(transaction.blobVersionedHashes?.length ?? 0)),
     }),
-    logs: logsOf(place, index),
+    logs: logsOf(position, index),
     logsBloom: toHex(receipt.logsBloom),
     ...(receipt.stateRoot ? { root: toHex(receipt.stateRoot) } : { status: toQuantity(receipt.status ?? 0) }),
     to: transaction.to ? toHex(transaction.to) : null,
@@ -45,7 +45,7 @@ export function formatReceipt(place: ReceiptPlace, index: number): Json {
   };
 }
 
-export interface LogPlace {
+export interface LogContext {
   readonly header: Pick<Header, "number" | "timestamp">;
   readonly hash: Hash;
   readonly transactionHash: Hash;
@@ -55,20 +55,20 @@ export interface LogPlace {
 }
 
 /** `isRemoved`: the block is no longer on the chain. */
-export const formatLog = ({ address, topics, data }: Log, place: LogPlace, isRemoved = false): Json => ({
+export const formatLog = ({ address, topics, data }: Log, position: LogContext, isRemoved = false): Json => ({
   address: toHex(address),
   topics: topics.map(toHex),
   data: toHex(data),
-  blockNumber: toQuantity(place.header.number),
-  transactionHash: toHex(place.transactionHash),
-  transactionIndex: toQuantity(place.transactionIndex),
-  blockHash: toHex(place.hash),
-  blockTimestamp: toQuantity(place.header.timestamp),
-  logIndex: toQuantity(place.logIndex),
+  blockNumber: toQuantity(position.header.number),
+  transactionHash: toHex(position.transactionHash),
+  transactionIndex: toQuantity(position.transactionIndex),
+  blockHash: toHex(position.hash),
+  blockTimestamp: toQuantity(position.header.timestamp),
+  logIndex: toQuantity(position.logIndex),
   removed: isRemoved,
 });
 
-function logsOf({ header, hash, transactions, receipts }: ReceiptPlace, index: number): readonly Json[] {
+function logsOf({ header, hash, transactions, receipts }: ReceiptContext, index: number): readonly Json[] {
   const first = receipts.slice(0, index).reduce((sum, { logs }) => sum + logs.length, 0);
   const transactionHash = transactions[index]!.hash;
   return receipts[index]!.logs.map((log, i) =>

@@ -5,21 +5,21 @@ import type { Hash } from "../../types.ts";
 import type { Json } from "./header.ts";
 
 /** Where the transaction is on the chain. Undefined if it waits in the pool. */
-export interface Place {
+export interface TxPosition {
   readonly header: Header;
   readonly hash: Hash;
   readonly index: number;
 }
 
-export function formatTransaction(transaction: Transaction, place?: Place): Json {
+export function formatTransaction(transaction: Transaction, position?: TxPosition): Json {
   const { type, signature, chainId } = transaction;
   return {
-    blockHash: place ? toHex(place.hash) : null,
-    blockNumber: place ? toQuantity(place.header.number) : null,
-    blockTimestamp: place ? toQuantity(place.header.timestamp) : null,
+    blockHash: position ? toHex(position.hash) : null,
+    blockNumber: position ? toQuantity(position.header.number) : null,
+    blockTimestamp: position ? toQuantity(position.header.timestamp) : null,
     from: toHex(transaction.sender),
     gas: toQuantity(transaction.gasLimit),
-    gasPrice: toQuantity(effectiveGasPrice(transaction, place?.header.baseFeePerGas)),
+    gasPrice: toQuantity(effectiveGasPrice(transaction, position?.header.baseFeePerGas)),
     ...(type >= 2 && {
       maxFeePerGas: toQuantity(transaction.maxFeePerGas),
       maxPriorityFeePerGas: toQuantity(transaction.maxPriorityFeePerGas),
@@ -29,7 +29,7 @@ export function formatTransaction(transaction: Transaction, place?: Place): Json
     input: toHex(transaction.data),
     nonce: toQuantity(transaction.nonce),
     to: transaction.to ? toHex(transaction.to) : null,
-    transactionIndex: place ? toQuantity(place.index) : null,
+    transactionIndex: position ? toQuantity(position.index) : null,
     value: toQuantity(transaction.value),
     type: toQuantity(type),
     ...(type >= 1 && { accessList: formatAccessList(transaction.accessList) }),

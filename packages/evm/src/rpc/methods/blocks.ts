@@ -17,7 +17,7 @@ import { formatHeader } from "../format/header.ts";
 import { formatReceipt } from "../format/receipt.ts";
 import { formatTransaction } from "../format/transaction.ts";
 import { boolean, hash, optional, type Parameter, uint64 } from "../parameters.ts";
-import { receiptPlace, requireRoomFor } from "../receipts.ts";
+import { receiptContext, requireRoomFor } from "../receipts.ts";
 import { type Methods, method } from "./method.ts";
 
 /** Accepts only a hash, like geth's methods of these names. */
@@ -57,8 +57,8 @@ const transactionAt = async (context: Context, id: BlockId, index: bigint) => {
   const found = await blockOf(context, id);
   const transaction = found?.value.transactions[Number(index)];
   if (!found || !transaction) return null;
-  const place = { header: found.value.header, hash: found.hash, index: Number(index) };
-  return formatTransaction(transaction, isPending(id) ? undefined : place);
+  const position = { header: found.value.header, hash: found.hash, index: Number(index) };
+  return formatTransaction(transaction, isPending(id) ? undefined : position);
 };
 const rawTransactionAt = async (context: Context, id: BlockId, index: bigint) => {
   const transaction = (await blockOf(context, id))?.value.transactions[Number(index)];
@@ -96,15 +96,15 @@ export const blockMethods: Methods = {
     const found = isPending(id) ? await context.backend.pool.pendingBlock() : undefined;
     if (found) {
       requireRoomFor(found.receipts, context.limits);
-      const place = receiptPlace(context.chain, found.block, hashHeader(found.block.header), found.receipts);
-      return found.receipts.map((_, index) => formatReceipt(place, index));
+      const position = receiptContext(context.chain, found.block, hashHeader(found.block.header), found.receipts);
+      return found.receipts.map((_, index) => formatReceipt(position, index));
     }
     const block = findWholeBlock(context.chain, id);
     if (!block) return null;
     const receipts = context.chain.receipts(block.hash);
     if (!receipts) throw failed("receipts of this block are not available");
     requireRoomFor(receipts, context.limits);
-    const place = receiptPlace(context.chain, block.value, block.hash, receipts);
-    return receipts.map((_, index) => formatReceipt(place, index));
+    const position = receiptContext(context.chain, block.value, block.hash, receipts);
+    return receipts.map((_, index) => formatReceipt(position, index));
   }),
 };

@@ -11,7 +11,7 @@ import type { Json } from "../format/header.ts";
 import { formatReceipt } from "../format/receipt.ts";
 import { formatTransaction } from "../format/transaction.ts";
 import { bytes, hash, optional, uint64OrNumber } from "../parameters.ts";
-import { receiptPlace, requireRoomFor } from "../receipts.ts";
+import { receiptContext, requireRoomFor } from "../receipts.ts";
 import { requireAffordable } from "../transaction-fee.ts";
 import { type Methods, method } from "./method.ts";
 import { contentOf } from "./pool.ts";
@@ -30,7 +30,7 @@ function receiptOf(context: Context, wanted: Hash) {
   const receipts = context.chain.receipts(found.block);
   if (!receipts) throw failed("receipts of this block are not available");
   requireRoomFor(receipts.slice(found.index, found.index + 1), context.limits);
-  return formatReceipt(receiptPlace(context.chain, found.value, found.block, receipts), found.index);
+  return formatReceipt(receiptContext(context.chain, found.value, found.block, receipts), found.index);
 }
 
 /**
@@ -72,7 +72,7 @@ async function sendAndWait(context: Context, raw: Bytes, wantedMs = 0n): Promise
       clearTimeout(timer);
       unsubscribe();
     };
-    const look = () => {
+    const check = () => {
       try {
         const receipt = receiptOf(context, hash);
         if (!receipt) return;
@@ -88,9 +88,9 @@ async function sendAndWait(context: Context, raw: Bytes, wantedMs = 0n): Promise
       reject(new RpcError(codes.notMinedYet, message, toHex(hash)));
     }, waitMs);
     const unsubscribe = context.backend.subscribe((event) => {
-      if (event.type === "head") look();
+      if (event.type === "head") check();
     });
-    look();
+    check();
   });
 }
 

@@ -9,9 +9,9 @@ import type { Access } from "./access.ts";
 import type { Backlog } from "./backlog.ts";
 import { bearerGuard } from "./bearer.ts";
 import type { Dispatch } from "./dispatch.ts";
+import { serveWhole } from "./fast-path.ts";
 import { httpListener } from "./http.ts";
 import { type Client, dismiss, serveSocket } from "./websocket.ts";
-import { serveWhole } from "./whole.ts";
 
 export interface ListenOptions {
   /** Default 127.0.0.1, which other machines can't reach. */

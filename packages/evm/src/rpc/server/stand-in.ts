@@ -2,7 +2,7 @@ import { createServer } from "node:http";
 import { codes, errorBody, RpcError } from "../errors.ts";
 import { errorText } from "./message.ts";
 
-interface Place {
+interface ListenAddress {
   readonly host: string;
   readonly port: number;
 }
@@ -16,14 +16,14 @@ const answer = errorText(
  * Answers every request with an error until the returned function is called. So clients learn immediately that they
  * should try again later, and load balancers choose another node.
  */
-export async function standIn(places: readonly Place[]): Promise<() => Promise<void>> {
-  const servers = await Promise.all(places.map(open));
+export async function standIn(addresses: readonly ListenAddress[]): Promise<() => Promise<void>> {
+  const servers = await Promise.all(addresses.map(open));
   return async () => {
     await Promise.all(servers.map((close) => close()));
   };
 }
 
-async function open({ host, port }: Place): Promise<() => Promise<void>> {
+async function open({ host, port }: ListenAddress): Promise<() => Promise<void>> {
   const server = createServer({ requestTimeout: 5_000 }, (request, response) => {
     request.resume();
     response.writeHead(503, { "content-type": "application/json", "retry-after": "1", connection: "close" });

@@ -69,10 +69,10 @@ function format({ block, calls }: Executed, isFull: boolean): Json {
     ...formatBlock(block, hash, isFull),
     calls: calls.map((call, transactionIndex) => {
       const transactionHash = block.transactions[transactionIndex]!.hash;
-      const place = { header: block.header, hash, transactionHash, transactionIndex };
+      const position = { header: block.header, hash, transactionHash, transactionIndex };
       return {
         returnData: call.result.error === undefined ? toHex(call.result.output) : "0x",
-        logs: call.logs.map(({ log, index }) => formatLog(log, { ...place, logIndex: index })),
+        logs: call.logs.map(({ log, index }) => formatLog(log, { ...position, logIndex: index })),
         gasUsed: toQuantity(call.result.gasUsed),
         maxUsedGas: toQuantity(call.result.gasUsed + call.result.gasRefunded),
         status: toQuantity(call.result.status),

@@ -31,9 +31,9 @@ export function traceCall(context: Context, base: Base, given: CallArguments, co
   precompiles.move(overrides, rules);
   try {
     machine.begin(block, rules, state);
-    const scene = { rules, coinbase: block.coinbase, state, firstLogIndex: 0 };
+    const traceContext = { rules, coinbase: block.coinbase, state, firstLogIndex: 0 };
     const unchecked = { code: true, nonce: true, fee: true };
-    return traceOne(beginTracing(context), transaction, scene, config, unchecked).text;
+    return traceOne(beginTracing(context), transaction, traceContext, config, unchecked).text;
   } finally {
     precompiles.move([], rules);
   }

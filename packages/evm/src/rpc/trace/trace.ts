@@ -26,7 +26,7 @@ export const beginTracing = ({ chain, caller, limits }: Pick<Context, "chain" | 
 });
 
 /** The context in which a transaction is traced. */
-export interface Scene {
+export interface TraceContext {
   readonly rules: ForkRules;
   readonly coinbase: Address;
   /** The state on which the machine's current block is based. */
@@ -38,11 +38,11 @@ export interface Scene {
 export function traceOne(
   replayer: Tracing,
   transaction: Transaction,
-  scene: Scene,
+  context: TraceContext,
   config: TraceConfig,
   unchecked?: TransactOptions["unchecked"],
 ): { readonly text: string; readonly result: TransactionResult } {
-  const recorder = makeRecorder(replayer, transaction, scene, config, tracerFactory(config.tracer));
+  const recorder = makeRecorder(replayer, transaction, context, config, tracerFactory(config.tracer));
   const { shouldAbort } = deadlineIn(timeoutOf(config));
   try {
     const result = again(replayer, transaction, { tracer: recorder, shouldAbort, ...(unchecked && { unchecked }) });
@@ -69,8 +69,8 @@ export function* traceBlock(
       firstLogIndex += again(replayer, transaction).logs.length;
       continue;
     }
-    const scene = { rules, coinbase: header.coinbase, state: parent, firstLogIndex };
-    const { text, result } = traceOne(replayer, transaction, scene, config);
+    const context = { rules, coinbase: header.coinbase, state: parent, firstLogIndex };
+    const { text, result } = traceOne(replayer, transaction, context, config);
     firstLogIndex += result.logs.length;
     yield { transaction, text };
     if (i === index) return;
@@ -80,7 +80,7 @@ export function* traceBlock(
 function makeRecorder(
   { machine, budget }: Tracing,
   transaction: Transaction,
-  { rules, coinbase, state, firstLogIndex }: Scene,
+  { rules, coinbase, state, firstLogIndex }: TraceContext,
   config: TraceConfig,
   factory: TracerFactory,
 ) {

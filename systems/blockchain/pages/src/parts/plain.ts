@@ -25,7 +25,7 @@ const rules: readonly Rule[] = [
     /^Insufficient funds: (\d+) satoshis/,
     ([, have]) => `That is too much: with the fee, it exceeds the ${withUnit(Number(have))} that you can spend.`,
   ],
-  [/nodes relay (\d+) satoshis or more/, ([, least]) => `That is too little. The least is ${withUnit(Number(least))}.`],
+  [/nodes relay (\d+) satoshis or more/, ([, min]) => `That is too little. The least is ${withUnit(Number(min))}.`],
   [/amount is too small to pay the fee/, "That is too little: the fee would take all of it."],
   [
     /^The fee is (\d+) satoshis by now/,

@@ -89,10 +89,10 @@ const asked = 3;
 
 /** Places in a list of `count` words, in ascending order. */
 function randomPlaces(count: number): readonly number[] {
-  const places = Array.from({ length: count }, (_, index) => index);
+  const indexes = Array.from({ length: count }, (_, index) => index);
   const chosen = Array.from({ length: asked }, () => {
     const [random = 0] = crypto.getRandomValues(new Uint32Array(1));
-    return places.splice(random % places.length, 1)[0] as number;
+    return indexes.splice(random % indexes.length, 1)[0] as number;
   });
   return chosen.sort((a, b) => a - b);
 }
@@ -104,16 +104,16 @@ interface CheckProps {
 }
 
 function Check({ words, back, done }: CheckProps) {
-  const [places] = useState(() => randomPlaces(words.length));
+  const [indexes] = useState(() => randomPlaces(words.length));
   const { run, isBusy, error } = useAction(async (form: FormData) => {
-    const wrong = places.filter(
-      (place) =>
-        String(form.get(`${place}`))
+    const wrong = indexes.filter(
+      (index) =>
+        String(form.get(`${index}`))
           .trim()
-          .toLowerCase() !== words[place],
+          .toLowerCase() !== words[index],
     );
     if (wrong.length > 0) {
-      const which = wrong.map((place) => `Word ${place + 1} is another one.`).join(" ");
+      const which = wrong.map((index) => `Word ${index + 1} is another one.`).join(" ");
       throw new TypeError(`${which} Look at what you wrote, or at the words again.`);
     }
     await done();
@@ -126,11 +126,11 @@ function Check({ words, back, done }: CheckProps) {
     <form className="card" onSubmit={submit}>
       <h2>Do you have them?</h2>
       <p>Enter these three words from what you wrote down.</p>
-      {places.map((place, index) => (
-        <label key={place}>
-          Word {place + 1}
+      {indexes.map((position, index) => (
+        <label key={position}>
+          Word {position + 1}
           <input
-            name={`${place}`}
+            name={`${position}`}
             required
             maxLength={20}
             autoComplete="off"

@@ -8,7 +8,7 @@ import type { Steps } from "../../turns.ts";
 import { type CoinChanges, isStepOver } from "../coins/changes.ts";
 import type { Operation } from "../store/database.ts";
 import { historyKey, scriptCoinKey, scriptName, summaryKey, transactionKey } from "../store/keys.ts";
-import { decodeSummary, encodePlace, encodeSummary } from "../store/records.ts";
+import { decodeSummary, encodeSummary, encodeTxPosition } from "../store/records.ts";
 import type { Coin, ScriptSummary } from "../types.ts";
 
 /** The indexes to keep. All are on by default. */
@@ -84,7 +84,7 @@ export function* transactionRows(block: Block, height: number, direction: Direct
   for (const [position, tx] of block.transactions.entries()) {
     const key = transactionKey(txid(tx));
     yield direction === "connect"
-      ? { type: "put", key, value: encodePlace({ height, position, offset }) }
+      ? { type: "put", key, value: encodeTxPosition({ height, position, offset }) }
       : { type: "del", key };
     offset += totalSize(tx);
   }

@@ -4,7 +4,7 @@ import type { Chain } from "../types.ts";
 import { BLOCKS_TO_KEEP } from "./mode.ts";
 
 /** How many new blocks come between two looks at the size. */
-const LOOK_EVERY = 16;
+const CHECK_EVERY_BLOCKS = 16;
 /**
  * The share of the target that is freed at once, and by which the size must grow before the next attempt. Returning
  * space to the disk copies the kept blocks, so it should not happen after each new block.
@@ -26,7 +26,7 @@ export function startPruning(chain: Chain, logger: Logger): () => Promise<void> 
   let work = Promise.resolve();
   let isBusy = false;
 
-  const look = async (): Promise<void> => {
+  const check = async (): Promise<void> => {
     for (;;) {
       const before = await chain.blockBytes();
       if (before <= limit || over.signal.aborted) return;
@@ -38,18 +38,18 @@ export function startPruning(chain: Chain, logger: Logger): () => Promise<void> 
       if (!isAll) logger.info("pruned blocks", { upTo: chain.pruning.last });
     }
   };
-  const lookSoon = (): void => {
+  const checkSoon = (): void => {
     if (isBusy || chain.tip.height < nextHeight) return;
     isBusy = true;
-    nextHeight = chain.tip.height + LOOK_EVERY;
-    work = look()
+    nextHeight = chain.tip.height + CHECK_EVERY_BLOCKS;
+    work = check()
       .catch((error: unknown) => logger.error("blocks can't be pruned", { error }))
       .finally(() => {
         isBusy = false;
       });
   };
-  const stop = chain.onSettled(lookSoon);
-  lookSoon();
+  const stop = chain.onSettled(checkSoon);
+  checkSoon();
   return () => {
     stop();
     over.abort();

@@ -78,7 +78,7 @@ export class Pruner {
       rows.push(...prunedRows(entry, block.header, sizeBytes));
       if (!tree.isActive(entry)) continue;
       const spent = (await store.spent(entry)) ?? [];
-      rows.push(...unindexRows({ block, height, spent }, this.#parts.indexes, keeperOf(holders)));
+      rows.push(...unindexRows({ block, height, spent }, this.#parts.indexes, retentionFilterOf(holders)));
     }
     // Change memory first: who reads the block meanwhile then sees why it is missing.
     for (const entry of pruned) entry.hasBlock = false;
@@ -96,7 +96,7 @@ export class Pruner {
 const isStored = ({ hasBlock }: Entry): boolean => hasBlock;
 
 /** Tells which transactions stay readable. */
-function keeperOf(holders: readonly BlockHolder[]): (tx: Transaction, coins: readonly Coin[]) => boolean {
+function retentionFilterOf(holders: readonly BlockHolder[]): (tx: Transaction, coins: readonly Coin[]) => boolean {
   const watched = new Set(holders.flatMap((holder) => [...(holder.watched?.() ?? [])]));
   const isWatched = (tx: Transaction): boolean => {
     if (watched.size === 0) return false;

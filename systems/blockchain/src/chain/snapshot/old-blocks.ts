@@ -13,7 +13,6 @@ import { collectRows } from "../blocks/collect.ts";
 import { type IndexOptions, ScriptNames, scriptDeltas, scriptRows, transactionRows } from "../blocks/index-rows.ts";
 import { CoinSet, operationsOf } from "../coins/coin-set.ts";
 import { countCoins } from "../coins/scan.ts";
-import { type Examined, examine } from "../examination.ts";
 import type { Rules } from "../rules.ts";
 import { type ChainStore, undoRow } from "../store/chain-store.ts";
 import type { Operation } from "../store/database.ts";
@@ -21,6 +20,7 @@ import { endOf, FACTS, summaryKey, TABLES } from "../store/keys.ts";
 import type { Entry } from "../tree/entry.ts";
 import type { HeaderTree } from "../tree/tree.ts";
 import type { Coin } from "../types.ts";
+import { type ValidatedBlock, validateBlock } from "../validate-block.ts";
 import { clearTables, type SnapshotRecord, snapshotRow } from "./record.ts";
 
 /** Blocks are fetched at most this far above the last checked one. */
@@ -84,10 +84,10 @@ export class OldBlocks {
     const entry = base.ancestor(this.#checked.height + 1);
     const block = entry?.hasBlock ? await store.block(entry) : undefined;
     if (!entry || !block) return false;
-    const examined = await examine({ coins: this.#coins, rules }, block, this.#checked);
-    const refusal = "reason" in examined ? examined : await examined.verdict;
+    const validated = await validateBlock({ coins: this.#coins, rules }, block, this.#checked);
+    const refusal = "reason" in validated ? validated : await validated.verdict;
     if (refusal) throw wrong(`block ${entry.height} before it is invalid (${refusal.reason})`, store.database.dir);
-    const { changes, spent } = examined as Examined;
+    const { changes, spent } = validated as ValidatedBlock;
     const rows = await collectRows(
       [undoRow(entry, spent), { type: "put", key: FACTS.checked, value: entry.hash }],
       operationsOf(changes, TABLES.checkedCoins),

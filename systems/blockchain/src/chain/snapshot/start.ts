@@ -3,10 +3,10 @@ import type { Logger } from "@coracle/pod";
 import { BlockchainError } from "../../errors.ts";
 import { limits } from "../../limits/limits.ts";
 import { hashKey, hashText } from "../../primitives/hash.ts";
+import { MAX_HEADERS } from "../accept-block.ts";
 import { ROOM_FOR_A_BLOCK } from "../activation.ts";
 import type { IndexOptions } from "../blocks/index-rows.ts";
 import { diskFull } from "../errors.ts";
-import { MAX_HEADERS } from "../intake.ts";
 import { Listeners } from "../listeners.ts";
 import type { Rules } from "../rules.ts";
 import { type ChainStore, tipRow } from "../store/chain-store.ts";
@@ -59,7 +59,7 @@ export class SnapshotStart {
   #oldBlocks: OldBlocks | undefined;
   #checking: Promise<void> | undefined;
   /** Something changed while the check was ending. */
-  #mustLookAgain = false;
+  #mustCheckAgain = false;
 
   constructor(parts: SnapshotParts) {
     this.#parts = parts;
@@ -102,7 +102,7 @@ export class SnapshotStart {
 
   /** Checks the old blocks that are stored, in the background. */
   look(): void {
-    this.#mustLookAgain = this.#checking !== undefined;
+    this.#mustCheckAgain = this.#checking !== undefined;
     if (!this.#oldBlocks || this.#checking || this.#over.signal.aborted) return;
     this.#checking = this.#check(this.#oldBlocks)
       .catch((error: unknown) => {
@@ -113,7 +113,7 @@ export class SnapshotStart {
       })
       .finally(() => {
         this.#checking = undefined;
-        if (this.#mustLookAgain) this.look();
+        if (this.#mustCheckAgain) this.look();
       });
   }
 
@@ -130,7 +130,7 @@ export class SnapshotStart {
   async load(path: string): Promise<LoadedSnapshot> {
     const loaded = await this.#parts.change(() => this.#load(path));
     this.#parts.moved(loaded.base);
-    this.#listeners.tell(loaded.base);
+    this.#listeners.notify(loaded.base);
     this.look();
     return loaded;
   }
@@ -214,7 +214,7 @@ export class SnapshotStart {
       await this.#parts.activate();
     });
     logger.info("all blocks before the snapshot are checked", { height: old.base.height });
-    this.#listeners.tell(tree.tip);
+    this.#listeners.notify(tree.tip);
   }
 }
 

@@ -122,7 +122,7 @@ export function historyKey(name: Buffer, height: number, position: number): Buff
   key.writeUInt32BE(position, key.writeUInt32BE(height, 1 + name.length));
   return key;
 }
-export const historyPlace = (bytes: Buffer): { readonly height: number; readonly position: number } => ({
+export const historyPosition = (bytes: Buffer): { readonly height: number; readonly position: number } => ({
   height: bytes.readUInt32BE(bytes.length - 8),
   position: bytes.readUInt32BE(bytes.length - 4),
 });

@@ -10,8 +10,8 @@ export function mergedScan(
   changes: readonly Operation[],
 ): Rows {
   // A change may remove an entry, so ask for one more each.
-  const most = limit + changes.length;
-  const rows = database.scan(Number.isFinite(most) ? { ...range, limit: most } : range);
+  const max = limit + changes.length;
+  const rows = database.scan(Number.isFinite(max) ? { ...range, limit: max } : range);
   const order = range.reverse ? -1 : 1;
   const sorted = changes.toSorted((a, b) => order * Buffer.compare(a.key, b.key));
   return merge(rows, sorted, order, limit);

@@ -113,13 +113,13 @@ export function decodeKept(id: Buffer, bytes: Buffer): Kept {
 }
 
 /** Where a transaction is: its block's height, its position in the block, and its first byte there. */
-export interface Place {
+export interface TxPosition {
   readonly height: number;
   readonly position: number;
   readonly offset: number;
 }
 
-export function encodePlace({ height, position, offset }: Place): Buffer {
+export function encodeTxPosition({ height, position, offset }: TxPosition): Buffer {
   const bytes = Buffer.allocUnsafe(12);
   bytes.writeUInt32LE(height, 0);
   bytes.writeUInt32LE(position, 4);
@@ -127,7 +127,7 @@ export function encodePlace({ height, position, offset }: Place): Buffer {
   return bytes;
 }
 
-export const decodePlace = (bytes: Buffer): Place => ({
+export const decodeTxPosition = (bytes: Buffer): TxPosition => ({
   height: bytes.readUInt32LE(0),
   position: bytes.readUInt32LE(4),
   offset: bytes.readUInt32LE(8),

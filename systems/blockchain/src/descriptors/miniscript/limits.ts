@@ -32,14 +32,14 @@ interface Parts {
 interface Algebra<T> {
   readonly none: T;
   join(a: T, b: T): T;
-  most(a: T, b: T): T;
+  max(a: T, b: T): T;
 }
 
-export const counts: Algebra<number> = { none: 0, join: (a, b) => a + b, most: Math.max };
+export const counts: Algebra<number> = { none: 0, join: (a, b) => a + b, max: Math.max };
 const stacks: Algebra<Stack> = {
   none: { items: 0, peak: 0 },
   join: (a, b) => ({ items: a.items + b.items, peak: Math.max(b.peak, b.items + a.peak) }),
-  most: (a, b) => ({ items: Math.max(a.items, b.items), peak: Math.max(a.peak, b.peak) }),
+  max: (a, b) => ({ items: Math.max(a.items, b.items), peak: Math.max(a.peak, b.peak) }),
 };
 
 const push: Stack = { items: -1, peak: 0 };
@@ -57,9 +57,9 @@ function all<T>({ join, none }: Algebra<T>, ...parts: readonly (T | undefined)[]
   return sum;
 }
 
-function either<T>({ most }: Algebra<T>, a: T | undefined, b: T | undefined): T | undefined {
+function either<T>({ max }: Algebra<T>, a: T | undefined, b: T | undefined): T | undefined {
   if (a === undefined || b === undefined) return a ?? b;
-  return most(a, b);
+  return max(a, b);
 }
 
 /** What an expression with parts costs. `test` and `end` are the costs of its own operations. */

@@ -39,7 +39,7 @@ const MAX_STACK_ITEMS = 1000;
 
 /** Throws `TooLarge`. */
 export function miniscript({ fragment, isTapscript, subs = [], keys = [], number = 0, hash }: Parts): Miniscript {
-  const depth = 1 + subs.reduce((most, sub) => Math.max(most, sub.depth), 0);
+  const depth = 1 + subs.reduce((max, sub) => Math.max(max, sub.depth), 0);
   const count = subs.reduce((sum, sub) => sum + sub.count, 1);
   if (depth > MAX_DEPTH || count > MAX_EXPRESSIONS || subs.length > MAX_CHOICES) throw new TooLarge();
   const properties = subs.map((sub) => sub.properties);

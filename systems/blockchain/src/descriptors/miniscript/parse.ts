@@ -112,8 +112,8 @@ function readPlain(text: string, reader: Reader, depth: number, make: Make): Min
   return found && make({ fragment: name, subs: found });
 }
 
-/** A number from 1 to `most`. */
-function numberOf(text: string, most: number): number | undefined {
+/** A number from 1 to `max`. */
+function numberOf(text: string, max: number): number | undefined {
   const number = /^\d{1,10}$/.test(text) ? Number(text) : 0;
-  return number >= 1 && number <= most ? number : undefined;
+  return number >= 1 && number <= max ? number : undefined;
 }

@@ -2,7 +2,7 @@
  * Calculates what unconfirmed transactions lack to reach a fee rate.
  *
  * Miners take a transaction only together with its unconfirmed ancestors. So whoever spends from a cheap one has to make
- * up for it, or waits longer than the own fee rate suggests. Nothing is lacking if another transaction pays for the
+ * up for it, or confirms later than its own fee rate suggests. Nothing is lacking if another transaction pays for the
  * ancestors already, so this first selects transactions as a miner does (Bitcoin Core's `MiniMiner`).
  */
 import type { OutPoint } from "../../primitives/transaction.ts";
@@ -20,13 +20,13 @@ const MAX_RELATED = 500;
  * `feeRate` is in satoshis per virtual byte. `spent` are outputs that the new transaction spends in any case. If the
  * pool has another transaction that spends them, that one is replaced, and pays for nothing.
  */
-export function missingFee(
+export function bumpFee(
   mempool: Pick<Mempool, "get" | "spender" | "descendantsOf">,
   feeRate: number,
   spent: readonly OutPoint[],
 ): MissingFee {
-  const rivals = spent.flatMap((outpoint) => mempool.spender(outpoint) ?? []);
-  const replaced = new Set(rivals.flatMap((rival) => [rival, ...mempool.descendantsOf(rival)]));
+  const conflicts = spent.flatMap((outpoint) => mempool.spender(outpoint) ?? []);
+  const replaced = new Set(conflicts.flatMap((conflict) => [conflict, ...mempool.descendantsOf(conflict)]));
   /** For each transaction that was looked at, those of its relatives that a miner leaves out. */
   const leftOut = new Map<MempoolEntry, Entries>();
   const leftOutWith = (entry: MempoolEntry): Entries => {

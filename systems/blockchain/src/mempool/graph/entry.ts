@@ -50,7 +50,7 @@ export class PoolEntry implements MempoolEntry {
   readonly ancestors: MutableRelatives;
   readonly descendants: MutableRelatives;
   /** Whether the entry may become invalid on another tip, because it spends a coinbase or has a lock time. */
-  readonly isDelicate: boolean;
+  readonly isReorgSensitive: boolean;
   /** Whether it says itself that it may be replaced (BIP 125). */
   readonly signals: boolean;
   feeDelta = 0;
@@ -71,7 +71,7 @@ export class PoolEntry implements MempoolEntry {
     this.ancestors = { ...own };
     this.descendants = { ...own };
     this.signals = tx.inputs.some(({ sequence }) => sequence < REPLACEABLE_BELOW);
-    this.isDelicate =
+    this.isReorgSensitive =
       tx.lockTime !== 0 ||
       coins.some((coin) => coin.isCoinbase) ||
       tx.inputs.some(({ sequence }) => sequence >>> 31 === 0);

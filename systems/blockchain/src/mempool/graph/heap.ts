@@ -1,7 +1,7 @@
 /** An item and where it is in the heap. */
 interface Slot<T> {
   readonly item: T;
-  place: number;
+  index: number;
 }
 
 /**
@@ -34,10 +34,10 @@ export class IndexedHeap<T> {
   }
 
   add(item: T): void {
-    const slot = { item, place: this.#slots.length };
+    const slot = { item, index: this.#slots.length };
     this.#byItem.set(item, slot);
-    this.#put(slot.place, slot, this.#rankOf(item));
-    this.#settle(slot.place);
+    this.#put(slot.index, slot, this.#rankOf(item));
+    this.#settle(slot.index);
   }
 
   remove(item: T): void {
@@ -46,41 +46,41 @@ export class IndexedHeap<T> {
     this.#byItem.delete(item);
     const [last, rank] = [this.#slots.pop() as Slot<T>, this.#ranks.pop() as number];
     if (last === slot) return;
-    this.#put(slot.place, last, rank);
-    this.#settle(slot.place);
+    this.#put(slot.index, last, rank);
+    this.#settle(slot.index);
   }
 
   /** Call this when the item's rank may have changed. */
   update(item: T): void {
     const slot = this.#byItem.get(item);
     if (!slot) return;
-    this.#ranks[slot.place] = this.#rankOf(item);
-    this.#settle(slot.place);
+    this.#ranks[slot.index] = this.#rankOf(item);
+    this.#settle(slot.index);
   }
 
   /** Yields the items in order of rank, as they were at the first step. */
   *inOrder(): Generator<T> {
     const [slots, ranks] = [this.#slots.slice(), this.#ranks.slice()];
-    const itemAt = (place: number): T => (slots[place] as Slot<T>).item;
+    const itemAt = (index: number): T => (slots[index] as Slot<T>).item;
     const next = new IndexedHeap<number>(
-      (place) => ranks[place] as number,
+      (index) => ranks[index] as number,
       (a, b) => this.#winsTie(itemAt(a), itemAt(b)),
     );
     if (slots.length > 0) next.add(0);
-    for (let place = next.first; place !== undefined; place = next.first) {
-      next.remove(place);
-      yield itemAt(place);
-      for (const child of [2 * place + 1, 2 * place + 2]) if (child < slots.length) next.add(child);
+    for (let index = next.first; index !== undefined; index = next.first) {
+      next.remove(index);
+      yield itemAt(index);
+      for (const child of [2 * index + 1, 2 * index + 2]) if (child < slots.length) next.add(child);
     }
   }
 
   #settle(from: number): void {
-    let place = from;
-    while (place > 0 && this.#isBefore(place, (place - 1) >> 1)) place = this.#swap(place, (place - 1) >> 1);
-    for (let left = 2 * place + 1; left < this.#slots.length; left = 2 * place + 1) {
+    let index = from;
+    while (index > 0 && this.#isBefore(index, (index - 1) >> 1)) index = this.#swap(index, (index - 1) >> 1);
+    for (let left = 2 * index + 1; left < this.#slots.length; left = 2 * index + 1) {
       const below = left + 1 < this.#slots.length && this.#isBefore(left + 1, left) ? left + 1 : left;
-      if (!this.#isBefore(below, place)) return;
-      place = this.#swap(place, below);
+      if (!this.#isBefore(below, index)) return;
+      index = this.#swap(index, below);
     }
   }
 
@@ -98,9 +98,9 @@ export class IndexedHeap<T> {
     return to;
   }
 
-  #put(place: number, slot: Slot<T>, rank: number): void {
-    this.#slots[place] = slot;
-    this.#ranks[place] = rank;
-    slot.place = place;
+  #put(index: number, slot: Slot<T>, rank: number): void {
+    this.#slots[index] = slot;
+    this.#ranks[index] = rank;
+    slot.index = index;
   }
 }

@@ -85,6 +85,6 @@ function checkFees({ candidate, conflicts, replaced }: Replacement, policy: Memp
   }
   const paid = [...replaced].reduce((sum, entry) => sum + entry.modifiedFee, 0);
   if (fee < paid) return tooLow(`, less fees than conflicting txs; ${fee} < ${paid}`);
-  const least = feeAt(policy.incrementalFeeRate, candidate.vsize);
-  return fee - paid < least ? tooLow(`, not enough additional fees to relay; ${fee - paid} < ${least}`) : undefined;
+  const min = feeAt(policy.incrementalFeeRate, candidate.vsize);
+  return fee - paid < min ? tooLow(`, not enough additional fees to relay; ${fee - paid} < ${min}`) : undefined;
 }

@@ -64,25 +64,25 @@ export class Reconstruction {
    * An ambiguous block must be fetched in full.
    */
   static begin(body: CompactBlockBody, pool: Iterable<PoolTransaction>): Reconstruction | "malformed" | "ambiguous" {
-    const places = placesOf(body);
-    if (places === undefined) return "malformed";
-    if (places.byId.size < body.shortIds.length) return "ambiguous";
-    const { transactions, byId } = places;
+    const positions = positionsOf(body);
+    if (positions === undefined) return "malformed";
+    if (positions.byId.size < body.shortIds.length) return "ambiguous";
+    const { transactions, byId } = positions;
     const idOf = shortIds(body.header, body.nonce);
     const disputed = new Set<number>();
     for (const { tx, wtxid: id } of byId.size > 0 ? pool : []) {
-      const place = byId.get(idOf(id));
-      if (place === undefined) continue;
-      if (transactions[place] !== undefined) disputed.add(place);
-      transactions[place] = tx;
+      const index = byId.get(idOf(id));
+      if (index === undefined) continue;
+      if (transactions[index] !== undefined) disputed.add(index);
+      transactions[index] = tx;
     }
-    for (const place of disputed) transactions[place] = undefined;
+    for (const index of disputed) transactions[index] = undefined;
     return new Reconstruction(body.header, transactions);
   }
 
   /** The positions of the transactions that must be requested. */
   get missing(): readonly number[] {
-    return [...this.#transactions.keys()].filter((place) => this.#transactions[place] === undefined);
+    return [...this.#transactions.keys()].filter((index) => this.#transactions[index] === undefined);
   }
 
   /**
@@ -93,19 +93,19 @@ export class Reconstruction {
     const { missing } = this;
     if (rest.length !== missing.length) return undefined;
     const transactions = [...this.#transactions] as Transaction[];
-    for (const [i, place] of missing.entries()) transactions[place] = rest[i] as Transaction;
+    for (const [i, index] of missing.entries()) transactions[index] = rest[i] as Transaction;
     return { header: this.header, transactions };
   }
 }
 
-interface Places {
+interface Positions {
   /** All positions, with the transactions that were included in full. */
   readonly transactions: (Transaction | undefined)[];
   /** From short id to the transaction's position. */
   readonly byId: ReadonlyMap<number, number>;
 }
 
-function placesOf({ shortIds: ids, prefilled }: CompactBlockBody): Places | undefined {
+function positionsOf({ shortIds: ids, prefilled }: CompactBlockBody): Positions | undefined {
   const count = ids.length + prefilled.length;
   if (count === 0 || count > MAX_TRANSACTIONS || prefilled.some(({ index }) => index >= count)) return undefined;
   const transactions = new Array<Transaction | undefined>(count).fill(undefined);

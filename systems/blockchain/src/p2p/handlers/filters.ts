@@ -36,12 +36,12 @@ async function accept(
   return isServed ? { filters, stop } : refuse(`requested invalid block hash: ${hashText(hash)}`);
 }
 
-/** The blocks of a request from its first height on, at most `most`. */
+/** The blocks of a request from its first height on, at most `max`. */
 async function acceptRange(
   net: NetState,
   peer: Peer,
   range: FilterRangeBody,
-  most: number,
+  max: number,
 ): Promise<(Wanted & { readonly entries: readonly ChainEntry[] }) | undefined> {
   const wanted = await accept(net, peer, range);
   if (!wanted) return undefined;
@@ -50,7 +50,7 @@ async function acceptRange(
   if (start > stop)
     return refuse(`sent invalid getcfilters/getcfheaders with start height ${start} and stop height ${stop}`);
   const count = stop - start + 1;
-  if (count > most) return refuse(`requested too many cfilters/cfheaders: ${count} / ${most}`);
+  if (count > max) return refuse(`requested too many cfilters/cfheaders: ${count} / ${max}`);
   const entries: ChainEntry[] = [];
   for (let at: ChainEntry | undefined = wanted.stop; at && entries.length < count; at = at.parent) entries.push(at);
   return { ...wanted, entries: entries.reverse() };

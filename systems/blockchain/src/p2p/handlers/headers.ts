@@ -33,13 +33,13 @@ export function askForHeaders(net: NetState, peer: Peer, from = beforeOf(net.cha
 const beforeOf = (entry: ChainEntry): ChainEntry => entry.parent ?? entry;
 
 /**
- * The entries of the active chain after the fork with the locator: at most `most`, and none after the requested stop.
+ * The entries of the active chain after the fork with the locator: at most `max`, and none after the requested stop.
  */
-function following(net: NetState, { locator, stop }: LocatorBody, most: number): ChainEntry[] {
+function following(net: NetState, { locator, stop }: LocatorBody, max: number): ChainEntry[] {
   const { chain } = net;
   const entries: ChainEntry[] = [];
   let height = chain.findFork(locator).height + 1;
-  for (let entry = chain.at(height); entry && entries.length < most; entry = chain.at(++height)) {
+  for (let entry = chain.at(height); entry && entries.length < max; entry = chain.at(++height)) {
     entries.push(entry);
     if (entry.hash.equals(stop)) break;
   }
@@ -122,10 +122,10 @@ export function leastWork({ chain: { tip }, minimumWork }: NetState): bigint {
 export function hasTooLittleWork(
   { chain, minimumWork }: NetState,
   headers: readonly BlockHeader[],
-  least = minimumWork,
+  min = minimumWork,
 ): boolean {
   const parent = chain.entry((headers[0] as BlockHeader).previous);
-  return parent !== undefined && headers.reduce((sum, { bits }) => sum + workOf(bits), parent.work) < least;
+  return parent !== undefined && headers.reduce((sum, { bits }) => sum + workOf(bits), parent.work) < min;
 }
 
 /**

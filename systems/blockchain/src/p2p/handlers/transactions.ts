@@ -46,7 +46,7 @@ function onRefused(net: NetState, peer: Peer, tx: Transaction, result: Refused):
   // Remember only the wtxid: with another witness the same transaction may be valid. Without a witness, the wtxid is the
   // id itself, so anybody could keep out a payment by sending it without its witness first.
   if (!result.lacksWitness) net.refused.add(hashKey(wtxid(tx)));
-  // Here the outputs that it spends are why, and no witness changes them.
+  // This rejection depends only on the spent outputs. No other witness can cure it, so remember the txid too.
   if (result.reason === "bad-txns-nonstandard-inputs") net.refused.add(hashKey(txid(tx)));
   const { reason, detail } = result;
   net.logger.debug("transaction not taken", { ...idsOf(tx), peer: peer.address, id: peer.id, reason, detail });

@@ -71,7 +71,7 @@ export class Dialer {
   tick(): void {
     const { knownPeers, clock, isConnected, dialsStrangers } = this.#options;
     const isTaken = (key: string): boolean => this.#dialling.has(key) || this.#self.has(key);
-    for (const entry of knownPeers.due(clock.now(), this.#places(clock.now()), isTaken)) {
+    for (const entry of knownPeers.due(clock.now(), this.#freeSlots(clock.now()), isTaken)) {
       if (entry.source === "gossip" && !dialsStrangers) continue;
       // Postpone connected addresses: otherwise every tick would look up all their names in the DNS.
       if (isConnected(entry.host, entry.port)) knownPeers.postpone(entry.host, entry.port, clock.now() + RECHECK_MS);
@@ -80,7 +80,7 @@ export class Dialer {
   }
 
   /** How many addresses may be dialled now. */
-  #places(nowMs: number): number {
+  #freeSlots(nowMs: number): number {
     const { maxOutbound, outbound } = this.#options;
     const free = maxOutbound - outbound();
     if (free > 0) this.#fullMs = Number.POSITIVE_INFINITY;

@@ -18,10 +18,10 @@ export interface DownloadTiming {
   /** The shortest time after which idle peers are asked for blocks that were requested from another. */
   readonly contestedMs?: number;
   /** How many times a peer may be late before it is disconnected. */
-  readonly patience: number;
+  readonly maxDelays: number;
 }
 
-export const DOWNLOAD_TIMING: DownloadTiming = { perPeer: 16, stallMs: 15_000, contestedMs: 5_000, patience: 2 };
+export const DOWNLOAD_TIMING: DownloadTiming = { perPeer: 16, stallMs: 15_000, contestedMs: 5_000, maxDelays: 2 };
 
 const MAX_CONTESTED_MS = 64_000;
 
@@ -155,7 +155,7 @@ export class BlockDownloads {
     for (const [peer, debt] of this.#debts) {
       if (debt.keys.size === 0 || nowMs - debt.sinceMs < this.#timing.stallMs) continue;
       debt.strikes++;
-      late.push({ peer, keys: [...debt.keys], isGivenUp: debt.strikes >= this.#timing.patience });
+      late.push({ peer, keys: [...debt.keys], isGivenUp: debt.strikes >= this.#timing.maxDelays });
       this.#release(debt);
     }
     return late;
@@ -193,15 +193,15 @@ export class BlockDownloads {
 
   #leastBusy(sources: readonly Source[], block: Wanted): Source | undefined {
     let best: Source | undefined;
-    let least = this.#timing.perPeer;
+    let min = this.#timing.perPeer;
     for (const source of sources) {
       const owed = this.#debts.get(source.peer)?.keys.size ?? 0;
       const strikes = this.#debts.get(source.peer)?.strikes ?? 0;
       // A peer that was late gets a block only if no other has room.
       const load = strikes > 0 ? Math.max(owed, this.#timing.perPeer - 1) : owed;
-      if (load >= least || owed >= this.#timing.perPeer || !source.has(block)) continue;
+      if (load >= min || owed >= this.#timing.perPeer || !source.has(block)) continue;
       best = source;
-      least = load;
+      min = load;
     }
     return best;
   }

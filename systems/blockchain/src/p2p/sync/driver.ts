@@ -45,8 +45,8 @@ export function endLate(net: NetState): void {
 }
 
 /** Disconnects an outbound peer if there are more than there are places, but never one that has blocks for us. */
-export function endExtra(net: NetState, outbound: readonly Peer[], places: number): void {
-  if (outbound.length <= places) return;
+export function endExtra(net: NetState, outbound: readonly Peer[], freeSlots: number): void {
+  if (outbound.length <= freeSlots) return;
   const idle = outbound.filter((peer) => !isAhead(net, peer));
   const worst = whoIsTooMany(idle, net.clock.now());
   if (worst) net.disconnect(worst, "another takes its place");

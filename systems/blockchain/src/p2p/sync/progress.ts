@@ -55,9 +55,9 @@ export class SyncProgress {
     const company = companyOf(view);
     if (company === "sources") return true;
     if (!isBehind(view.chain.tip, view.chain.bestHeader)) return false;
-    const patienceMs = TIMEOUT_MS[this.#wasInStep ? "inStepBefore" : "neverInStep"][company];
+    const timeoutMs = TIMEOUT_MS[this.#wasInStep ? "inStepBefore" : "neverInStep"][company];
     const waitedMs = company === this.#company ? nowMs - this.#sinceMs : 0;
-    return waitedMs < patienceMs;
+    return waitedMs < timeoutMs;
   }
 }
 

@@ -129,14 +129,14 @@ export class EncryptedChannel implements Channel {
   /** Returns false until all of the peer's garbage has arrived. */
   #skipGarbage({ terminator }: Session): boolean {
     if (this.#hasTerminator) return true;
-    const most = MAX_GARBAGE + TERMINATOR_BYTES;
-    const garbageBytes = this.#received.peek(most).indexOf(terminator);
+    const max = MAX_GARBAGE + TERMINATOR_BYTES;
+    const garbageBytes = this.#received.peek(max).indexOf(terminator);
     if (garbageBytes >= 0) {
       this.#associated = Buffer.from(this.#received.take(garbageBytes));
       this.#received.take(TERMINATOR_BYTES);
       this.#hasTerminator = true;
-    } else if (this.#received.length >= most) {
-      throw new P2pError("malformed", `no end of the key exchange within ${most} bytes`);
+    } else if (this.#received.length >= max) {
+      throw new P2pError("malformed", `no end of the key exchange within ${max} bytes`);
     }
     return this.#hasTerminator;
   }

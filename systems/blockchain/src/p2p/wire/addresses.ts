@@ -7,7 +7,7 @@ import { P2pError } from "../errors.ts";
 import type { NetAddress, TimedAddress } from "./types.ts";
 
 const V4_PREFIX = Buffer.from("00000000000000000000ffff", "hex");
-const V2_LONGEST = 512;
+const V2_MAX_ADDRESS_BYTES = 512;
 const IPV4 = 1;
 const IPV6 = 2;
 const LENGTHS: Readonly<Record<number, number>> = { [IPV4]: 4, [IPV6]: 16 };
@@ -39,7 +39,7 @@ export function readAddressV2(reader: ByteReader): TimedAddress | undefined {
   const time = reader.u32();
   const services = BigInt(reader.compactSize(Number.MAX_SAFE_INTEGER));
   const network = reader.u8();
-  const bytes = reader.varBytes(V2_LONGEST);
+  const bytes = reader.varBytes(V2_MAX_ADDRESS_BYTES);
   const port = readPort(reader);
   const wanted = LENGTHS[network];
   if (wanted === undefined) return undefined;

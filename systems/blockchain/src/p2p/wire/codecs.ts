@@ -31,13 +31,13 @@ const V1_ADDRESS_BYTES = 30;
  * one has an address of 512 bytes.
  */
 const V2_LEAST_BYTES = 9;
-const V2_MOST_BYTES = 4 + 9 + 1 + 3 + 512 + 2;
+const V2_MAX_ENTRY_BYTES = 4 + 9 + 1 + 3 + 512 + 2;
 /** The limit for short messages. It leaves room for fields that later versions append. */
 const GROWING_BYTES = 1024;
 
-function readList<T>(reader: ByteReader, most: number, elementBytes: number, read: () => T): T[] {
+function readList<T>(reader: ByteReader, max: number, elementBytes: number, read: () => T): T[] {
   const count = reader.count(elementBytes);
-  if (count > most) throw new P2pError("misbehaving", `${count} elements, ${most} are the most`);
+  if (count > max) throw new P2pError("misbehaving", `${count} elements, ${max} are the most`);
   return Array.from({ length: count }, read);
 }
 
@@ -147,7 +147,7 @@ const ROWS: { readonly [C in Command]: Codec<Bodies[C]> } = {
     write: (writer, { addresses }) => void writer.list(addresses, (address) => writeTimedAddress(writer, address)),
   },
   addrv2: {
-    maxBytes: COUNT_BYTES + LIMITS.addresses * V2_MOST_BYTES,
+    maxBytes: COUNT_BYTES + LIMITS.addresses * V2_MAX_ENTRY_BYTES,
     read: (reader) => ({
       addresses: readList(reader, LIMITS.addresses, V2_LEAST_BYTES, () => readAddressV2(reader)).filter(
         (address) => address !== undefined,

@@ -13,21 +13,21 @@ const MIN_TRANSACTION_BYTES = 10;
 const MAX_INDEX = 0xffff;
 
 /** Returns a function that reads the next position. Each is higher than the one before. */
-function placeReader(reader: ByteReader): () => number {
+function indexReader(reader: ByteReader): () => number {
   let next = 0;
   return () => {
-    const place = next + reader.compactSize();
-    if (place > MAX_INDEX) throw new P2pError("malformed", "a place beyond the end of any block");
-    next = place + 1;
-    return place;
+    const index = next + reader.compactSize();
+    if (index > MAX_INDEX) throw new P2pError("malformed", "a place beyond the end of any block");
+    next = index + 1;
+    return index;
   };
 }
 
-function placeWriter(writer: ByteWriter): (place: number) => void {
+function indexWriter(writer: ByteWriter): (index: number) => void {
   let next = 0;
-  return (place) => {
-    writer.compactSize(place - next);
-    next = place + 1;
+  return (index) => {
+    writer.compactSize(index - next);
+    next = index + 1;
   };
 }
 
@@ -44,9 +44,9 @@ export const cmpctblock: Codec<CompactBlockBody> = {
     const header = readHeader(reader);
     const nonce = reader.u64();
     const shortIds = readList(reader, SHORT_ID_BYTES, () => reader.u32() + reader.u16() * 0x100000000);
-    const place = placeReader(reader);
+    const index = indexReader(reader);
     const prefilled = readList(reader, 1 + MIN_TRANSACTION_BYTES, () => ({
-      index: place(),
+      index: index(),
       transaction: readTransaction(reader),
     }));
     // Copy the hashes. As views they would keep the whole message in memory as long as the header exists.
@@ -57,9 +57,9 @@ export const cmpctblock: Codec<CompactBlockBody> = {
     writeHeader(writer, header);
     writer.u64(nonce);
     writer.list(shortIds, (id) => writer.u32(id % 0x100000000).u16(Math.floor(id / 0x100000000)));
-    const place = placeWriter(writer);
+    const position = indexWriter(writer);
     writer.list(prefilled, ({ index, transaction }) => {
-      place(index);
+      position(index);
       writeTransaction(writer, transaction);
     });
   },
@@ -67,8 +67,8 @@ export const cmpctblock: Codec<CompactBlockBody> = {
 
 export const getblocktxn: Codec<Bodies["getblocktxn"]> = {
   maxBytes: 32 + COUNT_BYTES + 3 * (MAX_INDEX + 1),
-  read: (reader) => ({ hash: reader.hash(), indexes: readList(reader, 1, placeReader(reader)) }),
-  write: (writer, { hash, indexes }) => void writer.bytes(hash).list(indexes, placeWriter(writer)),
+  read: (reader) => ({ hash: reader.hash(), indexes: readList(reader, 1, indexReader(reader)) }),
+  write: (writer, { hash, indexes }) => void writer.bytes(hash).list(indexes, indexWriter(writer)),
 };
 
 export const blocktxn: Codec<Bodies["blocktxn"]> = {

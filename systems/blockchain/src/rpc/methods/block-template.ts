@@ -67,10 +67,10 @@ function waitForChange(context: RpcContext, id: string, { signal }: Call): Promi
 }
 
 function templateView(context: RpcContext, template: BlockTemplate): object {
-  const places = new Map(template.entries.map((entry, index) => [hashKey(entry.txid), index + 1]));
+  const indexes = new Map(template.entries.map((entry, index) => [hashKey(entry.txid), index + 1]));
   // By the inputs, since the mempool's links change while the answer is written.
   const parentsOf = ({ inputs }: Transaction): number[] => [
-    ...new Set(inputs.flatMap(({ prevout }) => places.get(hashKey(prevout.hash)) ?? [])),
+    ...new Set(inputs.flatMap(({ prevout }) => indexes.get(hashKey(prevout.hash)) ?? [])),
   ];
   return {
     capabilities: ["proposal"],

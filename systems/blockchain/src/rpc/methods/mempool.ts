@@ -12,7 +12,7 @@ import { coins } from "../views/numbers.ts";
 const NONE: readonly MempoolEntry[] = [];
 
 /** What changes of an entry as others come and go. A long answer shows all entries as they were at one moment. */
-function momentOf(entry: MempoolEntry) {
+function snapshotOf(entry: MempoolEntry) {
   const { ancestors, descendants, parents, children, modifiedFee, isReplaceable } = entry;
   return {
     entry,
@@ -29,27 +29,27 @@ function momentOf(entry: MempoolEntry) {
   };
 }
 
-function entryView(moment: ReturnType<typeof momentOf>): object {
-  const { vsize, weight, time, height, wtxid, fee } = moment.entry;
+function entryView(snapshot: ReturnType<typeof snapshotOf>): object {
+  const { vsize, weight, time, height, wtxid, fee } = snapshot.entry;
   return {
     vsize,
     weight,
     time,
     height,
-    descendantcount: moment.descendantCount,
-    descendantsize: moment.descendantSize,
-    ancestorcount: moment.ancestorCount,
-    ancestorsize: moment.ancestorSize,
+    descendantcount: snapshot.descendantCount,
+    descendantsize: snapshot.descendantSize,
+    ancestorcount: snapshot.ancestorCount,
+    ancestorsize: snapshot.ancestorSize,
     wtxid: hashText(wtxid),
     fees: {
       base: coins(fee),
-      modified: coins(moment.modifiedFee),
-      ancestor: coins(moment.ancestorFees),
-      descendant: coins(moment.descendantFees),
+      modified: coins(snapshot.modifiedFee),
+      ancestor: coins(snapshot.ancestorFees),
+      descendant: coins(snapshot.descendantFees),
     },
-    depends: idsOf(moment.parents),
-    spentby: idsOf(moment.children),
-    "bip125-replaceable": moment.isReplaceable,
+    depends: idsOf(snapshot.parents),
+    spentby: idsOf(snapshot.children),
+    "bip125-replaceable": snapshot.isReplaceable,
     // Every transaction was announced to all peers when it came.
     unbroadcast: false,
   };
@@ -65,7 +65,10 @@ function entryOf({ mempool }: RpcContext, txid: Buffer): MempoolEntry {
 
 function listed(entries: Iterable<MempoolEntry>, isVerbose: boolean): unknown {
   if (!isVerbose) return idsOf([...entries]);
-  return lazyObject(Array.from(entries, momentOf), (moment) => [hashText(moment.entry.txid), entryView(moment)]);
+  return lazyObject(Array.from(entries, snapshotOf), (snapshot) => [
+    hashText(snapshot.entry.txid),
+    entryView(snapshot),
+  ]);
 }
 
 function info({ mempool }: RpcContext): object {
@@ -149,7 +152,7 @@ export const mempoolMethods: readonly RpcMethod[] = [
     },
   ),
   rpc("getmempoolentry", "Blockchain", "one that waits", { txid }, (context, values) =>
-    entryView(momentOf(entryOf(context, values.txid))),
+    entryView(snapshotOf(entryOf(context, values.txid))),
   ),
   rpc("getmempoolancestors", "Blockchain", "what it depends on", { txid, verbose }, (context, values) =>
     listed(context.mempool.ancestorsOf(entryOf(context, values.txid)), values.verbose),

@@ -45,7 +45,7 @@ function judge({ mempool }: RpcContext, transactions: readonly Transaction[]) {
 }
 
 function test(context: RpcContext, transactions: readonly Transaction[], maxFeeRate: number): object[] {
-  const { maxFeeRate: most } = maxFeeRateOf(maxFeeRate) ?? {};
+  const { maxFeeRate: max } = maxFeeRateOf(maxFeeRate) ?? {};
   const { message, isPolicy, outcomes } = judge(context, transactions);
   let isOver = false;
   return transactions.map((tx) => {
@@ -54,7 +54,7 @@ function test(context: RpcContext, transactions: readonly Transaction[], maxFeeR
     if (!outcome || outcome.kind === "known") return ids;
     if (outcome.kind === "rejected") return { ...ids, allowed: false, "reject-reason": reasonOf(outcome.reason) };
     const { entry } = outcome;
-    if (most === undefined || entry.fee <= feeAt(most, entry.vsize))
+    if (max === undefined || entry.fee <= feeAt(max, entry.vsize))
       return { ...ids, allowed: true, vsize: entry.vsize, fees: feesView(outcome) };
     // Its children would not be sent either, so nothing is said about them.
     isOver = true;

@@ -82,8 +82,8 @@ async function send(
 }
 
 /** Refuses outputs that nobody can ever spend, if they are worth more than the caller wants to lose. */
-function checkBurn(tx: Transaction, most: number): void {
-  if (tx.outputs.some(({ value, script }) => value > satoshis(most) && (isUnspendable(script) || !isComplete(script))))
+function checkBurn(tx: Transaction, max: number): void {
+  if (tx.outputs.some(({ value, script }) => value > satoshis(max) && (isUnspendable(script) || !isComplete(script))))
     throw new RpcError("verify", "Unspendable output exceeds maximum configured by user (maxburnamount)");
 }
 

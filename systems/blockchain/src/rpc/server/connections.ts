@@ -6,19 +6,19 @@
 import type { Socket } from "node:net";
 
 export class Connections {
-  readonly #most: number;
+  readonly #max: number;
   readonly #open = new Set<Socket>();
   /** Those without a password, the longest silent first. */
   readonly #strangers = new Set<Socket>();
 
-  constructor(most: number) {
-    this.#most = most;
+  constructor(max: number) {
+    this.#max = max;
   }
 
   /** Closes the new connection if only those with a password are connected. */
   add(socket: Socket): void {
     const [silent = socket] = this.#strangers;
-    if (this.#open.size >= this.#most) this.#end(silent);
+    if (this.#open.size >= this.#max) this.#end(silent);
     if (socket.destroyed) return;
     this.#open.add(socket);
     this.#strangers.add(socket);

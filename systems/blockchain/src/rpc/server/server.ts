@@ -51,7 +51,7 @@ export interface RpcServerOptions {
   readonly maxAnswerBytes?: number;
 }
 
-interface Places {
+interface Capacity {
   readonly calls: Room;
   readonly rest: Room;
   readonly connections: Connections;
@@ -69,7 +69,7 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
     idleMs,
     stopping: stopping.signal,
   });
-  const places: Places = {
+  const capacity: Capacity = {
     calls: room(MAX_BODY_BYTES, MAX_CALLS, 2 * maxAnswerBytes),
     rest: room(MAX_REST_BYTES, MAX_REST_CALLS, maxAnswerBytes),
     connections,
@@ -79,7 +79,7 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
   server.on("connection", (socket) => connections.add(socket));
   server.on("request", (request, response) => {
     if (!isClient(request.socket.remoteAddress ?? "")) return void end(response, 403, "");
-    serve(request, response, { ...options, guard }, places).catch((error: unknown) => {
+    serve(request, response, { ...options, guard }, capacity).catch((error: unknown) => {
       options.logger.warn("a call could not be answered", { reason: messageOf(error) });
       response.destroy();
     });
@@ -117,14 +117,14 @@ async function serve(
   request: IncomingMessage,
   response: ServerResponse,
   { access, invoke, guard, rest, logger, maxAnswerBytes: maxBytes }: RpcServerOptions & { guard: RequestGuard },
-  places: Places,
+  capacity: Capacity,
 ): Promise<void> {
   const { url = "/", socket } = request;
-  places.connections.heard(socket);
+  capacity.connections.heard(socket);
   const stranger = fromBrowser(request) ? guard(request) : undefined;
   if (stranger) return void end(response, stranger.status, `${stranger.message}\n`);
   if (rest && url.startsWith(REST_PATH))
-    return exchange(request, response, places.rest, (body, signal, holding) =>
+    return exchange(request, response, capacity.rest, (body, signal, holding) =>
       rest(url, body, signal, { maxBytes, holding }),
     );
   if (url.length > MAX_URL_LENGTH) return void end(response, 400, "");
@@ -135,13 +135,13 @@ async function serve(
     response.setHeader("WWW-Authenticate", 'Basic realm="jsonrpc"');
     return void end(response, 401, "");
   }
-  places.connections.trust(socket);
+  capacity.connections.trust(socket);
   const noted: Invoke = (name, params, call) => {
     // Anything may be a name here.
     logger.debug("call", { method: /^\w{1,64}$/.test(name) ? name : "unknown" });
     return invoke(name, params, call);
   };
-  return exchange(request, response, places.calls, async (body, signal, holding) => {
+  return exchange(request, response, capacity.calls, async (body, signal, holding) => {
     const call = { signal, wallet: wallet || undefined };
     return { ...(await answer(body.toString("utf8"), noted, call, { maxBytes, holding })), type: JSON_TYPE };
   });

@@ -22,8 +22,8 @@ interface Measured {
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, one) => total + one, 0);
 const quotient = (a: number, b: number): number => (b === 0 ? 0 : Math.trunc(a / b));
 /** Math.min and Math.max take too many arguments for the stack if a block is full. */
-const least = (numbers: readonly number[]): number => numbers.reduce((a, b) => Math.min(a, b), numbers[0] ?? 0);
-const most = (numbers: readonly number[]): number => numbers.reduce((a, b) => Math.max(a, b), 0);
+const min = (numbers: readonly number[]): number => numbers.reduce((a, b) => Math.min(a, b), numbers[0] ?? 0);
+const max = (numbers: readonly number[]): number => numbers.reduce((a, b) => Math.max(a, b), 0);
 
 function truncatedMedian(numbers: readonly number[]): number {
   const sorted = numbers.toSorted((a, b) => a - b);
@@ -74,14 +74,14 @@ export function blockStats(block: Block, spent: readonly (readonly Coin[])[], is
     avgtxsize: quotient(sum(sizes), transactions.length),
     feerate_percentiles: feeRatePercentiles(transactions),
     ins: inputs,
-    maxfee: most(fees),
-    maxfeerate: most(rates),
-    maxtxsize: most(sizes),
+    maxfee: max(fees),
+    maxfeerate: max(rates),
+    maxtxsize: max(sizes),
     medianfee: truncatedMedian(fees),
     mediantxsize: truncatedMedian(sizes),
-    minfee: least(fees),
-    minfeerate: least(rates),
-    mintxsize: least(sizes),
+    minfee: min(fees),
+    minfeerate: min(rates),
+    mintxsize: min(sizes),
     outs: outputs.length,
     swtotal_size: sum(segwit.map((tx) => tx.size)),
     swtotal_weight: sum(segwit.map((tx) => tx.weight)),

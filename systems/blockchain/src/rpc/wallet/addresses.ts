@@ -65,7 +65,7 @@ export const addressMethods: readonly RpcMethod[] = [
     async (wallet, values) => {
       if (values.newsize < 0 || values.newsize > MAX_WATCHED)
         throw new RpcError("invalidParameter", "Invalid parameter, expected valid size.");
-      await wallet.lookFurther(values.newsize);
+      await wallet.extendLookAhead(values.newsize);
       return null;
     },
   ),

@@ -81,13 +81,13 @@ function* scriptsOf(addresses: readonly string[], network: RpcContext["chain"]["
 }
 
 /** The first coins that together are worth at least this much. */
-function upTo(found: readonly Coin[], least = Number.POSITIVE_INFINITY): readonly Coin[] {
+function upTo(found: readonly Coin[], min = Number.POSITIVE_INFINITY): readonly Coin[] {
   let sum = 0;
   const taken: Coin[] = [];
   for (const coin of found) {
     taken.push(coin);
     sum += coin.value;
-    if (sum >= least) break;
+    if (sum >= min) break;
   }
   return taken;
 }

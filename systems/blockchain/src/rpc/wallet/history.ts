@@ -21,7 +21,7 @@ export const isReward = ({ category }: HistoryEntry): boolean =>
 export const confirmationsOf = (status: TransactionStatus, isOrphan = false): number =>
   !isOrphan && (status.kind === "confirmed" || status.kind === "conflicted") ? status.depth : 0;
 
-const placeView = (status: TransactionStatus, isTrusted: boolean) =>
+const confirmationView = (status: TransactionStatus, isTrusted: boolean) =>
   status.kind === "confirmed"
     ? {
         blockhash: status.blockHash,
@@ -46,7 +46,7 @@ function transactionPart(transaction: WalletTransaction, context: RpcContext) {
   return {
     confirmations: confirmationsOf(status, line?.category === "orphan"),
     ...(line && isReward(line) && { generated: true }),
-    ...placeView(status, trusted),
+    ...confirmationView(status, trusted),
     txid,
     wtxid,
     walletconflicts: conflicts,

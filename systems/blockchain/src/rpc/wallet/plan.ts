@@ -58,10 +58,10 @@ export function withFeePayers(
   scriptOf: (address: string) => Buffer | undefined,
 ): PaymentOutput[] {
   const chosen = new Set<number>();
-  const places = new Map(outputs.map(({ script }, at) => [script.toString("hex"), at] as const).reverse());
-  const placeOf = (script: Buffer | undefined): number | undefined => script && places.get(script.toString("hex"));
+  const indexes = new Map(outputs.map(({ script }, at) => [script.toString("hex"), at] as const).reverse());
+  const indexOf = (script: Buffer | undefined): number | undefined => script && indexes.get(script.toString("hex"));
   for (const one of payerList(given)) {
-    const at = typeof one === "number" ? one : placeOf(scriptOf(String(one)));
+    const at = typeof one === "number" ? one : indexOf(scriptOf(String(one)));
     if (at === undefined) continue;
     if (typeof one === "number" && chosen.has(at)) refuse(`Invalid parameter, duplicated position: ${at}`);
     if (at < 0) refuse(`Invalid parameter, negative position: ${at}`);

@@ -41,7 +41,7 @@ function* received(wallet: Wallet, filter: Filter): Steps<ReadonlyMap<string, re
 const sumOf = (lines: readonly HistoryEntry[]): number => lines.reduce((sum, { amount }) => sum + amount, 0);
 
 const leastDepth = (lines: readonly HistoryEntry[]): number =>
-  lines.length === 0 ? 0 : lines.reduce((least, { status }) => Math.min(least, confirmationsOf(status)), Infinity);
+  lines.length === 0 ? 0 : lines.reduce((min, { status }) => Math.min(min, confirmationsOf(status)), Infinity);
 
 function* byAddress(wallet: Wallet, filter: Filter, withEmpty: boolean, only: string | undefined): Steps<unknown> {
   const found = yield* received(wallet, filter);

@@ -49,7 +49,7 @@ export class WalletFile {
 
   /** Writes one record to a file of its own. Rejects with `bad-file` if that is this file, which has other wallets too. */
   async backup(record: WalletRecord, path: string): Promise<void> {
-    if ((await placeOf(path)) === (await placeOf(this.#path)))
+    if ((await realPathOf(path)) === (await realPathOf(this.#path)))
       throw new WalletError("bad-file", `Error: Wallet backup failed! ${path} is the wallet file itself.`);
     await replaceFile(path, encodeWallets({ network: this.#document.network, wallets: [record] }));
   }
@@ -72,7 +72,7 @@ export class WalletFile {
 }
 
 /** The path without links in its folders. A link at its end is replaced, not followed. */
-async function placeOf(path: string): Promise<string> {
+async function realPathOf(path: string): Promise<string> {
   const folder = await realpath(dirname(path)).catch(() => dirname(path));
   return join(folder, basename(path));
 }

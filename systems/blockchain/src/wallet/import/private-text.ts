@@ -17,14 +17,14 @@ export function joinedText(known: string | undefined, given: string, prefixes: D
   if (better.size === 0) return given;
   return withChecksum(
     expressionText(
-      withKeys(expression, (key) => mostPrivate(better.get(key) ?? key)),
+      withKeys(expression, (key) => preferPrivate(better.get(key) ?? key)),
       "private",
     )!,
   );
 }
 
 /** A key whose private text is its public one if there is no other. */
-const mostPrivate = (key: KeyExpression): KeyExpression => ({
+const preferPrivate = (key: KeyExpression): KeyExpression => ({
   isRange: key.isRange,
   hasPrivateKey: key.hasPrivateKey,
   publicKeyBytes: key.publicKeyBytes,

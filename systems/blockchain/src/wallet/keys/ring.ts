@@ -204,7 +204,7 @@ export class KeyRing {
   }
 
   /** Watches at least this many addresses after the last used one of each active branch. Throws `bad-argument`. */
-  *lookFurther(count: number): Steps<void> {
+  *extendLookAhead(count: number): Steps<void> {
     const active = this.#branches.filter(({ isActive }) => isActive);
     this.requireRoom(active.map((branch) => ({ ...branch, lookAhead: count })));
     for (const branch of active) {

@@ -39,7 +39,7 @@ export function transactionOf(statement: Statement, row: Row): WalletTransaction
     txid: hashText(row.txid),
     wtxid: hashText(Buffer.from(row.witnessKey, "latin1")),
     trusted: new Trust(statement.ledger, statement.facts).of(row),
-    conflicts: statement.ledger.rivalsOf(row).map((rival) => hashText(rival.txid)),
+    conflicts: statement.ledger.conflictsOf(row).map((conflict) => hashText(conflict.txid)),
     amount: credit - debit - (fee ?? 0),
     fee,
     status: statusOf(statement, row),

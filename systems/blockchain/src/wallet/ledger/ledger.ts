@@ -131,8 +131,8 @@ export class Ledger {
     const changes: RowChange[] = [];
     const own = kept(hash);
     for (const [index, transaction] of block.transactions.entries()) {
-      const place = { hash: own, height, time: block.header.time, index };
-      const change = this.#confirm(transaction, place);
+      const position = { hash: own, height, time: block.header.time, index };
+      const change = this.#confirm(transaction, position);
       if (change) changes.push(change);
     }
     return changes;
@@ -221,9 +221,9 @@ export class Ledger {
   }
 
   /** Other rows that spend one of its inputs. */
-  rivalsOf(row: Row): readonly Row[] {
-    const rivals = row.inputs.flatMap((outpoint) => [...(this.#spenders.get(outpoint) ?? [])]);
-    return [...new Set(rivals)].filter((rival) => rival !== row);
+  conflictsOf(row: Row): readonly Row[] {
+    const conflicts = row.inputs.flatMap((outpoint) => [...(this.#spenders.get(outpoint) ?? [])]);
+    return [...new Set(conflicts)].filter((conflict) => conflict !== row);
   }
 
   /**
@@ -249,15 +249,15 @@ export class Ledger {
     return transaction.inputs.some(({ prevout }) => this.#coins.has(outPointKey(prevout)));
   }
 
-  #confirm(transaction: Transaction, place: InBlock): RowChange | undefined {
-    this.#conflict(transaction, place);
+  #confirm(transaction: Transaction, position: InBlock): RowChange | undefined {
+    this.#conflict(transaction, position);
     if (!this.#concerns(transaction)) return undefined;
     const known = this.#rows.get(hashKey(txid(transaction)));
     if (known?.block) return undefined;
-    const row = known ?? this.#add(transaction, place.time);
+    const row = known ?? this.#add(transaction, position.time);
     this.#changed();
-    this.#touch(hashKey(place.hash), row);
-    row.block = place;
+    this.#touch(hashKey(position.hash), row);
+    row.block = position;
     row.inPool = false;
     row.abandoned = false;
     row.transaction = undefined;
@@ -270,19 +270,19 @@ export class Ledger {
   }
 
   /** Marks all other rows that spend these inputs as conflicted. */
-  #conflict(transaction: Transaction, place: InBlock): void {
+  #conflict(transaction: Transaction, position: InBlock): void {
     if (isCoinbase(transaction)) return;
     const key = hashKey(txid(transaction));
     for (const { prevout } of transaction.inputs)
-      for (const rival of this.#spenders.get(outPointKey(prevout)) ?? [])
-        if (rival.key !== key && !rival.block) this.#conflictWith(rival, place);
+      for (const conflict of this.#spenders.get(outPointKey(prevout)) ?? [])
+        if (conflict.key !== key && !conflict.block) this.#conflictWith(conflict, position);
   }
 
-  #conflictWith(rival: Row, { hash, height }: InBlock): void {
+  #conflictWith(conflict: Row, { hash, height }: InBlock): void {
     this.#changed();
-    rival.conflicts ??= new Map();
-    rival.conflicts.set(hashKey(hash), height);
-    this.#touch(hashKey(hash), rival);
+    conflict.conflicts ??= new Map();
+    conflict.conflicts.set(hashKey(hash), height);
+    this.#touch(hashKey(hash), conflict);
   }
 
   #add(transaction: Transaction, received = Math.floor(this.#options.now() / 1000)): Row {

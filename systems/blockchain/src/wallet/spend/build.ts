@@ -38,7 +38,7 @@ export interface BuildOptions {
   /** False if the caller wants no coins but `mustSpend`. Errors say so. */
   readonly mayAdd?: boolean | undefined;
   /** Whether the coins of an address are spent together, so that later payments don't show it again. */
-  readonly keepsTogether?: boolean | undefined;
+  readonly avoidPartialSpends?: boolean | undefined;
   /** In satoshis per virtual byte. */
   readonly feeRate: number;
   /** What these coins' unconfirmed ancestors lack to reach the fee rate. The payment makes up for it. Default: nothing. */
@@ -121,7 +121,7 @@ function* choose(
   function* select(groups: readonly Group[]): Steps<Selection<Group> | undefined> {
     return yield* selectCoins(yield* mapSteps(groups, (group) => candidateOf(group, ancestorFee(group))), goal);
   }
-  const { whole, all } = options.keepsTogether
+  const { whole, all } = options.avoidPartialSpends
     ? yield* byAddress(maySpend)
     : { whole: [], all: yield* mapSteps(maySpend, (coin) => [coin]) };
   const selection = (whole.length > 0 && (yield* select(whole))) || (yield* select(all));

@@ -2,7 +2,7 @@
 import { hashText } from "../../primitives/hash.ts";
 import { type Transaction, type TxOutput, txVsize } from "../../primitives/transaction.ts";
 import { mapSteps, type Steps } from "../../turns.ts";
-import type { WalletHabits } from "../config.ts";
+import type { WalletDefaults } from "../config.ts";
 import { WalletError } from "../errors.ts";
 import { type Ledger, outpointAt } from "../ledger/ledger.ts";
 import type { Row } from "../ledger/row.ts";
@@ -126,13 +126,13 @@ interface Cost {
 function checkCost(
   { fee, oldFee, vsize }: Cost,
   { leastStep }: BumpOptions,
-  { highestFee = HIGHEST_FEE }: WalletHabits,
+  { highestFee = HIGHEST_FEE }: WalletDefaults,
 ): void {
-  const least = oldFee + Math.ceil((leastStep ?? 0) * vsize);
-  if (leastStep !== undefined && fee < least)
+  const min = oldFee + Math.ceil((leastStep ?? 0) * vsize);
+  if (leastStep !== undefined && fee < min)
     throw new WalletError(
       "bad-fee",
-      `Insufficient total fee ${coinsText(fee)}, must be at least ${coinsText(least)} (oldFee ${coinsText(oldFee)} + incrementalFee ${coinsText(least - oldFee)})`,
+      `Insufficient total fee ${coinsText(fee)}, must be at least ${coinsText(min)} (oldFee ${coinsText(oldFee)} + incrementalFee ${coinsText(min - oldFee)})`,
     );
   if (fee <= oldFee)
     throw new WalletError(

@@ -10,7 +10,7 @@ import { WalletError } from "../errors.ts";
 import type { Keychain } from "../keys/keychain.ts";
 import type { KeyRing } from "../keys/ring.ts";
 import type { Row } from "../ledger/row.ts";
-import { atOneMoment } from "../reading.ts";
+import { readConsistently } from "../reading.ts";
 import type { AddressType, Payment, SendOptions, Wallet } from "../types.ts";
 import type { Built, PaymentOutput, SpendableCoin } from "./build.ts";
 import { type Bump, type BumpOptions, planBump } from "./bump.ts";
@@ -28,7 +28,7 @@ import { buildSweep, type Share } from "./sweep.ts";
 
 const MAX_PAYMENTS = 2_000;
 
-export interface PlannerParts extends Pick<Wallet, "moment"> {
+export interface PlannerParts extends Pick<Wallet, "changeGuard"> {
   /** Returns the current state. */
   readonly view: () => SpendView & { readonly scanning: boolean };
   readonly keychain: Keychain;
@@ -132,11 +132,11 @@ export class Planner {
   #inSlices<T>(plan: () => Steps<T>): Promise<T> {
     const nextChange = (): string =>
       this.#parts.ring.branches.flatMap(({ isChange, next }) => (isChange ? [next] : [])).join();
-    const moment = () => {
-      const [isUnchanged, before] = [this.#parts.moment(), nextChange()];
+    const changeGuard = () => {
+      const [isUnchanged, before] = [this.#parts.changeGuard(), nextChange()];
       return () => isUnchanged() && nextChange() === before;
     };
-    return atOneMoment({ moment }, plan);
+    return readConsistently({ changeGuard }, plan);
   }
 
   *#payment(outputs: readonly PaymentOutput[], options: PlanOptions): Steps<Planned> {
@@ -225,7 +225,7 @@ const noSuchCoin = (): never => {
  * Nobody pays more than was shown. This looks at the transaction that is about to be signed: an earlier payment may have
  * taken the coins that a preview counted on.
  */
-function requireAtMost(most: number | undefined, fee: number): void {
-  if (most !== undefined && fee > most)
-    throw new WalletError("fee-changed", `The fee is ${fee} satoshis by now, more than the ${most} agreed to`);
+function requireAtMost(max: number | undefined, fee: number): void {
+  if (max !== undefined && fee > max)
+    throw new WalletError("fee-changed", `The fee is ${fee} satoshis by now, more than the ${max} agreed to`);
 }

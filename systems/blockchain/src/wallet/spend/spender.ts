@@ -2,7 +2,7 @@
 import { isTruc } from "../../mempool/policy/truc.ts";
 import { type OutPoint, outPointKey } from "../../primitives/transaction.ts";
 import { eachSteps, filterSteps, mapSteps, type Steps } from "../../turns.ts";
-import type { WalletConfig, WalletHabits } from "../config.ts";
+import type { WalletConfig, WalletDefaults } from "../config.ts";
 import { WalletError } from "../errors.ts";
 import { type ChainFacts, depthOf, Trust, worthOf } from "../ledger/balance.ts";
 import type { Ledger, OwnCoin } from "../ledger/ledger.ts";
@@ -107,10 +107,10 @@ function* stagesOf({ config }: SpendView, coins: readonly OwnCoin[]): Steps<Stag
     if (!known.has(row)) known.set(row, config.pool.crowding(row.txid));
     return known.get(row)!;
   };
-  const most = config.rejectsLongChains === false ? [...CROWDING, Number.POSITIVE_INFINITY] : CROWDING;
-  const stages = most.map((): OwnCoin[] => []);
+  const max = config.rejectsLongChains === false ? [...CROWDING, Number.POSITIVE_INFINITY] : CROWDING;
+  const stages = max.map((): OwnCoin[] => []);
   yield* eachSteps(coins, (coin) => {
-    for (const [at, limit] of most.entries()) if (crowding(coin.row) <= limit) stages[at]!.push(coin);
+    for (const [at, limit] of max.entries()) if (crowding(coin.row) <= limit) stages[at]!.push(coin);
   });
   return stages.filter((stage, at) => at === 0 || stage.length > stages[at - 1]!.length);
 }
@@ -141,12 +141,12 @@ const isInsufficient = (error: unknown): boolean => error instanceof WalletError
 
 /** Spends all coins of an address together if the wallet wants that, or if it costs little more. */
 function* planFrom(view: SpendView, plan: Plan, stages: Stages): Steps<Built> {
-  const { keepsTogether, highestFeeForTogether = 0 } = view.config;
-  if (view.avoidReuse || keepsTogether) return yield* firstOf(view, plan, stages, true);
+  const { avoidPartialSpends, maxApsFee = 0 } = view.config;
+  if (view.avoidReuse || avoidPartialSpends) return yield* firstOf(view, plan, stages, true);
   const built = yield* firstOf(view, plan, stages, false);
-  if (highestFeeForTogether < 0 || !(yield* splitsAddress(built, stages.at(-1) ?? []))) return built;
+  if (maxApsFee < 0 || !(yield* splitsAddress(built, stages.at(-1) ?? []))) return built;
   const together = yield* attempt(firstOf(view, plan, stages, true), (error) => error instanceof WalletError);
-  return together && together.fee <= built.fee + highestFeeForTogether ? together : built;
+  return together && together.fee <= built.fee + maxApsFee ? together : built;
 }
 
 /** Whether coins are left behind at an address that this spends from. */
@@ -161,12 +161,12 @@ function* splitsAddress({ coins }: Built, all: readonly OwnCoin[]): Steps<boolea
 }
 
 /** Builds the payment from the first stage that is sufficient. */
-function* firstOf(view: SpendView, plan: Plan, stages: Stages, keepsTogether: boolean): Steps<Built> {
+function* firstOf(view: SpendView, plan: Plan, stages: Stages, avoidPartialSpends: boolean): Steps<Built> {
   for (const coins of stages.slice(0, -1)) {
-    const built = yield* attempt(build(view, plan, coins, keepsTogether), isInsufficient);
+    const built = yield* attempt(build(view, plan, coins, avoidPartialSpends), isInsufficient);
     if (built) return built;
   }
-  return yield* build(view, plan, stages.at(-1) ?? [], keepsTogether);
+  return yield* build(view, plan, stages.at(-1) ?? [], avoidPartialSpends);
 }
 
 /** Undefined after an expected error. */
@@ -179,11 +179,11 @@ function* attempt(work: Steps<Built>, isExpected: (error: unknown) => boolean): 
   }
 }
 
-function* build(view: SpendView, plan: Plan, coins: readonly OwnCoin[], keepsTogether: boolean): Steps<Built> {
+function* build(view: SpendView, plan: Plan, coins: readonly OwnCoin[], avoidPartialSpends: boolean): Steps<Built> {
   const built = yield* buildTransaction({
     ...plan,
     maySpend: yield* mapSteps(coins, spendableOf),
-    keepsTogether,
+    avoidPartialSpends,
     ancestorFee: ancestorFee(view.config, plan.feeRate, plan.mustSpend),
     lockTime: plan.lockTime ?? usualLockTime(view),
     random: view.config.random!,
@@ -198,13 +198,13 @@ export function ancestorFee(
   mustSpend: readonly SpendableCoin[],
 ): (coins: readonly SpendableCoin[]) => number {
   const outpoints = (coins: readonly SpendableCoin[]): OutPoint[] => coins.map(({ outpoint }) => outpoint);
-  const missing = pool.missingFee(feeRate, outpoints(mustSpend));
+  const missing = pool.bumpFee(feeRate, outpoints(mustSpend));
   return (coins) => missing(outpoints(coins));
 }
 
 export function checkedFee<T extends Pick<Built, "fee">>(
   built: T,
-  { highestFee = HIGHEST_FEE }: Pick<WalletHabits, "highestFee">,
+  { highestFee = HIGHEST_FEE }: Pick<WalletDefaults, "highestFee">,
 ): T {
   if (built.fee <= highestFee) return built;
   throw new WalletError("unfundable", "Fee exceeds maximum configured by user (e.g. -maxtxfee, maxfeerate)");

@@ -19,7 +19,7 @@ export interface SweepOptions {
   readonly feeRate: number;
   readonly replaceable: boolean;
   readonly lockTime: number;
-  /** See `WalletHabits`. */
+  /** See `WalletDefaults`. */
   readonly highestFee?: number | undefined;
   /** Leaves out coins that are worth less than spending them costs. */
   readonly worthwhileOnly: boolean;

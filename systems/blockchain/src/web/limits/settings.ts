@@ -85,15 +85,15 @@ class Reader {
     return value as Table;
   }
 
-  list(value: unknown, name: string, most: number): readonly unknown[] {
+  list(value: unknown, name: string, max: number): readonly unknown[] {
     if (value === undefined) return [];
     if (!Array.isArray(value)) return this.#refuse(`${name} is not a list`);
-    return value.length > most ? this.#refuse(`${name} has more than ${most} entries`) : value;
+    return value.length > max ? this.#refuse(`${name} has more than ${max} entries`) : value;
   }
 
-  number(value: unknown, name: string, [least, most]: readonly [number, number], whole: boolean): number {
-    const fits = typeof value === "number" && value >= least && value <= most && (!whole || Number.isInteger(value));
-    return fits ? value : this.#refuse(`${name} is not a ${whole ? "whole " : ""}number from ${least} to ${most}`);
+  number(value: unknown, name: string, [min, max]: readonly [number, number], whole: boolean): number {
+    const fits = typeof value === "number" && value >= min && value <= max && (!whole || Number.isInteger(value));
+    return fits ? value : this.#refuse(`${name} is not a ${whole ? "whole " : ""}number from ${min} to ${max}`);
   }
 
   bucket(value: Table, name: string): Bucket {

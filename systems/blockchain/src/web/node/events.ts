@@ -19,25 +19,27 @@ export interface EventSources {
 /** Forwards events of the node's parts to the listener. Returns a function that stops this. */
 export function followNode(
   { chain, mempool, wallets, blocks }: EventSources,
-  tell: (event: NodeEvent) => void,
+  notify: (event: NodeEvent) => void,
 ): () => void {
   let pause: NodeJS.Timeout | undefined;
   const poolChanged = (): void => {
     pause ??= setTimeout(() => {
       pause = undefined;
-      tell({ kind: "mempool", mempool_size: mempool.size, mempool_vsize: mempool.info().vbytes });
+      notify({ kind: "mempool", mempool_size: mempool.size, mempool_vsize: mempool.info().vbytes });
     }, poolPauseMs).unref();
   };
   const stops = [
     chain.subscribe(({ kind, block, entry, hash, height }) =>
-      tell(
+      notify(
         kind === "connected"
           ? { kind: "block", block: blocks.viewOf(entry, blockTotalSize(block)) }
           : { kind: "reorganised", hash: hashText(hash), height },
       ),
     ),
     mempool.subscribe(poolChanged),
-    wallets.subscribe(({ kind, wallet, txid, amount }) => tell({ kind: "payment", wallet, txid, amount, state: kind })),
+    wallets.subscribe(({ kind, wallet, txid, amount }) =>
+      notify({ kind: "payment", wallet, txid, amount, state: kind }),
+    ),
   ];
   return () => {
     clearTimeout(pause);

@@ -137,7 +137,7 @@ export const chainRoutes: readonly Route[] = [
     ...read,
     path: "/wallet/:address",
     bound: "fixed",
-    keeping: "address",
+    ownerRule: "address",
     tag: "Addresses",
     summary: "What is known of an address",
     params: byAddress,

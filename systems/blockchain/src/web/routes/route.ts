@@ -4,9 +4,9 @@ import type { Bound } from "../../limits/bounds.ts";
 import type { Access } from "../access.ts";
 import type { WebBackend } from "../backend.ts";
 import type { Made, Task } from "../first-answers.ts";
-import type { Keeping } from "../keepers/rules.ts";
 import type { JsonSchema } from "../schemas.ts";
 import type { Page, WalletView } from "../views.ts";
+import type { OwnerRule } from "../wallet-routing/rules.ts";
 
 /** Where a route is served: `/api/v1`, `/api/admin` (admin key) or `/api/wallet` (wallet or admin key). */
 export type Mount = "v1" | "admin" | "wallet";
@@ -49,7 +49,7 @@ export interface Route {
   /** Default: 200. */
   readonly status?: number;
   /** Which wallet the request is about. The webserver that keeps it answers. Undefined if it is about none. */
-  readonly keeping?: Keeping | undefined;
+  readonly ownerRule?: OwnerRule | undefined;
   /** Whether clients may repeat the request under the same `Idempotency-Key`. Its handler must then use `once`. */
   readonly isRepeatable?: boolean;
   readonly handle: (call: Call) => unknown;

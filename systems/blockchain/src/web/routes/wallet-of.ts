@@ -13,7 +13,7 @@ export interface Named {
 }
 
 /** Served by the webserver that keeps the wallet. All require a key. */
-export const keyed = { at: ["wallet", "admin"], access: "spend", tag: "Wallets", keeping: "named" } as const;
+export const keyed = { at: ["wallet", "admin"], access: "spend", tag: "Wallets", ownerRule: "named" } as const;
 
 export const byName = schemas.object({ name: schemas.walletId });
 

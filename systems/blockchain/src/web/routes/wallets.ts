@@ -21,7 +21,7 @@ export const walletRoutes: readonly Route[] = [
     path: "/wallets",
     bound: "ledger",
     summary: "The node's wallets, and those of the other webservers behind the same address",
-    keeping: undefined,
+    ownerRule: undefined,
     answer: schemas.list(schemas.walletInfo),
     handle: (call) => call.withOthers(call.backend.wallets.loaded().map((wallet) => infoOf(wallet, call))),
   }),
@@ -31,7 +31,7 @@ export const walletRoutes: readonly Route[] = [
     path: "/wallets",
     bound: "scan",
     summary: "Makes a wallet, or restores one from its words",
-    keeping: "new",
+    ownerRule: "new",
     body: schemas.object(
       {
         name: schemas.name,
@@ -64,7 +64,7 @@ export const walletRoutes: readonly Route[] = [
     path: "/new-wallets/:key",
     bound: "ledger",
     summary: "The wallet that a request with this Idempotency-Key has made",
-    keeping: "new",
+    ownerRule: "new",
     params: schemas.object({ key: { type: "string", minLength: 1, maxLength: 128 } }),
     answer: schemas.walletInfo,
     handle: (call) => {

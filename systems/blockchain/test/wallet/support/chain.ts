@@ -194,7 +194,7 @@ export class TestPool implements WalletPool {
     return 1;
   }
 
-  missingFee() {
+  bumpFee() {
     return () => 0;
   }
 
@@ -210,9 +210,9 @@ export class TestPool implements WalletPool {
 
   #evictRivals(transaction: Transaction, reason: string): void {
     const spent = new Set(transaction.inputs.map(({ prevout }) => outPointKey(prevout)));
-    for (const rival of [...this.held.values()])
-      if (rival !== transaction && rival.inputs.some(({ prevout }) => spent.has(outPointKey(prevout))))
-        this.drop(rival, reason);
+    for (const conflict of [...this.held.values()])
+      if (conflict !== transaction && conflict.inputs.some(({ prevout }) => spent.has(outPointKey(prevout))))
+        this.drop(conflict, reason);
   }
 
   #emit(event: PoolEvent): void {

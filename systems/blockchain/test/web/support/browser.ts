@@ -9,7 +9,7 @@ import { walletKey } from "./server.ts";
 
 /** Undefined if this machine has no Chromium. */
 export const executablePath = program("chromium");
-const patience = 30_000;
+const TIMEOUT_MS = 30_000;
 let browser: Browser;
 
 /** Call this once in a test file. */
@@ -27,7 +27,7 @@ export function provideBrowser(): void {
 export async function open(node: NodeProcess, path = "/", viewport = { width: 1200, height: 900 }): Promise<Page> {
   const context = await browser.newContext({ viewport, baseURL: node.url ?? "", colorScheme: "light" });
   const page = await context.newPage();
-  page.setDefaultTimeout(patience);
+  page.setDefaultTimeout(TIMEOUT_MS);
   const complaints: string[] = [];
   page.on("pageerror", (error) => complaints.push(error.message));
   page.on("console", (message) => {

@@ -148,7 +148,7 @@ function fakeWallets(calls: string[], names: readonly string[]): Wallets {
         fingerprint: "00000000",
       }),
       balances: () => ({ trusted: 10, pending: 0, immature: 0, confirmed: 10 }),
-      moment: () => () => true,
+      changeGuard: () => () => true,
       addresses: () => mapSteps([name], () => ({ address: addressOf(name), label: "tea", change: false, used: true })),
       address: (text: string) => (text === addressOf(name) ? { address: text } : undefined),
       newAddress: async () => addressOf(name),

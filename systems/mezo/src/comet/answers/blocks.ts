@@ -33,9 +33,9 @@ export async function block(environment: Environment, { height }: AtHeight) {
  * here.
  */
 async function heightOf({ index, blocks }: Environment, hash: Uint8Array): Promise<number | undefined> {
-  const place: ReturnType<BlockIndex["find"]> = index.find(hash);
-  const decided = place && (await blocks.decided(place.height));
-  return decided?.commit.hash === Buffer.from(hash).toString("hex") ? place?.height : undefined;
+  const position: ReturnType<BlockIndex["find"]> = index.find(hash);
+  const decided = position && (await blocks.decided(position.height));
+  return decided?.commit.hash === Buffer.from(hash).toString("hex") ? position?.height : undefined;
 }
 
 interface ByHash {

@@ -17,9 +17,9 @@ function voteText(members: readonly Member[], votes: readonly Vote[], index: num
   const vote = votes.find(({ validator }) => validator === members[index]?.publicKey);
   if (!vote) return "nil-Vote";
   const { type, height, round, hash, validator, signature } = vote;
-  const place = `${height}/${String(round).padStart(2, "0")}/${KINDS[type]}`;
+  const heightRoundStep = `${height}/${String(round).padStart(2, "0")}/${KINDS[type]}`;
   const signed = fingerprint(Buffer.from(signature, "base64").toString("hex"));
-  return `Vote{${index}:${fingerprint(validatorAddress(validator))} ${place} ${fingerprint(hash)} ${signed} ${fingerprint()} @ ${NO_TIME}}`;
+  return `Vote{${index}:${fingerprint(validatorAddress(validator))} ${heightRoundStep} ${fingerprint(hash)} ${signed} ${fingerprint()} @ ${NO_TIME}}`;
 }
 
 /** Formats who has voted and their power, such as `BA{5:xx_x_} 30/50 = 0.60`. */

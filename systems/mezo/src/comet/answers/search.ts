@@ -4,14 +4,14 @@
  */
 import { fromHex } from "@coracle/evm";
 import { MezoError } from "../../errors.ts";
-import type { Place } from "../block-index.ts";
+import type { TxPosition } from "../block-index.ts";
 import type { Environment } from "../environment.ts";
 import { blockEvents, type Executed, eventsOf, hashOf, transactionJson } from "../format/transaction.ts";
 import { isMatch, parseQuery, type Query, rangeOf, tagsOf } from "../query.ts";
 import type { Pause } from "../searches.ts";
 import { wholeBlock } from "./blocks.ts";
 import { inOrder, type Paging, pageOf, withinBounds } from "./paging.ts";
-import { placeOf, requireIndex, requireNoProof } from "./transactions.ts";
+import { positionOf, requireIndex, requireNoProof } from "./transactions.ts";
 
 const MAX_BLOCKS = 10_000;
 const MAX_FOUND = 100_000;
@@ -30,7 +30,7 @@ export async function searchTransactions(
   requireIndex(environment);
   requireNoProof(prove);
   const query = parseQuery(text);
-  const named = namedPlace(environment, query);
+  const named = positionByHash(environment, query);
   // The hash was already compared. It must not be compared again as text, because it may be written in upper or lower
   // case.
   const rest = named ? query.filter(({ tag, operator }) => operator !== "=" || !HASHES.includes(tag)) : query;
@@ -61,16 +61,16 @@ export async function searchTransactions(
  * If the query contains hashes, returns the place of the transaction that has them all, or nothing if there is none.
  * Returns undefined if the query contains no hash.
  */
-function namedPlace(environment: Environment, query: Query): readonly Place[] | undefined {
+function positionByHash(environment: Environment, query: Query): readonly TxPosition[] | undefined {
   const hashes = query.filter(({ tag, operator }) => operator === "=" && HASHES.includes(tag));
   if (hashes.length === 0) return undefined;
-  const [place, ...others] = hashes.map(({ operand }) => placeOfHash(environment, operand));
-  const isSame = others.every((other) => other?.height === place?.height && other?.index === place?.index);
-  return place && isSame ? [place] : [];
+  const [position, ...others] = hashes.map(({ operand }) => positionOfHash(environment, operand));
+  const isSame = others.every((other) => other?.height === position?.height && other?.index === position?.index);
+  return position && isSame ? [position] : [];
 }
 
-const placeOfHash = (environment: Environment, hash: string): Place | undefined =>
-  /^(0x)?[0-9a-f]{64}$/i.test(hash) ? placeOf(environment, fromHex(`0x${hash.replace(/^0x/i, "")}`)) : undefined;
+const positionOfHash = (environment: Environment, hash: string): TxPosition | undefined =>
+  /^(0x)?[0-9a-f]{64}$/i.test(hash) ? positionOf(environment, fromHex(`0x${hash.replace(/^0x/i, "")}`)) : undefined;
 
 export async function searchBlocks(
   environment: Environment,

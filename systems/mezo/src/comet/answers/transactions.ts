@@ -1,6 +1,6 @@
 /** Answers for raw Ethereum transactions: sends new ones, and finds those in blocks. */
 import { MezoError, messageOf } from "../../errors.ts";
-import type { Place } from "../block-index.ts";
+import type { TxPosition } from "../block-index.ts";
 import type { Environment } from "../environment.ts";
 import { base64, sha256, upperHex } from "../format/encodings.ts";
 import { resultJson, transactionJson } from "../format/transaction.ts";
@@ -54,7 +54,7 @@ export async function broadcastCommit(environment: Environment, { tx = NOTHING }
 
 function inclusion({ feed, facts }: Environment, hash: string) {
   let forget = (): void => {};
-  const place = new Promise<Place>((resolve, reject) => {
+  const position = new Promise<TxPosition>((resolve, reject) => {
     const late = new MezoError("unreachable", "timed out waiting for tx to be included in a block");
     const timer = setTimeout(() => reject(late), facts.commitMs);
     const unsubscribe = feed.subscribe(({ height, hashes }) => {
@@ -67,8 +67,8 @@ function inclusion({ feed, facts }: Environment, hash: string) {
     };
   });
   // Ignore the rejection if nobody is waiting any more.
-  place.catch(() => undefined);
-  return { place, forget: () => forget() };
+  position.catch(() => undefined);
+  return { place: position, forget: () => forget() };
 }
 
 export async function unconfirmed({ blocks }: Environment, { limit }: { readonly limit?: number }) {
@@ -87,7 +87,7 @@ export async function countUnconfirmed({ blocks }: Environment) {
 }
 
 /** Finds a transaction by the SHA-256 of its bytes, as CometBFT does, or by Ethereum's hash. */
-export function placeOf({ index, chain }: Environment, hash: Uint8Array): Place | undefined {
+export function positionOf({ index, chain }: Environment, hash: Uint8Array): TxPosition | undefined {
   const known = chain.position(hash);
   if (!known) return index.find(hash);
   const header = chain.header(known.block);
@@ -108,10 +108,10 @@ export function transaction(
 ) {
   requireIndex(environment);
   requireNoProof(prove);
-  const place = placeOf(environment, hash);
-  const executed = place && environment.blocks.executed(place.height);
-  const found = executed?.block.transactions[place?.index ?? 0];
+  const position = positionOf(environment, hash);
+  const executed = position && environment.blocks.executed(position.height);
+  const found = executed?.block.transactions[position?.index ?? 0];
   const isIt = found && [sha256(found.encoded), found.hash].some((each) => Buffer.compare(each, hash) === 0);
-  if (!place || !executed || !isIt) throw new MezoError("missing", `tx (${upperHex(hash)}) not found`);
-  return transactionJson(executed, place.index);
+  if (!position || !executed || !isIt) throw new MezoError("missing", `tx (${upperHex(hash)}) not found`);
+  return transactionJson(executed, position.index);
 }

@@ -26,7 +26,7 @@ export function eventsOf({ hash, block, receipts }: Executed, index: number): re
   const transaction = block.transactions[index] as Transaction;
   const receipt = receipts[index] as Receipt;
   const firstLog = receipts.slice(0, index).reduce((count, { logs }) => count + logs.length, 0);
-  const place = {
+  const position = {
     blockNumber: Number(block.header.number),
     transactionHash: toHex(transaction.hash),
     transactionIndex: index,
@@ -34,7 +34,7 @@ export function eventsOf({ hash, block, receipts }: Executed, index: number): re
   };
   const logs = receipt.logs.map((log, i) => ({
     key: "txLog",
-    value: JSON.stringify({ ...logJson(log), ...place, logIndex: firstLog + i }),
+    value: JSON.stringify({ ...logJson(log), ...position, logIndex: firstLog + i }),
     index: true as const,
   }));
   return [

@@ -143,12 +143,12 @@ export const assetsBridge = precompile(addresses.assetsBridge, {
     const { left, resetHeight } = stateOf(call).capacity(call.block.number);
     return [left, resetHeight];
   }),
-  setMinBridgeOutAmount: write([address, uint256], [bool], (call, token, least) => {
+  setMinBridgeOutAmount: write([address, uint256], [bool], (call, token, min) => {
     requireOwner(call);
     requireBtc(token);
-    if (least === 0n) refuse("the least amount is above 0");
-    stateOf(call).leastOut.number = least;
-    call.emit(MinBridgeOutAmountSet, token, least);
+    if (min === 0n) refuse("the least amount is above 0");
+    stateOf(call).leastOut.number = min;
+    call.emit(MinBridgeOutAmountSet, token, min);
     return done;
   }),
   getMinBridgeOutAmount: view([address], [uint256], (call, token) => {

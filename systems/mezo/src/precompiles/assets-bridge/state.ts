@@ -71,27 +71,27 @@ export class BridgeState {
 
   /** Records a withdrawal and returns its number. */
   unlock(recipient: Address, amount: bigint, height: bigint): bigint {
-    const place = this.unlockedCount.number + 1n;
+    const index = this.unlockedCount.number + 1n;
     const offset = this.unlockedOffset.number;
     const gone = this.#outflowAt(height);
     this.#window.number = height / WINDOW;
     this.#outflow.number = gone + amount;
-    this.unlockedCount.number = place;
+    this.unlockedCount.number = index;
     // The recipient leaves room for the offset, which later revisions change.
-    this.#recipient(place).bytes = concat(toWord(offset).subarray(ADDRESS_BYTES), recipient);
-    this.#amount(place).number = amount;
-    return offset + place;
+    this.#recipient(index).bytes = concat(toWord(offset).subarray(ADDRESS_BYTES), recipient);
+    this.#amount(index).number = amount;
+    return offset + index;
   }
 
   /** Returns a withdrawal by its place among all withdrawals of this chain, from 1 on. */
-  withdrawal(place: bigint): Withdrawal {
-    const recipient = this.#recipient(place);
+  withdrawal(index: bigint): Withdrawal {
+    const recipient = this.#recipient(index);
     const offset = toInteger(recipient.bytes.slice(0, -ADDRESS_BYTES));
-    return { sequence: offset + place, recipient: recipient.address, amount: this.#amount(place).number };
+    return { sequence: offset + index, recipient: recipient.address, amount: this.#amount(index).number };
   }
 
   /** Returns the place of the first withdrawal whose number is `sequence` or higher. Numbers rise, but have gaps. */
-  placeOf(sequence: bigint): bigint {
+  indexOf(sequence: bigint): bigint {
     let [low, high] = [1n, this.unlockedCount.number + 1n];
     while (low < high) {
       const middle = (low + high) / 2n;
@@ -105,11 +105,11 @@ export class BridgeState {
     return this.#window.number === height / WINDOW ? this.#outflow.number : 0n;
   }
 
-  #recipient(place: bigint): Word {
-    return new Word(this.#slots, "unlocked for", toWord(place));
+  #recipient(index: bigint): Word {
+    return new Word(this.#slots, "unlocked for", toWord(index));
   }
 
-  #amount(place: bigint): Word {
-    return new Word(this.#slots, "unlocked amount", toWord(place));
+  #amount(index: bigint): Word {
+    return new Word(this.#slots, "unlocked amount", toWord(index));
   }
 }

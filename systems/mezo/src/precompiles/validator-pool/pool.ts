@@ -44,8 +44,8 @@ function stateForOwner(call: MethodCall): PoolState {
   return state;
 }
 
-function requireRoom({ validators, mostValidators }: PoolState): void {
-  if (BigInt(validators.size) >= mostValidators.number)
+function requireRoom({ validators, maxValidators }: PoolState): void {
+  if (BigInt(validators.size) >= maxValidators.number)
     refuse(`there are ${validators.size} validators; no more may join`);
 }
 

@@ -7,7 +7,7 @@
 /**
  * Returns how many blocks a validator may miss before it counts as absent. It has had at least four turns in that time.
  */
-export const patienceOf = (validators: number): bigint => BigInt(4 * validators + 100);
+export const timeoutBlocksOf = (validators: number): bigint => BigInt(4 * validators + 100);
 
 export interface Count {
   readonly all: number;

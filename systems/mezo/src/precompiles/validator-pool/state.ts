@@ -1,7 +1,7 @@
 /** The pool's state. Its methods read it, the node reads the validators from it, and the genesis sets it. */
 import { type Address, type Hash, toHex, toWord } from "@coracle/evm";
 import { type Slots, Word, WordSet } from "../storage.ts";
-import { type Count, patienceOf } from "./progress.ts";
+import { type Count, timeoutBlocksOf } from "./progress.ts";
 import { type Candidate, Register } from "./register.ts";
 
 /** Privileges by their id. */
@@ -10,7 +10,7 @@ export const privileges: ReadonlyMap<bigint, string> = new Map([[1n, "bridge"]])
 export class PoolState {
   readonly owner: Word;
   readonly nextOwner: Word;
-  readonly mostValidators: Word;
+  readonly maxValidators: Word;
   /** Changes with each block in which a validator joined or left. */
   readonly changes: Word;
   readonly validators: Register;
@@ -21,7 +21,7 @@ export class PoolState {
     this.#slots = slots;
     this.owner = new Word(slots, "owner");
     this.nextOwner = new Word(slots, "next owner");
-    this.mostValidators = new Word(slots, "most validators");
+    this.maxValidators = new Word(slots, "most validators");
     this.changes = new Word(slots, "changes");
     this.validators = new Register(slots, "validators");
     this.#cleanups = new Word(slots, "cleanups");
@@ -67,12 +67,12 @@ export class PoolState {
   noteBlock(maker: Address, height: bigint): void {
     if (!this.validators.has(maker)) return;
     const last = this.#lastBlock(maker);
-    if (last.number === 0n || (height - last.number) * 4n > patienceOf(this.validators.size)) last.number = height;
+    if (last.number === 0n || (height - last.number) * 4n > timeoutBlocksOf(this.validators.size)) last.number = height;
   }
 
   isWorking(operator: Address, height: bigint): boolean {
     const last = this.#lastBlock(operator).number;
-    return last > 0n && height - last <= patienceOf(this.validators.size);
+    return last > 0n && height - last <= timeoutBlocksOf(this.validators.size);
   }
 
   count(height: bigint): Count {

@@ -45,29 +45,29 @@ export function gateway(options: GatewayOptions): (exchange: Exchange, client: C
 
   async function page(exchange: Exchange): Promise<void> {
     const [path = "", query = ""] = exchange.target.split("?", 2);
-    if (exchange.method !== "GET") return say(exchange, 405, "Method Not Allowed\n", { ...textType, allow: "GET" });
+    if (exchange.method !== "GET") return respond(exchange, 405, "Method Not Allowed\n", { ...textType, allow: "GET" });
     const found = await pageAt(path, new URLSearchParams(query), context);
-    if (found === undefined) say(exchange, 404, "404 page not found\n");
-    else say(exchange, found.status, found.text, { "content-type": found.type });
+    if (found === undefined) respond(exchange, 404, "404 page not found\n");
+    else respond(exchange, found.status, found.text, { "content-type": found.type });
   }
 
   return (exchange, client) => {
     const refused = guard({ method: exchange.method, headers: Object.fromEntries(exchange.headers) });
-    if (refused !== undefined) return say(exchange, refused.status, `${refused.message}\n`);
+    if (refused !== undefined) return respond(exchange, refused.status, `${refused.message}\n`);
     const [path = "/"] = exchange.target.split("?", 1);
     const method = methodAt(path);
     if (method !== undefined) return call(exchange, client, method);
     page(exchange).catch((error: unknown) => {
       context.onFault(error);
-      say(exchange, 500, "Internal Server Error\n");
+      respond(exchange, 500, "Internal Server Error\n");
     });
   };
 }
 
 const refuse = (exchange: Exchange, code: number, message: string): void =>
-  say(exchange, statusFor(code), refusalText(code, message), jsonType);
+  respond(exchange, statusFor(code), refusalText(code, message), jsonType);
 
-function say(exchange: Exchange, status: number, text: string, headers: HttpHeaders = textType): void {
+function respond(exchange: Exchange, status: number, text: string, headers: HttpHeaders = textType): void {
   const body = Buffer.from(text);
   exchange.begin(status, { ...headers, "content-length": String(body.length) });
   exchange.end(body);

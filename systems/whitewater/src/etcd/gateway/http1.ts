@@ -3,11 +3,11 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { Duplex } from "node:stream";
 import { refuse } from "../../kv/refusals.ts";
 import { Account, type Budget } from "../http2/budget.ts";
-import type { Guest } from "../http2/crowd.ts";
+import type { LimitedConnection } from "../http2/connection-limiter.ts";
 import type { Http2Limits } from "../http2/limits.ts";
 import type { Exchange, ExchangeHandler, HttpHeaders } from "./exchange.ts";
 
-const lookMs = 1000;
+const pollMs = 1000;
 
 export class Http1 {
   readonly #server: Server;
@@ -24,7 +24,7 @@ export class Http1 {
         // open for the next request.
         requestTimeout: 0,
         keepAliveTimeout: 0,
-        connectionsCheckingInterval: Math.min(lookMs, greetingMs),
+        connectionsCheckingInterval: Math.min(pollMs, greetingMs),
         maxHeaderSize: maxHeaderBytes,
       },
       (request, response) => this.#visitors.get(request.socket)?.ask(request, response),
@@ -35,7 +35,7 @@ export class Http1 {
   }
 
   /** `first` was already read from the socket. */
-  take(socket: Duplex, first: Buffer, open: (exchange: Exchange) => void): Guest {
+  take(socket: Duplex, first: Buffer, open: (exchange: Exchange) => void): LimitedConnection {
     const visitor = new Visitor(socket, new Account(this.#budget), open);
     this.#visitors.set(socket, visitor);
     socket.pause();
@@ -57,7 +57,7 @@ function refuseBroken(socket: Duplex): void {
 }
 
 /** One connection. */
-class Visitor implements Guest {
+class Visitor implements LimitedConnection {
   movedBytes = 0;
   readonly account: Account;
   readonly #socket: Duplex;

@@ -8,7 +8,7 @@ import { MAX_MESSAGES } from "../grpc.ts";
 import { Gathered } from "../http2/gathered.ts";
 
 /** How deep values may be nested. Every request that is accepted is less deep. */
-const deepest = 200;
+const maxDepth = 200;
 /** Numbers with fewer digits are exact. */
 const longDigits = 16;
 
@@ -73,8 +73,8 @@ export class JsonValues {
     this.#gathered.add(bytes, this.#maxBytes);
   }
 
-  /** `place` is the position of the byte in the value. Returns whether the value ends with it. */
-  #read(byte: number, place: number): boolean {
+  /** `index` is the position of the byte in the value. Returns whether the value ends with it. */
+  #read(byte: number, index: number): boolean {
     if (this.#isText) {
       if (this.#isEscaped) this.#isEscaped = false;
       else if (byte === backslash) this.#isEscaped = true;
@@ -85,11 +85,11 @@ export class JsonValues {
       if (blank.has(byte)) return false;
       throw badJson("an object is expected");
     }
-    this.#readNumber(byte, place);
+    this.#readNumber(byte, index);
     if (byte === quote) this.#isText = true;
     else if (opens.has(byte)) this.#open();
     else if (closes.has(byte)) return --this.#depth === 0;
-    if (this.#depth > deepest) throw badJson("it is nested too deep");
+    if (this.#depth > maxDepth) throw badJson("it is nested too deep");
     return false;
   }
 
@@ -98,15 +98,15 @@ export class JsonValues {
     if (this.#opened > MAX_MESSAGES) throw refuse("too-many-ops");
   }
 
-  #readNumber(byte: number, place: number): void {
+  #readNumber(byte: number, index: number): void {
     const isDigit = byte >= zero && byte <= nine;
     if (this.#number === undefined) {
       if (!isDigit && byte !== minus) return;
-      this.#number = place;
+      this.#number = index;
       this.#isInteger = true;
     } else if (fractional.has(byte)) this.#isInteger = false;
     else if (!isDigit && byte !== minus) {
-      if (this.#isInteger && place - this.#number >= longDigits) this.#longs.push([this.#number, place]);
+      if (this.#isInteger && index - this.#number >= longDigits) this.#longs.push([this.#number, index]);
       this.#number = undefined;
     }
   }

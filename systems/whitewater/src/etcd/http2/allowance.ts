@@ -7,12 +7,12 @@
 import { Fault } from "./fault.ts";
 import { http2Error } from "./frames.ts";
 
-const most = 10_000;
+const max = 10_000;
 const perMs = 1;
 const perAnswer = 4;
 
 export class Allowance {
-  #left = most;
+  #left = max;
   #refilledMs: number;
   readonly #nowMs: () => number;
 
@@ -27,13 +27,13 @@ export class Allowance {
     if (this.#left >= 0) return;
     // Read the clock only here, because that takes longer than handling a frame.
     const now = this.#nowMs();
-    this.#left = Math.min(most, this.#left + (now - this.#refilledMs) * perMs);
+    this.#left = Math.min(max, this.#left + (now - this.#refilledMs) * perMs);
     this.#refilledMs = now;
     if (this.#left < 0) throw new Fault(http2Error.calm);
   }
 
   /** Call this when something was sent for a call. */
   earn(): void {
-    this.#left = Math.min(most, this.#left + perAnswer);
+    this.#left = Math.min(max, this.#left + perAnswer);
   }
 }

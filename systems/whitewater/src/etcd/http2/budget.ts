@@ -5,10 +5,10 @@
  */
 export class Budget {
   usedBytes = 0;
-  readonly mostBytes: number;
+  readonly maxBytes: number;
 
-  constructor(mostBytes: number) {
-    this.mostBytes = mostBytes;
+  constructor(maxBytes: number) {
+    this.maxBytes = maxBytes;
   }
 }
 
@@ -28,6 +28,6 @@ export class Account {
   }
 
   hasRoomFor(bytes: number): boolean {
-    return this.usedBytes + bytes <= this.#budget.mostBytes - this.#budget.usedBytes - bytes;
+    return this.usedBytes + bytes <= this.#budget.maxBytes - this.#budget.usedBytes - bytes;
   }
 }

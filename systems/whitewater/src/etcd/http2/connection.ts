@@ -11,7 +11,7 @@ import { Allowance } from "./allowance.ts";
 import { type HeaderBlock, HeaderBlocks, unpadded } from "./blocks.ts";
 import { Account, type Budget } from "./budget.ts";
 import { Call, endsStream } from "./call.ts";
-import type { Guest } from "./crowd.ts";
+import type { LimitedConnection } from "./connection-limiter.ts";
 import { Fault } from "./fault.ts";
 import {
   defaultWindow,
@@ -47,7 +47,7 @@ const windowChangePrice = 10;
 /** How long a client has to notice the end before it is disconnected. */
 const partingMs = 1000;
 
-export class Connection implements Carrier, Guest {
+export class Connection implements Carrier, LimitedConnection {
   readonly limits: Http2Limits;
   sendWindow = defaultWindow;
   /** Bytes of messages, in both directions. */

@@ -1,4 +1,4 @@
-/** etcdserverpb.Auth without `Authenticate`, which depends on where a call comes from (see door.ts). */
+/** etcdserverpb.Auth without `Authenticate`, which depends on where a call comes from (see auth-interceptor.ts). */
 import * as messages from "../../proto/auth.ts";
 import type { EtcdContext } from "../context.ts";
 import { type Method, unary } from "../grpc.ts";

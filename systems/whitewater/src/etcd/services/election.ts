@@ -29,12 +29,12 @@ export function electionMethods(context: EtcdContext): readonly (readonly [strin
       "/v3electionpb.Election/Campaign",
       unary(messages.campaignRequest, messages.campaignResponse, async ({ name, lease, value }, _, asking) => {
         const signal = asking.signal();
-        const place = await join(kv, name, lease, value);
-        const leader = { name, key: place.key, rev: place.revision, lease: place.lease };
-        if (place.before !== undefined && Buffer.compare(place.before.value, value) !== 0)
+        const entry = await join(kv, name, lease, value);
+        const leader = { name, key: entry.key, rev: entry.revision, lease: entry.lease };
+        if (entry.before !== undefined && Buffer.compare(entry.before.value, value) !== 0)
           await asLeader(leader, value);
-        await wait(kv, name, place, signal);
-        return { header: header(place.header.revision), leader };
+        await wait(kv, name, entry, signal);
+        return { header: header(entry.header.revision), leader };
       }),
     ],
     [

@@ -10,16 +10,16 @@ export function healthMethods({ raft }: EtcdContext): readonly (readonly [string
   const now = () => ({ status: raft.status().leader === undefined ? notServing : serving });
   const watch = streaming(healthCheckRequest, healthCheckResponse, (call) => {
     let unsubscribe = (): void => {};
-    let told = 0;
-    const tell = (): void => {
+    let reported = 0;
+    const notify = (): void => {
       const { status } = now();
-      if (status !== told) call.send(healthCheckResponse.encode({ status }));
-      told = status;
+      if (status !== reported) call.send(healthCheckResponse.encode({ status }));
+      reported = status;
     };
     return {
       message() {},
       ended() {
-        unsubscribe = raft.subscribe(tell);
+        unsubscribe = raft.subscribe(notify);
       },
       closed: () => unsubscribe(),
     };

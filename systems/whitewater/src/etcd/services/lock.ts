@@ -13,12 +13,12 @@ export const lockMethods = ({ kv, header }: EtcdContext): readonly (readonly [st
     "/v3lockpb.Lock/Lock",
     unary(lockRequest, lockResponse, async ({ name, lease }, _, asking) => {
       const signal = asking.signal();
-      const place = await join(kv, name, lease, noBytes);
-      await wait(kv, name, place, signal);
+      const entry = await join(kv, name, lease, noBytes);
+      await wait(kv, name, entry, signal);
       // The lease may have expired during the wait, and the key with it.
-      const { kvs, header: at } = await kv.range({ key: place.key }, signal);
+      const { kvs, header: at } = await kv.range({ key: entry.key }, signal);
       if (kvs.length === 0) throw refuse("session-expired");
-      return { header: header(at.revision), key: place.key };
+      return { header: header(at.revision), key: entry.key };
     }),
   ],
   [

@@ -8,7 +8,7 @@ import { refuse } from "../../kv/refusals.ts";
 import type { KeyValue, Kv, WatchEvent } from "../../kv/types.ts";
 import { compareTargets, sortOrders, sortTargets } from "../../proto/kv.ts";
 
-export interface Place {
+export interface QueueEntry {
   readonly key: string;
   /** The revision at which the key was created. Participants ahead have a lower one. */
   readonly revision: number;
@@ -33,7 +33,7 @@ export async function join(
   name: string,
   wanted: bigint,
   value: Uint8Array,
-): Promise<Place & { before?: KeyValue }> {
+): Promise<QueueEntry & { before?: KeyValue }> {
   const lease = wanted === 0n ? (await kv.leaseGrant({ ttl: leaseSeconds })).id : wanted;
   const key = `${prefixOf(name)}${lease.toString(16)}`;
   const { header, succeeded, responses } = await kv.txn({
@@ -46,7 +46,7 @@ export async function join(
 }
 
 /** Resolves once there is no older key. If the caller stops waiting, it leaves the queue. */
-export async function wait(kv: Kv, name: string, { key, revision }: Place, signal: AbortSignal): Promise<void> {
+export async function wait(kv: Kv, name: string, { key, revision }: QueueEntry, signal: AbortSignal): Promise<void> {
   const older = { ...below(prefixOf(name)), ...newestFirst, maxCreateRevision: revision - 1 };
   try {
     for (;;) {

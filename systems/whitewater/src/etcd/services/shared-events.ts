@@ -10,13 +10,13 @@ import { sizeOfEvent } from "./fragments.ts";
 export type EventDraft = NonNullable<Parameters<typeof watchResponse.encode>[0]["events"]>[number];
 
 export class SharedEvents {
-  readonly #mostBytes: number;
+  readonly #maxBytes: number;
   #last: readonly WatchEvent[] = [];
   #encoded: Buffer | undefined;
 
   /** `fragmentBytes` is the size above which an answer may have to be split. */
   constructor(fragmentBytes: number) {
-    this.#mostBytes = Math.min(SHORT_BYTES, fragmentBytes);
+    this.#maxBytes = Math.min(SHORT_BYTES, fragmentBytes);
   }
 
   /** Returns an answer that has only the events. Undefined if they are long. */
@@ -33,7 +33,7 @@ export class SharedEvents {
     let bytes = 0;
     for (const event of events) {
       bytes += sizeOfEvent(event);
-      if (bytes > this.#mostBytes) return false;
+      if (bytes > this.#maxBytes) return false;
     }
     return true;
   }

@@ -52,7 +52,7 @@ class WatchStream implements CallHandler {
       const { createRequest, cancelRequest, progressRequest } = watchRequest.decode(body);
       if (createRequest !== undefined) this.#create(createRequest);
       else if (cancelRequest !== undefined) this.#cancel(cancelRequest.watchId);
-      else if (progressRequest !== undefined) this.#tellAll();
+      else if (progressRequest !== undefined) this.#notifyAll();
     } catch (error) {
       if (!(error instanceof WhitewaterError)) throw error;
       this.#call.end(grpc.internal, error.message);
@@ -177,14 +177,14 @@ class WatchStream implements CallHandler {
   }
 
   /** Reports progress for the whole stream, once every watch is up to date. Several requests are answered together. */
-  #tellAll(): void {
+  #notifyAll(): void {
     if (this.#asked !== undefined) return;
     const isCurrent = [...this.#watches.values()].every(({ watcher }) => watcher.isCurrent());
     if (isCurrent) this.#send({ watchId: noWatch });
     else
       this.#asked = setTimeout(() => {
         this.#asked = undefined;
-        this.#tellAll();
+        this.#notifyAll();
       }, progressRetryMs);
   }
 

@@ -65,7 +65,7 @@ export class WatchHub {
   changed(versions: readonly KeyVersion[]): void {
     if (this.#current.isEmpty && this.#untold.length === 0) return;
     this.#untold.push(versions);
-    if (this.#untold.length === 1) void inTurns(this.#tellAll());
+    if (this.#untold.length === 1) void inTurns(this.#notifyAll());
   }
 
   /** Call this when the state was replaced. Every watch continues from where it was, or is told that it can't. */
@@ -157,14 +157,14 @@ export class WatchHub {
    * Reports changes in order, with a limited amount of work in each turn of the event loop. One revision may change
    * very many keys, and very many clients may watch one key.
    */
-  *#tellAll(): Steps<void> {
+  *#notifyAll(): Steps<void> {
     for (let versions = this.#untold[0]; versions !== undefined; versions = this.#untold[0]) {
-      yield* this.#tell(versions);
+      yield* this.#notify(versions);
       this.#untold.shift();
     }
   }
 
-  *#tell(versions: readonly KeyVersion[]): Steps<void> {
+  *#notify(versions: readonly KeyVersion[]): Steps<void> {
     const touched = new Set<Watching>();
     let done = 0;
     let room = versions.length > LARGE_CHANGES ? 0 : MAX_COLLECTED;

@@ -5,8 +5,8 @@
 import { type FieldError, invalid } from "../../validation/field-error.ts";
 
 interface Bounds {
-  readonly least: number;
-  readonly most: number;
+  readonly min: number;
+  readonly max: number;
   readonly names?: readonly string[];
 }
 
@@ -15,11 +15,11 @@ const days = ["sun", "mon", "tue", "wed", "thu", "fri", "sat"];
 
 /** The fields are: minute, hour, day of month, month, day of week. */
 const fields: readonly Bounds[] = [
-  { least: 0, most: 59 },
-  { least: 0, most: 23 },
-  { least: 1, most: 31 },
-  { least: 1, most: 12, names: months },
-  { least: 0, most: 6, names: days },
+  { min: 0, max: 59 },
+  { min: 0, max: 23 },
+  { min: 1, max: 31 },
+  { min: 1, max: 12, names: months },
+  { min: 0, max: 6, names: days },
 ];
 
 const descriptors = ["@yearly", "@annually", "@monthly", "@weekly", "@daily", "@midnight", "@hourly"];
@@ -44,20 +44,20 @@ function descriptorProblem(schedule: string): string | undefined {
   return `failed to parse duration ${schedule}: time: invalid duration ${JSON.stringify(duration)}`;
 }
 
-function rangeProblem(text: string, { least, most, names = [] }: Bounds): string | undefined {
+function rangeProblem(text: string, { min, max, names = [] }: Bounds): string | undefined {
   const [span = "", step, ...surplusSteps] = text.split("/");
   const [low = "", high, ...surplusEnds] = span.split("-");
   const isAll = low === "*" || low === "?";
   if (!isAll && surplusEnds.length > 0) return `too many hyphens: ${text}`;
-  const start = isAll ? least : numberOf(low, names, least);
-  const end = isAll ? most : numberOf(high ?? low, names, least);
+  const start = isAll ? min : numberOf(low, names, min);
+  const end = isAll ? max : numberOf(high ?? low, names, min);
   const every = step === undefined ? 1 : numberOf(step, [], 0);
   for (const value of [start, end, every]) if (typeof value === "string") return value;
   if (surplusSteps.length > 0) return `too many slashes: ${text}`;
   const [from, given, stride] = [start as number, end as number, every as number];
-  const to = step !== undefined && high === undefined ? most : given;
-  if (from < least) return `beginning of range (${from}) below minimum (${least}): ${text}`;
-  if (to > most) return `end of range (${to}) above maximum (${most}): ${text}`;
+  const to = step !== undefined && high === undefined ? max : given;
+  if (from < min) return `beginning of range (${from}) below minimum (${min}): ${text}`;
+  if (to > max) return `end of range (${to}) above maximum (${max}): ${text}`;
   if (from > to) return `beginning of range (${from}) beyond end of range (${to}): ${text}`;
   return stride === 0 ? `step of range should be a positive number: ${text}` : undefined;
 }

@@ -23,8 +23,8 @@ export function validateJobPolicies(spec: ApiObject): FieldError[] {
 }
 
 /** Checks the items only if there are not too many. */
-const few = (field: string, list: readonly ApiObject[], most: number, rules: Parameters<typeof each>[2]) =>
-  list.length > most ? [tooMany(field, list.length, most)] : each(field, list, rules);
+const few = (field: string, list: readonly ApiObject[], max: number, rules: Parameters<typeof each>[2]) =>
+  list.length > max ? [tooMany(field, list.length, max)] : each(field, list, rules);
 
 const onlyIndexed = "requires indexed completion mode";
 

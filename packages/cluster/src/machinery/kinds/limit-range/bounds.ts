@@ -69,28 +69,28 @@ const join = (a: Subject, b: Subject): Subject => ({
 });
 
 function boundErrors({ type, min, max }: ApiObject, subject: Subject): string[] {
-  const minima = Object.entries<string>(min ?? {}).flatMap(([name, least]) => minimumError(type, name, least, subject));
-  const maxima = Object.entries<string>(max ?? {}).flatMap(([name, most]) => maximumError(type, name, most, subject));
+  const minima = Object.entries<string>(min ?? {}).flatMap(([name, min]) => minimumError(type, name, min, subject));
+  const maxima = Object.entries<string>(max ?? {}).flatMap(([name, max]) => maximumError(type, name, max, subject));
   return [...minima, ...maxima];
 }
 
-function minimumError(type: string, name: string, least: string, { requests, limits }: Subject): string[] {
-  const rule = `minimum ${name} usage per ${type} is ${least}`;
+function minimumError(type: string, name: string, min: string, { requests, limits }: Subject): string[] {
+  const rule = `minimum ${name} usage per ${type} is ${min}`;
   const request = requests[name];
   const limit = limits[name];
   if (request === undefined) return [`${rule}.  No request is specified`];
-  if (isMore(least, request)) return [`${rule}, but request is ${request}`];
-  return limit !== undefined && isMore(least, limit) ? [`${rule}, but limit is ${limit}`] : [];
+  if (isMore(min, request)) return [`${rule}, but request is ${request}`];
+  return limit !== undefined && isMore(min, limit) ? [`${rule}, but limit is ${limit}`] : [];
 }
 
-function maximumError(type: string, name: string, most: string, { requests, limits }: Subject): string[] {
-  const rule = `maximum ${name} usage per ${type} is ${most}`;
+function maximumError(type: string, name: string, max: string, { requests, limits }: Subject): string[] {
+  const rule = `maximum ${name} usage per ${type} is ${max}`;
   const request = requests[name];
   const limit = limits[name];
   // Claims have no limits, so the maximum applies to the request.
   if (type === "PersistentVolumeClaim")
-    return request !== undefined && isMore(request, most) ? [`${rule}, but request is ${request}`] : [];
+    return request !== undefined && isMore(request, max) ? [`${rule}, but request is ${request}`] : [];
   if (limit === undefined) return [`${rule}.  No limit is specified`];
-  if (isMore(limit, most)) return [`${rule}, but limit is ${limit}`];
-  return request !== undefined && isMore(request, most) ? [`${rule}, but request is ${request}`] : [];
+  if (isMore(limit, max)) return [`${rule}, but limit is ${limit}`];
+  return request !== undefined && isMore(request, max) ? [`${rule}, but request is ${request}`] : [];
 }

@@ -17,10 +17,10 @@ export function admitRuntimeClass(pod: ApiObject, context: WriteContext): void {
   if (spec.overhead && !jsonEqual(spec.overhead, overhead))
     throw reject(pod, "Pod's Overhead doesn't match RuntimeClass's defined Overhead");
   if (overhead) spec.overhead = { ...overhead };
-  place(pod, found?.scheduling ?? {});
+  applyScheduling(pod, found?.scheduling ?? {});
 }
 
-function place(pod: ApiObject, { nodeSelector = {}, tolerations }: ApiObject): void {
+function applyScheduling(pod: ApiObject, { nodeSelector = {}, tolerations }: ApiObject): void {
   const { spec } = pod;
   for (const [label, value] of Object.entries(nodeSelector)) {
     const own = spec.nodeSelector?.[label];

@@ -1,0 +1,76 @@
+/**
+ * The dashboard's address while the embedded cluster runs. It costs nothing until somebody opens it. Only then a process
+ * starts that serves the page, and it ends some time after the last page was closed.
+ */
+import { type ChildProcess, fork } from "node:child_process";
+import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
+import { pipeline } from "node:stream";
+import { fileURLToPath } from "node:url";
+import { CliError } from "../errors.ts";
+import { createToken } from "./guard.ts";
+
+const maxConnections = 64;
+/** How much time the process gets to end, and with it a drill. */
+const TIMEOUT_MS = 15_000;
+
+export class LazyListener {
+  readonly #token = createToken();
+  readonly #server: Server;
+  #child: ChildProcess | undefined;
+  /** The port at which the process listens. */
+  #port: Promise<number> | undefined;
+
+  constructor() {
+    this.#server = createServer((socket) => void this.#admit(socket));
+    this.#server.maxConnections = maxConnections;
+  }
+
+  /** Resolves with the address to open. */
+  async open(): Promise<string> {
+    await new Promise<void>((resolve, reject) => {
+      this.#server.once("error", reject);
+      this.#server.listen(0, "127.0.0.1", resolve);
+    });
+    return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}/#${this.#token}`;
+  }
+
+  async close(): Promise<void> {
+    this.#server.close();
+    const child = this.#child;
+    if (!child) return;
+    const ended = new Promise((resolve) => child.once("exit", resolve));
+    child.kill("SIGTERM");
+    const timer = setTimeout(() => child.kill("SIGKILL"), TIMEOUT_MS);
+    await ended;
+    clearTimeout(timer);
+  }
+
+  async #admit(socket: Socket): Promise<void> {
+    socket.on("error", () => socket.destroy());
+    try {
+      this.#port ??= this.#start();
+      const inner = connect(await this.#port, "127.0.0.1");
+      pipeline(socket, inner, socket, () => undefined);
+    } catch {
+      socket.destroy();
+    }
+  }
+
+  #start(): Promise<number> {
+    const child = fork(fileURLToPath(new URL("./process.js", import.meta.url)));
+    this.#child = child;
+    return new Promise((resolve, reject) => {
+      const ended = (): void => {
+        this.#child = undefined;
+        this.#port = undefined;
+        reject(new CliError("The dashboard has ended."));
+      };
+      child.once("message", (port) => resolve(Number(port)));
+      child.once("exit", ended);
+      // No process can be started. Without this handler, the error would end the cluster.
+      child.on("error", ended);
+      // The callback takes the error if the process has ended already.
+      child.send(this.#token, () => undefined);
+    });
+  }
+}

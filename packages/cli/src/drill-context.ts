@@ -1,0 +1,91 @@
+/** Gives drills their way to a running system: the API, commands in pods, and the pods' ports. */
+import { type DrillContext, findLeader, isScenarioPlugin } from "@coracle/drill";
+import { isKubeError } from "@coracle/kube";
+import type { StatefulSet } from "kubernetes-types/apps/v1.js";
+import { officialConfig } from "./connect.ts";
+import { type Deployment, type Item, ofKind } from "./deployment.ts";
+import { drillPluginOf, serverOf, workloadOf } from "./drill-plugin.ts";
+import { CliError } from "./errors.ts";
+import { type ClusterRef, quoted, sameCluster } from "./hints.ts";
+import { execInPod, forwardPorts } from "./pod-streams.ts";
+import type { Roles } from "./roles.ts";
+import { podsOf } from "./wait.ts";
+
+export interface OpenDrillContext extends DrillContext {
+  /** Ends forwarded ports, and commands that still run. */
+  close(): void;
+}
+
+/**
+ * In the embedded cluster, pods are reached at their own addresses. In other clusters, `ports` are forwarded. Rejects
+ * with CliError if the system is not up.
+ */
+export async function openDrillContext(
+  deployment: Deployment,
+  clusterRef: ClusterRef,
+  ports: readonly number[],
+): Promise<OpenDrillContext> {
+  const { kube } = deployment;
+  const { metadata: { name = "", namespace = "" } = {}, spec } = await membersOf(deployment, clusterRef, ports[0]);
+  const config = await officialConfig(clusterRef.home, clusterRef.context);
+  const forwarded = clusterRef.context === undefined ? [] : ports;
+  const pods = forwarded.length === 0 ? [] : (await podsOf(deployment)).map(({ metadata }) => metadata?.name ?? "");
+  const forwards = await Promise.all(forwarded.map((port) => forwardPorts(config, namespace, pods, port)));
+  const end = new AbortController();
+  return {
+    kube,
+    namespace,
+    statefulSet: name,
+    labels: spec?.selector.matchLabels ?? {},
+    exec: (pod, container, command) => execInPod(config, { namespace, pod, container, command }, end.signal),
+    // Another cluster's addresses mean nothing here, so a port that is not forwarded is closed.
+    reach: (pod, port) =>
+      clusterRef.context === undefined
+        ? { host: pod.address, port }
+        : (forwards[ports.indexOf(port)]?.reach(pod.name, port) ?? { host: "127.0.0.1", port: 0 }),
+    close() {
+      end.abort();
+      for (const each of forwards) each.stop();
+    },
+  };
+}
+
+/** The members' workload as it runs. */
+async function membersOf(
+  deployment: Deployment,
+  { context }: ClusterRef,
+  port: number | undefined,
+): Promise<StatefulSet> {
+  const { kube, system, items } = deployment;
+  const objects = items.map(({ object }) => object);
+  const [first] = system.folder === undefined ? ofKind(deployment, "StatefulSet") : [];
+  const { object, resource, namespace } = first ?? (items[objects.indexOf(workloadOf(system, objects, port))] as Item);
+  try {
+    return (await kube.get(resource, object.metadata.name, { namespace })) as StatefulSet;
+  } catch (error) {
+    if (!isKubeError(error, "not-found")) throw error;
+    throw new CliError(
+      `${system.name} is not up. Bring it up: coracle up ${quoted(system.name)}${sameCluster(context)}`,
+    );
+  }
+}
+
+const roleOf = (leads: boolean | undefined): string =>
+  leads === undefined ? "unknown" : leads ? "leader" : "follower";
+
+/** The roles in a user's own service, found as its drill would find them. Pods that are not members have none. */
+export async function serviceRoles(deployment: Deployment, clusterRef: ClusterRef): Promise<Roles> {
+  const { system } = deployment;
+  const leader = system.service?.leader;
+  const plugin =
+    system.drill === undefined && leader ? { ...(await serverOf(system)), leader } : await drillPluginOf(system);
+  if (isScenarioPlugin(plugin)) return new Map();
+  const { port = 0 } = plugin;
+  const site = await openDrillContext(deployment, clusterRef, [port]);
+  try {
+    const found = await findLeader(site, { ...plugin, port });
+    return new Map([...found.leads].map(([name, leads]) => [name, roleOf(leads)]));
+  } finally {
+    site.close();
+  }
+}

@@ -1,0 +1,33 @@
+/** What other servers have told about their resources, for as long as their APIServices exist. */
+import type { ApiObject, Registry, Stored } from "../../machinery/types.ts";
+import type { ServedResource } from "../served.ts";
+
+type RemoteApi = Stored<ApiObject>;
+
+export class RemoteDiscovery {
+  readonly #lists = new Map<string, readonly ServedResource[]>();
+  readonly #registry: Registry;
+
+  constructor(registry: Registry, stopping: AbortSignal) {
+    this.#registry = registry;
+    const stop = registry.subscribe("apiservices.apiregistration.k8s.io", ({ type, object }) => {
+      if (type === "DELETED") this.#lists.delete(object.metadata.uid);
+    });
+    stopping.addEventListener("abort", stop, { once: true });
+  }
+
+  /** How many servers have told something. */
+  get size(): number {
+    return this.#lists.size;
+  }
+
+  of({ metadata }: RemoteApi): readonly ServedResource[] {
+    return this.#lists.get(metadata.uid) ?? [];
+  }
+
+  /** The APIService may have been deleted while its server was asked. */
+  note({ metadata: { name, uid } }: RemoteApi, resources: readonly ServedResource[]): void {
+    const present = this.#registry.get("apiservices.apiregistration.k8s.io", "", name);
+    if (present?.metadata.uid === uid) this.#lists.set(uid, resources);
+  }
+}

@@ -1,0 +1,114 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Node, Pod, Service } from "kubernetes-types/core/v1.js";
+import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
+import { inNextTurn } from "../../machinery/background.ts";
+import type { Change, Registry } from "../../machinery/types.ts";
+import { isLoopback } from "../addresses.ts";
+import { SliceIndex } from "../slices.ts";
+import type { ProxyRow } from "./messages.ts";
+import { isByClient, serviceRows } from "./service-rows.ts";
+
+export type PostRows = (rows: readonly ProxyRow[], removed: readonly string[]) => void;
+
+/** Follows Services, slices and nodes. Sends only the rows that have changed, many in one batch. */
+export class TableReconciler {
+  readonly #services = new Map<string, Service>();
+  readonly #slices = new SliceIndex((key) => this.#touch(key));
+  readonly #nodeAddresses = new Map<string, readonly string[]>();
+  readonly #nodeOfPod = new Map<string, string>();
+  readonly #posted = new Map<string, readonly ProxyRow[]>();
+  readonly #dirty = new Set<string>();
+  readonly #loopbackLoadBalancer: boolean;
+  readonly #post: PostRows;
+  #isScheduled = false;
+
+  constructor(loopbackLoadBalancer: boolean, post: PostRows) {
+    this.#loopbackLoadBalancer = loopbackLoadBalancer;
+    this.#post = post;
+  }
+
+  /** Returns the unsubscribe function. */
+  follow(registry: Pick<Registry, "subscribe">, alsoServices: (change: Change<Service>) => void): () => void {
+    const stops = [
+      registry.subscribe("nodes", (change) => this.#node(change)),
+      registry.subscribe("pods", (change) => this.#pod(change)),
+      registry.subscribe("endpointslices.discovery.k8s.io", (change: Change<EndpointSlice>) =>
+        this.#slices.apply(change),
+      ),
+      registry.subscribe("services", (change) => {
+        this.#service(change);
+        alsoServices(change);
+      }),
+    ];
+    return () => {
+      for (const stop of stops) stop();
+    };
+  }
+
+  /** Sends the waiting changes now. */
+  flush(): void {
+    this.#isScheduled = false;
+    const rows: ProxyRow[] = [];
+    const removed: string[] = [];
+    for (const key of this.#dirty) {
+      const before = this.#posted.get(key) ?? [];
+      const after = this.#rowsOf(key);
+      rows.push(...after.filter((row) => !before.some((old) => isDeepStrictEqual(old, row))));
+      removed.push(...before.filter(({ id }) => !after.some((row) => row.id === id)).map(({ id }) => id));
+      if (after.length > 0) this.#posted.set(key, after);
+      else this.#posted.delete(key);
+    }
+    this.#dirty.clear();
+    if (rows.length + removed.length > 0) this.#post(rows, removed);
+  }
+
+  #rowsOf(key: string): ProxyRow[] {
+    const service = this.#services.get(key);
+    const placed = [...this.#nodeAddresses].flatMap(([node, addresses]) =>
+      addresses.map((each) => [each, node] as const),
+    );
+    const context = {
+      nodeAddresses: new Map(placed),
+      nodeOfPod: this.#nodeOfPod,
+      loopbackLoadBalancer: this.#loopbackLoadBalancer,
+    };
+    return service ? serviceRows(service, this.#slices.of(key), context) : [];
+  }
+
+  #service({ type, object }: Change<Service>): void {
+    const key = `${object.metadata.namespace}/${object.metadata.name}`;
+    if (type === "DELETED") this.#services.delete(key);
+    else this.#services.set(key, object);
+    this.#touch(key);
+  }
+
+  #node({ type, object }: Change<Node>): void {
+    const addresses = type === "DELETED" ? [] : loopbackAddresses(object);
+    if (isDeepStrictEqual(addresses, this.#nodeAddresses.get(object.metadata.name) ?? [])) return;
+    this.#nodeAddresses.set(object.metadata.name, addresses);
+    for (const key of this.#services.keys()) this.#touch(key);
+  }
+
+  #pod({ type, object: { spec, status }, previous }: Change<Pod>): void {
+    const { nodeName } = spec ?? {};
+    const podIP = status?.podIP ?? previous?.status?.podIP;
+    const node = type === "DELETED" ? undefined : nodeName;
+    if (!podIP || spec?.hostNetwork || this.#nodeOfPod.get(podIP) === node) return;
+    if (node) this.#nodeOfPod.set(podIP, node);
+    else this.#nodeOfPod.delete(podIP);
+    for (const [key, service] of this.#services) if (isByClient(service)) this.#touch(key);
+  }
+
+  #touch(key: string): void {
+    this.#dirty.add(key);
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    inNextTurn(() => this.flush());
+  }
+}
+
+/** Only the addresses of a node matter here. Its status changes with every heartbeat. */
+const loopbackAddresses = ({ status }: Node): string[] =>
+  (status?.addresses ?? [])
+    .filter(({ type, address }) => type === "InternalIP" && isLoopback(address))
+    .map(({ address }) => address);

@@ -1,0 +1,115 @@
+/** Records the chain as clients see it: each block as the first node shows it, and when it was first seen. */
+import { setTimeout as delay } from "node:timers/promises";
+import { type ChainPeer, quantity } from "./peer.ts";
+
+export interface SeenBlock {
+  readonly height: number;
+  readonly hash: string;
+  readonly transactions: readonly string[];
+  readonly extraData: string;
+  /** A time of `performance.now()`. */
+  readonly seenAt: number;
+}
+
+interface RpcBlock {
+  readonly hash: string;
+  readonly parentHash: string;
+  readonly transactions: readonly string[];
+  readonly extraData: string;
+}
+
+const AT_ONCE = 10;
+/** How long to wait for an answer, because the machine may be busy. */
+const TIMEOUT_MS = 60_000;
+const AGAIN_MS = 200;
+
+export class ChainHistory {
+  readonly #blocks = new Map<number, SeenBlock>();
+  /** Contradictions between blocks, each described in a sentence. */
+  readonly problems: string[] = [];
+  #first = 0;
+  #head = 0;
+
+  /** The newest block's height; 0 before any block was seen. */
+  get height(): number {
+    return this.#head;
+  }
+
+  get firstHeight(): number {
+    return this.#first;
+  }
+
+  at(height: number): SeenBlock | undefined {
+    return this.#blocks.get(height);
+  }
+
+  /**
+   * Reads the new blocks and returns them in order. The first call begins with the newest block. For nodes that may
+   * answer slowly, make a separate call for each in parallel.
+   */
+  async advance(peers: readonly ChainPeer[]): Promise<readonly SeenBlock[]> {
+    const heights = await Promise.all(
+      peers.map(async (peer) => ({ peer, height: Number(await peer.ask("eth_blockNumber")) || 0 })),
+    );
+    const best = heights.reduce<{ readonly peer?: ChainPeer; readonly height: number }>(
+      (a, b) => (b.height > a.height ? b : a),
+      { height: 0 },
+    );
+    const added: SeenBlock[] = [];
+    for (let height = this.#head === 0 ? best.height : this.#head + 1; height <= best.height; height++) {
+      const block = await best.peer?.ask<RpcBlock>("eth_getBlockByNumber", quantity(height), false);
+      if (!block) break;
+      if (height > this.#head) added.push(this.#note(height, block));
+    }
+    return added;
+  }
+
+  #note(height: number, { hash, parentHash, transactions, extraData }: RpcBlock): SeenBlock {
+    if (this.#head === 0) this.#first = height;
+    const parent = this.#blocks.get(height - 1);
+    if (parent && parent.hash !== parentHash)
+      this.problems.push(`block ${height} follows ${parentHash}, and block ${height - 1} is ${parent.hash}`);
+    const block = { height, hash, transactions, extraData, seenAt: performance.now() };
+    this.#blocks.set(height, block);
+    this.#head = height;
+    return block;
+  }
+
+  /** Asks all peers for the blocks from `first` to `last`, and reports those that differ from what was recorded. */
+  async differences(peers: readonly ChainPeer[], first: number, last: number): Promise<readonly string[]> {
+    const broken: string[] = [];
+    for (let from = first; from <= last; from += AT_ONCE) {
+      const heights = Array.from({ length: Math.min(AT_ONCE, last + 1 - from) }, (_, n) => from + n);
+      const found = await Promise.all(
+        peers.flatMap((peer) => heights.map(async (height) => ({ peer, height, hash: await hashAt(peer, height) }))),
+      );
+      for (const { peer, height, hash } of found) {
+        const seen = this.at(height)?.hash;
+        if (hash !== seen) broken.push(`block ${height} is ${hash} at ${peer.name}, and was ${seen}`);
+      }
+    }
+    return broken;
+  }
+
+  /** Returns the longest time without a new block between `from` and `to`, in milliseconds. */
+  longestPause(from: number, to: number): number {
+    let last = from;
+    let longest = 0;
+    for (const { seenAt } of this.#blocks.values()) {
+      if (seenAt >= from) longest = Math.max(longest, Math.min(seenAt, to) - last);
+      if (seenAt >= to) return longest;
+      last = Math.max(last, seenAt);
+    }
+    return Math.max(longest, to - last);
+  }
+}
+
+/** Asks until the peer answers, because a missing answer does not mean that the peer has another block. */
+async function hashAt({ ask: call }: ChainPeer, height: number): Promise<string | undefined> {
+  const end = performance.now() + TIMEOUT_MS;
+  for (;;) {
+    const block = await call<{ readonly hash: string }>("eth_getBlockByNumber", quantity(height), false);
+    if (block || performance.now() > end) return block?.hash;
+    await delay(AGAIN_MS);
+  }
+}

@@ -1,0 +1,154 @@
+/** Takes headers and blocks from outside into the tree, or says why not. */
+import { limits } from "../limits/limits.ts";
+import { type Block, type BlockHeader, blockHash, blockTotalSize } from "../primitives/block.ts";
+import { hashKey, hashText } from "../primitives/hash.ts";
+import type { Activation } from "./activation.ts";
+import type { DiskWatch } from "./disk-watch.ts";
+import type { Lookahead } from "./lookahead.ts";
+import { isPruned } from "./prune/mode.ts";
+import { answer, condemnsHash, type Rules, refuse } from "./rules.ts";
+import { blockRows, type ChainStore, forgetHeader, headerRow } from "./store/chain-store.ts";
+import { Entry } from "./tree/entry.ts";
+import type { HeaderTree } from "./tree/tree.ts";
+import type { AddOptions, BlockResult, HeadersResult, Rejection } from "./types.ts";
+
+export interface BlockAcceptorParts {
+  readonly tree: HeaderTree;
+  readonly store: ChainStore;
+  readonly activation: Activation;
+  readonly disk: DiskWatch;
+  readonly rules: Rules;
+  readonly ahead: Lookahead;
+  readonly maxSideHeaders: number;
+  readonly maxHeadersAhead: number;
+  /** Whether no blocks are taken until the header of a snapshot has come, however far ahead that is. */
+  readonly awaitsSnapshot: () => boolean;
+  readonly nowSeconds: () => number;
+}
+
+export const MAX_HEADERS = 2000;
+const HEADER_ROW_BYTES = 256;
+/** How far above the tip a block may be that nobody requested. */
+const MAX_AHEAD = 288;
+
+const noRoom = (): Rejection => refuse("refused", "disk-full", "this node's disk has no room");
+
+export class BlockAcceptor {
+  readonly #parts: BlockAcceptorParts;
+
+  constructor(parts: BlockAcceptorParts) {
+    this.#parts = parts;
+  }
+
+  async headers(headers: readonly BlockHeader[]): Promise<HeadersResult> {
+    const { tree, disk } = this.#parts;
+    if (headers.length > MAX_HEADERS) return refuse("invalid", "too-many-headers");
+    if (!(await disk.hasRoom(headers.length * HEADER_ROW_BYTES))) return noRoom();
+    const added = new Map<string, readonly [Entry, BlockHeader]>();
+    let last: Entry | undefined;
+    let wrong: Rejection | undefined;
+    for (const header of headers) {
+      const isNext = last === undefined || header.previous.equals(last.hash);
+      const entry = isNext ? this.#judge(header, added) : refuse("invalid", "non-continuous-headers");
+      if (!(entry instanceof Entry)) {
+        wrong = entry;
+        break;
+      }
+      last = entry;
+    }
+    const line = [...added.values()];
+    const flood = await this.#add(line);
+    if (flood) return flood;
+    return wrong ? { ...wrong, last } : { ok: true, last: last ?? tree.genesis, added: line.length };
+  }
+
+  async block(block: Block, { requested = true, moreFollow }: AddOptions): Promise<BlockResult> {
+    const { tree, ahead, store, disk, activation } = this.#parts;
+    const added = new Map<string, readonly [Entry, BlockHeader]>();
+    const entry = this.#judge(block.header, added);
+    if (!(entry instanceof Entry)) return entry;
+    if (entry.hasBlock || isPruned(entry)) return { ok: true, entry, isNew: false };
+    if (!requested && (entry.work < tree.tip.work || entry.height > tree.tip.height + MAX_AHEAD)) {
+      // Its header is worth keeping: the block may be wanted once its branch has more work.
+      return (await this.#add([...added.values()])) ?? refuse("refused", "unrequested", "of no use now");
+    }
+    if (!(await disk.hasRoom(4 * blockTotalSize(block)))) return noRoom();
+    const parent = entry.parent as Entry;
+    const verdict = ahead.checkBlock(block, parent);
+    const flood = await this.#add([...added.values()]);
+    if (verdict) {
+      if (!flood && condemnsHash(verdict)) await activation.fail(entry);
+      return answer(verdict);
+    }
+    if (flood) return flood;
+    if (parent === tree.tip) {
+      const invalid = await activation.extend(entry, block, moreFollow);
+      if (!invalid) return { ok: true, entry, isNew: true };
+      if (condemnsHash(invalid)) await activation.fail(entry);
+      return answer(invalid);
+    }
+    // The block will be read from disk again when it is connected, so this copy is no longer needed.
+    ahead.forget(block);
+    await store.database.write([...blockRows(entry, block)], { durable: false });
+    tree.blockStored(entry, block.transactions.length);
+    await activation.run();
+    const refusal = activation.refusalOf(entry);
+    if (refusal) return answer(refusal);
+    return entry.isInvalid
+      ? refuse("invalid", "duplicate-invalid", "the block was found invalid")
+      : { ok: true, entry, isNew: true };
+  }
+
+  /** The entry of a header. If it is new, it is also put into `added`. */
+  #judge(header: BlockHeader, added: Map<string, readonly [Entry, BlockHeader]>): Entry | Rejection {
+    const { tree, rules, nowSeconds } = this.#parts;
+    const key = hashKey(blockHash(header));
+    const known = tree.get(key) ?? added.get(key)?.[0];
+    if (known) return known.isInvalid ? refuse("invalid", "duplicate-invalid", "known to be invalid") : known;
+    const parentKey = hashKey(header.previous);
+    const parent = added.get(parentKey)?.[0] ?? tree.get(parentKey);
+    if (!parent) return refuse("unknown", "prev-blk-not-found", hashText(header.previous));
+    if (parent.isInvalid) return refuse("invalid", "bad-prevblk", "its parent is known to be invalid");
+    const verdict = rules.checkHeader(header, parent, nowSeconds());
+    if (verdict) return answer(verdict);
+    const entry = new Entry(header, parent);
+    added.set(key, [entry, header]);
+    return entry;
+  }
+
+  /**
+   * Writes new headers to disk, then to memory, so that both stay unchanged if the disk fails. The parent of the first
+   * must be in the tree.
+   */
+  async #add(line: readonly (readonly [Entry, BlockHeader])[]): Promise<Rejection | undefined> {
+    const { tree, store } = this.#parts;
+    const [first, last] = [line[0]?.[0], line.at(-1)?.[0]];
+    if (!first || !last) return undefined;
+    const full = await this.#makeRoom(first.parent as Entry, last, line.length);
+    if (full) return full;
+    await store.database.write(
+      line.map(([entry, header]) => headerRow(entry, header)),
+      { durable: false, canWait: true },
+    );
+    for (const [entry] of line) tree.add(entry);
+    return undefined;
+  }
+
+  /** Limits the cost of a flood of cheap headers: see `HeaderTree`. */
+  async #makeRoom(parent: Entry, last: Entry, count: number): Promise<Rejection | undefined> {
+    const { tree, store, maxSideHeaders, maxHeadersAhead, awaitsSnapshot } = this.#parts;
+    if (last.work > tree.best.work) {
+      const ahead = last.height - tree.fork(parent).height;
+      const isNear = ahead <= maxHeadersAhead || (awaitsSnapshot() && ahead <= limits.headers);
+      return isNear
+        ? undefined
+        : refuse("refused", "too-far-ahead", "more headers ahead of their blocks than this node keeps");
+    }
+    for (const which of ["weak", "all"] as const) {
+      if (tree.sideCount + count <= maxSideHeaders) return undefined;
+      await store.database.write(tree.forget(which, parent).map(forgetHeader), { durable: false });
+    }
+    if (tree.sideCount + count <= maxSideHeaders) return undefined;
+    return refuse("refused", "too-many-side-headers", "more branches with little work than this node keeps");
+  }
+}

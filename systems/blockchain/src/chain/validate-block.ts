@@ -1,0 +1,67 @@
+/** Finds out how a block would change the coins, and whether it is valid. Changes nothing. */
+import { type Rejection, rejection } from "../consensus/rejection.ts";
+import type { Block } from "../primitives/block.ts";
+import { isCoinbase, txid } from "../primitives/transaction.ts";
+import { inSlices, Turns } from "../turns.ts";
+import { type CoinChanges, type Connected, coinsOf, connectChanges, neededCoins } from "./coins/changes.ts";
+import type { CoinSet } from "./coins/coin-set.ts";
+import type { Rules, Verdict } from "./rules.ts";
+import type { Entry } from "./tree/entry.ts";
+import type { Coin } from "./types.ts";
+
+export interface ValidationContext {
+  readonly coins: CoinSet;
+  readonly rules: Rules;
+}
+
+/** A block whose coins were found. Its scripts may still be being checked. */
+export interface ValidatedBlock extends Connected {
+  readonly verdict: Promise<Verdict>;
+}
+
+const NO_CHANGES: CoinChanges = new Map();
+
+/**
+ * Examines a block on `parent`, which is the tip, or the block that is just being connected to it. In the second case,
+ * `before` holds that block's changes. Returns a rejection if the block spends coins that do not exist. Must not be
+ * called while a batch is being written.
+ */
+export async function validateBlock(
+  { coins, rules }: ValidationContext,
+  block: Block,
+  parent: Entry,
+  before: CoinChanges = NO_CHANGES,
+): Promise<ValidatedBlock | Rejection> {
+  const height = parent.height + 1;
+  const turns = new Turns();
+  const made = coinbaseCoins(block, height);
+  const known = await coinsBehind(coins, before, [...(await inSlices(neededCoins(block))), ...made]);
+  // BIP 30. Only a coinbase can repeat an id: the id of any other transaction covers the unique outputs that it spends.
+  if (made.some((key) => known.has(key))) return rejection("bad-txns-BIP30");
+  const connected = await inSlices(connectChanges(block, height, known));
+  if ("missing" in connected) return rejection("bad-txns-inputs-missingorspent");
+  if (turns.isOver) await turns.next();
+  return { ...connected, verdict: rules.checkInputs(block, parent, connected.spent) };
+}
+
+/** The coins as they will be once the changes in `before` are made. */
+async function coinsBehind(
+  coins: CoinSet,
+  before: CoinChanges,
+  keys: readonly string[],
+): Promise<ReadonlyMap<string, Coin>> {
+  const known = await coins.load(before.size === 0 ? keys : keys.filter((key) => !before.has(key)));
+  if (before.size === 0) return known;
+  for (const key of keys) {
+    const after = before.get(key)?.after;
+    if (after) known.set(key, after);
+  }
+  return known;
+}
+
+function coinbaseCoins(block: Block, height: number): string[] {
+  const coinbase = block.transactions[0];
+  return coinbase && isCoinbase(coinbase) && txid(coinbase)
+    ? [...coinsOf(coinbase, height, true)].map(([key]) => key)
+    : [];
+}

@@ -1,0 +1,28 @@
+/** Decides whether a connection from outside gets a place, and who must leave for it. */
+
+import { type Seated, whoMakesRoom } from "./eviction.ts";
+import { isLoopback } from "./misbehaviour.ts";
+
+/** One host gets at least this many places, and at most half of all. */
+const MIN_PER_HOST = 8;
+
+export interface SlotRules {
+  readonly maxInbound: number;
+  readonly isDiscouraged: (host: string) => boolean;
+}
+
+/** `leaving` must be disconnected first. Undefined if the new connection must be refused. */
+export function findInboundSlot<P extends Seated>(
+  host: string,
+  inbound: readonly P[],
+  { maxInbound, isDiscouraged }: SlotRules,
+): { readonly leaving?: P } | undefined {
+  const fromThere = inbound.filter((peer) => peer.host === host).length;
+  // All programs on this machine share one address.
+  const isCrowd = !isLoopback(host) && fromThere >= Math.max(MIN_PER_HOST, maxInbound / 2);
+  const isLastSlot = inbound.length + 1 >= maxInbound;
+  if (isCrowd || (isLastSlot && isDiscouraged(host))) return undefined;
+  if (inbound.length < maxInbound) return {};
+  const leaving = whoMakesRoom(inbound, isDiscouraged);
+  return leaving && { leaving };
+}

@@ -1,0 +1,159 @@
+/** Brings each request about a wallet to the webserver that keeps it. */
+import { Readable } from "node:stream";
+import { pipeline } from "node:stream/promises";
+import type { FastifyReply, FastifyRequest } from "fastify";
+import type { Wallets } from "../../wallet/types.ts";
+import { securityHeaders } from "../safety.ts";
+import type { WalletView } from "../views.ts";
+import { type ForwardOptions, unavailable, type WebserverClient, webserverClient } from "./client.ts";
+import { type OwnerRule, ownerPodOf, partsOf, qualified, urlAtOwner, type WalletRequest } from "./rules.ts";
+import type { Webservers } from "./webservers.ts";
+
+const answerMs = 60_000;
+/** For questions to all webservers, which must not wait long for one that is only starting. */
+const surveyMs = 3_000;
+
+/** A wallet as another webserver describes it, which may still have an older version during an update. */
+type OthersWallet = Omit<WalletView, "id" | "words_confirmed"> & Partial<WalletView>;
+
+export interface PassOptions extends Pick<ForwardOptions, "isRepeatable"> {
+  readonly ownerRule: OwnerRule;
+  /** The client's address. */
+  readonly client: string;
+}
+
+export interface WalletRouter extends Pick<WebserverClient, "sentByWebserver" | "clientOf"> {
+  /** Lets the keeper answer. Resolves with false if this webserver must answer itself. */
+  pass(request: FastifyRequest, reply: FastifyReply, options: PassOptions): Promise<boolean>;
+  /** By which every webserver knows a wallet of this one. */
+  idOf(name: string): string;
+  /** Adds the wallets of the other webservers to those of this one. */
+  withOthers(request: FastifyRequest, own: readonly WalletView[]): Promise<readonly WalletView[]>;
+  /** Event streams never end by themselves. */
+  endStreams(): void;
+  /** Call this once no request is being answered: it gives up those that were passed on. */
+  stop(): Promise<void>;
+}
+
+/** `webservers` is undefined if this one is alone. It then answers everything itself. */
+export function createWalletRouter(
+  webservers: Webservers | undefined,
+  wallets: Wallets,
+  adminKey: string,
+): WalletRouter {
+  const { ask: call, sentByWebserver, clientOf } = webserverClient(webservers, adminKey);
+  if (webservers === undefined)
+    return {
+      sentByWebserver,
+      clientOf,
+      pass: async () => false,
+      idOf: (name) => name,
+      withOthers: async (_, own) => own,
+      endStreams: () => {},
+      stop: async () => {},
+    };
+  const { self, defaultOwner } = webservers;
+  const [closing, ending] = [new AbortController(), new AbortController()];
+
+  /** Asks all others. Only the keeper must answer: the rest may be starting, or were just removed. */
+  const survey = async <T>(request: FastifyRequest, path: string): Promise<readonly (readonly [string, T])[]> => {
+    const pods = webservers.others().map(({ id }) => id);
+    if (defaultOwner !== self && !pods.includes(defaultOwner)) throw unavailable(defaultOwner);
+    const answers = pods.map(async (pod) => {
+      try {
+        const response = await call(pod, request, { method: "GET", path, signal: AbortSignal.timeout(surveyMs) });
+        // An unknown address is an answer. Anything else must not look as if the keeper had no wallets.
+        if (!response.ok && response.status !== 400) throw unavailable(pod);
+        const { data } = (await response.json()) as { readonly data: T | null };
+        return data === null ? [] : [[pod, data] as const];
+      } catch (error) {
+        if (pod === defaultOwner) throw error;
+        return [];
+      }
+    });
+    return (await Promise.all(answers)).flat();
+  };
+  const ownerOf = async (request: FastifyRequest, address: string): Promise<string | undefined> => {
+    const path = `/api/v1/wallet/${encodeURIComponent(address)}`;
+    return (await survey<{ readonly mine: boolean }>(request, path)).find(([, { mine }]) => mine)?.[0];
+  };
+
+  return {
+    sentByWebserver,
+    clientOf,
+    pass: async (request, reply, { ownerRule, ...passed }) => {
+      const asked = request as WalletRequest;
+      const pod = sentByWebserver(request)
+        ? self
+        : await ownerPodOf(ownerRule, asked, webservers, wallets, (address) => ownerOf(request, address));
+      if (pod === self) {
+        if (asked.params?.name !== undefined) asked.params.name = partsOf(asked.params.name).name;
+        return false;
+      }
+      const isStream = ownerRule === "events";
+      const signal = AbortSignal.any(
+        isStream ? [ending.signal, goneSignal(reply)] : [closing.signal, AbortSignal.timeout(answerMs)],
+      );
+      const { method, url, body } = request;
+      const path = asked.params?.name === undefined ? url : urlAtOwner(url, asked.params.name);
+      try {
+        const response = await call(pod, request, {
+          ...passed,
+          method,
+          path,
+          body: body ?? undefined,
+          isStream,
+          signal,
+        });
+        if (isStream && response.ok) await stream(response, reply);
+        else await relay(response, reply);
+        return true;
+      } catch (error) {
+        // An address belongs to the public chain, of which this webserver knows as much.
+        if (ownerRule === "address") return false;
+        throw error;
+      }
+    },
+    idOf: (name) => qualified(self, name),
+    withOthers: async (request, own) => {
+      if (sentByWebserver(request)) return own;
+      const others = await survey<readonly OthersWallet[]>(request, "/api/wallet/wallets");
+      const known = others.flatMap(([pod, list]) =>
+        // An older version can't show the words, so don't have the page ask for them.
+        list.map((wallet): WalletView => ({ words_confirmed: true, ...wallet, id: qualified(pod, wallet.name) })),
+      );
+      const isOnDefaultOwner = ({ id }: WalletView): boolean => partsOf(id).pod === defaultOwner;
+      const all = [...own, ...known];
+      return [...all.filter(isOnDefaultOwner), ...all.filter((wallet) => !isOnDefaultOwner(wallet))];
+    },
+    endStreams: () => ending.abort(),
+    stop: async () => {
+      closing.abort();
+      await webservers.stop();
+    },
+  };
+}
+
+async function relay(response: Response, reply: FastifyReply): Promise<void> {
+  const text = await response.text();
+  reply.status(response.status).type(response.headers.get("content-type") ?? "application/json");
+  await reply.serializer((payload: unknown) => payload as string).send(text);
+}
+
+/** Passes events on until either side ends. */
+async function stream({ headers, body }: Response, reply: FastifyReply): Promise<void> {
+  reply.hijack();
+  for (const [name, value] of Object.entries({ ...securityHeaders, ...reply.getHeaders() }))
+    if (value !== undefined) reply.raw.setHeader(name, value);
+  for (const name of ["content-type", "cache-control", "x-accel-buffering"])
+    reply.raw.setHeader(name, headers.get(name) ?? "");
+  reply.raw.setHeader("connection", "close");
+  // A broken stream needs no answer: the client connects again.
+  await pipeline(Readable.fromWeb(body as never), reply.raw).catch(() => reply.raw.destroy());
+}
+
+function goneSignal({ raw }: FastifyReply): AbortSignal {
+  const gone = new AbortController();
+  raw.once("close", () => gone.abort());
+  return gone.signal;
+}

@@ -1,0 +1,70 @@
+/** Decides which webserver keeps the wallet that a request is about. */
+
+import type { Wallets } from "../../wallet/types.ts";
+import { DEFAULT_WALLET } from "../../wallet/wallets.ts";
+import type { Webservers } from "./webservers.ts";
+
+/** What a request is about; see `rules`. */
+export type OwnerRule = "named" | "new" | "default" | "payer" | "address" | "all" | "events";
+
+export interface WalletRequest {
+  readonly params: { name?: string; readonly address?: string } | undefined;
+  readonly query: { readonly wallet?: string } | undefined;
+  readonly body: { readonly from_address?: string } | undefined;
+}
+
+type Rule = (
+  asked: WalletRequest,
+  /** Whether this webserver itself has such a wallet. It then answers, as a webserver alone would. */
+  wallets: Pick<Wallets, "get" | "loaded" | "names">,
+  ownerOf: (address: string) => Promise<string | undefined>,
+) => "here" | "default-owner" | { readonly pod: string } | Promise<"here" | "default-owner" | { readonly pod: string }>;
+
+/** `webserver-1:savings`: a name that is the same at every webserver. No wallet's own name has a colon. */
+export const qualified = (pod: string, name: string): string => `${pod}:${name}`;
+
+export function partsOf(id: string): { readonly pod: string | undefined; readonly name: string } {
+  const colon = id.indexOf(":");
+  return colon < 0 ? { pod: undefined, name: id } : { pod: id.slice(0, colon), name: id.slice(colon + 1) };
+}
+
+/** The URL of a request about a wallet, as its keeper knows it. Versions without several webservers take only names. */
+export const urlAtOwner = (url: string, id: string): string =>
+  url.replace(/(\/wallets\/)[^/?]+/, `$1${encodeURIComponent(partsOf(id).name)}`);
+
+const named = (id: string, wallets: Pick<Wallets, "get">): ReturnType<Rule> => {
+  const { pod, name } = partsOf(id);
+  if (pod !== undefined) return { pod };
+  return wallets.get(name) ? "here" : "default-owner";
+};
+const owns = (wallets: Pick<Wallets, "loaded">, address = ""): boolean =>
+  wallets.loaded().some((wallet) => wallet.address(address) !== undefined);
+const anyHere: Rule = (_, wallets) => (wallets.loaded().length > 0 ? "here" : "default-owner");
+
+const rules: Readonly<Record<OwnerRule, Rule>> = {
+  named: ({ params }, wallets) => named(params?.name ?? "", wallets),
+  new: () => "default-owner",
+  default: (_, wallets) => (wallets.names().includes(DEFAULT_WALLET) ? "here" : "default-owner"),
+  payer: async ({ body }, wallets, ownerOf) => {
+    const from = body?.from_address ?? "";
+    if (owns(wallets, from)) return "here";
+    const pod = await ownerOf(from);
+    return pod === undefined ? "default-owner" : { pod };
+  },
+  address: ({ params }, wallets) => (owns(wallets, params?.address) ? "here" : "default-owner"),
+  all: anyHere,
+  events: (asked, wallets, ownerOf) =>
+    asked.query?.wallet === undefined ? anyHere(asked, wallets, ownerOf) : named(asked.query.wallet, wallets),
+};
+
+/** Resolves with the name of the pod that must answer. */
+export async function ownerPodOf(
+  ownerRule: OwnerRule,
+  asked: WalletRequest,
+  { self, defaultOwner }: Pick<Webservers, "self" | "defaultOwner">,
+  wallets: Pick<Wallets, "get" | "loaded" | "names">,
+  ownerOf: (address: string) => Promise<string | undefined>,
+): Promise<string> {
+  const found = await rules[ownerRule](asked, wallets, ownerOf);
+  return found === "here" ? self : found === "default-owner" ? defaultOwner : found.pod;
+}

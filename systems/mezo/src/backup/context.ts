@@ -1,0 +1,34 @@
+/** What backups and restores both need. */
+import type { BackupContext } from "@coracle/drill";
+import { resource } from "@coracle/kube";
+import type { StatefulSet } from "kubernetes-types/apps/v1.js";
+import type { ConfigMap, PersistentVolumeClaim, Secret } from "kubernetes-types/core/v1.js";
+
+export const CONTAINER = "mezo-node";
+export const HOME = "/mnt/.mezod";
+export const GENESIS = { map: "mezo-genesis-config", file: "genesis.json" };
+export const SETTINGS = { map: "mezo-node-config", file: "client.toml" };
+/** The names of the files in a backup's folder. */
+export const FILES = { chain: "chain", objects: "objects.json" };
+
+export const configMaps = resource<ConfigMap>("v1", "configmaps");
+export const secrets = resource<Secret>("v1", "secrets");
+export const claims = resource<PersistentVolumeClaim>("v1", "persistentvolumeclaims");
+export const statefulSets = resource<StatefulSet>("apps/v1", "statefulsets");
+
+/** The ConfigMaps of the chain, and its Secrets if the backup includes keys. */
+export interface Objects {
+  readonly configMaps: readonly ConfigMap[];
+  readonly secrets: readonly Secret[];
+}
+
+/** Returns the validators' StatefulSets, ordered by name. */
+export async function validatorSets({ kube, namespace }: BackupContext): Promise<readonly StatefulSet[]> {
+  const { items } = await kube.list(statefulSets, { namespace });
+  return items
+    .filter(({ spec }) => spec?.template.spec?.containers.some(({ name }) => name === CONTAINER))
+    .sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
+}
+
+export const nameOf = ({ metadata }: { readonly metadata?: { readonly name?: string } }): string =>
+  metadata?.name ?? "";

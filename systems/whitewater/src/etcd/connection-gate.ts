@@ -1,0 +1,56 @@
+/**
+ * Lets new connections wait while a member that was started again catches up. A gRPC client that knows several members
+ * counts a connection as ready only once the server has greeted it. So meanwhile it uses the others, instead of waiting
+ * for answers from this one. etcd opens its port only then, for the same reason.
+ *
+ * HTTP/1 has no greeting. Its clients are disconnected as soon as they ask, so that they try another member at once.
+ */
+import type { Socket } from "node:net";
+
+/** HTTP/2 begins with `PRI`, and no method of HTTP/1 that is served here with these two letters. */
+const http2Start = "PR";
+
+export class ConnectionGate {
+  readonly #enter: (socket: Socket) => void;
+  /** The listener that waits for each connection's first bytes. */
+  readonly #waiting = new Map<Socket, (first: Buffer) => void>();
+  #isOpen = false;
+
+  /** Passes each connection on to `enter`, at once or as soon as `ready` resolves. It must not reject. */
+  constructor(ready: Promise<void>, enter: (socket: Socket) => void) {
+    this.#enter = enter;
+    void ready.then(() => this.#open());
+  }
+
+  readonly arrive = (socket: Socket): void => {
+    if (this.#isOpen) {
+      this.#enter(socket);
+      return;
+    }
+    const onData = (first: Buffer): void => {
+      socket.pause();
+      socket.unshift(first);
+      if (!http2Start.startsWith(first.toString("latin1", 0, http2Start.length))) socket.destroy();
+    };
+    this.#waiting.set(socket, onData);
+    socket.once("data", onData);
+    socket.on("error", () => socket.destroy());
+    socket.once("close", () => this.#waiting.delete(socket));
+  };
+
+  /** Disconnects those that still wait. */
+  close(): void {
+    for (const socket of this.#waiting.keys()) socket.destroy();
+  }
+
+  #open(): void {
+    this.#isOpen = true;
+    const waiting = [...this.#waiting].filter(([socket]) => !socket.destroyed);
+    this.#waiting.clear();
+    for (const [socket, onData] of waiting) {
+      socket.off("data", onData);
+      this.#enter(socket);
+      socket.resume();
+    }
+  }
+}

@@ -1,0 +1,68 @@
+/** Decides which connections to close if there are too many, or if too much is kept for them. */
+import type { Budget } from "./budget.ts";
+
+/** A client's connection, whatever protocol it uses. */
+export interface LimitedConnection {
+  /** Whether no call is under way on it. */
+  readonly isIdle: boolean;
+  readonly keptBytes: number;
+  /** Bytes of requests and answers, in both directions. */
+  readonly movedBytes: number;
+  /** Accepts nothing new, and ends after the calls under way. */
+  drain(): void;
+  destroy(): void;
+}
+
+/**
+ * Closes the connection that has been open longest, among those without a call under way. Its client connects again
+ * when necessary. Returns false if all are busy.
+ */
+export function makeRoom(connections: Set<LimitedConnection>): boolean {
+  for (const connection of connections) {
+    if (!connection.isIdle) continue;
+    connections.delete(connection);
+    connection.drain();
+    return true;
+  }
+  return false;
+}
+
+const pollMs = 10_000;
+/**
+ * Connections that hold less than this are left alone, and so are those that have moved at least this much since the
+ * last check.
+ */
+const largeBytes = 64 * 1024;
+
+/**
+ * While more than half of the budget is used, regularly looks for clients that neither read what is kept for them nor
+ * send the rest of their requests, and disconnects them.
+ */
+export class ConnectionLimiter {
+  readonly #connections: ReadonlySet<LimitedConnection>;
+  readonly #budget: Budget;
+  readonly #timer: NodeJS.Timeout;
+  #seen = new Map<LimitedConnection, number>();
+
+  constructor(connections: ReadonlySet<LimitedConnection>, budget: Budget) {
+    this.#connections = connections;
+    this.#budget = budget;
+    this.#timer = setInterval(() => this.check(), pollMs).unref();
+  }
+
+  check(): void {
+    const before = this.#seen;
+    this.#seen = new Map();
+    if (this.#budget.usedBytes * 2 <= this.#budget.maxBytes) return;
+    for (const connection of this.#connections) {
+      const { keptBytes, movedBytes } = connection;
+      if (keptBytes < largeBytes) continue;
+      if (movedBytes - (before.get(connection) ?? Number.NEGATIVE_INFINITY) < largeBytes) connection.destroy();
+      else this.#seen.set(connection, movedBytes);
+    }
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+  }
+}

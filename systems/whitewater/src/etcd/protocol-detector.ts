@@ -1,0 +1,56 @@
+/**
+ * Handles a new connection on the port that all etcd clients share. Its first bytes tell whether it uses HTTP/2 or an
+ * older version.
+ */
+import type { Duplex } from "node:stream";
+import type { LimitedConnection } from "./http2/connection-limiter.ts";
+
+/** HTTP/2 begins with `PRI`. No HTTP/1 request that is served here begins with these two letters. */
+const start = "PR";
+
+export class ProtocolDetector implements LimitedConnection {
+  readonly #socket: Duplex;
+  #guest: LimitedConnection | undefined;
+
+  /**
+   * `seat` gets the first bytes, and must process them before all others. A client that sends nothing for `greetingMs`
+   * is disconnected.
+   */
+  constructor(socket: Duplex, greetingMs: number, seat: (isHttp2: boolean, first: Buffer) => LimitedConnection) {
+    this.#socket = socket;
+    const silence = setTimeout(() => socket.destroy(), greetingMs).unref();
+    let first: Buffer = Buffer.alloc(0);
+    const onData = (chunk: Buffer): void => {
+      first = Buffer.concat([first, chunk]);
+      const text = first.toString("latin1", 0, start.length);
+      if (text.length < start.length && start.startsWith(text)) return;
+      socket.off("data", onData);
+      clearTimeout(silence);
+      this.#guest = seat(text === start, first);
+    };
+    socket.on("data", onData);
+    socket.on("error", () => socket.destroy());
+    socket.once("close", () => clearTimeout(silence));
+  }
+
+  get isIdle(): boolean {
+    return this.#guest?.isIdle ?? true;
+  }
+
+  get keptBytes(): number {
+    return this.#guest?.keptBytes ?? 0;
+  }
+
+  get movedBytes(): number {
+    return this.#guest?.movedBytes ?? 0;
+  }
+
+  drain(): void {
+    if (this.#guest === undefined) this.destroy();
+    else this.#guest.drain();
+  }
+
+  destroy(): void {
+    this.#socket.destroy();
+  }
+}

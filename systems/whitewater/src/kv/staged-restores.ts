@@ -1,0 +1,68 @@
+/**
+ * Replaces the whole store with an upload, which is sent through the log in parts. It is given up if its client stops
+ * sending.
+ */
+import { randomBytes } from "node:crypto";
+import { WhitewaterError } from "../errors.ts";
+import { type Part, rows } from "../store/staged-restore.ts";
+import type { Store } from "../store/types.ts";
+import type { Proposer } from "./proposer.ts";
+import { refuse } from "./refusals.ts";
+import type { Space } from "./space.ts";
+import type { Replacements } from "./types.ts";
+
+export interface StagedRestoreOptions {
+  readonly store: Pick<Store, "replacement">;
+  readonly proposer: Proposer;
+  readonly space: Pick<Space, "checkReplacement">;
+  readonly maxRequestBytes: number;
+  /** 0 means no limit. */
+  readonly quotaBytes: number;
+  readonly nowMs: () => number;
+}
+
+/** A client that sends nothing for this long counts as dead. */
+const silenceMs = 60_000;
+/** Additional bytes for a part, so that the largest value that could be written can also be restored. */
+const spareBytes = 1024;
+
+export function createStagedRestores(options: StagedRestoreOptions): Replacements & { tick(): void } {
+  const { store, proposer, space, maxRequestBytes, quotaBytes, nowMs } = options;
+  const partBytes = maxRequestBytes + spareBytes;
+  let seen = "";
+  let seenMs = 0;
+
+  function check({ body }: Part): void {
+    if (body.length > partBytes) throw refuse("request-too-large");
+    if (rows.decode(body).rows.some(({ key }) => key === "")) throw refuse("empty-key");
+    space.checkReplacement();
+    if (quotaBytes === 0 || (store.replacement?.keys.sizeBytes ?? 0) + body.length <= quotaBytes) return;
+    throw new WhitewaterError("no-space", `The copy is larger than the quota of ${quotaBytes} bytes (QUOTA_MIB).`);
+  }
+
+  return {
+    partBytes,
+    async begin(signal, isCopy = false) {
+      const id = randomBytes(8).toString("hex");
+      await proposer.propose(isCopy ? "replaceCopy" : "replaceBegin", { id }, { signal });
+      return id;
+    },
+    async add(part, signal) {
+      check(part);
+      // The limit for clients does not include the frame around the part.
+      return proposer.propose("replacePart", part, { signal, maxBytes: partBytes + spareBytes });
+    },
+    finish: (finish, signal) => proposer.propose("replaceFinish", finish, { signal }),
+    async drop(id, signal) {
+      await proposer.propose("replaceDrop", { id, parts: Number.MAX_SAFE_INTEGER }, { signal });
+    },
+    tick() {
+      const { id = "", parts = 0 } = store.replacement ?? {};
+      if (seen !== `${id}/${parts}`) [seen, seenMs] = [`${id}/${parts}`, nowMs()];
+      if (id === "" || nowMs() - seenMs < silenceMs || !proposer.isLeader) return;
+      seenMs = nowMs();
+      // Refused or undecided: try again after the same time.
+      proposer.propose("replaceDrop", { id, parts }).catch(() => undefined);
+    },
+  };
+}

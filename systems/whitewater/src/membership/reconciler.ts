@@ -1,0 +1,174 @@
+/** Takes the steps that `follow` decides, one after the other, while this member leads. */
+
+import type { Discovery, Logger } from "@coracle/pod";
+import type { Member, MemberChange, Raft, RaftStatus } from "@coracle/raft";
+import { messageOf, systemCode } from "../errors.ts";
+import { type Action, type FollowView, isWhole, nextAction, trackAbsence } from "./follow.ts";
+import type { Seat } from "./types.ts";
+import type { Wanted } from "./wanted.ts";
+
+export type ReconcilerRaft = Pick<Raft, "status" | "changeMembers" | "transferLeadership">;
+
+export interface ReconcilerOptions {
+  readonly raft: ReconcilerRaft;
+  readonly discovery: Pick<Discovery, "peers" | "staleMs" | "source">;
+  readonly wanted: Wanted;
+  readonly graceMs: number;
+  readonly maxVoters: number;
+  readonly ordinalOf: (name: string) => number | undefined;
+  /**
+   * Whether a pod that discovery lists counts as being there even while it is silent. Default: all do. A file that was
+   * written when this pod started goes on listing pods that were scaled away since.
+   */
+  readonly trustsListing?: ((name: string) => boolean) | undefined;
+  readonly logger: Logger;
+  /** Monotonic milliseconds. */
+  readonly now: () => number;
+}
+
+const TICK_MS = 200;
+/** How long a request for a seat counts. Pods repeat it as long as they need it. */
+const SEAT_REQUEST_MS = 5000;
+const MAX_SEAT_REQUESTS = 64;
+/** Ignore absences once discovery has been silent this long. */
+const FRESH_MS = 60_000;
+const CHANGE_TIMEOUT_MS = 10_000;
+
+export class Reconciler {
+  readonly #options: ReconcilerOptions;
+  readonly #seatRequests = new Map<string, { readonly seat: Seat; readonly at: number }>();
+  #absentSince: ReadonlyMap<string, number> = new Map();
+  #timer: NodeJS.Timeout | undefined;
+  #stepping: Promise<void> | undefined;
+  #lastProblem = "";
+
+  constructor(options: ReconcilerOptions) {
+    this.#options = options;
+  }
+
+  start(): void {
+    this.#timer = setInterval(() => void this.step(), TICK_MS);
+    this.#timer.unref();
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+  }
+
+  /**
+   * Notes that a pod asks for a seat or for another address; only the leader does this. Resolves after the next step.
+   */
+  requestSeat(seat: Seat): Promise<void> {
+    this.#seatRequests.delete(seat.id);
+    if (this.#seatRequests.size < MAX_SEAT_REQUESTS) this.#seatRequests.set(seat.id, { seat, at: this.#options.now() });
+    return this.step();
+  }
+
+  /** Takes one step, or waits for the one that is under way. Never rejects. */
+  step(): Promise<void> {
+    this.#stepping ??= this.#step().finally(() => {
+      this.#stepping = undefined;
+    });
+    return this.#stepping;
+  }
+
+  /** For the leader: whether every pod that was replaced is back, and votes if it is to. */
+  isWhole(): boolean {
+    return isWhole(this.#view(this.#options.raft.status()));
+  }
+
+  async #step(): Promise<void> {
+    const status = this.#options.raft.status();
+    const view = this.#view(status);
+    const action = status.role === "leader" ? nextAction(view) : undefined;
+    if (action) await this.#do(action);
+  }
+
+  #view(status: RaftStatus): FollowView {
+    const { discovery, wanted, now, ordinalOf, graceMs, maxVoters } = this.#options;
+    this.#absentSince = this.#absence(status, discovery);
+    this.#forget(status.members);
+    const progress = new Map(status.progress.map((each) => [each.id, each]));
+    return {
+      now: now(),
+      self: status.id,
+      members: status.members,
+      isActive: (id) => progress.get(id)?.isActive ?? false,
+      isCaughtUp: (id) => (progress.get(id)?.matchIndex ?? -1) >= status.commitIndex - MAX_LAG_ENTRIES,
+      seatRequests: [...this.#seatRequests.values()].map(({ seat }) => seat),
+      wanted: wanted.replicas(),
+      absentSince: this.#absentSince,
+      ordinalOf,
+      graceMs,
+      maxVoters,
+    };
+  }
+
+  /**
+   * Drops requests that were granted or are no longer repeated. A request must not outlive its member: if a pod is
+   * scaled away and then wanted again, it comes back with a new disk. The request of its old disk can never be granted
+   * again, but would be tried first.
+   */
+  #forget(members: readonly Member[]): void {
+    const isGranted = ({ id, name, address }: Seat): boolean =>
+      members.some((member) => member.id === id && member.name === name && member.address === address);
+    const now = this.#options.now();
+    for (const [id, { seat, at }] of this.#seatRequests)
+      if (isGranted(seat) || now - at > SEAT_REQUEST_MS) this.#seatRequests.delete(id);
+  }
+
+  /**
+   * Since when members have been missing. A file lists the pods that existed when this pod started. If a later one is
+   * missing there, that means nothing.
+   */
+  #absence({ members, role }: RaftStatus, discovery: ReconcilerOptions["discovery"]) {
+    if (role !== "leader" || discovery.staleMs() > FRESH_MS) return new Map<string, number>();
+    const known = discovery.source === "file" ? members.filter(({ id }) => this.#isHeard(id)) : [];
+    const { trustsListing = () => true } = this.#options;
+    const listed = discovery.peers().map(({ id }) => id);
+    const shown = new Set([...listed.filter((name) => trustsListing(name)), ...known.map(({ name }) => name)]);
+    return trackAbsence(this.#absentSince, members, shown, this.#options.now());
+  }
+
+  #isHeard(id: string): boolean {
+    const { progress } = this.#options.raft.status();
+    return progress.some((each) => each.id === id && each.isActive);
+  }
+
+  /** Moves a refused request behind the others. */
+  #putOff(action: Action): void {
+    const id = action.kind === "change" && action.change.kind === "add-learner" ? action.change.member.id : "";
+    const request = this.#seatRequests.get(id);
+    if (!request) return;
+    this.#seatRequests.delete(id);
+    this.#seatRequests.set(id, request);
+  }
+
+  async #do(action: Action): Promise<void> {
+    const { raft, logger } = this.#options;
+    const signal = AbortSignal.timeout(CHANGE_TIMEOUT_MS);
+    try {
+      if (action.kind === "hand-over") await raft.transferLeadership(action.to, signal);
+      else await raft.changeMembers(action.change, signal);
+      logger.info("membership changed", { ...described(action), reason: action.reason });
+      this.#lastProblem = "";
+    } catch (error) {
+      this.#putOff(action);
+      const problem = `${systemCode(error) ?? ""} ${messageOf(error)}`;
+      if (problem !== this.#lastProblem)
+        logger.warn("a change of members did not take place; tried again", { ...described(action), error });
+      this.#lastProblem = problem;
+    }
+  }
+}
+
+/** How many entries a learner may lack and still be promoted. Under load, some are always on their way. */
+const MAX_LAG_ENTRIES = 1000;
+
+const described = (action: Action): object =>
+  action.kind === "hand-over" ? { change: "hand-over", member: action.to } : describedChange(action.change);
+
+const describedChange = (change: MemberChange): object => ({
+  change: change.kind,
+  member: change.kind === "add-learner" ? change.member.name : change.id,
+});
