@@ -19,7 +19,7 @@ async function mezod(args, answers = []) {
   const lines = [];
   const left = [...answers];
   const print = (line) => void lines.push(line);
-  const asking = (work) => work({ ask: async () => left.shift() });
+  const withPrompter = (work) => work({ prompt: async () => left.shift() });
   expect(await runProgram(args, { print, note: () => {}, withPrompter })).toBe(0);
   return lines.join("\n");
 }

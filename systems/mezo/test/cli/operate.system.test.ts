@@ -14,7 +14,7 @@ import { startChain } from "../comet/chain.ts";
 let dir = "";
 async function mezod(...args) {
   const lines = [];
-  const terminal = { print: (line) => void lines.push(line), note: () => {}, asking: async () => {} };
+  const terminal = { print: (line) => void lines.push(line), note: () => {}, withPrompter: async () => {} };
   expect(await runProgram([...args, "--home", dir], terminal as never)).toBe(0);
   return lines.join("\n");
 }

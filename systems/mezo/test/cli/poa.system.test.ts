@@ -33,7 +33,7 @@ afterAll(async () => {
 async function mezod(...args): Promise<readonly string[]> {
   const lines: string[] = [];
   const print = (line) => void lines.push(line);
-  const asking = (work) => work({ ask: async () => password });
+  const withPrompter = (work) => work({ prompt: async () => password });
   expect(await runProgram([...args, "--home", home], { print, note: () => {}, withPrompter })).toBe(0);
   return lines;
 }
