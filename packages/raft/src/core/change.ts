@@ -6,9 +6,9 @@
  * single-server method). The other checks guard availability.
  */
 import type { MemberChange } from "../types.ts";
-import { appendOwn, isHeard, reconcilePeers } from "./leader.ts";
+import { appendOwn, reconcilePeers } from "./leader.ts";
 import { changed, hasQuorum, isRefusal, memberOf, votersOf } from "./membership.ts";
-import { type Leading, type Node, refusal, type Step } from "./node.ts";
+import { isHeard, type Leading, type Node, refusal, type Step } from "./node.ts";
 import type { Membership, Refusal } from "./types.ts";
 
 export function onChange(step: Step, change: MemberChange): Refusal | undefined {

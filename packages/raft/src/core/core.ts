@@ -14,18 +14,9 @@
 import type { RaftStatus } from "../types.ts";
 import { onChange } from "./change.ts";
 import { compact } from "./compaction.ts";
-import {
-  becomeFollower,
-  campaign,
-  isSticky,
-  onLeaderLost,
-  onVote,
-  onVoteReply,
-  resetTimer,
-  tickElection,
-} from "./election.ts";
+import { campaign, isSticky, onLeaderLost, onVote, onVoteReply, tickElection } from "./election.ts";
 import { acknowledge, onAppend, onHeartbeat, onSnapshot } from "./follower.ts";
-import { advanceCommit, isHeard, onHeartbeatReply, propose, tickLeader } from "./leader.ts";
+import { advanceCommit, onAppendReply, onHeartbeatReply, propose, tickLeader } from "./leader.ts";
 import { RaftLog } from "./log.ts";
 import { memberOf } from "./membership.ts";
 import type { Message } from "./messages.ts";
@@ -33,6 +24,7 @@ import {
   committedMembership,
   handOver,
   isGone,
+  isHeard,
   type Leading,
   mayCampaign,
   type Node,
@@ -41,7 +33,8 @@ import {
   send,
 } from "./node.ts";
 import { onRead } from "./reads.ts";
-import { onAppendReject, onAppendReply, onPeerUp, onSnapshotSent } from "./replication.ts";
+import { onAppendReject, onPeerUp, onSnapshotSent } from "./replication.ts";
+import { becomeFollower, resetTimer } from "./step-down.ts";
 import { onTransfer } from "./transfer.ts";
 import type { Batch, CoreConfig, Input, LogEntry, Membership, Restored, SnapshotMeta } from "./types.ts";
 

@@ -8,10 +8,11 @@
  * leases. So a follower may stop being sticky early, and does when its connection to the leader ends.
  */
 
-import { becomeLeader, resign } from "./leader.ts";
+import { becomeLeader } from "./leader.ts";
 import { hasQuorum, votersOf } from "./membership.ts";
 import type { Vote, VoteReply } from "./messages.ts";
 import { mayCampaign, type Node, type Step, send } from "./node.ts";
+import { becomeFollower, resetTimer } from "./step-down.ts";
 
 /** After the connection to the leader ends, an election begins within 1 to this many ticks, drawn at random. */
 const LOST_LEADER_TICKS = 3;
@@ -22,28 +23,6 @@ const LOST_LEADER_TICKS = 3;
 const RIVAL_TICKS = 2;
 /** A member that has not won by then repeats its question to those that have not answered. Its rivals now grant it. */
 const REPEAT_TICKS = RIVAL_TICKS + LOST_LEADER_TICKS;
-
-export function resetTimer(node: Node): void {
-  const { electionTicks, random } = node.config;
-  node.elapsed = 0;
-  node.timeout = electionTicks + Math.floor(random() * electionTicks);
-}
-
-/** `term` is the current term or a later one. */
-export function becomeFollower(step: Step, term: number, leader: string | undefined): void {
-  const { node } = step;
-  if (node.leading) resign(step);
-  if (term > node.term) {
-    node.term = term;
-    node.vote = undefined;
-    node.ack = undefined;
-  }
-  node.role = "follower";
-  node.leader = leader;
-  node.hasLostLeader = false;
-  node.votes.clear();
-  resetTimer(node);
-}
 
 export function tickElection(step: Step): void {
   const { node } = step;

@@ -1,8 +1,8 @@
 /** How a follower handles a leader's messages (section 5.3) and snapshots (section 7). */
 import { assert } from "../errors.ts";
-import { becomeFollower, resetTimer } from "./election.ts";
 import type { Append, Heartbeat } from "./messages.ts";
 import { appendEntries, commitTo, type Node, type Step, send } from "./node.ts";
+import { becomeFollower, resetTimer } from "./step-down.ts";
 import type { SnapshotMeta } from "./types.ts";
 
 /** Handles any message of this term's leader. A term has only one. */

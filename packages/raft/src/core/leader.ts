@@ -1,14 +1,15 @@
 /**
  * The leader's term: how it begins and ends, what it appends, and when an entry is committed (sections 5.3, 5.4.2, 6).
  */
-import { assert } from "../errors.ts";
-import { becomeFollower } from "./election.ts";
+
 import { sizeOf } from "./log.ts";
 import { hasQuorum, memberOf, quorumOf } from "./membership.ts";
 import { appendEntries, commitTo, type Leading, type Node, refusal, type Step, send } from "./node.ts";
 import { Progress } from "./progress.ts";
-import { beginEarlyReads, confirmReads } from "./reads.ts";
+import { beginEarlyReads, confirmReads, heartbeat } from "./reads.ts";
 import { replicate, replicateToAll } from "./replication.ts";
+import { becomeFollower } from "./step-down.ts";
+import { bestHeir, continueTransfer } from "./transfer.ts";
 import type { LogEntry, Refusal } from "./types.ts";
 
 export function becomeLeader(step: Step): void {
@@ -32,13 +33,6 @@ export function becomeLeader(step: Step): void {
   reconcilePeers(node, node.leading);
   for (const [id, peer] of node.leading.peers) if (node.votes.get(id)) peer.heardAt = node.ticks;
   appendOwn(step, node.leading, [{ index: log.last + 1, term: node.term }]);
-}
-
-export function resign({ node, out }: Step): void {
-  const { leading } = node;
-  assert(leading, "only who leads can resign");
-  out.lostReads.push(...leading.early, ...leading.reads.map((read) => read.id));
-  node.leading = undefined;
 }
 
 /** Adds new members. Removed members stay until the change is committed, so that they learn of it. */
@@ -112,19 +106,6 @@ function leave(step: Step, leading: Leading): void {
   becomeFollower(step, node.term, undefined);
 }
 
-/** The voter that holds the most, among those that were heard lately. */
-export function bestHeir(node: Node, leading: Leading): string | undefined {
-  let best: { readonly id: string; readonly match: number } | undefined;
-  for (const [id, peer] of leading.peers) {
-    if (memberOf(node.log.membership, id)?.isLearner !== false || !isHeard(node, peer)) continue;
-    if (!best || peer.match > best.match) best = { id, match: peer.match };
-  }
-  return best?.id;
-}
-
-export const isHeard = (node: Node, peer: Progress): boolean =>
-  !peer.isDown && node.ticks - peer.heardAt <= node.config.electionTicks;
-
 export function tickLeader(step: Step, leading: Leading): void {
   const { node } = step;
   const { electionTicks, heartbeatTicks, id } = node.config;
@@ -143,19 +124,6 @@ export function tickLeader(step: Step, leading: Leading): void {
   if (++leading.heartbeatElapsed >= heartbeatTicks) heartbeat(step, leading);
 }
 
-/** Sends a heartbeat to all members, with the round that waiting reads need. */
-export function heartbeat(step: Step, leading: Leading): void {
-  const { node } = step;
-  leading.heartbeatElapsed = 0;
-  const wanted = leading.reads.at(-1)?.round ?? 0;
-  leading.round = Math.max(leading.round, wanted);
-  for (const [to, peer] of leading.peers) {
-    const commit = Math.min(peer.match, node.commit);
-    send(step, to, { type: "heartbeat", term: node.term, commit, round: leading.round });
-  }
-  confirmReads(step, leading);
-}
-
 export function onHeartbeatReply(step: Step, leading: Leading, from: string, round: number): void {
   const peer = leading.peers.get(from);
   if (!peer) return;
@@ -164,4 +132,17 @@ export function onHeartbeatReply(step: Step, leading: Leading, from: string, rou
   // An earlier append may have been lost unnoticed. An empty append finds out.
   if (peer.match < step.node.log.last) replicate(step, leading, from, peer, true);
   confirmReads(step, leading);
+}
+
+export function onAppendReply(step: Step, leading: Leading, from: string, match: number): void {
+  const peer = leading.peers.get(from);
+  if (!peer || match > step.node.log.last) return;
+  if (peer.state === "snapshot") {
+    if (match < step.node.log.base.index) return;
+    peer.probe();
+  }
+  if (peer.acknowledged(match)) advanceCommit(step, leading);
+  if (step.node.leading !== leading) return;
+  replicate(step, leading, from, peer, false);
+  continueTransfer(step, leading);
 }

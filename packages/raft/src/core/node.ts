@@ -154,3 +154,6 @@ export function handOver({ node, out }: Step): void {
   node.handed = through;
   out.applyTo = through;
 }
+
+export const isHeard = (node: Node, peer: Progress): boolean =>
+  !peer.isDown && node.ticks - peer.heardAt <= node.config.electionTicks;

@@ -4,9 +4,8 @@
  * index is applied. Reads that arrive during a round share the next one.
  */
 
-import { heartbeat } from "./leader.ts";
 import { hasQuorum } from "./membership.ts";
-import { type Leading, refusal, type Step } from "./node.ts";
+import { type Leading, refusal, type Step, send } from "./node.ts";
 import type { Refusal } from "./types.ts";
 
 export function onRead(step: Step, id: number): Refusal | undefined {
@@ -44,4 +43,17 @@ export function confirmReads(step: Step, leading: Leading): void {
   for (const { id, index } of leading.reads.splice(0, later < 0 ? leading.reads.length : later))
     out.reads.push({ id, index });
   if (leading.reads.length > 0) heartbeat(step, leading);
+}
+
+/** Sends a heartbeat to all members, with the round that waiting reads need. */
+export function heartbeat(step: Step, leading: Leading): void {
+  const { node } = step;
+  leading.heartbeatElapsed = 0;
+  const wanted = leading.reads.at(-1)?.round ?? 0;
+  leading.round = Math.max(leading.round, wanted);
+  for (const [to, peer] of leading.peers) {
+    const commit = Math.min(peer.match, node.commit);
+    send(step, to, { type: "heartbeat", term: node.term, commit, round: leading.round });
+  }
+  confirmReads(step, leading);
 }

@@ -3,12 +3,10 @@
  * pipelining).
  */
 
-import { advanceCommit, isHeard } from "./leader.ts";
 import { sizeOf } from "./log.ts";
 import type { AppendReject } from "./messages.ts";
-import { type Leading, type Step, send } from "./node.ts";
+import { isHeard, type Leading, type Step, send } from "./node.ts";
 import type { Progress } from "./progress.ts";
-import { continueTransfer } from "./transfer.ts";
 
 export function replicateToAll(step: Step, leading: Leading, mayBeEmpty: boolean): void {
   for (const [id, peer] of leading.peers) replicate(step, leading, id, peer, mayBeEmpty);
@@ -64,19 +62,6 @@ export function onSnapshotSent(step: Step, leading: Leading, id: string, index: 
   // After a failure, don't retry at once but after the next answered heartbeat.
   if (isTaken) replicate(step, leading, id, peer, true);
   else peer.isWaiting = true;
-}
-
-export function onAppendReply(step: Step, leading: Leading, from: string, match: number): void {
-  const peer = leading.peers.get(from);
-  if (!peer || match > step.node.log.last) return;
-  if (peer.state === "snapshot") {
-    if (match < step.node.log.base.index) return;
-    peer.probe();
-  }
-  if (peer.acknowledged(match)) advanceCommit(step, leading);
-  if (step.node.leading !== leading) return;
-  replicate(step, leading, from, peer, false);
-  continueTransfer(step, leading);
 }
 
 export function onAppendReject(step: Step, leading: Leading, from: string, reject: AppendReject): void {

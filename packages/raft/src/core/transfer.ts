@@ -2,9 +2,8 @@
  * Transfers leadership (thesis 3.10). The leader takes no more proposals, lets the successor catch up, and then tells
  * it to hold an election at once.
  */
-import { bestHeir } from "./leader.ts";
-import { isVoter } from "./membership.ts";
-import { type Leading, refusal, type Step, send } from "./node.ts";
+import { isVoter, memberOf } from "./membership.ts";
+import { isHeard, type Leading, type Node, refusal, type Step, send } from "./node.ts";
 import type { Refusal } from "./types.ts";
 
 export function onTransfer(step: Step, wanted: string | undefined): Refusal | undefined {
@@ -30,4 +29,14 @@ export function continueTransfer(step: Step, leading: Leading): void {
   if ((leading.peers.get(transfer.to)?.match ?? 0) < node.log.last) return;
   transfer.isTold = true;
   send(step, transfer.to, { type: "timeout-now", term: node.term });
+}
+
+/** The voter that holds the most, among those that were heard lately. */
+export function bestHeir(node: Node, leading: Leading): string | undefined {
+  let best: { readonly id: string; readonly match: number } | undefined;
+  for (const [id, peer] of leading.peers) {
+    if (memberOf(node.log.membership, id)?.isLearner !== false || !isHeard(node, peer)) continue;
+    if (!best || peer.match > best.match) best = { id, match: peer.match };
+  }
+  return best?.id;
 }
