@@ -14,7 +14,6 @@
 export type { Block, ChainState, Commit, CommitSignature, Evidence, Header, HeightState, Vote } from "./core/types.ts";
 export type { Validator, ValidatorSet } from "./core/validators.ts";
 export type { Contradiction, Witness, WitnessOptions } from "./deprecated.ts";
-export type { StoredBlock } from "./driver/block-store.ts";
 export {
   type DecidedBlock,
   type Equivocation,
@@ -22,7 +21,7 @@ export {
   type EquivocationMonitorOptions,
   watchValidators,
 } from "./driver/equivocation-monitor.ts";
-export { createKey, type Key, nodeIdOf } from "./driver/keys.ts";
+export { createKey, nodeIdOf } from "./driver/keys.ts";
 export type { Bft, BftStatus } from "./driver/node.ts";
 export { BftError, type BftErrorCode } from "./errors.ts";
 export { openBft } from "./open.ts";
@@ -32,7 +31,9 @@ export type {
   BlockContext,
   CommitContext,
   CommitResult,
+  Key,
   ProposalContext,
   Snapshots,
+  StoredBlock,
   VoteExtension,
 } from "./types.ts";

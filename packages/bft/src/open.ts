@@ -6,12 +6,13 @@ import { Core, extend } from "./core/core.ts";
 import type { ChainState, DurableState } from "./core/types.ts";
 import { createValidators } from "./core/validators.ts";
 import { Questions } from "./driver/application.ts";
-import { BlockStore, type StoredBlock } from "./driver/block-store.ts";
+import { BlockStore } from "./driver/block-store.ts";
 import { crypto } from "./driver/keys.ts";
 import { type Bft, BftNode } from "./driver/node.ts";
 import { readSignState } from "./driver/sign-state.ts";
 import { syncState } from "./driver/state-sync.ts";
 import { type BftOptions, coreConfigOf, type Genesis, resolve } from "./options.ts";
+import type { StoredBlock } from "./types.ts";
 
 /**
  * Opens a node; `start` lets it take part. Before this resolves, it calls the application's `commit` for the last block

@@ -2,10 +2,8 @@
 import type { WireLimits } from "@coracle/wire";
 import type { CoreConfig, Evidence } from "./core/types.ts";
 import type { Validator } from "./core/validators.ts";
-import type { StoredBlock } from "./driver/block-store.ts";
-import type { Key } from "./driver/keys.ts";
 import { BftError } from "./errors.ts";
-import type { Application } from "./types.ts";
+import type { Application, Key, StoredBlock } from "./types.ts";
 
 /** Must be the same on every node of a chain. */
 export interface Genesis {

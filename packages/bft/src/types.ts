@@ -1,5 +1,5 @@
 /** The interface between a node and its application. */
-import type { Evidence } from "./core/types.ts";
+import type { Block, ChainState, Commit, Evidence } from "./core/types.ts";
 import type { Validator } from "./core/validators.ts";
 
 /** The extension of a vote. The validator signed it, and `verifyVoteExtension` accepted it. */
@@ -105,4 +105,16 @@ export interface Application {
   /** @deprecated Use `onBroadcast`. */
   told?(data: Uint8Array): void;
   readonly snapshots?: Snapshots | undefined;
+}
+
+export interface StoredBlock {
+  readonly block: Block;
+  readonly commit: Commit;
+  readonly before: ChainState;
+}
+
+export interface Key {
+  /** 64 hex digits. */
+  readonly publicKey: string;
+  sign(data: Uint8Array): Buffer;
 }

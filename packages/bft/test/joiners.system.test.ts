@@ -2,10 +2,10 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { BlockStore, type StoredBlock } from "../src/driver/block-store.ts";
+import { BlockStore } from "../src/driver/block-store.ts";
 import { IDLE_MS, Joiners, MAX_HELD_BLOCKS } from "../src/driver/joiners.ts";
 import { SnapshotSource } from "../src/driver/snapshots.ts";
-import type { Application } from "../src/types.ts";
+import type { Application, StoredBlock } from "../src/types.ts";
 
 it("the blocks after a snapshot outlast its transfer, and are dropped once the node has fetched them", async () => {
   const dir = await mkdtemp(join(tmpdir(), "bft-joiners-"));

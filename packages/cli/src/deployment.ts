@@ -3,7 +3,9 @@
  * them.
  */
 
-import type { KubeClient, Resource } from "@coracle/kube";
+import { type KubeClient, type Resource, resources } from "@coracle/kube";
+import type { StatefulSet } from "kubernetes-types/apps/v1.js";
+import type { Pod } from "kubernetes-types/core/v1.js";
 import { definedResource } from "./definitions.ts";
 import { type Manifest, readManifests } from "./manifests.ts";
 import { inApplyOrder } from "./order.ts";
@@ -53,3 +55,27 @@ export const itemName = ({ object }: Item): string => `${object.kind.toLowerCase
 
 export const ofKind = (deployment: Deployment, ...kindNames: readonly string[]): Item[] =>
   deployment.items.filter(({ object }) => kindNames.includes(object.kind));
+
+/** The pods that the deployment names or that its workloads select, sorted by name. */
+export async function podsOf(deployment: Deployment): Promise<Pod[]> {
+  const workloads = ofKind(deployment, "StatefulSet", "Deployment", "DaemonSet");
+  const lists = await Promise.all(
+    workloads.map(({ object, namespace }) =>
+      deployment.kube.list(resources.pods, {
+        namespace,
+        labelSelector: Object.entries((object as StatefulSet).spec?.selector.matchLabels ?? {})
+          .map(([key, value]) => `${key}=${value}`)
+          .join(","),
+      }),
+    ),
+  );
+  const named = await Promise.all(
+    ofKind(deployment, "Pod").map(({ object, namespace }) =>
+      deployment.kube.list(resources.pods, { namespace, fieldSelector: `metadata.name=${object.metadata.name}` }),
+    ),
+  );
+  return [...lists, ...named].flatMap(({ items }) => [...items]).sort(byName);
+}
+
+const byName = (a: Pod, b: Pod): number =>
+  (a.metadata?.name ?? "").localeCompare(b.metadata?.name ?? "", "en", { numeric: true });

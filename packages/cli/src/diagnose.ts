@@ -2,11 +2,10 @@
 
 import { resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import type { Deployment } from "./deployment.ts";
+import { type Deployment, podsOf } from "./deployment.ts";
 import { podsOfJobs } from "./jobs.ts";
 import { podPending } from "./readiness.ts";
 import { addressAdvice } from "./shared-socket.ts";
-import { podsOf } from "./wait.ts";
 
 const eventsPerPod = 5;
 const logLines = 8;

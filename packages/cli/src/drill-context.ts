@@ -3,13 +3,12 @@ import { type DrillContext, findLeader, isScenarioPlugin } from "@coracle/drill"
 import { isKubeError } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { officialConfig } from "./connect.ts";
-import { type Deployment, type Item, ofKind } from "./deployment.ts";
+import { type Deployment, type Item, ofKind, podsOf } from "./deployment.ts";
 import { drillPluginOf, serverOf, workloadOf } from "./drill-plugin.ts";
 import { CliError } from "./errors.ts";
 import { type ClusterRef, quoted, sameCluster } from "./hints.ts";
 import { execInPod, forwardPorts } from "./pod-streams.ts";
 import type { Roles } from "./roles.ts";
-import { podsOf } from "./wait.ts";
 
 export interface OpenDrillContext extends DrillContext {
   /** Ends forwarded ports, and commands that still run. */

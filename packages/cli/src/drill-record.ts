@@ -3,16 +3,11 @@
  * have changed. The file of a system's last drill is kept until the next one.
  */
 import { appendFileSync, mkdirSync, renameSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname } from "node:path";
 import { identityOf } from "@coracle/cluster/identity";
 import type { DrillProgress } from "@coracle/drill";
 import type { Counts, DrillRow, MarkRow } from "./dashboard/protocol.ts";
 import { type RowChanges, Rows } from "./dashboard/rows.ts";
-import type { ClusterRef } from "./hints.ts";
-import type { System } from "./systems.ts";
-
-export const recordFile = ({ home, context }: ClusterRef, { name, folder = name }: System): string =>
-  join(home.dir, "drills", "live", `${encodeURIComponent(`${folder} ${context ?? ""}`.trim())}.jsonl`);
 
 const slicesPerSecond = 10;
 

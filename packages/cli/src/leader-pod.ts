@@ -1,13 +1,13 @@
 /** Finds the pod in which commands run a system's own program. */
 import { isPodReady, type KubeClient } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
+import { podsOf } from "./deployment.ts";
 import { CliError } from "./errors.ts";
 import { findDeployment } from "./find-deployment.ts";
 import { type ClusterRef, sameCluster } from "./hints.ts";
 import type { PodCommand } from "./pod-streams.ts";
 import { isLeader, rolesOf } from "./roles.ts";
 import type { System } from "./systems.ts";
-import { podsOf } from "./wait.ts";
 
 /**
  * The leader's pod, or any ready one if the system has no roles. It must have the `container`, by default its first.

@@ -9,14 +9,14 @@ import { isKubeError, isPodReady } from "@coracle/kube";
 import type { Pod, Service } from "kubernetes-types/core/v1.js";
 import type { Ingress } from "kubernetes-types/networking/v1.js";
 import type { OfficialConfig } from "./connect.ts";
-import { type Deployment, type Item, ofKind } from "./deployment.ts";
+import { type Deployment, type Item, ofKind, podsOf } from "./deployment.ts";
 import { cellsOf, type Details, type DetailsRule, detailsOf } from "./details.ts";
 import { table } from "./format-table.ts";
 import { aligned, type ClusterRef, coracleCommand, kubectlCommand } from "./hints.ts";
 import { openAddress } from "./listeners.ts";
 import { isLeader, type Roles, rolesOf } from "./roles.ts";
 import { shardLines, shardsOf } from "./shards.ts";
-import { missingParts, podsOf } from "./wait.ts";
+import { missingParts } from "./wait.ts";
 
 export interface PodLine {
   readonly name: string;

@@ -11,7 +11,7 @@ import { CliError } from "./errors.ts";
 import { folderSettings, type ServiceSettings } from "./folder-settings.ts";
 import { programsRoot, workspaceRoot } from "./home.ts";
 import type { RoleRule } from "./roles.ts";
-import type { ShellRule } from "./system-command/rule.ts";
+import type { ShellRule } from "./shell-rule.ts";
 
 export interface System {
   readonly name: string;

@@ -4,7 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod, Service } from "kubernetes-types/core/v1.js";
-import { type Deployment, type Item, ofKind } from "./deployment.ts";
+import { type Deployment, type Item, ofKind, podsOf } from "./deployment.ts";
 import { diagnose } from "./diagnose.ts";
 import { CliError } from "./errors.ts";
 import { followJobs, podsOfJobs } from "./jobs.ts";
@@ -143,27 +143,3 @@ function stuck(pods: readonly Pod[]): string | undefined {
   }
   return undefined;
 }
-
-/** The pods that the deployment names or that its workloads select, sorted by name. */
-export async function podsOf(deployment: Deployment): Promise<Pod[]> {
-  const workloads = ofKind(deployment, "StatefulSet", "Deployment", "DaemonSet");
-  const lists = await Promise.all(
-    workloads.map(({ object, namespace }) =>
-      deployment.kube.list(resources.pods, {
-        namespace,
-        labelSelector: Object.entries((object as StatefulSet).spec?.selector.matchLabels ?? {})
-          .map(([key, value]) => `${key}=${value}`)
-          .join(","),
-      }),
-    ),
-  );
-  const named = await Promise.all(
-    ofKind(deployment, "Pod").map(({ object, namespace }) =>
-      deployment.kube.list(resources.pods, { namespace, fieldSelector: `metadata.name=${object.metadata.name}` }),
-    ),
-  );
-  return [...lists, ...named].flatMap(({ items }) => [...items]).sort(byName);
-}
-
-const byName = (a: Pod, b: Pod): number =>
-  (a.metadata?.name ?? "").localeCompare(b.metadata?.name ?? "", "en", { numeric: true });

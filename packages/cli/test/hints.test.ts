@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { aligned, coracleCommand, kubectlCommand } from "../src/hints.ts";
 import { coracleHome, workspaceRoot } from "../src/home.ts";
 import { listens } from "../src/listeners.ts";
-import { isWanted } from "../src/system-command/rule.ts";
+import { isWanted } from "../src/shell-rule.ts";
 
 const own = coracleHome({});
 const other = coracleHome({ CORACLE_HOME: "/my data/c" });

@@ -1,7 +1,6 @@
 /** Former names of exports. They keep working. */
 
-import type { DrillContext } from "./context.ts";
-import type { ScenarioContext } from "./scenarios/types.ts";
+import type { DrillContext, ScenarioContext } from "./context.ts";
 
 /** @deprecated Use `ScenarioContext`. */
 export type ScenarioSite = ScenarioContext;

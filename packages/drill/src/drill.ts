@@ -4,21 +4,16 @@ import type { DrillContext } from "./context.ts";
 import { DrillError, isDrillError } from "./errors.ts";
 import { FaultRun } from "./fault-run.ts";
 import type { FaultName } from "./faults/faults.ts";
+import type { FaultReport } from "./faults/types.ts";
 import { type LoadOptions, readBack, startLoad } from "./load.ts";
 import { followMembers } from "./members.ts";
+import { percentile } from "./percentile.ts";
 import type { Access, DrillPlugin } from "./plugin.ts";
 import { type DrillProgress, followProgress } from "./progress.ts";
 import { Recorder } from "./recorder.ts";
-import {
-  brokenPromises,
-  type DowntimeReport,
-  type DrillReport,
-  type FaultReport,
-  NOTHING_SHOWN,
-  outOfReach,
-} from "./report.ts";
+import { brokenPromises, type DowntimeReport, type DrillReport, NOTHING_SHOWN, outOfReach } from "./report.ts";
 import { followTerms } from "./terms.ts";
-import { judge, percentile } from "./verdict.ts";
+import { judge } from "./verdict.ts";
 
 export interface DrillOptions {
   readonly system: string;

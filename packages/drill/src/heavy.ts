@@ -1,6 +1,6 @@
 /** Sends a system's largest and slowest legal requests, and finds out whether a member restarted meanwhile. */
 import type { Pod } from "kubernetes-types/core/v1.js";
-import type { ScenarioContext, ScenarioVerdict } from "./scenarios/types.ts";
+import type { ScenarioContext } from "./context.ts";
 
 export interface HeavyRequest {
   /** What it is, with its size, such as "KEYS over 1,000,000 keys". */
@@ -63,21 +63,4 @@ export function restartsOf(before: readonly Pod[], after: readonly Pod[]): strin
       return [`${metadata.name} restarted (${reason}).`];
     });
   });
-}
-
-/** Time for the kubelet to report a process that the last request has ended. */
-const REPORT_MS = 2000;
-
-/** The act of a scenario: every request must be answered, and no pod may restart. */
-export async function heavyVerdict(
-  context: ScenarioContext,
-  requests: readonly HeavyRequest[],
-): Promise<ScenarioVerdict> {
-  const before = await context.pods();
-  const results = await sendHeavy(context, requests);
-  await context.pause(REPORT_MS);
-  return {
-    facts: Object.fromEntries(results.map(({ name, tookMs }) => [name, `${(tookMs / 1000).toFixed(1)} s`])),
-    broken: [...failuresOf(results), ...restartsOf(before, await context.pods())],
-  };
 }

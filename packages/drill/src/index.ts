@@ -17,14 +17,15 @@
 
 export type { Model } from "@coracle/sim";
 export { type BackupContext, type BackupModule, type BackupResult, copyOutput, saveFolder, until } from "./backup.ts";
-export type { DrillContext, ExecResult } from "./context.ts";
+export type { DrillContext, ExecResult, ScenarioContext } from "./context.ts";
 export type { ScenarioSite, Site } from "./deprecated.ts";
 export { type DrillOptions, runDrill } from "./drill.ts";
 export { DrillError, type DrillErrorCode, isDrillError } from "./errors.ts";
 export { type FaultName, faultNames, faults } from "./faults/faults.ts";
 export { injectedNames, injectedSpec, injectFault } from "./faults/injected.ts";
 export { amongThemselves, cutOff, selects } from "./faults/partition.ts";
-export { type HeavyRequest, type HeavyResult, heavyVerdict } from "./heavy.ts";
+export type { FaultReport } from "./faults/types.ts";
+export type { HeavyRequest, HeavyResult } from "./heavy.ts";
 export { pageOf } from "./page.ts";
 export type {
   Access,
@@ -41,14 +42,8 @@ export type {
 } from "./plugin.ts";
 export type { DrillProgress } from "./progress.ts";
 export { type RegisterInput, type RegisterOutput, registers } from "./register.ts";
-export {
-  type DowntimeReport,
-  type DrillReport,
-  type FaultReport,
-  type LostWrite,
-  type SkippedFault,
-  verdictOf,
-} from "./report.ts";
+export { type DowntimeReport, type DrillReport, type LostWrite, type SkippedFault, verdictOf } from "./report.ts";
+export { heavyVerdict } from "./scenarios/heavy.ts";
 export { crashPod, type PodFault, podScenarios, replacePods, wipePod } from "./scenarios/pods.ts";
 export { runScenarios, type ScenarioOptions, scenarioSummary, scenarioVerdict } from "./scenarios/run.ts";
 export {
@@ -64,7 +59,6 @@ export {
 export {
   isScenarioPlugin,
   type Scenario,
-  type ScenarioContext,
   type ScenarioPlugin,
   type ScenarioReport,
   type ScenarioResult,

@@ -1,6 +1,8 @@
 /** Writes a report as one HTML file that needs no other files: the plot, the faults, and the verdict. */
+
+import type { FaultReport } from "./faults/types.ts";
 import { plot } from "./plot.ts";
-import { type DrillReport, type FaultReport, skippedText, verdictOf, withoutFailover } from "./report.ts";
+import { type DrillReport, skippedText, verdictOf, withoutFailover } from "./report.ts";
 import { historyLines, LOST_HEAD, linearizableText, lostCells, lostCount } from "./summary.ts";
 
 export function pageOf(report: DrillReport): string {

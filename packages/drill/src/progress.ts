@@ -1,7 +1,7 @@
 /** Tells how a drill is going while it runs. */
 import type { FaultRun } from "./fault-run.ts";
+import type { FaultReport } from "./faults/types.ts";
 import type { Recorder, Slice } from "./recorder.ts";
-import type { FaultReport } from "./report.ts";
 import type { Terms } from "./terms.ts";
 
 export interface DrillProgress {

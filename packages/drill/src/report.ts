@@ -4,33 +4,8 @@
  */
 import type { Operation } from "@coracle/sim";
 import type { FaultName } from "./faults/faults.ts";
-import type { HeavyResult } from "./heavy.ts";
+import type { FaultReport } from "./faults/types.ts";
 import type { Counts, Slice } from "./recorder.ts";
-
-export interface FaultReport {
-  readonly fault: FaultName;
-  readonly target: string;
-  readonly how: string;
-  readonly atMs: number;
-  /**
-   * Time from the injection to a client's first failure, to the next leader's term, and to the first write acknowledged
-   * in that term. Undefined for what did not happen.
-   */
-  readonly detectedMs: number | undefined;
-  readonly electedMs: number | undefined;
-  readonly firstWriteMs: number | undefined;
-  readonly newLeader: string | undefined;
-  /** The longest time without an acknowledged write around the fault. */
-  readonly downtimeMs: number;
-  /** Time from the injection until every member held everything again. */
-  readonly recoveredMs: number;
-  /** The requests of the fault `heavy`. */
-  readonly requests?: readonly HeavyResult[];
-  /** What else the fault has measured, as sentences. */
-  readonly notes?: readonly string[];
-  /** Broken promises that hold only under this fault, as sentences. */
-  readonly broken?: readonly string[];
-}
 
 export interface SkippedFault {
   readonly fault: FaultName;

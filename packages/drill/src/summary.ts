@@ -1,12 +1,7 @@
 /** Formats a report as lines for the terminal. */
-import {
-  type DrillReport,
-  type FaultReport,
-  type LostWrite,
-  skippedText,
-  verdictOf,
-  withoutFailover,
-} from "./report.ts";
+
+import type { FaultReport } from "./faults/types.ts";
+import { type DrillReport, type LostWrite, skippedText, verdictOf, withoutFailover } from "./report.ts";
 
 const ms = (value: number | undefined): string => (value === undefined ? "-" : `${Math.round(value)} ms`);
 

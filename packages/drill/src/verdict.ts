@@ -75,9 +75,3 @@ const RECENT_MS = 1_000;
  */
 export const goesOn = (times: readonly number[], since: number, now: number): boolean =>
   now - since > CUT_MS && now - (times.at(-1) ?? 0) < RECENT_MS && longestGap(times, since, now) < CUT_MS / 10;
-
-/** The value below which `share` of `values` lie (nearest rank); 0 if there are none. */
-export function percentile(values: readonly number[], share: number): number {
-  const sorted = values.toSorted((a, b) => a - b);
-  return sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? 0;
-}

@@ -2,7 +2,8 @@ import type { Operation } from "@coracle/sim";
 import { type RegisterInput, registerModel } from "@coracle/sim";
 import { describe, expect, it } from "vitest";
 import { READER } from "../src/load.ts";
-import { goesOn, judge, longestGap, percentile } from "../src/verdict.ts";
+import { percentile } from "../src/percentile.ts";
+import { goesOn, judge, longestGap } from "../src/verdict.ts";
 
 type Op = Operation<RegisterInput, string | undefined>;
 

@@ -14,7 +14,7 @@
 export { type BeginLogOptions, beginLog } from "./begin.ts";
 export { LeaseLogError, type LeaseLogErrorCode } from "./errors.ts";
 export { dataIdIn, inSyncOf } from "./inspect.ts";
-export { type OpenReplicatedLog, openReplicatedLog } from "./open.ts";
+export { openReplicatedLog } from "./open.ts";
 export type { LogClock, LogLimits, LogMetrics, LogSink, LogTiming, ReplicatedLogOptions } from "./options.ts";
 export type {
   Arbiter,
@@ -25,6 +25,7 @@ export type {
   LeaderTerm,
   LogStatus,
   LongEntries,
+  OpenReplicatedLog,
   PeerDirectory,
   Position,
   ProposeOptions,

@@ -4,22 +4,7 @@ import { Room } from "./driver/room.ts";
 import { resolveSettings, type Settings } from "./driver/settings.ts";
 import { Storage } from "./driver/storage.ts";
 import type { ReplicatedLogOptions } from "./options.ts";
-import type { ReplicatedLog } from "./types.ts";
-
-/** A log that is open on disk; `start` connects it to its peers. */
-export interface OpenReplicatedLog extends ReplicatedLog {
-  /** Port on which peers reach this log; known once started. */
-  readonly port: number;
-  /** Bytes of the log on disk. */
-  readonly sizeBytes: number;
-  /**
-   * Closes without handing over, flushing or telling anyone, and leaves the disk as a crash would. For a process that
-   * must exit at once.
-   */
-  abandon(): Promise<void>;
-  /** Proposes several commands at once, in order. Like `propose` for each of them, but with one promise for all. */
-  proposeAll(commands: readonly Uint8Array[]): Promise<readonly unknown[]>;
-}
+import type { OpenReplicatedLog } from "./types.ts";
 
 /**
  * Opens the log in `options.dir`, checks it, and repairs what a crash left. Rejects with LeaseLogError `corrupt`,

@@ -208,3 +208,18 @@ export interface PeerDirectory {
   peers(): readonly { readonly id: string; readonly host: string; readonly port: number }[];
   subscribe(listener: () => void): () => void;
 }
+
+/** A log that is open on disk; `start` connects it to its peers. */
+export interface OpenReplicatedLog extends ReplicatedLog {
+  /** Port on which peers reach this log; known once started. */
+  readonly port: number;
+  /** Bytes of the log on disk. */
+  readonly sizeBytes: number;
+  /**
+   * Closes without handing over, flushing or telling anyone, and leaves the disk as a crash would. For a process that
+   * must exit at once.
+   */
+  abandon(): Promise<void>;
+  /** Proposes several commands at once, in order. Like `propose` for each of them, but with one promise for all. */
+  proposeAll(commands: readonly Uint8Array[]): Promise<readonly unknown[]>;
+}

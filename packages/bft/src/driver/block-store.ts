@@ -3,15 +3,9 @@
  */
 import { join } from "node:path";
 import { openWal, type Wal } from "@coracle/wal";
-import type { Block, ChainState, Commit } from "../core/types.ts";
+import type { StoredBlock } from "../types.ts";
 import { pack, unpack } from "./codec.ts";
 import { Joiners } from "./joiners.ts";
-
-export interface StoredBlock {
-  readonly block: Block;
-  readonly commit: Commit;
-  readonly before: ChainState;
-}
 
 /** How many of the last blocks are read to see whether a key has signed lately. */
 const RECENT_BYTES = 16 << 20;

@@ -3,12 +3,7 @@ import { createHash, createPrivateKey, createPublicKey, type KeyObject, randomBy
 import type { WireIdentity } from "@coracle/wire";
 import type { Crypto } from "../core/types.ts";
 import { BftError } from "../errors.ts";
-
-export interface Key {
-  /** 64 hex digits. */
-  readonly publicKey: string;
-  sign(data: Uint8Array): Buffer;
-}
+import type { Key } from "../types.ts";
 
 const PRIVATE_PREFIX = Buffer.from("302e020100300506032b657004220420", "hex");
 const PUBLIC_PREFIX = Buffer.from("302a300506032b6570032100", "hex");

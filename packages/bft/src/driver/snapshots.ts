@@ -13,8 +13,8 @@ import { hashHeader, hashValidators } from "../core/sign-bytes.ts";
 import type { Header } from "../core/types.ts";
 import type { ValidatorSet } from "../core/validators.ts";
 import { BftError } from "../errors.ts";
-import type { Application } from "../types.ts";
-import type { BlockStore, StoredBlock } from "./block-store.ts";
+import type { Application, StoredBlock } from "../types.ts";
+import type { BlockStore } from "./block-store.ts";
 import { pack, unpack } from "./codec.ts";
 
 /**

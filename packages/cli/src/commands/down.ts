@@ -3,13 +3,12 @@ import { isKubeError, type KubeClient, resource } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
 import { connect } from "../connect.ts";
-import { type Deployment, type Item, itemName, ofKind, planDeployment } from "../deployment.ts";
+import { type Deployment, type Item, itemName, ofKind, planDeployment, podsOf } from "../deployment.ts";
 import { CliError } from "../errors.ts";
 import { generatedHere } from "../made-objects.ts";
 import { numberOption } from "../options.ts";
 import { runSteps } from "../progress.ts";
 import { findSystem } from "../systems.ts";
-import { podsOf } from "../wait.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
 
 /**

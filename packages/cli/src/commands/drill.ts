@@ -19,10 +19,11 @@ import {
   verdictOf,
 } from "@coracle/drill";
 import { connect } from "../connect.ts";
+import { recordFile } from "../dashboard/record-file.ts";
 import { type OpenDrillContext, openDrillContext } from "../drill-context.ts";
 import { drillLine } from "../drill-line.ts";
 import { drillPluginOf, startRemedy } from "../drill-plugin.ts";
-import { DrillRecord, recordFile } from "../drill-record.ts";
+import { DrillRecord } from "../drill-record.ts";
 import { CliError } from "../errors.ts";
 import { noVerdict } from "../exit-codes.ts";
 import { drillName } from "../fault-names.ts";

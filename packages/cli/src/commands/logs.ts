@@ -1,11 +1,12 @@
 import type { KubeClient } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { connect } from "../connect.ts";
+import { podsOf } from "../deployment.ts";
 import { CliError } from "../errors.ts";
 import { findDeployment } from "../find-deployment.ts";
+import { mainContainer } from "../main-container.ts";
 import { numberOption } from "../options.ts";
 import { findSystem } from "../systems.ts";
-import { podsOf } from "../wait.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
 
 /**
@@ -30,10 +31,6 @@ export async function logs(
     kube.close();
   }
 }
-
-/** The container that kubectl would also choose. */
-export const mainContainer = (pod: Pod): string =>
-  pod.metadata?.annotations?.["kubectl.kubernetes.io/default-container"] ?? pod.spec?.containers[0]?.name ?? "";
 
 interface LogPart {
   readonly follow: boolean;

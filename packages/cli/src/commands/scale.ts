@@ -1,6 +1,6 @@
 import { isDrillError, type ShardsReport, scaleShards, waitUntilNone } from "@coracle/drill";
 import { connect } from "../connect.ts";
-import { ofKind } from "../deployment.ts";
+import { ofKind, podsOf } from "../deployment.ts";
 import { CliError } from "../errors.ts";
 import { findDeployment } from "../find-deployment.ts";
 import { sameCluster } from "../hints.ts";
@@ -8,7 +8,6 @@ import { numberOption } from "../options.ts";
 import { runSteps } from "../progress.ts";
 import { shardsState } from "../shards.ts";
 import { findSystem } from "../systems.ts";
-import { podsOf } from "../wait.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
 
 const POLL_MS = 500;

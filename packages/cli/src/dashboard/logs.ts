@@ -2,7 +2,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { KubeClient } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { mainContainer } from "../commands/logs.ts";
+import { mainContainer } from "../main-container.ts";
 import { readable } from "./log-line.ts";
 import type { FeedLine } from "./protocol.ts";
 

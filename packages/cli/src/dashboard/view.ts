@@ -3,7 +3,6 @@ import type { Writable } from "node:stream";
 import type { KubeClient } from "@coracle/kube";
 import type { Event, Pod } from "kubernetes-types/core/v1.js";
 import type { Line } from "../details.ts";
-import { recordFile } from "../drill-record.ts";
 import { reportOf } from "../faults.ts";
 import type { ClusterRef } from "../hints.ts";
 import { rolesOf } from "../roles.ts";
@@ -19,6 +18,7 @@ import { healthOf } from "./health.ts";
 import { Logs } from "./logs.ts";
 import { Probe } from "./probe.ts";
 import type { GroupRow } from "./protocol.ts";
+import { recordFile } from "./record-file.ts";
 
 const earlierEvents = 50;
 

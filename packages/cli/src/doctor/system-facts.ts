@@ -2,9 +2,8 @@
 import { isKubeError, isPodReady, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { type Deployment, type Item, itemName, ofKind } from "../deployment.ts";
+import { type Deployment, type Item, itemName, ofKind, podsOf } from "../deployment.ts";
 import { podHopeless } from "../readiness.ts";
-import { podsOf } from "../wait.ts";
 import type { SystemFacts } from "./types.ts";
 
 export async function inspectSystem(deployment: Deployment): Promise<SystemFacts> {

@@ -5,7 +5,7 @@ import { officialConfig } from "../connect.ts";
 import { CliError } from "../errors.ts";
 import type { Home } from "../home.ts";
 import { exitCodeOf } from "../pod-streams.ts";
-import type { InPod } from "./rule.ts";
+import type { InPod } from "../shell-rule.ts";
 
 /** Resolves with the exit code. Undefined if no pod is ready. */
 export async function runInPod(

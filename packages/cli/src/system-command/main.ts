@@ -8,9 +8,9 @@ import { pathToFileURL } from "node:url";
 import { connectEmbedded } from "../connect.ts";
 import { CliError } from "../errors.ts";
 import { coracleHome } from "../home.ts";
+import { type ByAddress, type InPod, isWanted, type ShellRule } from "../shell-rule.ts";
 import { findSystem, type System } from "../systems.ts";
 import { runInPod } from "./in-pod.ts";
-import { type ByAddress, type InPod, isWanted, type ShellRule } from "./rule.ts";
 import { filled, variablesOf } from "./variables.ts";
 
 /** The exit code that all systems' commands use if no server could be reached. */

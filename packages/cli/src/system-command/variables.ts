@@ -2,7 +2,7 @@
 import { isKubeError, type KubeClient, resource, resources } from "@coracle/kube";
 import type { Secret } from "kubernetes-types/core/v1.js";
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
-import type { ByAddress } from "./rule.ts";
+import type { ByAddress } from "../shell-rule.ts";
 
 const secrets = resource<Secret>("v1", "secrets");
 

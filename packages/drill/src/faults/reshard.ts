@@ -4,11 +4,11 @@
  */
 import { randomUUID } from "node:crypto";
 import { DrillError, isDrillError } from "../errors.ts";
+import { percentile } from "../percentile.ts";
 import type { ShardsPlugin } from "../plugin.ts";
 import { type Handover, type Increment, judgeOwners } from "../shards/owners.ts";
 import { readShards, type ShardsReport, shardOfPod } from "../shards/report.ts";
 import { scaleShards } from "../shards/scale.ts";
-import { percentile } from "../verdict.ts";
 import { partitionFaults } from "./partition.ts";
 import { kill, pause } from "./process.ts";
 import type { Fault, Strike } from "./types.ts";

@@ -1,8 +1,9 @@
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { FaultContext } from "../context.ts";
+import type { HeavyResult } from "../heavy.ts";
 import type { DrillPlugin, Member } from "../plugin.ts";
-import type { FaultReport } from "../report.ts";
 import type { Missing } from "../wait.ts";
+import type { FaultName } from "./faults.ts";
 
 export interface Strike {
   readonly context: FaultContext;
@@ -54,4 +55,29 @@ export interface Fault {
   readonly summary: string;
   /** Rejects with `impossible` if the cluster does not allow it; nothing was changed then. */
   inject(strike: Strike): Promise<Injection>;
+}
+
+export interface FaultReport {
+  readonly fault: FaultName;
+  readonly target: string;
+  readonly how: string;
+  readonly atMs: number;
+  /**
+   * Time from the injection to a client's first failure, to the next leader's term, and to the first write acknowledged
+   * in that term. Undefined for what did not happen.
+   */
+  readonly detectedMs: number | undefined;
+  readonly electedMs: number | undefined;
+  readonly firstWriteMs: number | undefined;
+  readonly newLeader: string | undefined;
+  /** The longest time without an acknowledged write around the fault. */
+  readonly downtimeMs: number;
+  /** Time from the injection until every member held everything again. */
+  readonly recoveredMs: number;
+  /** The requests of the fault `heavy`. */
+  readonly requests?: readonly HeavyResult[];
+  /** What else the fault has measured, as sentences. */
+  readonly notes?: readonly string[];
+  /** Broken promises that hold only under this fault, as sentences. */
+  readonly broken?: readonly string[];
 }

@@ -1,10 +1,10 @@
 /** Faults of single pods. The scenarios of all systems share them, so that a name means the same everywhere. */
 import { resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
+import type { ScenarioContext } from "../context.ts";
 import { injectFault } from "../faults/injected.ts";
 import { hasRestarted, killProgram, type Target } from "../faults/signals.ts";
 import { deleteClaims, ifFound } from "../workloads.ts";
-import type { ScenarioContext } from "./types.ts";
 
 const nameOf = ({ metadata }: Pod): string => metadata?.name ?? "";
 

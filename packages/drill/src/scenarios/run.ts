@@ -2,10 +2,11 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { resources } from "@coracle/kube";
 import { Random } from "@coracle/sim";
+import type { ScenarioContext } from "../context.ts";
 import { DrillError, isDrillError } from "../errors.ts";
 import { NOTHING_SHOWN, outOfReach, skippedText } from "../report.ts";
 import { waitUntilNone } from "../wait.ts";
-import type { ScenarioContext, ScenarioPlugin, ScenarioReport, ScenarioResult, ScenarioVerdict } from "./types.ts";
+import type { ScenarioPlugin, ScenarioReport, ScenarioResult, ScenarioVerdict } from "./types.ts";
 
 export interface ScenarioOptions {
   readonly system: string;

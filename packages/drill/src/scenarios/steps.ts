@@ -1,11 +1,12 @@
 /** Steps that the scenarios of several systems take: faults that last, and waiting for members. */
 import type { Pod } from "kubernetes-types/core/v1.js";
+import type { ScenarioContext } from "../context.ts";
 import { DrillError, isDrillError } from "../errors.ts";
 import { pauseProgram } from "../faults/signals.ts";
 import { unreachable } from "../wait.ts";
 import { findWorkload } from "../workloads.ts";
 import { targetOf } from "./pods.ts";
-import type { ScenarioContext, ScenarioVerdict } from "./types.ts";
+import type { ScenarioVerdict } from "./types.ts";
 
 /** Ends a fault. */
 export type Heal = () => Promise<void>;

@@ -3,31 +3,7 @@
  * data becomes certain only with time. Such a system provides whole scenarios: what is done to it, and what must hold
  * afterwards. Its module exports them as `drill`.
  */
-import type { Pod } from "kubernetes-types/core/v1.js";
-import type { DrillContext } from "../context.ts";
-
-export interface ScenarioContext extends Pick<DrillContext, "kube" | "namespace" | "exec" | "reach"> {
-  /**
-   * Folder on this machine with what it made for the system, such as keys. It does not exist for a system that others
-   * started.
-   */
-  readonly ownFolder: string;
-  /** How long a fault that does not end by itself stays in force. */
-  readonly holdMs: number;
-  /** Returns a random number x, 0 <= x < 1, determined by the drill's seed. */
-  random(): number;
-  /** All pods of the system, except those that are stopping. */
-  pods(): Promise<readonly Pod[]>;
-  /**
-   * Calls `isSo` again and again until it returns true. Rejects with `not-settled` and the reason if that takes too
-   * long. `isSo` may reject with `unreachable(member)`; if it does so to the end, the drill has no verdict.
-   */
-  waitFor(what: string, isSo: () => boolean | Promise<boolean>): Promise<void>;
-  pause(forMs: number): Promise<void>;
-  log(line: string): void;
-  /** @deprecated Use `log`. */
-  say(line: string): void;
-}
+import type { ScenarioContext } from "../context.ts";
 
 export interface ScenarioVerdict {
   /** What was done and measured, for people to read. */

@@ -1,0 +1,6 @@
+import { join } from "node:path";
+import type { ClusterRef } from "../hints.ts";
+import type { System } from "../systems.ts";
+
+export const recordFile = ({ home, context }: ClusterRef, { name, folder = name }: System): string =>
+  join(home.dir, "drills", "live", `${encodeURIComponent(`${folder} ${context ?? ""}`.trim())}.jsonl`);

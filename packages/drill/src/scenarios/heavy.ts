@@ -1,0 +1,20 @@
+import type { ScenarioContext } from "../context.ts";
+import { failuresOf, type HeavyRequest, restartsOf, sendHeavy } from "../heavy.ts";
+import type { ScenarioVerdict } from "./types.ts";
+
+/** Time for the kubelet to report a process that the last request has ended. */
+const REPORT_MS = 2000;
+
+/** The act of a scenario: every request must be answered, and no pod may restart. */
+export async function heavyVerdict(
+  context: ScenarioContext,
+  requests: readonly HeavyRequest[],
+): Promise<ScenarioVerdict> {
+  const before = await context.pods();
+  const results = await sendHeavy(context, requests);
+  await context.pause(REPORT_MS);
+  return {
+    facts: Object.fromEntries(results.map(({ name, tookMs }) => [name, `${(tookMs / 1000).toFixed(1)} s`])),
+    broken: [...failuresOf(results), ...restartsOf(before, await context.pods())],
+  };
+}
