@@ -6,6 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Entry } from "@coracle/bridge";
 import { fromHex, keccak256, toHex } from "@coracle/evm";
 import { bitcoinBridge } from "../bridge/attestation.ts";
+import { PrecompileClient } from "../bridge/contract-client.ts";
 import { type BlockHead, readHead, readHeld, readSequence, stalenessOf } from "../bridge/contract-state.ts";
 import type { EthereumNode } from "../bridge/ethereum-node.ts";
 import type { LockedEvent } from "../bridge/events.ts";
@@ -15,7 +16,6 @@ import { LogRanges, quantity } from "../bridge/log-ranges.ts";
 import { ASSETS_LOCKED } from "../bridge/logs.ts";
 import { networkOf } from "../bridge/networks.ts";
 import { MezoError } from "../errors.ts";
-import { PrecompileClient } from "../precompiles/client.ts";
 
 const PAID = toHex(keccak256(Buffer.from("AssetsUnlockConfirmed(uint256,bytes,address,uint256,uint8)")));
 const BATCH_SIZE = 10_000;

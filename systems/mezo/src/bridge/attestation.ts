@@ -18,15 +18,7 @@ import {
   toWord,
 } from "@coracle/evm";
 import { address, array, bool, bytes, encodeValues, struct, uint8, uint256 } from "../precompiles/abi.ts";
-
-/** BTC that is sent back to Ethereum. */
-export interface Withdrawal {
-  readonly sequence: bigint;
-  /** 20 bytes. */
-  readonly recipient: Address;
-  /** In 1e-18 BTC. */
-  readonly amount: bigint;
-}
+import type { Withdrawal } from "../precompiles/assets-bridge/state.ts";
 
 /** Identifies the contract that pays out withdrawals. */
 export interface Payer {

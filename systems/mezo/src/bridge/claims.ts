@@ -1,7 +1,8 @@
 /** What the sidecar knows of a withdrawal that validators ask about, and what follows from it. */
 import { btc } from "@coracle/bridge";
 import { type Bytes, keccak256 } from "@coracle/evm";
-import { fingerprintOf, type Withdrawal } from "./attestation.ts";
+import type { Withdrawal } from "../precompiles/assets-bridge/state.ts";
+import { fingerprintOf } from "./attestation.ts";
 import { PAID_TO_SOMEBODY, type Signed, UNPAID } from "./payout-chain.ts";
 import type { PayoutStatus, Signers } from "./payout-report.ts";
 

@@ -5,7 +5,8 @@
 import { Client, credentials, type ServiceError, status } from "@grpc/grpc-js";
 import { MezoError } from "../errors.ts";
 import { addressOf } from "../keys/names.ts";
-import type { Payer, Withdrawal } from "./attestation.ts";
+import type { Withdrawal } from "../precompiles/assets-bridge/state.ts";
+import type { Payer } from "./attestation.ts";
 import { callError } from "./call-error.ts";
 import type { PayoutsReport, PayoutsRequest } from "./payout-report.ts";
 import { type ReportMessage, reportOf, requestMessage, withdrawalMessage } from "./payout-wire.ts";

@@ -2,8 +2,8 @@
 import { fromHex } from "@coracle/evm";
 import { MezoError } from "../errors.ts";
 import { btc } from "../precompiles/btc.ts";
-import { inputOf } from "../precompiles/client.ts";
 import { bitcoinBridge } from "./attestation.ts";
+import { inputOf } from "./contract-client.ts";
 import type { EthereumNode } from "./ethereum-node.ts";
 import type { EthereumIdentity } from "./identity.ts";
 import { quantity } from "./log-ranges.ts";

@@ -4,8 +4,8 @@
  */
 import { toHex } from "@coracle/evm";
 import { codeOf, MezoError } from "../errors.ts";
-import { PrecompileClient } from "../precompiles/client.ts";
 import { bitcoinBridge } from "./attestation.ts";
+import { PrecompileClient } from "./contract-client.ts";
 import type { EthereumNode } from "./ethereum-node.ts";
 import { quantityOf } from "./logs.ts";
 

@@ -1,4 +1,4 @@
-import { TEST_BRIDGE } from "../ethereum/addresses.ts";
+import { TEST_BRIDGE } from "./test-addresses.ts";
 
 const HOUR_MS = 3_600_000;
 

@@ -6,7 +6,7 @@
  */
 import type { Transfer } from "@coracle/bridge";
 import { type Address, toHex } from "@coracle/evm";
-import type { Withdrawal } from "./attestation.ts";
+import type { Withdrawal } from "../precompiles/assets-bridge/state.ts";
 import { PAGE_SIZE, type PayoutStatus } from "./payout-report.ts";
 
 /** The withdrawals on the chain. All of them are final. */

@@ -1,6 +1,7 @@
 /** Ethereum, as far as payouts need it. `payout-rpc.ts` provides this over JSON-RPC, and the simulation by a model. */
 import type { Bytes } from "@coracle/evm";
-import type { Handover, Payer, Withdrawal } from "./attestation.ts";
+import type { Withdrawal } from "../precompiles/assets-bridge/state.ts";
+import type { Handover, Payer } from "./attestation.ts";
 import type { Fees } from "./fees.ts";
 import type { Signers } from "./payout-report.ts";
 

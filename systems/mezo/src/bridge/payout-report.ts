@@ -1,6 +1,7 @@
 /** What a validator and its sidecar tell each other about withdrawals. Accounts are in lower-case hex with 0x. */
 import type { Bytes } from "@coracle/evm";
-import type { Handover, Withdrawal } from "./attestation.ts";
+import type { Withdrawal } from "../precompiles/assets-bridge/state.ts";
+import type { Handover } from "./attestation.ts";
 
 /** The maximum number of withdrawals in a request, and in one call to Ethereum. */
 export const PAGE_SIZE = 500;

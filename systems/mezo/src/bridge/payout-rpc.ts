@@ -3,8 +3,9 @@ import { type Address, concat, fromHex, keccak256, signTransaction, toHex } from
 import { MezoError } from "../errors.ts";
 import type { Account } from "../keys/account.ts";
 import { address, array, bool, bytes, decodeValues, encodeValues, uint256 } from "../precompiles/abi.ts";
-import { inputOf } from "../precompiles/client.ts";
-import { bitcoinBridge, entryOf, fingerprintOf, type Withdrawal } from "./attestation.ts";
+import type { Withdrawal } from "../precompiles/assets-bridge/state.ts";
+import { bitcoinBridge, entryOf, fingerprintOf } from "./attestation.ts";
+import { inputOf } from "./contract-client.ts";
 import { BridgeReader, PayoutBatch } from "./contracts.ts";
 import type { EthereumNode } from "./ethereum-node.ts";
 import { LogRanges } from "./log-ranges.ts";

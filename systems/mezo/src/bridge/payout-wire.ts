@@ -1,6 +1,6 @@
 /** Converts the messages of the sidecar's method `Payouts`, and checks those that arrive. */
 import { MezoError } from "../errors.ts";
-import type { Withdrawal } from "./attestation.ts";
+import type { Withdrawal } from "../precompiles/assets-bridge/state.ts";
 import { PAGE_SIZE, PAYOUT_STATES, type PayoutsReport, type PayoutsRequest, type Signers } from "./payout-report.ts";
 
 export interface WithdrawalMessage {

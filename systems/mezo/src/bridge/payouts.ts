@@ -9,14 +9,8 @@
 import { areEqual, type Bytes, toHex } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
 import { MezoError, messageOf } from "../errors.ts";
-import {
-  ecdsa,
-  handoverDigest,
-  type Payer,
-  type SignatureScheme,
-  type Withdrawal,
-  withdrawalDigest,
-} from "./attestation.ts";
+import type { Withdrawal } from "../precompiles/assets-bridge/state.ts";
+import { ecdsa, handoverDigest, type Payer, type SignatureScheme, withdrawalDigest } from "./attestation.ts";
 import { Claim, nextBatch, progressOf } from "./claims.ts";
 import { DEFAULT_MAX_FEE_GWEI } from "./fees.ts";
 import { Handovers } from "./handovers.ts";

@@ -1,7 +1,7 @@
 /** `mezod testnet ...`: the Ethereum side of a test chain. */
 import type { Command } from "commander";
 import type { EthereumNode } from "../bridge/ethereum-node.ts";
-import { TEST_BRIDGE } from "../ethereum/addresses.ts";
+import { TEST_BRIDGE } from "../bridge/test-addresses.ts";
 import type { Contracts } from "../ethereum/coins.ts";
 import { evmChainId } from "../genesis/chain-id.ts";
 import type { Globals } from "./shared.ts";
@@ -104,7 +104,7 @@ export function addEthereumCommands(testnet: Command, { print }: Globals): void 
     .description("deploy the BitcoinBridge contract and a test tBTC to another chain for tests, such as anvil's")
     .option("--genesis <file>", GENESIS)
     .action(async (address: string, { genesis }: Pick<EthereumFlags, "genesis">) => {
-      const { deployBridge } = await import("../bridge/deploy.ts");
+      const { deployBridge } = await import("../ethereum/deploy.ts");
       const { validators, mezoChainId } = await signersIn(genesis);
       const { token, bridge } = await withNode(address, (node, signal) =>
         deployBridge(node, validators, signal, mezoChainId),

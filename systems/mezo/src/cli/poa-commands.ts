@@ -4,12 +4,12 @@
  */
 import { type Address, areEqual, toHex } from "@coracle/evm";
 import type { Command } from "commander";
+import { PrecompileClient } from "../bridge/contract-client.ts";
 import { connectEthereum } from "../bridge/ethereum-node.ts";
 import { MezoError, messageOf } from "../errors.ts";
 import type { Account } from "../keys/account.ts";
 import { accountName, consensusKeyName, operatorOrAccount } from "../keys/names.ts";
 import { readKey } from "../keys/node-keys.ts";
-import { PrecompileClient } from "../precompiles/client.ts";
 import { validatorPool as pool } from "../precompiles/validator-pool/pool.ts";
 import { readSettings } from "../toml/read.ts";
 import { unlocked } from "./keys-commands.ts";

@@ -8,6 +8,7 @@ import type { ScenarioContext, ScenarioVerdict } from "@coracle/drill";
 import { fromHex, toHex } from "@coracle/evm";
 import { callAt } from "@coracle/evm/drill";
 import { readTotals, readWithdrawals } from "../audit/mezo-side.ts";
+import { PrecompileClient } from "../bridge/contract-client.ts";
 import type { EthereumNode } from "../bridge/ethereum-node.ts";
 import { type EthereumIdentity, readGenesisHash } from "../bridge/identity.ts";
 import { MezoError } from "../errors.ts";
@@ -15,7 +16,6 @@ import { lock } from "../ethereum/coins.ts";
 import { accountOf } from "../keys/account.ts";
 import { assetsBridge } from "../precompiles/assets-bridge/assets-bridge.ts";
 import { btc } from "../precompiles/btc.ts";
-import { PrecompileClient } from "../precompiles/client.ts";
 import { CONTAINER, RPC_PORT, type Validators } from "./validators.ts";
 
 /** 0.1 BTC. The rest of each deposit pays the fees. */

@@ -1,6 +1,7 @@
 /** Deploys the bridge for a genesis on any Ethereum, from an account of one's own. */
 import { setTimeout as delay } from "node:timers/promises";
 import { fromHex, signTransaction, toChecksumAddress, toHex } from "@coracle/evm";
+import { PrecompileClient } from "../bridge/contract-client.ts";
 import type { EthereumNode } from "../bridge/ethereum-node.ts";
 import { readChainId } from "../bridge/identity.ts";
 import { MezoError, messageOf } from "../errors.ts";
@@ -9,7 +10,6 @@ import { foundersOf } from "../genesis/founders.ts";
 import type { Genesis } from "../genesis/types.ts";
 import type { Account } from "../keys/account.ts";
 import { btc } from "../precompiles/btc.ts";
-import { PrecompileClient } from "../precompiles/client.ts";
 import { bridgeCreation } from "./creation.ts";
 import type { Receipt } from "./sender.ts";
 

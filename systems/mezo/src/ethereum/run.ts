@@ -1,6 +1,6 @@
 /** `mezod testnet ethereum`. */
 import { createLogger, type PodRuntime, runPod, serveHealth } from "@coracle/pod";
-import { TEST_BRIDGE, TEST_TOKEN } from "./addresses.ts";
+import { TEST_BRIDGE, TEST_TOKEN } from "../bridge/test-addresses.ts";
 import { type EthereumOptions, openEthereum, type TestEthereum } from "./open.ts";
 
 /** Resolves once the node is available. Stops at SIGTERM. */

@@ -3,7 +3,6 @@
 import type { BftLogger } from "@coracle/bft";
 import type { BridgeHealth } from "@coracle/bridge";
 import { type StateReader, toHex } from "@coracle/evm";
-import type { Withdrawal } from "../bridge/attestation.ts";
 import { Binding, type IdentityRecord } from "../bridge/binding.ts";
 import type { SidecarClient } from "../bridge/client.ts";
 import type { DepositSource } from "../bridge/deposits.ts";
@@ -13,6 +12,7 @@ import { Overview } from "../bridge/overview.ts";
 import { WithdrawalWatch } from "../bridge/withdrawal-watch.ts";
 import { MezoError } from "../errors.ts";
 import type { Account } from "../keys/account.ts";
+import type { Withdrawal } from "../precompiles/assets-bridge/state.ts";
 import { isEmpty } from "../precompiles/storage.ts";
 import { bridgeAfter, factsAfter, supplyAfter } from "./minting.ts";
 import { Transfers } from "./transfers.ts";

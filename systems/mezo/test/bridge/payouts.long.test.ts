@@ -12,22 +12,22 @@ import {
   handoverDigest,
   type Payer,
   signWithdrawal,
-  type Withdrawal,
 } from "../../src/bridge/attestation.ts";
 import { connectSidecar } from "../../src/bridge/client.ts";
+import { inputOf } from "../../src/bridge/contract-client.ts";
 import { connectEthereum, type EthereumNode } from "../../src/bridge/ethereum-node.ts";
 import { LockedEvents } from "../../src/bridge/events.ts";
 import { Payouts } from "../../src/bridge/payouts.ts";
 import { serveSidecar } from "../../src/bridge/service.ts";
+import { TEST_TOKEN } from "../../src/bridge/test-addresses.ts";
 import { WithdrawalWatch } from "../../src/bridge/withdrawal-watch.ts";
-import { TEST_TOKEN } from "../../src/ethereum/addresses.ts";
 import { lock } from "../../src/ethereum/coins.ts";
 import { bridgeCreation } from "../../src/ethereum/creation.ts";
 import { openEthereum, type TestEthereum } from "../../src/ethereum/open.ts";
 import { encodeCall, openSender, type Sender } from "../../src/ethereum/sender.ts";
 import { accountOf } from "../../src/keys/account.ts";
 import { address, array, encodeValues } from "../../src/precompiles/abi.ts";
-import { inputOf } from "../../src/precompiles/client.ts";
+import type { Withdrawal } from "../../src/precompiles/assets-bridge/state.ts";
 import { FIRST_CONTRACT } from "./first-contract.ts";
 
 const COIN = 10n ** 18n;

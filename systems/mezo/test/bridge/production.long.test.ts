@@ -11,6 +11,7 @@ import { fromHex, keccak256, toHex } from "@coracle/evm";
 import { freePort, ownProgram } from "@coracle/testing";
 import { afterAll, expect, it } from "vitest";
 import { auditBridge } from "../../src/audit/audit.ts";
+import { inputOf, PrecompileClient } from "../../src/bridge/contract-client.ts";
 import { TestTBTC } from "../../src/bridge/contracts.ts";
 import { connectEthereum } from "../../src/bridge/ethereum-node.ts";
 import { ASSETS_LOCKED } from "../../src/bridge/logs.ts";
@@ -20,7 +21,6 @@ import { accountFromMnemonic } from "../../src/keys/account.ts";
 import { address, uint256 } from "../../src/precompiles/abi.ts";
 import { assetsBridge } from "../../src/precompiles/assets-bridge/assets-bridge.ts";
 import { btc } from "../../src/precompiles/btc.ts";
-import { inputOf, PrecompileClient } from "../../src/precompiles/client.ts";
 import { startProvider } from "./provider.ts";
 
 const MEZOD = ownProgram("systems/mezo/bin/mezod.js");

@@ -3,11 +3,11 @@ import { once } from "node:events";
 import { text } from "node:stream/consumers";
 import { ownProgram } from "@coracle/testing";
 import { afterAll, expect, it, onTestFinished } from "vitest";
-import { deployBridge } from "../../src/bridge/deploy.ts";
 import { connectEthereum } from "../../src/bridge/ethereum-node.ts";
 import { LockedEvents } from "../../src/bridge/events.ts";
 import { serveSidecar } from "../../src/bridge/service.ts";
 import { runProgram } from "../../src/cli/program.ts";
+import { deployBridge } from "../../src/ethereum/deploy.ts";
 import { sidecarOf } from "../../src/node/settings.ts";
 import { bridge, fakeEthereum } from "./fake-ethereum.ts";
 

@@ -2,8 +2,9 @@
 import { keccak256, toHex } from "@coracle/evm";
 import { Random } from "@coracle/sim";
 import { describe, expect, it, vi } from "vitest";
-import { fingerprintOf, type Withdrawal, withdrawalDigest } from "../../src/bridge/attestation.ts";
+import { fingerprintOf, withdrawalDigest } from "../../src/bridge/attestation.ts";
 import { settledOf } from "../../src/bridge/settled.ts";
+import type { Withdrawal } from "../../src/precompiles/assets-bridge/state.ts";
 import { scheme, TOKEN } from "./sim/ethereum.ts";
 import { ACCOUNTS, MezoWorld } from "./sim/world.ts";
 

@@ -5,8 +5,8 @@ import { silentLogger } from "@coracle/pod";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { connectEthereum, type EthereumNode } from "../../src/bridge/ethereum-node.ts";
 import { Follower } from "../../src/bridge/follower.ts";
+import { TEST_BRIDGE, TEST_TOKEN } from "../../src/bridge/test-addresses.ts";
 import { runProgram } from "../../src/cli/program.ts";
-import { TEST_BRIDGE, TEST_TOKEN } from "../../src/ethereum/addresses.ts";
 import { openEthereum, type TestEthereum } from "../../src/ethereum/open.ts";
 import { encodeCall } from "../../src/ethereum/sender.ts";
 

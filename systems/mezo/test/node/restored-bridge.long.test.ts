@@ -13,7 +13,7 @@ import { connectEthereum, type EthereumNode } from "../../src/bridge/ethereum-no
 import { Follower } from "../../src/bridge/follower.ts";
 import { Payouts } from "../../src/bridge/payouts.ts";
 import { type SidecarService, serveSidecar } from "../../src/bridge/service.ts";
-import { TEST_BRIDGE, TEST_TOKEN } from "../../src/ethereum/addresses.ts";
+import { TEST_BRIDGE, TEST_TOKEN } from "../../src/bridge/test-addresses.ts";
 import { lock } from "../../src/ethereum/coins.ts";
 import { openEthereum, type TestEthereum } from "../../src/ethereum/open.ts";
 import { encodeCall } from "../../src/ethereum/sender.ts";

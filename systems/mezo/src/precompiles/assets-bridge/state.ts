@@ -1,7 +1,15 @@
 /** The bridge's state. Its methods and the node read it, and the genesis sets it. Amounts are in 1e-18 BTC. */
 import { type Address, concat, toInteger, toWord } from "@coracle/evm";
-import type { Withdrawal } from "../../bridge/attestation.ts";
 import { type Slots, Word, WordSet } from "../storage.ts";
+
+/** BTC that is sent back to Ethereum. */
+export interface Withdrawal {
+  readonly sequence: bigint;
+  /** 20 bytes. */
+  readonly recipient: Address;
+  /** In 1e-18 BTC. */
+  readonly amount: bigint;
+}
 
 /** The number of blocks for which the withdrawal limit applies. Then it starts again. */
 const WINDOW = 25_000n;

@@ -5,11 +5,11 @@ import {
   handoverDigest,
   type Payer,
   type SignatureScheme,
-  type Withdrawal,
   withdrawalDigest,
 } from "../../../src/bridge/attestation.ts";
 import type { Job, Offer, Signed } from "../../../src/bridge/payout-chain.ts";
 import { type Signers, thresholdOf } from "../../../src/bridge/payout-report.ts";
+import type { Withdrawal } from "../../../src/precompiles/assets-bridge/state.ts";
 
 export const GWEI = 10n ** 9n;
 export const ETHEREUM_ID = 5n;

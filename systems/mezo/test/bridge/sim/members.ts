@@ -1,6 +1,5 @@
 /** The product's sidecar and the bridge of a validator, put together as in sidecar.ts and node/bridge.ts. */
 import { fromHex } from "@coracle/evm";
-import type { Withdrawal } from "../../../src/bridge/attestation.ts";
 import { Binding, type IdentityRecord } from "../../../src/bridge/binding.ts";
 import type { Lock } from "../../../src/bridge/client.ts";
 import { depositsOf } from "../../../src/bridge/deposits.ts";
@@ -9,6 +8,7 @@ import { LockWatch } from "../../../src/bridge/lock-watch.ts";
 import { Overview } from "../../../src/bridge/overview.ts";
 import { Payouts } from "../../../src/bridge/payouts.ts";
 import { WithdrawalWatch } from "../../../src/bridge/withdrawal-watch.ts";
+import type { Withdrawal } from "../../../src/precompiles/assets-bridge/state.ts";
 import { BRIDGE, ETHEREUM_ID, GWEI, scheme, TOKEN } from "./ethereum.ts";
 import type { Provider } from "./provider.ts";
 

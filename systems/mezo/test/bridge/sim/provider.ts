@@ -1,12 +1,12 @@
 /** What a sidecar sees of the model of Ethereum: JSON-RPC for deposits, and a `PayoutChain` for withdrawals. */
 import type { Random } from "@coracle/sim";
 import { bitcoinBridge } from "../../../src/bridge/attestation.ts";
+import { inputOf } from "../../../src/bridge/contract-client.ts";
 import type { EthereumNode } from "../../../src/bridge/ethereum-node.ts";
 import { LogRanges, quantity } from "../../../src/bridge/log-ranges.ts";
 import { ASSETS_LOCKED } from "../../../src/bridge/logs.ts";
 import { type Job, type Offer, PAID_TO_SOMEBODY, type PayoutChain, UNPAID } from "../../../src/bridge/payout-chain.ts";
 import { MezoError } from "../../../src/errors.ts";
-import { inputOf } from "../../../src/precompiles/client.ts";
 import { BRIDGE, ETHEREUM_ID, type Ethereum, FINALITY, type State, TOKEN } from "./ethereum.ts";
 
 /** How the provider behaves at the moment. */

@@ -8,10 +8,10 @@ import { type BridgeFault, type BridgeWorld, type Loss, simulate } from "@coracl
 import { fromHex, toHex } from "@coracle/evm";
 import type { Random } from "@coracle/sim";
 import { agreedLocks } from "../../../src/bridge/agreement.ts";
-import type { Withdrawal } from "../../../src/bridge/attestation.ts";
 import { encodeExtension } from "../../../src/bridge/extension.ts";
 import type { EthereumIdentity } from "../../../src/bridge/identity.ts";
 import type { Job, Offer } from "../../../src/bridge/payout-chain.ts";
+import type { Withdrawal } from "../../../src/precompiles/assets-bridge/state.ts";
 import { BLOCKED, BRIDGE, ETHEREUM_ID, Ethereum, FINALITY, GWEI, scheme, TOKEN } from "./ethereum.ts";
 import {
   MAX_FEE,

@@ -1,13 +1,13 @@
 /** Creates the accounts of the precompiles for a chain's first state. */
 import { type GenesisAllocation, toHex } from "@coracle/evm";
-import { sumOf } from "../genesis/change.ts";
-import type { Genesis } from "../genesis/types.ts";
 import { addressOf, consensusKey, operatorAddress } from "../keys/names.ts";
-import { addresses } from "./addresses.ts";
-import { BridgeState } from "./assets-bridge/state.ts";
-import { supplyOf } from "./btc.ts";
-import { NewSlots } from "./storage.ts";
-import { PoolState, privileges } from "./validator-pool/state.ts";
+import { addresses } from "../precompiles/addresses.ts";
+import { BridgeState } from "../precompiles/assets-bridge/state.ts";
+import { supplyOf } from "../precompiles/btc.ts";
+import { NewSlots } from "../precompiles/storage.ts";
+import { PoolState, privileges } from "../precompiles/validator-pool/state.ts";
+import { sumOf } from "./change.ts";
+import type { Genesis } from "./types.ts";
 
 /** Solidity checks that an address has code before it calls it. This byte is never executed; it would fail. */
 const CODE = "0xfe";

@@ -2,12 +2,12 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { type Address, concat, fromHex, signTransaction, toHex } from "@coracle/evm";
 import { createSerialQueue } from "@coracle/pod";
-import type { EthereumNode } from "../bridge/ethereum-node.ts";
-import { quantityOf } from "../bridge/logs.ts";
 import { MezoError, messageOf } from "../errors.ts";
 import type { Account } from "../keys/account.ts";
-import { decodeValues, encodeValues, type ValuesOf } from "./abi.ts";
-import { type Interface, type Precompile, selectorOf } from "./precompile.ts";
+import { decodeValues, encodeValues, type ValuesOf } from "../precompiles/abi.ts";
+import { type Interface, type Precompile, selectorOf } from "../precompiles/precompile.ts";
+import type { EthereumNode } from "./ethereum-node.ts";
+import { quantityOf } from "./logs.ts";
 
 const POLL_MS = 200;
 const TIMEOUT_MS = 60_000;

@@ -1,11 +1,12 @@
 /**
  * Deploys the test token and the bridge on a development chain whose node signs for its own accounts (anvil, Hardhat).
  */
+
+import { TestTBTC } from "../bridge/contracts.ts";
+import type { EthereumNode } from "../bridge/ethereum-node.ts";
 import { MezoError } from "../errors.ts";
-import { bridgeCreation } from "../ethereum/creation.ts";
-import { openSender } from "../ethereum/sender.ts";
-import { TestTBTC } from "./contracts.ts";
-import type { EthereumNode } from "./ethereum-node.ts";
+import { bridgeCreation } from "./creation.ts";
+import { openSender } from "./sender.ts";
 
 export interface Deployed {
   readonly token: string;
