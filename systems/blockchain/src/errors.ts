@@ -1,5 +1,4 @@
-import type { P2pErrorCode } from "./p2p/errors.ts";
-import type { RpcCode } from "./rpc/errors.ts";
+import type { RpcCode } from "./rpc-codes.ts";
 
 export type BlockchainErrorCode =
   /** A setting or argument is wrong. Both names mean the same. */
@@ -63,3 +62,16 @@ export class BlockchainError extends Error {
 }
 
 export { messageOf } from "@coracle/pod/reason";
+
+export type P2pErrorCode =
+  /**
+   * The bytes are not a valid message. The message is ignored. The connection is closed only if it is unclear where the
+   * next message begins.
+   */
+  | "malformed"
+  /** The message is well-formed but breaks the rules of the protocol. The sender is disconnected and discouraged. */
+  | "misbehaving"
+  /** The peer is on another network, is this node itself, or is too old. */
+  | "unsuitable"
+  | "timeout"
+  | "connection";

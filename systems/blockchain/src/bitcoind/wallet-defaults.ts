@@ -1,6 +1,6 @@
 /** Translates `bitcoind`'s options for wallets. What is refused, and what is only warned of, is as in Bitcoin Core. */
 import { BlockchainError } from "../errors.ts";
-import { defaultPolicy } from "../mempool/policy/policy.ts";
+import { defaultPolicy } from "../mempool/default-policy.ts";
 import type { WalletDefaults } from "../wallet/config.ts";
 import { type AddressType, addressTypes } from "../wallet/types.ts";
 import type { OptionName } from "./options.ts";

@@ -12,13 +12,13 @@ import { CoinSet } from "./coins/coin-set.ts";
 import { coinBatches, countCoins, type RowScan, startScan } from "./coins/scan.ts";
 import { DiskWatch, logState } from "./disk-watch.ts";
 import { closed, notUndoable } from "./errors.ts";
-import { type InspectOptions, inspect } from "./inspection.ts";
+import { inspect } from "./inspection.ts";
 import { Listeners } from "./listeners.ts";
 import { formatMark } from "./load.ts";
 import { Lookahead } from "./lookahead.ts";
 import { findFork, locator, missing, tips } from "./navigation.ts";
 import type { ResolvedOptions } from "./options.ts";
-import { type BlockHolder, blockBytes, compactPruned, freeSpace, Pruner } from "./prune/pruner.ts";
+import { blockBytes, compactPruned, freeSpace, Pruner } from "./prune/pruner.ts";
 import { ScriptQueries } from "./queries.ts";
 import { answer, refuse } from "./rules.ts";
 import { Serial } from "./serial.ts";
@@ -31,6 +31,7 @@ import { TipWriter } from "./tip-writer.ts";
 import { type Entry, forkOf } from "./tree/entry.ts";
 import type { HeaderTree } from "./tree/tree.ts";
 import type * as api from "./types.ts";
+import type { BlockHolder, InspectOptions } from "./types.ts";
 
 const MAX_WAITING = 1024;
 

@@ -15,7 +15,7 @@ import type { Serial } from "./serial.ts";
 import type { ChainStore } from "./store/chain-store.ts";
 import type { Entry } from "./tree/entry.ts";
 import type { HeaderTree } from "./tree/tree.ts";
-import type { ChainEvent, Coin } from "./types.ts";
+import type { ChainEvent, Coin, InspectOptions } from "./types.ts";
 
 export interface Inspected {
   readonly tree: HeaderTree;
@@ -29,17 +29,6 @@ export interface Inspected {
 
 /** The coins as they were after the block that is checked next, where they may differ from those at the tip. */
 type Undone = Map<string, Coin | undefined>;
-
-export interface InspectOptions {
-  /**
-   * What to check: 0 whether blocks can be read, 1 also whether they are valid by themselves, 2 also the data that
-   * undoes them, 3 also that undoing them gives consistent coins, 4 also amounts and scripts.
-   */
-  readonly level: number;
-  /** How many blocks, from the tip down. */
-  readonly blocks: number;
-  readonly signal?: AbortSignal | undefined;
-}
 
 /**
  * Returns the first fault, or undefined. Ends where blocks are missing that were pruned, or that are older than a

@@ -1,9 +1,9 @@
 import { type Logger, type PodClock, silentLogger, systemClock } from "@coracle/pod";
 import type { Network } from "../consensus/params.ts";
 import type { IndexOptions } from "./blocks/index-rows.ts";
-import type { PruneMode } from "./prune/mode.ts";
 import type { Rules } from "./rules.ts";
 import type { Database } from "./store/database.ts";
+import type { PruneMode } from "./types.ts";
 
 export interface ChainOptions {
   /** The folder for the database alone. Created if it does not exist. */

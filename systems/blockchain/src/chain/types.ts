@@ -10,10 +10,6 @@
 import type { Network } from "../consensus/params.ts";
 import type { Block, BlockHeader } from "../primitives/block.ts";
 import type { OutPoint, Transaction } from "../primitives/transaction.ts";
-import type { InspectOptions } from "./inspection.ts";
-import type { PruneMode } from "./prune/mode.ts";
-import type { BlockHolder } from "./prune/pruner.ts";
-import type { SnapshotStart } from "./snapshot/start.ts";
 
 /** An unspent output. */
 export interface Coin {
@@ -259,7 +255,7 @@ export interface Chain extends ChainView {
   prefer(hash: Buffer): Promise<void>;
   /** Checks the newest blocks again as they are stored, while others may come. Returns the first fault, or undefined. */
   inspect(options: InspectOptions): Promise<string | undefined>;
-  readonly snapshot: SnapshotStart;
+  readonly snapshot: ChainSnapshot;
   readonly pruning: Pruning;
   /**
    * Prunes the oldest blocks up to this height. Keeps the newest 288 blocks, and those that are held. Then gives their
@@ -298,4 +294,61 @@ export interface Chain extends ChainView {
   onStateChange(listener: (state: ChainState) => void): () => void;
   /** Waits for the current write. Idempotent. */
   close(): Promise<void>;
+}
+
+export interface InspectOptions {
+  /**
+   * What to check: 0 whether blocks can be read, 1 also whether they are valid by themselves, 2 also the data that
+   * undoes them, 3 also that undoing them gives consistent coins, 4 also amounts and scripts.
+   */
+  readonly level: number;
+  /** How many blocks, from the tip down. */
+  readonly blocks: number;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/**
+ * - `off`: every block stays.
+ * - `manual`: blocks are pruned only on request.
+ * - `automatic`: the oldest blocks are pruned whenever all together take more than `targetBytes`.
+ */
+export type PruneMode =
+  | { readonly kind: "off" }
+  | { readonly kind: "manual" }
+  | { readonly kind: "automatic"; readonly targetBytes: number };
+
+/** Somebody who needs old blocks. */
+export interface BlockHolder {
+  /** Blocks from this height on must stay for now. Infinity if none is needed. */
+  neededFrom(): number;
+  /** Whether the transactions that pay to this script or spend from it stay readable when their block is pruned. */
+  keeps?(script: Buffer): boolean;
+  /** Outputs, by `outPointKey`. The transactions that make them or spend them stay readable too. */
+  watched?(): ReadonlySet<string>;
+}
+
+/** The start of a new node from a snapshot of the coins. */
+export interface ChainSnapshot {
+  /** Whether this new node takes no blocks until it has its snapshot. */
+  readonly isAwaited: boolean;
+  /** Undefined if no old blocks must be checked. */
+  readonly oldBlocks: { readonly base: ChainEntry; readonly checked: ChainEntry } | undefined;
+  /** Whether the script had coins in the snapshot, and its history is not whole yet. */
+  isAssumed(script: Buffer): boolean;
+  /**
+   * Calls the listener with the tip when coins and indexes changed otherwise than by blocks: when the snapshot is loaded,
+   * and when all old blocks are checked.
+   */
+  onChange(listener: (tip: ChainEntry) => void): () => void;
+  /**
+   * Loads a file into the new node. A wrong file changes nothing. Rejects with `bad-snapshot`, with `not-found` while the
+   * header of its block is not known, and with `bad-request` if the node does not wait for a snapshot.
+   */
+  load(path: string): Promise<LoadedSnapshot>;
+}
+
+export interface LoadedSnapshot {
+  /** The last block before the snapshot: the new tip. */
+  readonly base: ChainEntry;
+  readonly coinCount: number;
 }

@@ -122,7 +122,7 @@ function addAsking(command: Command, input: StandardInput): void {
     });
   // For `coracle drill blockchain --fault heavy`.
   command.command("heavy-request <name>", { hidden: true }).action(async (name: string) => {
-    const { sendHeavyCall } = await import("../drill/heavy-client.ts");
+    const { sendHeavyCall } = await import("./heavy-client.ts");
     print(JSON.stringify(await sendHeavyCall(await target(), name)));
   });
   command

@@ -7,7 +7,7 @@ import { encodeWif } from "../address/wif.ts";
 import { regtest } from "../consensus/params.ts";
 import { hash160, hashText, sha256 } from "../primitives/hash.ts";
 import { encodeTransaction, type Transaction } from "../primitives/transaction.ts";
-import { createPsbt, formatPsbt } from "../wallet/psbt/psbt.ts";
+import { createPsbt, formatPsbt } from "../psbt/psbt.ts";
 
 export interface HeavyCall {
   /** One call or a batch. `tip` is the hash of a block. */
@@ -72,3 +72,10 @@ export const HEAVY_CALLS: Readonly<Record<string, HeavyCall>> = {
   "100 answers of 10 MB that nobody reads": { body: () => call("echo", "x".repeat(1e7)), clients: 100, isUnread: true },
   "3 million values, which are refused": { body: () => call("echo", Array(3e6).fill({})), refusal: -32700 },
 };
+
+export interface HeavyFigures {
+  /** The longest wait for the answer to a small request. */
+  readonly silenceMs: number;
+  /** The most resident memory that the node reported. */
+  readonly memoryBytes: number;
+}

@@ -1,8 +1,7 @@
 /** Nothing fails, but one node gets the largest and slowest legal requests. */
 import { heavyVerdict } from "@coracle/drill";
 import { BlockchainError } from "../errors.ts";
-import type { HeavyFigures } from "./heavy-client.ts";
-import { HEAVY_CALLS } from "./heavy-requests.ts";
+import { HEAVY_CALLS, type HeavyFigures } from "./heavy-requests.ts";
 import { CONTAINER } from "./nodes.ts";
 import type { FaultStep } from "./scenario.ts";
 

@@ -3,12 +3,12 @@ import { join } from "node:path";
 import { hashFromKey, hashKey } from "../primitives/hash.ts";
 import type { OutPoint, Transaction } from "../primitives/transaction.ts";
 import { eachSteps, inSlices, Turns } from "../turns.ts";
-import type { RawEstimate } from "./fees/estimator.ts";
 import { readPool, type Waiting, writePool } from "./file.ts";
 import type { PoolEntry } from "./graph/entry.ts";
 import { type MempoolOptions, type ResolvedMempoolOptions, resolve } from "./options.ts";
 import { Pool } from "./pool.ts";
 import type * as api from "./types.ts";
+import type { RawEstimate } from "./types.ts";
 
 const FILE = "mempool.dat";
 

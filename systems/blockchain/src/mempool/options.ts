@@ -1,7 +1,7 @@
 import { type Logger, type PodClock, silentLogger, systemClock } from "@coracle/pod";
 import type { Chain, ChainView } from "../chain/types.ts";
 import { mempoolBytes } from "../limits/limits.ts";
-import { defaultPolicy } from "./policy/policy.ts";
+import { defaultPolicy } from "./default-policy.ts";
 import type { MempoolPolicy } from "./types.ts";
 import type { ScriptVerifier } from "./verify.ts";
 

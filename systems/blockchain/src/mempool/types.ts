@@ -2,7 +2,6 @@
 
 import type { Coin } from "../chain/types.ts";
 import type { OutPoint, Transaction } from "../primitives/transaction.ts";
-import type { RawEstimate } from "./fees/estimator.ts";
 
 /** Rates are in satoshis per 1000 virtual bytes, as in Bitcoin Core. */
 export interface MempoolPolicy {
@@ -249,4 +248,24 @@ export interface AcceptOptions {
 export interface Sender {
   readonly id: number;
   refused(tx: Transaction, result: Extract<AcceptResult, { readonly kind: "rejected" }>): void;
+}
+
+/** A range of fee rates in satoshis per 1000 virtual bytes, and how its transactions fared. The counts have faded. */
+export interface RateRange {
+  readonly from: number;
+  readonly to: number;
+  readonly within: number;
+  readonly confirmed: number;
+  /** How many have waited in the pool for longer than the target. */
+  readonly waiting: number;
+  /** How many left the pool without being confirmed, after the target. */
+  readonly failed: number;
+}
+
+export interface RawEstimate {
+  readonly rate: number | undefined;
+  /** The lowest range in which enough transactions were confirmed in time. */
+  readonly pass: RateRange | undefined;
+  /** The range below it, in which not enough were, or too few transactions are known. Undefined if there is none. */
+  readonly fail: RateRange | undefined;
 }

@@ -2,13 +2,11 @@
 import { randomBytes } from "node:crypto";
 import { BoundedMap, BoundedSet } from "./bounded.ts";
 import type { NetState } from "./net-state.ts";
-import type { NETWORK_DEFAULTS, NetworkOptions, NetworkTiming } from "./options.ts";
+import type { NetworkTiming, Settled } from "./options.ts";
 import { LatestBlock } from "./relay/latest-block.ts";
 import { TransactionRequests } from "./relay/requests.ts";
 import { BlockDownloads } from "./sync/downloads.ts";
 import { HeaderSync } from "./sync/header-sync.ts";
-
-export type Settled = NetworkOptions & Required<Pick<NetworkOptions, keyof typeof NETWORK_DEFAULTS>>;
 
 type Living =
   | "peers"

@@ -1,11 +1,10 @@
 /** The state that all message handlers share. */
 import type { Logger } from "@coracle/pod";
-import type { Chain } from "../chain/types.ts";
+import type { Chain, ChainEntry } from "../chain/types.ts";
 import type { FilterIndex } from "../indexes/types.ts";
 import type { Mempool } from "../mempool/types.ts";
 import type { BoundedMap, BoundedSet } from "./bounded.ts";
 import type { NetClock } from "./clock.ts";
-import type { CompactCache } from "./handlers/compact-serving.ts";
 import type { KnownPeers } from "./net/known-peers.ts";
 import type { Peer } from "./peer.ts";
 import type { LatestBlock } from "./relay/latest-block.ts";
@@ -58,3 +57,8 @@ export interface NetState {
 
 /** Handles a message from a peer that is allowed to send it. `Body` is the content for its command. */
 export type Handler<Body> = (net: NetState, peer: Peer, body: Body) => void | Promise<void>;
+
+/** The latest compact block, already encoded. It is the same for all peers. */
+export interface CompactCache {
+  latest: { readonly entry: ChainEntry; readonly payload: Promise<Buffer | undefined> } | undefined;
+}

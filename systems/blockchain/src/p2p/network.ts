@@ -6,7 +6,7 @@ import type { ChainEntry } from "../chain/types.ts";
 import { BanList } from "./bans.ts";
 import { Connections } from "./connections.ts";
 import { P2pError } from "./errors.ts";
-import { fixedState, type Settled } from "./fixed-state.ts";
+import { fixedState } from "./fixed-state.ts";
 import { onRefused } from "./handlers/blocks.ts";
 import { handleMessage } from "./handlers/handlers.ts";
 import { announcePool, sendPing, sendVersion } from "./handlers/handshake.ts";
@@ -18,14 +18,14 @@ import { Dialer, type Target } from "./net/dialer.ts";
 import { KnownPeers } from "./net/known-peers.ts";
 import type { Listener, Transport } from "./net/transport.ts";
 import type { NetState } from "./net-state.ts";
-import { NETWORK_DEFAULTS, NETWORK_TIMING, type NetworkOptions, type NetworkTiming } from "./options.ts";
-import type { ConnectionKind, Peer } from "./peer.ts";
+import { NETWORK_DEFAULTS, NETWORK_TIMING, type NetworkOptions, type NetworkTiming, type Settled } from "./options.ts";
+import type { Peer } from "./peer.ts";
 import { servicesOf } from "./pruned.ts";
 import { flushOutbox } from "./relay/flush.ts";
 import { afterSilence } from "./silence.ts";
-import { endExtra, endLate, fetchDue, fetchFrom, heightsInFlight } from "./sync/driver.ts";
 import { SyncProgress, type SyncView } from "./sync/progress.ts";
-import type { Network, NetworkTotals, PeerInfo } from "./types.ts";
+import { endExtra, endLate, fetchDue, fetchFrom, heightsInFlight } from "./sync-driver.ts";
+import type { ConnectionKind, Network, NetworkTotals, PeerInfo } from "./types.ts";
 import type { Protocol } from "./wire/channel.ts";
 
 /** A longer gap between two ticks means that this process was suspended, which is no fault of its peers. */

@@ -101,3 +101,5 @@ export const PROTOCOL_VERSION = 70016;
  * 70001.
  */
 export const OLDEST_VERSION = 60001;
+
+export type Settled = NetworkOptions & Required<Pick<NetworkOptions, keyof typeof NETWORK_DEFAULTS>>;

@@ -8,7 +8,7 @@ import { MessageCounts } from "./message-counts.ts";
 import { addressKey } from "./net/known-peers.ts";
 import type { Transport } from "./net/transport.ts";
 import type { Permissions } from "./permissions.ts";
-import type { PeerInfo } from "./types.ts";
+import type { ConnectionKind, PeerInfo } from "./types.ts";
 import { EncryptedChannel } from "./v2/encrypted-channel.ts";
 import { InboundChannel } from "./v2/inbound-channel.ts";
 import { type Channel, type ChannelOptions, PlainChannel, type Protocol } from "./wire/channel.ts";
@@ -19,12 +19,6 @@ const KNOWN_INVENTORY = 50_000;
 const COMPACT_REMEMBERED = 100;
 /** The first version of the protocol with messages that this node sends unasked. */
 const KNOWN_SINCE: { readonly [C in Command]?: number } = { sendheaders: 70012, feefilter: 70013, sendcmpct: 70014 };
-
-/**
- * What a connection that this node opens is for: everything; only blocks, so that nobody can tell from transactions who
- * is connected to whom; asking for addresses once; or finding out whether a node is there.
- */
-export type ConnectionKind = "full" | "blocks" | "addresses" | "feeler";
 
 export interface PeerOptions {
   readonly id: number;

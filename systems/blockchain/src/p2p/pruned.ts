@@ -1,7 +1,7 @@
 /** What pruned nodes promise to their peers (BIP 159): the newest 288 blocks, instead of all. */
 import { BLOCKS_TO_KEEP } from "../chain/prune/mode.ts";
 import type { Chain, ChainEntry } from "../chain/types.ts";
-import type { Settled } from "./fixed-state.ts";
+import type { Settled } from "./options.ts";
 import type { Peer } from "./peer.ts";
 import { SERVICES } from "./wire/types.ts";
 

@@ -1,7 +1,6 @@
 /** The peer network's interface for the rest of the node. */
 import type { ChainEntry } from "../chain/types.ts";
 import type { Ban } from "./bans.ts";
-import type { ConnectionKind } from "./peer.ts";
 import type { Permission } from "./permissions.ts";
 import type { Channel, Protocol } from "./wire/channel.ts";
 
@@ -131,3 +130,9 @@ export interface Network {
   /** Resolves once no connection is left. Idempotent. */
   stop(): Promise<void>;
 }
+
+/**
+ * What a connection that this node opens is for: everything; only blocks, so that nobody can tell from transactions who
+ * is connected to whom; asking for addresses once; or finding out whether a node is there.
+ */
+export type ConnectionKind = "full" | "blocks" | "addresses" | "feeler";

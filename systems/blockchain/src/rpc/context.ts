@@ -5,7 +5,7 @@ import type { Bound } from "../limits/bounds.ts";
 import type { Mempool } from "../mempool/types.ts";
 import type { Miner } from "../miner/types.ts";
 import type { Network } from "../p2p/types.ts";
-import type { Wallets } from "../wallet/types.ts";
+import type { Wallets } from "../wallet/api.ts";
 import type { Notifier } from "../zmq/notifier.ts";
 import { type Call, type Method, type ParameterTable, method as row, type ValuesOf } from "./method.ts";
 import { METHOD_BOUNDS, type MethodName } from "./method-bounds.ts";

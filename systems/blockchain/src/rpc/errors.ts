@@ -1,47 +1,6 @@
-/** Errors of JSON-RPC, with Bitcoin Core's codes. */
+/** Errors of JSON-RPC. */
 import { BlockchainError, messageOf } from "../errors.ts";
-
-export const RPC_CODES = {
-  parse: -32700,
-  invalidRequest: -32600,
-  methodNotFound: -32601,
-  invalidParams: -32602,
-  internal: -32603,
-  misc: -1,
-  type: -3,
-  walletError: -4,
-  invalidAddressOrKey: -5,
-  walletInsufficientFunds: -6,
-  outOfMemory: -7,
-  invalidParameter: -8,
-  clientNotConnected: -9,
-  clientInInitialDownload: -10,
-  walletInvalidLabel: -11,
-  walletKeypoolRanOut: -12,
-  walletUnlockNeeded: -13,
-  walletPassphraseIncorrect: -14,
-  walletWrongEncryptionState: -15,
-  walletEncryptionFailed: -16,
-  walletAlreadyUnlocked: -17,
-  walletNotFound: -18,
-  walletNotSpecified: -19,
-  database: -20,
-  deserialization: -22,
-  nodeAlreadyAdded: -23,
-  nodeNotAdded: -24,
-  verify: -25,
-  verifyRejected: -26,
-  alreadyInUtxoSet: -27,
-  inWarmup: -28,
-  nodeNotConnected: -29,
-  invalidIpOrSubnet: -30,
-  p2pDisabled: -31,
-  methodDeprecated: -32,
-  walletAlreadyLoaded: -35,
-  walletAlreadyExists: -36,
-} as const;
-
-export type RpcCode = keyof typeof RPC_CODES;
+import { RPC_CODES, type RpcCode } from "../rpc-codes.ts";
 
 export class RpcError extends BlockchainError {
   readonly rpcCode: number;

@@ -1,7 +1,7 @@
 /** The parameter `maxfeerate`: what a transaction may pay at most, so that a mistake does not cost a fortune. */
 import { RpcError } from "./errors.ts";
 import { param, withDefault } from "./method.ts";
-import { satoshis } from "./wallet/common.ts";
+import { satoshis } from "./values.ts";
 
 /** In coins per 1000 virtual bytes, as in Bitcoin Core. */
 const DEFAULT = 0.1;

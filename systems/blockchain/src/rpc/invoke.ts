@@ -3,9 +3,8 @@
 import { createLanes } from "../limits/bounds.ts";
 import type { RpcContext, RpcMethod } from "./context.ts";
 import { RpcError } from "./errors.ts";
-import { readParameters } from "./method.ts";
+import { type Invoke, readParameters } from "./method.ts";
 import { RunningCalls } from "./running-calls.ts";
-import type { Invoke } from "./server/protocol.ts";
 
 export function createInvoke(parts: Omit<RpcContext, "calls">, methods: readonly RpcMethod[]): Invoke {
   const table = new Map(methods.map((method) => [method.name, method]));

@@ -3,7 +3,8 @@
  * function. Parameters can be given by position or by name. They have been checked when the function is called.
  */
 import { hashFromText } from "../primitives/hash.ts";
-import { type RpcCode, RpcError } from "./errors.ts";
+import type { RpcCode } from "../rpc-codes.ts";
+import { RpcError } from "./errors.ts";
 
 export interface Parameter<T> {
   readonly help: string;
@@ -233,3 +234,6 @@ function addPositional(names: readonly string[], named: Map<string, unknown>): v
     named.set(name, value);
   }
 }
+
+/** Runs one call. May reject with any error. */
+export type Invoke = (method: string, params: unknown, call: Call) => Promise<unknown>;

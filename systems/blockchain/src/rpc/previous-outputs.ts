@@ -6,8 +6,8 @@ import { outPointKey } from "../primitives/transaction.ts";
 import type { SpentOutput } from "../signing/transaction.ts";
 import { RpcError } from "./errors.ts";
 import { optional, param } from "./method.ts";
+import { satoshis } from "./values.ts";
 import { shortScriptText } from "./views/script.ts";
-import { satoshis } from "./wallet/common.ts";
 
 type Given = Readonly<Record<string, unknown>>;
 

@@ -3,16 +3,16 @@ import { isMoney } from "../consensus/limits.ts";
 import { KeyStore } from "../descriptors/key-store.ts";
 import { virtualSize } from "../mempool/graph/entry.ts";
 import type { TxOutput } from "../primitives/transaction.ts";
+import { finalUnlocking } from "../psbt/finalize.ts";
+import { type Psbt, previousOf, spentOutput, spentOutputs } from "../psbt/psbt.ts";
 import { standardFlags } from "../script/flags.ts";
 import { isUnspendable } from "../script/programs.ts";
 import { sigOpCost } from "../script/sigops.ts";
 import { mapSteps, type Steps } from "../turns.ts";
-import { finalUnlocking } from "../wallet/psbt/finalize.ts";
-import { type Psbt, previousOf, spentOutput, spentOutputs } from "../wallet/psbt/psbt.ts";
 import type { Findings } from "./findings.ts";
+import type { SignatureMaker } from "./parts.ts";
 import { isFinalAndValid, solveInput } from "./psbt.ts";
 import { noSignatures } from "./signatures.ts";
-import type { SignatureMaker } from "./solver.ts";
 
 /** The roles of BIP 174, in the order in which they work. */
 const ROLES = ["creator", "updater", "signer", "finalizer", "extractor"] as const;

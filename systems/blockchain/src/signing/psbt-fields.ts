@@ -3,9 +3,9 @@
 import type { KeyOrigin } from "../descriptors/key.ts";
 import type { TaprootOutput } from "../descriptors/taproot-output.ts";
 import { ByteReader, ByteWriter } from "../primitives/bytes.ts";
+import { inputField, outputField, preimageFields } from "../psbt/fields.ts";
+import type { FieldMap } from "../psbt/maps.ts";
 import { tapscriptLeafVersion } from "../script/taproot.ts";
-import { inputField, outputField, preimageFields } from "../wallet/psbt/fields.ts";
-import type { FieldMap } from "../wallet/psbt/maps.ts";
 import { Findings } from "./findings.ts";
 
 type SharedFields = Pick<

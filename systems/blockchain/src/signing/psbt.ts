@@ -10,20 +10,21 @@ import {
   type TxOutput,
   writeOutput,
 } from "../primitives/transaction.ts";
+import { inputField } from "../psbt/fields.ts";
+import { finalMap, finalUnlocking } from "../psbt/finalize.ts";
+import type { FieldMap } from "../psbt/maps.ts";
+import { isFinal, type Psbt, spentOutput } from "../psbt/psbt.ts";
 import { TransactionChecker } from "../script/checker.ts";
 import { sigHash } from "../script/signature-encoding.ts";
 import { Spending } from "../script/spending.ts";
 import { inSlices, mapSteps, type Steps, Turns } from "../turns.ts";
-import { WalletError } from "../wallet/errors.ts";
-import { inputField } from "../wallet/psbt/fields.ts";
-import { finalMap, finalUnlocking } from "../wallet/psbt/finalize.ts";
-import type { FieldMap } from "../wallet/psbt/maps.ts";
-import { isFinal, type Psbt, spentOutput } from "../wallet/psbt/psbt.ts";
+import { WalletError } from "../wallet-error.ts";
 import { isUnlocked } from "./existing.ts";
 import type { Findings } from "./findings.ts";
+import type { SignatureMaker } from "./parts.ts";
 import { readInput, readOutput, withInputFindings, withOutputFindings } from "./psbt-fields.ts";
 import { type InputToSign, noSignatures, signatureMaker } from "./signatures.ts";
-import { type SignatureMaker, type Solution, solve } from "./solver.ts";
+import { type Solution, solve } from "./solver.ts";
 
 const unknown: TxOutput = { value: 0, script: Buffer.alloc(0) };
 

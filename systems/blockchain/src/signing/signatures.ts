@@ -5,9 +5,9 @@ import { sigHash } from "../script/signature-encoding.ts";
 import { legacySignatureHash, segwitSignatureHash } from "../script/signature-hash.ts";
 import type { Spending } from "../script/spending.ts";
 import { taprootSignatureHash } from "../script/taproot.ts";
-import { signEcdsa } from "../wallet/keys/signatures.ts";
-import { tweakPrivateKey } from "../wallet/keys/taproot.ts";
-import type { SignatureMaker } from "./solver.ts";
+import { signEcdsa } from "./ecdsa.ts";
+import type { SignatureMaker } from "./parts.ts";
+import { tweakPrivateKey } from "./taproot-keys.ts";
 
 export interface InputToSign {
   readonly spending: Spending;

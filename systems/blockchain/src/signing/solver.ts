@@ -4,23 +4,13 @@
  */
 import { isPoint } from "tiny-secp256k1";
 import { type Destination, destinationOf, pubKeyHashScript } from "../address/scripts.ts";
-import type { KeyStore } from "../descriptors/key-store.ts";
 import { decodeMiniscript, shownKey } from "../descriptors/miniscript/decode.ts";
 import { hash160, ripemd160 } from "../primitives/hash.ts";
 import { pushOf } from "../script/parse.ts";
 import { keysOf } from "../script/script-keys.ts";
-import type { Findings } from "./findings.ts";
-import { type Satisfier, satisfy } from "./miniscript.ts";
+import { satisfy } from "./miniscript.ts";
+import { type Parts, satisfierOf } from "./parts.ts";
 import { solveTaproot } from "./taproot.ts";
-
-/** Makes signatures of one input. Returns undefined for keys that it doesn't have. */
-export interface SignatureMaker {
-  /** Replaces the transaction's own times. */
-  readonly times?: Times;
-  ecdsa(publicKey: Buffer, scriptCode: Buffer, isWitness: boolean): Buffer | undefined;
-  /** For the key path, `key` is the internal key, and `root` that of its scripts. `leafHash` names the script path. */
-  schnorr(key: Buffer, path: { readonly root?: Buffer | undefined; readonly leafHash?: Buffer }): Buffer | undefined;
-}
 
 export interface Solution {
   readonly script: Buffer;
@@ -37,20 +27,6 @@ interface Stack {
 
 const unsolved: Stack = { items: [], isSolved: false };
 const nothing = Buffer.alloc(0);
-
-/** Tells whether a transaction is late enough for scripts that ask for a time. */
-export interface Times {
-  checkLockTime(lockTime: number): boolean;
-  checkSequence(sequence: number): boolean;
-}
-
-export interface Parts {
-  readonly store: KeyStore;
-  readonly make: SignatureMaker;
-  readonly found: Findings;
-  /** Without it, scripts that ask for a time are not solved. */
-  readonly times?: Times | undefined;
-}
 
 export function solve(parts: Parts, script: Buffer): Solution {
   const to = destinationOf(script);
@@ -144,13 +120,6 @@ function solveMiniscript(parts: Parts, script: Buffer): Stack {
     );
   return items ? { items, isSolved: true } : unsolved;
 }
-
-export const satisfierOf = ({ found, times }: Parts, sign: Satisfier["sign"]): Satisfier => ({
-  sign,
-  preimage: (kind, hash) => found.preimages.get(`${kind} ${hash.toString("hex")}`),
-  isAfter: (lockTime) => times?.checkLockTime(lockTime) ?? false,
-  isOlder: (sequence) => times?.checkSequence(sequence) ?? false,
-});
 
 function keyWith({ store, found }: Parts, hash: Buffer): Buffer | undefined {
   const known = [...found.signatures.values(), ...found.keys.values()].map(({ publicKey }) => publicKey);

@@ -7,7 +7,7 @@ import { hash160 } from "../primitives/hash.ts";
 import { tapLeafHash, tapscriptLeafVersion } from "../script/taproot.ts";
 import type { TapLeaf, TaprootFindings } from "./findings.ts";
 import { satisfy } from "./miniscript.ts";
-import { type Parts, satisfierOf } from "./solver.ts";
+import { type Parts, satisfierOf } from "./parts.ts";
 
 /** The witness, or undefined if signatures are missing. */
 export function solveTaproot(parts: Parts, outputKey: Buffer): readonly Buffer[] | undefined {

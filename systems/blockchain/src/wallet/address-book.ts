@@ -2,8 +2,8 @@
 import { addressOfScript, scriptOfAddress } from "../address/address.ts";
 import { AddressError } from "../address/errors.ts";
 import { filterSteps, mapSteps, type Steps } from "../turns.ts";
+import { WalletError } from "../wallet-error.ts";
 import type { WalletNetwork } from "./config.ts";
-import { WalletError } from "./errors.ts";
 import { pathText } from "./keys/account.ts";
 import { type KeyRing, type Owned, solutionOf } from "./keys/ring.ts";
 import type { AddressRecord, LabelledAddress } from "./types.ts";

@@ -12,12 +12,13 @@
 import { hashKey } from "../primitives/hash.ts";
 import { type Transaction, txid } from "../primitives/transaction.ts";
 import { inSlices, type Steps, sortSteps, Turns } from "../turns.ts";
+import { WalletError } from "../wallet-error.ts";
 import { conflictsOf } from "./conflicts.ts";
-import { WalletError } from "./errors.ts";
 import type { Branch, KeyRing } from "./keys/ring.ts";
 import { Ledger, type RowChange } from "./ledger/ledger.ts";
 import { type Note, noNote, type Row } from "./ledger/row.ts";
 import type { ChainEvent, Placed, PoolEvent, WalletChain, WalletPool } from "./ports.ts";
+import type { Scan } from "./types.ts";
 
 /** What the wallet file remembers about a transaction that is in no block. */
 export interface Remembered {
@@ -38,14 +39,6 @@ export interface FollowOptions {
 export interface HeightRange {
   readonly first: number;
   readonly last?: number | undefined;
-}
-
-/** A search of the chain that goes on. */
-export interface Scan {
-  /** Milliseconds since 1970. */
-  readonly sinceMs: number;
-  /** The part of the scripts that was looked up, from 0 to 1. */
-  readonly progress: number;
 }
 
 type Held = { readonly of: "chain"; readonly event: ChainEvent } | { readonly of: "pool"; readonly event: PoolEvent };

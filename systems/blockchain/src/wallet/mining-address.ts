@@ -6,9 +6,9 @@ import { readText } from "@coracle/base/text";
 import { parseAddress } from "../address/address.ts";
 import { AddressError } from "../address/errors.ts";
 import type { AddressPrefixes } from "../address/prefixes.ts";
-import { WalletError } from "./errors.ts";
+import { WalletError } from "../wallet-error.ts";
+import type { Wallets } from "./api.ts";
 import { replaceFile } from "./file/durable.ts";
-import type { Wallets } from "./types.ts";
 
 export interface MiningAddress {
   readonly address: string;

@@ -1,6 +1,7 @@
 /** Finds the branch from which a wallet takes new addresses, and adds an account when its first address is asked for. */
+
+import { WalletError } from "../wallet-error.ts";
 import type { WalletConfig } from "./config.ts";
-import { WalletError } from "./errors.ts";
 import type { Follower } from "./follow.ts";
 import { purposeOf } from "./keys/account.ts";
 import { accountBranches } from "./keys/branches.ts";

@@ -1,6 +1,6 @@
 /** For a node without wallets. */
-import { WalletError } from "./errors.ts";
-import type { Wallets } from "./types.ts";
+import { WalletError } from "../wallet-error.ts";
+import type { Wallets } from "./api.ts";
 
 const refuse = (): Promise<never> => Promise.reject(new WalletError("not-found", "This node runs without wallets."));
 

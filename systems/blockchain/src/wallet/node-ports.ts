@@ -1,11 +1,10 @@
 /** Adapters that give wallets access to the node's chain and mempool. */
-import type { BlockHolder } from "../chain/prune/pruner.ts";
-import type { Chain, HistoryItem, ScriptSummary } from "../chain/types.ts";
+import type { BlockHolder, Chain, HistoryItem, ScriptSummary } from "../chain/types.ts";
 import { bumpFee } from "../mempool/fees/ancestors.ts";
 import type { Mempool } from "../mempool/types.ts";
-import { WalletError } from "./errors.ts";
+import { WalletError } from "../wallet-error.ts";
+import type { Wallets } from "./api.ts";
 import type { Placed, WalletChain, WalletPool } from "./ports.ts";
-import type { Wallets } from "./types.ts";
 
 const PAGE = 1_000;
 /** Converts the mempool's rates, which are per 1000 virtual bytes. */

@@ -1,5 +1,5 @@
 /** Sets and changes the passphrase that encrypts a wallet's secret. */
-import { WalletError } from "./errors.ts";
+import { WalletError } from "../wallet-error.ts";
 import type { WalletRecord } from "./file/document.ts";
 import type { Sealed } from "./file/seal.ts";
 import type { Keychain } from "./keys/keychain.ts";

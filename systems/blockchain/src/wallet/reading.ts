@@ -2,7 +2,11 @@
 
 import { requireFreeHeap } from "../limits/limits.ts";
 import { atOnce, type Steps, Turns } from "../turns.ts";
-import type { Wallet } from "./types.ts";
+
+export interface Changing {
+  /** Returns a function that tells whether the wallet is unchanged since this call. */
+  changeGuard(): () => boolean;
+}
 
 /** A wallet that changes faster than it can be read is then read without a pause, so that the reader gets an answer. */
 const MAX_SLICED_ATTEMPTS = 3;
@@ -12,7 +16,7 @@ const MAX_SLICED_ATTEMPTS = 3;
  * `onTurn` is called between slices, and may throw.
  */
 export async function readConsistently<T>(
-  wallet: Pick<Wallet, "changeGuard">,
+  wallet: Changing,
   read: () => Steps<T>,
   { signal, onTurn }: { readonly signal?: AbortSignal | undefined; readonly onTurn?: () => void } = {},
 ): Promise<T> {
@@ -31,8 +35,5 @@ export async function readConsistently<T>(
 }
 
 /** As `readConsistently`, for lists that only the wallet's size bounds. Rejects with `busy` before they fill the heap. */
-export const readWallet = <T>(
-  wallet: Pick<Wallet, "changeGuard">,
-  signal: AbortSignal,
-  read: () => Steps<T>,
-): Promise<T> => readConsistently(wallet, read, { signal, onTurn: requireFreeHeap });
+export const readWallet = <T>(wallet: Changing, signal: AbortSignal, read: () => Steps<T>): Promise<T> =>
+  readConsistently(wallet, read, { signal, onTurn: requireFreeHeap });

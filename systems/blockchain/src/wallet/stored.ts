@@ -1,7 +1,7 @@
 /** Converts the parts of a ledger that are stored between their forms in the file and in memory. */
 import { hashFromText, hashKey, hashText } from "../primitives/hash.ts";
 import { decodeTransaction, encodeTransaction, outPointKey } from "../primitives/transaction.ts";
-import { WalletError } from "./errors.ts";
+import { WalletError } from "../wallet-error.ts";
 import type { StoredNote, StoredTransaction } from "./file/document.ts";
 import type { Remembered } from "./follow.ts";
 import type { Note } from "./ledger/row.ts";

@@ -1,10 +1,11 @@
 /** One wallet: its keys, its ledger, and its record in the file. */
 import { hashFromText, hashKey, hashText } from "../primitives/hash.ts";
 import { inSlices, type Steps } from "../turns.ts";
+import { WalletError } from "../wallet-error.ts";
 import { AddressBook } from "./address-book.ts";
+import type { Wallet } from "./api.ts";
 import { CoinLocks } from "./coin-locks.ts";
 import { coinsOf } from "./coins.ts";
-import { WalletError } from "./errors.ts";
 import type { WalletRecord } from "./file/document.ts";
 import { Follower, type Remembered, rememberedOf } from "./follow.ts";
 import { type ImportOutcome, importDescriptors } from "./import/importer.ts";
@@ -22,10 +23,10 @@ import { Offers } from "./offers.ts";
 import type { WalletParts } from "./parts.ts";
 import { Passphrase } from "./passphrase.ts";
 import { recordOf } from "./record.ts";
-import { WalletSigner } from "./signer.ts";
 import type { BumpOptions } from "./spend/bump.ts";
 import { Payer } from "./spend/payer.ts";
 import { Quotes } from "./spend/quotes.ts";
+import { WalletSigner } from "./spend/signer.ts";
 import type { SpendView } from "./spend/spender.ts";
 import { notesFrom, outpointOf, remember } from "./stored.ts";
 import type {
@@ -39,7 +40,6 @@ import type {
   ScriptFacts,
   SendOptions,
   Sent,
-  Wallet,
   WalletDescriptor,
   WalletInfo,
   WalletTransaction,

@@ -1,11 +1,12 @@
 /** All wallets of a node: the file, and the loaded wallets, which follow the chain. */
 import { randomBytes, randomInt } from "node:crypto";
 import { outPointKey } from "../primitives/transaction.ts";
+import { WalletError } from "../wallet-error.ts";
+import type { Wallets } from "./api.ts";
 import type { WalletConfig } from "./config.ts";
-import { WalletError } from "./errors.ts";
 import type { WalletRecord } from "./file/document.ts";
 import { readWallets, WalletFile } from "./file/store.ts";
-import { firstPurposes, type Purpose, purposes } from "./keys/account.ts";
+import { firstPurposes, purposes } from "./keys/account.ts";
 import { accountBranches, importedBranch } from "./keys/branches.ts";
 import { Keychain, type KeychainOptions, type PublicFacts } from "./keys/keychain.ts";
 import { entropyBytes, entropyOf } from "./keys/mnemonic.ts";
@@ -13,7 +14,7 @@ import { GAP_LIMIT, KeyRing } from "./keys/ring.ts";
 import { UnloadedRings } from "./keys/unloaded.ts";
 import { isUsed } from "./new-address.ts";
 import { remember } from "./stored.ts";
-import type { CreateWalletOptions, WalletEvent, Wallets } from "./types.ts";
+import type { CreateWalletOptions, Purpose, WalletEvent } from "./types.ts";
 import { ChainWallet } from "./wallet.ts";
 
 export const DEFAULT_WALLET = "default";

@@ -2,7 +2,7 @@
  * What the web server needs from the node: the data in the form in which it is shown, and a few actions. `nodeBackend`
  * implements it.
  */
-import type { Wallets } from "../wallet/types.ts";
+import type { Wallets } from "../wallet/api.ts";
 import type { ConfirmedWords } from "./confirmed-words.ts";
 import type {
   AddressView,

@@ -10,9 +10,9 @@ import { dirname, join, resolve } from "node:path";
 import { readText } from "@coracle/base/text";
 import type { Logger } from "@coracle/pod";
 import { BlockchainError, messageOf } from "../errors.ts";
-import { WalletError } from "../wallet/errors.ts";
+import type { Wallets } from "../wallet/api.ts";
 import { removePartial, replaceFile } from "../wallet/file/durable.ts";
-import type { Wallets } from "../wallet/types.ts";
+import { WalletError } from "../wallet-error.ts";
 
 /** A request that its client may repeat. */
 export interface Repeatable {

@@ -1,11 +1,11 @@
 import { expect, it, vi } from "vitest";
 import { sha256 } from "../../src/primitives/hash.ts";
 import { encodeTransaction, type Transaction, txid } from "../../src/primitives/transaction.ts";
+import { inputField } from "../../src/psbt/fields.ts";
+import { createPsbt } from "../../src/psbt/psbt.ts";
 import { analyzePsbt } from "../../src/signing/analysis.ts";
 import { finalizePsbt } from "../../src/signing/psbt.ts";
 import { atOnce } from "../../src/turns.ts";
-import { inputField } from "../../src/wallet/psbt/fields.ts";
-import { createPsbt } from "../../src/wallet/psbt/psbt.ts";
 import { scriptOf } from "../chain/support/node.ts";
 
 /** A payment of `count` coins, each from a transaction of its own. */

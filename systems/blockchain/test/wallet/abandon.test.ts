@@ -3,8 +3,8 @@ import { rename, rm, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { atOnce } from "../../src/turns.ts";
-import { WalletError } from "../../src/wallet/errors.ts";
 import type { ChainWallet } from "../../src/wallet/wallet.ts";
+import { WalletError } from "../../src/wallet-error.ts";
 import { foreignPayment } from "./support/chain.ts";
 import { elsewhere, openNode, strangersAddress, type TestNode, tidy } from "./support/wallets.ts";
 

@@ -6,14 +6,15 @@ import { encodeWif } from "../../src/address/wif.ts";
 import { regtest } from "../../src/consensus/params.ts";
 import { parseDescriptor } from "../../src/descriptors/descriptor.ts";
 import { publicChild } from "../../src/descriptors/public-child.ts";
-import { branchNumbers, deriveAccounts, type Purpose } from "../../src/wallet/keys/account.ts";
+import { publicKeyOf } from "../../src/signing/ecdsa.ts";
+import { tweakPrivateKey, tweakPublicKey, xOnly } from "../../src/signing/taproot-keys.ts";
+import { branchNumbers, deriveAccounts } from "../../src/wallet/keys/account.ts";
 import { accountBranches, nextIndexes } from "../../src/wallet/keys/branches.ts";
 import type { Keychain } from "../../src/wallet/keys/keychain.ts";
 import { entropyOf, mnemonicOf, seedOf } from "../../src/wallet/keys/mnemonic.ts";
 import { privateKeys } from "../../src/wallet/keys/private-keys.ts";
 import { KeyRing } from "../../src/wallet/keys/ring.ts";
-import { publicKeyOf } from "../../src/wallet/keys/signatures.ts";
-import { tweakPrivateKey, tweakPublicKey, xOnly } from "../../src/wallet/keys/taproot.ts";
+import type { Purpose } from "../../src/wallet/types.ts";
 
 const main: AddressPrefixes = { bech32Hrp: "bc", base58: { pubKeyHash: 0, scriptHash: 5, secretKey: 128 } };
 const mainNetwork = {

@@ -11,7 +11,7 @@ import { scriptOfAddress } from "../../src/address/address.ts";
 import { type BlockchainNode, openNode } from "../../src/node/open-node.ts";
 import { SETTINGS } from "../../src/node/settings.ts";
 import { atOnce } from "../../src/turns.ts";
-import type { Wallet } from "../../src/wallet/types.ts";
+import type { Wallet } from "../../src/wallet/api.ts";
 
 const running: BlockchainNode[] = [];
 const folders: string[] = [];

@@ -6,15 +6,15 @@ import { regtest } from "../../src/consensus/params.ts";
 import { KeyStore } from "../../src/descriptors/key-store.ts";
 import { hash160 } from "../../src/primitives/hash.ts";
 import { encodeTransaction } from "../../src/primitives/transaction.ts";
+import { combinePsbts } from "../../src/psbt/combine.ts";
+import { globalField, inputField, outputField } from "../../src/psbt/fields.ts";
+import { extractTransaction } from "../../src/psbt/finalize.ts";
+import { createPsbt, decodePsbt, encodePsbt, formatPsbt, type Psbt, parsePsbt } from "../../src/psbt/psbt.ts";
 import { sigHash } from "../../src/script/signature-encoding.ts";
+import { publicKeyOf, signEcdsaPlainly } from "../../src/signing/ecdsa.ts";
 import { finalizePsbt, signPsbt } from "../../src/signing/psbt.ts";
 import { atOnce } from "../../src/turns.ts";
-import { WalletError } from "../../src/wallet/errors.ts";
-import { publicKeyOf, signEcdsaPlainly } from "../../src/wallet/keys/signatures.ts";
-import { combinePsbts } from "../../src/wallet/psbt/combine.ts";
-import { globalField, inputField, outputField } from "../../src/wallet/psbt/fields.ts";
-import { extractTransaction } from "../../src/wallet/psbt/finalize.ts";
-import { createPsbt, decodePsbt, encodePsbt, formatPsbt, type Psbt, parsePsbt } from "../../src/wallet/psbt/psbt.ts";
+import { WalletError } from "../../src/wallet-error.ts";
 
 interface Vectors {
   readonly invalid: readonly string[];

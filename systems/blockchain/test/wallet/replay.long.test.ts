@@ -4,7 +4,8 @@
  */
 import { afterEach, describe, expect, it } from "vitest";
 import { atOnce } from "../../src/turns.ts";
-import type { HistoryEntry, Wallet } from "../../src/wallet/types.ts";
+import type { Wallet } from "../../src/wallet/api.ts";
+import type { HistoryEntry } from "../../src/wallet/types.ts";
 import { foreignPayment } from "./support/chain.ts";
 import { elsewhere, openNode, strangersAddress, type TestNode, tidy } from "./support/wallets.ts";
 

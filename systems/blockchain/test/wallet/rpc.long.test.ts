@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { hashText } from "../../src/primitives/hash.ts";
 import { decodeTransaction, encodeTransaction, type Transaction, txid } from "../../src/primitives/transaction.ts";
-import { inputField } from "../../src/wallet/psbt/fields.ts";
-import { formatPsbt, parsePsbt } from "../../src/wallet/psbt/psbt.ts";
+import { inputField } from "../../src/psbt/fields.ts";
+import { formatPsbt, parsePsbt } from "../../src/psbt/psbt.ts";
 import { foreignPayment } from "./support/chain.ts";
 import { type Answer, code, openRpc } from "./support/rpc.ts";
 import { strangersAddress, tidy } from "./support/wallets.ts";

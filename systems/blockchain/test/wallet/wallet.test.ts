@@ -6,9 +6,10 @@ import { consensusFlags, standardFlags } from "../../src/script/flags.ts";
 import { verifyScript } from "../../src/script/interpreter.ts";
 import { Spending } from "../../src/script/spending.ts";
 import { atOnce } from "../../src/turns.ts";
-import { WalletError } from "../../src/wallet/errors.ts";
-import type { Wallet, WalletEvent } from "../../src/wallet/types.ts";
+import type { Wallet } from "../../src/wallet/api.ts";
+import type { WalletEvent } from "../../src/wallet/types.ts";
 import { openWallets } from "../../src/wallet/wallets.ts";
+import { WalletError } from "../../src/wallet-error.ts";
 import { foreignPayment } from "./support/chain.ts";
 import { elsewhere, openNode, strangersAddress, type TestNode, tidy } from "./support/wallets.ts";
 

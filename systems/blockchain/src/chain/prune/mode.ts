@@ -1,16 +1,6 @@
 /** What a node may prune, in the terms of Bitcoin Core's `-prune`. */
 import { BlockchainError } from "../../errors.ts";
-import type { ChainEntry } from "../types.ts";
-
-/**
- * - `off`: every block stays.
- * - `manual`: blocks are pruned only on request.
- * - `automatic`: the oldest blocks are pruned whenever all together take more than `targetBytes`.
- */
-export type PruneMode =
-  | { readonly kind: "off" }
-  | { readonly kind: "manual" }
-  | { readonly kind: "automatic"; readonly targetBytes: number };
+import type { ChainEntry, PruneMode } from "../types.ts";
 
 /**
  * A pruned node keeps at least this many blocks below the tip: for reorganisations, and because it promises them to its

@@ -11,19 +11,9 @@ import type { Database, Operation } from "../store/database.ts";
 import { endOf, TABLES } from "../store/keys.ts";
 import type { Entry } from "../tree/entry.ts";
 import type { HeaderTree } from "../tree/tree.ts";
-import type { Coin } from "../types.ts";
+import type { BlockHolder, Coin } from "../types.ts";
 import { BLOCKS_TO_KEEP, isPruned } from "./mode.ts";
 import { unindexRows } from "./rows.ts";
-
-/** Somebody who needs old blocks. */
-export interface BlockHolder {
-  /** Blocks from this height on must stay for now. Infinity if none is needed. */
-  neededFrom(): number;
-  /** Whether the transactions that pay to this script or spend from it stay readable when their block is pruned. */
-  keeps?(script: Buffer): boolean;
-  /** Outputs, by `outPointKey`. The transactions that make them or spend them stay readable too. */
-  watched?(): ReadonlySet<string>;
-}
 
 export interface PrunerParts {
   readonly tree: HeaderTree;

@@ -14,7 +14,7 @@ import type { Operation } from "../store/database.ts";
 import { assumedScriptKey, FACTS, scriptName } from "../store/keys.ts";
 import type { Entry } from "../tree/entry.ts";
 import type { HeaderTree } from "../tree/tree.ts";
-import type { ChainEntry } from "../types.ts";
+import type { ChainEntry, ChainSnapshot, LoadedSnapshot } from "../types.ts";
 import { openSnapshot, type SnapshotFile } from "./file.ts";
 import { loadCoins, requireHash } from "./load-coins.ts";
 import { OldBlocks } from "./old-blocks.ts";
@@ -46,13 +46,7 @@ export interface SnapshotParts {
   readonly fail: (error: unknown) => void;
 }
 
-export interface LoadedSnapshot {
-  /** The last block before the snapshot: the new tip. */
-  readonly base: ChainEntry;
-  readonly coinCount: number;
-}
-
-export class SnapshotStart {
+export class SnapshotStart implements ChainSnapshot {
   readonly #parts: SnapshotParts;
   readonly #listeners: Listeners<readonly [ChainEntry]>;
   readonly #over = new AbortController();
@@ -66,27 +60,20 @@ export class SnapshotStart {
     this.#listeners = new Listeners(parts.logger);
   }
 
-  /** Whether this new node takes no blocks until it has its snapshot. */
   get isAwaited(): boolean {
     const { trusted, tree } = this.#parts;
     return trusted !== undefined && tree.tip === tree.genesis;
   }
 
-  /** Undefined if no old blocks must be checked. */
   get oldBlocks(): OldBlocks | undefined {
     return this.#oldBlocks;
   }
 
-  /** Whether the script had coins in the snapshot, and its history is not whole yet. */
   isAssumed(script: Buffer): boolean {
     const { store } = this.#parts;
     return this.#oldBlocks !== undefined && store.database.getSync(assumedScriptKey(scriptName(script))) !== undefined;
   }
 
-  /**
-   * Calls the listener with the tip when coins and indexes changed otherwise than by blocks: when the snapshot is loaded,
-   * and when all old blocks are checked.
-   */
   onChange(listener: (tip: ChainEntry) => void): () => void {
     return this.#listeners.add(listener);
   }
@@ -123,10 +110,6 @@ export class SnapshotStart {
     await this.#checking;
   }
 
-  /**
-   * Loads a file into the new node. A wrong file changes nothing. Rejects with `bad-snapshot`, with `not-found` while the
-   * header of its block is not known, and with `bad-request` if the node does not wait for a snapshot.
-   */
   async load(path: string): Promise<LoadedSnapshot> {
     const loaded = await this.#parts.change(() => this.#load(path));
     this.#parts.moved(loaded.base);

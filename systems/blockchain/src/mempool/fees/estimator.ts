@@ -1,3 +1,5 @@
+import type { RateRange, RawEstimate } from "../types.ts";
+
 /**
  * Estimates the fee rate that gets a transaction into a block soon, from recent experience. The method is that of
  * Bitcoin Core's estimator, with one horizon instead of three.
@@ -54,26 +56,6 @@ const emptyBucket = (): Bucket => ({
   within: new Array<number>(MAX_TARGET + 1).fill(0),
   failed: new Array<number>(MAX_TARGET + 1).fill(0),
 });
-
-/** A range of fee rates in satoshis per 1000 virtual bytes, and how its transactions fared. The counts have faded. */
-export interface RateRange {
-  readonly from: number;
-  readonly to: number;
-  readonly within: number;
-  readonly confirmed: number;
-  /** How many have waited in the pool for longer than the target. */
-  readonly waiting: number;
-  /** How many left the pool without being confirmed, after the target. */
-  readonly failed: number;
-}
-
-export interface RawEstimate {
-  readonly rate: number | undefined;
-  /** The lowest range in which enough transactions were confirmed in time. */
-  readonly pass: RateRange | undefined;
-  /** The range below it, in which not enough were, or too few transactions are known. Undefined if there is none. */
-  readonly fail: RateRange | undefined;
-}
 
 export interface EstimatorState {
   readonly version: 1;

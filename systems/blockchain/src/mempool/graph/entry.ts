@@ -1,7 +1,7 @@
 import type { Coin } from "../../chain/types.ts";
 import { hashKey } from "../../primitives/hash.ts";
 import { type Transaction, totalSize, txid, txWeight, wtxid } from "../../primitives/transaction.ts";
-import { defaultPolicy } from "../policy/policy.ts";
+import { defaultPolicy } from "../default-policy.ts";
 import type { MempoolEntry, Relatives } from "../types.ts";
 
 /**

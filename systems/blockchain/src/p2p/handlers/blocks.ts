@@ -5,7 +5,7 @@ import { type Block, blockHash } from "../../primitives/block.ts";
 import { hashKey, hashText } from "../../primitives/hash.ts";
 import type { Handler, NetState } from "../net-state.ts";
 import type { Peer } from "../peer.ts";
-import { preferCompact } from "./compact.ts";
+import { preferCompact } from "./compact-serving.ts";
 import { askForHeaders, hasTooLittleWork, isToBlame, leastWork, onStray } from "./headers.ts";
 
 /**

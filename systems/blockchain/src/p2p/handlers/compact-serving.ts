@@ -19,11 +19,6 @@ export const onSendCompact: Handler<Bodies["sendcmpct"]> = (_net, peer, { announ
   peer.wantsCompact = announce;
 };
 
-/** The latest compact block, already encoded. It is the same for all peers. */
-export interface CompactCache {
-  latest: { readonly entry: ChainEntry; readonly payload: Promise<Buffer | undefined> } | undefined;
-}
-
 function payloadOf({ chain, compactCache }: NetState, entry: ChainEntry): Promise<Buffer | undefined> {
   if (compactCache.latest?.entry !== entry) compactCache.latest = { entry, payload: encoded() };
   return compactCache.latest.payload;
@@ -74,3 +69,37 @@ export const onGetBlockTransactions: Handler<Bodies["getblocktxn"]> = async (net
   // Wait until the peer has read the answer, so that nothing piles up for a peer that requests much and reads slowly.
   await peer.transport.drained();
 };
+
+/**
+ * How many peers are asked to announce new blocks as compact blocks. They are those that recently were the first to
+ * deliver one.
+ */
+const MAX_ANNOUNCING = 3;
+
+/**
+ * Called when the peer was the first to deliver a new block. Asks it to send the next ones at once as compact blocks.
+ * If too many peers do so, tells the one that was chosen longest ago to stop.
+ */
+export function preferCompact(net: NetState, peer: Peer): void {
+  // Without a mempool, a compact block would only cost a round trip.
+  if (!peer.servesCompact || net.isSyncing || !net.takesTransactions) return;
+  const chosen = [...net.peers.values()].filter(({ announcesCompactSinceMs: since }) => since !== undefined);
+  if (peer.announcesCompactSinceMs === undefined) {
+    if (chosen.length >= MAX_ANNOUNCING) release(chosen, peer);
+    peer.send({ command: "sendcmpct", announce: true, version: COMPACT_VERSION });
+  }
+  peer.announcesCompactSinceMs = net.clock.now();
+}
+
+/**
+ * Keeps the last of those that this node dialled, unless another such peer takes its place: an attacker can dial this
+ * node, but not choose whom it dials.
+ */
+function release(all: readonly Peer[], next: Peer): void {
+  const dialled = all.filter(({ isInbound }) => !isInbound);
+  const chosen = next.isInbound && dialled.length === 1 ? all.filter(({ isInbound }) => isInbound) : all;
+  const since = ({ announcesCompactSinceMs = 0 }: Peer): number => announcesCompactSinceMs;
+  const oldest = chosen.reduce((a, b) => (since(b) < since(a) ? b : a));
+  oldest.announcesCompactSinceMs = undefined;
+  oldest.send({ command: "sendcmpct", announce: false, version: COMPACT_VERSION });
+}

@@ -5,18 +5,13 @@
 import type { ChainEntry } from "../../chain/types.ts";
 import { txMerkleRoot } from "../../primitives/merkle.ts";
 import type { Transaction } from "../../primitives/transaction.ts";
-import { COMPACT_VERSION, Reconstruction } from "../compact/compact-block.ts";
+import { Reconstruction } from "../compact/compact-block.ts";
 import type { Handler, NetState } from "../net-state.ts";
 import type { Peer } from "../peer.ts";
 import type { Bodies, CompactBlockBody } from "../wire/types.ts";
 import { takeBlock } from "./blocks.ts";
 import { hasTooLittleWork, isStray, leastWork, onStrayCompact, takeHeaders } from "./headers.ts";
 
-/**
- * How many peers are asked to announce new blocks as compact blocks. They are those that recently were the first to
- * deliver one.
- */
-const MAX_ANNOUNCING = 3;
 /** The mempool is useful only for blocks up to this far above the tip. */
 const MAX_ABOVE_TIP = 2;
 
@@ -88,32 +83,4 @@ async function complete(
   const isWhole = block && txMerkleRoot(block.transactions).root.equals(block.header.merkleRoot);
   if (isWhole) await takeBlock(net, peer, block, { isRebuilt: true });
   else net.downloads.refused(entry.key, peer.id);
-}
-
-/**
- * Called when the peer was the first to deliver a new block. Asks it to send the next ones at once as compact blocks.
- * If too many peers do so, tells the one that was chosen longest ago to stop.
- */
-export function preferCompact(net: NetState, peer: Peer): void {
-  // Without a mempool, a compact block would only cost a round trip.
-  if (!peer.servesCompact || net.isSyncing || !net.takesTransactions) return;
-  const chosen = [...net.peers.values()].filter(({ announcesCompactSinceMs: since }) => since !== undefined);
-  if (peer.announcesCompactSinceMs === undefined) {
-    if (chosen.length >= MAX_ANNOUNCING) release(chosen, peer);
-    peer.send({ command: "sendcmpct", announce: true, version: COMPACT_VERSION });
-  }
-  peer.announcesCompactSinceMs = net.clock.now();
-}
-
-/**
- * Keeps the last of those that this node dialled, unless another such peer takes its place: an attacker can dial this
- * node, but not choose whom it dials.
- */
-function release(all: readonly Peer[], next: Peer): void {
-  const dialled = all.filter(({ isInbound }) => !isInbound);
-  const chosen = next.isInbound && dialled.length === 1 ? all.filter(({ isInbound }) => isInbound) : all;
-  const since = ({ announcesCompactSinceMs = 0 }: Peer): number => announcesCompactSinceMs;
-  const oldest = chosen.reduce((a, b) => (since(b) < since(a) ? b : a));
-  oldest.announcesCompactSinceMs = undefined;
-  oldest.send({ command: "sendcmpct", announce: false, version: COMPACT_VERSION });
 }

@@ -5,7 +5,7 @@ import type { Handler, NetState } from "../net-state.ts";
 import { OLDEST_VERSION, PROTOCOL_VERSION } from "../options.ts";
 import type { Peer } from "../peer.ts";
 import { type NonceBody, type PongBody, SERVICES, type VersionBody } from "../wire/types.ts";
-import { queueTransaction } from "./inventory.ts";
+import { queueTransaction, takesTransactionsFrom } from "./inventory.ts";
 
 const SERVES_BLOCKS = SERVICES.network | SERVICES.networkLimited;
 
@@ -32,10 +32,6 @@ export function sendVersion(net: NetState, peer: Peer): void {
     relay: takesTransactionsFrom(net, peer),
   });
 }
-
-/** Whether this node wants transactions from the peer, and so may ask for them. */
-export const takesTransactionsFrom = (net: NetState, { kind, permissions }: Peer): boolean =>
-  kind === "full" && (net.takesTransactions || permissions.has("relay"));
 
 export const onVersion: Handler<VersionBody> = (net, peer, version) => {
   if (peer.version !== undefined) return net.logger.debug("second version", { id: peer.id });

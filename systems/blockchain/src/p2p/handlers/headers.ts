@@ -7,8 +7,8 @@ import { LIMITS } from "../limits.ts";
 import type { Handler, NetState } from "../net-state.ts";
 import { PROTOCOL_VERSION } from "../options.ts";
 import type { Peer } from "../peer.ts";
-import { fetchAnnounced } from "../sync/announced.ts";
 import { type Bodies, INVENTORY, type LocatorBody } from "../wire/types.ts";
+import { fetchAnnounced } from "./announced.ts";
 import { sendCompactBlock } from "./compact-serving.ts";
 
 /**

@@ -9,7 +9,6 @@ import type { Peer } from "../peer.ts";
 import { isTooOldHere } from "../pruned.ts";
 import { INVENTORY, type InventoryBody, type InventoryItem, SERVICES } from "../wire/types.ts";
 import { sendCompactBlock } from "./compact-serving.ts";
-import { takesTransactionsFrom } from "./handshake.ts";
 import { askForHeaders, mayAskFor } from "./headers.ts";
 
 const BLOCK_TYPES: ReadonlySet<number> = new Set([INVENTORY.block, INVENTORY.witnessBlock, INVENTORY.compactBlock]);
@@ -143,3 +142,7 @@ export function queueTransaction(peer: Peer, entry: Ids & Pick<MempoolEntry, "fe
   if (peer.known.has(key) || peer.known.has(hashKey(txid))) return;
   peer.outbox.set(key, { type: peer.wantsWtxids ? INVENTORY.witnessTransactionId : INVENTORY.transaction, hash });
 }
+
+/** Whether this node wants transactions from the peer, and so may ask for them. */
+export const takesTransactionsFrom = (net: NetState, { kind, permissions }: Peer): boolean =>
+  kind === "full" && (net.takesTransactions || permissions.has("relay"));

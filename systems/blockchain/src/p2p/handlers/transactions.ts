@@ -5,8 +5,7 @@ import { type Transaction, txid, wtxid } from "../../primitives/transaction.ts";
 import type { Handler, NetState } from "../net-state.ts";
 import type { Peer } from "../peer.ts";
 import { INVENTORY } from "../wire/types.ts";
-import { takesTransactionsFrom } from "./handshake.ts";
-import { queueTransaction } from "./inventory.ts";
+import { queueTransaction, takesTransactionsFrom } from "./inventory.ts";
 
 type Refused = Parameters<Sender["refused"]>[1];
 

@@ -2,7 +2,7 @@
 import type { Logger } from "@coracle/pod";
 import { messageOf } from "../../errors.ts";
 import type { NetClock } from "../clock.ts";
-import type { ConnectionKind } from "../peer.ts";
+import type { ConnectionKind } from "../types.ts";
 import type { Protocol } from "../wire/channel.ts";
 import { type AddressSource, addressKey, type KnownPeers } from "./known-peers.ts";
 import type { Transport, Wiring } from "./transport.ts";

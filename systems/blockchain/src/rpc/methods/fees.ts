@@ -1,5 +1,6 @@
 /** Methods that estimate fees. */
-import { DECAY, MAX_TARGET, type RateRange } from "../../mempool/fees/estimator.ts";
+import { DECAY, MAX_TARGET } from "../../mempool/fees/estimator.ts";
+import type { RateRange } from "../../mempool/types.ts";
 import { type RpcMethod, rpc } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { param, withDefault } from "../method.ts";

@@ -9,14 +9,14 @@ import {
   type TxInput,
   type TxOutput,
 } from "../../primitives/transaction.ts";
+import { createPsbt, formatPsbt } from "../../psbt/psbt.ts";
 import { op } from "../../script/opcodes.ts";
 import { pushOf } from "../../script/parse.ts";
 import { inSlices, mapSteps, type Steps } from "../../turns.ts";
-import { createPsbt, formatPsbt } from "../../wallet/psbt/psbt.ts";
 import { type RpcMethod, rpc } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { param, type ValuesOf, withDefault } from "../method.ts";
-import { isObject, satoshis } from "../wallet/common.ts";
+import { isObject, satoshis } from "../values.ts";
 
 const FINAL = 0xffffffff;
 /**

@@ -9,9 +9,9 @@ import {
   type Transaction,
   type TxOutput,
 } from "../../primitives/transaction.ts";
+import { publicKeyOf } from "../../signing/ecdsa.ts";
 import { combineTransactions, type Signed, signTransaction } from "../../signing/transaction.ts";
 import { chainSteps, inSlices, mapSteps, type Steps } from "../../turns.ts";
-import { publicKeyOf } from "../../wallet/keys/signatures.ts";
 import { type RpcContext, type RpcMethod, rpc } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { readPrivateKey } from "../keys.ts";

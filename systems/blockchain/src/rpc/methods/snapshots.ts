@@ -5,8 +5,9 @@ import type { Chain } from "../../chain/types.ts";
 import { difficultyOf } from "../../consensus/target.ts";
 import { BlockchainError } from "../../errors.ts";
 import { hashText } from "../../primitives/hash.ts";
+import type { RpcCode } from "../../rpc-codes.ts";
 import { type RpcMethod, rpc } from "../context.ts";
-import { type RpcCode, RpcError } from "../errors.ts";
+import { RpcError } from "../errors.ts";
 import { param } from "../method.ts";
 
 const CODES: Readonly<Record<string, RpcCode>> = {

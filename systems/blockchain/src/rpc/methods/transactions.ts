@@ -12,11 +12,11 @@ import { entryOf } from "../entries.ts";
 import { RpcError } from "../errors.ts";
 import { maxFeeRateOf, maxfeerate } from "../fee-rate.ts";
 import { optional, param, withDefault } from "../method.ts";
+import { satoshis } from "../values.ts";
 import { confirmationsOf } from "../views/block.ts";
 import { scriptView } from "../views/script.ts";
 import { transactionView } from "../views/transaction.ts";
 import { wrappedViews } from "../views/wrapped-script.ts";
-import { satoshis } from "../wallet/common.ts";
 
 const CATEGORY = "Rawtransactions";
 

@@ -7,7 +7,7 @@ import { BlockchainError } from "../../errors.ts";
 import { createLanes } from "../../limits/bounds.ts";
 import { type AnswerOptions, AnswerWriter } from "../answer-writer.ts";
 import type { RpcContext } from "../context.ts";
-import type { Invoke } from "../server/protocol.ts";
+import type { Invoke } from "../method.ts";
 import { RestRefusal, type RestReply, replyIn, splitFormat } from "./content.ts";
 import { ROUTES } from "./routes.ts";
 

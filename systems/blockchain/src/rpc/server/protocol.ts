@@ -5,10 +5,11 @@
  * has no id. Any other request gets both `result` and `error`, and an HTTP status that reflects the error.
  */
 
+import { RPC_CODES } from "../../rpc-codes.ts";
 import { Turns } from "../../turns.ts";
 import { type AnswerOptions, AnswerWriter } from "../answer-writer.ts";
-import { errorBody, RPC_CODES, RpcError } from "../errors.ts";
-import type { Call } from "../method.ts";
+import { errorBody, RpcError } from "../errors.ts";
+import type { Call, Invoke } from "../method.ts";
 import { parseRequest } from "./request-json.ts";
 
 export interface RpcAnswer {
@@ -16,9 +17,6 @@ export interface RpcAnswer {
   /** Empty for notifications. */
   readonly body: readonly Buffer[];
 }
-
-/** Runs one call. May reject with any error. */
-export type Invoke = (method: string, params: unknown, call: Call) => Promise<unknown>;
 
 const MAX_BATCH_CALLS = 1000;
 

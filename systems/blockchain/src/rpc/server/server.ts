@@ -6,12 +6,13 @@ import { messageOf } from "../../errors.ts";
 import { HeldBytes } from "../../limits/held-bytes.ts";
 import { Lane } from "../../limits/lane.ts";
 import { limits } from "../../limits/limits.ts";
+import type { Invoke } from "../method.ts";
 import { REST_PATH, type Rest } from "../rest/rest.ts";
 import type { RpcAccess } from "./access.ts";
 import { clientCheck } from "./clients.ts";
 import { Connections } from "./connections.ts";
 import { end, exchange, JSON_TYPE, type Room } from "./exchange.ts";
-import { answer, type Invoke } from "./protocol.ts";
+import { answer } from "./protocol.ts";
 
 /** Enough for a block of four million bytes in hexadecimal, and the rest of the request. */
 const MAX_BODY_BYTES = 10 * 1024 * 1024;

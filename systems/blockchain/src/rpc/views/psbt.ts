@@ -5,8 +5,6 @@ import type { Network } from "../../consensus/params.ts";
 import type { KeyOrigin } from "../../descriptors/key.ts";
 import { pathText } from "../../descriptors/key.ts";
 import { ByteReader } from "../../primitives/bytes.ts";
-import type { Findings, TapKey } from "../../signing/findings.ts";
-import { readInput, readOrigin, readOutput } from "../../signing/psbt-fields.ts";
 import {
   globalField,
   globalRows,
@@ -16,10 +14,12 @@ import {
   outputRows,
   preimageFields,
   unknownFields,
-} from "../../wallet/psbt/fields.ts";
-import { finalUnlocking } from "../../wallet/psbt/finalize.ts";
-import type { Field, FieldMap } from "../../wallet/psbt/maps.ts";
-import { type Psbt, previousOf, spentOutputs, witnessOutput } from "../../wallet/psbt/psbt.ts";
+} from "../../psbt/fields.ts";
+import { finalUnlocking } from "../../psbt/finalize.ts";
+import type { Field, FieldMap } from "../../psbt/maps.ts";
+import { type Psbt, previousOf, spentOutputs, witnessOutput } from "../../psbt/psbt.ts";
+import type { Findings, TapKey } from "../../signing/findings.ts";
+import { readInput, readOrigin, readOutput } from "../../signing/psbt-fields.ts";
 import { lazyList } from "../lazy.ts";
 import { sighashName } from "../sighash-types.ts";
 import { coins } from "./numbers.ts";

@@ -1,7 +1,8 @@
 /** Methods for addresses and their labels. */
 
 import type { Steps } from "../../turns.ts";
-import type { AddressType, Wallet } from "../../wallet/types.ts";
+import type { Wallet } from "../../wallet/api.ts";
+import type { AddressType } from "../../wallet/types.ts";
 import type { RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { lazyList, lazyObject } from "../lazy.ts";

@@ -1,7 +1,7 @@
 /** Methods for a wallet's balances. */
 
 import type { Steps } from "../../turns.ts";
-import type { Wallet } from "../../wallet/types.ts";
+import type { Wallet } from "../../wallet/api.ts";
 import type { RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { optional, param, withDefault } from "../method.ts";

@@ -2,14 +2,16 @@
 import { withChecksum } from "../../address/descriptor.ts";
 import { hashFromText, hashText } from "../../primitives/hash.ts";
 import { mapSteps, type Steps } from "../../turns.ts";
+import type { Wallet } from "../../wallet/api.ts";
 import { readWallet } from "../../wallet/reading.ts";
-import type { Coin, ScriptFacts, Wallet } from "../../wallet/types.ts";
+import type { Coin, ScriptFacts } from "../../wallet/types.ts";
 import type { RpcContext, RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { lazyList } from "../lazy.ts";
 import { optional, param, withDefault, withFields } from "../method.ts";
+import { satoshis } from "../values.ts";
 import { coins } from "../views/numbers.ts";
-import { readingRow, satoshis, scriptOfText, walletRow } from "./common.ts";
+import { readingRow, scriptOfText, walletRow } from "./common.ts";
 import { readOptions } from "./options.ts";
 
 const amount = optional(param.amount("coins"));

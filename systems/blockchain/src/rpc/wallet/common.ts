@@ -2,72 +2,17 @@
 import { scriptOfAddress } from "../../address/address.ts";
 import { AddressError } from "../../address/errors.ts";
 import { hashText } from "../../primitives/hash.ts";
+import type { RpcCode } from "../../rpc-codes.ts";
 import type { Steps } from "../../turns.ts";
-import { WalletError, type WalletErrorCode } from "../../wallet/errors.ts";
+import type { Wallet } from "../../wallet/api.ts";
 import { readWallet } from "../../wallet/reading.ts";
-import type { Wallet } from "../../wallet/types.ts";
-import { type RpcContext, type RpcMethod, rpc } from "../context.ts";
-import { type RpcCode, RpcError } from "../errors.ts";
+import type { WalletErrorCode } from "../../wallet-error.ts";
+import type { RpcContext, RpcMethod } from "../context.ts";
+import { RpcError } from "../errors.ts";
 import type { Call, ParameterTable, ValuesOf } from "../method.ts";
 import type { MethodName } from "../method-bounds.ts";
-
-const CATEGORY = "Wallet";
-const SATOSHIS = 1e8;
-const MAX_COINS = 21_000_000;
-
-const CODES: Readonly<Record<WalletErrorCode, RpcCode>> = {
-  "bad-address": "invalidAddressOrKey",
-  "bad-amount": "type",
-  "bad-argument": "invalidParameter",
-  "bad-mnemonic": "invalidAddressOrKey",
-  "bad-passphrase": "walletPassphraseIncorrect",
-  "bad-psbt": "deserialization",
-  "bad-file": "walletError",
-  "bad-fee": "invalidParameter",
-  "fee-changed": "walletError",
-  exists: "walletError",
-  insufficient: "walletInsufficientFunds",
-  unfundable: "walletError",
-  "no-addresses": "walletKeypoolRanOut",
-  "not-importable": "walletError",
-  "not-bumpable": "walletError",
-  "not-abandonable": "invalidAddressOrKey",
-  locked: "walletUnlockNeeded",
-  "no-private-keys": "walletError",
-  "not-encrypted": "walletWrongEncryptionState",
-  "already-encrypted": "walletWrongEncryptionState",
-  "not-found": "invalidAddressOrKey",
-  rejected: "verifyRejected",
-  scanning: "walletError",
-  pruned: "misc",
-  aborted: "misc",
-  closed: "misc",
-};
-
-/**
- * Defines a method that converts wallet errors to Bitcoin Core's codes. `codes` lists the exceptions for this method.
- */
-export function row<const P extends ParameterTable>(
-  name: MethodName,
-  help: string,
-  parameters: P,
-  run: (context: RpcContext, values: ValuesOf<P>, call: Call) => unknown,
-  codes: Partial<Record<WalletErrorCode, RpcCode>> = {},
-): RpcMethod {
-  return rpc(name, CATEGORY, help, parameters, async (context, values, call) => {
-    try {
-      return await run(context, values, call);
-    } catch (error) {
-      throw rpcErrorOf(error, codes);
-    }
-  });
-}
-
-/** Gives an error of the wallet Bitcoin Core's code, and returns others as they are. */
-export const rpcErrorOf = (error: unknown, codes: Partial<Record<WalletErrorCode, RpcCode>> = {}): unknown =>
-  error instanceof WalletError
-    ? new RpcError(codes[error.code] ?? CODES[error.code], error.message, { cause: error })
-    : error;
+import { isObject, satoshis } from "../values.ts";
+import { row } from "../wallet-errors.ts";
 
 /** Defines a method that works on the wallet chosen by the call. */
 export const walletRow = <const P extends ParameterTable>(
@@ -131,17 +76,6 @@ export function scriptOfText(
     throw new RpcError("invalidAddressOrKey", `${what}: ${cause.message}`, { cause });
   }
 }
-
-/** Converts coins, with at most eight decimals, to satoshis. */
-export function satoshis(coins: number): number {
-  const value = Math.round(coins * SATOSHIS);
-  if (coins < 0 || coins > MAX_COINS) throw new RpcError("type", "Amount out of range");
-  if (Math.abs(value / SATOSHIS - coins) > 1e-12 * Math.max(1, coins)) throw new RpcError("type", "Invalid amount");
-  return value;
-}
-
-export const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
 
 /** Reads payments: `{address: coins}` or a list of such objects. Does not support data outputs. */
 export function paymentsOf(outputs: unknown): { readonly address: string; readonly amount: number }[] {

@@ -8,8 +8,9 @@ import type { RpcContext, RpcMethod } from "../context.ts";
 import { errorBody, RpcError } from "../errors.ts";
 import { optional, param, withDefault } from "../method.ts";
 import { readRange } from "../scan-objects.ts";
+import { rpcErrorOf } from "../wallet-errors.ts";
 import { labelOf } from "./addresses.ts";
-import { rpcErrorOf, walletRow } from "./common.ts";
+import { walletRow } from "./common.ts";
 import { readOptions } from "./options.ts";
 
 /** How many addresses after the last one handed out other programs should watch. */

@@ -1,7 +1,7 @@
 /** Reads how a caller chooses the fee of a payment. */
 import { RpcError } from "../errors.ts";
 import { DECIMAL, optional, type Parameter, param } from "../method.ts";
-import { satoshis } from "./common.ts";
+import { satoshis } from "../values.ts";
 
 const MAX_BLOCKS = 1008;
 const MODES = ["unset", "economical", "conservative"];

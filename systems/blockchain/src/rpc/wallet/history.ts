@@ -2,7 +2,8 @@
 import { hashFromText, hashText } from "../../primitives/hash.ts";
 import { decodeTransaction, encodeTransaction } from "../../primitives/transaction.ts";
 import type { Steps } from "../../turns.ts";
-import type { HistoryEntry, TransactionStatus, Wallet, WalletTransaction } from "../../wallet/types.ts";
+import type { Wallet } from "../../wallet/api.ts";
+import type { HistoryEntry, TransactionStatus, WalletTransaction } from "../../wallet/types.ts";
 import type { RpcContext, RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { lazyList } from "../lazy.ts";

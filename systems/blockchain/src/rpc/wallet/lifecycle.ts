@@ -4,7 +4,8 @@ import type { RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { optional, param, withDefault } from "../method.ts";
 import { coins } from "../views/numbers.ts";
-import { lastBlock, row, walletOf, walletRow } from "./common.ts";
+import { row } from "../wallet-errors.ts";
+import { lastBlock, walletOf, walletRow } from "./common.ts";
 
 const walletName = param.string("the wallet's name");
 const load_on_startup = optional(param.boolean("load it when the node starts"));

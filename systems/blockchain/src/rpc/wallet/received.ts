@@ -1,7 +1,8 @@
 /** Methods that sum up what a wallet's addresses and labels received. */
 
 import type { Steps } from "../../turns.ts";
-import type { HistoryEntry, Wallet } from "../../wallet/types.ts";
+import type { Wallet } from "../../wallet/api.ts";
+import type { HistoryEntry } from "../../wallet/types.ts";
 import type { RpcContext, RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import type { Coins } from "../json.ts";

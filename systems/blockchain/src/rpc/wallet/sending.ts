@@ -1,15 +1,18 @@
 /** Methods that send payments and raise their fees. */
 import { hashText } from "../../primitives/hash.ts";
+import type { RpcCode } from "../../rpc-codes.ts";
 import { inSlices } from "../../turns.ts";
-import type { WalletErrorCode } from "../../wallet/errors.ts";
+import type { Wallet } from "../../wallet/api.ts";
 import type { BumpOptions } from "../../wallet/spend/bump.ts";
-import type { SendOptions, Wallet } from "../../wallet/types.ts";
+import type { SendOptions } from "../../wallet/types.ts";
+import type { WalletErrorCode } from "../../wallet-error.ts";
 import type { RpcContext, RpcMethod } from "../context.ts";
-import { type RpcCode, RpcError } from "../errors.ts";
+import { RpcError } from "../errors.ts";
 import { optional, param, withDefault, withFields } from "../method.ts";
 import { outputsOf } from "../methods/making.ts";
+import { satoshis } from "../values.ts";
 import { coins } from "../views/numbers.ts";
-import { paymentsOf, satoshis, walletRow } from "./common.ts";
+import { paymentsOf, walletRow } from "./common.ts";
 import { feeOf, feeParameters, perByte } from "./fees.ts";
 import { readOptions } from "./options.ts";
 

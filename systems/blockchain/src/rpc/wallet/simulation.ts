@@ -1,7 +1,7 @@
 /** `simulaterawtransaction`: what transactions would change in a wallet's balance. */
 import { type OutPoint, outPointKey, txid } from "../../primitives/transaction.ts";
 import { chainSteps, inSlices, type Steps } from "../../turns.ts";
-import type { Wallet } from "../../wallet/types.ts";
+import type { Wallet } from "../../wallet/api.ts";
 import type { RpcContext, RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { param, withDefault, withFields } from "../method.ts";

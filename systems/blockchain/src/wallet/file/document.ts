@@ -1,5 +1,5 @@
 /** The content of the wallet file. It has no amounts and no history, since both can be derived from the chain. */
-import type { Purpose } from "../keys/account.ts";
+import type { Purpose } from "../types.ts";
 import type { Sealed } from "./seal.ts";
 
 /** An unencrypted secret, which only the file's mode protects. */

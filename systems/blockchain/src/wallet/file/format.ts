@@ -4,7 +4,7 @@
  * unchanged.
  */
 import { createHash } from "node:crypto";
-import { WalletError } from "../errors.ts";
+import { WalletError } from "../../wallet-error.ts";
 import type {
   StoredDescriptor,
   StoredNote,

@@ -9,7 +9,7 @@ import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { ClassicLevel } from "classic-level";
 import { messageOf } from "../../errors.ts";
-import { WalletError } from "../errors.ts";
+import { WalletError } from "../../wallet-error.ts";
 
 /** Resolves with a function that releases the lock. Rejects with `bad-file` while another process holds it. */
 export async function lockFile(path: string): Promise<() => Promise<void>> {

@@ -5,7 +5,7 @@
  * them, to make the wallet hand out addresses of their own, the secret can't be decrypted.
  */
 import { createCipheriv, createDecipheriv, randomBytes, scrypt } from "node:crypto";
-import { WalletError } from "../errors.ts";
+import { WalletError } from "../../wallet-error.ts";
 
 export interface Sealed {
   readonly kind: "scrypt-aes-256-gcm";

@@ -4,7 +4,7 @@
  */
 import { readFile, realpath, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { WalletError } from "../errors.ts";
+import { WalletError } from "../../wallet-error.ts";
 import type { WalletDocument, WalletRecord } from "./document.ts";
 import { removePartial, replaceFile } from "./durable.ts";
 import { decodeWallets, encodeWallets, MAX_FILE_BYTES } from "./format.ts";

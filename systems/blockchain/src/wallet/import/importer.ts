@@ -1,9 +1,9 @@
 /** Imports descriptors into a wallet: first into its file, then with their history. */
 
 import { inSlices, mapSteps, Turns } from "../../turns.ts";
+import { WalletError } from "../../wallet-error.ts";
 import type { AddressBook } from "../address-book.ts";
 import type { WalletConfig } from "../config.ts";
-import { WalletError } from "../errors.ts";
 import type { Follower } from "../follow.ts";
 import { KEYPOOL_SIZE } from "../keys/branches.ts";
 import type { Keychain } from "../keys/keychain.ts";

@@ -2,8 +2,8 @@
 import { withChecksum } from "../../address/descriptor.ts";
 import { type Descriptor, parseDescriptor, splitDescriptor } from "../../descriptors/descriptor.ts";
 import { DescriptorError } from "../../descriptors/errors.ts";
+import { WalletError } from "../../wallet-error.ts";
 import type { WalletNetwork } from "../config.ts";
-import { WalletError } from "../errors.ts";
 import { publicForm } from "../keys/branches.ts";
 import { hardenedDescriptor } from "../keys/hardened.ts";
 import type { Branch, BranchOptions } from "../keys/ring.ts";

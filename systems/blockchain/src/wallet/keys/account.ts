@@ -3,9 +3,8 @@
  * m/84'/coin'/0' (BIP 84) and m/86'/coin'/0' (BIP 86).
  */
 import { HARDENED_OFFSET, HDKey } from "@scure/bip32";
-import type { AddressType } from "../types.ts";
+import type { AddressType, Purpose } from "../types.ts";
 
-export type Purpose = 44 | 49 | 84 | 86;
 export const purposes: readonly Purpose[] = [44, 49, 84, 86];
 /** Every wallet with words has these accounts. The others are added once somebody asks for an address of their type. */
 export const firstPurposes: readonly Purpose[] = [84, 86];

@@ -2,7 +2,8 @@
 import { type Descriptor, parseDescriptor } from "../../descriptors/descriptor.ts";
 import type { WalletNetwork } from "../config.ts";
 import type { NextIndexes, StoredDescriptor, WalletRecord } from "../file/document.ts";
-import { accountDescriptor, branchNumbers, type Purpose, purposes } from "./account.ts";
+import type { Purpose } from "../types.ts";
+import { accountDescriptor, branchNumbers, purposes } from "./account.ts";
 import { hardenedDescriptor, isHardened } from "./hardened.ts";
 import type { Branch, BranchOptions } from "./ring.ts";
 

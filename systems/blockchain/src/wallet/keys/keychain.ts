@@ -3,10 +3,11 @@
  * memory with zeros. That is impossible for strings, such as the passphrase and the words, so these are never kept.
  */
 import type { HDKey } from "@scure/bip32";
-import { WalletError } from "../errors.ts";
+import { WalletError } from "../../wallet-error.ts";
 import { boundTo, decodeSecret, encodeSecret, type Unsealed, type WalletRecord } from "../file/document.ts";
 import { type Cost, defaultCost, type Sealed, seal, sealAgain, unseal, unsealKey } from "../file/seal.ts";
-import { type AccountBranch, deriveAccounts, type ExtendedVersions, type Purpose, purposes } from "./account.ts";
+import type { Purpose } from "../types.ts";
+import { type AccountBranch, deriveAccounts, type ExtendedVersions, purposes } from "./account.ts";
 import { mnemonicOf, seedOf } from "./mnemonic.ts";
 
 /** The same limit as in Bitcoin Core: about three years. */

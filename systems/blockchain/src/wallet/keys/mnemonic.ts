@@ -1,7 +1,7 @@
 /** The words that restore a wallet (BIP 39, English). */
 import { entropyToMnemonic, mnemonicToEntropy, mnemonicToSeedWebcrypto } from "@scure/bip39";
 import { wordlist } from "@scure/bip39/wordlists/english.js";
-import { WalletError } from "../errors.ts";
+import { WalletError } from "../../wallet-error.ts";
 
 /** The number of bytes of entropy for a number of words: four bytes for every three words. */
 export const entropyBytes = (words: 12 | 15 | 18 | 21 | 24): number => (words / 3) * 4;

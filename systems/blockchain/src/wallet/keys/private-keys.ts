@@ -1,10 +1,10 @@
 /** Finds a wallet's private keys by their public keys: those of its accounts, and those of imported descriptors. */
 import { type Descriptor, parseDescriptor } from "../../descriptors/descriptor.ts";
 import type { DescriptorPrefixes } from "../../descriptors/parse-key.ts";
+import { publicKeyOf } from "../../signing/ecdsa.ts";
+import { xOnly } from "../../signing/taproot-keys.ts";
 import type { Keychain } from "./keychain.ts";
 import type { Branch, KeyRing } from "./ring.ts";
-import { publicKeyOf } from "./signatures.ts";
-import { xOnly } from "./taproot.ts";
 
 /**
  * Finds the private key for a public key (compressed, or 32 bytes as in taproot) and returns the result of `use`.

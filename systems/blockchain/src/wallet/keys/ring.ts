@@ -8,12 +8,12 @@ import { keysOf } from "../../descriptors/expression.ts";
 import type { Expansion } from "../../descriptors/scripts.ts";
 import { limits } from "../../limits/limits.ts";
 import { isPayToScriptHash } from "../../script/programs.ts";
+import { xOnly } from "../../signing/taproot-keys.ts";
 import { atOnce, inSlices, type Steps } from "../../turns.ts";
-import { WalletError } from "../errors.ts";
+import { WalletError } from "../../wallet-error.ts";
 import type { AddressType } from "../types.ts";
 import type { AccountBranch } from "./account.ts";
 import { isHardened } from "./hardened.ts";
-import { xOnly } from "./taproot.ts";
 
 /** BIP 44 requires at least 20. A shop needs more, since it hands out many addresses that are never paid. */
 export const GAP_LIMIT = 100;

@@ -1,7 +1,7 @@
 /** Creates an unsigned transaction from payments and coins. Pure, except for the given random function. */
 import type { OutPoint, Transaction, TxInput, TxOutput } from "../../primitives/transaction.ts";
 import { eachSteps, mapSteps, type Steps } from "../../turns.ts";
-import { WalletError } from "../errors.ts";
+import { WalletError } from "../../wallet-error.ts";
 import { type Candidate, type Selection, type SelectionGoal, selectCoins } from "./select.ts";
 import {
   baseWeight,

@@ -2,8 +2,8 @@
 import { hashText } from "../../primitives/hash.ts";
 import { type Transaction, type TxOutput, txVsize } from "../../primitives/transaction.ts";
 import { mapSteps, type Steps } from "../../turns.ts";
+import { WalletError } from "../../wallet-error.ts";
 import type { WalletDefaults } from "../config.ts";
-import { WalletError } from "../errors.ts";
 import { type Ledger, outpointAt } from "../ledger/ledger.ts";
 import type { Row } from "../ledger/row.ts";
 import type { Sent } from "../types.ts";

@@ -1,7 +1,7 @@
 /** Chooses where the change of a payment goes. */
 import { destinationOf, witnessScript } from "../../address/scripts.ts";
 import type { TxOutput } from "../../primitives/transaction.ts";
-import { WalletError } from "../errors.ts";
+import { WalletError } from "../../wallet-error.ts";
 import type { Owned } from "../keys/ring.ts";
 import { type AddressType, addressTypes } from "../types.ts";
 import type { ChangeTarget } from "./bump.ts";

@@ -1,6 +1,7 @@
 /** Chooses the fee rate of a payment. Rates are in satoshis per virtual byte. */
+
+import { WalletError } from "../../wallet-error.ts";
 import type { WalletConfig } from "../config.ts";
-import { WalletError } from "../errors.ts";
 
 /** 1 coin per 1000 virtual bytes, as in Bitcoin Core. */
 const HIGHEST_FEE_RATE = 100_000;

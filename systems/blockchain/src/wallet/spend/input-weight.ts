@@ -6,9 +6,9 @@ import { witnessBytes } from "../../descriptors/miniscript/witness.ts";
 import type { Expansion } from "../../descriptors/scripts.ts";
 import { compactSizeLength } from "../../primitives/bytes.ts";
 import { hash160 } from "../../primitives/hash.ts";
+import { type Wanted, wantedBy } from "../../psbt/wanted.ts";
 import { witnessProgram } from "../../script/programs.ts";
 import { expansionOf, type Owned, solutionOf } from "../keys/ring.ts";
-import { type Wanted, wantedBy } from "../psbt/wanted.ts";
 import { HEAVIEST_TRANSACTION, INPUT_BASE, keyInputWeight } from "./weights.ts";
 
 const known = new WeakMap<Owned["branch"], Map<number, number | undefined>>();

@@ -5,13 +5,13 @@
 import { BlockchainError, messageOf } from "../../errors.ts";
 import { hashText } from "../../primitives/hash.ts";
 import { encodeTransaction, outPointKey, type Transaction, txid, txVsize } from "../../primitives/transaction.ts";
-import { WalletError } from "../errors.ts";
+import { WalletError } from "../../wallet-error.ts";
 import type { Note, Row } from "../ledger/row.ts";
-import type { WalletSigner } from "../signer.ts";
 import type { AddressType, Payment, SendOptions, Sent } from "../types.ts";
 import type { Built, PaymentOutput } from "./build.ts";
 import type { Bump, BumpOptions } from "./bump.ts";
 import { Planner, type PlannerParts, type PlanOptions, type SweepPlan } from "./planner.ts";
+import type { WalletSigner } from "./signer.ts";
 import type { Share } from "./sweep.ts";
 
 export interface PayerParts extends PlannerParts {

@@ -5,13 +5,13 @@
 import { hashFromText, hashKey, hashText } from "../../primitives/hash.ts";
 import { type OutPoint, outPointKey, type Transaction, type TxOutput } from "../../primitives/transaction.ts";
 import { mapSteps, type Steps } from "../../turns.ts";
+import { WalletError } from "../../wallet-error.ts";
 import type { AddressBook } from "../address-book.ts";
-import { WalletError } from "../errors.ts";
 import type { Keychain } from "../keys/keychain.ts";
 import type { KeyRing } from "../keys/ring.ts";
 import type { Row } from "../ledger/row.ts";
-import { readConsistently } from "../reading.ts";
-import type { AddressType, Payment, SendOptions, Wallet } from "../types.ts";
+import { type Changing, readConsistently } from "../reading.ts";
+import type { AddressType, Payment, SendOptions } from "../types.ts";
 import type { Built, PaymentOutput, SpendableCoin } from "./build.ts";
 import { type Bump, type BumpOptions, planBump } from "./bump.ts";
 import { type Change, changeFor } from "./change.ts";
@@ -28,7 +28,7 @@ import { buildSweep, type Share } from "./sweep.ts";
 
 const MAX_PAYMENTS = 2_000;
 
-export interface PlannerParts extends Pick<Wallet, "changeGuard"> {
+export interface PlannerParts extends Changing {
   /** Returns the current state. */
   readonly view: () => SpendView & { readonly scanning: boolean };
   readonly keychain: Keychain;

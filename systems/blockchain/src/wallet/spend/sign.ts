@@ -1,17 +1,14 @@
 /** Unlocks the kinds of outputs that a single key can spend. */
 import { destinationOf, pubKeyHashScript, scriptHashScript, witnessScript } from "../../address/scripts.ts";
 import { hash160 } from "../../primitives/hash.ts";
-import type { TxInput } from "../../primitives/transaction.ts";
+import type { Unlocking } from "../../psbt/finalize.ts";
 import { pushOf } from "../../script/parse.ts";
 import { sigHash } from "../../script/signature-encoding.ts";
 import { legacySignatureHash, segwitSignatureHash } from "../../script/signature-hash.ts";
 import type { Spending } from "../../script/spending.ts";
 import { taprootSignatureHash } from "../../script/taproot.ts";
-import { publicKeyOf, signEcdsa, signTaproot } from "../keys/signatures.ts";
-import { tweakPrivateKey } from "../keys/taproot.ts";
-
-/** The parts of an input that make it valid. */
-export type Unlocking = Pick<TxInput, "script" | "witness">;
+import { publicKeyOf, signEcdsa, signTaproot } from "../../signing/ecdsa.ts";
+import { tweakPrivateKey } from "../../signing/taproot-keys.ts";
 
 const nothing = Buffer.alloc(0);
 

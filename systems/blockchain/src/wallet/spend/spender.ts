@@ -2,8 +2,8 @@
 import { isTruc } from "../../mempool/policy/truc.ts";
 import { type OutPoint, outPointKey } from "../../primitives/transaction.ts";
 import { eachSteps, filterSteps, mapSteps, type Steps } from "../../turns.ts";
+import { WalletError } from "../../wallet-error.ts";
 import type { WalletConfig, WalletDefaults } from "../config.ts";
-import { WalletError } from "../errors.ts";
 import { type ChainFacts, depthOf, Trust, worthOf } from "../ledger/balance.ts";
 import type { Ledger, OwnCoin } from "../ledger/ledger.ts";
 import { isReused, reusedScripts } from "../ledger/reuse.ts";

@@ -1,6 +1,6 @@
 /** Builds a transaction that spends all given coins without change. Pure. */
 import type { Transaction } from "../../primitives/transaction.ts";
-import { WalletError } from "../errors.ts";
+import { WalletError } from "../../wallet-error.ts";
 import type { Built, SpendableCoin } from "./build.ts";
 import { checkedFee } from "./spender.ts";
 import { dustLimit, feeOf, HEAVIEST_TRANSACTION, transactionWeight, virtualSize } from "./weights.ts";

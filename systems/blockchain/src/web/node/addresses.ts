@@ -3,7 +3,7 @@ import { scriptOfAddress } from "../../address/address.ts";
 import type { Chain, HistoryItem } from "../../chain/types.ts";
 import type { Network } from "../../consensus/params.ts";
 import { BlockchainError, messageOf } from "../../errors.ts";
-import type { Wallets } from "../../wallet/types.ts";
+import type { Wallets } from "../../wallet/api.ts";
 import type { AddressView, Page, PageRequest, TransactionView } from "../views.ts";
 import { changeOf, type PoolIndex } from "./pool-index.ts";
 import { TransactionViews } from "./transactions.ts";

@@ -8,7 +8,7 @@ import type { Miner } from "../../miner/types.ts";
 import type { Network } from "../../p2p/types.ts";
 import { hashText } from "../../primitives/hash.ts";
 import { decodeTransaction, type Transaction, txid } from "../../primitives/transaction.ts";
-import type { Wallets } from "../../wallet/types.ts";
+import type { Wallets } from "../../wallet/api.ts";
 import type { NodeEvent, WebBackend } from "../backend.ts";
 import type { ConfirmedWords } from "../confirmed-words.ts";
 import type { ChainView, FeesView, MiningView, Page, PeerView, TransactionView } from "../views.ts";

@@ -2,7 +2,7 @@ import type { Chain } from "../../chain/types.ts";
 import type { Mempool } from "../../mempool/types.ts";
 import { blockTotalSize } from "../../primitives/block.ts";
 import { hashText } from "../../primitives/hash.ts";
-import type { Wallets } from "../../wallet/types.ts";
+import type { Wallets } from "../../wallet/api.ts";
 import type { NodeEvent } from "../backend.ts";
 import type { BlockViews } from "./blocks.ts";
 

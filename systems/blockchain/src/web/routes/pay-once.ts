@@ -1,5 +1,7 @@
 /** Payments that their clients may repeat without paying twice. */
-import type { Sent, Wallet } from "../../wallet/types.ts";
+
+import type { Wallet } from "../../wallet/api.ts";
+import type { Sent } from "../../wallet/types.ts";
 import type { Call } from "./route.ts";
 
 /** `pay` must call `onSigned` before the payment goes out. */

@@ -1,8 +1,9 @@
 /** Routes that pay from a wallet, and tell beforehand what that costs. */
 import { BlockchainError } from "../../errors.ts";
 import type { Steps } from "../../turns.ts";
+import type { Wallet } from "../../wallet/api.ts";
 import { readWallet } from "../../wallet/reading.ts";
-import type { Sent, Wallet } from "../../wallet/types.ts";
+import type { Sent } from "../../wallet/types.ts";
 import * as schemas from "../schemas.ts";
 import type { BumpPreview, PaymentPreview } from "../views.ts";
 import { payOnce } from "./pay-once.ts";

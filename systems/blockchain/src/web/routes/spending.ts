@@ -2,7 +2,7 @@
  * Simple wallet routes, compatible with earlier blockchain nodes: new addresses of the default wallet, and payments
  * from any of the node's addresses.
  */
-import type { Wallet, Wallets } from "../../wallet/types.ts";
+import type { Wallet, Wallets } from "../../wallet/api.ts";
 import * as schemas from "../schemas.ts";
 import type { PageRequest } from "../views.ts";
 import { payOnce } from "./pay-once.ts";

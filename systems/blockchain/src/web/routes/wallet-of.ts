@@ -1,7 +1,7 @@
 /** What the routes of wallets share. */
 
+import type { Wallet } from "../../wallet/api.ts";
 import { readWallet } from "../../wallet/reading.ts";
-import type { Wallet } from "../../wallet/types.ts";
 import type { WebBackend } from "../backend.ts";
 import { notFound } from "../failures.ts";
 import * as schemas from "../schemas.ts";

@@ -1,5 +1,5 @@
 /** Routes for a wallet's recovery words. */
-import type { Wallet } from "../../wallet/types.ts";
+import type { Wallet } from "../../wallet/api.ts";
 import * as schemas from "../schemas.ts";
 import { type Route, route } from "./route.ts";
 import { byName, infoOf, keyed, type Named, walletOf } from "./wallet-of.ts";

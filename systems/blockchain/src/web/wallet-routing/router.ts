@@ -2,7 +2,7 @@
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import type { FastifyReply, FastifyRequest } from "fastify";
-import type { Wallets } from "../../wallet/types.ts";
+import type { Wallets } from "../../wallet/api.ts";
 import { securityHeaders } from "../safety.ts";
 import type { WalletView } from "../views.ts";
 import { type ForwardOptions, unavailable, type WebserverClient, webserverClient } from "./client.ts";

@@ -1,6 +1,6 @@
 /** Decides which webserver keeps the wallet that a request is about. */
 
-import type { Wallets } from "../../wallet/types.ts";
+import type { Wallets } from "../../wallet/api.ts";
 import { DEFAULT_WALLET } from "../../wallet/wallets.ts";
 import type { Webservers } from "./webservers.ts";
 

@@ -5,8 +5,8 @@
 import { type Block, blockHash } from "../../../src/primitives/block.ts";
 import { hashKey } from "../../../src/primitives/hash.ts";
 import { isCoinbase, outPointKey, type Transaction, txid } from "../../../src/primitives/transaction.ts";
-import { WalletError } from "../../../src/wallet/errors.ts";
 import type { ChainEvent, Placed, PoolEvent, WalletChain, WalletPool } from "../../../src/wallet/ports.ts";
+import { WalletError } from "../../../src/wallet-error.ts";
 
 export class TestChain implements WalletChain {
   readonly blocks: Block[] = [];

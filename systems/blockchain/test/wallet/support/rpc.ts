@@ -4,10 +4,10 @@ import { blockHash } from "../../../src/primitives/block.ts";
 import { hashKey } from "../../../src/primitives/hash.ts";
 import { txid } from "../../../src/primitives/transaction.ts";
 import type { RpcContext } from "../../../src/rpc/context.ts";
-import { RPC_CODES, type RpcCode } from "../../../src/rpc/errors.ts";
 import { createInvoke } from "../../../src/rpc/invoke.ts";
 import { psbtMethods } from "../../../src/rpc/methods/psbts.ts";
 import { walletMethods } from "../../../src/rpc/wallet-methods.ts";
+import { RPC_CODES, type RpcCode } from "../../../src/rpc-codes.ts";
 import type { WalletConfig } from "../../../src/wallet/config.ts";
 import { openNode, type TestNode } from "./wallets.ts";
 

@@ -1,7 +1,8 @@
 /** A minimal node, for tests of the web server alone. */
 import { BlockchainError } from "../../../src/errors.ts";
 import { mapSteps } from "../../../src/turns.ts";
-import type { SendOptions, Wallet, Wallets } from "../../../src/wallet/types.ts";
+import type { Wallet, Wallets } from "../../../src/wallet/api.ts";
+import type { SendOptions } from "../../../src/wallet/types.ts";
 import type { NodeEvent, WebBackend } from "../../../src/web/backend.ts";
 import { pageOf } from "../../../src/web/routes/route.ts";
 import type { BlockView, TransactionView } from "../../../src/web/views.ts";

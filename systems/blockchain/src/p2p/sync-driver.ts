@@ -1,14 +1,14 @@
 /** Sends the requests that header sync, block downloads and transaction requests decide on. */
-import type { ChainEntry } from "../../chain/types.ts";
-import { hashFromKey } from "../../primitives/hash.ts";
-import { whoIsTooMany } from "../eviction.ts";
-import { askForHeaders } from "../handlers/headers.ts";
-import type { NetState } from "../net-state.ts";
-import type { Peer } from "../peer.ts";
-import { isTooOldFor } from "../pruned.ts";
-import { INVENTORY, SERVICES } from "../wire/types.ts";
-import { formFor, isAhead } from "./announced.ts";
-import { DOWNLOAD_WINDOW, type Source, type Wanted } from "./downloads.ts";
+import type { ChainEntry } from "../chain/types.ts";
+import { hashFromKey } from "../primitives/hash.ts";
+import { whoIsTooMany } from "./eviction.ts";
+import { formFor, isAhead } from "./handlers/announced.ts";
+import { askForHeaders } from "./handlers/headers.ts";
+import type { NetState } from "./net-state.ts";
+import type { Peer } from "./peer.ts";
+import { isTooOldFor } from "./pruned.ts";
+import { DOWNLOAD_WINDOW, type Source, type Wanted } from "./sync/downloads.ts";
+import { INVENTORY, SERVICES } from "./wire/types.ts";
 
 /** Requests the headers, blocks and transactions that are due. */
 export function fetchDue(net: NetState): void {

@@ -1,10 +1,12 @@
 /** Final inputs of PSBTs, and the transaction that they make. */
-import { ByteReader, ByteWriter } from "../../primitives/bytes.ts";
-import type { Transaction } from "../../primitives/transaction.ts";
-import type { Unlocking } from "../spend/sign.ts";
+import { ByteReader, ByteWriter } from "../primitives/bytes.ts";
+import type { Transaction, TxInput } from "../primitives/transaction.ts";
 import { inputField, inputRows } from "./fields.ts";
 import type { Field, FieldMap } from "./maps.ts";
 import { isFinal, type Psbt } from "./psbt.ts";
+
+/** The parts of an input that make it valid. */
+export type Unlocking = Pick<TxInput, "script" | "witness">;
 
 const nothing = Buffer.alloc(0);
 

@@ -1,12 +1,12 @@
 /** Reads, writes and creates partially signed transactions, version 0 (BIP 174, with the taproot fields of BIP 371). */
-import { ByteReader, ByteWriter } from "../../primitives/bytes.ts";
+import { ByteReader, ByteWriter } from "../primitives/bytes.ts";
 import {
   decodeTransaction,
   encodeTransaction,
   type Transaction,
   type TxOutput,
   txid,
-} from "../../primitives/transaction.ts";
+} from "../primitives/transaction.ts";
 import { checkFields, globalField, globalRows, inputField, inputRows, outputRows } from "./fields.ts";
 import { badPsbt, type FieldMap, NO_FIELDS, readMap, writeMap } from "./maps.ts";
 

@@ -1,8 +1,8 @@
 /** The fields that this program knows, with the checks of their keys and values (BIP 174 and 371). */
 import { isPoint, isXOnlyPoint } from "tiny-secp256k1";
-import { ByteReader } from "../../primitives/bytes.ts";
-import { decodeTransaction } from "../../primitives/transaction.ts";
-import { isControlBlockSize } from "../../script/taproot.ts";
+import { ByteReader } from "../primitives/bytes.ts";
+import { decodeTransaction } from "../primitives/transaction.ts";
+import { isControlBlockSize } from "../script/taproot.ts";
 import { badPsbt, type FieldMap } from "./maps.ts";
 
 export const globalField = { unsignedTransaction: 0x00, xpub: 0x01, version: 0xfb } as const;

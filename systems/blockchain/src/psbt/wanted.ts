@@ -1,6 +1,6 @@
 /** Which signatures a script asks for. Only scripts with plain keys are known: single ones, their hashes, and multisig. */
-import { destinationOf } from "../../address/scripts.ts";
-import { keysOf } from "../../script/script-keys.ts";
+import { destinationOf } from "../address/scripts.ts";
+import { keysOf } from "../script/script-keys.ts";
 
 export interface Wanted {
   /** How many signatures are needed. */

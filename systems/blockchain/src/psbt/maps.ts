@@ -2,8 +2,8 @@
  * The maps of a PSBT (BIP 174): global, one per input and one per output. Unknown fields are kept unchanged, as the BIP
  * requires of signers.
  */
-import type { ByteReader, ByteWriter } from "../../primitives/bytes.ts";
-import { WalletError } from "../errors.ts";
+import type { ByteReader, ByteWriter } from "../primitives/bytes.ts";
+import { WalletError } from "../wallet-error.ts";
 
 export const badPsbt = (why: string, cause?: unknown): WalletError =>
   new WalletError("bad-psbt", `TX decode failed ${why}`, { cause });

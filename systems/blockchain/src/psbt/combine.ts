@@ -1,5 +1,5 @@
 /** Combines and joins PSBTs. */
-import { txid } from "../../primitives/transaction.ts";
+import { txid } from "../primitives/transaction.ts";
 import { badPsbt } from "./maps.ts";
 import type { Psbt } from "./psbt.ts";
 

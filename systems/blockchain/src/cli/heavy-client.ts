@@ -5,18 +5,11 @@
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
 import { setTimeout } from "node:timers/promises";
-import { callRpc, type RpcTarget } from "../cli/rpc-client.ts";
+import { HEAVY_CALLS, type HeavyCall, type HeavyFigures } from "../drill/heavy-requests.ts";
 import { BlockchainError } from "../errors.ts";
-import { HEAVY_CALLS, type HeavyCall } from "./heavy-requests.ts";
+import { callRpc, type RpcTarget } from "./rpc-client.ts";
 
 const PROBE_EVERY_MS = 20;
-
-export interface HeavyFigures {
-  /** The longest wait for the answer to a small request. */
-  readonly silenceMs: number;
-  /** The most resident memory that the node reported. */
-  readonly memoryBytes: number;
-}
 
 /** Rejects if an answer is not what the request is due. */
 export async function sendHeavyCall(target: RpcTarget, name: string): Promise<HeavyFigures> {

@@ -1,23 +1,23 @@
 /** Completes and signs transactions with the wallet's data and keys. Others may have created them. */
-import { signMessage } from "../address/signed-message.ts";
-import { KeyStore } from "../descriptors/key-store.ts";
-import { hashKey } from "../primitives/hash.ts";
-import { type OutPoint, outPointKey, type Transaction } from "../primitives/transaction.ts";
-import { sigHash } from "../script/signature-encoding.ts";
-import { Spending } from "../script/spending.ts";
-import { askedType, type Lookups, signPsbt, withSpentOutputs } from "../signing/psbt.ts";
-import { type Signed, type SpentOutput, signTransaction } from "../signing/transaction.ts";
-import { inSlices, mapSteps, type Steps } from "../turns.ts";
-import { WalletError } from "./errors.ts";
-import type { Keychain } from "./keys/keychain.ts";
-import { type KeySource, privateKeys } from "./keys/private-keys.ts";
-import { type KeyRing, type Owned, solutionOf } from "./keys/ring.ts";
-import { inputField } from "./psbt/fields.ts";
-import { extractTransaction } from "./psbt/finalize.ts";
-import { createPsbt, formatPsbt, isFinal, type Psbt, parsePsbt, spentOutput } from "./psbt/psbt.ts";
-import type { Built } from "./spend/build.ts";
-import { unlockWithKey } from "./spend/sign.ts";
-import type { SpendView } from "./spend/spender.ts";
+import { signMessage } from "../../address/signed-message.ts";
+import { KeyStore } from "../../descriptors/key-store.ts";
+import { hashKey } from "../../primitives/hash.ts";
+import { type OutPoint, outPointKey, type Transaction } from "../../primitives/transaction.ts";
+import { inputField } from "../../psbt/fields.ts";
+import { extractTransaction } from "../../psbt/finalize.ts";
+import { createPsbt, formatPsbt, isFinal, type Psbt, parsePsbt, spentOutput } from "../../psbt/psbt.ts";
+import { sigHash } from "../../script/signature-encoding.ts";
+import { Spending } from "../../script/spending.ts";
+import { askedType, type Lookups, signPsbt, withSpentOutputs } from "../../signing/psbt.ts";
+import { type Signed, type SpentOutput, signTransaction } from "../../signing/transaction.ts";
+import { inSlices, mapSteps, type Steps } from "../../turns.ts";
+import { WalletError } from "../../wallet-error.ts";
+import type { Keychain } from "../keys/keychain.ts";
+import { type KeySource, privateKeys } from "../keys/private-keys.ts";
+import { type KeyRing, type Owned, solutionOf } from "../keys/ring.ts";
+import type { Built } from "./build.ts";
+import { unlockWithKey } from "./sign.ts";
+import type { SpendView } from "./spender.ts";
 
 export interface ProcessOptions {
   readonly sign?: boolean | undefined;

@@ -1,7 +1,7 @@
 /** Creates signatures in the form that transactions contain. */
 import { randomBytes } from "node:crypto";
 import { pointFromScalar, sign, signSchnorr } from "tiny-secp256k1";
-import { sigHash } from "../../script/signature-encoding.ts";
+import { sigHash } from "../script/signature-encoding.ts";
 
 /**
  * An ECDSA signature of a 32-byte hash, DER-encoded and followed by the sighash byte. It is deterministic (RFC 6979)

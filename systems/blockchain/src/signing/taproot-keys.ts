@@ -1,7 +1,7 @@
 /** Output keys of BIP 341: an internal key, tweaked by the root of its scripts. BIP 86 uses no scripts. */
 import { isPrivate, pointFromScalar, privateAdd, privateNegate, xOnlyPointAddTweak } from "tiny-secp256k1";
-import { tapTweakHash } from "../../script/taproot.ts";
-import { WalletError } from "../errors.ts";
+import { tapTweakHash } from "../script/taproot.ts";
+import { WalletError } from "../wallet-error.ts";
 
 /** The 32 bytes of a compressed key without its first byte. */
 export const xOnly = (publicKey: Buffer): Buffer => (publicKey.length === 32 ? publicKey : publicKey.subarray(1, 33));

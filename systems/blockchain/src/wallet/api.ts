@@ -1,0 +1,149 @@
+/** What the node's interfaces can do with wallets. */
+import type { Steps } from "../turns.ts";
+import type { ImportOutcome } from "./import/importer.ts";
+import type { DescriptorRequest } from "./import/plan.ts";
+import type { BumpOptions } from "./spend/bump.ts";
+import type { Payer } from "./spend/payer.ts";
+import type { Quotes } from "./spend/quotes.ts";
+import type { WalletSigner } from "./spend/signer.ts";
+import type {
+  AddressRecord,
+  AddressType,
+  Balances,
+  Coin,
+  CreateWalletOptions,
+  HistoryEntry,
+  LabelledAddress,
+  Payment,
+  ScriptFacts,
+  SendOptions,
+  Sent,
+  WalletDescriptor,
+  WalletEvent,
+  WalletInfo,
+  WalletTransaction,
+} from "./types.ts";
+
+/** Completes and signs transactions that others may have created; see signer.ts. */
+export type Signer = Pick<WalletSigner, "process" | "signTransaction" | "signMessage" | "psbtOf">;
+
+/** One wallet. Methods that sign reject with `locked` unless the wallet is unlocked. */
+export interface Wallet {
+  readonly name: string;
+  readonly signer: Signer;
+  /** Builds payments with more choices than `send` offers; see payer.ts. */
+  readonly payer: Pick<Payer, "fund" | "pay" | "sweep" | "fundBump">;
+  readonly quotes: Quotes;
+  info(): WalletInfo;
+  balances(): Balances;
+  /** Returns a function that tells whether transactions and height are still as now. Read steps with `readWallet`. */
+  changeGuard(): () => boolean;
+  coins(): Steps<readonly Coin[]>;
+  /**
+   * All entries, in the order in which they were first seen. Our own change has entries only if it has a label, or
+   * `withChange`. Transactions in blocks up to `afterHeight` are left out.
+   */
+  history(options?: { readonly withChange?: boolean; readonly afterHeight?: number }): Steps<readonly HistoryEntry[]>;
+  /** All entries in reverse order. Each is created only when requested. */
+  lastSeen(): Iterable<HistoryEntry>;
+  /**
+   * `count` entries after the `skip` newest, newest first, and the total number. Costs only as much as these entries.
+   */
+  historyPart(skip: number, count: number): { readonly entries: readonly HistoryEntry[]; readonly total: number };
+  transaction(txid: string): WalletTransaction | undefined;
+
+  /** Returns an address that was never handed out before. */
+  newAddress(options?: {
+    readonly label?: string | undefined;
+    readonly type?: AddressType | undefined;
+  }): Promise<string>;
+  newChangeAddress(type?: AddressType): Promise<string>;
+  /** All addresses that were handed out, oldest first. */
+  addresses(): Steps<readonly AddressRecord[]>;
+  address(address: string): AddressRecord | undefined;
+  /** Our own addresses except those for change, and the labelled ones of other people. */
+  labelled(): Steps<readonly LabelledAddress[]>;
+  /** Undefined for an address that `labelled` does not have. */
+  labelOf(address: string): string | undefined;
+  owns(script: Buffer): boolean;
+  /** Undefined if the script is not ours. */
+  script(script: Buffer): ScriptFacts | undefined;
+  /** Addresses that the chain shows to have one owner. */
+  addressGroups(): Steps<readonly (readonly string[])[]>;
+  setLabel(address: string, label: string): Promise<void>;
+  /** Watches at least this many addresses after the last one that was used. */
+  extendLookAhead(addresses: number): Promise<void>;
+
+  /** Whether coins stay locked after a restart, unless `lockCoins` is told otherwise. */
+  readonly locksLast: boolean;
+  /** Excludes coins from spending, or includes them again. `lasting`: also after a restart. */
+  lockCoins(
+    coins: readonly { readonly txid: string; readonly vout: number }[],
+    locked: boolean,
+    lasting?: boolean,
+  ): Promise<void>;
+  /** Runs `work` while no payment is being made. It must not make one itself. */
+  betweenPayments<T>(work: () => Promise<T>): Promise<T>;
+  setAvoidReuse(avoidReuse: boolean): Promise<void>;
+  /** The fee rate of payments that name none, in satoshis per virtual byte, until a restart. Undefined: estimated. */
+  setFeeRate(feeRate: number | undefined): void;
+
+  /**
+   * Selects coins, signs the payment and submits it to the mempool. Rejects with `insufficient`, `locked`,
+   * `bad-address`, or the mempool's reason.
+   */
+  send(payments: readonly Payment[], options?: SendOptions): Promise<Sent>;
+  /** Replaces one of our unconfirmed payments by one with a higher fee. */
+  bumpFee(txid: string, options?: BumpOptions): Promise<Sent & { readonly oldFee: number }>;
+  /** Abandons a payment that is in neither a block nor the mempool. Its coins can be spent again. */
+  abandon(txid: string): Promise<void>;
+
+  encrypt(passphrase: string): Promise<void>;
+  unlock(passphrase: string, seconds: number): Promise<void>;
+  lock(): void;
+  changePassphrase(old: string, fresh: string): Promise<void>;
+  /** One descriptor for each branch of each account, then the imported ones. */
+  descriptors(): readonly WalletDescriptor[];
+  /** Resolves once the descriptors are on disk and their history has been read. */
+  importDescriptors(requests: readonly DescriptorRequest[]): Promise<readonly ImportOutcome[]>;
+  /** The words that restore the wallet. */
+  mnemonic(): string;
+  /**
+   * Looks for earlier payments from this height on, up to `toHeight` or the tip. Once a descriptor has one, its whole
+   * history from there on counts, since its balance would be wrong otherwise.
+   */
+  rescan(fromHeight: number, toHeight?: number): Promise<void>;
+  /** Ends a rescan, which then rejects. Returns whether there was one. */
+  abortRescan(): boolean;
+  /** Writes only this wallet to a file that `restore` accepts. */
+  backup(path: string): Promise<void>;
+}
+
+/** All wallets of a node, kept in one file. */
+export interface Wallets {
+  create(name: string, options?: CreateWalletOptions): Promise<Wallet>;
+  /** Restores a wallet from a backup. */
+  restore(name: string, backupPath: string, atStart?: boolean): Promise<Wallet>;
+  load(name: string, atStart?: boolean): Promise<Wallet>;
+  unload(name: string, atStart?: boolean): Promise<void>;
+  /** The wallets that follow the chain. */
+  loaded(): readonly Wallet[];
+  /** The names of all wallets in the file. */
+  names(): readonly string[];
+  get(name: string): Wallet | undefined;
+  /**
+   * The wallet that the REST API and the miner use. It is called `default`, and is created without a passphrase if it
+   * does not exist.
+   */
+  defaultWallet(): Promise<Wallet>;
+  /** Loads all wallets again, since the chain has another history. Those that need blocks which are not here wait. */
+  reload(): Promise<void>;
+  /** Whether a script belongs to any wallet of the file, even one that does not follow the chain. */
+  owns(script: Buffer): boolean;
+  /** What the payments spend that are in no block, by `outPointKey`. */
+  inputsOfUnconfirmed(): ReadonlySet<string>;
+  /** Whether a wallet is reading its history from the chain. */
+  readonly isReading: boolean;
+  subscribe(listener: (event: WalletEvent) => void): () => void;
+  close(): Promise<void>;
+}
