@@ -12,7 +12,7 @@ import { loadavg } from "node:os";
 import { join, resolve } from "node:path";
 import { Transaction } from "@scure/btc-signer";
 import protobufjs from "protobufjs";
-import { createPsbt, decodePsbt, encodePsbt } from "../systems/blockchain/dist/wallet/psbt/psbt.js";
+import { createPsbt, decodePsbt, encodePsbt } from "../systems/blockchain/dist/psbt/psbt.js";
 import { compile } from "../systems/kvstore/dist/lua/compile.js";
 import { globalsFor } from "../systems/kvstore/dist/lua/globals.js";
 import { Machine } from "../systems/kvstore/dist/lua/machine.js";

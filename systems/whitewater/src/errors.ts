@@ -1,5 +1,5 @@
 import type { RaftErrorCode } from "@coracle/raft";
-import type { Refusal } from "./kv/refusals.ts";
+import type { Refusal } from "./refusals.ts";
 
 /**
  * `Refusal` has etcd's errors, and `RaftErrorCode` what a member's log refuses. Clients also get these codes from a

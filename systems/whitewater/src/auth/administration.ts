@@ -1,14 +1,15 @@
 /** Users and roles as one caller may see and change them. */
-import { refuse } from "../kv/refusals.ts";
+
+import { byBytes } from "../accounts/changes.ts";
+import type { accountCommands } from "../accounts/commands.ts";
+import type { Role, User } from "../accounts/records.ts";
 import type { Permission } from "../proto/auth.ts";
 import type { Draft } from "../proto/message.ts";
+import { refuse } from "../refusals.ts";
 import type { Request } from "../store/commands.ts";
-import { byBytes } from "./changes.ts";
-import type { accountCommands } from "./commands.ts";
+import { type Need, onlyRoot, ownRole, ownUser } from "../store/needs.ts";
 import type { Guard } from "./guard.ts";
-import { type Need, onlyRoot, ownRole, ownUser } from "./needs.ts";
 import type { Passwords } from "./passwords.ts";
-import type { Role, User } from "./records.ts";
 
 export type AccountCommand = keyof typeof accountCommands;
 

@@ -8,21 +8,21 @@
  */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Raft } from "@coracle/raft";
+import { MAX_ACCOUNTS_BYTES } from "../accounts/accounts.ts";
+import { signCommand } from "../accounts/commands.ts";
 import { failureOf } from "../kv/failure.ts";
-import { refuse } from "../kv/refusals.ts";
 import type { Kv } from "../kv/types.ts";
+import { refuse } from "../refusals.ts";
+import { Refused } from "../refused.ts";
 import { encodeCommand } from "../store/commands.ts";
-import { Refused } from "../store/refused.ts";
+import { onlyRoot, somebody } from "../store/needs.ts";
 import type { Store } from "../store/types.ts";
-import { MAX_ACCOUNTS_BYTES } from "./accounts.ts";
 import { Administration, type AdministrationOptions } from "./administration.ts";
 import type { Caller } from "./caller.ts";
 import { callerKv } from "./caller-kv.ts";
 import type { Rule } from "./calls.ts";
-import { signCommand } from "./commands.ts";
 import { Guard, type GuardOptions } from "./guard.ts";
 import { LoginThrottle } from "./login-throttle.ts";
-import { onlyRoot, somebody } from "./needs.ts";
 import { Passwords } from "./passwords.ts";
 import { SignIn } from "./sign-in.ts";
 import { createSimpleTokens } from "./simple-tokens.ts";

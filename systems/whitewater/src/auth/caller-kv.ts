@@ -1,11 +1,21 @@
 /** The store as one caller may use it. */
+
+import type { Signer } from "../accounts/access.ts";
 import { checkDelete, checkPut, checkRange, checkTxn, isReadOnly, mostTxnOps } from "../kv/checks.ts";
 import type { Kv, WatchOptions } from "../kv/types.ts";
 import { deleteRangeRequest, putRequest, rangeRequest, type TxnRequest, txnRequest } from "../proto/kv.ts";
 import type { Draft, Message } from "../proto/message.ts";
-import type { Signer } from "./access.ts";
+import {
+  deleteNeeds,
+  leaseNeeds,
+  type Need,
+  onlyRoot,
+  putNeeds,
+  rangeNeeds,
+  somebody,
+  txnNeeds,
+} from "../store/needs.ts";
 import { type Guard, rethrow } from "./guard.ts";
-import { deleteNeeds, leaseNeeds, type Need, onlyRoot, putNeeds, rangeNeeds, somebody, txnNeeds } from "./needs.ts";
 import type { GuardedWatches } from "./watches.ts";
 
 /** How often a write is tried again if rights change while it is on its way. */

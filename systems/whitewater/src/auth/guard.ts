@@ -1,10 +1,11 @@
 /** Checks what one caller may do, by what this member knows. */
+
+import { Access, type Signer } from "../accounts/access.ts";
 import { WhitewaterError } from "../errors.ts";
-import { Refused } from "../store/refused.ts";
+import { Refused } from "../refused.ts";
+import type { Need } from "../store/needs.ts";
 import { inTurns } from "../store/steps.ts";
 import type { Store } from "../store/types.ts";
-import { Access, type Signer } from "./access.ts";
-import type { Need } from "./needs.ts";
 import type { Identity } from "./tokens.ts";
 
 export interface GuardOptions {

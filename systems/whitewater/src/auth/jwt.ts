@@ -6,7 +6,7 @@ import { createPrivateKey, createPublicKey, type KeyObject } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { JWTPayload } from "jose";
 import { messageOf, WhitewaterError } from "../errors.ts";
-import { refuse } from "../kv/refusals.ts";
+import { refuse } from "../refusals.ts";
 import type { JwtOptions } from "./token-option.ts";
 import type { Identity, Tokens } from "./tokens.ts";
 

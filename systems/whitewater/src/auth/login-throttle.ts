@@ -2,7 +2,7 @@
  * Slows down attempts to guess passwords. After a wrong password, further attempts from the same address for the same
  * user must wait longer each time.
  */
-import { refuse } from "../kv/refusals.ts";
+import { refuse } from "../refusals.ts";
 
 export interface LoginThrottleOptions {
   /** Monotonic. */

@@ -2,7 +2,7 @@
 
 import { Worker } from "node:worker_threads";
 import { compiledUrl } from "@coracle/base/threads";
-import { refuse } from "../kv/refusals.ts";
+import { refuse } from "../refusals.ts";
 
 /** bcrypt ignores everything after this many bytes. */
 const MAX_PASSWORD_BYTES = 72;

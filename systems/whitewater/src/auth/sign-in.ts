@@ -1,10 +1,11 @@
 /** Exchanges a user's password for a token. */
+
+import type { User } from "../accounts/records.ts";
 import { systemCode } from "../errors.ts";
-import { refuse } from "../kv/refusals.ts";
+import { refuse } from "../refusals.ts";
 import type { Store } from "../store/types.ts";
 import type { LoginThrottle } from "./login-throttle.ts";
 import type { Passwords } from "./passwords.ts";
-import type { User } from "./records.ts";
 import type { Tokens } from "./tokens.ts";
 
 export interface SignInParts {

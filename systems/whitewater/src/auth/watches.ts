@@ -2,7 +2,7 @@
  * Ends each watch when its caller loses the right to read the watched keys. etcd checks that only when a watch begins.
  */
 import type { Kv, Watcher, WatchOptions, WatchSink } from "../kv/types.ts";
-import { Refused } from "../store/refused.ts";
+import { Refused } from "../refused.ts";
 import type { Guard } from "./guard.ts";
 
 interface Guarded {

@@ -2,15 +2,15 @@
  * Reads an etcd database as parts of a copy. Throws WhitewaterError `corrupt` at anything that etcd would not have
  * written.
  */
-import { roleRecord, userRecord } from "../auth/records.ts";
+import { roleRecord, userRecord } from "../accounts/records.ts";
 import type { Bucket, Entry } from "../bolt/read.ts";
 import { messageOf, WhitewaterError } from "../errors.ts";
 import { keyValue } from "../proto/kv.ts";
 import { alarmMember } from "../proto/maintenance.ts";
 import type { Draft } from "../proto/message.ts";
 import type { CopyPart } from "../store/copied.ts";
+import { buckets, decodeRevision, leaseValue, names } from "../store/etcd-schema.ts";
 import type { Totals, VersionRow } from "../store/records.ts";
-import { buckets, decodeRevision, leaseValue, names } from "./schema.ts";
 
 const damaged = (why: string, cause?: unknown): WhitewaterError =>
   new WhitewaterError("corrupt", `this is not a database of etcd: ${why}`, { cause });

@@ -1,15 +1,15 @@
 /**
  * Writes the store as an etcd database, which `etcdctl snapshot restore` and `etcdutl` of etcd 3.4 and later accept.
  */
-import { roleRecord, userRecord } from "../auth/records.ts";
+import { roleRecord, userRecord } from "../accounts/records.ts";
 import { boltFile, type Item, type Nested, pair } from "../bolt/write.ts";
 import { alarmMember } from "../proto/maintenance.ts";
 import type { Draft, Message } from "../proto/message.ts";
+import { buckets, encodeRevision, encodeRow, leaseValue, names } from "../store/etcd-schema.ts";
 import { aliveIn, type Captured } from "../store/snapshot.ts";
 import { sorted } from "../store/sort.ts";
 import { inTurns } from "../store/steps.ts";
 import type { KeyVersion } from "../store/version.ts";
-import { buckets, encodeRevision, encodeRow, leaseValue, names } from "./schema.ts";
 
 const chunkBytes = 256 * 1024;
 /** How many pages are measured or written before other work gets its turn. */

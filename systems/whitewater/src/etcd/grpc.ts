@@ -2,29 +2,13 @@
 import { type Caller, type Client, tokenIn } from "../auth/caller.ts";
 import { WhitewaterError } from "../errors.ts";
 import { MAX_NESTED_OPS } from "../kv/checks.ts";
-import { grpc, isRefusal, refusals } from "../kv/refusals.ts";
 import type { Draft, Message } from "../proto/message.ts";
+import { grpc } from "../refusals.ts";
 import { Held } from "./held.ts";
-import type { Call, CallHandler } from "./http2/call.ts";
+import type { CallHandler, ServerCall } from "./http2/call.ts";
 import { Long } from "./long.ts";
+import { statusOf } from "./status.ts";
 import type { Tally } from "./tally.ts";
-
-/** What a method needs of its call, which may arrive in gRPC's frames or as JSON through the gateway. */
-export type ServerCall = Pick<
-  Call,
-  | "path"
-  | "headers"
-  | "isClosed"
-  | "outcome"
-  | "handler"
-  | "work"
-  | "worked"
-  | "reserve"
-  | "send"
-  | "sendLong"
-  | "respond"
-  | "end"
->;
 
 interface Typed {
   readonly request: Message<unknown>;
@@ -82,21 +66,6 @@ export const streaming = <Q, A>(request: Message<Q>, answer: Message<A>, open: S
   answer: answer as Message<unknown>,
   open,
 });
-
-export interface Status {
-  readonly code: number;
-  readonly message: string;
-}
-
-/**
- * Returns gRPC's status for an error. For errors that are not ours it says only that something failed, because their
- * text may contain what the client must not see.
- */
-export function statusOf(error: unknown): Status {
-  if (!(error instanceof WhitewaterError)) return { code: grpc.internal, message: "whitewater: internal error" };
-  const code = isRefusal(error.code) ? refusals[error.code][0] : grpc.unknown;
-  return { code, message: error.message };
-}
 
 /** Go's names of the codes with which a watch may be refused. */
 const goNames: Readonly<Record<number, string>> = {

@@ -1,8 +1,7 @@
 /** Keeps what a client sends while its identity is still being checked. */
 import { WhitewaterError } from "../errors.ts";
-import { grpc } from "../kv/refusals.ts";
-import type { ServerCall } from "./grpc.ts";
-import type { CallHandler } from "./http2/call.ts";
+import { grpc } from "../refusals.ts";
+import type { CallHandler, ServerCall } from "./http2/call.ts";
 
 /** Memory that a kept message needs besides its bytes. */
 const heldBytes = 200;

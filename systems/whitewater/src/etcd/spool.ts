@@ -2,9 +2,10 @@
  * Writes a call's long answers piece by piece, and keeps what follows them in order. It makes the next piece only when
  * the client has room for it, and shares each turn of the event loop with all other long work.
  */
-import { refuse } from "../kv/refusals.ts";
+
 import type { Kv } from "../kv/types.ts";
 import type { Pieces } from "../proto/pieces.ts";
+import { refuse } from "../refusals.ts";
 import { inTurns, type Steps, stepKeys } from "../store/steps.ts";
 
 export interface Outlet {

@@ -1,6 +1,5 @@
 /** Counts what clients ask for on etcd's port, and how it ends, for metrics. */
-import type { ServerCall } from "./grpc.ts";
-import type { CallHandler } from "./http2/call.ts";
+import type { CallHandler, ServerCall } from "./http2/call.ts";
 
 export interface Calls {
   started: number;

@@ -1,7 +1,7 @@
 /** A route's answer, and how it is written. */
 import type { ServerResponse } from "node:http";
 import { messageOf, systemCode, type WhitewaterErrorCode } from "../errors.ts";
-import { grpc, isRefusal, refusals } from "../kv/refusals.ts";
+import { grpc, isRefusal, refusals } from "../refusals.ts";
 
 export interface Answer {
   readonly status: number;

@@ -1,9 +1,9 @@
 /** Streams changes as they happen, one JSON object per line, for as long as the client listens. */
 
 import { keyOf, prefixEnd } from "../kv/keys.ts";
-import { refusals } from "../kv/refusals.ts";
 import type { Kv, WatchEvent, Watcher } from "../kv/types.ts";
 import type { List } from "../proto/pieces.ts";
+import { refusals } from "../refusals.ts";
 import { nextTurn } from "../store/steps.ts";
 import { type Answer, failure } from "./answer.ts";
 import { type Call, flag, keyInPath, onlyKnown, wholeNumber } from "./call.ts";

@@ -7,8 +7,8 @@ import {
   sortTargets,
   type TxnRequest,
 } from "../proto/kv.ts";
+import { refuse } from "../refusals.ts";
 import type { Steps } from "../store/steps.ts";
-import { refuse } from "./refusals.ts";
 
 export function checkRange(request: RangeRequest): void {
   if (request.key === "") throw refuse("empty-key");

@@ -1,7 +1,7 @@
 /** Translates Raft's errors to etcd's messages. */
 import { RaftError, type RaftErrorCode } from "@coracle/raft";
 import { WhitewaterError } from "../errors.ts";
-import { type Refusal, refuse } from "./refusals.ts";
+import { type Refusal, refuse } from "../refusals.ts";
 
 const meanings: Readonly<Partial<Record<RaftErrorCode, Refusal>>> = {
   "no-leader": "no-leader",

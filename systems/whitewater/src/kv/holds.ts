@@ -2,10 +2,11 @@
  * Those who are still sending old revisions: long answers and backups. They keep that memory in use after a compaction,
  * for as long as their client takes. If the store needs it, they lose their answer, and the member lives.
  */
+
+import { refuse } from "../refusals.ts";
 import { type Footprint, minus, plus } from "../store/footprint.ts";
 import type { Store } from "../store/types.ts";
 import { type Memory, shareOf } from "./memory.ts";
-import { refuse } from "./refusals.ts";
 import type { Kv } from "./types.ts";
 
 interface Holder {

@@ -6,9 +6,11 @@ import { randomBytes } from "node:crypto";
 import type { Raft } from "@coracle/raft";
 import { deleteRangeRequest, putRequest, rangeRequest, txnRequest } from "../proto/kv.ts";
 import type { Draft, Message } from "../proto/message.ts";
+import { refuse } from "../refusals.ts";
+import { Refused } from "../refused.ts";
 import { encodeCommand, wrapCommand } from "../store/commands.ts";
 import { largestTtl } from "../store/leases.ts";
-import { Refused } from "../store/refused.ts";
+import type { Header } from "../store/results.ts";
 import { byKey, sorted } from "../store/sort.ts";
 import { inTurns } from "../store/steps.ts";
 import type { Store } from "../store/types.ts";
@@ -19,11 +21,10 @@ import { Holds, whileHeld } from "./holds.ts";
 import { Maintenance } from "./maintenance.ts";
 import { type MemoryLimits, memoryLimits } from "./memory.ts";
 import { ALARMS, Proposer } from "./proposer.ts";
-import { refuse } from "./refusals.ts";
 import { Renewals } from "./renewals.ts";
 import { Space } from "./space.ts";
 import { createStagedRestores } from "./staged-restores.ts";
-import type { Header, Kv } from "./types.ts";
+import type { Kv } from "./types.ts";
 import { WatchHub } from "./watch/hub.ts";
 
 export interface KvOptions {

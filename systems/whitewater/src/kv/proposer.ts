@@ -1,13 +1,13 @@
 /** Sends commands through the log, and translates its refusals to etcd's. */
 import type { Raft } from "@coracle/raft";
-import type { Signer } from "../auth/access.ts";
-import { signCommand } from "../auth/commands.ts";
+import type { Signer } from "../accounts/access.ts";
+import { signCommand } from "../accounts/commands.ts";
 import type { Draft } from "../proto/message.ts";
+import { refuse } from "../refusals.ts";
+import { Refused } from "../refused.ts";
 import type { Results } from "../store/apply.ts";
 import { type CommandName, encodeCommand, type Request, wrapCommand } from "../store/commands.ts";
-import { Refused } from "../store/refused.ts";
 import { failureOf } from "./failure.ts";
-import { refuse } from "./refusals.ts";
 
 export interface ProposerOptions {
   readonly raft: Pick<Raft, "propose" | "readBarrier" | "status">;

@@ -7,12 +7,12 @@
  */
 import { WhitewaterError } from "../errors.ts";
 import { rangeRequest } from "../proto/kv.ts";
+import { refuse } from "../refusals.ts";
 import { type Footprint, NO_FOOTPRINT, plus, VERSION_BYTES } from "../store/footprint.ts";
 import type { Store } from "../store/types.ts";
 import type { Cost } from "./cost.ts";
 import { type MemoryLimits, shareOf } from "./memory.ts";
 import { ALARMS, type Proposer } from "./proposer.ts";
-import { refuse } from "./refusals.ts";
 
 export interface SpaceOptions {
   readonly store: Store;

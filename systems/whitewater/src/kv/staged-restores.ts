@@ -4,10 +4,10 @@
  */
 import { randomBytes } from "node:crypto";
 import { WhitewaterError } from "../errors.ts";
+import { refuse } from "../refusals.ts";
 import { type Part, rows } from "../store/staged-restore.ts";
 import type { Store } from "../store/types.ts";
 import type { Proposer } from "./proposer.ts";
-import { refuse } from "./refusals.ts";
 import type { Space } from "./space.ts";
 import type { Replacements } from "./types.ts";
 

@@ -1,5 +1,5 @@
 /** The interface to the store that gRPC, HTTP and the command line share. */
-import type { Signer } from "../auth/access.ts";
+import type { Signer } from "../accounts/access.ts";
 import type { WhitewaterError } from "../errors.ts";
 import type {
   Compare,
@@ -12,51 +12,11 @@ import type {
 } from "../proto/kv.ts";
 import type { Draft } from "../proto/message.ts";
 import type { List } from "../proto/pieces.ts";
+import type { Alarm, DeleteRangeResult, Header, PutResult, RangeResult, TxnResult } from "../store/results.ts";
 import type { Finish, FinishedRestore, Part } from "../store/staged-restore.ts";
 import type { Backup, BackupFormat } from "./backup.ts";
 
 export type { Compare, KeyValue, RequestOp };
-
-/** Every answer contains the store's revision at which it was given. */
-export interface Header {
-  readonly revision: number;
-}
-
-export interface RangeResult {
-  readonly header: Header;
-  readonly kvs: readonly KeyValue[];
-  /** Whether the range contains more than `limit` allowed. */
-  readonly more: boolean;
-  /** Number of keys in the range, whatever the limit. */
-  readonly count: number;
-  /** Set if only keys were asked for, but `kvs` are too many to be copied without their values. See `rowsOf`. */
-  readonly hidesValues?: boolean;
-}
-
-export interface PutResult {
-  readonly header: Header;
-  readonly prevKv?: KeyValue | undefined;
-}
-
-export interface DeleteRangeResult {
-  readonly header: Header;
-  readonly deleted: number;
-  readonly prevKvs: readonly KeyValue[];
-}
-
-/** There is one result per operation, in order. The field that is set tells which kind of operation it was. */
-export interface OpResult {
-  readonly responseRange?: RangeResult;
-  readonly responsePut?: PutResult;
-  readonly responseDeleteRange?: DeleteRangeResult;
-  readonly responseTxn?: TxnResult;
-}
-
-export interface TxnResult {
-  readonly header: Header;
-  readonly succeeded: boolean;
-  readonly responses: readonly OpResult[];
-}
 
 export interface LeaseResult {
   readonly header: Header;
@@ -67,12 +27,6 @@ export interface LeaseResult {
 export interface LeaseTimeToLive extends LeaseResult {
   readonly grantedTtl: number;
   readonly keys: readonly string[];
-}
-
-export interface Alarm {
-  readonly memberId: bigint;
-  /** 1: no space; 2: corrupt. */
-  readonly alarm: number;
 }
 
 export interface WatchOptions {

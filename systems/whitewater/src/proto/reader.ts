@@ -1,6 +1,6 @@
 /** Reads messages from untrusted bytes. Every length is checked against the available bytes before it is used. */
 import { WhitewaterError } from "../errors.ts";
-import { refuse } from "../kv/refusals.ts";
+import { refuse } from "../refusals.ts";
 import type { Message, Row } from "./message.ts";
 
 /** How deep messages may be nested. etcd's own limit is Go's default of 10,000, which no request needs. */

@@ -1,15 +1,15 @@
 /** Performs the commands of the log. The result depends only on the state and the command. */
 
-import { admission } from "../auth/admission.ts";
-import { type AccountEvents, accountPerformers } from "../auth/changes.ts";
-import { accountCommands, openSigned } from "../auth/commands.ts";
+import { type AccountEvents, accountPerformers } from "../accounts/changes.ts";
+import { accountCommands, openSigned } from "../accounts/commands.ts";
 import { WhitewaterError } from "../errors.ts";
-import type { Alarm, DeleteRangeResult, Header, PutResult, TxnResult } from "../kv/types.ts";
 import type { Message } from "../proto/message.ts";
+import { Refused } from "../refused.ts";
+import { admission } from "./admission.ts";
 import type { RowAllowance } from "./allowance.ts";
 import { type CommandName, commands, type Request } from "./commands.ts";
 import { type Lease, largestTtl } from "./leases.ts";
-import { Refused } from "./refused.ts";
+import type { Alarm, DeleteRangeResult, Header, PutResult, TxnResult } from "./results.ts";
 import { byKey, sorted } from "./sort.ts";
 import * as replacement from "./staged-restore.ts";
 import { alarmKey, corrupt, hasAlarm, noSpace, type State } from "./state.ts";

@@ -3,7 +3,7 @@
  * the client sent it if possible.
  */
 
-import { accountCommands, openSigned } from "../auth/commands.ts";
+import { accountCommands, openSigned } from "../accounts/commands.ts";
 import { bool, bytes, id, int, many, text } from "../proto/fields.ts";
 import { compactionRequest, deleteRangeRequest, putRequest, txnRequest } from "../proto/kv.ts";
 import { leaseGrantRequest, leaseRevokeRequest } from "../proto/lease.ts";

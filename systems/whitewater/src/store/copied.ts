@@ -6,15 +6,15 @@
  * to the next revision that they wait for is compacted. Their watches are then told to read again, and the new revision
  * is higher than any that they have seen.
  */
-import { type AccountRows, accountFields, haveRoot } from "../auth/copied.ts";
-import type { Alarm } from "../kv/types.ts";
+import { type AccountRows, accountFields, haveRoot } from "../accounts/copied.ts";
 import { many, one } from "../proto/fields.ts";
 import { alarmMember } from "../proto/maintenance.ts";
 import { type Message, message } from "../proto/message.ts";
+import { Refused } from "../refused.ts";
 import { firstRevision, type Keyspace, neverCompacted } from "./keyspace.ts";
 import { largestTtl } from "./leases.ts";
 import { type LeaseRow, leaseRow, type Totals, totals, type VersionRow, versionRow } from "./records.ts";
-import { Refused } from "./refused.ts";
+import type { Alarm } from "./results.ts";
 import { bytesPerKey, type Steps, stepKeys } from "./steps.ts";
 
 /** What a copy contains besides its keys. */

@@ -4,7 +4,7 @@
  * The last message contains the number of messages and a checksum.
  */
 import { crc32 } from "node:zlib";
-import { accountFields } from "../auth/copied.ts";
+import { accountFields } from "../accounts/copied.ts";
 import { WhitewaterError } from "../errors.ts";
 import { int, many, one, text } from "../proto/fields.ts";
 import { alarmMember } from "../proto/maintenance.ts";

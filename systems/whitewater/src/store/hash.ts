@@ -3,7 +3,7 @@
  * equal on all members with the same revision and compaction, no matter how much memory they have freed.
  */
 import { crc32c } from "@node-rs/crc32";
-import { buckets, encodeRevision, encodeRow } from "../etcd-file/schema.ts";
+import { buckets, encodeRevision, encodeRow } from "./etcd-schema.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { bytesPerKey, type Steps, stepKeys } from "./steps.ts";
 

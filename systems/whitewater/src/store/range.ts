@@ -1,9 +1,10 @@
 /** Range reads: which of the visible keys are wanted, in which order, and how many. */
-import type { RangeResult } from "../kv/types.ts";
+
 import { noBytes } from "../proto/fields.ts";
 import { type KeyValue, type RangeRequest, sortTargets } from "../proto/kv.ts";
+import { Refused } from "../refused.ts";
 import type { Keyspace } from "./keyspace.ts";
-import { Refused } from "./refused.ts";
+import type { RangeResult } from "./results.ts";
 import { sorted } from "./sort.ts";
 import { type Steps, stepKeys } from "./steps.ts";
 import { type KeyVersion, rowOf } from "./version.ts";

@@ -6,8 +6,8 @@
  * snapshot can apply the remaining parts of that restore.
  */
 import { crc32 } from "node:zlib";
-import type { Accounts } from "../auth/accounts.ts";
-import { type AccountRows, loadAccounts } from "../auth/copied.ts";
+import type { Accounts } from "../accounts/accounts.ts";
+import { type AccountRows, loadAccounts } from "../accounts/copied.ts";
 import { loadAll } from "./copied.ts";
 import { type Frame, frame, framesOf, lengthOf, magic, magicWithAccounts } from "./frames.ts";
 import type { Block } from "./history.ts";

@@ -7,13 +7,13 @@
  * revision, and the one after it is compacted, so that watches are told to read again.
  */
 import { crc32 } from "node:zlib";
-import type { AccountEvents } from "../auth/changes.ts";
-import { replaceAccounts } from "../auth/copied.ts";
+import type { AccountEvents } from "../accounts/changes.ts";
+import { replaceAccounts } from "../accounts/copied.ts";
 import { bytes, key, many } from "../proto/fields.ts";
 import { type Message, message } from "../proto/message.ts";
+import { Refused } from "../refused.ts";
 import { addCopied, type Copied, nothingCopied, settle } from "./copied.ts";
 import { Keyspace } from "./keyspace.ts";
-import { Refused } from "./refused.ts";
 import { alarmKey, type State } from "./state.ts";
 import { bytesPerKey, type Steps, stepKeys } from "./steps.ts";
 

@@ -1,9 +1,9 @@
 /** The whole replicated state: keys, leases, alarms and users. Only the functions in `apply` may change it. */
-import { Accounts } from "../auth/accounts.ts";
-import type { Alarm } from "../kv/types.ts";
+import { Accounts } from "../accounts/accounts.ts";
 import { type Footprint, LEASE_BYTES } from "./footprint.ts";
 import { Keyspace } from "./keyspace.ts";
 import { Leases } from "./leases.ts";
+import type { Alarm } from "./results.ts";
 import type { FinishedRestore, StagedRestore } from "./staged-restore.ts";
 import type { KeyVersion } from "./version.ts";
 

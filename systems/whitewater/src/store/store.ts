@@ -1,8 +1,8 @@
 /** The replicated state as Raft's state machine. It applies, copies and restores, and informs its listeners. */
 import type { Entry } from "@coracle/raft";
-import type { AccountEvents } from "../auth/changes.ts";
-import type { Alarm, RangeResult, TxnResult } from "../kv/types.ts";
+import type { AccountEvents } from "../accounts/changes.ts";
 import type { RangeRequest, TxnRequest } from "../proto/kv.ts";
+import { Refused } from "../refused.ts";
 import { RowAllowance } from "./allowance.ts";
 import { type Events, isSteps, perform } from "./apply.ts";
 import { type Footprint, NO_FOOTPRINT, plus } from "./footprint.ts";
@@ -11,7 +11,7 @@ import { Keyspace } from "./keyspace.ts";
 import type { Lease } from "./leases.ts";
 import { checkRevision, range, rangePart } from "./range.ts";
 import { Reclaimer } from "./reclaimer.ts";
-import { Refused } from "./refused.ts";
+import type { Alarm, RangeResult, TxnResult } from "./results.ts";
 import { type Captured, capture, read, write } from "./snapshot.ts";
 import { emptyState, footprintOf, type State } from "./state.ts";
 import { inTurns, type Steps, stepKeys } from "./steps.ts";

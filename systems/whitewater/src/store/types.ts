@@ -1,13 +1,13 @@
 /** What the store offers besides being Raft's state machine. */
 import type { StateMachine } from "@coracle/raft";
-import type { Accounts } from "../auth/accounts.ts";
-import type { AccountEvents } from "../auth/changes.ts";
-import type { Alarm, RangeResult, TxnResult } from "../kv/types.ts";
+import type { Accounts } from "../accounts/accounts.ts";
+import type { AccountEvents } from "../accounts/changes.ts";
 import type { RangeRequest, TxnRequest } from "../proto/kv.ts";
 import type { LeaseEvents } from "./apply.ts";
 import type { Footprint } from "./footprint.ts";
 import type { Changes } from "./history.ts";
 import type { Lease } from "./leases.ts";
+import type { Alarm, RangeResult, TxnResult } from "./results.ts";
 import type { Captured } from "./snapshot.ts";
 import type { StagedRestore } from "./staged-restore.ts";
 import type { KeyVersion } from "./version.ts";

@@ -2,13 +2,14 @@
  * Put, DeleteRange and Txn within an open transaction. All checks come before the first change, so a request that fails
  * has changed nothing.
  */
-import type { DeleteRangeResult, KeyValue, OpResult, PutResult, TxnResult } from "../kv/types.ts";
-import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from "../proto/kv.ts";
+
+import type { DeleteRangeRequest, KeyValue, PutRequest, RequestOp, TxnRequest } from "../proto/kv.ts";
+import { Refused } from "../refused.ts";
 import type { RowAllowance } from "./allowance.ts";
 import { holds } from "./compare.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { checkRevision, range } from "./range.ts";
-import { Refused } from "./refused.ts";
+import type { DeleteRangeResult, OpResult, PutResult, TxnResult } from "./results.ts";
 import { putKey, removeKey, type State } from "./state.ts";
 import { bytesPerKey, type Steps, stepKeys } from "./steps.ts";
 import { type KeyVersion, rowOf } from "./version.ts";

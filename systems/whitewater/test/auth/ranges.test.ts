@@ -4,8 +4,8 @@
  */
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { Access } from "../../src/auth/access.ts";
-import { Accounts } from "../../src/auth/accounts.ts";
+import { Access } from "../../src/accounts/access.ts";
+import { Accounts } from "../../src/accounts/accounts.ts";
 
 const letters = ["\0", "a", "b"];
 const longer = (words) => words.flatMap((word) => letters.map((letter) => word + letter));

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { AccountEvents } from "../../src/auth/changes.ts";
+import type { AccountEvents } from "../../src/accounts/changes.ts";
 import { openJwt } from "../../src/auth/jwt.ts";
 import { createSimpleTokens } from "../../src/auth/simple-tokens.ts";
 import { parseTokenOption } from "../../src/auth/token-option.ts";

@@ -1,8 +1,9 @@
 /** Answers and errors of the JSON gateway, in the format of grpc-gateway. */
-import { grpc } from "../../kv/refusals.ts";
+
 import { toJson } from "../../proto/json.ts";
 import type { Message } from "../../proto/message.ts";
 import { jsonPieces, PAUSE, type Pieces } from "../../proto/pieces.ts";
+import { grpc } from "../../refusals.ts";
 import type { Long } from "../long.ts";
 
 /** The HTTP status for each gRPC status. All others become 500. */

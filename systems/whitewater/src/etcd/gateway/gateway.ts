@@ -1,11 +1,12 @@
 /** Serves HTTP requests on etcd's port that are not gRPC: calls as JSON, and a few pages. */
 import type { RequestGuard } from "@coracle/pod";
 import type { Client } from "../../auth/caller.ts";
-import { grpc } from "../../kv/refusals.ts";
+import { grpc } from "../../refusals.ts";
 import type { OwnContext } from "../context.ts";
-import type { Methods, ServerCall } from "../grpc.ts";
+import type { Methods } from "../grpc.ts";
+import type { ServerCall } from "../http2/call.ts";
+import type { Exchange, HttpHeaders } from "../http2/exchange.ts";
 import { refusalText, statusFor } from "./answers.ts";
-import type { Exchange, HttpHeaders } from "./exchange.ts";
 import { JsonCall } from "./json-call.ts";
 import { pageAt } from "./pages.ts";
 import { methodAt } from "./paths.ts";

@@ -1,11 +1,11 @@
 /** Serves HTTP/1 on connections that use it. Node's own server parses them, but it never listens itself. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
-import { refuse } from "../../kv/refusals.ts";
+import { refuse } from "../../refusals.ts";
 import { Account, type Budget } from "../http2/budget.ts";
 import type { LimitedConnection } from "../http2/connection-limiter.ts";
+import type { Exchange, ExchangeHandler, HttpHeaders } from "../http2/exchange.ts";
 import type { Http2Limits } from "../http2/limits.ts";
-import type { Exchange, ExchangeHandler, HttpHeaders } from "./exchange.ts";
 
 const pollMs = 1000;
 

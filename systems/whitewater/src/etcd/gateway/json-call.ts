@@ -1,14 +1,15 @@
 /**
  * A call of etcd's API as JSON. The services treat it like any other call, so all checks and limits apply here, too.
  */
-import { grpc, refusals } from "../../kv/refusals.ts";
+
 import { fromJson } from "../../proto/json.ts";
-import { type Method, refuseCall, type ServerCall } from "../grpc.ts";
-import type { CallHandler } from "../http2/call.ts";
+import { grpc, refusals } from "../../refusals.ts";
+import { type Method, refuseCall } from "../grpc.ts";
+import type { CallHandler, ServerCall } from "../http2/call.ts";
+import type { Exchange, ExchangeHandler } from "../http2/exchange.ts";
 import type { Long } from "../long.ts";
 import { Spool } from "../spool.ts";
 import { brokenText, piecesOf, refusalText, statusFor, textOf } from "./answers.ts";
-import type { Exchange, ExchangeHandler } from "./exchange.ts";
 import { JsonValues } from "./values.ts";
 
 const type = { "content-type": "application/json" };

@@ -3,7 +3,7 @@
  * JSON.parse would round, so long ones are turned into strings first.
  */
 import { WhitewaterError } from "../../errors.ts";
-import { refuse } from "../../kv/refusals.ts";
+import { refuse } from "../../refusals.ts";
 import { MAX_MESSAGES } from "../grpc.ts";
 import { Gathered } from "../http2/gathered.ts";
 

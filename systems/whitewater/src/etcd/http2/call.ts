@@ -1,9 +1,10 @@
 /** One gRPC call on a connection: messages in both directions, and a status at the end. */
-import { refusals, refuse } from "../../kv/refusals.ts";
+
 import { measure, PAUSE, type Pieces } from "../../proto/pieces.ts";
-import { statusOf } from "../grpc.ts";
+import { refusals, refuse } from "../../refusals.ts";
 import type { Long } from "../long.ts";
 import { Spool } from "../spool.ts";
+import { statusOf } from "../status.ts";
 import { flag, frameType, headBytes, writeHead } from "./frames.ts";
 import { Gathered } from "./gathered.ts";
 import { opening, trailers } from "./replies.ts";
@@ -212,3 +213,20 @@ function whole(stream: number, message: Buffer): Buffer {
 }
 
 export const endsStream = (flags: number): boolean => (flags & flag.endStream) !== 0;
+
+/** What a method needs of its call, which may arrive in gRPC's frames or as JSON through the gateway. */
+export type ServerCall = Pick<
+  Call,
+  | "path"
+  | "headers"
+  | "isClosed"
+  | "outcome"
+  | "handler"
+  | "work"
+  | "worked"
+  | "reserve"
+  | "send"
+  | "sendLong"
+  | "respond"
+  | "end"
+>;

@@ -6,7 +6,6 @@
  * are limits on what a client can make us keep (`Account`), and on how much useless work it can cause (`Allowance`).
  */
 import type { Duplex } from "node:stream";
-import type { Tally } from "../tally.ts";
 import { Allowance } from "./allowance.ts";
 import { type HeaderBlock, HeaderBlocks, unpadded } from "./blocks.ts";
 import { Account, type Budget } from "./budget.ts";
@@ -39,7 +38,7 @@ export interface Openers {
   call(call: Call): void;
   /** An HTTP request that is not a gRPC call. */
   web(exchange: WebStream): void;
-  readonly tally: Pick<Tally, "receivedBytes" | "sentBytes">;
+  readonly tally: { receivedBytes: number; sentBytes: number };
 }
 
 /** In idle frames: this walks every open call, so it costs more of the allowance than one frame. */

@@ -2,7 +2,7 @@
  * A request and its answer on an HTTP/2 connection, whatever they contain. Handles windows, waiting data, and the end
  * of the stream.
  */
-import { grpc, refuse } from "../../kv/refusals.ts";
+import { grpc, refuse } from "../../refusals.ts";
 import { frameBytes, frameType, headBytes, writeHead } from "./frames.ts";
 import type { Http2Limits } from "./limits.ts";
 

@@ -1,5 +1,5 @@
 /** A stream with plain HTTP instead of gRPC. `curl` sends this if TLS offers both versions of HTTP. */
-import type { Exchange, ExchangeHandler, HttpHeaders } from "../gateway/exchange.ts";
+import type { Exchange, ExchangeHandler, HttpHeaders } from "./exchange.ts";
 import { flag, frame, frameType } from "./frames.ts";
 import { encodeHeaders } from "./hpack.ts";
 import { Stream } from "./stream.ts";

@@ -1,9 +1,10 @@
 /** Encodes answers that contain keys: short ones at once, long ones as they are sent. */
 import { rowsOf } from "../../kv/rows.ts";
-import type { DeleteRangeResult, KeyValue, OpResult, RangeResult, TxnResult } from "../../kv/types.ts";
+import type { KeyValue } from "../../kv/types.ts";
 import { deleteRangeResponse, type ResponseOp, rangeResponse, txnResponse } from "../../proto/kv.ts";
 import type { LongDraft } from "../../proto/pieces.ts";
 import { encodeRows, valueBytesOf } from "../../proto/rows.ts";
+import type { DeleteRangeResult, OpResult, RangeResult, TxnResult } from "../../store/results.ts";
 import type { EtcdContext } from "../context.ts";
 import { Long, SHORT_BYTES, SHORT_ROWS } from "../long.ts";
 

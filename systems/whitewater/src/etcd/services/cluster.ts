@@ -4,8 +4,8 @@ import { isIP } from "node:net";
 import { type MemberChange, RaftError } from "@coracle/raft";
 import { WhitewaterError } from "../../errors.ts";
 import { failureOf } from "../../kv/failure.ts";
-import { refuse } from "../../kv/refusals.ts";
 import * as messages from "../../proto/cluster.ts";
+import { refuse } from "../../refusals.ts";
 import { type EtcdContext, hexOf, idOf } from "../context.ts";
 import { type Method, unary } from "../grpc.ts";
 

@@ -3,9 +3,9 @@
  * caller leads.
  */
 import { prefixEnd } from "../../kv/keys.ts";
-import { refuse } from "../../kv/refusals.ts";
 import type { KeyValue, Kv } from "../../kv/types.ts";
 import * as messages from "../../proto/concurrency.ts";
+import { refuse } from "../../refusals.ts";
 import type { EtcdContext } from "../context.ts";
 import { type Method, type Streaming, unary } from "../grpc.ts";
 import { change, first, ifMine, join, prefixOf, wait } from "./queue.ts";

@@ -2,10 +2,10 @@
  * If a member loses its leader, streams on it would stay silent forever. Clients can ask for such streams to be ended
  * instead.
  */
-import { refuse } from "../../kv/refusals.ts";
+import { refuse } from "../../refusals.ts";
 import type { EtcdContext } from "../context.ts";
-import { refuseCall, type ServerCall, type Streaming } from "../grpc.ts";
-import type { CallHandler } from "../http2/call.ts";
+import { refuseCall, type Streaming } from "../grpc.ts";
+import type { CallHandler, ServerCall } from "../http2/call.ts";
 
 /** The metadata with which etcd's clients ask for this. */
 const metadata = "hasleader";

@@ -1,6 +1,5 @@
 /** etcdserverpb.Lease */
 import { failureOf } from "../../kv/failure.ts";
-import { grpc } from "../../kv/refusals.ts";
 import {
   leaseGrantRequest,
   leaseGrantResponse,
@@ -14,6 +13,7 @@ import {
   leaseTimeToLiveResponse,
 } from "../../proto/lease.ts";
 import { mapped } from "../../proto/pieces.ts";
+import { grpc } from "../../refusals.ts";
 import type { EtcdContext } from "../context.ts";
 import { type Method, refuseCall, type Streaming, streaming, unary, unaryLong } from "../grpc.ts";
 import { Long } from "../long.ts";

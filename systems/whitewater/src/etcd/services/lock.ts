@@ -1,9 +1,10 @@
 /**
  * v3lockpb.Lock, for clients that don't want to implement locks themselves: the server waits until the lock is free.
  */
-import { refuse } from "../../kv/refusals.ts";
+
 import { lockRequest, lockResponse, unlockRequest, unlockResponse } from "../../proto/concurrency.ts";
 import { noBytes } from "../../proto/fields.ts";
+import { refuse } from "../../refusals.ts";
 import type { EtcdContext } from "../context.ts";
 import { type Method, unary } from "../grpc.ts";
 import { join, wait } from "./queue.ts";

@@ -1,7 +1,7 @@
 /** etcdserverpb.Maintenance */
 import { failureOf } from "../../kv/failure.ts";
-import { refuse } from "../../kv/refusals.ts";
 import * as messages from "../../proto/maintenance.ts";
+import { refuse } from "../../refusals.ts";
 import { type EtcdContext, hexOf, idOf } from "../context.ts";
 import { type Method, type Streaming, unary } from "../grpc.ts";
 import { apiVersion, clusterVersion } from "../version.ts";

@@ -4,9 +4,9 @@
  */
 import type { WhitewaterError } from "../../errors.ts";
 import { prefixEnd } from "../../kv/keys.ts";
-import { refuse } from "../../kv/refusals.ts";
 import type { KeyValue, Kv, WatchEvent } from "../../kv/types.ts";
 import { compareTargets, sortOrders, sortTargets } from "../../proto/kv.ts";
+import { refuse } from "../../refusals.ts";
 
 export interface QueueEntry {
   readonly key: string;

@@ -2,9 +2,10 @@
  * KV.RangeStream, with which clients of etcd 3.7 read long ranges, and Kubernetes 1.37 its lists. All parts are of one
  * revision.
  */
-import { refuse } from "../../kv/refusals.ts";
+
 import type { Kv } from "../../kv/types.ts";
 import { type RangeRequest, rangeRequest, rangeStreamResponse } from "../../proto/kv.ts";
+import { refuse } from "../../refusals.ts";
 import type { EtcdContext } from "../context.ts";
 import type { Streaming } from "../grpc.ts";
 import { served } from "./served.ts";

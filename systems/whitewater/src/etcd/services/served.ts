@@ -1,7 +1,8 @@
 /** Streams of answers to one request: sent as fast as the client reads them. */
-import { grpc } from "../../kv/refusals.ts";
+
 import { noBytes } from "../../proto/fields.ts";
 import type { Message } from "../../proto/message.ts";
+import { grpc } from "../../refusals.ts";
 import { refuseCall, type Streaming, streaming } from "../grpc.ts";
 
 /** Encodes each answer that `run` yields. The signal aborts when the client no longer waits. */

@@ -1,12 +1,12 @@
 /** etcdserverpb.Watch: many watches on one stream. */
 import { WhitewaterError } from "../../errors.ts";
-import { grpc } from "../../kv/refusals.ts";
 import type { WatchEvent, Watcher } from "../../kv/types.ts";
 import { type List, mapped } from "../../proto/pieces.ts";
 import { watchRequest, watchResponse } from "../../proto/watch.ts";
+import { grpc } from "../../refusals.ts";
 import type { EtcdContext } from "../context.ts";
-import { type Method, reasonOf, type ServerCall, streaming } from "../grpc.ts";
-import type { CallHandler } from "../http2/call.ts";
+import { type Method, reasonOf, streaming } from "../grpc.ts";
+import type { CallHandler, ServerCall } from "../http2/call.ts";
 import { Long } from "../long.ts";
 import { fragmentsOf } from "./fragments.ts";
 import { guarded } from "./leader-guard.ts";

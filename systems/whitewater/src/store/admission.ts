@@ -2,11 +2,12 @@
  * Checks the sender of each command when the log applies it, while authentication is on. This check decides, whatever
  * the member that accepted the command knew: if a right was taken away earlier in the log, it is gone.
  */
-import type { CommandName, Request } from "../store/commands.ts";
-import type { State } from "../store/state.ts";
-import type { Steps } from "../store/steps.ts";
-import { Access, type Signer } from "./access.ts";
+
+import { Access, type Signer } from "../accounts/access.ts";
+import type { CommandName, Request } from "./commands.ts";
 import { deleteNeeds, leaseNeeds, type Need, onlyRoot, putNeeds, somebody, txnNeeds } from "./needs.ts";
+import type { State } from "./state.ts";
+import type { Steps } from "./steps.ts";
 
 /** Checked where the call comes in (`calls.ts`). Members also send these commands themselves, without a sender. */
 const checkedByInterceptor = undefined;

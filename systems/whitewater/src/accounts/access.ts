@@ -1,5 +1,5 @@
 /** What the sender of one request may do. While authentication is off, everything. */
-import { Refused } from "../store/refused.ts";
+import { Refused } from "../refused.ts";
 import type { Accounts } from "./accounts.ts";
 import { spanOf } from "./ranges.ts";
 import type { UserRights } from "./rights.ts";

@@ -2,7 +2,7 @@
  * The errors with which requests are refused: our code, gRPC's status, and etcd's message. etcd's clients compare the
  * messages word by word.
  */
-import { WhitewaterError } from "../errors.ts";
+import { WhitewaterError } from "./errors.ts";
 
 /** gRPC's status codes. */
 export const grpc = {

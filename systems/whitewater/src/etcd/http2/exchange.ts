@@ -1,5 +1,5 @@
 /** An HTTP request and its answer, independent of the HTTP version. */
-import type { StreamHandler } from "../http2/stream.ts";
+import type { StreamHandler } from "./stream.ts";
 
 export type HttpHeaders = Readonly<Record<string, string>>;
 

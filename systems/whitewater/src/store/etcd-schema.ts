@@ -5,7 +5,7 @@
 import { id, int } from "../proto/fields.ts";
 import { keyValue } from "../proto/kv.ts";
 import { message } from "../proto/message.ts";
-import type { KeyVersion } from "../store/version.ts";
+import type { KeyVersion } from "./version.ts";
 
 export const buckets = {
   alarm: Buffer.from("alarm"),

@@ -1,7 +1,7 @@
 /** The result of a command that can't be carried out. Every member comes to the same result, and the log goes on. */
 
-import type { WhitewaterError } from "../errors.ts";
-import { type Refusal, refuse } from "../kv/refusals.ts";
+import type { WhitewaterError } from "./errors.ts";
+import { type Refusal, refuse } from "./refusals.ts";
 
 /** Not an Error, because thousands may be made each second, and nobody needs their stack. */
 export class Refused {

@@ -3,8 +3,8 @@
  * reasons are checked in the same order.
  */
 import type { Permission } from "../proto/auth.ts";
-import type { CommandName, Request } from "../store/commands.ts";
-import { Refused } from "../store/refused.ts";
+import type { Message } from "../proto/message.ts";
+import { Refused } from "../refused.ts";
 import type { Accounts } from "./accounts.ts";
 import type { accountCommands } from "./commands.ts";
 import { type Role, root, type User } from "./records.ts";
@@ -18,7 +18,10 @@ export interface AccountEvents {
   rightsChanged(): void;
 }
 
-type Change<N extends CommandName> = (
+type Name = keyof typeof accountCommands;
+type Request<N extends Name> = (typeof accountCommands)[N][1] extends Message<infer T> ? T : never;
+
+type Change<N extends Name> = (
   state: { readonly accounts: Accounts },
   request: Request<N>,
   events: AccountEvents,
@@ -31,7 +34,7 @@ type Change<N extends CommandName> = (
 const MAX_RECORDS = 100_000;
 const MAX_PERMISSIONS = 10_000;
 
-export const accountPerformers: { readonly [N in keyof typeof accountCommands]: Change<N> } = {
+export const accountPerformers: { readonly [N in Name]: Change<N> } = {
   authEnable({ accounts }, _, events) {
     if (accounts.isEnabled) return;
     const first = accounts.users.get(root);

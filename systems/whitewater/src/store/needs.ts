@@ -2,10 +2,11 @@
  * Which keys a request touches, and so which rights its sender needs. The checks and their order are the same as in
  * etcd.
  */
+
+import type { Access } from "../accounts/access.ts";
 import type { DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } from "../proto/kv.ts";
-import type { Leases } from "../store/leases.ts";
-import { type Steps, stepKeys } from "../store/steps.ts";
-import type { Access } from "./access.ts";
+import type { Leases } from "./leases.ts";
+import { type Steps, stepKeys } from "./steps.ts";
 
 /** Throws Refused. Runs in steps, because a lease may have very many keys. */
 export type Need<T> = (access: Access, leases: Pick<Leases, "get">, request: T) => Steps<void>;
