@@ -29,6 +29,13 @@
  * ```
  */
 
+export {
+  type GuardedRequest,
+  type RefusedRequest,
+  type RequestGuard,
+  type RequestGuardOptions,
+  requestGuard,
+} from "@coracle/base/request-guard";
 export { type PodClock, systemClock } from "./clock.ts";
 export { describeConfig } from "./config/describe.ts";
 export { loadConfig } from "./config/load.ts";
@@ -57,13 +64,6 @@ export type {
 export { ElectionError, PodError, type PodErrorCode } from "./errors.ts";
 export { createHealth, serveHealth } from "./health/server.ts";
 export type { HealthCheck, HealthOptions, HealthReport, HealthServer } from "./health/types.ts";
-export {
-  type GuardedRequest,
-  type RefusedRequest,
-  type RequestGuard,
-  type RequestGuardOptions,
-  requestGuard,
-} from "./http/request-guard.ts";
 export { type PodIdentity, podIdentity } from "./identity.ts";
 export { type KeptSecretOptions, keptSecret } from "./kept-secret.ts";
 export { runPod } from "./lifecycle/run-pod.ts";

@@ -1,7 +1,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import { type RequestGuard, requestGuard } from "@coracle/base/request-guard";
 import type { Registry } from "prom-client";
 import { PodError } from "../errors.ts";
-import { type RequestGuard, requestGuard } from "../http/request-guard.ts";
 import { listenHost } from "../listen-host.ts";
 import { Checks } from "./checks.ts";
 import { reportLoopDelay, unusedSampleMs } from "./loop-delay.ts";

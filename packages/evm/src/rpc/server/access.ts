@@ -5,6 +5,7 @@
  */
 import type { IncomingHttpHeaders } from "node:http";
 import { isIP } from "node:net";
+import { type GuardedRequest, hostOf, originRule, quote } from "@coracle/base/request-guard";
 
 export interface AccessOptions {
   /**
@@ -21,10 +22,9 @@ export interface AccessOptions {
   readonly guard?: RequestGuard | undefined;
 }
 
-export type RequestGuard = (request: {
-  readonly method?: string | undefined;
-  readonly headers: IncomingHttpHeaders;
-}) => { readonly status: number; readonly message: string } | undefined;
+export type RequestGuard = (
+  request: GuardedRequest,
+) => { readonly status: number; readonly message: string } | undefined;
 
 export interface Access {
   readonly refusal: RequestGuard;
@@ -33,18 +33,18 @@ export interface Access {
 }
 
 export function createAccess({ hosts = ["localhost"], origins = [], guard }: AccessOptions = {}): Access {
-  const names = new Set(hosts.map((name) => name.toLowerCase()));
-  const friends = new Set(origins.map((origin) => origin.toLowerCase().replace(/\/$/, "")));
+  const names = new Set(hosts.map(hostOf));
+  const isListed = originRule(origins);
   const isOwnName = (name: string) => names.has("*") || names.has(name) || isIP(name) !== 0;
   /** The last accepted host. Caching it saves work, because clients send the same one again and again. */
   let known: string | undefined;
   const isForeign = (host: string): boolean => {
     if (host === known) return false;
-    if (!isOwnName(nameOf(host))) return true;
+    if (!isOwnName(hostOf(host))) return true;
     known = host;
     return false;
   };
-  const isFriend = (origin: string) => friends.has("*") || friends.has(origin.toLowerCase()) || isLocal(origin);
+  const isFriend = (origin: string) => isListed(origin) || isLocal(origin);
   return {
     refusal: (request) => {
       const refused = guard?.(request);
@@ -53,7 +53,7 @@ export function createAccess({ hosts = ["localhost"], origins = [], guard }: Acc
       if (host !== undefined && isForeign(host))
         return {
           status: 403,
-          message: `invalid host specified: add ${quote(nameOf(host))} to the allowed hosts if this server has that name`,
+          message: `invalid host specified: add ${quote(hostOf(host))} to the allowed hosts if this server has that name`,
         };
       // Over HTTP, browsers hide answers from other origins' pages and ask for permission before they send JSON. For
       // WebSockets they do neither.
@@ -68,7 +68,7 @@ export function createAccess({ hosts = ["localhost"], origins = [], guard }: Acc
       origin === undefined || !isFriend(origin)
         ? {}
         : {
-            "access-control-allow-origin": friends.has("*") ? "*" : origin,
+            "access-control-allow-origin": isListed("*") ? "*" : origin,
             "access-control-allow-methods": "POST, GET",
             "access-control-allow-headers": "content-type",
             "access-control-expose-headers": "x-block-height",
@@ -78,17 +78,7 @@ export function createAccess({ hosts = ["localhost"], origins = [], guard }: Acc
   };
 }
 
-/** Removes the port from a host or origin, and the brackets from an IPv6 address. */
-const nameOf = (authority: string): string =>
-  authority
-    .trim()
-    .toLowerCase()
-    .replace(/:\d+$/, "")
-    .replace(/^\[(.*)\]$/, "$1");
-
 const isLocal = (origin: string): boolean => {
-  const name = nameOf(origin.replace(/^https?:\/\//i, ""));
+  const name = hostOf(origin.replace(/^https?:\/\//i, ""));
   return /^https?:/i.test(origin) && (name === "localhost" || name === "::1" || /^127(\.\d+){3}$/.test(name));
 };
-
-const quote = (text: string): string => JSON.stringify(text.length > 100 ? `${text.slice(0, 100)}...` : text);

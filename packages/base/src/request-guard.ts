@@ -9,6 +9,8 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { hostOf, hostRule } from "./allowed-hosts.ts";
 
+export { hostOf };
+
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 export interface RequestGuardOptions {
@@ -43,11 +45,14 @@ export type RequestGuard = (request: GuardedRequest) => RefusedRequest | undefin
  */
 export function requestGuard({ env = process.env, hosts = [], origins = [] }: RequestGuardOptions = {}): RequestGuard {
   const isOwnHost = hostRule([...hosts, ...list(env.ALLOWED_HOSTS)], env);
-  const friends = new Set(
-    [...origins, ...list(env.ALLOWED_ORIGINS)].map((origin) => origin.toLowerCase().replace(/\/$/, "")),
-  );
-  const isFriend = (origin: string) => friends.has("*") || friends.has(origin);
+  const isFriend = originRule([...origins, ...list(env.ALLOWED_ORIGINS)]);
   return (request) => strangeHost(request, isOwnHost) ?? strangeOrigin(request, isFriend) ?? unmarkedForm(request);
+}
+
+/** Returns a function that tells whether an origin is listed. `*` stands for any. */
+export function originRule(listed: readonly string[]): (origin: string) => boolean {
+  const origins = new Set(listed.map((origin) => origin.toLowerCase().replace(/\/$/, "")));
+  return (origin) => origins.has("*") || origins.has(origin.toLowerCase());
 }
 
 function strangeHost({ headers }: GuardedRequest, isOwnHost: (host: string) => boolean): RefusedRequest | undefined {
@@ -128,4 +133,4 @@ function isSameOrigin(origin: string, authority: string | undefined): boolean {
 const list = (text = ""): string[] => text.split(/[\s,;]+/).filter(Boolean);
 
 /** Text from an unknown sender is shortened and kept on one line wherever it is shown. */
-const quote = (text: string): string => JSON.stringify(text.length > 100 ? `${text.slice(0, 100)}...` : text);
+export const quote = (text: string): string => JSON.stringify(text.length > 100 ? `${text.slice(0, 100)}...` : text);

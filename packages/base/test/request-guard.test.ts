@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { requestGuard } from "../../src/http/request-guard.ts";
+import { requestGuard } from "../src/request-guard.ts";
 
 const env = { POD_NAMESPACE: "shop", SERVICE_NAME: "store.shop.svc.cluster.local" };
 const query = (headers, { method = "GET", ...options } = {}) =>
