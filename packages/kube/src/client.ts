@@ -1,7 +1,7 @@
+import { pause } from "@coracle/base/async";
 import { Backoff, type BackoffOptions } from "./backoff.ts";
 import { type LoadOptions, loadConnection } from "./config/load.ts";
 import type { KubeConnection } from "./config/types.ts";
-import { pause } from "./deadline.ts";
 import { isKubeError, KubeError } from "./errors.ts";
 import { pathOf, withQuery } from "./paths.ts";
 import { createTransport, parseIfJson, type Transport, type WireRequest } from "./transport.ts";

@@ -36,18 +36,3 @@ export function deadline({ what, timeoutMs, signal }: Bound): Deadline {
     },
   };
 }
-
-/** Resolves with true after `ms`, or at once with false if `signal` aborts. */
-export function pause(ms: number, signal: AbortSignal): Promise<boolean> {
-  return new Promise((resolve) => {
-    if (signal.aborted) return resolve(false);
-    const finish = (slept: boolean) => {
-      clearTimeout(timer);
-      signal.removeEventListener("abort", onAbort);
-      resolve(slept);
-    };
-    const onAbort = () => finish(false);
-    const timer = setTimeout(finish, ms, true);
-    signal.addEventListener("abort", onAbort, { once: true });
-  });
-}

@@ -7,8 +7,8 @@
  * A half-open connection looks exactly like a quiet collection. It is found by its silence: servers send a bookmark
  * about every minute, and a connection that has been silent for `idleMs` is closed.
  */
+import { pause } from "@coracle/base/async";
 import type { Backoff } from "./backoff.ts";
-import { pause } from "./deadline.ts";
 import { errorFromStatus, isKubeError, KubeError } from "./errors.ts";
 import { jsonLines } from "./lines.ts";
 import type { OpenAnswer } from "./transport.ts";

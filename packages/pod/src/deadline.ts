@@ -12,17 +12,3 @@ export async function within<T>(what: string, ms: number, work: Promise<T>): Pro
     clearTimeout(timer);
   }
 }
-
-/** Resolves after `ms`, or when `signal` aborts. */
-export function pause(ms: number, signal?: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    if (signal?.aborted) return resolve();
-    const finish = () => {
-      clearTimeout(timer);
-      signal?.removeEventListener("abort", finish);
-      resolve();
-    };
-    const timer = setTimeout(finish, ms);
-    signal?.addEventListener("abort", finish, { once: true });
-  });
-}

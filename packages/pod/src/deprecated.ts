@@ -1,5 +1,5 @@
 /** Former names of exports. They keep working. */
-import { createSerialQueue } from "./serial-queue.ts";
+import { createSerialQueue } from "@coracle/base/async";
 
 /** @deprecated Use `createSerialQueue`. */
 export const oneByOne = createSerialQueue;

@@ -29,6 +29,7 @@
  * ```
  */
 
+export { createSerialQueue } from "@coracle/base/async";
 export {
   type GuardedRequest,
   type RefusedRequest,
@@ -73,5 +74,4 @@ export { createLogger, silentLogger } from "./logging/logger.ts";
 export type { LogFields, Logger, LoggerOptions, LogLevel } from "./logging/types.ts";
 export { closeToOthers, privateFolder, setPrivateUmask } from "./private-files.ts";
 export { keepRoleLabel, type RoleLabelOptions } from "./role-label.ts";
-export { createSerialQueue } from "./serial-queue.ts";
 export { followSharedSecret, type SharedSecret, type SharedSecretOptions } from "./shared-secret.ts";

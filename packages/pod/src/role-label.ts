@@ -1,5 +1,5 @@
+import { pause } from "@coracle/base/async";
 import { Backoff, type KubeClient, KubeError, resources } from "@coracle/kube";
-import { pause } from "./deadline.ts";
 import type { Election } from "./election/types.ts";
 import { messageOf } from "./errors.ts";
 import { silentLogger } from "./logging/logger.ts";

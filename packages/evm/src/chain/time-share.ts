@@ -1,4 +1,5 @@
 import { setTimeout as wait } from "node:timers/promises";
+import { createSerialQueue } from "@coracle/base/async";
 
 export interface TimeShareOptions {
   /** The share of the thread's time, more than 0 and at most 1. */
@@ -14,7 +15,7 @@ export interface TimeShareOptions {
 export class TimeShare {
   readonly #options: TimeShareOptions;
   #freeAt = 0;
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #inTurn = createSerialQueue();
 
   constructor(options: TimeShareOptions) {
     this.#options = options;
@@ -22,9 +23,7 @@ export class TimeShare {
 
   /** Runs `work` when it is its turn. */
   run<T>(work: () => T): Promise<T> {
-    const done = this.#last.then(() => this.#next(work));
-    this.#last = done.catch(() => undefined);
-    return done;
+    return this.#inTurn(() => this.#next(work));
   }
 
   async #next<T>(work: () => T): Promise<T> {

@@ -7,8 +7,8 @@
  * those requests must still be served. Failures while stopping are logged, and the stop goes on. A pod that can't stop
  * cleanly within its grace period exits anyway.
  */
-
-import { pause, within } from "../deadline.ts";
+import { pause } from "@coracle/base/async";
+import { within } from "../deadline.ts";
 import { defined } from "../defined.ts";
 import { messageOf, PodError } from "../errors.ts";
 import type { Phase, PodProcess, PodRuntime, RunPodOptions } from "./types.ts";

@@ -1,5 +1,6 @@
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
+import { createSerialQueue } from "@coracle/base/async";
 import { hashFromKey, hashKey } from "../primitives/hash.ts";
 import type { OutPoint, Transaction } from "../primitives/transaction.ts";
 import { eachSteps, inSlices, Turns } from "../turns.ts";
@@ -23,7 +24,7 @@ export class NodeMempool implements api.Mempool {
   readonly #options: ResolvedMempoolOptions;
   readonly #pool: Pool;
   readonly #unsubscribe: readonly (() => void)[];
-  #saving: Promise<unknown> = Promise.resolve();
+  readonly #inTurn = createSerialQueue();
   #closing: Promise<void> | undefined;
 
   constructor(options: ResolvedMempoolOptions) {
@@ -171,9 +172,7 @@ export class NodeMempool implements api.Mempool {
 
   /** One at a time, since all write the same temporary file. */
   save(): Promise<string | undefined> {
-    const saved = this.#saving.then(() => this.#save());
-    this.#saving = saved.catch(() => undefined);
-    return saved;
+    return this.#inTurn(() => this.#save());
   }
 
   async #save(): Promise<string | undefined> {

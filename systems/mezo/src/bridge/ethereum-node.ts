@@ -2,8 +2,8 @@
  * A JSON-RPC client for an Ethereum node, over WebSocket or HTTP. The node's address may contain an access key, so
  * messages and logs show only its host.
  */
-
 import { setTimeout as delay } from "node:timers/promises";
+import { withTimeout } from "@coracle/base/async";
 import { encodeRequest } from "@coracle/base/json-rpc";
 import { MezoError, messageOf, RateLimited } from "../errors.ts";
 
@@ -60,7 +60,7 @@ export async function connectEthereum(options: EthereumNodeOptions): Promise<Eth
       if (at > now) await delay(at - now, undefined, { signal });
       id += 1;
       const body = encodeRequest(method, params, id);
-      const limit = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
+      const limit = withTimeout(signal, timeoutMs);
       const answer = await transport.send(body, id, limit).catch((error: unknown) => {
         signal.throwIfAborted();
         if (error instanceof RateLimited) throw rateLimited(who);

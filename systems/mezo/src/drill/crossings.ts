@@ -3,6 +3,7 @@
  * the test Ethereum, where they cost nothing.
  */
 import { randomBytes } from "node:crypto";
+import { withTimeout } from "@coracle/base/async";
 import { type AuditReport, btc as btcText } from "@coracle/bridge";
 import type { ScenarioContext, ScenarioVerdict } from "@coracle/drill";
 import { fromHex, toHex } from "@coracle/evm";
@@ -106,7 +107,7 @@ class Traffic {
   /** Faults make attempts fail. What has got into a block counts, whatever its sender has heard. */
   async #repeat(attempt: (signal: AbortSignal) => Promise<void>): Promise<void> {
     for (const { signal } = this.#stopping; !signal.aborted; await this.#context.pause(PAUSE_MS))
-      await attempt(AbortSignal.any([signal, AbortSignal.timeout(ATTEMPT_MS)])).catch(() => undefined);
+      await attempt(withTimeout(signal, ATTEMPT_MS)).catch(() => undefined);
   }
 
   async #deposit(signal: AbortSignal): Promise<void> {

@@ -1,4 +1,5 @@
 /** Gets the proof of a batch: chooses a prover and checks its answer. */
+import { withTimeout } from "@coracle/base/async";
 import { type Address, areEqual, type Bytes, fromHex, toHex } from "@coracle/evm";
 import { type Batch, encodeBatch } from "../batch/batch.ts";
 import { type Proof, proverOf } from "../batch/proof.ts";
@@ -39,7 +40,7 @@ export async function attemptProof(
     await wait(WITNESS_PAUSE_MS, signal);
     throw error;
   });
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(PROOF_LIMIT_MS)]);
+  const limit = withTimeout(signal, PROOF_LIMIT_MS);
   try {
     return await use(async () => {
       const answer = await askForProof(address, { ...batch, witness }, client, limit);

@@ -2,6 +2,7 @@
  * The queue of batches that a prover executes one after the other. It is only in memory; after a restart, whoever sent
  * a batch sends it again.
  */
+import { withTimeout } from "@coracle/base/async";
 import type { Batch } from "../batch/batch.ts";
 import { messageOf } from "../errors.ts";
 
@@ -88,7 +89,7 @@ export class ProofQueue {
   async #execute(job: Job): Promise<Outcome> {
     const { execute, limitMs } = this.#options;
     try {
-      return { batch: await execute(job, AbortSignal.any([this.#stopping.signal, AbortSignal.timeout(limitMs)])) };
+      return { batch: await execute(job, withTimeout(this.#stopping.signal, limitMs)) };
     } catch (error) {
       return { reason: messageOf(error) };
     }

@@ -6,6 +6,7 @@
  */
 import { mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { createSerialQueue } from "@coracle/base/async";
 import { freeBytesOn } from "@coracle/base/disk";
 import { replaceFile } from "@coracle/base/files";
 import { type Bytes, toHex } from "@coracle/evm";
@@ -30,8 +31,8 @@ const MIN_FREE_BYTES = 2 ** 31;
 
 export class WitnessStore {
   readonly #options: WitnessStoreOptions;
-  /** The last request. Witnesses are created one at a time. */
-  #last: Promise<unknown> = Promise.resolve();
+  /** Witnesses are created one at a time. */
+  readonly #inTurn = createSerialQueue();
 
   constructor(options: WitnessStoreOptions) {
     this.#options = options;
@@ -39,9 +40,7 @@ export class WitnessStore {
 
   /** Returns the stored witness, or creates it. Rejects with the error of `make`. */
   of(batch: Batch, signal: AbortSignal, mayRebuild: boolean): Promise<Bytes> {
-    const witness = this.#last.then(() => this.#find(batch, signal, mayRebuild));
-    this.#last = witness.catch(() => undefined);
-    return witness;
+    return this.#inTurn(() => this.#find(batch, signal, mayRebuild));
   }
 
   /** Deletes the witness. The next call of `of` creates it again. */

@@ -2,7 +2,7 @@
  * This pod's record, and what it reports about itself. Changes are made one after the other, and each is on the disk
  * before anyone hears of it.
  */
-
+import { createSerialQueue } from "@coracle/base/async";
 import { answerAsk } from "./acceptor.ts";
 import type { PodLocations } from "./pod-locations.ts";
 import { newDiskId, readRecord, writeRecord } from "./record-file.ts";
@@ -37,7 +37,7 @@ export class MemberRecord {
   readonly #options: MemberRecordOptions;
   #record: DiskRecord;
   #cluster: ClusterView | undefined;
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #inTurn = createSerialQueue();
 
   private constructor(options: MemberRecordOptions, record: DiskRecord) {
     this.#options = options;
@@ -106,8 +106,6 @@ export class MemberRecord {
       await writeRecord(this.#options.dir, next);
       this.#record = next;
     };
-    const result = this.#last.then(run);
-    this.#last = result.catch(() => undefined);
-    return result;
+    return this.#inTurn(run);
   }
 }

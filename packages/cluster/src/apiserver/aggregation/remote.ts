@@ -3,6 +3,7 @@
  * identity of the user (https://kubernetes.io/docs/tasks/extend-kubernetes/configure-aggregation-layer/).
  */
 import { pipeline } from "node:stream/promises";
+import { withTimeout } from "@coracle/base/async";
 import { StatusError } from "../../machinery/errors.ts";
 import { parseJsonText } from "../../machinery/json-text.ts";
 import type { ApiObject, Registry } from "../../machinery/types.ts";
@@ -74,7 +75,7 @@ export function openRemoteApis(registry: Registry, pki: Pki, stopping: AbortSign
     if (!api?.spec.service) return;
     const { group, version } = api.spec;
     const path = `/apis/${group}/${version}`;
-    const signal = AbortSignal.any([AbortSignal.timeout(discoveryTimeoutMs), stopping]);
+    const signal = withTimeout(stopping, discoveryTimeoutMs);
     const headers = { accept: "application/json", ...identityHeaders(aggregator) };
     const answer = await calls.request(api, { method: "GET", path, headers, signal });
     const body = await readBody(answer);

@@ -1,4 +1,5 @@
 import { Worker } from "node:worker_threads";
+import { createSerialQueue } from "@coracle/base/async";
 import { compiledUrl, JobThread, ThreadError } from "@coracle/base/threads";
 import type { BackendSource } from "../../backend.ts";
 import { busy, codes, type errorBody, failed, RpcError } from "../errors.ts";
@@ -32,7 +33,7 @@ export class QueryThread {
   readonly #source: BackendSource;
   readonly #limits: RpcLimits;
   readonly #thread = new JobThread<Query, QueryAnswer>(() => this.#start(), { idleMs: IDLE_MS });
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #inTurn = createSerialQueue();
   #waiting = 0;
   #isClosed = false;
 
@@ -46,13 +47,11 @@ export class QueryThread {
     if (this.#waiting >= MAX_WAITING) throw busy(`${MAX_WAITING} long queries are waiting`);
     this.#waiting++;
     const end = performance.now() + (this.#limits.httpTimeoutMs || Number.POSITIVE_INFINITY);
-    const answered = this.#last.then(() => {
+    const answered = this.#inTurn(() => {
       if (this.#isClosed || isGone()) throw failed("the client has disconnected");
       if (performance.now() > end) throw busy("other long queries took too much time");
       return this.#run({ method, params });
     });
-    // Keep nothing of the answer, which may be large.
-    this.#last = answered.then(ignore, ignore);
     try {
       const answer = await answered;
       if ("error" in answer) throw new RpcError(answer.error.code, answer.error.message, answer.error.data);
@@ -85,5 +84,3 @@ export class QueryThread {
     return worker.once("exit", () => close?.());
   }
 }
-
-const ignore = (): void => undefined;

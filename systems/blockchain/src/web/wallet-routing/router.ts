@@ -1,6 +1,7 @@
 /** Brings each request about a wallet to the webserver that keeps it. */
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
+import { withTimeout } from "@coracle/base/async";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Wallets } from "../../wallet/api.ts";
 import { securityHeaders } from "../safety.ts";
@@ -91,9 +92,9 @@ export function createWalletRouter(
         return false;
       }
       const isStream = ownerRule === "events";
-      const signal = AbortSignal.any(
-        isStream ? [ending.signal, goneSignal(reply)] : [closing.signal, AbortSignal.timeout(answerMs)],
-      );
+      const signal = isStream
+        ? AbortSignal.any([ending.signal, goneSignal(reply)])
+        : withTimeout(closing.signal, answerMs);
       const { method, url, body } = request;
       const path = asked.params?.name === undefined ? url : urlAtOwner(url, asked.params.name);
       try {

@@ -5,8 +5,8 @@
  * That thread sees only the tree. So the changes in memory are written first, and the read has the data of one moment
  * between its request and its reply. One read runs at a time, which bounds their memory.
  */
-
 import { Worker } from "node:worker_threads";
+import { createSerialQueue } from "@coracle/base/async";
 import { compiledUrl, JobThread } from "@coracle/base/threads";
 import { KvStoreError, type KvStoreErrorCode } from "../../errors.ts";
 import { Encoded, type Reply, ReplyError } from "../../reply.ts";
@@ -65,8 +65,7 @@ export class LongReads {
   readonly #store: ReadStore;
   readonly #cursors: ScanCursors;
   readonly #thread: JobThread<Job, Answer>;
-  /** Settles when all turns so far are over. */
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #inTurn = createSerialQueue();
   #isStopped = false;
 
   constructor(store: ReadStore, cursors: ScanCursors, limits: Pick<WorkLimits, "maxBytes">) {
@@ -83,9 +82,7 @@ export class LongReads {
 
   /** Calls `turn` when those before it are over. */
   inTurn<T>(turn: () => Promise<T>): Promise<T> {
-    const result = this.#last.then(turn);
-    this.#last = result.catch(() => {});
-    return result;
+    return this.#inTurn(turn);
   }
 
   /**

@@ -3,8 +3,8 @@
  * (store/prepared.ts), while its event loop answers reads and renews the Lease. On the primary that is also the write's
  * trial, before it is logged. A replica does it once the entry is committed.
  */
-
 import { Worker } from "node:worker_threads";
+import { createSerialQueue } from "@coracle/base/async";
 import { compiledUrl, JobThread, ThreadError } from "@coracle/base/threads";
 import type { LongEntries } from "@coracle/lease-log";
 import { KvStoreError, type KvStoreErrorCode } from "../../errors.ts";
@@ -79,8 +79,8 @@ export class LongWrites implements LongEntries {
   readonly #store: PreparingStore;
   readonly #watchdog = { progress: new Int32Array(new SharedArrayBuffer(4)), maxStallMs: MAX_STALL_MS };
   readonly #thread: JobThread<Job, Answer>;
-  /** Settles when all jobs so far are over. A member that becomes the primary may still have one as a replica. */
-  #last: Promise<unknown> = Promise.resolve();
+  /** Jobs take turns. A member that becomes the primary may still have one as a replica. */
+  readonly #inTurn = createSerialQueue();
   #isStopped = false;
 
   constructor(store: PreparingStore, limits: WorkLimits) {
@@ -131,12 +131,6 @@ export class LongWrites implements LongEntries {
   async stop(): Promise<void> {
     this.#isStopped = true;
     await this.#thread.end();
-  }
-
-  #inTurn<T>(turn: () => Promise<T>): Promise<T> {
-    const result = this.#last.then(turn);
-    this.#last = result.catch(() => {});
-    return result;
   }
 
   /** Resolves with false if the data has changed meanwhile, so that the result is of no use. */

@@ -1,6 +1,8 @@
 import { setTimeout as delay } from "node:timers/promises";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import { expect, it } from "vitest";
-import { createSerialQueue } from "../src/serial-queue.ts";
+import { createSerialQueue, pause, withTimeout } from "../src/async.ts";
 
 it("runs tasks in the order of the calls, and goes on after one that failed", async () => {
   const inTurn = createSerialQueue();
@@ -14,4 +16,12 @@ it("runs tasks in the order of the calls, and goes on after one that failed", as
   const all = [inTurn(task("a", 20)), inTurn(task("b", 5)), inTurn(task("c", 0))];
   expect((await Promise.allSettled(all)).map(({ status }) => status)).toEqual(["fulfilled", "rejected", "fulfilled"]);
   expect(done).toEqual(["a", "b", "c"]);
+});
+
+it("a timeout survives a garbage collection, and ends a pause", async () => {
+  setFlagsFromString("--expose-gc");
+  const signal = withTimeout(new AbortController().signal, 200);
+  expect(await pause(1)).toBe(true);
+  runInNewContext("gc")();
+  expect([await pause(30_000, signal), signal.reason?.name]).toEqual([false, "TimeoutError"]);
 });
