@@ -1,5 +1,5 @@
 /** Builds the command line from the table of commands. */
-import { readFileSync } from "node:fs";
+import { packageVersion } from "@coracle/base/cli";
 import { Command } from "commander";
 import { commands } from "./commands/commands.ts";
 import type { CommandRow, OptionValues } from "./commands/types.ts";
@@ -15,16 +15,11 @@ const groups: Readonly<Record<string, string>> = {
 export function createProgram(): Command {
   const program = new Command("coracle")
     .description("Highly available systems on a Kubernetes small enough to carry.")
-    .version(versionOf(), "-V, --version", "print the version")
+    .version(packageVersion("../package.json", import.meta.url), "-V, --version", "print the version")
     .showHelpAfterError("(coracle --help lists the commands)")
     .addHelpText("after", "\nStart here:\n  coracle up kvstore");
   for (const row of commands) addCommand(parentOf(program, row), row);
   return program;
-}
-
-function versionOf(): string {
-  const manifest = readFileSync(new URL("../package.json", import.meta.url), "utf8");
-  return (JSON.parse(manifest) as { version: string }).version;
 }
 
 /**

@@ -1,5 +1,5 @@
 /** Formats a report as lines for the terminal. */
-
+import { columns } from "@coracle/base/cli";
 import type { FaultReport } from "./faults/types.ts";
 import { type DrillReport, type LostWrite, skippedText, verdictOf, withoutFailover } from "./report.ts";
 
@@ -94,16 +94,4 @@ export function historyLines({ badHistory }: Pick<DrillReport, "badHistory">): s
   const earlier =
     badHistory.length > lines.length ? [`  (${badHistory.length - lines.length} earlier operations)`] : [];
   return ["", `No order explains this history of ${badHistory[0]?.key}:`, ...earlier, ...lines];
-}
-
-function columns(rows: readonly (readonly string[])[]): string {
-  const widths = (rows[0] ?? []).map((_, at) => Math.max(...rows.map((cells) => (cells[at] ?? "").length)));
-  return rows
-    .map((cells) =>
-      cells
-        .map((cell, at) => cell.padEnd((widths[at] ?? 0) + 2))
-        .join("")
-        .trimEnd(),
-    )
-    .join("\n");
 }

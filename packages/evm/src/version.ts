@@ -1,6 +1,4 @@
-import { readFileSync } from "node:fs";
+import { packageVersion } from "@coracle/base/cli";
 
 /** The version of this package. */
-export const { version } = JSON.parse(readFileSync(new URL("../package.json", import.meta.url), "utf8")) as {
-  readonly version: string;
-};
+export const version = packageVersion("../package.json", import.meta.url);

@@ -1,8 +1,3 @@
-import { readFileSync } from "node:fs";
+import { packageVersion } from "@coracle/base/cli";
 
-export function versionOf(): string {
-  const { version } = JSON.parse(readFileSync(new URL("../package.json", import.meta.url), "utf8")) as {
-    version: string;
-  };
-  return version;
-}
+export const versionOf = (): string => packageVersion("../package.json", import.meta.url);

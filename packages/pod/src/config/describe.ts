@@ -1,13 +1,11 @@
+import { columns } from "@coracle/base/cli";
 import { envName, flagName } from "./names.ts";
 import type { ConfigSpec, Setting } from "./types.ts";
 
 /** Describes the settings as lines of help: flag, type, environment variable, meaning, default. */
 export function describeConfig(spec: ConfigSpec): string {
   const rows = Object.entries(spec).map(([key, setting]) => row(key, setting));
-  const widths = [0, 1].map((column) => Math.max(0, ...rows.map((cells) => cells[column]?.length ?? 0)));
-  return rows
-    .map(([a = "", b = "", c]) => `  ${a.padEnd(widths[0] ?? 0)}  ${b.padEnd(widths[1] ?? 0)}  ${c}`)
-    .join("\n");
+  return columns(rows, { indent: "  " });
 }
 
 function row(key: string, setting: Setting<unknown>): [string, string, string] {

@@ -1,7 +1,7 @@
+import { nearest } from "@coracle/base/cli";
 import { parseJson, readTextSync } from "@coracle/base/text";
 import { messageOf, PodError } from "../errors.ts";
 import { envName, flagName } from "./names.ts";
-import { nearest } from "./suggest.ts";
 import type { ConfigOf, ConfigSources, ConfigSpec, Setting } from "./types.ts";
 
 type Env = Readonly<Record<string, string | undefined>>;

@@ -1,4 +1,5 @@
 /** `kvstore status`: shows role, primary, epoch and lag of the server that is asked. */
+import { columns } from "@coracle/base/cli";
 import type { LogStatus } from "@coracle/lease-log";
 import { callOnce, show, type Target } from "./client.ts";
 
@@ -47,15 +48,4 @@ function replicaTable({ replicas, inSync }: MemberStatus): string[] {
 }
 
 /** A blank line, then the rows in columns. */
-export function tableOf(table: readonly (readonly string[])[]): string[] {
-  const widths = table[0]?.map((_, column) => Math.max(...table.map((row) => row[column]?.length ?? 0))) ?? [];
-  return [
-    "",
-    ...table.map((row) =>
-      row
-        .map((cell, column) => cell.padEnd((widths[column] ?? 0) + 2))
-        .join("")
-        .trimEnd(),
-    ),
-  ];
-}
+export const tableOf = (table: readonly (readonly string[])[]): string[] => ["", ...columns(table).split("\n")];

@@ -2,6 +2,7 @@
  * All keys of the three files in one table. It is used to read and write files, for the environment, and for `mezod
  * toml`.
  */
+import { editDistance } from "@coracle/base/cli";
 import { APP_KEYS } from "./app-keys.ts";
 import { CLIENT_KEYS } from "./client-keys.ts";
 import { CONFIG_KEYS } from "./config-keys.ts";
@@ -35,17 +36,3 @@ export function suggestion(key: string, known: Iterable<string> = rows.keys()): 
 
 /** Compare the last part too, because people often forget the section: `gas-cap` means `json-rpc.gas-cap`. */
 const lastPart = (key: string): string => key.slice(key.lastIndexOf(".") + 1);
-
-/** Calculates the Levenshtein distance, one row at a time. */
-function editDistance(a: string, b: string): number {
-  let previous = Array.from({ length: b.length + 1 }, (_, index) => index);
-  for (let i = 1; i <= a.length; i++) {
-    const current = [i];
-    for (let j = 1; j <= b.length; j++) {
-      const change = (previous[j - 1] ?? 0) + (a[i - 1] === b[j - 1] ? 0 : 1);
-      current.push(Math.min(change, (previous[j] ?? 0) + 1, (current[j - 1] ?? 0) + 1));
-    }
-    previous = current;
-  }
-  return previous[b.length] ?? 0;
-}

@@ -1,5 +1,5 @@
 /** The client commands, defined with commander. */
-import { readFileSync } from "node:fs";
+import { packageVersion } from "@coracle/base/cli";
 import { Command, CommanderError, InvalidArgumentError } from "commander";
 import { addressOf } from "../membership/pod-locations.ts";
 import { readCa } from "./client.ts";
@@ -45,7 +45,7 @@ function program(): Command {
   const { env } = process;
   const command = new Command("whitewater")
     .description("A Raft key-value store on discovered peers")
-    .version(versionOf())
+    .version(packageVersion("../../package.json", import.meta.url))
     .option(
       "--endpoint <host:port,...>",
       "servers to connect to",
@@ -101,11 +101,4 @@ function positive(text: string): number {
   const value = Number(text);
   if (!Number.isInteger(value) || value < 1) throw new InvalidArgumentError("expected a whole number above 0");
   return value;
-}
-
-function versionOf(): string {
-  const { version } = JSON.parse(readFileSync(new URL("../../package.json", import.meta.url), "utf8")) as {
-    version: string;
-  };
-  return version;
 }

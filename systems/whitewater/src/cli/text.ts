@@ -1,4 +1,5 @@
 /** Formats answers as text for people. */
+import { columns } from "@coracle/base/cli";
 
 export interface KeyLine {
   readonly key: string;
@@ -27,18 +28,6 @@ export interface ClusterAnswer {
     readonly appliedIndex: number;
   };
   readonly members: readonly MemberLine[];
-}
-
-export function columns(rows: readonly (readonly string[])[]): string {
-  const widths = (rows[0] ?? []).map((_, at) => Math.max(...rows.map((cells) => (cells[at] ?? "").length)));
-  return rows
-    .map((cells) =>
-      cells
-        .map((cell, at) => cell.padEnd((widths[at] ?? 0) + 2))
-        .join("")
-        .trimEnd(),
-    )
-    .join("\n");
 }
 
 export const membersText = (members: readonly MemberLine[]): string =>

@@ -1,0 +1,8 @@
+import { expect, it } from "vitest";
+import { columns, nearest } from "../src/cli.ts";
+
+it("aligns columns, without spaces at the end of a line", () =>
+  expect(columns(["a long", "bbb c", "d"].map((row) => row.split(" ")))).toBe("a    long\nbbb  c\nd"));
+
+it("suggests a similar word, and no other", () =>
+  expect(["PROT", "verbose"].map((word) => nearest(word, ["peers", "port"]))).toEqual(["port", undefined]));
