@@ -13,7 +13,7 @@ import {
   X509Certificate,
 } from "node:crypto";
 import { isIPv4 } from "node:net";
-import * as der from "./der.ts";
+import * as der from "@coracle/base/der";
 import type { KeyedCertificate } from "./pki.ts";
 
 const oids = {
