@@ -1,4 +1,5 @@
 /** Sends a system's largest and slowest legal requests, and finds out whether a member restarted meanwhile. */
+import { messageOf } from "@coracle/base";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { ScenarioContext } from "./context.ts";
 
@@ -37,7 +38,7 @@ async function sendOne({ waitFor, log }: HeavyContext, { name, send }: HeavyRequ
   const result = send()
     .then(
       () => ({}),
-      (error: unknown) => ({ problem: error instanceof Error ? error.message : String(error) }),
+      (error: unknown) => ({ problem: messageOf(error) }),
     )
     .then((outcome) => {
       isDone = true;

@@ -1,3 +1,5 @@
+import { messageOf } from "@coracle/base";
+
 /**
  * What went wrong, grouped by what to do about it:
  * - `not-found`, `already-exists`, `conflict` (read again, then retry), `gone` (list again), `invalid`, `bad-request`,
@@ -102,6 +104,6 @@ export function errorFromStatus(what: string, body: unknown, status?: number, re
 /** Makes the error for a connection that failed. */
 export function errorFromConnection(what: string, cause: unknown): KubeError {
   if (cause instanceof KubeError) return cause;
-  const text = cause instanceof Error ? cause.message : String(cause);
+  const text = messageOf(cause);
   return new KubeError("unreachable", `${what}: the API server can't be reached: ${text}`, { cause });
 }

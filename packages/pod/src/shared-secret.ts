@@ -1,6 +1,7 @@
 /** The secret by which the pods of a system recognize each other. It may change while they run. */
 import { randomBytes } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
+import { messageOf } from "@coracle/base";
 import type { KubeClient } from "@coracle/kube";
 import { PodError } from "./errors.ts";
 import { keptSecret } from "./kept-secret.ts";
@@ -60,7 +61,7 @@ export function followSharedSecret(options: SharedSecretOptions): SharedSecret {
     } catch (error) {
       if (signal.aborted) return;
       if (state === "unknown" && error instanceof PodError) state = "absent";
-      const problem = error instanceof Error ? error.message : String(error);
+      const problem = messageOf(error);
       if (problem !== lastProblem) logger.warn("could not read the secret that members share", { reason: problem });
       lastProblem = problem;
     }

@@ -2,6 +2,7 @@
  * One connection after its handshake: messages, requests and streams, multiplexed. Either side may start any of them.
  */
 import type { Duplex } from "node:stream";
+import { messageOf } from "@coracle/base";
 import { deferred } from "./deferred.ts";
 import { WireError } from "./errors.ts";
 import { type Frame, FrameType, frameHeader } from "./frame.ts";
@@ -273,5 +274,5 @@ function u32(value: number): Buffer {
 
 /** Never returns an empty buffer, since an empty result means success. */
 function reasonBytes(error: unknown): Buffer {
-  return Buffer.from((error instanceof Error ? error.message : String(error)).slice(0, 1000) || "failed");
+  return Buffer.from(messageOf(error).slice(0, 1000) || "failed");
 }

@@ -5,6 +5,7 @@
 import { connect } from "node:net";
 import type { Duplex } from "node:stream";
 import { connect as connectTls, TLSSocket } from "node:tls";
+import { messageOf } from "@coracle/base";
 import { type Channel, dialChannel } from "./channel.ts";
 import type { Connection } from "./connection.ts";
 import { WireError } from "./errors.ts";
@@ -102,7 +103,7 @@ export class Dialer {
   readonly #failed = (error: unknown): void => {
     clearTimeout(this.#timeout);
     if (this.#isStopped) return;
-    const message = error instanceof Error ? error.message : String(error);
+    const message = messageOf(error);
     this.#context.closed(new WireError("unreachable", message, { cause: error }), undefined);
   };
 

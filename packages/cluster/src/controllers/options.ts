@@ -1,4 +1,5 @@
 import { isAbsolute } from "node:path";
+import { messageOf } from "@coracle/base";
 import { ClusterError } from "../errors.ts";
 import type { MetricsSource } from "./metrics-source.ts";
 
@@ -49,7 +50,7 @@ export interface ControllerOptions {
 export type ControllerSettings = Pick<ControllerOptions, "volumesDir"> & Partial<ControllerOptions>;
 
 const warn: FailureLog = (controller, key, error, retryInMs) => {
-  const message = error instanceof Error ? error.message : String(error);
+  const message = messageOf(error);
   console.warn(`${controller}: ${key}: ${message}; trying again in ${retryInMs} ms`);
 };
 

@@ -1,4 +1,5 @@
 import type { Duplex } from "node:stream";
+import { messageOf } from "@coracle/base";
 import type { PodRef } from "../kubelet/types.ts";
 import { StatusError } from "../machinery/errors.ts";
 
@@ -11,7 +12,7 @@ export function readPort(text: string): number {
 
 /** The message that kubectl prints if the pod does not accept connections on that port. */
 export const dialError = ({ namespace, name }: PodRef, port: number, cause: unknown): string =>
-  `error forwarding port ${port} to pod ${namespace}/${name}: ${cause instanceof Error ? cause.message : String(cause)}`;
+  `error forwarding port ${port} to pod ${namespace}/${name}: ${messageOf(cause)}`;
 
 /**
  * Connects two streams. When one ends, the writing half of the other ends too. If one fails, the other is destroyed.

@@ -1,4 +1,5 @@
 /** The initial accounts of a chain: `alloc` in a genesis file, in geth's format. */
+import { messageOf } from "@coracle/base";
 import { EMPTY } from "../bytes/bytes.ts";
 import { fromHex } from "../bytes/hex.ts";
 import { padStart } from "../bytes/integers.ts";
@@ -27,7 +28,7 @@ export function genesisChanges(allocation: GenesisAllocation): StateChanges {
     try {
       return accountOf(address, account, codes);
     } catch (cause) {
-      const reason = cause instanceof Error ? cause.message : String(cause);
+      const reason = messageOf(cause);
       throw new EvmError("invalid-genesis", `The genesis account ${address} is wrong: ${reason}`, { cause });
     }
   });

@@ -1,4 +1,5 @@
 /** Errors between members: the error's code is sent in front of its message. */
+import { messageOf } from "@coracle/base";
 import { WireError } from "@coracle/wire";
 import { RaftError, type RaftErrorCode } from "../errors.ts";
 
@@ -21,12 +22,12 @@ const CODES: ReadonlySet<string> = new Set<RaftErrorCode>([
 export const toRemote = (error: unknown): WireError =>
   error instanceof RaftError
     ? new WireError("remote", `${error.code}: ${error.message}`)
-    : new WireError("remote", error instanceof Error ? error.message : String(error));
+    : new WireError("remote", messageOf(error));
 
 /** `lost` is the code to use if the connection failed, so that nobody knows what the other side did. */
 export function fromRemote(error: unknown, lost: RaftErrorCode): RaftError {
   if (error instanceof RaftError) return error;
-  const message = error instanceof Error ? error.message : String(error);
+  const message = messageOf(error);
   const [, code = "", text = ""] = /^([a-z-]+): (.*)$/s.exec(message) ?? [];
   if (error instanceof WireError && error.code === "remote" && CODES.has(code))
     return new RaftError(code as RaftErrorCode, text);

@@ -3,6 +3,7 @@
  * first holds up everything after it. All others are performed without waiting. Inputs that arrive meanwhile are
  * queued; the limits on proposals and connections bound the queue.
  */
+import { messageOf } from "@coracle/base";
 import type { Core } from "../core/core.ts";
 import type { Batch, Input } from "../core/types.ts";
 import { RaftError } from "../errors.ts";
@@ -96,7 +97,7 @@ export class Stepper {
   #fail(error: unknown): void {
     this.#isHalted = true;
     this.#queue = [];
-    const message = error instanceof Error ? error.message : String(error);
+    const message = messageOf(error);
     this.#effects.fail(error instanceof RaftError ? error : new RaftError("failed", message, { cause: error }));
   }
 }

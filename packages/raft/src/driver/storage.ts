@@ -9,6 +9,7 @@
  * one.
  */
 import { join } from "node:path";
+import { messageOf } from "@coracle/base";
 import { openWal, type Wal, WalError } from "@coracle/wal";
 import { NOBODY } from "../core/membership.ts";
 import type { HardState, LogEntry, Restored, SnapshotMeta } from "../core/types.ts";
@@ -129,5 +130,5 @@ function storageFailure(error: unknown): RaftError {
   if (error instanceof RaftError) return error;
   const code =
     error instanceof WalError && (error.code === "corrupt" || error.code === "locked") ? error.code : "failed";
-  return new RaftError(code, error instanceof Error ? error.message : String(error), { cause: error });
+  return new RaftError(code, messageOf(error), { cause: error });
 }

@@ -2,6 +2,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
+import { messageOf } from "@coracle/base";
 import { StatusError } from "../../machinery/errors.ts";
 import { NoSuchPage } from "./refusals.ts";
 
@@ -67,10 +68,7 @@ export function sendError(request: IncomingMessage, response: ServerResponse, er
 export const asStatusError = (error: unknown): StatusError =>
   error instanceof StatusError
     ? error
-    : new StatusError(
-        "InternalError",
-        `Internal error occurred: ${error instanceof Error ? error.message : String(error)}`,
-      );
+    : new StatusError("InternalError", `Internal error occurred: ${messageOf(error)}`);
 
 /** Adds Warning headers (RFC 7234, section 5.5), which kubectl prints. */
 export function addWarnings(response: ServerResponse, warnings: readonly string[]): void {
