@@ -1,5 +1,5 @@
 /** The members as the Kubernetes API reports them, followed while the drill runs. */
-import { type KubeWatch, resources, servesTls } from "@coracle/kube";
+import { type KubeWatch, nameOf, resources, servesTls } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { DrillContext } from "./context.ts";
 import type { Access, Member } from "./plugin.ts";
@@ -37,7 +37,6 @@ export async function followMembers(context: DrillContext, port: number): Promis
 }
 
 async function follow(watch: KubeWatch<Pod>, pods: Map<string, Pod>, onKnown: () => void): Promise<void> {
-  const nameOf = ({ metadata }: Pod): string => metadata?.name ?? "";
   for await (const event of watch) {
     if (event.type === "replaced") {
       pods.clear();

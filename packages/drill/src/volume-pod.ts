@@ -1,14 +1,13 @@
 /**
  * Makes a pod for restoring data. It has a stopped member's volume, settings and program, but does nothing by itself.
  */
+import { nameOf } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { PersistentVolumeClaim, Pod } from "kubernetes-types/core/v1.js";
 import { DrillError } from "./errors.ts";
 
 /** Ends by itself after a day, in case nobody deletes it. */
 const WAIT = ["node", "-e", "setTimeout(() => {}, 86_400_000)"];
-
-const nameOf = ({ metadata }: { readonly metadata?: { readonly name?: string } }): string => metadata?.name ?? "";
 
 /** `app` is the pod's label. With the members' label, Services and the StatefulSet would take it for a member. */
 export function volumePodOf(set: StatefulSet, app: string, ordinal = 0): Pod {

@@ -15,3 +15,7 @@ export function servesTls({ spec }: Pod, port: number): boolean | undefined {
   );
   return schemes.length === 0 ? undefined : schemes.includes("HTTPS");
 }
+
+/** The name of a pod or any other object; empty if it has none. */
+export const nameOf = ({ metadata }: { readonly metadata?: { readonly name?: string } }): string =>
+  metadata?.name ?? "";

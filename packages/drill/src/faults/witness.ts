@@ -3,7 +3,7 @@
  * clients can't tell, because traffic from the node always passes. So another pod, the witness, connects to a pod that
  * is to be cut off: this must work before the cut, and fail after it.
  */
-import { isPodReady, resources } from "@coracle/kube";
+import { isPodReady, nameOf, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { DrillContext } from "../context.ts";
 import { DrillError, isDrillError } from "../errors.ts";
@@ -30,8 +30,6 @@ export interface Witness {
   /** Resolves once the witness can't connect any more. Rejects with `impossible` if it still can after that time. */
   confirmCut(timeoutMs?: number): Promise<void>;
 }
-
-const nameOf = ({ metadata }: Pod): string => metadata?.name ?? "";
 
 /** Finds a pod that can connect to the first of the named ones. Rejects with `impossible` if there is none. */
 export async function findWitness(context: WitnessContext, names: readonly string[]): Promise<Witness> {

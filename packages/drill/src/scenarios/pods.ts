@@ -1,12 +1,10 @@
 /** Faults of single pods. The scenarios of all systems share them, so that a name means the same everywhere. */
-import { resources } from "@coracle/kube";
+import { nameOf, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { ScenarioContext } from "../context.ts";
 import { injectFault } from "../faults/injected.ts";
 import { hasRestarted, killProgram, type Target } from "../faults/signals.ts";
 import { deleteClaims, ifFound } from "../workloads.ts";
-
-const nameOf = ({ metadata }: Pod): string => metadata?.name ?? "";
 
 /** A pod's server is its first container. */
 export const targetOf = (pod: Pod): Target => ({ pod, container: pod.spec?.containers[0]?.name ?? "" });

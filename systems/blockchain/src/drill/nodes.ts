@@ -1,5 +1,7 @@
 /** The nodes of a deployment. They are asked by running their own command in their pods. */
+
 import { type ScenarioContext, unreachable } from "@coracle/drill";
+import { nameOf } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { BlockchainError } from "../errors.ts";
 
@@ -11,8 +13,6 @@ export interface DrillNode {
   /** The result of a JSON-RPC call, or why there is none. Never rejects, since nodes are down at times. */
   ask<T>(method: string, ...params: readonly (string | number | boolean)[]): Promise<T | BlockchainError>;
 }
-
-const nameOf = ({ metadata }: Pod): string => metadata?.name ?? "";
 
 const isNode = ({ spec }: Pod): boolean => (spec?.containers ?? []).some(({ name }) => name === CONTAINER);
 

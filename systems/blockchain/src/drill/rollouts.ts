@@ -1,6 +1,6 @@
 /** Restarts and scales the sets of nodes, as an operator or an autoscaler does. */
 import { isRolledOut, restartWorkloads, type ScenarioContext } from "@coracle/drill";
-import { resource, resources } from "@coracle/kube";
+import { nameOf, resource, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { HorizontalPodAutoscaler } from "kubernetes-types/autoscaling/v2.js";
 import { agreement } from "./check.ts";
@@ -15,8 +15,6 @@ async function setsOf(context: ScenarioContext): Promise<readonly StatefulSet[]>
   const { items } = await context.kube.list(resources.statefulSets, { namespace: context.namespace });
   return items.filter(({ metadata }) => owners.includes(metadata?.name));
 }
-
-const nameOf = ({ metadata }: { readonly metadata?: { readonly name?: string } }): string => metadata?.name ?? "";
 
 const patchSet = ({ kube, namespace }: ScenarioContext, set: string, change: object): Promise<unknown> =>
   kube.patch(resources.statefulSets, set, change, { namespace });

@@ -2,8 +2,10 @@
  * The validators of a deployment during a drill. Restarted pods have new addresses, and the API server may be
  * unavailable.
  */
+
 import type { ScenarioContext } from "@coracle/drill";
 import { type CheckedPeer, type PeerAddress, peerAt } from "@coracle/evm/drill";
+import { nameOf } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 
 export const RPC_PORT = 8545;
@@ -45,8 +47,6 @@ export class Validators {
     return address ? this.#context.reach({ name: nameOf(pod), address }, port) : undefined;
   }
 }
-
-const nameOf = ({ metadata }: Pod): string => metadata?.name ?? "";
 
 /** Returns the name of the validator's StatefulSet. */
 export const setOf = ({ pod }: Validator): string => pod.metadata?.ownerReferences?.[0]?.name ?? "";

@@ -4,7 +4,7 @@
  */
 import { DrillError, type ScenarioContext } from "@coracle/drill";
 import { type ChainPeer, type CheckedPeer, type PeerAddress, peerAt } from "@coracle/evm/drill";
-import { resources } from "@coracle/kube";
+import { nameOf, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 
 /** By the value of the pods' label `app`. */
@@ -26,8 +26,6 @@ export interface Leader {
 }
 
 type MembersContext = Pick<ScenarioContext, "pods" | "reach" | "kube" | "namespace">;
-
-const nameOf = ({ metadata }: Pod): string => metadata?.name ?? "";
 
 export class Members {
   readonly #context: MembersContext;
