@@ -95,7 +95,7 @@ function strangeOrigin(
  * The content types that a page may send anywhere without a preflight request (Fetch standard, "CORS-safelisted
  * request-header").
  */
-const unasked = /^\s*(?:text\/plain|multipart\/form-data|application\/x-www-form-urlencoded)\s*(?:;|$)/i;
+const UNASKED = /^\s*(?:text\/plain|multipart\/form-data|application\/x-www-form-urlencoded)\s*(?:;|$)/i;
 
 /**
  * Refuses forms from browsers that are too old to send an origin. Even those can't send JSON to other sites without a
@@ -106,7 +106,7 @@ function unmarkedForm({ method = "GET", headers }: GuardedRequest): RefusedReque
   const hasOrigin = headers.origin !== undefined || headers["sec-fetch-site"] !== undefined;
   if (!isBrowser || hasOrigin || method === "GET" || method === "HEAD") return undefined;
   const type = headers["content-type"];
-  if (type === undefined ? !hasBody(headers) : !unasked.test(type)) return undefined;
+  if (type === undefined ? !hasBody(headers) : !UNASKED.test(type)) return undefined;
   return { status: 415, message: "a browser must send application/json here" };
 }
 

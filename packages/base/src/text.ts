@@ -20,7 +20,7 @@ export function decodeText(bytes: Uint8Array): string {
 }
 
 /** Matches strings, which stay as they are, and what is to be removed outside of them. */
-const stringOrExtra = /("(?:[^"\\]|\\.)*")|\/\/[^\n]*|\/\*[\s\S]*?\*\/|,(?=\s*[\]}])/g;
+const STRING_OR_EXTRA = /("(?:[^"\\]|\\.)*")|\/\/[^\n]*|\/\*[\s\S]*?\*\/|,(?=\s*[\]}])/g;
 
 /**
  * Parses JSON written by people: commas after the last item and comments are allowed. Throws SyntaxError with line and
@@ -30,10 +30,10 @@ export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    const plain = text.replace(stringOrExtra, (part, string?: string) => string ?? part.replace(/[^\n]/g, " "));
+    const plain = text.replace(STRING_OR_EXTRA, (part, string?: string) => string ?? part.replace(/[^\n]/g, " "));
     try {
       // Replace twice: there may have been a comment between the comma and the end.
-      return JSON.parse(plain.replace(stringOrExtra, (_, string?: string) => string ?? " "));
+      return JSON.parse(plain.replace(STRING_OR_EXTRA, (_, string?: string) => string ?? " "));
     } catch (error) {
       throw located(error as Error, plain);
     }

@@ -7,7 +7,7 @@ import { type Deployment, type Item, itemName } from "./deployment.ts";
 import { CliError } from "./errors.ts";
 import type { Manifest } from "./manifests.ts";
 
-const fieldManager = "coracle";
+const FIELD_MANAGER = "coracle";
 
 /**
  * Applies all objects. Calls `report` with the name of each before it is sent. Rejects with the server's reason and a
@@ -50,17 +50,17 @@ const isDefinedHere = ({ items }: Deployment, { object }: Item): boolean =>
   ) !== undefined;
 
 /** A server needs a moment until it serves a kind that was just defined. */
-const serveWithinMs = 30_000;
-const retryMs = 100;
+const SERVE_WITHIN_MS = 30_000;
+const RETRY_MS = 100;
 
 async function applyWhenServed(deployment: Deployment, item: Item): Promise<void> {
-  const deadline = performance.now() + (isDefinedHere(deployment, item) ? serveWithinMs : 0);
+  const deadline = performance.now() + (isDefinedHere(deployment, item) ? SERVE_WITHIN_MS : 0);
   for (;;) {
     try {
       return await apply(deployment, item, false);
     } catch (error) {
       if (!isKubeError(error, "not-found") || performance.now() >= deadline) throw error;
-      await delay(retryMs);
+      await delay(RETRY_MS);
     }
   }
 }
@@ -70,7 +70,7 @@ async function apply({ kube }: Deployment, { object, resource, namespace }: Item
   // fields that it applies.
   const path = resourcePath(resource, namespace, object.metadata.name);
   const query = new URLSearchParams({
-    fieldManager,
+    fieldManager: FIELD_MANAGER,
     fieldValidation: "Strict",
     force: "true",
     ...(dry && { dryRun: "All" }),
@@ -84,7 +84,7 @@ async function apply({ kube }: Deployment, { object, resource, namespace }: Item
   });
 }
 
-const lastApplied = "kubectl.kubernetes.io/last-applied-configuration";
+const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 /** All annotations of an object together can have at most 256 KiB. */
 const MAX_NOTE_LENGTH = 200_000;
 
@@ -96,7 +96,7 @@ export function withLastApplied(object: Manifest): Manifest {
   const note = JSON.stringify(object);
   if (note.length > MAX_NOTE_LENGTH) return object;
   const { annotations, ...metadata } = object.metadata;
-  return { ...object, metadata: { ...metadata, annotations: { ...annotations, [lastApplied]: `${note}\n` } } };
+  return { ...object, metadata: { ...metadata, annotations: { ...annotations, [LAST_APPLIED]: `${note}\n` } } };
 }
 
 function resourcePath(resource: Item["resource"], namespace: string, name: string): string {

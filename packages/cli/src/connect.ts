@@ -8,7 +8,7 @@ import { CliError } from "./errors.ts";
 import { isPrepared, userKubeconfig } from "./hints.ts";
 import { coracleHome, type Home } from "./home.ts";
 
-const userAgent = "coracle";
+const USER_AGENT = "coracle";
 
 let leaveNetwork: (() => void) | undefined;
 
@@ -21,7 +21,7 @@ export async function connectEmbedded(home: Home): Promise<KubeClient> {
     throw new CliError("No cluster runs here. Start one: coracle cluster start (or: coracle up kvstore).");
   leaveNetwork?.();
   leaveNetwork = joinNetwork(home.clusterDir);
-  return createClient(await fromKubeconfig([home.kubeconfig]), { userAgent });
+  return createClient(await fromKubeconfig([home.kubeconfig]), { userAgent: USER_AGENT });
 }
 
 /** Connects to the cluster that `--context` names, otherwise to the embedded one. */
@@ -29,7 +29,7 @@ export const connect = (home: Home, context: string | undefined): Promise<KubeCl
   context === undefined ? connectEmbedded(home) : connectContext(context);
 
 const connectContext = async (context: string): Promise<KubeClient> =>
-  createClient(await connectionOf(await userConfig(context)), { userAgent });
+  createClient(await connectionOf(await userConfig(context)), { userAgent: USER_AGENT });
 
 /** Chooses the same cluster for the official client, which is needed for exec and port-forward. */
 export async function officialConfig(home: Home, context: string | undefined): Promise<OfficialConfig> {

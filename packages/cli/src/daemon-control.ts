@@ -6,16 +6,16 @@ import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { type DaemonRecord, runningDaemon } from "./daemon-record.ts";
 import { CliError } from "./errors.ts";
-import { folderInUse } from "./exit-codes.ts";
+import { FOLDER_IN_USE } from "./exit-codes.ts";
 import type { Home } from "./home.ts";
 import { openHome } from "./home-folder.ts";
 
 /** A start usually takes a second or two. It only takes much longer if the machine is very busy. */
-const startTimeoutMs = 120_000;
-const stopTimeoutMs = 60_000;
-const pollMs = 25;
+const START_TIMEOUT_MS = 120_000;
+const STOP_TIMEOUT_MS = 60_000;
+const POLL_MS = 25;
 /** The time between attempts to start a cluster in a folder that another process is using. */
-const retryMs = 3_000;
+const RETRY_MS = 3_000;
 /** How much time a cluster that did not start in time gets to end its pods. */
 const TIMEOUT_MS = 15_000;
 
@@ -29,14 +29,14 @@ export async function ensureDaemon(
   home: Home,
   options: StartOptions = {},
 ): Promise<DaemonRecord & { readonly started: boolean }> {
-  const deadline = performance.now() + startTimeoutMs;
+  const deadline = performance.now() + START_TIMEOUT_MS;
   for (;;) {
     const running = await runningDaemon(home);
     if (running) return { ...running, started: false };
     if ((await startDaemon(home, options)) === "started") break;
     // Another command is just starting or stopping the cluster.
-    const next = performance.now() + retryMs;
-    while (performance.now() < next && !(await runningDaemon(home))) await delay(pollMs);
+    const next = performance.now() + RETRY_MS;
+    while (performance.now() < next && !(await runningDaemon(home))) await delay(POLL_MS);
     if (next > deadline)
       throw new CliError(`Another process uses ${home.clusterDir}, and no cluster answers there. Nothing was started.`);
   }
@@ -76,9 +76,9 @@ function readiness(child: ChildProcess, home: Home, logStart: number): Promise<"
       child.removeAllListeners("exit");
       await end(child, home);
       reject(
-        new CliError(`The cluster did not answer within ${startTimeoutMs / 1000} s; its log is ${home.daemonLog}.`),
+        new CliError(`The cluster did not answer within ${START_TIMEOUT_MS / 1000} s; its log is ${home.daemonLog}.`),
       );
-    }, startTimeoutMs);
+    }, START_TIMEOUT_MS);
     child.once("error", reject);
     child.once("message", () => {
       clearTimeout(timer);
@@ -86,7 +86,7 @@ function readiness(child: ChildProcess, home: Home, logStart: number): Promise<"
     });
     child.once("exit", async (code, signal) => {
       clearTimeout(timer);
-      if (code === folderInUse) return resolve("in-use");
+      if (code === FOLDER_IN_USE) return resolve("in-use");
       reject(
         new CliError(
           `The cluster could not start (${signal ?? `exit code ${code}`}):\n${await lastLines(home.daemonLog, logStart, 12)}`,
@@ -125,7 +125,7 @@ async function lastLines(file: string, start: number, count: number): Promise<st
  * that was running or starting, or the pods of a cluster that was killed.
  */
 export async function stopDaemon(home: Home): Promise<boolean> {
-  const deadline = performance.now() + stopTimeoutMs;
+  const deadline = performance.now() + STOP_TIMEOUT_MS;
   let asked: number | undefined;
   for (;;) {
     const running = await runningDaemon(home);
@@ -137,9 +137,9 @@ export async function stopDaemon(home: Home): Promise<boolean> {
     if (left !== "in-use") return asked !== undefined || left > 0;
     if (performance.now() > deadline)
       throw new CliError(
-        `The cluster${running ? ` (process ${running.pid})` : ""} did not end within ${stopTimeoutMs / 1000} s; look at ${home.daemonLog}.`,
+        `The cluster${running ? ` (process ${running.pid})` : ""} did not end within ${STOP_TIMEOUT_MS / 1000} s; look at ${home.daemonLog}.`,
       );
-    await delay(pollMs);
+    await delay(POLL_MS);
   }
 }
 

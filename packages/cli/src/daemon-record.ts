@@ -46,7 +46,7 @@ function parse(text: string): SavedDaemon | undefined {
   }
 }
 
-const program = "/cli/dist/daemon.js";
+const PROGRAM = "/cli/dist/daemon.js";
 
 /**
  * For records without an identity: whether the process is Coracle's daemon and, if the system can tell, uses this
@@ -54,13 +54,13 @@ const program = "/cli/dist/daemon.js";
  */
 async function isDaemonOf({ dir }: Home, pid: number): Promise<boolean> {
   if (!Number.isInteger(pid) || pid <= 0) return false;
-  if (process.platform !== "linux") return commandOf(pid).includes(program);
+  if (process.platform !== "linux") return commandOf(pid).includes(PROGRAM);
   const [words, variables] = await Promise.all(
     ["cmdline", "environ"].map(async (file) =>
       (await readFile(`/proc/${pid}/${file}`, "utf8").catch(() => "")).split("\0"),
     ),
   );
-  return (words?.[1]?.endsWith(program) && variables?.includes(`CORACLE_HOME=${dir}`)) ?? false;
+  return (words?.[1]?.endsWith(PROGRAM) && variables?.includes(`CORACLE_HOME=${dir}`)) ?? false;
 }
 
 function commandOf(pid: number): string {

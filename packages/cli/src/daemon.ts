@@ -7,7 +7,7 @@ import { readClusterConfig } from "./cluster-config.ts";
 import type { StartOptions } from "./daemon-control.ts";
 import type { SavedDaemon } from "./daemon-record.ts";
 import { LazyListener } from "./dashboard/lazy-listener.ts";
-import { folderInUse } from "./exit-codes.ts";
+import { FOLDER_IN_USE } from "./exit-codes.ts";
 import { coracleHome, type Home, programsRoot } from "./home.ts";
 import { watchSettings } from "./settings-watch.ts";
 
@@ -74,5 +74,5 @@ try {
 } catch (error) {
   const { name, message, stack, code } = error as Error & { code?: string };
   process.stderr.write(`${/^(Cluster|Network|Wal|Cli)Error$/.test(name) ? message : stack}\n`);
-  process.exit(name === "WalError" && code === "locked" ? folderInUse : 1);
+  process.exit(name === "WalError" && code === "locked" ? FOLDER_IN_USE : 1);
 }

@@ -5,19 +5,19 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 import { type Deployment, podsOf } from "./deployment.ts";
 import { podsOfJobs } from "./jobs.ts";
 import { podPending } from "./readiness.ts";
-import { addressAdvice } from "./shared-socket.ts";
+import { ADDRESS_ADVICE } from "./shared-socket.ts";
 
-const eventsPerPod = 5;
-const logLines = 8;
-const podsShown = 3;
+const EVENTS_PER_POD = 5;
+const LOG_LINES = 8;
+const PODS_SHOWN = 3;
 
 export async function diagnose(deployment: Deployment): Promise<string> {
   const all = [...(await podsOf(deployment)), ...(await podsOfJobs(deployment))];
   const pods = all.filter((pod) => podPending(pod) !== undefined);
   if (pods.length === 0) return "No pod is unready. Look at: kubectl get events -A --sort-by=.lastTimestamp";
-  const shown = await Promise.all(pods.slice(0, podsShown).map((pod) => diagnosePod(deployment, pod)));
-  const more = pods.length > podsShown ? [`...and ${pods.length - podsShown} more pods that are not ready`] : [];
-  const advice = shown.some((text) => /address (already )?in use/i.test(text)) ? [addressAdvice] : [];
+  const shown = await Promise.all(pods.slice(0, PODS_SHOWN).map((pod) => diagnosePod(deployment, pod)));
+  const more = pods.length > PODS_SHOWN ? [`...and ${pods.length - PODS_SHOWN} more pods that are not ready`] : [];
+  const advice = shown.some((text) => /address (already )?in use/i.test(text)) ? [ADDRESS_ADVICE] : [];
   return [...shown, ...more, ...advice].join("\n");
 }
 
@@ -32,7 +32,7 @@ async function diagnosePod(deployment: Deployment, pod: Pod): Promise<string> {
 
 async function podEvents({ kube }: Deployment, name: string, namespace: string): Promise<string[]> {
   const { items } = await kube.list(resources.events, { namespace, fieldSelector: `involvedObject.name=${name}` });
-  return items.slice(-eventsPerPod).map((event) => `  event  ${event.type} ${event.reason}: ${event.message}`);
+  return items.slice(-EVENTS_PER_POD).map((event) => `  event  ${event.type} ${event.reason}: ${event.message}`);
 }
 
 function startedContainers(pod: Pod): string[] {
@@ -43,7 +43,7 @@ function startedContainers(pod: Pod): string[] {
 async function tail({ kube }: Deployment, pod: string, namespace: string, container: string): Promise<string[]> {
   try {
     const chunks: Uint8Array[] = [];
-    for await (const chunk of await kube.logs(pod, { namespace, container, tailLines: logLines })) chunks.push(chunk);
+    for await (const chunk of await kube.logs(pod, { namespace, container, tailLines: LOG_LINES })) chunks.push(chunk);
     const lines = Buffer.concat(chunks).toString().trimEnd().split("\n");
     return lines.filter(Boolean).map((line) => `  ${container}  ${line}`);
   } catch (error) {

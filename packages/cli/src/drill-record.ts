@@ -9,7 +9,7 @@ import type { DrillProgress } from "@coracle/drill";
 import type { Counts, DrillRow, MarkRow } from "./dashboard/protocol.ts";
 import { type RowChanges, Rows } from "./dashboard/rows.ts";
 
-const slicesPerSecond = 10;
+const SLICES_PER_SECOND = 10;
 
 export class DrillRecord {
   readonly #file: string;
@@ -37,13 +37,13 @@ export class DrillRecord {
   progress({ slices, faults }: DrillProgress): void {
     const seconds = new Set<number>();
     for (const { atMs, reads, writes, failures } of slices) {
-      const n = Math.round((atMs * slicesPerSecond) / 1000);
+      const n = Math.round((atMs * SLICES_PER_SECOND) / 1000);
       this.#counts[n] = [reads, writes, failures];
-      seconds.add(Math.floor(n / slicesPerSecond));
+      seconds.add(Math.floor(n / SLICES_PER_SECOND));
     }
     const changes: Record<string, unknown> = {};
     for (const second of seconds)
-      changes[`second/${second}`] = this.#counts.slice(second * slicesPerSecond, (second + 1) * slicesPerSecond);
+      changes[`second/${second}`] = this.#counts.slice(second * SLICES_PER_SECOND, (second + 1) * SLICES_PER_SECOND);
     for (const [n, fault] of faults.entries()) changes[`mark/${n}`] = markOf(fault);
     // A fault that could not be injected is no longer among them.
     for (let n = faults.length; n < this.#marks; n++) changes[`mark/${n}`] = null;

@@ -1,11 +1,11 @@
 /** Manages faults from the command line. They are objects of the embedded cluster. */
-import { type Fault, type FaultSpec, type FaultStatus, faultApiVersion } from "@coracle/cluster/faults";
+import { FAULT_API_VERSION, type Fault, type FaultSpec, type FaultStatus } from "@coracle/cluster/faults";
 import { isKubeError, type KubeClient, resource } from "@coracle/kube";
 import { CliError } from "./errors.ts";
 
 type FaultObject = Readonly<Fault>;
 
-export const faults = resource<FaultObject>(faultApiVersion, "faults", { namespaced: false });
+export const faults = resource<FaultObject>(FAULT_API_VERSION, "faults", { namespaced: false });
 
 export interface FaultReport {
   readonly id: string;
@@ -27,14 +27,14 @@ export async function freeName(kube: KubeClient, kind: string): Promise<string> 
   return `${kind}-${number}`;
 }
 
-const settleMs = 30_000;
+const SETTLE_MS = 30_000;
 
 /**
  * Creates the fault, and resolves when it is in effect. If it can't be injected, removes it and rejects with CliError.
  */
 export async function inject(kube: KubeClient, id: string, spec: object): Promise<FaultReport> {
   await kube.create(faults, {
-    apiVersion: faultApiVersion,
+    apiVersion: FAULT_API_VERSION,
     kind: "Fault",
     metadata: { name: id },
     spec: spec as FaultSpec,
@@ -46,14 +46,14 @@ export async function inject(kube: KubeClient, id: string, spec: object): Promis
 }
 
 async function settled(kube: KubeClient, id: string): Promise<FaultReport> {
-  const signal = AbortSignal.timeout(settleMs);
+  const signal = AbortSignal.timeout(SETTLE_MS);
   const watch = kube.watch(faults, { fieldSelector: `metadata.name=${id}`, signal });
   for await (const event of watch) {
     const [fault] = event.type === "replaced" ? event.objects : [event.object];
     if (fault?.status?.phase !== undefined) return reportOf(fault);
   }
   throw new CliError(
-    `The fault ${id} has had no effect after ${settleMs / 1000} s. Clear it: coracle fault clear ${id}`,
+    `The fault ${id} has had no effect after ${SETTLE_MS / 1000} s. Clear it: coracle fault clear ${id}`,
   );
 }
 

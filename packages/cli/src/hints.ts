@@ -70,13 +70,13 @@ export function kubectlCommand({ home, context }: ClusterRef, env: Variables = p
  * in the user's own file.
  */
 function filesWith(context: string, { contextsFile }: Home, { KUBECONFIG = "" }: Variables): string {
-  if (context === embeddedContext) return KUBECONFIG;
+  if (context === EMBEDDED_CONTEXT) return KUBECONFIG;
   const hasNames = KUBECONFIG.startsWith(`${contextsFile}${delimiter}`);
   return hasNames ? [KUBECONFIG, userKubeconfig].join(delimiter) : userKubeconfig;
 }
 
 /** The only context of the embedded cluster's kubeconfig. */
-export const embeddedContext = "coracle";
+export const EMBEDDED_CONTEXT = "coracle";
 
 /** Whether `coracle env` prepared the shell. KUBECONFIG then only contains the embedded cluster. */
 export const isPrepared = ({ kubeconfig, contextsFile }: Home, env: Variables = process.env): boolean =>

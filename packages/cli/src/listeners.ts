@@ -3,8 +3,8 @@ import { readFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import { isTranslated, reach } from "@coracle/cluster/ports";
 
-const openingMs = 1_000;
-const pollMs = 50;
+const OPENING_MS = 1_000;
+const POLL_MS = 50;
 
 export interface HostPort {
   readonly host: string;
@@ -17,7 +17,7 @@ export interface HostPort {
  */
 export async function openAddress(host: string, port: number): Promise<HostPort | undefined> {
   if (!isTranslated(host)) return (await isListening(host, port)) ? { host, port } : undefined;
-  for (const deadline = performance.now() + openingMs; ; await delay(pollMs)) {
+  for (const deadline = performance.now() + OPENING_MS; ; await delay(POLL_MS)) {
     const actual = reach(host, port);
     if (actual || performance.now() > deadline) return actual;
   }
@@ -29,14 +29,14 @@ export async function openAddress(host: string, port: number): Promise<HostPort 
  * system can't tell (macOS). Waits up to a second, since the port may just be opening.
  */
 export async function isListening(host: string, port: number): Promise<boolean> {
-  for (const deadline = performance.now() + openingMs; ; await delay(pollMs)) {
+  for (const deadline = performance.now() + OPENING_MS; ; await delay(POLL_MS)) {
     const table = await readFile("/proc/net/tcp", "latin1").catch(() => undefined);
     if (table === undefined || listens(table, host, port)) return true;
     if (performance.now() > deadline) return false;
   }
 }
 
-const listening = "0A";
+const LISTENING = "0A";
 
 const hex = (value: number, digits: number): string => value.toString(16).toUpperCase().padStart(digits, "0");
 
@@ -50,9 +50,9 @@ export function listens(table: string, host: string, port: number): boolean {
     .reverse()
     .map((part) => hex(Number(part), 2))
     .join("");
-  return table.includes(` ${address}:${hex(port, 4)} 00000000:0000 ${listening} `);
+  return table.includes(` ${address}:${hex(port, 4)} 00000000:0000 ${LISTENING} `);
 }
 
 /** Whether a program listens on the port at all addresses. `table` may also contain /proc/net/tcp6. */
 export const listensEverywhere = (table: string, port: number): boolean =>
-  new RegExp(` 0+:${hex(port, 4)} 0+:0000 ${listening} `).test(table);
+  new RegExp(` 0+:${hex(port, 4)} 0+:0000 ${LISTENING} `).test(table);

@@ -39,7 +39,7 @@ export async function readManifests(path: string): Promise<Manifest[]> {
 }
 
 /** Files that lie beside manifests when the folder has settings or a drill. */
-const ofNodeJs = /^(package(-lock)?\.json|tsconfig.*\.json|pnpm-lock\.yaml)$/;
+const OF_NODE_JS = /^(package(-lock)?\.json|tsconfig.*\.json|pnpm-lock\.yaml)$/;
 
 async function objectsAt(path: string): Promise<Manifest[]> {
   const info = await stat(path).catch(() => undefined);
@@ -48,7 +48,7 @@ async function objectsAt(path: string): Promise<Manifest[]> {
   const names = await readdir(path);
   const kustomization = names.find((name) => /^(kustomization\.ya?ml|Kustomization)$/.test(name));
   if (kustomization) return kustomized(path, join(path, kustomization));
-  const files = names.filter((name) => /\.(ya?ml|json)$/.test(name) && !ofNodeJs.test(name)).sort();
+  const files = names.filter((name) => /\.(ya?ml|json)$/.test(name) && !OF_NODE_JS.test(name)).sort();
   return (await Promise.all(files.map((name) => readObjects(join(path, name))))).flat();
 }
 

@@ -11,7 +11,7 @@ export interface MetricsRule {
 
 export type Values = Readonly<Record<string, number>>;
 
-const timeoutMs = 3_000;
+const TIMEOUT_MS = 3_000;
 
 /** The values of the named metrics, by pod name. Pods that don't answer are omitted. */
 export async function metricsOf(
@@ -25,7 +25,7 @@ export async function metricsOf(
       const { name = "", namespace } = pod.metadata ?? {};
       const target = `${servesTls(pod, metricsPort) ? "https:" : ""}${name}:${metricsPort}`;
       const path = `/api/v1/namespaces/${namespace}/pods/${target}/proxy/metrics`;
-      const text = await kube.raw({ method: "GET", path, timeoutMs }).catch(() => "");
+      const text = await kube.raw({ method: "GET", path, timeoutMs: TIMEOUT_MS }).catch(() => "");
       return samplesOf(String(text), names).map((sample) => ({ ...sample, pod: about ? sample.labels[about] : name }));
     }),
   );

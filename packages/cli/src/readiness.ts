@@ -44,11 +44,11 @@ export function servicePending(service: Service, slices: readonly EndpointSlice[
  * different then. Such objects are only waited for briefly. If they are missing, this is reported, but the deployment
  * does not fail.
  */
-const optionalAnnotation = "coracle.dev/optional";
+const OPTIONAL_ANNOTATION = "coracle.dev/optional";
 
 export const optionalNote = (object: {
   readonly metadata?: { readonly annotations?: Readonly<Record<string, string>> };
-}): string | undefined => object.metadata?.annotations?.[optionalAnnotation];
+}): string | undefined => object.metadata?.annotations?.[OPTIONAL_ANNOTATION];
 
 const selectorText = (selector: Readonly<Record<string, string>>): string =>
   Object.entries(selector)

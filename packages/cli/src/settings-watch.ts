@@ -9,8 +9,8 @@ import type { Cluster, ClusterOptions } from "@coracle/cluster";
 import { readClusterConfig } from "./cluster-config.ts";
 
 /** Editors write a file in several steps. */
-const settleMs = 200;
-const pollMs = 500;
+const SETTLE_MS = 200;
+const POLL_MS = 500;
 
 /**
  * `note` gets what the user should know about the file, or undefined if everything in it applies. Returns the stop
@@ -26,7 +26,7 @@ export function watchSettings(
   const apply = async () => note(await applied(path, first, cluster));
   const unwatch = watchOrPoll(path, () => {
     clearTimeout(timer);
-    timer = setTimeout(() => void apply(), settleMs).unref();
+    timer = setTimeout(() => void apply(), SETTLE_MS).unref();
   });
   return () => {
     clearTimeout(timer);
@@ -43,7 +43,7 @@ function watchOrPoll(path: string, changed: () => void): () => void {
     watcher.on("error", () => watcher.close()); // the folder is gone
     return () => watcher.close();
   } catch {
-    watchFile(path, { persistent: false, interval: pollMs }, changed);
+    watchFile(path, { persistent: false, interval: POLL_MS }, changed);
     changed(); // polling only reports what happens after its first look
     return () => unwatchFile(path, changed);
   }

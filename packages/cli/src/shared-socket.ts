@@ -6,7 +6,7 @@ import { readFile } from "node:fs/promises";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { listens, listensEverywhere } from "./listeners.ts";
 
-export const addressAdvice =
+export const ADDRESS_ADVICE =
   "On the embedded cluster, a program that is not Node.js takes its port for all pods if it listens on 0.0.0.0. " +
   "Let it listen on its pod's address: a variable from the field status.podIP.";
 
@@ -25,7 +25,7 @@ export function sharedSocket(pods: readonly Pod[], table: string): string | unde
     );
     if (sharing.length < 2 || !listensEverywhere(table, port)) continue;
     const names = sharing.map(({ metadata }) => metadata?.name).join(", ");
-    return `one socket on all addresses answers at port ${port} for the pods ${names}. ${addressAdvice}`;
+    return `one socket on all addresses answers at port ${port} for the pods ${names}. ${ADDRESS_ADVICE}`;
   }
   return undefined;
 }

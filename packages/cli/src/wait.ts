@@ -27,7 +27,7 @@ const pauses = { firstMs: 100, growth: 1.15, longestMs: 500 };
  * the embedded cluster, a program that is not Node.js can listen on every pod's address, and pass the probes of replicas
  * that are about to crash.
  */
-const settleMs = 1_000;
+const SETTLE_MS = 1_000;
 /** How long to wait for optional parts once everything else is serving. This is enough for a small program to start. */
 const OPTIONAL_TIMEOUT_MS = 20_000;
 
@@ -83,7 +83,7 @@ async function waitFor(
     if (shared) return giveUp(shared);
     const containers = pods.flatMap(mustSettle).join();
     if (containers !== settling.containers) settling = { containers, since: performance.now() };
-    const isSettled = containers === "" || performance.now() - settling.since >= settleMs;
+    const isSettled = containers === "" || performance.now() - settling.since >= SETTLE_MS;
     const pending = unready ?? (isSettled ? undefined : "containers to stay up for a second");
     if (pending === undefined) return;
     if (pending !== last) report(pending);

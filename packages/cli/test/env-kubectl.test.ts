@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
 import { serverVersion } from "../../cluster/src/apiserver/version.ts";
-import { kubectlAdvice, kubectlRelease } from "../src/commands/env-kubectl.ts";
+import { KUBECTL_RELEASE, kubectlAdvice } from "../src/commands/env-kubectl.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kubectl advice-"));
 afterAll(() => rmSync(dir, { recursive: true }));
@@ -15,13 +15,13 @@ const put = (name: string): void => {
 };
 
 it("is the release that the embedded cluster follows", () =>
-  expect(serverVersion.gitVersion).toBe(`${kubectlRelease}+coracle`));
+  expect(serverVersion.gitVersion).toBe(`${KUBECTL_RELEASE}+coracle`));
 
 it("says how to get kubectl on this system, in lines that a shell skips, until it is there", () => {
   const linux = { path: "/none", platform: "linux", arch: "x64" };
   const lines = kubectlAdvice(dir, linux)?.split("\n") ?? [];
   expect(lines.every((line) => line.startsWith("#"))).toBe(true);
-  expect(lines.join()).toContain(`/${kubectlRelease}/bin/linux/amd64/kubectl`);
+  expect(lines.join()).toContain(`/${KUBECTL_RELEASE}/bin/linux/amd64/kubectl`);
   expect(kubectlAdvice(dir, { ...linux, platform: "darwin", arch: "arm64" })).toContain("/bin/darwin/arm64/kubectl");
   put("brew");
   expect(kubectlAdvice(dir, linux)).toContain("brew install kubectl");

@@ -161,5 +161,5 @@ const comment = `/**
  * \`?\` may be null (so that a zero is meant), \`~\` its fields stand in the parent, \`*\` a list, \`%\` a map from strings. Types: \`s\` string,
  * \`i\` integer, \`b\` boolean, \`y\` bytes, \`d\` double, \`@NAME\` a message. Written by scripts/wire-schema.mjs.
  */`;
-writeFileSync(output, `${comment}\nexport const wireSchema = \`\n${lines.join("\n")}\n\`;\n`);
+writeFileSync(output, `${comment}\nexport const WIRE_SCHEMA = \`\n${lines.join("\n")}\n\`;\n`);
 console.log(`${lines.length} messages`);

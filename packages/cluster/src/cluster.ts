@@ -38,15 +38,15 @@ import { loadPodStream } from "./streams/load.ts";
 import { type UndoStack, undoStack } from "./undo-stack.ts";
 import { workspacePrograms } from "./workspace-images.ts";
 
-export const apiPort = 6443;
+export const API_PORT = 6443;
 /** The port of the Service `kubernetes`. */
-const httpsPort = 443;
+const HTTPS_PORT = 443;
 
 /**
  * How much later DNS learns of changed endpoints. On a real node, the kubelet checks its containers once a second and
  * only then reports the address of a new pod.
  */
-const endpointDelayMs = 1000;
+const ENDPOINT_DELAY_MS = 1000;
 
 /** A running cluster. */
 export interface Cluster {
@@ -137,7 +137,7 @@ async function assemble(options: ResolvedOptions, undo: UndoStack): Promise<Clus
   const tokens = openTokens({ pki, registry, clock });
   const injection = openFaultInjection({ registry, clock, plan, dir: join(dir, "live/faults") });
   const images = { system: workspacePrograms(options.workspace), extra: options.images };
-  const apiServer = { host: plan.apiServer, port: apiPort };
+  const apiServer = { host: plan.apiServer, port: API_PORT };
   const apiForPods = { ...apiServer };
   const { issueToken } = tokens;
   const kubelet = openKubelet(options, base, { images, injection, issueToken, apiServer: apiForPods }, undo);
@@ -149,12 +149,12 @@ async function assemble(options: ResolvedOptions, undo: UndoStack): Promise<Clus
     plan,
     clock,
     ...apiServer,
-    secondPort: httpsPort,
+    secondPort: HTTPS_PORT,
     podStreams: loadPodStream,
     faults: injection.api,
   });
   undo.push(() => api.stop());
-  if (api.hasSecondPort) apiForPods.port = httpsPort;
+  if (api.hasSecondPort) apiForPods.port = HTTPS_PORT;
   await startNetwork(options, base, injection, undo);
   // Pods must end while the API still responds, so that leaders can release their Leases. This is registered before the
   // start, because the start may fail after it has started some pods.
@@ -243,7 +243,13 @@ function openKubelet(options: ResolvedOptions, base: Base, parts: KubeletParts, 
 async function startNetwork(options: ResolvedOptions, base: Base, injection: FaultInjection, undo: UndoStack) {
   const { registry, plan, pki, recordEvent } = base;
   const { dnsCacheSeconds: cacheSeconds, loopbackLoadBalancers } = options;
-  const dns = await startDns({ registry, plan, intercept: injection.dns, cacheSeconds, endpointDelayMs });
+  const dns = await startDns({
+    registry,
+    plan,
+    intercept: injection.dns,
+    cacheSeconds,
+    endpointDelayMs: ENDPOINT_DELAY_MS,
+  });
   undo.push(() => dns.stop());
   // A failure of the proxy's thread fails the start. Later it is only logged, since the API and the pods still work.
   let failure: Error | undefined;

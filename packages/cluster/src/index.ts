@@ -8,7 +8,8 @@
  * await cluster.stop();
  * ```
  */
-export { apiPort, type Cluster, startCluster } from "./cluster.ts";
+export { API_PORT, type Cluster, startCluster } from "./cluster.ts";
+export { apiPort } from "./deprecated.ts";
 export { ClusterError, type ClusterErrorCode } from "./errors.ts";
 export { FaultError, type FaultErrorCode } from "./faults/errors.ts";
 export type { Faults, ListedFault } from "./faults/faults.ts";

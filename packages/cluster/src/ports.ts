@@ -5,7 +5,7 @@ import { portsFolder } from "./network/ports/port-map.ts";
 import { actualAddress, translate } from "./network/ports/translate.ts";
 
 export { hasProc } from "./kubelet/process/proc.ts";
-export { isSingleAddress, singleAddressVariable } from "./network/ports/detect.ts";
+export { isSingleAddress, SINGLE_ADDRESS_VARIABLE } from "./network/ports/detect.ts";
 export { isTranslated } from "./network/ports/translate.ts";
 
 /**

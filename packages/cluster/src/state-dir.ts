@@ -31,7 +31,7 @@ export async function openStateDir(given: string | undefined): Promise<StateDir>
   return { path, isKept: true, release: await lockFolder(path) };
 }
 
-const sticky = 0o1000;
+const STICKY = 0o1000;
 
 /**
  * Denies other users of this machine access to the folder. It contains secrets, keys, and volumes to which any user
@@ -41,7 +41,7 @@ const sticky = 0o1000;
 async function makePrivate(path: string): Promise<void> {
   const { mode, uid } = await stat(path);
   const isOurs = uid === process.getuid?.();
-  if (isOurs && (mode & 0o077) !== 0 && (mode & sticky) === 0) await chmod(path, mode & 0o700);
+  if (isOurs && (mode & 0o077) !== 0 && (mode & STICKY) === 0) await chmod(path, mode & 0o700);
 }
 
 /**

@@ -31,11 +31,11 @@ export interface ClientOptions {
 
 export interface ConnectOptions extends ClientOptions, LoadOptions {}
 
-const defaultTimeoutMs = 10_000;
+const DEFAULT_TIMEOUT_MS = 10_000;
 const defaultBackoff: BackoffOptions = { minMs: 250, maxMs: 30_000 };
 /** A throttled call was certainly not executed, so it may be repeated this many times, within its deadline. */
-const maxThrottledAttempts = 5;
-const maxPages = 10_000;
+const MAX_THROTTLED_ATTEMPTS = 5;
+const MAX_PAGES = 10_000;
 
 const patchMediaTypes: Readonly<Record<PatchType, string>> = {
   merge: "application/merge-patch+json",
@@ -78,13 +78,13 @@ class RestClient implements KubeClient {
 
   async *pages<T extends KubeObject>(resource: Resource<T>, options: ListOptions = {}): AsyncGenerator<KubeList<T>> {
     let token: string | undefined;
-    for (let page = 0; page < maxPages; page++) {
+    for (let page = 0; page < MAX_PAGES; page++) {
       const list = await this.#page(resource, options, token);
       yield list;
       token = list.continue;
       if (token === undefined) return;
     }
-    throw new KubeError("protocol", `the list of ${resource.plural} has more than ${maxPages} pages`);
+    throw new KubeError("protocol", `the list of ${resource.plural} has more than ${MAX_PAGES} pages`);
   }
 
   /**
@@ -179,14 +179,14 @@ class RestClient implements KubeClient {
   ): Promise<KubeList<T>> {
     const items: T[] = [];
     let token: string | undefined;
-    for (let page = 0; page < maxPages; page++) {
+    for (let page = 0; page < MAX_PAGES; page++) {
       const timeoutMs = Math.max(1, endsAt - performance.now());
       const list = await this.#page(resource, { ...options, timeoutMs }, token);
       items.push(...list.items);
       token = list.continue;
       if (token === undefined) return { items, resourceVersion: list.resourceVersion, continue: undefined };
     }
-    throw new KubeError("protocol", `the list of ${resource.plural} has more than ${maxPages} pages`);
+    throw new KubeError("protocol", `the list of ${resource.plural} has more than ${MAX_PAGES} pages`);
   }
 
   async #page<T extends KubeObject>(
@@ -232,7 +232,7 @@ class RestClient implements KubeClient {
         return parseIfJson(body.toString("utf8")) as T;
       } catch (error) {
         const waitMs = throttledForMs(error);
-        if (waitMs === undefined || attempt >= maxThrottledAttempts || performance.now() + waitMs >= endsAt)
+        if (waitMs === undefined || attempt >= MAX_THROTTLED_ATTEMPTS || performance.now() + waitMs >= endsAt)
           throw error;
         if (!(await pause(waitMs, options.signal ?? new AbortController().signal))) throw error;
       }
@@ -251,7 +251,7 @@ function nameOf(object: KubeObject): string {
   throw new KubeError("bad-request", `the ${object.kind ?? "object"} has no metadata.name`);
 }
 
-const timeoutOf = ({ timeoutMs = defaultTimeoutMs }: CallOptions): number => timeoutMs;
+const timeoutOf = ({ timeoutMs = DEFAULT_TIMEOUT_MS }: CallOptions): number => timeoutMs;
 
 const bounds = (options: CallOptions) => ({ signal: options.signal, timeoutMs: timeoutOf(options) });
 

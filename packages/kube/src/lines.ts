@@ -1,8 +1,8 @@
 import { KubeError } from "./errors.ts";
 
 /** An object in etcd has at most about 1.5 MB, so a longer line than this can't be one. */
-const maxLineBytes = 8 * 1024 * 1024;
-const newline = 10;
+const MAX_LINE_BYTES = 8 * 1024 * 1024;
+const NEWLINE = 10;
 
 /**
  * Yields the JSON values of a newline-separated stream. An unfinished last line is dropped, because the connection
@@ -29,7 +29,7 @@ async function* lines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer>
   let sizeBytes = 0;
   for await (const chunk of chunks) {
     let start = 0;
-    for (let end = chunk.indexOf(newline); end >= 0; end = chunk.indexOf(newline, start)) {
+    for (let end = chunk.indexOf(NEWLINE); end >= 0; end = chunk.indexOf(NEWLINE, start)) {
       parts.push(chunk.subarray(start, end));
       yield Buffer.concat(parts);
       parts = [];
@@ -38,6 +38,7 @@ async function* lines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer>
     }
     parts.push(chunk.subarray(start));
     sizeBytes += chunk.length - start;
-    if (sizeBytes > maxLineBytes) throw new KubeError("protocol", `watch: a line is longer than ${maxLineBytes} bytes`);
+    if (sizeBytes > MAX_LINE_BYTES)
+      throw new KubeError("protocol", `watch: a line is longer than ${MAX_LINE_BYTES} bytes`);
   }
 }

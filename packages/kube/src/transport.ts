@@ -33,8 +33,8 @@ export interface Transport {
 }
 
 /** A page of large objects is many times smaller than this. Anything longer is refused instead of buffered. */
-const maxBodyBytes = 64 * 1024 * 1024;
-const maxConnections = 64;
+const MAX_BODY_BYTES = 64 * 1024 * 1024;
+const MAX_CONNECTIONS = 64;
 
 export function createTransport(connection: KubeConnection, userAgent: string): Transport {
   return new HttpTransport(connection, userAgent);
@@ -50,7 +50,7 @@ class HttpTransport implements Transport {
     this.#connection = connection;
     this.#base = parseServer(connection.server);
     this.#userAgent = userAgent;
-    const pool = { keepAlive: true, maxSockets: maxConnections, maxFreeSockets: 4 };
+    const pool = { keepAlive: true, maxSockets: MAX_CONNECTIONS, maxFreeSockets: 4 };
     this.#agent = this.#base.protocol === "https:" ? new HttpsAgent(pool) : new HttpAgent(pool);
   }
 
@@ -183,7 +183,8 @@ async function readAll(message: IncomingMessage): Promise<Buffer> {
   let sizeBytes = 0;
   for await (const part of message as AsyncIterable<Buffer>) {
     sizeBytes += part.length;
-    if (sizeBytes > maxBodyBytes) throw new KubeError("protocol", `the answer is longer than ${maxBodyBytes} bytes`);
+    if (sizeBytes > MAX_BODY_BYTES)
+      throw new KubeError("protocol", `the answer is longer than ${MAX_BODY_BYTES} bytes`);
     parts.push(part);
   }
   return parts.length === 1 && parts[0] ? parts[0] : Buffer.concat(parts);

@@ -5,7 +5,7 @@ import { dirname, resolve } from "node:path";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-const stickyBit = 0o1000;
+const STICKY_BIT = 0o1000;
 
 /**
  * Makes files and folders that this process creates from now on inaccessible to other users. In Kubernetes the group
@@ -28,7 +28,7 @@ export async function privateFolder(path: string, env: Environment = process.env
   if (full === homeFolder() || full === dirname(full)) return;
   const { mode, uid } = await stat(full);
   const isOwn = uid === process.getuid?.();
-  if (isOwn && (mode & stickyBit) === 0 && (mode & 0o077) !== 0) await chmod(full, mode & 0o700);
+  if (isOwn && (mode & STICKY_BIT) === 0 && (mode & 0o077) !== 0) await chmod(full, mode & 0o700);
 }
 
 /** A user that the system does not list has none, unless HOME is set. Some clusters run pods as such users. */

@@ -22,7 +22,7 @@ function takenAddress(error: unknown): RegExpExecArray | undefined {
   return undefined;
 }
 
-const listening = "0A";
+const LISTENING = "0A";
 
 /** The process that listens on a port, if the system lets this user see it. */
 function holderOf(port: number): string {
@@ -30,7 +30,7 @@ function holderOf(port: number): string {
     const lines = ["tcp", "tcp6"].flatMap((table) => readFileSync(`/proc/net/${table}`, "latin1").split("\n"));
     const rows = lines.map((line) => line.trim().split(/\s+/));
     const inodes = rows
-      .filter(([, local, , state]) => state === listening && Number.parseInt(local?.split(":")[1] ?? "", 16) === port)
+      .filter(([, local, , state]) => state === LISTENING && Number.parseInt(local?.split(":")[1] ?? "", 16) === port)
       .map((fields) => `socket:[${fields[9]}]`);
     const pid = readdirSync("/proc").find((name) => /^\d+$/.test(name) && hasOpen(name, inodes));
     if (pid === undefined) return "another user's program";

@@ -38,12 +38,12 @@ export function keepRoleLabel(options: RoleLabelOptions): { refresh(): void; sto
   return label;
 }
 
-const stopWithinMs = 2_000;
+const STOP_WITHIN_MS = 2_000;
 /**
  * How often the leader checks the labels. If two pods lead in quick succession, each may remove the other's word, and
  * the one that still leads corrects that here.
  */
-const lookEveryMs = 10_000;
+const POLL_MS = 10_000;
 
 class RoleLabel {
   readonly #options: RoleLabelOptions;
@@ -70,7 +70,7 @@ class RoleLabel {
       this.#want(this.#word());
     });
     if (this.#options.among === undefined) return;
-    this.#timer = setInterval(() => this.#reconcile(), lookEveryMs);
+    this.#timer = setInterval(() => this.#reconcile(), POLL_MS);
     this.#timer.unref();
   }
 
@@ -95,7 +95,7 @@ class RoleLabel {
     this.#unsubscribe();
     this.#isLeading = false;
     clearInterval(this.#timer);
-    const timer = setTimeout(() => this.#stopping.abort(), stopWithinMs);
+    const timer = setTimeout(() => this.#stopping.abort(), STOP_WITHIN_MS);
     this.#want(null);
     await this.#work;
     clearTimeout(timer);

@@ -11,7 +11,7 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { kubeLease } from "../src/election/access.ts";
 import { createElection } from "../src/election/election.ts";
-import { incarnationAnnotation } from "../src/election/lease.ts";
+import { INCARNATION_ANNOTATION } from "../src/election/lease.ts";
 import type { Election } from "../src/election/types.ts";
 import { keepRoleLabel } from "../src/role-label.ts";
 
@@ -87,7 +87,7 @@ describe("an election", () => {
     await until(() => b.observed?.holder === "pod-0" && c.observed?.holder === "pod-0", "followers that see it");
 
     const written = await a.annotate(() => ({ "in-sync": "pod-0,pod-1" }));
-    expect(written.annotations).toMatchObject({ "in-sync": "pod-0,pod-1", [incarnationAnnotation]: "pod-0" });
+    expect(written.annotations).toMatchObject({ "in-sync": "pod-0,pod-1", [INCARNATION_ANNOTATION]: "pod-0" });
     await until(() => b.observed?.annotations["in-sync"] === "pod-0,pod-1", "the annotation at a follower");
 
     const first = a.term;

@@ -9,7 +9,7 @@
  */
 import { crc32c } from "@node-rs/crc32";
 
-export const recordHeaderBytes = 20;
+export const RECORD_HEADER_BYTES = 20;
 
 export interface RecordHeader {
   readonly length: number;
@@ -18,18 +18,18 @@ export interface RecordHeader {
 }
 
 export function encodeRecord(index: number, undurable: number, payload: Uint8Array): Buffer {
-  const record = Buffer.allocUnsafe(recordHeaderBytes + payload.length);
+  const record = Buffer.allocUnsafe(RECORD_HEADER_BYTES + payload.length);
   record.writeUInt32LE(payload.length, 4);
   writeIndex(record, index, 8);
   record.writeUInt32LE(Math.min(undurable, 0xffff_ffff), 16);
-  record.set(payload, recordHeaderBytes);
+  record.set(payload, RECORD_HEADER_BYTES);
   record.writeUInt32LE(crc32c(record.subarray(4)), 0);
   return record;
 }
 
 /** Reads the header at `offset` without checking it; undefined if the buffer ends within it. */
 export function readHeader(buffer: Buffer, offset: number): RecordHeader | undefined {
-  if (offset + recordHeaderBytes > buffer.length) return undefined;
+  if (offset + RECORD_HEADER_BYTES > buffer.length) return undefined;
   return {
     length: buffer.readUInt32LE(offset + 4),
     index: readIndex(buffer, offset + 8),
@@ -41,7 +41,7 @@ export function readHeader(buffer: Buffer, offset: number): RecordHeader | undef
 export function verifyRecord(buffer: Buffer, offset: number, index: number): RecordHeader | undefined {
   const header = readHeader(buffer, offset);
   if (header?.index !== index) return undefined;
-  const end = offset + recordHeaderBytes + header.length;
+  const end = offset + RECORD_HEADER_BYTES + header.length;
   if (end > buffer.length) return undefined;
   return buffer.readUInt32LE(offset) === crc32c(buffer.subarray(offset + 4, end)) ? header : undefined;
 }

@@ -1,8 +1,8 @@
 /** Recovers one segment: finds where each record starts, and whether what follows the last good one may be cut. */
-import { readHeader, recordHeaderBytes, verifyRecord } from "./record.ts";
+import { RECORD_HEADER_BYTES, readHeader, verifyRecord } from "./record.ts";
 
 /** An offset is remembered about every so many bytes. Reads start at the nearest one and scan forward. */
-export const markEveryBytes = 16_384;
+export const MARK_EVERY_BYTES = 16_384;
 
 /** Where record `index` starts in its segment. */
 export interface Mark {
@@ -30,8 +30,8 @@ export function scanSegment(buffer: Buffer, start: number, firstIndex: number): 
   let offset = start;
   let index = firstIndex;
   for (let header = verifyRecord(buffer, offset, index); header; header = verifyRecord(buffer, offset, index)) {
-    if (offset - (marks.at(-1)?.offset ?? -markEveryBytes) >= markEveryBytes) marks.push({ index, offset });
-    offset += recordHeaderBytes + header.length;
+    if (offset - (marks.at(-1)?.offset ?? -MARK_EVERY_BYTES) >= MARK_EVERY_BYTES) marks.push({ index, offset });
+    offset += RECORD_HEADER_BYTES + header.length;
     index += 1;
   }
   return { nextIndex: index, end: offset, marks, tail: judgeTail(buffer, offset, index) };
@@ -49,8 +49,8 @@ const isZero = (bytes: Buffer): boolean => bytes.every((byte) => byte === 0);
 function acknowledgedLater(buffer: Buffer, from: number, lost: number): boolean {
   // First check whether the index in the header is possible at all, which is cheap to do at every byte. Only then
   // compute the checksum.
-  const highest = lost + Math.ceil((buffer.length - from) / recordHeaderBytes) + 1;
-  for (let offset = from; offset + recordHeaderBytes <= buffer.length; offset++) {
+  const highest = lost + Math.ceil((buffer.length - from) / RECORD_HEADER_BYTES) + 1;
+  for (let offset = from; offset + RECORD_HEADER_BYTES <= buffer.length; offset++) {
     const header = readHeader(buffer, offset);
     if (!header || header.index <= lost || header.index > highest) continue;
     if (header.index - header.undurable > lost && verifyRecord(buffer, offset, header.index)) return true;

@@ -3,11 +3,11 @@ import { constants, write } from "node:fs";
 import { type FileHandle, open, rm, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { WalError } from "./errors.ts";
-import { readHeader, readIndex, recordHeaderBytes, verifyRecord, writeIndex } from "./record.ts";
-import { type Mark, markEveryBytes, scanSegment } from "./scan.ts";
+import { RECORD_HEADER_BYTES, readHeader, readIndex, verifyRecord, writeIndex } from "./record.ts";
+import { MARK_EVERY_BYTES, type Mark, scanSegment } from "./scan.ts";
 
 const magic = Buffer.from("CORACLE1", "latin1");
-const segmentHeaderBytes = 16;
+const SEGMENT_HEADER_BYTES = 16;
 
 /**
  * With this flag, a write is durable when it returns. Writing and syncing are one call, and so one trip to a thread
@@ -69,7 +69,7 @@ export class Segment {
   static async create(dir: string, firstIndex: number, reserveBytes = 0): Promise<Segment> {
     const path = join(dir, segmentName(firstIndex));
     const file = await open(path, CREATE, 0o600);
-    const header = Buffer.alloc(segmentHeaderBytes);
+    const header = Buffer.alloc(SEGMENT_HEADER_BYTES);
     header.set(magic);
     writeIndex(header, firstIndex, 8);
     try {
@@ -81,7 +81,16 @@ export class Segment {
       await rm(path, { force: true });
       throw error;
     }
-    return new Segment(file, path, firstIndex, firstIndex, segmentHeaderBytes, [], segmentHeaderBytes, reserveBytes);
+    return new Segment(
+      file,
+      path,
+      firstIndex,
+      firstIndex,
+      SEGMENT_HEADER_BYTES,
+      [],
+      SEGMENT_HEADER_BYTES,
+      reserveBytes,
+    );
   }
 
   /**
@@ -111,7 +120,7 @@ export class Segment {
   async scan(): Promise<void> {
     if (this.#isScanned) return;
     this.#scanning ??= this.#window(0, this.end).then((bytes) => {
-      const { nextIndex, end, marks, tail } = scanSegment(bytes, segmentHeaderBytes, this.firstIndex);
+      const { nextIndex, end, marks, tail } = scanSegment(bytes, SEGMENT_HEADER_BYTES, this.firstIndex);
       if (tail !== "clean" || nextIndex !== this.nextIndex)
         throw corrupt(this.path, end, `record ${nextIndex} is unreadable, or a segment file is missing after it`);
       [this.end, this.#marks, this.#isScanned] = [end, marks, true];
@@ -126,14 +135,14 @@ export class Segment {
     reserveBytes: number,
   ): Promise<Segment | undefined> {
     const bytes = await file.readFile();
-    if (bytes.length < segmentHeaderBytes && mayBeTorn) {
+    if (bytes.length < SEGMENT_HEADER_BYTES && mayBeTorn) {
       await file.close();
       return undefined;
     }
     if (!bytes.subarray(0, magic.length).equals(magic)) throw corrupt(path, 0, "it does not begin as a log segment");
     const firstIndex = readIndex(bytes, 8);
     if (basename(path) !== segmentName(firstIndex)) throw corrupt(path, 8, "its name and its first index differ");
-    const scan = scanSegment(bytes, segmentHeaderBytes, firstIndex);
+    const scan = scanSegment(bytes, SEGMENT_HEADER_BYTES, firstIndex);
     if (scan.tail === "corrupt" || (scan.tail === "torn" && !mayBeTorn))
       throw corrupt(path, scan.end, `record ${scan.nextIndex} is unreadable although it had been acknowledged`);
     if (scan.tail === "torn") {
@@ -206,16 +215,16 @@ export class Segment {
   async read(from: number, maxBytes: number): Promise<Uint8Array[]> {
     if (!this.#isScanned) await this.scan();
     const start = await this.#offsetOf(from);
-    let window = await this.#window(start, maxBytes + recordHeaderBytes);
-    const firstBytes = recordHeaderBytes + (readHeader(window, 0)?.length ?? 0);
+    let window = await this.#window(start, maxBytes + RECORD_HEADER_BYTES);
+    const firstBytes = RECORD_HEADER_BYTES + (readHeader(window, 0)?.length ?? 0);
     if (firstBytes > window.length) window = await this.#window(start, firstBytes);
     const payloads: Uint8Array[] = [];
     for (let at = 0; from + payloads.length < this.nextIndex; ) {
-      const end = at + recordHeaderBytes + (readHeader(window, at)?.length ?? window.length);
+      const end = at + RECORD_HEADER_BYTES + (readHeader(window, at)?.length ?? window.length);
       if (end > window.length && payloads.length > 0) break;
       const header = verifyRecord(window, at, from + payloads.length);
       if (!header) throw corrupt(this.path, start + at, `record ${from + payloads.length} is unreadable`);
-      payloads.push(window.subarray(at + recordHeaderBytes, end));
+      payloads.push(window.subarray(at + RECORD_HEADER_BYTES, end));
       at = end;
     }
     return payloads;
@@ -244,7 +253,7 @@ export class Segment {
       if ((this.#marks[middle] as Mark).index <= index) low = middle + 1;
       else high = middle;
     }
-    return this.#marks[low - 1] ?? { index: this.firstIndex, offset: segmentHeaderBytes };
+    return this.#marks[low - 1] ?? { index: this.firstIndex, offset: SEGMENT_HEADER_BYTES };
   }
 
   /**
@@ -254,18 +263,18 @@ export class Segment {
   async #offsetOf(index: number): Promise<number> {
     if (index === this.nextIndex) return this.end;
     const mark = this.#before(index);
-    const window = await this.#window(mark.offset, markEveryBytes + recordHeaderBytes);
+    const window = await this.#window(mark.offset, MARK_EVERY_BYTES + RECORD_HEADER_BYTES);
     let at = 0;
     for (let passed = mark.index; passed < index; passed++) {
       const header = readHeader(window, at);
       if (!header) throw corrupt(this.path, mark.offset + at, `record ${passed} is unreadable`);
-      at += recordHeaderBytes + header.length;
+      at += RECORD_HEADER_BYTES + header.length;
     }
     return mark.offset + at;
   }
 
   #advance(recordBytes: number): void {
-    if (this.end - (this.#marks.at(-1)?.offset ?? -markEveryBytes) >= markEveryBytes)
+    if (this.end - (this.#marks.at(-1)?.offset ?? -MARK_EVERY_BYTES) >= MARK_EVERY_BYTES)
       this.#marks.push({ index: this.nextIndex, offset: this.end });
     this.end += recordBytes;
     this.nextIndex += 1;

@@ -12,14 +12,14 @@ import { encodeRecord } from "./record.ts";
 import { Segment } from "./segment.ts";
 import type { Wal, WalOptions } from "./types.ts";
 
-const mebibyte = 1 << 20;
+const MEBIBYTE = 1 << 20;
 
 /**
  * Opens the log in a folder and recovers it: a torn tail is cut. Rejects with WalError `corrupt` (an acknowledged
  * record is unreadable; nothing was changed), or `locked` (another process uses the folder).
  */
 export async function openWal(options: WalOptions): Promise<Wal> {
-  const { dir, segmentBytes = 64 * mebibyte, maxRecordBytes = 64 * mebibyte } = options;
+  const { dir, segmentBytes = 64 * MEBIBYTE, maxRecordBytes = 64 * MEBIBYTE } = options;
   const { onFull = () => {}, retryMs = 250, reserveBytes = 0, scansLazily = false } = options;
   await mkdir(dir, { recursive: true, mode: 0o700 });
   const unlock = await lockFolder(dir);

@@ -40,11 +40,11 @@ export interface Drawing {
 
 export const markLines = ["Fault", "Noticed", "Elected", "First write"] as const;
 
-const sliceMs = 100;
+const SLICE_MS = 100;
 /** While a drill runs, the axis is never shorter, so that it does not jump at the beginning. */
-const shortestMs = 20_000;
-const pixelsPerPoint = 2;
-const pixelsPerTime = 70;
+const MIN_MS = 20_000;
+const PIXELS_PER_POINT = 2;
+const PIXELS_PER_TIME = 70;
 const steps = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1_800, 3_600];
 
 export function drawingOf(
@@ -55,11 +55,11 @@ export function drawingOf(
 ): Drawing {
   const slices = seconds.flatMap(([, counts]) => counts);
   const startMs = Number(seconds[0]?.[0] ?? 0) * 1_000;
-  const lengthMs = Math.max(isFinished ? sliceMs : shortestMs, slices.length * sliceMs);
+  const lengthMs = Math.max(isFinished ? SLICE_MS : MIN_MS, slices.length * SLICE_MS);
   const width = size.width - size.left;
   const bottom = size.height - size.bottom;
   const x = (ms: number): number => round(size.left + ((ms - startMs) / lengthMs) * width);
-  const points = joined(slices, Math.max(1, Math.ceil(lengthMs / sliceMs / (width / pixelsPerPoint))));
+  const points = joined(slices, Math.max(1, Math.ceil(lengthMs / SLICE_MS / (width / PIXELS_PER_POINT))));
   const highest = roundUp(Math.max(1, ...points.map(({ reads, writes }) => reads + writes)));
   const y = (perSecond: number): number => round(bottom - (perSecond / highest) * (bottom - size.top));
   const xOf = ({ fromMs, toMs }: Point): number => x(startMs + (fromMs + toMs) / 2);
@@ -107,8 +107,8 @@ function joined(slices: readonly Counts[], step: number): Point[] {
   for (let at = 0; at < slices.length; at += step) {
     const part = slices.slice(at, at + step);
     const rate = (n: 0 | 1 | 2): number =>
-      (part.reduce((sum, counts) => sum + counts[n], 0) * 1_000) / (part.length * sliceMs);
-    const [fromMs, toMs] = [at * sliceMs, (at + part.length) * sliceMs];
+      (part.reduce((sum, counts) => sum + counts[n], 0) * 1_000) / (part.length * SLICE_MS);
+    const [fromMs, toMs] = [at * SLICE_MS, (at + part.length) * SLICE_MS];
     points.push({ fromMs, toMs, reads: rate(0), writes: rate(1), failures: rate(2) });
   }
   return points;
@@ -126,7 +126,7 @@ function roundUp(value: number): number {
 }
 
 function timesOf(startMs: number, lengthMs: number, width: number): number[] {
-  const step = (steps.find((each) => (each * 1_000 * width) / lengthMs >= pixelsPerTime) ?? 7_200) * 1_000;
+  const step = (steps.find((each) => (each * 1_000 * width) / lengthMs >= PIXELS_PER_TIME) ?? 7_200) * 1_000;
   const first = Math.ceil(startMs / step) * step;
   // The last time would be cut off at the edge.
   return Array.from({ length: Math.ceil((startMs + lengthMs - first) / step) }, (_, n) => first + n * step);

@@ -9,8 +9,8 @@ export interface AxisValue {
   readonly isFinished: boolean;
 }
 
-const lineHeight = 18;
-const layout = { height: 240, left: 72, top: markLines.length * lineHeight + 10, bottom: 20 } as const;
+const LINE_HEIGHT = 18;
+const layout = { height: 240, left: 72, top: markLines.length * LINE_HEIGHT + 10, bottom: 20 } as const;
 
 export function axis(): Part<AxisValue> {
   const element = h("div", { class: "axis" });
@@ -34,7 +34,7 @@ export function axis(): Part<AxisValue> {
 function drawn(drawing: Drawing, size: Size): SVGElement {
   const { width, height, left, top } = size;
   const bottom = height - size.bottom;
-  const yOf = (line: number): number => (line + 0.5) * lineHeight;
+  const yOf = (line: number): number => (line + 0.5) * LINE_HEIGHT;
   const text = (x: number, y: number, label: string, name = ""): SVGElement =>
     svg("text", { x, y, class: name }, label);
   const across = (y: number, name: string): SVGElement => svg("path", { class: name, d: `M${left},${y}H${width}` });
@@ -67,16 +67,16 @@ function drawn(drawing: Drawing, size: Size): SVGElement {
   );
 }
 
-const letterWidth = 6.6;
-const gap = 8;
+const LETTER_WIDTH = 6.6;
+const GAP = 8;
 
 /** The names of the faults, where there is room for them. */
 function labels({ marks }: Drawing, { width }: Size) {
   const faults = marks.filter(({ label }) => label !== undefined);
   return faults.flatMap(({ x, label = "" }, n) => {
-    const wide = label.length * letterWidth + 2 * gap;
+    const wide = label.length * LETTER_WIDTH + 2 * GAP;
     const before = faults[n - 1]?.x ?? 0;
-    if (x + wide < (faults[n + 1]?.x ?? width)) return [{ x: x + gap, label, anchor: "start" }];
-    return x - wide > before && n === faults.length - 1 ? [{ x: x - gap, label, anchor: "end" }] : [];
+    if (x + wide < (faults[n + 1]?.x ?? width)) return [{ x: x + GAP, label, anchor: "start" }];
+    return x - wide > before && n === faults.length - 1 ? [{ x: x - GAP, label, anchor: "end" }] : [];
   });
 }

@@ -1,8 +1,8 @@
 /** The connection to the server: a stream of changes, and calls. */
 import type { Message } from "../../src/dashboard/protocol.ts";
 
-const retryMs = 1_000;
-const slot = "coracle-key";
+const RETRY_MS = 1_000;
+const SLOT = "coracle-key";
 
 /**
  * The key is in the address that the command prints, after the `#`. It is kept for this tab only, and removed from the
@@ -11,10 +11,10 @@ const slot = "coracle-key";
 export function takeKey(): string {
   const given = location.hash.slice(1);
   if (given) {
-    sessionStorage.setItem(slot, given);
+    sessionStorage.setItem(SLOT, given);
     history.replaceState(null, "", location.pathname + location.search);
   }
-  return sessionStorage.getItem(slot) ?? "";
+  return sessionStorage.getItem(SLOT) ?? "";
 }
 
 export interface Listener {
@@ -71,7 +71,7 @@ export class Connection {
       }
       if (signal.aborted) return;
       this.#listener.lost("This page has lost its server. If it stays away, coracle dashboard prints a new address.");
-      await new Promise((resolve) => setTimeout(resolve, retryMs));
+      await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
     }
   }
 }

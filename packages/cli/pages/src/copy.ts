@@ -1,7 +1,7 @@
 /** A command with a button that copies it. */
 import { h, type Part, text } from "./dom.ts";
 
-const thanksMs = 1_500;
+const CONFIRMATION_MS = 1_500;
 
 export function command(): Part<string> {
   const code = h("code");
@@ -13,7 +13,7 @@ export function command(): Part<string> {
   const run = async (): Promise<void> => {
     await navigator.clipboard.writeText(code.textContent ?? "");
     text(copy, "Copied");
-    setTimeout(() => text(copy, "Copy"), thanksMs);
+    setTimeout(() => text(copy, "Copy"), CONFIRMATION_MS);
   };
   return { element: h("div", { class: "command" }, code, copy), show: (value) => text(code, value) };
 }

@@ -1,7 +1,7 @@
 /** The crown on the leader's card. There is only one, and it moves when the lead does. */
 import { svg } from "./dom.ts";
 
-const moveMs = 500;
+const MOVE_MS = 500;
 const stillness = matchMedia("(prefers-reduced-motion: reduce)");
 
 export class Crown {
@@ -21,6 +21,6 @@ export class Crown {
     const now = this.#element.getBoundingClientRect();
     if (!this.#last || stillness.matches) return;
     const from = `translate(${this.#last.x - now.x}px, ${this.#last.y - now.y}px)`;
-    this.#element.animate([{ transform: from }, { transform: "none" }], { duration: moveMs, easing: "ease-in-out" });
+    this.#element.animate([{ transform: from }, { transform: "none" }], { duration: MOVE_MS, easing: "ease-in-out" });
   }
 }

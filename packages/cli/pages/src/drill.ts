@@ -12,7 +12,7 @@ export interface DrillCalls {
   end(): Promise<void>;
 }
 
-const explanation =
+const EXPLANATION =
   "Clients read and write while a fault is injected. Then the drill checks that nothing acknowledged was lost.";
 
 export function drill(calls: DrillCalls): Part<State> {
@@ -65,7 +65,7 @@ export function drill(calls: DrillCalls): Part<State> {
       text(button, isRunning ? "Stop" : "Start");
       select.disabled = isRunning;
       attribute(verdict, "data-state", row?.state);
-      text(verdict, row ? capital(row.text) : explanation);
+      text(verdict, row ? capital(row.text) : EXPLANATION);
       text(about, row ? aboutText(row) : "");
       const faults = state.many("mark").map(([, mark]) => mark);
       const seconds = state.many("second");

@@ -5,7 +5,7 @@ import { clock } from "./format.ts";
 import type { State } from "./state.ts";
 
 /** How close to the end the reader must be for the list to follow new lines. */
-const nearPixels = 40;
+const NEAR_PIXELS = 40;
 
 export function feed(): Part<State> {
   const list = h("ol", { tabindex: "0", "aria-label": "Events and logs" });
@@ -15,7 +15,7 @@ export function feed(): Part<State> {
   const empty = h("p", { class: "muted" }, "Nothing yet.");
   let all: readonly FeedLine[] = [];
   const draw = (): void => {
-    const isAtEnd = list.scrollHeight - list.scrollTop - list.clientHeight < nearPixels;
+    const isAtEnd = list.scrollHeight - list.scrollTop - list.clientHeight < NEAR_PIXELS;
     const words = search.value.toLowerCase();
     const shown = all.filter(
       ({ kind, from, text: said }) =>

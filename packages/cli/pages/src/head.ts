@@ -3,7 +3,7 @@ import type { GroupRow } from "../../src/dashboard/protocol.ts";
 import { attribute, h, type Part, Parts, text } from "./dom.ts";
 import type { State } from "./state.ts";
 
-const welcome = "Nothing runs on this cluster yet. Bring a system up: coracle up kvstore";
+const WELCOME = "Nothing runs on this cluster yet. Bring a system up: coracle up kvstore";
 
 export function head(choose: (group: string) => void): Part<State> {
   const tabs = h("nav", { "aria-label": "Systems" });
@@ -24,7 +24,7 @@ export function head(choose: (group: string) => void): Part<State> {
       parts.show(groups.map((group) => [group.id, group]));
       const { state: word, text: sentence } = state.one("health") ?? { state: "waiting", text: "Connecting…" };
       const isEmpty = state.one("groups") !== undefined && groups.length === 0 && word !== "ill";
-      text(health, isEmpty ? welcome : sentence);
+      text(health, isEmpty ? WELCOME : sentence);
       attribute(health, "data-state", word);
       text(notice, state.notice);
       document.title = `${word === "well" ? "" : "! "}${groups.find(({ id }) => id === view)?.title ?? "Coracle"}`;

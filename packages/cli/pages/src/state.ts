@@ -1,7 +1,7 @@
 /** Everything that the server has sent: the newest row of each key, and the newest lines. */
 import type { FeedLine, ManyRows, Message, SingleRows } from "../../src/dashboard/protocol.ts";
 
-const keptLines = 400;
+const KEPT_LINES = 400;
 const order = new Intl.Collator("en", { numeric: true });
 
 export class State {
@@ -22,7 +22,7 @@ export class State {
       // The pods' lines arrive in any order.
       this.#lines = [...this.#lines, ...lines]
         .sort((a, b) => (a.at < b.at ? -1 : a.at > b.at ? 1 : 0))
-        .slice(-keptLines);
+        .slice(-KEPT_LINES);
   }
 
   /** Call this before a new connection, which sends everything again. */

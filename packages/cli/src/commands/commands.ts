@@ -11,7 +11,7 @@ const variant: CommandOption = {
 };
 
 /** Only the names are listed here. The faults themselves are loaded when a drill runs. */
-const faults = `kill, kill-pod, delete, partition, minority, one-way, pause, restart, scale, resize, outage, wipe, heavy, reshard; \
+const FAULTS = `kill, kill-pod, delete, partition, minority, one-way, pause, restart, scale, resize, outage, wipe, heavy, reshard; \
 on the embedded cluster also api-away, api-hang, api-conflict, api-gone, api-lost-answer, watch-drop, dns-away, clock-forward, clock-back, disk-full, disk-slow`;
 
 export const commands: readonly CommandRow[] = [
@@ -81,7 +81,7 @@ export const commands: readonly CommandRow[] = [
       context,
       {
         flags: "--fault <names>",
-        description: `several by commas or repetition (default kill): ${faults}`,
+        description: `several by commas or repetition (default kill): ${FAULTS}`,
         isList: true,
       },
       { flags: "--repeat <count>", description: "how often to inject each fault (default 1)" },

@@ -25,7 +25,7 @@ import { drillLine } from "../drill-line.ts";
 import { drillPluginOf, startRemedy } from "../drill-plugin.ts";
 import { DrillRecord } from "../drill-record.ts";
 import { CliError } from "../errors.ts";
-import { noVerdict } from "../exit-codes.ts";
+import { NO_VERDICT } from "../exit-codes.ts";
 import { drillName } from "../fault-names.ts";
 import { findDeployment } from "../find-deployment.ts";
 import type { ClusterRef } from "../hints.ts";
@@ -75,10 +75,10 @@ export async function drill(
     record.end(isOpen ? undefined : broken, broken.join(" ") || done.verdict);
     const files = await writeReport(done, (options.out as string | undefined) ?? join(home.dir, "drills"));
     output.result(done.report, () => `${done.summary}\n\nReport  ${files.join("\n        ")}`);
-    if (broken.length > 0 || isOpen) process.exitCode = isOpen ? noVerdict : 1;
+    if (broken.length > 0 || isOpen) process.exitCode = isOpen ? NO_VERDICT : 1;
   } catch (error) {
     record.end(undefined, (error as Error).message);
-    if (isDrillError(error, "unreachable")) throw new CliError(error.message, { exitCode: noVerdict });
+    if (isDrillError(error, "unreachable")) throw new CliError(error.message, { exitCode: NO_VERDICT });
     // After the first fault, a wait in vain is in the report instead.
     if (isDrillError(error, "not-settled") && system.folder !== undefined && !isScenarioPlugin(plugin))
       throw new CliError(`${error.message}\n${startRemedy(system)}`);

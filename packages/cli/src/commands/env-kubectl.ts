@@ -4,7 +4,7 @@ import { delimiter, join } from "node:path";
 import { quoted } from "../hints.ts";
 
 /** The version of Kubernetes that the embedded cluster follows. */
-export const kubectlRelease = "v1.36.0";
+export const KUBECTL_RELEASE = "v1.36.0";
 
 interface Machine {
   readonly path: string;
@@ -28,7 +28,7 @@ export function kubectlAdvice(homeDir: string, machine: Machine = thisMachine())
 
 /** The instructions of https://kubernetes.io/docs/tasks/tools/ for an installation without root. */
 function fromItsMakers(folder: string, { platform, arch }: Machine): string[] {
-  const file = `https://dl.k8s.io/release/${kubectlRelease}/bin/${platform}/${arch === "x64" ? "amd64" : arch}/kubectl`;
+  const file = `https://dl.k8s.io/release/${KUBECTL_RELEASE}/bin/${platform}/${arch === "x64" ? "amd64" : arch}/kubectl`;
   const check = platform === "darwin" ? "shasum -a 256 -c" : "sha256sum -c";
   return [
     `mkdir -p ${quoted(folder)} && cd ${quoted(folder)} && curl -fLO ${file} &&`,

@@ -11,9 +11,9 @@ import { type Summary, summarize, summaryText } from "../summary.ts";
 import { findSystem, systemNames } from "../systems.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
 
-const pauseMs = 2_000;
+const PAUSE_MS = 2_000;
 /** Moves to the top of the terminal and clears it. */
-const clear = "\u001b[H\u001b[J";
+const CLEAR = "\u001b[H\u001b[J";
 
 /** Shows one system, or every system and known folder that has pods on the cluster. With `--watch`, again and again until Ctrl-C. */
 export async function status(
@@ -30,12 +30,12 @@ export async function status(
       const summaries =
         name === undefined ? await allSummaries(kube, clusterRef) : await summariesOf(kube, name, clusterRef);
       const inForce = isWatching && context === undefined ? await faultsInForce(kube) : "";
-      const start = isWatching && process.stdout.isTTY ? clear : "";
+      const start = isWatching && process.stdout.isTTY ? CLEAR : "";
       output.result(
         name === undefined ? summaries : summaries[0],
         () => `${start}${text(summaries, name, sameCluster(context))}${inForce}`,
       );
-      if (isWatching) await delay(pauseMs);
+      if (isWatching) await delay(PAUSE_MS);
     } while (isWatching);
   } finally {
     kube.close();

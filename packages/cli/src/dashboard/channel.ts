@@ -4,9 +4,9 @@ import type { FeedLine, Message } from "./protocol.ts";
 import { type RowChanges, Rows } from "./rows.ts";
 
 /** Changes are collected for this long. */
-const batchMs = 100;
+const BATCH_MS = 100;
 /** How many lines a new page gets, and how many are sent at once. If there are more, the older ones are left out. */
-const keptLines = 400;
+const KEPT_LINES = 400;
 /** A page that has not read this much is disconnected. It connects again and gets the newest state. */
 const MAX_BEHIND_BYTES = 4 << 20;
 
@@ -35,7 +35,7 @@ export class Channel {
 
   publish(line: Omit<FeedLine, "id">): void {
     this.#news.push({ id: this.#count++, ...line });
-    if (this.#news.length > 2 * keptLines) this.#news = this.#news.slice(-keptLines);
+    if (this.#news.length > 2 * KEPT_LINES) this.#news = this.#news.slice(-KEPT_LINES);
     this.#plan();
   }
 
@@ -47,14 +47,14 @@ export class Channel {
   }
 
   #plan(): void {
-    this.#timer ??= setTimeout(() => this.#send(), batchMs);
+    this.#timer ??= setTimeout(() => this.#send(), BATCH_MS);
   }
 
   #send(): void {
     this.#timer = undefined;
-    const lines = this.#news.slice(-keptLines);
+    const lines = this.#news.slice(-KEPT_LINES);
     const text = lineOf({ rows: this.#changes, lines });
-    this.#lines = [...this.#lines, ...lines].slice(-keptLines);
+    this.#lines = [...this.#lines, ...lines].slice(-KEPT_LINES);
     this.#changes = {};
     this.#news = [];
     for (const page of this.#pages)

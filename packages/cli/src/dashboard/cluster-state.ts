@@ -9,7 +9,7 @@ import { isCut } from "./cards.ts";
 import { Followed } from "./followed.ts";
 
 const policies = resource<NetworkPolicy>("networking.k8s.io/v1", "networkpolicies");
-const askAgainMs = 1_000;
+const RETRY_MS = 1_000;
 
 interface Listener {
   readonly changed: () => void;
@@ -96,7 +96,7 @@ export class ClusterState {
       this.#begun();
       this.#changed();
     }
-    if (problem !== undefined) this.#timer = setTimeout(() => void this.#doubt(), askAgainMs);
+    if (problem !== undefined) this.#timer = setTimeout(() => void this.#doubt(), RETRY_MS);
   }
 }
 

@@ -12,7 +12,7 @@ import { folderGroups, type Group, type Members, membersOf, systemGroups, wanted
 import type { GroupRow } from "./protocol.ts";
 import { View } from "./view.ts";
 
-const collectMs = 50;
+const COLLECT_MS = 50;
 const MAX_SECONDS = 86_400;
 
 export class Dashboard {
@@ -45,7 +45,7 @@ export class Dashboard {
     this.#drill = new DrillStart(clusterRef);
     this.#state = new ClusterState(kube, clusterRef.context === undefined, {
       changed: () => {
-        this.#timer ??= setTimeout(() => this.#update(), collectMs);
+        this.#timer ??= setTimeout(() => this.#update(), COLLECT_MS);
       },
       event: (event) => {
         for (const view of this.#views.values()) view.publish(event);

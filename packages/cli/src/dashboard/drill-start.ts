@@ -11,11 +11,11 @@ import type { DrillChoice } from "./protocol.ts";
 
 const program = join(programsRoot, "packages/cli/bin/coracle.js");
 /** Few, since the browser needs this machine too. */
-const clients = 4;
+const CLIENTS = 4;
 
 const wordsOf = (system: string, fault: string): readonly string[] => [
   ...["drill", system, "--fault", fault],
-  ...["--clients", String(clients)],
+  ...["--clients", String(CLIENTS)],
 ];
 
 export async function drillChoice(system: System, clusterRef: ClusterRef): Promise<DrillChoice> {

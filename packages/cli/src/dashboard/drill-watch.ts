@@ -4,8 +4,8 @@ import { isAlive, type ProcessIdentity } from "@coracle/cluster/identity";
 import type { DrillRow } from "./protocol.ts";
 import type { RowChanges } from "./rows.ts";
 
-const pollMs = 250;
-const chunkBytes = 1 << 20;
+const POLL_MS = 250;
+const CHUNK_BYTES = 1 << 20;
 
 export class DrillWatch {
   readonly #file: string;
@@ -26,7 +26,7 @@ export class DrillWatch {
   start(): void {
     // While nobody looked, the file may have been replaced twice, and have the same inode again. So read all of it.
     this.#inode = -1;
-    this.#timer ??= setInterval(() => void this.#check(), pollMs);
+    this.#timer ??= setInterval(() => void this.#check(), POLL_MS);
   }
 
   stop(): void {
@@ -68,7 +68,7 @@ export class DrillWatch {
   async #next(): Promise<string> {
     const file = await open(this.#file);
     try {
-      const { bytesRead, buffer } = await file.read(Buffer.alloc(chunkBytes), 0, chunkBytes, this.#offset);
+      const { bytesRead, buffer } = await file.read(Buffer.alloc(CHUNK_BYTES), 0, CHUNK_BYTES, this.#offset);
       const end = buffer.subarray(0, bytesRead).lastIndexOf(0x0a) + 1;
       this.#offset += end;
       return buffer.toString("utf8", 0, end);

@@ -11,13 +11,13 @@ export interface Refusal {
 }
 
 /** Nobody can point these names at another machine, nor another name's page at this server (DNS rebinding). */
-const ownName = /^(127\.0\.0\.1|localhost|\[::1\])(:\d{1,5})?$/;
+const OWN_NAME = /^(127\.0\.0\.1|localhost|\[::1\])(:\d{1,5})?$/;
 
 export const createToken = (): string => randomBytes(24).toString("base64url");
 
 /** Why a request under this name is not served at all. */
 export const strangeName = ({ host = "" }: IncomingHttpHeaders): Refusal | undefined =>
-  ownName.test(host) ? undefined : { status: 421, message: "The dashboard only answers to 127.0.0.1 and localhost." };
+  OWN_NAME.test(host) ? undefined : { status: 421, message: "The dashboard only answers to 127.0.0.1 and localhost." };
 
 /** Why a request may not read or change anything. */
 export function stranger(headers: IncomingHttpHeaders, token: string): Refusal | undefined {

@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url";
 import { CliError } from "../errors.ts";
 import { createToken } from "./guard.ts";
 
-const maxConnections = 64;
+const MAX_CONNECTIONS = 64;
 /** How much time the process gets to end, and with it a drill. */
 const TIMEOUT_MS = 15_000;
 
@@ -22,7 +22,7 @@ export class LazyListener {
 
   constructor() {
     this.#server = createServer((socket) => void this.#admit(socket));
-    this.#server.maxConnections = maxConnections;
+    this.#server.maxConnections = MAX_CONNECTIONS;
   }
 
   /** Resolves with the address to open. */

@@ -8,10 +8,10 @@ import type { FeedLine } from "./protocol.ts";
 
 /** Each pod needs a connection to the API server. If there are more pods, the logs of the others are left out. */
 const MAX_PODS = 20;
-const tailLines = 20;
+const TAIL_LINES = 20;
 const MAX_LINE_LENGTH = 64_000;
 /** A log ends when its container does. It is opened again after this time. */
-const pauseMs = 1_000;
+const PAUSE_MS = 1_000;
 
 export class Logs {
   readonly #kube: KubeClient;
@@ -62,13 +62,20 @@ export class Logs {
       } catch {
         // The container does not run at the moment.
       }
-      await delay(pauseMs, undefined, { signal }).catch(() => undefined);
+      await delay(PAUSE_MS, undefined, { signal }).catch(() => undefined);
     }
   }
 
   async *#lines(pod: Pod, signal: AbortSignal): AsyncGenerator<{ readonly at: string; readonly text: string }> {
     const { name = "", namespace = "" } = pod.metadata ?? {};
-    const options = { namespace, container: mainContainer(pod), follow: true, timestamps: true, tailLines, signal };
+    const options = {
+      namespace,
+      container: mainContainer(pod),
+      follow: true,
+      timestamps: true,
+      tailLines: TAIL_LINES,
+      signal,
+    };
     const decoder = new TextDecoder();
     let rest = "";
     for await (const chunk of await this.#kube.logs(name, options)) {

@@ -8,11 +8,11 @@ import { shardsOf } from "../shards.ts";
 import type { PodReports } from "./cards.ts";
 
 /** Asking costs the pods CPU time. So the pauses are much longer than the questions take. */
-const restFactor = 15;
-const shortestMs = 2_000;
+const REST_FACTOR = 15;
+const MIN_MS = 2_000;
 const MAX_MS = 30_000;
 /** How soon to ask again after pods have changed. */
-const hurryMs = 500;
+const HURRY_MS = 500;
 
 export class Probe {
   readonly #deployment: Deployment;
@@ -48,8 +48,8 @@ export class Probe {
 
   /** Call this when pods have changed, because another one may lead now. */
   hurry(): void {
-    const isSoon = this.#dueAt < performance.now() + hurryMs;
-    if (!this.#isAsking && !this.#isStopped && !isSoon) this.#plan(hurryMs);
+    const isSoon = this.#dueAt < performance.now() + HURRY_MS;
+    if (!this.#isAsking && !this.#isStopped && !isSoon) this.#plan(HURRY_MS);
   }
 
   #plan(inMs: number): void {
@@ -70,6 +70,6 @@ export class Probe {
     this.#isAsking = false;
     if (this.#isStopped) return;
     if (reports) this.#reports({ roles: reports[0], details: reports[1], shards: reports[2] });
-    this.#plan(Math.min(MAX_MS, Math.max(shortestMs, restFactor * (performance.now() - begun))));
+    this.#plan(Math.min(MAX_MS, Math.max(MIN_MS, REST_FACTOR * (performance.now() - begun))));
   }
 }

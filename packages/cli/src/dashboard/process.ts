@@ -4,7 +4,7 @@ import { coracleHome } from "../home.ts";
 import { Dashboard } from "./dashboard.ts";
 import { DashboardServer } from "./server.ts";
 
-const checkMs = 5_000;
+const CHECK_MS = 5_000;
 /** How long to stay after the last page was closed. */
 const TIMEOUT_MS = 60_000;
 
@@ -23,6 +23,6 @@ function disuse(): Promise<void> {
     setInterval(() => {
       if (dashboard.isUsed) usedAt = performance.now();
       if (performance.now() - usedAt > TIMEOUT_MS) resolve();
-    }, checkMs);
+    }, CHECK_MS);
   });
 }

@@ -6,9 +6,9 @@ import type { Dashboard } from "./dashboard.ts";
 import { type PageFile, pageFiles, pageHeaders } from "./files.ts";
 import { strangeName, stranger } from "./guard.ts";
 
-const maxConnections = 64;
+const MAX_CONNECTIONS = 64;
 /** For a request to arrive completely. */
-const requestTimeoutMs = 10_000;
+const REQUEST_TIMEOUT_MS = 10_000;
 const MAX_BODY_BYTES = 4_096;
 
 /** What the server needs of the dashboard. */
@@ -44,10 +44,10 @@ export class DashboardServer {
     this.#token = token;
     this.#files = pageFiles();
     this.#server = createServer(
-      { requestTimeout: requestTimeoutMs, headersTimeout: requestTimeoutMs },
+      { requestTimeout: REQUEST_TIMEOUT_MS, headersTimeout: REQUEST_TIMEOUT_MS },
       (request, response) => void this.#answer(request, response),
     );
-    this.#server.maxConnections = maxConnections;
+    this.#server.maxConnections = MAX_CONNECTIONS;
   }
 
   /** Resolves with the address to open. It contains the key, after the `#` that browsers don't send. */

@@ -20,7 +20,7 @@ import { Probe } from "./probe.ts";
 import type { GroupRow } from "./protocol.ts";
 import { recordFile } from "./record-file.ts";
 
-const earlierEvents = 50;
+const EARLIER_EVENTS = 50;
 
 export interface ViewOptions extends Line {
   readonly group: Group;
@@ -119,7 +119,7 @@ export class View {
     this.#hasPublishedEarlier = true;
     const earlier = this.#state.events.filter((event) => this.#isOurs(event));
     const sorted = earlier.sort((a, b) => timeOf(a).localeCompare(timeOf(b)));
-    for (const event of sorted.slice(-earlierEvents)) this.#channel.publish(eventLine(event));
+    for (const event of sorted.slice(-EARLIER_EVENTS)) this.#channel.publish(eventLine(event));
   }
 
   #isOurs(event: Event): boolean {

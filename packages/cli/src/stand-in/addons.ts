@@ -2,7 +2,7 @@
 import { CliError } from "../errors.ts";
 
 /** The exit code of minikube if it can't enable an addon. */
-const failed = 10;
+const FAILED = 10;
 
 const builtIn: Readonly<Record<string, string>> = {
   dashboard: "coracle dashboard",
@@ -18,13 +18,13 @@ export function enableAddon(name = ""): string {
   if (what !== undefined) return `The '${name}' addon is enabled: the cluster always has ${what}.`;
   throw new CliError(
     `the addon '${name}' does not exist here. If it has a Helm chart or manifests, install those. There are: ${Object.keys(builtIn).join(", ")}.`,
-    { exitCode: failed },
+    { exitCode: FAILED },
   );
 }
 
 export function disableAddon(name = ""): string {
   enableAddon(name);
-  throw new CliError(`'${name}' is a part of the cluster and can't be disabled.`, { exitCode: failed });
+  throw new CliError(`'${name}' is a part of the cluster and can't be disabled.`, { exitCode: FAILED });
 }
 
 export function listAddons(format: unknown): string {

@@ -23,7 +23,7 @@ export async function startAs({ home, note }: Call, context: string, nodes?: num
   return record;
 }
 
-const advice = "To delete the embedded cluster: coracle cluster delete --yes";
+const ADVICE = "To delete the embedded cluster: coracle cluster delete --yes";
 
 /**
  * Deletes the cluster if guides call it by this name only. Otherwise its objects may belong to another guide, or to
@@ -36,10 +36,10 @@ export async function deleteAs(
 ): Promise<string> {
   const names = await namesOf(home);
   const others = names.filter((name) => !isMeant(name));
-  if (others.length === names.length) return `No cluster is called ${context} here, so nothing was deleted. ${advice}`;
+  if (others.length === names.length) return `No cluster is called ${context} here, so nothing was deleted. ${ADVICE}`;
   if (others.length > 0) {
     await keepNames(home, others);
-    return `Only the name ${context} was deleted, because the same cluster is also called ${others.join(", ")}. ${advice}`;
+    return `Only the name ${context} was deleted, because the same cluster is also called ${others.join(", ")}. ${ADVICE}`;
   }
   await deleteCluster(home);
   return `Deleted the cluster ${context} with all its objects and volumes.`;

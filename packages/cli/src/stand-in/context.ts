@@ -1,6 +1,6 @@
 /** The names that guides give to the cluster, as contexts for kubectl. */
 import { readFile, writeFile } from "node:fs/promises";
-import { embeddedContext } from "../hints.ts";
+import { EMBEDDED_CONTEXT } from "../hints.ts";
 import type { Home } from "../home.ts";
 
 interface Context {
@@ -30,10 +30,10 @@ export const namesOf = async (home: Home): Promise<readonly string[]> =>
  */
 export async function nameContext(home: Home, name: string, isMadeByGuide = false): Promise<void> {
   const contexts = await contextsIn(home);
-  const names = new Set([...(contexts.length > 0 || isMadeByGuide ? [] : [embeddedContext]), name]);
+  const names = new Set([...(contexts.length > 0 || isMadeByGuide ? [] : [EMBEDDED_CONTEXT]), name]);
   const added = [...names]
     .filter((each) => !contexts.some((known) => known.name === each))
-    .map((each) => ({ name: each, context: { cluster: embeddedContext, user: embeddedContext } }));
+    .map((each) => ({ name: each, context: { cluster: EMBEDDED_CONTEXT, user: EMBEDDED_CONTEXT } }));
   await save(home, [...contexts, ...added], name);
 }
 

@@ -8,8 +8,8 @@ import { describeImages } from "./images.ts";
 import type { Call, StandIn } from "./types.ts";
 
 const text = { type: "string" } as const;
-const prefix = "kind-";
-const contextOf = ({ options }: Call): string => `${prefix}${options.name ?? "kind"}`;
+const PREFIX = "kind-";
+const contextOf = ({ options }: Call): string => `${PREFIX}${options.name ?? "kind"}`;
 
 /** The number of nodes in a kind configuration. */
 async function nodesIn(path: string): Promise<number | undefined> {
@@ -46,8 +46,8 @@ export const kind: StandIn = {
     {
       words: "get clusters",
       async run({ home, note }) {
-        const contexts = (await namesOf(home)).filter((name) => name.startsWith(prefix));
-        if (contexts.length > 0) return contexts.map((name) => name.slice(prefix.length)).join("\n");
+        const contexts = (await namesOf(home)).filter((name) => name.startsWith(PREFIX));
+        if (contexts.length > 0) return contexts.map((name) => name.slice(PREFIX.length)).join("\n");
         note("No kind clusters found.");
         return undefined;
       },

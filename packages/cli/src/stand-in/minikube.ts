@@ -13,8 +13,8 @@ import { nodeAddress, urlsOf } from "./services.ts";
 import type { Call, StandIn } from "./types.ts";
 
 /** The exit codes of `minikube status`: if the cluster is stopped, and if there is none. */
-const stopped = 7;
-const missing = 85;
+const STOPPED = 7;
+const MISSING = 85;
 
 const text = { type: "string" } as const;
 
@@ -47,9 +47,9 @@ async function status({ home, options }: Call): Promise<string> {
   const isRunning = (await runningDaemon(home)) !== undefined;
   if (!isRunning && !existsSync(home.clusterDir))
     throw new CliError('Profile "minikube" not found. To start a cluster, run: "minikube start"', {
-      exitCode: missing,
+      exitCode: MISSING,
     });
-  if (!isRunning) process.exitCode = stopped;
+  if (!isRunning) process.exitCode = STOPPED;
   const state = isRunning ? "Running" : "Stopped";
   const parts = { host: state, kubelet: state, apiserver: state, kubeconfig: isRunning ? "Configured" : "Stopped" };
   if (options.output === "json") {

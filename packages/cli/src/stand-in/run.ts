@@ -5,7 +5,7 @@ import type { Home } from "../home.ts";
 import type { StandIn, StandInCommand, Values } from "./types.ts";
 
 /** The exit code for a wrong call, as of most programs. */
-const wrongUsage = 2;
+const WRONG_USAGE = 2;
 
 /** Resolves with what to print. Rejects with CliError. */
 export async function runStandIn(
@@ -24,7 +24,7 @@ export async function runStandIn(
   if (command === undefined) {
     const call = `${program} ${positionals.slice(0, 2).join(" ")}`;
     throw new CliError(`${call}: this is Coracle's stand-in, which does not know it.\n${help(program, commands)}`, {
-      exitCode: wrongUsage,
+      exitCode: WRONG_USAGE,
     });
   }
   const idle = Object.keys(values).filter((name) => !command.uses?.includes(name));

@@ -5,7 +5,7 @@ import type { Node } from "kubernetes-types/core/v1.js";
 import { CliError } from "../errors.ts";
 
 /** The exit code of minikube if there is no such Service. */
-const notFound = 115;
+const NOT_FOUND = 115;
 
 const nodes = resource<Node>("v1", "nodes", { namespaced: false });
 
@@ -22,7 +22,7 @@ export async function urlsOf(kube: KubeClient, namespace: string, name: string, 
   const service = await kube.get(resources.services, name, { namespace }).catch((error: unknown) => {
     if (!isKubeError(error, "not-found")) throw error;
     const why = `Service '${name}' was not found in '${namespace}' namespace. See: kubectl get services --all-namespaces`;
-    throw new CliError(why, { exitCode: notFound });
+    throw new CliError(why, { exitCode: NOT_FOUND });
   });
   const { clusterIP, ports = [] } = service.spec ?? {};
   const node = ports.some(({ nodePort }) => nodePort) ? await nodeAddress(kube) : undefined;

@@ -14,7 +14,7 @@ import { runInPod } from "./in-pod.ts";
 import { filled, variablesOf } from "./variables.ts";
 
 /** The exit code that all systems' commands use if no server could be reached. */
-const noServer = 3;
+const NO_SERVER = 3;
 
 const [name = "", ...words] = process.argv.slice(2);
 try {
@@ -24,7 +24,7 @@ try {
 } catch (error) {
   const { message, stack } = error as Error;
   process.stderr.write(`${name}: ${error instanceof CliError ? message : stack}\n`);
-  process.exitCode = noServer;
+  process.exitCode = NO_SERVER;
 }
 
 async function runHere({ bin }: System): Promise<void> {
@@ -38,7 +38,7 @@ async function runFor(system: System, rule: ShellRule): Promise<void> {
   if (problem === "done") return;
   await runHere(system);
   // Some commands don't need a server. So a missing one is only reported if the command failed because of it.
-  if (problem !== undefined && process.exitCode === noServer) process.stderr.write(`${problem}\n`);
+  if (problem !== undefined && process.exitCode === NO_SERVER) process.stderr.write(`${problem}\n`);
 }
 
 /**

@@ -24,11 +24,11 @@ const groupPriorities: ReadonlyMap<string, number> = new Map([
 ]);
 
 /** Groups that Kubernetes does not have get the priority of custom resources. */
-const customPriority = 1000;
+const CUSTOM_PRIORITY = 1000;
 
 export const isKubernetesGroup = (group: string): boolean => groupPriorities.has(group);
 
-export const groupPriority = (group: string): number => groupPriorities.get(group) ?? customPriority;
+export const groupPriority = (group: string): number => groupPriorities.get(group) ?? CUSTOM_PRIORITY;
 
 const ranks = new Map([...groupPriorities.keys()].map((group, rank) => [group, rank]));
 

@@ -1,7 +1,7 @@
 /** Paths that are not resources: discovery, version, health, metrics, OpenAPI. */
 
 import type { ApiContext, Call } from "./context.ts";
-import { keysPath, serveIssuer, serveKeys } from "./discovery/issuer.ts";
+import { KEYS_PATH, serveIssuer, serveKeys } from "./discovery/issuer.ts";
 import { serveOpenApi } from "./discovery/openapi.ts";
 import { serveCoreVersions, serveGroup, serveGroups, serveVersion as serveGroupVersion } from "./discovery/serve.ts";
 import { health, isHealthPath } from "./health.ts";
@@ -20,7 +20,7 @@ const rootPaths = [
   "/metrics",
   "/openapi/v2",
   "/openapi/v3",
-  keysPath,
+  KEYS_PATH,
   "/readyz",
   "/version",
 ];
@@ -35,7 +35,7 @@ const exact: Readonly<Record<string, PathHandler>> = {
   "/api": serveCoreVersions,
   "/apis": serveGroups,
   "/.well-known/openid-configuration": serveIssuer,
-  [keysPath]: serveKeys,
+  [KEYS_PATH]: serveKeys,
 };
 
 export function servePath(context: ApiContext, call: Call): Promise<void> | void {

@@ -67,8 +67,8 @@ export interface ApiServer {
   stop(): Promise<void>;
 }
 
-const defaultPort = 6443;
-const stopGraceMs = 1000;
+const DEFAULT_PORT = 6443;
+const STOP_GRACE_MS = 1000;
 
 /** Resolves when the default roles exist and the port is open. */
 export async function startApiServer(options: ApiServerOptions): Promise<ApiServer> {
@@ -114,7 +114,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
   server.on("upgrade", (_request: IncomingMessage, socket: Duplex) => track(upgraded, socket));
   server.on("connection", (socket: Duplex) => track(connected, socket));
   const host = options.host ?? plan.apiServer;
-  const port = await listen(server, host, options.port ?? defaultPort);
+  const port = await listen(server, host, options.port ?? DEFAULT_PORT);
   const second = options.secondPort === undefined ? undefined : await listenToo(server, host, options.secondPort);
 
   const end = async () => {
@@ -124,7 +124,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
     server.closeIdleConnections();
     const cut = setTimeout(() => {
       for (const socket of connected) socket.destroy();
-    }, stopGraceMs);
+    }, STOP_GRACE_MS);
     await Promise.all([close(server), second && close(second)]);
     clearTimeout(cut);
   };

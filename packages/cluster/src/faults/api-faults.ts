@@ -9,7 +9,7 @@ export interface ApiRule {
   readonly strike: (call: Call) => Promise<boolean>;
 }
 
-const group = "faults.coracle.dev";
+const GROUP = "faults.coracle.dev";
 
 export class ApiFaults implements RequestFaults {
   readonly #rules = new Set<ApiRule>();
@@ -17,7 +17,7 @@ export class ApiFaults implements RequestFaults {
 
   meet(call: Call): Promise<boolean> | undefined {
     // Discovery and faults themselves are never affected, so that whoever injected a fault can always clear it.
-    if (!call.info.isResource || call.info.group === group) return undefined;
+    if (!call.info.isResource || call.info.group === GROUP) return undefined;
     if (call.info.verb === "watch") this.#remember(call);
     const met = [...this.#rules].filter(({ meets }) => meets(call));
     return met.length === 0 ? undefined : strikeInTurn(met, call);

@@ -4,7 +4,7 @@
  * cluster.
  */
 import { StatusError } from "../machinery/errors.ts";
-import { type FaultStatus, faultApiVersion, faultResource } from "../machinery/fault-spec/api.ts";
+import { FAULT_API_VERSION, FAULT_RESOURCE, type FaultStatus } from "../machinery/fault-spec/api.ts";
 import type { FaultSpec } from "../machinery/fault-spec/table.ts";
 import type { Fault, Registry, Stored } from "../machinery/types.ts";
 import { FaultError } from "./errors.ts";
@@ -41,7 +41,7 @@ export interface Settled {
 
 export function openFaults(registry: Registry, injector: Settled): Faults {
   const clear = async (fault: Stored<Fault>): Promise<void> => {
-    await registry.delete(faultResource, "", fault.metadata.name).catch((error: unknown) => {
+    await registry.delete(FAULT_RESOURCE, "", fault.metadata.name).catch((error: unknown) => {
       if (!(error instanceof StatusError && error.reason === "NotFound")) throw error; // Already ended.
     });
     await injector.settled(fault.metadata.uid);
@@ -50,19 +50,19 @@ export function openFaults(registry: Registry, injector: Settled): Faults {
     async add(spec, { id } = {}) {
       const name = id ?? nextName(registry, spec.kind);
       const created = await registry
-        .create(faultResource, { apiVersion: faultApiVersion, kind: "Fault", metadata: { name }, spec })
+        .create(FAULT_RESOURCE, { apiVersion: FAULT_API_VERSION, kind: "Fault", metadata: { name }, spec })
         .catch((cause: Error) => {
           throw new FaultError("refused", cause.message, { cause });
         });
       await injector.settled(created.metadata.uid);
-      const listed = listedFault(registry.get(faultResource, "", name) ?? created);
+      const listed = listedFault(registry.get(FAULT_RESOURCE, "", name) ?? created);
       if (listed.status.phase !== "Failed") return listed;
       await clear(created);
       throw new FaultError("no-target", listed.status.message ?? "The fault could not be injected.");
     },
-    list: () => registry.list(faultResource).map(listedFault),
+    list: () => registry.list(FAULT_RESOURCE).map(listedFault),
     async clear(id) {
-      const wanted = registry.list(faultResource).filter(({ metadata }) => id === undefined || metadata.name === id);
+      const wanted = registry.list(FAULT_RESOURCE).filter(({ metadata }) => id === undefined || metadata.name === id);
       await Promise.all(wanted.map(clear));
     },
   };
@@ -78,6 +78,6 @@ const listedFault = ({ metadata, spec, status }: Stored<Fault>): ListedFault => 
 function nextName(registry: Registry, kind: string): string {
   for (let number = 1; ; number++) {
     const name = `${kind}-${number}`;
-    if (registry.get(faultResource, "", name) === undefined) return name;
+    if (registry.get(FAULT_RESOURCE, "", name) === undefined) return name;
   }
 }

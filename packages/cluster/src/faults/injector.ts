@@ -4,7 +4,7 @@
  */
 
 import { messageOf } from "../kubelet/errors.ts";
-import { type FaultStatus, faultResource } from "../machinery/fault-spec/api.ts";
+import { FAULT_RESOURCE, type FaultStatus } from "../machinery/fault-spec/api.ts";
 import type { FaultSpec } from "../machinery/fault-spec/table.ts";
 import { timestamp } from "../machinery/time.ts";
 import type { Change, Fault, Stored } from "../machinery/types.ts";
@@ -14,8 +14,8 @@ import { objectionTo } from "./objections.ts";
 import type { FaultWorld, Injected } from "./types.ts";
 
 /** How long a fault stays listed after its end. */
-const keepMs = 60_000;
-const maxListed = 100;
+const KEEP_MS = 60_000;
+const MAX_LISTED = 100;
 
 export class FaultInjector {
   readonly #world: FaultWorld;
@@ -37,11 +37,11 @@ export class FaultInjector {
   /** Removes the faults of an earlier run of the cluster, then begins to follow new ones. */
   async start(): Promise<void> {
     const { registry } = this.#world;
-    for (const fault of registry.list(faultResource)) {
+    for (const fault of registry.list(FAULT_RESOURCE)) {
       if (fault.spec?.kind === "pause") this.#thaw(fault);
-      await registry.delete(faultResource, "", fault.metadata.name);
+      await registry.delete(FAULT_RESOURCE, "", fault.metadata.name);
     }
-    this.#unsubscribe = registry.subscribe(faultResource, (change) => this.#changed(change));
+    this.#unsubscribe = registry.subscribe(FAULT_RESOURCE, (change) => this.#changed(change));
   }
 
   /** Resumes paused pods. If a cluster crashes, its pods continue to exist and would stay paused. */
@@ -61,7 +61,7 @@ export class FaultInjector {
   async stop(): Promise<void> {
     const { registry } = this.#world;
     await Promise.all(
-      registry.list(faultResource).map(({ metadata }) => registry.delete(faultResource, "", metadata.name)),
+      registry.list(FAULT_RESOURCE).map(({ metadata }) => registry.delete(FAULT_RESOURCE, "", metadata.name)),
     );
     await Promise.all(this.#turns.values());
     this.#unsubscribe?.();
@@ -91,7 +91,7 @@ export class FaultInjector {
       const message = objectionTo(spec, this.#world);
       if (message !== undefined && !force) throw new FaultError("no-target", message);
       const injected = await findFaultRow(kind)?.inject(values, this.#world, { name, uid });
-      const affected = (injected?.affected ?? []).slice(0, maxListed);
+      const affected = (injected?.affected ?? []).slice(0, MAX_LISTED);
       const phase = injected?.undo ? "Active" : "Over";
       await this.#write(fault, { phase, affected, startTime, ...(message && { message }) });
       if (injected?.undo) this.#hold(fault, injected, durationMs);
@@ -133,8 +133,8 @@ export class FaultInjector {
     const { registry, clock } = this.#world;
     const preconditions = { uid: metadata.uid };
     const forget = () =>
-      void registry.delete(faultResource, "", metadata.name, { preconditions }).catch(() => undefined);
-    this.#timers.set(metadata.uid, clock.after(keepMs, forget));
+      void registry.delete(FAULT_RESOURCE, "", metadata.name, { preconditions }).catch(() => undefined);
+    this.#timers.set(metadata.uid, clock.after(KEEP_MS, forget));
   }
 
   async #write({ metadata: { name, uid } }: Stored<Fault>, status: FaultStatus): Promise<void> {
@@ -143,7 +143,7 @@ export class FaultInjector {
       draft.status = { ...draft.status, ...status };
       return undefined;
     };
-    await this.#world.registry.modify(faultResource, "", name, change, {
+    await this.#world.registry.modify(FAULT_RESOURCE, "", name, change, {
       subresource: "status",
       fieldManager: "fault-injector",
     });

@@ -46,7 +46,7 @@ export function createKubelet(options: KubeletOptions): LocalKubelet {
   return new PodRunner(options);
 }
 
-const defaultGraceMs = 10_000;
+const DEFAULT_GRACE_MS = 10_000;
 
 class PodRunner implements LocalKubelet {
   readonly #options: KubeletOptions;
@@ -172,7 +172,7 @@ class PodRunner implements LocalKubelet {
     }
   }
 
-  async stop(graceMs = defaultGraceMs): Promise<void> {
+  async stop(graceMs = DEFAULT_GRACE_MS): Promise<void> {
     // Wait for a start in progress, since it would continue to start pods. A failed start may have started some too.
     await this.#starting?.catch(() => undefined);
     for (const unsubscribe of this.#unsubscribe.splice(0)) unsubscribe();

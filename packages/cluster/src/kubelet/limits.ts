@@ -24,7 +24,7 @@ export interface LimitTiming {
  * Coracle's stand-ins can need more memory than the programs that they replace. So a container is ended only if it
  * exceeds its limit by more than this.
  */
-const allowanceBytes = 32 * 1024 * 1024;
+const ALLOWANCE_BYTES = 32 * 1024 * 1024;
 
 /** Checks the limits regularly until the returned function is called. */
 export function watchLimits(workers: () => Iterable<PodWorker>, clock: Clock, timing: LimitTiming): () => void {
@@ -58,7 +58,7 @@ function repeat(clock: Clock, everyMs: number, round: () => Promise<void>): () =
  * Listing the processes of a container costs several times as much as measuring them. So they are only listed at every
  * fifth check, if any process has started since, and again before a container is ended.
  */
-const checksPerList = 5;
+const CHECKS_PER_LIST = 5;
 
 /** Returns the function that checks the memory of all containers once. */
 function memoryCheck(): (workers: readonly PodWorker[]) => void {
@@ -73,7 +73,7 @@ function memoryCheck(): (workers: readonly PodWorker[]) => void {
   }
 
   return (workers) => {
-    const isFresh = count++ % checksPerList === 0 && members.refresh();
+    const isFresh = count++ % CHECKS_PER_LIST === 0 && members.refresh();
     for (const { pod, runtime } of workers) {
       const all = [...runtime.containers.values()];
       const excessive = overLimit(pod, all, (running) => usedBy(running, isFresh));
@@ -94,9 +94,9 @@ function overLimit(
     .map((running) => ({ running, limit: containerLimitOf(pod, running.name) }))
     .filter(({ limit }) => limit !== undefined || whole !== undefined)
     .map(({ running, limit = Number.POSITIVE_INFINITY }) => ({ running, limit, used: usedBy(running) }));
-  const excessive = measured.filter(({ limit, used }) => used > limit + allowanceBytes);
+  const excessive = measured.filter(({ limit, used }) => used > limit + ALLOWANCE_BYTES);
   const total = measured.reduce((sum, { used }) => sum + used, 0);
-  if (excessive.length === 0 && whole !== undefined && total > whole + allowanceBytes)
+  if (excessive.length === 0 && whole !== undefined && total > whole + ALLOWANCE_BYTES)
     excessive.push(...measured.sort((a, b) => b.used - a.used).slice(0, 1));
   return excessive.map(({ running }) => running);
 }

@@ -17,9 +17,9 @@ export interface RegisteredNodes {
   stop(): void;
 }
 
-const leaseNamespace = "kube-node-lease";
-const leaseSeconds = 40;
-const podsPerNode = "110";
+const LEASE_NAMESPACE = "kube-node-lease";
+const LEASE_SECONDS = 40;
+const PODS_PER_NODE = "110";
 
 type NodeOptions = Pick<KubeletOptions, "registry" | "plan" | "clock" | "nodes" | "recordEvent">;
 
@@ -134,7 +134,7 @@ function nodeStatus(name: string, address: string, before: readonly NodeConditio
   const capacity = {
     cpu: String(cpus().length),
     memory: `${Math.floor(totalmem() / 1024)}Ki`,
-    pods: podsPerNode,
+    pods: PODS_PER_NODE,
     "ephemeral-storage": "100Gi",
   };
   return {
@@ -200,14 +200,14 @@ function conditionOf(
 
 async function renewLease({ registry, clock }: NodeOptions, name: string): Promise<void> {
   const renewTime = microTimestamp(clock.now());
-  const spec = { holderIdentity: name, leaseDurationSeconds: leaseSeconds, renewTime };
-  const renewed = await registry.modify("leases.coordination.k8s.io", leaseNamespace, name, (draft) => {
+  const spec = { holderIdentity: name, leaseDurationSeconds: LEASE_SECONDS, renewTime };
+  const renewed = await registry.modify("leases.coordination.k8s.io", LEASE_NAMESPACE, name, (draft) => {
     draft.spec = { ...draft.spec, ...spec };
   });
   if (renewed !== undefined) return;
   const uid = registry.get("nodes", "", name)?.metadata.uid ?? "";
   const ownerReferences = [{ apiVersion: "v1", kind: "Node", name, uid }];
-  const metadata = { name, namespace: leaseNamespace, ownerReferences };
+  const metadata = { name, namespace: LEASE_NAMESPACE, ownerReferences };
   await registry
     .create("leases.coordination.k8s.io", { apiVersion: "coordination.k8s.io/v1", kind: "Lease", metadata, spec })
     .catch(ignoreExisting);

@@ -4,7 +4,7 @@ import type { ContainerUsage } from "../controllers/metrics-source.ts";
 import type { Clock } from "../machinery/types.ts";
 import type { RunningContainer } from "./pod/running-container.ts";
 import { Members } from "./process/members.ts";
-import { statOf, ticksPerSecond } from "./process/proc.ts";
+import { statOf, TICKS_PER_SECOND } from "./process/proc.ts";
 
 interface Sample {
   readonly at: number;
@@ -16,7 +16,7 @@ interface Sample {
  * If less time has passed since the last measurement, the last rate is returned again: clock ticks are too coarse for
  * shorter times.
  */
-const shortestSpanMs = 1_000;
+const MIN_SPAN_MS = 1_000;
 
 export class UsageMeter {
   readonly #clock: Clock;
@@ -42,9 +42,9 @@ export class UsageMeter {
     const at = this.#clock.now();
     const last = this.#samples.get(container) ?? { at: container.startedAt, cpuTicks: 0, cpuNanoCores: 0 };
     const spanMs = at - last.at;
-    if (spanMs < shortestSpanMs && last.cpuNanoCores > 0) return last.cpuNanoCores;
+    if (spanMs < MIN_SPAN_MS && last.cpuNanoCores > 0) return last.cpuNanoCores;
     const seconds = Math.max(spanMs, 1) / 1000;
-    const cpuNanoCores = Math.max(0, Math.round(((cpuTicks - last.cpuTicks) / ticksPerSecond / seconds) * 1e9));
+    const cpuNanoCores = Math.max(0, Math.round(((cpuTicks - last.cpuTicks) / TICKS_PER_SECOND / seconds) * 1e9));
     this.#samples.set(container, { at, cpuTicks, cpuNanoCores });
     return cpuNanoCores;
   }

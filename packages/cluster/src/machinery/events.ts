@@ -27,16 +27,16 @@ export interface EventRecorderOptions {
 }
 
 /** Kubernetes keeps an event for an hour after it was last seen. */
-export const eventLifetimeMs = 3_600_000;
+export const EVENT_LIFETIME_MS = 3_600_000;
 
-const maxRemembered = 4096;
-const maxWaiting = 1000;
+const MAX_REMEMBERED = 4096;
+const MAX_WAITING = 1000;
 /** With this many different messages, further events of the same reason share one "(combined from similar events)". */
-const maxSimilar = 10;
-const similarWithinMs = 600_000;
+const MAX_SIMILAR = 10;
+const SIMILAR_WITHIN_MS = 600_000;
 /** Each object may have this many events at once, and then one every five minutes. */
-const burst = 25;
-const refillMs = 300_000;
+const BURST = 25;
+const REFILL_MS = 300_000;
 
 const isReference = (about: ObjectReference | Stored<object>): about is ObjectReference => !("metadata" in about);
 
@@ -61,7 +61,7 @@ class Recent<V> {
   set(key: string, value: V): void {
     this.#entries.delete(key);
     this.#entries.set(key, value);
-    if (this.#entries.size <= maxRemembered) return;
+    if (this.#entries.size <= MAX_REMEMBERED) return;
     const [oldest] = this.#entries.keys();
     if (oldest !== undefined) this.#entries.delete(oldest);
   }
@@ -90,18 +90,18 @@ class Correlator {
   #combine({ about, type, reason, message, component }: Sighting, now: number): string {
     const key = JSON.stringify([component, objectKey(about), type, reason]);
     const seen = this.#similar.get(key);
-    const group = seen && now - seen.sinceMs < similarWithinMs ? seen : { messages: new Set<string>(), sinceMs: now };
+    const group = seen && now - seen.sinceMs < SIMILAR_WITHIN_MS ? seen : { messages: new Set<string>(), sinceMs: now };
     group.sinceMs = now;
     this.#similar.set(key, group);
-    if (group.messages.size < maxSimilar) group.messages.add(message);
+    if (group.messages.size < MAX_SIMILAR) group.messages.add(message);
     return group.messages.has(message) ? message : `(combined from similar events): ${message}`;
   }
 
   #takeToken(key: string, now: number): boolean {
-    const bucket = this.#tokens.get(key) ?? { left: burst, sinceMs: now };
-    const refill = Math.floor((now - bucket.sinceMs) / refillMs);
-    bucket.left = Math.min(burst, bucket.left + refill);
-    bucket.sinceMs += refill * refillMs;
+    const bucket = this.#tokens.get(key) ?? { left: BURST, sinceMs: now };
+    const refill = Math.floor((now - bucket.sinceMs) / REFILL_MS);
+    bucket.left = Math.min(BURST, bucket.left + refill);
+    bucket.sinceMs += refill * REFILL_MS;
     this.#tokens.set(key, bucket);
     if (bucket.left < 1) return false;
     bucket.left -= 1;
@@ -112,11 +112,11 @@ class Correlator {
 const objectKey = ({ kind, namespace, name, uid, fieldPath }: ObjectReference) =>
   JSON.stringify([kind, namespace, name, uid, fieldPath]);
 
-const combined = "(combined from similar events)";
+const COMBINED = "(combined from similar events)";
 
 /** Sightings with the same key are counted as one event. */
 function eventKey({ about, type, reason, message, component, host }: Sighting): string {
-  const text = message.startsWith(combined) ? combined : message;
+  const text = message.startsWith(COMBINED) ? COMBINED : message;
   return JSON.stringify([component, host, objectKey(about), type, reason, text]);
 }
 
@@ -188,7 +188,7 @@ export function createEventRecorder({ registry, clock }: EventRecorderOptions): 
     const now = clock.now();
     const sighting: Sighting = { about: referenceTo(object), type, reason, message, component, ...(host && { host }) };
     const admitted = correlator.admit(sighting, now);
-    if (admitted === undefined || waiting >= maxWaiting) return;
+    if (admitted === undefined || waiting >= MAX_WAITING) return;
     waiting += 1;
     void lineUp({ ...sighting, message: admitted }, now).then(() => {
       waiting -= 1;

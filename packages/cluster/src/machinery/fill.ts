@@ -1,5 +1,5 @@
 import { DecodeError } from "./errors.ts";
-import { canonicalQuantity, isQuantity, quantityPattern } from "./quantity.ts";
+import { canonicalQuantity, isQuantity, QUANTITY_PATTERN } from "./quantity.ts";
 import type { ApiObject } from "./types.ts";
 
 /**
@@ -46,7 +46,7 @@ export function canonicalQuantities(amounts: ApiObject | undefined): void {
 
 /** Throws DecodeError if the amount is not a quantity. */
 export function checkQuantity(amount: unknown): void {
-  if (!isQuantity(amount)) throw new DecodeError(`quantities must match the regular expression '${quantityPattern}'`);
+  if (!isQuantity(amount)) throw new DecodeError(`quantities must match the regular expression '${QUANTITY_PATTERN}'`);
 }
 
 export function defaultPortProtocols(ports: unknown): void {

@@ -28,14 +28,14 @@ export function duplicateFields(text: string): readonly string[] {
 
 class SyntaxFound extends Error {}
 
-const endOfInput = "unexpected end of JSON input";
-const valueStart = "looking for beginning of value";
-const keyStart = "looking for beginning of object key string";
+const END_OF_INPUT = "unexpected end of JSON input";
+const VALUE_START = "looking for beginning of value";
+const KEY_START = "looking for beginning of object key string";
 const literals: Readonly<Record<string, string>> = { t: "true", f: "false", n: "null" };
-const escapes = '"\\/bfnrtu';
+const ESCAPES = '"\\/bfnrtu';
 /** Each level of nesting takes several stack frames. */
-const maxDepth = 1_000;
-const maxDuplicates = 100;
+const MAX_DEPTH = 1_000;
+const MAX_DUPLICATES = 100;
 
 class Scanner {
   readonly #text: string;
@@ -53,14 +53,14 @@ class Scanner {
   }
 
   #value(depth: number): void {
-    if (depth > maxDepth) throw new SyntaxFound("exceeded max depth");
+    if (depth > MAX_DEPTH) throw new SyntaxFound("exceeded max depth");
     const character = this.#next();
     if (character === "{") this.#object(depth);
     else if (character === "[") this.#array(depth);
     else if (character === '"') this.#string();
     else if (character !== undefined && literals[character] !== undefined) this.#literal(literals[character]);
     else if (character !== undefined && (character === "-" || isDigit(character))) this.#number();
-    else this.#fail(valueStart);
+    else this.#fail(VALUE_START);
   }
 
   #object(depth: number): void {
@@ -68,7 +68,7 @@ class Scanner {
     if (this.#isEnd("}")) return;
     const keys = new Set<string>();
     for (;;) {
-      if (this.#next() !== '"') this.#fail(keyStart);
+      if (this.#next() !== '"') this.#fail(KEY_START);
       this.#path.push(this.#key());
       this.#note(keys);
       this.#expect(":", "after object key");
@@ -87,7 +87,7 @@ class Scanner {
 
   #note(keys: Set<string>): void {
     const key = this.#path.at(-1) as string;
-    if (keys.has(key) && this.duplicates.length < maxDuplicates) this.duplicates.push(pathOf(this.#path));
+    if (keys.has(key) && this.duplicates.length < MAX_DUPLICATES) this.duplicates.push(pathOf(this.#path));
     keys.add(key);
   }
 
@@ -115,7 +115,7 @@ class Scanner {
   #escape(): void {
     this.#at += 1;
     const code = this.#peek();
-    if (code === undefined || !escapes.includes(code)) this.#fail("in string escape code");
+    if (code === undefined || !ESCAPES.includes(code)) this.#fail("in string escape code");
     for (let digit = 0; code === "u" && digit < 4; digit += 1) {
       this.#at += 1;
       if (!/[0-9a-fA-F]/.test(this.#peek() ?? "")) this.#fail("in \\u hexadecimal character escape");
@@ -171,7 +171,7 @@ class Scanner {
 
   #fail(where: string): never {
     const character = this.#peek();
-    throw new SyntaxFound(character === undefined ? endOfInput : `invalid character ${quote(character)} ${where}`);
+    throw new SyntaxFound(character === undefined ? END_OF_INPUT : `invalid character ${quote(character)} ${where}`);
   }
 }
 

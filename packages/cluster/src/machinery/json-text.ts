@@ -6,7 +6,7 @@ import { jsonSyntaxError } from "./json-error.ts";
  * copy or write an object are recursive, and JavaScript's stack is much smaller than Go's. This limit leaves them
  * enough room.
  */
-export const maxNesting = 500;
+export const MAX_NESTING = 500;
 
 /** The message is that of Go's encoding/json, without a prefix. */
 class JsonTextError extends Error {
@@ -18,11 +18,11 @@ export class JsonBoundError extends JsonTextError {}
 
 /** Throws JsonTextError if the text is not JSON, is nested too deep, or has a number that does not fit in a double. */
 export function parseJsonText(bytes: Buffer): unknown {
-  if (isNestedDeeper(bytes, maxNesting))
-    throw new JsonBoundError(`exceeded max depth: objects and lists may be nested ${maxNesting} deep`);
+  if (isNestedDeeper(bytes, MAX_NESTING))
+    throw new JsonBoundError(`exceeded max depth: objects and lists may be nested ${MAX_NESTING} deep`);
   const text = bytes.toString("utf8");
   const value = parse(text);
-  if (hugeNumber.test(text) && hasInfinity(value))
+  if (HUGE_NUMBER.test(text) && hasInfinity(value))
     throw new JsonBoundError("cannot unmarshal number into Go value of type float64: it is out of range");
   return value;
 }
@@ -37,8 +37,8 @@ function parse(text: string): unknown {
 
 const [quote, backslash] = [0x22, 0x5c];
 /** The bit in which `{` differs from `[`, and `}` from `]`. */
-const curly = 0x20;
-const [opening, closing] = [0x5b | curly, 0x5d | curly];
+const CURLY = 0x20;
+const [opening, closing] = [0x5b | CURLY, 0x5d | CURLY];
 
 /** Reads each byte once. A text that is too short for so many levels is not read at all. */
 function isNestedDeeper(bytes: Buffer, limit: number): boolean {
@@ -47,10 +47,10 @@ function isNestedDeeper(bytes: Buffer, limit: number): boolean {
   for (let at = 0; at < bytes.length; at += 1) {
     const byte = bytes[at] as number;
     if (byte === quote) at = endOfString(bytes, at + 1);
-    else if ((byte | curly) === opening) {
+    else if ((byte | CURLY) === opening) {
       depth += 1;
       if (depth > limit) return true;
-    } else if ((byte | curly) === closing) depth -= 1;
+    } else if ((byte | CURLY) === closing) depth -= 1;
   }
   return false;
 }
@@ -65,7 +65,7 @@ function endOfString(bytes: Buffer, start: number): number {
  * Matches numbers that may exceed a double. JSON.parse turns those into Infinity, which JSON.stringify would write as
  * null.
  */
-const hugeNumber = /\d{309}|\d[eE]\+?\d{3}/;
+const HUGE_NUMBER = /\d{309}|\d[eE]\+?\d{3}/;
 
 function hasInfinity(root: unknown): boolean {
   const waiting = [root];

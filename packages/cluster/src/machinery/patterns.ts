@@ -22,14 +22,14 @@ function load(): typeof import("re2js") {
  * The most instructions in a compiled pattern; each costs memory and time. Patterns of real definitions stay below
  * 1,000.
  */
-const maxProgramSize = 50_000;
+const MAX_PROGRAM_SIZE = 50_000;
 /** How many compiled patterns are cached. Beyond this, the oldest is dropped. */
-const maxPrograms = 1_000;
+const MAX_PROGRAMS = 1_000;
 /**
  * How many states a compiled pattern may cache from the texts it has matched. With more, it is dropped and compiled
  * again when needed.
  */
-const maxStates = 5_000;
+const MAX_STATES = 5_000;
 
 const programs = new Map<string, RE2JS>();
 
@@ -37,9 +37,9 @@ const programs = new Map<string, RE2JS>();
 export function compilePattern(pattern: string): RE2JS {
   const known = programs.get(pattern);
   if (known) return known;
-  if (programSizeOf(pattern) > maxProgramSize) throw new PatternError("error parsing regexp: expression too large");
+  if (programSizeOf(pattern) > MAX_PROGRAM_SIZE) throw new PatternError("error parsing regexp: expression too large");
   const program = parse(pattern);
-  if (programs.size >= maxPrograms) programs.delete(programs.keys().next().value as string);
+  if (programs.size >= MAX_PROGRAMS) programs.delete(programs.keys().next().value as string);
   programs.set(pattern, program);
   return program;
 }
@@ -59,14 +59,14 @@ function parse(pattern: string): RE2JS {
 export function matchesPattern(pattern: string, text: string): boolean {
   const program = compilePattern(pattern);
   const isMatch = program.test(text);
-  if ((program.re2().lazyDFA?.stateCount ?? 0) > maxStates) programs.delete(pattern);
+  if ((program.re2().lazyDFA?.stateCount ?? 0) > MAX_STATES) programs.delete(pattern);
   return isMatch;
 }
 
 /** The maximum cost of a match: each character of the text may be tested by each instruction of the program. */
 export const stepsOfMatch = (program: RE2JS, text: string): number => program.programSize() * (text.length + 1);
 
-const tokens = /\\Q(?:[^\\]|\\(?!E))*(?:\\E)?|\\[\s\S]|\[:\^?\w+:\]|\{(\d+)(?:,(\d*))?\}|[\s\S]/g;
+const TOKENS = /\\Q(?:[^\\]|\\(?!E))*(?:\\E)?|\\[\s\S]|\[:\^?\w+:\]|\{(\d+)(?:,(\d*))?\}|[\s\S]/g;
 
 /**
  * Estimates how many instructions a pattern compiles to, without compiling it: one per character, multiplied by the
@@ -75,7 +75,7 @@ const tokens = /\\Q(?:[^\\]|\\(?!E))*(?:\\E)?|\\[\s\S]|\[:\^?\w+:\]|\{(\d+)(?:,(
 function programSizeOf(pattern: string): number {
   const groups = [{ size: 0, last: 0 }];
   let isInClass = false;
-  for (const [token, min, max] of pattern.matchAll(tokens)) {
+  for (const [token, min, max] of pattern.matchAll(TOKENS)) {
     const group = groups.at(-1) as { size: number; last: number };
     if (isInClass) isInClass = token !== "]";
     else if (token === "(") groups.push({ size: 0, last: 0 });

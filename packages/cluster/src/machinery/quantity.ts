@@ -4,7 +4,7 @@
  */
 import { StatusError } from "./errors.ts";
 
-const nano = 1_000_000_000n;
+const NANO = 1_000_000_000n;
 const ten = (exponent: number) => 10n ** BigInt(exponent);
 
 /** The factor of each suffix, in billionths. */
@@ -12,22 +12,22 @@ const factors: Readonly<Record<string, bigint>> = {
   n: 1n,
   u: ten(3),
   m: ten(6),
-  "": nano,
+  "": NANO,
   k: ten(12),
   M: ten(15),
   G: ten(18),
   T: ten(21),
   P: ten(24),
   E: ten(27),
-  Ki: nano << 10n,
-  Mi: nano << 20n,
-  Gi: nano << 30n,
-  Ti: nano << 40n,
-  Pi: nano << 50n,
-  Ei: nano << 60n,
+  Ki: NANO << 10n,
+  Mi: NANO << 20n,
+  Gi: NANO << 30n,
+  Ti: NANO << 40n,
+  Pi: NANO << 50n,
+  Ei: NANO << 60n,
 };
 
-const pattern = /^([+-]?)(\d{0,40})(?:\.(\d{0,40}))?(?:([eE])([+-]?\d{1,2})|([numkMGTPE]|[KMGTPE]i)?)$/;
+const PATTERN = /^([+-]?)(\d{0,40})(?:\.(\d{0,40}))?(?:([eE])([+-]?\d{1,2})|([numkMGTPE]|[KMGTPE]i)?)$/;
 
 const divideUp = (value: bigint, by: bigint) => (value + by - 1n) / by;
 
@@ -36,7 +36,7 @@ const divideUp = (value: bigint, by: bigint) => (value + by - 1n) / by;
  * text.
  */
 export function parseQuantity(quantity: string | number): bigint | undefined {
-  const match = pattern.exec(String(quantity));
+  const match = PATTERN.exec(String(quantity));
   if (!match) return undefined;
   const [, sign, whole = "", fraction = "", , exponent, suffix = ""] = match;
   if (whole + fraction === "") return undefined;
@@ -53,15 +53,15 @@ export const isQuantity = (value: unknown): boolean =>
 function requireQuantity(quantity: string | number): bigint {
   const value = parseQuantity(quantity);
   if (value === undefined)
-    throw new StatusError("BadRequest", `quantities must match the regular expression '${quantityPattern}'`);
+    throw new StatusError("BadRequest", `quantities must match the regular expression '${QUANTITY_PATTERN}'`);
   return value;
 }
 
 /** The regular expression that Kubernetes quotes when it refuses a quantity. */
-export const quantityPattern = "^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$";
+export const QUANTITY_PATTERN = "^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$";
 
 /** The quantity as a number of units, such as bytes or cores. Throws BadRequest. */
-export const quantityValue = (quantity: string | number): number => Number(requireQuantity(quantity)) / Number(nano);
+export const quantityValue = (quantity: string | number): number => Number(requireQuantity(quantity)) / Number(NANO);
 
 /** The quantity in thousandths, rounded up, such as millicores. Throws BadRequest. */
 export const quantityMilli = (quantity: string | number): number =>
@@ -100,5 +100,5 @@ function formatExponent(value: bigint): string {
   if (value === 0n) return "0";
   let exponent = -9;
   while (exponent < 18 && value % ten(exponent + 12) === 0n) exponent += 3;
-  return exponent === 0 ? `${value / nano}` : `${value / ten(exponent + 9)}e${exponent}`;
+  return exponent === 0 ? `${value / NANO}` : `${value / ten(exponent + 9)}e${exponent}`;
 }

@@ -38,7 +38,7 @@ import { type Intent, Writer, type WriterParts } from "./write/writer.ts";
 
 type Item = Stored<ApiObject>;
 
-const maxModifyTries = 10;
+const MAX_MODIFY_TRIES = 10;
 
 export class StorageRegistry implements ApiRegistry {
   readonly #storage: Storage;
@@ -210,7 +210,7 @@ export class StorageRegistry implements ApiRegistry {
       try {
         return await whenConverted(() => this.#modifyOnce<T>(resource, namespace, name, change, options));
       } catch (error) {
-        if (tries === maxModifyTries || !isStatus(error, "Conflict")) throw error;
+        if (tries === MAX_MODIFY_TRIES || !isStatus(error, "Conflict")) throw error;
       }
   }
 

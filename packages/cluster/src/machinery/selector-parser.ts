@@ -36,7 +36,7 @@ export function parseRequirements(text: string): Requirement[] {
 }
 
 /** Bounds the work of a list, which tests every object against every requirement. */
-const maxRequirements = 1_000;
+const MAX_REQUIREMENTS = 1_000;
 
 class Parser {
   readonly #tokens: readonly Token[];
@@ -54,7 +54,7 @@ class Parser {
       if (kind !== "word" && text !== "!")
         throw unparsable(`found '${text}', expected: !, identifier, or 'end of string'`);
       found.push(this.#requirement());
-      if (found.length > maxRequirements) throw unparsable(`a selector may have ${maxRequirements} requirements`);
+      if (found.length > MAX_REQUIREMENTS) throw unparsable(`a selector may have ${MAX_REQUIREMENTS} requirements`);
       const separator = this.#next();
       if (separator.kind === "end") return found;
       if (separator.text !== ",") throw unparsable(`found '${separator.text}', expected: ',' or 'end of string'`);

@@ -21,11 +21,11 @@ export type Selector = readonly Requirement[];
 export const nothing: Selector = [{ key: "", operator: "In", values: [] }];
 
 /** With more values than this, a requirement uses a set instead of comparing them one by one for each object. */
-const maxCompared = 16;
+const MAX_COMPARED = 16;
 const sets = new WeakMap<readonly string[], ReadonlySet<string>>();
 
 function isAmong(value: string, values: readonly string[]): boolean {
-  if (values.length <= maxCompared) return values.includes(value);
+  if (values.length <= MAX_COMPARED) return values.includes(value);
   const known = sets.get(values) ?? new Set(values);
   sets.set(values, known);
   return known.has(value);

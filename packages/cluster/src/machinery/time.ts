@@ -7,4 +7,4 @@ export const microTimestamp = (ms: number) => new Date(ms).toISOString().replace
 /** Milliseconds since the epoch, or `undefined` if there is no time. */
 export const parseTime = (time: string | undefined) => (time === undefined ? undefined : Date.parse(time));
 
-export const secondMs = 1000;
+export const SECOND_MS = 1000;

@@ -4,23 +4,23 @@ import { NetworkError } from "./errors.ts";
 /**
  * The last octet is never 0 or 255: programs that validate addresses take those for network and broadcast addresses.
  */
-const hostsPerBlock = 254;
+const HOSTS_PER_BLOCK = 254;
 
 /** The host addresses from `127.<net>.<first>.0/24` to `127.<net>.<last>.0/24`. */
 function range(net: number, first: number, last: number): AddressRange {
-  const size = (last - first + 1) * hostsPerBlock;
+  const size = (last - first + 1) * HOSTS_PER_BLOCK;
   return {
     size,
     at(index) {
       if (!Number.isInteger(index) || index < 0 || index >= size)
         throw new NetworkError("InvalidNetwork", `address index ${index} is outside 0-${size - 1}`);
-      return `127.${net}.${first + Math.floor(index / hostsPerBlock)}.${1 + (index % hostsPerBlock)}`;
+      return `127.${net}.${first + Math.floor(index / HOSTS_PER_BLOCK)}.${1 + (index % HOSTS_PER_BLOCK)}`;
     },
     contains(address) {
       const octets = address.split(".").map(Number);
       const [a, b, c, d] = octets;
       if (octets.length !== 4 || a !== 127 || b !== net || c === undefined || d === undefined) return false;
-      return c >= first && c <= last && d >= 1 && d <= hostsPerBlock;
+      return c >= first && c <= last && d >= 1 && d <= HOSTS_PER_BLOCK;
     },
   };
 }

@@ -11,9 +11,9 @@ import { NetworkError, systemCode } from "./errors.ts";
 import { isTranslated } from "./ports/translate.ts";
 
 /** A port on the API server's address, different from the API's own. Nothing is served there. */
-const lockPort = 6440;
-const networks = 254;
-const defaultNetwork = 10;
+const LOCK_PORT = 6440;
+const NETWORKS = 254;
+const DEFAULT_NETWORK = 10;
 
 export interface NetworkClaim {
   /** The second octet of the claimed 127.<net>.0.0/16. */
@@ -40,9 +40,9 @@ const claimed = new Set<number>();
  * @throws NetworkError NoNetworkFree
  */
 export async function claimNetwork(options: ClaimOptions = {}): Promise<NetworkClaim> {
-  const first = options.preferred ?? defaultNetwork;
-  for (let offset = 0; offset < networks; offset++) {
-    const net = 1 + ((first - 1 + offset) % networks);
+  const first = options.preferred ?? DEFAULT_NETWORK;
+  for (let offset = 0; offset < NETWORKS; offset++) {
+    const net = 1 + ((first - 1 + offset) % NETWORKS);
     const claim = await tryClaim(net, options.isSingleAddress ?? false);
     if (claim) return claim;
   }
@@ -59,7 +59,7 @@ async function tryClaim(net: number, isSingleAddress: boolean): Promise<NetworkC
   claimed.add(net);
   const lock = createServer((socket) => socket.destroy()).unref();
   try {
-    await once(lock.listen({ host: apiServer, port: lockPort, exclusive: true }), "listening");
+    await once(lock.listen({ host: apiServer, port: LOCK_PORT, exclusive: true }), "listening");
   } catch (error) {
     if (!isSingleAddress || systemCode(error) !== "EADDRNOTAVAIL") {
       claimed.delete(net);

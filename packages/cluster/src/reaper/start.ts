@@ -10,7 +10,7 @@ import type { Server, Socket } from "node:net";
 import { compiledPath } from "@coracle/base/threads";
 
 /** A line means that the cluster has cleaned up by itself. */
-const script = 'read -r line || exec "$@"';
+const SCRIPT = 'read -r line || exec "$@"';
 
 /**
  * Starts the reaper of the cluster in `dir`, and returns the function that dismisses it. The reaper shares `lock`, the
@@ -19,7 +19,7 @@ const script = 'read -r line || exec "$@"';
  */
 export async function startReaper(dir: string, lock: Server): Promise<() => Promise<void>> {
   const command = [process.execPath, compiledPath("./reap.js", import.meta.url), dir];
-  const child = spawn("/bin/sh", ["-c", script, "coracle-reaper", ...command], {
+  const child = spawn("/bin/sh", ["-c", SCRIPT, "coracle-reaper", ...command], {
     cwd: "/",
     // Without the host program's NODE_OPTIONS, which may load its test tools or wait for a debugger.
     env: { PATH: process.env.PATH },

@@ -7,15 +7,15 @@ import { type WebSocket, WebSocketServer } from "ws";
 import { StatusError } from "../machinery/errors.ts";
 import { StreamError } from "./errors.ts";
 import { refuse, switchProtocols } from "./http.ts";
-import { commandOverSpdy, commandProtocol } from "./spdy/command.ts";
+import { COMMAND_PROTOCOL, commandOverSpdy } from "./spdy/command.ts";
 import { SpdyConnection } from "./spdy/connection.ts";
-import { forwardOverConnection, forwardProtocol } from "./spdy/forward.ts";
+import { FORWARD_PROTOCOL, forwardOverConnection } from "./spdy/forward.ts";
 import type { PodStream, StreamContext } from "./types.ts";
 import { commandOverWebSocket, commandProtocols } from "./websocket/command.ts";
-import { channelProtocol, forwardOverChannels, forwardOverTunnel, tunnelProtocol } from "./websocket/forward.ts";
+import { CHANNEL_PROTOCOL, forwardOverChannels, forwardOverTunnel, TUNNEL_PROTOCOL } from "./websocket/forward.ts";
 
 /** kubectl sends at most 32 KiB in one message, and libraries not much more. */
-const maxMessageBytes = 4 << 20;
+const MAX_MESSAGE_BYTES = 4 << 20;
 
 interface Transport {
   /** Subprotocols in the order of preference. */
@@ -32,9 +32,9 @@ const webSocket: Readonly<Record<Kind, Transport>> = {
     run: (context, protocol) => commandOverWebSocket(context, () => openWebSocket(context, protocol)),
   },
   forward: {
-    protocols: [tunnelProtocol, channelProtocol],
+    protocols: [TUNNEL_PROTOCOL, CHANNEL_PROTOCOL],
     run: async (context, protocol) =>
-      protocol === tunnelProtocol
+      protocol === TUNNEL_PROTOCOL
         ? forwardOverTunnel(context, await openWebSocket(context, protocol))
         : forwardOverChannels(context, () => openWebSocket(context, protocol)),
   },
@@ -42,11 +42,11 @@ const webSocket: Readonly<Record<Kind, Transport>> = {
 
 const spdy: Readonly<Record<Kind, Transport>> = {
   command: {
-    protocols: [commandProtocol],
+    protocols: [COMMAND_PROTOCOL],
     run: (context, protocol) => commandOverSpdy(context, () => openSpdy(context, protocol)),
   },
   forward: {
-    protocols: [forwardProtocol],
+    protocols: [FORWARD_PROTOCOL],
     run: (context, protocol) => forwardOverConnection(context, openSpdy(context, protocol)),
   },
 };
@@ -96,7 +96,7 @@ const offeredProtocols = ({ headers }: IncomingMessage, name: string): string[] 
 function openWebSocket({ request, socket, head, onUpgrade }: StreamContext, protocol: string): Promise<WebSocket> {
   const server = new WebSocketServer({
     noServer: true,
-    maxPayload: maxMessageBytes,
+    maxPayload: MAX_MESSAGE_BYTES,
     perMessageDeflate: false,
     handleProtocols: () => protocol,
   });

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { type FaultInjection, openFaultInjection } from "../../src/faults/injection.ts";
 import type { Machines } from "../../src/kubelet/types.ts";
 import type { ApiRegistry } from "../../src/machinery/api-registry.ts";
-import { faultApiVersion, faultResource } from "../../src/machinery/fault-spec/api.ts";
+import { FAULT_API_VERSION, FAULT_RESOURCE } from "../../src/machinery/fault-spec/api.ts";
 import { openRegistry } from "../../src/machinery/open-registry.ts";
 import type { Fault } from "../../src/machinery/types.ts";
 import { fixedClock, plan } from "../machinery/support.ts";
@@ -54,13 +54,13 @@ const machines: Machines = {
 test("a fault that is deleted right after it was created is injected and then undone", async () => {
   await injection.start(machines);
   const spec = { kind: "pause", pods: ["a"] } as const;
-  await registry.create(faultResource, {
-    apiVersion: faultApiVersion,
+  await registry.create(FAULT_RESOURCE, {
+    apiVersion: FAULT_API_VERSION,
     kind: "Fault",
     metadata: { name: "brief" },
     spec,
   });
-  await registry.delete(faultResource, "", "brief");
+  await registry.delete(FAULT_RESOURCE, "", "brief");
   await injection.stop();
   expect(done).toEqual(["freeze default/a", "thaw default/a"]);
 });
@@ -85,7 +85,7 @@ test("when its time is up a fault is undone, stays listed for a minute, and is t
 /** Resolves after the next change that `isWanted` accepts, once its consequences are done. */
 async function changeOf(isWanted: (fault: Fault, type: string) => boolean): Promise<void> {
   await new Promise<void>((resolve) => {
-    const unsubscribe = registry.subscribe(faultResource, ({ object, type }) => {
+    const unsubscribe = registry.subscribe(FAULT_RESOURCE, ({ object, type }) => {
       if (!isWanted(object, type)) return;
       queueMicrotask(() => unsubscribe());
       resolve();
@@ -96,14 +96,14 @@ async function changeOf(isWanted: (fault: Fault, type: string) => boolean): Prom
 
 test("faults of a cluster that crashed are removed, and what it left paused goes on", async () => {
   const spec = { kind: "pause", pods: ["a"] } as const;
-  await registry.create(faultResource, {
-    apiVersion: faultApiVersion,
+  await registry.create(FAULT_RESOURCE, {
+    apiVersion: FAULT_API_VERSION,
     kind: "Fault",
     metadata: { name: "left" },
     spec,
   });
   await registry.modify(
-    faultResource,
+    FAULT_RESOURCE,
     "",
     "left",
     (draft) => void Object.assign(draft, { status: { phase: "Active", affected: ["default/a"] } }),
@@ -122,5 +122,5 @@ test("stopping undoes what is in force", async () => {
   await injection.stop();
   expect(done).toEqual(["freeze default/a", "thaw default/a"]);
   expect(registry.list("networkpolicies.networking.k8s.io")).toEqual([]);
-  expect(registry.list(faultResource)).toEqual([]);
+  expect(registry.list(FAULT_RESOURCE)).toEqual([]);
 });

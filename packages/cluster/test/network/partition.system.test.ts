@@ -7,7 +7,7 @@ import { eventually } from "@coracle/testing";
 import type { NetworkPolicy } from "kubernetes-types/networking/v1.js";
 import { afterAll, beforeAll, expect } from "vitest";
 import type { AddressPlan } from "../../src/machinery/address-plan.ts";
-import { faultApiVersion, resetAnnotation } from "../../src/machinery/fault-spec/api.ts";
+import { FAULT_API_VERSION, RESET_ANNOTATION } from "../../src/machinery/fault-spec/api.ts";
 import { addressPlan } from "../../src/network/addresses.ts";
 import { claimNetwork, type NetworkClaim } from "../../src/network/claim.ts";
 import { type NetworkPolicies, startNetworkPolicies } from "../../src/network/policy/network-policies.ts";
@@ -98,8 +98,8 @@ test("a partition with reset ends live connections, drops new ones, and heals", 
     metadata: {
       name: "partition",
       namespace: "default",
-      annotations: { [resetAnnotation]: "true" },
-      ownerReferences: [{ apiVersion: faultApiVersion, kind: "Fault", name: "partition", uid: "1" }],
+      annotations: { [RESET_ANNOTATION]: "true" },
+      ownerReferences: [{ apiVersion: FAULT_API_VERSION, kind: "Fault", name: "partition", uid: "1" }],
     },
     spec: { podSelector: { matchLabels: { ordinal: "0" } }, policyTypes: ["Ingress", "Egress"] },
   });

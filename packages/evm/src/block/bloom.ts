@@ -1,7 +1,7 @@
 import { keccak256 } from "../crypto/keccak.ts";
 import type { Bytes, Log } from "../types.ts";
 
-const bloomSize = 256;
+const BLOOM_SIZE = 256;
 
 /**
  * Returns the three bits that an address or a topic sets. Each comes from 11 bits of one of the first three pairs of
@@ -11,17 +11,17 @@ function bitsOf(value: Bytes): readonly { readonly index: number; readonly mask:
   const hash = keccak256(value);
   return [0, 2, 4].map((at) => {
     const bit = (((hash[at] as number) << 8) | (hash[at + 1] as number)) & 2047;
-    return { index: bloomSize - 1 - (bit >> 3), mask: 1 << (bit & 7) };
+    return { index: BLOOM_SIZE - 1 - (bit >> 3), mask: 1 << (bit & 7) };
   });
 }
 
 /** Shared by all transactions without logs, which are the majority. */
-const nothing: Bytes = new Uint8Array(bloomSize);
+const nothing: Bytes = new Uint8Array(BLOOM_SIZE);
 
 /** Returns the 256-byte bloom filter of the logs. Callers must not modify it. */
 export function bloomOf(logs: readonly Log[]): Bytes {
   if (logs.length === 0) return nothing;
-  const bloom = new Uint8Array(bloomSize);
+  const bloom = new Uint8Array(BLOOM_SIZE);
   for (const { address, topics } of logs)
     for (const value of [address, ...topics])
       for (const { index, mask } of bitsOf(value)) bloom[index] = (bloom[index] as number) | mask;
@@ -29,10 +29,10 @@ export function bloomOf(logs: readonly Log[]): Bytes {
 }
 
 export function joinBlooms(blooms: readonly Bytes[]): Bytes {
-  const joined = new Uint8Array(bloomSize);
+  const joined = new Uint8Array(BLOOM_SIZE);
   for (const bloom of blooms) {
     if (bloom === nothing) continue;
-    for (let index = 0; index < bloomSize; index++)
+    for (let index = 0; index < BLOOM_SIZE; index++)
       joined[index] = (joined[index] as number) | (bloom[index] as number);
   }
   return joined;

@@ -3,9 +3,9 @@ import type { ChainRules } from "../forks/rules.ts";
 import { ommersHashOf } from "./block.ts";
 import type { Header } from "./header.ts";
 
-const minimum = 131_072n;
+const MIN_DIFFICULTY = 131_072n;
 /** The difficulty bomb doubles every 100,000 blocks. */
-const bombPeriod = 100_000n;
+const BOMB_PERIOD = 100_000n;
 const emptyOmmersHash = ommersHashOf([]);
 
 const max = (a: bigint, b: bigint): bigint => (a > b ? a : b);
@@ -17,8 +17,8 @@ const max = (a: bigint, b: bigint): bigint => (a > b ? a : b);
  */
 export function nextDifficulty(parent: Header, timestamp: bigint, rules: ChainRules): bigint {
   const step = parent.difficulty / 2048n;
-  const adjusted = max(parent.difficulty + step * steps(parent, timestamp - parent.timestamp, rules), minimum);
-  const period = max(parent.number + 1n - BigInt(rules.bombDelay), 0n) / bombPeriod;
+  const adjusted = max(parent.difficulty + step * steps(parent, timestamp - parent.timestamp, rules), MIN_DIFFICULTY);
+  const period = max(parent.number + 1n - BigInt(rules.bombDelay), 0n) / BOMB_PERIOD;
   return period > 1n ? adjusted + 2n ** (period - 2n) : adjusted;
 }
 

@@ -2,22 +2,22 @@ import type { BlobParameters, ChainRules } from "../forks/rules.ts";
 import type { Header } from "./header.ts";
 
 /** In wei. The base fee of London's first block. */
-const initialBaseFee = 1_000_000_000n;
+const INITIAL_BASE_FEE = 1_000_000_000n;
 /** Constants of EIP-1559. */
-const elasticity = 2n;
-const baseFeeChangeDenominator = 8n;
+const ELASTICITY = 2n;
+const BASE_FEE_CHANGE_DENOMINATOR = 8n;
 /** Constants of EIP-4844 and EIP-7918. */
-export const gasPerBlob = 131_072n;
-const blobBaseCost = 8_192n;
+export const GAS_PER_BLOB = 131_072n;
+const BLOB_BASE_COST = 8_192n;
 
 /**
  * Returns the base fee of the next block, from London on. It changes by at most an eighth, up if this block is more
  * than half full and down if it is less.
  */
 export function nextBaseFee({ baseFeePerGas, gasLimit, gasUsed }: Header): bigint {
-  if (baseFeePerGas === undefined) return initialBaseFee;
-  const target = gasLimit / elasticity;
-  const change = (distance: bigint) => (baseFeePerGas * distance) / target / baseFeeChangeDenominator;
+  if (baseFeePerGas === undefined) return INITIAL_BASE_FEE;
+  const target = gasLimit / ELASTICITY;
+  const change = (distance: bigint) => (baseFeePerGas * distance) / target / BASE_FEE_CHANGE_DENOMINATOR;
   if (gasUsed <= target) return baseFeePerGas - change(target - gasUsed);
   const rise = change(gasUsed - target);
   return baseFeePerGas + (rise > 1n ? rise : 1n);
@@ -46,11 +46,11 @@ export function nextExcessBlobGas(parent: Header, rules: ChainRules): bigint {
   if (!rules.blobs) return 0n;
   const { target, max } = rules.blobs;
   const total = excessBlobGas + blobGasUsed;
-  const targetGas = gasPerBlob * BigInt(target);
+  const targetGas = GAS_PER_BLOB * BigInt(target);
   if (total < targetGas) return 0n;
   // EIP-7918: if execution costs far more than blobs, a lower blob price would not attract more blobs. So the price
   // must not keep falling.
-  const isBelowReserve = blobBaseCost * baseFeePerGas > gasPerBlob * blobBaseFee(excessBlobGas, rules.blobs);
+  const isBelowReserve = BLOB_BASE_COST * baseFeePerGas > GAS_PER_BLOB * blobBaseFee(excessBlobGas, rules.blobs);
   if (rules.isOsaka && isBelowReserve) return excessBlobGas + (blobGasUsed * BigInt(max - target)) / BigInt(max);
   return total - targetGas;
 }

@@ -7,7 +7,7 @@ import { type Header, hashHeader } from "./header.ts";
 import { validateHeader } from "./validate.ts";
 
 /** How many generations back an ommer's parent may be. */
-const generations = 7;
+const GENERATIONS = 7;
 
 /**
  * Checks the ommers of a block (yellow paper, 11.1): each must branch off the chain at most six blocks back, and must
@@ -40,7 +40,7 @@ export function validateOmmers(
 
 function ancestorsOf(header: Header, blockOf: (hash: Hash) => Block | undefined): ReadonlyMap<string, Block> {
   const ancestors = new Map<string, Block>();
-  for (let hash = header.parentHash, left = generations; left > 0; left--) {
+  for (let hash = header.parentHash, left = GENERATIONS; left > 0; left--) {
     const block = blockOf(hash);
     if (!block) break;
     ancestors.set(toHex(hash), block);

@@ -6,7 +6,7 @@ import type { Transaction } from "../transaction/transaction.ts";
 import type { BlockContext, Hash, StateChanges, StateReader, TransactionResult } from "../types.ts";
 import type { Block } from "./block.ts";
 import { bloomOf, joinBlooms } from "./bloom.ts";
-import { blobBaseFee, gasPerBlob } from "./fees.ts";
+import { blobBaseFee, GAS_PER_BLOB } from "./fees.ts";
 import type { Header } from "./header.ts";
 import type { Receipt } from "./receipt.ts";
 import { payRewards } from "./rewards.ts";
@@ -99,7 +99,7 @@ export class BlockRun {
     this.#gasUsed += result.gasUsed;
     this.#blobs += blobs;
     const { baseFee, blobBaseFee } = this.#context;
-    if (!transaction.isSystem) this.#burntFees += result.gasUsed * baseFee + gasPerBlob * BigInt(blobs) * blobBaseFee;
+    if (!transaction.isSystem) this.#burntFees += result.gasUsed * baseFee + GAS_PER_BLOB * BigInt(blobs) * blobBaseFee;
     const { status, logs } = result;
     const outcome = this.#rules.isByzantium ? { status } : { stateRoot: this.#rootAfter(this.#machine.changes()) };
     const { type } = transaction;
@@ -122,7 +122,7 @@ export class BlockRun {
       fields: {
         gasUsed: this.#gasUsed,
         logsBloom: joinBlooms(receipts.map(({ logsBloom }) => logsBloom)),
-        ...(rules.isCancun && { blobGasUsed: gasPerBlob * BigInt(this.#blobs) }),
+        ...(rules.isCancun && { blobGasUsed: GAS_PER_BLOB * BigInt(this.#blobs) }),
         ...(rules.isPrague && { requestsHash: requestsHashOf(requests) }),
       },
     };

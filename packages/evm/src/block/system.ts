@@ -74,13 +74,13 @@ export const requestsHashOf = (requests: readonly Bytes[]): Hash =>
   sha256(concat(...requests.map((request) => sha256(request))));
 
 /** The topic of `DepositEvent(bytes,bytes,bytes,bytes,bytes)`. */
-const depositTopic = "0x649bbc62d0e31342afea4e5cd82d4049e7e1ee912fc0889aa790803be39038c5";
+const DEPOSIT_TOPIC = "0x649bbc62d0e31342afea4e5cd82d4049e7e1ee912fc0889aa790803be39038c5";
 
 const isDeposit = ({ address, topics }: Log, contract: Address | undefined): boolean =>
   contract !== undefined &&
   toHex(address) === toHex(contract) &&
   topics[0] !== undefined &&
-  toHex(topics[0]) === depositTopic;
+  toHex(topics[0]) === DEPOSIT_TOPIC;
 
 /**
  * Offset and length of each field in the event's data: public key, credentials, amount, signature and index (EIP-6110).

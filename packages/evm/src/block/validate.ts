@@ -4,11 +4,11 @@ import type { ChainRules } from "../forks/rules.ts";
 import type { ForkSchedule } from "../forks/schedule.ts";
 import { ommersHashOf } from "./block.ts";
 import { nextDifficulty } from "./difficulty.ts";
-import { gasPerBlob, nextBaseFee, nextExcessBlobGas } from "./fees.ts";
+import { GAS_PER_BLOB, nextBaseFee, nextExcessBlobGas } from "./fees.ts";
 import { type Header, hashHeader } from "./header.ts";
 
-const minimumGasLimit = 5000n;
-const maximumGasLimit = 2n ** 63n - 1n;
+const MIN_GAS_LIMIT = 5000n;
+const MAX_GAS_LIMIT = 2n ** 63n - 1n;
 const emptyOmmersHash = ommersHashOf([]);
 
 interface Case {
@@ -86,10 +86,10 @@ export function validateHeader(header: Header, parent: Header, forks: ForkSchedu
 function isGasLimitNear({ gasLimit }: Header, parent: Header, { isLondon }: ChainRules): boolean {
   const before = isLondon && parent.baseFeePerGas === undefined ? parent.gasLimit * 2n : parent.gasLimit;
   const distance = gasLimit > before ? gasLimit - before : before - gasLimit;
-  return distance < before / 1024n && gasLimit >= minimumGasLimit && gasLimit <= maximumGasLimit;
+  return distance < before / 1024n && gasLimit >= MIN_GAS_LIMIT && gasLimit <= MAX_GAS_LIMIT;
 }
 
 function isBlobGasPossible({ blobGasUsed }: Header, { isCancun, blobs }: ChainRules): boolean {
   if (!isCancun || blobGasUsed === undefined) return isThere(blobGasUsed, isCancun);
-  return blobGasUsed % gasPerBlob === 0n && blobGasUsed <= gasPerBlob * BigInt(blobs?.max ?? 0);
+  return blobGasUsed % GAS_PER_BLOB === 0n && blobGasUsed <= GAS_PER_BLOB * BigInt(blobs?.max ?? 0);
 }

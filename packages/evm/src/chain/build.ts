@@ -39,7 +39,7 @@ export interface BlockTemplate {
 
 const zeroHash = new Uint8Array(32);
 const zeroAddress = new Uint8Array(20);
-const leastGas = 21_000n;
+const MIN_GAS = 21_000n;
 
 export function startAfter(parent: Header, template: BlockTemplate, { forks }: Pick<RunContext, "forks">): BlockStart {
   const number = parent.number + 1n;
@@ -80,7 +80,7 @@ export function fill(
   const best = pool.best(start.baseFeePerGas);
   for (let entry = best.peek(); entry; entry = best.peek()) {
     const gasLeft = start.gasLimit - run.gasUsed;
-    if (gasLeft < leastGas || template.isTimeUp?.()) break;
+    if (gasLeft < MIN_GAS || template.isTimeUp?.()) break;
     const { transaction, size } = entry;
     const blobs = transaction.blobVersionedHashes?.length ?? 0;
     const isFitting = transaction.gasLimit <= gasLeft && size <= bytesLeft && blobs <= run.blobsLeft;

@@ -30,9 +30,9 @@ export interface Genesis {
 }
 
 const zeroHash = new Uint8Array(32);
-const defaultGasLimit = 4_712_388n;
-const defaultDifficulty = 131_072n;
-const defaultBaseFee = 1_000_000_000n;
+const DEFAULT_GAS_LIMIT = 4_712_388n;
+const DEFAULT_DIFFICULTY = 131_072n;
+const DEFAULT_BASE_FEE = 1_000_000_000n;
 
 /**
  * Creates the first block. `stateRoot` is the root of the state that the genesis file describes. Throws
@@ -48,9 +48,9 @@ export function genesisBlock(genesis: Genesis, stateRoot: Hash): Block {
     transactionsRoot: transactionsRootOf([]),
     receiptsRoot: receiptsRootOf([]),
     logsBloom: new Uint8Array(256),
-    difficulty: quantity(genesis, "difficulty") ?? (rules.isMerge ? 0n : defaultDifficulty),
+    difficulty: quantity(genesis, "difficulty") ?? (rules.isMerge ? 0n : DEFAULT_DIFFICULTY),
     number: quantity(genesis, "number") ?? 0n,
-    gasLimit: quantity(genesis, "gasLimit") || defaultGasLimit,
+    gasLimit: quantity(genesis, "gasLimit") || DEFAULT_GAS_LIMIT,
     gasUsed: quantity(genesis, "gasUsed") ?? 0n,
     timestamp: quantity(genesis, "timestamp") ?? 0n,
     extraData: bytes(genesis, "extraData"),
@@ -63,7 +63,7 @@ export function genesisBlock(genesis: Genesis, stateRoot: Hash): Block {
 
 /** The fields that forks since London have added. */
 const forkFields = (genesis: Genesis, rules: ChainRules): Partial<Header> => ({
-  ...(rules.isLondon && { baseFeePerGas: quantity(genesis, "baseFeePerGas") ?? defaultBaseFee }),
+  ...(rules.isLondon && { baseFeePerGas: quantity(genesis, "baseFeePerGas") ?? DEFAULT_BASE_FEE }),
   ...(rules.isShanghai && { withdrawalsRoot: withdrawalsRootOf([]) }),
   ...(rules.isCancun && {
     blobGasUsed: quantity(genesis, "blobGasUsed") ?? 0n,

@@ -4,7 +4,7 @@ import type { Bytes } from "../types.ts";
 import type { Chain } from "./chain.ts";
 
 /** Far more than any real block has. A stream with a larger item does not consist of blocks. */
-const maxBlockBytes = 64 << 20;
+const MAX_BLOCK_BYTES = 64 << 20;
 
 /**
  * Splits a stream into its RLP items, however the chunks are cut. Throws `malformed` if an item is not a list, is too
@@ -41,8 +41,8 @@ function lengthOf(bytes: Bytes): number {
   const digits = first - 0xf7;
   if (bytes.length < 1 + digits) return 1 + digits;
   const length = bytes.subarray(1, 1 + digits).reduce((sum, byte) => sum * 256 + byte, 0);
-  if (length > maxBlockBytes)
-    throw new EvmError("malformed", `A block claims to have ${length} bytes; at most ${maxBlockBytes} are read.`);
+  if (length > MAX_BLOCK_BYTES)
+    throw new EvmError("malformed", `A block claims to have ${length} bytes; at most ${MAX_BLOCK_BYTES} are read.`);
   return 1 + digits + length;
 }
 

@@ -30,11 +30,11 @@ export interface NodeOptions {
 }
 
 /** How often to look for transactions that have waited too long. This walks the whole pool. */
-const expiryEveryMs = 60_000;
+const EXPIRY_EVERY_MS = 60_000;
 /** How long a pending block is reused if the chain and the pool have not changed. */
-const pendingForMs = 1_000;
+const PENDING_FOR_MS = 1_000;
 /** How long building a pending block may take. After that it has fewer transactions than the next block will have. */
-const pendingBuildMs = 100;
+const PENDING_BUILD_MS = 100;
 
 /** A chain with its transaction pool. */
 export class ChainNode {
@@ -144,9 +144,9 @@ export class ChainNode {
   }
 
   #makePending(): Candidate {
-    const end = this.#now() + pendingBuildMs;
+    const end = this.#now() + PENDING_BUILD_MS;
     const candidate = this.build(this.#hasToHurry ? { isTimeUp: () => this.#now() > end } : {});
-    this.#pending = { candidate, until: this.#now() + pendingForMs, count: this.pool.size.all };
+    this.#pending = { candidate, until: this.#now() + PENDING_FOR_MS, count: this.pool.size.all };
     return candidate;
   }
 
@@ -174,7 +174,7 @@ export class ChainNode {
     for (const hash of event.disconnected.toReversed()) this.#takeBack(hash);
     if (this.#now() >= this.#nextExpiry) {
       this.pool.expire(this.#now());
-      this.#nextExpiry = this.#now() + expiryEveryMs;
+      this.#nextExpiry = this.#now() + EXPIRY_EVERY_MS;
     }
     this.#notify(event);
   }

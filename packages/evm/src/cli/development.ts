@@ -6,7 +6,7 @@ import { UsageError } from "./errors.ts";
 import type { Values } from "./options.ts";
 
 const forks: readonly ForkName[] = ["paris", "shanghai", "cancun", "prague", "osaka"];
-const ether = 10n ** 18n;
+const ETHER = 10n ** 18n;
 
 /** Creates the genesis and the accounts that the options of `--dev` describe. */
 export function developmentBeginning(values: Values): Beginning {
@@ -18,7 +18,7 @@ export function developmentBeginning(values: Values): Beginning {
   const genesis = developmentGenesis({
     accounts,
     chainId: BigInt(values.number("chain-id", { min: 1, max: Number.MAX_SAFE_INTEGER }) ?? 31_337),
-    balance: BigInt(values.number("balance", { min: 0, max: 1e12 }) ?? 10_000) * ether,
+    balance: BigInt(values.number("balance", { min: 0, max: 1e12 }) ?? 10_000) * ETHER,
     gasLimit: BigInt(values.number("gas-limit", { min: 21_000, max: 1e12 }) ?? 30_000_000),
     timestamp: BigInt(Math.floor(Date.now() / 1000)),
     fork: fork as ForkName,

@@ -55,7 +55,7 @@ const forks = [
   "isOsaka",
 ] as const satisfies readonly (keyof ForkRules)[];
 
-const maxGas = (1n << 63n) - 1n;
+const MAX_GAS = (1n << 63n) - 1n;
 
 /**
  * A TypeScript interface to the EVM in WebAssembly: accounts and slots of the current block, and the execution of a
@@ -202,7 +202,7 @@ export class Core {
     this.exports.useBlobs(at + data.length, blobHashes.length);
     this.#put(from, to ?? from);
     this.view.writeWord(this.#at + 64, value);
-    const gasLeft = this.exports.execute(to ? 0 : 1, gas > maxGas ? maxGas : gas, at, data.length);
+    const gasLeft = this.exports.execute(to ? 0 : 1, gas > MAX_GAS ? MAX_GAS : gas, at, data.length);
     const error = reasons[this.exports.outcome()];
     return { gasLeft, error, output: this.view.read(this.exports.outputAt(), this.exports.outputSize()) };
   }

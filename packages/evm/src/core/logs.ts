@@ -3,16 +3,16 @@ import type { CoreExports } from "../wasm/module.ts";
 import type { View } from "./view.ts";
 
 /** The format of assembly/frame.ts: address in 32 bytes, number of topics, size of the data, topics, padded data. */
-const headSize = 40;
+const HEAD_SIZE = 40;
 const padded = (size: number) => (size + 7) & ~7;
 
 export function writeLog(core: Pick<CoreExports, "logRoom">, view: View, { address, topics, data }: Log): void {
-  const dataAt = headSize + topics.length * 32;
+  const dataAt = HEAD_SIZE + topics.length * 32;
   const at = core.logRoom(dataAt + padded(data.length));
   view.writePadded(at, address);
   view.data.setUint32(at + 32, topics.length, true);
   view.data.setUint32(at + 36, data.length, true);
-  for (const [index, topic] of topics.entries()) view.write(at + headSize + index * 32, topic);
+  for (const [index, topic] of topics.entries()) view.write(at + HEAD_SIZE + index * 32, topic);
   view.write(at + dataAt, data);
 }
 
@@ -21,7 +21,7 @@ export function readLogs(core: Pick<CoreExports, "logsAt" | "logsEnd">, view: Vi
   const start = core.logsAt();
   const end = start + core.logsEnd();
   for (let at = start; at < end; ) {
-    const topicsAt = at + headSize;
+    const topicsAt = at + HEAD_SIZE;
     const count = view.data.getUint32(at + 32, true);
     const size = view.data.getUint32(at + 36, true);
     const topics = Array.from({ length: count }, (_, index) => view.read(topicsAt + index * 32, 32));

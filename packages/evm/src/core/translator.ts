@@ -18,9 +18,9 @@ const limits: TranslationLimits = { maxInstructions: 300, maxFunctions: 4_000, m
  * The maximum size of all modules of one machine. If it is exceeded, all are dropped, and contracts that are still used
  * are translated again.
  */
-const maxBytes = 32 << 20;
+const MAX_BYTES = 32 << 20;
 /** How long a translation may block its thread before it yields. */
-const sliceMs = 1;
+const SLICE_MS = 1;
 /**
  * Contracts are called in new ways over time, and code that was not seen before is interpreted. So a contract is
  * translated again, with the new places. Each time that takes twice as much interpreted gas as before, and it happens
@@ -28,7 +28,7 @@ const sliceMs = 1;
  */
 const BACK_OFF_FACTOR = 2n;
 const MAX_TIMES = 6;
-const never = (1n << 63n) - 1n;
+const NEVER = (1n << 63n) - 1n;
 
 interface Translated {
   readonly functions: number;
@@ -75,18 +75,18 @@ export class Translator {
   offer(code: number): bigint {
     const job = this.#jobFor(code);
     const known = this.#translated.get(job.hash);
-    if (this.#refused.has(job.hash)) return never;
+    if (this.#refused.has(job.hash)) return NEVER;
     if (known) this.#attach(code, known);
     if (this.#afterGas === 0n) {
       if (!known) this.#translateNow(job);
-      return never;
+      return NEVER;
     }
     const times = known?.times ?? 0;
     if (times < MAX_TIMES) {
       this.#waiting.push(job);
       if (!this.#isWorking) void this.#work();
     }
-    return times + 1 < MAX_TIMES ? this.#afterGas * BACK_OFF_FACTOR ** BigInt(times + 1) : never;
+    return times + 1 < MAX_TIMES ? this.#afterGas * BACK_OFF_FACTOR ** BigInt(times + 1) : NEVER;
   }
 
   /** Copies everything that the translation needs, because the machine continues to run in the meantime. */
@@ -149,7 +149,7 @@ export class Translator {
     const steps = translate(job.contract, job.entries, this.#core.layout, limits);
     for (;;) {
       await turn(undefined, { ref: false });
-      const end = performance.now() + sliceMs;
+      const end = performance.now() + SLICE_MS;
       while (performance.now() < end) {
         const step = steps.next();
         if (step.done) return step.value;
@@ -158,7 +158,7 @@ export class Translator {
   }
 
   #install({ hash }: Job, { bytes, entries }: Translation, module: Module): void {
-    if (this.#size + bytes.length > maxBytes) this.#forget();
+    if (this.#size + bytes.length > MAX_BYTES) this.#forget();
     this.#size += bytes.length;
     const { exports } = this.#core;
     const first = this.#functions + 1;

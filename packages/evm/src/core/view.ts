@@ -1,7 +1,7 @@
 import type { Address, Bytes } from "../types.ts";
 import type { CoreExports } from "../wasm/module.ts";
 
-const limb = 0xffffffffffffffffn;
+const LIMB = 0xffffffffffffffffn;
 
 /**
  * Accesses the module's linear memory, whose buffer is replaced when it grows. Words have 32 bytes and are big-endian,
@@ -61,21 +61,21 @@ export class View {
 
   writeWord(at: number, value: bigint): void {
     const { data } = this;
-    if (value <= limb) {
+    if (value <= LIMB) {
       this.bytes.fill(0, at, at + 24);
       data.setBigUint64(at + 24, value);
       return;
     }
     data.setBigUint64(at, value >> 192n);
-    data.setBigUint64(at + 8, (value >> 128n) & limb);
-    data.setBigUint64(at + 16, (value >> 64n) & limb);
-    data.setBigUint64(at + 24, value & limb);
+    data.setBigUint64(at + 8, (value >> 128n) & LIMB);
+    data.setBigUint64(at + 16, (value >> 64n) & LIMB);
+    data.setBigUint64(at + 24, value & LIMB);
   }
 
   /** Writes a word in the machine's own format: four 64-bit limbs, the lowest first. */
   writeLimbs(at: number, value: bigint): void {
     const { data } = this;
     for (let rest = value, i = 0; i < 32; i += 8, rest = rest === 0n ? rest : rest >> 64n)
-      data.setBigUint64(at + i, rest & limb, true);
+      data.setBigUint64(at + i, rest & LIMB, true);
   }
 }

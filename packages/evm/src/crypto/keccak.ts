@@ -13,7 +13,7 @@ const core = instantiate(new Proxy({}, { get: () => () => 0 }) as CoreImports);
 const ROOM_BYTES = 1 << 15;
 const input = core.inputRoom(ROOM_BYTES);
 /** Leaves room for a prefix before the hash. */
-const output = core.exchange.value + 32;
+const OUTPUT = core.exchange.value + 32;
 const memory = new Uint8Array(core.memory.buffer);
 const text = Buffer.from(core.memory.buffer);
 
@@ -21,25 +21,25 @@ const text = Buffer.from(core.memory.buffer);
 export function keccak256(bytes: Bytes): Hash {
   if (bytes.length > ROOM_BYTES) return keccak_256(bytes);
   memory.set(bytes, input);
-  core.keccak(output, input, bytes.length);
-  return memory.slice(output, output + 32);
+  core.keccak(OUTPUT, input, bytes.length);
+  return memory.slice(OUTPUT, OUTPUT + 32);
 }
 
 /** Returns the hash as hexadecimal digits, without 0x. */
 export function keccakHex(bytes: Bytes): string {
   if (bytes.length > ROOM_BYTES) return Buffer.from(keccak_256(bytes)).toString("hex");
   memory.set(bytes, input);
-  core.keccak(output, input, bytes.length);
-  return text.toString("hex", output, output + 32);
+  core.keccak(OUTPUT, input, bytes.length);
+  return text.toString("hex", OUTPUT, OUTPUT + 32);
 }
 
 /** Returns the hash as an RLP string, which begins with 0xa0. */
 export function keccakString(bytes: Bytes): Bytes {
   if (bytes.length > ROOM_BYTES) return concat(Uint8Array.of(0xa0), keccak_256(bytes));
   memory.set(bytes, input);
-  core.keccak(output, input, bytes.length);
-  memory[output - 1] = 0xa0;
-  return memory.slice(output - 1, output + 32);
+  core.keccak(OUTPUT, input, bytes.length);
+  memory[OUTPUT - 1] = 0xa0;
+  return memory.slice(OUTPUT - 1, OUTPUT + 32);
 }
 
 /**
@@ -59,8 +59,8 @@ export function keccakList(type: number, bytes: Bytes, from: number, to: number)
   memory[input] = type;
   writePrefix(memory, input + 1, size, 0xc0);
   memory.set(bytes.subarray(from, to), input + head);
-  core.keccak(output, input, head + size);
-  return memory.slice(output, output + 32);
+  core.keccak(OUTPUT, input, head + size);
+  return memory.slice(OUTPUT, OUTPUT + 32);
 }
 
 /** The hash of no bytes. It is the code hash of every account without code. */

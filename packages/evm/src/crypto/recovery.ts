@@ -9,7 +9,7 @@ import { recoverAddress } from "./signature.ts";
  * The minimum number of signatures for which other threads are used. Fewer are finished before another thread has
  * begun.
  */
-const leastForThreads = 16;
+const MIN_FOR_THREADS = 16;
 const MAX_THREADS = 3;
 
 const threadUrl = compiledUrl("./recovery-worker.js", import.meta.url);
@@ -34,7 +34,7 @@ function startThreads(): readonly Worker[] {
  * signatures.
  */
 export function recoverAddresses(signed: readonly SignedHash[]): readonly (Address | undefined)[] {
-  if (signed.length < leastForThreads || availableParallelism() === 1)
+  if (signed.length < MIN_FOR_THREADS || availableParallelism() === 1)
     return signed.map(({ hash, signature }) => recoverAddress(hash, signature));
   threads ??= startThreads();
   const batch = SharedBatch.of(signed);

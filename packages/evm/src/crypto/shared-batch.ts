@@ -11,7 +11,7 @@ const states = { open: 0, signed: 1, unsigned: 2 } as const;
 
 /** The offsets within an item. The result has its own place, because two threads may work on the same signature. */
 const at = { hash: 0, r: 32, s: 64, parity: 96, address: 97 } as const;
-const itemBytes = 117;
+const ITEM_BYTES = 117;
 
 /**
  * Signatures in memory that threads share. Each thread takes the next signature that no other has taken. No thread
@@ -31,9 +31,9 @@ export class SharedBatch {
   }
 
   static of(signed: readonly SignedHash[]): SharedBatch {
-    const batch = new SharedBatch(new SharedArrayBuffer(4 + (4 + itemBytes) * signed.length), signed.length);
+    const batch = new SharedBatch(new SharedArrayBuffer(4 + (4 + ITEM_BYTES) * signed.length), signed.length);
     for (const [index, { hash, signature }] of signed.entries()) {
-      const start = index * itemBytes;
+      const start = index * ITEM_BYTES;
       batch.#items.set(hash, start + at.hash);
       batch.#items.set(padStart(fromInteger(signature.r), 32), start + at.r);
       batch.#items.set(padStart(fromInteger(signature.s), 32), start + at.s);
@@ -62,13 +62,13 @@ export class SharedBatch {
   results(): readonly (Address | undefined)[] {
     return Array.from({ length: this.length }, (_, index) => {
       if (Atomics.load(this.#states, index) === states.open) this.#recover(index);
-      const start = index * itemBytes + at.address;
+      const start = index * ITEM_BYTES + at.address;
       return this.#states[index] === states.signed ? this.#items.slice(start, start + 20) : undefined;
     });
   }
 
   #recover(index: number): void {
-    const start = index * itemBytes;
+    const start = index * ITEM_BYTES;
     const part = (from: number) => this.#items.slice(start + from, start + from + 32);
     const signature = {
       r: toInteger(part(at.r)),

@@ -12,13 +12,13 @@ export interface Signature {
 }
 
 /** The order of the curve's group. */
-export const curveOrder = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n;
+export const CURVE_ORDER = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n;
 
 /**
  * Whether s is in the lower half. The same signature is also valid with the other sign of s. Since Homestead Ethereum
  * accepts only the lower one, so that nobody can change a transaction's hash.
  */
-export const isLowS = ({ s }: Signature): boolean => s <= curveOrder / 2n;
+export const isLowS = ({ s }: Signature): boolean => s <= CURVE_ORDER / 2n;
 
 /**
  * Returns who signed `hash`, or undefined if no key can have signed it. Accepts high values of s; use `isLowS` to
@@ -26,7 +26,7 @@ export const isLowS = ({ s }: Signature): boolean => s <= curveOrder / 2n;
  */
 export function recoverAddress(hash: Hash, { r, s, yParity }: Signature): Address | undefined {
   if (yParity !== 0 && yParity !== 1) return undefined;
-  if (r === 0n || s === 0n || r >= curveOrder || s >= curveOrder) return undefined;
+  if (r === 0n || s === 0n || r >= CURVE_ORDER || s >= CURVE_ORDER) return undefined;
   const compact = new Uint8Array(64);
   compact.set(padStart(fromInteger(r), 32), 0);
   compact.set(padStart(fromInteger(s), 32), 32);

@@ -12,7 +12,7 @@ import { EMPTY_ROOT } from "../trie/node.ts";
 import type { AccountChange, Address, Bytes } from "../types.ts";
 
 /** The maximum for a transaction since Osaka. */
-const gasLimit = 16_777_216n;
+const GAS_LIMIT = 16_777_216n;
 
 /**
  * Returns a genesis that already contains these contracts, so that nobody has to deploy them. Runs their constructors
@@ -22,9 +22,9 @@ const gasLimit = 16_777_216n;
  */
 export function withContracts(genesis: Genesis, creator: Address, codes: readonly Bytes[]): Genesis {
   const before = openStateStore().draft(EMPTY_ROOT, genesisChanges(genesis.alloc as GenesisAllocation));
-  const machine = machineAt(genesis, before, BigInt(codes.length) * gasLimit);
+  const machine = machineAt(genesis, before, BigInt(codes.length) * GAS_LIMIT);
   for (const [index, data] of codes.entries()) {
-    const fees = { gasLimit, maxFeePerGas: 0n, maxPriorityFeePerGas: 0n };
+    const fees = { gasLimit: GAS_LIMIT, maxFeePerGas: 0n, maxPriorityFeePerGas: 0n };
     const creation = { sender: creator, nonce: BigInt(index), to: undefined, value: 0n, data, ...fees };
     const { error } = machine.transact(creation);
     if (error) throw new EvmError("invalid-genesis", `The constructor of contract ${index} failed: ${error}`);

@@ -11,14 +11,14 @@ export interface Beginning {
   readonly accounts: readonly DevelopmentAccount[];
 }
 
-const fileName = "development.json";
+const FILE_NAME = "development.json";
 
 /**
  * Returns what the folder contains. If it is empty, calls `make` and saves the result. Only the user can read the file,
  * because it contains the keys.
  */
 export function storedGenesis(dir: string, make: () => Beginning): Beginning {
-  const path = join(dir, fileName);
+  const path = join(dir, FILE_NAME);
   const kept = readIfThere(path);
   if (kept === undefined) {
     const { genesis, accounts } = make();

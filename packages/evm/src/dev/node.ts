@@ -42,7 +42,7 @@ interface Snapshot {
 const MAX_GAS = 1n << 24n;
 
 /** How many blocks one call may mine. */
-const maxBlocks = 100_000n;
+const MAX_BLOCKS = 100_000n;
 /** A header has 64 bits for it. This leaves room for later blocks. */
 const MAX_TIMESTAMP = 1n << 63n;
 
@@ -122,7 +122,7 @@ export class DevelopmentNode {
    * anvil, that time also passes before the first one.
    */
   async mine(count = 1n, seconds = 1n, { waitsFirst = false } = {}): Promise<void> {
-    if (count > maxBlocks) throw failed(`can't mine ${count} blocks at once: at most ${maxBlocks}`);
+    if (count > MAX_BLOCKS) throw failed(`can't mine ${count} blocks at once: at most ${MAX_BLOCKS}`);
     if (this.#chain.head.timestamp + count * seconds > MAX_TIMESTAMP) throw failed("the interval is too long");
     if (waitsFirst && count * seconds > 0n) this.clock.wait(seconds, this.#chain.head.timestamp);
     for (let index = 0n; index < count; index++) {

@@ -88,7 +88,7 @@ export class Watch implements Omit<CoreHost, "precompile"> {
 
 /** The offsets of these fields in assembly/frame.ts. */
 const at = { floor: 16, memory: 20, memorySize: 24, account: 32, returned: 48, returnedSize: 52 } as const;
-const accountAddress = 32;
+const ACCOUNT_ADDRESS = 32;
 
 class CurrentStep implements Step {
   readonly pc: number;
@@ -130,7 +130,7 @@ class CurrentStep implements Step {
   }
 
   get address(): Address {
-    return this.#core.view.read(this.#read("account") + accountAddress, 20).reverse();
+    return this.#core.view.read(this.#read("account") + ACCOUNT_ADDRESS, 20).reverse();
   }
 
   get refund(): bigint {

@@ -44,7 +44,7 @@ const keys: readonly (readonly [ForkName, string])[] = [
   ["bpo4", "bpo4Time"],
   ["bpo5", "bpo5Time"],
 ];
-const never = 1n << 64n;
+const NEVER = 1n << 64n;
 
 /** Forks that geth knows but this engine does not support. */
 const unknownForks = ["amsterdamTime", "verkleTime", "ubtTime"];
@@ -127,7 +127,7 @@ export class ForkSchedule {
     return new ForkSchedule({
       chainId,
       // If left out, Petersburg would begin together with Constantinople.
-      ...(latest === "constantinople" && { petersburgBlock: never }),
+      ...(latest === "constantinople" && { petersburgBlock: NEVER }),
       ...Object.fromEntries(active),
       ...(isMerged && { terminalTotalDifficulty: 0n }),
     });

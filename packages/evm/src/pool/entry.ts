@@ -24,11 +24,11 @@ export interface Entry<T extends Poolable = Poolable> {
   readonly addedAt: number;
 }
 
-const blobGas = 131_072n;
+const BLOB_GAS = 131_072n;
 
 /** Returns the cost of gas, blobs and value at the highest prices that the transaction allows. */
 export function costOf(transaction: Poolable): bigint {
-  const blobs = BigInt(transaction.blobVersionedHashes?.length ?? 0) * blobGas * (transaction.maxFeePerBlobGas ?? 0n);
+  const blobs = BigInt(transaction.blobVersionedHashes?.length ?? 0) * BLOB_GAS * (transaction.maxFeePerBlobGas ?? 0n);
   return transaction.gasLimit * transaction.maxFeePerGas + transaction.value + blobs;
 }
 

@@ -17,10 +17,10 @@ export interface PoolHead {
 }
 
 /** Includes the blob's commitment and the proofs of its cells. */
-const bytesPerBlob = 137_500;
-const maxInitCode = 49_152;
+const BYTES_PER_BLOB = 137_500;
+const MAX_INIT_CODE = 49_152;
 /** EIP-7825, since Osaka. */
-const maxTransactionGas = 1n << 24n;
+const MAX_TRANSACTION_GAS = 1n << 24n;
 
 type Check = (
   transaction: Poolable,
@@ -33,16 +33,16 @@ type Check = (
 const checks: readonly Check[] = [
   ({ type }, _, { rules }) => (isKnownType(type, rules) ? undefined : ["TYPE_NOT_SUPPORTED", `type ${type}`]),
   ({ blobVersionedHashes = [] }, size, _, { transactionBytes }) => {
-    const limit = transactionBytes + blobVersionedHashes.length * bytesPerBlob;
+    const limit = transactionBytes + blobVersionedHashes.length * BYTES_PER_BLOB;
     return size > limit ? ["OVERSIZED", `transaction size ${size}, limit ${limit}`] : undefined;
   },
   ({ to, data }, _, { rules }) =>
-    rules.isShanghai && to === undefined && data.length > maxInitCode
-      ? ["INIT_CODE_TOO_LARGE", `code size ${data.length}, limit ${maxInitCode}`]
+    rules.isShanghai && to === undefined && data.length > MAX_INIT_CODE
+      ? ["INIT_CODE_TOO_LARGE", `code size ${data.length}, limit ${MAX_INIT_CODE}`]
       : undefined,
   ({ gasLimit }, _, { rules }) =>
-    rules.isOsaka && gasLimit > maxTransactionGas
-      ? ["GAS_LIMIT_TOO_HIGH", `cap ${maxTransactionGas}, tx ${gasLimit}`]
+    rules.isOsaka && gasLimit > MAX_TRANSACTION_GAS
+      ? ["GAS_LIMIT_TOO_HIGH", `cap ${MAX_TRANSACTION_GAS}, tx ${gasLimit}`]
       : undefined,
   (transaction, _, { gasLimit }) => (transaction.gasLimit > gasLimit ? ["EXCEEDS_BLOCK_GAS"] : undefined),
   ({ nonce }) => (nonce >= (1n << 64n) - 1n ? ["NONCE_MAX"] : undefined),

@@ -17,11 +17,11 @@ let compression: Compression | undefined;
  * Limits a call's length: Node.js can optimize a function only between two calls, so one long call would take ten times
  * as long.
  */
-const roundsPerCall = 1000;
+const ROUNDS_PER_CALL = 1000;
 
-const inputSize = 213;
+const INPUT_SIZE = 213;
 const roundsOf = (input: Bytes): number =>
-  input.length === inputSize ? new DataView(input.buffer, input.byteOffset).getUint32(0) : 0;
+  input.length === INPUT_SIZE ? new DataView(input.buffer, input.byteOffset).getUint32(0) : 0;
 
 /**
  * BLAKE2b's compression function with any number of rounds, at 1 gas each (EIP-152). Refuses input in any other format.
@@ -29,14 +29,14 @@ const roundsOf = (input: Bytes): number =>
 export const blake2f = priced(
   (input) => BigInt(roundsOf(input)),
   (input) => {
-    const isFinal = input[inputSize - 1];
-    if (input.length !== inputSize || (isFinal !== 0 && isFinal !== 1)) return undefined;
+    const isFinal = input[INPUT_SIZE - 1];
+    if (input.length !== INPUT_SIZE || (isFinal !== 0 && isFinal !== 1)) return undefined;
     compression ??= instantiateModule("blake2f.wasm") as Compression;
     const { memory, place: pointer, begin, rounds, end } = compression;
     const area = new Uint8Array(memory.buffer, pointer(), 208);
     area.set(input.subarray(4, 212));
     begin(isFinal === 1);
-    for (let left = roundsOf(input); left > 0; left -= roundsPerCall) rounds(Math.min(left, roundsPerCall));
+    for (let left = roundsOf(input); left > 0; left -= ROUNDS_PER_CALL) rounds(Math.min(left, ROUNDS_PER_CALL));
     end();
     return area.slice(0, 64);
   },

@@ -39,13 +39,13 @@ function multiply(input: Bytes): Bytes | undefined {
   return point && write(point.is0() ? point : point.multiplyUnsafe(scalar));
 }
 
-const pairSize = 192;
+const PAIR_SIZE = 192;
 
 function pairing(input: Bytes): Bytes | undefined {
-  if (input.length % pairSize !== 0) return undefined;
+  if (input.length % PAIR_SIZE !== 0) return undefined;
   if (fast) return answer(fast.bn254.isPairingOne(input));
   const pairs = [];
-  for (let at = 0; at < input.length; at += pairSize) {
+  for (let at = 0; at < input.length; at += PAIR_SIZE) {
     const [g1, g2] = [readG1(input, at), readG2(input, at + 64)];
     if (!g1 || !g2) return undefined;
     // A pairing with infinity is 1 and does not change the product.
@@ -57,7 +57,7 @@ function pairing(input: Bytes): Bytes | undefined {
 const perPair =
   (base: bigint, pair: bigint) =>
   ({ length }: Bytes): bigint =>
-    base + pair * BigInt(Math.floor(length / pairSize));
+    base + pair * BigInt(Math.floor(length / PAIR_SIZE));
 
 interface Curve {
   readonly add: Precompile;

@@ -12,10 +12,10 @@ const perWord =
     base + word * BigInt(Math.ceil(length / 32));
 
 /** The minimum length for OpenSSL. For shorter inputs the call costs more than the hash. */
-const shortest = 64;
+const MIN_OPENSSL_BYTES = 64;
 
 export const sha256 = priced(perWord(60n, 12n), (input) =>
-  input.length <= shortest ? sha2(input) : Uint8Array.from(createHash("sha256").update(input).digest()),
+  input.length <= MIN_OPENSSL_BYTES ? sha2(input) : Uint8Array.from(createHash("sha256").update(input).digest()),
 );
 
 /** Implemented in JavaScript, because OpenSSL 3 has it only in its legacy provider. */

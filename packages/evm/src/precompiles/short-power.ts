@@ -32,8 +32,8 @@ let ring: Ring | undefined;
  * The module has room for this many bytes of the exponent. Short calls also allow Node.js to optimize the function,
  * which it can do only between two calls.
  */
-const bytesPerStep = 1024;
-const limbBits = 64;
+const BYTES_PER_STEP = 1024;
+const LIMB_BITS = 64;
 
 export const isShort = (modulus: bigint): boolean => modulus >> 256n === 0n;
 
@@ -50,7 +50,7 @@ export function shortPower(base: bigint, exponent: Bytes, modulus: bigint): bigi
 
 function oddPower(base: bigint, exponent: Bytes, modulus: bigint): bigint {
   const bits = bitLength(modulus);
-  const shift = BigInt(limbsFor(bits) * limbBits);
+  const shift = BigInt(limbsFor(bits) * LIMB_BITS);
   return run({ modulus, bits, one: (1n << shift) % modulus, base: (base << shift) % modulus, exponent });
 }
 
@@ -61,9 +61,9 @@ function run({ modulus, bits, one, base, exponent }: Task): bigint {
   write(buffer, ring.modulusPlace(), modulus);
   write(buffer, ring.powersPlace(), one);
   write(buffer, ring.powersPlace() + 32, base);
-  ring.begin(limbs, modulus !== 0n, (1n << BigInt(bits - (limbs - 1) * limbBits)) - 1n);
-  for (let at = 0; at < exponent.length; at += bytesPerStep) {
-    const part = exponent.subarray(at, at + bytesPerStep);
+  ring.begin(limbs, modulus !== 0n, (1n << BigInt(bits - (limbs - 1) * LIMB_BITS)) - 1n);
+  for (let at = 0; at < exponent.length; at += BYTES_PER_STEP) {
+    const part = exponent.subarray(at, at + BYTES_PER_STEP);
     new Uint8Array(buffer, ring.exponentPlace(), part.length).set(part);
     ring.step(part.length);
   }
@@ -74,10 +74,10 @@ function run({ modulus, bits, one, base, exponent }: Task): bigint {
 
 function write(buffer: ArrayBuffer, pointer: number, value: bigint): void {
   const words = new BigUint64Array(buffer, pointer, 4);
-  for (let i = 0; i < 4; i++) words[i] = value >> BigInt(i * limbBits);
+  for (let i = 0; i < 4; i++) words[i] = value >> BigInt(i * LIMB_BITS);
 }
 
-const limbsFor = (bits: number): number => Math.ceil(bits / limbBits);
+const limbsFor = (bits: number): number => Math.ceil(bits / LIMB_BITS);
 const bitLength = (value: bigint): number => {
   const digits = value.toString(16);
   return digits.length * 4 + 28 - Math.clz32(Number.parseInt(digits[0] as string, 16));

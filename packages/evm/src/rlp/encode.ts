@@ -8,15 +8,15 @@ import type { Bytes } from "../types.ts";
 /** Integers are encoded as their shortest big-endian bytes. */
 export type RlpInput = Bytes | bigint | number | readonly RlpInput[];
 
-const usualRoom = 1 << 16;
+const USUAL_ROOM = 1 << 16;
 /**
  * The output is written backwards, from the end of this buffer. An item's length comes before it but is known only
  * after it was written. So each value is visited only once, however deep it is nested.
  */
-let room = new Uint8Array(usualRoom);
+let room = new Uint8Array(USUAL_ROOM);
 let view = new DataView(room.buffer);
 /** The position of the byte that was written last. */
-let at = usualRoom;
+let at = USUAL_ROOM;
 
 export function encodeRlp(input: RlpInput): Bytes {
   at = room.length;
@@ -48,7 +48,7 @@ export function encodeRlpList(items: readonly Bytes[]): Bytes {
 
 function takeResult(): Bytes {
   const result = room.slice(at);
-  if (room.length > usualRoom) useRoom(new Uint8Array(usualRoom));
+  if (room.length > USUAL_ROOM) useRoom(new Uint8Array(USUAL_ROOM));
   return result;
 }
 

@@ -12,7 +12,7 @@ export type BlockNumber = { readonly tag: BlockTag } | { readonly number: bigint
 
 export const latest: BlockNumber = { tag: "latest" };
 
-const highest = 2n ** 63n - 1n;
+const MAX_BLOCK_NUMBER = 2n ** 63n - 1n;
 
 /** Accepts a height or a tag. */
 export const blockNumber: Parameter<BlockNumber> = {
@@ -20,7 +20,7 @@ export const blockNumber: Parameter<BlockNumber> = {
     const tag = tags.find((name) => name === value);
     if (tag) return { tag };
     const number = readQuantity(value, undefined, 64);
-    if (number > highest) throw new Unreadable("block number larger than int64");
+    if (number > MAX_BLOCK_NUMBER) throw new Unreadable("block number larger than int64");
     return { number };
   },
 };

@@ -2,9 +2,9 @@ import type { Block, ChainReader, Receipt } from "../backend.ts";
 import { toHex } from "../bytes/hex.ts";
 import type { Hash } from "../types.ts";
 
-const keptHeaders = 1_024;
+const KEPT_HEADERS = 1_024;
 /** For whole blocks and for receipts. Most clients want the newest block, and all subscribers want the same one. */
-const keptBlocks = 32;
+const KEPT_BLOCKS = 32;
 /** For whole blocks, and again for receipts. */
 const MAX_BYTES = 64 << 20;
 
@@ -24,9 +24,9 @@ export function cacheBlocks(chain: ChainReader): ChainReader {
     forks: chain.forks,
     heads: () => chain.heads(),
     hashAt: (number) => chain.hashAt(number),
-    header: remember((hash) => chain.header(hash), keptHeaders),
-    block: remember((hash) => chain.block(hash), keptBlocks, blockBytes),
-    receipts: remember((hash) => chain.receipts(hash), keptBlocks, receiptsBytes),
+    header: remember((hash) => chain.header(hash), KEPT_HEADERS),
+    block: remember((hash) => chain.block(hash), KEPT_BLOCKS, blockBytes),
+    receipts: remember((hash) => chain.receipts(hash), KEPT_BLOCKS, receiptsBytes),
     state: (hash) => chain.state(hash),
     draft: (parent, changes) => chain.draft(parent, changes),
     prove: (hash, address, keys) => chain.prove(hash, address, keys),

@@ -9,13 +9,13 @@ import type { Json } from "./format/header.ts";
 import { effectiveGasPrice } from "./format/transaction.ts";
 
 /** The default tip in wei per unit of gas, if recent transactions show no usual tip. */
-const defaultTip = 1_000_000n;
-const highestTip = 500n * 10n ** 9n;
-const sampledBlocks = 20n;
-const samplesOfBlock = 3;
-const percentile = 0.6;
-const maxPercentiles = 100;
-const gasPerBlob = 131_072;
+const DEFAULT_TIP = 1_000_000n;
+const MAX_TIP = 500n * 10n ** 9n;
+const SAMPLED_BLOCKS = 20n;
+const SAMPLES_OF_BLOCK = 3;
+const PERCENTILE = 0.6;
+const MAX_PERCENTILES = 100;
+const GAS_PER_BLOB = 131_072;
 
 /** Returns the base fee of the next block. Undefined before London. */
 export function baseFeeAfter(chain: ChainReader, header: Header): bigint | undefined {
@@ -40,13 +40,13 @@ const atLeast = (minimum: bigint) => (tip: bigint) => (tip > minimum ? tip : min
 function usualTip(chain: ChainReader): bigint {
   const head = requireHeader(chain, latest).value;
   const tips: bigint[] = [];
-  for (let number = head.number; number > 0n && number > head.number - sampledBlocks; number--) {
+  for (let number = head.number; number > 0n && number > head.number - SAMPLED_BLOCKS; number--) {
     const hash = chain.hashAt(number);
     if (hash) tips.push(...samplesOf(chain, hash));
   }
-  if (tips.length === 0) return defaultTip;
-  const tip = tips.sort(ascending)[Math.floor((tips.length - 1) * percentile)]!;
-  return tip < highestTip ? tip : highestTip;
+  if (tips.length === 0) return DEFAULT_TIP;
+  const tip = tips.sort(ascending)[Math.floor((tips.length - 1) * PERCENTILE)]!;
+  return tip < MAX_TIP ? tip : MAX_TIP;
 }
 
 /** Kept as long as the header is cached, because wallets ask before each payment, and full blocks are slow to decode. */
@@ -57,7 +57,7 @@ function samplesOf(chain: ChainReader, hash: Hash): readonly bigint[] {
   const known = header && samples.get(header);
   if (known) return known;
   const block = chain.block(hash);
-  const found = block ? tipsOf(block).slice(0, samplesOfBlock) : [];
+  const found = block ? tipsOf(block).slice(0, SAMPLES_OF_BLOCK) : [];
   if (header && block) samples.set(header, found);
   return found;
 }
@@ -129,7 +129,7 @@ export async function feeHistory(
 
 function feesOf(chain: ChainReader, { header, body }: Candidate, wanted: readonly number[]) {
   const { blobs } = chain.forks.rulesOf(header);
-  const maxBlobGas = (blobs?.max ?? 0) * gasPerBlob;
+  const maxBlobGas = (blobs?.max ?? 0) * GAS_PER_BLOB;
   return {
     baseFee: header.baseFeePerGas ?? 0n,
     nextBaseFee: baseFeeAfter(chain, header) ?? 0n,
@@ -163,7 +163,8 @@ function rewardsOf({ block, receipts }: ReturnType<Candidate["body"]>, wanted: r
 }
 
 function requirePercentiles(wanted: readonly number[]): void {
-  if (wanted.length > maxPercentiles) throw failed(`invalid reward percentile: over the query limit ${maxPercentiles}`);
+  if (wanted.length > MAX_PERCENTILES)
+    throw failed(`invalid reward percentile: over the query limit ${MAX_PERCENTILES}`);
   for (const [i, percent] of wanted.entries()) {
     if (!(percent >= 0 && percent <= 100)) throw failed(`invalid reward percentile: ${percent.toFixed(6)}`);
     const before = wanted[i - 1];

@@ -50,8 +50,8 @@ export type FromThread =
 
 const MAX_DELAY_MS = 30_000;
 /** A thread that has not stopped after this time is in the middle of a call, and is terminated. */
-const stopMs = 2_000;
-const signsMissed = 12;
+const STOP_MS = 2_000;
+const SIGNS_MISSED = 12;
 
 /**
  * Serves JSON-RPC on another thread, so that no client can delay a block. Rejects if a port is in use or the backend
@@ -67,7 +67,7 @@ export async function serveRpc({
 }: ThreadOptions): Promise<RpcServer> {
   const start = (serve: ServeOptions, restartDelayMs?: number): Worker => {
     const { data, transfer = [], close } = backend.connect();
-    const signMs = timeoutMs / signsMissed;
+    const signMs = timeoutMs / SIGNS_MISSED;
     const workerData: ThreadData = { module: backend.module, data, options: serve, restartDelayMs, signMs };
     const resourceLimits = threadLimits(resolveLimits(options.limits));
     return new Worker(threadUrl, { workerData, transferList: [...transfer], resourceLimits })
@@ -82,7 +82,7 @@ export async function serveRpc({
         earlyDeaths < 2 ? 0 : Math.min(250 * 2 ** earlyDeaths, MAX_DELAY_MS),
       ),
     onExit: (reason) => onExit?.(reason),
-    stopMs,
+    stopMs: STOP_MS,
     maxSilenceMs: timeoutMs,
   }).catch((error: unknown) => {
     throw failed(`JSON-RPC can't be served: ${messageOf(error)}`);

@@ -1,7 +1,7 @@
 import { failed } from "./errors.ts";
 
 /** How long slow methods may run in one turn of the event loop before the next one has to wait. */
-const turnMs = 10;
+const TURN_MS = 10;
 /** Beyond this number, methods run at once, so that callers must wait until their requests are read. */
 const MAX_WAITING = 1_000;
 
@@ -23,7 +23,7 @@ export class Turns {
   /** Returns or throws what `run` does, or a promise of it if it has to wait. */
   take(run: () => unknown, isGone = () => false): unknown {
     if (this.#end === undefined) {
-      this.#end = this.#now() + turnMs;
+      this.#end = this.#now() + TURN_MS;
       setImmediate(() => this.#goOn());
     }
     const isFree = this.#waiting.length === 0 && this.#now() <= this.#end;

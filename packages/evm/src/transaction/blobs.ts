@@ -10,34 +10,34 @@ import type { Bytes } from "../types.ts";
 import type { BlobSidecar } from "./transaction.ts";
 
 /** The order of the field to which the elements of blobs belong. */
-const order = 0x73eda753299d7d483339d80809a1d80553bda402fffe5bfeffffffff00000001n;
-const blobLength = 4096;
-const cells = 128;
-const cellLength = 64;
+const ORDER = 0x73eda753299d7d483339d80809a1d80553bda402fffe5bfeffffffff00000001n;
+const BLOB_LENGTH = 4096;
+const CELLS = 128;
+const CELL_LENGTH = 64;
 
 const modulo = (value: bigint): bigint => {
-  const rest = value % order;
-  return rest < 0n ? rest + order : rest;
+  const rest = value % ORDER;
+  return rest < 0n ? rest + ORDER : rest;
 };
 
 function power(base: bigint, exponent: bigint): bigint {
   let result = 1n;
-  for (let [left, square] = [exponent, base]; left > 0n; left >>= 1n, square = (square * square) % order)
-    if (left & 1n) result = (result * square) % order;
+  for (let [left, square] = [exponent, base]; left > 0n; left >>= 1n, square = (square * square) % ORDER)
+    if (left & 1n) result = (result * square) % ORDER;
   return result;
 }
-const invert = (value: bigint): bigint => power(value, order - 2n);
+const invert = (value: bigint): bigint => power(value, ORDER - 2n);
 
 /**
  * Returns the powers 1, w, w^2 and so on of a primitive root of unity w, ordered by their bit-reversed index. Blobs use
  * the same order.
  */
 function rootsOf(count: number): readonly bigint[] {
-  const root = power(7n, (order - 1n) / BigInt(count));
+  const root = power(7n, (ORDER - 1n) / BigInt(count));
   const bits = Math.log2(count);
   const roots = new Array<bigint>(count);
   let value = 1n;
-  for (let i = 0; i < count; i++, value = (value * root) % order) roots[reverse(i, bits)] = value;
+  for (let i = 0; i < count; i++, value = (value * root) % ORDER) roots[reverse(i, bits)] = value;
   return roots;
 }
 
@@ -57,7 +57,7 @@ export function areBlobsProven({ version, blobs, commitments, proofs }: BlobSide
     if (!values) return false;
     return version === 0
       ? isValueProven(blob, values, commitment, proofs[index] as Bytes)
-      : areCellsProven(values, commitment, proofs.slice(index * cells, (index + 1) * cells));
+      : areCellsProven(values, commitment, proofs.slice(index * CELLS, (index + 1) * CELLS));
   });
 }
 
@@ -69,14 +69,14 @@ export function requireProvenBlobs(sidecar: BlobSidecar): void {
 
 /** Returns undefined if a number is outside of the field. */
 function readBlob(blob: Bytes): readonly bigint[] | undefined {
-  const values = Array.from({ length: blobLength }, (_, i) => toInteger(blob.subarray(i * 32, i * 32 + 32)));
-  return values.every((value) => value < order) ? values : undefined;
+  const values = Array.from({ length: BLOB_LENGTH }, (_, i) => toInteger(blob.subarray(i * 32, i * 32 + 32)));
+  return values.every((value) => value < ORDER) ? values : undefined;
 }
 
 /** Checks the proof for one point. Nobody could choose that point, because it is a hash of the blob. */
 function isValueProven(blob: Bytes, values: readonly bigint[], commitment: Bytes, proof: Bytes): boolean {
   const length = new Uint8Array(16);
-  new DataView(length.buffer).setUint16(14, blobLength);
+  new DataView(length.buffer).setUint16(14, BLOB_LENGTH);
   const hash = createHash("sha256").update("FSBLOBVERIFY_V1_").update(length).update(blob).update(commitment);
   const point = modulo(toInteger(hash.digest()));
   return isProven(commitment, point, valueAt(values, point), proof);
@@ -84,21 +84,21 @@ function isValueProven(blob: Bytes, values: readonly bigint[], commitment: Bytes
 
 /** Evaluates the polynomial that has these values at the roots of unity. */
 function valueAt(values: readonly bigint[], point: bigint): bigint {
-  domain ??= rootsOf(blobLength);
+  domain ??= rootsOf(BLOB_LENGTH);
   const known = domain.indexOf(point);
   if (known >= 0) return values[known] as bigint;
   // Inverting the product of all distances needs only one division. The inverse of each distance follows from the
   // partial products.
   const products = [1n];
-  for (const [i, root] of domain.entries()) products.push(((products[i] as bigint) * modulo(point - root)) % order);
-  let inverse = invert(products[blobLength] as bigint);
+  for (const [i, root] of domain.entries()) products.push(((products[i] as bigint) * modulo(point - root)) % ORDER);
+  let inverse = invert(products[BLOB_LENGTH] as bigint);
   let sum = 0n;
-  for (let i = blobLength - 1; i >= 0; i--) {
+  for (let i = BLOB_LENGTH - 1; i >= 0; i--) {
     const root = domain[i] as bigint;
-    sum += ((((products[i] as bigint) * inverse) % order) * (((values[i] as bigint) * root) % order)) % order;
-    inverse = (inverse * modulo(point - root)) % order;
+    sum += ((((products[i] as bigint) * inverse) % ORDER) * (((values[i] as bigint) * root) % ORDER)) % ORDER;
+    inverse = (inverse * modulo(point - root)) % ORDER;
   }
-  return modulo(sum * modulo(power(point, BigInt(blobLength)) - 1n) * invert(BigInt(blobLength)));
+  return modulo(sum * modulo(power(point, BigInt(BLOB_LENGTH)) - 1n) * invert(BigInt(BLOB_LENGTH)));
 }
 
 /**
@@ -111,8 +111,8 @@ function areCellsProven(values: readonly bigint[], commitment: Bytes, proofs: re
     throw new EvmError("unsupported", "Blobs are checked once a chain is open, or loadFastCurves has resolved.");
   const chance = modulo(toInteger(randomBytes(32)));
   const weights: bigint[] = [1n];
-  for (let i = 1; i < cells; i++) weights.push(((weights[i - 1] as bigint) * chance) % order);
-  const shifts = rootsOf(cells);
+  for (let i = 1; i < CELLS; i++) weights.push(((weights[i - 1] as bigint) * chance) % ORDER);
+  const shifts = rootsOf(CELLS);
   const rest = sumOfRests(coefficientsOf(values), weights, shifts);
   const total = weights.reduce((sum, weight) => sum + weight, 0n);
   const terms = [
@@ -132,13 +132,13 @@ function areCellsProven(values: readonly bigint[], commitment: Bytes, proofs: re
 
 /** Adds the polynomials i(x) of all cells, each multiplied by its weight. The remainder of x^(64 m + n) is h^m x^n. */
 function sumOfRests(coefficients: readonly bigint[], weights: readonly bigint[], shifts: readonly bigint[]) {
-  const rest = new Array<bigint>(cellLength).fill(0n);
+  const rest = new Array<bigint>(CELL_LENGTH).fill(0n);
   let factors = weights;
-  for (let m = 0; m < blobLength / cellLength; m++) {
+  for (let m = 0; m < BLOB_LENGTH / CELL_LENGTH; m++) {
     const factor = modulo(factors.reduce((sum, value) => sum + value, 0n));
-    for (let n = 0; n < cellLength; n++)
-      rest[n] = ((rest[n] as bigint) + (coefficients[m * cellLength + n] as bigint) * factor) % order;
-    factors = factors.map((value, i) => (value * (shifts[i] as bigint)) % order);
+    for (let n = 0; n < CELL_LENGTH; n++)
+      rest[n] = ((rest[n] as bigint) + (coefficients[m * CELL_LENGTH + n] as bigint) * factor) % ORDER;
+    factors = factors.map((value, i) => (value * (shifts[i] as bigint)) % ORDER);
   }
   return rest;
 }
@@ -146,16 +146,16 @@ function sumOfRests(coefficients: readonly bigint[], weights: readonly bigint[],
 /** An inverse Fourier transform. It needs its input in bit-reversed order, which is the order of the values. */
 function coefficientsOf(values: readonly bigint[]): readonly bigint[] {
   const result = [...values];
-  for (let half = 1; half < blobLength; half *= 2) {
-    const root = invert(power(7n, (order - 1n) / BigInt(half * 2)));
+  for (let half = 1; half < BLOB_LENGTH; half *= 2) {
+    const root = invert(power(7n, (ORDER - 1n) / BigInt(half * 2)));
     let factor = 1n;
-    for (let j = 0; j < half; j++, factor = (factor * root) % order)
-      for (let i = j; i < blobLength; i += 2 * half) {
-        const [a, b] = [result[i] as bigint, ((result[i + half] as bigint) * factor) % order];
-        result[i] = a + b < order ? a + b : a + b - order;
-        result[i + half] = a >= b ? a - b : a - b + order;
+    for (let j = 0; j < half; j++, factor = (factor * root) % ORDER)
+      for (let i = j; i < BLOB_LENGTH; i += 2 * half) {
+        const [a, b] = [result[i] as bigint, ((result[i + half] as bigint) * factor) % ORDER];
+        result[i] = a + b < ORDER ? a + b : a + b - ORDER;
+        result[i + half] = a >= b ? a - b : a - b + ORDER;
       }
   }
-  const scale = invert(BigInt(blobLength));
-  return result.map((value) => (value * scale) % order);
+  const scale = invert(BigInt(BLOB_LENGTH));
+  return result.map((value) => (value * scale) % ORDER);
 }

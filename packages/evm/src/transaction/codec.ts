@@ -8,7 +8,7 @@ import { type Draft, formats, readInteger } from "./formats.ts";
 import { readSidecar } from "./sidecar.ts";
 import {
   type BlobSidecar,
-  invalidSignature,
+  INVALID_SIGNATURE,
   requireSender,
   type Transaction,
   type TransactionFields,
@@ -93,7 +93,7 @@ function decodeLegacy(bytes: Bytes, sender?: Address): Transaction {
   const fields = read(0, items);
   const value = readInteger(items[6], 33);
   // v has neither of the two valid forms, so the signature can't be valid.
-  if (value < 35n && value !== 27n && value !== 28n) throw new EvmError("malformed", invalidSignature);
+  if (value < 35n && value !== 27n && value !== 28n) throw new EvmError("malformed", INVALID_SIGNATURE);
   const isProtected = value >= 35n;
   const yParity = Number(isProtected ? (value - 35n) & 1n : value - 27n);
   const chainId = isProtected ? (value - 35n) / 2n : undefined;

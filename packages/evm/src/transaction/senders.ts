@@ -2,7 +2,7 @@ import { recoverAddresses } from "../crypto/recovery.ts";
 import { EvmError } from "../errors.ts";
 import type { Address, Hash } from "../types.ts";
 import { isSenderKnown, setSender, signingHash } from "./codec.ts";
-import { invalidSignature, type Transaction } from "./transaction.ts";
+import { INVALID_SIGNATURE, type Transaction } from "./transaction.ts";
 
 /**
  * Recovers the senders of many transactions in advance. This takes most of the time of a plain transfer, so it uses all
@@ -23,7 +23,7 @@ export function recoverSenders(
   const signed = open.map(({ transaction }) => ({ hash: signingHash(transaction), signature: transaction.signature }));
   for (const [i, sender] of recoverAddresses(signed).entries()) {
     const { transaction, index } = open[i]!;
-    if (!sender) throw new EvmError("invalid-transaction", `Transaction ${index}: ${invalidSignature}`);
+    if (!sender) throw new EvmError("invalid-transaction", `Transaction ${index}: ${INVALID_SIGNATURE}`);
     setSender(transaction, sender);
   }
 }

@@ -3,9 +3,9 @@ import { asRlpBytes, asRlpList, type Rlp } from "../rlp/decode.ts";
 import type { Bytes } from "../types.ts";
 import type { BlobSidecar } from "./transaction.ts";
 
-const blobSize = 131_072;
+const BLOB_SIZE = 131_072;
 /** The number of cells of an extended blob (EIP-7594). */
-const cellsPerBlob = 128;
+const CELLS_PER_BLOB = 128;
 
 /**
  * Reads the sidecar from the items that follow the transaction in its network form. Throws `malformed` if commitments
@@ -20,12 +20,12 @@ export function readSidecar(items: readonly Rlp[]): BlobSidecar {
   const [blobs, commitments, proofs] = items.slice(-3) as [Rlp, Rlp, Rlp];
   const sidecar: BlobSidecar = {
     version: isVersioned ? 1 : 0,
-    blobs: readAll(blobs, blobSize),
+    blobs: readAll(blobs, BLOB_SIZE),
     commitments: readAll(commitments, 48),
     proofs: readAll(proofs, 48),
   };
   const count = sidecar.blobs.length;
-  if (sidecar.commitments.length !== count || sidecar.proofs.length !== count * (isVersioned ? cellsPerBlob : 1))
+  if (sidecar.commitments.length !== count || sidecar.proofs.length !== count * (isVersioned ? CELLS_PER_BLOB : 1))
     throw new EvmError("malformed", "A sidecar needs a commitment and its proofs for every blob.");
   return sidecar;
 }

@@ -46,10 +46,10 @@ export interface Transaction extends TransactionFields {
 }
 
 /** Geth's text, which clients compare. */
-export const invalidSignature = "invalid transaction v, r, s values";
+export const INVALID_SIGNATURE = "invalid transaction v, r, s values";
 
 export function requireSender(hash: Hash, signature: Signature): Address {
   const sender = recoverAddress(hash, signature);
-  if (!sender) throw new EvmError("invalid-transaction", invalidSignature);
+  if (!sender) throw new EvmError("invalid-transaction", INVALID_SIGNATURE);
   return sender;
 }

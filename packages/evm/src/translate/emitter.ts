@@ -9,7 +9,7 @@ export const isKnown = (limb: Limb): limb is bigint => typeof limb === "bigint";
 
 /** The parameters of a function, and the locals that every function has. */
 export const local = { frame: 0, sp: 1, gas: 2, base: 3, address: 4, bytes: 5 } as const;
-const firstLimb = 6;
+const FIRST_LIMB = 6;
 
 const REVERSE = Uint8Array.from({ length: 16 }, (_, index) => 15 - index);
 const alignment = { 1: 0, 2: 1, 4: 2, 8: 3, 16: 4 } as const;
@@ -74,7 +74,7 @@ export class Emitter {
   }
 
   allocate(): number {
-    return this.#free.pop() ?? firstLimb + this.#count++;
+    return this.#free.pop() ?? FIRST_LIMB + this.#count++;
   }
 
   get isShortOfLocals(): boolean {
@@ -84,7 +84,8 @@ export class Emitter {
   /** Makes all locals except these available again. */
   release(used: ReadonlySet<Limb>): void {
     this.#free = [];
-    for (let index = firstLimb; index < firstLimb + this.#count; index++) if (!used.has(index)) this.#free.push(index);
+    for (let index = FIRST_LIMB; index < FIRST_LIMB + this.#count; index++)
+      if (!used.has(index)) this.#free.push(index);
     this.#countBefore = this.#count;
   }
 

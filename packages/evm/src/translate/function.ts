@@ -7,7 +7,7 @@ import { type Contract, changeOf, type Rule, sizeOf } from "./contract.ts";
 import { Emitter, isKnown, type Limbs, local } from "./emitter.ts";
 import { InstructionWriter } from "./instructions.ts";
 import { type CoreLayout, indexOf, jumpAnywhere } from "./layout.ts";
-import { mostGrowth, Stack } from "./stack.ts";
+import { MAX_GROWTH, Stack } from "./stack.ts";
 import { op, type } from "./wasm.ts";
 import { isEqual, knownValue, limbsOf } from "./words.ts";
 
@@ -31,7 +31,7 @@ const settling = new Set([0x3e, 0x55, 0x56, 0x57, 0x5a, 0x5d, 0xa0, 0xa1, 0xa2, 
 const departing = new Set([0xf0, 0xf1, 0xf2, 0xf4, 0xf5, 0xfa]);
 const finishing = new Set([0x00, 0xf3, 0xfd, 0xff]);
 
-const stackBytes = 1024 * 32;
+const STACK_BYTES = 1024 * 32;
 const MAX_NEEDED = 512;
 /**
  * The maximum size of a function. Each exit saves the whole stack, so a function with many exits is not worth its size.
@@ -67,7 +67,7 @@ export class FunctionWriter {
     this.#settle();
     const { needed, growth } = this.#stack;
     this.#emit.writer.fill(checks.needed, needed * 32);
-    this.#emit.writer.fill(checks.most, stackBytes - (needed + growth) * 32);
+    this.#emit.writer.fill(checks.most, STACK_BYTES - (needed + growth) * 32);
     const loop = this.#repeats ? [op.loop, type.void] : [];
     const halt = [op.get, local.frame, op.call, indexOf.halt, op.return];
     const end = this.#repeats ? [op.end, op.unreachable, op.end] : [op.end];
@@ -100,7 +100,7 @@ export class FunctionWriter {
     emit.i32(this.#entry);
     emit.code(op.call, indexOf.pause, op.return, op.end);
     emit.get(local.sp);
-    emit.i32(mostGrowth * 32);
+    emit.i32(MAX_GROWTH * 32);
     emit.code(op.i32Sub);
     emit.set(local.base);
     return { needed, most: max };
@@ -116,7 +116,7 @@ export class FunctionWriter {
     if (opcode === 0x5b && this.#passed.has(at)) return this.#leaveFor(at);
     const stack = this.#stack;
     const isFull =
-      stack.top + 2 > mostGrowth ||
+      stack.top + 2 > MAX_GROWTH ||
       stack.needed > MAX_NEEDED ||
       this.#emit.writer.length > MAX_BYTES ||
       this.size >= this.#options.maxInstructions;

@@ -57,4 +57,4 @@ export const indexOf = Object.fromEntries(imported.map(([name], index) => [name,
 >;
 /** The function that jumps to a target known only at run time. module.ts writes it. */
 export const jumpAnywhere = imported.length;
-export const firstFunction = jumpAnywhere + 1;
+export const FIRST_FUNCTION = jumpAnywhere + 1;

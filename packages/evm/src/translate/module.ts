@@ -1,7 +1,7 @@
 /** Translates a whole contract into one WebAssembly module, in short steps that do not block the thread. */
 import type { Contract } from "./contract.ts";
 import { FunctionWriter } from "./function.ts";
-import { type CoreLayout, firstFunction, imported, indexOf, signature } from "./layout.ts";
+import { type CoreLayout, FIRST_FUNCTION, imported, indexOf, signature } from "./layout.ts";
 import { op, sized, text, type, vectorOf, Writer } from "./wasm.ts";
 
 export interface TranslationLimits {
@@ -28,8 +28,8 @@ export function* translate(
   const indices = new Map<number, number>();
   const waiting: number[] = [];
   const add = (at: number): number => {
-    indices.set(at, firstFunction + waiting.length);
-    return firstFunction + waiting.push(at) - 1;
+    indices.set(at, FIRST_FUNCTION + waiting.length);
+    return FIRST_FUNCTION + waiting.push(at) - 1;
   };
   // A function that begins with an unknown opcode would return to the interpreter immediately, again and again.
   const isRunnable = (at: number) => contract.rules[contract.code[at] ?? 0] !== undefined;
@@ -97,7 +97,7 @@ function elements(count: number): Uint8Array {
   const writer = new Writer();
   writer.append(bytes(0, 0x23, 0, op.end));
   writer.unsigned(count);
-  for (let index = 0; index < count; index++) writer.unsigned(firstFunction + index);
+  for (let index = 0; index < count; index++) writer.unsigned(FIRST_FUNCTION + index);
   return writer.bytes;
 }
 

@@ -11,7 +11,7 @@ export class Word {
 }
 
 /** By how much a function's stack may grow. Addresses are `base` plus an offset that can't be negative. */
-export const mostGrowth = 64;
+export const MAX_GROWTH = 64;
 
 /**
  * The contract's stack while a function is being written. Values stay in locals as long as possible. Each position also
@@ -167,4 +167,4 @@ export class Stack {
   }
 }
 
-const offsetOf = (index: number): number => (mostGrowth - index) * 32;
+const offsetOf = (index: number): number => (MAX_GROWTH - index) * 32;

@@ -2,8 +2,8 @@
 import { type Emitter, isKnown, type Limb, type Limbs } from "./emitter.ts";
 import { op } from "./wasm.ts";
 
-const ones = (1n << 64n) - 1n;
-const wrap = (value: bigint): bigint => value & ones;
+const ONES = (1n << 64n) - 1n;
+const wrap = (value: bigint): bigint => value & ONES;
 
 export const limbsOf = (value: bigint): Limbs => [
   wrap(value),
@@ -39,14 +39,14 @@ export const and = (emit: Emitter, a: Limbs, b: Limbs): Limbs =>
   each(a, b, (x, y) => {
     if (isKnown(x) && isKnown(y)) return x & y;
     if (x === 0n || y === 0n) return 0n;
-    if (x === ones) return y;
-    return y === ones ? x : binary(emit, op.i64And, x, y);
+    if (x === ONES) return y;
+    return y === ONES ? x : binary(emit, op.i64And, x, y);
   });
 
 export const or = (emit: Emitter, a: Limbs, b: Limbs): Limbs =>
   each(a, b, (x, y) => {
     if (isKnown(x) && isKnown(y)) return x | y;
-    if (x === ones || y === ones) return ones;
+    if (x === ONES || y === ONES) return ONES;
     if (x === 0n) return y;
     return y === 0n ? x : binary(emit, op.i64Or, x, y);
   });
@@ -58,7 +58,7 @@ export const xor = (emit: Emitter, a: Limbs, b: Limbs): Limbs =>
     return y === 0n ? x : binary(emit, op.i64Xor, x, y);
   });
 
-export const not = (emit: Emitter, a: Limbs): Limbs => xor(emit, a, [ones, ones, ones, ones]);
+export const not = (emit: Emitter, a: Limbs): Limbs => xor(emit, a, [ONES, ONES, ONES, ONES]);
 
 export function add(emit: Emitter, a: Limbs, b: Limbs): Limbs {
   let carry: Limb = 0n;
@@ -197,7 +197,7 @@ function joined(emit: Emitter, high: Limb, low: Limb, bits: number): Limb {
 const shifted = (emit: Emitter, code: number, limb: Limb, by: number, known: bigint): Limb =>
   isKnown(limb) ? known : binary(emit, code, limb, BigInt(by));
 
-const lowHalf = 0xffffffffn;
+const LOW_HALF = 0xffffffffn;
 
 /** Returns the 128 bits of a product, the low limb first. */
 export function multiply(emit: Emitter, x: Limb, y: Limb): readonly [Limb, Limb] {
@@ -207,7 +207,7 @@ export function multiply(emit: Emitter, x: Limb, y: Limb): readonly [Limb, Limb]
   if (y === 1n) return [x, 0n];
   const low = binary(emit, op.i64Mul, x, y);
   const [xl, xh] = halves(emit, x);
-  const [yl, yh] = isKnown(y) ? [y & lowHalf, y >> 32n] : halves(emit, y);
+  const [yl, yh] = isKnown(y) ? [y & LOW_HALF, y >> 32n] : halves(emit, y);
   const lowest = binary(emit, op.i64Mul, xl, yl);
   const first = binary(emit, op.i64Add, binary(emit, op.i64Mul, xh, yl), binary(emit, op.i64Shr, lowest, 32n));
   if (yh === 0n) return [low, binary(emit, op.i64Shr, first, 32n)];
@@ -218,6 +218,6 @@ export function multiply(emit: Emitter, x: Limb, y: Limb): readonly [Limb, Limb]
 }
 
 const halves = (emit: Emitter, x: Limb): readonly [Limb, Limb] => [
-  binary(emit, op.i64And, x, lowHalf),
+  binary(emit, op.i64And, x, LOW_HALF),
   binary(emit, op.i64Shr, x, 32n),
 ];

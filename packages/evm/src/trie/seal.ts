@@ -25,7 +25,7 @@ const children = new Uint32Array(memory.buffer, globals.childrenAt.value, 16);
 /** Where to write references. They stay there until the branch above them has its own. */
 export const firstReference = globals.referencesAt.value;
 /** The size of the longest reference: a hash and a leaf's key. */
-export const referenceBytes = 65;
+export const REFERENCE_BYTES = 65;
 
 /** The longest values are those of accounts, with about 110 bytes. */
 const MAX_VALUE_BYTES = 128;

@@ -4,7 +4,7 @@
  */
 import type { Bytes, Hash } from "../types.ts";
 import { DIGITS, digitAt, EMPTY_ROOT, rootFrom, sharedLength } from "./node.ts";
-import { firstReference, referenceBytes, sealBranch, sealLeaf } from "./seal.ts";
+import { firstReference, REFERENCE_BYTES, sealBranch, sealLeaf } from "./seal.ts";
 import { type Branch, decodeRow, encodeRow, type Leaf, type Stored, type Subtree, type TrieRows } from "./subtree.ts";
 
 /** If the value is undefined, the key is removed if it exists. */
@@ -137,7 +137,7 @@ function seal(trie: Trie, subtree: Subtree, nodePath: string, free: number): Sto
     const child = children[digit];
     if (!child || child.kind === "stored") continue;
     children[digit] = seal(trie, child, nodePath + path + DIGITS[digit], next);
-    next += referenceBytes;
+    next += REFERENCE_BYTES;
   }
   const { node, row } = sealBranch(free, subtree);
   trie.nodes.set(nodePath, row);

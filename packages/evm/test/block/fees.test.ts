@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { blobBaseFee, gasPerBlob, nextBaseFee, nextExcessBlobGas } from "../../src/block/fees.ts";
+import { blobBaseFee, GAS_PER_BLOB, nextBaseFee, nextExcessBlobGas } from "../../src/block/fees.ts";
 import { ForkSchedule } from "../../src/forks/schedule.ts";
 
 const header = (fields) => ({ gasLimit: 20_000_000n, gasUsed: 10_000_000n, baseFeePerGas: 1_000_000_000n, ...fields });
@@ -39,13 +39,13 @@ describe("blob fees", () => {
   it("follow how many blobs there were beyond the target", () => {
     const after = (blobs, excess, rules, baseFeePerGas = 1n) =>
       nextExcessBlobGas(
-        header({ blobGasUsed: BigInt(blobs) * gasPerBlob, excessBlobGas: excess, baseFeePerGas }),
+        header({ blobGasUsed: BigInt(blobs) * GAS_PER_BLOB, excessBlobGas: excess, baseFeePerGas }),
         rules,
       );
     expect(after(3, 0n, cancun)).toBe(0n);
-    expect(after(4, 0n, cancun)).toBe(gasPerBlob);
-    expect(after(2, gasPerBlob, cancun)).toBe(0n);
-    expect(after(6, 0n, osaka, 1_000_000_000n)).toBe(gasPerBlob * 2n);
+    expect(after(4, 0n, cancun)).toBe(GAS_PER_BLOB);
+    expect(after(2, GAS_PER_BLOB, cancun)).toBe(0n);
+    expect(after(6, 0n, osaka, 1_000_000_000n)).toBe(GAS_PER_BLOB * 2n);
     expect(after(6, 0n, osaka)).toBe(0n);
   });
 });

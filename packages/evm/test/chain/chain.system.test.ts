@@ -79,14 +79,14 @@ describe("a chain", () => {
   it("goes back to an earlier block, whose undone transactions wait again", async () => {
     const chain = await open();
     mineTransfers(chain, 1);
-    const { place } = chain;
+    const { position } = chain;
     const node = new ChainNode(chain, { now: () => 1_000_000 });
     const undone = transfer(alice!, 1);
     node.submit(undone.encoded);
     node.mine({ timestamp: 5_000n });
     const events: string[] = [];
     node.service.subscribe((event) => events.push(event.type === "head" ? `-${event.disconnected.length}` : "pending"));
-    chain.rewind(place);
+    chain.rewind(position);
     expect(chain.head.number).toBe(1n);
     expect(chain.reader.position(undone.hash)).toBeUndefined();
     expect(chain.reader.hashAt(2n)).toBeUndefined();

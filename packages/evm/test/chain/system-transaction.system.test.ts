@@ -88,12 +88,12 @@ it("is executed again after a crash, and does not wait in the pool when its bloc
   const options = { dir: path, genesis, machine, hasSystemTransactions: true };
   const chain = await openChain(options);
   const node = new ChainNode(chain, { now: () => 1_000_000 });
-  const { place } = chain;
+  const { position } = chain;
   node.mine({ timestamp: 2_000n, systemCall });
   const root = toHex(chain.head.stateRoot);
   await chain.close();
   const states = openStateStore({ dir: join(path, "state") });
-  states.rewind({ number: 0n, hash: place.block });
+  states.rewind({ number: 0n, hash: position.block });
   await states.close();
 
   const repaired = await openChain(options);
@@ -101,7 +101,7 @@ it("is executed again after a crash, and does not wait in the pool when its bloc
   expect(toHex(repaired.head.stateRoot)).toBe(root);
   expect(repaired.state.account(bob.address).balance).toBe(10n ** 20n + 1_000n);
   const again = new ChainNode(repaired, { now: () => 1_000_000 });
-  repaired.rewind(place);
+  repaired.rewind(position);
   expect(again.pool.size.all).toBe(0);
 });
 

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { curves } from "../../src/crypto/curve.ts";
-import { curveOrder, recoverAddress, sign } from "../../src/crypto/signature.ts";
+import { CURVE_ORDER, recoverAddress, sign } from "../../src/crypto/signature.ts";
 
 it("gives the same by its native binding and by WebAssembly", () => {
   const word = fc.uint8Array({ minLength: 32, maxLength: 32 });
@@ -24,6 +24,6 @@ it("finds nobody behind numbers that no signature has", () => {
   const hash = new Uint8Array(32).fill(1);
   const signature = sign(hash, hash);
   expect(recoverAddress(hash, signature)).toHaveLength(20);
-  for (const wrong of [{ r: 0n }, { s: 0n }, { r: curveOrder }, { s: curveOrder }, { yParity: 2 }])
+  for (const wrong of [{ r: 0n }, { s: 0n }, { r: CURVE_ORDER }, { s: CURVE_ORDER }, { yParity: 2 }])
     expect(recoverAddress(hash, { ...signature, ...wrong })).toBeUndefined();
 });

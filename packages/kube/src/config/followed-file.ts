@@ -12,7 +12,7 @@ export interface FollowedFile {
  * How long a text is used before the file is read again. The kubelet replaces tokens and certificates long before the
  * old ones expire.
  */
-const rereadAfterMs = 10_000;
+const REREAD_AFTER_MS = 10_000;
 
 /**
  * Follows a file that is replaced from time to time. While that happens, the file may be missing or empty for a moment;
@@ -23,7 +23,7 @@ export function followFile(path: string, what: string, now: () => number = () =>
   let readAt = Number.NEGATIVE_INFINITY;
   return {
     async read() {
-      if (text === undefined || now() - readAt >= rereadAfterMs) {
+      if (text === undefined || now() - readAt >= REREAD_AFTER_MS) {
         text = await readNonEmpty(path, what, text);
         readAt = now();
       }

@@ -8,7 +8,7 @@ import type { KubeConnection } from "./types.ts";
 /**
  * Where Kubernetes mounts a pod's credentials (https://kubernetes.io/docs/tasks/run-application/access-api-from-pod/).
  */
-const serviceAccountDir = "/var/run/secrets/kubernetes.io/serviceaccount";
+const SERVICE_ACCOUNT_DIR = "/var/run/secrets/kubernetes.io/serviceaccount";
 
 type Env = Readonly<Record<string, string | undefined>>;
 
@@ -18,7 +18,7 @@ export const isInCluster = (env: Env): boolean => Boolean(env.KUBERNETES_SERVICE
  * The connection of a pod: the address comes from the environment; token, CA and namespace come from the mounted
  * folder.
  */
-export async function inCluster(env: Env = process.env, dir = serviceAccountDir): Promise<KubeConnection> {
+export async function inCluster(env: Env = process.env, dir = SERVICE_ACCOUNT_DIR): Promise<KubeConnection> {
   if (!isInCluster(env)) {
     throw new KubeError("config", "not in a pod: KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are not set");
   }

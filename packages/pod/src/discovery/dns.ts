@@ -31,12 +31,12 @@ export interface DnsOptions {
  * Kubernetes' default TTL is 5 s in some clusters and 30 s in others. Asking more often than once a second gains
  * nothing.
  */
-const minPollMs = 1_000;
-const maxPollMs = 30_000;
+const MIN_POLL_MS = 1_000;
+const MAX_POLL_MS = 30_000;
 /** Longest pause between attempts until the first answer. */
-const maxFirstRetryMs = 1_000;
-const maxRetryMs = 10_000;
-const defaultTtlSeconds = 5;
+const MAX_FIRST_RETRY_MS = 1_000;
+const MAX_RETRY_MS = 10_000;
+const DEFAULT_TTL_SECONDS = 5;
 
 export const nodeResolver: SrvResolver = {
   resolveSrv: (name) => dns.resolveSrv(name),
@@ -70,10 +70,10 @@ export function dnsSource(
     } catch (error) {
       const peers = isAnswered ? [] : await siblings();
       if (peers.length === 0) throw error;
-      return { peers, nextInMs: maxFirstRetryMs };
+      return { peers, nextInMs: MAX_FIRST_RETRY_MS };
     }
   };
-  const maxRetryDelayMs = (): number => (isAnswered ? maxRetryMs : maxFirstRetryMs);
+  const maxRetryDelayMs = (): number => (isAnswered ? MAX_RETRY_MS : MAX_FIRST_RETRY_MS);
   return { kind: "dns", run: (report, signal) => poll(askAll, clock, report, signal, maxRetryDelayMs) };
 }
 
@@ -82,12 +82,12 @@ export const zoneOf = ({ service, namespace, clusterDomain }: Omit<DnsOptions, "
   `${service}.${namespace}.svc.${clusterDomain}`;
 
 async function query(question: string, zone: string, resolver: SrvResolver): Promise<Answer> {
-  const ttl = resolver.ttlSeconds(zone).catch(() => defaultTtlSeconds);
+  const ttl = resolver.ttlSeconds(zone).catch(() => DEFAULT_TTL_SECONDS);
   const records = await resolver.resolveSrv(question);
   // This pod is a member itself. So an empty answer can only come from a cache, or from a service that does not exist
   // yet.
   if (records.length === 0) throw new PodError("source", `${question} has no records`);
-  return { peers: records.map(peerOf), nextInMs: Math.min(maxPollMs, Math.max(minPollMs, (await ttl) * 1000)) };
+  return { peers: records.map(peerOf), nextInMs: Math.min(MAX_POLL_MS, Math.max(MIN_POLL_MS, (await ttl) * 1000)) };
 }
 
 function peerOf({ name, port }: { readonly name: string; readonly port: number }): Peer {

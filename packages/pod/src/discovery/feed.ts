@@ -24,7 +24,7 @@ export interface Report {
 }
 
 /** A larger set is refused: the selector must be wrong. */
-const maxPeers = 10_000;
+const MAX_PEERS = 10_000;
 
 export interface FeedOptions {
   readonly clock?: PodClock;
@@ -131,7 +131,7 @@ export class PeerFeed implements Discovery {
 }
 
 function inOrder(peers: readonly Peer[]): readonly Peer[] {
-  const byId = new Map(peers.slice(0, maxPeers).map((peer) => [peer.id, peer]));
+  const byId = new Map(peers.slice(0, MAX_PEERS).map((peer) => [peer.id, peer]));
   return [...byId.values()].sort((a, b) => (a.id < b.id ? -1 : 1)).map(canonical);
 }
 

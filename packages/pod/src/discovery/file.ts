@@ -11,8 +11,8 @@ import type { Peer } from "./types.ts";
  * How often the file is read. Reading a small file is cheap, and file watchers miss it when a mounted ConfigMap
  * replaces the folder.
  */
-const rereadMs = 1_000;
-const maxChars = 1024 * 1024;
+const REREAD_MS = 1_000;
+const MAX_CHARS = 1024 * 1024;
 
 /**
  * Reads `{"peers":["host:port"]}` again and again. If the file is missing or incomplete, the last set stays. An empty
@@ -26,14 +26,14 @@ export function fileSource(
 ): PeerSource {
   const query = async (): Promise<Answer> => {
     const named = parsePeers(await readText(path), path, defaultPort);
-    return { peers: named.length > 0 ? named : await siblings(), nextInMs: rereadMs };
+    return { peers: named.length > 0 ? named : await siblings(), nextInMs: REREAD_MS };
   };
   return { kind: "file", run: (report, signal) => poll(query, clock, report, signal) };
 }
 
 /** Throws PodError `source` if the text is not a list of peers. */
 export function parsePeers(text: string, path: string, defaultPort?: number): readonly Peer[] {
-  if (text.length > maxChars) throw new PodError("source", `${path}: longer than ${maxChars} characters`);
+  if (text.length > MAX_CHARS) throw new PodError("source", `${path}: longer than ${MAX_CHARS} characters`);
   const document = contentOf(text, path);
   const peers = typeof document === "object" && document !== null && "peers" in document ? document.peers : undefined;
   if (!Array.isArray(peers)) throw new PodError("source", `${path}: expected {"peers":["host:port", ...]}`);

@@ -25,11 +25,11 @@ export interface SiblingOptions {
 /** Resolves with at most one peer; never rejects. */
 export type SiblingSearch = () => Promise<readonly Peer[]>;
 
-const firstAskMs = 2_000;
-const stepMs = 1_000;
+const FIRST_QUERY_MS = 2_000;
+const STEP_MS = 1_000;
 /** How long every DNS cache keeps an answer. */
-const answerMs = 30_000;
-const maxSiblings = 5;
+const ANSWER_MS = 30_000;
+const MAX_SIBLINGS = 5;
 
 export function siblingSearch(
   options: SiblingOptions,
@@ -40,14 +40,14 @@ export function siblingSearch(
   const { hasAddress, namesOf } = resolver;
   if (set === undefined || port === undefined || !hasAddress || !namesOf) return undefined;
   const beganAt = clock.now();
-  const names = Array.from({ length: maxSiblings + 1 }, (_, n) => `${set}-${n}`).filter((each) => each !== name);
+  const names = Array.from({ length: MAX_SIBLINGS + 1 }, (_, n) => `${set}-${n}`).filter((each) => each !== name);
   const query = remembering(clock, (host) => hasAddress(host));
   const askZone = remembering(clock, async (address) => zoneIn(await namesOf(address), name));
   return async () => {
-    const turn = Math.floor((clock.now() - beganAt - firstAskMs) / stepMs);
+    const turn = Math.floor((clock.now() - beganAt - FIRST_QUERY_MS) / STEP_MS);
     if (turn < 0) return [];
     const zone = options.zone ?? (ip && (await askZone(ip)));
-    for (const id of zone ? names.slice(0, Math.min(turn + 1, maxSiblings)) : []) {
+    for (const id of zone ? names.slice(0, Math.min(turn + 1, MAX_SIBLINGS)) : []) {
       const host = `${id}.${zone}`;
       if (await query(host)) return [{ id, host, port }];
     }
@@ -62,7 +62,7 @@ export function siblingSearch(
 const zoneIn = (names: readonly string[], pod: string): string | undefined =>
   names.find((each) => each.startsWith(`${pod}.`))?.slice(pod.length + 1);
 
-/** Asks the same question only once per `answerMs`, even if it failed. */
+/** Asks the same question only once per `ANSWER_MS`, even if it failed. */
 function remembering<T>(
   clock: PodClock,
   query: (what: string) => Promise<T>,
@@ -70,7 +70,7 @@ function remembering<T>(
   const known = new Map<string, { readonly at: number; readonly answer: Promise<T | undefined> }>();
   return (what) => {
     const before = known.get(what);
-    if (before && clock.now() - before.at < answerMs) return before.answer;
+    if (before && clock.now() - before.at < ANSWER_MS) return before.answer;
     const answer = query(what).catch(() => undefined);
     known.set(what, { at: clock.now(), answer });
     return answer;

@@ -11,7 +11,7 @@ interface Pending {
   readonly reject: (error: unknown) => void;
 }
 
-const maxPending = 1000;
+const MAX_PENDING = 1000;
 
 /**
  * Annotation changes that wait for the holder's next write. They are written together with a renewal, many in one PUT.
@@ -27,8 +27,8 @@ export class PendingAnnotations {
 
   add(change: AnnotationChange): Promise<LeaseRecord> {
     return new Promise((resolve, reject) => {
-      if (this.#pending.length < maxPending) this.#pending.push({ change, resolve, reject });
-      else reject(new ElectionError("not-leader", `more than ${maxPending} changes of the Lease are waiting`));
+      if (this.#pending.length < MAX_PENDING) this.#pending.push({ change, resolve, reject });
+      else reject(new ElectionError("not-leader", `more than ${MAX_PENDING} changes of the Lease are waiting`));
     });
   }
 

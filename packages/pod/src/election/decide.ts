@@ -8,7 +8,7 @@
 import type { Lease } from "kubernetes-types/coordination/v1.js";
 import {
   type Contender,
-  handToAnnotation,
+  HAND_TO_ANNOTATION,
   isHeldBy,
   isHeldByPredecessor,
   isOlder,
@@ -106,7 +106,7 @@ function decideAsCandidate(view: View, now: number): Action {
   const { record, seenAt, expiresAt, isPutBack } = observation;
   if (isPutBack && now < expiresAt)
     return { kind: "wait", until: expiresAt, reason: "the Lease was put back to an older state" };
-  const favourite = record.holder === undefined ? record.annotations[handToAnnotation] : undefined;
+  const favourite = record.holder === undefined ? record.annotations[HAND_TO_ANNOTATION] : undefined;
   if (favourite !== me.name && now < givesWayUntil)
     return { kind: "wait", until: givesWayUntil, reason: "handed it over" };
   // The Lease is in our name, but we have no term: the answer to a write was lost, or the term ran out. No other

@@ -5,8 +5,8 @@
  */
 import type { EarlyRules, LeaseRecord } from "./types.ts";
 
-const firstCallMs = 500;
-const firstPauseMs = 25;
+const FIRST_CALL_MS = 500;
+const FIRST_PAUSE_MS = 25;
 const MAX_DOUBLINGS = 8;
 
 export class Haste {
@@ -44,10 +44,10 @@ export class Haste {
   }
 
   callMs(record: LeaseRecord | undefined, ordinaryMs: number): number {
-    return this.mayTake(record) ? Math.min(ordinaryMs, firstCallMs * 2 ** this.#failures) : ordinaryMs;
+    return this.mayTake(record) ? Math.min(ordinaryMs, FIRST_CALL_MS * 2 ** this.#failures) : ordinaryMs;
   }
 
   pauseMs(record: LeaseRecord | undefined, ordinaryMs: number): number {
-    return this.mayTake(record) ? Math.min(ordinaryMs, firstPauseMs * 2 ** this.#failures) : ordinaryMs;
+    return this.mayTake(record) ? Math.min(ordinaryMs, FIRST_PAUSE_MS * 2 ** this.#failures) : ordinaryMs;
   }
 }

@@ -51,15 +51,15 @@ export function createElectionWith(options: ElectionOptions, decision: Decide): 
  * After a conflict, a holder retries at once up to this many times in a row. With more conflicts, someone else keeps
  * writing the object, so it pauses.
  */
-const promptRetries = 5;
+const PROMPT_RETRIES = 5;
 const MAX_RELEASE_MS = 5_000;
 /** Shortest pause after an abstention, because each costs a read of the Lease. */
-const minAbstentionMs = 50;
+const MIN_ABSTENTION_MS = 50;
 /**
  * After a handover, the old holder does not take the Lease for this many retry periods. That is longer than others wait
  * for the named successor.
  */
-const heldBackPeriods = 2;
+const HELD_BACK_PERIODS = 2;
 
 interface Release {
   readonly handTo: string | undefined;
@@ -138,7 +138,7 @@ class LeaseElection implements Election {
   async stepDown(reason: string, handTo?: string): Promise<void> {
     if (!this.#term) return;
     const { leaseDurationMs, retryPeriodMs } = this.#timing;
-    const waysMs = handTo === undefined ? leaseDurationMs : retryPeriodMs * heldBackPeriods;
+    const waysMs = handTo === undefined ? leaseDurationMs : retryPeriodMs * HELD_BACK_PERIODS;
     this.#givesWayUntil = this.#clock.now() + waysMs;
     const done = new Promise<void>((resolve) => this.#releases.push({ handTo, done: resolve }));
     this.#term.end(handTo === undefined ? reason : `${reason}; handing over to ${handTo}`);
@@ -272,7 +272,7 @@ class LeaseElection implements Election {
   async #conflicted(): Promise<number> {
     await this.#lease.read(this.#stopping.signal);
     this.#conflicts++;
-    if (this.#term && this.#conflicts <= promptRetries) return 0;
+    if (this.#term && this.#conflicts <= PROMPT_RETRIES) return 0;
     return this.#haste.pauseMs(this.observed, this.#candidatePause() / 2);
   }
 
@@ -312,7 +312,7 @@ class LeaseElection implements Election {
   #abstain(reason: string, retryMs = Number.POSITIVE_INFINITY): number {
     if (reason !== this.#lastAbstention) this.#logger.info("not taking the Lease", { reason });
     this.#lastAbstention = reason;
-    return Math.max(minAbstentionMs, Math.min(retryMs, this.#candidatePause()));
+    return Math.max(MIN_ABSTENTION_MS, Math.min(retryMs, this.#candidatePause()));
   }
 
   #ended(epoch: number, reason: string): void {

@@ -39,7 +39,7 @@ export interface LeaseHandleOptions {
   readonly callMs: () => number;
 }
 
-const releaseAttempts = 3;
+const RELEASE_ATTEMPTS = 3;
 
 const isOurs = (record: LeaseRecord, me: Contender): boolean => isHeldBy(record, me) || isHeldByPredecessor(record, me);
 
@@ -136,7 +136,7 @@ export class LeaseHandle {
    */
   async release(handTo: string | undefined, stop: AbortSignal): Promise<void> {
     const { me, clock } = this.#options;
-    for (let attempt = 0; attempt < releaseAttempts; attempt++) {
+    for (let attempt = 0; attempt < RELEASE_ATTEMPTS; attempt++) {
       if (this.#isUncertain) await this.read(stop);
       const lease = this.#observation?.lease;
       if (!lease || !isOurs(recordOf(lease), me)) return;

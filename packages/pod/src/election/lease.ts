@@ -7,9 +7,9 @@ import { microTime, parseMicroTime } from "./micro-time.ts";
 import type { LeaseRecord } from "./types.ts";
 
 /** Tells apart two processes with the same pod name, which `holderIdentity` can't. */
-export const incarnationAnnotation = "coracle.dev/incarnation";
+export const INCARNATION_ANNOTATION = "coracle.dev/incarnation";
 /** On a released Lease: the pod that should take it. Others hold back briefly. */
-export const handToAnnotation = "coracle.dev/hand-to";
+export const HAND_TO_ANNOTATION = "coracle.dev/hand-to";
 
 export interface Contender {
   readonly name: string;
@@ -28,7 +28,7 @@ export const recordOf = (lease: Lease | undefined): LeaseRecord => ({
 });
 
 export const isHeldBy = ({ holder, annotations }: LeaseRecord, { name, incarnation }: Contender): boolean =>
-  holder === name && annotations[incarnationAnnotation] === incarnation;
+  holder === name && annotations[INCARNATION_ANNOTATION] === incarnation;
 
 /**
  * Whether an earlier process of this very pod holds the Lease: same name, same pod uid, another process. That process
@@ -37,7 +37,7 @@ export const isHeldBy = ({ holder, annotations }: LeaseRecord, { name, incarnati
  */
 export function isHeldByPredecessor(record: LeaseRecord, me: Contender): boolean {
   const podUid = uidOf(me.incarnation);
-  const isSamePod = podUid !== undefined && podUid === uidOf(record.annotations[incarnationAnnotation] ?? "");
+  const isSamePod = podUid !== undefined && podUid === uidOf(record.annotations[INCARNATION_ANNOTATION] ?? "");
   return record.holder === me.name && isSamePod && !isHeldBy(record, me);
 }
 
@@ -69,7 +69,7 @@ export interface Acquisition {
 export function acquired(base: Lease | undefined, name: string, taking: Acquisition): Lease {
   const { me, epoch, durationMs, wallMs, annotations } = taking;
   const now = microTime(wallMs * 1000);
-  const marks = { ...annotations, [incarnationAnnotation]: me.incarnation, [handToAnnotation]: null };
+  const marks = { ...annotations, [INCARNATION_ANNOTATION]: me.incarnation, [HAND_TO_ANNOTATION]: null };
   return {
     apiVersion: "coordination.k8s.io/v1",
     kind: "Lease",
@@ -108,7 +108,7 @@ export function released(base: Lease, wallMs: number, handTo: string | undefined
   const renewedAt = parseMicroTime(base.spec?.renewTime);
   return {
     ...base,
-    metadata: { ...base.metadata, annotations: changed(base, { [handToAnnotation]: handTo ?? null }) },
+    metadata: { ...base.metadata, annotations: changed(base, { [HAND_TO_ANNOTATION]: handTo ?? null }) },
     spec: {
       ...base.spec,
       holderIdentity: "",

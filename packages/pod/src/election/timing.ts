@@ -24,14 +24,14 @@ export function electionTimingFromEnv(env: Readonly<Record<string, string | unde
  * after they saw that renewal, by their clocks. If every clock runs within 10 % of true time, the worst ratio is 1.1 /
  * 0.9, about 1.22. This margin covers it.
  */
-const clockMargin = 1.25;
+const CLOCK_MARGIN = 1.25;
 
 /** Fills in missing times in proportion to the duration, and refuses combinations that are not safe. */
 export function resolveTiming(given: Partial<ElectionTiming> = {}): ElectionTiming {
   const timing = { ...electionTiming(given.leaseDurationMs), ...defined(given) };
   const { leaseDurationMs, renewDeadlineMs, retryPeriodMs } = timing;
   if (!(leaseDurationMs >= 1000)) refuse("a Lease lasts at least one second", timing);
-  if (!(renewDeadlineMs * clockMargin <= leaseDurationMs))
+  if (!(renewDeadlineMs * CLOCK_MARGIN <= leaseDurationMs))
     refuse("the renew deadline must leave a fifth of the lease duration", timing);
   if (!(retryPeriodMs > 0 && retryPeriodMs * 2 <= renewDeadlineMs))
     refuse("two retries must fit into the renew deadline", timing);

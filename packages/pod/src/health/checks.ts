@@ -2,8 +2,8 @@ import { messageOf } from "../errors.ts";
 import type { HealthCheck, HealthReport } from "./types.ts";
 
 /** A check that takes longer fails, because probes have short timeouts themselves. */
-const answerWithinMs = 1000;
-const maxChecks = 100;
+const ANSWER_WITHIN_MS = 1000;
+const MAX_CHECKS = 100;
 
 /** Runs named checks together. */
 export class Checks {
@@ -11,7 +11,7 @@ export class Checks {
 
   /** Adds a check. It replaces an earlier one of the same name. */
   add(name: string, check: HealthCheck): () => void {
-    if (this.#checks.size >= maxChecks) this.#checks.delete(this.#checks.keys().next().value ?? "");
+    if (this.#checks.size >= MAX_CHECKS) this.#checks.delete(this.#checks.keys().next().value ?? "");
     this.#checks.set(name, check);
     return () => {
       if (this.#checks.get(name) === check) this.#checks.delete(name);
@@ -30,7 +30,7 @@ export class Checks {
 async function reasonOf(check: HealthCheck): Promise<string | undefined> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<string>((resolve) => {
-    timer = setTimeout(resolve, answerWithinMs, `no answer within ${answerWithinMs} ms`);
+    timer = setTimeout(resolve, ANSWER_WITHIN_MS, `no answer within ${ANSWER_WITHIN_MS} ms`);
   });
   try {
     return await Promise.race([check(), late]);

@@ -9,14 +9,14 @@ import type { Gauge, Registry } from "prom-client";
  * How often the delay is sampled. Each sample wakes the process: with the library's default of 10 ms, this took a
  * quarter of the CPU time of an idle member of whitewater.
  */
-const sampleMs = 500;
+const SAMPLE_MS = 500;
 
 /** For `collectDefaultMetrics`, whose own samples are not used: it takes one a day. */
-export const unusedSampleMs = 86_400_000;
+export const UNUSED_SAMPLE_MS = 86_400_000;
 
 type Delays = ReturnType<typeof perfHooks.monitorEventLoopDelay>;
 
-const late = (ns: number): number => Math.max(0, ns - sampleMs * 1e6);
+const late = (ns: number): number => Math.max(0, ns - SAMPLE_MS * 1e6);
 
 /** In nanoseconds. */
 const values: Readonly<Record<string, (delays: Delays) => number>> = {
@@ -31,7 +31,7 @@ const values: Readonly<Record<string, (delays: Delays) => number>> = {
 
 /** Replaces the metrics that `collectDefaultMetrics` has registered. Each collection begins anew. */
 export function reportLoopDelay(registry: Registry, GaugeOf: typeof Gauge): void {
-  const delays = perfHooks.monitorEventLoopDelay({ resolution: sampleMs });
+  const delays = perfHooks.monitorEventLoopDelay({ resolution: SAMPLE_MS });
   delays.enable();
   const gauges = Object.entries(values).map(([name, valueIn], index) => {
     const fullName = `nodejs_eventloop_lag_${name}_seconds`;

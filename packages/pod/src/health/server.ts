@@ -4,7 +4,7 @@ import type { Registry } from "prom-client";
 import { PodError } from "../errors.ts";
 import { listenHost } from "../listen-host.ts";
 import { Checks } from "./checks.ts";
-import { reportLoopDelay, unusedSampleMs } from "./loop-delay.ts";
+import { reportLoopDelay, UNUSED_SAMPLE_MS } from "./loop-delay.ts";
 import type { HealthCheck, HealthOptions, HealthServer } from "./types.ts";
 
 interface Answer {
@@ -14,8 +14,8 @@ interface Answer {
 }
 
 /** A probe or a scraper needs one or two connections. More than this must come from someone else. */
-const maxConnections = 64;
-const requestTimeoutMs = 5_000;
+const MAX_CONNECTIONS = 64;
+const REQUEST_TIMEOUT_MS = 5_000;
 
 /** Starts the server. Rejects with PodError `listen` if the address is taken. */
 export async function serveHealth(options: HealthOptions = {}): Promise<HealthServer> {
@@ -39,7 +39,7 @@ async function createEndpoint(options: Pick<HealthOptions, "defaultMetrics" | "e
   } = await import("prom-client").then((module) => module.default);
   const metrics = new MetricsRegistry();
   if (options.defaultMetrics !== false) {
-    collectDefaultMetrics({ register: metrics, eventLoopMonitoringPrecision: unusedSampleMs });
+    collectDefaultMetrics({ register: metrics, eventLoopMonitoringPrecision: UNUSED_SAMPLE_MS });
     reportLoopDelay(metrics, Gauge);
   }
   return new HealthEndpoint(metrics, options.env);
@@ -64,12 +64,12 @@ class HealthEndpoint implements HealthServer {
     this.#guard = requestGuard({ env });
     this.#ready.add("lifecycle", () => this.#hold);
     this.#server = createServer(
-      { requestTimeout: requestTimeoutMs, headersTimeout: requestTimeoutMs },
+      { requestTimeout: REQUEST_TIMEOUT_MS, headersTimeout: REQUEST_TIMEOUT_MS },
       (request, response) => {
         void this.handle(request, response);
       },
     );
-    this.#server.maxConnections = maxConnections;
+    this.#server.maxConnections = MAX_CONNECTIONS;
   }
 
   get host(): string {

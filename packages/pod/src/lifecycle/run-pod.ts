@@ -27,7 +27,7 @@ const signals = ["SIGTERM", "SIGINT"] as const;
 const crashes = ["uncaughtException", "unhandledRejection"] as const;
 
 /** The share of the grace period after which phases are told to hurry. The rest is left for exiting. */
-const hurryShare = 0.9;
+const HURRY_SHARE = 0.9;
 
 class Pod implements PodRuntime {
   readonly #options: Required<Omit<RunPodOptions, "health">> & Pick<RunPodOptions, "health">;
@@ -113,7 +113,7 @@ class Pod implements PodRuntime {
     const hurry = new AbortController();
     const timer = setTimeout(
       () => hurry.abort(new PodError("deadline", "the grace period is nearly over")),
-      graceMs * hurryShare,
+      graceMs * HURRY_SHARE,
     );
     try {
       await pause(drainMs, hurry.signal);

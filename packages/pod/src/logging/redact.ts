@@ -2,24 +2,24 @@
  * Keys that hold secrets. Matches anywhere in a key, so a harmless key such as `tokenCount` is only logged if its value
  * is a number or boolean.
  */
-const secretKey = /(pass(word|phrase|wd)?|secret|token|api[-_]?key|private[-_]?key|credential|authorization|cookie)/i;
+const SECRET_KEY = /(pass(word|phrase|wd)?|secret|token|api[-_]?key|private[-_]?key|credential|authorization|cookie)/i;
 
-const mask = "[redacted]";
-const maxDepth = 6;
-const maxItems = 100;
-const maxText = 8192;
+const MASK = "[redacted]";
+const MAX_DEPTH = 6;
+const MAX_ITEMS = 100;
+const MAX_TEXT = 8192;
 
 /**
  * Returns a copy of `value` that is safe and small enough to log: secrets are masked by key, errors written out, and
  * cycles and deep nesting cut.
  */
 export function loggable(value: unknown, key = "", depth = 0): unknown {
-  if (secretKey.test(key) && typeof value !== "number" && typeof value !== "boolean" && value != null) return mask;
-  if (typeof value === "string") return value.length > maxText ? `${value.slice(0, maxText)}…` : value;
+  if (SECRET_KEY.test(key) && typeof value !== "number" && typeof value !== "boolean" && value != null) return MASK;
+  if (typeof value === "string") return value.length > MAX_TEXT ? `${value.slice(0, MAX_TEXT)}…` : value;
   if (typeof value === "bigint") return value.toString();
   if (typeof value === "function" || typeof value === "symbol") return String(value.toString().split("\n", 1)[0]);
   if (typeof value !== "object" || value === null) return value;
-  if (depth >= maxDepth) return "[deep]";
+  if (depth >= MAX_DEPTH) return "[deep]";
   return structure(value, depth + 1);
 }
 
@@ -29,8 +29,8 @@ function structure(value: object, depth: number): unknown {
   if (value instanceof Uint8Array) return `[${value.length} bytes]`;
   if (value instanceof Map) return structure(Object.fromEntries(value), depth);
   if (value instanceof Set) return structure([...value], depth);
-  if (Array.isArray(value)) return value.slice(0, maxItems).map((item) => loggable(item, "", depth));
-  const entries = Object.entries(value).slice(0, maxItems);
+  if (Array.isArray(value)) return value.slice(0, MAX_ITEMS).map((item) => loggable(item, "", depth));
+  const entries = Object.entries(value).slice(0, MAX_ITEMS);
   return Object.fromEntries(entries.map(([key, item]) => [key, loggable(item, key, depth)]));
 }
 

@@ -3,8 +3,8 @@ import { describe, expect, test } from "vitest";
 import { decide, type Observation, observe, type View } from "../../src/election/decide.ts";
 import {
   acquired,
-  handToAnnotation,
-  incarnationAnnotation,
+  HAND_TO_ANNOTATION,
+  INCARNATION_ANNOTATION,
   isOlder,
   recordOf,
   released,
@@ -166,7 +166,7 @@ describe("the Lease as written", () => {
       renewTime: "2023-11-14T22:13:20.000000Z",
       leaseTransitions: 6,
     });
-    expect(taken.metadata).toEqual({ name: "lease", annotations: { [incarnationAnnotation]: "first" } });
+    expect(taken.metadata).toEqual({ name: "lease", annotations: { [INCARNATION_ANNOTATION]: "first" } });
   });
 
   test("moves its renew time even when the wall clock goes back", () => {
@@ -178,7 +178,7 @@ describe("the Lease as written", () => {
     expect(renewed(base, wallMs, { x: "1" }).metadata).toMatchObject({
       labels: { a: "b" },
       resourceVersion: "5",
-      annotations: { x: "1", [incarnationAnnotation]: "first" },
+      annotations: { x: "1", [INCARNATION_ANNOTATION]: "first" },
     });
   });
 
@@ -192,8 +192,8 @@ describe("the Lease as written", () => {
   test("is released as client-go does it, and a take clears the hand-over", () => {
     const free = released(taken, wallMs, "pod-2");
     expect(free.spec).toMatchObject({ holderIdentity: "", leaseDurationSeconds: 1, leaseTransitions: 6 });
-    expect(free.metadata?.annotations?.[handToAnnotation]).toBe("pod-2");
+    expect(free.metadata?.annotations?.[HAND_TO_ANNOTATION]).toBe("pod-2");
     const again = acquired(free, "lease", { me, epoch: 8, durationMs: 15_000, wallMs, annotations: { gone: null } });
-    expect(again.metadata?.annotations).toEqual({ [incarnationAnnotation]: "first" });
+    expect(again.metadata?.annotations).toEqual({ [INCARNATION_ANNOTATION]: "first" });
   });
 });

@@ -48,7 +48,7 @@ export function Frame({ children }: { readonly children: ReactNode }) {
 const isAt = (path: string, href: string): boolean => path === href || (href !== "/" && path.startsWith(`${href}/`));
 
 /** Short breaks are not worth a word. */
-const lostAfterMs = 1500;
+const LOST_AFTER_MS = 1500;
 
 /** Says above the content, where one looks, that the node can't be reached. */
 function Lost() {
@@ -58,7 +58,7 @@ function Lost() {
     setSince(undefined);
     if (isConnected || !isReady) return;
     const began = new Date();
-    const timer = setTimeout(() => setSince(began), lostAfterMs);
+    const timer = setTimeout(() => setSince(began), LOST_AFTER_MS);
     return () => clearTimeout(timer);
   }, [isReady, isConnected]);
   return (
@@ -142,13 +142,13 @@ function Search() {
 
 const themes = ["auto", "light", "dark"] as const;
 type ThemeName = (typeof themes)[number];
-const themeSlot = "blockchain-theme";
+const THEME_SLOT = "blockchain-theme";
 
 function Theme() {
-  const [theme, setTheme] = useState(() => (localStorage.getItem(themeSlot) ?? "auto") as ThemeName);
+  const [theme, setTheme] = useState(() => (localStorage.getItem(THEME_SLOT) ?? "auto") as ThemeName);
   useEffect(() => {
     document.documentElement.dataset.theme = theme;
-    localStorage.setItem(themeSlot, theme);
+    localStorage.setItem(THEME_SLOT, theme);
   }, [theme]);
   const next = themes[(themes.indexOf(theme) + 1) % themes.length] ?? "auto";
   return (

@@ -26,7 +26,9 @@ export async function bitcoind(argv: readonly string[] = process.argv.slice(2)):
   setPrivateUmask();
   if (argv.some((word) => /^--?(version|help|h|\?)$/.test(word))) {
     endWithReader();
-    process.stdout.write(argv.some((word) => word.endsWith("version")) ? versionText : `${versionText}\n${helpText()}`);
+    process.stdout.write(
+      argv.some((word) => word.endsWith("version")) ? VERSION_TEXT : `${VERSION_TEXT}\n${helpText()}`,
+    );
     return;
   }
   outliveReader();
@@ -83,7 +85,7 @@ async function openFolder(options: Options): Promise<string> {
   return folder;
 }
 
-const versionText = `Coracle ${VERSION}: a node with the options, files and JSON-RPC of Bitcoin Core 27's bitcoind\n`;
+const VERSION_TEXT = `Coracle ${VERSION}: a node with the options, files and JSON-RPC of Bitcoin Core 27's bitcoind\n`;
 
 const helpText = (): string =>
   `Usage: bitcoind -datadir=<dir> -regtest [options]

@@ -93,14 +93,8 @@ export class NodeChain implements api.Chain {
     this.#ahead = new Lookahead({ coins: this.#coins, rules, nowSeconds });
     const shared = { tree, store: this.#store, rules, ahead: this.#ahead };
     this.#tipWriter = new TipWriter({ ...shared, coins: this.#coins, indexes, events: this.#events });
-    const callbacks = { settled: this.#settled, refused: this.#refused };
-    this.#activation = new Activation({
-      ...shared,
-      ...callbacks,
-      tipWriter: this.#tipWriter,
-      disk: this.#disk,
-      logger,
-    });
+    const hooks = { settled: this.#settled, refused: this.#refused };
+    this.#activation = new Activation({ ...shared, ...hooks, tipWriter: this.#tipWriter, disk: this.#disk, logger });
     this.#acceptor = new BlockAcceptor({
       ...shared,
       activation: this.#activation,
@@ -311,12 +305,12 @@ export class NodeChain implements api.Chain {
   async transaction(txid: Buffer): Promise<api.FoundTransaction | undefined> {
     const bytes = await this.#store.database.get(transactionKey(txid));
     if (!bytes) return undefined;
-    const position = decodeTxPosition(bytes);
-    const entry = this.#tree.at(position.height);
-    const inBlock = entry && (await this.#store.transactionAt(entry, position.offset));
+    const { height, offset, position } = decodeTxPosition(bytes);
+    const entry = this.#tree.at(height);
+    const inBlock = entry && (await this.#store.transactionAt(entry, offset));
     const tx = inBlock ?? (await this.#store.kept(txid))?.tx;
     // A reorganisation may have happened between the two reads.
-    return entry && tx && txidOf(tx).equals(txid) ? { tx, entry, position: position.position } : undefined;
+    return entry && tx && txidOf(tx).equals(txid) ? { tx, entry, position } : undefined;
   }
 
   scriptSummary(script: Buffer): api.ScriptSummary {

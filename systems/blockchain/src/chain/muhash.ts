@@ -8,7 +8,7 @@ import { sha256 } from "../primitives/hash.ts";
 const BYTES = 384;
 const BITS = 3072n;
 const BELOW = 1_103_717n;
-export const muHashPrime: bigint = (1n << BITS) - BELOW;
+export const MU_HASH_PRIME: bigint = (1n << BITS) - BELOW;
 const LOW = (1n << BITS) - 1n;
 
 const zeros = Buffer.alloc(BYTES);
@@ -28,7 +28,7 @@ export function muHashProduct(a: bigint, b: bigint): bigint {
 
 /** Internal byte order. */
 export function muHashDigest(product: bigint): Buffer {
-  const hex = (product % muHashPrime).toString(16).padStart(2 * BYTES, "0");
+  const hex = (product % MU_HASH_PRIME).toString(16).padStart(2 * BYTES, "0");
   return sha256(Buffer.from(hex, "hex").reverse());
 }
 

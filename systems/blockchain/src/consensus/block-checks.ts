@@ -11,7 +11,7 @@ import { hasWitness, isCoinbase, type Transaction } from "../primitives/transact
 import { pushNumber } from "../script/parse.ts";
 import { legacySigOps } from "../script/sigops.ts";
 import { type ChainNode, medianTimePast } from "./difficulty.ts";
-import { maxBlockSigOpCost, maxBlockWeight, witnessScaleFactor } from "./limits.ts";
+import { MAX_BLOCK_SIG_OP_COST, MAX_BLOCK_WEIGHT, WITNESS_SCALE_FACTOR } from "./limits.ts";
 import { isFinal } from "./locks.ts";
 import { type Rejection, rejection } from "./rejection.ts";
 import { isActiveAt, type SoftForkHeights } from "./soft-forks.ts";
@@ -35,8 +35,8 @@ function checkSize(block: Block): Rejection | undefined {
   const count = block.transactions.length;
   const isFine =
     count > 0 &&
-    count * witnessScaleFactor <= maxBlockWeight &&
-    blockBaseSize(block) * witnessScaleFactor <= maxBlockWeight;
+    count * WITNESS_SCALE_FACTOR <= MAX_BLOCK_WEIGHT &&
+    blockBaseSize(block) * WITNESS_SCALE_FACTOR <= MAX_BLOCK_WEIGHT;
   return isFine ? undefined : rejection("bad-blk-length", "no transactions or too many bytes");
 }
 
@@ -54,7 +54,7 @@ function checkTransactions({ transactions }: Block): Rejection | undefined {
     if (wrong !== undefined) return wrong;
     sigOps += legacySigOps(tx);
   }
-  return sigOps * witnessScaleFactor > maxBlockSigOpCost
+  return sigOps * WITNESS_SCALE_FACTOR > MAX_BLOCK_SIG_OP_COST
     ? rejection("bad-blk-sigops", "out-of-bounds SigOpCount")
     : undefined;
 }
@@ -107,4 +107,4 @@ function checkWitness(block: Block, isSegwit: boolean): Rejection | undefined {
 
 /** Must run after the check of the witness commitment. Before that, anyone could have added weight to the witnesses. */
 const checkWeight = (block: Block): Rejection | undefined =>
-  blockWeight(block) > maxBlockWeight ? rejection("bad-blk-weight") : undefined;
+  blockWeight(block) > MAX_BLOCK_WEIGHT ? rejection("bad-blk-weight") : undefined;

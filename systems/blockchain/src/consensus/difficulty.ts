@@ -27,12 +27,12 @@ export interface ChainNode {
   ancestor?(height: number): ChainNode | undefined;
 }
 
-const medianSpan = 11;
+const MEDIAN_SPAN = 11;
 
 /** The median time of a header and its ten ancestors. The time of a child must be later (BIP 113). */
 export function medianTimePast(node: ChainNode): number {
   const times: number[] = [];
-  for (let at: ChainNode | undefined = node; at !== undefined && times.length < medianSpan; at = at.parent) {
+  for (let at: ChainNode | undefined = node; at !== undefined && times.length < MEDIAN_SPAN; at = at.parent) {
     times.push(at.time);
   }
   times.sort((a, b) => a - b);
@@ -53,12 +53,12 @@ export function nextBits(network: Network, parent: ChainNode): number {
   return scaled(parent.bits, halfLives, powLimitBits);
 }
 
-const fractionBits = 32n;
+const FRACTION_BITS = 32n;
 
 /** Multiplies a target by two to the power of `exponent`, but never makes it easier than `limitBits`. */
 function scaled(bits: number, exponent: number, limitBits: number): number {
   const limit = targetOf(limitBits) as bigint;
-  const factor = BigInt(Math.round(2 ** exponent * 2 ** Number(fractionBits)));
-  const target = ((targetOf(bits) as bigint) * factor) >> fractionBits;
+  const factor = BigInt(Math.round(2 ** exponent * 2 ** Number(FRACTION_BITS)));
+  const target = ((targetOf(bits) as bigint) * factor) >> FRACTION_BITS;
   return target >= limit ? limitBits : bitsOf(target > 0n ? target : 1n);
 }

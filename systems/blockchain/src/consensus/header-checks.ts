@@ -7,14 +7,14 @@ import { isActiveAt } from "./soft-forks.ts";
 import { meetsTarget } from "./target.ts";
 
 /** The lowest version from a soft fork on. A lower one means that the miner did not support it. */
-const LOWEST_VERSIONS = [
+const MIN_VERSIONS = [
   ["cltv", 4],
   ["dersig", 3],
   ["bip34", 2],
 ] as const;
 
 const lowestVersion = ({ softForks }: Network, height: number): number =>
-  LOWEST_VERSIONS.find(([fork]) => isActiveAt(softForks, fork, height))?.[1] ?? Number.NEGATIVE_INFINITY;
+  MIN_VERSIONS.find(([fork]) => isActiveAt(softForks, fork, height))?.[1] ?? Number.NEGATIVE_INFINITY;
 
 /**
  * Checks that the header has the proof of work that it claims. This needs no other data, so a flood of headers costs

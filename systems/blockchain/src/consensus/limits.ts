@@ -1,9 +1,9 @@
 /** The limits that are the same on every network. */
-export const coin = 100_000_000;
+export const COIN = 100_000_000;
 /** 21 million coins in satoshis. No amount and no sum of amounts may exceed this. */
-export const maxMoney: number = 21_000_000 * coin;
-export const maxBlockWeight = 4_000_000;
-export const maxBlockSigOpCost = 80_000;
-export const witnessScaleFactor = 4;
+export const MAX_MONEY: number = 21_000_000 * COIN;
+export const MAX_BLOCK_WEIGHT = 4_000_000;
+export const MAX_BLOCK_SIG_OP_COST = 80_000;
+export const WITNESS_SCALE_FACTOR = 4;
 
-export const isMoney = (value: number): boolean => value >= 0 && value <= maxMoney;
+export const isMoney = (value: number): boolean => value >= 0 && value <= MAX_MONEY;

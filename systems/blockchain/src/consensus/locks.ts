@@ -2,20 +2,20 @@
 import type { Transaction } from "../primitives/transaction.ts";
 import {
   hasRelativeLocks,
-  lockTimeThreshold,
-  sequenceDisabled,
-  sequenceIsTime,
-  sequenceMask,
+  LOCK_TIME_THRESHOLD,
+  SEQUENCE_DISABLED,
+  SEQUENCE_IS_TIME,
+  SEQUENCE_MASK,
 } from "../script/checker.ts";
 import { type ChainNode, medianTimePast } from "./difficulty.ts";
 
-const finalSequence = 0xffffffff;
-const timeUnitSeconds = 512;
+const FINAL_SEQUENCE = 0xffffffff;
+const TIME_UNIT_SECONDS = 512;
 
 /** Whether a transaction's lock time allows it in a block of this height whose parent has this median time. */
 export function isFinal(tx: Transaction, height: number, medianTime: number): boolean {
-  if (tx.lockTime === 0 || tx.lockTime < (tx.lockTime < lockTimeThreshold ? height : medianTime)) return true;
-  return tx.inputs.every(({ sequence }) => sequence === finalSequence);
+  if (tx.lockTime === 0 || tx.lockTime < (tx.lockTime < LOCK_TIME_THRESHOLD ? height : medianTime)) return true;
+  return tx.inputs.every(({ sequence }) => sequence === FINAL_SEQUENCE);
 }
 
 /** The last height and the last median time at which a transaction is still locked; -1 if it has no such lock. */
@@ -45,16 +45,16 @@ export function relativeLocks(tx: Transaction, coinHeights: readonly number[], t
   if (!hasRelativeLocks(tx)) return noLocks;
   let { height, time } = noLocks;
   tx.inputs.forEach(({ sequence }, i) => {
-    if ((sequence & sequenceDisabled) !== 0) return;
+    if ((sequence & SEQUENCE_DISABLED) !== 0) return;
     const coinHeight = coinHeights[i] as number;
-    const value = sequence & sequenceMask;
-    if ((sequence & sequenceIsTime) === 0) {
+    const value = sequence & SEQUENCE_MASK;
+    if ((sequence & SEQUENCE_IS_TIME) === 0) {
       height = Math.max(height, coinHeight + value - 1);
       return;
     }
     // The time counts from the earliest time that the output's block could have had: the median time of its parent.
     const since = medianTimePast(ancestorAt(tip, Math.max(coinHeight - 1, 0)));
-    time = Math.max(time, since + value * timeUnitSeconds - 1);
+    time = Math.max(time, since + value * TIME_UNIT_SECONDS - 1);
   });
   return { height, time };
 }

@@ -52,7 +52,7 @@ const satoshisKey = Buffer.from(
   "04678afdb0fe5548271967f1a67130b7105cd6a828e03909a67962e0ea1f61deb649f6bc3f4cef38c4f35504e51ec112de5c384df7ba0b8d578a4c702b6bf11d5f",
   "hex",
 );
-const opChecksig = 0xac;
+const OP_CHECKSIG = 0xac;
 
 /** A coinbase like that of Bitcoin's genesis. Its input has the main network's bits, the number 4 and a text. */
 function genesisCoinbase(text: string, outputScript: Buffer): Transaction {
@@ -90,7 +90,7 @@ const testPrefixes = {
 const regtestGenesis = genesisBlock(
   genesisCoinbase(
     "The Times 03/Jan/2009 Chancellor on brink of second bailout for banks",
-    Buffer.concat([Buffer.from([satoshisKey.length]), satoshisKey, Buffer.from([opChecksig])]),
+    Buffer.concat([Buffer.from([satoshisKey.length]), satoshisKey, Buffer.from([OP_CHECKSIG])]),
   ),
   1296688602,
   0x207fffff,

@@ -6,12 +6,12 @@ import { BlockchainError, messageOf } from "../errors.ts";
 import type { FailedInput } from "./script-batch.ts";
 
 /** Two, so that a thread finds its next batch waiting when it finishes one. */
-const batchesPerThread = 2;
+const BATCHES_PER_THREAD = 2;
 /**
  * The most bytes that may wait; beyond that, `run` rejects. A block has at most 4 MB, and what it spends is rarely
  * larger.
  */
-const maxWaitingBytes = 256 * 2 ** 20;
+const MAX_WAITING_BYTES = 256 * 2 ** 20;
 
 interface Task {
   readonly batch: () => ArrayBuffer;
@@ -46,7 +46,7 @@ export class ScriptPool {
   /** Calls `batch` only when a thread is about to take it, so that not all batches of a block are in memory twice. */
   run(batch: () => ArrayBuffer, size: number): Promise<FailedInput | undefined> {
     if (this.#closed) return Promise.reject(closed());
-    if (this.#waitingBytes + size > maxWaitingBytes) {
+    if (this.#waitingBytes + size > MAX_WAITING_BYTES) {
       return Promise.reject(new BlockchainError("busy", "too many scripts wait to be checked; try again later"));
     }
     return new Promise((resolve, reject) => {
@@ -78,7 +78,7 @@ export class ScriptPool {
     const [min] = this.#threads.toSorted((a, b) => a.running.length - b.running.length);
     if (min?.running.length === 0) return min;
     if (this.#threads.length < this.#size) return this.#start();
-    return min !== undefined && min.running.length < batchesPerThread ? min : undefined;
+    return min !== undefined && min.running.length < BATCHES_PER_THREAD ? min : undefined;
   }
 
   #give(thread: Thread, task: Task): void {

@@ -3,7 +3,7 @@ import type { Block } from "../primitives/block.ts";
 import type { Transaction } from "../primitives/transaction.ts";
 import { sigOpCost } from "../script/sigops.ts";
 import type { ChainNode } from "./difficulty.ts";
-import { isMoney, maxBlockSigOpCost } from "./limits.ts";
+import { isMoney, MAX_BLOCK_SIG_OP_COST } from "./limits.ts";
 import { locksAllow, relativeLocks } from "./locks.ts";
 import type { Network } from "./params.ts";
 import { type Rejection, rejection } from "./rejection.ts";
@@ -80,7 +80,7 @@ export function checkBlockSpends(
     fees += fee;
     if (!isMoney(fees)) return rejection("bad-txns-accumulated-fee-outofrange");
     sigOps += sigOpCost(tx, scriptsOf(coins), flags);
-    if (sigOps > maxBlockSigOpCost) return rejection("bad-blk-sigops", "too many signature operations");
+    if (sigOps > MAX_BLOCK_SIG_OP_COST) return rejection("bad-blk-sigops", "too many signature operations");
   }
   const max = fees + blockSubsidy(network, parent.height + 1);
   const taken = valueOut(block.transactions[0] as Transaction);

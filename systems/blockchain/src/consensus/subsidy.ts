@@ -1,4 +1,4 @@
-import { coin } from "./limits.ts";
+import { COIN } from "./limits.ts";
 import type { Network } from "./params.ts";
 
 /**
@@ -8,5 +8,5 @@ import type { Network } from "./params.ts";
 export function blockSubsidy({ halvingInterval }: Network, height: number): number {
   const halvings = Math.floor(height / halvingInterval);
   // 50 coins are less than 2^33 satoshis, so after 33 halvings nothing is left.
-  return halvings >= 33 ? 0 : Math.floor((50 * coin) / 2 ** halvings);
+  return halvings >= 33 ? 0 : Math.floor((50 * COIN) / 2 ** halvings);
 }

@@ -1,6 +1,6 @@
 /** Targets, their compact form, and the work that they require. */
 
-const bits256 = 1n << 256n;
+const BITS256 = 1n << 256n;
 
 /**
  * The target for a compact form. Undefined if it is zero, negative or over 256 bits: no proof of work can meet such a
@@ -11,7 +11,7 @@ export function targetOf(bits: number): bigint | undefined {
   const mantissa = BigInt(bits & 0x7fffff);
   if (bits & 0x800000) return undefined;
   const target = exponent <= 3 ? mantissa >> BigInt(8 * (3 - exponent)) : mantissa << BigInt(8 * (exponent - 3));
-  return target === 0n || target >= bits256 ? undefined : target;
+  return target === 0n || target >= BITS256 ? undefined : target;
 }
 
 /** The compact form of a target: its length in bytes and its highest 23 bits. Lower bits are lost. */
@@ -29,7 +29,7 @@ export function bitsOf(target: bigint): number {
 /** The average number of hashes needed to meet a target; 0 if it cannot be met. */
 export function workOf(bits: number): bigint {
   const target = targetOf(bits);
-  return target === undefined ? 0n : bits256 / (target + 1n);
+  return target === undefined ? 0n : BITS256 / (target + 1n);
 }
 
 /**

@@ -7,14 +7,14 @@ import {
   type Transaction,
   type TxOutput,
 } from "../primitives/transaction.ts";
-import { isMoney, maxBlockWeight, maxMoney, witnessScaleFactor } from "./limits.ts";
+import { isMoney, MAX_BLOCK_WEIGHT, MAX_MONEY, WITNESS_SCALE_FACTOR } from "./limits.ts";
 import { type Rejection, rejection } from "./rejection.ts";
 
 /** Does all checks that need neither the chain nor the spent outputs. */
 export function checkTransaction(tx: Transaction): Rejection | undefined {
   if (tx.inputs.length === 0) return rejection("bad-txns-vin-empty");
   if (tx.outputs.length === 0) return rejection("bad-txns-vout-empty");
-  if (baseSize(tx) * witnessScaleFactor > maxBlockWeight) return rejection("bad-txns-oversize");
+  if (baseSize(tx) * WITNESS_SCALE_FACTOR > MAX_BLOCK_WEIGHT) return rejection("bad-txns-oversize");
   return checkOutputs(tx.outputs) ?? checkInputs(tx);
 }
 
@@ -22,7 +22,7 @@ function checkOutputs(outputs: readonly TxOutput[]): Rejection | undefined {
   let total = 0;
   for (const { value } of outputs) {
     if (value < 0) return rejection("bad-txns-vout-negative");
-    if (value > maxMoney) return rejection("bad-txns-vout-toolarge");
+    if (value > MAX_MONEY) return rejection("bad-txns-vout-toolarge");
     total += value;
     if (!isMoney(total)) return rejection("bad-txns-txouttotal-toolarge");
   }

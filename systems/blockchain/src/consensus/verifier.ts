@@ -46,7 +46,7 @@ export interface Verifier {
    * Checks one transaction synchronously in the calling thread. The mempool needs this, since its answer must match the
    * current tip.
    *
-   * Call `verify` with `remember` first if the transaction exceeds `inlineBytes`; this call then finds it in the cache.
+   * Call `verify` with `remember` first if the transaction exceeds `INLINE_BYTES`; this call then finds it in the cache.
    * Otherwise it could block the thread for a second.
    */
   verifyNow(
@@ -61,17 +61,17 @@ export interface Verifier {
  * Transactions of up to this many bytes in total are checked in the calling thread. That takes a few milliseconds at
  * worst.
  */
-export const inlineBytes = 1000;
+export const INLINE_BYTES = 1000;
 /**
  * The number of inputs in a batch. They take a few milliseconds, so that all threads finish at about the same time and
  * the cost of messages is negligible.
  */
-const inputsPerBatch = 64;
+const INPUTS_PER_BATCH = 64;
 /**
  * One transaction is split into at most this many parts. Each part contains the whole transaction, since the signature
  * hashes cover all of it.
  */
-const partsOfTransaction = 8;
+const PARTS_OF_TRANSACTION = 8;
 
 export function createVerifier(options: VerifierOptions = {}): Verifier {
   const threads = options.threads ?? availableParallelism();
@@ -115,7 +115,7 @@ async function check(
   pool: ScriptPool | undefined,
 ): Promise<FailedInput | undefined> {
   const bytes = transactions.reduce((sum, { tx }) => sum + totalSize(tx), 0);
-  if (pool === undefined || bytes <= inlineBytes) return checkJobs(jobsOf(transactions), flags);
+  if (pool === undefined || bytes <= INLINE_BYTES) return checkJobs(jobsOf(transactions), flags);
   let failed: FailedInput | undefined;
   const results = batchesOf(transactions).map(async (batch) => {
     // Once an input has failed, send empty batches: the remaining checks cannot change the result.
@@ -140,7 +140,7 @@ const batchBytes = (batch: readonly ScriptJob[]): number => batch.reduce((sum, {
 
 function* jobsOf(transactions: readonly SpendingTransaction[]): Generator<ScriptJob> {
   for (const [txIndex, { tx, spent }] of transactions.entries()) {
-    const size = Math.max(inputsPerBatch, Math.ceil(tx.inputs.length / partsOfTransaction));
+    const size = Math.max(INPUTS_PER_BATCH, Math.ceil(tx.inputs.length / PARTS_OF_TRANSACTION));
     for (let from = 0; from < tx.inputs.length; from += size) {
       yield { tx, spent, txIndex, fromInput: from, toInput: Math.min(from + size, tx.inputs.length) };
     }
@@ -155,7 +155,7 @@ function batchesOf(transactions: readonly SpendingTransaction[]): ScriptJob[][] 
     const inputs = job.toInput - job.fromInput;
     if (inputs > room) {
       batches.push([]);
-      room = inputsPerBatch;
+      room = INPUTS_PER_BATCH;
     }
     (batches.at(-1) as ScriptJob[]).push(job);
     room -= inputs;

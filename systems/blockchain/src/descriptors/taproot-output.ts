@@ -1,6 +1,6 @@
 /** Outputs of BIP 341: an internal key, tweaked by the root of a tree of scripts. */
 import { addTweak } from "../script/curve.ts";
-import { tapBranchHash, tapLeafHash, tapscriptLeafVersion, tapTweakHash } from "../script/taproot.ts";
+import { TAPSCRIPT_LEAF_VERSION, tapBranchHash, tapLeafHash, tapTweakHash } from "../script/taproot.ts";
 import { DescriptorError } from "./errors.ts";
 import { foldTree, type LeafExpression, type TreeExpression } from "./expression.ts";
 
@@ -48,7 +48,7 @@ export function taprootOutput(
 ): TaprootOutput {
   const { hash: merkleRoot, leaves } = foldTree<Subtree>(tree, (leaf) => leafOf(scriptOf(leaf)), join);
   const { outputKey, parity } = tweak(internalKey, merkleRoot);
-  const start = Buffer.concat([Buffer.of(tapscriptLeafVersion + parity), internalKey]);
+  const start = Buffer.concat([Buffer.of(TAPSCRIPT_LEAF_VERSION + parity), internalKey]);
   return {
     internalKey,
     outputKey,
@@ -63,7 +63,7 @@ export function taprootOutput(
 }
 
 function leafOf(script: Buffer): Subtree {
-  const hash = tapLeafHash(tapscriptLeafVersion, script);
+  const hash = tapLeafHash(TAPSCRIPT_LEAF_VERSION, script);
   return { hash, leaves: [{ script, hash, path: [] }] };
 }
 

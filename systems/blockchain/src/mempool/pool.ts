@@ -8,7 +8,7 @@ import { Listeners } from "../chain/listeners.ts";
 import type { ChainEvent, Coin } from "../chain/types.ts";
 import { isFinal } from "../consensus/locks.ts";
 import { locksSatisfied } from "../consensus/spend-checks.ts";
-import { inlineBytes } from "../consensus/verifier.ts";
+import { INLINE_BYTES } from "../consensus/verifier.ts";
 import { hashKey } from "../primitives/hash.ts";
 import { isCoinbase, type OutPoint, type Transaction, totalSize, txid as txidOf } from "../primitives/transaction.ts";
 import { Admission, refused } from "./admission.ts";
@@ -35,7 +35,7 @@ const MAX_ADOPTED = 100;
 /** Looking for old entries goes through the whole pool, so it is not done for every new one. */
 const EXPIRY_EVERY_SECONDS = 5;
 
-const isLarge = (tx: Transaction): boolean => totalSize(tx) > inlineBytes;
+const isLarge = (tx: Transaction): boolean => totalSize(tx) > INLINE_BYTES;
 
 export class Pool {
   readonly graph = new PoolGraph();

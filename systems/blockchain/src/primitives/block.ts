@@ -30,9 +30,9 @@ export interface Block {
   readonly transactions: readonly Transaction[];
 }
 
-export const headerSize = 80;
+export const HEADER_SIZE = 80;
 /** The size of a transaction without inputs and outputs. None is smaller. */
-const smallestTransaction = 10;
+const MIN_TRANSACTION = 10;
 
 export const readHeader = (reader: ByteReader): BlockHeader => ({
   version: reader.i32(),
@@ -56,7 +56,7 @@ export function writeHeader(writer: ByteWriter, header: BlockHeader): void {
 }
 
 export function encodeHeader(header: BlockHeader): Buffer {
-  const writer = new ByteWriter(headerSize);
+  const writer = new ByteWriter(HEADER_SIZE);
   writeHeader(writer, header);
   return writer.take();
 }
@@ -76,7 +76,7 @@ export function blockHash(header: BlockHeader): Buffer {
 function* blockSteps(reader: ByteReader): Steps<Block> {
   const header = readHeader(reader);
   const transactions: Transaction[] = [];
-  const count = reader.count(smallestTransaction);
+  const count = reader.count(MIN_TRANSACTION);
   while (transactions.length < count)
     if (transactions.push(yield* transactionSteps(reader)) % ITEMS_PER_STEP === 0) yield;
   return { header, transactions };
@@ -109,7 +109,7 @@ export function encodeBlock(block: Block, options: { readonly witness?: boolean 
 }
 
 const sumOf = (block: Block, size: (tx: Transaction) => number): number =>
-  block.transactions.reduce((sum, tx) => sum + size(tx), headerSize + compactSizeLength(block.transactions.length));
+  block.transactions.reduce((sum, tx) => sum + size(tx), HEADER_SIZE + compactSizeLength(block.transactions.length));
 
 /** The size without witnesses, in bytes. */
 export const blockBaseSize = (block: Block): number => sumOf(block, baseSize);

@@ -10,7 +10,7 @@
 import { BlockchainError } from "../errors.ts";
 
 /** No length in Bitcoin's serialization may exceed this (MAX_SIZE in Bitcoin Core). */
-const maxCompactSize = 0x02000000;
+const MAX_COMPACT_SIZE = 0x02000000;
 
 const malformed = (message: string): BlockchainError => new BlockchainError("malformed", message);
 
@@ -75,7 +75,7 @@ export class ByteReader {
   }
 
   /** A compact size. It must be in its shortest form and at most `max`. */
-  compactSize(max = maxCompactSize): number {
+  compactSize(max = MAX_COMPACT_SIZE): number {
     const size = this.#varInt();
     if (size > max) throw malformed(`a size of ${size} exceeds ${max}`);
     return size;
@@ -102,7 +102,7 @@ export class ByteReader {
   }
 
   /** Bytes that are preceded by their length as a compact size. */
-  varBytes(max = maxCompactSize): Buffer {
+  varBytes(max = MAX_COMPACT_SIZE): Buffer {
     return this.bytes(this.compactSize(max));
   }
 

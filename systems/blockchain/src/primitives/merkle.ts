@@ -60,13 +60,13 @@ export const witnessMerkleRoot = (transactions: readonly Transaction[]): Buffer 
   merkleRoot(transactions.map((tx, i) => (i === 0 ? zeroHash : wtxid(tx)))).root;
 
 const commitmentHeader = Buffer.from("6a24aa21a9ed", "hex");
-const commitmentSize = 38;
+const COMMITMENT_SIZE = 38;
 
 /** The index of the coinbase's output with the witness commitment: the last that looks like one, or -1. */
 const witnessCommitmentIndex = (coinbase: Transaction): number =>
   coinbase.outputs.findLastIndex(
     ({ script }) =>
-      script.length >= commitmentSize && script.subarray(0, commitmentHeader.length).equals(commitmentHeader),
+      script.length >= COMMITMENT_SIZE && script.subarray(0, commitmentHeader.length).equals(commitmentHeader),
   );
 
 /** The 32-byte witness commitment of a block. `reserved` is the witness of its coinbase: 32 bytes, normally zeros. */
@@ -81,5 +81,5 @@ export function committedWitness(block: Block): Buffer | undefined {
   const coinbase = block.transactions[0];
   if (coinbase === undefined) return undefined;
   const script = coinbase.outputs[witnessCommitmentIndex(coinbase)]?.script;
-  return script?.subarray(commitmentHeader.length, commitmentSize);
+  return script?.subarray(commitmentHeader.length, COMMITMENT_SIZE);
 }

@@ -98,7 +98,7 @@ class ReadTransaction implements Transaction {
 
   get baseSize(): number {
     return this.hasWitness
-      ? this.totalSize - witnessPrefix - (this.#to - lockTimeSize - this.#witnessFrom)
+      ? this.totalSize - WITNESS_PREFIX - (this.#to - LOCK_TIME_SIZE - this.#witnessFrom)
       : this.totalSize;
   }
 
@@ -113,17 +113,17 @@ class ReadTransaction implements Transaction {
       writer.copy(this.#source, this.#from, this.#to);
       return;
     }
-    const body = this.#from + versionSize;
+    const body = this.#from + VERSION_SIZE;
     writer.copy(this.#source, this.#from, body);
-    writer.copy(this.#source, body + witnessPrefix, this.#witnessFrom);
-    writer.copy(this.#source, this.#to - lockTimeSize, this.#to);
+    writer.copy(this.#source, body + WITNESS_PREFIX, this.#witnessFrom);
+    writer.copy(this.#source, this.#to - LOCK_TIME_SIZE, this.#to);
   }
 }
 
-const versionSize = 4;
-const lockTimeSize = 4;
+const VERSION_SIZE = 4;
+const LOCK_TIME_SIZE = 4;
 /** The length of marker and flag. */
-const witnessPrefix = 2;
+const WITNESS_PREFIX = 2;
 
 function derivedOf(tx: Transaction): Derived {
   if (tx instanceof ReadTransaction) return tx.derived;
@@ -136,10 +136,10 @@ function derivedOf(tx: Transaction): Derived {
 }
 
 const noWitness: readonly Buffer[] = [];
-const witnessMarker = 0;
-const witnessFlag = 1;
-const smallestInput = 41;
-const smallestOutput = 9;
+const WITNESS_MARKER = 0;
+const WITNESS_FLAG = 1;
+const MIN_INPUT = 41;
+const MIN_OUTPUT = 9;
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
@@ -156,7 +156,7 @@ export function readOutput(reader: ByteReader): TxOutput {
   return typeof value === "number" ? { value, script } : { value: Number(value), wideValue: value, script };
 }
 
-export const readOutputs = (reader: ByteReader): TxOutput[] => reader.list(smallestOutput, () => readOutput(reader));
+export const readOutputs = (reader: ByteReader): TxOutput[] => reader.list(MIN_OUTPUT, () => readOutput(reader));
 
 /** A witness may have millions of empty items, and each buffer of its own would take a hundred bytes. */
 const EMPTY_ITEM = Buffer.alloc(0);
@@ -181,18 +181,18 @@ export function* transactionSteps(reader: ByteReader, options: ReadOptions = {})
   const version = reader.u32();
   const inputs: Mutable<TxInput>[] = [];
   const outputs: TxOutput[] = [];
-  let count = reader.count(smallestInput);
+  let count = reader.count(MIN_INPUT);
   let flags = 0;
   if (count === 0 && options.witness !== false) {
     flags = reader.u8();
     if (flags === 0) return { version, inputs, outputs, lockTime: reader.u32() };
-    count = reader.count(smallestInput);
+    count = reader.count(MIN_INPUT);
   }
   while (inputs.length < count) if (inputs.push(readInput(reader)) % ITEMS_PER_STEP === 0) yield;
-  count = reader.count(smallestOutput);
+  count = reader.count(MIN_OUTPUT);
   while (outputs.length < count) if (outputs.push(readOutput(reader)) % ITEMS_PER_STEP === 0) yield;
   const witnessFrom = flags === 0 ? 0 : reader.offset;
-  if ((flags & witnessFlag) !== 0) {
+  if ((flags & WITNESS_FLAG) !== 0) {
     let items = 0;
     for (const input of inputs) {
       const witness: Buffer[] = [];
@@ -204,7 +204,7 @@ export function* transactionSteps(reader: ByteReader, options: ReadOptions = {})
     }
     if (items === 0) throw new BlockchainError("malformed", "superfluous witness record");
   }
-  if ((flags & ~witnessFlag) !== 0) throw new BlockchainError("malformed", "unknown transaction flag");
+  if ((flags & ~WITNESS_FLAG) !== 0) throw new BlockchainError("malformed", "unknown transaction flag");
   const parts = { version, inputs, outputs, lockTime: reader.u32() };
   return new ReadTransaction(parts, reader.source, from, reader.offset, witnessFrom);
 }
@@ -248,7 +248,7 @@ export function writeTransaction(
   }
   const extended = options.witness !== false && hasWitness(tx);
   writer.u32(tx.version);
-  if (extended) writer.u8(witnessMarker).u8(witnessFlag);
+  if (extended) writer.u8(WITNESS_MARKER).u8(WITNESS_FLAG);
   writer.list(tx.inputs, (input) => writeInput(writer, input));
   writer.list(tx.outputs, (output) => writeOutput(writer, output));
   if (extended) for (const input of tx.inputs) writer.list(input.witness, (item) => writer.varBytes(item));

@@ -29,13 +29,13 @@ export interface Checker {
 }
 
 /** Lock times below this are heights; others are seconds since 1970. */
-export const lockTimeThreshold = 500_000_000;
-const finalSequence = 0xffffffff;
+export const LOCK_TIME_THRESHOLD = 500_000_000;
+const FINAL_SEQUENCE = 0xffffffff;
 /** BIP 68: if this bit is set, the sequence number is not a relative lock time. */
-export const sequenceDisabled = 0x80000000;
+export const SEQUENCE_DISABLED = 0x80000000;
 /** BIP 68: if this bit is set, the relative lock time counts in units of 512 seconds. */
-export const sequenceIsTime = 0x00400000;
-export const sequenceMask = 0x0000ffff;
+export const SEQUENCE_IS_TIME = 0x00400000;
+export const SEQUENCE_MASK = 0x0000ffff;
 
 /** A signature hash, and the part of the script that it covers. */
 interface SignedCode {
@@ -81,17 +81,17 @@ export class TransactionChecker implements Checker {
   /** BIP 65: the transaction's lock time must be of the same kind and not lower, and this input must not disable it. */
   checkLockTime(lockTime: number): boolean {
     const { tx } = this.#spending;
-    if (tx.lockTime < lockTimeThreshold !== lockTime < lockTimeThreshold) return false;
-    return lockTime <= tx.lockTime && (tx.inputs[this.#index] as TxInput).sequence !== finalSequence;
+    if (tx.lockTime < LOCK_TIME_THRESHOLD !== lockTime < LOCK_TIME_THRESHOLD) return false;
+    return lockTime <= tx.lockTime && (tx.inputs[this.#index] as TxInput).sequence !== FINAL_SEQUENCE;
   }
 
   /** BIP 112: this input's relative lock time must be of the same kind and not lower. */
   checkSequence(sequence: number): boolean {
     const { tx } = this.#spending;
     const own = (tx.inputs[this.#index] as TxInput).sequence;
-    if (!hasRelativeLocks(tx) || (own & sequenceDisabled) !== 0) return false;
-    if ((own & sequenceIsTime) !== (sequence & sequenceIsTime)) return false;
-    return (sequence & sequenceMask) <= (own & sequenceMask);
+    if (!hasRelativeLocks(tx) || (own & SEQUENCE_DISABLED) !== 0) return false;
+    if ((own & SEQUENCE_IS_TIME) !== (sequence & SEQUENCE_IS_TIME)) return false;
+    return (sequence & SEQUENCE_MASK) <= (own & SEQUENCE_MASK);
   }
 
   #signedHash(code: Buffer, hashType: number, isWitness: boolean): Buffer {

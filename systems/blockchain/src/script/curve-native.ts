@@ -34,7 +34,7 @@ function load(): Binding | undefined {
   }
 }
 
-const order = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n;
+const ORDER = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n;
 const number = (bytes: Buffer): bigint => BigInt(`0x${bytes.toString("hex")}`);
 
 function put(target: Buffer, at: number, value: bigint): void {
@@ -54,7 +54,7 @@ function challengeOf(hash: Buffer, key: Buffer, sig: Buffer): bigint {
   sig.copy(challenge, 64, 0, 32);
   key.copy(challenge, 96, 0, 32);
   hash.copy(challenge, 128, 0, 32);
-  return number(sha256(challenge)) % order;
+  return number(sha256(challenge)) % ORDER;
 }
 
 /** Undefined if recovery can't be used with these numbers. Only crafted signatures have such numbers. */
@@ -62,10 +62,10 @@ function verifyByRecovery(binding: Binding, hash: Buffer, key: Buffer, sig: Buff
   const x = number(key);
   const s = number(sig.subarray(32, 64));
   const e = challengeOf(hash, key, sig);
-  if (x >= order || x === 0n || s >= order || s === 0n || e === 0n) return undefined;
+  if (x >= ORDER || x === 0n || s >= ORDER || s === 0n || e === 0n) return undefined;
   key.copy(recoverable, 0);
-  put(recoverable, 32, order - ((e * x) % order));
-  put(message, 0, order - ((s * x) % order));
+  put(recoverable, 32, ORDER - ((e * x) % ORDER));
+  put(message, 0, ORDER - ((s * x) % ORDER));
   try {
     binding.ecdsaRecover(recoverable, 0, message, true, point);
   } catch {

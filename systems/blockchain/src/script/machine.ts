@@ -26,7 +26,7 @@ export type Mode = "base" | "witness" | TapscriptRun;
 
 const emptyItem = Buffer.alloc(0);
 const trueItem = Buffer.from([1]);
-const noSeparator = 0xffffffff;
+const NO_SEPARATOR = 0xffffffff;
 
 /** Whether an item counts as true: it has a byte other than zero, and is not a negative zero. */
 export function isTrue(item: Buffer): boolean {
@@ -65,7 +65,7 @@ export class Machine {
   /** Where the part of the script begins that signatures cover. */
   codeStart = 0;
   /** The position of the last executed OP_CODESEPARATOR, counted in opcodes. */
-  separator = noSeparator;
+  separator = NO_SEPARATOR;
   /** The current opcode, its position counted in opcodes, and the offset of the next one. */
   code = 0;
   position = 0;

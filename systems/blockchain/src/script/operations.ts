@@ -3,7 +3,7 @@
  * `signature-operations.ts`.
  */
 import { hash160, ripemd160, sha1, sha256, sha256d } from "../primitives/hash.ts";
-import { sequenceDisabled } from "./checker.ts";
+import { SEQUENCE_DISABLED } from "./checker.ts";
 import { isTrue, type Machine, type Operation } from "./machine.ts";
 import { type OpName, op } from "./opcodes.ts";
 import type { ScriptResult } from "./script-error.ts";
@@ -87,21 +87,21 @@ const constant =
     m.pushNumber(value);
 
 /** Lock times may take five bytes, since an unsigned 32-bit number can need five as a signed number. */
-const lockTimeBytes = 5;
+const LOCK_TIME_BYTES = 5;
 
 function checkLockTime(m: Machine): ScriptResult {
   if (!m.has("CHECKLOCKTIMEVERIFY")) return undefined;
-  const lockTime = m.numberAt(0, lockTimeBytes);
+  const lockTime = m.numberAt(0, LOCK_TIME_BYTES);
   if (lockTime < 0) return "NEGATIVE_LOCKTIME";
   return m.checker.checkLockTime(lockTime) ? undefined : "UNSATISFIED_LOCKTIME";
 }
 
 function checkSequence(m: Machine): ScriptResult {
   if (!m.has("CHECKSEQUENCEVERIFY")) return undefined;
-  const sequence = m.numberAt(0, lockTimeBytes);
+  const sequence = m.numberAt(0, LOCK_TIME_BYTES);
   if (sequence < 0) return "NEGATIVE_LOCKTIME";
   // `&` uses only the lowest 32 bits, which include this bit.
-  if ((sequence & sequenceDisabled) !== 0) return undefined;
+  if ((sequence & SEQUENCE_DISABLED) !== 0) return undefined;
   return m.checker.checkSequence(sequence) ? undefined : "UNSATISFIED_LOCKTIME";
 }
 

@@ -26,7 +26,7 @@ export const isPayToAnchor = (script: Buffer): boolean =>
   script.length === 4 && script[0] === op.OP_1 && script[1] === 2 && script.subarray(2).equals(anchorProgram);
 
 /** Whether the output can obviously never be spent. Such outputs are not stored among the coins. */
-export const isUnspendable = (script: Buffer): boolean => script[0] === op.OP_RETURN || script.length > maxScriptSize;
+export const isUnspendable = (script: Buffer): boolean => script[0] === op.OP_RETURN || script.length > MAX_SCRIPT_SIZE;
 
 /** The longest script before tapscript, in bytes. */
-export const maxScriptSize = 10_000;
+export const MAX_SCRIPT_SIZE = 10_000;

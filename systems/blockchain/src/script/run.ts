@@ -3,17 +3,17 @@ import { Machine, type Mode, type ScriptContext, ScriptFailure } from "./machine
 import { isDisabled, op } from "./opcodes.ts";
 import { operations } from "./operations.ts";
 import { isMinimalPush, ScriptCursor } from "./parse.ts";
-import { maxScriptSize } from "./programs.ts";
+import { MAX_SCRIPT_SIZE } from "./programs.ts";
 import type { ScriptResult } from "./script-error.ts";
 
 const MAX_OPERATIONS = 201;
 const MAX_ITEMS = 1000;
-const maxItemSize = 520;
+const MAX_ITEM_SIZE = 520;
 
 /** Runs one script on a stack, which it changes. */
 export function runScript(script: Buffer, stack: Buffer[], context: ScriptContext, mode: Mode): ScriptResult {
   const machine = new Machine(script, stack, context, mode);
-  if (machine.version !== "tapscript" && script.length > maxScriptSize) return "SCRIPT_SIZE";
+  if (machine.version !== "tapscript" && script.length > MAX_SCRIPT_SIZE) return "SCRIPT_SIZE";
   try {
     return runAll(machine) ?? (machine.isBalanced ? undefined : "UNBALANCED_CONDITIONAL");
   } catch (error) {
@@ -37,7 +37,7 @@ function runAll(machine: Machine): ScriptResult {
 
 /** Checks the limits that also apply to skipped opcodes. */
 function checkLimits(machine: Machine, { code, data }: ScriptCursor): ScriptResult {
-  if (data !== undefined && data.length > maxItemSize) return "PUSH_SIZE";
+  if (data !== undefined && data.length > MAX_ITEM_SIZE) return "PUSH_SIZE";
   if (machine.version === "tapscript") return undefined;
   if (code > op.OP_16 && ++machine.opCount > MAX_OPERATIONS) return "OP_COUNT";
   if (isDisabled(code)) return "DISABLED_OPCODE";

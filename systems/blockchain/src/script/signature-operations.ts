@@ -7,7 +7,7 @@ import { checkKeyEncoding, checkSignatureEncoding } from "./signature-encoding.t
 const MAX_KEYS = 20;
 const MAX_OPERATIONS = 201;
 /** BIP 342: how much of the budget one signature takes. */
-const signatureWeight = 50;
+const SIGNATURE_WEIGHT = 50;
 
 /** Whether a signature is valid, or the error with which the whole script fails. */
 type Checked = { readonly valid: boolean } | { readonly error: NonNullable<ScriptResult> };
@@ -38,7 +38,7 @@ function checkBeforeTapscript(m: Machine, signature: Buffer, key: Buffer): Check
 function checkInTapscript(m: Machine, run: TapscriptRun, signature: Buffer, key: Buffer): Checked {
   const present = signature.length > 0;
   if (present) {
-    run.weightLeft -= signatureWeight;
+    run.weightLeft -= SIGNATURE_WEIGHT;
     if (run.weightLeft < 0) return { error: "TAPSCRIPT_VALIDATION_WEIGHT" };
   }
   if (key.length === 0) return { error: "TAPSCRIPT_EMPTY_PUBKEY" };

@@ -7,7 +7,7 @@ import { isPushOnly, ScriptCursor } from "./parse.ts";
 import { isPayToScriptHash, witnessProgram } from "./programs.ts";
 
 /** Operations outside of witnesses count four times. */
-const legacyFactor = 4;
+const LEGACY_FACTOR = 4;
 const MAX_MULTISIG_KEYS = 20;
 
 /**
@@ -75,11 +75,11 @@ function witnessSigOps(input: TxInput, spent: Buffer, flags: number): number {
  * the inputs.
  */
 export function sigOpCost(tx: Transaction, spent: readonly Buffer[], flags: number): number {
-  let cost = legacySigOps(tx) * legacyFactor;
+  let cost = legacySigOps(tx) * LEGACY_FACTOR;
   if (isCoinbase(tx)) return cost;
   tx.inputs.forEach((input, i) => {
     const script = spent[i] as Buffer;
-    if (flags & scriptFlag.P2SH) cost += p2shSigOps(input, script) * legacyFactor;
+    if (flags & scriptFlag.P2SH) cost += p2shSigOps(input, script) * LEGACY_FACTOR;
     cost += witnessSigOps(input, script, flags);
   });
   return cost;

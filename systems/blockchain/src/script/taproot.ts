@@ -6,9 +6,9 @@ import { sigHash } from "./signature-encoding.ts";
 import type { Spending } from "./spending.ts";
 
 /** The first byte of an annex. A witness can have one as its last element. */
-export const annexTag = 0x50;
-export const tapscriptLeafVersion = 0xc0;
-const controlBase = 33;
+export const ANNEX_TAG = 0x50;
+export const TAPSCRIPT_LEAF_VERSION = 0xc0;
+const CONTROL_BASE = 33;
 const MAX_BRANCHES = 128;
 
 /** What the signature in a tapscript covers besides the transaction. */
@@ -82,12 +82,12 @@ export const tapTweakHash = (internalKey: Buffer, root: Buffer = Buffer.alloc(0)
   taggedHash("TapTweak", internalKey, root);
 
 export const isControlBlockSize = (size: number): boolean =>
-  size >= controlBase && size <= controlBase + 32 * MAX_BRANCHES && (size - controlBase) % 32 === 0;
+  size >= CONTROL_BASE && size <= CONTROL_BASE + 32 * MAX_BRANCHES && (size - CONTROL_BASE) % 32 === 0;
 
 /** The root of the script tree, calculated from a leaf and its control block. */
 export function tapRoot(control: Buffer, leafHash: Buffer): Buffer {
   let node = leafHash;
-  for (let at = controlBase; at < control.length; at += 32) node = tapBranchHash(node, control.subarray(at, at + 32));
+  for (let at = CONTROL_BASE; at < control.length; at += 32) node = tapBranchHash(node, control.subarray(at, at + 32));
   return node;
 }
 
@@ -95,5 +95,5 @@ export function tapRoot(control: Buffer, leafHash: Buffer): Buffer {
 export const readControl = (control: Buffer): { leafVersion: number; parity: number; internalKey: Buffer } => ({
   leafVersion: (control[0] as number) & 0xfe,
   parity: (control[0] as number) & 1,
-  internalKey: control.subarray(1, controlBase),
+  internalKey: control.subarray(1, CONTROL_BASE),
 });

@@ -9,19 +9,19 @@ import { anchorProgram, type WitnessProgram } from "./programs.ts";
 import { runScript } from "./run.ts";
 import type { ScriptResult } from "./script-error.ts";
 import {
-  annexTag,
+  ANNEX_TAG,
   isControlBlockSize,
   readControl,
+  TAPSCRIPT_LEAF_VERSION,
   tapLeafHash,
   tapRoot,
-  tapscriptLeafVersion,
   tapTweakHash,
 } from "./taproot.ts";
 
 const MAX_ITEMS = 1000;
-const maxItemSize = 520;
+const MAX_ITEM_SIZE = 520;
 /** BIP 342: the budget for signatures is the size of the witness plus this. */
-const freeWeight = 50;
+const FREE_WEIGHT = 50;
 
 /** Set `isNested` if the program is inside P2SH, where taproot does not apply. */
 export function verifyWitnessProgram(
@@ -66,7 +66,7 @@ export const keyHashScript = (hash: Buffer): Buffer => Buffer.concat([keyHashHea
  * Runs a script from a witness. The size of items is limited, and exactly one item must be left, which must be true.
  */
 function execute(script: Buffer, stack: Buffer[], context: ScriptContext, mode: Mode): ScriptResult {
-  for (const item of stack) if (item.length > maxItemSize) return "PUSH_SIZE";
+  for (const item of stack) if (item.length > MAX_ITEM_SIZE) return "PUSH_SIZE";
   const error = runScript(script, stack, context, mode);
   if (error !== undefined) return error;
   if (stack.length !== 1) return "CLEANSTACK";
@@ -75,7 +75,7 @@ function execute(script: Buffer, stack: Buffer[], context: ScriptContext, mode: 
 
 function annexOf(witness: readonly Buffer[]): Buffer | undefined {
   const last = witness.at(-1);
-  return witness.length >= 2 && last?.[0] === annexTag ? last : undefined;
+  return witness.length >= 2 && last?.[0] === ANNEX_TAG ? last : undefined;
 }
 
 function verifyTaproot(outputKey: Buffer, witness: readonly Buffer[], context: ScriptContext): ScriptResult {
@@ -91,8 +91,8 @@ function verifyTaproot(outputKey: Buffer, witness: readonly Buffer[], context: S
   const leafHash = tapLeafHash(leafVersion, script);
   const tweak = tapTweakHash(internalKey, tapRoot(control, leafHash));
   if (!context.checker.checkTweak(outputKey, parity, internalKey, tweak)) return "WITNESS_PROGRAM_MISMATCH";
-  if (leafVersion === tapscriptLeafVersion) {
-    const tapscript: TapscriptRun = { annex, leafHash, weightLeft: witnessSize(witness) + freeWeight };
+  if (leafVersion === TAPSCRIPT_LEAF_VERSION) {
+    const tapscript: TapscriptRun = { annex, leafHash, weightLeft: witnessSize(witness) + FREE_WEIGHT };
     return runTapscript(script, items.slice(0, -2), context, tapscript);
   }
   return discouraged(context, "DISCOURAGE_UPGRADABLE_TAPROOT_VERSION");

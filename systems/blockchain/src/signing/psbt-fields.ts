@@ -5,7 +5,7 @@ import type { TaprootOutput } from "../descriptors/taproot-output.ts";
 import { ByteReader, ByteWriter } from "../primitives/bytes.ts";
 import { inputField, outputField, preimageFields } from "../psbt/fields.ts";
 import type { FieldMap } from "../psbt/maps.ts";
-import { tapscriptLeafVersion } from "../script/taproot.ts";
+import { TAPSCRIPT_LEAF_VERSION } from "../script/taproot.ts";
 import { Findings } from "./findings.ts";
 
 type SharedFields = Pick<
@@ -103,6 +103,6 @@ export function withOutputFindings(map: FieldMap, found: Findings, taproot: Tapr
   const all = withShared(map, outputField, found);
   if (!taproot || taproot.leaves.length === 0) return all;
   const writer = new ByteWriter();
-  for (const { depth, script } of taproot.leaves) writer.u8(depth).u8(tapscriptLeafVersion).varBytes(script);
+  for (const { depth, script } of taproot.leaves) writer.u8(depth).u8(TAPSCRIPT_LEAF_VERSION).varBytes(script);
   return all.with(outputField.tapTree, writer.take());
 }

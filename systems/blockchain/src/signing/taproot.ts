@@ -4,7 +4,7 @@ import { xOnly } from "../descriptors/key.ts";
 import { decodeMiniscript, shownKey } from "../descriptors/miniscript/decode.ts";
 import type { TaprootOutput } from "../descriptors/taproot-output.ts";
 import { hash160 } from "../primitives/hash.ts";
-import { tapLeafHash, tapscriptLeafVersion } from "../script/taproot.ts";
+import { TAPSCRIPT_LEAF_VERSION, tapLeafHash } from "../script/taproot.ts";
 import type { TapLeaf, TaprootFindings } from "./findings.ts";
 import { satisfy } from "./miniscript.ts";
 import { type Parts, satisfierOf } from "./parts.ts";
@@ -22,7 +22,7 @@ export function solveTaproot(parts: Parts, outputKey: Buffer): readonly Buffer[]
   if (taproot.keySignature) return [taproot.keySignature];
   const leaves = [...taproot.leaves.values()].sort((a, b) => Buffer.compare(a.script, b.script));
   const witnesses = leaves.flatMap((leaf) => {
-    const items = leaf.leafVersion === tapscriptLeafVersion ? solveLeaf(parts, leaf.script) : undefined;
+    const items = leaf.leafVersion === TAPSCRIPT_LEAF_VERSION ? solveLeaf(parts, leaf.script) : undefined;
     return items ? [[...items, leaf.script, leaf.controlBlock]] : [];
   });
   return witnesses.sort((a, b) => sizeOf(a) - sizeOf(b))[0];
@@ -34,7 +34,7 @@ function note(taproot: TaprootFindings, { internalKey, merkleRoot, leaves }: Tap
   taproot.internalKey ??= internalKey;
   taproot.merkleRoot ??= merkleRoot;
   for (const { script, controlBlock } of leaves) {
-    const leaf: TapLeaf = { script, leafVersion: tapscriptLeafVersion, controlBlock };
+    const leaf: TapLeaf = { script, leafVersion: TAPSCRIPT_LEAF_VERSION, controlBlock };
     taproot.leaves.set(controlBlock.toString("hex"), leaf);
   }
 }
@@ -61,7 +61,7 @@ function solveLeaf(parts: Parts, script: Buffer): readonly Buffer[] | undefined 
   });
   if (!node) return undefined;
   const { found, make } = parts;
-  const leafHash = tapLeafHash(tapscriptLeafVersion, script);
+  const leafHash = tapLeafHash(TAPSCRIPT_LEAF_VERSION, script);
   const sign = (key: Buffer): Buffer | undefined => {
     noteKey(parts, key, leafHash);
     const name = key.toString("hex") + leafHash.toString("hex");

@@ -10,7 +10,7 @@ const PAGE = 1_000;
 /** Converts the mempool's rates, which are per 1000 virtual bytes. */
 const perByte = (feeRate: number): number => feeRate / 1_000;
 /** One coin per 1000 virtual bytes. Nobody pays more on purpose. */
-const HIGHEST_FEE_RATE = 100_000_000;
+const MAX_FEE_RATE = 100_000_000;
 
 export function walletChain(chain: Chain): WalletChain {
   return {
@@ -119,7 +119,7 @@ export function walletPool(mempool: Mempool, rejectsLongChains = true): WalletPo
         );
       }),
     submit: async (transaction) => {
-      const result = await mempool.submit(transaction, { maxFeeRate: HIGHEST_FEE_RATE, keepOrphan: false });
+      const result = await mempool.submit(transaction, { maxFeeRate: MAX_FEE_RATE, keepOrphan: false });
       if (result.ok || result.reason === TOO_EARLY) return;
       const isTooLong = result.reason === TOO_LONG_CHAIN;
       if (isTooLong && !rejectsLongChains) return;

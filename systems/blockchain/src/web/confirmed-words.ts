@@ -14,7 +14,7 @@ export interface ConfirmedWords {
 }
 
 /** The most wallets to remember. The oldest are forgotten first. */
-const max = 1000;
+const MAX_WALLETS = 1000;
 
 export const confirmedWordsPath = (walletFile: string): string =>
   join(dirname(resolve(walletFile)), "confirmed-words.json");
@@ -27,7 +27,7 @@ export async function openConfirmedWords(path: string): Promise<ConfirmedWords> 
     has: (fingerprint) => known.has(fingerprint),
     add: (fingerprint) => {
       known.add(fingerprint);
-      const content = JSON.stringify({ format: 1, wallets: [...known].slice(-max) });
+      const content = JSON.stringify({ format: 1, wallets: [...known].slice(-MAX_WALLETS) });
       saved = saved.catch(() => undefined).then(() => replaceFile(path, `${content}\n`));
       return saved;
     },

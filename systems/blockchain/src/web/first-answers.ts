@@ -52,7 +52,7 @@ interface Remembered {
 }
 
 /** The most answers to remember, and for how long. The oldest are forgotten first. */
-const max = 1000;
+const MAX_ANSWERS = 1000;
 const MAX_MS = 24 * 3_600_000;
 
 export interface FirstAnswersOptions {
@@ -73,7 +73,7 @@ export function createFirstAnswers({ wallets, now, known = [], save }: FirstAnsw
   const remember = async (fresh: Remembered): Promise<void> => {
     answers.delete(fresh.key);
     answers.set(fresh.key, fresh);
-    for (const [key, { at }] of answers) if (answers.size > max || now() - at >= MAX_MS) answers.delete(key);
+    for (const [key, { at }] of answers) if (answers.size > MAX_ANSWERS || now() - at >= MAX_MS) answers.delete(key);
     await save?.([...answers.values()]);
   };
   return {

@@ -28,7 +28,7 @@ export interface OpenWebOptions {
 }
 
 /** The default path of the file with the rate limits. The file is optional. */
-const defaultLimitsPath = "./Settings.toml";
+const DEFAULT_LIMITS_PATH = "./Settings.toml";
 
 /** Resolves once the server listens. Rejects with BlockchainError("config") if a setting is invalid. */
 export async function openWeb({ parts, settings, logger, version, metrics }: OpenWebOptions): Promise<WebServer> {
@@ -79,7 +79,7 @@ async function limitsOf(path: string, logger: Logger): Promise<LimitSettings> {
     return await readLimitSettings(path);
   } catch (error) {
     const isMissing = (error as { readonly cause?: { readonly code?: string } }).cause?.code === "ENOENT";
-    if (!isMissing || path !== defaultLimitsPath) throw error;
+    if (!isMissing || path !== DEFAULT_LIMITS_PATH) throw error;
     logger.warn("no rate limits: there is no such file (RL_SETTINGS_PATH)", { path });
     return unlimited;
   }

@@ -7,7 +7,7 @@ import { notFound } from "./failures.ts";
 import { isApi } from "./safety.ts";
 import { object } from "./schemas.ts";
 
-const notBuilt = `<!doctype html>
+const NOT_BUILT = `<!doctype html>
 <html lang="en"><meta charset="utf-8"><title>blockchain</title>
 <p>The web pages of this node are not built. In the project's folder run: <code>npm run build:pages -w systems/blockchain</code>
 <p>The API is here all the same: <a href="/swagger-ui">/swagger-ui</a>.
@@ -27,7 +27,7 @@ export async function installPages(server: FastifyInstance, folder: string): Pro
   const page = async (_: FastifyRequest, reply: FastifyReply) =>
     existsSync(join(folder, "index.html"))
       ? reply.sendFile("index.html", { cacheControl: false })
-      : reply.status(503).type("text/html; charset=utf-8").send(notBuilt);
+      : reply.status(503).type("text/html; charset=utf-8").send(NOT_BUILT);
 
   server.get("/", { schema: { hide: true } }, page);
   server.setNotFoundHandler(async (request, reply) => {

@@ -75,10 +75,10 @@ export interface WebServer {
   stop(): Promise<void>;
 }
 
-const maxBodyBytes = 1024 * 1024;
-const maxConnections = 2000;
-const stopGraceMs = 5000;
-const redisTimeoutMs = 250;
+const MAX_BODY_BYTES = 1024 * 1024;
+const MAX_CONNECTIONS = 2000;
+const STOP_GRACE_MS = 5000;
+const REDIS_TIMEOUT_MS = 250;
 const defaultPages = fileURLToPath(new URL("../../pages/dist", import.meta.url));
 
 /** Resolves once the server listens. Rejects with BlockchainError("config") if a setting is invalid. */
@@ -134,7 +134,7 @@ export async function createWebServer(options: WebServerOptions): Promise<WebSer
     get degraded() {
       return buckets.degraded;
     },
-    stop: () => stopWithin(server, requests, stopGraceMs),
+    stop: () => stopWithin(server, requests, STOP_GRACE_MS),
   };
 }
 
@@ -172,7 +172,7 @@ async function stopWithin(server: FastifyInstance, requests: () => number, grace
 function bareServer(): FastifyInstance {
   const server = fastify({
     logger: false,
-    bodyLimit: maxBodyBytes,
+    bodyLimit: MAX_BODY_BYTES,
     requestTimeout: 30_000,
     // For idle connections. Event streams send a heartbeat more often.
     connectionTimeout: 120_000,
@@ -182,7 +182,7 @@ function bareServer(): FastifyInstance {
     routerOptions: { maxParamLength: 128 },
     exposeHeadRoutes: true,
   });
-  server.server.maxConnections = maxConnections;
+  server.server.maxConnections = MAX_CONNECTIONS;
   server.removeContentTypeParser("text/plain");
   const build = buildValidators();
   const common = { removeAdditional: false, useDefaults: true, allErrors: false } as const;
@@ -215,7 +215,7 @@ function bucketsFor(limits: LimitSettings, settings: WebSettings, logger: Logger
   return createBuckets({
     local: createLocalStore(now),
     ...(redis && {
-      redis: createRedisStore({ ...redis, password: settings.redisPassword, timeoutMs: redisTimeoutMs }),
+      redis: createRedisStore({ ...redis, password: settings.redisPassword, timeoutMs: REDIS_TIMEOUT_MS }),
     }),
     logger,
   });

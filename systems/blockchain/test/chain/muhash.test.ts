@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { muHashDigest, muHashElement, muHashPrime, muHashProduct } from "../../src/chain/muhash.ts";
+import { MU_HASH_PRIME, muHashDigest, muHashElement, muHashProduct } from "../../src/chain/muhash.ts";
 import { hashText } from "../../src/primitives/hash.ts";
 
 const element = (first: number): bigint => muHashElement(Buffer.from([first, ...Buffer.alloc(31)]));
@@ -7,7 +7,7 @@ const element = (first: number): bigint => muHashElement(Buffer.from([first, ...
 /** The inverse by Fermat's little theorem. Only tests remove elements from a set. */
 function inverse(value: bigint): bigint {
   let [power, result] = [value, 1n];
-  for (let left = muHashPrime - 2n; left > 0n; left >>= 1n) {
+  for (let left = MU_HASH_PRIME - 2n; left > 0n; left >>= 1n) {
     if (left & 1n) result = muHashProduct(result, power);
     power = muHashProduct(power, power);
   }
@@ -22,5 +22,5 @@ it("gives the set of Bitcoin Core's unit test its hash, in any order", () => {
 });
 
 it("of nothing is that of one, and takes the prime for zero", () => {
-  expect(muHashDigest(muHashPrime + 1n)).toEqual(muHashDigest(1n));
+  expect(muHashDigest(MU_HASH_PRIME + 1n)).toEqual(muHashDigest(1n));
 });

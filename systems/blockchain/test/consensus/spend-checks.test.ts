@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { maxMoney } from "../../src/consensus/limits.ts";
+import { MAX_MONEY } from "../../src/consensus/limits.ts";
 import { isFinal, locksAllow, relativeLocks } from "../../src/consensus/locks.ts";
 import { regtest } from "../../src/consensus/params.ts";
 import { checkBlockSpends, checkSpend, locksSatisfied, type SpentCoin } from "../../src/consensus/spend-checks.ts";
@@ -23,9 +23,9 @@ describe("checkTransaction", () => {
   test.each([
     ["no inputs", transactionOf({ inputs: [] }), "bad-txns-vin-empty"],
     ["a negative output", paying(-1), "bad-txns-vout-negative"],
-    ["all the money", paying(maxMoney), undefined],
-    ["more than all the money", paying(maxMoney + 1), "bad-txns-vout-toolarge"],
-    ["more than all the money in sum", paying(maxMoney, 1), "bad-txns-txouttotal-toolarge"],
+    ["all the money", paying(MAX_MONEY), undefined],
+    ["more than all the money", paying(MAX_MONEY + 1), "bad-txns-vout-toolarge"],
+    ["more than all the money in sum", paying(MAX_MONEY, 1), "bad-txns-txouttotal-toolarge"],
     [
       "the input of a coinbase among others",
       transactionOf({ inputs: [...coinbaseOf(1).inputs, inputOf(pointOf(1))] }),
@@ -65,8 +65,8 @@ describe("checkSpend", () => {
     ["a coinbase of 100 blocks", [coin(2000, { isCoinbase: true, height: 1 })], 1000],
     ["a coinbase of 99 blocks", [coin(2000, { isCoinbase: true, height: 2 })], "bad-txns-premature-spend-of-coinbase"],
     ["too little", [coin(999)], "bad-txns-in-belowout"],
-    ["an impossible coin", [coin(maxMoney + 1)], "bad-txns-inputvalues-outofrange"],
-    ["impossible coins in sum", [coin(maxMoney), coin(1)], "bad-txns-inputvalues-outofrange"],
+    ["an impossible coin", [coin(MAX_MONEY + 1)], "bad-txns-inputvalues-outofrange"],
+    ["impossible coins in sum", [coin(MAX_MONEY), coin(1)], "bad-txns-inputvalues-outofrange"],
   ] as const)("answers %s", (_, spent, expected) => {
     expect(outcome(transactionOf(), ...spent)).toBe(expected);
   });

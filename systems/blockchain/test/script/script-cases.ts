@@ -9,7 +9,7 @@ import { TransactionChecker } from "../../src/script/checker.ts";
 import { parseFlags } from "../../src/script/flags.ts";
 import { verifyScript } from "../../src/script/interpreter.ts";
 import { Spending } from "../../src/script/spending.ts";
-import { tapLeafHash, tapscriptLeafVersion, tapTweakHash } from "../../src/script/taproot.ts";
+import { TAPSCRIPT_LEAF_VERSION, tapLeafHash, tapTweakHash } from "../../src/script/taproot.ts";
 import { assemble } from "./assembly.ts";
 
 export interface ScriptCase {
@@ -24,7 +24,7 @@ export interface ScriptCase {
 /** The internal key for rows that let the test construct the output: the generator point. */
 const internalKey = Buffer.from("79be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798", "hex");
 
-const tweakOf = (script: Buffer): Buffer => tapTweakHash(internalKey, tapLeafHash(tapscriptLeafVersion, script));
+const tweakOf = (script: Buffer): Buffer => tapTweakHash(internalKey, tapLeafHash(TAPSCRIPT_LEAF_VERSION, script));
 
 function tweaked(script: Buffer): { key: Buffer; parity: number } {
   const result = xOnlyPointAddTweak(internalKey, tweakOf(script));
@@ -38,7 +38,7 @@ function readWitness(items: readonly string[]): Buffer[] {
     const last = witness.at(-1) ?? Buffer.alloc(0);
     if (item.startsWith("#SCRIPT#")) witness.push(assemble(item.slice("#SCRIPT#".length)));
     else if (item === "#CONTROLBLOCK#")
-      witness.push(Buffer.concat([Buffer.from([tapscriptLeafVersion | tweaked(last).parity]), internalKey]));
+      witness.push(Buffer.concat([Buffer.from([TAPSCRIPT_LEAF_VERSION | tweaked(last).parity]), internalKey]));
     else witness.push(Buffer.from(item, "hex"));
   }
   return witness;

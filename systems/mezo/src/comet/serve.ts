@@ -22,7 +22,7 @@ export interface CometOptions {
 }
 
 /** `failed` is called if the index can't be updated, because later answers would be wrong. */
-export async function serveHere(
+export async function serveOnThisThread(
   backend: Pick<Backend, "chain" | "pool" | "subscribe" | "extension">,
   { dir, facts, server, subscriptions: limits, maxBatch }: CometOptions,
   failed: (error: unknown) => void,

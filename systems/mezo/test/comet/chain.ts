@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { addressOfKey, signTransaction } from "@coracle/evm";
 import { hex } from "@scure/base";
-import { serveHere } from "../../src/comet/serve.ts";
+import { serveOnThisThread } from "../../src/comet/serve.ts";
 import { extensionOf } from "../../src/comet/source.ts";
 import { withAccount, withValidators } from "../../src/genesis/change.ts";
 import { defaultGenesis } from "../../src/genesis/default.ts";
@@ -109,7 +109,7 @@ export async function startChain(options = {}) {
     subscriptions: { clients: 3, perClient: 2 },
     maxBatch: 3,
   };
-  const rpc = await serveHere(backend, rpcOptions, (error) => failures.push(error));
+  const rpc = await serveOnThisThread(backend, rpcOptions, (error) => failures.push(error));
   await mezo.bft.start();
   return {
     ...mezo,

@@ -21,7 +21,7 @@ async function send(fixture, satoshis) {
 }
 
 describe("a withdrawal that can't afford what Bitcoin asks", () => {
-  it("rises by steps, lets a larger one go first, and is paid once fees fall", async ({ site: fixture }) => {
+  it("rises by steps, lets a larger one go first, and is paid once fees fall", async ({ fixture }) => {
     await fixture.succeed({ maxFeeRate: 200 });
     await send(fixture, 10_000n);
     fixture.bitcoin.fee = 100;
@@ -40,7 +40,7 @@ describe("a withdrawal that can't afford what Bitcoin asks", () => {
 });
 
 describe("the fee of a payout", () => {
-  it("rises although the leader changes with every block", async ({ site: fixture }) => {
+  it("rises although the leader changes with every block", async ({ fixture }) => {
     await send(fixture, 200_000n);
     for (let block = 0; block < LATE; block++) {
       fixture.bitcoin.mine(1, 0);
@@ -49,7 +49,7 @@ describe("the fee of a payout", () => {
     expect(pendingIn(fixture).feeRate).toBe(3);
   });
 
-  it("stays once it is in a block", async ({ site: fixture }) => {
+  it("stays once it is in a block", async ({ fixture }) => {
     await send(fixture, 200_000n);
     const [id] = fixture.bitcoin.waiting;
     await missBlocks(fixture, LATE - 1);
@@ -58,7 +58,7 @@ describe("the fee of a payout", () => {
     expect(readTransaction(pendingIn(fixture).transaction).id).toBe(id);
   });
 
-  it("rises although a restore has erased it from the records", async ({ site: fixture }) => {
+  it("rises although a restore has erased it from the records", async ({ fixture }) => {
     await fixture.credited(900_000n);
     const backup = [...fixture.term.records.copy()];
     fixture.bitcoin.fee = 3;

@@ -143,7 +143,7 @@ class BridgeFixture {
 
 export const it = test.extend({
   // biome-ignore lint/correctness/noEmptyPattern: vitest looks for what a fixture takes
-  site: async ({}, use) => {
+  fixture: async ({}, use) => {
     const fixture = await BridgeFixture.open();
     await use(fixture);
     await fixture.close();

@@ -15,7 +15,7 @@ function returned({ node, term: { records } }) {
   return withdrawalTransfer({ records, rollup: rollupOf(node.chain) }, 0n);
 }
 
-it("a withdrawal that is stuck behind one that waits for lower fees is a problem", async ({ site: fixture }) => {
+it("a withdrawal that is stuck behind one that waits for lower fees is a problem", async ({ fixture }) => {
   await fixture.credited(500_000n);
   await fixture.stop();
   withdraw(fixture.node, payer, 10_000n, someone.address);
@@ -33,7 +33,7 @@ it("a withdrawal that is stuck behind one that waits for lower fees is a problem
   });
 });
 
-it("a withdrawal that was returned for lack of coins is a problem for a day", async ({ site: fixture }) => {
+it("a withdrawal that was returned for lack of coins is a problem for a day", async ({ fixture }) => {
   await fixture.credited(500_000n);
   withdraw(fixture.node, payer, 900_000n, someone.address);
   await fixture.nextRound();
@@ -46,7 +46,7 @@ it("a withdrawal that was returned for lack of coins is a problem for a day", as
   expect(fixture.status.problems).toEqual([]);
 });
 
-it("a withdrawal to the bridge's own address is returned", async ({ site: fixture }) => {
+it("a withdrawal to the bridge's own address is returned", async ({ fixture }) => {
   await fixture.credited(500_000n);
   withdraw(fixture.node, payer, 100_000n, fixture.status.address);
   await fixture.nextRound();
@@ -54,7 +54,7 @@ it("a withdrawal to the bridge's own address is returned", async ({ site: fixtur
   expect(returned(fixture).reason).toContain("the bridge's own");
 });
 
-it("nothing is paid while the node is behind, and the status says so", async ({ site: fixture }) => {
+it("nothing is paid while the node is behind, and the status says so", async ({ fixture }) => {
   await fixture.credited(500_000n);
   const { bitcoin } = fixture;
   const height = (await bitcoin.tip()).height - CONFIRMATIONS;
@@ -69,9 +69,7 @@ it("nothing is paid while the node is behind, and the status says so", async ({ 
   expect(fixture.status).toMatchObject({ withdrawalsWaiting: 0, shortfall: "0", problems: [] });
 });
 
-it("no block is pruned before its withdrawals have records, and one that was is a problem", async ({
-  site: fixture,
-}) => {
+it("no block is pruned before its withdrawals have records, and one that was is a problem", async ({ fixture }) => {
   await fixture.stop();
   withdraw(fixture.node, payer, 100_000n, someone.address);
   const { chain } = fixture.node;
@@ -82,7 +80,7 @@ it("no block is pruned before its withdrawals have records, and one that was is 
   expect(fixture.status.problem).toContain("number 0 has not ended");
 });
 
-it("an outage of Bitcoin is no longer reported once the bridge works again", async ({ site: fixture }) => {
+it("an outage of Bitcoin is no longer reported once the bridge works again", async ({ fixture }) => {
   await fixture.stop();
   const { bitcoin } = fixture;
   bitcoin.isUnavailable = true;

@@ -10,7 +10,7 @@ import { withdraw } from "../support/withdraw.ts";
 import { account, accountScript, CONFIRMATIONS, it, MAX_FEE_RATE, payer, someone } from "./fixture.js";
 
 describe("deposits", () => {
-  it("count once they are deep enough, whoever leads then", async ({ site: fixture }) => {
+  it("count once they are deep enough, whoever leads then", async ({ fixture }) => {
     fixture.deposit(50_000n);
     fixture.bitcoin.mine(CONFIRMATIONS - 1);
     await fixture.nextRound();
@@ -23,7 +23,7 @@ describe("deposits", () => {
     expect(fixture.credits).toHaveLength(1);
   });
 
-  it("are not given twice when Bitcoin undoes more than what counts as confirmed", async ({ site: fixture }) => {
+  it("are not given twice when Bitcoin undoes more than what counts as confirmed", async ({ fixture }) => {
     fixture.deposit(50_000n);
     fixture.bitcoin.mine(CONFIRMATIONS + 2);
     await expect.poll(() => fixture.amounts).toEqual([500_000n]);
@@ -33,7 +33,7 @@ describe("deposits", () => {
     await expect.poll(() => fixture.amounts).toEqual([500_000n, 600_000n]);
   });
 
-  it("without an account, or with two, are nobody's", async ({ site: fixture }) => {
+  it("without an account, or with two, are nobody's", async ({ fixture }) => {
     const { script } = fixture;
     const named = { satoshis: 0n, script: accountScript };
     fixture.bitcoin.pay([{ satoshis: 1_000n, script }]);
@@ -45,9 +45,7 @@ describe("deposits", () => {
 });
 
 describe("withdrawals", () => {
-  it("are paid once, whoever leads, less the fee; who names no address gets the coins back", async ({
-    site: fixture,
-  }) => {
+  it("are paid once, whoever leads, less the fee; who names no address gets the coins back", async ({ fixture }) => {
     fixture.deposit(1_000_000n);
     fixture.bitcoin.mine(CONFIRMATIONS);
     await expect.poll(() => fixture.amounts).toHaveLength(1);
@@ -68,7 +66,7 @@ describe("withdrawals", () => {
     expect(fixture.paid).toHaveLength(2);
   });
 
-  it("are paid behind a block that has as many as are paid at once", async ({ site: fixture }) => {
+  it("are paid behind a block that has as many as are paid at once", async ({ fixture }) => {
     fixture.deposit(50_000_000n);
     fixture.bitcoin.mine(CONFIRMATIONS);
     await expect.poll(() => fixture.amounts).toHaveLength(1);
@@ -81,7 +79,7 @@ describe("withdrawals", () => {
     }
   });
 
-  it("that the coins do not suffice for are returned, and hold up no other", async ({ site: fixture }) => {
+  it("that the coins do not suffice for are returned, and hold up no other", async ({ fixture }) => {
     await fixture.credited(500_000n);
     withdraw(fixture.node, payer, 900_000n, someone.address);
     withdraw(fixture.node, payer, 300_000n, someone.address);
@@ -94,7 +92,7 @@ describe("withdrawals", () => {
   });
 
   it("pay more only after blocks have left them out, never above the ceiling, and are paid once", async ({
-    site: fixture,
+    fixture,
   }) => {
     await fixture.credited(5_000_000n);
     withdraw(fixture.node, payer, 400_000n, someone.address);
@@ -114,7 +112,7 @@ describe("withdrawals", () => {
     expect(fixture.paid).toEqual([400_000 - 155 * MAX_FEE_RATE]);
   });
 
-  it("begin at the ceiling if Bitcoin's estimate is higher", async ({ site: fixture }) => {
+  it("begin at the ceiling if Bitcoin's estimate is higher", async ({ fixture }) => {
     fixture.bitcoin.fee = 5_000;
     await fixture.credited(5_000_000n);
     withdraw(fixture.node, payer, 1_000_000n, someone.address);
@@ -128,7 +126,7 @@ describe("after Bitcoin has undone the deposit from which a withdrawal was paid"
   it.for([
     ["it is paid from other coins if the deposit is gone", true],
     ["it is paid only once if the deposit returns", false],
-  ])("%s", async ([, isGone], { site: fixture }) => {
+  ])("%s", async ([, isGone], { fixture }) => {
     await fixture.credited(500_000n);
     await fixture.credited(700_000n);
     const deposit = await fixture.credited(900_000n);
@@ -158,7 +156,7 @@ describe("the bridge refuses", () => {
       }
     })();
 
-  it.for(["signet", "regtest"])("a node of another chain that calls itself %s", async (chain, { site: fixture }) => {
+  it.for(["signet", "regtest"])("a node of another chain that calls itself %s", async (chain, { fixture }) => {
     const other = named(chain);
     other.mine(30);
     other.pay([
@@ -176,27 +174,24 @@ describe("the bridge refuses", () => {
   it.for([
     ["test coins", { testCoins: 1n }],
     ["coins from its genesis", { hasGenesisCoins: true }],
-  ])(
-    "the main network if the rollup has %s, unless the operator answers for them",
-    async ([, given], { site: fixture }) => {
-      const term = testTerm(fixture.node.chain);
-      await sequencersKey({ ...term, configuredKey: term.key, testCoins: given.testCoins ?? 0n });
-      const options = { bitcoin: named("main"), ...given };
-      await expect(createBridge(options).run(term)).rejects.toThrow("real bitcoin");
-      expect(bridgeStatus(term.records, term.chain).address).toBeUndefined();
-      const running = createBridge({ ...options, allowsUnbacked: true }).run(term);
-      await expect.poll(() => bridgeStatus(term.records, term.chain).address).toMatch(/^bc1p/);
-      term.end();
-      await running.catch(() => undefined);
-    },
-  );
+  ])("the main network if the rollup has %s, unless the operator answers for them", async ([, given], { fixture }) => {
+    const term = testTerm(fixture.node.chain);
+    await sequencersKey({ ...term, configuredKey: term.key, testCoins: given.testCoins ?? 0n });
+    const options = { bitcoin: named("main"), ...given };
+    await expect(createBridge(options).run(term)).rejects.toThrow("real bitcoin");
+    expect(bridgeStatus(term.records, term.chain).address).toBeUndefined();
+    const running = createBridge({ ...options, allowsUnbacked: true }).run(term);
+    await expect.poll(() => bridgeStatus(term.records, term.chain).address).toMatch(/^bc1p/);
+    term.end();
+    await running.catch(() => undefined);
+  });
 });
 
 describe("after Bitcoin has undone several payouts", () => {
   it.for([
     ["still has them", false],
     ["has forgotten them", true],
-  ])("every withdrawal is paid once if Bitcoin %s", async ([, isForgotten], { site: fixture }) => {
+  ])("every withdrawal is paid once if Bitcoin %s", async ([, isForgotten], { fixture }) => {
     fixture.deposit(5_000_000n);
     fixture.bitcoin.mine(CONFIRMATIONS);
     await expect.poll(() => fixture.amounts).toHaveLength(1);
@@ -236,7 +231,7 @@ describe("after a backup was restored", () => {
     return backup;
   }
 
-  it("that is older than the bridge, all deposits since the rollup began are credited", async ({ site: fixture }) => {
+  it("that is older than the bridge, all deposits since the rollup began are credited", async ({ fixture }) => {
     fixture.node.mine({});
     fixture.deposit(10_000n);
     fixture.bitcoin.mine(20);
@@ -255,7 +250,7 @@ describe("after a backup was restored", () => {
     ["waits for a block", 0],
     ["has too few confirmations", CONFIRMATIONS - 1],
     ["is confirmed", CONFIRMATIONS + 1],
-  ])("a withdrawal is not paid again if its payout %s", async ([, blocks], { site: fixture }) => {
+  ])("a withdrawal is not paid again if its payout %s", async ([, blocks], { fixture }) => {
     const backup = await payAfterBackup(fixture);
     fixture.bitcoin.mine(blocks);
     await fixture.restore(backup);
@@ -267,7 +262,7 @@ describe("after a backup was restored", () => {
     expect(fixture.paid.map((satoshis) => Math.round(satoshis / 10_000))).toEqual([20, 30]);
   });
 
-  it("nothing is paid from other coins while an earlier payout waits for a block", async ({ site: fixture }) => {
+  it("nothing is paid from other coins while an earlier payout waits for a block", async ({ fixture }) => {
     const backup = await payAfterBackup(fixture);
     const transaction = payoutIn(fixture);
     fixture.bitcoin.forget();
@@ -284,9 +279,7 @@ describe("after a backup was restored", () => {
     expect(fixture.paid).toHaveLength(1);
   });
 
-  it("a payout that Bitcoin had forgotten may still replace a new one: everybody is paid once", async ({
-    site: fixture,
-  }) => {
+  it("a payout that Bitcoin had forgotten may still replace a new one: everybody is paid once", async ({ fixture }) => {
     fixture.bitcoin.fee = 20;
     const backup = await payAfterBackup(fixture);
     const transaction = payoutIn(fixture);

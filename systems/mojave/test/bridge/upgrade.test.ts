@@ -74,7 +74,7 @@ describe("a withdrawal that the released version counts as paid", () => {
     ["a payout whose coins are long forgotten", asForgotten],
     ["a payout with another fee", (payout) => asForgotten({ ...payout, transaction: withOtherFee(payout) })],
     ["an advance", asAdvance],
-  ])("stays so if Bitcoin has confirmed %s", async ([, recordsOf], { site: fixture }) => {
+  ])("stays so if Bitcoin has confirmed %s", async ([, recordsOf], { fixture }) => {
     await fixture.credited(500_000n);
     const bitcoin = await payFrom(fixture, await fixture.credited(900_000n), recordsOf);
     await upgrade(fixture);
@@ -91,7 +91,7 @@ describe("a withdrawal that the released version counts as paid", () => {
   it.for([
     ["its payout and the deposit that it spent", asPayout, true],
     ["its advance", asAdvance, false],
-  ])("is paid once if Bitcoin has undone %s", async ([, recordsOf, isDepositLost], { site: fixture }) => {
+  ])("is paid once if Bitcoin has undone %s", async ([, recordsOf, isDepositLost], { fixture }) => {
     await fixture.credited(500_000n);
     const height = await nextHeight(fixture);
     const deposit = await fixture.credited(900_000n);
@@ -105,7 +105,7 @@ describe("a withdrawal that the released version counts as paid", () => {
     expect(statesOf(fixture, "0", deposit)).toEqual(["paid", isDepositLost ? "undone" : "waiting"]);
   });
 
-  it("is paid again although its coin has since paid the same amount for another", async ({ site: fixture }) => {
+  it("is paid again although its coin has since paid the same amount for another", async ({ fixture }) => {
     const deposit = await fixture.credited(900_000n);
     await fixture.stop();
     withdraw(fixture.node, payer, 200_000n, someone.address);
@@ -125,7 +125,7 @@ describe("a withdrawal that the released version counts as paid", () => {
     ]);
   });
 
-  it("is not called paid, and not paid again, while the node lacks the old blocks", async ({ site: fixture }) => {
+  it("is not called paid, and not paid again, while the node lacks the old blocks", async ({ fixture }) => {
     await payFrom(fixture, await fixture.credited(900_000n), asForgotten);
     const { bitcoin } = fixture;
     const [block, read] = [bitcoin.block.bind(bitcoin), heightRead(fixture.term.records)];
@@ -152,7 +152,7 @@ function withOtherFee({ transaction }) {
   });
 }
 
-it("a deposit without an account is known after the upgrade, and is owed once", async ({ site: fixture }) => {
+it("a deposit without an account is known after the upgrade, and is owed once", async ({ fixture }) => {
   const id = fixture.bitcoin.pay([{ satoshis: 1_000n, script: fixture.script }]);
   await fixture.credited(500_000n);
   await upgrade(fixture);
@@ -164,7 +164,7 @@ it("a deposit without an account is known after the upgrade, and is owed once", 
 });
 
 it("withdrawals wait while a sequencer of the released version could take over, and deposits don't", async ({
-  site: fixture,
+  fixture,
 }) => {
   let isMixed = true;
   await fixture.succeed({ hasOlderStandby: () => isMixed });
@@ -189,7 +189,7 @@ describe("after the released version has led in between", () => {
     return largest;
   }
 
-  it("and paid from another coin after the backup, a restore does not pay again", async ({ site: fixture }) => {
+  it("and paid from another coin after the backup, a restore does not pay again", async ({ fixture }) => {
     const largest = await payOnce(fixture);
     const backup = [...fixture.term.records.copy()];
     await fixture.bitcoin.send(payoutOf(fixture, [`${largest}:0`], 200_000n, 800_000n));
@@ -198,7 +198,7 @@ describe("after the released version has led in between", () => {
     expect([paidIn(fixture), fixture.status.shortfall]).toEqual([[10, 20], "0"]);
   });
 
-  it("and read the confirmation of a payout, the next one still spends its change", async ({ site: fixture }) => {
+  it("and read the confirmation of a payout, the next one still spends its change", async ({ fixture }) => {
     await payOnce(fixture);
     const { records } = fixture.term;
     const change = coinsIn(records).find(({ isAnchor }) => isAnchor);
@@ -212,7 +212,7 @@ describe("after the released version has led in between", () => {
     expect(payoutIn(fixture.term.records, recordNames.payout(2n)).spends).toContain(change.outpoint);
   });
 
-  it("and stopped in the middle of a reorganisation, the totals are right", async ({ site: fixture }) => {
+  it("and stopped in the middle of a reorganisation, the totals are right", async ({ fixture }) => {
     const height = await nextHeight(fixture);
     const lost = await fixture.credited(400_000n);
     await fixture.credited(500_000n);
@@ -222,7 +222,7 @@ describe("after the released version has led in between", () => {
     expect(fixture.status).toMatchObject({ satoshis: "500000", shortfall: wei(400_000n) });
   });
 
-  it("a payment that it has read as an advance ends its withdrawal", async ({ site: fixture }) => {
+  it("a payment that it has read as an advance ends its withdrawal", async ({ fixture }) => {
     const bitcoin = await payFrom(fixture, await fixture.credited(900_000n), (payout, id) => [
       ...asPayout({ ...payout, spends: [] }),
       [`advance/${id}:0`, encodeRlp([someone.script, 200_000n, 200_000n, 20, 0])],
@@ -232,7 +232,7 @@ describe("after the released version has led in between", () => {
     expect(fixture.status).toMatchObject({ withdrawalsWaiting: 0, shortfall: "0" });
   });
 
-  it("and deleted a payout, a later one of the same name holds up nothing", async ({ site: fixture }) => {
+  it("and deleted a payout, a later one of the same name holds up nothing", async ({ fixture }) => {
     const deposit = await fixture.credited(900_000n);
     await fixture.stop();
     fixture.term.records.write([
@@ -247,7 +247,7 @@ describe("after the released version has led in between", () => {
     expect(paidIn(fixture)).toEqual([20, 10]);
   });
 
-  it("and raised a fee without knowing of a merge, the withdrawal is not paid again", async ({ site: fixture }) => {
+  it("and raised a fee without knowing of a merge, the withdrawal is not paid again", async ({ fixture }) => {
     for (let count = 0; count < 6; count++) fixture.deposit(100_000n);
     fixture.bitcoin.mine(CONFIRMATIONS);
     withdraw(fixture.node, payer, 450_000n, someone.address);
@@ -276,14 +276,14 @@ describe("after a backup of the released version was restored", () => {
     return transaction;
   }
 
-  it("the next payout conflicts with one that is in no node's sight", async ({ site: fixture }) => {
+  it("the next payout conflicts with one that is in no node's sight", async ({ fixture }) => {
     const forgotten = await payAfterBackup(fixture);
     await upgrade(fixture);
     await fixture.payAll();
     expect(await fixture.bitcoin.send(forgotten)).toContain("missing");
   });
 
-  it("withdrawals wait for a payout in the mempool, and the status says so", async ({ site: fixture }) => {
+  it("withdrawals wait for a payout in the mempool, and the status says so", async ({ fixture }) => {
     await fixture.bitcoin.send(await payAfterBackup(fixture));
     await upgrade(fixture);
     expect(fixture.status.problem).toContain("a transaction that the records lack");
@@ -296,7 +296,7 @@ describe("the records of the released version", () => {
   it.for([
     ["go on", undefined],
     ["go on if their payout is too large for Bitcoin", "tx-size"],
-  ])("%s", async ([, refusal], { site: fixture }) => {
+  ])("%s", async ([, refusal], { fixture }) => {
     // One withdrawal is paid, one returned, and the payout of the third has no marker and was never sent.
     await fixture.credited(900_000n);
     withdraw(fixture.node, payer, 100_000n, someone.address);

@@ -129,7 +129,7 @@ it("makes up for blocks that the disk has lost while it kept the records", async
   const before = await store("lost");
   before.state.apply(entries.slice(0, 5));
   await before.state.flush();
-  const { place: flushed } = before.chain;
+  const { position: flushed } = before.chain;
   before.state.apply(entries.slice(5));
   before.chain.rewind(flushed);
   await before.close();

@@ -6,7 +6,7 @@ import type { Role, User } from "./records.ts";
 import { Rights } from "./rights.ts";
 
 /** The same as in an etcd in which nothing was ever changed. */
-const firstRevision = 1;
+const FIRST_REVISION = 1;
 
 /** Counted for each user, role and grant besides its text. */
 const ITEM_BYTES = 128;
@@ -18,7 +18,7 @@ export class Accounts {
    * Increases with each change of users and roles, and when authentication is turned off. This is not the store's
    * revision.
    */
-  revision = firstRevision;
+  revision = FIRST_REVISION;
   /** By name. Records are replaced as a whole, never modified. */
   readonly users = new Map<string, User>();
   readonly roles = new Map<string, Role>();
@@ -53,6 +53,6 @@ export class Accounts {
 
   /** Whether there is nothing here that earlier versions of whitewater would not understand. */
   get isUntouched(): boolean {
-    return this.revision === firstRevision && !this.isEnabled && this.users.size + this.roles.size === 0;
+    return this.revision === FIRST_REVISION && !this.isEnabled && this.users.size + this.roles.size === 0;
   }
 }

@@ -7,7 +7,7 @@ import type { Message } from "../proto/message.ts";
 import { Refused } from "../refused.ts";
 import type { Accounts } from "./accounts.ts";
 import type { accountCommands } from "./commands.ts";
-import { type Role, root, type User } from "./records.ts";
+import { ROOT, type Role, type User } from "./records.ts";
 
 /** Events for parts that keep something derived from users and roles. */
 export interface AccountEvents {
@@ -37,9 +37,9 @@ const MAX_PERMISSIONS = 10_000;
 export const accountPerformers: { readonly [N in Name]: Change<N> } = {
   authEnable({ accounts }, _, events) {
     if (accounts.isEnabled) return;
-    const first = accounts.users.get(root);
+    const first = accounts.users.get(ROOT);
     if (first === undefined) throw new Refused("root-user-not-exist");
-    if (!first.roles.includes(root)) throw new Refused("root-role-not-exist");
+    if (!first.roles.includes(ROOT)) throw new Refused("root-role-not-exist");
     accounts.isEnabled = true;
     accounts.forgetRights();
     events.rightsChanged();
@@ -63,7 +63,7 @@ export const accountPerformers: { readonly [N in Name]: Change<N> } = {
     changed(accounts, events);
   },
   userDelete({ accounts }, { name }, events) {
-    if (accounts.isEnabled && name === root) throw new Refused("invalid-auth-management");
+    if (accounts.isEnabled && name === ROOT) throw new Refused("invalid-auth-management");
     if (!accounts.users.delete(name)) throw new Refused("user-not-found");
     events.signedOut(name);
     changed(accounts, events);
@@ -76,13 +76,13 @@ export const accountPerformers: { readonly [N in Name]: Change<N> } = {
   },
   userGrantRole({ accounts }, { user: name, role }, events) {
     const user = userOf(accounts, name);
-    if (role !== root) roleOf(accounts, role);
+    if (role !== ROOT) roleOf(accounts, role);
     if (user.roles.includes(role)) return;
     putUser(accounts, { ...user, roles: [...user.roles, role].sort(byBytes) });
     changed(accounts, events);
   },
   userRevokeRole({ accounts }, { name, role }, events) {
-    if (accounts.isEnabled && name === root && role === root) throw new Refused("invalid-auth-management");
+    if (accounts.isEnabled && name === ROOT && role === ROOT) throw new Refused("invalid-auth-management");
     const user = userOf(accounts, name);
     if (!user.roles.includes(role)) throw new Refused("role-not-granted");
     putUser(accounts, without(user, role));
@@ -96,7 +96,7 @@ export const accountPerformers: { readonly [N in Name]: Change<N> } = {
     changed(accounts, events);
   },
   roleDelete({ accounts }, { role }, events) {
-    if (accounts.isEnabled && role === root) throw new Refused("invalid-auth-management");
+    if (accounts.isEnabled && role === ROOT) throw new Refused("invalid-auth-management");
     if (!accounts.roles.delete(role)) throw new Refused("role-not-found");
     for (const user of accounts.users.values()) if (user.roles.includes(role)) putUser(accounts, without(user, role));
     changed(accounts, events);

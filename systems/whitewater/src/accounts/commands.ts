@@ -34,18 +34,18 @@ export const accountCommands = {
   roleRevokePermission: [44, roleRevokePermissionRequest],
 } as const;
 
-const signedNumber = 32;
+const SIGNED_NUMBER = 32;
 const signed = message("whitewater.Signed", { user: text(1), revision: int(2), command: bytes(3) });
 
 /** Adds the sender to a command. Whether the sender may do it is decided when the command is applied. */
 export function signCommand(command: Uint8Array, signer: Signer): Buffer {
   const body = signed.encode({ ...signer, command });
   const made = Buffer.allocUnsafe(body.length + 1);
-  made[0] = signedNumber;
+  made[0] = SIGNED_NUMBER;
   made.set(body, 1);
   return made;
 }
 
 /** Throws WhitewaterError `malformed`. */
 export const openSigned = (command: Uint8Array): (Signer & { readonly command: Uint8Array }) | undefined =>
-  command[0] === signedNumber ? signed.decode(command.subarray(1)) : undefined;
+  command[0] === SIGNED_NUMBER ? signed.decode(command.subarray(1)) : undefined;

@@ -3,7 +3,7 @@ import { bool, int, many, one } from "../proto/fields.ts";
 import { message } from "../proto/message.ts";
 import type { Accounts } from "./accounts.ts";
 import type { AccountEvents } from "./changes.ts";
-import { type Role, roleRecord, root, type User, userRecord } from "./records.ts";
+import { ROOT, type Role, roleRecord, type User, userRecord } from "./records.ts";
 
 export interface AccountRows {
   /** Undefined if there never were any. */
@@ -31,7 +31,7 @@ export function loadAccounts(into: Accounts, { accounts, users, roles }: Account
 
 /** Whether someone could still administer a store with these users. */
 export const haveRoot = ({ accounts, users }: AccountRows): boolean =>
-  accounts?.isEnabled !== true || users.some(({ name, roles }) => name === root && roles.includes(root));
+  accounts?.isEnabled !== true || users.some(({ name, roles }) => name === ROOT && roles.includes(ROOT));
 
 /**
  * Replaces all users and roles with those of a backup. Does nothing if authentication is on here but off in the backup,

@@ -7,7 +7,7 @@ import { bytes, many, one, text, texts } from "../proto/fields.ts";
 import { message } from "../proto/message.ts";
 
 /** Name of the role that may do everything, and of the user that must have it. */
-export const root = "root";
+export const ROOT = "root";
 
 export const userRecord = message("authpb.User", {
   name: text(1),

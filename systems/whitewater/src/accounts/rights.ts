@@ -1,7 +1,7 @@
 /** What users may do with all of their roles together. */
 import type { Accounts } from "./accounts.ts";
 import { Ranges, type Span, spanOf } from "./ranges.ts";
-import { type Role, root, type User } from "./records.ts";
+import { ROOT, type Role, type User } from "./records.ts";
 
 export interface UserRights {
   /** Whether the user may do everything. */
@@ -39,7 +39,7 @@ function rightsOf({ roles }: User, all: ReadonlyMap<string, Role>): UserRights {
   const spans = (types: readonly number[]): Span[] =>
     permissions.filter(({ permType }) => types.includes(permType)).map(({ key, rangeEnd }) => spanOf(key, rangeEnd));
   return {
-    isRoot: roles.includes(root),
+    isRoot: roles.includes(ROOT),
     roles,
     read: new Ranges(spans(given.read)),
     write: new Ranges(spans(given.write)),

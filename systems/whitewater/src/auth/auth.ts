@@ -71,12 +71,12 @@ export interface Auth {
 const needs = { open: undefined, content: undefined, user: somebody, root: onlyRoot } as const;
 const ADDITIONS: ReadonlySet<string> = new Set(["userAdd", "userGrantRole", "roleAdd", "roleGrantPermission"]);
 const MAX_VISITS = 10_000;
-const defaultTtlMs = 300_000;
-const defaultCost = 10;
+const DEFAULT_TTL_MS = 300_000;
+const DEFAULT_COST = 10;
 
 export function createAuth(options: AuthOptions): Auth {
   const { kv, store, raft, checkMembers = async () => undefined } = options;
-  const { nowMs = () => performance.now(), tokenTtlMs: ttlMs = defaultTtlMs } = options;
+  const { nowMs = () => performance.now(), tokenTtlMs: ttlMs = DEFAULT_TTL_MS } = options;
   const barrier = (signal?: AbortSignal): Promise<void> => raft.readBarrier(signal).catch(fail);
 
   const change: AdministrationOptions["change"] = async (name, request, guard, signal) => {
@@ -88,7 +88,7 @@ export function createAuth(options: AuthOptions): Auth {
     if (result instanceof Refused) throw result.toError();
   };
 
-  const passwords = new Passwords(options.bcryptCost ?? defaultCost);
+  const passwords = new Passwords(options.bcryptCost ?? DEFAULT_COST);
   const watches = new GuardedWatches();
   const guardOptions: GuardOptions = { store, barrier };
   const nobody = visitOf(undefined);

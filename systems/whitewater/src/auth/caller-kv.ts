@@ -1,7 +1,7 @@
 /** The store as one caller may use it. */
 
 import type { Signer } from "../accounts/access.ts";
-import { checkDelete, checkPut, checkRange, checkTxn, isReadOnly, mostTxnOps } from "../kv/checks.ts";
+import { checkDelete, checkPut, checkRange, checkTxn, isReadOnly, MAX_TXN_OPS } from "../kv/checks.ts";
 import type { Kv, WatchOptions } from "../kv/types.ts";
 import { deleteRangeRequest, putRequest, rangeRequest, type TxnRequest, txnRequest } from "../proto/kv.ts";
 import type { Draft, Message } from "../proto/message.ts";
@@ -34,7 +34,7 @@ const ranges = sound(checkRange, rangeNeeds);
 const puts = sound(checkPut, putNeeds);
 const deletions = sound(checkDelete, deleteNeeds);
 const txns: Need<TxnRequest> = function* (access, leases, request) {
-  yield* checkTxn(request, mostTxnOps);
+  yield* checkTxn(request, MAX_TXN_OPS);
   yield* txnNeeds(access, leases, request);
 };
 

@@ -16,11 +16,11 @@ interface Wrong {
   nextMs: number;
 }
 
-const firstPauseMs = 100;
+const FIRST_PAUSE_MS = 100;
 const MAX_PAUSE_MS = 5000;
 /** An attempt that would have to wait longer is refused. */
 const MAX_WAIT_MS = 10_000;
-const forgottenAfterMs = 600_000;
+const FORGOTTEN_AFTER_MS = 600_000;
 const MAX_KEYS = 10_000;
 
 export class LoginThrottle {
@@ -36,7 +36,7 @@ export class LoginThrottle {
     const wrong = this.#wrong.get(key);
     if (wrong === undefined) return;
     const now = this.#options.nowMs();
-    if (now > wrong.nextMs + forgottenAfterMs) return void this.#wrong.delete(key);
+    if (now > wrong.nextMs + FORGOTTEN_AFTER_MS) return void this.#wrong.delete(key);
     const waitMs = Math.max(0, wrong.nextMs - now);
     if (waitMs > MAX_WAIT_MS) throw refuse("too-many-requests");
     wrong.nextMs = now + waitMs + pauseMs(wrong.count);
@@ -58,4 +58,4 @@ export class LoginThrottle {
   }
 }
 
-const pauseMs = (count: number): number => Math.min(MAX_PAUSE_MS, firstPauseMs * 2 ** (count - 1));
+const pauseMs = (count: number): number => Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** (count - 1));

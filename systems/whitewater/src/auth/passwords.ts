@@ -7,7 +7,7 @@ import { refuse } from "../refusals.ts";
 /** bcrypt ignores everything after this many bytes. */
 const MAX_PASSWORD_BYTES = 72;
 /** Each step doubles the time. A hash with a higher cost would hold up all others for many seconds. */
-export const highestCost = 16;
+export const MAX_COST = 16;
 const MAX_WAITING = 100;
 
 export type Task = { readonly id: number; readonly password: string } & (
@@ -29,7 +29,7 @@ export class Passwords {
   #thread: Worker | undefined;
   #next = 0;
 
-  /** `cost` is the cost factor of bcrypt, from 4 to `highestCost`. */
+  /** `cost` is the cost factor of bcrypt, from 4 to `MAX_COST`. */
   constructor(cost: number) {
     this.#cost = cost;
   }
@@ -46,8 +46,8 @@ export class Passwords {
    */
   async isRight(password: string, hash: Uint8Array): Promise<boolean> {
     const text = Buffer.from(hash).toString();
-    const isUsable = Number(bcryptHash.exec(text)?.[1]) <= highestCost;
-    const compared = isUsable ? text : `$2b$${String(this.#cost).padStart(2, "0")}$${nobodys}`;
+    const isUsable = Number(BCRYPT_HASH.exec(text)?.[1]) <= MAX_COST;
+    const compared = isUsable ? text : `$2b$${String(this.#cost).padStart(2, "0")}$${NOBODYS}`;
     const isSame = await this.#ask<boolean>(password.slice(0, MAX_PASSWORD_BYTES), { hash: compared });
     return isSame && isUsable && password !== "";
   }
@@ -85,6 +85,6 @@ export class Passwords {
   }
 }
 
-const bcryptHash = /^\$2[aby]?\$(\d\d)\$[\w./]{53}$/;
+const BCRYPT_HASH = /^\$2[aby]?\$(\d\d)\$[\w./]{53}$/;
 /** Compared with if there is no hash, so that the time taken does not reveal which users exist. */
-const nobodys = "abcdefghijklmnopqrstuuM1C1l4s0CJOZ0N0hKQw3YiSX5lWYy2O";
+const NOBODYS = "abcdefghijklmnopqrstuuM1C1l4s0CJOZ0N0hKQw3YiSX5lWYy2O";

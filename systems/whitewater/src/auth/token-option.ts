@@ -14,7 +14,7 @@ export interface JwtOptions {
 
 const unitsMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
 const known = ["sign-method", "priv-key", "pub-key", "ttl"];
-const defaultTtl = "5m";
+const DEFAULT_TTL = "5m";
 
 const wrong = (why: string): WhitewaterError => new WhitewaterError("config", `--auth-token: ${why}`);
 
@@ -34,7 +34,7 @@ export function parseTokenOption(text: string): JwtOptions | undefined {
     signMethod: values.get("sign-method") ?? "",
     privateKeyFile: values.get("priv-key"),
     publicKeyFile: values.get("pub-key"),
-    ttlMs: durationMs(values.get("ttl") ?? defaultTtl),
+    ttlMs: durationMs(values.get("ttl") ?? DEFAULT_TTL),
   };
 }
 

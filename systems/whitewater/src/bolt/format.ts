@@ -9,17 +9,17 @@
  */
 
 /** Each page begins with its number, its kind, the number of its elements, and how many more pages it covers. */
-export const headerBytes = 16;
+export const HEADER_BYTES = 16;
 /**
  * Header of an element. In a branch: where the key is, and the child's page. In a leaf: the kind, and where key and
  * value are.
  */
-export const elementBytes = 16;
+export const ELEMENT_BYTES = 16;
 /** Header of a bucket that is stored as a value: its first page, and a counter that etcd does not use. */
-export const bucketBytes = 16;
+export const BUCKET_BYTES = 16;
 export const kinds = { branch: 1, leaf: 2, meta: 4, freelist: 16 } as const;
 /** Kind of a leaf element whose value is a bucket. */
-export const bucketElement = 1;
+export const BUCKET_ELEMENT = 1;
 
 export interface Meta {
   readonly pageBytes: number;
@@ -31,36 +31,36 @@ export interface Meta {
 }
 
 /** Bytes of a meta page that are used. */
-export const metaBytes = headerBytes + 64;
-const magic = 0xed0cdaed;
-const version = 2;
-const summedBytes = 56;
-const smallestPage = 1024;
+export const META_BYTES = HEADER_BYTES + 64;
+const MAGIC = 0xed0cdaed;
+const VERSION = 2;
+const SUMMED_BYTES = 56;
+const MIN_PAGE = 1024;
 const MAX_PAGE_BYTES = 16 * 1024 * 1024;
 
 export function encodeMeta(number: 0 | 1, meta: Meta): Buffer {
   const page = Buffer.alloc(meta.pageBytes);
   writeHeader(page, { number, kind: kinds.meta, count: 0, more: 0 });
-  const body = page.subarray(headerBytes, metaBytes);
-  body.writeUInt32LE(magic, 0);
-  body.writeUInt32LE(version, 4);
+  const body = page.subarray(HEADER_BYTES, META_BYTES);
+  body.writeUInt32LE(MAGIC, 0);
+  body.writeUInt32LE(VERSION, 4);
   body.writeUInt32LE(meta.pageBytes, 8);
   writeNumber(body, meta.root, 16);
   writeNumber(body, meta.freelist, 32);
   writeNumber(body, meta.pages, 40);
   writeNumber(body, meta.transaction, 48);
-  body.writeBigUInt64LE(sumOf(body), summedBytes);
+  body.writeBigUInt64LE(sumOf(body), SUMMED_BYTES);
   return page;
 }
 
 /** Returns undefined if `page` does not begin with a valid meta page. */
 export function decodeMeta(page: Buffer): Meta | undefined {
-  if (page.length < metaBytes) return undefined;
-  const body = page.subarray(headerBytes, metaBytes);
-  if (body.readUInt32LE(0) !== magic || body.readUInt32LE(4) !== version) return undefined;
-  if (body.readBigUInt64LE(summedBytes) !== sumOf(body)) return undefined;
+  if (page.length < META_BYTES) return undefined;
+  const body = page.subarray(HEADER_BYTES, META_BYTES);
+  if (body.readUInt32LE(0) !== MAGIC || body.readUInt32LE(4) !== VERSION) return undefined;
+  if (body.readBigUInt64LE(SUMMED_BYTES) !== sumOf(body)) return undefined;
   const pageBytes = body.readUInt32LE(8);
-  if (pageBytes < smallestPage || pageBytes > MAX_PAGE_BYTES) return undefined;
+  if (pageBytes < MIN_PAGE || pageBytes > MAX_PAGE_BYTES) return undefined;
   return {
     pageBytes,
     root: readNumber(body, 16),
@@ -91,20 +91,20 @@ export const readHeader = (page: Buffer): Header => ({
   more: page.readUInt32LE(12),
 });
 
-const upper = 2 ** 32;
+const UPPER = 2 ** 32;
 
 export function writeNumber(into: Buffer, value: number, at: number): void {
-  into.writeUInt32LE(value % upper, at);
-  into.writeUInt32LE(Math.floor(value / upper), at + 4);
+  into.writeUInt32LE(value % UPPER, at);
+  into.writeUInt32LE(Math.floor(value / UPPER), at + 4);
 }
 
 /** Reads a number of 64 bits. It is rounded above 2^53, but no page number is that large. */
 export const readNumber = (from: Buffer, at: number): number =>
-  from.readUInt32LE(at) + from.readUInt32LE(at + 4) * upper;
+  from.readUInt32LE(at) + from.readUInt32LE(at + 4) * UPPER;
 
 /** The 64-bit FNV-1a checksum. */
 function sumOf(body: Buffer): bigint {
   let sum = 0xcbf29ce484222325n;
-  for (const byte of body.subarray(0, summedBytes)) sum = BigInt.asUintN(64, (sum ^ BigInt(byte)) * 0x100000001b3n);
+  for (const byte of body.subarray(0, SUMMED_BYTES)) sum = BigInt.asUintN(64, (sum ^ BigInt(byte)) * 0x100000001b3n);
   return sum;
 }

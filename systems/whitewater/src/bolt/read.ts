@@ -4,14 +4,14 @@
  */
 import { WhitewaterError } from "../errors.ts";
 import {
-  bucketBytes,
-  bucketElement,
+  BUCKET_BYTES,
+  BUCKET_ELEMENT,
   decodeMeta,
-  elementBytes,
-  headerBytes,
+  ELEMENT_BYTES,
+  HEADER_BYTES,
   kinds,
+  META_BYTES,
   type Meta,
-  metaBytes,
   readHeader,
   readNumber,
 } from "./format.ts";
@@ -34,7 +34,7 @@ export interface Bucket {
 /** Largest page that is read into memory at once. In etcd, a page is as long as the largest request. */
 const MAX_PAGE_BYTES = 256 * 1024 * 1024;
 /** How deep buckets may be nested. */
-const maxDepth = 32;
+const MAX_DEPTH = 32;
 
 const damaged = (why: string): WhitewaterError => new WhitewaterError("corrupt", `the database is damaged: ${why}`);
 
@@ -43,11 +43,11 @@ const damaged = (why: string): WhitewaterError => new WhitewaterError("corrupt",
  * bbolt file.
  */
 export function readMeta(read: ReadAt): Meta | undefined {
-  const first = decodeMeta(read(0, metaBytes));
+  const first = decodeMeta(read(0, META_BYTES));
   // If the first meta page is torn, the length of a page is unknown, so try all possible ones.
   const lengths = first === undefined ? Array.from({ length: 15 }, (_, power) => 1024 << power) : [first.pageBytes];
   for (const length of lengths) {
-    const second = decodeMeta(read(length, metaBytes));
+    const second = decodeMeta(read(length, META_BYTES));
     if (second?.pageBytes === length) return second.transaction > (first?.transaction ?? -1) ? second : first;
   }
   return first;
@@ -103,7 +103,7 @@ class InlineBucket implements Bucket {
   }
 
   *entries(): Generator<Entry, void, void> {
-    if (this.#bytes.length < headerBytes) throw damaged("a bucket is cut off");
+    if (this.#bytes.length < HEADER_BYTES) throw damaged("a bucket is cut off");
     const page = parse(this.#bytes);
     if (page.kind !== kinds.leaf) throw damaged("a small bucket is more than a leaf");
     yield* leafEntries(this.#file, page, new Order(), this.#depth);
@@ -145,15 +145,15 @@ function pageAt({ read, pageBytes, pages }: File, number: number): Page {
 function parse(bytes: Buffer): Page {
   const { kind, count, more } = readHeader(bytes);
   if (kind !== kinds.leaf && kind !== kinds.branch) throw damaged("a page is neither leaf nor branch");
-  if (headerBytes + count * elementBytes > bytes.length) throw damaged("a page has more elements than fit in it");
+  if (HEADER_BYTES + count * ELEMENT_BYTES > bytes.length) throw damaged("a page has more elements than fit in it");
   return { kind, count, bytes, pages: more + 1 };
 }
 
-const childOf = ({ bytes }: Page, at: number): number => readNumber(bytes, headerBytes + at * elementBytes + 8);
+const childOf = ({ bytes }: Page, at: number): number => readNumber(bytes, HEADER_BYTES + at * ELEMENT_BYTES + 8);
 
 function* leafEntries(file: File, { bytes, count }: Page, order: Order, depth: number): Generator<Entry, void, void> {
   for (let at = 0; at < count; at++) {
-    const element = headerBytes + at * elementBytes;
+    const element = HEADER_BYTES + at * ELEMENT_BYTES;
     const start = element + bytes.readUInt32LE(element + 4);
     const middle = start + bytes.readUInt32LE(element + 8);
     const end = middle + bytes.readUInt32LE(element + 12);
@@ -161,14 +161,14 @@ function* leafEntries(file: File, { bytes, count }: Page, order: Order, depth: n
     const key = bytes.subarray(start, middle);
     order.check(key);
     const value = bytes.subarray(middle, end);
-    if ((bytes.readUInt32LE(element) & bucketElement) === 0) yield { key, value, bucket: undefined };
+    if ((bytes.readUInt32LE(element) & BUCKET_ELEMENT) === 0) yield { key, value, bucket: undefined };
     else yield { key, value: value.subarray(0, 0), bucket: bucketIn(file, value, depth + 1) };
   }
 }
 
 function bucketIn(file: File, value: Buffer, depth: number): Bucket {
-  if (value.length < bucketBytes) throw damaged("a bucket is cut off");
-  if (depth > maxDepth) throw damaged("its buckets are nested too deep");
+  if (value.length < BUCKET_BYTES) throw damaged("a bucket is cut off");
+  if (depth > MAX_DEPTH) throw damaged("its buckets are nested too deep");
   const root = readNumber(value, 0);
-  return root === 0 ? new InlineBucket(file, value.subarray(bucketBytes), depth) : new PagedBucket(file, root, depth);
+  return root === 0 ? new InlineBucket(file, value.subarray(BUCKET_BYTES), depth) : new PagedBucket(file, root, depth);
 }

@@ -5,11 +5,11 @@
  */
 import { WhitewaterError } from "../errors.ts";
 import {
-  bucketBytes,
-  bucketElement,
-  elementBytes,
+  BUCKET_BYTES,
+  BUCKET_ELEMENT,
+  ELEMENT_BYTES,
   encodeMeta,
-  headerBytes,
+  HEADER_BYTES,
   kinds,
   writeHeader,
   writeNumber,
@@ -37,37 +37,37 @@ export const pair = (key: Uint8Array, value: Uint8Array): Pair => ({
   value: () => value,
 });
 
-const pageBytes = 4096;
-const freelistPage = 2;
-const firstPage = 3;
+const PAGE_BYTES = 4096;
+const FREELIST_PAGE = 2;
+const FIRST_PAGE = 3;
 /** A bucket that needs no more than this is stored inside the leaf that names it. */
-const mostInlineBytes = pageBytes / 4;
+const MAX_INLINE_BYTES = PAGE_BYTES / 4;
 /**
  * The share of a page that may stay empty. Without this limit, values of half a page would double the size of the file.
  */
 const MAX_EMPTY = 1 / 8;
 /** bbolt expects at least two children in each branch. */
-const fewest = 2;
+const MIN_CHILDREN = 2;
 
 /**
  * Yields the file's pages. While pages are only being measured, it yields empty buffers, so that the caller can let
  * other work run.
  */
 export function* boltFile(items: () => Iterable<Item>): Generator<Buffer, void, void> {
-  let pages = firstPage;
+  let pages = FIRST_PAGE;
   let root = 0;
   for (const page of layOut(items())) {
     root = page.number;
     pages = page.number + page.pages;
     yield Buffer.alloc(0);
   }
-  const meta = { pageBytes, root, freelist: freelistPage, pages };
+  const meta = { pageBytes: PAGE_BYTES, root, freelist: FREELIST_PAGE, pages };
   yield encodeMeta(0, { ...meta, transaction: 2 });
   yield encodeMeta(1, { ...meta, transaction: 1 });
-  const freelist = Buffer.alloc(pageBytes);
-  writeHeader(freelist, { number: freelistPage, kind: kinds.freelist, count: 0, more: 0 });
+  const freelist = Buffer.alloc(PAGE_BYTES);
+  writeHeader(freelist, { number: FREELIST_PAGE, kind: kinds.freelist, count: 0, more: 0 });
   yield freelist;
-  for (const page of layOut(items())) yield encode(page, page.pages * pageBytes);
+  for (const page of layOut(items())) yield encode(page, page.pages * PAGE_BYTES);
 }
 
 /** An element of a leaf or, if it has `page`, of a branch. */
@@ -85,10 +85,10 @@ interface Page {
 
 /** Yields all pages. The root bucket begins at the last one. */
 function* layOut(items: Iterable<Item>): Generator<Page, void, void> {
-  let next = firstPage;
+  let next = FIRST_PAGE;
   const allocate = (elements: readonly Element[], level: number): Page => {
     const number = next;
-    const pages = Math.ceil(sizeOf(elements) / pageBytes);
+    const pages = Math.ceil(sizeOf(elements) / PAGE_BYTES);
     next += pages;
     return { number, pages, kind: level === 0 ? kinds.leaf : kinds.branch, elements };
   };
@@ -125,9 +125,9 @@ function* layOut(items: Iterable<Item>): Generator<Page, void, void> {
     const levels = yield* fill(content());
     const [elements = [], ...others] = levels[0]!.rest();
     const isOnePage = levels.length === 1 && others.length === 0;
-    if (isOnePage && sizeOf(elements) <= mostInlineBytes && !elements.some(({ isBucket }) => isBucket === true))
+    if (isOnePage && sizeOf(elements) <= MAX_INLINE_BYTES && !elements.some(({ isBucket }) => isBucket === true))
       return inline(key, elements);
-    const value = Buffer.alloc(bucketBytes);
+    const value = Buffer.alloc(BUCKET_BYTES);
     writeNumber(value, yield* close(levels), 0);
     return { ...pair(key, value), isBucket: true };
   }
@@ -142,17 +142,17 @@ const parentOf = ({ number, elements }: Page): Element => ({
 
 const inline = (key: Uint8Array, elements: readonly Element[]): Element => {
   const page = encode({ number: 0, pages: 1, kind: kinds.leaf, elements }, sizeOf(elements));
-  return { ...pair(key, Buffer.concat([Buffer.alloc(bucketBytes), page])), isBucket: true };
+  return { ...pair(key, Buffer.concat([Buffer.alloc(BUCKET_BYTES), page])), isBucket: true };
 };
 
-const elementSize = ({ key, valueBytes }: Element): number => elementBytes + key.length + valueBytes;
+const elementSize = ({ key, valueBytes }: Element): number => ELEMENT_BYTES + key.length + valueBytes;
 const sizeOf = (elements: readonly Element[]): number =>
-  elements.reduce((sum, element) => sum + elementSize(element), headerBytes);
+  elements.reduce((sum, element) => sum + elementSize(element), HEADER_BYTES);
 
 /** Elements that wait to be put on a page. Keeps those of a full page until there are enough for the next one. */
 class Run {
   #elements: Element[] = [];
-  #bytes = headerBytes;
+  #bytes = HEADER_BYTES;
   /** How many of them fill a page; undefined as long as they don't. */
   #full: number | undefined;
 
@@ -160,13 +160,13 @@ class Run {
   add(element: Element): Element[] | undefined {
     const { length } = this.#elements;
     const size = elementSize(element);
-    if (this.#full === undefined && length >= fewest && isFilled(this.#bytes, size)) {
+    if (this.#full === undefined && length >= MIN_CHILDREN && isFilled(this.#bytes, size)) {
       this.#full = length;
-      this.#bytes = headerBytes;
+      this.#bytes = HEADER_BYTES;
     }
     this.#bytes += size;
     this.#elements.push(element);
-    if (this.#full === undefined || this.#elements.length < this.#full + fewest) return undefined;
+    if (this.#full === undefined || this.#elements.length < this.#full + MIN_CHILDREN) return undefined;
     const page = this.#elements.splice(0, this.#full);
     this.#full = undefined;
     return page;
@@ -177,25 +177,25 @@ class Run {
     const elements = this.#elements;
     const full = this.#full;
     const half = elements.length >>> 1;
-    return full === undefined || half < fewest ? [elements] : [elements.slice(0, half), elements.slice(half)];
+    return full === undefined || half < MIN_CHILDREN ? [elements] : [elements.slice(0, half), elements.slice(half)];
   }
 }
 
 /** Whether `size` more bytes would need another page, while the present pages are nearly full. */
 function isFilled(bytes: number, size: number): boolean {
-  const room = Math.ceil(bytes / pageBytes) * pageBytes;
+  const room = Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES;
   return bytes + size > room && room - bytes <= room * MAX_EMPTY;
 }
 
 function encode({ number, pages, kind, elements }: Page, length: number): Buffer {
   const page = Buffer.alloc(length);
   writeHeader(page, { number, kind, count: elements.length, more: pages - 1 });
-  let end = headerBytes + elements.length * elementBytes;
+  let end = HEADER_BYTES + elements.length * ELEMENT_BYTES;
   for (const [at, element] of elements.entries()) {
-    const start = headerBytes + at * elementBytes;
+    const start = HEADER_BYTES + at * ELEMENT_BYTES;
     const { key, valueBytes } = element;
     if (element.page === undefined) {
-      page.writeUInt32LE(element.isBucket === true ? bucketElement : 0, start);
+      page.writeUInt32LE(element.isBucket === true ? BUCKET_ELEMENT : 0, start);
       page.writeUInt32LE(end - start, start + 4);
       page.writeUInt32LE(key.length, start + 8);
       page.writeUInt32LE(valueBytes, start + 12);

@@ -11,9 +11,9 @@ import { sorted } from "../store/sort.ts";
 import { inTurns } from "../store/steps.ts";
 import type { KeyVersion } from "../store/version.ts";
 
-const chunkBytes = 256 * 1024;
+const CHUNK_BYTES = 256 * 1024;
 /** How many pages are measured or written before other work gets its turn. */
-const pagesPerTurn = 64;
+const PAGES_PER_TURN = 64;
 
 /** Yields chunks of about 256 KiB. Only a single larger value makes a larger chunk. */
 export async function* etcdFile(captured: Captured): AsyncGenerator<Uint8Array, void, void> {
@@ -23,7 +23,7 @@ export async function* etcdFile(captured: Captured): AsyncGenerator<Uint8Array, 
   for (const page of boltFile(() => content(ordered))) {
     if (page.length > 0) chunk.push(page);
     size += page.length;
-    if (++pages < pagesPerTurn && size < chunkBytes) continue;
+    if (++pages < PAGES_PER_TURN && size < CHUNK_BYTES) continue;
     if (size > 0) yield Buffer.concat(chunk);
     await new Promise((resolve) => setImmediate(resolve));
     [chunk, size, pages] = [[], 0, 0];

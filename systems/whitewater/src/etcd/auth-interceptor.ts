@@ -7,8 +7,8 @@ import { authenticateRequest, authenticateResponse } from "../proto/auth.ts";
 import type { EtcdContext, OwnContext } from "./context.ts";
 import { type Admit, type Method, type Methods, unary } from "./grpc.ts";
 
-const authenticatePath = "/etcdserverpb.Auth/Authenticate";
-const watchPath = "/etcdserverpb.Watch/Watch";
+const AUTHENTICATE_PATH = "/etcdserverpb.Auth/Authenticate";
+const WATCH_PATH = "/etcdserverpb.Watch/Watch";
 
 export interface AuthInterceptor {
   readonly admit: Admit;
@@ -48,18 +48,18 @@ export function createAuthInterceptor(
     const checkWatch = (): never => {
       throw error;
     };
-    return methodsOf({ ...context, administration, kv: { ...kv, checkWatch } }).get(watchPath);
+    return methodsOf({ ...context, administration, kv: { ...kv, checkWatch } }).get(WATCH_PATH);
   };
 
   const admit: Admit = (path, caller) => {
     const rule = Object.hasOwn(calls, path) ? calls[path] : undefined;
     if (rule === undefined) return undefined;
-    if (path === authenticatePath) return authenticate(caller);
+    if (path === AUTHENTICATE_PATH) return authenticate(caller);
     const visit = auth.enter(rule, caller);
     if (!(visit instanceof Promise)) return methodsFor(visit).get(path);
     const method = visit.then((entered) => methodsFor(entered).get(path));
-    return path === watchPath ? method.catch(refusingWatch) : method;
+    return path === WATCH_PATH ? method.catch(refusingWatch) : method;
   };
-  const named = [authenticatePath, authenticate({ address: "", token: undefined, commonName: undefined })] as const;
+  const named = [AUTHENTICATE_PATH, authenticate({ address: "", token: undefined, commonName: undefined })] as const;
   return { admit, methods: new Map([...methodsFor(auth.nobody), named]) };
 }

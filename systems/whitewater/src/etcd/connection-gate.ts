@@ -8,7 +8,7 @@
 import type { Socket } from "node:net";
 
 /** HTTP/2 begins with `PRI`, and no method of HTTP/1 that is served here with these two letters. */
-const http2Start = "PR";
+const HTTP2_START = "PR";
 
 export class ConnectionGate {
   readonly #enter: (socket: Socket) => void;
@@ -30,7 +30,7 @@ export class ConnectionGate {
     const onData = (first: Buffer): void => {
       socket.pause();
       socket.unshift(first);
-      if (!http2Start.startsWith(first.toString("latin1", 0, http2Start.length))) socket.destroy();
+      if (!HTTP2_START.startsWith(first.toString("latin1", 0, HTTP2_START.length))) socket.destroy();
     };
     this.#waiting.set(socket, onData);
     socket.once("data", onData);

@@ -4,7 +4,7 @@ import { grpc } from "../refusals.ts";
 import type { CallHandler, ServerCall } from "./http2/call.ts";
 
 /** Memory that a kept message needs besides its bytes. */
-const heldBytes = 200;
+const HELD_BYTES = 200;
 
 export class Held implements CallHandler {
   readonly #call: ServerCall;
@@ -18,7 +18,7 @@ export class Held implements CallHandler {
 
   message(body: Buffer): void {
     try {
-      this.#call.reserve(body.length + heldBytes);
+      this.#call.reserve(body.length + HELD_BYTES);
       this.#messages.push(body);
     } catch (error) {
       if (!(error instanceof WhitewaterError)) throw error;

@@ -6,7 +6,7 @@ import type { Duplex } from "node:stream";
 import type { LimitedConnection } from "./http2/connection-limiter.ts";
 
 /** HTTP/2 begins with `PRI`. No HTTP/1 request that is served here begins with these two letters. */
-const start = "PR";
+const START = "PR";
 
 export class ProtocolDetector implements LimitedConnection {
   readonly #socket: Duplex;
@@ -22,11 +22,11 @@ export class ProtocolDetector implements LimitedConnection {
     let first: Buffer = Buffer.alloc(0);
     const onData = (chunk: Buffer): void => {
       first = Buffer.concat([first, chunk]);
-      const text = first.toString("latin1", 0, start.length);
-      if (text.length < start.length && start.startsWith(text)) return;
+      const text = first.toString("latin1", 0, START.length);
+      if (text.length < START.length && START.startsWith(text)) return;
       socket.off("data", onData);
       clearTimeout(silence);
-      this.#guest = seat(text === start, first);
+      this.#guest = seat(text === START, first);
     };
     socket.on("data", onData);
     socket.on("error", () => socket.destroy());

@@ -89,13 +89,13 @@ export interface EtcdServer {
   stop(graceMs?: number): Promise<void>;
 }
 
-const leavingConnections = 100;
-const overheadBytes = 512 * 1024;
+const LEAVING_CONNECTIONS = 100;
+const OVERHEAD_BYTES = 512 * 1024;
 
 export async function serveEtcd(options: ServeEtcdOptions): Promise<EtcdServer> {
   const { maxRequestBytes = 1.5 * 1024 * 1024, maxConnections = 10_000, onFault = () => {} } = options;
   const { tally = new Tally() } = options;
-  const limits = { ...defaultLimits, maxMessageBytes: maxRequestBytes + overheadBytes, ...options.limits };
+  const limits = { ...defaultLimits, maxMessageBytes: maxRequestBytes + OVERHEAD_BYTES, ...options.limits };
   const { context, release } = contextOf(options, maxRequestBytes, onFault);
   const { admit, methods } = createAuthInterceptor(options.auth, context, methodsOf);
   const open = dispatch(admit, tally, onFault);
@@ -134,7 +134,7 @@ export async function serveEtcd(options: ServeEtcdOptions): Promise<EtcdServer> 
       : createTlsServer({ ...tlsOptions(tls, greetingMs), ALPNProtocols: ["h2", "http/1.1"] }, gate.arrive);
   const server: Server = secured ?? createServer(gate.arrive);
   // Connections that are closed to make room still exist for a moment.
-  server.maxConnections = maxConnections + leavingConnections;
+  server.maxConnections = maxConnections + LEAVING_CONNECTIONS;
   secured?.on("tlsClientError", (_error, socket) => socket.destroy());
   await listening(server, options);
   const address = server.address();

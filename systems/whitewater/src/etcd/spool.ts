@@ -6,7 +6,7 @@
 import type { Kv } from "../kv/types.ts";
 import type { Pieces } from "../proto/pieces.ts";
 import { refuse } from "../refusals.ts";
-import { inTurns, type Steps, stepKeys } from "../store/steps.ts";
+import { inTurns, STEP_KEYS, type Steps } from "../store/steps.ts";
 
 export interface Outlet {
   /** Returns false if nothing more should be written until `Spool.drained`. */
@@ -104,9 +104,9 @@ export class Spool {
       this.#jobs.shift()?.release();
       return 1;
     }
-    if (value.length === 0) return stepKeys;
+    if (value.length === 0) return STEP_KEYS;
     this.#isFull = !this.#outlet.write(value);
-    return Math.min(stepKeys, 1 + value.length / BYTES_PER_KEY);
+    return Math.min(STEP_KEYS, 1 + value.length / BYTES_PER_KEY);
   }
 
   #fail(error: unknown): void {

@@ -1,7 +1,7 @@
 /** Turns long lists of keys into text piece by piece, between other work. */
 import type { KeyValue } from "../kv/types.ts";
 import type { List } from "../proto/pieces.ts";
-import { stepKeys } from "../store/steps.ts";
+import { STEP_KEYS } from "../store/steps.ts";
 
 const PIECE_BYTES = 256 * 1024;
 
@@ -14,7 +14,7 @@ export function* grouped<T>(list: List<T>, rowOf: (item: T) => KeyValue): Genera
       group.push(item);
       bytes += rowOf(item).key.length + rowOf(item).value.length;
     }
-    if (++seen < stepKeys && bytes < PIECE_BYTES) continue;
+    if (++seen < STEP_KEYS && bytes < PIECE_BYTES) continue;
     yield group;
     [group, seen, bytes] = [[], 0, 0];
   }

@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 import { etcdFile } from "../etcd-file/write.ts";
 import type { Store } from "../store/types.ts";
 
-const blockBytes = 512;
+const BLOCK_BYTES = 512;
 
 export interface Backup {
   readonly revision: number;
@@ -34,6 +34,6 @@ async function* sealed(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8A
     length += chunk.length;
     yield chunk;
   }
-  const padding = Buffer.alloc((blockBytes - (length % blockBytes)) % blockBytes);
+  const padding = Buffer.alloc((BLOCK_BYTES - (length % BLOCK_BYTES)) % BLOCK_BYTES);
   yield Buffer.concat([padding, hash.update(padding).digest()]);
 }

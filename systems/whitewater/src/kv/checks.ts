@@ -26,7 +26,7 @@ export function checkDelete(request: { readonly key: string }): void {
 }
 
 /** Operations allowed in a transaction; the same as etcd's default. */
-export const mostTxnOps = 128;
+export const MAX_TXN_OPS = 128;
 
 /** Conditions and operations of a transaction and all that it contains. Each takes memory on every member. */
 export const MAX_NESTED_OPS = 16_384;

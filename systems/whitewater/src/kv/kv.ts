@@ -9,13 +9,13 @@ import type { Draft, Message } from "../proto/message.ts";
 import { refuse } from "../refusals.ts";
 import { Refused } from "../refused.ts";
 import { encodeCommand, wrapCommand } from "../store/commands.ts";
-import { largestTtl } from "../store/leases.ts";
+import { MAX_TTL } from "../store/leases.ts";
 import type { Header } from "../store/results.ts";
 import { byKey, sorted } from "../store/sort.ts";
 import { inTurns } from "../store/steps.ts";
 import type { Store } from "../store/types.ts";
 import { backupOf } from "./backup.ts";
-import { checkDelete, checkPut, checkRange, checkTxn, isReadOnly, isSerializable, mostTxnOps } from "./checks.ts";
+import { checkDelete, checkPut, checkRange, checkTxn, isReadOnly, isSerializable, MAX_TXN_OPS } from "./checks.ts";
 import { COST_OF_LEASE, costOfDeletion, costOfPut, costOfRevocation, costOfTxn, scansTooMuch } from "./cost.ts";
 import { Holds, whileHeld } from "./holds.ts";
 import { Maintenance } from "./maintenance.ts";
@@ -59,7 +59,7 @@ interface Parts {
 
 export function createKv(options: KvOptions): Kv {
   const { raft, store } = options;
-  const { maxRequestBytes = 1.5 * 1024 * 1024, maxTxnOps = mostTxnOps, quotaBytes = 2 * 1024 ** 3 } = options;
+  const { maxRequestBytes = 1.5 * 1024 * 1024, maxTxnOps = MAX_TXN_OPS, quotaBytes = 2 * 1024 ** 3 } = options;
   const { minLeaseTtl = 2, keptHistoryMs = 0, nowMs = () => performance.now() } = options;
   const hub = new WatchHub(store);
   const proposer = new Proposer({ raft, maxRequestBytes });
@@ -169,7 +169,7 @@ function leasesOf(
     async leaseGrant({ ttl, id = 0n }, signal, by) {
       // Check this before the request is encoded: the protocol's largest numbers are rounded up here, and would be
       // negative when read from the log.
-      if (ttl > largestTtl) throw refuse("lease-ttl-too-large");
+      if (ttl > MAX_TTL) throw refuse("lease-ttl-too-large");
       const request = { id: id === 0n ? freshId() : id, ttl: Math.max(ttl, minLeaseTtl) };
       return space.admit(COST_OF_LEASE, () => proposer.propose("leaseGrant", request, { signal, by }));
     },

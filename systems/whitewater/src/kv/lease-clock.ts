@@ -37,7 +37,7 @@ const MAX_DETOUR_MS = 60_000;
  * Additional time, because clients of a frozen member need longer than their lease's TTL. etcd adds its election
  * timeout, after an election that takes longer than ours.
  */
-const spareMs = 3000;
+const SPARE_MS = 3000;
 
 export class LeaseClock {
   readonly #deadlines = new Map<bigint, Deadline>();
@@ -102,7 +102,7 @@ export class LeaseClock {
 
   #grantAnew(now: number): void {
     for (const deadline of this.#deadlines.values())
-      deadline.atMs = Math.max(deadline.atMs, now + Math.min(deadline.ttlMs, MAX_DETOUR_MS) + spareMs);
+      deadline.atMs = Math.max(deadline.atMs, now + Math.min(deadline.ttlMs, MAX_DETOUR_MS) + SPARE_MS);
   }
 
   #overdue(now: number): { id: bigint; renewals: number }[] {

@@ -4,7 +4,7 @@
  */
 
 /** How many moments are remembered. History may be kept longer by the time between two of them. */
-const moments = 10;
+const MAX_SAMPLES = 10;
 
 export class Retention {
   readonly #keptMs: number;
@@ -17,7 +17,7 @@ export class Retention {
   /** Call this often. Returns the revision to compact, once; undefined if no further one is old enough. */
   outdated(nowMs: number, revision: number): number | undefined {
     const last = this.#seen.at(-1)?.atMs ?? Number.NEGATIVE_INFINITY;
-    if (nowMs - last >= this.#keptMs / moments) this.#seen.push({ atMs: nowMs, revision });
+    if (nowMs - last >= this.#keptMs / MAX_SAMPLES) this.#seen.push({ atMs: nowMs, revision });
     let old: number | undefined;
     while (nowMs - (this.#seen[0]?.atMs ?? nowMs) >= this.#keptMs) old = this.#seen.shift()?.revision;
     return old;

@@ -22,13 +22,13 @@ export interface StagedRestoreOptions {
 }
 
 /** A client that sends nothing for this long counts as dead. */
-const silenceMs = 60_000;
+const SILENCE_MS = 60_000;
 /** Additional bytes for a part, so that the largest value that could be written can also be restored. */
-const spareBytes = 1024;
+const SPARE_BYTES = 1024;
 
 export function createStagedRestores(options: StagedRestoreOptions): Replacements & { tick(): void } {
   const { store, proposer, space, maxRequestBytes, quotaBytes, nowMs } = options;
-  const partBytes = maxRequestBytes + spareBytes;
+  const partBytes = maxRequestBytes + SPARE_BYTES;
   let seen = "";
   let seenMs = 0;
 
@@ -50,7 +50,7 @@ export function createStagedRestores(options: StagedRestoreOptions): Replacement
     async add(part, signal) {
       check(part);
       // The limit for clients does not include the frame around the part.
-      return proposer.propose("replacePart", part, { signal, maxBytes: partBytes + spareBytes });
+      return proposer.propose("replacePart", part, { signal, maxBytes: partBytes + SPARE_BYTES });
     },
     finish: (finish, signal) => proposer.propose("replaceFinish", finish, { signal }),
     async drop(id, signal) {
@@ -59,7 +59,7 @@ export function createStagedRestores(options: StagedRestoreOptions): Replacement
     tick() {
       const { id = "", parts = 0 } = store.replacement ?? {};
       if (seen !== `${id}/${parts}`) [seen, seenMs] = [`${id}/${parts}`, nowMs()];
-      if (id === "" || nowMs() - seenMs < silenceMs || !proposer.isLeader) return;
+      if (id === "" || nowMs() - seenMs < SILENCE_MS || !proposer.isLeader) return;
       seenMs = nowMs();
       // Refused or undecided: try again after the same time.
       proposer.propose("replaceDrop", { id, parts }).catch(() => undefined);

@@ -3,7 +3,7 @@
  * `DATA_DIR`.
  */
 import { type ConfigOf, setting } from "@coracle/pod";
-import { highestCost } from "../auth/passwords.ts";
+import { MAX_COST } from "../auth/passwords.ts";
 
 export const SETTINGS = {
   dataDir: setting.string({ help: "folder for the log and the data", default: "./data" }),
@@ -145,7 +145,7 @@ export const SETTINGS = {
     help: "cost of hashing passwords; each step doubles the time",
     default: 10,
     min: 4,
-    max: highestCost,
+    max: MAX_COST,
   }),
   tlsCertFile: setting.string({
     help: "this member's certificate (PEM); with its key and CA, all ports speak TLS, and members check each other's certificates",

@@ -4,7 +4,7 @@ import { refuse } from "../refusals.ts";
 import type { Message, Row } from "./message.ts";
 
 /** How deep messages may be nested. etcd's own limit is Go's default of 10,000, which no request needs. */
-const maxDepth = 64;
+const MAX_DEPTH = 64;
 
 const malformed = (why: string): WhitewaterError =>
   new WhitewaterError("malformed", `the message is not valid Protocol Buffers: ${why}`);
@@ -24,7 +24,7 @@ export class Reader {
   }
 
   message(type: Message<unknown>, end: number, depth: number): Record<string, unknown> {
-    if (depth > maxDepth) throw malformed("nested too deep");
+    if (depth > MAX_DEPTH) throw malformed("nested too deep");
     if (--this.#messagesLeft < 0) throw refuse("too-many-ops");
     const made = type.make();
     while (this.#at < end) {

@@ -13,16 +13,16 @@ const MAX_RECENT = 256;
 
 type Values = Readonly<Record<string, unknown>>;
 
-const smallest = 64 * 1024;
+const MIN_BUFFER_BYTES = 64 * 1024;
 /** If one big message has enlarged the scratch buffer beyond this, the buffer is released. */
 const MAX_KEPT_BYTES = 4 * 1024 * 1024;
 
 export class Writer {
-  #scratch = Buffer.allocUnsafe(smallest);
-  #at = smallest;
+  #scratch = Buffer.allocUnsafe(MIN_BUFFER_BYTES);
+  #at = MIN_BUFFER_BYTES;
 
   start(): void {
-    if (this.#scratch.length > MAX_KEPT_BYTES) this.#scratch = Buffer.allocUnsafe(smallest);
+    if (this.#scratch.length > MAX_KEPT_BYTES) this.#scratch = Buffer.allocUnsafe(MIN_BUFFER_BYTES);
     this.#at = this.#scratch.length;
   }
 
@@ -120,7 +120,7 @@ export class Writer {
   #room(size: number): void {
     if (this.#at >= size) return;
     const used = this.#fromEnd();
-    const grown = Buffer.allocUnsafe(Math.max(this.#scratch.length * 2, used + size + smallest));
+    const grown = Buffer.allocUnsafe(Math.max(this.#scratch.length * 2, used + size + MIN_BUFFER_BYTES));
     this.#scratch.copy(grown, grown.length - used, this.#at);
     this.#scratch = grown;
     this.#at = grown.length - used;

@@ -3,7 +3,7 @@
  * and every member performs it. Answers are not part of the state, so leaving one out changes nothing in the store.
  */
 import type { KeyValue } from "../proto/kv.ts";
-import { stepKeys } from "./steps.ts";
+import { STEP_KEYS } from "./steps.ts";
 
 /** The rows of a short list are copies, those of a long one references. */
 const COPY_BYTES = 200;
@@ -21,7 +21,7 @@ export class RowAllowance {
   /** Whether the rows may be kept. A single one always may. */
   take({ length }: readonly KeyValue[]): boolean {
     if (length <= 1) return true;
-    const bytes = length * (length > stepKeys ? REFERENCE_BYTES : COPY_BYTES);
+    const bytes = length * (length > STEP_KEYS ? REFERENCE_BYTES : COPY_BYTES);
     if (bytes > this.#leftBytes) return false;
     this.#leftBytes -= bytes;
     return true;

@@ -8,11 +8,11 @@ import { Refused } from "../refused.ts";
 import { admission } from "./admission.ts";
 import type { RowAllowance } from "./allowance.ts";
 import { type CommandName, commands, type Request } from "./commands.ts";
-import { type Lease, largestTtl } from "./leases.ts";
+import { type Lease, MAX_TTL } from "./leases.ts";
 import type { Alarm, DeleteRangeResult, Header, PutResult, TxnResult } from "./results.ts";
 import { byKey, sorted } from "./sort.ts";
 import * as replacement from "./staged-restore.ts";
-import { alarmKey, corrupt, hasAlarm, noSpace, type State } from "./state.ts";
+import { alarmKey, CORRUPT, hasAlarm, NO_SPACE, type State } from "./state.ts";
 import type { Steps } from "./steps.ts";
 import { checkPut, deleteRange, put, txn } from "./writes.ts";
 
@@ -55,18 +55,18 @@ type Performers = {
   ) => Results[N] | Steps<Results[N]>;
 };
 
-const activate = 1;
+const ACTIVATE = 1;
 const now = (state: State): Header => ({ revision: state.keys.revision });
 
 const performers: Performers = {
   put(state, request) {
-    if (hasAlarm(state, noSpace)) throw new Refused("no-space");
+    if (hasAlarm(state, NO_SPACE)) throw new Refused("no-space");
     checkPut(state, request);
     return put(state, request);
   },
   deleteRange,
   txn(state, request, _, allowance) {
-    if (hasAlarm(state, noSpace) && hasPut(request)) throw new Refused("no-space");
+    if (hasAlarm(state, NO_SPACE) && hasPut(request)) throw new Refused("no-space");
     return txn(state, request, allowance);
   },
   compact(state, { revision }) {
@@ -76,8 +76,8 @@ const performers: Performers = {
     return now(state);
   },
   leaseGrant(state, { id, ttl }, events) {
-    if (hasAlarm(state, noSpace)) throw new Refused("no-space");
-    if (ttl > largestTtl) throw new Refused("lease-ttl-too-large");
+    if (hasAlarm(state, NO_SPACE)) throw new Refused("no-space");
+    if (ttl > MAX_TTL) throw new Refused("lease-ttl-too-large");
     if (id === 0n) throw new Refused("lease-not-found");
     if (state.leases.get(id) !== undefined) throw new Refused("lease-exists");
     events.granted(state.leases.grant(id, ttl));
@@ -111,7 +111,7 @@ const performers: Performers = {
     const known = [...state.alarms.values()].filter(
       (one) => (alarm === 0 || one.alarm === alarm) && (memberId === 0n || one.memberId === memberId),
     );
-    if (action === activate) {
+    if (action === ACTIVATE) {
       state.alarms.set(alarmKey(wanted), wanted);
       return [wanted];
     }
@@ -170,7 +170,7 @@ export function perform(state: State, command: Uint8Array, events: Events, allow
     const known = byNumber[body[0] ?? 0];
     if (known === undefined) return new Refused("malformed");
     const [name, type] = known;
-    if (hasAlarm(state, corrupt) && !harmless.has(name)) return new Refused("corrupt");
+    if (hasAlarm(state, CORRUPT) && !harmless.has(name)) return new Refused("corrupt");
     const request = type.decode(body.subarray(1));
     const performer = performers[name] as (...all: [State, unknown, Events, RowAllowance]) => unknown;
     const first = state.accounts.isEnabled ? admission(state, signed, name, request) : undefined;

@@ -1,7 +1,7 @@
 /** A transaction's conditions. */
 import { type Compare, compareResults, compareTargets } from "../proto/kv.ts";
 import type { Keyspace } from "./keyspace.ts";
-import { bytesPerKey, type Steps } from "./steps.ts";
+import { BYTES_PER_KEY, type Steps } from "./steps.ts";
 import type { KeyVersion } from "./version.ts";
 
 type Side = KeyVersion | undefined;
@@ -33,7 +33,7 @@ export function* holds(keys: Keyspace, asked: Compare, revision: number): Steps<
   for (const { found, scanned } of keys.pieces(asked.key, asked.rangeEnd, revision)) {
     isAny ||= found.length > 0;
     const isAll = found.every((version) => holdsFor(version, asked));
-    yield 1 + scanned + (found.length * asked.value.length) / bytesPerKey;
+    yield 1 + scanned + (found.length * asked.value.length) / BYTES_PER_KEY;
     if (!isAll) return false;
   }
   return isAny || holdsFor(undefined, asked);

@@ -11,11 +11,11 @@ import { many, one } from "../proto/fields.ts";
 import { alarmMember } from "../proto/maintenance.ts";
 import { type Message, message } from "../proto/message.ts";
 import { Refused } from "../refused.ts";
-import { firstRevision, type Keyspace, neverCompacted } from "./keyspace.ts";
-import { largestTtl } from "./leases.ts";
+import { FIRST_REVISION, type Keyspace, NEVER_COMPACTED } from "./keyspace.ts";
+import { MAX_TTL } from "./leases.ts";
 import { type LeaseRow, leaseRow, type Totals, totals, type VersionRow, versionRow } from "./records.ts";
 import type { Alarm } from "./results.ts";
-import { bytesPerKey, type Steps, stepKeys } from "./steps.ts";
+import { BYTES_PER_KEY, STEP_KEYS, type Steps } from "./steps.ts";
 
 /** What a copy contains besides its keys. */
 export interface Copied extends AccountRows {
@@ -56,7 +56,7 @@ export function* addCopied(
 ): Steps<{ readonly copied: Copied; readonly rowCount: number }> {
   const part = copyPart.decode(body);
   checkOrder(keys, part.versions);
-  if (part.leases.some(({ id, ttl }) => id === 0n || ttl > largestTtl)) throw new Refused("malformed");
+  if (part.leases.some(({ id, ttl }) => id === 0n || ttl > MAX_TTL)) throw new Refused("malformed");
   yield* loadAll(keys, part.versions);
   return {
     copied: {
@@ -86,8 +86,8 @@ export function* loadAll(keys: Keyspace, versions: readonly VersionRow[]): Steps
   let done = 0;
   for (const row of versions) {
     keys.load(row);
-    done += 1 + row.value.length / bytesPerKey;
-    if (done < stepKeys) continue;
+    done += 1 + row.value.length / BYTES_PER_KEY;
+    if (done < STEP_KEYS) continue;
     yield done;
     done = 0;
   }
@@ -99,10 +99,10 @@ export function* settle(keys: Keyspace, copied: Copied, before: number): Steps<R
   if (known === undefined) throw new Refused("replacement-incomplete");
   if (!haveRoot(copied)) throw new Refused("malformed");
   const { revision, hasBeenCompacted } = known;
-  const compactRevision = hasBeenCompacted ? known.compactRevision : neverCompacted;
+  const compactRevision = hasBeenCompacted ? known.compactRevision : NEVER_COMPACTED;
   if ((keys.history.last?.modRevision ?? 0) > revision || compactRevision > revision) throw new Refused("malformed");
-  const min = before === firstRevision ? neverCompacted : before + 2;
-  keys.revision = Math.max(revision, firstRevision, min);
+  const min = before === FIRST_REVISION ? NEVER_COMPACTED : before + 2;
+  keys.revision = Math.max(revision, FIRST_REVISION, min);
   keys.compactRevision = Math.max(compactRevision, min);
   const held = new Map<bigint, Set<string>>();
   for (const { found, scanned } of keys.pieces("", "\0", keys.revision)) {

@@ -40,23 +40,23 @@ export interface RevisionKey {
   readonly isTombstone: boolean;
 }
 
-const plainBytes = 17;
-const separator = 0x5f;
-const tombstone = 0x74;
+const PLAIN_BYTES = 17;
+const SEPARATOR = 0x5f;
+const TOMBSTONE = 0x74;
 
 /** Encodes two numbers of eight bytes, big-endian, with `_` between them. For a deletion, `t` follows. */
 export function encodeRevision({ revision, sub, isTombstone }: RevisionKey): Buffer {
-  const key = Buffer.alloc(isTombstone ? plainBytes + 1 : plainBytes, tombstone);
+  const key = Buffer.alloc(isTombstone ? PLAIN_BYTES + 1 : PLAIN_BYTES, TOMBSTONE);
   key.writeBigUInt64BE(BigInt(revision), 0);
-  key[8] = separator;
+  key[8] = SEPARATOR;
   key.writeBigUInt64BE(BigInt(sub), 9);
   return key;
 }
 
 /** Returns undefined if `key` is not a revision, or if its number is too large to be exact here. */
 export function decodeRevision(key: Buffer): RevisionKey | undefined {
-  const isTombstone = key.length === plainBytes + 1 && key[plainBytes] === tombstone;
-  if ((key.length !== plainBytes && !isTombstone) || key[8] !== separator) return undefined;
+  const isTombstone = key.length === PLAIN_BYTES + 1 && key[PLAIN_BYTES] === TOMBSTONE;
+  if ((key.length !== PLAIN_BYTES && !isTombstone) || key[8] !== SEPARATOR) return undefined;
   const [revision, sub] = [numberAt(key, 0), numberAt(key, 9)];
   return Number.isSafeInteger(revision) && Number.isSafeInteger(sub) ? { revision, sub, isTombstone } : undefined;
 }

@@ -5,7 +5,7 @@
 import { crc32c } from "@node-rs/crc32";
 import { buckets, encodeRevision, encodeRow } from "./etcd-schema.ts";
 import type { Keyspace } from "./keyspace.ts";
-import { bytesPerKey, type Steps, stepKeys } from "./steps.ts";
+import { BYTES_PER_KEY, STEP_KEYS, type Steps } from "./steps.ts";
 
 export function* hashOf(keyspace: Keyspace, revision: number): Steps<number> {
   const { compactRevision } = keyspace;
@@ -24,8 +24,8 @@ export function* hashOf(keyspace: Keyspace, revision: number): Steps<number> {
         const key = encodeRevision({ revision: modRevision, sub, isTombstone });
         sum = crc32c(encodeRow(version), crc32c(key, sum));
       }
-      done += 1 + version.sizeBytes / bytesPerKey;
-      if (done < stepKeys) continue;
+      done += 1 + version.sizeBytes / BYTES_PER_KEY;
+      if (done < STEP_KEYS) continue;
       yield done;
       done = 0;
     }

@@ -3,11 +3,11 @@
  * grow at the end. When old revisions are freed, blocks are replaced instead of changed, so that readers are not
  * disturbed.
  */
-import { largestShared } from "./slabs.ts";
-import { bytesPerKey, type Steps } from "./steps.ts";
+import { MAX_SHARED } from "./slabs.ts";
+import { BYTES_PER_KEY, type Steps } from "./steps.ts";
 import type { KeyVersion } from "./version.ts";
 
-const blockLength = 1024;
+const BLOCK_LENGTH = 1024;
 /** Bytes that are read at once for a watch that catches up. */
 const MAX_BYTES = 4 * 1024 * 1024;
 /** A block's values are moved together once the gaps between them exceed this share of their size. */
@@ -30,7 +30,7 @@ export class History {
 
   push(version: KeyVersion): void {
     const last = this.#blocks.at(-1);
-    if (last === undefined || last.length >= blockLength) this.#blocks.push([version]);
+    if (last === undefined || last.length >= BLOCK_LENGTH) this.#blocks.push([version]);
     else last.push(version);
   }
 
@@ -93,9 +93,9 @@ export class History {
       const gaps = (this.#gaps.get(block) ?? 0) + slabBytesOf(dead);
       const keptBytes = slabBytesOf(kept);
       const isSparse = gaps > keptBytes * MAX_GAPS;
-      if (isSparse) for (const version of kept) if (version.length <= largestShared) moved(version);
+      if (isSparse) for (const version of kept) if (version.length <= MAX_SHARED) moved(version);
       at = this.#replace(at, kept, isSparse ? 0 : gaps);
-      yield block.length + keptBytes / bytesPerKey;
+      yield block.length + keptBytes / BYTES_PER_KEY;
     }
   }
 
@@ -105,7 +105,7 @@ export class History {
    */
   #replace(at: number, kept: KeyVersion[], gaps: number): number {
     const before = this.#blocks[at - 1];
-    if (kept.length > 0 && (before === undefined || before.length + kept.length > blockLength)) {
+    if (kept.length > 0 && (before === undefined || before.length + kept.length > BLOCK_LENGTH)) {
       this.#blocks[at] = kept;
       this.#gaps.set(kept, gaps);
       return at;
@@ -135,4 +135,4 @@ export class History {
 }
 
 const slabBytesOf = (versions: Block): number =>
-  versions.reduce((sum, { length }) => sum + (length > largestShared ? 0 : length), 0);
+  versions.reduce((sum, { length }) => sum + (length > MAX_SHARED ? 0 : length), 0);

@@ -6,12 +6,12 @@ import { History } from "./history.ts";
 import { KeyIndex } from "./key-index.ts";
 import { OrderedKeys } from "./ordered.ts";
 import { Slabs } from "./slabs.ts";
-import { type Steps, stepKeys } from "./steps.ts";
+import { STEP_KEYS, type Steps } from "./steps.ts";
 import { KeyVersion } from "./version.ts";
 
 /** As in etcd, an empty store is at revision 1, and the compact revision is -1 until the first compaction. */
-export const firstRevision = 1;
-export const neverCompacted = -1;
+export const FIRST_REVISION = 1;
+export const NEVER_COMPACTED = -1;
 
 /** A part of a range: those of the next keys that exist, and how many keys were looked at. */
 export interface Piece {
@@ -20,8 +20,8 @@ export interface Piece {
 }
 
 export class Keyspace implements Footprint {
-  revision = firstRevision;
-  compactRevision = neverCompacted;
+  revision = FIRST_REVISION;
+  compactRevision = NEVER_COMPACTED;
   /** Number of keys that exist now. */
   liveKeys = 0;
   /** Number of deletions in the history. */
@@ -58,7 +58,7 @@ export class Keyspace implements Footprint {
       let scanned = 0;
       let next: string | undefined;
       this.#ordered.walk(from, end, (newest) => {
-        if (scanned === stepKeys) {
+        if (scanned === STEP_KEYS) {
           next = newest.key;
           return false;
         }

@@ -1,7 +1,7 @@
 /** Leases as the log knows them, without a clock. The leader decides when a lease has expired, and proposes that. */
 
 /** In seconds, as in etcd: 285 years. */
-export const largestTtl = 9_000_000_000;
+export const MAX_TTL = 9_000_000_000;
 
 export interface Lease {
   readonly id: bigint;

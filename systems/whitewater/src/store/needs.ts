@@ -6,7 +6,7 @@
 import type { Access } from "../accounts/access.ts";
 import type { DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } from "../proto/kv.ts";
 import type { Leases } from "./leases.ts";
-import { type Steps, stepKeys } from "./steps.ts";
+import { STEP_KEYS, type Steps } from "./steps.ts";
 
 /** Throws Refused. Runs in steps, because a lease may have very many keys. */
 export type Need<T> = (access: Access, leases: Pick<Leases, "get">, request: T) => Steps<void>;
@@ -62,7 +62,7 @@ export const leaseNeeds = (kind: "read" | "write"): Need<{ readonly id: bigint }
     let looked = 0;
     for (const key of leases.get(id)?.keys ?? []) {
       access[kind](key);
-      if (++looked % stepKeys === 0) yield stepKeys;
+      if (++looked % STEP_KEYS === 0) yield STEP_KEYS;
     }
-    yield looked % stepKeys;
+    yield looked % STEP_KEYS;
   };

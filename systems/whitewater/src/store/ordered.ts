@@ -1,12 +1,12 @@
 /**
- * Keys in order: a sorted array of runs, each with the slots of at most `runLength` keys. Finding a key takes two binary
+ * Keys in order: a sorted array of runs, each with the slots of at most `RUN_LENGTH` keys. Finding a key takes two binary
  * searches, and inserting one moves part of a short array. For any number of keys that fits into memory, this is faster
  * than a balanced tree with its pointers, and walking is as fast as in an array.
  */
 import type { KeyIndex } from "./key-index.ts";
 import type { KeyVersion } from "./version.ts";
 
-const runLength = 512;
+const RUN_LENGTH = 512;
 
 export class OrderedKeys {
   readonly #runs: number[][] = [];
@@ -28,7 +28,7 @@ export class OrderedKeys {
       return;
     }
     run.splice(this.#firstAtLeast(run, key), 0, slot);
-    if (run.length > runLength) this.#split(at, run);
+    if (run.length > RUN_LENGTH) this.#split(at, run);
   }
 
   /** The key must be here, and still in the index. */
@@ -61,7 +61,7 @@ export class OrderedKeys {
   /** An upper bound for the keys that `walk` would visit, found without visiting them. */
   span(from: string, end: string | undefined): number {
     const last = end === undefined ? this.#runs.length - 1 : this.#runOf(end);
-    return Math.max(0, last - this.#runOf(from) + 1) * runLength;
+    return Math.max(0, last - this.#runOf(from) + 1) * RUN_LENGTH;
   }
 
   #keyOf(slot: number): string {
@@ -94,7 +94,7 @@ export class OrderedKeys {
   /** If keys arrive in order, a full run stays full. Otherwise it is split in half. */
   #split(at: number, run: number[]): void {
     const isLast = at === this.#runs.length - 1;
-    const upper = run.splice(isLast ? runLength - 1 : runLength >>> 1);
+    const upper = run.splice(isLast ? RUN_LENGTH - 1 : RUN_LENGTH >>> 1);
     this.#runs.splice(at + 1, 0, upper);
     this.#starts.splice(at, 0, this.#keyOf(upper[0]!));
   }

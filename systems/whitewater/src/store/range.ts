@@ -6,10 +6,10 @@ import { Refused } from "../refused.ts";
 import type { Keyspace } from "./keyspace.ts";
 import type { RangeResult } from "./results.ts";
 import { sorted } from "./sort.ts";
-import { type Steps, stepKeys } from "./steps.ts";
+import { STEP_KEYS, type Steps } from "./steps.ts";
 import { type KeyVersion, rowOf } from "./version.ts";
 
-const descending = 2;
+const DESCENDING = 2;
 
 /** `current` is the present revision. Throws Refused. */
 export function* range(keyspace: Keyspace, request: RangeRequest, current: number): Steps<RangeResult> {
@@ -30,15 +30,15 @@ export function* range(keyspace: Keyspace, request: RangeRequest, current: numbe
   const more = request.limit > 0 && found.length > request.limit;
   const kept = more ? found.slice(0, request.limit) : found;
   const count = wanted.count();
-  if (kept.length <= stepKeys) return { header, kvs: kept.map(request.keysOnly ? withoutValue : rowOf), more, count };
+  if (kept.length <= STEP_KEYS) return { header, kvs: kept.map(request.keysOnly ? withoutValue : rowOf), more, count };
   // A copy of each row would take more memory than the store needs for it.
   return { header, kvs: kept, more, count, hidesValues: request.keysOnly };
 }
 
 /** About the size of one part. Only a single larger value makes a larger one. */
-const partBytes = 256 * 1024;
+const PART_BYTES = 256 * 1024;
 /** Counted for each key besides its own bytes. */
-const rowBytes = 100;
+const ROW_BYTES = 100;
 
 /** Reads the beginning of a range in the order of its keys, and looks no further. Throws Refused. */
 export function* rangePart(keyspace: Keyspace, request: RangeRequest, current: number): Steps<RangeResult> {
@@ -53,9 +53,9 @@ export function* rangePart(keyspace: Keyspace, request: RangeRequest, current: n
   };
   for (const { found, scanned } of keyspace.pieces(key, request.rangeEnd || `${key}\0`, revision)) {
     for (const version of found) {
-      if (kept.length === max || bytes >= partBytes) return yield* answer(true);
+      if (kept.length === max || bytes >= PART_BYTES) return yield* answer(true);
       kept.push(version);
-      bytes += rowBytes + version.key.length + (keysOnly ? 0 : version.length);
+      bytes += ROW_BYTES + version.key.length + (keysOnly ? 0 : version.length);
     }
     yield scanned;
   }
@@ -66,7 +66,7 @@ function* rows(versions: readonly KeyVersion[], isWithoutValues: boolean): Steps
   const made: KeyValue[] = [];
   for (const version of versions) {
     made.push(isWithoutValues ? withoutValue(version) : rowOf(version));
-    if (made.length % stepKeys === 0) yield stepKeys;
+    if (made.length % STEP_KEYS === 0) yield STEP_KEYS;
   }
   return made;
 }
@@ -92,7 +92,7 @@ function collector(request: RangeRequest) {
   return { visit, found, count: () => count };
 }
 
-const isKeyOrder = ({ sortOrder, sortTarget }: RangeRequest): boolean => sortTarget === 0 && sortOrder !== descending;
+const isKeyOrder = ({ sortOrder, sortTarget }: RangeRequest): boolean => sortTarget === 0 && sortOrder !== DESCENDING;
 
 const hasFilter = (request: RangeRequest): boolean =>
   request.minModRevision !== 0 ||
@@ -120,7 +120,7 @@ const orders: Readonly<Record<(typeof sortTargets)[number], Order>> = {
 /** As in etcd, a sort target other than the key sorts even if no order is requested. Equal values stay in key order. */
 function inOrder(found: KeyVersion[], request: RangeRequest): Steps<KeyVersion[]> {
   const order = orders[sortTargets[request.sortTarget] ?? "key"];
-  return sorted(found, request.sortOrder === descending ? (a, b) => order(b, a) : order);
+  return sorted(found, request.sortOrder === DESCENDING ? (a, b) => order(b, a) : order);
 }
 
 export const withoutValue = ({ key, createRevision, modRevision, version, lease }: KeyValue): KeyValue => ({

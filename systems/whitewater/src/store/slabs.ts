@@ -4,23 +4,23 @@
  */
 import type { KeyVersion } from "./version.ts";
 
-const slabBytes = 64 * 1024;
+const SLAB_BYTES = 64 * 1024;
 /** A longer value gets memory of its own. */
-export const largestShared = 8 * 1024;
+export const MAX_SHARED = 8 * 1024;
 
 export class Slabs {
-  #slab: Buffer = Buffer.allocUnsafeSlow(slabBytes);
+  #slab: Buffer = Buffer.allocUnsafeSlow(SLAB_BYTES);
   #used = 0;
 
   /** Copies `value` into a slab, and notes its place in `version`. */
   place(version: KeyVersion, value: Uint8Array): void {
     const { length } = value;
     if (length === 0) return;
-    if (length > largestShared) {
+    if (length > MAX_SHARED) {
       version.slab = Buffer.allocUnsafeSlow(length);
       version.start = 0;
     } else {
-      if (this.#used + length > slabBytes) this.#renew();
+      if (this.#used + length > SLAB_BYTES) this.#renew();
       version.slab = this.#slab;
       version.start = this.#used;
       this.#used += length;
@@ -30,7 +30,7 @@ export class Slabs {
   }
 
   #renew(): void {
-    this.#slab = Buffer.allocUnsafeSlow(slabBytes);
+    this.#slab = Buffer.allocUnsafeSlow(SLAB_BYTES);
     this.#used = 0;
   }
 }

@@ -17,8 +17,8 @@ import { alarmKey, attached, emptyState, type State } from "./state.ts";
 import type { Steps } from "./steps.ts";
 import type { KeyVersion } from "./version.ts";
 
-const chunkBytes = 256 * 1024;
-const keysPerFrame = 64;
+const CHUNK_BYTES = 256 * 1024;
+const KEYS_PER_FRAME = 64;
 
 /** Everything that a copy needs, captured at one moment. */
 export interface Captured {
@@ -67,7 +67,7 @@ export async function* write(index: number, captured: Captured): AsyncGenerator<
     frames++;
     parts.push(lengthOf(content), content);
     size += content.length + 4;
-    if (size < chunkBytes) continue;
+    if (size < CHUNK_BYTES) continue;
     yield Buffer.concat(parts);
     await new Promise((resolve) => setImmediate(resolve));
     parts = [];
@@ -81,8 +81,8 @@ function* contents(index: number, captured: Captured): Generator<Buffer, void, v
   const { revision, compactRevision } = captured;
   const hasBeenCompacted = compactRevision >= 0;
   yield frame.encode({ totals: { revision, index, hasBeenCompacted, compactRevision: Math.max(0, compactRevision) } });
-  for (let at = 0; at < captured.leases.length; at += keysPerFrame)
-    yield frame.encode({ leases: captured.leases.slice(at, at + keysPerFrame) });
+  for (let at = 0; at < captured.leases.length; at += KEYS_PER_FRAME)
+    yield frame.encode({ leases: captured.leases.slice(at, at + KEYS_PER_FRAME) });
   if (captured.alarms.length > 0) yield frame.encode({ alarms: captured.alarms });
   yield* accountsOf(captured.accounts);
   for (const alive of aliveIn(captured)) for (const versions of grouped(alive)) yield frame.encode({ versions });
@@ -92,8 +92,8 @@ function* contents(index: number, captured: Captured): Generator<Buffer, void, v
 
 function* accountsOf({ accounts, users, roles }: AccountRows): Generator<Buffer, void, void> {
   if (accounts !== undefined) yield frame.encode({ accounts });
-  for (let at = 0; at < users.length; at += keysPerFrame)
-    yield frame.encode({ users: users.slice(at, at + keysPerFrame) });
+  for (let at = 0; at < users.length; at += KEYS_PER_FRAME)
+    yield frame.encode({ users: users.slice(at, at + KEYS_PER_FRAME) });
   for (const role of roles) yield frame.encode({ roles: [role] });
 }
 
@@ -126,7 +126,7 @@ function* grouped(versions: readonly KeyVersion[]): Generator<KeyVersion[], void
   let group: KeyVersion[] = [];
   let size = 0;
   for (const version of versions) {
-    if (group.length === keysPerFrame || (group.length > 0 && size + version.sizeBytes > chunkBytes)) {
+    if (group.length === KEYS_PER_FRAME || (group.length > 0 && size + version.sizeBytes > CHUNK_BYTES)) {
       yield group;
       [group, size] = [[], 0];
     }

@@ -1,16 +1,16 @@
 /** Sorting in steps. `Array.prototype.sort` can't pause, and takes seconds for millions of keys. */
-import { type Steps, stepKeys } from "./steps.ts";
+import { STEP_KEYS, type Steps } from "./steps.ts";
 
 /** A stable merge sort. It uses `items` as scratch space. */
 export function* sorted<T>(items: T[], order: (a: T, b: T) => number): Steps<T[]> {
-  if (items.length <= stepKeys) return items.sort(order);
-  for (let start = 0; start < items.length; start += stepKeys) {
-    const run = items.slice(start, start + stepKeys).sort(order);
+  if (items.length <= STEP_KEYS) return items.sort(order);
+  for (let start = 0; start < items.length; start += STEP_KEYS) {
+    const run = items.slice(start, start + STEP_KEYS).sort(order);
     for (const [at, item] of run.entries()) items[start + at] = item;
-    yield stepKeys;
+    yield STEP_KEYS;
   }
   let [from, to] = [items, items.slice()];
-  for (let width = stepKeys; width < items.length; width *= 2) {
+  for (let width = STEP_KEYS; width < items.length; width *= 2) {
     for (let start = 0; start < items.length; start += 2 * width) yield* merge(from, to, start, width, order);
     [from, to] = [to, from];
   }
@@ -26,7 +26,7 @@ function* merge<T>(from: readonly T[], to: T[], start: number, width: number, or
   for (let at = start; at < end; at++) {
     const isLeft = right === end || (left < middle && order(from[left]!, from[right]!) <= 0);
     to[at] = isLeft ? from[left++]! : from[right++]!;
-    if (at % stepKeys === 0) yield stepKeys;
+    if (at % STEP_KEYS === 0) yield STEP_KEYS;
   }
 }
 

@@ -15,7 +15,7 @@ import { Refused } from "../refused.ts";
 import { addCopied, type Copied, nothingCopied, settle } from "./copied.ts";
 import { Keyspace } from "./keyspace.ts";
 import { alarmKey, type State } from "./state.ts";
-import { bytesPerKey, type Steps, stepKeys } from "./steps.ts";
+import { BYTES_PER_KEY, STEP_KEYS, type Steps } from "./steps.ts";
 
 export interface Row {
   readonly key: string;
@@ -97,8 +97,8 @@ export function* fill(keys: Keyspace, content: readonly Row[]): Steps<void> {
   let done = 0;
   for (const { key, value } of content) {
     keys.put(key, value, 0n);
-    done += 1 + value.length / bytesPerKey;
-    if (done < stepKeys) continue;
+    done += 1 + value.length / BYTES_PER_KEY;
+    if (done < STEP_KEYS) continue;
     yield done;
     done = 0;
   }

@@ -30,8 +30,8 @@ export const alarmKey = ({ memberId, alarm }: Alarm): string => `${alarm}/${memb
  * Kinds of alarms. Under the first one, keys and leases can only be removed. Under the second one, nothing changes at
  * all.
  */
-export const noSpace = 1;
-export const corrupt = 2;
+export const NO_SPACE = 1;
+export const CORRUPT = 2;
 
 export function hasAlarm(state: State, kind: number): boolean {
   for (const { alarm } of state.alarms.values()) if (alarm === kind) return true;

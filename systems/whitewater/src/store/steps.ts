@@ -9,12 +9,12 @@
 export type Steps<T> = Generator<number, T, void>;
 
 /** Most keys that one step may touch. */
-export const stepKeys = 256;
+export const STEP_KEYS = 256;
 /** This many bytes count as one key. */
-export const bytesPerKey = 4096;
+export const BYTES_PER_KEY = 4096;
 /** How many keys are handled at once before work is deferred. */
-export const firstKeys = 2 * stepKeys;
-export const turnKeys = 8 * stepKeys;
+export const FIRST_KEYS = 2 * STEP_KEYS;
+export const TURN_KEYS = 8 * STEP_KEYS;
 
 interface Job {
   readonly steps: Steps<unknown>;
@@ -27,12 +27,12 @@ interface Job {
  * so only a few run at the same time. All others take turns.
  */
 const queues: Readonly<Record<"log" | "read" | "other", Job[]>> = { log: [], read: [], other: [] };
-const readsAtOnce = 8;
+const READS_AT_ONCE = 8;
 let isScheduled = false;
 
 /** Returns the result, or a promise of it if it takes longer. Throws or rejects like the steps. */
 export function inTurns<T>(steps: Steps<T>, kind: keyof typeof queues = "other"): T | Promise<T> {
-  const first = advance(steps, firstKeys);
+  const first = advance(steps, FIRST_KEYS);
   if (first.done === true) return first.value;
   return new Promise<T>((resolve, reject) => {
     const job: Job = { steps, resolve: (value) => resolve(value as T), reject };
@@ -45,7 +45,7 @@ export function inTurns<T>(steps: Steps<T>, kind: keyof typeof queues = "other")
 export async function nextTurn(): Promise<void> {
   await inTurns(
     (function* () {
-      yield firstKeys;
+      yield FIRST_KEYS;
     })(),
   );
 }
@@ -67,7 +67,7 @@ function schedule(): void {
     isScheduled = false;
     const { log, read, other } = queues;
     turnOf(log);
-    turnOf(read, readsAtOnce);
+    turnOf(read, READS_AT_ONCE);
     turnOf(other);
     if (log.length + read.length + other.length > 0) schedule();
   });
@@ -78,7 +78,7 @@ function turnOf(queue: Job[], atOnce = Number.POSITIVE_INFINITY): void {
   const job = queue.shift();
   if (job === undefined) return;
   try {
-    const result = advance(job.steps, turnKeys);
+    const result = advance(job.steps, TURN_KEYS);
     if (result.done === true) job.resolve(result.value);
     else queue.splice(atOnce - 1, 0, job);
   } catch (error) {

@@ -14,7 +14,7 @@ import { Reclaimer } from "./reclaimer.ts";
 import type { Alarm, RangeResult, TxnResult } from "./results.ts";
 import { type Captured, capture, read, write } from "./snapshot.ts";
 import { emptyState, footprintOf, type State } from "./state.ts";
-import { inTurns, type Steps, stepKeys } from "./steps.ts";
+import { inTurns, STEP_KEYS, type Steps } from "./steps.ts";
 import type { Store, StoreListener } from "./types.ts";
 import type { KeyVersion } from "./version.ts";
 import { txn } from "./writes.ts";
@@ -251,7 +251,7 @@ class ReplicatedStore implements Store {
       if (isSteps(outcome)) notifyChanged();
       results.push(isSteps(outcome) ? yield* outcome : outcome);
       const committed = this.#state.keys.commit();
-      if (committed.length <= stepKeys) for (const version of committed) changed.push(version);
+      if (committed.length <= STEP_KEYS) for (const version of committed) changed.push(version);
       else {
         notifyChanged();
         this.#notify((listener) => listener.changed(committed));

@@ -11,7 +11,7 @@ import type { Keyspace } from "./keyspace.ts";
 import { checkRevision, range } from "./range.ts";
 import type { DeleteRangeResult, OpResult, PutResult, TxnResult } from "./results.ts";
 import { putKey, removeKey, type State } from "./state.ts";
-import { bytesPerKey, type Steps, stepKeys } from "./steps.ts";
+import { BYTES_PER_KEY, STEP_KEYS, type Steps } from "./steps.ts";
 import { type KeyVersion, rowOf } from "./version.ts";
 
 export function checkPut(state: State, request: PutRequest): void {
@@ -44,7 +44,7 @@ export function* deleteRange(state: State, { key, rangeEnd, prevKv }: DeleteRang
   let deleted = 0;
   const remove = (version: KeyVersion): void => {
     removeKey(state, version);
-    if (prevKv) prevKvs.push(deleted < stepKeys ? rowOf(version) : version);
+    if (prevKv) prevKvs.push(deleted < STEP_KEYS ? rowOf(version) : version);
     deleted++;
   };
   if (rangeEnd === "") {
@@ -137,8 +137,8 @@ function* execute(execution: Execution, request: TxnRequest): Steps<TxnResult> {
   let done = 0;
   for (const op of branch(request, path)) {
     responses.push(yield* perform(execution, op));
-    done += 1 + copiedBytes(execution.state, op) / bytesPerKey;
-    if (done < stepKeys) continue;
+    done += 1 + copiedBytes(execution.state, op) / BYTES_PER_KEY;
+    if (done < STEP_KEYS) continue;
     yield done;
     done = 0;
   }

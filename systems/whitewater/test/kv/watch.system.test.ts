@@ -3,7 +3,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { prefixEnd } from "../../src/kv/keys.ts";
 import { createKv } from "../../src/kv/kv.ts";
 import type { Kv, WatchEvent, Watcher, WatchOptions } from "../../src/kv/types.ts";
-import { firstKeys, turnKeys } from "../../src/store/steps.ts";
+import { FIRST_KEYS, TURN_KEYS } from "../../src/store/steps.ts";
 import { localRaft } from "./local-raft.ts";
 
 const opened: Kv[] = [];
@@ -58,7 +58,7 @@ class Reader {
 
 describe("very many watches, or very many changes", () => {
   const many = 6000;
-  const mostAtOnce = firstKeys + turnKeys;
+  const mostAtOnce = FIRST_KEYS + TURN_KEYS;
 
   it("of one key are told in turns, each of every change in order, and none counts as current before", async () => {
     const { kv } = open();

@@ -5,7 +5,7 @@
 import { describe, expect, it } from "vitest";
 import { rangeRequest } from "../../src/proto/kv.ts";
 import { type CommandName, encodeCommand } from "../../src/store/commands.ts";
-import { firstKeys, inTurns, turnKeys } from "../../src/store/steps.ts";
+import { FIRST_KEYS, inTurns, TURN_KEYS } from "../../src/store/steps.ts";
 import { createStore } from "../../src/store/store.ts";
 import type { Store } from "../../src/store/types.ts";
 import { atOnce } from "./at-once.ts";
@@ -84,8 +84,8 @@ describe.each(removals)("%s of very many keys", (_, remove) => {
       expect(store.history(revision + 1, 10)).toEqual({ found: [], isWhole: true });
       expect(store.lease(7n)).toBeDefined();
     });
-    expect(turns).toBeGreaterThanOrEqual(Math.floor((count - firstKeys) / turnKeys));
-    expect(max).toBeLessThanOrEqual(firstKeys + turnKeys);
+    expect(turns).toBeGreaterThanOrEqual(Math.floor((count - FIRST_KEYS) / TURN_KEYS));
+    expect(max).toBeLessThanOrEqual(FIRST_KEYS + TURN_KEYS);
     expect(store.revision).toBe(revision + 1);
     expect(await countOf(store)).toBe(0);
     const { found } = store.history(revision + 1, 10);
@@ -165,5 +165,5 @@ it("many at once share the turns", async () => {
     max = Math.max(max, keys);
     keys = 0;
   });
-  expect([max, done]).toEqual([turnKeys, 20]);
+  expect([max, done]).toEqual([TURN_KEYS, 20]);
 });

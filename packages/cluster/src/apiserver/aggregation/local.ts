@@ -7,8 +7,8 @@ import type { ApiObject, Stored } from "../../machinery/types.ts";
 import { groupVersion, servedGroups } from "../discovery/catalogue.ts";
 import { groupPriority, isKubernetesGroup } from "../groups.ts";
 
-const resource = "apiservices.apiregistration.k8s.io";
-const automanaged = "kube-aggregator.kubernetes.io/automanaged";
+const RESOURCE = "apiservices.apiregistration.k8s.io";
+const AUTOMANAGED = "kube-aggregator.kubernetes.io/automanaged";
 
 /** Returns the stop function. */
 export function registerLocalApis(registry: ApiRegistry, report: (error: unknown) => void): () => void {
@@ -18,11 +18,11 @@ export function registerLocalApis(registry: ApiRegistry, report: (error: unknown
     isPending = false;
     const wanted = new Map(localApis(registry).map((api) => [api.metadata?.name ?? "", api]));
     const surplus = registry
-      .list<string>(resource)
-      .filter(({ metadata }) => metadata.labels?.[automanaged] && !wanted.has(metadata.name));
+      .list<string>(RESOURCE)
+      .filter(({ metadata }) => metadata.labels?.[AUTOMANAGED] && !wanted.has(metadata.name));
     await Promise.all([
       ...[...wanted.values()].map((api) => keep(registry, api)),
-      ...surplus.map(({ metadata }) => registry.delete(resource, "", metadata.name)),
+      ...surplus.map(({ metadata }) => registry.delete(RESOURCE, "", metadata.name)),
     ]);
   };
   const begin = () => {
@@ -47,10 +47,10 @@ const isRace = (error: unknown): boolean =>
 /** A version may have an APIService that somebody else wrote. It stays as it is, as does one that names a Service. */
 async function keep(registry: ApiRegistry, api: ApiObject): Promise<void> {
   const name = api.metadata?.name ?? "";
-  const present: Stored<ApiObject> | undefined = registry.get<string>(resource, "", name);
-  if (present === undefined) await registry.create<string>(resource, api);
-  else if (present.metadata.labels?.[automanaged] && !present.spec?.service && !jsonEqual(present.spec, api.spec))
-    await registry.modify<string>(resource, "", name, (draft) => {
+  const present: Stored<ApiObject> | undefined = registry.get<string>(RESOURCE, "", name);
+  if (present === undefined) await registry.create<string>(RESOURCE, api);
+  else if (present.metadata.labels?.[AUTOMANAGED] && !present.spec?.service && !jsonEqual(present.spec, api.spec))
+    await registry.modify<string>(RESOURCE, "", name, (draft) => {
       draft.spec = api.spec;
     });
 }
@@ -65,7 +65,7 @@ const localApis = (registry: ApiRegistry): ApiObject[] =>
         kind: "APIService",
         metadata: {
           name: `${version}.${group}`,
-          labels: { [automanaged]: resources.some(({ isCustom }) => isCustom) ? "true" : "onstart" },
+          labels: { [AUTOMANAGED]: resources.some(({ isCustom }) => isCustom) ? "true" : "onstart" },
         },
         spec: { ...(group && { group }), version, ...priorities(group, version) },
       })),

@@ -7,9 +7,9 @@ import { unlessPresent } from "../auth/bootstrap.ts";
 import type { Pki } from "../pki/pki.ts";
 import { identityNames } from "./identity.ts";
 
-const namespace = "kube-system";
-const name = "extension-apiserver-authentication";
-const readers = `${name}-reader`;
+const NAMESPACE = "kube-system";
+const NAME = "extension-apiserver-authentication";
+const READERS = `${NAME}-reader`;
 
 const settings = ({ caPem, frontProxy }: Pki): Record<string, string> => ({
   "client-ca-file": caPem,
@@ -25,7 +25,7 @@ const settings = ({ caPem, frontProxy }: Pki): Record<string, string> => ({
 export function publishFrontProxy(registry: Registry, pki: Pki, report: (error: unknown) => void): () => void {
   let isStopped = false;
   const stop = registry.subscribe("namespaces", ({ type, object }) => {
-    if (type === "ADDED" && object.metadata.name === namespace)
+    if (type === "ADDED" && object.metadata.name === NAMESPACE)
       publish(registry, settings(pki)).catch((error) => !isStopped && report(error));
   });
   return () => {
@@ -36,14 +36,17 @@ export function publishFrontProxy(registry: Registry, pki: Pki, report: (error: 
 
 async function publish(registry: Registry, data: Record<string, string>): Promise<void> {
   const rules = [
-    { apiGroups: [""], resources: ["configmaps"], resourceNames: [name], verbs: ["get", "list", "watch"] },
+    { apiGroups: [""], resources: ["configmaps"], resourceNames: [NAME], verbs: ["get", "list", "watch"] },
   ];
   const labels = { "kubernetes.io/bootstrapping": "rbac-defaults" };
   await unlessPresent(() =>
-    registry.create("roles.rbac.authorization.k8s.io", { metadata: { name: readers, namespace, labels }, rules }),
+    registry.create("roles.rbac.authorization.k8s.io", {
+      metadata: { name: READERS, namespace: NAMESPACE, labels },
+      rules,
+    }),
   );
-  await unlessPresent(() => registry.create("configmaps", { metadata: { name, namespace }, data }));
-  await registry.modify("configmaps", namespace, name, (draft) => {
+  await unlessPresent(() => registry.create("configmaps", { metadata: { name: NAME, namespace: NAMESPACE }, data }));
+  await registry.modify("configmaps", NAMESPACE, NAME, (draft) => {
     draft.data = { ...draft.data, ...data };
   });
 }

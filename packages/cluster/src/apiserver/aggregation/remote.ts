@@ -19,8 +19,8 @@ import { identityHeaders, withoutIdentity } from "./identity.ts";
 import { RemoteCalls } from "./remote-calls.ts";
 import { RemoteDiscovery } from "./remote-discovery.ts";
 
-const resource = "apiservices.apiregistration.k8s.io";
-const discoveryTimeoutMs = 5000;
+const RESOURCE = "apiservices.apiregistration.k8s.io";
+const DISCOVERY_TIMEOUT_MS = 5000;
 
 /** The user as which this server itself asks. */
 const aggregator: UserInfo = { username: "system:kube-aggregator", groups: ["system:masters"] };
@@ -71,11 +71,11 @@ export function openRemoteApis(registry: Registry, pki: Pki, stopping: AbortSign
   }
 
   async function discover(name: string): Promise<void> {
-    const api = registry.get(resource, "", name);
+    const api = registry.get(RESOURCE, "", name);
     if (!api?.spec.service) return;
     const { group, version } = api.spec;
     const path = `/apis/${group}/${version}`;
-    const signal = withTimeout(stopping, discoveryTimeoutMs);
+    const signal = withTimeout(stopping, DISCOVERY_TIMEOUT_MS);
     const headers = { accept: "application/json", ...identityHeaders(aggregator) };
     const answer = await calls.request(api, { method: "GET", path, headers, signal });
     const body = await readBody(answer);
@@ -84,11 +84,11 @@ export function openRemoteApis(registry: Registry, pki: Pki, stopping: AbortSign
     discovered.note(api, describeResources(group, version, parseJsonText(body)));
   }
 
-  const remotes = () => registry.list(resource).filter(({ spec }) => spec.service);
+  const remotes = () => registry.list(RESOURCE).filter(({ spec }) => spec.service);
 
   return {
     find(group, version) {
-      const api = registry.get(resource, "", `${version}.${group}`);
+      const api = registry.get(RESOURCE, "", `${version}.${group}`);
       return api?.spec.service ? api : undefined;
     },
     isAvailable,

@@ -7,8 +7,8 @@ import { anonymousUser, parseServiceAccount, serviceAccountGroups, type UserInfo
 
 /** Paths that need no token. */
 const publicPaths = ["/healthz", "/livez", "/readyz", "/version", "/version/"];
-const bearer = "bearer ";
-const websocketBearer = "base64url.bearer.authorization.k8s.io.";
+const BEARER = "bearer ";
+const WEBSOCKET_BEARER = "base64url.bearer.authorization.k8s.io.";
 
 /** The user of a request, after impersonation. Throws Unauthorized or Forbidden. */
 export function authenticate(
@@ -39,19 +39,21 @@ const unauthorized = () => new StatusError("Unauthorized", "Unauthorized");
 function bearerToken(headers: IncomingHttpHeaders): string | undefined {
   const { authorization } = headers;
   if (authorization !== undefined) {
-    return authorization.slice(0, bearer.length).toLowerCase() === bearer
-      ? authorization.slice(bearer.length).trim()
+    return authorization.slice(0, BEARER.length).toLowerCase() === BEARER
+      ? authorization.slice(BEARER.length).trim()
       : "";
   }
-  const offered = headers["sec-websocket-protocol"]?.split(",").find((name) => name.trim().startsWith(websocketBearer));
-  return offered && Buffer.from(offered.trim().slice(websocketBearer.length), "base64url").toString();
+  const offered = headers["sec-websocket-protocol"]
+    ?.split(",")
+    .find((name) => name.trim().startsWith(WEBSOCKET_BEARER));
+  return offered && Buffer.from(offered.trim().slice(WEBSOCKET_BEARER.length), "base64url").toString();
 }
 
 /** The headers without the client's token, which only this server may see. */
 export function withoutToken({ authorization: _, ...headers }: IncomingHttpHeaders): IncomingHttpHeaders {
   const { "sec-websocket-protocol": offered, ...others } = headers;
-  if (!offered?.includes(websocketBearer)) return headers;
-  const kept = offered.split(",").filter((name) => !name.trim().startsWith(websocketBearer));
+  if (!offered?.includes(WEBSOCKET_BEARER)) return headers;
+  const kept = offered.split(",").filter((name) => !name.trim().startsWith(WEBSOCKET_BEARER));
   return kept.length === 0 ? others : { ...others, "sec-websocket-protocol": kept.join(",").trim() };
 }
 

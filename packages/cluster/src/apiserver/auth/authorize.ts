@@ -15,11 +15,11 @@ function attributesOf(info: RequestInfo, verb: string): Attributes {
   return { verb, group, resource, subresource, namespace, name: info.name || selectedName(info) };
 }
 
-const exactName = "metadata.name=";
+const EXACT_NAME = "metadata.name=";
 
 /** To list or watch a single object by its name, permission for that name is enough. */
 function selectedName({ verb, query }: RequestInfo): string {
   if (query.size === 0 || (verb !== "list" && verb !== "watch")) return "";
   const selector = query.get("fieldSelector");
-  return selector?.startsWith(exactName) && !selector.includes(",") ? selector.slice(exactName.length) : "";
+  return selector?.startsWith(EXACT_NAME) && !selector.includes(",") ? selector.slice(EXACT_NAME.length) : "";
 }

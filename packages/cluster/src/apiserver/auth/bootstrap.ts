@@ -7,9 +7,9 @@ import type { Registry, Stored } from "../../machinery/types.ts";
 import { defaultClusterRoleBindings, defaultClusterRoles } from "./default-roles.ts";
 import { uncovered } from "./rules.ts";
 
-const roles = "clusterroles.rbac.authorization.k8s.io";
-const autoupdate = "rbac.authorization.kubernetes.io/autoupdate";
-const bindings = "clusterrolebindings.rbac.authorization.k8s.io";
+const ROLES = "clusterroles.rbac.authorization.k8s.io";
+const AUTOUPDATE = "rbac.authorization.kubernetes.io/autoupdate";
+const BINDINGS = "clusterrolebindings.rbac.authorization.k8s.io";
 
 /**
  * Creates the default roles and bindings that are missing. As in Kubernetes, existing roles get the default rules that
@@ -18,22 +18,22 @@ const bindings = "clusterrolebindings.rbac.authorization.k8s.io";
 export async function bootstrapRbac(registry: Registry): Promise<void> {
   await Promise.all([
     ...defaultClusterRoles.map(async (role) => {
-      await unlessPresent(() => registry.create(roles, structuredClone(role)));
+      await unlessPresent(() => registry.create(ROLES, structuredClone(role)));
       await complete(registry, role);
     }),
     ...defaultClusterRoleBindings.map((binding) =>
-      unlessPresent(() => registry.create(bindings, structuredClone(binding))),
+      unlessPresent(() => registry.create(BINDINGS, structuredClone(binding))),
     ),
   ]);
 }
 
 async function complete(registry: Registry, { metadata, rules = [] }: ClusterRole): Promise<void> {
   const name = metadata?.name ?? "";
-  const stored = registry.get(roles, "", name);
-  if (!stored || stored.aggregationRule || stored.metadata.annotations?.[autoupdate] === "false") return;
+  const stored = registry.get(ROLES, "", name);
+  if (!stored || stored.aggregationRule || stored.metadata.annotations?.[AUTOUPDATE] === "false") return;
   const lacking = rules.filter((rule) => uncovered(stored.rules ?? [], [rule]).length > 0);
   if (lacking.length === 0) return;
-  await registry.modify(roles, "", name, (draft) => {
+  await registry.modify(ROLES, "", name, (draft) => {
     draft.rules = [...(draft.rules ?? []), ...structuredClone(lacking)];
   });
 }
@@ -54,12 +54,12 @@ export function aggregateClusterRoles(registry: Registry): () => void {
   let isStopped = false;
   const pass = async () => {
     isPending = false;
-    for (const role of registry.list(roles)) {
+    for (const role of registry.list(ROLES)) {
       if (isStopped || role.aggregationRule === undefined) continue;
       await refresh(registry, role).catch(() => undefined); // tried again with the next change
     }
   };
-  const stop = registry.subscribe(roles, () => {
+  const stop = registry.subscribe(ROLES, () => {
     if (isPending) return;
     isPending = true;
     inNextTurn(pass);
@@ -71,12 +71,12 @@ export function aggregateClusterRoles(registry: Registry): () => void {
 }
 
 async function refresh(registry: Registry, role: Stored<ClusterRole>): Promise<void> {
-  const rules = aggregatedRules(role, registry.list(roles));
+  const rules = aggregatedRules(role, registry.list(ROLES));
   if (isDeepStrictEqual(role.rules ?? [], rules)) return;
   const change = (draft: ClusterRole) => {
     draft.rules = rules;
   };
-  await registry.modify(roles, "", role.metadata.name, change, { fieldManager: "clusterrole-aggregation-controller" });
+  await registry.modify(ROLES, "", role.metadata.name, change, { fieldManager: "clusterrole-aggregation-controller" });
 }
 
 /** The distinct rules of all roles that `role` selects. The roles are sorted by name. */

@@ -5,67 +5,67 @@
  */
 import type { ClusterRole, ClusterRoleBinding, PolicyRule, RoleRef, Subject } from "kubernetes-types/rbac/v1.js";
 import { componentRoles } from "./component-roles.ts";
-import { allVerbs, clusterRole, events, metadata, read, rule, urls, write } from "./role-rules.ts";
+import { ALL_VERBS, clusterRole, events, metadata, READ, rule, urls, WRITE } from "./role-rules.ts";
 
-const rbacGroup = "rbac.authorization.k8s.io";
+const RBAC_GROUP = "rbac.authorization.k8s.io";
 
-const apps =
+const APPS =
   "controllerrevisions daemonsets daemonsets/status deployments deployments/scale deployments/status replicasets replicasets/scale replicasets/status statefulsets statefulsets/scale statefulsets/status";
-const appsWritten =
+const APPS_WRITTEN =
   "daemonsets deployments deployments/rollback deployments/scale replicasets replicasets/scale statefulsets statefulsets/scale";
-const networking = "ingresses ingresses/status networkpolicies";
+const NETWORKING = "ingresses ingresses/status networkpolicies";
 /** This group is no longer served, but Kubernetes still grants it. */
-const extensions =
+const EXTENSIONS =
   "daemonsets daemonsets/status deployments deployments/scale deployments/status ingresses ingresses/status networkpolicies replicasets replicasets/scale replicasets/status replicationcontrollers/scale";
-const extensionsWritten =
+const EXTENSIONS_WRITTEN =
   "daemonsets deployments deployments/rollback deployments/scale ingresses networkpolicies replicasets replicasets/scale replicationcontrollers/scale";
 
 const viewRules: PolicyRule[] = [
   rule(
-    read,
+    READ,
     "core",
     "configmaps endpoints persistentvolumeclaims persistentvolumeclaims/status pods replicationcontrollers replicationcontrollers/scale serviceaccounts services services/status",
   ),
   rule(
-    read,
+    READ,
     "core",
     "bindings events limitranges namespaces/status pods/log pods/status replicationcontrollers/status resourcequotas resourcequotas/status",
   ),
-  rule(read, "core", "namespaces"),
-  rule(read, "discovery.k8s.io", "endpointslices"),
-  rule(read, "apps", apps),
-  rule(read, "autoscaling", "horizontalpodautoscalers horizontalpodautoscalers/status"),
-  rule(read, "batch", "cronjobs cronjobs/status jobs jobs/status"),
-  rule(read, "extensions", extensions),
-  rule(read, "policy", "poddisruptionbudgets poddisruptionbudgets/status"),
-  rule(read, "networking.k8s.io", networking),
-  rule(read, "resource.k8s.io", "resourceclaims resourceclaims/status resourceclaimtemplates"),
+  rule(READ, "core", "namespaces"),
+  rule(READ, "discovery.k8s.io", "endpointslices"),
+  rule(READ, "apps", APPS),
+  rule(READ, "autoscaling", "horizontalpodautoscalers horizontalpodautoscalers/status"),
+  rule(READ, "batch", "cronjobs cronjobs/status jobs jobs/status"),
+  rule(READ, "extensions", EXTENSIONS),
+  rule(READ, "policy", "poddisruptionbudgets poddisruptionbudgets/status"),
+  rule(READ, "networking.k8s.io", NETWORKING),
+  rule(READ, "resource.k8s.io", "resourceclaims resourceclaims/status resourceclaimtemplates"),
 ];
 
 const editRules: PolicyRule[] = [
-  rule(read, "core", "pods/attach pods/exec pods/portforward pods/proxy secrets services/proxy"),
+  rule(READ, "core", "pods/attach pods/exec pods/portforward pods/proxy secrets services/proxy"),
   rule("impersonate", "core", "serviceaccounts"),
-  rule(write, "core", "pods pods/attach pods/exec pods/portforward pods/proxy"),
+  rule(WRITE, "core", "pods pods/attach pods/exec pods/portforward pods/proxy"),
   rule("create", "core", "pods/eviction"),
   rule(
-    write,
+    WRITE,
     "core",
     "configmaps events persistentvolumeclaims replicationcontrollers replicationcontrollers/scale secrets serviceaccounts services services/proxy",
   ),
   rule("create", "core", "serviceaccounts/token"),
-  rule(write, "apps", appsWritten),
-  rule(write, "autoscaling", "horizontalpodautoscalers"),
-  rule(write, "batch", "cronjobs jobs"),
-  rule(write, "extensions", extensionsWritten),
-  rule(write, "policy", "poddisruptionbudgets"),
-  rule(write, "networking.k8s.io", "ingresses networkpolicies"),
-  rule(allVerbs, "coordination.k8s.io", "leases"),
-  rule(write, "resource.k8s.io", "resourceclaims resourceclaimtemplates"),
+  rule(WRITE, "apps", APPS_WRITTEN),
+  rule(WRITE, "autoscaling", "horizontalpodautoscalers"),
+  rule(WRITE, "batch", "cronjobs jobs"),
+  rule(WRITE, "extensions", EXTENSIONS_WRITTEN),
+  rule(WRITE, "policy", "poddisruptionbudgets"),
+  rule(WRITE, "networking.k8s.io", "ingresses networkpolicies"),
+  rule(ALL_VERBS, "coordination.k8s.io", "leases"),
+  rule(WRITE, "resource.k8s.io", "resourceclaims resourceclaimtemplates"),
 ];
 
 const adminRules: PolicyRule[] = [
   rule("create", "authorization.k8s.io", "localsubjectaccessreviews"),
-  rule(allVerbs, rbacGroup, "rolebindings roles"),
+  rule(ALL_VERBS, RBAC_GROUP, "rolebindings roles"),
 ];
 
 const aggregateTo = (role: string) => ({ [`rbac.authorization.k8s.io/aggregate-to-${role}`]: "true" });
@@ -77,7 +77,7 @@ const aggregated = (role: string, rules: PolicyRule[], alsoTo?: string): Cluster
   rules,
 });
 
-const discoveryUrls = "/api /api/* /apis /apis/* /healthz /livez /openapi /openapi/* /readyz /version /version/";
+const DISCOVERY_URLS = "/api /api/* /apis /apis/* /healthz /livez /openapi /openapi/* /readyz /version /version/";
 
 export const defaultClusterRoles: readonly ClusterRole[] = [
   clusterRole("cluster-admin", [rule("*", "*", "*"), { nonResourceURLs: ["*"], verbs: ["*"] }]),
@@ -88,12 +88,12 @@ export const defaultClusterRoles: readonly ClusterRole[] = [
   aggregated("edit", [...editRules, ...viewRules], "admin"),
   aggregated("admin", [...adminRules, ...editRules, ...viewRules]),
   // On other clusters, this role comes with metrics-server.
-  clusterRole("system:aggregated-metrics-reader", [rule(read, "metrics.k8s.io", "pods nodes")], {
+  clusterRole("system:aggregated-metrics-reader", [rule(READ, "metrics.k8s.io", "pods nodes")], {
     ...aggregateTo("view"),
     ...aggregateTo("edit"),
     ...aggregateTo("admin"),
   }),
-  clusterRole("system:discovery", [urls(discoveryUrls)]),
+  clusterRole("system:discovery", [urls(DISCOVERY_URLS)]),
   clusterRole("system:monitoring", [
     urls("/healthz /healthz/* /livez /livez/* /metrics /metrics/slis /readyz /readyz/*"),
     rule("get", "core", "nodes/metrics"),
@@ -108,25 +108,25 @@ export const defaultClusterRoles: readonly ClusterRole[] = [
     rule("create", "authorization.k8s.io", "subjectaccessreviews"),
   ]),
   clusterRole("system:kubelet-api-admin", [
-    rule(read, "core", "nodes"),
+    rule(READ, "core", "nodes"),
     rule("proxy", "core", "nodes"),
     rule("*", "core", "nodes/log nodes/metrics nodes/proxy nodes/stats"),
   ]),
   clusterRole("system:persistent-volume-provisioner", [
     rule("create delete get list watch", "core", "persistentvolumes"),
     rule("get list update watch", "core", "persistentvolumeclaims"),
-    rule(read, "storage.k8s.io", "storageclasses"),
+    rule(READ, "storage.k8s.io", "storageclasses"),
     rule("watch", "core", "events"),
     events,
   ]),
   clusterRole("system:volume-scheduler", [
     rule("get list patch update watch", "core", "persistentvolumes"),
-    rule(read, "storage.k8s.io", "storageclasses"),
+    rule(READ, "storage.k8s.io", "storageclasses"),
     rule("get list patch update watch", "core", "persistentvolumeclaims"),
   ]),
   clusterRole("system:node-proxier", [
     rule("list watch", "core", "endpoints services"),
-    rule(read, "core", "nodes"),
+    rule(READ, "core", "nodes"),
     events,
     rule("list watch", "networking.k8s.io", "servicecidrs"),
     rule("list watch", "discovery.k8s.io", "endpointslices"),
@@ -138,8 +138,8 @@ export const defaultClusterRoles: readonly ClusterRole[] = [
   ...componentRoles,
 ];
 
-const group = (name: string): Subject => ({ apiGroup: rbacGroup, kind: "Group", name });
-const roleRef = (name: string): RoleRef => ({ apiGroup: rbacGroup, kind: "ClusterRole", name });
+const group = (name: string): Subject => ({ apiGroup: RBAC_GROUP, kind: "Group", name });
+const roleRef = (name: string): RoleRef => ({ apiGroup: RBAC_GROUP, kind: "ClusterRole", name });
 const binding = (name: string, ...groups: string[]): ClusterRoleBinding => ({
   metadata: metadata(name),
   roleRef: roleRef(name),

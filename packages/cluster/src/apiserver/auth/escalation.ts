@@ -9,7 +9,7 @@ import type { Rbac } from "./rbac.ts";
 import { uncovered } from "./rules.ts";
 import type { UserInfo } from "./user.ts";
 
-const group = "rbac.authorization.k8s.io";
+const GROUP = "rbac.authorization.k8s.io";
 const roles = ["roles", "clusterroles"];
 const bindings = ["rolebindings", "clusterrolebindings"];
 
@@ -22,7 +22,7 @@ export interface RbacWrite {
 
 /** Throws Forbidden if writing `object` would grant permissions that `user` does not have. */
 export function checkEscalation(rbac: Rbac, user: UserInfo, write: RbacWrite, object: ApiObject): void {
-  if (write.group !== group) return;
+  if (write.group !== GROUP) return;
   if (roles.includes(write.resource))
     checkGrant(rbac, user, write, "escalate", write.resource, write.name, rulesIn(object));
   if (bindings.includes(write.resource)) checkBinding(rbac, user, write, object);
@@ -45,7 +45,8 @@ function checkGrant(
   name: string,
   granted: readonly PolicyRule[],
 ): void {
-  if (rbac.decide(user, { verb, group, resource, subresource: "", namespace: write.namespace, name }).isAllowed) return;
+  if (rbac.decide(user, { verb, group: GROUP, resource, subresource: "", namespace: write.namespace, name }).isAllowed)
+    return;
   const missing = uncovered(rbac.rulesFor(user, write.namespace).rules, granted);
   if (missing.length > 0) throw refusal(user, write, missing);
 }
@@ -55,8 +56,8 @@ const rulesIn = (object: ApiObject): readonly PolicyRule[] => (object.rules as P
 function refusal(user: UserInfo, { resource, name }: RbacWrite, missing: readonly PolicyRule[]): StatusError {
   const who = `user "${user.username}" (groups=${JSON.stringify(user.groups).replaceAll(",", " ")})`;
   const reason = `${who} is attempting to grant RBAC permissions not currently held:\n${missing.map(describe).join("\n")}`;
-  const message = `${resource}.${group} "${name}" is forbidden: ${reason}`;
-  return new StatusError("Forbidden", message, { name, group, kind: resource });
+  const message = `${resource}.${GROUP} "${name}" is forbidden: ${reason}`;
+  return new StatusError("Forbidden", message, { name, group: GROUP, kind: resource });
 }
 
 function describe(rule: PolicyRule): string {

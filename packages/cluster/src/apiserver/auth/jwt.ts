@@ -1,7 +1,7 @@
 /** Signed tokens (RFC 7519). The algorithm is always ES256, so a token's header can't select another one. */
 import { createHash, type JsonWebKey, type KeyObject, sign, verify } from "node:crypto";
 
-const maxTokenBytes = 8 * 1024;
+const MAX_TOKEN_BYTES = 8 * 1024;
 
 const encode = (value: unknown): string => Buffer.from(JSON.stringify(value)).toString("base64url");
 
@@ -36,7 +36,7 @@ export function signJwt(claims: object, key: KeyObject, kid: string): string {
  * audience.
  */
 export function verifyJwt(token: string, key: KeyObject): Record<string, unknown> | undefined {
-  if (token.length > maxTokenBytes) return undefined;
+  if (token.length > MAX_TOKEN_BYTES) return undefined;
   const [header, payload, signature, ...rest] = token.split(".");
   if (!header || !payload || !signature || rest.length > 0) return undefined;
   if (decode(header)?.alg !== "ES256") return undefined;

@@ -34,7 +34,7 @@ export interface Rbac extends Authorizer {
   stop(): void;
 }
 
-const privilegedGroup = "system:masters";
+const PRIVILEGED_GROUP = "system:masters";
 const allowed: Decision = { isAllowed: true, reason: "" };
 const denied: Decision = { isAllowed: false, reason: "" };
 
@@ -64,7 +64,7 @@ export function openRbac(registry: Registry): Rbac {
   }
 
   function decide(user: UserInfo, attributes: Attributes): Decision {
-    if (user.groups.includes(privilegedGroup)) return allowed;
+    if (user.groups.includes(PRIVILEGED_GROUP)) return allowed;
     const namespace = isPath(attributes) ? "" : attributes.namespace;
     const errors: string[] = [];
     for (const grant of index.of(user, namespace)) {

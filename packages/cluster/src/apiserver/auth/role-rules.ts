@@ -23,9 +23,9 @@ export const clusterRole = (name: string, rules: PolicyRule[], labels?: Record<s
   rules,
 });
 
-export const read = "get list watch";
-export const write = "create delete deletecollection patch update";
-export const allVerbs = "create delete deletecollection get list patch update watch";
+export const READ = "get list watch";
+export const WRITE = "create delete deletecollection patch update";
+export const ALL_VERBS = "create delete deletecollection get list patch update watch";
 
 /** Writing events, in both of their API groups. */
 export const events = rule("create patch update", "core events.k8s.io", "events");

@@ -8,9 +8,9 @@ import {
   type ResourceAttributes,
 } from "./attributes.ts";
 
-const any = "*";
+const ANY = "*";
 const has = (values: readonly string[] | undefined, wanted: string): boolean =>
-  values !== undefined && (values.includes(any) || values.includes(wanted));
+  values !== undefined && (values.includes(ANY) || values.includes(wanted));
 
 export const ruleAllows = (rule: PolicyRule, attributes: Attributes): boolean =>
   isPath(attributes) ? allowsPath(rule, attributes) : allowsResource(rule, attributes);
@@ -34,7 +34,7 @@ function allowsPath(rule: PolicyRule, { verb, path }: PathAttributes): boolean {
 }
 
 const urlCovers = (url: string, path: string): boolean =>
-  url === any || url === path || (url.endsWith(any) && path.startsWith(url.slice(0, -1)));
+  url === ANY || url === path || (url.endsWith(ANY) && path.startsWith(url.slice(0, -1)));
 
 /**
  * The parts of `wanted` that `held` does not cover, as one rule per combination. This stops users from granting

@@ -57,8 +57,8 @@ interface VerifiedToken {
   readonly user: UserInfo;
 }
 
-const defaultExpirationSeconds = 3600;
-const maxVerified = 4096;
+const DEFAULT_EXPIRATION_SECONDS = 3600;
+const MAX_VERIFIED = 4096;
 
 export interface TokenDependencies {
   readonly pki: Pki;
@@ -79,7 +79,7 @@ export function openTokens({ pki, registry, clock, domain = "cluster.local" }: T
     if (known !== undefined) return known;
     const claims = verifyJwt(token, pki.tokenPublicKey) as Claims | undefined;
     if (claims === undefined || claims.iss !== issuer) return undefined;
-    if (verified.size >= maxVerified) verified.clear();
+    if (verified.size >= MAX_VERIFIED) verified.clear();
     const entry = { claims, user: userOf(claims) };
     verified.set(token, entry);
     return entry;
@@ -106,7 +106,7 @@ export function openTokens({ pki, registry, clock, domain = "cluster.local" }: T
 }
 
 function claimsFor(registry: Registry, request: TokenRequest, issuer: string, nowSeconds: number) {
-  const { namespace, serviceAccount, audiences = [], expirationSeconds = defaultExpirationSeconds } = request;
+  const { namespace, serviceAccount, audiences = [], expirationSeconds = DEFAULT_EXPIRATION_SECONDS } = request;
   const account = registry.get("serviceaccounts", namespace, serviceAccount);
   if (account === undefined) throw notFound("serviceaccounts", serviceAccount);
   return {

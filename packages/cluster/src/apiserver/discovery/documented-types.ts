@@ -32,22 +32,22 @@ export const readDocumentedType: ReadType = (address) => {
   return declaration === undefined ? undefined : parseType(address, declaration);
 };
 
-const importLine = /^import \{ (\w+) \} from "([^"]+)";$/gm;
-const interfaceOpening = /^export interface (\w+)[^{\n]*\{$/m;
-const leadingComment = /\/\*\*\n((?: \*.*\n)+?) \*\/\nexport /;
-const fieldPattern = /(?:^ {4}\/\*\*\n((?: {5}\* ?.*\n)*?) {5}\*\/\n)?^ {4}"([^"]+)"(\??): (\{[\s\S]*?^ {4}\}|.*);$/gm;
+const IMPORT_LINE = /^import \{ (\w+) \} from "([^"]+)";$/gm;
+const INTERFACE_OPENING = /^export interface (\w+)[^{\n]*\{$/m;
+const LEADING_COMMENT = /\/\*\*\n((?: \*.*\n)+?) \*\/\nexport /;
+const FIELD_PATTERN = /(?:^ {4}\/\*\*\n((?: {5}\* ?.*\n)*?) {5}\*\/\n)?^ {4}"([^"]+)"(\??): (\{[\s\S]*?^ {4}\}|.*);$/gm;
 
 /** Exported for tests. */
 function parseType(address: string, declaration: string): DocumentedType {
   const imports = new Map<string, string>();
-  for (const [, name = "", from = ""] of declaration.matchAll(importLine)) imports.set(name, resolve(address, from));
-  const opening = interfaceOpening.exec(declaration);
-  const description = plainText(leadingComment.exec(declaration)?.[1] ?? "");
+  for (const [, name = "", from = ""] of declaration.matchAll(IMPORT_LINE)) imports.set(name, resolve(address, from));
+  const opening = INTERFACE_OPENING.exec(declaration);
+  const description = plainText(LEADING_COMMENT.exec(declaration)?.[1] ?? "");
   if (opening === null) return { description, addressOf: (name) => imports.get(name) };
   imports.set(opening[1] as string, address);
   const start = opening.index + opening[0].length;
   const body = declaration.slice(start, declaration.indexOf("\n}", start) + 1);
-  const fields = [...body.matchAll(fieldPattern)].map(([, comment = "", name = "", optional, type = ""]) => ({
+  const fields = [...body.matchAll(FIELD_PATTERN)].map(([, comment = "", name = "", optional, type = ""]) => ({
     name,
     description: plainText(comment),
     isRequired: optional !== "?",

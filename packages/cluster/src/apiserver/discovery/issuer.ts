@@ -6,14 +6,14 @@ import type { TLSSocket } from "node:tls";
 import type { ApiContext, Call } from "../context.ts";
 import { sendBytes, sendJson } from "../http/respond.ts";
 
-export const keysPath = "/openid/v1/jwks";
+export const KEYS_PATH = "/openid/v1/jwks";
 
 /** Serves `/.well-known/openid-configuration`. The keys are at the address at which the client reached this server. */
 export function serveIssuer({ tokens }: ApiContext, { request, response }: Call): void {
   const { localAddress, localPort } = request.socket as TLSSocket;
   sendJson(response, 200, {
     issuer: tokens.issuer,
-    jwks_uri: `https://${localAddress}:${localPort}${keysPath}`,
+    jwks_uri: `https://${localAddress}:${localPort}${KEYS_PATH}`,
     response_types_supported: ["id_token"],
     subject_types_supported: ["public"],
     id_token_signing_alg_values_supported: [tokens.verificationKey.alg],

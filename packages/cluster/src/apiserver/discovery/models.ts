@@ -44,9 +44,9 @@ function readModel(name: string): Model | undefined {
   return declaration === undefined || code === undefined ? undefined : parseModel(declaration, code);
 }
 
-const classComment = /\/\*\*\n\* ([^\n]*)\n\*\/\nexport declare class/;
-const propertyLine = /(?: {4}\/\*\*\n {4}\* ([^\n]*)\n {4}\*\/\n)? {4}'([^'\n]+)'(\??):/g;
-const attributeTypes = /attributeTypeMap = (\[[\s\S]*?\n\]);/;
+const CLASS_COMMENT = /\/\*\*\n\* ([^\n]*)\n\*\/\nexport declare class/;
+const PROPERTY_LINE = /(?: {4}\/\*\*\n {4}\* ([^\n]*)\n {4}\*\/\n)? {4}'([^'\n]+)'(\??):/g;
+const ATTRIBUTE_TYPES = /attributeTypeMap = (\[[\s\S]*?\n\]);/;
 
 /**
  * The descriptions, and which fields are optional, come from the declaration; the types come from the code. Exported
@@ -54,13 +54,13 @@ const attributeTypes = /attributeTypeMap = (\[[\s\S]*?\n\]);/;
  */
 function parseModel(declaration: string, code: string): Model {
   const types = new Map(readTypes(code).map((attribute) => [attribute.name, attribute]));
-  const properties = [...declaration.matchAll(propertyLine)].flatMap(([, comment = "", name = "", optional]) => {
+  const properties = [...declaration.matchAll(PROPERTY_LINE)].flatMap(([, comment = "", name = "", optional]) => {
     const attribute = types.get(name);
     if (attribute === undefined) return [];
     const { baseName, type, format } = attribute;
     return [{ name: baseName, description: plainText(comment), isRequired: optional !== "?", type, format }];
   });
-  return { description: plainText(classComment.exec(declaration)?.[1] ?? ""), properties };
+  return { description: plainText(CLASS_COMMENT.exec(declaration)?.[1] ?? ""), properties };
 }
 
 interface Attribute {
@@ -70,6 +70,6 @@ interface Attribute {
   readonly format: string;
 }
 
-const readTypes = (code: string): Attribute[] => JSON.parse(attributeTypes.exec(code)?.[1] ?? "[]") as Attribute[];
+const readTypes = (code: string): Attribute[] => JSON.parse(ATTRIBUTE_TYPES.exec(code)?.[1] ?? "[]") as Attribute[];
 
 const plainText = (comment: string): string => comment.replaceAll("\\'", "'").replaceAll('\\"', '"').trim();

@@ -5,7 +5,7 @@
  */
 import type { IncomingMessage } from "node:http";
 
-export const protoMediaType = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf";
+export const PROTO_MEDIA_TYPE = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf";
 
 /** kubectl writes `@` where the content type of the response has a dot. */
 export const wantsProto = ({ headers }: IncomingMessage): boolean =>

@@ -4,7 +4,7 @@
  */
 
 import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
-import { faultResource } from "../../machinery/fault-spec/api.ts";
+import { FAULT_RESOURCE } from "../../machinery/fault-spec/api.ts";
 import { faultSchema } from "../../machinery/fault-spec/schema.ts";
 import { keyOfResource } from "../../machinery/resources/row.ts";
 import type { Registry } from "../../machinery/types.ts";
@@ -16,8 +16,8 @@ import { serverVersion } from "../version.ts";
 import { groupVersion, servedGroups, withRemote } from "./catalogue.ts";
 import { readDocumentedType as readType } from "./documented-types.ts";
 import { openModels } from "./models.ts";
-import { emptyDocument, protoMediaType, wantsProto } from "./openapi-v2-proto.ts";
-import { type CommonFields, objectMeta, referenceTo, type Schema, schemasFor, typesFor } from "./schemas.ts";
+import { emptyDocument, PROTO_MEDIA_TYPE, wantsProto } from "./openapi-v2-proto.ts";
+import { type CommonFields, OBJECT_META, referenceTo, type Schema, schemasFor, typesFor } from "./schemas.ts";
 
 const info = { title: "Kubernetes", version: serverVersion.gitVersion };
 
@@ -31,7 +31,7 @@ export async function serveOpenApi({ registry, remoteApis }: ApiContext, call: C
   const groups = servedGroups(registry.descriptors());
   if (path === "/openapi/v3") return sendJson(response, 200, index(withRemote(groups, remoteApis.served())));
   if (path === "/openapi/v2" && wantsProto(request))
-    return sendBytes(response, 200, emptyDocument(info), protoMediaType);
+    return sendBytes(response, 200, emptyDocument(info), PROTO_MEDIA_TYPE);
   if (path === "/openapi/v2")
     return sendJson(response, 200, { swagger: "2.0", info, paths: pathsOf(groups.flatMap(allResources), 2) });
   const resources = groups.flatMap(({ group, versions }) =>
@@ -107,7 +107,7 @@ interface Definition {
 }
 
 /** Schemas of Coracle's own kinds, for which there are no models. */
-const ownSchemas: Readonly<Record<string, () => Schema>> = { [faultResource]: faultSchema };
+const ownSchemas: Readonly<Record<string, () => Schema>> = { [FAULT_RESOURCE]: faultSchema };
 
 /** Schemas of custom resources, from their definitions, and of Coracle's own kinds. */
 function customSchemas(registry: Registry, resources: readonly ResourceDescriptor[]): Record<string, Schema> {
@@ -124,9 +124,9 @@ function customSchemas(registry: Registry, resources: readonly ResourceDescripto
       apiVersion: { type: "string", description: apiVersion },
       kind: { type: "string", description: kindText },
       ...(schema.properties as object),
-      metadata: { description: metadata, ...referenceTo(objectMeta) },
+      metadata: { description: metadata, ...referenceTo(OBJECT_META) },
     };
-    Object.assign(schemas, typesFor(readType, [objectMeta]));
+    Object.assign(schemas, typesFor(readType, [OBJECT_META]));
     schemas[`${group.split(".").toReversed().join(".")}.${version}.${kind}`] = {
       ...schema,
       properties,

@@ -7,9 +7,9 @@ export type Schema = Readonly<Record<string, unknown>>;
 /** Descriptions of apiVersion and kind. Every kind has these fields, but the types don't describe them. */
 export type CommonFields = Readonly<Record<string, string>>;
 
-const componentPrefix = "#/components/schemas/";
-const machinery = "@kubernetes-models/apimachinery/";
-const models = "kubernetes-models/";
+const COMPONENT_PREFIX = "#/components/schemas/";
+const MACHINERY = "@kubernetes-models/apimachinery/";
+const MODELS = "kubernetes-models/";
 
 /** The schemas of `resources` and of every type that they refer to, by component name. */
 export function schemasFor(
@@ -46,7 +46,7 @@ export function typesFor(readType: ReadType, addresses: readonly string[]): Reco
 }
 
 /** The type of every object's metadata. */
-export const objectMeta = `${machinery}apis/meta/v1/ObjectMeta`;
+export const OBJECT_META = `${MACHINERY}apis/meta/v1/ObjectMeta`;
 
 /**
  * OpenAPI ignores everything beside a $ref. So the reference is put in an `allOf`, which can have a description beside
@@ -54,7 +54,7 @@ export const objectMeta = `${machinery}apis/meta/v1/ObjectMeta`;
  */
 export const referenceTo = (address: string): Schema => ({ allOf: [plainReference(address)], default: {} });
 
-const plainReference = (address: string): Schema => ({ $ref: `${componentPrefix}${componentName(address)}` });
+const plainReference = (address: string): Schema => ({ $ref: `${COMPONENT_PREFIX}${componentName(address)}` });
 
 const addressOfKind = ({ group, version, kind }: ResourceDescriptor): string =>
   ["kubernetes-models", group, version, kind].filter(Boolean).join("/");
@@ -64,9 +64,9 @@ const addressOfKind = ({ group, version, kind }: ResourceDescriptor): string =>
  * part.
  */
 function componentName(address: string): string {
-  if (address.startsWith(machinery))
-    return `io.k8s.apimachinery.pkg.${address.slice(machinery.length).replaceAll("/", ".")}`;
-  const [kind = "", version = "", group = "core"] = address.slice(models.length).split("/").toReversed();
+  if (address.startsWith(MACHINERY))
+    return `io.k8s.apimachinery.pkg.${address.slice(MACHINERY.length).replaceAll("/", ".")}`;
+  const [kind = "", version = "", group = "core"] = address.slice(MODELS.length).split("/").toReversed();
   if (group === "apiextensions.k8s.io")
     return `io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.${version}.${kind}`;
   return `io.k8s.api.${group.split(".")[0]}.${version}.${kind}`;

@@ -5,19 +5,19 @@ import { parseJsonText } from "../../machinery/json-text.ts";
 import { parseYamlText } from "./yaml-text.ts";
 
 /** The largest body that the API server of Kubernetes accepts. */
-const maxBodyBytes = 3 * 1024 * 1024;
+const MAX_BODY_BYTES = 3 * 1024 * 1024;
 const empty = Buffer.alloc(0);
 
 /** Rejects with RequestEntityTooLarge at the limit, and stops reading. */
 export function readBody(request: IncomingMessage): Promise<Buffer> {
   const declared = Number(request.headers["content-length"] ?? 0);
-  if (declared > maxBodyBytes) return Promise.reject(tooLarge());
+  if (declared > MAX_BODY_BYTES) return Promise.reject(tooLarge());
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
     let sizeBytes = 0;
     request.on("data", (chunk: Buffer) => {
       sizeBytes += chunk.length;
-      if (sizeBytes <= maxBodyBytes) chunks.push(chunk);
+      if (sizeBytes <= MAX_BODY_BYTES) chunks.push(chunk);
       else reject(tooLarge());
     });
     request.on("end", () => resolve(chunks.length === 1 ? (chunks[0] ?? empty) : Buffer.concat(chunks)));
@@ -28,7 +28,7 @@ export function readBody(request: IncomingMessage): Promise<Buffer> {
 }
 
 const tooLarge = () =>
-  new StatusError("RequestEntityTooLarge", `Request entity too large: limit is ${maxBodyBytes}`, {});
+  new StatusError("RequestEntityTooLarge", `Request entity too large: limit is ${MAX_BODY_BYTES}`, {});
 
 export type BodyFormat = "json" | "yaml" | "protobuf";
 
@@ -96,12 +96,12 @@ function unrecognized(body: Buffer, kind: string, reason: string): StatusError {
   return new StatusError("BadRequest", text);
 }
 
-const summaryBytes = 30;
+const SUMMARY_BYTES = 30;
 
 /** The beginning of a body as Kubernetes quotes it: as text if it looks like JSON, otherwise in hexadecimal. */
 function summarize(body: Buffer): string {
   if (body.length === 0) return "<empty>";
   const encoding = body[0] === 0x7b ? "utf8" : "hex";
-  const head = body.subarray(0, summaryBytes).toString(encoding);
-  return body.length > summaryBytes ? `${head} ...` : head;
+  const head = body.subarray(0, SUMMARY_BYTES).toString(encoding);
+  return body.length > SUMMARY_BYTES ? `${head} ...` : head;
 }

@@ -65,8 +65,8 @@ export function closeSoon(socket: Duplex): void {
   // Read what the client still sends. Closing with unread bytes would reset the connection, and the client could lose
   // the response.
   socket.resume();
-  const linger = setTimeout(() => socket.destroy(), lingerMs);
+  const linger = setTimeout(() => socket.destroy(), LINGER_MS);
   socket.once("close", () => clearTimeout(linger));
 }
 
-const lingerMs = 500;
+const LINGER_MS = 500;

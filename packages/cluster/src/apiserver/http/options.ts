@@ -6,7 +6,7 @@ import { isObject } from "../../machinery/json.ts";
 import type { DeleteOptions } from "../../machinery/types.ts";
 import { isTrue } from "./request-info.ts";
 
-const maxManagerLength = 128;
+const MAX_MANAGER_LENGTH = 128;
 
 /** Drops the values that are null or undefined. */
 function present<T extends object>(values: { [K in keyof T]: T[K] | null | undefined }): T {
@@ -70,7 +70,7 @@ export function writeOptions(query: URLSearchParams, userAgent: string | undefin
 /** The field manager of a request that does not name one: the program's name at the start of User-Agent. */
 function managerOf(userAgent: string | undefined): string {
   const name = userAgent?.split("/", 1)[0] ?? "";
-  return name.slice(0, maxManagerLength) || "unknown";
+  return name.slice(0, MAX_MANAGER_LENGTH) || "unknown";
 }
 
 function dryRun(stages: readonly string[], kind: string): true | undefined {

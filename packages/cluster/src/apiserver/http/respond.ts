@@ -8,16 +8,21 @@ import { NoSuchPage } from "./refusals.ts";
 
 const compress = promisify(gzip);
 /** As in Kubernetes: for smaller bodies, compression costs more than it saves. */
-const minCompressedBytes = 128 * 1024;
-const json = "application/json";
-const cacheControl = "no-cache, private";
-const maxWarnings = 64;
+const MIN_COMPRESSED_BYTES = 128 * 1024;
+const JSON_MEDIA_TYPE = "application/json";
+const CACHE_CONTROL = "no-cache, private";
+const MAX_WARNINGS = 64;
 
-export function sendBytes(response: ServerResponse, code: number, bytes: Buffer | string, type = json): void {
+export function sendBytes(
+  response: ServerResponse,
+  code: number,
+  bytes: Buffer | string,
+  type = JSON_MEDIA_TYPE,
+): void {
   if (response.headersSent || response.destroyed) return;
   response.writeHead(code, {
     "Content-Type": type,
-    "Cache-Control": cacheControl,
+    "Cache-Control": CACHE_CONTROL,
     "Content-Length": typeof bytes === "string" ? Buffer.byteLength(bytes) : bytes.length,
   });
   response.end(bytes);
@@ -36,7 +41,7 @@ export async function sendLarge(
   pieces: readonly Buffer[],
 ): Promise<void> {
   const sizeBytes = pieces.reduce((sum, piece) => sum + piece.length, 0);
-  const isWanted = sizeBytes >= minCompressedBytes && request.headers["accept-encoding"]?.includes("gzip");
+  const isWanted = sizeBytes >= MIN_COMPRESSED_BYTES && request.headers["accept-encoding"]?.includes("gzip");
   if (!isWanted) return sendPieces(response, pieces, sizeBytes);
   const compressed = await compress(Buffer.concat(pieces), { level: 1 });
   response.setHeader("Content-Encoding", "gzip");
@@ -47,7 +52,11 @@ export async function sendLarge(
 /** Writes each piece separately, so that pieces which responses share are not copied. */
 function sendPieces(response: ServerResponse, pieces: readonly Buffer[], sizeBytes: number): void {
   if (response.headersSent || response.destroyed) return;
-  response.writeHead(200, { "Content-Type": json, "Cache-Control": cacheControl, "Content-Length": sizeBytes });
+  response.writeHead(200, {
+    "Content-Type": JSON_MEDIA_TYPE,
+    "Cache-Control": CACHE_CONTROL,
+    "Content-Length": sizeBytes,
+  });
   for (const piece of pieces) response.write(piece);
   response.end();
 }
@@ -75,7 +84,7 @@ export function addWarnings(response: ServerResponse, warnings: readonly string[
   if (warnings.length === 0) return;
   const earlier = [response.getHeader("Warning") ?? []].flat().map(String);
   const quoted = warnings.map((text) => `299 - "${escapeQuoted(text)}"`);
-  response.setHeader("Warning", [...earlier, ...quoted].slice(0, maxWarnings));
+  response.setHeader("Warning", [...earlier, ...quoted].slice(0, MAX_WARNINGS));
 }
 
 const escapeQuoted = (text: string): string =>

@@ -15,9 +15,9 @@ export interface Upgrade {
 }
 
 /** Clients have nothing to say here. */
-const maxMessageBytes = 4096;
-const tokenProtocol = "base64url.bearer.authorization.k8s.io.";
-const base64Protocol = "base64.binary.k8s.io";
+const MAX_MESSAGE_BYTES = 4096;
+const TOKEN_PROTOCOL = "base64url.bearer.authorization.k8s.io.";
+const BASE64_PROTOCOL = "base64.binary.k8s.io";
 
 /** The protocol is switched when the handler begins to answer. Before that, errors can be told over HTTP. */
 class WebSocketResponse extends Writable {
@@ -54,9 +54,9 @@ class WebSocketResponse extends Writable {
     if (this.#client !== undefined || this.destroyed) return;
     const server = new WebSocketServer({
       noServer: true,
-      maxPayload: maxMessageBytes,
+      maxPayload: MAX_MESSAGE_BYTES,
       perMessageDeflate: false,
-      handleProtocols: (offered) => [...offered].find((name) => !name.startsWith(tokenProtocol)) ?? false,
+      handleProtocols: (offered) => [...offered].find((name) => !name.startsWith(TOKEN_PROTOCOL)) ?? false,
     });
     const { request, socket, head } = this.#upgrade;
     server.handleUpgrade(request, socket, head, (client) => {
@@ -72,7 +72,7 @@ class WebSocketResponse extends Writable {
       done(); // the handshake was invalid, and the client has been told
       return;
     }
-    const isEncoded = client.protocol === base64Protocol;
+    const isEncoded = client.protocol === BASE64_PROTOCOL;
     client.send(isEncoded ? chunk.toString("base64") : chunk, { binary: !this.#isText && !isEncoded }, done);
   }
 

@@ -8,13 +8,13 @@ import { JsonBoundError, parseJsonText } from "../../machinery/json-text.ts";
  * runs out while the library compiles one of its regular expressions, the whole process ends. So the nesting is checked
  * before parsing.
  */
-const maxNesting = 250;
-const maxAliases = 100;
+const MAX_NESTING = 250;
+const MAX_ALIASES = 100;
 /**
  * The most values that a document may have after its aliases are expanded. No text of the maximum size has more without
  * aliases.
  */
-const maxValues = 2_000_000;
+const MAX_VALUES = 2_000_000;
 
 class YamlTextError extends Error {
   override readonly name = "YamlTextError";
@@ -42,8 +42,8 @@ async function parseAsJson(bytes: Buffer): Promise<unknown> {
 }
 
 async function parseAsYaml(text: string): Promise<unknown> {
-  if (isYamlNestedDeeper(text, maxNesting))
-    throw new YamlTextError(`exceeded max depth: mappings and lists may be nested ${maxNesting} deep`);
+  if (isYamlNestedDeeper(text, MAX_NESTING))
+    throw new YamlTextError(`exceeded max depth: mappings and lists may be nested ${MAX_NESTING} deep`);
   const { parseDocument, isMap, isSeq, isScalar } = await import("yaml");
   // Turn off the library's own check, which compares each key with all keys before it. `duplicateKey` is faster.
   const document = parseDocument(text, { uniqueKeys: false });
@@ -51,8 +51,8 @@ async function parseAsYaml(text: string): Promise<unknown> {
   if (error) throw new YamlTextError(error.message);
   const twice = duplicateKey(document.contents, { isMap, isSeq, isScalar });
   if (twice !== undefined) throw alreadySet(twice);
-  const value: unknown = document.toJS({ maxAliasCount: maxAliases });
-  if (hasMoreValues(value, maxValues)) throw new YamlTextError("document contains excessive aliasing");
+  const value: unknown = document.toJS({ maxAliasCount: MAX_ALIASES });
+  if (hasMoreValues(value, MAX_VALUES)) throw new YamlTextError("document contains excessive aliasing");
   return value;
 }
 
@@ -92,14 +92,14 @@ function hasMoreValues(root: unknown, limit: number): boolean {
  * The indentation of a line, and the markers that begin lists and mappings in it. 300 markers are enough to exceed any
  * limit.
  */
-const indicators = /^( *)((?:[-?:][ \t]+){0,300})/;
+const INDICATORS = /^( *)((?:[-?:][ \t]+){0,300})/;
 
 /** Estimates the depth, but never too low: it also counts brackets in strings, and treats lines of text as mappings. */
 function isYamlNestedDeeper(text: string, limit: number): boolean {
   let open = 0;
   const indents: { readonly column: number; readonly depth: number }[] = [];
   for (const line of lines(text)) {
-    const [head = "", spaces = "", marks = ""] = indicators.exec(line) ?? [];
+    const [head = "", spaces = "", marks = ""] = INDICATORS.exec(line) ?? [];
     if (head.length === line.length && marks === "") continue;
     while ((indents.at(-1)?.column ?? -1) >= spaces.length) indents.pop();
     const depth = (indents.at(-1)?.depth ?? 0) + 1 + marks.replaceAll(/\s/g, "").length;

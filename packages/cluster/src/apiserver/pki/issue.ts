@@ -29,11 +29,11 @@ const oids = {
   clientAuth: "1.3.6.1.5.5.7.3.2",
 };
 
-const authorityName = "coracle-ca";
-const serverName = "kube-apiserver";
-const daySeconds = 24 * 3600;
-const authoritySeconds = 3650 * daySeconds;
-const servingSeconds = 825 * daySeconds;
+const AUTHORITY_NAME = "coracle-ca";
+const SERVER_NAME = "kube-apiserver";
+const DAY_SECONDS = 24 * 3600;
+const AUTHORITY_SECONDS = 3650 * DAY_SECONDS;
+const SERVING_SECONDS = 825 * DAY_SECONDS;
 
 /** The bits of the key usage extension. The highest bit is digitalSignature. */
 const usages = { sign: 0b1000_0000, signCertificates: 0b1000_0110 };
@@ -60,9 +60,9 @@ export function issueAuthority(): KeyedCertificate {
     extension(oids.keyUsage, der.bits(Buffer.from([usages.signCertificates]), 1), true),
     extension(oids.subjectKeyId, der.octets(keyId(publicKey))),
   ];
-  const signer = { name: authorityName, key: privateKey };
+  const signer = { name: AUTHORITY_NAME, key: privateKey };
   return keyed(
-    certificate({ subject: authorityName, seconds: authoritySeconds, publicKey, extensions }, signer),
+    certificate({ subject: AUTHORITY_NAME, seconds: AUTHORITY_SECONDS, publicKey, extensions }, signer),
     privateKey,
   );
 }
@@ -71,7 +71,7 @@ export function issueAuthority(): KeyedCertificate {
 export function issueServingCertificate(
   authority: KeyedCertificate,
   hosts: readonly string[],
-  subject = serverName,
+  subject = SERVER_NAME,
 ): KeyedCertificate {
   const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const issuerKey = new X509Certificate(authority.certificatePem).publicKey;
@@ -82,14 +82,14 @@ export function issueServingCertificate(
     extension(oids.subjectAltName, der.sequence(...hosts.map(alternativeName))),
     extension(oids.authorityKeyId, der.sequence(der.tagged(0x80, keyId(issuerKey)))),
   ];
-  const signer = { name: authorityName, key: createPrivateKey(authority.keyPem) };
-  return keyed(certificate({ subject, seconds: servingSeconds, publicKey, extensions }, signer), privateKey);
+  const signer = { name: AUTHORITY_NAME, key: createPrivateKey(authority.keyPem) };
+  return keyed(certificate({ subject, seconds: SERVING_SECONDS, publicKey, extensions }, signer), privateKey);
 }
 
 /** Issues a client certificate with a new key, for this server itself. */
 export function issueClientPair(authority: KeyedCertificate, subject: string): KeyedCertificate {
   const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
-  const certificatePem = issueClientCertificate(authority, { subject, publicKey }, authoritySeconds);
+  const certificatePem = issueClientCertificate(authority, { subject, publicKey }, AUTHORITY_SECONDS);
   return { certificatePem, keyPem: privateKey.export({ type: "pkcs8", format: "pem" }).toString() };
 }
 
@@ -109,7 +109,7 @@ export function issueClientCertificate(
     extension(oids.extendedKeyUsage, der.sequence(der.oid(oids.clientAuth))),
     extension(oids.authorityKeyId, der.sequence(der.tagged(0x80, keyId(issuerKey)))),
   ];
-  const signer = { name: authorityName, key: createPrivateKey(authority.keyPem) };
+  const signer = { name: AUTHORITY_NAME, key: createPrivateKey(authority.keyPem) };
   return pem(certificate({ subject, seconds, publicKey, extensions }, signer));
 }
 

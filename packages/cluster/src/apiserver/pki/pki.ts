@@ -63,8 +63,8 @@ export interface KeyedCertificate {
   readonly keyPem: string;
 }
 
-const frontProxyName = "front-proxy-client";
-const renewalMarginMs = 30 * 24 * 3600 * 1000;
+const FRONT_PROXY_NAME = "front-proxy-client";
+const RENEWAL_MARGIN_MS = 30 * 24 * 3600 * 1000;
 
 /** The names under which clients inside and outside of the cluster reach the API server. */
 const servingNames = (domain: string): string[] => [
@@ -92,9 +92,9 @@ export async function openPki(options: PkiOptions = {}): Promise<Pki> {
     tokenPublicKey: createPublicKey(tokenKey),
     adminToken,
     frontProxy: {
-      name: frontProxyName,
+      name: FRONT_PROXY_NAME,
       caPem: proxyAuthority.certificatePem,
-      ...issueClientPair(proxyAuthority, frontProxyName),
+      ...issueClientPair(proxyAuthority, FRONT_PROXY_NAME),
     },
     issue: (hosts) => issueServingCertificate(authority, hosts, hosts[0]),
     issueClient: (request, seconds) => issueClientCertificate(authority, request, seconds),
@@ -110,7 +110,7 @@ async function servingCertificate(dir: string | undefined, authority: KeyedCerti
 function serves(kept: KeyedCertificate, authority: KeyedCertificate, hosts: readonly string[]): boolean {
   const certificate = new X509Certificate(kept.certificatePem);
   const covered = hosts.every((host) => (isIP(host) ? certificate.checkIP(host) : certificate.checkHost(host)));
-  const fresh = Date.parse(certificate.validTo) - Date.now() > renewalMarginMs;
+  const fresh = Date.parse(certificate.validTo) - Date.now() > RENEWAL_MARGIN_MS;
   return covered && fresh && certificate.verify(new X509Certificate(authority.certificatePem).publicKey);
 }
 

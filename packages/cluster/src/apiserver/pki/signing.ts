@@ -7,7 +7,7 @@ import { readCertificateRequest } from "../../machinery/kinds/certificate-signin
 import type { Registry, Stored } from "../../machinery/types.ts";
 import type { Pki } from "./pki.ts";
 
-const resource = "certificatesigningrequests.certificates.k8s.io";
+const RESOURCE = "certificatesigningrequests.certificates.k8s.io";
 const signers = ["kubernetes.io/kube-apiserver-client", "kubernetes.io/kube-apiserver-client-kubelet"];
 const MAX_SECONDS = 365 * 24 * 3600;
 
@@ -23,7 +23,7 @@ const isDue = (request: CertificateSigningRequest): boolean =>
 
 /** Follows the requests in `registry`. Returns the stop function. */
 export function signCertificateRequests(registry: Registry, pki: Pki, report: (error: unknown) => void): () => void {
-  return registry.subscribe(resource, ({ type, object }) => {
+  return registry.subscribe(RESOURCE, ({ type, object }) => {
     if (type !== "DELETED" && isDue(object)) void sign(registry, pki, object).catch(report);
   });
 }
@@ -42,7 +42,7 @@ async function sign(
     draft.status = { ...draft.status, certificate: Buffer.from(certificatePem).toString("base64") };
     return undefined;
   };
-  await registry.modify(resource, "", metadata.name, change, {
+  await registry.modify(RESOURCE, "", metadata.name, change, {
     subresource: "status",
     fieldManager: "kube-controller-manager",
   });

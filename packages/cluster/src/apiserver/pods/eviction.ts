@@ -18,9 +18,9 @@ import { refuseTable } from "../http/negotiate.ts";
 import { deleteOptions } from "../http/options.ts";
 import { sendJson } from "../http/respond.ts";
 
-const budgets = "poddisruptionbudgets.policy";
-const maxTracked = 2000;
-const why = "Eviction API: evicting";
+const BUDGETS = "poddisruptionbudgets.policy";
+const MAX_TRACKED = 2000;
+const WHY = "Eviction API: evicting";
 
 export const serveEviction: ResourceHandler = async (context, call, resource) => {
   const { request, response, info } = call;
@@ -47,7 +47,7 @@ async function mark(
   options: DeleteOptions,
 ): Promise<DeleteOptions> {
   const check = (present: Stored<Pod>) => checkPreconditions(resource, present, options);
-  const marked = await markDisrupted(context, pod, "EvictionByEvictionAPI", why, "kube-apiserver", check);
+  const marked = await markDisrupted(context, pod, "EvictionByEvictionAPI", WHY, "kube-apiserver", check);
   const { preconditions } = options;
   if (preconditions?.resourceVersion === undefined || marked === undefined) return options;
   return { ...options, preconditions: { ...preconditions, resourceVersion: marked.metadata.resourceVersion } };
@@ -65,14 +65,14 @@ interface Deps {
 async function spendBudget({ registry, clock }: Deps, pod: Stored<Pod>, isDryRun: boolean): Promise<void> {
   const namespace = pod.metadata.namespace ?? "";
   const matching = registry
-    .list(budgets, { namespace })
+    .list(BUDGETS, { namespace })
     .filter(({ spec }) => matchesSelector(selectorOf(spec?.selector), pod.metadata.labels));
   const [budget, ...others] = matching;
   if (budget === undefined) return;
   if (others.length > 0) throw severalBudgets();
   if (mayIgnore(budget, pod)) return;
   const spend = (draft: PodDisruptionBudget) => takeOne(draft, pod.metadata.name, clock.now());
-  await registry.modify(budgets, namespace, budget.metadata.name, spend, { subresource: "status", dryRun: isDryRun });
+  await registry.modify(BUDGETS, namespace, budget.metadata.name, spend, { subresource: "status", dryRun: isDryRun });
 }
 
 /** Whether the budget can be ignored. Evicting a pod that is not ready does no harm to a healthy application. */
@@ -95,7 +95,7 @@ export function takeOne(budget: PodDisruptionBudget, podName: string, now: numbe
       `The disruption budget ${name} needs ${desiredHealthy} healthy pods and has ${currentHealthy} currently`,
     );
   }
-  if (Object.keys(status.disruptedPods ?? {}).length > maxTracked)
+  if (Object.keys(status.disruptedPods ?? {}).length > MAX_TRACKED)
     throw tooMany("DisruptedPods map too big - too many evictions not confirmed by PDB controller");
   status.disruptionsAllowed -= 1;
   status.disruptedPods = { ...status.disruptedPods, [podName]: timestamp(now) };

@@ -6,10 +6,10 @@ export interface ProxiedPath {
   readonly rest: string;
 }
 
-const proxied = /^(\/api\/v1\/namespaces\/[^/]+\/(?:pods|services)\/[^/]+\/proxy)(.*)$/s;
+const PROXIED = /^(\/api\/v1\/namespaces\/[^/]+\/(?:pods|services)\/[^/]+\/proxy)(.*)$/s;
 
 export function splitProxied(url: string): ProxiedPath {
-  const [, prefix = "", rest = ""] = proxied.exec(url) ?? [];
+  const [, prefix = "", rest = ""] = PROXIED.exec(url) ?? [];
   return { prefix, rest };
 }
 
@@ -31,11 +31,11 @@ export function rootRedirect({ prefix, rest }: ProxiedPath, method: string | und
  */
 export function throughProxy(location: string, prefix: string, hosts: readonly (string | undefined)[]): string {
   const isRelative = !/^(?:[a-z][a-z\d+.-]*:)?\//i.test(location);
-  if (isRelative || !URL.canParse(location, here)) return location;
-  const { host, pathname, search, hash } = new URL(location, here);
-  const isOwn = host === new URL(here).host || hosts.includes(host);
+  if (isRelative || !URL.canParse(location, HERE)) return location;
+  const { host, pathname, search, hash } = new URL(location, HERE);
+  const isOwn = host === new URL(HERE).host || hosts.includes(host);
   return isOwn && !pathname.startsWith(prefix) ? `${prefix}${pathname}${search}${hash}` : location;
 }
 
 /** The base for locations that are only a path. */
-const here = "http://target.invalid";
+const HERE = "http://target.invalid";

@@ -137,8 +137,8 @@ function podTarget(registry: Registry, namespace: string, { name, port }: Wanted
   return { host: pod.status.podIP, port: Number(port) || firstPort(pod) };
 }
 
-const httpPort = 80;
+const HTTP_PORT = 80;
 
 const firstPort = ({ spec }: Pod): number =>
   spec?.containers.flatMap(({ ports = [] }) => ports).find(({ containerPort }) => containerPort)?.containerPort ??
-  httpPort;
+  HTTP_PORT;

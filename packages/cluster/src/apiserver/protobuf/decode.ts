@@ -9,7 +9,7 @@ import { type RawField, readFields, WireError } from "./reader.ts";
 import { messageOf, messageOfKind, type WireField } from "./schema.ts";
 
 const magic = Buffer.from("k8s\0");
-const maxDepth = 64;
+const MAX_DEPTH = 64;
 
 /** Decodes a body in Kubernetes' envelope (`k8s\0` and a runtime.Unknown). Throws WireError. */
 export function decodeProtobuf(body: Buffer): JsonObject {
@@ -32,7 +32,7 @@ const bytesOf = (value: number | Buffer | undefined): Buffer => {
 };
 
 function decodeMessage(name: string, bytes: Buffer, depth: number): JsonObject {
-  if (depth > maxDepth) throw new WireError("messages are nested too deep");
+  if (depth > MAX_DEPTH) throw new WireError("messages are nested too deep");
   const schema = messageOf(name);
   const object: JsonObject = {};
   for (const raw of readFields(bytes)) {

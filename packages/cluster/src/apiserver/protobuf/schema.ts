@@ -1,5 +1,5 @@
 /** The wire schema. Each message is parsed when it is first needed. */
-import { wireSchema } from "./wire-schema.ts";
+import { WIRE_SCHEMA } from "./wire-schema.ts";
 
 export type ScalarCode = "s" | "i" | "b" | "y" | "d";
 
@@ -33,17 +33,17 @@ export function messageOf(name: string): WireMessage | undefined {
 }
 
 function readLines(): void {
-  for (const line of wireSchema.trim().split("\n")) {
+  for (const line of WIRE_SCHEMA.trim().split("\n")) {
     const colon = line.indexOf(":");
     lines.set(line.slice(0, colon), line.slice(colon + 1).trim());
   }
 }
 
-const flags = "?~*%";
+const FLAGS = "?~*%";
 
 function parseField(text: string): [number, WireField] {
   const [number, name = "", code = ""] = text.split(" ");
-  const start = [...code].findIndex((character) => !flags.includes(character));
+  const start = [...code].findIndex((character) => !FLAGS.includes(character));
   const present = code.slice(0, start);
   const type = code.slice(start);
   return [

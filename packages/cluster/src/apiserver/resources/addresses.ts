@@ -4,7 +4,7 @@ import { isStatus } from "../../machinery/errors.ts";
 import { isOwnAddress, ownAddressLabels } from "../../machinery/kinds/service/addresses.ts";
 import type { ApiObject, Registry, Stored } from "../../machinery/types.ts";
 
-const resource = "ipaddresses.networking.k8s.io";
+const RESOURCE = "ipaddresses.networking.k8s.io";
 
 const addressOf = (service: Service | undefined): string | undefined => {
   const { clusterIP } = service?.spec ?? {};
@@ -30,14 +30,14 @@ export function recordAddresses(registry: Registry, report: (error: unknown) => 
     const before = type === "DELETED" ? addressOf(object) : addressOf(previous);
     const after = type === "DELETED" ? undefined : addressOf(object);
     if (before === after) return;
-    if (before) void run(registry.delete(resource, "", before));
-    if (after) void run(registry.create(resource, recordOf(after, object)));
+    if (before) void run(registry.delete(RESOURCE, "", before));
+    if (after) void run(registry.create(RESOURCE, recordOf(after, object)));
   });
   // A Service may have gone just before the last stop.
   const used = new Set(registry.list("services").map(addressOf));
-  for (const address of registry.list(resource))
+  for (const address of registry.list(RESOURCE))
     if (isOwnAddress(address) && !used.has(address.metadata.name))
-      void run(registry.delete(resource, "", address.metadata.name));
+      void run(registry.delete(RESOURCE, "", address.metadata.name));
   return () => {
     isStopped = true;
     unsubscribe();

@@ -7,22 +7,22 @@ import type { MetricSpec, HorizontalPodAutoscaler as V2 } from "kubernetes-types
 import type { ApiObject, Stored } from "../../machinery/types.ts";
 import { convertedResource } from "./converted.ts";
 
-const apiVersion = "autoscaling/v1";
-const kind = "HorizontalPodAutoscaler";
-const plural = "horizontalpodautoscalers";
+const API_VERSION = "autoscaling/v1";
+const KIND = "HorizontalPodAutoscaler";
+const PLURAL = "horizontalpodautoscalers";
 
 export const autoscalingV1 = convertedResource(
   {
     group: "autoscaling",
     version: "v1",
-    kind,
-    plural,
+    kind: KIND,
+    plural: PLURAL,
     singular: "horizontalpodautoscaler",
     shortNames: ["hpa"],
     categories: ["all"],
   },
   {
-    stored: { group: "autoscaling", version: "v2", plural },
+    stored: { group: "autoscaling", version: "v2", plural: PLURAL },
     toServed: toV1,
     toStored: (body) => toV2(body as V1),
   },
@@ -37,7 +37,7 @@ function toV2({ metadata, spec }: V1): ApiObject {
       : [{ type: "Resource", resource: { name: "cpu", target: { type: "Utilization", averageUtilization: percent } } }];
   return {
     apiVersion: "autoscaling/v2",
-    kind,
+    kind: KIND,
     ...(metadata && { metadata }),
     spec: { ...rest, ...(metrics.length > 0 && { metrics }) },
   };
@@ -51,8 +51,8 @@ function toV1(object: Stored<ApiObject>): V1 {
     .averageUtilization;
   const { scaleTargetRef, minReplicas, maxReplicas = 0 } = spec ?? {};
   return {
-    kind,
-    apiVersion,
+    kind: KIND,
+    apiVersion: API_VERSION,
     ...(metadata && { metadata }),
     spec: {
       maxReplicas,

@@ -4,14 +4,14 @@ import type { Event as V1Event } from "kubernetes-types/events/v1.js";
 import type { ApiObject, Stored } from "../../machinery/types.ts";
 import { convertedResource } from "./converted.ts";
 
-const apiVersion = "events.k8s.io/v1";
-const kind = "Event";
+const API_VERSION = "events.k8s.io/v1";
+const KIND = "Event";
 
 export const eventsV1 = convertedResource(
   {
     group: "events.k8s.io",
     version: "v1",
-    kind,
+    kind: KIND,
     plural: "events",
     singular: "event",
     shortNames: ["ev"],
@@ -30,8 +30,8 @@ function toV1(event: Stored<Event>): V1Event {
   const { reportingComponent, reportingInstance, eventTime, ...same } = rest;
   return {
     ...same,
-    kind,
-    apiVersion,
+    kind: KIND,
+    apiVersion: API_VERSION,
     metadata,
     eventTime: eventTime ?? (null as never),
     regarding: involvedObject,
@@ -51,7 +51,7 @@ function toCore(event: V1Event): ApiObject {
   const { deprecatedFirstTimestamp, deprecatedLastTimestamp, ...same } = rest;
   return {
     ...same,
-    kind,
+    kind: KIND,
     apiVersion: "v1",
     involvedObject: regarding ?? {},
     ...(note && { message: note }),

@@ -10,14 +10,14 @@ import type { VirtualResource } from "../handler.ts";
 import { listOptions } from "../http/options.ts";
 import { sendJson } from "../http/respond.ts";
 
-const group = "metrics.k8s.io";
-const version = "v1beta1";
-const apiVersion = `${group}/${version}`;
-const window = "15s";
+const GROUP = "metrics.k8s.io";
+const VERSION = "v1beta1";
+const API_VERSION = `${GROUP}/${VERSION}`;
+const WINDOW = "15s";
 
 const traits = {
-  group,
-  version,
+  group: GROUP,
+  version: VERSION,
   singular: "",
   shortNames: [],
   categories: [],
@@ -61,7 +61,7 @@ async function podMetrics({ kubelet, clock }: ApiContext, pod: Stored<Pod>) {
   const containers = usage.map((container) => ({ name: container.name, usage: quantities(container) }));
   return {
     kind: "PodMetrics",
-    apiVersion,
+    apiVersion: API_VERSION,
     metadata: metadata(clock.now(), name, namespace, labels),
     ...measured(clock.now()),
     containers,
@@ -90,7 +90,7 @@ async function nodeMetrics({ registry, kubelet, clock }: ApiContext, node: strin
   const labels = registry.get("nodes", "", node)?.metadata.labels;
   return {
     kind: "NodeMetrics",
-    apiVersion,
+    apiVersion: API_VERSION,
     metadata: metadata(clock.now(), node, undefined, labels),
     ...measured(clock.now()),
     usage: quantities(total),
@@ -106,7 +106,7 @@ function sendList(
   const present = items.filter((item) => item !== undefined);
   sendJson(response, 200, {
     kind,
-    apiVersion,
+    apiVersion: API_VERSION,
     metadata: { resourceVersion: registry.resourceVersion },
     items: present,
   });
@@ -117,7 +117,7 @@ const quantities = ({ cpuNanoCores, memoryBytes }: Omit<ContainerUsage, "name">)
   memory: `${Math.round(memoryBytes / 1024)}Ki`,
 });
 
-const measured = (now: number) => ({ timestamp: timestamp(now), window });
+const measured = (now: number) => ({ timestamp: timestamp(now), window: WINDOW });
 
 const metadata = (now: number, name: string, namespace?: string, labels?: Record<string, string>) => ({
   name,
@@ -127,4 +127,4 @@ const metadata = (now: number, name: string, namespace?: string, labels?: Record
 });
 
 const missing = (kind: string, name: string) =>
-  new StatusError("NotFound", `${kind}.${group} "${name}" not found`, { name, group, kind });
+  new StatusError("NotFound", `${kind}.${GROUP} "${name}" not found`, { name, group: GROUP, kind });

@@ -5,10 +5,10 @@ import { parseBody, readBody } from "../http/body.ts";
 import { refuseTable } from "../http/negotiate.ts";
 import { sendJson } from "../http/respond.ts";
 
-const minExpirationSeconds = 600;
-const maxExpirationSeconds = 2 ** 32;
-const defaultExpirationSeconds = 3600;
-const apiVersion = "authentication.k8s.io/v1";
+const MIN_EXPIRATION_SECONDS = 600;
+const MAX_EXPIRATION_SECONDS = 2 ** 32;
+const DEFAULT_EXPIRATION_SECONDS = 3600;
+const API_VERSION = "authentication.k8s.io/v1";
 
 /** Handles POST of a service account's `token`: issues a token for the account. */
 export const serveTokenRequest: ResourceHandler = async (context, call, resource) => {
@@ -21,7 +21,7 @@ export const serveTokenRequest: ResourceHandler = async (context, call, resource
     "TokenRequest",
   )) as ApiObject | null;
   const spec = body?.spec ?? {};
-  const expirationSeconds = spec.expirationSeconds ?? defaultExpirationSeconds;
+  const expirationSeconds = spec.expirationSeconds ?? DEFAULT_EXPIRATION_SECONDS;
   checkExpiration(expirationSeconds);
   const bound = spec.boundObjectRef;
   const { token, expiresAt } = await context.tokens.issueToken({
@@ -33,7 +33,7 @@ export const serveTokenRequest: ResourceHandler = async (context, call, resource
   });
   sendJson(response, 201, {
     kind: "TokenRequest",
-    apiVersion,
+    apiVersion: API_VERSION,
     metadata: { name: info.name, namespace: info.namespace, creationTimestamp: account.metadata.creationTimestamp },
     spec: { audiences: spec.audiences ?? [context.tokens.issuer], expirationSeconds, boundObjectRef: bound ?? null },
     status: { token, expirationTimestamp: expiresAt },
@@ -41,9 +41,9 @@ export const serveTokenRequest: ResourceHandler = async (context, call, resource
 };
 
 function checkExpiration(seconds: number): void {
-  if (seconds >= minExpirationSeconds && seconds <= maxExpirationSeconds) return;
+  if (seconds >= MIN_EXPIRATION_SECONDS && seconds <= MAX_EXPIRATION_SECONDS) return;
   const why =
-    seconds < minExpirationSeconds
+    seconds < MIN_EXPIRATION_SECONDS
       ? "may not specify a duration less than 10 minutes"
       : "may not specify a duration larger than 2^32 seconds";
   const field = "spec.expirationSeconds";

@@ -1,5 +1,5 @@
 /**
- * Watch streams: one line of JSON per event in a chunked response. If a client reads too slowly and `maxBacklogBytes`
+ * Watch streams: one line of JSON per event in a chunked response. If a client reads too slowly and `MAX_BACKLOG_BYTES`
  * are waiting for it, its watch is ended. It then lists and watches again, as every Kubernetes client does.
  */
 import type { ServerResponse } from "node:http";
@@ -12,8 +12,8 @@ import type { ApiContext, Call } from "../context.ts";
 import { integer, watchOptions } from "../http/options.ts";
 import { eventBytes } from "../http/serialize.ts";
 
-const maxBacklogBytes = 8 * 1024 * 1024;
-const minTimeoutSeconds = 1800;
+const MAX_BACKLOG_BYTES = 8 * 1024 * 1024;
+const MIN_TIMEOUT_SECONDS = 1800;
 
 /** Converts an object to the form that the client asked for. If undefined, objects are sent unchanged. */
 export type ObjectForm = (object: Stored<ApiObject>) => unknown;
@@ -22,7 +22,7 @@ export type ObjectForm = (object: Stored<ApiObject>) => unknown;
 export function serveWatch(context: ApiContext, call: Call, resource: ResourceDescriptor, form?: ObjectForm): void {
   const { query, namespace } = call.info;
   const options = watchOptions(query, namespace);
-  const timeoutSeconds = integer(query, "timeoutSeconds") || minTimeoutSeconds * (1 + Math.random());
+  const timeoutSeconds = integer(query, "timeoutSeconds") || MIN_TIMEOUT_SECONDS * (1 + Math.random());
   const { response } = call;
   const stream = new WatchStream(context.registry, response, resource, form);
   response.setHeader("Content-Type", "application/json");
@@ -125,7 +125,7 @@ class WatchStream {
   #write(line: Buffer | string): void {
     const response = this.#response;
     if (response.writableEnded || response.destroyed) return;
-    if (this.#isLive && response.writableLength > maxBacklogBytes) response.destroy();
+    if (this.#isLive && response.writableLength > MAX_BACKLOG_BYTES) response.destroy();
     else response.write(line);
   }
 }

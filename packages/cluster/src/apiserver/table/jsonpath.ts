@@ -2,7 +2,7 @@
 
 type Step = (value: unknown) => unknown[];
 
-const maxCached = 512;
+const MAX_CACHED = 512;
 const compiled = new Map<string, readonly Step[]>();
 
 /** All values at `path`. Empty if there are none, or if the path is not supported. */
@@ -18,18 +18,18 @@ export function readJsonPath(value: unknown, path: string): unknown[] {
 function stepsOf(path: string): readonly Step[] {
   const known = compiled.get(path);
   if (known !== undefined) return known;
-  if (compiled.size >= maxCached) compiled.clear();
+  if (compiled.size >= MAX_CACHED) compiled.clear();
   const steps = compile(path);
   compiled.set(path, steps);
   return steps;
 }
 
-const token =
+const TOKEN =
   /\.?\[\?\(@((?:\.[\w-]+)+)\s*==\s*["']([^"']*)["']\)\]|\.?\[["']([^"']+)["']\]|\.?\[(\d+)\]|\.?\[\*\]|\.((?:[\w-]|\\.)+)/y;
 
 function compile(path: string): readonly Step[] {
   const steps: Step[] = [];
-  const scanner = new RegExp(token); // own `lastIndex`: compiling a filter calls this function again
+  const scanner = new RegExp(TOKEN); // own `lastIndex`: compiling a filter calls this function again
   while (scanner.lastIndex < path.length) {
     const match = scanner.exec(path);
     if (match === null) return [() => []];

@@ -39,7 +39,7 @@ export function serviceAccountController(context: ControllerContext): Controller
   };
 }
 
-const rootCertificates = "kube-root-ca.crt";
+const ROOT_CERTIFICATES = "kube-root-ca.crt";
 
 export function rootCertificatesController(context: ControllerContext): Controller {
   const { registry, caPem } = context;
@@ -61,7 +61,7 @@ export function rootCertificatesController(context: ControllerContext): Controll
 
   return {
     name: "root-ca-certificate-publisher",
-    watches: [watchNamespaces(rootCertificates), watchNamed("configmaps", rootCertificates)],
+    watches: [watchNamespaces(ROOT_CERTIFICATES), watchNamed("configmaps", ROOT_CERTIFICATES)],
     reconcile,
   };
 }

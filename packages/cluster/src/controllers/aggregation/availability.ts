@@ -7,9 +7,9 @@ import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";
 import { type Watch, watch, watchSelf } from "../harness/watch.ts";
 
-const resource = "apiservices.apiregistration.k8s.io";
-const slices = "endpointslices.discovery.k8s.io";
-const nameLabel = "kubernetes.io/service-name";
+const RESOURCE = "apiservices.apiregistration.k8s.io";
+const SLICES = "endpointslices.discovery.k8s.io";
+const NAME_LABEL = "kubernetes.io/service-name";
 
 /** How soon a server is asked again if it answered, and if it did not. */
 const againMs = { answered: 30_000, silent: 2_000 };
@@ -17,16 +17,16 @@ const againMs = { answered: 30_000, silent: 2_000 };
 export function apiServiceController({ registry, clock, options }: ControllerContext): Controller {
   return {
     name: "apiservice-availability-controller",
-    watches: [watchSelf(resource), watchServing("services", nameOf), watchServing(slices, ownerOf)],
+    watches: [watchSelf(RESOURCE), watchServing("services", nameOf), watchServing(SLICES, ownerOf)],
     async reconcile({ name }) {
-      const api = registry.get(resource, "", name);
+      const api = registry.get(RESOURCE, "", name);
       if (!api?.spec.service) return undefined;
       const problem = problemOf(registry, api.spec.service) ?? (await silenceOf(name, options.discoverApi));
       const condition = { type: "Available", status: problem ? "False" : "True", ...(problem ?? passed) };
       const change = (draft: ApiObject) => {
         draft.status = { ...draft.status, conditions: withCondition(draft.status?.conditions, condition, clock.now()) };
       };
-      await registry.modify(resource, "", name, change, { subresource: "status" });
+      await registry.modify(RESOURCE, "", name, change, { subresource: "status" });
       return problem ? againMs.silent : againMs.answered;
     },
   };
@@ -46,7 +46,7 @@ function problemOf(registry: ApiRegistry, { namespace, name, port }: ApiObject):
   if (!service) return { reason: "ServiceNotFound", message: `${what} is not present` };
   const found = (service.spec?.ports ?? []).find((each) => each.port === port);
   if (!found) return { reason: "ServicePortError", message: `${what} is not listening on port ${port}` };
-  const all = registry.list(slices, { namespace, labels: { [nameLabel]: name } });
+  const all = registry.list(SLICES, { namespace, labels: { [NAME_LABEL]: name } });
   if (all.some((slice) => hasReady(slice, found.name ?? ""))) return undefined;
   const message = `endpointslices for ${what} have no addresses with port name ${JSON.stringify(found.name ?? "")}`;
   return { reason: "MissingEndpoints", message };
@@ -66,10 +66,10 @@ async function silenceOf(name: string, discover: ((name: string) => Promise<void
 }
 
 const nameOf = ({ metadata }: ApiObject): string | undefined => metadata?.name;
-const ownerOf = ({ metadata }: EndpointSlice): string | undefined => metadata?.labels?.[nameLabel];
+const ownerOf = ({ metadata }: EndpointSlice): string | undefined => metadata?.labels?.[NAME_LABEL];
 
 /** Reports the APIServices whose Service is the changed object, or is named by it. */
-const watchServing = <R extends "services" | typeof slices>(
+const watchServing = <R extends "services" | typeof SLICES>(
   kind: R,
   serviceOf: (object: never) => string | undefined,
 ): Watch =>
@@ -77,7 +77,7 @@ const watchServing = <R extends "services" | typeof slices>(
     const { namespace } = object.metadata;
     const name = serviceOf(object as never);
     return registry
-      .list(resource)
+      .list(RESOURCE)
       .filter(({ spec }) => spec.service?.namespace === namespace && spec.service?.name === name)
       .map(({ metadata }) => `/${metadata.name}`);
   });

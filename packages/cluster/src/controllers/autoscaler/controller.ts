@@ -10,9 +10,9 @@ import { selects } from "../harness/selectors.ts";
 import { formatKey, keyOf, type ObjectKey, type Watch } from "../harness/watch.ts";
 import { isMeasured, type Measurement, measure, type Sample, type Unmeasured } from "./measure.ts";
 import { type Memory, recall, recommend } from "./recommend.ts";
-import { name, type Report, reportOf, type Scaler } from "./report.ts";
+import { NAME, type Report, reportOf, type Scaler } from "./report.ts";
 
-const resource = "horizontalpodautoscalers.autoscaling";
+const RESOURCE = "horizontalpodautoscalers.autoscaling";
 
 /** The kinds that can be scaled. */
 const targets: Readonly<Record<string, string>> = {
@@ -37,7 +37,7 @@ interface Evaluation {
  */
 export function autoscalerController(context: ControllerContext): Controller {
   const autoscaler = new Autoscaler(context);
-  return { name, watches: [watchScalers], reconcile: (key) => autoscaler.reconcile(key) };
+  return { name: NAME, watches: [watchScalers], reconcile: (key) => autoscaler.reconcile(key) };
 }
 
 class Autoscaler {
@@ -50,7 +50,7 @@ class Autoscaler {
 
   async reconcile(objectKey: ObjectKey): Promise<number | undefined> {
     const key = formatKey(objectKey);
-    const scaler = this.#context.registry.get<string>(resource, objectKey.namespace, objectKey.name) as
+    const scaler = this.#context.registry.get<string>(RESOURCE, objectKey.namespace, objectKey.name) as
       | Scaler
       | undefined;
     if (!scaler) {
@@ -101,7 +101,7 @@ class Autoscaler {
       const target = this.#targetOf(scaler);
       return target !== undefined && samples.some(({ pod }) => selects(target.spec?.selector, pod.metadata?.labels));
     };
-    return (this.#context.registry.list<string>(resource, { namespace }) as readonly unknown[] as readonly Scaler[])
+    return (this.#context.registry.list<string>(RESOURCE, { namespace }) as readonly unknown[] as readonly Scaler[])
       .filter(controls)
       .map(({ metadata }) => `${namespace}/${metadata.name}`);
   }
@@ -180,8 +180,8 @@ class Autoscaler {
     const change = (draft: ApiObject) => {
       draft.status = { desiredReplicas: 0, ...draft.status, ...status };
     };
-    const write = { subresource: "status", fieldManager: name } as const;
-    await this.#context.registry.modify<string>(resource, metadata.namespace ?? "", metadata.name, change, write);
+    const write = { subresource: "status", fieldManager: NAME } as const;
+    await this.#context.registry.modify<string>(RESOURCE, metadata.namespace ?? "", metadata.name, change, write);
   }
 }
 
@@ -204,6 +204,6 @@ const changed = (memory: Memory, change: number, atMs: number): Memory =>
 
 /** Reacts to new, changed and removed autoscalers, but not to changes of their status. */
 const watchScalers: Watch = (registry, add) =>
-  registry.subscribe<string>(resource, ({ type, object, previous }) => {
+  registry.subscribe<string>(RESOURCE, ({ type, object, previous }) => {
     if (type !== "MODIFIED" || !jsonEqual(object.spec, previous?.spec)) add(keyOf(object));
   });

@@ -31,7 +31,7 @@ export type Measurement = Measured | Unmeasured;
 export const isMeasured = (measurement: Measurement): measurement is Measured => "replicas" in measurement;
 
 /** If usage is within a tenth of the target, nothing changes. */
-const tolerance = 0.1;
+const TOLERANCE = 0.1;
 
 interface Unit {
   /** In the same unit as `requested`. */
@@ -105,7 +105,7 @@ export function measure(metric: MetricSpec, samples: readonly Sample[], replicas
   const groups = grouped(samples, resource, now);
   if (groups.measured.length === 0) {
     const isSilent = groups.starting.every(({ usage }) => usage === undefined);
-    return { failure: wordFailure(target, isSilent ? noMetrics(resource) : noneReady) };
+    return { failure: wordFailure(target, isSilent ? noMetrics(resource) : NONE_READY) };
   }
   if (utilization === undefined) return byValue(target, groups, replicas);
   const lacking = samples.find(({ pod }) => isActive(pod) && requestOf(pod, resource, target.unit) === undefined);
@@ -118,7 +118,7 @@ const wordFailure = ({ resource, utilization }: Target, why: string) =>
     ? `failed to get ${resource} usage: ${why}`
     : `failed to get ${resource} utilization: ${why}`;
 
-const noneReady = "did not receive metrics for targeted pods (pods might be unready)";
+const NONE_READY = "did not receive metrics for targeted pods (pods might be unready)";
 
 const missingRequest = (resource: string, { spec, metadata }: Pod) =>
   `missing request for ${resource} in container ${spec?.containers[0]?.name} of Pod ${metadata?.name}`;
@@ -180,4 +180,4 @@ function replicasFor(ratio: number, { measured, missing, starting }: Groups, rep
 }
 
 const scaleBy = (ratio: number, count: number, replicas: number) =>
-  Math.abs(ratio - 1) <= tolerance ? replicas : Math.ceil(Number((ratio * count).toFixed(6)));
+  Math.abs(ratio - 1) <= TOLERANCE ? replicas : Math.ceil(Number((ratio * count).toFixed(6)));

@@ -5,7 +5,7 @@ import type {
   HPAScalingPolicy,
   HPAScalingRules,
 } from "kubernetes-types/autoscaling/v2.js";
-import { secondMs } from "../../machinery/time.ts";
+import { SECOND_MS } from "../../machinery/time.ts";
 
 export interface Sample {
   readonly atMs: number;
@@ -68,7 +68,7 @@ function stabilize(
 ): number {
   const within = ({ stabilizationWindowSeconds = 0 }: HPAScalingRules) =>
     recommendations
-      .filter(({ atMs }) => now - atMs < stabilizationWindowSeconds * secondMs)
+      .filter(({ atMs }) => now - atMs < stabilizationWindowSeconds * SECOND_MS)
       .map(({ replicas }) => replicas);
   const lowest = Math.min(wanted, ...within(rules.up));
   const highest = Math.max(wanted, ...within(rules.down));
@@ -85,7 +85,7 @@ function permitted(
   if (rules.selectPolicy === "Disabled") return current;
   const bounds = (rules.policies ?? []).map((policy) => {
     const recent = changes.filter(
-      ({ atMs, replicas }) => now - atMs < policy.periodSeconds * secondMs && replicas * direction > 0,
+      ({ atMs, replicas }) => now - atMs < policy.periodSeconds * SECOND_MS && replicas * direction > 0,
     );
     const start = current - recent.reduce((sum, { replicas }) => sum + replicas, 0);
     return boundOf(policy, start, direction);

@@ -5,7 +5,7 @@ import { withCondition } from "../harness/conditions.ts";
 import type { ControllerContext } from "../harness/context.ts";
 import type { Recommendation } from "./recommend.ts";
 
-export const name = "horizontal-pod-autoscaler";
+export const NAME = "horizontal-pod-autoscaler";
 
 export type Scaler = Stored<HorizontalPodAutoscaler>;
 
@@ -40,7 +40,7 @@ export function reportOf({ clock, record }: Pick<ControllerContext, "clock" | "r
   const setCondition = (type: string, status: "True" | "False", reason: string, message: string): void => {
     conditions = withCondition(conditions, { type, status, reason, message }, clock.now());
   };
-  const warn = (reason: string, message: string): void => record(scaler, "Warning", reason, message, name);
+  const warn = (reason: string, message: string): void => record(scaler, "Warning", reason, message, NAME);
   return {
     noTarget() {
       const { kind, name: target } = scaler.spec!.scaleTargetRef;
@@ -88,7 +88,7 @@ export function reportOf({ clock, record }: Pick<ControllerContext, "clock" | "r
     rescaled(replicas, cause) {
       const message = `the HPA controller was able to update the target scale to ${replicas}`;
       setCondition("AbleToScale", "True", "SucceededRescale", message);
-      record(scaler, "Normal", "SuccessfulRescale", `New size: ${replicas}; reason: ${cause}`, name);
+      record(scaler, "Normal", "SuccessfulRescale", `New size: ${replicas}; reason: ${cause}`, NAME);
     },
     conditions: () => conditions,
   };

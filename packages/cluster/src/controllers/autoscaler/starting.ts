@@ -3,15 +3,15 @@
  * autoscaler, with its defaults.
  */
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { parseTime, secondMs } from "../../machinery/time.ts";
+import { parseTime, SECOND_MS } from "../../machinery/time.ts";
 import { podCondition } from "../harness/pods.ts";
 
 /** Kubernetes' `--horizontal-pod-autoscaler-cpu-initialization-period`. */
-const initializationMs = 300 * secondMs;
+const INITIALIZATION_MS = 300 * SECOND_MS;
 /** Kubernetes' `--horizontal-pod-autoscaler-initial-readiness-delay`. */
-const readinessDelayMs = 30 * secondMs;
+const READINESS_DELAY_MS = 30 * SECOND_MS;
 /** The time that a sample of the metrics API covers (its `window`). */
-const sampleWindowMs = 15 * secondMs;
+const SAMPLE_WINDOW_MS = 15 * SECOND_MS;
 
 export function isStarting(pod: Pod, now: number): boolean {
   const ready = podCondition(pod, "Ready");
@@ -20,7 +20,7 @@ export function isStarting(pod: Pod, now: number): boolean {
   const changedAt = parseTime(ready.lastTransitionTime) ?? startedAt;
   const isUnready = ready.status === "False";
   // During the first minutes, a sample counts only if the pod was ready for the whole time that it covers.
-  if (now < startedAt + initializationMs) return isUnready || now < changedAt + sampleWindowMs;
+  if (now < startedAt + INITIALIZATION_MS) return isUnready || now < changedAt + SAMPLE_WINDOW_MS;
   // Later it also counts if the pod is unready, unless the pod was never ready.
-  return isUnready && changedAt < startedAt + readinessDelayMs;
+  return isUnready && changedAt < startedAt + READINESS_DELAY_MS;
 }

@@ -12,18 +12,18 @@ import { isFinished } from "../job/decide.ts";
 import { finishedAt } from "../job/ttl.ts";
 import { type Due, findDue, isTooMany, parseSchedule, type Schedule } from "./schedule.ts";
 
-const name = "cronjob-controller";
-const resource = "cronjobs.batch";
-const jobs = "jobs.batch";
+const NAME = "cronjob-controller";
+const RESOURCE = "cronjobs.batch";
+const JOBS = "jobs.batch";
 
 /** Creates a Job each time that the schedule of a CronJob is due. */
 export function cronJobController(context: ControllerContext): Controller {
   const { registry, clock, record } = context;
 
   async function reconcile({ namespace, name: cronJobName }: ObjectKey): Promise<number | undefined> {
-    const cronJob = registry.get(resource, namespace, cronJobName);
+    const cronJob = registry.get(RESOURCE, namespace, cronJobName);
     if (!cronJob || isDeleting(cronJob)) return undefined;
-    const children = registry.list(jobs, { namespace }).filter((job) => isControlledBy(job, cronJob));
+    const children = registry.list(JOBS, { namespace }).filter((job) => isControlledBy(job, cronJob));
     await updateActive(context, cronJob, children);
     await trimHistory(context, cronJob, children);
     if (cronJob.spec?.suspend) return undefined;
@@ -47,12 +47,12 @@ export function cronJobController(context: ControllerContext): Controller {
       return parseSchedule(schedule, timeZone);
     } catch (error) {
       const message = `unparseable schedule: ${JSON.stringify(schedule)} : ${(error as Error).message}`;
-      record(cronJob, "Warning", "UnparseableSchedule", message, name);
+      record(cronJob, "Warning", "UnparseableSchedule", message, NAME);
       return undefined;
     }
   }
 
-  return { name, watches: [watchSelf(resource), watchOwned(jobs, "CronJob")], reconcile };
+  return { name: NAME, watches: [watchSelf(RESOURCE), watchOwned(JOBS, "CronJob")], reconcile };
 }
 
 const reference = ({ apiVersion, kind, metadata }: Stored<Job>): ObjectReference => {
@@ -70,9 +70,9 @@ async function updateStatus(
     change(status);
     draft.status = status;
   };
-  await registry.modify(resource, metadata.namespace ?? "", metadata.name, write, {
+  await registry.modify(RESOURCE, metadata.namespace ?? "", metadata.name, write, {
     subresource: "status",
-    fieldManager: name,
+    fieldManager: NAME,
   });
 }
 
@@ -111,14 +111,14 @@ function reportFinished({ record }: ControllerContext, cronJob: Stored<CronJob>,
     "Normal",
     "SawCompletedJob",
     `Saw completed job: ${job.metadata.name}, condition: ${condition}`,
-    name,
+    NAME,
   );
 }
 
 /** Reports a job that the schedule did not start, such as one made by `kubectl create job --from=cronjob/...`. */
 function reportUnexpected({ record }: ControllerContext, cronJob: Stored<CronJob>, { metadata }: Stored<Job>): void {
   const message = `Saw a job that the controller did not create or forgot: ${metadata.name}`;
-  record(cronJob, "Warning", "UnexpectedJob", message, name);
+  record(cronJob, "Warning", "UnexpectedJob", message, NAME);
 }
 
 /** Removes finished jobs beyond the history limits, oldest first. */
@@ -145,8 +145,8 @@ async function removeJob(
   cronJob: Stored<CronJob>,
   { metadata }: Stored<Job>,
 ): Promise<void> {
-  await registry.delete(jobs, metadata.namespace ?? "", metadata.name, { propagationPolicy: "Background" });
-  record(cronJob, "Normal", "SuccessfulDelete", `Deleted job ${metadata.name}`, name);
+  await registry.delete(JOBS, metadata.namespace ?? "", metadata.name, { propagationPolicy: "Background" });
+  record(cronJob, "Normal", "SuccessfulDelete", `Deleted job ${metadata.name}`, NAME);
 }
 
 /** Starts the job that is due, if the concurrency policy allows it. */
@@ -165,11 +165,11 @@ async function startDue(
       "Warning",
       "TooManyMissedTimes",
       "too many missed start times. Set or decrease .spec.startingDeadlineSeconds or check clock skew",
-      name,
+      NAME,
     );
   if (policy === "Forbid" && running.length > 0) {
     const message = "Not starting job because prior execution is running and concurrency policy is Forbid";
-    return record(cronJob, "Normal", "JobAlreadyActive", message, name);
+    return record(cronJob, "Normal", "JobAlreadyActive", message, NAME);
   }
   if (policy === "Replace") await Promise.all(running.map((job) => removeJob(context, cronJob, job)));
   await createJob(context, cronJob, dueMs);
@@ -198,14 +198,14 @@ async function createJob(context: ControllerContext, cronJob: Stored<CronJob>, d
   const { namespace = "", name: jobName = "" } = wanted.metadata ?? {};
   let job: Stored<Job> | undefined;
   try {
-    job = await registry.create(jobs, wanted, { fieldManager: name });
-    record(cronJob, "Normal", "SuccessfulCreate", `Created job ${jobName}`, name);
+    job = await registry.create(JOBS, wanted, { fieldManager: NAME });
+    record(cronJob, "Normal", "SuccessfulCreate", `Created job ${jobName}`, NAME);
   } catch (error) {
     if (!isStatus(error, "AlreadyExists")) {
-      record(cronJob, "Warning", "FailedCreate", `Error creating job: ${(error as Error).message}`, name);
+      record(cronJob, "Warning", "FailedCreate", `Error creating job: ${(error as Error).message}`, NAME);
       throw error;
     }
-    job = registry.get(jobs, namespace, jobName);
+    job = registry.get(JOBS, namespace, jobName);
   }
   await updateStatus(context, cronJob, (status) => {
     status.lastScheduleTime = timestamp(dueMs);

@@ -1,12 +1,12 @@
 /** Computes when a CronJob is due. */
 import { Cron } from "croner";
 import type { CronJob } from "kubernetes-types/batch/v1.js";
-import { parseTime, secondMs } from "../../machinery/time.ts";
+import { parseTime, SECOND_MS } from "../../machinery/time.ts";
 import type { Stored } from "../../machinery/types.ts";
 
 /** If more times than this were missed, Kubernetes only gives a warning and starts a job for the last one. */
-const manyMissed = 100;
-const every = /^@every (?:(\d+)h)?(?:(\d+)m)?(?:(\d+)s)?$/;
+const MANY_MISSED = 100;
+const EVERY = /^@every (?:(\d+)h)?(?:(\d+)m)?(?:(\d+)s)?$/;
 
 export interface Schedule {
   /** The first time after `afterMs`. Undefined if there is none. */
@@ -18,14 +18,14 @@ export interface Schedule {
  * invalid.
  */
 export function parseSchedule(schedule: string, timeZone: string | undefined): Schedule {
-  const interval = every.exec(schedule.trim());
+  const interval = EVERY.exec(schedule.trim());
   if (interval) return everySchedule(interval);
   const cron = new Cron(schedule, { paused: true, mode: "5-part", ...(timeZone && { timezone: timeZone }) });
   return { next: (afterMs) => cron.nextRun(new Date(afterMs))?.getTime() };
 }
 
 function everySchedule([, hours = "0", minutes = "0", seconds = "0"]: RegExpExecArray): Schedule {
-  const stepMs = Math.max(1, Number(hours) * 3600 + Number(minutes) * 60 + Number(seconds)) * secondMs;
+  const stepMs = Math.max(1, Number(hours) * 3600 + Number(minutes) * 60 + Number(seconds)) * SECOND_MS;
   return { next: (afterMs) => afterMs + stepMs };
 }
 
@@ -41,16 +41,16 @@ export interface Due {
 export function findDue({ metadata, spec, status }: Stored<CronJob>, schedule: Schedule, now: number): Due {
   const since = parseTime(status?.lastScheduleTime ?? metadata.creationTimestamp) ?? now;
   const deadline = spec?.startingDeadlineSeconds;
-  const earliest = deadline === undefined ? since : Math.max(since, now - deadline * secondMs);
+  const earliest = deadline === undefined ? since : Math.max(since, now - deadline * SECOND_MS);
   let dueMs: number | undefined;
   let missed = 0;
   let next = schedule.next(earliest);
-  while (next !== undefined && next <= now && missed <= manyMissed) {
+  while (next !== undefined && next <= now && missed <= MANY_MISSED) {
     dueMs = next;
     missed += 1;
     next = schedule.next(next);
   }
-  if (missed > manyMissed) dueMs = latestBefore(schedule, now, dueMs ?? now);
+  if (missed > MANY_MISSED) dueMs = latestBefore(schedule, now, dueMs ?? now);
   const upcoming = schedule.next(now);
   return { missed, ...(dueMs !== undefined && { dueMs }), ...(upcoming !== undefined && { nextInMs: upcoming - now }) };
 }
@@ -66,4 +66,4 @@ function latestBefore(schedule: Schedule, now: number, known: number): number {
   return known;
 }
 
-export const isTooMany = (missed: number) => missed > manyMissed;
+export const isTooMany = (missed: number) => missed > MANY_MISSED;

@@ -10,18 +10,18 @@ import { availableInMs } from "../harness/pods.ts";
 import { type ObjectKey, watchAll, watchOwned, watchSelf } from "../harness/watch.ts";
 import { listRevisions, syncRevision, trimHistory } from "../revisions/history.ts";
 import { hashOf } from "../revisions/revisions.ts";
-import { daemonPod, daemonSetStatus, hashLabel, planDaemonSet } from "./plan.ts";
+import { daemonPod, daemonSetStatus, HASH_LABEL, planDaemonSet } from "./plan.ts";
 
-const name = "daemonset-controller";
-const resource = "daemonsets.apps";
+const NAME = "daemonset-controller";
+const RESOURCE = "daemonsets.apps";
 
 /** Keeps one pod on every node that a DaemonSet selects. */
 export function daemonSetController(context: ControllerContext): Controller {
   const { registry, clock } = context;
-  const pods = podControl(context, name);
+  const pods = podControl(context, NAME);
 
   async function reconcile({ namespace, name: setName }: ObjectKey): Promise<number | undefined> {
-    const set = registry.get(resource, namespace, setName);
+    const set = registry.get(RESOURCE, namespace, setName);
     if (!set) return undefined;
     const { selector, template } = set.spec!;
     const owned = (await claimChildren(registry, "pods", set, selector)) as Stored<Pod>[];
@@ -47,19 +47,19 @@ export function daemonSetController(context: ControllerContext): Controller {
       const { numberAvailable: _, numberUnavailable: __, ...others } = draft.status ?? {}; // omitted if zero
       Object.assign(draft, { status: { ...others, ...status } });
     };
-    const write = { subresource: "status", fieldManager: name } as const;
-    await registry.modify(resource, metadata.namespace ?? "", metadata.name, change, write);
+    const write = { subresource: "status", fieldManager: NAME } as const;
+    await registry.modify(RESOURCE, metadata.namespace ?? "", metadata.name, change, write);
   }
 
   return {
-    name,
-    watches: [watchSelf(resource), watchOwned("pods", "DaemonSet"), watchAll(resource, "nodes")],
+    name: NAME,
+    watches: [watchSelf(RESOURCE), watchOwned("pods", "DaemonSet"), watchAll(RESOURCE, "nodes")],
     reconcile,
   };
 }
 
 const usesRevision = (pods: readonly Pod[], hash: string) =>
-  pods.some(({ metadata }) => metadata?.labels?.[hashLabel] === hash);
+  pods.some(({ metadata }) => metadata?.labels?.[HASH_LABEL] === hash);
 
 function soonest(waits: readonly (number | undefined)[]): number | undefined {
   const open = waits.filter((wait) => wait !== undefined && wait > 0) as number[];

@@ -8,7 +8,7 @@ import { scaledValue } from "../harness/scaled.ts";
 import { matchesNodeAffinity } from "../scheduler/affinity.ts";
 import { tolerates } from "../scheduler/taints.ts";
 
-export const hashLabel = "controller-revision-hash";
+export const HASH_LABEL = "controller-revision-hash";
 
 /** Daemon pods stay on nodes that have problems. */
 const tolerations: readonly Toleration[] = [
@@ -53,7 +53,7 @@ function verdictFor({ set }: DaemonSight, node: Node): { readonly mayStart: bool
   };
 }
 
-const isCurrent = (pod: Pod, hash: string) => pod.metadata?.labels?.[hashLabel] === hash;
+const isCurrent = (pod: Pod, hash: string) => pod.metadata?.labels?.[HASH_LABEL] === hash;
 
 /** Outdated pods that can be deleted now. At most maxUnavailable nodes are without an available pod at a time. */
 function outdated(sight: DaemonSight, wanted: number): Stored<Pod>[] {
@@ -113,7 +113,7 @@ export function daemonPod(set: Stored<DaemonSet>, template: PodTemplateSpec, nod
   const { metadata, spec } = pod;
   metadata.labels = {
     ...metadata.labels,
-    [hashLabel]: hash,
+    [HASH_LABEL]: hash,
     "pod-template-generation": String(set.metadata.generation),
   };
   spec.tolerations = [...(spec.tolerations ?? []), ...tolerations];

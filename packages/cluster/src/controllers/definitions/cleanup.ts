@@ -1,6 +1,6 @@
 /** If a custom resource definition is being deleted, deletes all objects of its kind first, and then the definition. */
 import { isStatus } from "../../machinery/errors.ts";
-import { instancesFinalizer } from "../../machinery/kinds/custom-resource-definition/custom-resource-definition.ts";
+import { INSTANCES_FINALIZER } from "../../machinery/kinds/custom-resource-definition/custom-resource-definition.ts";
 import { keyOfResource } from "../../machinery/resources/row.ts";
 import type { ApiObject, Stored } from "../../machinery/types.ts";
 import type { ControllerContext } from "../harness/context.ts";
@@ -8,24 +8,24 @@ import type { Controller } from "../harness/controller.ts";
 import { isDeleting } from "../harness/owners.ts";
 import { keyOf, type ObjectKey, type Watch } from "../harness/watch.ts";
 
-const resource: string = "customresourcedefinitions.apiextensions.k8s.io";
+const RESOURCE: string = "customresourcedefinitions.apiextensions.k8s.io";
 /** How often to check whether the objects are gone, in milliseconds. Objects with finalizers can take a while. */
-const pollMs = 250;
+const POLL_MS = 250;
 
-const watchDefinitions: Watch = (registry, add) => registry.subscribe(resource, ({ object }) => add(keyOf(object)));
+const watchDefinitions: Watch = (registry, add) => registry.subscribe(RESOURCE, ({ object }) => add(keyOf(object)));
 
 export function definitionCleanupController({ registry }: ControllerContext): Controller {
   async function reconcile({ name }: ObjectKey): Promise<number | undefined> {
-    const definition = registry.get(resource, "", name);
-    if (!definition || !isDeleting(definition) || !definition.metadata.finalizers?.includes(instancesFinalizer))
+    const definition = registry.get(RESOURCE, "", name);
+    if (!definition || !isDeleting(definition) || !definition.metadata.finalizers?.includes(INSTANCES_FINALIZER))
       return undefined;
     const { group, names } = definition.spec ?? {};
     const instances = keyOfResource({ group, plural: names.plural });
     const items = registry.list(instances).filter((item) => !isDeleting(item));
     await Promise.all(items.map((item) => remove(instances, item)));
-    if (registry.list(instances).length > 0) return pollMs;
-    await registry.modify(resource, "", name, (draft) => {
-      draft.metadata!.finalizers = (draft.metadata?.finalizers ?? []).filter((each) => each !== instancesFinalizer);
+    if (registry.list(instances).length > 0) return POLL_MS;
+    await registry.modify(RESOURCE, "", name, (draft) => {
+      draft.metadata!.finalizers = (draft.metadata?.finalizers ?? []).filter((each) => each !== INSTANCES_FINALIZER);
     });
     return undefined;
   }

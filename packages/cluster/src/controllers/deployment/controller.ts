@@ -8,14 +8,14 @@ import type { Controller } from "../harness/controller.ts";
 import { controllerOf, isControlledBy, isDeleting } from "../harness/owners.ts";
 import { type ObjectKey, type Watch, watch, watchOwned, watchSelf } from "../harness/watch.ts";
 import {
-  desiredAnnotation,
+  DESIRED_ANNOTATION,
   findNewSet,
+  MAX_ANNOTATION,
   newSet as makeSet,
-  maxAnnotation,
   nextRevision,
   type OwnedSet,
+  REVISION_ANNOTATION,
   replicasOf,
-  revisionAnnotation,
   revisionOf,
   type SetAnnotations,
   setAnnotations,
@@ -24,20 +24,20 @@ import {
 import { bounds, planRollout, type Scaling } from "./rollout.ts";
 import { type DeploymentSight, deadlineInMs, deploymentStatus } from "./status.ts";
 
-const name = "deployment-controller";
-const resource = "deployments.apps";
-const setsResource = "replicasets.apps";
+const NAME = "deployment-controller";
+const RESOURCE = "deployments.apps";
+const SETS_RESOURCE = "replicasets.apps";
 
 /** Rolls out a Deployment's template with ReplicaSets. */
 export function deploymentController(context: ControllerContext): Controller {
   const { registry, clock } = context;
 
   async function reconcile({ namespace, name: deploymentName }: ObjectKey): Promise<number | undefined> {
-    const deployment = registry.get(resource, namespace, deploymentName);
+    const deployment = registry.get(RESOURCE, namespace, deploymentName);
     if (!deployment) return undefined;
-    const claimed = (await claimChildren(registry, setsResource, deployment, deployment.spec?.selector)) as OwnedSet[];
+    const claimed = (await claimChildren(registry, SETS_RESOURCE, deployment, deployment.spec?.selector)) as OwnedSet[];
     const origin = isDeleting(deployment) ? "known" : await rollOut(context, deployment, claimed);
-    const sets = registry.list(setsResource, { namespace }).filter((set) => isControlledBy(set, deployment));
+    const sets = registry.list(SETS_RESOURCE, { namespace }).filter((set) => isControlledBy(set, deployment));
     const newSet = findNewSet(deployment, sets);
     if (newSet && !isDeleting(deployment)) await numberDeployment(context, deployment, newSet);
     const written = await writeStatus(context, deployment, { newSet, sets, origin, now: clock.now() });
@@ -45,7 +45,11 @@ export function deploymentController(context: ControllerContext): Controller {
     return written && deadlineInMs(written, clock.now());
   }
 
-  return { name, watches: [watchSelf(resource), watchOwned(setsResource, "Deployment"), watchLastPods], reconcile };
+  return {
+    name: NAME,
+    watches: [watchSelf(RESOURCE), watchOwned(SETS_RESOURCE, "Deployment"), watchLastPods],
+    reconcile,
+  };
 }
 
 /**
@@ -56,7 +60,7 @@ const watchLastPods: Watch = watch("pods", ({ type, object }, registry) => {
   const owner = type === "DELETED" ? controllerOf(object) : undefined;
   if (owner?.kind !== "ReplicaSet") return [];
   const { namespace = "" } = object.metadata;
-  const set = registry.get(setsResource, namespace, owner.name);
+  const set = registry.get(SETS_RESOURCE, namespace, owner.name);
   const deployment = set && controllerOf(set);
   return deployment ? [`${namespace}/${deployment.name}`] : [];
 });
@@ -86,7 +90,7 @@ async function rollOut(context: ControllerContext, deployment: Stored<Deployment
   async function createSet(): Promise<OwnedSet> {
     const empty = makeSet(deployment, 0, annotations);
     try {
-      return await registry.create(setsResource, empty, { fieldManager: name });
+      return await registry.create(SETS_RESOURCE, empty, { fieldManager: NAME });
     } catch (error) {
       if (isStatus(error, "AlreadyExists")) await countCollision(context, deployment);
       throw error;
@@ -105,7 +109,7 @@ async function countCollision({ registry }: ControllerContext, { metadata }: Sto
   const change = (draft: Deployment) => {
     draft.status = { ...draft.status, collisionCount: (draft.status?.collisionCount ?? 0) + 1 };
   };
-  await registry.modify(resource, metadata.namespace ?? "", metadata.name, change, { subresource: "status" });
+  await registry.modify(RESOURCE, metadata.namespace ?? "", metadata.name, change, { subresource: "status" });
 }
 
 /**
@@ -120,12 +124,12 @@ async function refresh(
 ): Promise<OwnedSet> {
   const { namespace = "", name: setName } = set.metadata;
   const present = set.metadata.annotations ?? {};
-  const desired = Number(present[desiredAnnotation] ?? annotations.desired);
-  const max = Number(present[maxAnnotation] ?? annotations.max);
+  const desired = Number(present[DESIRED_ANNOTATION] ?? annotations.desired);
+  const max = Number(present[MAX_ANNOTATION] ?? annotations.max);
   const wanted = setAnnotations(deployment, present, { ...annotations, desired, max });
   const minReadySeconds = deployment.spec?.minReadySeconds ?? 0;
   if (jsonEqual(wanted, set.metadata.annotations) && (set.spec?.minReadySeconds ?? 0) === minReadySeconds) return set;
-  const updated = await registry.modify(setsResource, namespace, setName, ({ metadata, spec }) => {
+  const updated = await registry.modify(SETS_RESOURCE, namespace, setName, ({ metadata, spec }) => {
     metadata!.annotations = wanted;
     spec!.minReadySeconds = minReadySeconds;
   });
@@ -149,15 +153,15 @@ async function scaleSet(
   { desired, max }: SetAnnotations,
 ): Promise<void> {
   const before = replicasOf(set);
-  await registry.modify(setsResource, set.metadata.namespace ?? "", set.metadata.name, ({ metadata, spec }) => {
-    const scale = { [desiredAnnotation]: String(desired), [maxAnnotation]: String(max) };
+  await registry.modify(SETS_RESOURCE, set.metadata.namespace ?? "", set.metadata.name, ({ metadata, spec }) => {
+    const scale = { [DESIRED_ANNOTATION]: String(desired), [MAX_ANNOTATION]: String(max) };
     metadata!.annotations = { ...metadata?.annotations, ...scale };
     spec!.replicas = replicas;
   });
   if (before === replicas) return;
   const direction = replicas > before ? "up" : "down";
   const message = `Scaled ${direction} replica set ${set.metadata.name} from ${before} to ${replicas}`;
-  record(deployment, "Normal", "ScalingReplicaSet", message, name);
+  record(deployment, "Normal", "ScalingReplicaSet", message, NAME);
 }
 
 /** Copies the revision of the new set to the Deployment. `kubectl rollout history` shows it. */
@@ -166,13 +170,13 @@ async function numberDeployment(
   { metadata }: Stored<Deployment>,
   newSet: OwnedSet,
 ): Promise<void> {
-  const revision = newSet.metadata.annotations?.[revisionAnnotation];
-  if (!revision || metadata.annotations?.[revisionAnnotation] === revision) return;
+  const revision = newSet.metadata.annotations?.[REVISION_ANNOTATION];
+  if (!revision || metadata.annotations?.[REVISION_ANNOTATION] === revision) return;
   const change = (draft: Deployment) => {
-    draft.metadata!.annotations = { ...draft.metadata?.annotations, [revisionAnnotation]: revision };
+    draft.metadata!.annotations = { ...draft.metadata?.annotations, [REVISION_ANNOTATION]: revision };
   };
-  const write = { subresource: "status", fieldManager: name } as const;
-  await registry.modify(resource, metadata.namespace ?? "", metadata.name, change, write);
+  const write = { subresource: "status", fieldManager: NAME } as const;
+  await registry.modify(RESOURCE, metadata.namespace ?? "", metadata.name, change, write);
 }
 
 async function writeStatus(
@@ -185,7 +189,7 @@ async function writeStatus(
     const seen = { ...draft, spec: deployment.spec, metadata: { ...draft.metadata, generation } };
     draft.status = deploymentStatus({ ...sight, deployment: seen });
   };
-  return registry.modify(resource, namespace, deploymentName, change, { subresource: "status", fieldManager: name });
+  return registry.modify(RESOURCE, namespace, deploymentName, change, { subresource: "status", fieldManager: NAME });
 }
 
 async function trim(
@@ -196,5 +200,5 @@ async function trim(
 ) {
   const oldSets = sets.filter((set) => set !== newSet && !isDeleting(set));
   const surplus = surplusSets(oldSets, spec?.revisionHistoryLimit ?? 10);
-  await Promise.all(surplus.map((set) => registry.delete(setsResource, metadata.namespace ?? "", set.metadata.name)));
+  await Promise.all(surplus.map((set) => registry.delete(SETS_RESOURCE, metadata.namespace ?? "", set.metadata.name)));
 }

@@ -8,19 +8,19 @@ import { controllerReference } from "../harness/owners.ts";
 
 export type OwnedSet = Stored<ReplicaSet>;
 
-const hashLabel = "pod-template-hash";
-export const revisionAnnotation = "deployment.kubernetes.io/revision";
-const historyAnnotation = "deployment.kubernetes.io/revision-history";
-export const desiredAnnotation = "deployment.kubernetes.io/desired-replicas";
-export const maxAnnotation = "deployment.kubernetes.io/max-replicas";
+const HASH_LABEL = "pod-template-hash";
+export const REVISION_ANNOTATION = "deployment.kubernetes.io/revision";
+const HISTORY_ANNOTATION = "deployment.kubernetes.io/revision-history";
+export const DESIRED_ANNOTATION = "deployment.kubernetes.io/desired-replicas";
+export const MAX_ANNOTATION = "deployment.kubernetes.io/max-replicas";
 
 /** Annotations that concern only the Deployment itself. They are not copied to its ReplicaSets. */
 const ownAnnotations = new Set([
   "kubectl.kubernetes.io/last-applied-configuration",
-  revisionAnnotation,
-  historyAnnotation,
-  desiredAnnotation,
-  maxAnnotation,
+  REVISION_ANNOTATION,
+  HISTORY_ANNOTATION,
+  DESIRED_ANNOTATION,
+  MAX_ANNOTATION,
 ]);
 
 export const replicasOf = ({ spec }: ReplicaSet | Deployment) => spec?.replicas ?? 1;
@@ -29,14 +29,14 @@ export const availableOf = ({ status }: ReplicaSet) => status?.availableReplicas
 /** Revisions are 64-bit numbers. Text that is not a number counts as 0. */
 const parseRevision = (text = ""): bigint => (/^\d{1,19}$/.test(text) ? BigInt(text) : 0n);
 export const revisionOf = ({ metadata }: ReplicaSet | Deployment): bigint =>
-  parseRevision(metadata?.annotations?.[revisionAnnotation]);
+  parseRevision(metadata?.annotations?.[REVISION_ANNOTATION]);
 
 export const byCreation = (a: OwnedSet, b: OwnedSet) =>
   Date.parse(a.metadata.creationTimestamp) - Date.parse(b.metadata.creationTimestamp) ||
   (a.metadata.name < b.metadata.name ? -1 : 1);
 
 function withoutHash(template: PodTemplateSpec | undefined): PodTemplateSpec {
-  const { [hashLabel]: _, ...labels } = template?.metadata?.labels ?? {};
+  const { [HASH_LABEL]: _, ...labels } = template?.metadata?.labels ?? {};
   return { ...template, metadata: { ...template?.metadata, labels } };
 }
 
@@ -66,16 +66,16 @@ export function setAnnotations(
   { revision, desired, max }: SetAnnotations,
 ): Record<string, string> {
   const inherited = Object.entries(deployment.metadata.annotations ?? {}).filter(([key]) => !ownAnnotations.has(key));
-  const before = parseRevision(present[revisionAnnotation]);
+  const before = parseRevision(present[REVISION_ANNOTATION]);
   const isRenumbered = before > 0n && before < revision;
-  const history = [present[historyAnnotation], isRenumbered ? before : undefined].filter(Boolean).join(",");
+  const history = [present[HISTORY_ANNOTATION], isRenumbered ? before : undefined].filter(Boolean).join(",");
   return {
     ...present,
     ...Object.fromEntries(inherited),
-    [revisionAnnotation]: String(before > revision ? before : revision),
-    ...(history && { [historyAnnotation]: history }),
-    [desiredAnnotation]: String(desired),
-    [maxAnnotation]: String(max),
+    [REVISION_ANNOTATION]: String(before > revision ? before : revision),
+    ...(history && { [HISTORY_ANNOTATION]: history }),
+    [DESIRED_ANNOTATION]: String(desired),
+    [MAX_ANNOTATION]: String(max),
   };
 }
 
@@ -84,7 +84,7 @@ export function newSet(deployment: Stored<Deployment>, replicas: number, annotat
   const { name, namespace } = deployment.metadata;
   const { template, selector, minReadySeconds } = deployment.spec!;
   const hash = contentHash(template, deployment.status?.collisionCount ?? 0);
-  const labels = { ...template.metadata?.labels, [hashLabel]: hash };
+  const labels = { ...template.metadata?.labels, [HASH_LABEL]: hash };
   return {
     apiVersion: "apps/v1",
     kind: "ReplicaSet",
@@ -98,7 +98,7 @@ export function newSet(deployment: Stored<Deployment>, replicas: number, annotat
     spec: {
       replicas,
       ...(minReadySeconds && { minReadySeconds }),
-      selector: { ...selector, matchLabels: { ...selector.matchLabels, [hashLabel]: hash } },
+      selector: { ...selector, matchLabels: { ...selector.matchLabels, [HASH_LABEL]: hash } },
       template: { ...template, metadata: { ...template.metadata, labels } },
     },
   };

@@ -4,8 +4,8 @@ import { scaledValue } from "../harness/scaled.ts";
 import {
   availableOf,
   byCreation,
-  desiredAnnotation,
-  maxAnnotation,
+  DESIRED_ANNOTATION,
+  MAX_ANNOTATION,
   type OwnedSet,
   replicasOf,
 } from "./replica-sets.ts";
@@ -40,7 +40,7 @@ const isActive = (set: OwnedSet) => replicasOf(set) > 0;
 /** Whether the Deployment's replicas have changed since the sets were last scaled. */
 const isScaled = ({ deployment, newSet, oldSets }: Rollout) =>
   [...oldSets, ...(newSet ? [newSet] : [])].some((set) => {
-    const desired = set.metadata.annotations?.[desiredAnnotation];
+    const desired = set.metadata.annotations?.[DESIRED_ANNOTATION];
     return isActive(set) && desired !== undefined && Number(desired) !== replicasOf(deployment);
   });
 
@@ -99,7 +99,7 @@ function shrinkOld({ deployment, oldSets }: Rollout, newSet: OwnedSet): Scaling 
 const isSaturated = (set: OwnedSet, wanted: number): boolean =>
   availableOf(set) >= wanted &&
   replicasOf(set) === wanted &&
-  Number(set.metadata.annotations?.[desiredAnnotation]) === wanted;
+  Number(set.metadata.annotations?.[DESIRED_ANNOTATION]) === wanted;
 
 /**
  * Adjusts the sets after the Deployment was scaled. A single active set gets all replicas. During a rollout, they are
@@ -125,7 +125,7 @@ function shareOut({ spec, status }: Deployment, sets: readonly OwnedSet[], chang
   let left = change;
   for (const set of bySize) {
     const size = replicasOf(set);
-    const before = Number(set.metadata.annotations?.[maxAnnotation]) || (status?.replicas ?? 0);
+    const before = Number(set.metadata.annotations?.[MAX_ANNOTATION]) || (status?.replicas ?? 0);
     const wanted = spec?.replicas === 0 ? 0 : before === 0 ? size : Math.round((size * allowed) / before);
     const share = change > 0 ? Math.min(wanted - size, left) : Math.max(wanted - size, left);
     planned.set(set, size + share);

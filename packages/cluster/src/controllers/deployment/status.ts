@@ -1,5 +1,5 @@
 import type { Deployment, DeploymentCondition, DeploymentStatus } from "kubernetes-types/apps/v1.js";
-import { parseTime, secondMs, timestamp } from "../../machinery/time.ts";
+import { parseTime, SECOND_MS, timestamp } from "../../machinery/time.ts";
 import { findCondition, withCondition, withoutCondition } from "../harness/conditions.ts";
 import { availableOf, type OwnedSet, replicasOf } from "./replica-sets.ts";
 import { bounds } from "./rollout.ts";
@@ -57,7 +57,7 @@ const hasMoved = ({ status = {} }: Deployment, counts: Counts) =>
   counts.availableReplicas > (status.availableReplicas ?? 0) ||
   counts.replicas - counts.updatedReplicas < (status.replicas ?? 0) - (status.updatedReplicas ?? 0);
 
-const deadlineMs = ({ spec }: Deployment) => (spec?.progressDeadlineSeconds ?? 600) * secondMs;
+const deadlineMs = ({ spec }: Deployment) => (spec?.progressDeadlineSeconds ?? 600) * SECOND_MS;
 
 /** Milliseconds until a rollout without progress counts as failed. Undefined if no rollout is in progress. */
 export function deadlineInMs({ status, spec }: Deployment, now: number): number | undefined {

@@ -10,7 +10,7 @@ import { isActive, isReady } from "../harness/pods.ts";
 import { scaledValue } from "../harness/scaled.ts";
 
 /** If an evicted pod is still there after this time, the eviction is assumed to have failed. */
-export const disruptionTimeoutMs = 120_000;
+export const DISRUPTION_TIMEOUT_MS = 120_000;
 
 export interface BudgetSight {
   readonly budget: PodDisruptionBudget;
@@ -44,7 +44,7 @@ function pendingDisruptions({ budget, pods, now }: BudgetSight): Record<string, 
   return Object.fromEntries(
     granted.filter(([name, time]) => {
       const pod = present.get(name);
-      return pod !== undefined && isActive(pod) && now - (parseTime(time) ?? 0) < disruptionTimeoutMs;
+      return pod !== undefined && isActive(pod) && now - (parseTime(time) ?? 0) < DISRUPTION_TIMEOUT_MS;
     }),
   );
 }

@@ -7,10 +7,10 @@ import { isTerminated } from "../harness/pods.ts";
 import { scaleOf } from "../harness/scale.ts";
 import { selects } from "../harness/selectors.ts";
 import { type ObjectKey, watchAll, watchSelected, watchSelf } from "../harness/watch.ts";
-import { budgetStatus, disruptionTimeoutMs } from "./budget.ts";
+import { budgetStatus, DISRUPTION_TIMEOUT_MS } from "./budget.ts";
 
-const name = "controllermanager";
-const resource = "poddisruptionbudgets.policy";
+const NAME = "controllermanager";
+const RESOURCE = "poddisruptionbudgets.policy";
 
 /** Maintains the budget's status, which evictions check: how many of the selected pods can be evicted now. */
 export function disruptionController({ registry, clock, record }: ControllerContext): Controller {
@@ -30,17 +30,17 @@ export function disruptionController({ registry, clock, record }: ControllerCont
   }
 
   async function reconcile({ namespace, name: budgetName }: ObjectKey): Promise<number | undefined> {
-    const budget = registry.get(resource, namespace, budgetName);
+    const budget = registry.get(RESOURCE, namespace, budgetName);
     if (!budget) return undefined;
     const pods = registry
       .list("pods", { namespace })
       .filter((pod) => !isTerminated(pod) && selects(budget.spec?.selector, pod.metadata.labels));
     const isNew = budget.status?.observedGeneration !== budget.metadata.generation;
-    if (pods.length === 0 && isNew) record(budget, "Normal", "NoPods", "No matching pods found", name);
+    if (pods.length === 0 && isNew) record(budget, "Normal", "NoPods", "No matching pods found", NAME);
     const status = budgetStatus({ budget, pods, expectedScale: expectedScale(namespace, pods), now: clock.now() });
     const write = { subresource: "status", fieldManager: "disruption-controller" } as const;
     await registry.modify(
-      resource,
+      RESOURCE,
       namespace,
       budgetName,
       (draft) => {
@@ -48,17 +48,17 @@ export function disruptionController({ registry, clock, record }: ControllerCont
       },
       write,
     );
-    return status.disruptedPods ? disruptionTimeoutMs : undefined;
+    return status.disruptedPods ? DISRUPTION_TIMEOUT_MS : undefined;
   }
 
   return {
     name: "disruption-controller",
     watches: [
-      watchSelf(resource),
-      watchSelected(resource, ({ spec }) => spec.selector, "pods"),
-      watchAll(resource, "statefulsets.apps"),
-      watchAll(resource, "deployments.apps"),
-      watchAll(resource, "replicasets.apps"),
+      watchSelf(RESOURCE),
+      watchSelected(RESOURCE, ({ spec }) => spec.selector, "pods"),
+      watchAll(RESOURCE, "statefulsets.apps"),
+      watchAll(RESOURCE, "deployments.apps"),
+      watchAll(RESOURCE, "replicasets.apps"),
     ],
     reconcile,
   };

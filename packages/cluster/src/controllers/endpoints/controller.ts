@@ -10,12 +10,12 @@ import { backendsOf, isSelecting } from "./addresses.ts";
 import { endpointsFor } from "./endpoints.ts";
 import {
   diffSlices,
-  managedByLabel,
+  MANAGED_BY_LABEL,
   newSlice,
+  SERVICE_LABEL,
+  SLICE_MANAGER,
   type SliceContent,
-  serviceLabel,
   sliceContents,
-  sliceManager,
 } from "./slices.ts";
 
 /** The services that select a pod, or selected it before the change. */
@@ -69,7 +69,7 @@ export function endpointSliceController({ registry }: ControllerContext): Contro
   const resource = "endpointslices.discovery.k8s.io";
 
   async function reconcile({ namespace, name }: ObjectKey): Promise<undefined> {
-    const labels = { [serviceLabel]: name, [managedByLabel]: sliceManager };
+    const labels = { [SERVICE_LABEL]: name, [MANAGED_BY_LABEL]: SLICE_MANAGER };
     const present = registry.list(resource, { namespace, labels });
     const service = registry.get("services", namespace, name);
     const isOurs = service && isSelecting(service);
@@ -96,7 +96,7 @@ export function endpointSliceController({ registry }: ControllerContext): Contro
  */
 const serviceOfSlice = ({ object }: Change<EndpointSlice>) => {
   const { namespace, labels } = (object as Stored<EndpointSlice>).metadata;
-  const service = labels?.[managedByLabel] === sliceManager ? labels[serviceLabel] : undefined;
+  const service = labels?.[MANAGED_BY_LABEL] === SLICE_MANAGER ? labels[SERVICE_LABEL] : undefined;
   return service ? [`${namespace}/${service}`] : [];
 };
 

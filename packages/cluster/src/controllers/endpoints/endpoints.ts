@@ -2,8 +2,8 @@ import type { EndpointAddress, EndpointSubset, Endpoints, Service } from "kubern
 import type { Stored } from "../../machinery/types.ts";
 import { type Backend, groupByPorts, isHeadless, targetReference } from "./addresses.ts";
 
-const managedBy = "endpoints.kubernetes.io/managed-by";
-export const headlessLabel = "service.kubernetes.io/headless";
+const MANAGED_BY = "endpoints.kubernetes.io/managed-by";
+export const HEADLESS_LABEL = "service.kubernetes.io/headless";
 
 const addressOf = ({ pod, address, hostname }: Backend): EndpointAddress => ({
   ip: address,
@@ -36,7 +36,7 @@ export function endpointsFor(service: Stored<Service>, backends: readonly Backen
     metadata: {
       name,
       namespace,
-      labels: { ...labels, [managedBy]: "endpoint-controller", ...(isHeadless(service) && { [headlessLabel]: "" }) },
+      labels: { ...labels, [MANAGED_BY]: "endpoint-controller", ...(isHeadless(service) && { [HEADLESS_LABEL]: "" }) },
     },
     ...(subsets.length > 0 && { subsets }),
   };

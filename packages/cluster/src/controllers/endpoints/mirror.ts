@@ -8,12 +8,12 @@ import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";
 import { type ObjectKey, watchSelf } from "../harness/watch.ts";
 import { isSelecting } from "./addresses.ts";
-import { diffSlices, managedByLabel, newSlice, type SliceContent, serviceLabel } from "./slices.ts";
+import { diffSlices, MANAGED_BY_LABEL, newSlice, SERVICE_LABEL, type SliceContent } from "./slices.ts";
 
-const name = "endpointslicemirroring-controller";
-const manager = `${name}.k8s.io`;
-const resource = "endpointslices.discovery.k8s.io";
-const skipLabel = "endpointslice.kubernetes.io/skip-mirror";
+const NAME = "endpointslicemirroring-controller";
+const MANAGER = `${NAME}.k8s.io`;
+const RESOURCE = "endpointslices.discovery.k8s.io";
+const SKIP_LABEL = "endpointslice.kubernetes.io/skip-mirror";
 
 const mirrorAddress =
   (isReady: boolean) =>
@@ -36,18 +36,18 @@ export function endpointSliceMirroringController({ registry }: ControllerContext
   async function reconcile({ namespace, name: serviceName }: ObjectKey): Promise<undefined> {
     const service = registry.get("services", namespace, serviceName);
     const endpoints = registry.get("endpoints", namespace, serviceName);
-    const isMirrored = service && !isSelecting(service) && endpoints?.metadata.labels?.[skipLabel] !== "true";
+    const isMirrored = service && !isSelecting(service) && endpoints?.metadata.labels?.[SKIP_LABEL] !== "true";
     const wanted = isMirrored && endpoints ? mirroredContents(endpoints) : [];
-    const labels = { [serviceLabel]: serviceName, [managedByLabel]: manager };
-    const { update, create, remove } = diffSlices(registry.list(resource, { namespace, labels }), wanted);
+    const labels = { [SERVICE_LABEL]: serviceName, [MANAGED_BY_LABEL]: MANAGER };
+    const { update, create, remove } = diffSlices(registry.list(RESOURCE, { namespace, labels }), wanted);
     const fill = ({ ports, endpoints }: SliceContent) => ({ ports: [...ports], endpoints: [...endpoints] });
     for (const { name: slice, content } of update)
-      await registry.modify(resource, namespace, slice, (draft) => void Object.assign(draft, fill(content)));
+      await registry.modify(RESOURCE, namespace, slice, (draft) => void Object.assign(draft, fill(content)));
     for (const content of service ? create : [])
-      await registry.create(resource, { ...newSlice(service!, manager), ...fill(content) }, { fieldManager: name });
-    for (const slice of remove) await registry.delete(resource, namespace, slice);
+      await registry.create(RESOURCE, { ...newSlice(service!, MANAGER), ...fill(content) }, { fieldManager: NAME });
+    for (const slice of remove) await registry.delete(RESOURCE, namespace, slice);
     return undefined;
   }
 
-  return { name, watches: [watchSelf("services"), watchSelf("endpoints")], reconcile };
+  return { name: NAME, watches: [watchSelf("services"), watchSelf("endpoints")], reconcile };
 }

@@ -4,14 +4,14 @@ import { jsonEqual } from "../../machinery/json.ts";
 import type { Stored } from "../../machinery/types.ts";
 import { controllerReference } from "../harness/owners.ts";
 import { type Backend, groupByPorts, isHeadless, targetReference } from "./addresses.ts";
-import { headlessLabel } from "./endpoints.ts";
+import { HEADLESS_LABEL } from "./endpoints.ts";
 
-export const serviceLabel = "kubernetes.io/service-name";
-export const managedByLabel = "endpointslice.kubernetes.io/managed-by";
-export const sliceManager = "endpointslice-controller.k8s.io";
+export const SERVICE_LABEL = "kubernetes.io/service-name";
+export const MANAGED_BY_LABEL = "endpointslice.kubernetes.io/managed-by";
+export const SLICE_MANAGER = "endpointslice-controller.k8s.io";
 
 /** The maximum number of endpoints in a slice, as in Kubernetes by default. */
-const maxEndpoints = 100;
+const MAX_ENDPOINTS = 100;
 
 /** Ports and endpoints of one slice. */
 export interface SliceContent {
@@ -44,7 +44,7 @@ function chunks<T>(items: readonly T[], size: number): T[][] {
 export function sliceContents(service: Service, backends: readonly Backend[]): SliceContent[] {
   const publishesNotReady = service.spec?.publishNotReadyAddresses === true;
   const contents = [...groupByPorts(service, backends).values()].flatMap((group) =>
-    chunks(group, maxEndpoints).map((part) => ({
+    chunks(group, MAX_ENDPOINTS).map((part) => ({
       ports: [...(part[0]?.ports ?? [])],
       endpoints: part.map((backend) => endpointOf(backend, publishesNotReady)),
     })),
@@ -53,7 +53,7 @@ export function sliceContents(service: Service, backends: readonly Backend[]): S
 }
 
 /** A new slice of the service. Its name is generated. */
-export const newSlice = (service: Stored<Service>, manager = sliceManager): EndpointSlice => ({
+export const newSlice = (service: Stored<Service>, manager = SLICE_MANAGER): EndpointSlice => ({
   apiVersion: "discovery.k8s.io/v1",
   kind: "EndpointSlice",
   metadata: {
@@ -66,11 +66,11 @@ export const newSlice = (service: Stored<Service>, manager = sliceManager): Endp
   endpoints: [],
 });
 
-const sliceLabels = (service: Stored<Service>, manager = sliceManager) => ({
+const sliceLabels = (service: Stored<Service>, manager = SLICE_MANAGER) => ({
   ...service.metadata.labels,
-  [serviceLabel]: service.metadata.name,
-  [managedByLabel]: manager,
-  ...(isHeadless(service) && { [headlessLabel]: "" }),
+  [SERVICE_LABEL]: service.metadata.name,
+  [MANAGED_BY_LABEL]: manager,
+  ...(isHeadless(service) && { [HEADLESS_LABEL]: "" }),
 });
 
 export interface SliceChanges {

@@ -1,4 +1,4 @@
-import { eventLifetimeMs } from "../../machinery/events.ts";
+import { EVENT_LIFETIME_MS } from "../../machinery/events.ts";
 import { parseTime } from "../../machinery/time.ts";
 import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";
@@ -11,7 +11,7 @@ export function eventExpiryController({ registry, clock }: ControllerContext): C
     if (!event) return undefined;
     const { creationTimestamp, managedFields = [] } = event.metadata;
     const writes = [creationTimestamp, ...managedFields.map(({ time }) => time)].map((time) => parseTime(time) ?? 0);
-    const leftMs = Math.max(...writes) + eventLifetimeMs - clock.now();
+    const leftMs = Math.max(...writes) + EVENT_LIFETIME_MS - clock.now();
     if (leftMs > 0) return leftMs;
     await registry.delete("events", namespace, name);
     return undefined;

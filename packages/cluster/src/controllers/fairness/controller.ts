@@ -4,9 +4,9 @@ import { type Condition, findCondition, withCondition } from "../harness/conditi
 import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";
 import { watchAll, watchOnce, watchSelf } from "../harness/watch.ts";
-import { defaultLevels, defaultSchemas, levels, schemas } from "./defaults.ts";
+import { defaultLevels, defaultSchemas, LEVELS, SCHEMAS } from "./defaults.ts";
 
-const everyDefault = "/";
+const EVERY_DEFAULT = "/";
 
 export function flowSchemaController({ registry, clock }: ControllerContext): Controller {
   async function createDefaults(): Promise<void> {
@@ -14,26 +14,26 @@ export function flowSchemaController({ registry, clock }: ControllerContext): Co
       const missing = objects.filter(({ metadata }) => !registry.get<string>(resource, "", metadata?.name ?? ""));
       await Promise.all(missing.map((object) => registry.create<string>(resource, structuredClone(object))));
     };
-    await create(levels, defaultLevels);
-    await create(schemas, defaultSchemas);
+    await create(LEVELS, defaultLevels);
+    await create(SCHEMAS, defaultSchemas);
   }
 
   return {
     name: "flow-schema-controller",
-    watches: [watchOnce(everyDefault), watchSelf(schemas), watchAll(schemas, levels)],
+    watches: [watchOnce(EVERY_DEFAULT), watchSelf(SCHEMAS), watchAll(SCHEMAS, LEVELS)],
     concurrency: 1,
     async reconcile({ name }) {
       await createDefaults(); // also if somebody has deleted one
-      const schema = registry.get<string>(schemas, "", name);
+      const schema = registry.get<string>(SCHEMAS, "", name);
       if (!schema) return undefined;
       const level: string = schema.spec.priorityLevelConfiguration.name;
-      const next = dangling(level, registry.get<string>(levels, "", level) !== undefined);
+      const next = dangling(level, registry.get<string>(LEVELS, "", level) !== undefined);
       const conditions: readonly Condition[] | undefined = schema.status?.conditions;
       if (findCondition(conditions, next.type)?.message === next.message) return undefined;
       const change = (draft: ApiObject): void => {
         draft.status = { ...draft.status, conditions: withCondition(draft.status?.conditions, next, clock.now()) };
       };
-      await registry.modify<string>(schemas, "", name, change, { subresource: "status" });
+      await registry.modify<string>(SCHEMAS, "", name, change, { subresource: "status" });
       return undefined;
     },
   };

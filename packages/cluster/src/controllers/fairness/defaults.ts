@@ -4,8 +4,8 @@
  */
 import type { ApiObject } from "../../machinery/types.ts";
 
-export const schemas = "flowschemas.flowcontrol.apiserver.k8s.io";
-export const levels = "prioritylevelconfigurations.flowcontrol.apiserver.k8s.io";
+export const SCHEMAS = "flowschemas.flowcontrol.apiserver.k8s.io";
+export const LEVELS = "prioritylevelconfigurations.flowcontrol.apiserver.k8s.io";
 
 const metadata = (name: string) => ({ name, annotations: { "apf.kubernetes.io/autoupdate-spec": "true" } });
 

@@ -14,16 +14,16 @@ import { isDeleting } from "../harness/owners.ts";
 import { formatKey, type ObjectKey, type Watch } from "../harness/watch.ts";
 import {
   blocks,
-  foregroundFinalizer,
+  FOREGROUND_FINALIZER,
   isForeground,
   isOrphaning,
   judge,
+  ORPHAN_FINALIZER,
   type OwnerState,
-  orphanFinalizer,
 } from "./decide.ts";
 import { type ObjectRef, OwnerGraph, ownersOf } from "./graph.ts";
 
-const fieldManager = "garbage-collector";
+const FIELD_MANAGER = "garbage-collector";
 
 export function garbageCollector({ registry }: ControllerContext): Controller {
   const graph = new OwnerGraph();
@@ -38,7 +38,7 @@ export function garbageCollector({ registry }: ControllerContext): Controller {
     return undefined;
   }
 
-  return { name: fieldManager, watches: [watchGraph(graph)], reconcile };
+  return { name: FIELD_MANAGER, watches: [watchGraph(graph)], reconcile };
 }
 
 const refOf = (resource: ResourceDescriptor, { metadata }: Stored<ApiObject>): ObjectRef => ({
@@ -155,7 +155,7 @@ async function orphanDependents(
 ): Promise<undefined> {
   const uids = new Set([owner.metadata.uid]);
   await Promise.all(graph.dependentsOf(owner.metadata.uid).map((dependent) => dropOwners(registry, dependent, uids)));
-  await removeFinalizer(registry, ref, orphanFinalizer);
+  await removeFinalizer(registry, ref, ORPHAN_FINALIZER);
 }
 
 /** Lets the owner be deleted when no blocking dependents are left. Until then, deletes its dependents. */
@@ -171,7 +171,7 @@ async function awaitDependents(
     const object = registry.get<string>(each.resource, each.namespace, each.name);
     return object ? [{ place: each, object }] : [];
   });
-  if (!present.some(({ object }) => blocks(object, uid))) return removeFinalizer(registry, ref, foregroundFinalizer);
+  if (!present.some(({ object }) => blocks(object, uid))) return removeFinalizer(registry, ref, FOREGROUND_FINALIZER);
   const staying = present.filter(({ object }) => !isDeleting(object));
   await Promise.all(staying.map(({ place: each, object }) => judgeOwned(registry, graph, each, object)));
 }

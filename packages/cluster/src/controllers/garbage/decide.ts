@@ -1,8 +1,8 @@
 import type { OwnerReference } from "kubernetes-types/meta/v1.js";
 import type { ApiObject } from "../../machinery/types.ts";
 
-export const foregroundFinalizer = "foregroundDeletion";
-export const orphanFinalizer = "orphan";
+export const FOREGROUND_FINALIZER = "foregroundDeletion";
+export const ORPHAN_FINALIZER = "orphan";
 
 /**
  * The state of an owner: it exists; it is gone; it is waiting for its dependents to be deleted first; or its kind is
@@ -36,10 +36,10 @@ const hasFinalizer = ({ metadata }: ApiObject, finalizer: string) =>
   metadata?.deletionTimestamp !== undefined && (metadata.finalizers ?? []).includes(finalizer);
 
 /** Whether the object's deletion waits until its blocking dependents are gone. */
-export const isForeground = (object: ApiObject) => hasFinalizer(object, foregroundFinalizer);
+export const isForeground = (object: ApiObject) => hasFinalizer(object, FOREGROUND_FINALIZER);
 
 /** Whether the object's deletion waits until its dependents no longer refer to it. */
-export const isOrphaning = (object: ApiObject) => hasFinalizer(object, orphanFinalizer);
+export const isOrphaning = (object: ApiObject) => hasFinalizer(object, ORPHAN_FINALIZER);
 
 export const blocks = (dependent: ApiObject, ownerUid: string) =>
   (dependent.metadata?.ownerReferences ?? []).some(

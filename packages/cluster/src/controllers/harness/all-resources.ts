@@ -6,7 +6,7 @@ import type { ApiObject, Change } from "../../machinery/types.ts";
 export const resourceName = ({ group, plural }: Pick<ResourceDescriptor, "group" | "plural">) =>
   group ? `${plural}.${group}` : plural;
 
-const definitions = "customresourcedefinitions.apiextensions.k8s.io";
+const DEFINITIONS = "customresourcedefinitions.apiextensions.k8s.io";
 
 /**
  * Subscribes to every resource that the cluster serves, including those that custom resource definitions add later.
@@ -28,7 +28,7 @@ export function subscribeAll(
         resource,
         registry.subscribe<string>(resource, (change) => {
           listener(descriptor, change);
-          if (resource === definitions) queueMicrotask(() => inBackground(subscribeNew));
+          if (resource === DEFINITIONS) queueMicrotask(() => inBackground(subscribeNew));
         }),
       );
     }

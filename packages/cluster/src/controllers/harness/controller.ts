@@ -26,7 +26,7 @@ export interface RunningController {
   stop(): Promise<void>;
 }
 
-const defaultConcurrency = 16;
+const DEFAULT_CONCURRENCY = 16;
 
 /**
  * Expected errors: another writer was faster, or the object or its namespace is being deleted. A retry resolves these.
@@ -45,7 +45,7 @@ export function runController(
 ): RunningController {
   const queue = new WorkQueue({
     clock,
-    concurrency: controller.concurrency ?? defaultConcurrency,
+    concurrency: controller.concurrency ?? DEFAULT_CONCURRENCY,
     process: (key) => controller.reconcile(parseKey(key)),
     onFailure: (key, error, retryInMs) => {
       if (!isRace(error)) options.logFailure(controller.name, key, error, retryInMs);

@@ -1,5 +1,5 @@
 import type { Pod, PodCondition, PodTemplateSpec } from "kubernetes-types/core/v1.js";
-import { parseTime, secondMs } from "../../machinery/time.ts";
+import { parseTime, SECOND_MS } from "../../machinery/time.ts";
 import type { Stored } from "../../machinery/types.ts";
 import { findCondition } from "./conditions.ts";
 import { controllerReference, isDeleting } from "./owners.ts";
@@ -19,7 +19,7 @@ export function availableInMs(pod: Pod, minReadySeconds: number, now: number): n
   if (ready?.status !== "True") return undefined;
   if (minReadySeconds === 0) return 0;
   const since = parseTime(ready.lastTransitionTime) ?? now;
-  return Math.max(0, since + minReadySeconds * secondMs - now);
+  return Math.max(0, since + minReadySeconds * SECOND_MS - now);
 }
 
 export const isAvailable = (pod: Pod, minReadySeconds: number, now: number) =>

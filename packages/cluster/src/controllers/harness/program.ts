@@ -4,10 +4,10 @@
  */
 import type { ApiRegistry } from "../../machinery/api-registry.ts";
 
-const schedulerName = "default-scheduler";
+const SCHEDULER_NAME = "default-scheduler";
 
 const programOf = (component: string | undefined): string =>
-  component === schedulerName ? "kube-scheduler" : "kube-controller-manager";
+  component === SCHEDULER_NAME ? "kube-scheduler" : "kube-controller-manager";
 
 const sign = <O extends { readonly fieldManager?: string }>(options: O) => ({
   ...options,

@@ -12,11 +12,11 @@ export interface WorkQueueOptions {
   readonly concurrency: number;
 }
 
-const firstBackOffMs = 5;
+const FIRST_BACK_OFF_MS = 5;
 const MAX_BACK_OFF_MS = 60_000;
 
 /** 5 ms, doubled for each failure in a row, up to a minute. */
-export const backOffMs = (failures: number) => Math.min(firstBackOffMs * 2 ** (failures - 1), MAX_BACK_OFF_MS);
+export const backOffMs = (failures: number) => Math.min(FIRST_BACK_OFF_MS * 2 ** (failures - 1), MAX_BACK_OFF_MS);
 
 /**
  * A work queue of keys. Invariants: a key is in the queue at most once, however often it is added; a key is never

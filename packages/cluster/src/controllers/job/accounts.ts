@@ -16,9 +16,9 @@ import { isDeleting } from "../harness/owners.ts";
 import { formatIndexes, indexOf, isIndexed, parseIndexes } from "./indexes.ts";
 import { countsByIndex, failedIndexes, isIgnored } from "./policies.ts";
 
-export const trackingFinalizer = "batch.kubernetes.io/job-tracking";
+export const TRACKING_FINALIZER = "batch.kubernetes.io/job-tracking";
 
-export const isTracked = ({ metadata }: Pod) => metadata?.finalizers?.includes(trackingFinalizer) ?? false;
+export const isTracked = ({ metadata }: Pod) => metadata?.finalizers?.includes(TRACKING_FINALIZER) ?? false;
 
 /**
  * A deleted pod counts as failed, unless podReplacementPolicy tells the job to wait until the pod has really failed.

@@ -8,22 +8,22 @@ import type { Controller } from "../harness/controller.ts";
 import { controllerOf, isControlledBy } from "../harness/owners.ts";
 import { podControl } from "../harness/pod-control.ts";
 import { type ObjectKey, watch, watchOwned, watchSelf } from "../harness/watch.ts";
-import { type Accounts, isTracked, outcome, settleAccounts, trackingFinalizer } from "./accounts.ts";
+import { type Accounts, isTracked, outcome, settleAccounts, TRACKING_FINALIZER } from "./accounts.ts";
 import { type JobPlan, planJob } from "./decide.ts";
 import { jobPod } from "./pod.ts";
 import { countsByIndex, failuresOf } from "./policies.ts";
 import { jobStatus } from "./status.ts";
 
-const name = "job-controller";
-const resource = "jobs.batch";
+const NAME = "job-controller";
+const RESOURCE = "jobs.batch";
 
 /** Runs pods until enough of them have succeeded, or too many have failed. */
 export function jobController(context: ControllerContext): Controller {
   const { registry, clock } = context;
-  const pods = podControl(context, name);
+  const pods = podControl(context, NAME);
 
   async function reconcile({ namespace, name: jobName }: ObjectKey): Promise<number | undefined> {
-    const job = registry.get(resource, namespace, jobName);
+    const job = registry.get(RESOURCE, namespace, jobName);
     await releaseOrphans(context, namespace, jobName, job?.metadata.uid);
     if (!job || !isOurs(job)) return undefined;
     const owned = (await claimChildren(registry, "pods", job, job.spec?.selector)) as Stored<Pod>[];
@@ -61,14 +61,14 @@ export function jobController(context: ControllerContext): Controller {
     );
   }
 
-  return { name, watches: [watchSelf(resource), watchOwned("pods", "Job"), watchStrays], reconcile };
+  return { name: NAME, watches: [watchSelf(RESOURCE), watchOwned("pods", "Job"), watchStrays], reconcile };
 }
 
 /** A job can name another controller in `managedBy`. */
 const isOurs = ({ spec }: Stored<Job>): boolean =>
-  ((spec as { managedBy?: string } | undefined)?.managedBy ?? ownName) === ownName;
+  ((spec as { managedBy?: string } | undefined)?.managedBy ?? OWN_NAME) === OWN_NAME;
 
-const ownName = "kubernetes.io/job-controller";
+const OWN_NAME = "kubernetes.io/job-controller";
 
 /** Reports pods that still have the finalizer but no controller. Their key is that of a job without a name. */
 const watchStrays = watch("pods", ({ object }) =>
@@ -78,8 +78,8 @@ const watchStrays = watch("pods", ({ object }) =>
 async function untrack({ registry }: ControllerContext, { metadata }: Stored<Pod>): Promise<void> {
   await registry.modify("pods", metadata.namespace ?? "", metadata.name, (draft) => {
     const { finalizers } = draft.metadata!;
-    if (draft.metadata?.uid !== metadata.uid || !finalizers?.includes(trackingFinalizer)) return false;
-    draft.metadata.finalizers = finalizers.filter((finalizer) => finalizer !== trackingFinalizer);
+    if (draft.metadata?.uid !== metadata.uid || !finalizers?.includes(TRACKING_FINALIZER)) return false;
+    draft.metadata.finalizers = finalizers.filter((finalizer) => finalizer !== TRACKING_FINALIZER);
     return undefined;
   });
 }
@@ -109,9 +109,9 @@ async function writeStatus(
     draft.status = jobStatus({ job: current, pods, plan, isSettled, now: clock.now() });
     return undefined;
   };
-  const written = await registry.modify(resource, namespace, jobName, change, {
+  const written = await registry.modify(RESOURCE, namespace, jobName, change, {
     subresource: "status",
-    fieldManager: name,
+    fieldManager: NAME,
   });
   if (written) announce(context, job, written);
 }
@@ -130,7 +130,7 @@ function announce({ record }: ControllerContext, before: Stored<Job>, after: Sto
     const old = findCondition(before.status?.conditions, type);
     if (old?.status === status) continue;
     const event = status === "True" ? events[type]?.(reason, message) : undefined;
-    if (event) record(after, ...event, name);
-    if (type === "Suspended" && status === "False") record(after, "Normal", "Resumed", "Job resumed", name);
+    if (event) record(after, ...event, NAME);
+    if (type === "Suspended" && status === "False") record(after, "Normal", "Resumed", "Job resumed", NAME);
   }
 }

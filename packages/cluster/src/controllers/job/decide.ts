@@ -1,7 +1,7 @@
 /** Decides what a Job does next. Pure. */
 import type { Job, JobCondition } from "kubernetes-types/batch/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { parseTime, secondMs } from "../../machinery/time.ts";
+import { parseTime, SECOND_MS } from "../../machinery/time.ts";
 import type { Stored } from "../../machinery/types.ts";
 import { findCondition } from "../harness/conditions.ts";
 import { isDeleting } from "../harness/owners.ts";
@@ -33,8 +33,8 @@ export interface JobPlan {
   readonly againInMs?: number;
 }
 
-const firstBackOffMs = 10 * secondMs;
-const MAX_BACK_OFF_MS = 600 * secondMs;
+const FIRST_BACK_OFF_MS = 10 * SECOND_MS;
+const MAX_BACK_OFF_MS = 600 * SECOND_MS;
 
 export const isFinished = ({ status }: Job) =>
   ["Complete", "Failed"].some((type) => findCondition(status?.conditions, type)?.status === "True");
@@ -70,7 +70,7 @@ function deadlineInMs({ job, now }: JobSight): number | undefined {
   const { activeDeadlineSeconds, suspend } = job.spec ?? {};
   const start = parseTime(job.status?.startTime);
   if (activeDeadlineSeconds === undefined || start === undefined || suspend) return undefined;
-  return Math.max(0, start + activeDeadlineSeconds * secondMs - now);
+  return Math.max(0, start + activeDeadlineSeconds * SECOND_MS - now);
 }
 
 /**
@@ -110,7 +110,7 @@ function backOffInMs({ job, pods, now }: JobSight): number {
   const success = ended.findIndex((pod) => outcome(pod, job) === "succeeded");
   const failures = success < 0 ? ended.length : success;
   if (failures === 0) return 0;
-  const delay = Math.min(firstBackOffMs * 2 ** (failures - 1), MAX_BACK_OFF_MS);
+  const delay = Math.min(FIRST_BACK_OFF_MS * 2 ** (failures - 1), MAX_BACK_OFF_MS);
   return Math.max(0, endOf(ended[0] as Stored<Pod>) + delay - now);
 }
 

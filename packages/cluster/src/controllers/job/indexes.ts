@@ -2,12 +2,12 @@
 import type { Job } from "kubernetes-types/batch/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 
-export const indexAnnotation = "batch.kubernetes.io/job-completion-index";
+export const INDEX_ANNOTATION = "batch.kubernetes.io/job-completion-index";
 
 export const isIndexed = ({ spec }: Job) => spec?.completionMode === "Indexed";
 
 export function indexOf({ metadata }: Pod): number | undefined {
-  const text = metadata?.annotations?.[indexAnnotation];
+  const text = metadata?.annotations?.[INDEX_ANNOTATION];
   return text === undefined ? undefined : Number(text);
 }
 

@@ -2,13 +2,13 @@ import type { Job } from "kubernetes-types/batch/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { Stored } from "../../machinery/types.ts";
 import { podFromTemplate } from "../harness/pods.ts";
-import { trackingFinalizer } from "./accounts.ts";
-import { indexAnnotation } from "./indexes.ts";
-import { failureCountAnnotation } from "./policies.ts";
+import { TRACKING_FINALIZER } from "./accounts.ts";
+import { INDEX_ANNOTATION } from "./indexes.ts";
+import { FAILURE_COUNT_ANNOTATION } from "./policies.ts";
 
 const indexVariable = {
   name: "JOB_COMPLETION_INDEX",
-  valueFrom: { fieldRef: { fieldPath: `metadata.annotations['${indexAnnotation}']` } },
+  valueFrom: { fieldRef: { fieldPath: `metadata.annotations['${INDEX_ANNOTATION}']` } },
 };
 
 /**
@@ -20,7 +20,7 @@ export function jobPod(job: Stored<Job>, index: number | undefined, failures?: n
   const generateName = index === undefined ? `${name}-` : `${name}-${index}-`;
   const pod = podFromTemplate(job, job.spec!.template, { generateName });
   const { metadata, spec } = pod;
-  metadata.finalizers = [...(metadata.finalizers ?? []), trackingFinalizer];
+  metadata.finalizers = [...(metadata.finalizers ?? []), TRACKING_FINALIZER];
   metadata.labels = {
     ...metadata.labels,
     "batch.kubernetes.io/controller-uid": uid,
@@ -31,10 +31,10 @@ export function jobPod(job: Stored<Job>, index: number | undefined, failures?: n
   if (index === undefined) return pod;
   metadata.annotations = {
     ...metadata.annotations,
-    [indexAnnotation]: String(index),
-    ...(failures !== undefined && { [failureCountAnnotation]: String(failures) }),
+    [INDEX_ANNOTATION]: String(index),
+    ...(failures !== undefined && { [FAILURE_COUNT_ANNOTATION]: String(failures) }),
   };
-  metadata.labels[indexAnnotation] = String(index);
+  metadata.labels[INDEX_ANNOTATION] = String(index);
   spec.hostname = `${name}-${index}`;
   for (const container of [...spec.containers, ...(spec.initContainers ?? [])])
     container.env = [...(container.env ?? []), indexVariable];

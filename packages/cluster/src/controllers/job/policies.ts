@@ -27,7 +27,7 @@ interface Match {
 }
 
 /** How often a pod's index had failed before the pod was created. */
-export const failureCountAnnotation = "batch.kubernetes.io/job-index-failure-count";
+export const FAILURE_COUNT_ANNOTATION = "batch.kubernetes.io/job-index-failure-count";
 
 const specOf = ({ spec }: Job) => (spec ?? {}) as NewerSpec;
 
@@ -64,7 +64,7 @@ function matchFailure(pod: Pod, job: Job): Match | undefined {
 
 export const isIgnored = (pod: Pod, job: Job): boolean => matchFailure(pod, job)?.action === "Ignore";
 
-const failuresBefore = ({ metadata }: Pod): number => Number(metadata?.annotations?.[failureCountAnnotation] ?? 0);
+const failuresBefore = ({ metadata }: Pod): number => Number(metadata?.annotations?.[FAILURE_COUNT_ANNOTATION] ?? 0);
 
 /**
  * How often an index has failed so far. Each pod records the failures before it, so the number is known even if older

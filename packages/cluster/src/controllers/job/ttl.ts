@@ -1,12 +1,12 @@
 import type { Job } from "kubernetes-types/batch/v1.js";
-import { parseTime, secondMs } from "../../machinery/time.ts";
+import { parseTime, SECOND_MS } from "../../machinery/time.ts";
 import { findCondition } from "../harness/conditions.ts";
 import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";
 import { isDeleting } from "../harness/owners.ts";
 import { type ObjectKey, watchSelf } from "../harness/watch.ts";
 
-const resource = "jobs.batch";
+const RESOURCE = "jobs.batch";
 
 /** When the job finished, in milliseconds since the epoch. */
 export function finishedAt({ status }: Job): number | undefined {
@@ -17,16 +17,16 @@ export function finishedAt({ status }: Job): number | undefined {
 /** Removes finished jobs after ttlSecondsAfterFinished. Their pods are removed first. */
 export function jobTtlController({ registry, clock }: ControllerContext): Controller {
   async function reconcile({ namespace, name }: ObjectKey): Promise<number | undefined> {
-    const job = registry.get(resource, namespace, name);
+    const job = registry.get(RESOURCE, namespace, name);
     const end = job && finishedAt(job);
     const { ttlSecondsAfterFinished } = job?.spec ?? {};
     if (!job || end === undefined || ttlSecondsAfterFinished === undefined || isDeleting(job)) return undefined;
-    const leftMs = end + ttlSecondsAfterFinished * secondMs - clock.now();
+    const leftMs = end + ttlSecondsAfterFinished * SECOND_MS - clock.now();
     if (leftMs > 0) return leftMs;
     const preconditions = { uid: job.metadata.uid };
-    await registry.delete(resource, namespace, name, { propagationPolicy: "Foreground", preconditions });
+    await registry.delete(RESOURCE, namespace, name, { propagationPolicy: "Foreground", preconditions });
     return undefined;
   }
 
-  return { name: "ttl-after-finished-controller", watches: [watchSelf(resource)], reconcile };
+  return { name: "ttl-after-finished-controller", watches: [watchSelf(RESOURCE)], reconcile };
 }

@@ -11,7 +11,7 @@ import type { Controller } from "../harness/controller.ts";
 import { isDeleting } from "../harness/owners.ts";
 import { type ObjectKey, type Watch, watchSelf } from "../harness/watch.ts";
 
-const name = "namespace-controller";
+const NAME = "namespace-controller";
 
 interface Content {
   readonly resource: ResourceDescriptor;
@@ -33,7 +33,7 @@ export function namespaceController(context: ControllerContext): Controller {
     return undefined;
   }
 
-  return { name, watches: [watchSelf("namespaces"), watchDepartures], reconcile };
+  return { name: NAME, watches: [watchSelf("namespaces"), watchDepartures], reconcile };
 }
 
 /** Every deleted object may be the last one for which its namespace waited. */
@@ -81,7 +81,7 @@ async function finalize(registry: ApiRegistry, namespace: Stored<Namespace>): Pr
   if (!namespaces) return undefined;
   const finalizers = (namespace.spec?.finalizers ?? []).filter((finalizer) => finalizer !== "kubernetes");
   const body = { ...namespace, spec: { ...namespace.spec, finalizers } };
-  await registry.put(namespaces, "", namespace.metadata.name, body, { subresource: "finalize", fieldManager: name });
+  await registry.put(namespaces, "", namespace.metadata.name, body, { subresource: "finalize", fieldManager: NAME });
   return undefined;
 }
 
@@ -114,7 +114,7 @@ async function report(
       for (const condition of conditions) list = withCondition(list, condition, clock.now());
       draft.status = { ...draft.status, ...(list && { conditions: list }) };
     },
-    { subresource: "status", fieldManager: name },
+    { subresource: "status", fieldManager: NAME },
   );
 }
 

@@ -9,14 +9,14 @@ import type { Controller } from "../harness/controller.ts";
 import { watch } from "../harness/watch.ts";
 import type { ApiServerAddress } from "../options.ts";
 
-const namespace = "default";
-const name = "kubernetes";
-const slices = "endpointslices.discovery.k8s.io";
+const NAMESPACE = "default";
+const NAME = "kubernetes";
+const SLICES = "endpointslices.discovery.k8s.io";
 
 const serviceFor = ({ port }: ApiServerAddress): Service => ({
   apiVersion: "v1",
   kind: "Service",
-  metadata: { name, namespace, labels: { component: "apiserver", provider: "kubernetes" } },
+  metadata: { name: NAME, namespace: NAMESPACE, labels: { component: "apiserver", provider: "kubernetes" } },
   spec: {
     type: "ClusterIP",
     sessionAffinity: "None",
@@ -28,14 +28,14 @@ const skipMirror = { "endpointslice.kubernetes.io/skip-mirror": "true" };
 
 /** This service has no pods. Its endpoints are the address of the API server, so they are maintained here. */
 export function kubernetesServiceController({ registry, options }: ControllerContext): Controller {
-  const keys = [`${namespace}/${name}`];
+  const keys = [`${NAMESPACE}/${NAME}`];
   const isOurs = ({ metadata }: { metadata: { namespace?: string; name: string } }) =>
-    metadata.namespace === namespace && metadata.name === name;
+    metadata.namespace === NAMESPACE && metadata.name === NAME;
 
   async function reconcile(): Promise<undefined> {
     const { apiServer } = options;
-    if (!apiServer || !registry.get("namespaces", "", namespace)) return undefined;
-    if (!registry.get("services", namespace, name)) await registry.create("services", serviceFor(apiServer));
+    if (!apiServer || !registry.get("namespaces", "", NAMESPACE)) return undefined;
+    if (!registry.get("services", NAMESPACE, NAME)) await registry.create("services", serviceFor(apiServer));
     await keepEndpoints(registry, apiServer);
     await keepSlice(registry, apiServer);
     return undefined;
@@ -44,7 +44,7 @@ export function kubernetesServiceController({ registry, options }: ControllerCon
   return {
     name: "kubernetes-service-controller",
     watches: [
-      watch("namespaces", ({ object }) => (object.metadata.name === namespace ? keys : [])),
+      watch("namespaces", ({ object }) => (object.metadata.name === NAMESPACE ? keys : [])),
       watch("services", ({ object }) => (isOurs(object) ? keys : [])),
       watch("endpoints", ({ object }) => (isOurs(object) ? keys : [])),
     ],
@@ -54,11 +54,11 @@ export function kubernetesServiceController({ registry, options }: ControllerCon
 
 async function keepEndpoints(registry: ControllerContext["registry"], { host, port }: ApiServerAddress): Promise<void> {
   const subsets = [{ addresses: [{ ip: host }], ports: [{ name: "https", port, protocol: "TCP" }] }];
-  const metadata = { name, namespace, labels: skipMirror };
-  if (!registry.get("endpoints", namespace, name))
+  const metadata = { name: NAME, namespace: NAMESPACE, labels: skipMirror };
+  if (!registry.get("endpoints", NAMESPACE, NAME))
     await registry.create("endpoints", { apiVersion: "v1", kind: "Endpoints", metadata, subsets });
   else
-    await registry.modify("endpoints", namespace, name, (draft) => {
+    await registry.modify("endpoints", NAMESPACE, NAME, (draft) => {
       draft.subsets = subsets;
     });
 }
@@ -71,12 +71,12 @@ async function keepSlice(registry: ControllerContext["registry"], { host, port }
   const slice: EndpointSlice = {
     apiVersion: "discovery.k8s.io/v1",
     kind: "EndpointSlice",
-    metadata: { name, namespace, labels: { "kubernetes.io/service-name": name } },
+    metadata: { name: NAME, namespace: NAMESPACE, labels: { "kubernetes.io/service-name": NAME } },
     addressType: "IPv4",
     ...content,
   };
-  const present = registry.get(slices, namespace, name);
-  if (!present) await registry.create(slices, slice);
+  const present = registry.get(SLICES, NAMESPACE, NAME);
+  if (!present) await registry.create(SLICES, slice);
   else if (!jsonEqual(present.endpoints, content.endpoints) || !jsonEqual(present.ports, content.ports))
-    await registry.modify(slices, namespace, name, (draft) => void Object.assign(draft, content));
+    await registry.modify(SLICES, NAMESPACE, NAME, (draft) => void Object.assign(draft, content));
 }

@@ -8,9 +8,9 @@ import type { Controller } from "../harness/controller.ts";
 import { isDeleting } from "../harness/owners.ts";
 import { type ObjectKey, watch, watchSelf } from "../harness/watch.ts";
 
-const finalizer = "networking.k8s.io/service-cidr-finalizer";
-const ranges = "servicecidrs.networking.k8s.io";
-const addresses = "ipaddresses.networking.k8s.io";
+const FINALIZER = "networking.k8s.io/service-cidr-finalizer";
+const RANGES = "servicecidrs.networking.k8s.io";
+const ADDRESSES = "ipaddresses.networking.k8s.io";
 
 const contains = ({ spec }: ApiObject, address: string): boolean =>
   (spec.cidrs as string[]).some((cidr) => cidrContains(cidr, address));
@@ -25,29 +25,29 @@ const inUse = {
 export function serviceRangeController({ registry, clock }: ControllerContext): Controller {
   /** Whether a Service would be left with an address of no range. */
   function isUsed(range: Stored<ApiObject>): boolean {
-    const others = registry.list(ranges).filter((other) => other !== range && !isDeleting(other));
+    const others = registry.list(RANGES).filter((other) => other !== range && !isDeleting(other));
     return registry
-      .list(addresses)
+      .list(ADDRESSES)
       .filter(isOwnAddress)
       .map(({ metadata }) => metadata.name)
       .some((address) => contains(range, address) && !others.some((other) => contains(other, address)));
   }
 
   async function reconcile({ name }: ObjectKey): Promise<undefined> {
-    const range = registry.get(ranges, "", name);
+    const range = registry.get(RANGES, "", name);
     if (!range) return undefined;
-    const isProtected = range.metadata.finalizers?.includes(finalizer) ?? false;
+    const isProtected = range.metadata.finalizers?.includes(FINALIZER) ?? false;
     if (isDeleting(range) !== isProtected) return undefined;
     if (isProtected && isUsed(range)) {
       const change = (draft: ApiObject): void => {
         draft.status = { ...draft.status, conditions: withCondition(draft.status?.conditions, inUse, clock.now()) };
       };
-      await registry.modify(ranges, "", name, change, { subresource: "status" });
+      await registry.modify(RANGES, "", name, change, { subresource: "status" });
       return undefined;
     }
-    await registry.modify(ranges, "", name, ({ metadata }) => {
-      const others = (metadata?.finalizers ?? []).filter((each) => each !== finalizer);
-      metadata!.finalizers = metadata?.deletionTimestamp ? others : [...others, finalizer];
+    await registry.modify(RANGES, "", name, ({ metadata }) => {
+      const others = (metadata?.finalizers ?? []).filter((each) => each !== FINALIZER);
+      metadata!.finalizers = metadata?.deletionTimestamp ? others : [...others, FINALIZER];
     });
     return undefined;
   }
@@ -55,17 +55,17 @@ export function serviceRangeController({ registry, clock }: ControllerContext): 
   return {
     name: "service-cidr-controller",
     watches: [
-      watchSelf(ranges),
+      watchSelf(RANGES),
       // A new range, or an address that has gone, may be what a deletion waits for.
-      watch(ranges, ({ type }) => (type === "MODIFIED" ? [] : deleted())),
-      watch(addresses, ({ type }) => (type === "DELETED" ? deleted() : [])),
+      watch(RANGES, ({ type }) => (type === "MODIFIED" ? [] : deleted())),
+      watch(ADDRESSES, ({ type }) => (type === "DELETED" ? deleted() : [])),
     ],
     reconcile,
   };
 
   function deleted(): string[] {
     return registry
-      .list(ranges)
+      .list(RANGES)
       .filter(isDeleting)
       .map(({ metadata }) => `/${metadata.name}`);
   }

@@ -1,7 +1,7 @@
 /** Kubernetes' taint-eviction-controller: deletes pods that do not tolerate the NoExecute taints of their node. */
 import type { Pod, Taint, Toleration } from "kubernetes-types/core/v1.js";
 import { isStatus } from "../../machinery/errors.ts";
-import { parseTime, secondMs } from "../../machinery/time.ts";
+import { parseTime, SECOND_MS } from "../../machinery/time.ts";
 import type { Stored } from "../../machinery/types.ts";
 import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";
@@ -10,17 +10,17 @@ import { isDeleting } from "../harness/owners.ts";
 import { keyOf, type ObjectKey, watch, watchSelf } from "../harness/watch.ts";
 import { tolerates } from "../scheduler/taints.ts";
 
-const name = "taint-eviction-controller";
+const NAME = "taint-eviction-controller";
 
 /** The toleration of lost nodes that admission adds to pods without one. */
-const defaultTolerationSeconds = 300;
+const DEFAULT_TOLERATION_SECONDS = 300;
 const lostNodeTaints = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
 
 /** How long a toleration covers a taint. Where admission set its default, the cluster's own setting applies instead. */
 function coveredMs({ tolerationSeconds }: Toleration, { key }: Taint, defaultMs: number): number {
   if (tolerationSeconds === undefined) return Number.POSITIVE_INFINITY;
-  const isDefault = tolerationSeconds === defaultTolerationSeconds && lostNodeTaints.includes(key);
-  return isDefault ? defaultMs : Math.max(0, tolerationSeconds) * secondMs;
+  const isDefault = tolerationSeconds === DEFAULT_TOLERATION_SECONDS && lostNodeTaints.includes(key);
+  return isDefault ? defaultMs : Math.max(0, tolerationSeconds) * SECOND_MS;
 }
 
 /**
@@ -38,7 +38,7 @@ export function evictionTime(pod: Pod, taints: readonly Taint[], defaultMs: numb
   return Math.min(Number.POSITIVE_INFINITY, ...ends);
 }
 
-const why = "Taint manager: deleting due to NoExecute taint";
+const WHY = "Taint manager: deleting due to NoExecute taint";
 
 export function taintEvictionController(context: ControllerContext): Controller {
   const { registry, clock, record, options } = context;
@@ -47,8 +47,8 @@ export function taintEvictionController(context: ControllerContext): Controller 
 
   async function evict(pod: Stored<Pod>): Promise<void> {
     const { namespace = "", name: podName, uid } = pod.metadata;
-    record(pod, "Normal", "TaintManagerEviction", `Marking for deletion Pod ${namespace}/${podName}`, name);
-    await markDisrupted(context, pod, "DeletionByTaintManager", why, name);
+    record(pod, "Normal", "TaintManagerEviction", `Marking for deletion Pod ${namespace}/${podName}`, NAME);
+    await markDisrupted(context, pod, "DeletionByTaintManager", WHY, NAME);
     try {
       await registry.delete("pods", namespace, podName, { preconditions: { uid } });
     } catch (error) {
@@ -72,7 +72,7 @@ export function taintEvictionController(context: ControllerContext): Controller 
   }
 
   return {
-    name,
+    name: NAME,
     watches: [
       watchSelf("pods"),
       watch("nodes", ({ object, previous }, registry) =>

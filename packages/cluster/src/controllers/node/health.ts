@@ -3,10 +3,10 @@ import type { Node, NodeCondition, Taint } from "kubernetes-types/core/v1.js";
 import { jsonEqual } from "../../machinery/json.ts";
 import { findCondition } from "../harness/conditions.ts";
 
-const notReady = "node.kubernetes.io/not-ready";
-const unreachable = "node.kubernetes.io/unreachable";
-const unschedulable = "node.kubernetes.io/unschedulable";
-export const outOfService = "node.kubernetes.io/out-of-service";
+const NOT_READY = "node.kubernetes.io/not-ready";
+const UNREACHABLE = "node.kubernetes.io/unreachable";
+const UNSCHEDULABLE = "node.kubernetes.io/unschedulable";
+export const OUT_OF_SERVICE = "node.kubernetes.io/out-of-service";
 
 export type Readiness = "True" | "False" | "Unknown";
 
@@ -14,13 +14,13 @@ export const readinessOf = ({ status }: Node) =>
   (findCondition(status?.conditions, "Ready")?.status ?? "Unknown") as Readiness;
 
 /** The reason of the conditions that this controller sets. It recognizes them by this. */
-export const silentReason = "NodeStatusUnknown";
+export const SILENT_REASON = "NodeStatusUnknown";
 
 /** The conditions for a node whose kubelet has been silent for too long, and for one that is heard from again. */
 export const silentCondition: NodeCondition = {
   type: "Ready",
   status: "Unknown",
-  reason: silentReason,
+  reason: SILENT_REASON,
   message: "Kubelet stopped posting node status.",
 };
 
@@ -34,8 +34,8 @@ export const heardCondition: NodeCondition = {
 /** The taints that belong to each value of the Ready condition. */
 const taintsFor: Readonly<Record<Readiness, readonly string[]>> = {
   True: [],
-  False: [notReady],
-  Unknown: [unreachable],
+  False: [NOT_READY],
+  Unknown: [UNREACHABLE],
 };
 
 /** The taints that the node should have. Returns the same list if nothing changes, so that `timeAdded` stays. */
@@ -45,8 +45,8 @@ export function wantedTaints(node: Node, timeAdded: string): readonly Taint[] {
     { key, effect: "NoSchedule" },
     { key, effect: "NoExecute", timeAdded },
   ]);
-  if (node.spec?.unschedulable) wanted.push({ key: unschedulable, effect: "NoSchedule" });
-  const ours = [notReady, unreachable, unschedulable];
+  if (node.spec?.unschedulable) wanted.push({ key: UNSCHEDULABLE, effect: "NoSchedule" });
+  const ours = [NOT_READY, UNREACHABLE, UNSCHEDULABLE];
   const isSame = (a: Taint, b: Taint) => a.key === b.key && a.effect === b.effect;
   const kept = present.filter((taint) => !ours.includes(taint.key) || wanted.some((each) => isSame(each, taint)));
   const added = wanted.filter((each) => !present.some((taint) => isSame(each, taint)));

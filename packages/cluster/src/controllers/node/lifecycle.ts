@@ -6,10 +6,10 @@ import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";
 import { isTerminated, podCondition } from "../harness/pods.ts";
 import { type ObjectKey, watch, watchSelf } from "../harness/watch.ts";
-import { heardCondition, readinessOf, silentCondition, silentReason, wantedTaints } from "./health.ts";
+import { heardCondition, readinessOf, SILENT_REASON, silentCondition, wantedTaints } from "./health.ts";
 
-const name = "node-controller";
-const podReason = "NodeNotReady";
+const NAME = "node-controller";
+const POD_REASON = "NodeNotReady";
 
 /**
  * Detects nodes whose kubelet is silent. Their Ready condition becomes Unknown, they get taints, and their pods become
@@ -43,7 +43,7 @@ export function nodeLifecycleController(context: ControllerContext): Controller 
     const nodeName = node.metadata.name;
     greeted.add(nodeName);
     const message = `Node ${nodeName} event: Registered Node ${nodeName} in Controller`;
-    record(node, "Normal", "RegisteredNode", message, name);
+    record(node, "Normal", "RegisteredNode", message, NAME);
   }
 
   /** Milliseconds until the node counts as silent. */
@@ -72,10 +72,10 @@ export function nodeLifecycleController(context: ControllerContext): Controller 
         const conditions = withCondition(draft.status?.conditions, condition, clock.now());
         Object.assign(draft, { status: { ...draft.status, conditions } });
       },
-      { subresource: "status", fieldManager: name },
+      { subresource: "status", fieldManager: NAME },
     );
     const reason = isReady ? "NodeReady" : "NodeNotReady";
-    record(node, "Normal", reason, `Node ${node.metadata.name} status is now: ${reason}`, name);
+    record(node, "Normal", reason, `Node ${node.metadata.name} status is now: ${reason}`, NAME);
   }
 
   async function taint(nodeName: string): Promise<void> {
@@ -89,7 +89,7 @@ export function nodeLifecycleController(context: ControllerContext): Controller 
   }
 
   return {
-    name,
+    name: NAME,
     watches: [
       watchSelf("nodes"),
       watch("leases.coordination.k8s.io", ({ type, object, previous }) => {
@@ -104,7 +104,7 @@ export function nodeLifecycleController(context: ControllerContext): Controller 
   };
 }
 
-const wasSilent = ({ status }: Node) => findCondition(status?.conditions, "Ready")?.reason === silentReason;
+const wasSilent = ({ status }: Node) => findCondition(status?.conditions, "Ready")?.reason === SILENT_REASON;
 
 /** If a node is not ready, its pods become unready. When the node returns, they are ready if their containers are. */
 async function markPods(context: ControllerContext, nodeName: string): Promise<void> {
@@ -114,7 +114,7 @@ async function markPods(context: ControllerContext, nodeName: string): Promise<v
   const pods = registry.list("pods").filter((pod) => pod.spec?.nodeName === nodeName && !isTerminated(pod));
   const isWrong = (pod: Pod) => {
     const ready = podCondition(pod, "Ready");
-    return isReady ? ready?.reason === podReason : ready?.status === "True";
+    return isReady ? ready?.reason === POD_REASON : ready?.status === "True";
   };
   await Promise.all(pods.filter(isWrong).map((pod) => setPodReady(context, pod, isReady)));
 }
@@ -127,10 +127,10 @@ async function setPodReady(
   const { namespace = "", name: podName } = pod.metadata;
   const change = (draft: Pod) => {
     const isServing = isReady && podCondition(draft, "ContainersReady")?.status !== "False";
-    const condition = isServing ? { status: "True" } : { status: "False", reason: podReason };
+    const condition = isServing ? { status: "True" } : { status: "False", reason: POD_REASON };
     const conditions = withCondition(draft.status?.conditions, { type: "Ready", ...condition }, clock.now());
     Object.assign(draft, { status: { ...draft.status, conditions } });
   };
-  await registry.modify("pods", namespace, podName, change, { subresource: "status", fieldManager: name });
-  if (!isReady) record(pod, "Warning", podReason, "Node is not ready", name);
+  await registry.modify("pods", namespace, podName, change, { subresource: "status", fieldManager: NAME });
+  if (!isReady) record(pod, "Warning", POD_REASON, "Node is not ready", NAME);
 }

@@ -1,7 +1,7 @@
 /** Kubernetes' pod garbage collector: removes pods that nobody else would remove. */
 import type { Node, Pod } from "kubernetes-types/core/v1.js";
 import { isStatus } from "../../machinery/errors.ts";
-import { secondMs } from "../../machinery/time.ts";
+import { SECOND_MS } from "../../machinery/time.ts";
 import type { Stored } from "../../machinery/types.ts";
 import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";
@@ -9,16 +9,18 @@ import { markDisrupted } from "../harness/disruption.ts";
 import { isDeleting } from "../harness/owners.ts";
 import { isTerminated } from "../harness/pods.ts";
 import { keyOf, type ObjectKey, watch, watchSelf } from "../harness/watch.ts";
-import { outOfService, readinessOf } from "./health.ts";
+import { OUT_OF_SERVICE, readinessOf } from "./health.ts";
 
-const name = "pod-garbage-collector";
+const NAME = "pod-garbage-collector";
 
 /** How long a pod may be bound to a node that does not exist. The node may still be added. */
-const quarantineMs = 40 * secondMs;
+const QUARANTINE_MS = 40 * SECOND_MS;
 
 /** Whether the pod is being deleted, but its node was marked as out of service and will never confirm this. */
 const isOnLostNode = (pod: Pod, node: Node) =>
-  isDeleting(pod) && readinessOf(node) !== "True" && (node.spec?.taints ?? []).some(({ key }) => key === outOfService);
+  isDeleting(pod) &&
+  readinessOf(node) !== "True" &&
+  (node.spec?.taints ?? []).some(({ key }) => key === OUT_OF_SERVICE);
 
 export function podGarbageCollector(context: ControllerContext): Controller {
   const { registry, clock, options } = context;
@@ -39,10 +41,10 @@ export function podGarbageCollector(context: ControllerContext): Controller {
   async function removeOrphan(pod: Stored<Pod>): Promise<number | undefined> {
     const since = orphanedSince.get(pod.metadata.uid) ?? clock.now();
     orphanedSince.set(pod.metadata.uid, since);
-    const leftMs = since + quarantineMs - clock.now();
+    const leftMs = since + QUARANTINE_MS - clock.now();
     if (leftMs > 0) return leftMs;
     orphanedSince.delete(pod.metadata.uid);
-    await markDisrupted(context, pod, "DeletionByPodGC", "PodGC: node no longer exists", name);
+    await markDisrupted(context, pod, "DeletionByPodGC", "PodGC: node no longer exists", NAME);
     return remove(pod);
   }
 
@@ -70,7 +72,7 @@ export function podGarbageCollector(context: ControllerContext): Controller {
   }
 
   return {
-    name,
+    name: NAME,
     watches: [
       watchSelf("pods"),
       watch("nodes", ({ object }, registry) =>

@@ -13,15 +13,15 @@ import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";
 import { watchSelf } from "../harness/watch.ts";
 
-const resource = "validatingadmissionpolicies.admissionregistration.k8s.io";
+const RESOURCE = "validatingadmissionpolicies.admissionregistration.k8s.io";
 /** As in Kubernetes: an expression is checked against no more kinds than this. */
-const maxKinds = 10;
+const MAX_KINDS = 10;
 
 export const typeCheckController = ({ registry }: ControllerContext): Controller => ({
   name: "validatingadmissionpolicy-status-controller",
-  watches: [watchSelf(resource)],
+  watches: [watchSelf(RESOURCE)],
   async reconcile({ name }) {
-    const policy = registry.get(resource, "", name);
+    const policy = registry.get(RESOURCE, "", name);
     const { generation } = policy?.metadata ?? {};
     if (!policy || policy.status?.observedGeneration === generation) return undefined;
     const warnings = await warningsOf(registry, policy);
@@ -29,7 +29,7 @@ export const typeCheckController = ({ registry }: ControllerContext): Controller
     const change = (draft: ApiObject) => {
       draft.status = { ...draft.status, observedGeneration: generation, typeChecking };
     };
-    await registry.modify(resource, "", name, change, { subresource: "status" });
+    await registry.modify(RESOURCE, "", name, change, { subresource: "status" });
     return undefined;
   },
 });
@@ -61,7 +61,7 @@ function matchedKinds(registry: ApiRegistry, rules: readonly ApiObject[]) {
   return registry
     .descriptors()
     .filter(isNamed)
-    .slice(0, maxKinds)
+    .slice(0, MAX_KINDS)
     .flatMap((kind) => {
       const schema = registry.fieldsOf(kind);
       return schema === undefined ? [] : [[kind, schema] as const];

@@ -8,12 +8,12 @@ import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";
 import { keyOf, type ObjectKey, type Watch } from "../harness/watch.ts";
 
-const name = "resourcequota-controller";
-const resource: string = "resourcequotas";
+const NAME = "resourcequota-controller";
+const RESOURCE: string = "resourcequotas";
 
 export function quotaController({ registry, clock }: ControllerContext): Controller {
   async function reconcile({ namespace, name: quotaName }: ObjectKey): Promise<undefined> {
-    const quota = registry.get(resource, namespace, quotaName);
+    const quota = registry.get(RESOURCE, namespace, quotaName);
     if (!quota) return undefined;
     const list: ListKind = (key) => registry.list<string>(key, { namespace });
     const used = usedOf(quota, withoutOverdue(list, clock.now()));
@@ -22,16 +22,16 @@ export function quotaController({ registry, clock }: ControllerContext): Control
     const change = (draft: ApiObject) => {
       draft.status = status satisfies ResourceQuota["status"];
     };
-    await registry.modify(resource, namespace, quotaName, change, { subresource: "status", fieldManager: name });
+    await registry.modify(RESOURCE, namespace, quotaName, change, { subresource: "status", fieldManager: NAME });
     return undefined;
   }
 
-  return { name, watches: [watchCounted], reconcile };
+  return { name: NAME, watches: [watchCounted], reconcile };
 }
 
 /** Any changed object may affect the quotas of its namespace. Most namespaces have none. */
 const watchCounted: Watch = (registry, add) =>
   subscribeAll(registry, (_, { object }) => {
     const { namespace } = object.metadata;
-    if (namespace) for (const quota of registry.list(resource, { namespace })) add(keyOf(quota));
+    if (namespace) for (const quota of registry.list(RESOURCE, { namespace })) add(keyOf(quota));
   });

@@ -13,7 +13,7 @@ import { type Failure, nextAvailableMs, replicaSetStatus } from "./status.ts";
 import { chooseVictims } from "./victims.ts";
 
 /** The most pods that one reconcile creates or deletes, as in Kubernetes. */
-const burst = 500;
+const BURST = 500;
 
 /** ReplicaSets and ReplicationControllers both keep a number of pods. They differ in the form of their selector. */
 interface Variant {
@@ -63,8 +63,8 @@ function replicaController(context: ControllerContext, variant: Variant): Contro
     const missing = (set.spec?.replicas ?? 1) - active.length;
     const isGrowing = missing > 0;
     const work = isGrowing
-      ? Array.from({ length: Math.min(missing, burst) }, () => pods.create(set, newPod(set)))
-      : chooseVictims(active, Math.min(-missing, burst)).map((pod) => pods.remove(set, pod));
+      ? Array.from({ length: Math.min(missing, BURST) }, () => pods.create(set, newPod(set)))
+      : chooseVictims(active, Math.min(-missing, BURST)).map((pod) => pods.remove(set, pod));
     const results = await Promise.allSettled(work);
     const rejected = results.find((result) => result.status === "rejected");
     if (!rejected) return undefined;

@@ -2,7 +2,7 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 import type { Stored } from "../../machinery/types.ts";
 import { isReady, podCondition } from "../harness/pods.ts";
 
-const deletionCost = "controller.kubernetes.io/pod-deletion-cost";
+const DELETION_COST = "controller.kubernetes.io/pod-deletion-cost";
 const phases = ["Pending", "Unknown", "Running"];
 
 const restarts = ({ status }: Pod) =>
@@ -14,7 +14,7 @@ function rank(pod: Stored<Pod>, siblings: ReadonlyMap<string, number>): (number 
     pod.spec?.nodeName ? 1 : 0,
     phases.indexOf(pod.status?.phase ?? "Pending"),
     isReady(pod) ? 1 : 0,
-    Number(pod.metadata.annotations?.[deletionCost] ?? 0),
+    Number(pod.metadata.annotations?.[DELETION_COST] ?? 0),
     -(siblings.get(pod.spec?.nodeName ?? "") ?? 0),
     -Date.parse(podCondition(pod, "Ready")?.lastTransitionTime ?? "1970-01-01"),
     -restarts(pod),

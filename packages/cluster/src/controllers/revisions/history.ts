@@ -5,7 +5,7 @@ import type { ApiObject, Registry, Stored } from "../../machinery/types.ts";
 import { claimChildren } from "../harness/claims.ts";
 import { byNumber, keepsTemplate, newRevision, type Revision, surplusRevisions } from "./revisions.ts";
 
-const resource = "controllerrevisions.apps";
+const RESOURCE = "controllerrevisions.apps";
 
 /** The owner's revisions, oldest first. Revisions without an owner are adopted if the selector matches them. */
 export async function listRevisions(
@@ -13,7 +13,7 @@ export async function listRevisions(
   owner: Stored<ApiObject>,
   selector: LabelSelector | undefined,
 ): Promise<Revision[]> {
-  const claimed = (await claimChildren(registry, resource, owner, selector)) as Revision[];
+  const claimed = (await claimChildren(registry, RESOURCE, owner, selector)) as Revision[];
   return claimed.sort(byNumber);
 }
 
@@ -33,14 +33,14 @@ export async function syncRevision(
   const number = (newest?.revision ?? 0) + 1;
   if (!kept) return createRevision(registry, owner, template, number);
   const { namespace = "", name } = kept.metadata;
-  const renumbered = await registry.modify(resource, namespace, name, (draft) => {
+  const renumbered = await registry.modify(RESOURCE, namespace, name, (draft) => {
     draft.revision = number;
   });
   return renumbered ?? createRevision(registry, owner, template, number);
 }
 
 /** How many names are tried if revisions with different contents have the same hash. */
-const maxCollisions = 16;
+const MAX_COLLISIONS = 16;
 
 async function createRevision(
   registry: Registry,
@@ -52,10 +52,10 @@ async function createRevision(
   for (let collisions = owner.status?.collisionCount ?? 0; ; collisions += 1) {
     const wanted = newRevision(owner, template, number, collisions);
     try {
-      return await registry.create(resource, wanted);
+      return await registry.create(RESOURCE, wanted);
     } catch (error) {
-      if (!isStatus(error, "AlreadyExists") || collisions >= maxCollisions) throw error;
-      const existing = registry.get(resource, namespace, wanted.metadata?.name ?? "");
+      if (!isStatus(error, "AlreadyExists") || collisions >= MAX_COLLISIONS) throw error;
+      const existing = registry.get(RESOURCE, namespace, wanted.metadata?.name ?? "");
       if (existing && keepsTemplate(existing, template)) return existing;
     }
   }
@@ -69,5 +69,5 @@ export async function trimHistory(
   inUse: ReadonlySet<string>,
 ): Promise<void> {
   const surplus = surplusRevisions(revisions, limit, inUse);
-  await Promise.all(surplus.map(({ metadata }) => registry.delete(resource, metadata.namespace ?? "", metadata.name)));
+  await Promise.all(surplus.map(({ metadata }) => registry.delete(RESOURCE, metadata.namespace ?? "", metadata.name)));
 }

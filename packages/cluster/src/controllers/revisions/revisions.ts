@@ -16,7 +16,7 @@ interface RevisionData {
   readonly spec: { readonly template: PodTemplateSpec & { readonly $patch: "replace" } };
 }
 
-const hashLabel = "controller.kubernetes.io/hash";
+const HASH_LABEL = "controller.kubernetes.io/hash";
 
 export const byNumber = (a: ControllerRevision, b: ControllerRevision) => a.revision - b.revision;
 
@@ -34,7 +34,7 @@ export const keepsTemplate = (revision: ControllerRevision, template: PodTemplat
   jsonEqual(revision.data, dataOf(template));
 
 /** The short hash that identifies a revision. */
-export const hashOf = (revision: ControllerRevision) => revision.metadata?.labels?.[hashLabel] ?? "";
+export const hashOf = (revision: ControllerRevision) => revision.metadata?.labels?.[HASH_LABEL] ?? "";
 
 /** A new revision with the owner's template and the given number. */
 export function newRevision(
@@ -51,7 +51,7 @@ export function newRevision(
     metadata: {
       name: `${name}-${hash}`,
       namespace,
-      labels: { ...template.metadata?.labels, [hashLabel]: hash },
+      labels: { ...template.metadata?.labels, [HASH_LABEL]: hash },
       ...(annotations && { annotations: { ...annotations } }),
       ownerReferences: [controllerReference(owner)],
     },

@@ -5,7 +5,7 @@ import type { ControllerContext } from "../harness/context.ts";
 import { markDisrupted } from "../harness/disruption.ts";
 import type { Preemption } from "./preempt.ts";
 
-const fieldManager = "default-scheduler";
+const FIELD_MANAGER = "default-scheduler";
 
 /** Sets the pod's PodScheduled condition. The node that was reserved for it is free again unless `keepsNode`. */
 export async function setScheduled(
@@ -31,7 +31,7 @@ export async function setScheduled(
         status: { ...status, conditions, ...(nominatedNodeName && keepsNode && { nominatedNodeName }) },
       });
     },
-    { subresource: "status", fieldManager },
+    { subresource: "status", fieldManager: FIELD_MANAGER },
   );
 }
 
@@ -45,14 +45,14 @@ export async function preempt(
   const nominate = (draft: Pod) => {
     Object.assign(draft, { status: { ...draft.status, nominatedNodeName: node } });
   };
-  const status = { subresource: "status", fieldManager } as const;
+  const status = { subresource: "status", fieldManager: FIELD_MANAGER } as const;
   await registry.modify("pods", metadata.namespace ?? "", metadata.name, nominate, status);
-  const why = `${fieldManager}: preempting to accommodate a higher priority pod`;
+  const why = `${FIELD_MANAGER}: preempting to accommodate a higher priority pod`;
   for (const victim of victims) {
     const { namespace = "", name } = victim.metadata;
-    await markDisrupted(context, victim, "PreemptionByScheduler", why, fieldManager);
+    await markDisrupted(context, victim, "PreemptionByScheduler", why, FIELD_MANAGER);
     await registry.delete("pods", namespace, name);
-    record(victim, "Normal", "Preempted", `Preempted by pod ${metadata.uid} on node ${node}`, fieldManager);
+    record(victim, "Normal", "Preempted", `Preempted by pod ${metadata.uid} on node ${node}`, FIELD_MANAGER);
   }
 }
 
@@ -64,7 +64,10 @@ export async function bindPod(context: ControllerContext, pod: Stored<Pod>, node
   const { resourceVersion: _, ...metadata } = pod.metadata;
   const body = { ...pod, metadata, spec: { ...pod.spec, nodeName } };
   await Promise.all([
-    registry.put(pods, metadata.namespace ?? "", metadata.name, body, { subresource: "binding", fieldManager }),
+    registry.put(pods, metadata.namespace ?? "", metadata.name, body, {
+      subresource: "binding",
+      fieldManager: FIELD_MANAGER,
+    }),
     setScheduled(context, pod, { status: "True" }),
   ]);
 }

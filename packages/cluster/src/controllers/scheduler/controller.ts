@@ -12,14 +12,14 @@ import { decideNode, withoutPreemption } from "./decide.ts";
 import { awaitsVictims, choosePreemption, priorityOf } from "./preempt.ts";
 import type { ClaimView, ClusterView } from "./view.ts";
 
-const name = "default-scheduler";
+const NAME = "default-scheduler";
 
 const isWaiting = (pod: Pod) =>
   !pod.spec?.nodeName &&
   !isDeleting(pod) &&
   !isTerminated(pod) &&
   !pod.spec?.schedulingGates?.length &&
-  (pod.spec?.schedulerName ?? name) === name;
+  (pod.spec?.schedulerName ?? NAME) === NAME;
 
 /** Binds pending pods to nodes. */
 export function schedulerController(context: ControllerContext): Controller {
@@ -42,7 +42,7 @@ export function schedulerController(context: ControllerContext): Controller {
     } finally {
       assumed.delete(pod.metadata.uid);
     }
-    record(pod, "Normal", "Scheduled", `Successfully assigned ${namespace}/${podName} to ${decision.node}`, name);
+    record(pod, "Normal", "Scheduled", `Successfully assigned ${namespace}/${podName} to ${decision.node}`, NAME);
     return undefined;
   }
 
@@ -59,7 +59,7 @@ export function schedulerController(context: ControllerContext): Controller {
   }
 
   return {
-    name,
+    name: NAME,
     watches: [
       watch("pods", ({ type, object, previous }, registry) => {
         if (givesUpNode(type, object, previous)) return waitingPods(registry);
@@ -138,6 +138,6 @@ function claimsOf(registry: ApiRegistry, pod: Stored<Pod>): ClaimView[] {
 /** `hasNode`: whether room is being made for the pod. */
 async function refuse(context: ControllerContext, pod: Stored<Pod>, why: string, hasNode: boolean): Promise<void> {
   const message = hasNode ? withoutPreemption(why) : why;
-  context.record(pod, "Warning", "FailedScheduling", message, name);
+  context.record(pod, "Warning", "FailedScheduling", message, NAME);
   await setScheduled(context, pod, { status: "False", reason: "Unschedulable", message }, hasNode);
 }

@@ -103,10 +103,10 @@ const counted = (counts: ReadonlyMap<string, number>) =>
     .map(([reason, count]) => `${count} ${reason}`)
     .sort();
 
-const onPreemption = " no new claims to deallocate, preemption: ";
+const ON_PREEMPTION = " no new claims to deallocate, preemption: ";
 
 /** The message for a pod that others make room for. */
-export const withoutPreemption = (message: string): string => message.split(onPreemption)[0] ?? "";
+export const withoutPreemption = (message: string): string => message.split(ON_PREEMPTION)[0] ?? "";
 
 /** The complete message that users know from kubectl. */
 function refusal(nodes: number, reasons: readonly string[], resolvable: number): string {
@@ -117,5 +117,5 @@ function refusal(nodes: number, reasons: readonly string[], resolvable: number):
     ]),
   );
   const none = `0/${nodes} nodes are available`;
-  return `${none}: ${reasons.join(", ")}.${onPreemption}${none}: ${preemption.join(", ")}.`;
+  return `${none}: ${reasons.join(", ")}.${ON_PREEMPTION}${none}: ${preemption.join(", ")}.`;
 }

@@ -5,10 +5,10 @@ import type { Stored } from "../../machinery/types.ts";
 import type { ControllerContext } from "../harness/context.ts";
 import { type Revision, templateOf } from "../revisions/revisions.ts";
 import { createClaims } from "./claims.ts";
-import { newPod, podIndexLabel, podNameLabel, podNameOf } from "./identity.ts";
+import { newPod, POD_INDEX_LABEL, POD_NAME_LABEL, podNameOf } from "./identity.ts";
 import type { Action } from "./plan.ts";
 
-const name = "statefulset-controller";
+const NAME = "statefulset-controller";
 
 /** The set, and the templates of the revisions that its pods can have. */
 export interface SetWithHistory {
@@ -36,7 +36,7 @@ async function restoreLabels(
 ) {
   const { namespace = "", name: podName } = pod.metadata;
   await registry.modify("pods", namespace, podName, ({ metadata }) => {
-    metadata!.labels = { ...metadata?.labels, [podNameLabel]: podName, [podIndexLabel]: String(ordinal) };
+    metadata!.labels = { ...metadata?.labels, [POD_NAME_LABEL]: podName, [POD_INDEX_LABEL]: String(ordinal) };
   });
 }
 
@@ -48,10 +48,10 @@ async function createPod(context: ControllerContext, view: SetWithHistory, { ord
   const template = kept ? templateOf(kept) : set.spec!.template;
   const about = `Create Pod ${podNameOf(set, ordinal)} in StatefulSet ${set.metadata.name}`;
   try {
-    await registry.create("pods", newPod(set, template, ordinal, revision), { fieldManager: name });
-    record(set, "Normal", "SuccessfulCreate", `${about} successful`, name);
+    await registry.create("pods", newPod(set, template, ordinal, revision), { fieldManager: NAME });
+    record(set, "Normal", "SuccessfulCreate", `${about} successful`, NAME);
   } catch (error) {
-    record(set, "Warning", "FailedCreate", `${about} failed error: ${(error as Error).message}`, name);
+    record(set, "Warning", "FailedCreate", `${about} failed error: ${(error as Error).message}`, NAME);
     throw error;
   }
 }
@@ -66,13 +66,13 @@ async function deletePod(context: ControllerContext, { set }: SetWithHistory, { 
     "Normal",
     "SuccessfulDelete",
     `Delete Pod ${podName} in StatefulSet ${set.metadata.name} successful`,
-    name,
+    NAME,
   );
 }
 
 function reportEnded({ record }: ControllerContext, set: Stored<StatefulSet>, pod: Stored<Pod>) {
   const { namespace, name: setName } = set.metadata;
   const about = (how: string) => `StatefulSet ${namespace}/${setName} is recreating ${how} Pod ${pod.metadata.name}`;
-  if (pod.status?.phase === "Failed") record(set, "Warning", "RecreatingFailedPod", about("failed"), name);
-  else record(set, "Normal", "RecreatingTerminatedPod", about("terminated"), name);
+  if (pod.status?.phase === "Failed") record(set, "Warning", "RecreatingFailedPod", about("failed"), NAME);
+  else record(set, "Normal", "RecreatingTerminatedPod", about("terminated"), NAME);
 }

@@ -8,7 +8,7 @@ import type { ControllerContext } from "../harness/context.ts";
 import { isDeleting } from "../harness/owners.ts";
 import { claimsOf, ordinalOf, ordinalRange, podNameOf } from "./identity.ts";
 
-const component = "statefulset-controller";
+const COMPONENT = "statefulset-controller";
 
 /** The form of owner references that Kubernetes uses for claims: they neither control nor block deletion. */
 const plainReference = ({ apiVersion, kind, metadata }: Stored<object>): OwnerReference => ({
@@ -55,12 +55,12 @@ async function createClaim(
   if (present && !isDeleting(present)) return;
   try {
     if (present) throw new StatusError("Conflict", `pvc ${name} is being deleted`);
-    await registry.create("persistentvolumeclaims", claim, { fieldManager: component });
-    record(set, "Normal", "SuccessfulCreate", `Create Claim ${name} ${pod} success`, component);
+    await registry.create("persistentvolumeclaims", claim, { fieldManager: COMPONENT });
+    record(set, "Normal", "SuccessfulCreate", `Create Claim ${name} ${pod} success`, COMPONENT);
   } catch (error) {
     if (isStatus(error, "AlreadyExists")) return;
     const message = `Create Claim ${name} for ${pod} failed error: ${(error as Error).message}`;
-    record(set, "Warning", "FailedCreate", message, component);
+    record(set, "Warning", "FailedCreate", message, COMPONENT);
     throw error;
   }
 }

@@ -13,8 +13,8 @@ import { type Observed, planStatefulSet } from "./plan.ts";
 import { statusOf } from "./status.ts";
 import { createVacancies } from "./vacancies.ts";
 
-const name = "statefulset-controller";
-const resource = "statefulsets.apps";
+const NAME = "statefulset-controller";
+const RESOURCE = "statefulsets.apps";
 
 type View = Observed & SetWithHistory;
 
@@ -27,7 +27,7 @@ export function statefulSetController(context: ControllerContext): Controller {
   const vacancies = createVacancies(context.clock, context.options.vacancyMs);
 
   async function reconcile({ namespace, name }: ObjectKey): Promise<number | undefined> {
-    const set = registry.get(resource, namespace, name);
+    const set = registry.get(RESOURCE, namespace, name);
     if (!set) return undefined;
     const view = await observe(context, set);
     const plan = planStatefulSet(view);
@@ -45,12 +45,12 @@ export function statefulSetController(context: ControllerContext): Controller {
   }
 
   return {
-    name,
+    name: NAME,
     watches: [
       vacancies.watch,
-      watchSelf(resource),
+      watchSelf(RESOURCE),
       watchOwned("pods", "StatefulSet"),
-      watchSelected(resource, ({ spec }) => spec.selector, "pods"),
+      watchSelected(RESOURCE, ({ spec }) => spec.selector, "pods"),
       watchLostClaims,
     ],
     reconcile,
@@ -61,7 +61,7 @@ export function statefulSetController(context: ControllerContext): Controller {
 const watchLostClaims: Watch = watch("persistentvolumeclaims", ({ type, object }, registry) =>
   type === "DELETED"
     ? registry
-        .list(resource, { namespace: object.metadata.namespace ?? "" })
+        .list(RESOURCE, { namespace: object.metadata.namespace ?? "" })
         .filter(({ spec }) => spec?.volumeClaimTemplates?.length)
         .map(keyOf)
     : [],
@@ -86,7 +86,7 @@ async function writeStatus({ registry, clock }: ControllerContext, view: View) {
     .list("pods", { namespace })
     .filter(({ metadata }) => metadata.ownerReferences?.some((owner) => owner.controller && owner.uid === uid));
   await registry.modify(
-    resource,
+    RESOURCE,
     namespace,
     setName,
     (draft) => {
@@ -98,7 +98,7 @@ async function writeStatus({ registry, clock }: ControllerContext, view: View) {
       draft.status = statusOf({ ...seen, pods, now: clock.now() });
       return undefined;
     },
-    { subresource: "status", fieldManager: name },
+    { subresource: "status", fieldManager: NAME },
   );
 }
 

@@ -4,9 +4,9 @@ import type { PersistentVolumeClaim, Pod, PodTemplateSpec, Volume } from "kubern
 import type { Stored } from "../../machinery/types.ts";
 import { podFromTemplate } from "../harness/pods.ts";
 
-export const podNameLabel = "statefulset.kubernetes.io/pod-name";
-export const podIndexLabel = "apps.kubernetes.io/pod-index";
-const revisionLabel = "controller-revision-hash";
+export const POD_NAME_LABEL = "statefulset.kubernetes.io/pod-name";
+export const POD_INDEX_LABEL = "apps.kubernetes.io/pod-index";
+const REVISION_LABEL = "controller-revision-hash";
 
 export const podNameOf = (set: StatefulSet, ordinal: number) => `${set.metadata?.name}-${ordinal}`;
 
@@ -58,12 +58,12 @@ export function newPod(set: Stored<StatefulSet>, template: PodTemplateSpec, ordi
   const volumes = volumesOf(set, template, ordinal);
   pod.metadata.labels = {
     ...pod.metadata.labels,
-    [podNameLabel]: name,
-    [podIndexLabel]: String(ordinal),
-    [revisionLabel]: revision,
+    [POD_NAME_LABEL]: name,
+    [POD_INDEX_LABEL]: String(ordinal),
+    [REVISION_LABEL]: revision,
   };
   Object.assign(pod.spec, { hostname: name, subdomain: set.spec?.serviceName, ...(volumes.length > 0 && { volumes }) });
   return pod;
 }
 
-export const revisionOf = (pod: Pod) => pod.metadata?.labels?.[revisionLabel];
+export const revisionOf = (pod: Pod) => pod.metadata?.labels?.[REVISION_LABEL];

@@ -9,7 +9,7 @@ import type { Stored } from "../../machinery/types.ts";
 import { isDeleting } from "../harness/owners.ts";
 import { availableInMs, isRunningAndReady, isTerminated } from "../harness/pods.ts";
 import { scaledValue } from "../harness/scaled.ts";
-import { ordinalOf, ordinalRange, podIndexLabel, podNameLabel, revisionOf } from "./identity.ts";
+import { ordinalOf, ordinalRange, POD_INDEX_LABEL, POD_NAME_LABEL, revisionOf } from "./identity.ts";
 
 export type Action =
   /** Create the ordinal's claims, then its pod. */
@@ -73,7 +73,7 @@ function ordinalAction(observed: Observed, { ordinal, pod }: Replica): Action | 
   if (isDeleting(pod)) return undefined;
   if (isTerminated(pod)) return { do: "delete", pod, why: "ended" };
   const { labels } = pod.metadata;
-  if (labels?.[podNameLabel] !== pod.metadata.name || labels?.[podIndexLabel] !== String(ordinal))
+  if (labels?.[POD_NAME_LABEL] !== pod.metadata.name || labels?.[POD_INDEX_LABEL] !== String(ordinal))
     return { do: "restore-labels", pod, ordinal };
   return pod.status?.phase === "Pending" && !pod.spec?.nodeName ? { do: "restore-claims", ordinal } : undefined;
 }

@@ -4,14 +4,14 @@ import type { StorageClass } from "kubernetes-types/storage/v1.js";
 import { compareQuantities } from "../../machinery/quantity.ts";
 import type { Stored } from "../../machinery/types.ts";
 import { selects } from "../harness/selectors.ts";
-import { defaultClassAnnotation, defaultClassName, provisioner } from "./classes.ts";
+import { DEFAULT_CLASS_ANNOTATION, DEFAULT_CLASS_NAME, PROVISIONER } from "./classes.ts";
 
 export type Claim = Stored<PersistentVolumeClaim>;
 export type Volume = Stored<PersistentVolume>;
 
-export const provisionedBy = "pv.kubernetes.io/provisioned-by";
-export const bindCompleted = "pv.kubernetes.io/bind-completed";
-export const boundByController = "pv.kubernetes.io/bound-by-controller";
+export const PROVISIONED_BY = "pv.kubernetes.io/provisioned-by";
+export const BIND_COMPLETED = "pv.kubernetes.io/bind-completed";
+export const BOUND_BY_CONTROLLER = "pv.kubernetes.io/bound-by-controller";
 
 export const isBoundTo = ({ spec }: PersistentVolume, { metadata }: Claim) =>
   spec?.claimRef?.uid === metadata.uid ||
@@ -53,10 +53,10 @@ export function findVolume(claim: Claim, volumes: readonly Volume[]): Volume | u
 
 /** The class of a claim. Admission sets the default class, unless there was no class yet when the claim was created. */
 export const effectiveClass = ({ spec }: Claim, classes: readonly Stored<StorageClass>[]): string =>
-  spec?.storageClassName ?? classes.find(isDefaultClass)?.metadata.name ?? defaultClassName;
+  spec?.storageClassName ?? classes.find(isDefaultClass)?.metadata.name ?? DEFAULT_CLASS_NAME;
 
 const isDefaultClass = ({ metadata }: Stored<StorageClass>) =>
-  metadata.annotations?.[defaultClassAnnotation] === "true";
+  metadata.annotations?.[DEFAULT_CLASS_ANNOTATION] === "true";
 
 export function setVolumePhase(draft: PersistentVolume, phase: string): void {
   Object.assign(draft, { status: { ...draft.status, phase } });
@@ -70,7 +70,7 @@ export const newVolume = (claim: Claim, className: string, reclaimPolicy: string
   kind: "PersistentVolume",
   metadata: {
     name: volumeNameOf(claim),
-    annotations: { [provisionedBy]: provisioner },
+    annotations: { [PROVISIONED_BY]: PROVISIONER },
     finalizers: ["kubernetes.io/pv-protection"],
   },
   spec: {

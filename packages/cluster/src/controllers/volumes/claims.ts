@@ -7,30 +7,30 @@ import type { Controller } from "../harness/controller.ts";
 import { isDeleting } from "../harness/owners.ts";
 import { type ObjectKey, watch, watchAll, watchSelf } from "../harness/watch.ts";
 import {
-  bindCompleted,
-  boundByController,
+  BIND_COMPLETED,
+  BOUND_BY_CONTROLLER,
   type Claim,
   effectiveClass,
   findVolume,
   isBoundTo,
   newVolume,
-  provisionedBy,
+  PROVISIONED_BY,
   setVolumePhase,
   type Volume,
   volumeNameOf,
 } from "./binding.ts";
-import { provisioner } from "./classes.ts";
+import { PROVISIONER } from "./classes.ts";
 import { folderOf, makeFolder } from "./folders.ts";
 
-const name = "persistentvolume-binder";
-const binder = "persistentvolume-controller";
-const resource = "persistentvolumeclaims";
+const NAME = "persistentvolume-binder";
+const BINDER = "persistentvolume-controller";
+const RESOURCE = "persistentvolumeclaims";
 
 export function claimController(context: ControllerContext): Controller {
   const { registry } = context;
 
   async function reconcile({ namespace, name: claimName }: ObjectKey): Promise<number | undefined> {
-    const claim = registry.get(resource, namespace, claimName);
+    const claim = registry.get(RESOURCE, namespace, claimName);
     if (!claim || isDeleting(claim)) return undefined;
     if (claim.status?.phase === "Bound") return checkBound(context, claim);
     const found = findVolume(claim, registry.list("persistentvolumes"));
@@ -39,14 +39,14 @@ export function claimController(context: ControllerContext): Controller {
   }
 
   return {
-    name,
+    name: NAME,
     watches: [
-      watchSelf(resource),
-      watchAll(resource, "storageclasses.storage.k8s.io"),
+      watchSelf(RESOURCE),
+      watchAll(RESOURCE, "storageclasses.storage.k8s.io"),
       watch("persistentvolumes", ({ object }, registry) => {
         const claimed = object.spec?.claimRef;
         if (claimed) return [`${claimed.namespace}/${claimed.name}`];
-        const pending = registry.list(resource).filter(({ status }) => status?.phase !== "Bound");
+        const pending = registry.list(RESOURCE).filter(({ status }) => status?.phase !== "Bound");
         return pending.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`);
       }),
     ],
@@ -65,12 +65,12 @@ async function checkBound(context: ControllerContext, claim: Claim): Promise<und
   if (volume) return grow(context, claim, volume);
   await setStatus(context, claim, { phase: "Lost" });
   const message = "Bound claim has lost its PersistentVolume. Data on the volume is lost!";
-  context.record(claim, "Warning", "ClaimLost", message, binder);
+  context.record(claim, "Warning", "ClaimLost", message, BINDER);
 }
 
 async function grow(context: ControllerContext, claim: Claim, volume: Volume): Promise<undefined> {
   const wanted = claim.spec?.resources?.requests?.storage;
-  if (!wanted || wanted === claim.status?.capacity?.storage || !volume.metadata.annotations?.[provisionedBy]) return;
+  if (!wanted || wanted === claim.status?.capacity?.storage || !volume.metadata.annotations?.[PROVISIONED_BY]) return;
   await context.registry.modify("persistentvolumes", "", volume.metadata.name, ({ spec }) => {
     spec!.capacity = { ...spec!.capacity, storage: wanted };
   });
@@ -86,15 +86,15 @@ async function bind(context: ControllerContext, claim: Claim, volume: Volume): P
   const { namespace = "", name: claimName, uid } = claim.metadata;
   await registry.modify("persistentvolumes", "", volume.metadata.name, ({ spec, metadata }) => {
     if (spec?.claimRef?.uid === uid) return false;
-    metadata!.annotations = { ...metadata?.annotations, [boundByController]: "yes" };
+    metadata!.annotations = { ...metadata?.annotations, [BOUND_BY_CONTROLLER]: "yes" };
     spec!.claimRef = { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name: claimName, uid };
     return undefined;
   });
   await registry.modify("persistentvolumes", "", volume.metadata.name, (draft) => setVolumePhase(draft, "Bound"), {
     subresource: "status",
   });
-  await registry.modify(resource, namespace, claimName, ({ metadata, spec }) => {
-    metadata!.annotations = { ...metadata?.annotations, [bindCompleted]: "yes", [boundByController]: "yes" };
+  await registry.modify(RESOURCE, namespace, claimName, ({ metadata, spec }) => {
+    metadata!.annotations = { ...metadata?.annotations, [BIND_COMPLETED]: "yes", [BOUND_BY_CONTROLLER]: "yes" };
     spec!.volumeName = volume.metadata.name;
   });
   const { accessModes, capacity } = volume.spec ?? {};
@@ -107,11 +107,11 @@ async function setStatus(
   status: PersistentVolumeClaim["status"],
 ) {
   await registry.modify(
-    resource,
+    RESOURCE,
     metadata.namespace ?? "",
     metadata.name,
     (draft) => void Object.assign(draft, { status: { ...draft.status, ...status } }),
-    { subresource: "status", fieldManager: binder },
+    { subresource: "status", fieldManager: BINDER },
   );
 }
 
@@ -130,7 +130,7 @@ async function provision(context: ControllerContext, claim: Claim): Promise<unde
     "Normal",
     "Provisioning",
     `External provisioner is provisioning volume for claim "${about}"`,
-    provisioner,
+    PROVISIONER,
   );
   await makeFolder(path);
   const volume = newVolume(claim, className, storageClass.reclaimPolicy ?? "Delete", path);
@@ -141,7 +141,7 @@ async function provision(context: ControllerContext, claim: Claim): Promise<unde
     "Normal",
     "ProvisioningSucceeded",
     `Successfully provisioned volume ${volumeNameOf(claim)}`,
-    provisioner,
+    PROVISIONER,
   );
   return bind(context, claim, created);
 }
@@ -151,22 +151,22 @@ async function provision(context: ControllerContext, claim: Claim): Promise<unde
  */
 async function refuseClass(context: ControllerContext, claim: Claim, className: string): Promise<undefined> {
   const message = `storageclass.storage.k8s.io ${JSON.stringify(className)} not found`;
-  context.record(claim, "Warning", "ProvisioningFailed", message, binder);
+  context.record(claim, "Warning", "ProvisioningFailed", message, BINDER);
   if (claim.status?.phase !== "Pending") await setStatus(context, claim, { phase: "Pending" });
 }
 
 async function annotate({ registry }: ControllerContext, { metadata }: Claim) {
-  await registry.modify(resource, metadata.namespace ?? "", metadata.name, (draft) => {
+  await registry.modify(RESOURCE, metadata.namespace ?? "", metadata.name, (draft) => {
     draft.metadata!.annotations = {
       ...draft.metadata?.annotations,
-      "volume.beta.kubernetes.io/storage-provisioner": provisioner,
-      "volume.kubernetes.io/storage-provisioner": provisioner,
+      "volume.beta.kubernetes.io/storage-provisioner": PROVISIONER,
+      "volume.kubernetes.io/storage-provisioner": PROVISIONER,
     };
   });
 }
 
 async function refuse(context: ControllerContext, claim: Claim): Promise<undefined> {
   const message = "no persistent volumes available for this claim and no storage class is set";
-  context.record(claim, "Normal", "FailedBinding", message, binder);
+  context.record(claim, "Normal", "FailedBinding", message, BINDER);
   if (claim.status?.phase !== "Pending") await setStatus(context, claim, { phase: "Pending" });
 }

@@ -3,9 +3,9 @@ import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";
 import { watchOnce } from "../harness/watch.ts";
 
-export const provisioner = "coracle.dev/local";
-export const defaultClassName = "standard";
-export const defaultClassAnnotation = "storageclass.kubernetes.io/is-default-class";
+export const PROVISIONER = "coracle.dev/local";
+export const DEFAULT_CLASS_NAME = "standard";
+export const DEFAULT_CLASS_ANNOTATION = "storageclass.kubernetes.io/is-default-class";
 
 /**
  * The default class of claims. It binds at once instead of waiting for the first consumer: all nodes of this cluster
@@ -14,8 +14,8 @@ export const defaultClassAnnotation = "storageclass.kubernetes.io/is-default-cla
 const standardClass: StorageClass = {
   apiVersion: "storage.k8s.io/v1",
   kind: "StorageClass",
-  metadata: { name: defaultClassName, annotations: { [defaultClassAnnotation]: "true" } },
-  provisioner,
+  metadata: { name: DEFAULT_CLASS_NAME, annotations: { [DEFAULT_CLASS_ANNOTATION]: "true" } },
+  provisioner: PROVISIONER,
   reclaimPolicy: "Delete",
   volumeBindingMode: "Immediate",
   allowVolumeExpansion: true,
@@ -26,7 +26,7 @@ export function storageClassController({ registry }: ControllerContext): Control
   const resource = "storageclasses.storage.k8s.io";
   return {
     name: "storageclass-controller",
-    watches: [watchOnce(`/${defaultClassName}`)],
+    watches: [watchOnce(`/${DEFAULT_CLASS_NAME}`)],
     async reconcile() {
       if (registry.list(resource).length === 0) await registry.create(resource, standardClass);
       return undefined;

@@ -6,8 +6,8 @@ import type { Controller } from "../harness/controller.ts";
 import { controllerReference, isControlledBy, isDeleting } from "../harness/owners.ts";
 import { keyOf, type ObjectKey, watch } from "../harness/watch.ts";
 
-const name = "ephemeral-volume-controller";
-const resource = "persistentvolumeclaims";
+const NAME = "ephemeral-volume-controller";
+const RESOURCE = "persistentvolumeclaims";
 
 const ephemeralOf = ({ spec }: Pod): Volume[] => (spec?.volumes ?? []).filter(({ ephemeral }) => ephemeral);
 
@@ -21,20 +21,20 @@ export function ephemeralVolumeController({ registry, record }: ControllerContex
   async function provide(pod: Stored<Pod>, { name: volumeName, ephemeral }: Volume): Promise<void> {
     const { namespace = "" } = pod.metadata;
     const claimName = `${pod.metadata.name}-${volumeName}`;
-    const present = registry.get(resource, namespace, claimName);
+    const present = registry.get(RESOURCE, namespace, claimName);
     if (present && isControlledBy(present, pod)) return;
     if (present) {
       const message = `PVC ${namespace}/${claimName} was not created for pod ${namespace}/${pod.metadata.name} (pod is not owner)`;
-      record(pod, "Warning", "FailedBinding", message, name);
+      record(pod, "Warning", "FailedBinding", message, NAME);
       return;
     }
     const { metadata, spec } = ephemeral?.volumeClaimTemplate ?? { spec: {} };
     const owned = { ...metadata, name: claimName, namespace, ownerReferences: [controllerReference(pod)] };
-    await registry.create(resource, { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: owned, spec });
+    await registry.create(RESOURCE, { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: owned, spec });
   }
 
   return {
-    name,
+    name: NAME,
     watches: [
       watch("pods", ({ type, object }) =>
         type !== "DELETED" && ephemeralOf(object).length > 0 ? [keyOf(object)] : [],

@@ -2,8 +2,8 @@ import { chmod, mkdir, rm } from "node:fs/promises";
 import { basename, join, resolve, sep } from "node:path";
 import type { PersistentVolume } from "kubernetes-types/core/v1.js";
 import { StatusError } from "../../machinery/errors.ts";
-import { type Claim, provisionedBy, volumeNameOf } from "./binding.ts";
-import { provisioner } from "./classes.ts";
+import { type Claim, PROVISIONED_BY, volumeNameOf } from "./binding.ts";
+import { PROVISIONER } from "./classes.ts";
 
 /** The folder of a claim's volume. Its name shows to which claim it belongs. */
 export const folderOf = (volumesDir: string, claim: Claim) =>
@@ -15,7 +15,7 @@ export const folderOf = (volumesDir: string, claim: Claim) =>
  */
 export function pathOf(volumesDir: string, { metadata, spec }: PersistentVolume): string | undefined {
   const path = spec?.hostPath?.path ?? spec?.local?.path;
-  const isOurs = metadata?.annotations?.[provisionedBy] === provisioner;
+  const isOurs = metadata?.annotations?.[PROVISIONED_BY] === PROVISIONER;
   return path !== undefined && isOurs ? join(volumesDir, basename(path)) : path;
 }
 

@@ -6,9 +6,9 @@ import type { Controller } from "../harness/controller.ts";
 import { isControlledBy, isDeleting } from "../harness/owners.ts";
 import { type ObjectKey, watch, watchSelf } from "../harness/watch.ts";
 
-const name = "pvc-protection-controller";
-const finalizer = "kubernetes.io/pvc-protection";
-const resource = "persistentvolumeclaims";
+const NAME = "pvc-protection-controller";
+const FINALIZER = "kubernetes.io/pvc-protection";
+const RESOURCE = "persistentvolumeclaims";
 
 const claimNames = ({ metadata, spec }: Pod) =>
   (spec?.volumes ?? []).flatMap((volume) => {
@@ -35,22 +35,22 @@ function uses(pod: Stored<Pod>, claim: Stored<PersistentVolumeClaim>): boolean {
 
 export function claimProtectionController({ registry }: ControllerContext): Controller {
   async function reconcile({ namespace, name: claimName }: ObjectKey): Promise<undefined> {
-    const claim = registry.get(resource, namespace, claimName);
+    const claim = registry.get(RESOURCE, namespace, claimName);
     if (!claim) return undefined;
-    const isProtected = claim.metadata.finalizers?.includes(finalizer) ?? false;
+    const isProtected = claim.metadata.finalizers?.includes(FINALIZER) ?? false;
     if (isDeleting(claim) !== isProtected) return undefined;
     if (isProtected && registry.list("pods", { namespace }).some((pod) => uses(pod, claim))) return undefined;
-    await registry.modify(resource, namespace, claimName, ({ metadata }) => {
-      const others = (metadata?.finalizers ?? []).filter((each) => each !== finalizer);
-      metadata!.finalizers = metadata?.deletionTimestamp ? others : [...others, finalizer];
+    await registry.modify(RESOURCE, namespace, claimName, ({ metadata }) => {
+      const others = (metadata?.finalizers ?? []).filter((each) => each !== FINALIZER);
+      metadata!.finalizers = metadata?.deletionTimestamp ? others : [...others, FINALIZER];
     });
     return undefined;
   }
 
   return {
-    name,
+    name: NAME,
     watches: [
-      watchSelf(resource),
+      watchSelf(RESOURCE),
       watch("pods", ({ object }) => claimNames(object).map((claim) => `${object.metadata.namespace}/${claim}`)),
     ],
     reconcile,

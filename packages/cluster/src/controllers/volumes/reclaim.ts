@@ -3,12 +3,12 @@ import type { ControllerContext } from "../harness/context.ts";
 import type { Controller } from "../harness/controller.ts";
 import { isDeleting } from "../harness/owners.ts";
 import { type ObjectKey, watch, watchSelf } from "../harness/watch.ts";
-import { provisionedBy, setVolumePhase, type Volume } from "./binding.ts";
+import { PROVISIONED_BY, setVolumePhase, type Volume } from "./binding.ts";
 import { pathOf, removeFolder } from "./folders.ts";
 
-const name = "persistentvolume-controller";
-const resource = "persistentvolumes";
-const protection = "kubernetes.io/pv-protection";
+const NAME = "persistentvolume-controller";
+const RESOURCE = "persistentvolumes";
+const PROTECTION = "kubernetes.io/pv-protection";
 
 export type Fate = "keep" | "available" | "release" | "remove" | "unprotect";
 
@@ -16,7 +16,7 @@ export type Fate = "keep" | "available" | "release" | "remove" | "unprotect";
 function decideFate(volume: Volume, claimExists: boolean): Fate {
   const isHeld = volume.spec?.claimRef?.uid !== undefined && claimExists;
   if (isHeld) return "keep";
-  if (isDeleting(volume)) return volume.metadata.finalizers?.includes(protection) ? "unprotect" : "keep";
+  if (isDeleting(volume)) return volume.metadata.finalizers?.includes(PROTECTION) ? "unprotect" : "keep";
   if (!volume.spec?.claimRef?.uid) return volume.status?.phase === "Available" ? "keep" : "available";
   if (volume.spec.persistentVolumeReclaimPolicy === "Delete") return "remove";
   return volume.status?.phase === "Released" ? "keep" : "release";
@@ -26,14 +26,14 @@ export function volumeController(context: ControllerContext): Controller {
   const { registry, options } = context;
 
   const setPhase = (volume: Volume, phase: string) =>
-    registry.modify(resource, "", volume.metadata.name, (draft) => setVolumePhase(draft, phase), {
+    registry.modify(RESOURCE, "", volume.metadata.name, (draft) => setVolumePhase(draft, phase), {
       subresource: "status",
-      fieldManager: name,
+      fieldManager: NAME,
     });
 
   const unprotect = (volume: Volume) =>
-    registry.modify(resource, "", volume.metadata.name, ({ metadata }) => {
-      metadata!.finalizers = metadata?.finalizers?.filter((finalizer) => finalizer !== protection);
+    registry.modify(RESOURCE, "", volume.metadata.name, ({ metadata }) => {
+      metadata!.finalizers = metadata?.finalizers?.filter((finalizer) => finalizer !== PROTECTION);
     });
 
   const fates: Readonly<Record<Fate, (volume: Volume) => Promise<unknown>>> = {
@@ -47,13 +47,13 @@ export function volumeController(context: ControllerContext): Controller {
      */
     async remove(volume) {
       const path = pathOf(options.volumesDir, volume);
-      if (path && volume.metadata.annotations?.[provisionedBy]) await removeFolder(options.volumesDir, path);
-      await registry.delete(resource, "", volume.metadata.name);
+      if (path && volume.metadata.annotations?.[PROVISIONED_BY]) await removeFolder(options.volumesDir, path);
+      await registry.delete(RESOURCE, "", volume.metadata.name);
     },
   };
 
   async function reconcile({ name: volumeName }: ObjectKey): Promise<undefined> {
-    const volume = registry.get(resource, "", volumeName);
+    const volume = registry.get(RESOURCE, "", volumeName);
     if (!volume) return undefined;
     const { namespace = "", name: claimName = "", uid } = volume.spec?.claimRef ?? {};
     const claim = registry.get("persistentvolumeclaims", namespace, claimName);
@@ -62,9 +62,9 @@ export function volumeController(context: ControllerContext): Controller {
   }
 
   return {
-    name,
+    name: NAME,
     watches: [
-      watchSelf(resource),
+      watchSelf(RESOURCE),
       watch("persistentvolumeclaims", ({ type, object }) =>
         type === "DELETED" && object.spec?.volumeName ? [`/${object.spec.volumeName}`] : [],
       ),

@@ -68,13 +68,13 @@ export function delayCalls(target: ClientTarget & { readonly delayMs: number }, 
   });
 }
 
-const defaultWatchMs = 1000;
+const DEFAULT_WATCH_MS = 1000;
 
 export function dropWatches(
   target: ClientTarget & { readonly afterMs?: number | undefined },
   world: FaultWorld,
 ): Injected {
-  const { afterMs = defaultWatchMs } = target;
+  const { afterMs = DEFAULT_WATCH_MS } = target;
   const isWatch = ({ info }: Call): boolean => info.verb === "watch";
   const injected = meet(
     target,

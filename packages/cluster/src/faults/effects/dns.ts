@@ -42,7 +42,7 @@ export function staleAnswers(target: DnsTarget & { readonly ageMs: number }, wor
   };
 }
 
-const maxRemembered = 10_000;
+const MAX_REMEMBERED = 10_000;
 const rcodeOf = (reply: Buffer): number => reply.readUInt8(3) & 0xf;
 const answersIn = (reply: Buffer): number => reply.readUInt16BE(6);
 const isNegative = (reply: Buffer): boolean =>
@@ -61,7 +61,7 @@ export function cacheNegatives(target: DnsTarget & { readonly ttlMs: number }, w
     const known = remembered.get(key);
     if (known !== undefined && known.untilMs > world.clock.now()) return withId(known.reply, query.id);
     const reply = await answer();
-    if (reply && isNegative(reply) && remembered.size < maxRemembered)
+    if (reply && isNegative(reply) && remembered.size < MAX_REMEMBERED)
       remembered.set(key, { reply, untilMs: world.clock.now() + target.ttlMs });
     return reply;
   });

@@ -1,6 +1,6 @@
 /** Faults that the kubelet carries out: killing and pausing pods, and stopping nodes. */
 import type { Taint } from "kubernetes-types/core/v1.js";
-import { outOfService } from "../../controllers/node/health.ts";
+import { OUT_OF_SERVICE } from "../../controllers/node/health.ts";
 import { timestamp } from "../../machinery/time.ts";
 import { FaultError } from "../errors.ts";
 import { labelOf, noneRuns, type PodTarget, podsOf, refOf } from "../targets.ts";
@@ -41,14 +41,14 @@ export async function stopNode(target: NodeTarget, { registry, machines, clock }
     throw new FaultError("no-target", `There is no node ${node}. See: kubectl get nodes`);
   await machines.stopNode(node);
   const taint: Taint = {
-    key: outOfService,
+    key: OUT_OF_SERVICE,
     value: "nodeshutdown",
     effect: "NoExecute",
     timeAdded: timestamp(clock.now()),
   };
   const setTaint = (taints: readonly Taint[]) =>
     registry.modify("nodes", "", node, (draft) => {
-      const others = (draft.spec?.taints ?? []).filter(({ key }) => key !== outOfService);
+      const others = (draft.spec?.taints ?? []).filter(({ key }) => key !== OUT_OF_SERVICE);
       draft.spec = { ...draft.spec, taints: [...others, ...taints] };
     });
   if (target.outOfService) await setTaint([taint]);

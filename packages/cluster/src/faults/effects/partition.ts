@@ -5,7 +5,7 @@
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { LabelSelector } from "kubernetes-types/meta/v1.js";
 import type { NetworkPolicy, NetworkPolicyPeer } from "kubernetes-types/networking/v1.js";
-import { faultApiVersion, resetAnnotation } from "../../machinery/fault-spec/api.ts";
+import { FAULT_API_VERSION, RESET_ANNOTATION } from "../../machinery/fault-spec/api.ts";
 import { parseSelector } from "../../machinery/selectors.ts";
 import type { Registry, Stored } from "../../machinery/types.ts";
 import { FaultError } from "../errors.ts";
@@ -20,8 +20,8 @@ export interface PartitionTarget extends PodTarget {
   readonly reset?: boolean | undefined;
 }
 
-const policies = "networkpolicies.networking.k8s.io";
-const nameLabel = "statefulset.kubernetes.io/pod-name";
+const POLICIES = "networkpolicies.networking.k8s.io";
+const NAME_LABEL = "statefulset.kubernetes.io/pod-name";
 
 /** Rejects with FaultError if there are no such pods. */
 export async function partition(target: PartitionTarget, world: FaultWorld, fault: Named): Promise<Injected> {
@@ -39,7 +39,7 @@ export async function partition(target: PartitionTarget, world: FaultWorld, faul
     affected: pods.map(labelOf),
     async undo() {
       unfollow();
-      await registry.delete(policies, namespaceOf(target), name).catch(() => undefined);
+      await registry.delete(POLICIES, namespaceOf(target), name).catch(() => undefined);
       await marked.unmark();
     },
   };
@@ -65,9 +65,9 @@ async function podSelector(
     const matchExpressions = parseSelector(selector).map((each) => ({ ...each, values: [...each.values] }));
     return { selector: { matchExpressions }, unmark };
   }
-  const names = pods.map(({ metadata }) => metadata.labels?.[nameLabel]);
+  const names = pods.map(({ metadata }) => metadata.labels?.[NAME_LABEL]);
   if (names.every((each) => each !== undefined))
-    return { selector: { matchExpressions: [{ key: nameLabel, operator: "In", values: names }] }, unmark };
+    return { selector: { matchExpressions: [{ key: NAME_LABEL, operator: "In", values: names }] }, unmark };
   const label = `partition.faults.coracle.dev/${name}`;
   await Promise.all(pods.map((pod) => setLabel(registry, pod, label, "true")));
   return {
@@ -83,7 +83,7 @@ async function setLabel(registry: Registry, pod: Stored<Pod>, label: string, val
   });
 }
 
-const everything = "0.0.0.0/0";
+const EVERYTHING = "0.0.0.0/0";
 
 /** The peers with which the pods can still communicate. */
 function peersBut(
@@ -93,7 +93,7 @@ function peersBut(
 ): NetworkPolicyPeer[] {
   if (isAimedAtPods(others)) {
     const except = podsOf(registry, others).flatMap(({ status }) => (status?.podIP ? [`${status.podIP}/32`] : []));
-    return [{ ipBlock: { cidr: everything, except } }];
+    return [{ ipBlock: { cidr: EVERYTHING, except } }];
   }
   return keepApi ? [plan.apiServer, plan.dns].map((address) => ({ ipBlock: { cidr: `${address}/32` } })) : [];
 }
@@ -113,8 +113,8 @@ function policyOf(
     metadata: {
       name,
       namespace: namespaceOf({ namespace }),
-      ...(reset && { annotations: { [resetAnnotation]: "true" } }),
-      ownerReferences: [{ apiVersion: faultApiVersion, kind: "Fault", name: fault.name, uid: fault.uid }],
+      ...(reset && { annotations: { [RESET_ANNOTATION]: "true" } }),
+      ownerReferences: [{ apiVersion: FAULT_API_VERSION, kind: "Fault", name: fault.name, uid: fault.uid }],
     },
     spec: {
       podSelector,
@@ -128,8 +128,8 @@ function policyOf(
 async function writePolicy(registry: Registry, policy: NetworkPolicy): Promise<void> {
   const { name = "", namespace = "" } = policy.metadata ?? {};
   const spec = policy.spec as NonNullable<NetworkPolicy["spec"]>;
-  if (registry.get(policies, namespace, name) === undefined) await registry.create(policies, policy);
-  else await registry.modify(policies, namespace, name, (draft) => void Object.assign(draft, { spec }));
+  if (registry.get(POLICIES, namespace, name) === undefined) await registry.create(POLICIES, policy);
+  else await registry.modify(POLICIES, namespace, name, (draft) => void Object.assign(draft, { spec }));
 }
 
 /** Updates the policy when the excluded pods get new addresses, for example after a restart. */

@@ -21,7 +21,7 @@ export type EnvFiles = ReadonlyMap<string, string>;
 export const pathOf = ({ volumeName, path }: Pick<FileKey, "volumeName" | "path">): string => `${volumeName}/${path}`;
 
 /** More than Linux allows for all variables of a process. */
-const maxBytes = 4 << 20;
+const MAX_BYTES = 4 << 20;
 
 /** Reads the files to which the container's variables refer. Missing files are omitted. */
 export async function readEnvFiles(container: Container, volumes: readonly MountedVolume[]): Promise<EnvFiles> {
@@ -48,7 +48,7 @@ async function textOf(folder: string, path: string): Promise<string> {
   try {
     const stats = await file.stat();
     if (!stats.isFile()) throw problem(`${path} is not a file`);
-    if (stats.size > maxBytes) throw problem(`${path} has more than ${maxBytes >> 20} MiB`);
+    if (stats.size > MAX_BYTES) throw problem(`${path} has more than ${MAX_BYTES >> 20} MiB`);
     return await file.readFile("utf8");
   } finally {
     await file.close();
@@ -56,8 +56,8 @@ async function textOf(folder: string, path: string): Promise<string> {
 }
 
 /** Matches a declaration, the text between its quotes, and the text after them. */
-const declaration = /^([^=\n]*)=(?:[ \t][^\n]*|'([^']*)'([^\n]*))(?:\n|$)/;
-const passed = /^[ \t]*(?:#[^\n]*)?(?:\n|$)/;
+const DECLARATION = /^([^=\n]*)=(?:[ \t][^\n]*|'([^']*)'([^\n]*))(?:\n|$)/;
+const PASSED = /^[ \t]*(?:#[^\n]*)?(?:\n|$)/;
 
 /**
  * The value of `key`; undefined if the file does not declare it. Throws CreateContainerConfigError if a line before it
@@ -66,7 +66,7 @@ const passed = /^[ \t]*(?:#[^\n]*)?(?:\n|$)/;
 export function valueIn(text: string, key: string): string | undefined {
   let line = 1;
   for (let rest = text.replaceAll("\r\n", "\n"); rest !== ""; ) {
-    const match = passed.exec(rest) ?? declaration.exec(rest.trimStart());
+    const match = PASSED.exec(rest) ?? DECLARATION.exec(rest.trimStart());
     if (!match) throw problem(`invalid environment variable format at line ${line}: NAME='value' is expected`);
     const [all, name, value = "", after = ""] = match;
     if (name !== undefined) {

@@ -3,7 +3,7 @@
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { compiledPath } from "@coracle/base/threads";
-import { realCurl } from "../programs/types.ts";
+import { REAL_CURL } from "../programs/types.ts";
 import { quote } from "../shell-quote.ts";
 import { findProgram } from "./find-program.ts";
 
@@ -67,7 +67,7 @@ export function linkOwnPrograms(folder: string, hostPath: string): string {
   for (const name of nodePrograms) writeScript(join(folder, name), runOurs(name));
   if (!findProgram("stress", hostPath)) writeScript(join(folder, "stress"), runOurs("stress"));
   const curl = findProgram("curl", hostPath);
-  if (curl) writeScript(join(folder, "curl"), `${realCurl}=${quote(curl)} ${runOurs("curl")}`);
+  if (curl) writeScript(join(folder, "curl"), `${REAL_CURL}=${quote(curl)} ${runOurs("curl")}`);
   for (const [name, translation] of Object.entries(translated)) {
     const program = findProgram(name, hostPath);
     const preparation = `if [ "$CORACLE_PORTS" ]; then\n${translation}\nelif [ "$CORACLE_POD_IP" ]; then\n${addressed[name] ?? ":"}\nfi`;

@@ -10,11 +10,11 @@ export interface ImageReference {
   readonly tag: string | undefined;
 }
 
-const pattern = /^([a-z0-9][a-z0-9._:-]*\/)*[a-z0-9][a-z0-9._-]*(:[\w][\w.-]{0,127})?(@sha256:[0-9a-f]{64})?$/i;
+const PATTERN = /^([a-z0-9][a-z0-9._:-]*\/)*[a-z0-9][a-z0-9._-]*(:[\w][\w.-]{0,127})?(@sha256:[0-9a-f]{64})?$/i;
 
 /** Splits an image reference. Undefined if it is invalid. */
 export function parseImage(image: string): ImageReference | undefined {
-  if (image.length > 1024 || !pattern.test(image)) return undefined;
+  if (image.length > 1024 || !PATTERN.test(image)) return undefined;
   const [untagged = ""] = image.split("@");
   const slash = untagged.lastIndexOf("/");
   const colon = untagged.indexOf(":", slash + 1);

@@ -13,8 +13,8 @@ const words = [
 
 const word = new RegExp(`^(${words.join("|")})(\\d+(\\.\\d+)*)?$`);
 /** Matches dates. Ubuntu and Debian use them in tags. */
-const date = /^20\d{6}(\.\d+)?$/;
-const version = /^v?(\d{1,3})(\.\d{1,2}){0,3}(rc\d+|[ab]\d+)?$/;
+const DATE = /^20\d{6}(\.\d+)?$/;
+const VERSION = /^v?(\d{1,3})(\.\d{1,2}){0,3}(rc\d+|[ab]\d+)?$/;
 
 /**
  * Whether the tag consists of parts such as `1.27`, `alpine3.19` and `slim`. `newest` is the highest major version that
@@ -22,7 +22,7 @@ const version = /^v?(\d{1,3})(\.\d{1,2}){0,3}(rc\d+|[ab]\d+)?$/;
  */
 export function isPlausibleTag(tag: string, newest = Number.POSITIVE_INFINITY): boolean {
   const [first = "", ...rest] = tag.split("-");
-  const major = version.exec(first)?.[1];
-  const begins = major === undefined ? word.test(first) || date.test(first) : Number(major) <= newest;
-  return begins && rest.every((part) => word.test(part) || version.test(part) || date.test(part));
+  const major = VERSION.exec(first)?.[1];
+  const begins = major === undefined ? word.test(first) || DATE.test(first) : Number(major) <= newest;
+  return begins && rest.every((part) => word.test(part) || VERSION.test(part) || DATE.test(part));
 }

@@ -18,23 +18,23 @@ export interface WellKnown extends Program {
 const shell: WellKnown = { needs: "sh", command: [], args: ["sh"], prefersApplets: true, user: 0 };
 const bash: WellKnown = { needs: "bash", command: [], args: ["bash"], user: 0 };
 
-const html = "/usr/share/nginx/html";
-const conf = "/etc/nginx/conf.d";
+const HTML = "/usr/share/nginx/html";
+const CONF = "/etc/nginx/conf.d";
 const nginx: WellKnown = {
   needs: "nginx",
   command: [],
   args: ["nginx", "-g", "daemon off;"],
   // Pass the folders as variables: without a private root, mount paths in variables are translated to their real
   // location.
-  env: { NGINX_HTML: html, NGINX_CONF: conf },
-  ownDirs: [html, conf],
+  env: { NGINX_HTML: HTML, NGINX_CONF: CONF },
+  ownDirs: [HTML, CONF],
   newest: 1,
   user: 0,
 };
 
 const tutorialApp = (name: string): WellKnown => ({ needs: "tutorial-app", command: ["tutorial-app", name] });
 
-const htdocs = "/usr/local/apache2/htdocs";
+const HTDOCS = "/usr/local/apache2/htdocs";
 
 export const wellKnown: Readonly<Record<string, WellKnown>> = {
   busybox: { ...shell, newest: 1 },
@@ -49,8 +49,8 @@ export const wellKnown: Readonly<Record<string, WellKnown>> = {
     needs: "httpd-foreground",
     command: [],
     args: ["httpd-foreground"],
-    env: { APACHE_HTDOCS: htdocs },
-    ownDirs: [htdocs],
+    env: { APACHE_HTDOCS: HTDOCS },
+    ownDirs: [HTDOCS],
     workingDir: "/usr/local/apache2",
     newest: 2,
     user: 0,

@@ -51,7 +51,7 @@ const trial: ContainerSpec = {
   hasTty: false,
 };
 
-const trialLimitMs = 10_000;
+const TRIAL_LIMIT_MS = 10_000;
 
 /** Runs `true` in a container. Returns an empty text if that worked, otherwise the error. */
 async function tryOut(isolation: Isolation, dir: string): Promise<string> {
@@ -62,7 +62,7 @@ async function tryOut(isolation: Isolation, dir: string): Promise<string> {
       env,
       cwd,
       stdio: ["ignore", "ignore", "pipe", "pipe", "ignore"],
-      timeout: trialLimitMs,
+      timeout: TRIAL_LIMIT_MS,
     });
     (child.stdio[3] as Writable | undefined)?.on("error", () => undefined).write("\n"); // lets the program start
     let output = "";

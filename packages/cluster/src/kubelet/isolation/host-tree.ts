@@ -30,8 +30,8 @@ const hidden = new Set([
 
 const overlayable = new Set(["ext4", "ext3", "ext2", "xfs", "btrfs", "tmpfs", "overlay", "zfs", "f2fs"]);
 
-const maxDepth = 4;
-const maxEntries = 64;
+const MAX_DEPTH = 4;
+const MAX_ENTRIES = 64;
 
 interface MountPoint {
   readonly path: string;
@@ -52,7 +52,7 @@ function mountPoints(): MountPoint[] {
 
 /**
  * The entries of the private root. In a user namespace, an overlay can't cover a folder that contains mounts. Such a
- * folder is created new, and its children are handled one by one. Below `maxDepth`, it is bind-mounted unchanged.
+ * folder is created new, and its children are handled one by one. Below `MAX_DEPTH`, it is bind-mounted unchanged.
  */
 export function hostTree(mounts: readonly MountPoint[] = mountPoints()): Entry[] {
   const paths = mounts.map(({ path }) => path);
@@ -63,7 +63,7 @@ export function hostTree(mounts: readonly MountPoint[] = mountPoints()): Entry[]
     if (!stat?.isDirectory()) return [];
     if (!paths.some((each) => each.startsWith(`${path}/`))) return [leaf(path, typeAt(path))];
     const children = childrenOf(path);
-    if (depth >= maxDepth || children.length > maxEntries) return [{ type: "bind", path }];
+    if (depth >= MAX_DEPTH || children.length > MAX_ENTRIES) return [{ type: "bind", path }];
     return [{ type: "folder", path }, ...children.flatMap((name) => walk(join(path, name), depth + 1))];
   };
   return childrenOf("/")

@@ -7,9 +7,9 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { findProgram } from "../images/find-program.ts";
 import { quote } from "../shell-quote.ts";
-import { containerMark } from "./container-mark.ts";
+import { CONTAINER_MARK } from "./container-mark.ts";
 import { type Entry, hostTree } from "./host-tree.ts";
-import { planRoot, type RootPlan, shimPath, writeTemplate } from "./root.ts";
+import { planRoot, type RootPlan, SHIM_PATH, writeTemplate } from "./root.ts";
 import { enterArgs, shellFor, shimArgs } from "./shim.ts";
 import type { ContainerSpec, Isolation, ProcessUser } from "./types.ts";
 
@@ -46,7 +46,7 @@ export function namespaceIsolation(options: NamespaceOptions): Isolation {
       const inner = options.hasPidNamespace ? await firstProcess(pid) : pid;
       const flags = [`--target=${inner}`, ...nsenterFlags(options)];
       const args = [...flags, "--", ...becoming(spec.user, options), ...shellFor(spec.env), ...enterArgs(command)];
-      const { [containerMark]: _, ...unmarked } = spec.env;
+      const { [CONTAINER_MARK]: _, ...unmarked } = spec.env;
       // The mark serves to find a process when its container ends. With a PID namespace it is not needed.
       const env = options.hasPidNamespace ? unmarked : spec.env;
       return { file: hostTool("nsenter"), args, env, cwd: "/" };
@@ -56,11 +56,11 @@ export function namespaceIsolation(options: NamespaceOptions): Isolation {
 }
 
 /** Don't use the container's PATH to find these tools: busybox also has an unshare, which lacks some options. */
-const hostTool = (name: string): string => findProgram(name, hostPath) ?? name;
-const hostPath = "/usr/bin:/bin:/usr/sbin:/sbin";
+const hostTool = (name: string): string => findProgram(name, HOST_PATH) ?? name;
+const HOST_PATH = "/usr/bin:/bin:/usr/sbin:/sbin";
 
 function usersOf({ inUserNamespace, mapsUsers }: NamespaceOptions): Isolation["users"] {
-  if (findProgram("setpriv", hostPath) === undefined) return "ignored";
+  if (findProgram("setpriv", HOST_PATH) === undefined) return "ignored";
   if (!inUserNamespace) return "switched";
   return mapsUsers ? "mapped" : "ignored";
 }
@@ -140,7 +140,7 @@ function setupScript(
     "chroot=$(command -v chroot)",
     "exec 2>&5 5>&-",
     `PATH=${quote(spec.env.PATH ?? "")}`,
-    `exec "$chroot" ${root} ${[...become, ...shellFor(spec.env)].map(quote).join(" ")} ${shimPath} ${shim}`,
+    `exec "$chroot" ${root} ${[...become, ...shellFor(spec.env)].map(quote).join(" ")} ${SHIM_PATH} ${shim}`,
   ].join("\n");
 }
 

@@ -2,7 +2,7 @@
 import { existsSync, readlinkSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
-import { enterArgs, shellFor, shimArgs, shimScript } from "./shim.ts";
+import { enterArgs, SHIM_SCRIPT, shellFor, shimArgs } from "./shim.ts";
 import type { ContainerSpec, Isolation, Launch, Mount } from "./types.ts";
 
 export const plainIsolation: Isolation = {
@@ -12,7 +12,7 @@ export const plainIsolation: Isolation = {
     const cwd = `${folder}/root`;
     await mkdir(cwd, { recursive: true });
     const args = shimArgs(workingDirOf(spec, cwd), spec.hasTty, mapAll(spec.command, mappingsOf(spec)));
-    return launchOf(spec, ["-c", shimScript, "shim", ...args], cwd);
+    return launchOf(spec, ["-c", SHIM_SCRIPT, "shim", ...args], cwd);
   },
   async enter(spec, pid, command) {
     const args = enterArgs(mapAll(command, mappingsOf(spec)));

@@ -8,7 +8,7 @@
 import { chmodSync, existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type Entry, isHidden, resolveInRoot } from "./host-tree.ts";
-import { shimScript } from "./shim.ts";
+import { SHIM_SCRIPT } from "./shim.ts";
 import type { ContainerSpec, Mount } from "./types.ts";
 
 export interface RootPlan {
@@ -57,7 +57,7 @@ const freshLinks = {
 };
 
 /** The shim's path inside the container. It is a file, so that the output of `ps` in the container stays readable. */
-export const shimPath = "/dev/init";
+export const SHIM_PATH = "/dev/init";
 
 /** Creates the template: the folder `root`, and the folders `upper` and `work` for the overlays. */
 export function writeTemplate(folder: string, entries: readonly Entry[]): void {
@@ -66,7 +66,7 @@ export function writeTemplate(folder: string, entries: readonly Entry[]): void {
   for (const path of [...freshFolders, ...sharedFolders]) make(`root/${path}`);
   for (const path of sharedFolders) chmodSync(join(folder, "root", path), 0o1777);
   for (const device of devices) writeFileSync(join(folder, "root/dev", device), "");
-  writeFileSync(join(folder, "root", shimPath), shimScript);
+  writeFileSync(join(folder, "root", SHIM_PATH), SHIM_SCRIPT);
   for (const [path, target] of Object.entries(freshLinks)) symlinkSync(target, join(folder, "root", path));
   for (const entry of entries) {
     if (entry.type === "link") symlinkSync(entry.target, join(folder, "root", entry.path));

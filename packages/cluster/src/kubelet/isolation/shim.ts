@@ -19,7 +19,7 @@
  */
 import { existsSync } from "node:fs";
 
-export const shimScript = `
+export const SHIM_SCRIPT = `
 cd "$1" 2>/dev/null || { mkdir -p "$1" && cd "$1"; } 2>/dev/null || { echo "chdir to cwd (\\"$1\\") set in config.json failed: no such file or directory" >&3; exit 128; }
 mode=$2
 shift 2
@@ -64,11 +64,11 @@ export const shimArgs = (workingDir: string, hasTty: boolean, command: readonly 
  * such as `spring.url`; bash passes them on.
  */
 export const shellFor = (env: Readonly<Record<string, string>>): readonly string[] =>
-  Object.keys(env).every((name) => /^[A-Za-z_]\w*$/.test(name)) || !existsSync(bash) ? ["/bin/sh"] : [bash, "--posix"];
+  Object.keys(env).every((name) => /^[A-Za-z_]\w*$/.test(name)) || !existsSync(BASH) ? ["/bin/sh"] : [BASH, "--posix"];
 
-const bash = "/bin/bash";
+const BASH = "/bin/bash";
 
-const enterScript = `
+const ENTER_SCRIPT = `
 command -v "$1" >/dev/null 2>&1 || {
   problem="exec: \\"$1\\": executable file not found in \\$PATH"
   { echo "$problem" >&3; } 2>/dev/null || echo "$problem" >&2
@@ -81,4 +81,4 @@ exec "$@" 3>&-
  * Arguments for `sh` that run `command` in a running container. If the program does not exist, the error is written to
  * descriptor 3.
  */
-export const enterArgs = (command: readonly string[]): readonly string[] => ["-c", enterScript, "sh", ...command];
+export const enterArgs = (command: readonly string[]): readonly string[] => ["-c", ENTER_SCRIPT, "sh", ...command];

@@ -24,9 +24,9 @@ export interface LogLimits {
 }
 
 /** The minimum time between two records of the file's size, so that a busy log does not keep the cluster busy. */
-const noteEveryMs = 20;
+const SAMPLE_EVERY_MS = 20;
 
-const pollEveryMs = 1_000;
+const POLL_EVERY_MS = 1_000;
 
 export class ContainerLog {
   readonly path: string;
@@ -64,7 +64,7 @@ export class ContainerLog {
   #poll(): void {
     if (this.#isClosed) return;
     this.#noticed();
-    this.#clock.after(pollEveryMs, () => this.#poll());
+    this.#clock.after(POLL_EVERY_MS, () => this.#poll());
   }
 
   /** Must be called when nothing more will be written. */
@@ -114,7 +114,7 @@ export class ContainerLog {
 
   #noticed(): void {
     if (this.#isClosed || this.#pending !== undefined) return;
-    const waitMs = this.#lastNoteAt + noteEveryMs - this.#clock.now();
+    const waitMs = this.#lastNoteAt + SAMPLE_EVERY_MS - this.#clock.now();
     if (waitMs <= 0) this.#note();
     else {
       this.#pending = this.#clock.after(waitMs, () => {

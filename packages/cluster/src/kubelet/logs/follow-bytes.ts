@@ -1,7 +1,7 @@
 import { open } from "node:fs/promises";
 import type { ContainerLog } from "./container-log.ts";
 
-const chunkBytes = 64 * 1024;
+const CHUNK_BYTES = 64 * 1024;
 
 /**
  * Yields a container's output as it is written, beginning at `offset`, until the container ends or the signal aborts.
@@ -16,7 +16,7 @@ export async function* followBytes(log: ContainerLog, offset: number, signal: Ab
       const isLast = log.isClosed;
       if (rotations !== log.rotations) at = 0;
       rotations = log.rotations;
-      const { buffer, bytesRead } = await file.read(Buffer.alloc(chunkBytes), 0, chunkBytes, at);
+      const { buffer, bytesRead } = await file.read(Buffer.alloc(CHUNK_BYTES), 0, CHUNK_BYTES, at);
       at += bytesRead;
       if (bytesRead > 0) yield buffer.subarray(0, bytesRead);
       else if (isLast) return;

@@ -59,7 +59,7 @@ function sinceOf({ sinceSeconds, sinceTime }: LogOptions, now: number): number {
   return sinceSeconds === undefined ? Number.NEGATIVE_INFINITY : now - sinceSeconds * 1000;
 }
 
-const chunkBytes = 256 * 1024;
+const CHUNK_BYTES = 256 * 1024;
 
 /** A reader's position in a log that may be rotated while it is read. */
 class Cursor {
@@ -95,7 +95,7 @@ class Cursor {
     if (file === undefined) return;
     try {
       for (;;) {
-        const { buffer, bytesRead } = await file.read(Buffer.alloc(chunkBytes), 0, chunkBytes, this.#offset);
+        const { buffer, bytesRead } = await file.read(Buffer.alloc(CHUNK_BYTES), 0, CHUNK_BYTES, this.#offset);
         if (bytesRead === 0) return;
         yield* this.#lines(buffer.subarray(0, bytesRead), isOld);
       }

@@ -10,7 +10,7 @@ import { expand } from "../expand.ts";
 import { environmentSources, type Host } from "../host.ts";
 import { commandLine, resolveImage } from "../images/resolve.ts";
 import type { Program } from "../images/types.ts";
-import { containerMark } from "../isolation/container-mark.ts";
+import { CONTAINER_MARK } from "../isolation/container-mark.ts";
 import { linkParents } from "../isolation/parents.ts";
 import type { ContainerSpec, Mount } from "../isolation/types.ts";
 import { containerMounts } from "../volumes/mounts.ts";
@@ -19,7 +19,7 @@ import { hostnameOf } from "./etc-files.ts";
 import type { ContainerFolder, PodFolder } from "./folders.ts";
 import { heapOption, memoryLimitOf } from "./memory-limit.ts";
 import { asUser, wantedUser } from "./security.ts";
-import { serviceAccountPath } from "./service-account.ts";
+import { SERVICE_ACCOUNT_PATH } from "./service-account.ts";
 
 export interface SpecContext {
   readonly host: Host;
@@ -57,7 +57,7 @@ export async function containerSpec(container: Container, context: SpecContext):
     ...(container.tty && { TERM: "xterm" }),
     ...program.env,
     ...declared,
-    [containerMark]: context.containerID,
+    [CONTAINER_MARK]: context.containerID,
   };
   Object.assign(env, withPreload(env, host.options.preload?.environment(podIP, pod) ?? {}));
   const heap = heapOption(memoryLimitOf(pod, container.name), env.NODE_OPTIONS ?? "");
@@ -149,7 +149,7 @@ async function accountVariables(
   env: Readonly<Record<string, string>>,
   { host, pod, folder }: SpecContext,
 ): Promise<Record<string, string>> {
-  const hostPath = mounts.find(({ mountPath }) => mountPath === serviceAccountPath)?.hostPath;
+  const hostPath = mounts.find(({ mountPath }) => mountPath === SERVICE_ACCOUNT_PATH)?.hostPath;
   if (host.isolation.level === "namespaces" || hostPath === undefined || env.KUBECONFIG !== undefined) return {};
   const { host: address, port } = host.options.apiServer;
   const kubeconfig = {

@@ -2,10 +2,10 @@
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { AddressPlan } from "../../machinery/address-plan.ts";
 
-const maxHostname = 63;
+const MAX_HOSTNAME = 63;
 
 export const hostnameOf = ({ spec, metadata }: Pod): string =>
-  (spec?.hostname ?? metadata?.name ?? "pod").slice(0, maxHostname).replace(/[.-]+$/, "");
+  (spec?.hostname ?? metadata?.name ?? "pod").slice(0, MAX_HOSTNAME).replace(/[.-]+$/, "");
 
 /**
  * Maps `localhost` to the pod's own address. Pods share the host's network here, so 127.0.0.1 would be shared by all.

@@ -63,8 +63,8 @@ const reducers: { readonly [T in Fact["type"]]: Reducer<Extract<Fact, { type: T 
   prepareFailed: (state, _, { now, timing }) => {
     const prepareBackoff = grow(state.prepareBackoff ?? noBackoff, {
       ...timing,
-      backoffBaseMs: firstMountRetryMs,
-      backoffMaxMs: lastMountRetryMs,
+      backoffBaseMs: FIRST_MOUNT_RETRY_MS,
+      backoffMaxMs: LAST_MOUNT_RETRY_MS,
     });
     return { ...state, sandbox: "none", prepareBackoff, prepareRetryAt: now + prepareBackoff.delayMs };
   },
@@ -137,8 +137,8 @@ const reducers: { readonly [T in Fact["type"]]: Reducer<Extract<Fact, { type: T 
   failed: (state, { reason, message }) => ({ ...state, failed: state.failed ?? { reason, message } }),
 };
 
-const firstMountRetryMs = 500;
-const lastMountRetryMs = 10_000;
+const FIRST_MOUNT_RETRY_MS = 500;
+const LAST_MOUNT_RETRY_MS = 10_000;
 
 const waitsForSource = ({ waiting }: ContainerState): boolean => waiting?.reason === "CreateContainerConfigError";
 

@@ -28,8 +28,8 @@ export const memoryLimitOf = (pod: Pod, name: string): number | undefined =>
  */
 export function heapOption(limitBytes: number | undefined, nodeOptions: string): string | undefined {
   if (limitBytes === undefined || nodeOptions.includes("--max-old-space-size")) return undefined;
-  return `--max-old-space-size=${Math.max(smallestHeap, Math.floor(limitBytes / 2 / 1024 / 1024))}`;
+  return `--max-old-space-size=${Math.max(MIN_HEAP, Math.floor(limitBytes / 2 / 1024 / 1024))}`;
 }
 
 /** In MiB. */
-const smallestHeap = 32;
+const MIN_HEAP = 32;

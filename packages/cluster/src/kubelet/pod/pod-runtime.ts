@@ -25,7 +25,7 @@ import { type RunRecord, writeRecord } from "./run-record.ts";
 import { RunningContainer } from "./running-container.ts";
 import { withServiceAccount } from "./service-account.ts";
 
-const runtimeName = "coracle";
+const RUNTIME_NAME = "coracle";
 
 /**
  * The container was created, but its program could not start. As with runc, this counts as a run that ended with code
@@ -114,7 +114,7 @@ export class PodRuntime {
     };
     const spec = await containerSpec(container, { ...context, containerID: id });
     if (spec.command.length === 0) throw new ContainerError("CreateContainerError", "no command specified");
-    const containerID = `${runtimeName}://${id}`;
+    const containerID = `${RUNTIME_NAME}://${id}`;
     const record = { container: name, containerID, attempt, startedAt: options.clock.now(), spec };
     // Write the record before the process exists. If the cluster is killed in between, the next one knows of this run.
     await writeRecord(folder.record, { ...record, identity: { pid: 0, startTicks: "" } });
@@ -163,7 +163,7 @@ export class PodRuntime {
   adopt(record: RunRecord): FoundRun {
     const { timing, options } = this.#host;
     const folder = this.folder.container(record.container);
-    const id = record.containerID.slice(`${runtimeName}://`.length);
+    const id = record.containerID.slice(`${RUNTIME_NAME}://`.length);
     const exitRecord = folder.exitRecord(record.attempt);
     const process = adoptContainer(record.identity, {
       containerID: id,

@@ -85,7 +85,7 @@ export class PodWorker {
   /** Must be called when the object is gone because somebody removed it by force. */
   vanish(): void {
     this.#isGone = true;
-    this.#markDeleted(forcedGraceMs);
+    this.#markDeleted(FORCED_GRACE_MS);
     this.#step();
   }
 
@@ -305,7 +305,7 @@ export class PodWorker {
       await registry.delete("pods", namespace, name, { gracePeriodSeconds: 0, preconditions: { uid } });
     } catch (error) {
       if (isStatus(error, "NotFound") || isStatus(error, "Conflict")) return;
-      clock.after(removeRetryMs, () => this.#removeObject());
+      clock.after(REMOVE_RETRY_MS, () => this.#removeObject());
     }
   }
 
@@ -319,7 +319,7 @@ export class PodWorker {
     try {
       this.#refreshAt(await this.runtime.refreshVolumes(this.#pod));
     } catch {
-      this.#refreshAt(this.#host.options.clock.now() + refreshRetryMs);
+      this.#refreshAt(this.#host.options.clock.now() + REFRESH_RETRY_MS);
     }
   }
 
@@ -335,6 +335,6 @@ export class PodWorker {
 const describing = ({ metadata }: Pod) => [metadata?.labels, metadata?.annotations];
 
 /** How much time a pod has to end if its object was already removed. */
-const forcedGraceMs = 1_000;
-const refreshRetryMs = 10_000;
-const removeRetryMs = 1_000;
+const FORCED_GRACE_MS = 1_000;
+const REFRESH_RETRY_MS = 10_000;
+const REMOVE_RETRY_MS = 1_000;

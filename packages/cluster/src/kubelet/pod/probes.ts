@@ -4,7 +4,7 @@ import { type ContainerState, hasStarted, type ProbeKind, type ProbeState, probe
 
 export const probeKinds = ["startup", "liveness", "readiness"] as const satisfies readonly ProbeKind[];
 
-const firstEagerMs = 50;
+const FIRST_EAGER_MS = 50;
 
 const periodMs = (probe: Probe) => (probe.periodSeconds ?? 10) * 1000;
 
@@ -60,7 +60,7 @@ export function afterProbe(
 const isEager = (kind: ProbeKind, probe: Probe, { eager, passed }: ProbeState): boolean =>
   kind !== "liveness" && !passed && eagerDelay(eager) < periodMs(probe);
 
-const eagerDelay = (eager: number) => firstEagerMs * 2 ** eager;
+const eagerDelay = (eager: number) => FIRST_EAGER_MS * 2 ** eager;
 
 const retryEagerly = (probe: Probe, state: ProbeState, now: number): ProbeState => ({
   ...state,

@@ -60,7 +60,7 @@ export class RunningContainer {
    * program has not set up its signal handler yet, it would end without cleaning up.
    */
   terminate(): void {
-    const settlesIn = this.startedAt + settleMs - this.#clock.now();
+    const settlesIn = this.startedAt + SETTLE_MS - this.#clock.now();
     if (settlesIn <= 0) this.process.terminate();
     else this.#clock.after(settlesIn, () => this.#hasEnded || this.process.terminate());
   }
@@ -97,9 +97,9 @@ export class RunningContainer {
   }
 }
 
-const settleMs = 100;
+const SETTLE_MS = 100;
 
-const maxMessageBytes = 4096;
+const MAX_MESSAGE_BYTES = 4096;
 
 /**
  * The message that the container wrote to its terminationMessagePath. If that is empty, the end of the log
@@ -112,7 +112,7 @@ export function terminationMessage(path: string, fallbackLog: string | undefined
 
 function tailOf(path: string): string {
   try {
-    return readFileSync(path, "utf8").slice(-maxMessageBytes);
+    return readFileSync(path, "utf8").slice(-MAX_MESSAGE_BYTES);
   } catch {
     return "";
   }

@@ -4,12 +4,12 @@
  */
 import type { Container, Pod, Volume } from "kubernetes-types/core/v1.js";
 
-export const serviceAccountPath = "/var/run/secrets/kubernetes.io/serviceaccount";
+export const SERVICE_ACCOUNT_PATH = "/var/run/secrets/kubernetes.io/serviceaccount";
 
-const volumeName = "kube-api-access";
+const VOLUME_NAME = "kube-api-access";
 
 /** A little more than an hour, as for pods in Kubernetes. */
-const tokenSeconds = 3607;
+const TOKEN_SECONDS = 3607;
 
 export function withServiceAccount(pod: Pod): Pod {
   const { spec } = pod;
@@ -23,7 +23,7 @@ export function withServiceAccount(pod: Pod): Pod {
           ...container,
           volumeMounts: [
             ...(container.volumeMounts ?? []),
-            { name: volumeName, mountPath: serviceAccountPath, readOnly: true },
+            { name: VOLUME_NAME, mountPath: SERVICE_ACCOUNT_PATH, readOnly: true },
           ],
         };
   return {
@@ -38,13 +38,13 @@ export function withServiceAccount(pod: Pod): Pod {
 }
 
 const mountsAccount = ({ volumeMounts = [] }: Container): boolean =>
-  volumeMounts.some(({ mountPath }) => mountPath.replace(/\/+$/, "") === serviceAccountPath);
+  volumeMounts.some(({ mountPath }) => mountPath.replace(/\/+$/, "") === SERVICE_ACCOUNT_PATH);
 
 const accountVolume: Volume = {
-  name: volumeName,
+  name: VOLUME_NAME,
   projected: {
     sources: [
-      { serviceAccountToken: { expirationSeconds: tokenSeconds, path: "token" } },
+      { serviceAccountToken: { expirationSeconds: TOKEN_SECONDS, path: "token" } },
       { configMap: { name: "kube-root-ca.crt", items: [{ key: "ca.crt", path: "ca.crt" }] } },
       { downwardAPI: { items: [{ path: "namespace", fieldRef: { fieldPath: "metadata.namespace" } }] } },
     ],

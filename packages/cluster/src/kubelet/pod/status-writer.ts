@@ -41,7 +41,7 @@ export class StatusWriter {
       try {
         await this.#writeOnce();
       } catch (error) {
-        if (!isStatus(error, "NotFound")) this.#clock.after(retryMs, () => this.report());
+        if (!isStatus(error, "NotFound")) this.#clock.after(RETRY_MS, () => this.report());
         return;
       }
     }
@@ -63,4 +63,4 @@ export class StatusWriter {
 /** The status of a pod that has ended is final, whatever a later run of the cluster finds. */
 const isFinal = ({ status }: Pod): boolean => status?.phase === "Succeeded" || status?.phase === "Failed";
 
-const retryMs = 1_000;
+const RETRY_MS = 1_000;

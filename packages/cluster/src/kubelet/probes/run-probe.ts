@@ -30,7 +30,7 @@ export interface ProbeTarget {
   ): Promise<{ readonly exitCode: number; readonly output: string }>;
 }
 
-const maxOutputBytes = 10 * 1024;
+const MAX_OUTPUT_BYTES = 10 * 1024;
 
 /** Never rejects: any error counts as a failure of the probe. */
 export async function runProbe(probe: Probe, target: ProbeTarget): Promise<ProbeResult> {
@@ -68,7 +68,7 @@ async function probeExec(
       return { exitCode: -1, output: `command timed out: "${command.join(" ")}" timed out after ${timeoutSeconds}s` };
     throw error;
   });
-  return { ok: ended.exitCode === 0, output: ended.output.slice(0, maxOutputBytes) };
+  return { ok: ended.exitCode === 0, output: ended.output.slice(0, MAX_OUTPUT_BYTES) };
 }
 
 /** The number of a port that is given as a number or by the container's name for it. */

@@ -93,7 +93,7 @@ async function handshake(child: ChildProcess, options: SpawnOptions): Promise<St
 
 const isGo = (output: string): boolean => output === "ok\n" || output.endsWith("\nok\n");
 
-const maxHandshakeBytes = 64 * 1024;
+const MAX_HANDSHAKE_BYTES = 64 * 1024;
 
 function readAll(stream: Readable, child: ChildProcess): Promise<string> {
   return new Promise((resolve) => {
@@ -102,7 +102,7 @@ function readAll(stream: Readable, child: ChildProcess): Promise<string> {
     // Don't wait for the end of the stream: unshare(1) keeps its copy of the descriptor open as long as the container
     // runs.
     stream.on("data", (chunk: string) => {
-      text = (text + chunk).slice(-maxHandshakeBytes);
+      text = (text + chunk).slice(-MAX_HANDSHAKE_BYTES);
       if (isGo(text)) resolve(text);
     });
     stream.on("error", () => undefined);
@@ -176,14 +176,14 @@ function hold(containerID: string, identity: ProcessIdentity, exit: Promise<Exit
 }
 
 /** Wait no longer than this, since a process that waits for a broken disk can't be killed. */
-const endLimitMs = 2000;
-const endPollMs = 5;
+const END_LIMIT_MS = 2000;
+const END_POLL_MS = 5;
 
 function endOf(process: ProcessIdentity, clock: Clock): Promise<void> {
   return new Promise((resolve) => {
     const check = (waitedMs: number): void => {
-      if (waitedMs >= endLimitMs || !isAlive(process)) resolve();
-      else clock.after(endPollMs, () => check(waitedMs + endPollMs));
+      if (waitedMs >= END_LIMIT_MS || !isAlive(process)) resolve();
+      else clock.after(END_POLL_MS, () => check(waitedMs + END_POLL_MS));
     };
     check(0);
   });

@@ -61,13 +61,13 @@ const endOf = (child: ChildProcess): Promise<number> =>
       const exitCode = exitCodeOf(code, name);
       // A shell can also exit with this code. Only the launch itself writes the reason to descriptor 3.
       const settle = () => (problem === "" ? resolve(exitCode) : reject(unstartable(problem.trim())));
-      if (exitCode !== noProgram || note.closed) settle();
+      if (exitCode !== NO_PROGRAM || note.closed) settle();
       else note.once("close", settle);
     });
   });
 
 /** The exit code of a shell that can't find a program. */
-const noProgram = 127;
+const NO_PROGRAM = 127;
 
 /** The message that kubectl shows if containerd can't start a program. */
 const unstartable = (problem: string) =>
@@ -93,7 +93,7 @@ export async function runToEnd(launch: Launch, signal: AbortSignal, maxBytes = 1
   }
   const exitCode = await session.exitCode.catch((error: Error) => {
     output = error.message;
-    return noProgram;
+    return NO_PROGRAM;
   });
   signal.throwIfAborted();
   return { exitCode, output };

@@ -3,7 +3,7 @@
  * their usage is unknown.
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { containerMark } from "../isolation/container-mark.ts";
+import { CONTAINER_MARK } from "../isolation/container-mark.ts";
 
 export const hasProc = existsSync(`/proc/${process.pid}/stat`);
 
@@ -35,7 +35,7 @@ function readPageBytes(): number {
 }
 
 export const pageBytes = readPageBytes();
-export const ticksPerSecond = 100;
+export const TICKS_PER_SECOND = 100;
 
 export function statOf(pid: number): ProcessStat | undefined {
   let text: string;
@@ -130,7 +130,7 @@ export const processesOf = (containerID: string): number[] => findProcesses(cont
  * empty for a moment, so it may turn out to belong to the container.
  */
 export function findProcesses(containerID: string): { readonly members: number[]; readonly isSettled: boolean } {
-  const mark = `${containerMark}=${containerID}`;
+  const mark = `${CONTAINER_MARK}=${containerID}`;
   const members: number[] = [];
   let isSettled = true;
   for (const { pid, state, isExecuting } of allProcesses()) {
@@ -145,8 +145,8 @@ export function findProcesses(containerID: string): { readonly members: number[]
 /** The container in whose name the process was started. */
 export const markOf = (pid: number): string | undefined =>
   environmentOf(pid)
-    ?.find((each) => each.startsWith(`${containerMark}=`))
-    ?.slice(containerMark.length + 1);
+    ?.find((each) => each.startsWith(`${CONTAINER_MARK}=`))
+    ?.slice(CONTAINER_MARK.length + 1);
 
 /** Undefined if the environment can't be read or the process is gone. */
 export function environmentOf(pid: number): string[] | undefined {

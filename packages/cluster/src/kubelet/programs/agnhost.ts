@@ -42,7 +42,7 @@ function answerDatagrams(port: number): void {
   socket.bind(port).unref();
 }
 
-const healthyMs = 10_000;
+const HEALTHY_MS = 10_000;
 
 const subcommands: Readonly<Record<string, (args: readonly string[]) => Promise<number>>> = {
   netexec: async (args) => {
@@ -89,7 +89,7 @@ const subcommands: Readonly<Record<string, (args: readonly string[]) => Promise<
         const age = Date.now() - started;
         if (url?.startsWith("/started")) response.end(`${age / 1000}s`);
         else if (url !== "/healthz") response.writeHead(404).end("404 page not found\n");
-        else if (age > healthyMs) response.writeHead(500).end(`error: ${age / 1000}`);
+        else if (age > HEALTHY_MS) response.writeHead(500).end(`error: ${age / 1000}`);
         else response.end("ok");
       },
     });

@@ -6,13 +6,13 @@
 import { spawn } from "node:child_process";
 import dns from "node:dns";
 import { constants } from "node:os";
-import { localhost, PortMap } from "../../network/ports/port-map.ts";
+import { LOCALHOST, PortMap } from "../../network/ports/port-map.ts";
 import { readSettings } from "../../network/preload/settings.ts";
-import { complain, type OwnProgram, realCurl } from "./types.ts";
+import { complain, type OwnProgram, REAL_CURL } from "./types.ts";
 
 export const curl: OwnProgram = {
   async run(args) {
-    const real = process.env[realCurl];
+    const real = process.env[REAL_CURL];
     if (!real) {
       complain("curl: this machine has no curl; install it, or use wget");
       return 127;
@@ -27,7 +27,7 @@ export const curl: OwnProgram = {
 };
 
 /** Options with a value that could be mistaken for a URL. */
-const takesValue = /^(-[a-zA-Z]*[AbcdDeEFHKmoPQrTuUwxXyYz]|--(?!url$)[a-z-]+)$/;
+const TAKES_VALUE = /^(-[a-zA-Z]*[AbcdDeEFHKmoPQrTuUwxXyYz]|--(?!url$)[a-z-]+)$/;
 /** Long options without a value. The word after them can be a URL. */
 const flags = new Set(
   "silent show-error fail fail-with-body location include head insecure verbose compressed get ipv4 ipv6 no-buffer globoff http1.1 http2 remote-name parallel no-progress-meter raw progress-bar".split(
@@ -39,7 +39,7 @@ const flags = new Set(
 export function hostsOf(args: readonly string[]): string[] {
   const words = args.filter((arg, index) => {
     const before = args[index - 1] ?? "";
-    const isValue = takesValue.test(before) && !flags.has(before.replace(/^--/, ""));
+    const isValue = TAKES_VALUE.test(before) && !flags.has(before.replace(/^--/, ""));
     return !arg.startsWith("-") && (!isValue || /^https?:\/\//.test(arg));
   });
   const hosts = words.map(
@@ -69,8 +69,8 @@ async function directions(host: string): Promise<string> {
 function translated(map: PortMap, direction: string): string[] {
   const [host = "", , address = ""] = direction.split(":");
   if (!map.contains(address)) return direction ? ["--connect-to", direction] : [];
-  const open = map.namesAt("tcp", address).map((name) => `${name.port}:${localhost}:${map.portOf("tcp", name)}`);
-  return [...open, `:${localhost}:0`].flatMap((each) => ["--connect-to", `${host}:${each}`]);
+  const open = map.namesAt("tcp", address).map((name) => `${name.port}:${LOCALHOST}:${map.portOf("tcp", name)}`);
+  return [...open, `:${LOCALHOST}:0`].flatMap((each) => ["--connect-to", `${host}:${each}`]);
 }
 
 function become(file: string, args: readonly string[]): Promise<number> {

@@ -9,10 +9,10 @@ export interface Ending {
 }
 
 /** OpenBSD's nc also sends at most this much at once. */
-const maxBytes = 16_384;
+const MAX_BYTES = 16_384;
 
 /** A port without a server is reported at once. A server need not answer, so silence means that there is one. */
-const probeMs = 200;
+const PROBE_MS = 200;
 
 /** Sends the input, and prints the answers. Rejects if the port refuses datagrams. */
 export const send = (address: string, port: number, ending: Ending): Promise<void> =>
@@ -35,7 +35,7 @@ export async function probe(address: string, port: number): Promise<void> {
     await new Promise((resolve, reject) => {
       socket.on("error", reject);
       socket.connect(port, address, () => socket.send(""));
-      setTimeout(resolve, probeMs);
+      setTimeout(resolve, PROBE_MS);
     });
   } finally {
     socket.close();
@@ -62,7 +62,7 @@ async function converse(ending: Ending, open: (socket: Socket, begin: () => void
         endIn(ending.silenceMs);
         process.stdin.on("end", () => endIn(ending.drainMs));
         process.stdin.on("data", (chunk: Buffer) => {
-          for (let at = 0; at < chunk.length; at += maxBytes) socket.send(chunk.subarray(at, at + maxBytes));
+          for (let at = 0; at < chunk.length; at += MAX_BYTES) socket.send(chunk.subarray(at, at + MAX_BYTES));
           endIn(ending.silenceMs);
         });
       });

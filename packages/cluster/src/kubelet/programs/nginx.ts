@@ -12,7 +12,7 @@ import { commonLog, serve } from "./serve.ts";
 import { fileFor, type Served, send } from "./static-files.ts";
 import { complain, type OwnProgram, printLine } from "./types.ts";
 
-const version = "nginx/1.29.0";
+const VERSION = "nginx/1.29.0";
 
 /** Folders of the image. If the container has no private root, environment variables contain their real location. */
 const folders = {
@@ -22,7 +22,7 @@ const folders = {
 
 export const nginx: OwnProgram = {
   async run(args) {
-    if (args.includes("-v") || args.includes("-V")) complain(`nginx version: ${version}`);
+    if (args.includes("-v") || args.includes("-V")) complain(`nginx version: ${VERSION}`);
     else if (args.includes("-t")) complain("nginx: the configuration file /etc/nginx/nginx.conf syntax is ok");
     else if (args.includes("-s")) return 0;
     else return await start();
@@ -38,7 +38,7 @@ async function start(): Promise<number> {
     ports,
     handle: (request, response) => answer(virtualServers, request, response),
     onListening: () => {
-      notice(version);
+      notice(VERSION);
       notice("start worker processes");
     },
     onRefused: (port, reason) => complain(`nginx: [emerg] bind() to 0.0.0.0:${port} failed (${reason})`),
@@ -52,7 +52,7 @@ const notice = (text: string): void =>
 async function writePages(): Promise<void> {
   await mkdir(folders.html, { recursive: true }).catch(() => undefined);
   if ((await readdir(folders.html).catch(() => ["?"])).length > 0) return;
-  await writeFile(join(folders.html, "index.html"), welcomePage);
+  await writeFile(join(folders.html, "index.html"), WELCOME_PAGE);
   await writeFile(join(folders.html, "50x.html"), errorPage(500));
 }
 
@@ -74,7 +74,7 @@ async function answer(
   const virtualServer =
     virtualServers.find(({ ports }) => ports.includes(request.socket.localPort ?? 0)) ?? virtualServers[0];
   const location = virtualServer && matchLocation(virtualServer, (request.url ?? "/").split("?", 1)[0] ?? "/");
-  response.setHeader("Server", version);
+  response.setHeader("Server", VERSION);
   if (location?.proxyPass !== undefined) return await proxy(location.proxyPass, location, request, response);
   const served = location?.answer
     ? { status: location.answer.status, headers: answerHeaders(location.answer.text), body: location.answer.text }
@@ -129,10 +129,10 @@ async function proxy(
 
 const errorPage = (status: number): string => {
   const title = `${status} ${STATUS_CODES[status]}`;
-  return `<html>\r\n<head><title>${title}</title></head>\r\n<body>\r\n<center><h1>${title}</h1></center>\r\n<hr><center>${version}</center>\r\n</body>\r\n</html>\r\n`;
+  return `<html>\r\n<head><title>${title}</title></head>\r\n<body>\r\n<center><h1>${title}</h1></center>\r\n<hr><center>${VERSION}</center>\r\n</body>\r\n</html>\r\n`;
 };
 
-const welcomePage = `<!DOCTYPE html>
+const WELCOME_PAGE = `<!DOCTYPE html>
 <html>
 <head>
 <title>Welcome to nginx!</title>

@@ -5,30 +5,30 @@
 import dns from "node:dns";
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
-import { localhost, PortMap } from "../../network/ports/port-map.ts";
+import { LOCALHOST, PortMap } from "../../network/ports/port-map.ts";
 import { readSettings } from "../../network/preload/settings.ts";
 import type { Address } from "../../network/socket-address.ts";
 import { type OwnProgram, printLine, UsageError } from "./types.ts";
 
-const usage = "usage: coracle-port listen PORT PID, or coracle-port find HOST PORT. Both print ADDRESS:PORT";
+const USAGE = "usage: coracle-port listen PORT PID, or coracle-port find HOST PORT. Both print ADDRESS:PORT";
 
 export const coraclePort: OwnProgram = {
   async run([verb, first = "", second = "", ...rest]) {
     const settings = readSettings(process.env);
     if (!settings) throw new UsageError("this only works in a pod");
-    if (rest.length > 0 || (verb !== "listen" && verb !== "find")) throw new UsageError(usage);
+    if (rest.length > 0 || (verb !== "listen" && verb !== "find")) throw new UsageError(USAGE);
     const map = settings.ports && new PortMap(settings.ports);
     const { address, port } =
       verb === "listen"
         ? await reserve(map, { address: settings.podIp, port: whole(first, 65_535) }, whole(second, 2 ** 31))
-        : await find(map, first === localhost ? settings.podIp : first, whole(second, 65_535));
+        : await find(map, first === LOCALHOST ? settings.podIp : first, whole(second, 65_535));
     printLine(`${address}:${port}`);
     return 0;
   },
 };
 
 function whole(text: string, max: number): number {
-  if (!/^[1-9]\d*$/.test(text) || Number(text) > max) throw new UsageError(usage);
+  if (!/^[1-9]\d*$/.test(text) || Number(text) > max) throw new UsageError(USAGE);
   return Number(text);
 }
 
@@ -42,7 +42,7 @@ async function reserve(map: PortMap | undefined, name: Address, pid: number): Pr
   const { port } = probe.address() as AddressInfo;
   probe.close();
   map.open("tcp", name, port, pid);
-  return { address: localhost, port };
+  return { address: LOCALHOST, port };
 }
 
 async function find(map: PortMap | undefined, host: string, port: number): Promise<Address> {
@@ -52,5 +52,5 @@ async function find(map: PortMap | undefined, host: string, port: number): Promi
   if (!map?.contains(address)) return { address, port };
   const actual = map.portOf("tcp", { address, port });
   if (actual === undefined) throw new UsageError(`nothing listens at ${host}:${port}`);
-  return { address: localhost, port: actual };
+  return { address: LOCALHOST, port: actual };
 }

@@ -42,10 +42,10 @@ const listen = (server: Server, port: number): Promise<void> =>
     server.listen(port, () => resolve());
   });
 
-const drainMs = 2_000;
+const DRAIN_MS = 2_000;
 
 function end(server: Server): Promise<void> {
-  const limit = setTimeout(() => server.closeAllConnections(), drainMs);
+  const limit = setTimeout(() => server.closeAllConnections(), DRAIN_MS);
   server.closeIdleConnections();
   return new Promise((resolve) =>
     server.close(() => {

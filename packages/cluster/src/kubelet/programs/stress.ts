@@ -37,12 +37,12 @@ export function msOf(time: string): number {
   return Math.min(Number(digits) * (seconds[unit] ?? 1) * 1000, MAX_MS);
 }
 
-const pieceBytes = 2 ** 26;
+const PIECE_BYTES = 2 ** 26;
 
 /** Memory counts only once it is written to. */
 function hold(bytes: number): Buffer[] {
-  const pieces = Array.from({ length: Math.floor(bytes / pieceBytes) }, () => Buffer.alloc(pieceBytes, 1));
-  return [...pieces, Buffer.alloc(bytes % pieceBytes, 1)];
+  const pieces = Array.from({ length: Math.floor(bytes / PIECE_BYTES) }, () => Buffer.alloc(PIECE_BYTES, 1));
+  return [...pieces, Buffer.alloc(bytes % PIECE_BYTES, 1)];
 }
 
 export const stress: OwnProgram = {

@@ -2,11 +2,11 @@
 import { DialError, dial, find } from "./dial.ts";
 import { complain, type OwnProgram, printLine, UsageError } from "./types.ts";
 
-const defaultPort = 23;
+const DEFAULT_PORT = 23;
 
 export const telnet: OwnProgram = {
   async run(args) {
-    const [host, port = defaultPort] = args.filter((arg) => !arg.startsWith("-"));
+    const [host, port = DEFAULT_PORT] = args.filter((arg) => !arg.startsWith("-"));
     if (host === undefined) throw new UsageError("usage: telnet HOST [PORT]");
     try {
       const target = await find(host, Number(port));

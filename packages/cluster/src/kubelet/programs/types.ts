@@ -18,4 +18,4 @@ export const printLine = (line: string): void => void process.stdout.write(`${li
 export const complain = (line: string): void => void process.stderr.write(`${line}\n`);
 
 /** The environment variable with the path of the machine's curl, for the program that replaces it. */
-export const realCurl = "CORACLE_REAL_CURL";
+export const REAL_CURL = "CORACLE_REAL_CURL";

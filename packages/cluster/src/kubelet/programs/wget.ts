@@ -28,8 +28,8 @@ const parse = (args: readonly string[]) => parseArgs({ args: [...args], options,
 
 type Values = ReturnType<typeof parse>["values"];
 
-const maxRedirects = 5;
-const defaultTimeoutSeconds = 900;
+const MAX_REDIRECTS = 5;
+const DEFAULT_TIMEOUT_SECONDS = 900;
 
 /** The reason why the download failed. It is printed after `wget: `. */
 class Failure extends Error {
@@ -43,7 +43,7 @@ export const wget: OwnProgram = {
     if (positionals.length === 0) throw new UsageError("missing URL");
     try {
       for (const url of positionals)
-        await download(new URL(/^https?:/.test(url) ? url : `http://${url}`), values, maxRedirects);
+        await download(new URL(/^https?:/.test(url) ? url : `http://${url}`), values, MAX_REDIRECTS);
       return 0;
     } catch (error) {
       complain(`wget: ${error instanceof Failure ? error.message : reasonOf(error)}`);
@@ -91,7 +91,7 @@ function request(url: URL, values: Values): Promise<http.IncomingMessage> {
     ...(body !== undefined && { "Content-Type": "application/x-www-form-urlencoded" }),
     ...Object.fromEntries(given),
   };
-  const timeout = Number(values.timeout ?? defaultTimeoutSeconds) * 1000;
+  const timeout = Number(values.timeout ?? DEFAULT_TIMEOUT_SECONDS) * 1000;
   const method = body === undefined ? (values.spider ? "HEAD" : "GET") : "POST";
   const client = url.protocol === "https:" ? https : http;
   return new Promise((resolve, reject) => {

@@ -8,7 +8,7 @@ import { chmod, mkdir, readdir, readFile, readlink, rename, rm, symlink, writeFi
 import { dirname, join } from "node:path";
 import type { ProjectedFile } from "./types.ts";
 
-const data = "..data";
+const DATA = "..data";
 
 /**
  * Returns whether anything changed. `prepare` runs when the new files are complete, before readers see them. If it
@@ -20,16 +20,16 @@ export async function writeAtomically(
   prepare: () => Promise<void> = () => Promise.resolve(),
 ): Promise<boolean> {
   await mkdir(folder, { recursive: true });
-  const current = await readlink(join(folder, data)).catch(() => undefined);
+  const current = await readlink(join(folder, DATA)).catch(() => undefined);
   const print = fingerprint(files);
   if (current !== undefined && (await readPrint(folder, current)) === print) return false;
   const fresh = `..${new Date().toISOString().replace(/[-:T]/g, "_").replace("Z", "")}.${Math.random().toString(36).slice(2, 8)}`;
   await writeFiles(join(folder, fresh), files);
   await prepare();
-  const next = join(folder, `${data}_tmp`);
+  const next = join(folder, `${DATA}_tmp`);
   await rm(next, { force: true }); // It exists if the process ended between the next two steps.
   await symlink(fresh, next);
-  await rename(next, join(folder, data));
+  await rename(next, join(folder, DATA));
   await linkVisible(folder, topLevel(files));
   await writeFile(printFile(folder), `${fresh} ${print}`);
   await removeOthers(folder, fresh);
@@ -39,7 +39,7 @@ export async function writeAtomically(
 /** Removes the folders of earlier sets, including those that were never finished. */
 async function removeOthers(folder: string, current: string): Promise<void> {
   for (const name of await readdir(folder))
-    if (name.startsWith("..") && name !== data && name !== current)
+    if (name.startsWith("..") && name !== DATA && name !== current)
       await rm(join(folder, name), { recursive: true, force: true });
 }
 
@@ -78,6 +78,6 @@ async function linkVisible(folder: string, names: ReadonlySet<string>): Promise<
   const present = (await readdir(folder)).filter((name) => !name.startsWith(".."));
   for (const name of present.filter((each) => !names.has(each))) await rm(join(folder, name), { force: true });
   for (const name of [...names].filter((each) => !present.includes(each))) {
-    await symlink(join(data, name), join(folder, name));
+    await symlink(join(DATA, name), join(folder, name));
   }
 }

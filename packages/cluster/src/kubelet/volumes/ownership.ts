@@ -2,7 +2,7 @@
 import { chmod, lchown, lstat, readdir } from "node:fs/promises";
 import { join } from "node:path";
 
-const setgid = 0o2000;
+const SETGID = 0o2000;
 
 /** What owner and group may do with the files: read them, and write to those of volumes that containers can write to. */
 const fileAccess = { readable: 0o440, writable: 0o660 } as const;
@@ -20,7 +20,7 @@ export async function giveToGroup(
 ): Promise<void> {
   if (group === undefined || process.getuid?.() !== 0) return;
   const { gid, mode } = await lstat(folder);
-  if (when === "onMismatch" && gid === group && (mode & setgid) !== 0) return;
+  if (when === "onMismatch" && gid === group && (mode & SETGID) !== 0) return;
   for (const entry of await readdir(folder, { recursive: true }))
     await give(join(folder, entry), group, fileAccess[access]);
   await give(folder, group, fileAccess[access]);
@@ -32,6 +32,6 @@ async function give(path: string, group: number, mask: number): Promise<void> {
     // The root of a user namespace only has the groups that are mapped there.
     if (error.code !== "EINVAL") throw error;
   });
-  if (info.isDirectory()) await chmod(path, (info.mode & 0o777) | mask | 0o110 | setgid);
+  if (info.isDirectory()) await chmod(path, (info.mode & 0o777) | mask | 0o110 | SETGID);
   else if (info.isFile()) await chmod(path, (info.mode & 0o777) | mask);
 }

@@ -20,7 +20,7 @@ import { safeRelativePath } from "./paths.ts";
 import type { ProjectedFile, Projection, VolumeContext } from "./types.ts";
 
 const never = Number.POSITIVE_INFINITY;
-const defaultMode = 0o644;
+const DEFAULT_MODE = 0o644;
 
 /** The files of a volume whose content comes from the API. Undefined for other kinds of volumes. */
 export async function project(volume: Volume, context: VolumeContext): Promise<Projection | undefined> {
@@ -61,12 +61,12 @@ async function projectSource(
  * This config map contains the cluster's CA and exists in every namespace. Pods must not have to wait until its
  * controller has written it.
  */
-const rootCaMap = "kube-root-ca.crt";
+const ROOT_CA_MAP = "kube-root-ca.crt";
 
 function configMapFiles(source: ConfigMapProjection, mode: number | undefined, { pod, sources }: VolumeContext) {
   const { name = "", items, optional } = source;
   const namespace = pod.metadata?.namespace ?? "";
-  const fallback: ConfigMap | undefined = name === rootCaMap ? { data: { "ca.crt": sources.caPem } } : undefined;
+  const fallback: ConfigMap | undefined = name === ROOT_CA_MAP ? { data: { "ca.crt": sources.caPem } } : undefined;
   const found = sources.configMap(namespace, name) ?? fallback;
   if (found === undefined && !optional) throw new ContainerError("FailedMount", `configmap "${name}" not found`);
   const contents = new Map<string, Buffer | string>([
@@ -97,7 +97,8 @@ function keyFiles(
   const files = new Map<string, ProjectedFile>();
   for (const { key, path, mode: own } of wanted) {
     const content = contents.get(key);
-    if (content !== undefined) files.set(safeRelativePath(path, "path"), { content, mode: own ?? mode ?? defaultMode });
+    if (content !== undefined)
+      files.set(safeRelativePath(path, "path"), { content, mode: own ?? mode ?? DEFAULT_MODE });
     else if (!optional) throw new ContainerError("FailedMount", `${complaint}: ${key}`);
   }
   return files;
@@ -112,26 +113,26 @@ function downwardFiles({ items = [] }: DownwardAPIProjection, mode: number | und
       : resourceFieldRef
         ? resourceValue(containerNamed(pod, resourceFieldRef.containerName ?? ""), resourceFieldRef, sources.node)
         : "";
-    files.set(safeRelativePath(path, "path"), { content, mode: own ?? mode ?? defaultMode });
+    files.set(safeRelativePath(path, "path"), { content, mode: own ?? mode ?? DEFAULT_MODE });
   }
   return files;
 }
 
-const defaultTokenSeconds = 3600;
+const DEFAULT_TOKEN_SECONDS = 3600;
 
 /** As in Kubernetes, a token is renewed when a fifth of its lifetime is left. */
-const renewAfter = 0.8;
+const RENEW_AFTER = 0.8;
 
 async function tokenFile(
-  { audience, expirationSeconds = defaultTokenSeconds, path }: ServiceAccountTokenProjection,
+  { audience, expirationSeconds = DEFAULT_TOKEN_SECONDS, path }: ServiceAccountTokenProjection,
   mode: number | undefined,
   { pod, sources, now }: VolumeContext,
 ): Promise<Projection> {
   const { token, expiresAt } = await sources.token(pod, audience, expirationSeconds);
   const lifeMs = new Date(expiresAt).getTime() - now;
-  const file = { content: token, mode: mode ?? defaultMode };
+  const file = { content: token, mode: mode ?? DEFAULT_MODE };
   return {
     files: new Map([[safeRelativePath(path, "path"), file]]),
-    refreshAt: now + Math.max(lifeMs, 1000) * renewAfter,
+    refreshAt: now + Math.max(lifeMs, 1000) * RENEW_AFTER,
   };
 }

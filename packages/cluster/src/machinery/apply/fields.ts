@@ -16,20 +16,20 @@ export const isFields = (value: unknown): value is Fields =>
   isObject(value) &&
   Object.entries(value).every(([element, child]) => /^(\.$|[fvki]:)/.test(element) && isFields(child));
 
-const self = ".";
+const SELF = ".";
 
 const hasKeys = (fields: Fields) => {
   for (const _ in fields) return true;
   return false;
 };
 
-export const isMember = (fields: Fields): boolean => Object.hasOwn(fields, self) || !hasKeys(fields);
+export const isMember = (fields: Fields): boolean => Object.hasOwn(fields, SELF) || !hasKeys(fields);
 
 /** Expects the root of a set. */
 export const isEmptySet = (root: Fields): boolean => !hasKeys(root);
 
 /** The path elements below a node. */
-export const elements = (fields: Fields): string[] => Object.keys(fields).filter((element) => element !== self);
+export const elements = (fields: Fields): string[] => Object.keys(fields).filter((element) => element !== SELF);
 
 const childOf = (fields: Fields | undefined, element: string): Fields | undefined =>
   fields && Object.hasOwn(fields, element) ? fields[element] : undefined;
@@ -37,7 +37,7 @@ const childOf = (fields: Fields | undefined, element: string): Fields | undefine
 /** Builds a node. Undefined if it is neither a member nor has members below it. */
 export function node(member: boolean, children: Fields): Fields | undefined {
   if (!hasKeys(children)) return member ? noFields : undefined;
-  return member ? { [self]: noFields, ...children } : children;
+  return member ? { [SELF]: noFields, ...children } : children;
 }
 
 type Combine = (a: Fields | undefined, b: Fields | undefined) => Fields | undefined;

@@ -21,9 +21,9 @@ export interface Entry extends Owner {
 /**
  * If there are more managers than this that only update, the oldest are merged into one entry. This bounds the list.
  */
-const maxUpdaters = 10;
-const foldedManager = "ancient-changes";
-const maxManagerLength = 128;
+const MAX_UPDATERS = 10;
+const FOLDED_MANAGER = "ancient-changes";
+const MAX_MANAGER_LENGTH = 128;
 
 /** The readable entries of an object. Malformed entries are ignored. */
 export function entriesOf(object: ApiObject | undefined): readonly Entry[] {
@@ -67,7 +67,7 @@ export const ownerOf = (
   apiVersion: string,
   subresource: string | undefined,
 ): Owner => ({
-  manager: (manager ?? "unknown").slice(0, maxManagerLength),
+  manager: (manager ?? "unknown").slice(0, MAX_MANAGER_LENGTH),
   operation,
   apiVersion,
   ...(subresource && { subresource }),
@@ -102,9 +102,9 @@ export function takeFromOthers(entries: readonly Entry[], owner: Owner, fields: 
 
 function foldUpdaters(entries: readonly Entry[]): readonly Entry[] {
   const updaters = entries.filter(({ operation, subresource }) => operation === "Update" && !subresource);
-  const spent = updaters.slice(0, Math.max(0, updaters.length - maxUpdaters));
+  const spent = updaters.slice(0, Math.max(0, updaters.length - MAX_UPDATERS));
   const [first] = spent;
   if (!first) return entries;
   const fields = spent.reduce((sum, entry) => union(sum, entry.fields), noFields);
-  return [{ ...first, manager: foldedManager, fields }, ...entries.filter((entry) => !spent.includes(entry))];
+  return [{ ...first, manager: FOLDED_MANAGER, fields }, ...entries.filter((entry) => !spent.includes(entry))];
 }

@@ -13,14 +13,14 @@ import type { ApiObject } from "../types.ts";
 import { isAssociative, keysOf } from "./elements.ts";
 
 /** As many as the server reports for one object. */
-const maxProblems = 100;
+const MAX_PROBLEMS = 100;
 
 /** Throws the refusal of kube-apiserver, which has no reason and the code 500. */
 export function checkTyped(row: ResourceRow, config: ApiObject, schema: FieldSchema, address: string): void {
   const problems: string[] = [];
   check(config, schema, row.shape, "", problems);
   if (problems.length === 0) return;
-  const what = problems.length === 1 ? problems[0] : ["errors:", ...problems.slice(0, maxProblems)].join("\n  ");
+  const what = problems.length === 1 ? problems[0] : ["errors:", ...problems.slice(0, MAX_PROBLEMS)].join("\n  ");
   const version = row.group === "" ? `/${row.version}` : apiVersionOf(row);
   const message = `failed to create typed patch object (${address}; ${version}, Kind=${row.kind}): ${what}`;
   throw new ForeignStatusError({ code: 500, reason: "", message });

@@ -6,7 +6,7 @@ export interface CostBudget {
 }
 
 /** The limit of one expression. This takes about a tenth of a second. */
-export const maxCallCost = 1_000_000;
+export const MAX_CALL_COST = 1_000_000;
 
 /** For all expressions of one custom resource, or of one binding of a policy. */
 export const ruleBudget = (): CostBudget => ({ left: 10_000_000 });
@@ -36,7 +36,7 @@ export function charge(cost: number): void {
  * caught that error.
  */
 export function metered<T>(budget: CostBudget, run: () => T): T {
-  const limit = Math.min(maxCallCost, budget.left);
+  const limit = Math.min(MAX_CALL_COST, budget.left);
   left = limit;
   try {
     const value = run();

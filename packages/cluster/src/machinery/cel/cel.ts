@@ -45,7 +45,7 @@ interface Program {
 
 const programs = new Map<string, Program>();
 /** How many programs are cached. Beyond this, the oldest is dropped. */
-const maxPrograms = 1_000;
+const MAX_PROGRAMS = 1_000;
 
 /** Throws the library's error if the expression does not parse. */
 export function compile(expression: string): Program {
@@ -56,7 +56,7 @@ export function compile(expression: string): Program {
   );
   // No meter is needed if this check fails: every run then fails the same check before it does anything.
   if (program.check().valid) addMeter(program.ast);
-  if (programs.size >= maxPrograms) programs.delete(programs.keys().next().value as string);
+  if (programs.size >= MAX_PROGRAMS) programs.delete(programs.keys().next().value as string);
   programs.set(expression, program);
   return program;
 }

@@ -1,6 +1,6 @@
 /** What CEL's operators and functions cost, given their arguments. */
 import { Optional } from "@marcbachmann/cel-js";
-import { maxCallCost } from "./budget.ts";
+import { MAX_CALL_COST } from "./budget.ts";
 import { patternCost } from "./text.ts";
 
 const tenth = (size: number) => Math.ceil(size / 10);
@@ -24,7 +24,7 @@ function fullSizeOf(value: unknown): number {
     size += typeof next === "string" ? next.length : 1;
     if (next instanceof Optional) waiting.push(next.orValue(null));
     else if (typeof next === "object" && next !== null) for (const inner of Object.values(next)) waiting.push(inner);
-    if (size > maxCallCost * 10) return size;
+    if (size > MAX_CALL_COST * 10) return size;
   }
   return size;
 }

@@ -32,7 +32,7 @@ const matching =
   (text) =>
     pattern.test(text) ? [] : [problem];
 
-const dateTime = /^\d{4}-\d{2}-\d{2}[Tt]\d{2}:\d{2}:\d{2}(?:\.\d+)?(?:[Zz]|[+-]\d{2}:\d{2})$/;
+const DATE_TIME = /^\d{4}-\d{2}-\d{2}[Tt]\d{2}:\d{2}:\d{2}(?:\.\d+)?(?:[Zz]|[+-]\d{2}:\d{2})$/;
 const isDay = (text: string): boolean =>
   /^\d{4}-\d{2}-\d{2}$/.test(text) && new Date(`${text}T00:00:00Z`).toJSON()?.startsWith(text) === true;
 
@@ -66,7 +66,7 @@ const formats: Readonly<Record<string, CelFormat>> = Object.fromEntries(
     uuid: matching(/^[\da-f]{8}-?[\da-f]{4}-?[\da-f]{4}-?[\da-f]{4}-?[\da-f]{12}$/i, "does not match the UUID format"),
     byte: matching(/^(?:[\w+/-]{4})*(?:[\w+/-]{2}==|[\w+/-]{3}=)?$/, "invalid base64"),
     date: (text: string) => (isDay(text) ? [] : ["invalid date"]),
-    datetime: (text: string) => (dateTime.test(text) && isDay(text.slice(0, 10)) ? [] : ["invalid datetime"]),
+    datetime: (text: string) => (DATE_TIME.test(text) && isDay(text.slice(0, 10)) ? [] : ["invalid datetime"]),
   }).map(([name, problemsOf]) => [name, new CelFormat(problemsOf)]),
 );
 

@@ -14,10 +14,10 @@ export async function loadCel(): Promise<Cel> {
 export const celAtHand = (): Cel | undefined => loaded;
 
 /** The field that holds the rules in schemas of custom resources. */
-export const rulesField = "x-kubernetes-validations";
+export const RULES_FIELD = "x-kubernetes-validations";
 
 /** Whether a schema, or a definition that contains schemas, has rules. */
 export const hasRules = (schema: unknown): boolean =>
   typeof schema === "object" &&
   schema !== null &&
-  (Object.hasOwn(schema, rulesField) || Object.values(schema).some(hasRules));
+  (Object.hasOwn(schema, RULES_FIELD) || Object.values(schema).some(hasRules));

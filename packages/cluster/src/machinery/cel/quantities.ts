@@ -6,7 +6,7 @@ import type { Environment } from "@marcbachmann/cel-js";
 import { parseQuantity } from "../quantity.ts";
 import { must, type Row, register } from "./functions.ts";
 
-const nano = 1_000_000_000n;
+const NANO = 1_000_000_000n;
 
 class CelQuantity {
   /** In billionths. */
@@ -31,12 +31,12 @@ class CelUrl {
   }
 }
 
-const absolute =
+const ABSOLUTE =
   /^(?:([a-z][a-z\d+.-]*):\/\/(?:[^@/?#]*@)?(\[[^\]/?#]*\]|[^:/?#]*)(?::(\d*))?)?(\/[^?#]*)?(?:\?(.*))?$/i;
 
 /** Undefined if the text is neither an absolute URL nor an absolute path. */
 function parseUrl(text: string): CelUrl | undefined {
-  const parts = text === "" ? null : absolute.exec(text);
+  const parts = text === "" ? null : ABSOLUTE.exec(text);
   return parts && (parts[1] || parts[4]) ? new CelUrl(parts) : undefined;
 }
 
@@ -61,16 +61,16 @@ const functions: readonly Row[] = [
   ["isQuantity(string): bool", (text: string) => parseQuantity(text) !== undefined],
   ["quantity(string): Quantity", readQuantity],
   ["Quantity.sign(): int", (a: CelQuantity) => compare(a, new CelQuantity(0n))],
-  ["Quantity.isInteger(): bool", ({ amount }: CelQuantity) => amount % nano === 0n],
+  ["Quantity.isInteger(): bool", ({ amount }: CelQuantity) => amount % NANO === 0n],
   ["Quantity.asInteger(): int", asInteger],
-  ["Quantity.asApproximateFloat(): double", ({ amount }: CelQuantity) => Number(amount) / Number(nano)],
+  ["Quantity.asApproximateFloat(): double", ({ amount }: CelQuantity) => Number(amount) / Number(NANO)],
   ["Quantity.compareTo(Quantity): int", compare],
   ["Quantity.isLessThan(Quantity): bool", (a: CelQuantity, b: CelQuantity) => a.amount < b.amount],
   ["Quantity.isGreaterThan(Quantity): bool", (a: CelQuantity, b: CelQuantity) => a.amount > b.amount],
   ["Quantity.add(Quantity): Quantity", (a: CelQuantity, b: CelQuantity) => new CelQuantity(a.amount + b.amount)],
-  ["Quantity.add(int): Quantity", (a: CelQuantity, b: bigint) => new CelQuantity(a.amount + b * nano)],
+  ["Quantity.add(int): Quantity", (a: CelQuantity, b: bigint) => new CelQuantity(a.amount + b * NANO)],
   ["Quantity.sub(Quantity): Quantity", (a: CelQuantity, b: CelQuantity) => new CelQuantity(a.amount - b.amount)],
-  ["Quantity.sub(int): Quantity", (a: CelQuantity, b: bigint) => new CelQuantity(a.amount - b * nano)],
+  ["Quantity.sub(int): Quantity", (a: CelQuantity, b: bigint) => new CelQuantity(a.amount - b * NANO)],
   ["isURL(string): bool", (text: string) => parseUrl(text) !== undefined],
   ["url(string): URL", must("URL", parseUrl)],
   ["URL.getScheme(): string", ({ scheme }: CelUrl) => scheme],
@@ -82,8 +82,8 @@ const functions: readonly Row[] = [
 ];
 
 function asInteger({ amount }: CelQuantity): bigint {
-  if (amount % nano !== 0n) throw new RangeError("cannot convert value to integer");
-  return amount / nano;
+  if (amount % NANO !== 0n) throw new RangeError("cannot convert value to integer");
+  return amount / NANO;
 }
 
 export function addQuantities(environment: Environment): Environment {

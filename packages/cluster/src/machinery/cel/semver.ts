@@ -12,11 +12,11 @@ class CelVersion {
   }
 }
 
-const number = "(0|[1-9]\\d*)";
-const earlyPart = "(?:0|[1-9]\\d*|\\d*[A-Za-z-][\\dA-Za-z-]*)";
+const NUMBER = "(0|[1-9]\\d*)";
+const EARLY_PART = "(?:0|[1-9]\\d*|\\d*[A-Za-z-][\\dA-Za-z-]*)";
 /** From https://semver.org. */
 const pattern = new RegExp(
-  `^${number}\\.${number}\\.${number}(?:-(${earlyPart}(?:\\.${earlyPart})*))?(?:\\+[\\dA-Za-z-]+(?:\\.[\\dA-Za-z-]+)*)?$`,
+  `^${NUMBER}\\.${NUMBER}\\.${NUMBER}(?:-(${EARLY_PART}(?:\\.${EARLY_PART})*))?(?:\\+[\\dA-Za-z-]+(?:\\.[\\dA-Za-z-]+)*)?$`,
 );
 
 function parse(text: string): CelVersion | undefined {

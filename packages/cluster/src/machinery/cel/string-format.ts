@@ -1,12 +1,12 @@
 /** CEL's `format`, with the verbs of https://pkg.go.dev/github.com/google/cel-go/ext#Strings. */
 
-const verb = /%(?:%|(?:\.(\d{1,4}))?([sdfexXbo])|[\s\S]?)/g;
+const VERB = /%(?:%|(?:\.(\d{1,4}))?([sdfexXbo])|[\s\S]?)/g;
 /** JavaScript's limit. */
 const MAX_DIGITS = 100;
 
 export function formatText(text: string, values: readonly unknown[]): string {
   let next = 0;
-  return text.replace(verb, (found, precision: string | undefined, name: string | undefined) => {
+  return text.replace(VERB, (found, precision: string | undefined, name: string | undefined) => {
     if (found === "%%") return "%";
     const write = name === undefined ? undefined : verbs[name];
     if (write === undefined) throw new SyntaxError(`unrecognized formatting clause "${found.slice(1)}"`);

@@ -1,9 +1,9 @@
 /** Faults as objects of the API: `faults.coracle.dev/v1`. They are cluster-scoped, so that none can be overlooked. */
 
-export const faultResource = "faults.faults.coracle.dev";
-export const faultApiVersion = "faults.coracle.dev/v1";
+export const FAULT_RESOURCE = "faults.faults.coracle.dev";
+export const FAULT_API_VERSION = "faults.coracle.dev/v1";
 /** Is "true" on the NetworkPolicy of a partition that resets open connections. */
-export const resetAnnotation = "faults.coracle.dev/reset";
+export const RESET_ANNOTATION = "faults.coracle.dev/reset";
 
 /**
  * `Active`: the fault is in effect. `Over`: it has done its work, or its time is over; it stays listed for another

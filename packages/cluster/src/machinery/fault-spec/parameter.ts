@@ -62,10 +62,10 @@ export const boolean = (help: string): Parameter<boolean, false> => ({
   parse: (text) => (text === "true" ? true : text === "false" ? false : text),
 });
 
-const maxTextLength = 1024;
+const MAX_TEXT_LENGTH = 1024;
 
 const isText = (value: unknown): boolean =>
-  typeof value === "string" && value.length > 0 && value.length <= maxTextLength;
+  typeof value === "string" && value.length > 0 && value.length <= MAX_TEXT_LENGTH;
 
 export const text = (help: string): Parameter<string, false> => ({
   help,
@@ -76,14 +76,14 @@ export const text = (help: string): Parameter<string, false> => ({
   parse: (given) => given,
 });
 
-const maxTexts = 256;
+const MAX_TEXTS = 256;
 
 export const texts = (help: string): Parameter<readonly string[], false> => ({
   help,
   isRequired: false,
-  takes: `a list of 1 to ${maxTexts} texts`,
+  takes: `a list of 1 to ${MAX_TEXTS} texts`,
   schema: { type: "array", items: { type: "string" } },
-  accepts: (value) => Array.isArray(value) && value.length > 0 && value.length <= maxTexts && value.every(isText),
+  accepts: (value) => Array.isArray(value) && value.length > 0 && value.length <= MAX_TEXTS && value.every(isText),
   parse: (given) => given.split(","),
 });
 

@@ -30,17 +30,17 @@ export interface FaultDescription<P extends Parameters> {
 
 const row = <P extends Parameters>(given: FaultDescription<P>): FaultDescription<P> => given;
 
-const dayMs = 86_400_000;
+const DAY_MS = 86_400_000;
 const delay = (help: string) => needed(integer(help, { min: 1, max: 600_000 }));
 const onVolume = {
   ...podParameters,
   volume: text("the volume's name in the pod (default: all folders that the pod writes to)"),
 };
-const viaPreload = "the pods' Node.js programs follow a file; pods with other programs are refused";
-const fileGone = "removes the file";
-const ruleGone = "removes the rule";
-const atServer = "adds a rule to the API server, which applies after authorization";
-const inDns = "adds a rule to the cluster's DNS; only Node.js programs are recognized, by their pod's address";
+const VIA_PRELOAD = "the pods' Node.js programs follow a file; pods with other programs are refused";
+const FILE_GONE = "removes the file";
+const RULE_GONE = "removes the rule";
+const AT_SERVER = "adds a rule to the API server, which applies after authorization";
+const IN_DNS = "adds a rule to the cluster's DNS; only Node.js programs are recognized, by their pod's address";
 
 export const faultDescriptions = {
   kill: row({
@@ -80,8 +80,8 @@ export const faultDescriptions = {
     aim: "pods",
     needsNodeJs: true,
     summary: "delay the data that pods receive",
-    means: `${viaPreload}. Data of node:http2 is not delayed`,
-    undone: fileGone,
+    means: `${VIA_PRELOAD}. Data of node:http2 is not delayed`,
+    undone: FILE_GONE,
     parameters: {
       ...podParameters,
       delayMs: delay("the delay in milliseconds"),
@@ -92,36 +92,36 @@ export const faultDescriptions = {
   "api-hang": row({
     aim: "clients",
     summary: "never answer API calls, and do not perform them",
-    means: atServer,
+    means: AT_SERVER,
     undone: "removes the rule and closes the waiting connections",
     parameters: clientParameters,
   }),
   "api-error": row({
     aim: "clients",
     summary: "answer API calls with an error",
-    means: atServer,
-    undone: ruleGone,
+    means: AT_SERVER,
+    undone: RULE_GONE,
     parameters: { ...clientParameters, code: needed(choice("the HTTP status", errorCodes)) },
   }),
   "api-lose-answer": row({
     aim: "clients",
     summary: "perform API calls, but close the connection instead of answering",
-    means: atServer,
-    undone: ruleGone,
+    means: AT_SERVER,
+    undone: RULE_GONE,
     parameters: clientParameters,
   }),
   "api-delay": row({
     aim: "clients",
     summary: "delay API calls",
-    means: atServer,
+    means: AT_SERVER,
     undone: "removes the rule; delayed calls still wait for their time",
     parameters: { ...clientParameters, delayMs: delay("the delay in milliseconds") },
   }),
   "api-drop-watches": row({
     aim: "clients",
     summary: "close all open watches, and each new one",
-    means: atServer,
-    undone: ruleGone,
+    means: AT_SERVER,
+    undone: RULE_GONE,
     parameters: {
       ...clientParameters,
       afterMs: integer("after how many milliseconds a new watch is closed (default 1000)", { min: 0, max: 600_000 }),
@@ -131,28 +131,28 @@ export const faultDescriptions = {
     aim: "askers",
     needsNodeJs: true,
     summary: "delay answers to DNS queries",
-    means: inDns,
-    undone: ruleGone,
+    means: IN_DNS,
+    undone: RULE_GONE,
     parameters: { ...dnsParameters, delayMs: delay("the delay in milliseconds") },
   }),
   "dns-error": row({
     aim: "askers",
     needsNodeJs: true,
     summary: "refuse DNS queries",
-    means: inDns,
-    undone: ruleGone,
+    means: IN_DNS,
+    undone: RULE_GONE,
     parameters: { ...dnsParameters, code: choice("the answer (default SERVFAIL)", dnsCodes) },
   }),
   "dns-stale": row({
     aim: "askers",
     needsNodeJs: true,
     summary: "give outdated answers to DNS queries, as caches do",
-    means: `${inDns}; it answers from a second zone that gets changes late`,
+    means: `${IN_DNS}; it answers from a second zone that gets changes late`,
     undone: "removes the rule and its zone",
     parameters: {
       ...dnsParameters,
       ageMs: needed(
-        integer("age of the answers in milliseconds, but at most that of the fault", { min: 1, max: dayMs }),
+        integer("age of the answers in milliseconds, but at most that of the fault", { min: 1, max: DAY_MS }),
       ),
     },
   }),
@@ -160,24 +160,24 @@ export const faultDescriptions = {
     aim: "askers",
     needsNodeJs: true,
     summary: 'keep answering "no such name" after the first such answer',
-    means: inDns,
+    means: IN_DNS,
     undone: "removes the rule and what it remembers",
     parameters: {
       ...dnsParameters,
-      ttlMs: needed(integer("how long to keep such an answer, in milliseconds", { min: 1, max: dayMs })),
+      ttlMs: needed(integer("how long to keep such an answer, in milliseconds", { min: 1, max: DAY_MS })),
     },
   }),
   "clock-skew": row({
     aim: "pods",
     needsNodeJs: true,
     summary: "set the clock of pods wrong; monotonic clocks and timers are not affected",
-    means: `${viaPreload}. Date is replaced`,
+    means: `${VIA_PRELOAD}. Date is replaced`,
     undone: "removes the file; the clock jumps back",
     parameters: {
       ...podParameters,
       offsetMs: integer("how many milliseconds the clock is ahead; negative if it is behind (default 0)", {
-        min: -3650 * dayMs,
-        max: 3650 * dayMs,
+        min: -3650 * DAY_MS,
+        max: 3650 * DAY_MS,
       }),
       rate: number("how fast the clock runs (default 1)", { min: 0, max: 1000 }),
     },
@@ -186,24 +186,24 @@ export const faultDescriptions = {
     aim: "pods",
     needsNodeJs: true,
     summary: "make writes to a volume fail with ENOSPC",
-    means: `${viaPreload}. node:fs is wrapped`,
-    undone: fileGone,
+    means: `${VIA_PRELOAD}. node:fs is wrapped`,
+    undone: FILE_GONE,
     parameters: onVolume,
   }),
   "fsync-delay": row({
     aim: "pods",
     needsNodeJs: true,
     summary: "make fsync, fdatasync and writes with O_DSYNC take longer",
-    means: `${viaPreload}. node:fs is wrapped`,
-    undone: fileGone,
+    means: `${VIA_PRELOAD}. node:fs is wrapped`,
+    undone: FILE_GONE,
     parameters: { ...onVolume, delayMs: delay("the additional time in milliseconds") },
   }),
   "fsync-error": row({
     aim: "pods",
     needsNodeJs: true,
     summary: "make fsync, fdatasync and writes with O_DSYNC fail",
-    means: `${viaPreload}. node:fs is wrapped`,
-    undone: fileGone,
+    means: `${VIA_PRELOAD}. node:fs is wrapped`,
+    undone: FILE_GONE,
     parameters: { ...onVolume, code: choice("the error (default EIO)", diskCodes) },
   }),
   "node-stop": row({
@@ -224,7 +224,7 @@ export type FaultKind = keyof typeof faultDescriptions;
 export const commonParameters = {
   durationMs: integer("duration in milliseconds (default: until it is cleared)", {
     min: 1,
-    max: 365 * dayMs,
+    max: 365 * DAY_MS,
   }),
   force: boolean("whether to inject it even if it seems to affect nothing, or not all programs (default false)"),
 };

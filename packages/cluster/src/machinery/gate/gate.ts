@@ -26,9 +26,9 @@ import { Policies } from "./policies.ts";
 
 type Item = Stored<ApiObject>;
 
-const ownGroup = "admissionregistration.k8s.io";
+const OWN_GROUP = "admissionregistration.k8s.io";
 /** How often a write is tried again because the object changed while webhooks and policies were consulted. */
-const maxTries = 5;
+const MAX_TRIES = 5;
 
 export class Gate {
   readonly #writer: Writer;
@@ -93,7 +93,7 @@ export class Gate {
     // of a pod to a node.
     const isOwn = intent.subresource === "scale" || intent.subresource === "binding";
     if (isOwn || this.#isOpen(row)) return this.#writer.replace(row, namespace, name, change, intent);
-    for (let tries = 0; tries < maxTries; tries++) {
+    for (let tries = 0; tries < MAX_TRIES; tries++) {
       const result = await this.#replaceOnce(row, namespace, name, change, intent);
       if (result) return result;
     }
@@ -157,7 +157,7 @@ export class Gate {
   }
 
   #isOpen({ group }: ResourceRow): boolean {
-    return group === ownGroup || (this.#webhooks.isEmpty && this.#policies.isEmpty && this.#mutations.isEmpty);
+    return group === OWN_GROUP || (this.#webhooks.isEmpty && this.#policies.isEmpty && this.#mutations.isEmpty);
   }
 
   #concerns(about: Attributes): boolean {
@@ -192,7 +192,7 @@ export class Gate {
 
 /** Most definitions have no rules, so they need not wait until the expression language is loaded. */
 const bringsRules = (row: ResourceRow, body: ApiObject): boolean =>
-  row.isCustom === true || row.group === ownGroup || hasRules(body.spec);
+  row.isCustom === true || row.group === OWN_GROUP || hasRules(body.spec);
 
 const ignore = (): undefined => undefined;
 

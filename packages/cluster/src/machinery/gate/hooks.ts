@@ -11,8 +11,8 @@ import { type Attributes, isMeant, requestOf } from "./attributes.ts";
 import { holdsAll } from "./conditions.ts";
 import { readVerdict, reviewOf, type Verdict } from "./review.ts";
 
-const mutating = "mutatingwebhookconfigurations.admissionregistration.k8s.io";
-const validating = "validatingwebhookconfigurations.admissionregistration.k8s.io";
+const MUTATING = "mutatingwebhookconfigurations.admissionregistration.k8s.io";
+const VALIDATING = "validatingwebhookconfigurations.admissionregistration.k8s.io";
 
 export class Webhooks {
   readonly #storage: Storage;
@@ -22,11 +22,11 @@ export class Webhooks {
   constructor(storage: Storage) {
     this.#storage = storage;
     const read = () => {
-      this.#mutating = this.#registered(mutating);
-      this.#validating = this.#registered(validating);
+      this.#mutating = this.#registered(MUTATING);
+      this.#validating = this.#registered(VALIDATING);
     };
-    storage.listen(mutating, read);
-    storage.listen(validating, read);
+    storage.listen(MUTATING, read);
+    storage.listen(VALIDATING, read);
     read();
   }
 

@@ -24,7 +24,7 @@ export interface MatchedPolicy extends InForce {
   value(expression: string): unknown;
 }
 
-const group = "admissionregistration.k8s.io";
+const GROUP = "admissionregistration.k8s.io";
 
 export class PoliciesInForce {
   readonly #storage: Storage;
@@ -35,8 +35,8 @@ export class PoliciesInForce {
   constructor(storage: Storage, findKind: FindKind, kind: string) {
     this.#storage = storage;
     this.#findKind = findKind;
-    const policies = `${kind}.${group}`;
-    const bindings = `${kind.replace(/ies$/, "y")}bindings.${group}`;
+    const policies = `${kind}.${GROUP}`;
+    const bindings = `${kind.replace(/ies$/, "y")}bindings.${GROUP}`;
     const read = () => {
       this.#inForce = storage
         .collection(bindings)

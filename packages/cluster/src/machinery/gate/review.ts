@@ -51,13 +51,13 @@ function patched(about: string, subject: ApiObject, { patch, patchType }: ApiObj
 const unreadable = (about: string, why: string) =>
   new StatusError("InternalError", `received invalid webhook response: ${about}: ${why}`);
 
-const leastRefusal = 400;
+const MIN_REFUSAL = 400;
 
 function denied(hook: string, { code, reason = "", message = "", details }: ApiObject): StatusError {
   const why = message || reason;
   const begin = `admission webhook ${JSON.stringify(hook)} denied the request`;
   return new ForeignStatusError({
-    code: Math.max(Number(code) || 0, leastRefusal),
+    code: Math.max(Number(code) || 0, MIN_REFUSAL),
     reason,
     message: why ? `${begin}: ${why}` : `${begin} without explanation`,
     details,

@@ -29,14 +29,14 @@ export const apiService: Kind = {
   ),
 };
 
-const local = "Local";
+const LOCAL = "Local";
 
 /** An API that this server itself serves is always available. */
 function prepare(service: ApiObject, context: WriteContext): void {
   const isLocal = !service.spec?.service;
   // The status may be from a time when the object had a Service, or had none yet.
-  if (isLocal === (service.status?.conditions?.[0]?.reason === local)) return;
-  service.status = isLocal ? statusWith("Available", local, "Local APIServices are always available", context) : {};
+  if (isLocal === (service.status?.conditions?.[0]?.reason === LOCAL)) return;
+  service.status = isLocal ? statusWith("Available", LOCAL, "Local APIServices are always available", context) : {};
 }
 
 function validate({ metadata, spec = {} }: ApiObject): FieldError[] {

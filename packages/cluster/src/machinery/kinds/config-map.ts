@@ -3,7 +3,7 @@ import { checkBase64 } from "../base64.ts";
 import { ageColumn, count, nameColumn, printer, sizeOf } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
-import { keepsImmutable, maxDataBytes, sizeOfData, validateKeys } from "../validation/config-data.ts";
+import { keepsImmutable, MAX_DATA_BYTES, sizeOfData, validateKeys } from "../validation/config-data.ts";
 import { type FieldError, invalid, tooLong } from "../validation/field-error.ts";
 
 export const configMap: Kind = {
@@ -30,6 +30,6 @@ function validate({ data, binaryData }: ApiObject): FieldError[] {
     ...Object.keys(binaryData ?? {})
       .filter((key) => data && Object.hasOwn(data, key))
       .map((key) => invalid(`data[${key}]`, key, "duplicate of key present in binaryData")),
-    ...(size > maxDataBytes ? [tooLong("", maxDataBytes)] : []),
+    ...(size > MAX_DATA_BYTES ? [tooLong("", MAX_DATA_BYTES)] : []),
   ];
 }

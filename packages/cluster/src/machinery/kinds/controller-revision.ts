@@ -1,5 +1,5 @@
 import type { ControllerRevision } from "kubernetes-types/apps/v1.js";
-import { ageColumn, column, count, nameColumn, none, printer } from "../print/columns.ts";
+import { ageColumn, column, count, NONE, nameColumn, printer } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
 import { atomic } from "../shape/shape.ts";
 
@@ -19,7 +19,7 @@ export const controllerRevision: Kind = {
 
 function controllerOf({ metadata }: ControllerRevision): string {
   const owner = metadata?.ownerReferences?.find(({ controller }) => controller);
-  if (owner === undefined) return none;
+  if (owner === undefined) return NONE;
   const group = owner.apiVersion.includes("/") ? `.${owner.apiVersion.split("/")[0]}` : "";
   return `${owner.kind.toLowerCase()}${group}/${owner.name}`;
 }

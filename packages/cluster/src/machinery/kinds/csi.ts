@@ -4,14 +4,14 @@
  */
 import { fill, items, specOf } from "../fill.ts";
 import { jsonEqual } from "../json.ts";
-import { ageColumn, column, count, nameColumn, none, printer, sizeOf, unset } from "../print/columns.ts";
+import { ageColumn, column, count, NONE, nameColumn, printer, sizeOf, UNSET } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, forbidden, required } from "../validation/field-error.ts";
 import { distinct, each, isSet, keepsSpec, listed, oneOf, present } from "../validation/rules.ts";
 import { warnOnWrite } from "./warn-on-write.ts";
 
-const apiVersion = "storage.k8s.io/v1";
+const API_VERSION = "storage.k8s.io/v1";
 const admit = warnOnWrite(
   "this cluster runs no CSI drivers: the object is stored, and volumes are provisioned from this machine's disk",
 );
@@ -19,7 +19,7 @@ const boolean = { type: "boolean" } as const;
 const yesOrNo = (value: unknown): boolean => value === true;
 
 export const csiDriver: Kind = {
-  apiVersion,
+  apiVersion: API_VERSION,
   kind: "CSIDriver",
   plural: "csidrivers",
   scope: "Cluster",
@@ -48,18 +48,18 @@ export const csiDriver: Kind = {
     column("StorageCapacity", ({ spec }) => yesOrNo(spec?.storageCapacity), boolean),
     column("TokenRequests", audiencesOf),
     column("RequiresRepublish", ({ spec }) => yesOrNo(spec?.requiresRepublish), boolean),
-    column("Modes", ({ spec }) => (spec?.volumeLifecycleModes ?? []).join(",") || none),
+    column("Modes", ({ spec }) => (spec?.volumeLifecycleModes ?? []).join(",") || NONE),
     ageColumn,
   ),
 };
 
 function audiencesOf({ spec }: ApiObject): string {
   const requests: readonly { audience: string }[] = spec?.tokenRequests ?? [];
-  return requests.map(({ audience }) => audience).join(",") || unset;
+  return requests.map(({ audience }) => audience).join(",") || UNSET;
 }
 
 export const csiNode: Kind = {
-  apiVersion,
+  apiVersion: API_VERSION,
   kind: "CSINode",
   plural: "csinodes",
   scope: "Cluster",
@@ -78,7 +78,7 @@ export const csiNode: Kind = {
 };
 
 export const csiStorageCapacity: Kind = {
-  apiVersion,
+  apiVersion: API_VERSION,
   kind: "CSIStorageCapacity",
   plural: "csistoragecapacities",
   scope: "Namespaced",
@@ -86,12 +86,12 @@ export const csiStorageCapacity: Kind = {
   printer: printer<ApiObject>(
     nameColumn,
     column("StorageClassName", ({ storageClassName }) => storageClassName ?? ""),
-    column("Capacity", ({ capacity }) => String(capacity ?? unset)),
+    column("Capacity", ({ capacity }) => String(capacity ?? UNSET)),
   ),
 };
 
 export const volumeAttachment: Kind = {
-  apiVersion,
+  apiVersion: API_VERSION,
   kind: "VolumeAttachment",
   plural: "volumeattachments",
   scope: "Cluster",
@@ -116,7 +116,7 @@ export const volumeAttachment: Kind = {
 };
 
 export const volumeAttributesClass: Kind = {
-  apiVersion,
+  apiVersion: API_VERSION,
   kind: "VolumeAttributesClass",
   plural: "volumeattributesclasses",
   scope: "Cluster",

@@ -62,7 +62,7 @@ function defaults(set: ApiObject): void {
   defaultTemplate(spec.template);
 }
 
-const templateGeneration = "deprecated.daemonset.template.generation";
+const TEMPLATE_GENERATION = "deprecated.daemonset.template.generation";
 
 const begin = beginStatus({
   currentNumberScheduled: 0,
@@ -76,9 +76,9 @@ const begin = beginStatus({
  */
 function prepare(set: ApiObject, _context: WriteContext, old?: ApiObject): void {
   const metadata = set.metadata!;
-  const before = Number(old?.metadata?.annotations?.[templateGeneration] ?? 0);
+  const before = Number(old?.metadata?.annotations?.[TEMPLATE_GENERATION] ?? 0);
   const isNew = !old || !jsonEqual(set.spec.template, old.spec.template);
-  metadata.annotations = { ...metadata.annotations, [templateGeneration]: String(isNew ? before + 1 : before) };
+  metadata.annotations = { ...metadata.annotations, [TEMPLATE_GENERATION]: String(isNew ? before + 1 : before) };
   begin(set);
 }
 

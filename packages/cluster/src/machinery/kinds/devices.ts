@@ -8,13 +8,13 @@ import type { ApiObject } from "../types.ts";
 import { keepsSpec } from "../validation/rules.ts";
 import { warnOnWrite } from "./warn-on-write.ts";
 
-const apiVersion = "resource.k8s.io/v1";
+const API_VERSION = "resource.k8s.io/v1";
 const admit = warnOnWrite(
   "this cluster has no device drivers: the object is stored, and pods that need devices stay Pending",
 );
 
 export const deviceClass: Kind = {
-  apiVersion,
+  apiVersion: API_VERSION,
   kind: "DeviceClass",
   plural: "deviceclasses",
   scope: "Cluster",
@@ -24,7 +24,7 @@ export const deviceClass: Kind = {
 };
 
 export const resourceClaim: Kind = {
-  apiVersion,
+  apiVersion: API_VERSION,
   kind: "ResourceClaim",
   plural: "resourceclaims",
   scope: "Namespaced",
@@ -44,7 +44,7 @@ function stateOf({ metadata, status }: ApiObject): string {
 }
 
 export const resourceClaimTemplate: Kind = {
-  apiVersion,
+  apiVersion: API_VERSION,
   kind: "ResourceClaimTemplate",
   plural: "resourceclaimtemplates",
   scope: "Namespaced",
@@ -54,7 +54,7 @@ export const resourceClaimTemplate: Kind = {
 };
 
 export const resourceSlice: Kind = {
-  apiVersion,
+  apiVersion: API_VERSION,
   kind: "ResourceSlice",
   plural: "resourceslices",
   scope: "Cluster",

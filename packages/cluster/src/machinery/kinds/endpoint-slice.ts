@@ -1,6 +1,6 @@
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
 import { fill, items } from "../fill.ts";
-import { ageColumn, column, firstThree, nameColumn, printer, unset } from "../print/columns.ts";
+import { ageColumn, column, firstThree, nameColumn, printer, UNSET } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, required } from "../validation/field-error.ts";
@@ -61,4 +61,4 @@ function validateEndpoint(path: string, { addresses = [], hostname, nodeName }: 
   ];
 }
 
-const orUnset = (values: readonly string[]): string => (values.length === 0 ? unset : firstThree(values));
+const orUnset = (values: readonly string[]): string => (values.length === 0 ? UNSET : firstThree(values));

@@ -1,7 +1,7 @@
 import { isIPv6 } from "node:net";
 import type { Endpoints } from "kubernetes-types/core/v1.js";
 import { defaultPortProtocols, items } from "../fill.ts";
-import { ageColumn, column, firstThree, nameColumn, none, printer } from "../print/columns.ts";
+import { ageColumn, column, firstThree, NONE, nameColumn, printer } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, required } from "../validation/field-error.ts";
@@ -39,11 +39,11 @@ const validateAddress = (path: string, { ip, nodeName }: ApiObject): FieldError[
 ];
 
 function formatEndpoints({ subsets = [] }: Endpoints): string {
-  if (subsets.length === 0) return none;
+  if (subsets.length === 0) return NONE;
   const all = subsets.flatMap(({ addresses = [], ports = [] }) =>
     ports.length === 0
       ? addresses.map(({ ip }) => ip)
       : ports.flatMap(({ port }) => addresses.map(({ ip }) => (isIPv6(ip) ? `[${ip}]:${port}` : `${ip}:${port}`))),
   );
-  return all.length === 0 ? none : firstThree(all);
+  return all.length === 0 ? NONE : firstThree(all);
 }

@@ -3,20 +3,20 @@
  * stores the objects.
  */
 import { fill } from "../fill.ts";
-import { ageColumn, column, count, nameColumn, none, printer } from "../print/columns.ts";
+import { ageColumn, column, count, NONE, nameColumn, printer } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, invalid } from "../validation/field-error.ts";
 import { oneOf, present } from "../validation/rules.ts";
 import { warnOnWrite } from "./warn-on-write.ts";
 
-const apiVersion = "flowcontrol.apiserver.k8s.io/v1";
+const API_VERSION = "flowcontrol.apiserver.k8s.io/v1";
 const admit = warnOnWrite(
   "this cluster has no API Priority and Fairness: the object is stored, and requests are served in the order in which they come",
 );
 
 export const flowSchema: Kind = {
-  apiVersion,
+  apiVersion: API_VERSION,
   kind: "FlowSchema",
   plural: "flowschemas",
   scope: "Cluster",
@@ -37,7 +37,7 @@ export const flowSchema: Kind = {
       nameColumn,
       column("PriorityLevel", ({ spec }) => spec?.priorityLevelConfiguration?.name ?? ""),
       count("MatchingPrecedence", ({ spec }) => spec?.matchingPrecedence ?? 0),
-      column("DistinguisherMethod", ({ spec }) => spec?.distinguisherMethod?.type ?? none),
+      column("DistinguisherMethod", ({ spec }) => spec?.distinguisherMethod?.type ?? NONE),
       ageColumn,
       column("MissingPL", missingLevel),
     ),
@@ -55,7 +55,7 @@ function missingLevel({ status }: ApiObject): string {
 }
 
 export const priorityLevelConfiguration: Kind = {
-  apiVersion,
+  apiVersion: API_VERSION,
   kind: "PriorityLevelConfiguration",
   plural: "prioritylevelconfigurations",
   scope: "Cluster",
@@ -72,10 +72,10 @@ export const priorityLevelConfiguration: Kind = {
   printer: printer<ApiObject>(
     nameColumn,
     column("Type", ({ spec }) => spec?.type ?? ""),
-    column("NominalConcurrencyShares", ({ spec }) => spec?.limited?.nominalConcurrencyShares ?? none),
-    column("Queues", (level) => queuingOf(level).queues ?? none),
-    column("HandSize", (level) => queuingOf(level).handSize ?? none),
-    column("QueueLengthLimit", (level) => queuingOf(level).queueLengthLimit ?? none),
+    column("NominalConcurrencyShares", ({ spec }) => spec?.limited?.nominalConcurrencyShares ?? NONE),
+    column("Queues", (level) => queuingOf(level).queues ?? NONE),
+    column("HandSize", (level) => queuingOf(level).handSize ?? NONE),
+    column("QueueLengthLimit", (level) => queuingOf(level).queueLengthLimit ?? NONE),
     ageColumn,
   ),
 };

@@ -1,7 +1,7 @@
 import type { IngressClass } from "kubernetes-types/networking/v1.js";
 import { fill } from "../fill.ts";
 import { subdomainProblems } from "../name-formats.ts";
-import { ageColumn, column, nameColumn, none, printer } from "../print/columns.ts";
+import { ageColumn, column, NONE, nameColumn, printer } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, invalid, required, tooLong } from "../validation/field-error.ts";
@@ -24,7 +24,7 @@ export const ingressClass: Kind = {
 };
 
 const MAX_CONTROLLER_LENGTH = 250;
-const domainPath = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*\/.+$/;
+const DOMAIN_PATH = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*\/.+$/;
 
 function validate({ spec = {} }: ApiObject): FieldError[] {
   const { controller, parameters } = spec;
@@ -32,7 +32,7 @@ function validate({ spec = {} }: ApiObject): FieldError[] {
   const problem = 'must be a domain-prefixed path (such as "acme.io/foo")';
   return [
     ...(String(controller).length > MAX_CONTROLLER_LENGTH ? [tooLong("spec.controller", MAX_CONTROLLER_LENGTH)] : []),
-    ...(domainPath.test(controller) ? [] : [invalid("spec.controller", controller, problem)]),
+    ...(DOMAIN_PATH.test(controller) ? [] : [invalid("spec.controller", controller, problem)]),
     ...(parameters ? validateParameters("spec.parameters", parameters) : []),
   ];
 }
@@ -48,7 +48,7 @@ const validateParameters = (path: string, { apiGroup, kind, name, scope }: ApiOb
 
 function formatParameters({ spec }: IngressClass): string {
   const parameters = spec?.parameters;
-  if (parameters === undefined) return none;
+  if (parameters === undefined) return NONE;
   const group = parameters.apiGroup ? `.${parameters.apiGroup}` : "";
   return `${parameters.kind}${group}/${parameters.name}`;
 }

@@ -22,14 +22,16 @@ export const lease: Kind = {
   ),
 };
 
-const microTime = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}(Z|[+-]\d\d:\d\d)$/;
-const microTimeLayout = "2006-01-02T15:04:05.000000Z07:00";
+const MICRO_TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}(Z|[+-]\d\d:\d\d)$/;
+const MICRO_TIME_LAYOUT = "2006-01-02T15:04:05.000000Z07:00";
 
 /** Kubernetes only accepts times of a Lease with six fractional digits. Throws DecodeError. */
 function checkTimes({ spec = {} }: ApiObject): void {
   for (const time of [spec.acquireTime, spec.renewTime])
-    if (time !== undefined && !microTime.test(String(time)))
-      throw new DecodeError(`parsing time ${JSON.stringify(time)} as ${JSON.stringify(microTimeLayout)}: cannot parse`);
+    if (time !== undefined && !MICRO_TIME.test(String(time)))
+      throw new DecodeError(
+        `parsing time ${JSON.stringify(time)} as ${JSON.stringify(MICRO_TIME_LAYOUT)}: cannot parse`,
+      );
 }
 
 function validate({ spec = {} }: ApiObject): FieldError[] {

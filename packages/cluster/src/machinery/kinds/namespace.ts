@@ -36,11 +36,11 @@ export const namespace: Kind = {
 };
 
 const lasting = ["default", "kube-system", "kube-public"];
-const nameLabel = "kubernetes.io/metadata.name";
+const NAME_LABEL = "kubernetes.io/metadata.name";
 
 function prepare(object: ApiObject, _context: WriteContext, old?: ApiObject): void {
   const metadata = object.metadata!;
-  metadata.labels = { ...metadata.labels, [nameLabel]: metadata.name! };
+  metadata.labels = { ...metadata.labels, [NAME_LABEL]: metadata.name! };
   if (old) {
     object.spec = old.spec;
     return;

@@ -1,11 +1,11 @@
 import type { Node } from "kubernetes-types/core/v1.js";
 import { canonicalQuantities, fill } from "../fill.ts";
-import { ageColumn, column, nameColumn, none, printer, wide } from "../print/columns.ts";
+import { ageColumn, column, NONE, nameColumn, printer, wide } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
 import { conditions, granular, mergedBy, setOfValues } from "../shape/shape.ts";
 import type { ApiObject } from "../types.ts";
 
-const unknown = "<unknown>";
+const UNKNOWN = "<unknown>";
 
 export const node: Kind = {
   apiVersion: "v1",
@@ -28,9 +28,9 @@ export const node: Kind = {
     column("Version", ({ status }) => status?.nodeInfo?.kubeletVersion ?? ""),
     wide("Internal-IP", (object) => addressOf(object, "InternalIP")),
     wide("External-IP", (object) => addressOf(object, "ExternalIP")),
-    wide("OS-Image", ({ status }) => status?.nodeInfo?.osImage || unknown),
-    wide("Kernel-Version", ({ status }) => status?.nodeInfo?.kernelVersion || unknown),
-    wide("Container-Runtime", ({ status }) => status?.nodeInfo?.containerRuntimeVersion || unknown),
+    wide("OS-Image", ({ status }) => status?.nodeInfo?.osImage || UNKNOWN),
+    wide("Kernel-Version", ({ status }) => status?.nodeInfo?.kernelVersion || UNKNOWN),
+    wide("Container-Runtime", ({ status }) => status?.nodeInfo?.containerRuntimeVersion || UNKNOWN),
   ),
 };
 
@@ -47,15 +47,15 @@ function statusOf({ spec, status }: Node): string {
   return spec?.unschedulable ? `${word},SchedulingDisabled` : word;
 }
 
-const rolePrefix = "node-role.kubernetes.io/";
+const ROLE_PREFIX = "node-role.kubernetes.io/";
 
 function rolesOf({ metadata }: Node): string {
   const labels = metadata?.labels ?? {};
-  const roles = Object.keys(labels).filter((key) => key.length > rolePrefix.length && key.startsWith(rolePrefix));
-  const named = roles.map((key) => key.slice(rolePrefix.length));
+  const roles = Object.keys(labels).filter((key) => key.length > ROLE_PREFIX.length && key.startsWith(ROLE_PREFIX));
+  const named = roles.map((key) => key.slice(ROLE_PREFIX.length));
   const legacy = labels["kubernetes.io/role"];
-  return [...new Set(legacy ? [...named, legacy] : named)].sort().join(",") || none;
+  return [...new Set(legacy ? [...named, legacy] : named)].sort().join(",") || NONE;
 }
 
 const addressOf = ({ status }: Node, wanted: string): string =>
-  status?.addresses?.find(({ type }) => type === wanted)?.address ?? none;
+  status?.addresses?.find(({ type }) => type === wanted)?.address ?? NONE;

@@ -1,7 +1,7 @@
 import type { PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
 import { canonicalQuantities, fill } from "../fill.ts";
 import { jsonEqual } from "../json.ts";
-import { ageColumn, column, formatAccessModes, nameColumn, printer, unset, wide } from "../print/columns.ts";
+import { ageColumn, column, formatAccessModes, nameColumn, printer, UNSET, wide } from "../print/columns.ts";
 import { compareQuantities, isQuantity } from "../quantity.ts";
 import type { Kind, WriteContext } from "../resources/kind.ts";
 import { forbiddenObject } from "../resources/refusals.ts";
@@ -34,7 +34,7 @@ export const persistentVolumeClaim: Kind = {
     column("StorageClass", classOf),
     column("VolumeAttributesClass", ({ spec }) => attributesClassOf(spec)),
     ageColumn,
-    wide("VolumeMode", ({ spec }) => spec?.volumeMode ?? unset),
+    wide("VolumeMode", ({ spec }) => spec?.volumeMode ?? UNSET),
   ),
 };
 
@@ -50,9 +50,9 @@ export function defaultClaimSpec(spec: ApiObject): void {
   canonicalQuantities(spec.resources.limits);
 }
 
-const defaultClassAnnotation = "storageclass.kubernetes.io/is-default-class";
+const DEFAULT_CLASS_ANNOTATION = "storageclass.kubernetes.io/is-default-class";
 
-const isDefaultClass = ({ metadata }: ApiObject) => metadata?.annotations?.[defaultClassAnnotation] === "true";
+const isDefaultClass = ({ metadata }: ApiObject) => metadata?.annotations?.[DEFAULT_CLASS_ANNOTATION] === "true";
 
 /** Both fields name the same source, unless it is in another namespace. */
 function mirrorSource(spec: ApiObject): void {
@@ -87,7 +87,7 @@ export function validateClaimSpec(path: string, spec: ApiObject = {}): FieldErro
   ];
 }
 
-const isFixed =
+const IS_FIXED =
   "spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims";
 
 /** A claim can only change by being bound and, after that, by growing. */
@@ -97,15 +97,15 @@ function validateUpdate({ metadata, spec }: ApiObject, old: ApiObject, context: 
     ...rest,
     ...(isBound ? { volumeName } : { resources }),
   });
-  if (!jsonEqual(fixed(spec), fixed(old.spec))) return [forbidden("spec", isFixed)];
+  if (!jsonEqual(fixed(spec), fixed(old.spec))) return [forbidden("spec", IS_FIXED)];
   const [wanted, present] = [spec.resources?.requests?.storage, old.spec.resources?.requests?.storage];
   const growth = isQuantity(wanted) && isQuantity(present) ? compareQuantities(wanted, present) : 0;
-  if (growth > 0 && !allowsGrowth(spec, context)) throw forbiddenObject(claims, metadata?.name ?? "", fixedSize);
+  if (growth > 0 && !allowsGrowth(spec, context)) throw forbiddenObject(claims, metadata?.name ?? "", FIXED_SIZE);
   return growth < 0 ? [forbidden("spec.resources.requests.storage", "field can not be less than status.capacity")] : [];
 }
 
 const claims = { group: "", plural: "persistentvolumeclaims" };
-const fixedSize =
+const FIXED_SIZE =
   "only dynamically provisioned pvc can be resized and the storageclass that provisions the pvc must support resize";
 
 const allowsGrowth = ({ storageClassName = "" }: ApiObject, context: WriteContext): boolean =>

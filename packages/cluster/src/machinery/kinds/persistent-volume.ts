@@ -2,7 +2,7 @@ import type { PersistentVolume } from "kubernetes-types/core/v1.js";
 import { canonicalQuantities, fill, items } from "../fill.ts";
 import { nodeTermWarnings } from "../pod-spec/label-warnings.ts";
 import { validateNodeSelector } from "../pod-spec/settings-validation.ts";
-import { ageColumn, column, formatAccessModes, nameColumn, printer, unset, wide } from "../print/columns.ts";
+import { ageColumn, column, formatAccessModes, nameColumn, printer, UNSET, wide } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
 import { atomic } from "../shape/shape.ts";
 import { timestamp } from "../time.ts";
@@ -37,7 +37,7 @@ export const persistentVolume: Kind = {
     column("VolumeAttributesClass", ({ spec }) => attributesClassOf(spec)),
     column("Reason", ({ status }) => status?.reason ?? ""),
     ageColumn,
-    wide("VolumeMode", ({ spec }) => spec?.volumeMode ?? unset),
+    wide("VolumeMode", ({ spec }) => spec?.volumeMode ?? UNSET),
   ),
 };
 
@@ -86,7 +86,7 @@ const formerAnnotations: Readonly<Record<string, string>> = {
   "volume.beta.kubernetes.io/mount-options": 'deprecated since v1.31; use "mountOptions" attribute instead',
 };
 
-const recycled =
+const RECYCLED =
   "The Recycle reclaim policy is deprecated. Instead, the recommended approach is to use dynamic provisioning.";
 
 function warnings({ metadata, spec }: ApiObject): string[] {
@@ -98,6 +98,6 @@ function warnings({ metadata, spec }: ApiObject): string[] {
       "spec.nodeAffinity.required.nodeSelectorTerms",
       items(spec?.nodeAffinity?.required?.nodeSelectorTerms),
     ),
-    ...(spec?.persistentVolumeReclaimPolicy === "Recycle" ? [`spec.persistentVolumeReclaimPolicy: ${recycled}`] : []),
+    ...(spec?.persistentVolumeReclaimPolicy === "Recycle" ? [`spec.persistentVolumeReclaimPolicy: ${RECYCLED}`] : []),
   ];
 }

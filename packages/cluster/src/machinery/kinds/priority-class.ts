@@ -59,7 +59,7 @@ function admit(object: ApiObject, context: WriteContext): void {
     );
 }
 
-const highestForUsers = 1_000_000_000;
+const MAX_USER_PRIORITY = 1_000_000_000;
 
 /** Names that begin with `system-` and values above a billion are reserved for the system. */
 function validate({ metadata, value = 0, preemptionPolicy }: ApiObject): FieldError[] {
@@ -68,8 +68,8 @@ function validate({ metadata, value = 0, preemptionPolicy }: ApiObject): FieldEr
   const reserved = `priority class names with 'system-' prefix are reserved for system use only. error: ${name} is not a known system priority class`;
   return [
     ...(name.startsWith("system-") && !isSystem ? [forbidden("metadata.name", reserved)] : []),
-    ...(value > highestForUsers && !name.startsWith("system-")
-      ? [forbidden("value", `maximum allowed value of a user defined priority is ${highestForUsers}`)]
+    ...(value > MAX_USER_PRIORITY && !name.startsWith("system-")
+      ? [forbidden("value", `maximum allowed value of a user defined priority is ${MAX_USER_PRIORITY}`)]
       : []),
     ...oneOf("preemptionPolicy", preemptionPolicy, ["PreemptLowerPriority", "Never"]),
   ];

@@ -9,10 +9,10 @@ import type { ApiObject } from "../types.ts";
 import { type FieldError, invalid, required } from "../validation/field-error.ts";
 import { each, objectName, oneOf, present } from "../validation/rules.ts";
 
-const rbacGroup = "rbac.authorization.k8s.io";
+const RBAC_GROUP = "rbac.authorization.k8s.io";
 
 export const roleBinding: Kind = {
-  apiVersion: `${rbacGroup}/v1`,
+  apiVersion: `${RBAC_GROUP}/v1`,
   kind: "RoleBinding",
   plural: "rolebindings",
   scope: "Namespaced",
@@ -45,9 +45,9 @@ export const clusterRoleBinding: Kind = {
 const quoted = ({ apiGroup, kind, name }: ApiObject) => ({ APIGroup: apiGroup, Kind: kind, Name: name });
 
 function defaults(binding: ApiObject): void {
-  if (binding.roleRef) fill(binding.roleRef, { apiGroup: rbacGroup });
+  if (binding.roleRef) fill(binding.roleRef, { apiGroup: RBAC_GROUP });
   for (const subject of items(binding.subjects))
-    if (subject.kind === "User" || subject.kind === "Group") fill(subject, { apiGroup: rbacGroup });
+    if (subject.kind === "User" || subject.kind === "Group") fill(subject, { apiGroup: RBAC_GROUP });
 }
 
 /**
@@ -56,7 +56,7 @@ function defaults(binding: ApiObject): void {
  */
 function validate({ roleRef = {}, subjects }: ApiObject, kinds: readonly string[], isNamespaced: boolean) {
   return [
-    ...oneOf("roleRef.apiGroup", roleRef.apiGroup ?? "", [rbacGroup]),
+    ...oneOf("roleRef.apiGroup", roleRef.apiGroup ?? "", [RBAC_GROUP]),
     ...oneOf("roleRef.kind", roleRef.kind ?? "", kinds),
     ...present("roleRef.name", roleRef.name),
     ...each("subjects", items(subjects), (path, subject) => validateSubject(path, subject, isNamespaced)),
@@ -70,7 +70,7 @@ const validateSubject = (
 ): FieldError[] => [
   ...(kind === "ServiceAccount" && name ? objectName(`${path}.name`, name) : present(`${path}.name`, name)),
   ...oneOf(`${path}.kind`, kind ?? "", ["ServiceAccount", "User", "Group"]),
-  ...oneOf(`${path}.apiGroup`, apiGroup || undefined, kind === "ServiceAccount" ? [""] : [rbacGroup]),
+  ...oneOf(`${path}.apiGroup`, apiGroup || undefined, kind === "ServiceAccount" ? [""] : [RBAC_GROUP]),
   ...(kind === "ServiceAccount" && !namespace && !isNamespaced ? [required(`${path}.namespace`)] : []),
 ];
 

@@ -5,7 +5,7 @@ import { jsonSyntaxError } from "../json-error.ts";
 import { ageColumn, column, count, nameColumn, printer, sizeOf } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
-import { keepsImmutable, maxDataBytes, sizeOfData, validateKeys } from "../validation/config-data.ts";
+import { keepsImmutable, MAX_DATA_BYTES, sizeOfData, validateKeys } from "../validation/config-data.ts";
 import { type FieldError, invalid, required, tooLong } from "../validation/field-error.ts";
 import { immutable, present } from "../validation/rules.ts";
 
@@ -45,13 +45,13 @@ const keysOfType: Readonly<Record<string, readonly string[]>> = {
   "kubernetes.io/ssh-auth": ["ssh-privatekey"],
 };
 
-const account = "kubernetes.io/service-account.name";
-const hidden = "<secret contents redacted>";
+const ACCOUNT = "kubernetes.io/service-account.name";
+const HIDDEN = "<secret contents redacted>";
 
 /** Further checks of a secret, by its type. */
 const checksOfType: Readonly<Record<string, (secret: ApiObject) => FieldError[]>> = {
   "kubernetes.io/service-account-token": ({ metadata }) =>
-    present(`metadata.annotations[${account}]`, metadata?.annotations?.[account]),
+    present(`metadata.annotations[${ACCOUNT}]`, metadata?.annotations?.[ACCOUNT]),
   "kubernetes.io/basic-auth": ({ data }) =>
     data?.username === undefined && data?.password === undefined
       ? [required("data[username]"), required("data[password]")]
@@ -68,7 +68,7 @@ function validateJson(field: string, encoded: unknown): FieldError[] {
     JSON.parse(text);
     return [];
   } catch {
-    return [invalid(field, hidden, jsonSyntaxError(text))];
+    return [invalid(field, HIDDEN, jsonSyntaxError(text))];
   }
 }
 
@@ -76,7 +76,7 @@ function validate({ metadata, type, data }: ApiObject): FieldError[] {
   const missing = (keysOfType[type] ?? []).filter((key) => data?.[key] === undefined);
   return [
     ...validateKeys("data", data),
-    ...(sizeOfData(data, "base64") > maxDataBytes ? [tooLong("data", maxDataBytes)] : []),
+    ...(sizeOfData(data, "base64") > MAX_DATA_BYTES ? [tooLong("data", MAX_DATA_BYTES)] : []),
     ...missing.map((key) => required(`data[${key}]`)),
     ...(checksOfType[type]?.({ metadata, data }) ?? []),
   ];

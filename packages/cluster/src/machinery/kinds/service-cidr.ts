@@ -30,13 +30,13 @@ const cidrsOf = ({ spec }: ApiObject): readonly string[] =>
   ((spec?.cidrs ?? []) as readonly unknown[]).map((cidr) => String(cidr ?? ""));
 
 /** The range that the server itself creates. */
-const ownName = "kubernetes";
+const OWN_NAME = "kubernetes";
 
 /** Says at once whether Services can use the ranges. */
 function prepare(object: ApiObject, context: WriteContext, old?: ApiObject): void {
   if (old) return;
   const { plan } = context;
-  const isOwn = object.metadata?.name === ownName;
+  const isOwn = object.metadata?.name === OWN_NAME;
   const unused = isOwn ? [] : cidrsOf(object).filter((cidr) => !serviceRange(plan, cidr));
   if (unused.length === 0) object.status = statusWith("Ready", "", "Kubernetes Service CIDR is ready", context);
   else {
@@ -55,7 +55,7 @@ function validate(object: ApiObject): FieldError[] {
   const problems = cidrs.flatMap((cidr, index) => validateNetwork(`spec.cidrs[${index}]`, cidr));
   const families = new Set(cidrs.map((cidr) => cidr.includes(":")));
   const isDouble = problems.length === 0 && families.size < cidrs.length;
-  return isDouble ? [...problems, invalid("spec.cidrs", cidrs, oneOfEachFamily)] : problems;
+  return isDouble ? [...problems, invalid("spec.cidrs", cidrs, ONE_OF_EACH_FAMILY)] : problems;
 }
 
 function validateNetwork(field: string, text: string): FieldError[] {
@@ -65,7 +65,7 @@ function validateNetwork(field: string, text: string): FieldError[] {
   return [invalid(field, text, `must be in canonical form (${JSON.stringify(network)})`)];
 }
 
-const oneOfEachFamily = "may specify no more than one IP for each IP family, i.e 192.168.0.0/24 and 2001:db8::/64";
+const ONE_OF_EACH_FAMILY = "may specify no more than one IP for each IP family, i.e 192.168.0.0/24 and 2001:db8::/64";
 
 /** A second family may be added later. */
 function validateUpdate(object: ApiObject, old: ApiObject): FieldError[] {

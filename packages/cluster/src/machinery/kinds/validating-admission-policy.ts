@@ -1,6 +1,6 @@
 /** Policies in CEL that refuse what is written, and where they apply. `gate/` evaluates them. */
 import { items } from "../fill.ts";
-import { ageColumn, column, count, nameColumn, printer, sizeOf, unset } from "../print/columns.ts";
+import { ageColumn, column, count, nameColumn, printer, sizeOf, UNSET } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { unreadable } from "../validation/expressions.ts";
@@ -23,7 +23,7 @@ export const validatingAdmissionPolicy: Kind = {
     nameColumn,
     count("Validations", ({ spec }) => sizeOf(spec?.validations)),
     column("ParamKind", ({ spec }) =>
-      spec?.paramKind ? `${spec.paramKind.apiVersion}/${spec.paramKind.kind}` : unset,
+      spec?.paramKind ? `${spec.paramKind.apiVersion}/${spec.paramKind.kind}` : UNSET,
     ),
     ageColumn,
   ),
@@ -90,6 +90,6 @@ function validateBinding({ spec = {} }: ApiObject): FieldError[] {
 
 function formatParameters({ spec }: ApiObject): string {
   const { name, namespace = "*", selector } = spec?.paramRef ?? {};
-  if (name === undefined && selector === undefined) return unset;
+  if (name === undefined && selector === undefined) return UNSET;
   return name === undefined ? `${namespace}/${JSON.stringify(selector)}` : `${namespace}/${name}`;
 }

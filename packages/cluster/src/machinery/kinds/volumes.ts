@@ -1,6 +1,6 @@
 /** What PersistentVolumes and the claims on them share. */
 import type { PersistentVolume, PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
-import { unset } from "../print/columns.ts";
+import { UNSET } from "../print/columns.ts";
 import { compareQuantities, isQuantity } from "../quantity.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, invalid, notSupported, required } from "../validation/field-error.ts";
@@ -28,11 +28,11 @@ export const positiveQuantity = (field: string, amount: unknown): FieldError[] =
 export const phaseOf = ({ metadata, status }: PersistentVolume | PersistentVolumeClaim): string =>
   metadata?.deletionTimestamp ? "Terminating" : (status?.phase ?? "");
 
-const formerClass = "volume.beta.kubernetes.io/storage-class";
+const FORMER_CLASS = "volume.beta.kubernetes.io/storage-class";
 
 export const classOf = ({ metadata, spec }: PersistentVolume | PersistentVolumeClaim): string =>
-  metadata?.annotations?.[formerClass] ?? spec?.storageClassName ?? "";
+  metadata?.annotations?.[FORMER_CLASS] ?? spec?.storageClassName ?? "";
 
 /** The types of some Kubernetes releases lack this field. */
 export const attributesClassOf = (spec: object | undefined): string =>
-  (spec as { volumeAttributesClassName?: string } | undefined)?.volumeAttributesClassName ?? unset;
+  (spec as { volumeAttributesClassName?: string } | undefined)?.volumeAttributesClassName ?? UNSET;

@@ -1,6 +1,6 @@
 /** JSON Patch, RFC 6902. */
 import { depthOf, isObject, jsonClone, jsonEqual, setOwn } from "../json.ts";
-import { maxNesting } from "../json-text.ts";
+import { MAX_NESTING } from "../json-text.ts";
 import { badPatch, unappliedPatch } from "./refusals.ts";
 
 interface Operation {
@@ -16,12 +16,12 @@ interface Location {
   readonly key: string;
 }
 
-const maxOperations = 10_000;
+const MAX_OPERATIONS = 10_000;
 /**
  * How many bytes of JSON the `copy` operations of one patch may add, as in Kubernetes. Without a limit, each of them
  * could double the document.
  */
-const maxCopiedBytes = 3 * 1024 * 1024;
+const MAX_COPIED_BYTES = 3 * 1024 * 1024;
 
 /**
  * Applies the operations to `document` in place. Returns `document`, or the value that replaced it. Throws Invalid if
@@ -29,8 +29,8 @@ const maxCopiedBytes = 3 * 1024 * 1024;
  */
 export function applyJsonPatch(document: unknown, patch: unknown): unknown {
   if (!Array.isArray(patch)) throw badPatch("a JSON patch is a list of operations");
-  if (patch.length > maxOperations)
-    throw badPatch(`the allowed maximum operations in a JSON patch is ${maxOperations}, got ${patch.length}`);
+  if (patch.length > MAX_OPERATIONS)
+    throw badPatch(`the allowed maximum operations in a JSON patch is ${MAX_OPERATIONS}, got ${patch.length}`);
   const root = { document, copiedBytes: 0 };
   for (const operation of patch) apply(root, operation);
   return root.document;
@@ -54,8 +54,8 @@ const operations: Readonly<Record<string, (root: Root, operation: Operation) => 
   copy(root, { from = "", path }) {
     const value = read(locate(root, from), from);
     root.copiedBytes += JSON.stringify(value)?.length ?? 0;
-    if (root.copiedBytes > maxCopiedBytes)
-      throw badPatch(`the copies of a JSON patch may add ${maxCopiedBytes} bytes, these add ${root.copiedBytes}`);
+    if (root.copiedBytes > MAX_COPIED_BYTES)
+      throw badPatch(`the copies of a JSON patch may add ${MAX_COPIED_BYTES} bytes, these add ${root.copiedBytes}`);
     insert(locate(root, path), path, jsonClone(value));
   },
   test(root, { path, value }) {
@@ -104,8 +104,8 @@ function indexIn(list: readonly unknown[], key: string, last: number, path: stri
 }
 
 function insert({ parent, key }: Location, path: string, value: unknown): void {
-  if (path.split("/").length + depthOf(value) > maxNesting)
-    throw badPatch(`objects and lists may be nested ${maxNesting} deep`);
+  if (path.split("/").length + depthOf(value) > MAX_NESTING)
+    throw badPatch(`objects and lists may be nested ${MAX_NESTING} deep`);
   if (Array.isArray(parent)) parent.splice(indexIn(parent, key, parent.length, path), 0, value);
   else replace({ parent, key }, value);
 }

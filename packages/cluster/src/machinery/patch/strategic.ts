@@ -7,10 +7,10 @@ import { interleave } from "../shape/interleave.ts";
 import { fieldOf, type ListShape, type Shape } from "../shape/shape.ts";
 import { badPatch } from "./refusals.ts";
 
-const directive = "$patch";
-const retainKeys = "$retainKeys";
-const deletePrefix = "$deleteFromPrimitiveList/";
-const orderPrefix = "$setElementOrder/";
+const DIRECTIVE = "$patch";
+const RETAIN_KEYS = "$retainKeys";
+const DELETE_PREFIX = "$deleteFromPrimitiveList/";
+const ORDER_PREFIX = "$setElementOrder/";
 
 /**
  * Merges `patch` into `target` in place. Returns `target`, or the object that replaced it. Throws BadRequest for
@@ -22,19 +22,19 @@ export function applyStrategicPatch(target: JsonObject, patch: unknown, shape: S
 }
 
 function mergeMap(target: JsonObject, patch: JsonObject, shape: Shape): JsonObject {
-  const action = patch[directive];
+  const action = patch[DIRECTIVE];
   if (action === "delete") return {};
-  if (action === "replace") return mergeMap({}, without(patch, directive), shape);
+  if (action === "replace") return mergeMap({}, without(patch, DIRECTIVE), shape);
   if (action !== undefined && action !== "merge")
     throw badPatch(`Unknown patch type: ${JSON.stringify(action)} found in a map`);
-  retain(target, patch[retainKeys]);
+  retain(target, patch[RETAIN_KEYS]);
   const before = { ...target };
   for (const key of Object.keys(patch)) {
-    if (key.startsWith(deletePrefix)) removeValues(target, key.slice(deletePrefix.length), patch[key]);
+    if (key.startsWith(DELETE_PREFIX)) removeValues(target, key.slice(DELETE_PREFIX.length), patch[key]);
     else if (!key.startsWith("$")) mergeField(target, key, patch[key], fieldOf(shape, key));
   }
   for (const key of Object.keys(patch))
-    if (key.startsWith(orderPrefix)) reorder(target, before, key.slice(orderPrefix.length), patch[key], shape);
+    if (key.startsWith(ORDER_PREFIX)) reorder(target, before, key.slice(ORDER_PREFIX.length), patch[key], shape);
   return target;
 }
 
@@ -60,7 +60,7 @@ function mergeValue(old: unknown, value: unknown, shape: Shape): unknown {
 /** Removes the `replace` directive, which a replaced list may still contain. */
 const withoutDirectives = (list: readonly unknown[]) =>
   jsonClone(
-    list.filter((item) => !(isObject(item) && item[directive] === "replace" && Object.keys(item).length === 1)),
+    list.filter((item) => !(isObject(item) && item[DIRECTIVE] === "replace" && Object.keys(item).length === 1)),
   );
 
 /**
@@ -75,13 +75,13 @@ function isOutside(list: readonly unknown[]): (value: unknown) => boolean {
 
 function mergeItems(present: readonly unknown[], patch: readonly unknown[], key: string, list: ListShape): unknown[] {
   const changes = patch.map((item) => requireObject(item, key));
-  const isReplacement = changes.some((item) => item[directive] === "replace");
+  const isReplacement = changes.some((item) => item[DIRECTIVE] === "replace");
   const result = new KeyedList(isReplacement ? [] : present, key);
   for (const change of changes) {
-    if (change[directive] === "replace" && change[key] === undefined) continue;
+    if (change[DIRECTIVE] === "replace" && change[key] === undefined) continue;
     mergeItem(result, change, key, list.item ?? {});
   }
-  const named = changes.filter((item) => item[directive] !== "delete");
+  const named = changes.filter((item) => item[DIRECTIVE] !== "delete");
   return arrange(result.items, isReplacement ? [] : present, named, key);
 }
 
@@ -124,8 +124,8 @@ function mergeItem(list: KeyedList, change: JsonObject, key: string, shape: Shap
   const wanted = change[key];
   if (wanted === undefined)
     throw badPatch(`map: ${JSON.stringify(change)} does not contain declared merge key: ${key}`);
-  const isGone = change[directive] === "delete";
-  list.set(wanted, isGone ? undefined : mergeMap(list.get(wanted) ?? {}, without(change, directive), shape));
+  const isGone = change[DIRECTIVE] === "delete";
+  list.set(wanted, isGone ? undefined : mergeMap(list.get(wanted) ?? {}, without(change, DIRECTIVE), shape));
 }
 
 function without(map: JsonObject, key: string): JsonObject {
@@ -133,10 +133,10 @@ function without(map: JsonObject, key: string): JsonObject {
   return rest;
 }
 
-/** Removes the fields that a `$retainKeys` directive does not list. */
+/** Removes the fields that a `$RETAIN_KEYS` directive does not list. */
 function retain(target: JsonObject, kept: unknown): void {
   if (kept === undefined) return;
-  if (!Array.isArray(kept)) throw badPatch(`${retainKeys} is not a list`);
+  if (!Array.isArray(kept)) throw badPatch(`${RETAIN_KEYS} is not a list`);
   for (const key of Object.keys(target).filter(isOutside(kept))) delete target[key];
 }
 

@@ -24,7 +24,7 @@ import {
 import { validateIdentity } from "./settings-validation.ts";
 
 /** PATH_MAX of Linux. */
-const maxPathBytes = 4096;
+const MAX_PATH_BYTES = 4096;
 
 export function validateContainer(path: string, container: ApiObject, volumes: ReadonlySet<unknown>): FieldError[] {
   return [
@@ -75,18 +75,18 @@ const validatePort = (path: string, port: ApiObject): FieldError[] => [
   ...oneOf(`${path}.protocol`, port.protocol, protocols),
 ];
 
-const variableProblem =
+const VARIABLE_PROBLEM =
   "a valid environment variable name must consist only of printable ASCII characters other than '='";
 
 const variableName = (field: string, name: unknown): FieldError[] =>
-  /^[ -<>-~]+$/.test(String(name)) ? [] : [invalid(field, name, variableProblem)];
+  /^[ -<>-~]+$/.test(String(name)) ? [] : [invalid(field, name, VARIABLE_PROBLEM)];
 
 /** The fields of its pod that an environment variable can refer to. */
-const fieldPath =
+const FIELD_PATH =
   /^(metadata\.(name|namespace|uid|labels|annotations)(\['.*'\])?|spec\.(nodeName|serviceAccountName)|status\.(hostIPs?|podIPs?))$/;
 
 const unknownFieldPath = (path: string, value: unknown): FieldError[] =>
-  isSet(value) && !fieldPath.test(String(value))
+  isSet(value) && !FIELD_PATH.test(String(value))
     ? [invalid(`${path}.fieldPath`, value, `error converting fieldPath: field label not supported: ${value}`)]
     : present(`${path}.fieldPath`, value);
 
@@ -157,7 +157,7 @@ function validateMounts(field: string, mounts: readonly ApiObject[], volumes: Re
         : [notFound(`${path}.name`, name)]
       : [required(`${path}.name`)];
     errors.push(...present(`${path}.mountPath`, mountPath));
-    if (String(mountPath ?? "").length > maxPathBytes) errors.push(tooLong(`${path}.mountPath`, maxPathBytes));
+    if (String(mountPath ?? "").length > MAX_PATH_BYTES) errors.push(tooLong(`${path}.mountPath`, MAX_PATH_BYTES));
     if (seen.has(mountPath)) errors.push(invalid(`${path}.mountPath`, mountPath, "must be unique"));
     seen.add(mountPath);
     if (isSet(subPath) && isSet(subPathExpr))
@@ -192,11 +192,11 @@ export function validateResources(path: string, { requests = {}, limits = {} }: 
 
 const withPath = (kind: string) => (name: string) => [kind, name] as const;
 
-const standardResources = /^(cpu|memory|ephemeral-storage|hugepages-.+)$/;
+const STANDARD_RESOURCES = /^(cpu|memory|ephemeral-storage|hugepages-.+)$/;
 
 /** The name is either a standard resource, which every node has, or an extended resource with a domain. */
 function resourceName(field: string, name: string): FieldError[] {
-  if (standardResources.test(name)) return [];
+  if (STANDARD_RESOURCES.test(name)) return [];
   const problems = qualifiedNameProblems(name);
   if (problems.length === 0 && !name.includes("/"))
     problems.push("must be a standard resource type or fully qualified", "must be a standard resource for containers");
@@ -220,12 +220,12 @@ function validateProbe(path: string, probe: ApiObject | undefined, mustSucceedOn
     ...timings.flatMap((timing) => notNegative(`${path}.${timing}`, probe[timing])),
     ...(probe.terminationGracePeriodSeconds === undefined || mustSucceedOnce
       ? positive(`${path}.terminationGracePeriodSeconds`, probe.terminationGracePeriodSeconds)
-      : [invalid(`${path}.terminationGracePeriodSeconds`, probe.terminationGracePeriodSeconds, onlyForKilling)]),
+      : [invalid(`${path}.terminationGracePeriodSeconds`, probe.terminationGracePeriodSeconds, ONLY_FOR_KILLING)]),
     ...(once ? [invalid(`${path}.successThreshold`, probe.successThreshold, "must be 1")] : []),
   ];
 }
 
-const onlyForKilling = "must not be set for readinessProbes";
+const ONLY_FOR_KILLING = "must not be set for readinessProbes";
 
 const validateHook = (path: string, hook: ApiObject | undefined): FieldError[] =>
   hook ? validateHandler(path, hook, hooks) : [];

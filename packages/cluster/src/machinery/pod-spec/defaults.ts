@@ -60,15 +60,15 @@ function defaultHostPorts(container: ApiObject): void {
   for (const port of items(container.ports)) fill(port, { hostPort: port.containerPort });
 }
 
-const fileMode = 0o644;
+const FILE_MODE = 0o644;
 
 const volumeDefaults: Readonly<Record<string, (source: ApiObject) => void>> = {
   // The limit is not rewritten: templates of earlier versions would change, and all their pods would be replaced.
   emptyDir: ({ sizeLimit }) => {
     if (sizeLimit !== undefined) checkQuantity(sizeLimit);
   },
-  secret: (source) => fill(source, { defaultMode: fileMode }),
-  configMap: (source) => fill(source, { defaultMode: fileMode }),
+  secret: (source) => fill(source, { defaultMode: FILE_MODE }),
+  configMap: (source) => fill(source, { defaultMode: FILE_MODE }),
   hostPath: (source) => fill(source, { type: "" }),
   downwardAPI: defaultDownwardApi,
   projected: defaultProjected,
@@ -84,12 +84,12 @@ function defaultVolume(volume: ApiObject): void {
 }
 
 function defaultDownwardApi(source: ApiObject): void {
-  fill(source, { defaultMode: fileMode });
+  fill(source, { defaultMode: FILE_MODE });
   items(source.items).forEach(defaultFieldRef);
 }
 
 function defaultProjected(source: ApiObject): void {
-  fill(source, { defaultMode: fileMode });
+  fill(source, { defaultMode: FILE_MODE });
   for (const { serviceAccountToken, downwardAPI } of items(source.sources)) {
     if (serviceAccountToken) fill(serviceAccountToken, { expirationSeconds: 3600 });
     if (downwardAPI) items(downwardAPI.items).forEach(defaultFieldRef);

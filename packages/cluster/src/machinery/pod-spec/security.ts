@@ -5,9 +5,9 @@ import type { ApiObject } from "../types.ts";
 import { type FieldError, invalid } from "../validation/field-error.ts";
 import { type Level, type Violation, violationsOf } from "./security-checks.ts";
 
-const prefix = "pod-security.kubernetes.io/";
+const PREFIX = "pod-security.kubernetes.io/";
 const levels: readonly string[] = ["privileged", "baseline", "restricted"];
-const maxPodsNamed = 3000;
+const MAX_PODS_NAMED = 3000;
 
 interface Policy {
   readonly level: Level;
@@ -19,8 +19,8 @@ const isLevel = (text: string | undefined): text is Level => text !== undefined 
 
 function policyOf(mode: "enforce" | "warn", namespace: ApiObject | undefined): Policy {
   const labels = namespace?.metadata?.labels ?? {};
-  const level = labels[`${prefix}${mode}`];
-  if (isLevel(level)) return { level, name: `${level}:${labels[`${prefix}${mode}-version`] ?? "latest"}` };
+  const level = labels[`${PREFIX}${mode}`];
+  if (isLevel(level)) return { level, name: `${level}:${labels[`${PREFIX}${mode}-version`] ?? "latest"}` };
   // Warnings default to the enforced level. So authors of pod templates, where nothing is enforced, are warned too.
   return mode === "warn" ? policyOf("enforce", namespace) : { level: "privileged", name: "privileged:latest" };
 }
@@ -62,7 +62,7 @@ export function admitNamespace(namespace: ApiObject, context: WriteContext, old?
   if (!old || policyOf("enforce", old).name === name) return;
   const called = namespace.metadata?.name ?? "";
   const groups = new Map<string, string[]>();
-  for (const { metadata, spec } of context.present("pods", called).slice(0, maxPodsNamed)) {
+  for (const { metadata, spec } of context.present("pods", called).slice(0, MAX_PODS_NAMED)) {
     const reasons = violationsOf(spec, level).map(({ reason }) => reason);
     if (reasons.length === 0) continue;
     const key = reasons.join(", ");
@@ -82,8 +82,8 @@ function podsNamed([first, ...others]: readonly string[]): string {
 
 export const validatePodSecurityLabels = ({ metadata }: ApiObject): FieldError[] =>
   ["enforce", "audit", "warn"].flatMap((mode) => {
-    const value = metadata?.labels?.[`${prefix}${mode}`];
+    const value = metadata?.labels?.[`${PREFIX}${mode}`];
     return value === undefined || isLevel(value)
       ? []
-      : [invalid(`metadata.labels[${prefix}${mode}]`, value, `must be one of ${levels.join(", ")}`)];
+      : [invalid(`metadata.labels[${PREFIX}${mode}]`, value, `must be one of ${levels.join(", ")}`)];
   });

@@ -59,12 +59,12 @@ function validateDns(path: string, { dnsPolicy, dnsConfig }: ApiObject): FieldEr
   );
 }
 
-const greatestId = 2147483647;
+const MAX_ID = 2147483647;
 
 const userId = (field: string, id: unknown): FieldError[] =>
-  id === undefined || (Number(id) >= 0 && Number(id) <= greatestId)
+  id === undefined || (Number(id) >= 0 && Number(id) <= MAX_ID)
     ? []
-    : [invalid(field, id, `must be between 0 and ${greatestId}, inclusive`)];
+    : [invalid(field, id, `must be between 0 and ${MAX_ID}, inclusive`)];
 
 const profiles = ["Localhost", "RuntimeDefault", "Unconfined"];
 
@@ -74,11 +74,11 @@ export const validateIdentity = (path: string, context: ApiObject): FieldError[]
   ...userId(`${path}.runAsGroup`, context.runAsGroup),
   ...(context.seccompProfile ? oneOf(`${path}.seccompProfile.type`, context.seccompProfile.type ?? "", profiles) : []),
   ...(context.seccompProfile?.type === "Localhost"
-    ? present(`${path}.seccompProfile.localhostProfile`, context.seccompProfile.localhostProfile, localProfile)
+    ? present(`${path}.seccompProfile.localhostProfile`, context.seccompProfile.localhostProfile, LOCAL_PROFILE)
     : []),
 ];
 
-const localProfile = "must be set when seccomp type is Localhost";
+const LOCAL_PROFILE = "must be set when seccomp type is Localhost";
 
 const validateSecurity = (path: string, context: ApiObject): FieldError[] => [
   ...validateIdentity(path, context),
@@ -110,14 +110,14 @@ const topologyKey = (path: string, key: unknown): FieldError[] =>
     ? qualifiedNameProblems(String(key)).map((problem) => invalid(`${path}.topologyKey`, key, problem))
     : [required(`${path}.topologyKey`, "can not be empty")];
 
-const soft = "preferredDuringSchedulingIgnoredDuringExecution";
-const hard = "requiredDuringSchedulingIgnoredDuringExecution";
+const SOFT = "preferredDuringSchedulingIgnoredDuringExecution";
+const HARD = "requiredDuringSchedulingIgnoredDuringExecution";
 
 function validateAffinity(path: string, affinity: ApiObject): FieldError[] {
   const { nodeAffinity = {}, podAffinity = {}, podAntiAffinity = {} } = affinity;
   return [
-    ...(nodeAffinity[hard] ? validateNodeSelector(`${path}.nodeAffinity.${hard}`, nodeAffinity[hard]) : []),
-    ...each(`${path}.nodeAffinity.${soft}`, items(nodeAffinity[soft]), (at, { weight, preference }) => [
+    ...(nodeAffinity[HARD] ? validateNodeSelector(`${path}.nodeAffinity.${HARD}`, nodeAffinity[HARD]) : []),
+    ...each(`${path}.nodeAffinity.${SOFT}`, items(nodeAffinity[SOFT]), (at, { weight, preference }) => [
       ...weighted(at, weight),
       ...validateNodeTerm(`${at}.preference`, preference ?? {}, true),
     ]),
@@ -177,8 +177,8 @@ function nodeValues(path: string, operator: unknown, values: readonly unknown[])
 }
 
 const validatePodTerms = (path: string, affinity: ApiObject): FieldError[] => [
-  ...each(`${path}.${hard}`, items(affinity[hard]), validatePodTerm),
-  ...each(`${path}.${soft}`, items(affinity[soft]), (at, { weight, podAffinityTerm }) => [
+  ...each(`${path}.${HARD}`, items(affinity[HARD]), validatePodTerm),
+  ...each(`${path}.${SOFT}`, items(affinity[SOFT]), (at, { weight, podAffinityTerm }) => [
     ...weighted(at, weight),
     ...validatePodTerm(`${at}.podAffinityTerm`, podAffinityTerm ?? {}),
   ]),

@@ -5,11 +5,11 @@ import { duplicate, type FieldError, invalid, required } from "../validation/fie
 import { repeatsIn } from "../validation/rules.ts";
 
 const MAX_LENGTH = 253;
-const pattern = "^([a-z0-9]([-_a-z0-9]*[a-z0-9])?[\\./])*[a-z0-9]([-_a-z0-9]*[a-z0-9])?$";
-const word = /^[a-z0-9]([-_a-z0-9]*[a-z0-9])?$/;
+const PATTERN = "^([a-z0-9]([-_a-z0-9]*[a-z0-9])?[\\./])*[a-z0-9]([-_a-z0-9]*[a-z0-9])?$";
+const WORD = /^[a-z0-9]([-_a-z0-9]*[a-z0-9])?$/;
 
 const isValid = (name: string): boolean =>
-  name.length <= MAX_LENGTH && name.split(/[./]/).every((part) => word.test(part));
+  name.length <= MAX_LENGTH && name.split(/[./]/).every((part) => WORD.test(part));
 
 /** The settings that belong to a namespace of the kernel. A pod can't have its own if it shares that namespace. */
 const shared = [
@@ -24,7 +24,7 @@ export function validateSysctls(path: string, spec: ApiObject): FieldError[] {
     const field = `${path}.securityContext.sysctls[${index}].name`;
     if (name === "") return [required(field)];
     if (!isValid(name))
-      return [invalid(field, name, `must have at most ${MAX_LENGTH} characters and match regex ${pattern}`)];
+      return [invalid(field, name, `must have at most ${MAX_LENGTH} characters and match regex ${PATTERN}`)];
     const sharing = shared.find(([host, own]) => spec[host] && own.test(name.replaceAll("/", ".")));
     if (sharing) return [invalid(field, name, `may not be specified when '${sharing[0]}' is true`)];
     return repeats.has(index) ? [duplicate(field, name)] : [];

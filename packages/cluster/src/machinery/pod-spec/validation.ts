@@ -105,14 +105,14 @@ const hostPathTypes = [
   "Socket",
 ];
 
-const shortestTokenSeconds = 600;
+const MIN_TOKEN_SECONDS = 600;
 
 function validateToken(volume: string, path: string, { serviceAccountToken: token }: ApiObject): FieldError[] {
   if (!token) return [];
   const field = `${path}.serviceAccountToken.expirationSeconds`;
   return [
     ...(token.path ? [] : [required(`${volume}.projected.path`)]),
-    ...(token.expirationSeconds < shortestTokenSeconds
+    ...(token.expirationSeconds < MIN_TOKEN_SECONDS
       ? [invalid(field, token.expirationSeconds, "may not specify a duration less than 10 minutes")]
       : []),
   ];
@@ -123,13 +123,13 @@ const fileMode = (field: string, mode: unknown): FieldError[] =>
     ? []
     : [invalid(field, mode, "must be a number between 0 and 0777 (octal), both inclusive")];
 
-const matchesAll = 'operator must be Exists when `key` is empty, which means "match all values and all keys"';
+const MATCHES_ALL = 'operator must be Exists when `key` is empty, which means "match all values and all keys"';
 
 const validateToleration = (path: string, toleration: ApiObject): FieldError[] => {
   const { key, operator, value, effect, tolerationSeconds } = toleration;
   return [
     ...(key ? qualifiedName(`${path}.key`, key) : []),
-    ...(!key && operator !== "Exists" ? [invalid(`${path}.operator`, operator ?? "", matchesAll)] : []),
+    ...(!key && operator !== "Exists" ? [invalid(`${path}.operator`, operator ?? "", MATCHES_ALL)] : []),
     ...(tolerationSeconds !== undefined && effect !== "NoExecute"
       ? [invalid(`${path}.effect`, effect ?? "", "effect must be 'NoExecute' when `tolerationSeconds` is set")]
       : []),

@@ -31,7 +31,7 @@ const formerAnnotations: Readonly<Record<string, string>> = {
   "security.alpha.kubernetes.io/sysctls": 'non-functional in v1.11+; use the "sysctls" field instead',
   "security.alpha.kubernetes.io/unsafe-sysctls": 'non-functional in v1.11+; use the "sysctls" field instead',
 };
-const seccompAnnotation = "seccomp.security.alpha.kubernetes.io/pod";
+const SECCOMP_ANNOTATION = "seccomp.security.alpha.kubernetes.io/pod";
 
 const containersOf = (spec: ApiObject, path: string): [ApiObject, string][] =>
   ["initContainers", "containers"].flatMap((field) =>
@@ -65,8 +65,8 @@ const checks: readonly Check[] = [
       ...annotations.flatMap((name) =>
         formerAnnotations[name] ? [`${fieldPath(name)}: ${formerAnnotations[name]}`] : [],
       ),
-      ...(annotations.includes(seccompAnnotation) && !isSeccompSet
-        ? [`${fieldPath(seccompAnnotation)}: non-functional in v1.27+; use the "seccompProfile" field instead`]
+      ...(annotations.includes(SECCOMP_ANNOTATION) && !isSeccompSet
+        ? [`${fieldPath(SECCOMP_ANNOTATION)}: non-functional in v1.27+; use the "seccompProfile" field instead`]
         : []),
     ];
   },
@@ -90,7 +90,7 @@ const checks: readonly Check[] = [
         ]
       : [],
   ({ spec }, path) => unserved(withoutEffect, spec, `${path}spec`),
-  ({ spec }, path) => unserved(unmountable, spec, `${path}spec`, neverMounted),
+  ({ spec }, path) => unserved(unmountable, spec, `${path}spec`, NEVER_MOUNTED),
 ];
 
 /**
@@ -116,7 +116,7 @@ const unmountable = [
   "volumes[].projected.sources[].clusterTrustBundle",
   "volumes[].projected.sources[].podCertificate",
 ];
-const neverMounted = "this cluster can't mount such a volume, so the pod will not start";
+const NEVER_MOUNTED = "this cluster can't mount such a volume, so the pod will not start";
 
 /** Terms about other pods that select none, because they have no selector. An empty selector selects all. */
 function selectorlessTerms(spec: ApiObject, path: string): string[] {

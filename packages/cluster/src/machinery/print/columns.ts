@@ -65,8 +65,8 @@ export function printer<T extends object>(...columns: PrinterColumn<T>[]): Print
   };
 }
 
-export const none = "<none>";
-export const unset = "<unset>";
+export const NONE = "<none>";
+export const UNSET = "<unset>";
 
 export const sizeOf = (values: object | undefined): number => Object.keys(values ?? {}).length;
 
@@ -86,7 +86,7 @@ export const formatIngress = (status: Pick<LoadBalancerStatus, "ingress"> | unde
 /** Formats labels as `a=b,c=d`, sorted by key. */
 export function formatLabels(labels: Readonly<Record<string, string>> | undefined): string {
   const keys = Object.keys(labels ?? {}).sort();
-  return keys.length === 0 ? none : keys.map((key) => `${key}=${labels?.[key]}`).join(",");
+  return keys.length === 0 ? NONE : keys.map((key) => `${key}=${labels?.[key]}`).join(",");
 }
 
 export function formatSelector(selector: LabelSelector | undefined): string {
@@ -99,7 +99,7 @@ export function formatSelector(selector: LabelSelector | undefined): string {
     formatExpression(expression.key, expression.operator, [...(expression.values ?? [])].sort()),
   ]);
   const terms = [...labels, ...expressions].sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0)).map(([, text]) => text);
-  return terms.length === 0 ? none : terms.join(",");
+  return terms.length === 0 ? NONE : terms.join(",");
 }
 
 function formatExpression(key: string, operator: string, values: readonly string[]): string {

@@ -1,9 +1,9 @@
 /** Formats ages as Kubernetes does. Short ones are more precise: `95s`, `7m12s`, `5h3m`, `3d2h`, `45d`. */
 
-const minute = 60;
-const hour = 60 * minute;
-const day = 24 * hour;
-const year = 365 * day;
+const MINUTE = 60;
+const HOUR = 60 * MINUTE;
+const DAY = 24 * HOUR;
+const YEAR = 365 * DAY;
 
 interface Step {
   /** The step applies to durations below this many seconds. */
@@ -14,15 +14,15 @@ interface Step {
 }
 
 const steps: readonly Step[] = [
-  { below: 2 * minute, unit: ["s", 1] },
-  { below: 10 * minute, unit: ["m", minute], rest: ["s", 1] },
-  { below: 3 * hour, unit: ["m", minute] },
-  { below: 8 * hour, unit: ["h", hour], rest: ["m", minute] },
-  { below: 2 * day, unit: ["h", hour] },
-  { below: 8 * day, unit: ["d", day], rest: ["h", hour] },
-  { below: 2 * year, unit: ["d", day] },
-  { below: 8 * year, unit: ["y", year], rest: ["d", day] },
-  { below: Number.POSITIVE_INFINITY, unit: ["y", year] },
+  { below: 2 * MINUTE, unit: ["s", 1] },
+  { below: 10 * MINUTE, unit: ["m", MINUTE], rest: ["s", 1] },
+  { below: 3 * HOUR, unit: ["m", MINUTE] },
+  { below: 8 * HOUR, unit: ["h", HOUR], rest: ["m", MINUTE] },
+  { below: 2 * DAY, unit: ["h", HOUR] },
+  { below: 8 * DAY, unit: ["d", DAY], rest: ["h", HOUR] },
+  { below: 2 * YEAR, unit: ["d", DAY] },
+  { below: 8 * YEAR, unit: ["y", YEAR], rest: ["d", DAY] },
+  { below: Number.POSITIVE_INFINITY, unit: ["y", YEAR] },
 ];
 
 /** A negative duration means that clocks disagree. Up to a second is ignored; more is shown as `<invalid>`. */

@@ -15,7 +15,7 @@ import { checkNotFuture, parseVersion } from "./version.ts";
 
 type Listener = (message: WatchMessage) => void;
 
-const bookmarkIntervalMs = 60_000;
+const BOOKMARK_INTERVAL_MS = 60_000;
 
 interface Sources {
   readonly storage: Storage;
@@ -114,7 +114,7 @@ function view(change: ObjectChange, filter: Filter): Pick<ObjectChange, "type" |
 function repeat(clock: Clock, bookmark: () => void): () => void {
   let cancel = () => {};
   const schedule = () => {
-    cancel = clock.after(bookmarkIntervalMs, () => {
+    cancel = clock.after(BOOKMARK_INTERVAL_MS, () => {
       schedule();
       bookmark();
     });

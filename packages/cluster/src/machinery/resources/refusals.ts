@@ -21,10 +21,10 @@ export const notFound = (row: Named, name: string) =>
 export const alreadyExists = (row: Named, name: string) =>
   new StatusError("AlreadyExists", `${quoted(row, name)} already exists`, about(row, name));
 
-export const conflict = (row: Named, name: string, why = modified) =>
+export const conflict = (row: Named, name: string, why = MODIFIED) =>
   new StatusError("Conflict", `Operation cannot be fulfilled on ${quoted(row, name)}: ${why}`, about(row, name));
 
-const modified = "the object has been modified; please apply your changes to the latest version and try again";
+const MODIFIED = "the object has been modified; please apply your changes to the latest version and try again";
 
 export const forbiddenObject = (row: Named, name: string, why: string, details: StatusDetails = {}) =>
   new StatusError("Forbidden", `${quoted(row, name)} is forbidden: ${why}`, { ...about(row, name), ...details });

@@ -9,7 +9,7 @@ import type { JournalRecord } from "./journal.ts";
 
 export type DecodedRecord = Omit<JournalRecord, "json" | "growthBytes">;
 
-const newline = 0x0a;
+const NEWLINE = 0x0a;
 
 export function encodeRecord({ operation, resource, object, json }: Omit<JournalRecord, "growthBytes">): Buffer {
   const head = Buffer.from(`${operation}\n${resource}\n`);
@@ -24,8 +24,8 @@ function identityOf({ metadata }: Stored<ApiObject>): Buffer {
 /** The object of a decoded deletion only has its identity. Throws ClusterError `unreadable-state`. */
 export function decodeRecord(bytes: Uint8Array): DecodedRecord {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const first = buffer.indexOf(newline);
-  const second = buffer.indexOf(newline, first + 1);
+  const first = buffer.indexOf(NEWLINE);
+  const second = buffer.indexOf(NEWLINE, first + 1);
   const operation = buffer.toString("utf8", 0, first);
   if (first < 0 || second < 0 || (operation !== "put" && operation !== "drop"))
     throw unreadable("a record is of no known kind");

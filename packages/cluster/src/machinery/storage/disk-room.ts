@@ -11,14 +11,14 @@ import { type DiskSpace, diskSpace } from "@coracle/base/disk";
 import { StatusError } from "../errors.ts";
 
 /** How much is kept free. On small disks, an eighth of the disk if that is less. */
-const marginBytes = 32 << 20;
+const MARGIN_BYTES = 32 << 20;
 /**
  * How much an object may grow while the disk is short of room. A pod that ends, for example, gains conditions and
  * times.
  */
-const slackBytes = 4096;
+const SLACK_BYTES = 4096;
 /** How much such small growth must leave free, for what the log takes until the disk is checked again. */
-const smallMarginBytes = 64 << 10;
+const SMALL_MARGIN_BYTES = 64 << 10;
 
 export class DiskRoom {
   readonly #dir: string;
@@ -82,7 +82,7 @@ export class DiskRoom {
     if (growthBytes <= 0) return true;
     if (this.isFull) return false;
     if (this.#leftBytes - 2 * growthBytes >= this.#marginBytes) return true;
-    return growthBytes <= slackBytes && this.freeBytes + this.surplusBytes - growthBytes >= smallMarginBytes;
+    return growthBytes <= SLACK_BYTES && this.freeBytes + this.surplusBytes - growthBytes >= SMALL_MARGIN_BYTES;
   }
 
   /** An InsufficientStorage error. */
@@ -96,7 +96,7 @@ export class DiskRoom {
   }
 
   get #marginBytes(): number {
-    return Math.min(marginBytes, this.shareBytes);
+    return Math.min(MARGIN_BYTES, this.shareBytes);
   }
 
   /** What stays free after the next snapshot has its room. */

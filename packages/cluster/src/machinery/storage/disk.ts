@@ -26,23 +26,23 @@ export interface DiskOptions {
   readonly pollMs: number;
 }
 
-const segmentBytes = 8 << 20;
-const readBytes = 1 << 20;
+const SEGMENT_BYTES = 8 << 20;
+const READ_BYTES = 1 << 20;
 /** Room reserved for the log on a full disk. It is enough for thousands of deletions. */
-const logReserveBytes = 1 << 20;
+const LOG_RESERVE_BYTES = 1 << 20;
 /** While the disk is short of room, a log of this size is already worth a snapshot. */
-const shortLogBytes = 256 << 10;
+const SHORT_LOG_BYTES = 256 << 10;
 /** How much more is reserved than a snapshot takes now, since the state grows. */
-const spareBytes = 2 * shortLogBytes;
+const SPARE_BYTES = 2 * SHORT_LOG_BYTES;
 /** If the disk is still full after this many checks, waiting changes are refused. */
 const MAX_POLLS = 6;
 /** The size of the first and the last line of a snapshot. */
-const headBytes = 200;
+const HEAD_BYTES = 200;
 /**
  * A snapshot is written once the log has grown to this many times the size of the last one. So snapshots take only a
  * fraction of all writes.
  */
-const logToSnapshot = 2;
+const LOG_TO_SNAPSHOT = 2;
 
 export class DiskJournal implements Journal {
   readonly #wal: Wal;
@@ -83,14 +83,14 @@ export class DiskJournal implements Journal {
     const dir = join(options.dir, "log");
     // Retry several times before `MAX_POLLS` is over; otherwise changes could be refused although there is room.
     const retryMs = options.pollMs / 2;
-    const wal = await openWal({ dir, segmentBytes, reserveBytes: logReserveBytes, onFull, retryMs });
+    const wal = await openWal({ dir, segmentBytes: SEGMENT_BYTES, reserveBytes: LOG_RESERVE_BYTES, onFull, retryMs });
     return new DiskJournal(wal, room, options);
   }
 
   check(growthBytes: number): void {
     if (this.#room.hasRoomFor(growthBytes)) return;
     // A snapshot frees the room of the log, so a later attempt may succeed.
-    if (this.#wal.sizeBytes > shortLogBytes) this.#startSnapshot();
+    if (this.#wal.sizeBytes > SHORT_LOG_BYTES) this.#startSnapshot();
     throw this.#room.refusal();
   }
 
@@ -103,8 +103,8 @@ export class DiskJournal implements Journal {
     if (this.#snapshot || !storage) return;
     await this.#room.check().catch(() => {});
     if (this.#snapshot) return;
-    if (this.#room.isShort && this.#wal.sizeBytes > shortLogBytes) this.#startSnapshot();
-    else if (this.#room.isFull || Math.abs(this.#room.surplusBytes - spareBytes) > spareBytes / 2) this.#reserve();
+    if (this.#room.isShort && this.#wal.sizeBytes > SHORT_LOG_BYTES) this.#startSnapshot();
+    else if (this.#room.isFull || Math.abs(this.#room.surplusBytes - SPARE_BYTES) > SPARE_BYTES / 2) this.#reserve();
   }
 
   /**
@@ -134,8 +134,8 @@ export class DiskJournal implements Journal {
     await room.check();
     room.reservedBytes = reserved;
     // While the log waits for room, reserve only what is needed.
-    const wanted = room.stateBytes + (room.isFull ? 0 : spareBytes);
-    const possible = reserved + Math.max(0, room.freeBytes - shortLogBytes);
+    const wanted = room.stateBytes + (room.isFull ? 0 : SPARE_BYTES);
+    const possible = reserved + Math.max(0, room.freeBytes - SHORT_LOG_BYTES);
     const size = Math.min(wanted, possible);
     await room.spend(Math.max(0, size - reserved), () => reserveRoomFor(this.#path, size)).catch(() => {});
     room.reservedBytes = await sizeOfFile(`${this.#path}.new`);
@@ -148,7 +148,7 @@ export class DiskJournal implements Journal {
       object: (resource, object) => storage.load(resource, object),
     });
     for (let index = this.#wal.firstIndex; index <= this.#wal.lastIndex; ) {
-      const records = await this.#wal.read(index, readBytes);
+      const records = await this.#wal.read(index, READ_BYTES);
       for (const bytes of records) this.#replay(storage, bytes);
       index += records.length;
     }
@@ -187,8 +187,8 @@ export class DiskJournal implements Journal {
 
   /** How many bytes must be logged before a snapshot is worthwhile. */
   get #worthSnapshot(): number {
-    if (this.#room.isShort) return shortLogBytes;
-    return Math.max(Math.min(this.#minBytes, this.#room.shareBytes), logToSnapshot * this.#snapshotSize);
+    if (this.#room.isShort) return SHORT_LOG_BYTES;
+    return Math.max(Math.min(this.#minBytes, this.#room.shareBytes), LOG_TO_SNAPSHOT * this.#snapshotSize);
   }
 
   #startSnapshot(): void {
@@ -253,7 +253,7 @@ const sizeOfFile = (path: string): Promise<number> =>
 
 /** The approximate size of a snapshot. */
 const sizeOf = (storage: Storage): number =>
-  [...capture(storage)].reduce((sum, { resource, json }) => sum + entryBytes(resource, json), headBytes);
+  [...capture(storage)].reduce((sum, { resource, json }) => sum + entryBytes(resource, json), HEAD_BYTES);
 
 function capture(storage: Storage): Iterable<SnapshotEntry> {
   const lists = storage.resources().map((resource) => ({ resource, items: storage.collection(resource).list() }));

@@ -17,9 +17,9 @@ export interface SnapshotEntry {
 /** The size of an object's line in bytes. */
 export const entryBytes = (resource: string, json: Buffer): number => resource.length + json.length + 2;
 
-const format = 1;
-const chunkBytes = 1 << 20;
-const endMark = "end ";
+const FORMAT = 1;
+const CHUNK_BYTES = 1 << 20;
+const END_MARK = "end ";
 
 /** Resolves with the file's size when the snapshot is durable. */
 export const writeSnapshot = (path: string, version: number, entries: Iterable<SnapshotEntry>): Promise<number> =>
@@ -31,16 +31,16 @@ function* sealed(chunks: Iterable<Buffer>): Generator<Buffer> {
     digest.update(chunk);
     yield chunk;
   }
-  yield Buffer.from(`${endMark}${digest.digest("hex")}\n`);
+  yield Buffer.from(`${END_MARK}${digest.digest("hex")}\n`);
 }
 
 function* chunksOf(version: number, entries: Iterable<SnapshotEntry>): Generator<Buffer> {
-  let parts: Buffer[] = [Buffer.from(`${JSON.stringify({ format, resourceVersion: version })}\n`)];
+  let parts: Buffer[] = [Buffer.from(`${JSON.stringify({ format: FORMAT, resourceVersion: version })}\n`)];
   let size = 0;
   for (const { resource, json } of entries) {
     parts.push(Buffer.from(`${resource}\t`), json, lineEnd);
     size += json.length;
-    if (size < chunkBytes) continue;
+    if (size < CHUNK_BYTES) continue;
     yield Buffer.concat(parts);
     parts = [];
     size = 0;
@@ -48,8 +48,8 @@ function* chunksOf(version: number, entries: Iterable<SnapshotEntry>): Generator
   yield Buffer.concat(parts);
 }
 
-const newline = 0x0a;
-const lineEnd = Buffer.from([newline]);
+const NEWLINE = 0x0a;
+const lineEnd = Buffer.from([NEWLINE]);
 
 export interface SnapshotReader {
   begin(version: number): void;
@@ -66,8 +66,8 @@ export async function readSnapshot(path: string, reader: SnapshotReader): Promis
   let lineNumber = 0;
   for await (const line of linesOf(path)) {
     if (isWhole) throw unreadable(`${path} goes on after its end`);
-    if (line.startsWith(endMark)) {
-      isWhole = line.slice(endMark.length) === digest.digest("hex");
+    if (line.startsWith(END_MARK)) {
+      isWhole = line.slice(END_MARK.length) === digest.digest("hex");
       if (!isWhole) throw unreadable(`${path} does not match its digest`);
       continue;
     }
@@ -83,7 +83,7 @@ async function* linesOf(path: string): AsyncGenerator<string> {
   let rest: Buffer[] = [];
   for await (const chunk of chunksOfFile(path)) {
     let start = 0;
-    for (let end = chunk.indexOf(newline); end >= 0; end = chunk.indexOf(newline, start)) {
+    for (let end = chunk.indexOf(NEWLINE); end >= 0; end = chunk.indexOf(NEWLINE, start)) {
       yield Buffer.concat([...rest, chunk.subarray(start, end)]).toString();
       rest = [];
       start = end + 1;
@@ -97,7 +97,7 @@ async function* linesOf(path: string): AsyncGenerator<string> {
 /** Yields nothing if the file does not exist. */
 async function* chunksOfFile(path: string): AsyncGenerator<Buffer> {
   try {
-    yield* createReadStream(path, { highWaterMark: chunkBytes });
+    yield* createReadStream(path, { highWaterMark: CHUNK_BYTES });
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
   }
@@ -110,7 +110,7 @@ function parseHead(line: string, path: string): number {
   } catch (cause) {
     throw unreadable(`${path} has no head`, cause);
   }
-  if (head.format !== format) throw unreadable(`${path} has format ${head.format}, this program reads ${format}`);
+  if (head.format !== FORMAT) throw unreadable(`${path} has format ${head.format}, this program reads ${FORMAT}`);
   if (!Number.isSafeInteger(head.resourceVersion)) throw unreadable(`${path} names no version`);
   return head.resourceVersion as number;
 }

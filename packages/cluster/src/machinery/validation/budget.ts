@@ -13,16 +13,16 @@ export interface ValidationBudget {
  * Enough to match a pattern of 100 instructions against 2 MB of text. This usually takes milliseconds, at worst about
  * two seconds.
  */
-const maxSteps = 200_000_000;
+const MAX_STEPS = 200_000_000;
 
-export const newBudget = (rules: CostBudget): ValidationBudget => ({ rules, steps: maxSteps });
+export const newBudget = (rules: CostBudget): ValidationBudget => ({ rules, steps: MAX_STEPS });
 
 /** The cost of checking one value, whatever its schema says. */
-const valueSteps = 50;
+const VALUE_STEPS = 50;
 
 /** Charges for checking a value whose schema has an `enum` of that length. Returns false if the budget is used up. */
 export function canPay(budget: ValidationBudget, enumLength: number): boolean {
-  budget.steps -= valueSteps + enumLength * 2;
+  budget.steps -= VALUE_STEPS + enumLength * 2;
   return budget.steps >= 0;
 }
 

@@ -16,10 +16,10 @@ export function rangeOf(text: unknown): Range | undefined {
   return { address, prefix, family: version === 4 ? "ipv4" : "ipv6" };
 }
 
-export const notRange = "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)";
+export const NOT_RANGE = "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)";
 
 export const validateCidr = (field: string, text: unknown): FieldError[] =>
-  rangeOf(text) ? [] : [invalid(field, text, notRange)];
+  rangeOf(text) ? [] : [invalid(field, text, NOT_RANGE)];
 
 export function isWithin(part: Range, whole: Range): boolean {
   if (part.family !== whole.family || part.prefix <= whole.prefix) return false;

@@ -4,12 +4,12 @@ import type { ApiObject } from "../types.ts";
 import { type FieldError, forbidden, invalid, required } from "./field-error.ts";
 import { isSet } from "./rules.ts";
 
-const keyPattern = /^[-._a-zA-Z0-9]+$/;
-const keyProblem =
+const KEY_PATTERN = /^[-._a-zA-Z0-9]+$/;
+const KEY_PROBLEM =
   "a valid config key must consist of alphanumeric characters, '-', '_' or '.' (e.g. 'key.name',  or 'KEY_NAME',  or 'key-name', regex used for validation is '[-._a-zA-Z0-9]+')";
 const MAX_KEY_LENGTH = 253;
 
-export const maxDataBytes = 1 << 20;
+export const MAX_DATA_BYTES = 1 << 20;
 
 /** A key of a ConfigMap or Secret that something else refers to. */
 export const configKey = (field: string, key: unknown): FieldError[] =>
@@ -17,7 +17,7 @@ export const configKey = (field: string, key: unknown): FieldError[] =>
 
 function keyProblems(key: string): string[] {
   if (key.length > MAX_KEY_LENGTH) return [`must be no more than ${MAX_KEY_LENGTH} bytes`];
-  if (!keyPattern.test(key)) return [keyProblem];
+  if (!KEY_PATTERN.test(key)) return [KEY_PROBLEM];
   if (key === ".") return ["must not be '.'"];
   return key.startsWith("..") ? [key === ".." ? "must not be '..'" : "must not start with '..'"] : [];
 }

@@ -1,6 +1,6 @@
 /** `x-kubernetes-validations`: the CEL rules in the schema of a custom resource. */
 import type { CostBudget } from "../cel/budget.ts";
-import { celAtHand, rulesField } from "../cel/load.ts";
+import { celAtHand, RULES_FIELD } from "../cel/load.ts";
 import { items } from "../fill.ts";
 import type { JsonObject } from "../json.ts";
 import type { ApiObject } from "../types.ts";
@@ -14,7 +14,7 @@ interface FieldContext {
 
 /** Checks a value against the rules at one place of a schema, and returns an error for each broken rule. */
 export function brokenRules({ path, old, budget }: FieldContext, value: unknown, schema: JsonObject): FieldError[] {
-  const rules = items(schema[rulesField]).filter(
+  const rules = items(schema[RULES_FIELD]).filter(
     // Rules that compare with the old value don't apply to new values.
     ({ rule, optionalOldSelf }) => old !== undefined || optionalOldSelf === true || !/\boldSelf\b/.test(rule),
   );
@@ -61,8 +61,8 @@ function refusal(path: string, { reason }: ApiObject, problem: string, { type = 
 
 /** Errors for the rules at one place of a schema that are not valid expressions. */
 export const unreadableRules = (path: string, schema: JsonObject): FieldError[] =>
-  items(schema[rulesField]).flatMap(({ rule }, index) =>
-    unreadable(`${path}.${rulesField}[${index}].rule`, String(rule ?? "")),
+  items(schema[RULES_FIELD]).flatMap(({ rule }, index) =>
+    unreadable(`${path}.${RULES_FIELD}[${index}].rule`, String(rule ?? "")),
   );
 
 /**

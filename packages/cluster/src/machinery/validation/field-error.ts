@@ -60,7 +60,7 @@ export const notSupported = (field: string, value: unknown, supported: readonly 
 const message = ({ field, body }: FieldError) => `${field}: ${body}`;
 
 /** Nobody reads more errors than this, but a list of a million items could have as many. */
-const maxErrors = 100;
+const MAX_ERRORS = 100;
 
 /** A single error stands alone, and several are put in brackets. Repeated errors are listed once. */
 const aggregate = (errors: readonly FieldError[], left: number) => {
@@ -70,7 +70,7 @@ const aggregate = (errors: readonly FieldError[], left: number) => {
 
 /** `kind` includes the group, such as `StatefulSet.apps`. */
 export function invalidObject(kind: string, name: string, all: readonly FieldError[]): StatusError {
-  const errors = all.slice(0, maxErrors);
+  const errors = all.slice(0, MAX_ERRORS);
   const [shortKind = "", ...group] = kind.split(".");
   const causes: StatusCause[] = errors.map(({ reason, field, body }) => ({ reason, message: body, field }));
   const details = { name, kind: shortKind, ...(group.length > 0 && { group: group.join(".") }), causes };

@@ -38,10 +38,10 @@ export const validateRule = (path: string, rule: ApiObject): FieldError[] => [
 ];
 
 /** The maximum in Kubernetes. */
-const maxConditions = 64;
+const MAX_CONDITIONS = 64;
 
 export const validateConditions = (field: string, conditions: unknown): FieldError[] => [
-  ...(items(conditions).length > maxConditions ? [tooMany(field, items(conditions).length, maxConditions)] : []),
+  ...(items(conditions).length > MAX_CONDITIONS ? [tooMany(field, items(conditions).length, MAX_CONDITIONS)] : []),
   ...each(field, items(conditions), (path, { name, expression }) => [
     ...present(`${path}.name`, name),
     ...(isSet(expression) ? unreadable(`${path}.expression`, expression) : [required(`${path}.expression`)]),

@@ -24,7 +24,7 @@ const nameRules: Readonly<Record<NameRule, (value: string) => string[]>> = {
   pathSegment: pathSegmentProblems,
 };
 
-const maxAnnotationsBytes = 256 * 1024;
+const MAX_ANNOTATIONS_BYTES = 256 * 1024;
 
 export function validateMetadata(kind: Naming, object: ApiObject, old?: ApiObject): FieldError[] {
   const { name, labels, annotations, finalizers } = object.metadata ?? {};
@@ -59,7 +59,7 @@ function validateAnnotations(annotations: Readonly<Record<string, string>> = {})
     qualifiedNameProblems(key.toLowerCase()).map((problem) => invalid(field, key, problem)),
   );
   const size = entries.reduce((sum, [key, value]) => sum + key.length + Buffer.byteLength(String(value)), 0);
-  return size > maxAnnotationsBytes ? [...errors, tooLong(field, maxAnnotationsBytes)] : errors;
+  return size > MAX_ANNOTATIONS_BYTES ? [...errors, tooLong(field, MAX_ANNOTATIONS_BYTES)] : errors;
 }
 
 function validateOwners(object: ApiObject): FieldError[] {

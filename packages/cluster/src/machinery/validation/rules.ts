@@ -57,13 +57,13 @@ function serviceName(field: string, name: string): FieldError[] {
   return problems.map((problem) => invalid(field, name, problem));
 }
 
-const percentProblem =
+const PERCENT_PROBLEM =
   "a valid percent string must be a numeric string followed by an ending '%' (e.g. '1%',  or '93%', regex used for validation is '[0-9]+%')";
 
 /** A count or a percentage. With `isPart`, the percentage must not exceed 100%. */
 export function validateAmount(field: string, value: unknown, isPart = false): FieldError[] {
   if (typeof value !== "string") return notNegative(field, value);
-  if (!/^\d+%$/.test(value)) return [invalid(field, value, percentProblem)];
+  if (!/^\d+%$/.test(value)) return [invalid(field, value, PERCENT_PROBLEM)];
   return isPart && Number.parseInt(value, 10) > 100 ? [invalid(field, value, "must not be greater than 100%")] : [];
 }
 

@@ -5,10 +5,10 @@
 import { items } from "../fill.ts";
 import { isObject } from "../json.ts";
 
-const withoutEffect = "this cluster stores the field, but it has no effect";
+const WITHOUT_EFFECT = "this cluster stores the field, but it has no effect";
 
 /** Warns of each of the fields that is set. A path may have steps such as `containers[]`, for all items of a list. */
-export const unserved = (paths: readonly string[], spec: unknown, prefix: string, why = withoutEffect): string[] =>
+export const unserved = (paths: readonly string[], spec: unknown, prefix: string, why = WITHOUT_EFFECT): string[] =>
   paths.flatMap((path) => pathsOf(spec, path.split("."), prefix)).map((fieldPath) => `${fieldPath}: ${why}`);
 
 /** Where the field is set. A step such as `containers[]` stands for all items of a list. */

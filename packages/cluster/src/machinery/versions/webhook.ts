@@ -11,11 +11,11 @@ import { destinationOf } from "../webhooks/destination.ts";
 type Item = Stored<ApiObject>;
 
 /** As in Kubernetes. */
-const timeoutSeconds = 30;
+const TIMEOUT_SECONDS = 30;
 const reviewVersions = ["v1", "v1beta1"];
 
 /** How much is converted at once, since answers are limited to three times as much. A larger object goes alone. */
-const maxPartBytes = 1 << 20;
+const MAX_PART_BYTES = 1 << 20;
 
 export async function convertByWebhook(
   storage: Storage,
@@ -33,7 +33,7 @@ function partsOf(storage: Storage, objects: readonly Item[]): readonly (readonly
   for (const object of objects) {
     const bytes = storage.json(object).length;
     sizeBytes += bytes;
-    if (sizeBytes > maxPartBytes) {
+    if (sizeBytes > MAX_PART_BYTES) {
       parts.push([]);
       sizeBytes = bytes;
     }
@@ -52,7 +52,7 @@ async function convertPart(storage: Storage, row: ResourceRow, objects: readonly
     request: { uid, desiredAPIVersion: apiVersionOf(row), objects },
   };
   try {
-    const { response = {} } = await askWebhook(destinationOf(storage, clientConfig ?? {}, timeoutSeconds), review);
+    const { response = {} } = await askWebhook(destinationOf(storage, clientConfig ?? {}, TIMEOUT_SECONDS), review);
     const { result = {}, convertedObjects } = response as ApiObject;
     if (response.uid !== uid) throw refuse(row, "the answer has the uid of another request");
     if (result.status !== "Success") throw refuse(row, result.message ?? "the webhook gives no reason");

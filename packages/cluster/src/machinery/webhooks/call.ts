@@ -15,7 +15,7 @@ export interface Destination {
   readonly timeoutMs: number;
 }
 
-const maxAnswerBytes = 3 << 20;
+const MAX_ANSWER_BYTES = 3 << 20;
 
 /** Resolves with the review in the response. Rejects with an Error that says why there is none. */
 export function askWebhook({ url, address, ca, timeoutMs }: Destination, review: ApiObject): Promise<ApiObject> {
@@ -47,7 +47,7 @@ export function askWebhook({ url, address, ca, timeoutMs }: Destination, review:
         let sizeBytes = 0;
         response.on("data", (chunk: Buffer) => {
           sizeBytes += chunk.length;
-          if (sizeBytes > maxAnswerBytes) return refuse(`the answer has more than ${maxAnswerBytes} bytes`);
+          if (sizeBytes > MAX_ANSWER_BYTES) return refuse(`the answer has more than ${MAX_ANSWER_BYTES} bytes`);
           chunks.push(chunk);
         });
         response.on("error", (error) => refuse(error.message));

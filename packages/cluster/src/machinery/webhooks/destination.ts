@@ -4,11 +4,11 @@ import type { Storage } from "../storage/storage.ts";
 import type { ApiObject } from "../types.ts";
 import type { Destination } from "./call.ts";
 
-const msPerSecond = 1000;
+const MS_PER_SECOND = 1000;
 
 /** Reads a `clientConfig`. Throws InternalError if it names a Service that does not exist. */
 export function destinationOf(storage: Storage, clientConfig: ApiObject, timeoutSeconds: number): Destination {
-  const timeoutMs = timeoutSeconds * msPerSecond;
+  const timeoutMs = timeoutSeconds * MS_PER_SECOND;
   const ca = clientConfig.caBundle ? Buffer.from(clientConfig.caBundle, "base64").toString("utf8") : undefined;
   if (clientConfig.url !== undefined) return { url: withTimeout(clientConfig.url, timeoutSeconds), ca, timeoutMs };
   const { name, namespace, path = "/", port = 443 } = clientConfig.service ?? {};

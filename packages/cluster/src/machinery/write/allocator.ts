@@ -6,7 +6,7 @@ import type { Allocations } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 
 /** Host numbers below this are kept for services that ask for a fixed address, such as the API server's. */
-const reservedAddresses = 16;
+const RESERVED_ADDRESSES = 16;
 
 interface Pool {
   readonly holders: Map<string, string>;
@@ -92,7 +92,7 @@ export class Allocator {
   #freeAddress(ranges: readonly AddressRange[], isReserved: (address: string) => boolean): string | undefined {
     for (const range of ranges) {
       const isUnusable = (address: string) => !range.contains(address) || isReserved(address);
-      const first = range === this.#plan.services ? reservedAddresses : 0;
+      const first = range === this.#plan.services ? RESERVED_ADDRESSES : 0;
       const free = findFree({ holders: this.#addresses, size: range.size, at: range.at }, first, isUnusable);
       if (free !== undefined) return free;
     }

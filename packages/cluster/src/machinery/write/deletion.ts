@@ -16,8 +16,8 @@ export type Deletion =
   /** The object is already marked. */
   | { readonly kind: "none" };
 
-const foregroundFinalizer = "foregroundDeletion";
-const orphanFinalizer = "orphan";
+const FOREGROUND_FINALIZER = "foregroundDeletion";
+const ORPHAN_FINALIZER = "orphan";
 
 export function checkPreconditions(
   row: Pick<ResourceRow, "group" | "plural">,
@@ -86,16 +86,16 @@ function setFinalizers(draft: ApiObject, finalizers: readonly string[]): void {
 function deletionFinalizers(row: ResourceRow, object: ApiObject, options: DeleteOptions): string[] {
   const others = (object.metadata?.finalizers ?? []).filter((name) => !policyFinalizers.includes(name));
   const policy = options.propagationPolicy ?? inheritedPolicy(object) ?? row.strategy.propagation;
-  if (policy === "Foreground") return [...others, foregroundFinalizer];
-  if (policy === "Orphan") return [...others, orphanFinalizer];
+  if (policy === "Foreground") return [...others, FOREGROUND_FINALIZER];
+  if (policy === "Orphan") return [...others, ORPHAN_FINALIZER];
   return others;
 }
 
-const policyFinalizers = [foregroundFinalizer, orphanFinalizer];
+const policyFinalizers = [FOREGROUND_FINALIZER, ORPHAN_FINALIZER];
 
 /** If the request names no policy, the object's finalizers determine it. */
 function inheritedPolicy(object: ApiObject): DeleteOptions["propagationPolicy"] {
   const finalizers = object.metadata?.finalizers ?? [];
-  if (finalizers.includes(orphanFinalizer)) return "Orphan";
-  return finalizers.includes(foregroundFinalizer) ? "Foreground" : undefined;
+  if (finalizers.includes(ORPHAN_FINALIZER)) return "Orphan";
+  return finalizers.includes(FOREGROUND_FINALIZER) ? "Foreground" : undefined;
 }

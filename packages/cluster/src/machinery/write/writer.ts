@@ -57,7 +57,7 @@ interface Transaction {
   abort(): void;
 }
 
-const maxNameTries = 8;
+const MAX_NAME_TRIES = 8;
 
 export class Writer {
   readonly #storage: Storage;
@@ -193,7 +193,7 @@ export class Writer {
   #checkFree(row: ResourceRow, { metadata }: Draft): void {
     const isTaken = () => this.#storage.latest(row.key, metadata.namespace ?? "", metadata.name!) !== undefined;
     for (let tries = 1; isTaken(); tries++) {
-      if (!metadata.generateName || tries > maxNameTries) throw alreadyExists(row, metadata.name!);
+      if (!metadata.generateName || tries > MAX_NAME_TRIES) throw alreadyExists(row, metadata.name!);
       metadata.name = generateName(metadata.generateName);
     }
   }

@@ -7,7 +7,7 @@ import type { Clock } from "../../machinery/types.ts";
 import { canonical, type Resolution } from "./resolve.ts";
 
 /** The default of CoreDNS. */
-const maxEntries = 10_000;
+const MAX_ENTRIES = 10_000;
 
 interface Entry {
   readonly resolution: Resolution;
@@ -48,7 +48,7 @@ export class AnswerCache {
     this.#entries.delete(key);
     this.#entries.set(key, entry);
     const [oldest] = this.#entries.keys();
-    if (this.#entries.size > maxEntries && oldest !== undefined) this.#entries.delete(oldest);
+    if (this.#entries.size > MAX_ENTRIES && oldest !== undefined) this.#entries.delete(oldest);
   }
 }
 

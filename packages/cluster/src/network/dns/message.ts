@@ -3,11 +3,11 @@ import { type Answer, decode, encode, type OptAnswer, type Packet, type Question
 import type { Resolution } from "./resolve.ts";
 
 const flag = { authoritative: 0x400, truncated: 0x200, recursionDesired: 0x100, recursionAvailable: 0x80 } as const;
-const headerBytes = 12;
-const minUdpBytes = 512;
+const HEADER_BYTES = 12;
+const MIN_UDP_BYTES = 512;
 /** The largest datagram that is ever sent, even if a client accepts more. This is the common limit of EDNS. */
-const maxUdpBytes = 4096;
-export const maxTcpBytes = 65_535;
+const MAX_UDP_BYTES = 4096;
+export const MAX_TCP_BYTES = 65_535;
 
 export interface Query {
   readonly id: number;
@@ -25,7 +25,7 @@ export interface Query {
  * itself a response.
  */
 export function readQuery(bytes: Buffer): Query | undefined {
-  if (bytes.length < headerBytes || (bytes.readUInt8(2) & 0x80) !== 0) return undefined;
+  if (bytes.length < HEADER_BYTES || (bytes.readUInt8(2) & 0x80) !== 0) return undefined;
   const packet = isShapedAsQuery(bytes) ? tryDecode(bytes) : undefined;
   const opt = packet?.additionals?.find((record): record is OptAnswer => record.type === "OPT");
   return {
@@ -34,7 +34,7 @@ export function readQuery(bytes: Buffer): Query | undefined {
     flags: bytes.readUInt16BE(2) & 0x7fff,
     question: packet?.questions?.length === 1 ? packet.questions[0] : undefined,
     edns: opt !== undefined,
-    udpBytes: Math.min(maxUdpBytes, Math.max(minUdpBytes, opt?.udpPayloadSize ?? minUdpBytes)),
+    udpBytes: Math.min(MAX_UDP_BYTES, Math.max(MIN_UDP_BYTES, opt?.udpPayloadSize ?? MIN_UDP_BYTES)),
   };
 }
 
@@ -71,7 +71,7 @@ export function writeResponse(query: Query, resolution: Resolution, maxBytes: nu
 
 /** An empty answer with an error code: FORMERR, NOTIMP, REFUSED or SERVFAIL. */
 export const writeRefusal = (query: Query, rcode: number): Buffer =>
-  writeResponse(query, { rcode, answers: [], authorities: [], additionals: [] }, minUdpBytes);
+  writeResponse(query, { rcode, answers: [], authorities: [], additionals: [] }, MIN_UDP_BYTES);
 
 function encodeWith(
   query: Query,

@@ -4,7 +4,7 @@ import { reverseName } from "./service-records.ts";
 import type { RecordData, Zone } from "./zone.ts";
 
 /** In seconds; the value of CoreDNS in kubeadm. It is short because endpoints can change at any time. */
-const ttlSeconds = 5;
+const TTL_SECONDS = 5;
 
 export const rcodes = { noError: 0, formErr: 1, servFail: 2, nxDomain: 3, notImp: 4, refused: 5 } as const;
 
@@ -30,7 +30,7 @@ export const reverseDomainOf = (address: string): string => reverseName(address.
  * The maximum length of a chain of aliases inside the cluster. The rest is omitted, since a longer chain is probably a
  * loop.
  */
-const maxAliases = 8;
+const MAX_ALIASES = 8;
 
 /** The answer for a name in the cluster's domains. Undefined for all other names. */
 export function resolve(authority: Authority, question: Question): Resolution | undefined {
@@ -65,7 +65,7 @@ function follow(
   // The answer repeats the name as it is spelled in the question (RFC 4343; some resolvers randomise the case). Aliases
   // have their own spelling.
   let spelling = question.name;
-  for (let aliases = 0; aliases < maxAliases; aliases++) {
+  for (let aliases = 0; aliases < MAX_ALIASES; aliases++) {
     const records = recordsAt(authority, name);
     if (!records) return "missing";
     answers.push(...records.filter(({ type }) => matches(question, type)).map((record) => toAnswer(spelling, record)));
@@ -114,15 +114,15 @@ function addressesOfTargets(zone: Zone, answers: readonly Answer[]): Answer[] {
 
 const toAnswer = (name: string, record: RecordData): Answer =>
   record.type === "SRV"
-    ? { name, type: "SRV", ttl: ttlSeconds, data: { ...record.data } }
+    ? { name, type: "SRV", ttl: TTL_SECONDS, data: { ...record.data } }
     : record.type === "TXT"
-      ? { name, type: "TXT", ttl: ttlSeconds, data: record.data }
-      : { name, type: record.type, ttl: ttlSeconds, data: record.data };
+      ? { name, type: "TXT", ttl: TTL_SECONDS, data: record.data }
+      : { name, type: record.type, ttl: TTL_SECONDS, data: record.data };
 
 const soa = ({ zone, domain }: Authority): Answer => ({
   name: domain,
   type: "SOA",
-  ttl: ttlSeconds,
+  ttl: TTL_SECONDS,
   data: {
     mname: `ns.dns.${domain}`,
     rname: `hostmaster.${domain}`,
@@ -131,6 +131,6 @@ const soa = ({ zone, domain }: Authority): Answer => ({
     retry: 1800,
     expire: 86400,
     // This is also how long clients may cache "no such name" (RFC 2308).
-    minimum: ttlSeconds,
+    minimum: TTL_SECONDS,
   },
 });

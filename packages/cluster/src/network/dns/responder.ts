@@ -2,7 +2,7 @@ import { type Answer, decode, encode, type Question } from "dns-packet";
 import { reportError } from "../../machinery/background.ts";
 import type { AnswerCache } from "./cache.ts";
 import type { Forwarder } from "./forward.ts";
-import { maxTcpBytes, type Query, readQuery, writeRefusal, writeResponse } from "./message.ts";
+import { MAX_TCP_BYTES, type Query, readQuery, writeRefusal, writeResponse } from "./message.ts";
 import { type Authority, type Resolution, rcodes, resolve } from "./resolve.ts";
 import type { Zone } from "./zone.ts";
 
@@ -67,7 +67,7 @@ export function createResponder(authority: Authority, forwarder: Forwarder, cach
     if ((query.question.class ?? "IN") !== "IN") return writeRefusal(query, rcodes.refused);
     const local = resolveHere(query.question);
     if (!local) return forwardOutside(forwarder, bytes, query, transport);
-    const maxBytes = transport === "tcp" ? maxTcpBytes : query.udpBytes;
+    const maxBytes = transport === "tcp" ? MAX_TCP_BYTES : query.udpBytes;
     return writeResponse(query, await completed(forwarder, local, query.question), maxBytes);
   };
 }

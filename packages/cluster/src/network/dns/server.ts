@@ -20,9 +20,9 @@ import {
 } from "./responder.ts";
 import { serveConnection } from "./tcp.ts";
 
-const maxConnections = 256;
+const MAX_CONNECTIONS = 256;
 /** How many UDP queries are answered at the same time. Further ones are dropped, and their clients ask again. */
-const maxConcurrentQueries = 1024;
+const MAX_CONCURRENT_QUERIES = 1024;
 
 export interface DnsOptions {
   readonly registry: Pick<Registry, "subscribe">;
@@ -96,7 +96,7 @@ function udpServer(respond: Responder): UdpSocket {
   const socket = createSocket("udp4");
   let answering = 0;
   socket.on("message", async (bytes, peer) => {
-    if (answering >= maxConcurrentQueries) return;
+    if (answering >= MAX_CONCURRENT_QUERIES) return;
     answering++;
     const reply = await respond(bytes, "udp", peer.address);
     answering--;
@@ -120,7 +120,7 @@ function tcpServer(respond: Responder, connections: Set<Socket>): Server {
     socket.once("close", () => connections.delete(socket));
     serveConnection(socket, respond);
   });
-  server.maxConnections = maxConnections;
+  server.maxConnections = MAX_CONNECTIONS;
   return server;
 }
 

@@ -3,9 +3,9 @@ import type { Socket } from "node:net";
 import { frame, split } from "./framing.ts";
 import type { Responder } from "./responder.ts";
 
-const idleMs = 10_000;
+const IDLE_MS = 10_000;
 /** If a client sends queries without reading the answers, its connection is closed when this many bytes are waiting. */
-const maxUnsentBytes = 1 << 20;
+const MAX_UNSENT_BYTES = 1 << 20;
 
 /** Answers the queries on `socket` one after the other, until it is closed or idle for too long. */
 export function serveConnection(socket: Socket, respond: Responder): void {
@@ -14,9 +14,9 @@ export function serveConnection(socket: Socket, respond: Responder): void {
   const answer = async (query: Buffer): Promise<void> => {
     const reply = await respond(query, "tcp", socket.remoteAddress ?? "");
     if (reply && socket.writable) socket.write(frame(reply));
-    if (socket.writableLength > maxUnsentBytes) socket.destroy();
+    if (socket.writableLength > MAX_UNSENT_BYTES) socket.destroy();
   };
-  socket.setTimeout(idleMs, () => socket.destroy());
+  socket.setTimeout(IDLE_MS, () => socket.destroy());
   socket.on("error", () => socket.destroy());
   socket.on("data", (chunk: Buffer) => {
     pending = Buffer.concat([pending, chunk]);

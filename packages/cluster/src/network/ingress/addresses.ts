@@ -2,11 +2,11 @@
 import type { Ingress } from "kubernetes-types/networking/v1.js";
 import type { AddressRange } from "../../machinery/address-plan.ts";
 import type { Stored } from "../../machinery/types.ts";
-import { ingressAddresses } from "../proxy/load-balancers.ts";
+import { INGRESS_ADDRESSES } from "../proxy/load-balancers.ts";
 
 /** The last addresses of the range, in descending order. The first of them is the shared one. */
 export const addressesOfIngress = ({ size, at }: AddressRange): string[] =>
-  Array.from({ length: ingressAddresses }, (_, index) => at(size - 1 - index));
+  Array.from({ length: INGRESS_ADDRESSES }, (_, index) => at(size - 1 - index));
 
 /**
  * The first group gets the first address. Each of the others keeps the address in its status, or gets a free one while

@@ -16,13 +16,13 @@ import { SliceIndex } from "../slices.ts";
 import { addressesOfIngress, assignAddresses } from "./addresses.ts";
 import { certificateOf, tlsEntries } from "./certificates.ts";
 import { dependencies, ingressTable } from "./gateway-table.ts";
-import { groupByAddress, ingressController, ownIngresses } from "./ownership.ts";
+import { groupByAddress, INGRESS_CONTROLLER, ownIngresses } from "./ownership.ts";
 import { IngressStatuses } from "./status.ts";
 
-const ingresses = "ingresses.networking.k8s.io";
-const classes = "ingressclasses.networking.k8s.io";
-const ingressClassName = "coracle";
-const defaultClassAnnotation = "ingressclass.kubernetes.io/is-default-class";
+const INGRESSES = "ingresses.networking.k8s.io";
+const CLASSES = "ingressclasses.networking.k8s.io";
+const INGRESS_CLASS_NAME = "coracle";
+const DEFAULT_CLASS_ANNOTATION = "ingressclass.kubernetes.io/is-default-class";
 
 export interface IngressOptions {
   readonly registry: Pick<Registry, "create" | "get" | "list" | "modify" | "subscribe">;
@@ -51,16 +51,16 @@ export async function startIngress(options: IngressOptions): Promise<{ stop(): P
 
 /** Creates the class. It becomes the default class if the cluster has none. An existing class is not changed. */
 async function createClass(registry: IngressOptions["registry"]): Promise<void> {
-  const present = registry.list(classes);
-  if (present.some(({ metadata }) => metadata.name === ingressClassName)) return;
-  const isDefault = !present.some(({ metadata }) => metadata.annotations?.[defaultClassAnnotation] === "true");
+  const present = registry.list(CLASSES);
+  if (present.some(({ metadata }) => metadata.name === INGRESS_CLASS_NAME)) return;
+  const isDefault = !present.some(({ metadata }) => metadata.annotations?.[DEFAULT_CLASS_ANNOTATION] === "true");
   const object: IngressClass = {
     apiVersion: "networking.k8s.io/v1",
     kind: "IngressClass",
-    metadata: { name: ingressClassName, ...(isDefault && { annotations: { [defaultClassAnnotation]: "true" } }) },
-    spec: { controller: ingressController },
+    metadata: { name: INGRESS_CLASS_NAME, ...(isDefault && { annotations: { [DEFAULT_CLASS_ANNOTATION]: "true" } }) },
+    spec: { controller: INGRESS_CONTROLLER },
   };
-  await registry.create(classes, object);
+  await registry.create(CLASSES, object);
 }
 
 class IngressController {
@@ -96,8 +96,8 @@ class IngressController {
       ),
       registry.subscribe("services", used("services")),
       registry.subscribe("secrets", used("secrets")),
-      registry.subscribe(classes, () => this.#touch()),
-      registry.subscribe(ingresses, ({ type, object }) => {
+      registry.subscribe(CLASSES, () => this.#touch()),
+      registry.subscribe(INGRESSES, ({ type, object }) => {
         if (type === "DELETED") this.#statuses.forget(object);
         this.#touch();
       }),
@@ -115,7 +115,7 @@ class IngressController {
   /** Updates the gateway and the statuses. Resolves when both are up to date. */
   async refresh(): Promise<void> {
     this.#scheduled = undefined;
-    const own = ownIngresses(this.#options.registry.list(ingresses), this.#options.registry.list(classes));
+    const own = ownIngresses(this.#options.registry.list(INGRESSES), this.#options.registry.list(CLASSES));
     this.#groups = assignAddresses(groupByAddress(own), this.#addresses);
     this.#uses = dependencies(own);
     const table = this.#table();
@@ -153,7 +153,7 @@ class IngressController {
         if (report) this.#statuses.serving(ingress, address, report.urls);
         this.#checkCertificates(ingress);
       }
-    for (const ingress of this.#options.registry.list(ingresses))
+    for (const ingress of this.#options.registry.list(INGRESSES))
       if (!served.has(ingress.metadata.uid) && this.#isWrittenByUs(ingress)) this.#statuses.notServing(ingress);
   }
 

@@ -2,8 +2,8 @@
 import type { Ingress, IngressClass } from "kubernetes-types/networking/v1.js";
 import type { Stored } from "../../machinery/types.ts";
 
-export const ingressController = "coracle.dev/ingress";
-const classAnnotation = "kubernetes.io/ingress.class";
+export const INGRESS_CONTROLLER = "coracle.dev/ingress";
+const CLASS_ANNOTATION = "kubernetes.io/ingress.class";
 
 /**
  * Returns all Ingresses except those whose class belongs to another controller. If a class does not exist, its
@@ -14,13 +14,13 @@ export function ownIngresses(
   classes: readonly Stored<IngressClass>[],
 ): Stored<Ingress>[] {
   const foreign = new Set(
-    classes.filter(({ spec }) => spec?.controller !== ingressController).map(({ metadata }) => metadata.name),
+    classes.filter(({ spec }) => spec?.controller !== INGRESS_CONTROLLER).map(({ metadata }) => metadata.name),
   );
   return ingresses.filter((ingress) => !foreign.has(classOf(ingress) ?? "")).sort(byAge);
 }
 
 const classOf = ({ metadata, spec }: Ingress): string | undefined =>
-  spec?.ingressClassName ?? metadata?.annotations?.[classAnnotation];
+  spec?.ingressClassName ?? metadata?.annotations?.[CLASS_ANNOTATION];
 
 const keyOf = ({ metadata }: Stored<Ingress>): string => `${metadata.namespace}/${metadata.name}`;
 

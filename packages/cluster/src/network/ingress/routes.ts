@@ -48,14 +48,14 @@ const pathsOf = ({ spec }: Ingress): BackendRef[] =>
   (spec?.rules ?? []).flatMap(({ http }) => (http?.paths ?? []).map(({ backend }) => backend));
 
 /** The id of a backend that never has endpoints. Used for paths without a Service. */
-const noBackend = "";
+const NO_BACKEND = "";
 
 function toPath(ingress: Ingress, { path = "", pathType, backend }: HTTPIngressPath): IngressPath {
   const isExact = pathType === "Exact";
   // Paths of the type ImplementationSpecific are treated as prefixes. Some other implementations write prefixes as
   // `/api/*`.
   const prefix = withoutSlashes(pathType === "ImplementationSpecific" ? path.replace(/\/\*$/, "/") : path);
-  return { path: isExact ? path : prefix, isExact, backend: backendId(ingress, backend) ?? noBackend };
+  return { path: isExact ? path : prefix, isExact, backend: backendId(ingress, backend) ?? NO_BACKEND };
 }
 
 /** Doesn't use `/\/+$/`, which takes quadratic time on a long row of slashes. */

@@ -3,7 +3,7 @@ import type { Ingress } from "kubernetes-types/networking/v1.js";
 import type { EventRecorder } from "../../machinery/events.ts";
 import type { Registry, Stored } from "../../machinery/types.ts";
 
-const component = "ingress-controller";
+const COMPONENT = "ingress-controller";
 
 export class IngressStatuses {
   readonly #registry: Pick<Registry, "modify">;
@@ -49,7 +49,7 @@ export class IngressStatuses {
     const key = `${uid} ${reason}`;
     if (this.#lastEvents.get(key) === text) return;
     this.#lastEvents.set(key, text);
-    this.#recordEvent?.(ingress, type, reason, text, component);
+    this.#recordEvent?.(ingress, type, reason, text, COMPONENT);
   }
 
   #write({ metadata, status }: Stored<Ingress>, ip: string | undefined): void {
@@ -59,12 +59,12 @@ export class IngressStatuses {
     const change = (draft: Ingress): void => {
       Object.assign(draft, { status: { ...draft.status, loadBalancer } });
     };
-    const options = { subresource: "status", fieldManager: component } as const;
+    const options = { subresource: "status", fieldManager: COMPONENT } as const;
     this.#writing = this.#writing.then(async () => {
       try {
         await this.#registry.modify("ingresses.networking.k8s.io", namespace, name, change, options);
       } catch (error) {
-        this.#recordEvent?.({ kind: "Ingress", namespace, name }, "Warning", "SyncFailed", String(error), component);
+        this.#recordEvent?.({ kind: "Ingress", namespace, name }, "Warning", "SyncFailed", String(error), COMPONENT);
       }
     });
   }

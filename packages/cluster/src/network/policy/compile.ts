@@ -5,7 +5,7 @@
  */
 import type { Namespace, Pod } from "kubernetes-types/core/v1.js";
 import type { NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from "kubernetes-types/networking/v1.js";
-import { faultApiVersion, resetAnnotation } from "../../machinery/fault-spec/api.ts";
+import { FAULT_API_VERSION, RESET_ANNOTATION } from "../../machinery/fault-spec/api.ts";
 import { type Labels, matchesSelector, selectorOf } from "../../machinery/selectors.ts";
 import {
   type Direction,
@@ -51,7 +51,7 @@ type Compiled = { -readonly [D in Direction]?: number[] } & { faults?: FaultPoli
 
 /** Whether a fault has created the policy, to separate pods. */
 const isFault = ({ metadata }: NetworkPolicy): boolean =>
-  metadata?.ownerReferences?.some(({ kind, apiVersion }) => kind === "Fault" && apiVersion === faultApiVersion) ??
+  metadata?.ownerReferences?.some(({ kind, apiVersion }) => kind === "Fault" && apiVersion === FAULT_API_VERSION) ??
   false;
 
 export function compilePolicies({ policies, pods, namespaces }: PolicyInputs): Pick<PolicyTable, "rules" | "pods"> {
@@ -61,7 +61,7 @@ export function compilePolicies({ policies, pods, namespaces }: PolicyInputs): P
   for (const policy of policies)
     for (const direction of directionsOf(policy)) {
       const selected = select(policy, pods);
-      const resets = policy.metadata?.annotations?.[resetAnnotation] === "true" && ({ resets: true } as const);
+      const resets = policy.metadata?.annotations?.[RESET_ANNOTATION] === "true" && ({ resets: true } as const);
       const shared = new Map<PolicyRule, number>();
       const indexOf = (rule: PolicyRule): number => {
         const index = shared.get(rule) ?? rules.push(rule) - 1;

@@ -30,14 +30,14 @@ export interface NetworkPolicies {
   stop(): void;
 }
 
-const policiesResource = "networkpolicies.networking.k8s.io";
+const POLICIES_RESOURCE = "networkpolicies.networking.k8s.io";
 
 /**
  * Changes of pods and Services within this time are written together. The time grows with the number of pods, since
  * each update is more work then: every process in every pod reads the file again.
  */
-const gatherMs = 50;
-const gatherMsPerPod = 2;
+const DEBOUNCE_MS = 50;
+const DEBOUNCE_MS_PER_POD = 2;
 
 export function startNetworkPolicies({ registry, dir, clock = systemClock }: NetworkPoliciesOptions): NetworkPolicies {
   const files = new LiveFiles(dir);
@@ -58,8 +58,8 @@ export function startNetworkPolicies({ registry, dir, clock = systemClock }: Net
   };
   // Without policies there is nothing to write.
   const touch = (): void => {
-    if (registry.list(policiesResource).length === 0) return;
-    cancel ??= clock.after(gatherMs + gatherMsPerPod * registry.list("pods").length, refresh);
+    if (registry.list(POLICIES_RESOURCE).length === 0) return;
+    cancel ??= clock.after(DEBOUNCE_MS + DEBOUNCE_MS_PER_POD * registry.list("pods").length, refresh);
   };
   const stops = [
     registry.subscribe("pods", (change) => {
@@ -70,7 +70,7 @@ export function startNetworkPolicies({ registry, dir, clock = systemClock }: Net
     registry.subscribe("nodes", (change) => isNews(change, addressesOf) && touch()),
     registry.subscribe("services", (change) => isNews(change, ({ spec, status }) => ({ spec, status })) && touch()),
     registry.subscribe("endpointslices.discovery.k8s.io", (change) => slices.apply(change)),
-    registry.subscribe(policiesResource, () => {
+    registry.subscribe(POLICIES_RESOURCE, () => {
       // Changed policies take effect at once, which matters for network partitions.
       cancel?.();
       cancel = clock.after(0, refresh);
@@ -81,7 +81,7 @@ export function startNetworkPolicies({ registry, dir, clock = systemClock }: Net
     fileFor(pod, address) {
       starting.set(pod.metadata?.uid, address);
       const own = policyPod(pod, address);
-      const policies = registry.list(policiesResource);
+      const policies = registry.list(POLICIES_RESOURCE);
       // An isolated pod must not start before its rules are written. For other pods, the next regular update is early
       // enough: it only tells their peers.
       const isIsolated = own && address in compilePolicies({ policies, pods: [own], namespaces: [] }).pods;
@@ -107,7 +107,7 @@ function policyTable(
   slices: SliceIndex,
   addressOf: (pod: Pod) => string | undefined,
 ): PolicyTable | undefined {
-  const policies = registry.list(policiesResource);
+  const policies = registry.list(POLICIES_RESOURCE);
   if (policies.length === 0) return undefined;
   const pods = registry.list("pods").flatMap((pod) => policyPod(pod, addressOf(pod)) ?? []);
   return {

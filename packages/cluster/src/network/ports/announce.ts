@@ -4,24 +4,24 @@
  * the address that works for everybody.
  */
 import type { Registry } from "../../machinery/types.ts";
-import { localhost, type PortMap } from "./port-map.ts";
+import { LOCALHOST, type PortMap } from "./port-map.ts";
 
-const portAnnotation = "coracle.dev/announce-port";
-const addressAnnotation = "coracle.dev/announce-address";
+const PORT_ANNOTATION = "coracle.dev/announce-port";
+const ADDRESS_ANNOTATION = "coracle.dev/announce-address";
 
 /** Never rejects: what could not be written is tried again at the next call. */
 export async function announceAddresses(map: PortMap, registry: Pick<Registry, "list" | "modify">): Promise<void> {
   for (const { metadata, status } of registry.list("pods")) {
     const { name = "", namespace = "", annotations = {} } = metadata;
-    const named = annotations[portAnnotation];
+    const named = annotations[PORT_ANNOTATION];
     const port = named && status?.podIP && map.portOf("tcp", { address: status.podIP, port: Number(named) });
-    const address = `${localhost}:${port}`;
-    if (!port || annotations[addressAnnotation] === address) continue;
+    const address = `${LOCALHOST}:${port}`;
+    if (!port || annotations[ADDRESS_ANNOTATION] === address) continue;
     await registry
       .modify("pods", namespace, name, (draft) => {
         draft.metadata = {
           ...draft.metadata,
-          annotations: { ...draft.metadata?.annotations, [addressAnnotation]: address },
+          annotations: { ...draft.metadata?.annotations, [ADDRESS_ANNOTATION]: address },
         };
       })
       .catch(() => undefined);

@@ -3,9 +3,9 @@ import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { NetworkError } from "../errors.ts";
-import { localhost } from "./port-map.ts";
+import { LOCALHOST } from "./port-map.ts";
 
-const maxAttempts = 20;
+const MAX_ATTEMPTS = 20;
 
 /**
  * A port that is free for both TCP and UDP at this moment: `preferred`, or else one that the system chooses.
@@ -13,13 +13,13 @@ const maxAttempts = 20;
  */
 export async function freePort(preferred = 0): Promise<number> {
   let failure: unknown;
-  for (let attempt = 0; attempt < maxAttempts; attempt++) {
+  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
     const tcp = createServer();
     const udp = createSocket("udp4");
     try {
-      await once(tcp.listen({ host: localhost, port: attempt === 0 ? preferred : 0, exclusive: true }), "listening");
+      await once(tcp.listen({ host: LOCALHOST, port: attempt === 0 ? preferred : 0, exclusive: true }), "listening");
       const { port } = tcp.address() as AddressInfo;
-      await once(udp.bind({ address: localhost, port, exclusive: true }), "listening");
+      await once(udp.bind({ address: LOCALHOST, port, exclusive: true }), "listening");
       return port;
     } catch (error) {
       failure = error;
@@ -28,5 +28,5 @@ export async function freePort(preferred = 0): Promise<number> {
       udp.close();
     }
   }
-  throw new NetworkError("CannotListen", `no port of ${localhost} is free: ${failure}`, failure);
+  throw new NetworkError("CannotListen", `no port of ${LOCALHOST} is free: ${failure}`, failure);
 }

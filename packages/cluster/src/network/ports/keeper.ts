@@ -7,8 +7,8 @@ import { freePort } from "./free-port.ts";
 import { PortMap } from "./port-map.ts";
 import { translate } from "./translate.ts";
 
-const sweepMs = 10_000;
-const announceMs = 500;
+const SWEEP_MS = 10_000;
+const ANNOUNCE_MS = 500;
 
 /**
  * Translates the sockets of this thread from now on. The links of an earlier run are kept: its pods may still be
@@ -27,8 +27,8 @@ export async function keepPortMap(
   const sweeping = setInterval(() => {
     const ofPods = new Set(registry.list("pods").map(({ status }) => status?.podIP));
     map.sweep((address) => ofPods.has(address) || !plan.pods.contains(address));
-  }, sweepMs).unref();
-  const announcing = setInterval(() => void announceAddresses(map, registry), announceMs).unref();
+  }, SWEEP_MS).unref();
+  const announcing = setInterval(() => void announceAddresses(map, registry), ANNOUNCE_MS).unref();
   const leave = translate(location);
   return () => {
     clearInterval(sweeping);

@@ -21,7 +21,7 @@ import type { Address } from "../socket-address.ts";
 // Copied before the preload wraps them: a pod whose disk fails on purpose must keep its network.
 const { readdirSync, readlinkSync, renameSync, symlinkSync, unlinkSync } = fs;
 
-export const localhost = "127.0.0.1";
+export const LOCALHOST = "127.0.0.1";
 
 /** The map of the cluster in `clusterDir`. The folder only exists if the cluster's addresses are names. */
 export const portsFolder = (clusterDir: string): string => `${clusterDir}/live/ports`;
@@ -38,7 +38,7 @@ export interface Listener {
 /** The ports of 127.0.0.1 that identify a sender: of a TCP connection both, of a UDP socket its own. */
 export type Source = `tcp-${number}-${number}` | `udp-${number}`;
 
-const nobody = 0;
+const NOBODY = 0;
 
 export class PortMap {
   readonly location: PortMapLocation;
@@ -90,7 +90,7 @@ export class PortMap {
 
   /** Makes `port` the first choice of the next listener. */
   prefer(protocol: Protocol, name: Address, port: number): void {
-    this.#write(keyOf(protocol, name), port, nobody);
+    this.#write(keyOf(protocol, name), port, NOBODY);
   }
 
   /** Never throws. The port is remembered, unless the system also chose the port of the name. */
@@ -176,7 +176,7 @@ function parseAddress(text: string): Address {
 /** All processes of a cluster belong to one user. So a process that may not be signalled has only reused the pid. */
 function isRunning(pid: number): boolean {
   try {
-    return pid > nobody && process.kill(pid, 0);
+    return pid > NOBODY && process.kill(pid, 0);
   } catch {
     return false;
   }

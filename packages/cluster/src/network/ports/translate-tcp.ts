@@ -2,7 +2,7 @@
 
 import type { Address } from "../socket-address.ts";
 import { type ConnectRequest, type TcpHandle, tcpPrototype } from "./handles.ts";
-import { localhost, type Source } from "./port-map.ts";
+import { LOCALHOST, type Source } from "./port-map.ts";
 import {
   addressInUse,
   answering,
@@ -23,8 +23,8 @@ export function translateTcp(findMap: FindMap): void {
 
   /** libuv reports a port that is in use only when the socket listens. */
   function isFree(port: number): boolean {
-    const probe: TcpHandle = Reflect.construct(prototype.constructor, [serverHandle]);
-    const status = bind.call(probe, localhost, port) || listen.call(probe, 1);
+    const probe: TcpHandle = Reflect.construct(prototype.constructor, [SERVER_HANDLE]);
+    const status = bind.call(probe, LOCALHOST, port) || listen.call(probe, 1);
     close.call(probe);
     return status === 0;
   }
@@ -55,7 +55,7 @@ export function translateTcp(findMap: FindMap): void {
       if (!map) return bind.call(this, address, port, flags);
       const wanted = port === 0 ? 0 : portToBind(map.listener("tcp", { address, port }), isFree);
       if (wanted === undefined) return addressInUse;
-      const status = bind.call(this, localhost, wanted, flags);
+      const status = bind.call(this, LOCALHOST, wanted, flags);
       const actual = wanted || call(this, getsockname).port;
       if (status === 0) bindings.set(this, { map, name: { address, port: port || actual }, port: actual });
       return status;
@@ -83,7 +83,7 @@ export function translateTcp(findMap: FindMap): void {
       }
       peers.set(this, { address, port });
       const binding = bindings.get(this);
-      return (binding && announce(this, binding, serverPort)) || connect.call(this, request, localhost, serverPort);
+      return (binding && announce(this, binding, serverPort)) || connect.call(this, request, LOCALHOST, serverPort);
     },
     close: withdrawing(close),
     reset: withdrawing(reset),
@@ -93,4 +93,4 @@ export function translateTcp(findMap: FindMap): void {
 }
 
 /** The argument of a TCP handle's constructor. */
-const serverHandle = 1;
+const SERVER_HANDLE = 1;

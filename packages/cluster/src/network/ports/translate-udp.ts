@@ -2,7 +2,7 @@
 
 import type { Address } from "../socket-address.ts";
 import { lost, type UdpHandle, udpPrototype } from "./handles.ts";
-import { localhost, type PortMap } from "./port-map.ts";
+import { LOCALHOST, type PortMap } from "./port-map.ts";
 import {
   addressInUse,
   answering,
@@ -40,7 +40,7 @@ export function translateUdp(findMap: FindMap): void {
 
   function isFree(port: number): boolean {
     const probe: UdpHandle = Reflect.construct(prototype.constructor, []);
-    const status = bind.call(probe, localhost, port, 0);
+    const status = bind.call(probe, LOCALHOST, port, 0);
     close.call(probe);
     return status === 0;
   }
@@ -52,7 +52,7 @@ export function translateUdp(findMap: FindMap): void {
       const wanted = port === 0 ? 0 : portToBind(map.listener("udp", { address, port }), isFree);
       if (wanted === undefined) return addressInUse;
       // Without flags: with `reuseAddr`, the system could choose a port that another name has.
-      const status = bind.call(this, localhost, wanted, 0);
+      const status = bind.call(this, LOCALHOST, wanted, 0);
       if (status !== 0) return status;
       const actual = call(this, getsockname).port;
       const name = { address, port: port || actual };
@@ -81,7 +81,7 @@ export function translateUdp(findMap: FindMap): void {
       if (!target || !map) return send.apply(this, args);
       const state = stateOf(this, map);
       const actual = portFor(state, target);
-      if (actual !== undefined) return send.call(this, request, buffers, count, actual, localhost, args.at(-1));
+      if (actual !== undefined) return send.call(this, request, buffers, count, actual, LOCALHOST, args.at(-1));
       // This is how a connected socket learns that nobody listens.
       if (state.peer) setImmediate(() => states.has(this) && this.onmessage(connectionRefused, this));
       return lost(args);
@@ -119,7 +119,7 @@ function portFor({ map, binding, outsiders }: State, target: Address): number | 
 }
 
 function nameOfSender({ map, outsiders }: State, sender: Address): Address | undefined {
-  if (sender.address !== localhost) return undefined;
+  if (sender.address !== LOCALHOST) return undefined;
   const name = map.sender(`udp-${sender.port}`);
   if (!name) outsiders.add(sender.port);
   return name;

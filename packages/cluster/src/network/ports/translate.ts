@@ -8,7 +8,7 @@
 
 import type { PortMapLocation } from "../../machinery/address-plan.ts";
 import type { Address } from "../socket-address.ts";
-import { localhost, PortMap, type Protocol } from "./port-map.ts";
+import { LOCALHOST, PortMap, type Protocol } from "./port-map.ts";
 import type { FindMap } from "./sockets.ts";
 import { translateTcp } from "./translate-tcp.ts";
 import { translateUdp } from "./translate-udp.ts";
@@ -41,7 +41,7 @@ export function actualAddress(target: Address, protocol: Protocol = "tcp"): Addr
   const map = findMap(target.address);
   if (!map) return target;
   const port = map.portOf(protocol, target);
-  return port === undefined ? undefined : { address: localhost, port };
+  return port === undefined ? undefined : { address: LOCALHOST, port };
 }
 
 /**

@@ -13,7 +13,7 @@ interface Connection {
 }
 
 /** After this many new connections, entries of closed sockets are removed. */
-const sweepEvery = 256;
+const SWEEP_EVERY = 256;
 
 /** Holds sockets weakly, since nothing here notices when they are closed. */
 export class Connections {
@@ -31,7 +31,7 @@ export class Connections {
   }
 
   add(handle: TcpHandle, flow: Flow): void {
-    if (++this.#sinceSweep >= sweepEvery) this.#sweep();
+    if (++this.#sinceSweep >= SWEEP_EVERY) this.#sweep();
     this.#connections.set(new WeakRef(handle), { flow, isWithPod: this.#guard.isPod(flow.peer) });
   }
 

@@ -8,8 +8,8 @@ import type { PolicyGuard } from "./guard.ts";
 /**
  * How many peers are remembered for each socket. Beyond this, the one that was silent for the longest time is dropped.
  */
-const maxPeers = 1024;
-const silenceMs = 120_000;
+const MAX_PEERS = 1024;
+const SILENCE_MS = 120_000;
 
 interface Peer {
   readonly address: string;
@@ -34,12 +34,12 @@ export class Conversations {
     const key = `${peer.address}:${peer.port}`;
     const known = this.#known.get(socket) ?? new Map<string, number>();
     const now = performance.now();
-    const isAnswer = (known.get(key) ?? Number.NEGATIVE_INFINITY) > now - silenceMs;
+    const isAnswer = (known.get(key) ?? Number.NEGATIVE_INFINITY) > now - SILENCE_MS;
     if (!isAnswer && !this.#guard.permits({ direction, peer: peer.address, port, protocol: "UDP" })) return false;
     known.delete(key);
     this.#known.set(socket, known.set(key, now));
     const [oldest] = known.keys();
-    if (known.size > maxPeers && oldest !== undefined) known.delete(oldest);
+    if (known.size > MAX_PEERS && oldest !== undefined) known.delete(oldest);
     return true;
   }
 }

@@ -7,7 +7,7 @@ export interface FollowedFile<T> {
   onChange(listener: () => void): void;
 }
 
-const pollMs = 50;
+const POLL_MS = 50;
 
 /** Reads the file now and whenever it changes. `absent` is the value while there is no file. */
 export function followFile<T>(file: string, absent: T): FollowedFile<T> {
@@ -32,7 +32,7 @@ export function followFile<T>(file: string, absent: T): FollowedFile<T> {
  * user's processes can watch files, often to 128, and editors use many of them. Beyond that limit, this polls.
  */
 function watchOrPoll(file: string, check: () => void): void {
-  const poll = (): void => void setInterval(check, pollMs).unref();
+  const poll = (): void => void setInterval(check, POLL_MS).unref();
   try {
     // Watch the folder, because the file is replaced by renaming.
     watch(dirname(file), { persistent: false }, (_event, name) => {

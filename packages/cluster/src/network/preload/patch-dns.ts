@@ -3,7 +3,7 @@
  * Resolvers.
  */
 import dns from "node:dns";
-import { localhost, PortMap } from "../ports/port-map.ts";
+import { LOCALHOST, PortMap } from "../ports/port-map.ts";
 import { createLookup, type Lookup, type LookupAddress, type LookupOptions } from "./lookup.ts";
 import type { Settings } from "./settings.ts";
 
@@ -80,7 +80,7 @@ function translateServers(resolver: ServerSettings, map: PortMap): void {
   const actual = (server: string): string => {
     const [address = "", port = "53"] = server.split(":");
     const listener = map.contains(address) ? map.listener("udp", { address, port: Number(port) }) : undefined;
-    return listener ? `${localhost}:${listener.port}` : server;
+    return listener ? `${LOCALHOST}:${listener.port}` : server;
   };
   resolver.setServers = (servers) => setServers.call(resolver, servers.map(actual));
 }

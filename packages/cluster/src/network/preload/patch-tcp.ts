@@ -63,21 +63,21 @@ function incoming(client: TcpHandle): Flow | undefined {
  * How long a dropped connection attempt hangs, unless the program gives up earlier. On Linux this takes about two
  * minutes.
  */
-const dropMs = 120_000;
+const DROP_MS = 120_000;
 /** How often it is repeated. */
-const retryMs = 250;
+const RETRY_MS = 250;
 
 /**
  * Behaves as if packets were lost: the attempt is not refused, but repeated until it is permitted or times out. As with
  * a real attempt, this keeps the process alive. `attempt` returns libuv's status, or undefined while it is forbidden.
  */
 function retry(handle: TcpHandle, request: ConnectRequest, attempt: () => number | undefined): number {
-  const until = performance.now() + dropMs;
+  const until = performance.now() + DROP_MS;
   const timer = setInterval(() => {
     // Without an owner, the program has given up.
     const status = ownerOf(handle) ? (attempt() ?? (performance.now() >= until ? timedOut : undefined)) : 0;
     if (status !== undefined) clearInterval(timer);
     if (status) request.oncomplete(status, handle, request, true, true);
-  }, retryMs);
+  }, RETRY_MS);
   return 0;
 }

@@ -40,8 +40,8 @@ function readHosts(text: string | undefined): Map<string, string> {
   return new Map(entries.map(([name, address]) => [name.toLowerCase(), String(address)]));
 }
 
-const dots = /\./g;
-const ndots = 5;
+const DOTS = /\./g;
+const NDOTS = 5;
 
 /**
  * The names to try one after the other, as a resolver with `options ndots:5` does. A dot at the end means that only
@@ -50,5 +50,5 @@ const ndots = 5;
 export function candidates(name: string, search: readonly string[]): string[] {
   if (name.endsWith(".")) return [name.slice(0, -1)];
   const searched = search.map((domain) => `${name}.${domain}`);
-  return (name.match(dots)?.length ?? 0) >= ndots ? [name, ...searched] : [...searched, name];
+  return (name.match(DOTS)?.length ?? 0) >= NDOTS ? [name, ...searched] : [...searched, name];
 }

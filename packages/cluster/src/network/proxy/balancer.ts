@@ -5,7 +5,7 @@ import { addressKey } from "./messages.ts";
  * How many clients are remembered for session affinity, for each port. Beyond this, the one that was idle for the
  * longest time is dropped.
  */
-const maxClients = 10_000;
+const MAX_CLIENTS = 10_000;
 
 /**
  * Chooses the endpoints in turn. If the Service uses session affinity, each client keeps its endpoint. Pure, except for
@@ -42,6 +42,6 @@ export class Balancer {
     this.#clients.delete(client);
     this.#clients.set(client, { endpoint: addressKey(endpoint), until });
     const [oldest] = this.#clients.keys();
-    if (this.#clients.size > maxClients && oldest !== undefined) this.#clients.delete(oldest);
+    if (this.#clients.size > MAX_CLIENTS && oldest !== undefined) this.#clients.delete(oldest);
   }
 }

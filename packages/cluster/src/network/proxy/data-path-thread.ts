@@ -27,7 +27,7 @@ export interface DataPathThreadOptions {
   onFailure(error: NetworkError): void;
 }
 
-const advice = "Services and Ingress do not work until the cluster is started again";
+const ADVICE = "Services and Ingress do not work until the cluster is started again";
 
 export function startDataPathThread({ ports, onRefused, onFailure }: DataPathThreadOptions): DataPathThread {
   const worker = new Worker(compiledUrl("./worker.js", import.meta.url), { name: "service-proxy", workerData: ports });
@@ -47,11 +47,11 @@ export function startDataPathThread({ ports, onRefused, onFailure }: DataPathThr
     else finish(message.sequence);
   });
   worker.on("error", (error) =>
-    onFailure(new NetworkError("WorkerEnded", `the service proxy failed; ${advice}`, error)),
+    onFailure(new NetworkError("WorkerEnded", `the service proxy failed; ${ADVICE}`, error)),
   );
   worker.once("exit", (code) => {
     finish(Number.POSITIVE_INFINITY);
-    if (!isStopping && code === 0) onFailure(new NetworkError("WorkerEnded", `the service proxy ended; ${advice}`));
+    if (!isStopping && code === 0) onFailure(new NetworkError("WorkerEnded", `the service proxy ended; ${ADVICE}`));
   });
   const ended = new Promise((resolve) => worker.once("exit", resolve));
   const applied = (number: number): Promise<void> =>

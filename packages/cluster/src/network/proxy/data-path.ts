@@ -4,9 +4,9 @@ import { addressKey, endpointsFor, type FromWorker, type ListenAddress, type Pro
 import { type Budget, TcpPort } from "./tcp.ts";
 import { UdpPort } from "./udp.ts";
 
-const maxConnections = 8192;
+const MAX_CONNECTIONS = 8192;
 /** If another program uses an address, it is tried again at this interval. */
-const retryMs = 5_000;
+const RETRY_MS = 5_000;
 
 interface Port {
   readonly handler: TcpPort | UdpPort;
@@ -16,7 +16,7 @@ interface Port {
 
 export class DataPath {
   readonly #ports = new Map<string, Port>();
-  readonly #budget: Budget = { left: maxConnections };
+  readonly #budget: Budget = { left: MAX_CONNECTIONS };
   readonly #send: (message: FromWorker) => void;
   readonly #retries = new Set<NodeJS.Timeout>();
   /** Addresses that could not be opened. Each is reported once, until it can be opened. */
@@ -94,7 +94,7 @@ export class DataPath {
       this.#retries.delete(retry);
       const isWanted = this.#ports.get(id) === port && wantedListeners(port.row).has(key) && !port.listeners.has(key);
       if (isWanted) void this.#open(port, at);
-    }, retryMs).unref();
+    }, RETRY_MS).unref();
     this.#retries.add(retry);
   }
 }

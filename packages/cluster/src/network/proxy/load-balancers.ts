@@ -7,7 +7,7 @@ import type { AddressRange } from "../../machinery/address-plan.ts";
 import type { Change, Registry } from "../../machinery/types.ts";
 
 /** The last addresses of the range are reserved for the Ingress. */
-export const ingressAddresses = 64;
+export const INGRESS_ADDRESSES = 64;
 
 export type ReportProblem = (service: { namespace: string; name: string }, reason: string, message: string) => void;
 
@@ -86,7 +86,7 @@ export class LoadBalancers {
   #allocate({ spec }: Service): string | undefined {
     const asked = spec?.loadBalancerIP;
     if (asked && this.#range.contains(asked) && !this.#holders.has(asked)) return asked;
-    for (let index = 0; index < this.#range.size - ingressAddresses; index++) {
+    for (let index = 0; index < this.#range.size - INGRESS_ADDRESSES; index++) {
       const address = this.#range.at(index);
       if (!this.#holders.has(address)) return address;
     }

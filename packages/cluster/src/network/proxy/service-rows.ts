@@ -13,7 +13,7 @@ export interface TableContext {
   readonly loopbackLoadBalancer: boolean;
 }
 
-const defaultAffinitySeconds = 10_800;
+const DEFAULT_AFFINITY_SECONDS = 10_800;
 
 /** One row for each TCP or UDP port. Headless and ExternalName Services have none. */
 export function serviceRows(service: Service, slices: readonly EndpointSlice[], context: TableContext): ProxyRow[] {
@@ -41,7 +41,7 @@ export function serviceRows(service: Service, slices: readonly EndpointSlice[], 
 /** For how many seconds a client keeps its endpoint. Undefined if the Service has no session affinity. */
 export function affinityOf({ spec }: Service): number | undefined {
   if (spec?.sessionAffinity !== "ClientIP") return undefined;
-  return spec.sessionAffinityConfig?.clientIP?.timeoutSeconds ?? defaultAffinitySeconds;
+  return spec.sessionAffinityConfig?.clientIP?.timeoutSeconds ?? DEFAULT_AFFINITY_SECONDS;
 }
 
 /** For internalTrafficPolicy: Local. */

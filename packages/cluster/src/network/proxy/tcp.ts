@@ -11,12 +11,12 @@ export interface Budget {
   left: number;
 }
 
-const maxAttempts = 3;
+const MAX_ATTEMPTS = 3;
 /**
  * After a pod has left the Service, it has this much time to finish its responses. For example, the response to a
  * switchover that was requested through the Service itself.
  */
-const leavingMs = 1000;
+const LEAVING_MS = 1000;
 
 export class TcpPort {
   readonly #balancer = new Balancer();
@@ -40,7 +40,7 @@ export class TcpPort {
   update(row: ProxyRow): void {
     this.#row = row;
     for (const endpoint of this.#connections.keys())
-      if (!this.#keeps(endpoint)) setTimeout(() => this.#cutOff(endpoint), leavingMs).unref();
+      if (!this.#keeps(endpoint)) setTimeout(() => this.#cutOff(endpoint), LEAVING_MS).unref();
   }
 
   /** Must be called when the Service is gone. */
@@ -96,7 +96,7 @@ export class TcpPort {
     const { affinitySeconds } = this.#row;
     const endpoints = endpointsFor(this.#row, at, from);
     const endpoint = this.#balancer.choose(endpoints, from, Date.now(), affinitySeconds, tried);
-    if (!endpoint || tried.size >= maxAttempts || client.destroyed) {
+    if (!endpoint || tried.size >= MAX_ATTEMPTS || client.destroyed) {
       reset(client);
       return;
     }
@@ -148,7 +148,7 @@ export class TcpPort {
  * it.
  */
 const sourceOf = (client: string): { localAddress?: string } =>
-  isLoopback(client) && client !== hostAddress ? { localAddress: client } : {};
+  isLoopback(client) && client !== HOST_ADDRESS ? { localAddress: client } : {};
 
 /** The kernel uses this source address for loopback connections anyway. Binding it would cost a system call. */
-const hostAddress = "127.0.0.1";
+const HOST_ADDRESS = "127.0.0.1";

@@ -8,11 +8,11 @@ import type { Address } from "../socket-address.ts";
 import { Balancer } from "./balancer.ts";
 import { addressKey, endpointsFor, type ListenAddress, type ProxyRow } from "./messages.ts";
 
-const idleMs = 60_000;
+const IDLE_MS = 60_000;
 /** The maximum number of clients for each listener. Datagrams from further clients are dropped. */
-const maxFlows = 1024;
+const MAX_FLOWS = 1024;
 /** How many datagrams can wait until the socket to the endpoint is ready. */
-const maxWaiting = 64;
+const MAX_WAITING = 64;
 
 interface Flow {
   readonly endpoint: string;
@@ -51,7 +51,7 @@ export class UdpPort {
   listen(at: ListenAddress, listening: () => void, refused: (error: Error) => void): { close(): void } {
     const flows = new Map<string, Flow>();
     const server = createSocket("udp4");
-    const sweep = setInterval(() => closeIdle(flows, Date.now() - idleMs), idleMs / 4).unref();
+    const sweep = setInterval(() => closeIdle(flows, Date.now() - IDLE_MS), IDLE_MS / 4).unref();
     this.#listeners.add(flows);
     server.on("error", refused);
     server.on("message", (bytes, client) => this.#carry({ server, flows, at }, client, bytes));
@@ -77,7 +77,7 @@ export class UdpPort {
     const { affinitySeconds } = this.#row;
     const endpoints = endpointsFor(this.#row, at, client.address);
     const endpoint = this.#balancer.choose(endpoints, client.address, Date.now(), affinitySeconds);
-    if (!endpoint || flows.size >= maxFlows) return undefined;
+    if (!endpoint || flows.size >= MAX_FLOWS) return undefined;
     const key = addressKey(client);
     const reply = (bytes: Buffer): void => server.send(bytes, client.port, client.address, () => {});
     const flow = openFlow(endpoint, client.address, reply, () => flows.delete(key));
@@ -109,7 +109,7 @@ function openFlow(endpoint: Address, client: string, reply: (bytes: Buffer) => v
   );
   const send = (bytes: Buffer): void => {
     if (!waiting) upstream.send(bytes, () => {});
-    else if (waiting.length < maxWaiting) waiting.push(bytes);
+    else if (waiting.length < MAX_WAITING) waiting.push(bytes);
   };
   return { endpoint: addressKey(endpoint), send, close, lastUsed: Date.now() };
 }

@@ -9,12 +9,12 @@ import type { StreamContext } from "../types.ts";
 import type { SpdyConnection } from "./connection.ts";
 import type { SpdyStream } from "./stream.ts";
 
-export const commandProtocol = "v4.channel.k8s.io";
+export const COMMAND_PROTOCOL = "v4.channel.k8s.io";
 
 /** How long a client may take to open its streams, as in the kubelet. */
-const streamsWithinMs = 30_000;
+const STREAMS_WITHIN_MS = 30_000;
 /** Much longer than any message with the size of a terminal. */
-const maxResizeBytes = 4096;
+const MAX_RESIZE_BYTES = 4096;
 
 type StreamType = "error" | "stdin" | "stdout" | "stderr" | "resize";
 
@@ -50,9 +50,9 @@ function collect(connection: SpdyConnection, wanted: Set<StreamType>): Promise<M
   const streams = new Map<string, SpdyStream>();
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => {
-      reject(new StreamError("Timeout", `the client did not open its streams in ${streamsWithinMs} ms`));
+      reject(new StreamError("Timeout", `the client did not open its streams in ${STREAMS_WITHIN_MS} ms`));
       connection.close();
-    }, streamsWithinMs).unref();
+    }, STREAMS_WITHIN_MS).unref();
     connection.once("close", () => {
       clearTimeout(timer);
       reject(new StreamError("Reset", "the client left before its streams were open"));
@@ -77,6 +77,6 @@ function readSizes(stream: SpdyStream | undefined, session: ExecSession): void {
       resize(session, text.slice(0, end + 1));
       text = text.slice(end + 1);
     }
-    if (text.length > maxResizeBytes) stream.destroy();
+    if (text.length > MAX_RESIZE_BYTES) stream.destroy();
   });
 }

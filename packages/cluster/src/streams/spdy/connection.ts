@@ -13,14 +13,14 @@ import { StreamError } from "../errors.ts";
 import { encodeFrame, type Frame, rstStatus } from "./frames.ts";
 import { HeaderCodec, type Headers } from "./headers.ts";
 import { FrameParser } from "./parser.ts";
-import { defaultWindowBytes, SpdyStream, type StreamTransport } from "./stream.ts";
+import { DEFAULT_WINDOW_BYTES, SpdyStream, type StreamTransport } from "./stream.ts";
 
 /** How many streams can be open at the same time. Further ones are refused. */
-const maxStreams = 1000;
-const lingerMs = 10_000;
-const goAwayProtocolError = 1;
+const MAX_STREAMS = 1000;
+const LINGER_MS = 10_000;
+const GO_AWAY_PROTOCOL_ERROR = 1;
 /** The limit for unsent data. A peer that sends many requests (PING) without reading the answers is disconnected. */
-const maxUnsentBytes = 16 << 20;
+const MAX_UNSENT_BYTES = 16 << 20;
 
 interface Events {
   /** The peer opened a stream, which was accepted. */
@@ -68,7 +68,7 @@ export class SpdyConnection extends EventEmitter<Events> {
   }
 
   /**
-   * Sends everything that was written, then waits up to `lingerMs` for the peer to close the connection. If the
+   * Sends everything that was written, then waits up to `LINGER_MS` for the peer to close the connection. If the
    * transport ended first, kubectl would discard data that it has received but not read yet.
    */
   async end(): Promise<void> {
@@ -77,7 +77,7 @@ export class SpdyConnection extends EventEmitter<Events> {
     const timer = setTimeout(() => {
       this.#send({ type: "goAway", lastStreamId: this.#lastPeerId, status: 0 });
       this.#transport.end();
-    }, lingerMs).unref();
+    }, LINGER_MS).unref();
     await new Promise<void>((resolve) => void this.once("close", resolve));
     clearTimeout(timer);
   }
@@ -108,7 +108,7 @@ export class SpdyConnection extends EventEmitter<Events> {
       return true;
     } catch (error) {
       if (!(error instanceof StreamError)) throw error;
-      this.#send({ type: "goAway", lastStreamId: this.#lastPeerId, status: goAwayProtocolError });
+      this.#send({ type: "goAway", lastStreamId: this.#lastPeerId, status: GO_AWAY_PROTOCOL_ERROR });
       return false;
     }
   }
@@ -128,7 +128,7 @@ export class SpdyConnection extends EventEmitter<Events> {
       case "rstStream":
         return this.#streams.get(frame.streamId)?.receiveReset(`the peer reset the stream (status ${frame.status})`);
       case "windowUpdate":
-        this.#peerWindowBytes ??= defaultWindowBytes;
+        this.#peerWindowBytes ??= DEFAULT_WINDOW_BYTES;
         return this.#streams.get(frame.streamId)?.receiveWindow(frame.deltaBytes);
       case "settings":
         this.#peerWindowBytes = frame.initialWindowBytes ?? this.#peerWindowBytes;
@@ -147,7 +147,7 @@ export class SpdyConnection extends EventEmitter<Events> {
     const isPeers = (id % 2 === 1) === this.#isServer;
     if (!isPeers || id <= this.#lastPeerId) throw new StreamError("Protocol", `SPDY stream id ${id} is out of order`);
     this.#lastPeerId = id;
-    if (this.#streams.size >= maxStreams) {
+    if (this.#streams.size >= MAX_STREAMS) {
       this.#send({ type: "rstStream", streamId: id, status: rstStatus.refusedStream });
       return;
     }
@@ -201,7 +201,7 @@ export class SpdyConnection extends EventEmitter<Events> {
   #send(frame: Parameters<typeof encodeFrame>[0]): boolean {
     if (!this.#transport.writable) return true;
     const hasRoom = this.#transport.write(encodeFrame(frame));
-    if (this.#transport.writableLength > maxUnsentBytes) this.close();
+    if (this.#transport.writableLength > MAX_UNSENT_BYTES) this.close();
     return hasRoom;
   }
 

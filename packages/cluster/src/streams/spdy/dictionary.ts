@@ -4,7 +4,7 @@
  */
 
 /** Each of these words is stored after its length in four bytes, as header names are. */
-const words =
+const WORDS =
   "options head post put delete trace accept accept-charset accept-encoding accept-language accept-ranges age allow " +
   "authorization cache-control connection content-base content-encoding content-language content-length " +
   "content-location content-md5 content-range content-type date etag expect expires from host if-match " +
@@ -16,7 +16,7 @@ const words =
 const lastWords = ["200 OK", "version", "HTTP/1.1", "url", "public", "set-cookie", "keep-alive", "origin"];
 
 /** Frequent values, stored without lengths. */
-const tail =
+const TAIL =
   "100101201202205206300302303304305306307402405406407408409410411412413414415416417502504505" +
   "203 Non-Authoritative Information204 No Content301 Moved Permanently400 Bad Request401 Unauthorized403 Forbidden" +
   "404 Not Found500 Internal Server Error501 Not " +
@@ -32,6 +32,6 @@ function withLength(word: string): Buffer {
 }
 
 export const dictionary: Buffer = Buffer.concat([
-  ...[...words.split(" "), ...lastWords].map(withLength),
-  Buffer.from(tail, "latin1"),
+  ...[...WORDS.split(" "), ...lastWords].map(withLength),
+  Buffer.from(TAIL, "latin1"),
 ]);

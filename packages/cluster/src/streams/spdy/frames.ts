@@ -27,11 +27,11 @@ export const rstStatus = {
   flowControlError: 7,
 } as const;
 
-const version = 3;
-export const frameHeaderBytes = 8;
-const finFlag = 1;
+const VERSION = 3;
+export const FRAME_HEADER_BYTES = 8;
+const FIN_FLAG = 1;
 /** The id of SETTINGS_INITIAL_WINDOW_SIZE. */
-const initialWindowSetting = 7;
+const INITIAL_WINDOW_SETTING = 7;
 const code = {
   synStream: 1,
   synReply: 2,
@@ -55,7 +55,7 @@ const withHeaders = (type: "synReply" | "headers"): Decoder => ({
   decode: (payload, flags) => ({
     type,
     streamId: streamIdAt(payload, 0),
-    fin: (flags & finFlag) !== 0,
+    fin: (flags & FIN_FLAG) !== 0,
     headers: payload.subarray(4),
   }),
 });
@@ -66,7 +66,7 @@ const decoders: Readonly<Record<number, Decoder>> = {
     decode: (payload, flags) => ({
       type: "synStream",
       streamId: streamIdAt(payload, 0),
-      fin: (flags & finFlag) !== 0,
+      fin: (flags & FIN_FLAG) !== 0,
       headers: payload.subarray(10),
     }),
   },
@@ -106,22 +106,22 @@ function decodeSettings(payload: Buffer): Frame {
   if (payload.length < 4 + count * 8) throw new StreamError("Protocol", "SPDY SETTINGS frame is shorter than it says");
   for (let entry = 0; entry < count; entry++) {
     const offset = 4 + entry * 8;
-    if (payload.readUIntBE(offset + 1, 3) === initialWindowSetting)
+    if (payload.readUIntBE(offset + 1, 3) === INITIAL_WINDOW_SETTING)
       return { type: "settings", initialWindowBytes: streamIdAt(payload, offset + 4) };
   }
   return { type: "settings" };
 }
 
 export function checkVersion(word: number): void {
-  if ((word & 0x7fff) !== version)
-    throw new StreamError("Protocol", `SPDY version ${word & 0x7fff} is not spoken here; expected ${version}`);
+  if ((word & 0x7fff) !== VERSION)
+    throw new StreamError("Protocol", `SPDY version ${word & 0x7fff} is not spoken here; expected ${VERSION}`);
 }
 
 /** Encodes a frame. `data` must be shorter than 16 MiB. */
 export function encodeFrame(frame: Exclude<Frame, { type: "unknown" }>): Buffer {
   switch (frame.type) {
     case "data":
-      return Buffer.concat([words(frame.streamId, ((frame.fin ? finFlag : 0) << 24) | frame.data.length), frame.data]);
+      return Buffer.concat([words(frame.streamId, ((frame.fin ? FIN_FLAG : 0) << 24) | frame.data.length), frame.data]);
     case "synStream":
       return control(code.synStream, frame.fin, words(frame.streamId, 0), Buffer.alloc(2), frame.headers);
     case "synReply":
@@ -136,7 +136,7 @@ export function encodeFrame(frame: Exclude<Frame, { type: "unknown" }>): Buffer 
       );
     case "settings": {
       const size = frame.initialWindowBytes;
-      return control(code.settings, false, size === undefined ? words(0) : words(1, initialWindowSetting, size));
+      return control(code.settings, false, size === undefined ? words(0) : words(1, INITIAL_WINDOW_SETTING, size));
     }
     case "ping":
       return control(code.ping, false, words(frame.id));
@@ -147,7 +147,7 @@ export function encodeFrame(frame: Exclude<Frame, { type: "unknown" }>): Buffer 
 
 function control(type: number, fin: boolean, ...parts: Buffer[]): Buffer {
   const length = parts.reduce((sum, part) => sum + part.length, 0);
-  return Buffer.concat([words((0x8000 | version) * 0x10000 + type, ((fin ? finFlag : 0) << 24) | length), ...parts]);
+  return Buffer.concat([words((0x8000 | VERSION) * 0x10000 + type, ((fin ? FIN_FLAG : 0) << 24) | length), ...parts]);
 }
 
 function words(...values: number[]): Buffer {

@@ -13,8 +13,8 @@ import { dictionary } from "./dictionary.ts";
 export type Headers = Readonly<Record<string, string>>;
 
 /** The limit after decompression, as a protection against compression bombs. */
-const maxBlockBytes = 64 * 1024;
-const maxHeaders = 128;
+const MAX_BLOCK_BYTES = 64 * 1024;
+const MAX_HEADERS = 128;
 
 /**
  * Compresses and decompresses the headers of one connection. Within one direction, calls must not overlap, because the
@@ -53,8 +53,8 @@ function pass(codec: Inflate | Deflate, input: Buffer): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const collect = (chunk: Buffer): void => {
       size += chunk.length;
-      if (size > maxBlockBytes)
-        codec.destroy(new StreamError("TooLarge", `SPDY headers exceed ${maxBlockBytes} bytes`));
+      if (size > MAX_BLOCK_BYTES)
+        codec.destroy(new StreamError("TooLarge", `SPDY headers exceed ${MAX_BLOCK_BYTES} bytes`));
       else output.push(chunk);
     };
     codec.on("data", collect).once("error", reject);
@@ -100,7 +100,7 @@ export function readBlock(bytes: Buffer): Headers {
     return bytes.toString("utf8", offset - length, offset);
   };
   const count = number();
-  if (count > maxHeaders) throw new StreamError("TooLarge", `${count} SPDY headers exceed ${maxHeaders}`);
+  if (count > MAX_HEADERS) throw new StreamError("TooLarge", `${count} SPDY headers exceed ${MAX_HEADERS}`);
   const entries = Array.from({ length: count }, (): [string, string] => [
     string().toLowerCase(),
     string().split("\0", 1)[0] ?? "",

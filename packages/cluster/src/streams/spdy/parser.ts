@@ -1,8 +1,8 @@
 import { StreamError } from "../errors.ts";
-import { checkVersion, decodeControl, type Frame, frameHeaderBytes } from "./frames.ts";
+import { checkVersion, decodeControl, FRAME_HEADER_BYTES, type Frame } from "./frames.ts";
 
 /** Control frames contain little more than headers. */
-const maxControlBytes = 64 * 1024;
+const MAX_CONTROL_BYTES = 64 * 1024;
 
 /**
  * Splits a byte stream into frames, regardless of how it is divided into chunks. Buffers at most one control frame. The
@@ -24,23 +24,23 @@ export class FrameParser {
 
   #next(): Frame | undefined {
     if (this.#data) return this.#dataPart(this.#data);
-    if (this.#pending.length < frameHeaderBytes) return undefined;
+    if (this.#pending.length < FRAME_HEADER_BYTES) return undefined;
     const first = this.#pending.readUInt32BE(0);
     const length = this.#pending.readUIntBE(5, 3);
     const flags = this.#pending.readUInt8(4);
     if ((first & 0x80000000) !== 0) return this.#control(first, flags, length);
-    this.#take(frameHeaderBytes);
+    this.#take(FRAME_HEADER_BYTES);
     this.#data = { streamId: first, fin: (flags & 1) !== 0, left: length };
     return this.#dataPart(this.#data);
   }
 
   #control(first: number, flags: number, length: number): Frame | undefined {
     checkVersion(first >>> 16);
-    if (length > maxControlBytes)
-      throw new StreamError("TooLarge", `SPDY control frame of ${length} bytes exceeds ${maxControlBytes}`);
-    if (this.#pending.length < frameHeaderBytes + length) return undefined;
-    const frame = this.#take(frameHeaderBytes + length);
-    return decodeControl(first & 0xffff, flags, frame.subarray(frameHeaderBytes));
+    if (length > MAX_CONTROL_BYTES)
+      throw new StreamError("TooLarge", `SPDY control frame of ${length} bytes exceeds ${MAX_CONTROL_BYTES}`);
+    if (this.#pending.length < FRAME_HEADER_BYTES + length) return undefined;
+    const frame = this.#take(FRAME_HEADER_BYTES + length);
+    return decodeControl(first & 0xffff, flags, frame.subarray(FRAME_HEADER_BYTES));
   }
 
   #dataPart(frame: { readonly streamId: number; readonly fin: boolean; left: number }): Frame | undefined {

@@ -3,13 +3,13 @@ import { StreamError } from "../errors.ts";
 import type { Headers } from "./headers.ts";
 
 /** Data is sent in pieces of this size, so that streams take turns. */
-const maxPieceBytes = 32 * 1024;
+const MAX_PIECE_BYTES = 32 * 1024;
 /** If this many received bytes are waiting to be read, the whole connection is paused. */
-const receiveBufferBytes = 256 * 1024;
+const RECEIVE_BUFFER_BYTES = 256 * 1024;
 /** The initial window of SPDY/3. */
-export const defaultWindowBytes = 64 * 1024;
+export const DEFAULT_WINDOW_BYTES = 64 * 1024;
 /** After this many bytes were read, the peer gets a WINDOW_UPDATE. */
-const windowUpdateBytes = 32 * 1024;
+const WINDOW_UPDATE_BYTES = 32 * 1024;
 
 /** What a stream needs from its connection. */
 export interface StreamTransport {
@@ -35,7 +35,7 @@ export class SpdyStream extends Duplex {
   #drained: (() => void) | undefined;
 
   constructor(id: number, headers: Headers, transport: StreamTransport) {
-    super({ allowHalfOpen: true, readableHighWaterMark: receiveBufferBytes });
+    super({ allowHalfOpen: true, readableHighWaterMark: RECEIVE_BUFFER_BYTES });
     this.id = id;
     this.headers = headers;
     this.#transport = transport;
@@ -46,7 +46,7 @@ export class SpdyStream extends Duplex {
       done();
       return;
     }
-    const size = Math.min(chunk.length, maxPieceBytes, this.#allowance());
+    const size = Math.min(chunk.length, MAX_PIECE_BYTES, this.#allowance());
     const rest = chunk.subarray(size);
     const next = rest.length === 0 ? () => done() : () => this._write(rest, "", done);
     if (size === 0) {
@@ -116,7 +116,7 @@ export class SpdyStream extends Duplex {
 
   #acknowledge(bytes: number): void {
     this.#consumed += bytes;
-    if (this.#consumed < windowUpdateBytes) return;
+    if (this.#consumed < WINDOW_UPDATE_BYTES) return;
     this.#transport.sendWindowUpdate(this.id, this.#consumed);
     this.#consumed = 0;
   }

@@ -12,10 +12,10 @@ import { SpdyConnection } from "../spdy/connection.ts";
 import { forwardOverConnection } from "../spdy/forward.ts";
 import type { StreamContext } from "../types.ts";
 
-export const channelProtocol = "v4.channel.k8s.io";
-export const tunnelProtocol = "SPDY/3.1+portforward.k8s.io";
+export const CHANNEL_PROTOCOL = "v4.channel.k8s.io";
+export const TUNNEL_PROTOCOL = "SPDY/3.1+portforward.k8s.io";
 
-const maxPorts = 64;
+const MAX_PORTS = 64;
 
 /** The binary messages contain SPDY frames. A frame can be split over several messages. */
 export function forwardOverTunnel(context: StreamContext, socket: WebSocket): Promise<void> {
@@ -35,8 +35,8 @@ export async function forwardOverChannels(context: StreamContext, upgrade: () =>
 
 function readPorts(query: URLSearchParams): number[] {
   const ports = query.getAll("ports").flatMap((value) => value.split(","));
-  if (ports.length === 0 || ports.length > maxPorts)
-    throw new StatusError("BadRequest", `query parameter "ports" must name 1 to ${maxPorts} ports`);
+  if (ports.length === 0 || ports.length > MAX_PORTS)
+    throw new StatusError("BadRequest", `query parameter "ports" must name 1 to ${MAX_PORTS} ports`);
   return ports.map(readPort);
 }
 

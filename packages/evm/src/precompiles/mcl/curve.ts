@@ -1,6 +1,6 @@
 import type { Bytes } from "../../types.ts";
 import { type GroupShape, MclGroup, readScalar } from "./group.ts";
-import { fieldSize, type MclModule, scalarSize, targetSize } from "./module.ts";
+import { FIELD_SIZE, type MclModule, SCALAR_SIZE, TARGET_SIZE } from "./module.ts";
 
 /**
  * Operations of a pairing curve, on the input format of the precompiles. They return undefined if the input is refused.
@@ -37,7 +37,7 @@ export class MclCurve implements PairingCurve {
     const [g1, g2] = [this.#g1, this.#g2];
     const pair = g1.encodedSize + g2.encodedSize;
     const count = input.length / pair;
-    const at = this.#copyIn(input, (g1.size + g2.size) * count + targetSize);
+    const at = this.#copyIn(input, (g1.size + g2.size) * count + TARGET_SIZE);
     const [firsts, seconds] = [at.free, at.free + g1.size * count];
     const target = seconds + g2.size * count;
     let used = 0;
@@ -72,18 +72,18 @@ export class MclCurve implements PairingCurve {
   }
 
   #sum(group: MclGroup, input: Bytes): Bytes | undefined {
-    const entry = group.encodedSize + scalarSize;
+    const entry = group.encodedSize + SCALAR_SIZE;
     const count = input.length / entry;
-    const at = this.#copyIn(input, (group.size + scalarSize) * count + group.size);
+    const at = this.#copyIn(input, (group.size + SCALAR_SIZE) * count + group.size);
     const scalars = at.free + group.size * count;
-    const result = scalars + scalarSize * count;
+    const result = scalars + SCALAR_SIZE * count;
     let used = 0;
     for (let i = 0; i < count; i++) {
       const start = i * entry;
       const read = this.#readInSubgroup(group, at.free + used * group.size, at.input + start, input.subarray(start));
       if (read === "none") return undefined;
       if (read === "infinity") continue;
-      readScalar(this.#module, scalars + used * scalarSize, at.input + start + group.encodedSize);
+      readScalar(this.#module, scalars + used * SCALAR_SIZE, at.input + start + group.encodedSize);
       used++;
     }
     group.sum(result, at.free, scalars, used);
@@ -100,7 +100,7 @@ export class MclCurve implements PairingCurve {
    * was read.
    */
   #copyIn(input: Bytes, size: number): { readonly input: number; readonly free: number } {
-    const length = Math.max(Math.ceil(input.length / 16) * 16, fieldSize);
+    const length = Math.max(Math.ceil(input.length / 16) * 16, FIELD_SIZE);
     const at = this.#module.room(length + size);
     this.#module.bytes.set(input, at);
     return { input: at, free: at + length };

@@ -1,6 +1,6 @@
 import { fromInteger, padStart } from "../../bytes/integers.ts";
 import type { Bytes } from "../../types.ts";
-import { type Call, fieldSize, type MclModule, scalarSize } from "./module.ts";
+import { type Call, FIELD_SIZE, type MclModule, SCALAR_SIZE } from "./module.ts";
 
 export interface GroupShape {
   readonly name: "G1" | "G2";
@@ -39,7 +39,7 @@ export class MclGroup {
     this.#shape = shape;
     this.#modulus = padStart(fromInteger(shape.modulus), shape.numberSize);
     this.#zero = new Uint8Array(shape.numberSize);
-    this.size = 3 * shape.parts.length * fieldSize;
+    this.size = 3 * shape.parts.length * FIELD_SIZE;
     this.encodedSize = 2 * shape.parts.length * shape.numberSize;
     this.#setNumber = module.named("Fp_setBigEndianMod");
     this.#getNumber = module.named("Fp_getLittleEndian");
@@ -47,9 +47,9 @@ export class MclGroup {
       (typeof functions)[number],
       Call
     >;
-    const at = module.room(fieldSize);
+    const at = module.room(FIELD_SIZE);
     module.call("Fp_setInt32", at, 1);
-    this.#one = module.bytes.slice(at, at + fieldSize);
+    this.#one = module.bytes.slice(at, at + FIELD_SIZE);
   }
 
   /**
@@ -58,13 +58,13 @@ export class MclGroup {
    */
   read(to: number, from: number, encoded: Bytes): Read {
     const { parts, numberSize } = this.#shape;
-    const coordinate = parts.length * fieldSize;
+    const coordinate = parts.length * FIELD_SIZE;
     let isInfinity = true;
     for (let i = 0; i < 2 * parts.length; i++) {
       const value = encoded.subarray(i * numberSize, (i + 1) * numberSize);
       if (Buffer.compare(value, this.#modulus) >= 0) return "none";
       if (isInfinity) isInfinity = Buffer.compare(value, this.#zero) === 0;
-      const pointer = Math.floor(i / parts.length) * coordinate + (parts[i % parts.length] as number) * fieldSize;
+      const pointer = Math.floor(i / parts.length) * coordinate + (parts[i % parts.length] as number) * FIELD_SIZE;
       this.#setNumber(to + pointer, from + i * numberSize, numberSize);
     }
     if (isInfinity) {
@@ -103,7 +103,7 @@ export class MclGroup {
     this.#own.normalize(at, at);
     for (let i = 0; i < 2 * parts.length; i++) {
       const pointer = Math.floor(i / parts.length) * parts.length + (parts[i % parts.length] as number);
-      const length = this.#getNumber(scratch, fieldSize, at + pointer * fieldSize);
+      const length = this.#getNumber(scratch, FIELD_SIZE, at + pointer * FIELD_SIZE);
       const end = (i + 1) * numberSize;
       const { bytes } = this.#module;
       for (let j = 0; j < length; j++) encoded[end - 1 - j] = bytes[scratch + j] as number;
@@ -114,4 +114,4 @@ export class MclGroup {
 
 /** Reads a 32-byte word as a scalar, modulo the group's order. */
 export const readScalar = (module: MclModule, to: number, from: number): number =>
-  module.call("Fr_setBigEndianMod", to, from, scalarSize);
+  module.call("Fr_setBigEndianMod", to, from, SCALAR_SIZE);

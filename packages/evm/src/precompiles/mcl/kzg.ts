@@ -5,10 +5,10 @@ import { EvmError } from "../../errors.ts";
 import type { Bytes } from "../../types.ts";
 import { power64G2 } from "../kzg-setup.ts";
 import { readScalar } from "./group.ts";
-import { fieldSize, type MclModule, scalarSize, targetSize } from "./module.ts";
+import { FIELD_SIZE, type MclModule, SCALAR_SIZE, TARGET_SIZE } from "./module.ts";
 
-const [g1Size, g2Size] = [3 * fieldSize, 6 * fieldSize];
-const encodedSize = 48;
+const [g1Size, g2Size] = [3 * FIELD_SIZE, 6 * FIELD_SIZE];
+const ENCODED_SIZE = 48;
 
 /** Checks KZG proofs: that a committed polynomial has a certain value at a point. */
 export class MclKzg {
@@ -20,7 +20,7 @@ export class MclKzg {
   constructor(module: MclModule, secret: Bytes) {
     this.#module = module;
     const { G1, G2 } = bls12_381;
-    const at = module.room(g1Size + 2 * g2Size + 2 * encodedSize);
+    const at = module.room(g1Size + 2 * g2Size + 2 * ENCODED_SIZE);
     const input = at + g1Size + 2 * g2Size;
     const encoded = [G1.Point.BASE.toBytes(), G2.Point.BASE.negate().toBytes(), secret];
     for (const [i, bytes] of encoded.entries()) {
@@ -38,12 +38,12 @@ export class MclKzg {
   /** Checks e(C - y + z proof, 1) = e(proof, secret). `z` and `y` are 32-byte numbers below the group's order. */
   isProven(commitment: Bytes, z: Bytes, y: Bytes, proof: Bytes): boolean {
     const module = this.#module;
-    const at = module.room(64 + 5 * g1Size + 2 * g2Size + 2 * scalarSize + targetSize);
+    const at = module.room(64 + 5 * g1Size + 2 * g2Size + 2 * SCALAR_SIZE + TARGET_SIZE);
     const committed = at + 64;
     const [firsts, points] = [committed + g1Size, committed + 3 * g1Size];
     const seconds = points + 2 * g1Size;
     const scalars = seconds + 2 * g2Size;
-    const target = scalars + 2 * scalarSize;
+    const target = scalars + 2 * SCALAR_SIZE;
     const quotient = points + g1Size;
     if (!this.#read(committed, commitment, at) || !this.#read(quotient, proof, at)) return false;
     module.bytes.set(this.#constants.subarray(0, g1Size), points);
@@ -52,7 +52,7 @@ export class MclKzg {
     readScalar(module, scalars, at);
     module.call("Fr_neg", scalars, scalars);
     module.bytes.set(z, at);
-    readScalar(module, scalars + scalarSize, at);
+    readScalar(module, scalars + SCALAR_SIZE, at);
     const [left, right] = [firsts, firsts + g1Size];
     const isQuotientZero = module.call("G1_isZero", quotient) === 1;
     module.bytes.copyWithin(right, quotient, quotient + g1Size);
@@ -74,11 +74,11 @@ export class MclKzg {
   areCellsProven(points: readonly Bytes[], left: Bytes, right: Bytes): boolean {
     const module = this.#module;
     const count = points.length;
-    const at = module.room(96 + (count + 2) * g1Size + 2 * g2Size + count * scalarSize + targetSize);
+    const at = module.room(96 + (count + 2) * g1Size + 2 * g2Size + count * SCALAR_SIZE + TARGET_SIZE);
     const [firsts, seconds] = [at + 96, at + 96 + 2 * g1Size];
     const read = seconds + 2 * g2Size;
     const scalars = read + count * g1Size;
-    const target = scalars + count * scalarSize;
+    const target = scalars + count * SCALAR_SIZE;
     const used: number[] = [];
     for (const [index, point] of points.entries()) {
       const pointer = read + used.length * g1Size;
@@ -88,8 +88,8 @@ export class MclKzg {
     }
     for (const [i, weights] of [left, right].entries()) {
       for (const [j, index] of used.entries()) {
-        module.bytes.set(weights.subarray(index * scalarSize, (index + 1) * scalarSize), at);
-        readScalar(module, scalars + j * scalarSize, at);
+        module.bytes.set(weights.subarray(index * SCALAR_SIZE, (index + 1) * SCALAR_SIZE), at);
+        readScalar(module, scalars + j * SCALAR_SIZE, at);
       }
       const sum = firsts + i * g1Size;
       module.call("G1_mulVec", sum, read, scalars, used.length);
@@ -110,14 +110,14 @@ export class MclKzg {
     if (!isCanonical(encoded)) return false;
     module.bytes.set(encoded, scratch);
     return (
-      module.call("G1_deserialize", to, scratch, encodedSize) === encodedSize &&
+      module.call("G1_deserialize", to, scratch, ENCODED_SIZE) === ENCODED_SIZE &&
       module.call("G1_isValidOrder", to) === 1
     );
   }
 }
 
-const modulus = padStart(fromInteger(bls12_381.fields.Fp.ORDER), encodedSize);
-const infinity = new Uint8Array(encodedSize).fill(0xc0, 0, 1);
+const modulus = padStart(fromInteger(bls12_381.fields.Fp.ORDER), ENCODED_SIZE);
+const infinity = new Uint8Array(ENCODED_SIZE).fill(0xc0, 0, 1);
 
 /** Mcl accepts several encodings of some points, but only the canonical one is valid here. */
 function isCanonical(encoded: Bytes): boolean {

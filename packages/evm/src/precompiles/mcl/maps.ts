@@ -1,6 +1,6 @@
 import type { Bytes } from "../../types.ts";
 import { type GroupShape, MclGroup } from "./group.ts";
-import { fieldSize, type MclModule } from "./module.ts";
+import { FIELD_SIZE, type MclModule } from "./module.ts";
 
 /** Maps field elements to points of the subgroup (RFC 9380). */
 export class MclMaps {
@@ -20,12 +20,12 @@ export class MclMaps {
 
   #map(group: MclGroup, input: Bytes, name: string): Bytes {
     const module = this.#module;
-    const at = module.room(input.length + 2 * fieldSize + group.size);
+    const at = module.room(input.length + 2 * FIELD_SIZE + group.size);
     module.bytes.set(input, at);
     const number = at + input.length;
     for (let i = 0; i < input.length / 64; i++)
-      module.call("Fp_setBigEndianMod", number + i * fieldSize, at + i * 64, 64);
-    const point = number + 2 * fieldSize;
+      module.call("Fp_setBigEndianMod", number + i * FIELD_SIZE, at + i * 64, 64);
+    const point = number + 2 * FIELD_SIZE;
     module.call(name, point, number);
     return group.write(point, at);
   }

@@ -14,15 +14,15 @@ type Calls = Readonly<Record<string, Call>>;
 /** Mcl's ids of curves. */
 export const curveIds = { bn254: 4, bls12381: 5, p256: 107 } as const;
 /** The compile-time parameters of the package, which mcl requires: six words per coordinate and four per scalar. */
-const compiledFor = 46;
+const COMPILED_FOR = 46;
 /** What the package gives the module at first. It grows by itself. */
 const INITIAL_PAGES = 32;
 /** Selects the maps of RFC 9380, and the point format of Ethereum's consensus layer. */
-const standardMap = 5;
+const STANDARD_MAP = 5;
 
-export const fieldSize = 48;
-export const scalarSize = 32;
-export const targetSize = 12 * fieldSize;
+export const FIELD_SIZE = 48;
+export const SCALAR_SIZE = 32;
+export const TARGET_SIZE = 12 * FIELD_SIZE;
 
 export class MclModule {
   readonly #calls: Calls;
@@ -37,7 +37,7 @@ export class MclModule {
     const env = { memory: this.#memory, cryptoGetRandomValues: () => undefined };
     this.#calls = instantiateModule("mcl.wasm", { env }) as Calls;
     this.#calls.__wasm_call_ctors?.();
-    if (this.call("_init", curveIds[curve], compiledFor) !== 0)
+    if (this.call("_init", curveIds[curve], COMPILED_FOR) !== 0)
       throw new EvmError(
         "unsupported",
         `mcl-wasm does not know the curve ${curve}. Install the version in the lock file.`,
@@ -46,7 +46,7 @@ export class MclModule {
     this.call("_verifyOrderG2", 0);
     if (curve === "bls12381") {
       this.call("_setETHserialization", 1);
-      this.call("_setMapToMode", standardMap);
+      this.call("_setMapToMode", STANDARD_MAP);
     }
   }
 

@@ -1,8 +1,8 @@
 import type { Bytes } from "../../types.ts";
 import { MclGroup, readScalar } from "./group.ts";
-import { fieldSize, type MclModule, scalarSize } from "./module.ts";
+import { FIELD_SIZE, type MclModule, SCALAR_SIZE } from "./module.ts";
 
-const modulus = 0xffffffff00000001000000000000000000000000ffffffffffffffffffffffffn;
+const MODULUS = 0xffffffff00000001000000000000000000000000ffffffffffffffffffffffffn;
 const order = Buffer.from("ffffffff00000000ffffffffffffffffbce6faada7179e84f3b9cac2fc632551", "hex");
 const zero = Buffer.alloc(32);
 
@@ -15,19 +15,25 @@ export class MclP256 {
 
   constructor(module: MclModule) {
     this.#module = module;
-    this.#group = new MclGroup(module, { name: "G1", modulus, numberSize: 32, parts: [0], hasCofactor: false });
+    this.#group = new MclGroup(module, {
+      name: "G1",
+      modulus: MODULUS,
+      numberSize: 32,
+      parts: [0],
+      hasCofactor: false,
+    });
   }
 
   /** The input consists of the hash, r, s and the public key's coordinates, 32 bytes each. */
   isSigned(input: Bytes): boolean {
     if (!isScalar(input.subarray(32, 64)) || !isScalar(input.subarray(64, 96))) return false;
     const [module, group] = [this.#module, this.#group];
-    const at = module.room(input.length + 3 * group.size + 5 * scalarSize + fieldSize);
+    const at = module.room(input.length + 3 * group.size + 5 * SCALAR_SIZE + FIELD_SIZE);
     module.bytes.set(input, at);
     const points = at + input.length;
     const result = points + 2 * group.size;
     const scalars = result + group.size;
-    const [r, s, x] = [2, 3, 4].map((i) => scalars + i * scalarSize) as [number, number, number];
+    const [r, s, x] = [2, 3, 4].map((i) => scalars + i * SCALAR_SIZE) as [number, number, number];
     if (group.read(points + group.size, at + 96, input.subarray(96)) !== "point") return false;
     module.call("G1_getBasePoint", points);
     readScalar(module, scalars, at);
@@ -35,7 +41,7 @@ export class MclP256 {
     readScalar(module, s, at + 64);
     module.call("Fr_inv", s, s);
     module.call("Fr_mul", scalars, scalars, s);
-    module.call("Fr_mul", scalars + scalarSize, r, s);
+    module.call("Fr_mul", scalars + SCALAR_SIZE, r, s);
     group.sum(result, points, scalars, 2);
     const sum = group.write(result, at);
     // Infinity is written as zeros. Since r is not 0, it never matches.

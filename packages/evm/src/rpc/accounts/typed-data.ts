@@ -19,8 +19,8 @@ export interface TypedData {
 }
 
 /** Types can contain each other, so without limits a short text could cause endless work. */
-const maxDepth = 32;
-const maxTypes = 256;
+const MAX_DEPTH = 32;
+const MAX_TYPES = 256;
 
 const member: Parameter<Member> = {
   read: (value) => {
@@ -35,7 +35,7 @@ export const typedData: Parameter<TypedData> = {
   read: (value) => {
     const given = readObject(typeof value === "string" ? parse(value) : value, "apitypes.TypedData");
     const types = Object.entries(readObject(given.types, "apitypes.Types"));
-    if (types.length > maxTypes) throw invalid(`there are more than ${maxTypes} types`);
+    if (types.length > MAX_TYPES) throw invalid(`there are more than ${MAX_TYPES} types`);
     return {
       types: new Map(types.map(([name, fields]) => [name, members.read(fields)])),
       primaryType: text.read(given.primaryType),
@@ -76,7 +76,7 @@ class Encoder {
   }
 
   hash(type: string, value: Readonly<Record<string, unknown>>, depth: number): Hash {
-    if (depth > maxDepth) throw invalid(`it nests more than ${maxDepth} deep`);
+    if (depth > MAX_DEPTH) throw invalid(`it nests more than ${MAX_DEPTH} deep`);
     const fields = this.#fieldsOf(type).map((field) => this.#encode(field.type, value[field.name], depth));
     return keccak256(concat(this.#typeHash(type), ...fields));
   }

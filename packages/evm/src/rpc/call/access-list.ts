@@ -25,7 +25,7 @@ const accountAt: ReadonlyMap<number, number> = new Map([
 const storageOpcodes: ReadonlySet<number> = new Set([0x54, 0x55]);
 
 /** The maximum number of rounds, because a contract may react to the gas cost of its access list. */
-const maxRounds = 20;
+const MAX_ROUNDS = 20;
 
 /**
  * Lists everything that the call accesses and would pay more for the first time. A list changes the gas that contracts
@@ -48,7 +48,7 @@ export function createAccessList(
   ]);
   const gas = caller.capGas(given.gas);
   let touched = new Touched(warm, call.message.accessList ?? []);
-  for (let round = 0; round < maxRounds; round++) {
+  for (let round = 0; round < MAX_ROUNDS; round++) {
     const list = touched.list();
     const next = new Touched(warm, list);
     try {

@@ -117,10 +117,10 @@ export class Caller {
 
   /** Returns how much gas a call may use. `wanted` is the client's choice; undefined means as much as possible. */
   capGas(wanted: bigint | undefined): bigint {
-    const cap = this.#limits.gasCap || unlimitedGas;
+    const cap = this.#limits.gasCap || UNLIMITED_GAS;
     return wanted === undefined || wanted > cap ? cap : wanted;
   }
 }
 
 /** Half of the maximum 64-bit value, so that sums do not overflow. */
-const unlimitedGas = 2n ** 63n - 1n;
+const UNLIMITED_GAS = 2n ** 63n - 1n;

@@ -7,13 +7,13 @@ import type { Base, Caller, CallSettings, PreparedCall } from "./caller.ts";
 import { layerOverrides } from "./layer-overrides.ts";
 import { outputOf } from "./revert.ts";
 
-const transferGas = 21_000n;
-const callStipend = 2_300n;
+const TRANSFER_GAS = 21_000n;
+const CALL_STIPEND = 2_300n;
 /** EIP-7825, since Osaka. */
-const highestTransactionGas = 1n << 24n;
-const gasPerBlob = 131_072n;
+const MAX_TRANSACTION_GAS = 1n << 24n;
+const GAS_PER_BLOB = 131_072n;
 /** Wallets add a fifth or more, so a more exact result would not be worth further executions. */
-const tolerance = 0.015;
+const TOLERANCE = 0.015;
 
 /**
  * Returns the lowest gas limit with which the call succeeds, or up to 1.5 % more. If the call fails with any amount of
@@ -22,7 +22,7 @@ const tolerance = 0.015;
 export function estimateGas(caller: Caller, base: Base, given: CallArguments, settings: CallSettings = {}): bigint {
   const call = caller.prepare(base, given, { deadline: caller.deadline(), ...settings });
   const highest = highestGas(caller, base, given, settings, call);
-  if (isTransfer(base, call, settings) && highest >= transferGas && attempt(call, transferGas)) return transferGas;
+  if (isTransfer(base, call, settings) && highest >= TRANSFER_GAS && attempt(call, TRANSFER_GAS)) return TRANSFER_GAS;
   const first = attemptOnce(call, highest);
   if (first === undefined || first.error === "out of gas") throw failed(`gas required exceeds allowance (${highest})`);
   outputOf(first);
@@ -32,12 +32,12 @@ export function estimateGas(caller: Caller, base: Base, given: CallArguments, se
 function bisect(call: PreparedCall, { gasUsed, gasRefunded }: TransactionResult, highest: bigint): bigint {
   let [tooLittle, enough] = [gasUsed - 1n, highest];
   // Most calls need the gas they used before refunds, plus a 64th for each nested call.
-  const likely = ((gasUsed + gasRefunded + callStipend) * 64n) / 63n;
+  const likely = ((gasUsed + gasRefunded + CALL_STIPEND) * 64n) / 63n;
   if (likely < enough) {
     if (attempt(call, likely)) enough = likely;
     else tooLittle = likely;
   }
-  while (tooLittle + 1n < enough && Number(enough - tooLittle) / Number(enough) >= tolerance) {
+  while (tooLittle + 1n < enough && Number(enough - tooLittle) / Number(enough) >= TOLERANCE) {
     const middle = (tooLittle + enough) / 2n;
     // The result is usually much closer to the lower bound than to a block's gas limit.
     const next = middle > tooLittle * 2n ? tooLittle * 2n : middle;
@@ -78,14 +78,14 @@ function highestGas(
   call: PreparedCall,
 ): bigint {
   const { block, rules, message } = call;
-  let highest = given.gas !== undefined && given.gas >= transferGas ? given.gas : block.gasLimit;
-  if (rules.isOsaka && highest > highestTransactionGas) highest = highestTransactionGas;
+  let highest = given.gas !== undefined && given.gas >= TRANSFER_GAS ? given.gas : block.gasLimit;
+  if (rules.isOsaka && highest > MAX_TRANSACTION_GAS) highest = MAX_TRANSACTION_GAS;
   const { maxFeePerGas } = feesOf(given, block.baseFee);
   if (maxFeePerGas > 0n) {
     const balance = layerOverrides(base.state, settings.state).account(message.from)?.balance ?? 0n;
     const value = message.value ?? 0n;
     if (value > 0n && value >= balance) throw failed("insufficient funds for transfer");
-    const blobs = BigInt(given.blobVersionedHashes?.length ?? 0) * gasPerBlob * (given.maxFeePerBlobGas ?? 0n);
+    const blobs = BigInt(given.blobVersionedHashes?.length ?? 0) * GAS_PER_BLOB * (given.maxFeePerBlobGas ?? 0n);
     if (blobs > 0n && blobs >= balance - value) throw failed("insufficient funds for gas * price + value");
     const payable = (balance - value - blobs) / maxFeePerGas;
     if (payable < highest) highest = payable;

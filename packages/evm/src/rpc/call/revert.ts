@@ -3,7 +3,7 @@ import { toInteger } from "../../bytes/integers.ts";
 import type { TransactionResult } from "../../types.ts";
 import { codes, failed, RpcError } from "../errors.ts";
 
-export const reverted = "execution reverted";
+export const REVERTED = "execution reverted";
 
 /** The codes of Solidity's `Panic(uint256)`. The texts are geth's. */
 const panics: Readonly<Record<string, string>> = {
@@ -41,11 +41,11 @@ export function revertReason(output: Uint8Array): string | undefined {
 
 export function revertError(output: Uint8Array): RpcError {
   const reason = revertReason(output);
-  return new RpcError(codes.reverted, reason === undefined ? reverted : `${reverted}: ${reason}`, toHex(output));
+  return new RpcError(codes.reverted, reason === undefined ? REVERTED : `${REVERTED}: ${reason}`, toHex(output));
 }
 
 /** Returns the output of a successful call. Otherwise throws the error with which `eth_call` answers. */
 export function outputOf({ error, output }: TransactionResult): Uint8Array {
   if (error === undefined) return output;
-  throw error === reverted ? revertError(output) : failed(error);
+  throw error === REVERTED ? revertError(output) : failed(error);
 }

@@ -9,12 +9,12 @@ import { News } from "./news.ts";
 import { logsOfBlock } from "./search.ts";
 
 /** A filter is deleted if its owner has not polled it for this long, as in geth. */
-const lifetimeMs = 5 * 60_000;
+const LIFETIME_MS = 5 * 60_000;
 /**
  * The number of hashes that are kept for all filters together. If a filter has missed some, it is deleted, and its
  * owner must read the chain again.
  */
-const newsCapacity = 100_000;
+const NEWS_CAPACITY = 100_000;
 /** A poll reads no further block after this time. */
 const POLL_MS = 100;
 
@@ -42,8 +42,8 @@ export class Filters {
   readonly #options: FiltersOptions;
   readonly #now: () => number;
   readonly #filters = new Map<string, Filter>();
-  readonly #blocks = new News(newsCapacity);
-  readonly #pending = new News(newsCapacity);
+  readonly #blocks = new News(NEWS_CAPACITY);
+  readonly #pending = new News(NEWS_CAPACITY);
   readonly #unsubscribe: () => void;
 
   constructor(options: FiltersOptions) {
@@ -125,7 +125,7 @@ export class Filters {
   }
 
   #dropUnused(): void {
-    const oldest = this.#now() - lifetimeMs;
+    const oldest = this.#now() - LIFETIME_MS;
     for (const [id, { usedAt }] of this.#filters) if (usedAt < oldest) this.#filters.delete(id);
   }
 

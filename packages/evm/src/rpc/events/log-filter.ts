@@ -21,7 +21,7 @@ export interface LogQuery extends LogFilter {
 }
 
 /** The maximum number of addresses, and of topics per position. Geth's default. */
-const maxAlternatives = 1_000;
+const MAX_ALTERNATIVES = 1_000;
 
 /**
  * The maximum number of addresses and topics in all filters together, and again in all subscriptions. Each takes some
@@ -74,7 +74,7 @@ function alternatives(value: unknown, item: Parameter<Bytes>, problem: string): 
   if (value === undefined || value === null) return [];
   if (typeof value === "string") return [item.read(value)];
   if (!Array.isArray(value)) throw new Unreadable(problem);
-  if (value.length > maxAlternatives) throw invalidParameters("exceed max addresses or topics per search position");
+  if (value.length > MAX_ALTERNATIVES) throw invalidParameters("exceed max addresses or topics per search position");
   return value.map((entry) => item.read(entry));
 }
 

@@ -13,8 +13,8 @@ import { type LogQuery, type LogTest, logTest } from "./log-filter.ts";
 type Limits = Pick<RpcLimits, "logsCap" | "blockRangeCap" | "evmTimeoutMs" | "maxAnswerBytes">;
 
 /** A search yields to other clients after this many blocks or this much time. */
-const blocksInTurn = 500n;
-const turnMs = 20;
+const BLOCKS_IN_TURN = 500n;
+const TURN_MS = 20;
 
 /** Returns the matching logs of a block as JSON objects. `isRemoved`: the block is no longer on the chain. Throws if it was pruned. */
 export function* logsOfBlock(
@@ -66,7 +66,7 @@ async function searchOnce(
   }
   const { first, last } = rangeOf(chain, query, limits.blockRangeCap);
   const found: Json[] = [];
-  let turnEnd = performance.now() + turnMs;
+  let turnEnd = performance.now() + TURN_MS;
   for (let number = first; number <= last; number++) {
     const hash = chain.hashAt(number);
     if (!hash && number < oldestNumber(chain)) throw pruned();
@@ -77,10 +77,10 @@ async function searchOnce(
       found.push(log);
     }
     const now = performance.now();
-    if (number % blocksInTurn !== 0n && now < turnEnd) continue;
+    if (number % BLOCKS_IN_TURN !== 0n && now < turnEnd) continue;
     if (now > end) throw new OverLimit(codes.timeout, "request timed out: search fewer blocks at once");
     await turn();
-    turnEnd = performance.now() + turnMs;
+    turnEnd = performance.now() + TURN_MS;
     const present = chain.hashAt(number);
     if (!present || !areEqual(present, hash)) return undefined;
   }

@@ -11,7 +11,7 @@ import type { Source } from "./sources.ts";
  * The maximum number of unprocessed events. If there are more, events come faster than they can be processed. Clients
  * are then disconnected instead of missing some.
  */
-const maxWaitingEvents = 1_000;
+const MAX_WAITING_EVENTS = 1_000;
 
 /** Each source reads every block, so it counts like ten values even if it names none. */
 const weightOf = ({ values = 0 }: Source): number => Math.max(values, 10);
@@ -58,7 +58,7 @@ class Feed {
       return;
     }
     const number = this.#seen++;
-    if (this.#seen - this.#done > maxWaitingEvents) {
+    if (this.#seen - this.#done > MAX_WAITING_EVENTS) {
       this.#dismiss("news come faster than they can be sent: connect again");
       return;
     }

@@ -7,7 +7,7 @@ import type { Json } from "./header.ts";
 import { effectiveGasPrice } from "./transaction.ts";
 
 /** EIP-4844. */
-const gasPerBlob = 131_072n;
+const GAS_PER_BLOB = 131_072n;
 
 export interface ReceiptContext {
   readonly header: Header;
@@ -33,7 +33,7 @@ export function formatReceipt(position: ReceiptContext, index: number): Json {
     gasUsed: toQuantity(receipt.cumulativeGasUsed - before),
     ...(transaction.type === 3 && {
       blobGasPrice: toQuantity(position.blobBaseFee),
-      blobGasUsed: toQuantity(gasPerBlob * BigInt(transaction.blobVersionedHashes?.length ?? 0)),
+      blobGasUsed: toQuantity(GAS_PER_BLOB * BigInt(transaction.blobVersionedHashes?.length ?? 0)),
     }),
     logs: logsOf(position, index),
     logsBloom: toHex(receipt.logsBloom),

@@ -10,7 +10,7 @@ import { address, dictionary, hash, list, optional, readStorageKey, text } from 
 import { type Methods, method } from "./method.ts";
 
 /** Geth's limit. */
-const maxStorageSlots = 1_024;
+const MAX_STORAGE_SLOTS = 1_024;
 /** The proof of a slot in a trie of eight full levels, in JSON. */
 const PROOF_BYTES = 8_192;
 
@@ -34,7 +34,7 @@ export const stateMethods: Methods = {
   ),
   eth_getStorageValues: method([dictionary(address, list(hash)), optional(blockId)], async (context, wanted, id) => {
     const slots = wanted.reduce((sum, [, keys]) => sum + keys.length, 0);
-    if (slots > maxStorageSlots) throw new RpcError(codes.limitExceeded, `too many slots (max ${maxStorageSlots})`);
+    if (slots > MAX_STORAGE_SLOTS) throw new RpcError(codes.limitExceeded, `too many slots (max ${MAX_STORAGE_SLOTS})`);
     if (slots === 0) throw invalidParameters("empty request");
     const { state } = await baseOrPending(context, id);
     return Object.fromEntries(

@@ -108,9 +108,9 @@ interface WholeRequest {
   readonly body: Uint8Array;
 }
 
-const start = "POST / HTTP/1.1\r\n";
-const headEnd = "\r\n\r\n";
-const headerForm = /^([a-z][a-z0-9-]*): ?([\x21-\x7e](?:[\x20-\x7e]*[\x21-\x7e])?)$/i;
+const START = "POST / HTTP/1.1\r\n";
+const HEAD_END = "\r\n\r\n";
+const HEADER_FORM = /^([a-z][a-z0-9-]*): ?([\x21-\x7e](?:[\x20-\x7e]*[\x21-\x7e])?)$/i;
 /** Headers that change how a request is read or how its connection is used, or that come from a web page. */
 const special = ["transfer-encoding", "upgrade", "expect", "trailer", "te", "origin"] as const;
 
@@ -134,11 +134,11 @@ class WholeRequests {
 
   /** Returns undefined unless the chunk is exactly one complete request of the simplest form. */
   read(chunk: Buffer): WholeRequest | undefined {
-    const end = chunk.indexOf(headEnd);
+    const end = chunk.indexOf(HEAD_END);
     if (end < 0 || end > MAX_HEAD_BYTES) return undefined;
     const text = chunk.toString("latin1", 0, end);
     const head = this.#heads.get(text) ?? this.#keep(text, readHead(text, this.#maxBodyBytes));
-    const bodyAt = end + headEnd.length;
+    const bodyAt = end + HEAD_END.length;
     if (head?.length !== chunk.length - bodyAt) return undefined;
     return { method: "POST", headers: head.headers, body: chunk.subarray(bodyAt) };
   }
@@ -153,10 +153,10 @@ class WholeRequests {
 
 /** Returns undefined if Node.js's server must parse or refuse the request. */
 function readHead(head: string, maxBodyBytes: number): Head | undefined {
-  if (!head.startsWith(start)) return undefined;
+  if (!head.startsWith(START)) return undefined;
   const headers: IncomingHttpHeaders = {};
-  for (const line of head.slice(start.length).split("\r\n")) {
-    const [, name = "", value] = headerForm.exec(line) ?? [];
+  for (const line of head.slice(START.length).split("\r\n")) {
+    const [, name = "", value] = HEADER_FORM.exec(line) ?? [];
     const key = name.toLowerCase();
     // The header occurs twice, or has the name of a property that every object has.
     if (key === "" || key in headers) return undefined;

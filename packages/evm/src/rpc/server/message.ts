@@ -1,7 +1,7 @@
 import { codes, type errorBody, RpcError } from "../errors.ts";
 
 /** How deep arrays and objects in a request may be nested. Ethereum's own methods need 8 levels. */
-const maxDepth = 100;
+const MAX_DEPTH = 100;
 
 /** Far more than the largest batch of real requests has. `{},` takes three bytes as text and twenty times that parsed. */
 const MAX_VALUES = 500_000;
@@ -15,7 +15,7 @@ const [quote, backslash, comma, openBracket, closeBracket, openBrace, closeBrace
  */
 export function measureMessage(body: Uint8Array): number {
   // Each level takes two brackets, so short requests need no check.
-  if (body.length <= 2 * maxDepth) return body.length;
+  if (body.length <= 2 * MAX_DEPTH) return body.length;
   let [depth, values] = [0, 0];
   let isInString = false;
   for (let i = 0; i < body.length; i++) {
@@ -27,7 +27,7 @@ export function measureMessage(body: Uint8Array): number {
     else if (byte === comma) values++;
     else if (byte === openBracket || byte === openBrace) {
       values++;
-      if (++depth > maxDepth) throw new RpcError(codes.parse, `parse error: nested more than ${maxDepth} deep`);
+      if (++depth > MAX_DEPTH) throw new RpcError(codes.parse, `parse error: nested more than ${MAX_DEPTH} deep`);
     } else if (byte === closeBracket || byte === closeBrace) depth--;
   }
   if (values > MAX_VALUES) throw new RpcError(codes.parse, `parse error: more than ${MAX_VALUES} values`);

@@ -14,8 +14,8 @@ export interface Client {
 }
 
 /** While this many requests or bytes wait for their turn, the socket is not read. */
-const maxWaiting = 16;
-const maxWaitingBytes = 1 << 20;
+const MAX_WAITING = 16;
+const MAX_WAITING_BYTES = 1 << 20;
 
 /** Serves one connection until it ends. Answers are sent in the order of the requests. */
 export function serveSocket(
@@ -90,7 +90,7 @@ class RequestQueue {
   }
 
   get #isFull(): boolean {
-    return this.#waiting.length >= maxWaiting || this.#bytes >= maxWaitingBytes;
+    return this.#waiting.length >= MAX_WAITING || this.#bytes >= MAX_WAITING_BYTES;
   }
 }
 
@@ -114,14 +114,14 @@ const sent = (socket: WebSocket, backlog: Backlog, text: string): Promise<void> 
  * "Service restart" in IANA's list of close codes. With 1000 or 1001, web3.js and Python's websockets would not connect
  * again, and the subscription would stay silent.
  */
-const comeAgain = 1012;
+const COME_AGAIN = 1012;
 /** How long the client has to answer the close message. */
-const goodbyeMs = 500;
+const CLOSE_TIMEOUT_MS = 500;
 
 /** Asks the client to connect again. Closes the connection soon afterwards, even if the client does not react. */
 export function dismiss(socket: WebSocket, reason: string): void {
-  socket.close(comeAgain, reason);
-  const timer = setTimeout(() => socket.terminate(), goodbyeMs);
+  socket.close(COME_AGAIN, reason);
+  const timer = setTimeout(() => socket.terminate(), CLOSE_TIMEOUT_MS);
   socket.once("close", () => clearTimeout(timer));
 }
 

@@ -18,7 +18,7 @@ import type { SimulatedBlock } from "./plan.ts";
 import { refusal } from "./refusal.ts";
 import { type IndexedLog, SimulatedLogs } from "./transfers.ts";
 
-const gasPerBlob = 131_072n;
+const GAS_PER_BLOB = 131_072n;
 
 /** The settings that all blocks of one request share. */
 export interface Settings {
@@ -87,7 +87,7 @@ export function executeBlock(
     receiptsRoot: receiptsRootOf(receipts),
     logsBloom: joinBlooms(receipts.map(({ logsBloom }) => logsBloom)),
     ...(withdrawals && { withdrawalsRoot: withdrawalsRootOf(withdrawals) }),
-    ...(rules.isCancun && { blobGasUsed: gasPerBlob * BigInt(blobs) }),
+    ...(rules.isCancun && { blobGasUsed: GAS_PER_BLOB * BigInt(blobs) }),
     ...(requestsHash && { requestsHash }),
   };
   return { block: { header: finished, transactions, ommers: [], ...(withdrawals && { withdrawals }) }, calls };

@@ -5,11 +5,11 @@ import { codes, invalidParameters, RpcError } from "../errors.ts";
 import { boolean, list, record } from "../parameters.ts";
 
 /** Geth's limits. */
-const maxBlocks = 256;
-const maxCallsOfBlock = 5_000;
-const maxCalls = 10_000;
+const MAX_BLOCKS = 256;
+const MAX_CALLS_OF_BLOCK = 5_000;
+const MAX_CALLS = 10_000;
 /** The default time between blocks, in seconds. */
-const interval = 12n;
+const INTERVAL = 12n;
 
 const blockCalls = record("simBlock", {
   blockOverrides,
@@ -44,12 +44,12 @@ export function planBlocks({ blockStateCalls: given = [] }: Simulation, base: He
     const wanted = block.blockOverrides?.number ?? number + 1n;
     if (wanted <= number)
       throw new RpcError(codes.blockNumber, `block numbers must be in order: ${wanted} <= ${number}`);
-    if (wanted - base.number > maxBlocks) throw tooMany("too many blocks");
+    if (wanted - base.number > MAX_BLOCKS) throw tooMany("too many blocks");
     for (number++; number < wanted; number++) {
-      timestamp += interval;
+      timestamp += INTERVAL;
       planned.push({ number, timestamp });
     }
-    const time = block.blockOverrides?.time ?? timestamp + interval;
+    const time = block.blockOverrides?.time ?? timestamp + INTERVAL;
     if (time <= timestamp)
       throw new RpcError(codes.blockTimestamp, `block timestamps must be in order: ${time} <= ${timestamp}`);
     timestamp = time;
@@ -60,12 +60,13 @@ export function planBlocks({ blockStateCalls: given = [] }: Simulation, base: He
 
 function requireBounds(blocks: readonly SimulatedBlock[]): void {
   if (blocks.length === 0) throw invalidParameters("empty input");
-  if (blocks.length > maxBlocks) throw tooMany("too many blocks");
+  if (blocks.length > MAX_BLOCKS) throw tooMany("too many blocks");
   let total = 0;
   for (const { calls = [] } of blocks) {
-    if (calls.length > maxCallsOfBlock) throw tooMany(`too many calls in block: ${calls.length} > ${maxCallsOfBlock}`);
+    if (calls.length > MAX_CALLS_OF_BLOCK)
+      throw tooMany(`too many calls in block: ${calls.length} > ${MAX_CALLS_OF_BLOCK}`);
     total += calls.length;
-    if (total > maxCalls) throw tooMany(`too many calls: ${total} > ${maxCalls}`);
+    if (total > MAX_CALLS) throw tooMany(`too many calls: ${total} > ${MAX_CALLS}`);
   }
 }
 

@@ -5,7 +5,7 @@ import type { KnownBase } from "../base.ts";
 import { Budget } from "../budget.ts";
 import { environmentOf, overrideEnvironment } from "../call/environment.ts";
 import { changesOf } from "../call/layer-overrides.ts";
-import { revertError, reverted } from "../call/revert.ts";
+import { REVERTED, revertError } from "../call/revert.ts";
 import type { Context } from "../context.ts";
 import { codes, errorBody } from "../errors.ts";
 import { formatBlock } from "../format/block.ts";
@@ -84,7 +84,7 @@ function format({ block, calls }: Executed, isFull: boolean): Json {
 
 function errorOf({ result: { error, output }, isCapped }: SimulatedCall) {
   if (error === undefined) return {};
-  if (error === reverted) return { error: errorBody(revertError(output)) };
+  if (error === REVERTED) return { error: errorBody(revertError(output)) };
   const note = isCapped ? " (gas limit was capped by the RPC server's global gas cap)" : "";
   return { error: { message: `${error}${note}`, code: codes.vmError } };
 }

@@ -3,7 +3,7 @@ import { toWord } from "../../bytes/integers.ts";
 import type { FrameEnd, FrameStart, Step } from "../../execute/tracer.ts";
 import type { Log, TransactionResult } from "../../types.ts";
 import { type Budget, logBytes } from "../budget.ts";
-import { reverted, revertReason } from "../call/revert.ts";
+import { REVERTED, revertReason } from "../call/revert.ts";
 import { opcodes } from "./opcodes.ts";
 import type { Recorder, Traced, TracerFactory } from "./tracers.ts";
 
@@ -57,7 +57,7 @@ class CallTracer implements Recorder {
   exit(end: FrameEnd): void {
     const frame = this.#open.pop();
     if (!frame) return;
-    const reason = end.error === reverted ? revertReason(end.output) : undefined;
+    const reason = end.error === REVERTED ? revertReason(end.output) : undefined;
     this.#spend(frame, 2 * end.output.length + ESCAPE_BYTES * (reason?.length ?? 0));
     frame.end = end;
     if (end.error !== undefined) this.#logIndex = frame.logIndex;
@@ -110,7 +110,7 @@ function formatFrame({ start, end, calls, logs }: Frame, hasParentFailed: boolea
   const error = end?.error;
   const output = end?.output ?? new Uint8Array(0);
   const hasFailed = hasParentFailed || error !== undefined;
-  const reason = error === reverted ? revertReason(output) : undefined;
+  const reason = error === REVERTED ? revertReason(output) : undefined;
   return {
     type: start.kind,
     from: toHex(start.from),
@@ -118,7 +118,7 @@ function formatFrame({ start, end, calls, logs }: Frame, hasParentFailed: boolea
     gasUsed: toQuantity(end?.gasUsed ?? 0n),
     ...(!(isCreation && error !== undefined) && { to: toHex(start.to) }),
     input: toHex(start.input),
-    ...(output.length > 0 && (error === undefined || error === reverted) && { output: toHex(output) }),
+    ...(output.length > 0 && (error === undefined || error === REVERTED) && { output: toHex(output) }),
     ...(error !== undefined && { error }),
     ...(reason !== undefined && { revertReason: reason }),
     ...(calls.length > 0 && { calls: calls.map((call) => formatFrame(call, hasFailed)) }),

@@ -3,7 +3,7 @@ import { failed } from "../errors.ts";
 import { anything, boolean, record, text, uint64 } from "../parameters.ts";
 
 /** For each transaction. `RpcLimits.traceTimeoutMs` limits the whole request. */
-const defaultTimeoutMs = 5_000;
+const DEFAULT_TIMEOUT_MS = 5_000;
 
 /**
  * The last parameter of `debug_trace*`. The options of the default tracer are on the same level as the general ones.
@@ -28,7 +28,7 @@ const units: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000 };
 
 /** Parses a duration in Go's format, such as `10s`. */
 export function timeoutOf({ timeout }: TraceConfig): number {
-  if (timeout === undefined) return defaultTimeoutMs;
+  if (timeout === undefined) return DEFAULT_TIMEOUT_MS;
   const [, count, unit] = /^(\d+(?:\.\d+)?)(ms|s|m)$/.exec(timeout) ?? [];
   if (count === undefined || unit === undefined) throw failed(`time: invalid duration ${JSON.stringify(timeout)}`);
   return Number(count) * units[unit]!;

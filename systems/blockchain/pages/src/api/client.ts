@@ -13,9 +13,9 @@ export class ApiError extends Error {
   }
 }
 
-const broken = "The connection broke before the node answered.";
-const unsure = `${broken} What you asked for may have been done: look before you try again.`;
-const repeatable = `${broken} Try again: it is not done twice.`;
+const BROKEN = "The connection broke before the node answered.";
+const UNSURE = `${BROKEN} What you asked for may have been done: look before you try again.`;
+const REPEATABLE = `${BROKEN} Try again: it is not done twice.`;
 
 /** Whether something that was asked for may have been done, although no answer says so. */
 export const isUnsure = (error: unknown): boolean =>
@@ -54,7 +54,7 @@ export async function request<T>(
   path: string,
   { method = "GET", body, key, signal, once }: RequestOptions = {},
 ): Promise<T> {
-  const unclear = once === undefined ? unsure : repeatable;
+  const unclear = once === undefined ? UNSURE : REPEATABLE;
   const response = await fetch(path, {
     method,
     headers: {

@@ -62,14 +62,14 @@ export async function listen(options: ListenOptions): Promise<void> {
   const { key, wallet, signal, onConnected } = options;
   const reader = eventReader();
   const ofWallet = key !== undefined && wallet !== undefined;
-  let pauseMs = firstPauseMs;
+  let pauseMs = FIRST_PAUSE_MS;
   while (!signal.aborted) {
     let end = ofWallet ? await connection(options, reader, ofWallet) : undefined;
     if (end === undefined || end.kind === "refused") end = await connection(options, reader, false);
     if (end.kind === "hidden") await untilSeen(signal);
     if (signal.aborted || end.kind === "hidden") continue;
     onConnected(false);
-    if (end.kind === "lost") pauseMs = firstPauseMs;
+    if (end.kind === "lost") pauseMs = FIRST_PAUSE_MS;
     await sleep(Math.max(pauseMs, end.waitMs ?? 0), signal);
     pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS);
   }
@@ -132,7 +132,7 @@ async function connection(
 }
 
 const MAX_SILENCE_MS = 40_000;
-const firstPauseMs = 1000;
+const FIRST_PAUSE_MS = 1000;
 const MAX_PAUSE_MS = 10_000;
 
 /** Reads a stream chunk by chunk. Not every browser can iterate over streams. */

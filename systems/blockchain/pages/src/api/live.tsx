@@ -27,7 +27,7 @@ export interface Live {
   watch(wallet: string | undefined): void;
 }
 
-const kept = 200;
+const KEPT = 200;
 const nothing = (): void => undefined;
 const empty: Live = {
   isReady: false,
@@ -53,7 +53,7 @@ export function LiveProvider({ children }: { readonly children: ReactNode }) {
     const chain = await request<ChainView>("/api/v1/blockchain").catch(() => undefined);
     if (number !== loaded.current) return;
     if (chain) setLive((now) => ({ ...now, chain }));
-    else setTimeout(() => number === loaded.current && void load(), retryMs);
+    else setTimeout(() => number === loaded.current && void load(), RETRY_MS);
   }, []);
   useEffect(() => {
     const abort = new AbortController();
@@ -76,8 +76,8 @@ const walletInAddress = (): string | undefined =>
     ? (new URLSearchParams(location.search).get("wallet") ?? undefined)
     : undefined;
 
-const pauseMs = 2000;
-const retryMs = 5000;
+const PAUSE_MS = 2000;
+const RETRY_MS = 5000;
 
 /** The first value counts at once. */
 function useSlowed(value: string | undefined): string {
@@ -85,7 +85,7 @@ function useSlowed(value: string | undefined): string {
   if (slowed === undefined && value !== undefined) setSlowed(value);
   const changedAt = useRef(0);
   useEffect(() => {
-    const wait = Math.max(0, changedAt.current + pauseMs - Date.now());
+    const wait = Math.max(0, changedAt.current + PAUSE_MS - Date.now());
     const timer = setTimeout(() => {
       changedAt.current = Date.now();
       setSlowed(value);
@@ -100,7 +100,7 @@ export function reduce(live: Live, name: string, data: string): Live {
   switch (name) {
     case "block": {
       const { block } = JSON.parse(data) as { readonly block: BlockView };
-      const blocks = [block, ...live.blocks.filter(({ height }) => height < block.height)].slice(0, kept);
+      const blocks = [block, ...live.blocks.filter(({ height }) => height < block.height)].slice(0, KEPT);
       return { ...live, blocks, chain: live.chain && grown(live.chain, block) };
     }
     case "mempool":

@@ -7,21 +7,21 @@ export interface Session {
   signOut(): void;
 }
 
-const slot = "blockchain-api-key";
+const SLOT = "blockchain-api-key";
 const Context = createContext<Session | undefined>(undefined);
 
 export function SessionProvider({ children }: { readonly children: ReactNode }) {
-  const [key, setKey] = useState(() => sessionStorage.getItem(slot) ?? localStorage.getItem(slot) ?? undefined);
+  const [key, setKey] = useState(() => sessionStorage.getItem(SLOT) ?? localStorage.getItem(SLOT) ?? undefined);
   const session = useMemo<Session>(
     () => ({
       key,
       signIn: (fresh, remember) => {
-        (remember ? localStorage : sessionStorage).setItem(slot, fresh);
+        (remember ? localStorage : sessionStorage).setItem(SLOT, fresh);
         setKey(fresh);
       },
       signOut: () => {
-        sessionStorage.removeItem(slot);
-        localStorage.removeItem(slot);
+        sessionStorage.removeItem(SLOT);
+        localStorage.removeItem(SLOT);
         setKey(undefined);
       },
     }),

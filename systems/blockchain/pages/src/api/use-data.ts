@@ -21,8 +21,8 @@ interface Answer {
 /** Answers of this tab, so that going back asks nothing again. They are lost with the page. */
 const answers = new Map<string, Answer>();
 const MAX_ANSWERS = 100;
-const freshMs = 60_000;
-const retryMs = 5000;
+const FRESH_MS = 60_000;
+const RETRY_MS = 5000;
 
 function keep(name: string, answer: Answer): void {
   answers.delete(name);
@@ -46,7 +46,7 @@ export function useData<T>(
   useEffect(() => {
     if (path === undefined || !isReady) return;
     const known = answers.get(name);
-    const isFresh = known?.version === version && known?.changes === changesMade() && Date.now() - known.at < freshMs;
+    const isFresh = known?.version === version && known?.changes === changesMade() && Date.now() - known.at < FRESH_MS;
     if (turn === 0 && known && isFresh) {
       setState({ path, data: known.data as T });
       return;
@@ -70,7 +70,7 @@ export function useData<T>(
     if (!(failure instanceof ApiError) || ![0, 429, 503].includes(failure.status)) return;
     const timer = setTimeout(
       () => setTurn((now) => now + 1),
-      Math.max(retryMs, 1000 * (failure.retryAfterSeconds ?? 0)),
+      Math.max(RETRY_MS, 1000 * (failure.retryAfterSeconds ?? 0)),
     );
     return () => clearTimeout(timer);
   }, [failure]);

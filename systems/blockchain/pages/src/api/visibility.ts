@@ -1,14 +1,14 @@
 /** Whether somebody can see this page. */
 
 /** How long a page may be out of sight before it counts as hidden. */
-const hiddenMs = 3000;
+const HIDDEN_MS = 3000;
 
 /** Calls back once the page has been hidden for a while. Returns a function that cancels this. */
 export function whenHidden(then: () => void): () => void {
   let timer: ReturnType<typeof setTimeout> | undefined;
   const check = (): void => {
     clearTimeout(timer);
-    if (document.hidden) timer = setTimeout(then, hiddenMs);
+    if (document.hidden) timer = setTimeout(then, HIDDEN_MS);
   };
   document.addEventListener("visibilitychange", check);
   check();

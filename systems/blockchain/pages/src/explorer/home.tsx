@@ -9,11 +9,11 @@ import { Link } from "../router.tsx";
 import { BlockTable } from "./lists.tsx";
 import { Strip } from "./strip.tsx";
 
-const shown = 10;
+const SHOWN = 10;
 
 export function HomePage() {
   const live = useLive();
-  const { data, error } = useData<Page<BlockView>>(`/api/v1/blockchain/blocks?limit=${shown}`, {
+  const { data, error } = useData<Page<BlockView>>(`/api/v1/blockchain/blocks?limit=${SHOWN}`, {
     version: live.generation,
   });
   const { chain } = live;
@@ -42,7 +42,7 @@ export function HomePage() {
       <h2>Newest blocks</h2>
       <Failure error={error} />
       <Waiting calm={calm} what={["block", "blocks"]} />
-      {blocks ? <BlockTable blocks={calm.shown.slice(0, shown)} /> : !error && <Loading />}
+      {blocks ? <BlockTable blocks={calm.shown.slice(0, SHOWN)} /> : !error && <Loading />}
       <p>
         <Link href="/blocks?page=2">All blocks</Link>
       </p>

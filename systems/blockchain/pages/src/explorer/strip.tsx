@@ -6,9 +6,9 @@ import { count, duration } from "../parts/format.ts";
 import { goalSeconds } from "../parts/rhythm.ts";
 import { Link } from "../router.tsx";
 
-const drawn = 6;
+const DRAWN = 6;
 /** The most virtual bytes in a block. */
-const blockVbytes = 1_000_000;
+const BLOCK_VBYTES = 1_000_000;
 
 export function Strip({ blocks, chain }: { readonly blocks: readonly BlockView[]; readonly chain: ChainView }) {
   const [isHeld, setHeld] = useState(false);
@@ -19,10 +19,10 @@ export function Strip({ blocks, chain }: { readonly blocks: readonly BlockView[]
   return (
     <ol className="strip" aria-label="The next block and the newest ones" {...hold}>
       <NextBlock chain={chain} />
-      {last.current.slice(0, drawn).map(({ hash, height, timestamp, transaction_count, size_bytes }) => (
+      {last.current.slice(0, DRAWN).map(({ hash, height, timestamp, transaction_count, size_bytes }) => (
         <li key={hash}>
           <Link className="block" href={`/block/${hash}`}>
-            <Fill part={size_bytes / blockVbytes} />
+            <Fill part={size_bytes / BLOCK_VBYTES} />
             <strong>{height}</strong>
             <span>{`${count(transaction_count)} tx`}</span>
             <Age at={timestamp} />
@@ -40,7 +40,7 @@ function NextBlock({ chain }: { readonly chain: ChainView }) {
   return (
     <li>
       <Link className="block next" href="/mempool">
-        <Fill part={chain.mempool_vsize / blockVbytes} />
+        <Fill part={chain.mempool_vsize / BLOCK_VBYTES} />
         <strong>Next</strong>
         <span>{count(chain.mempool_size)} waiting</span>
         <span>

@@ -8,15 +8,15 @@ import { Plot } from "../parts/plot.tsx";
 import { goalSeconds } from "../parts/rhythm.ts";
 import { hashRates, intervals } from "./growth.ts";
 
-const shown = 100;
+const SHOWN = 100;
 
 export function GrowthPlots() {
   const live = useLive();
-  const { data, error } = useData<Page<BlockView>>(`/api/v1/blockchain/blocks?limit=${shown}`, {
+  const { data, error } = useData<Page<BlockView>>(`/api/v1/blockchain/blocks?limit=${SHOWN}`, {
     version: live.generation,
   });
   if (!data) return <Failure error={error} />;
-  const blocks = merged(live.blocks, data.items).slice(0, shown);
+  const blocks = merged(live.blocks, data.items).slice(0, SHOWN);
   return (
     <div className="columns">
       <Plot title="Hash rate" kind="line" points={hashRates(blocks)} format={(value) => scaled(value, "H/s")} />

@@ -3,9 +3,9 @@ import type { BlockView } from "../../../src/web/views.ts";
 import type { Point } from "../parts/plot.tsx";
 
 /** A difficulty of 1 takes 2^32 hashes on average. */
-const hashesPerDifficulty = 2 ** 32;
+const HASHES_PER_DIFFICULTY = 2 ** 32;
 /** The number of intervals to average over, since a single one is too random to show the rate. */
-const window = 10;
+const WINDOW = 10;
 
 /** In ascending order, without genesis, which is much older than the next block. */
 const ascending = (blocks: readonly BlockView[]): readonly BlockView[] =>
@@ -24,10 +24,10 @@ export const intervals = (blocks: readonly BlockView[]): Point[] =>
 /** Hashes per second, averaged over the last blocks. */
 export const hashRates = (blocks: readonly BlockView[]): Point[] =>
   ascending(blocks).flatMap((block, index, all) => {
-    const first = all[index - window];
+    const first = all[index - WINDOW];
     if (first === undefined) return [];
     const hashes = all
-      .slice(index - window + 1, index + 1)
-      .reduce((sum, { difficulty }) => sum + difficulty * hashesPerDifficulty, 0);
+      .slice(index - WINDOW + 1, index + 1)
+      .reduce((sum, { difficulty }) => sum + difficulty * HASHES_PER_DIFFICULTY, 0);
     return [{ height: block.height, value: hashes / Math.max(1, block.timestamp - first.timestamp) }];
   });

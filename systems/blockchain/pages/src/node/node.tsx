@@ -24,12 +24,12 @@ const columns: readonly Column<PeerView>[] = [
 ];
 
 /** Data without events is loaded again after this many blocks. */
-const refreshBlocks = 6;
+const REFRESH_BLOCKS = 6;
 
 export function NodePage() {
   const { key } = useSession();
   const { chain, pace } = useLive();
-  const version = chain && Math.floor(chain.height / refreshBlocks);
+  const version = chain && Math.floor(chain.height / REFRESH_BLOCKS);
   // Requests for health are never rate-limited, so load it again with each block.
   const health = useHealth(pace);
   const mining = useData<MiningView>("/api/v1/mining/info", { version });

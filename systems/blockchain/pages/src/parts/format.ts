@@ -1,10 +1,10 @@
-const perCoin = 100_000_000n;
+const PER_COIN = 100_000_000n;
 
 /** Formats satoshis as coins: `1.5`, `0.00000001`. */
 export function coins(satoshis: number): string {
   const value = BigInt(Math.abs(satoshis));
-  const fraction = (value % perCoin).toString().padStart(8, "0").replace(/0+$/, "");
-  const whole = (value / perCoin).toString().replace(/\B(?=(\d{3})+$)/g, "\u202f");
+  const fraction = (value % PER_COIN).toString().padStart(8, "0").replace(/0+$/, "");
+  const whole = (value / PER_COIN).toString().replace(/\B(?=(\d{3})+$)/g, "\u202f");
   return `${satoshis < 0 ? "−" : ""}${whole}${fraction && `.${fraction}`}`;
 }
 
@@ -19,7 +19,7 @@ export const withUnit = (satoshis: number): string =>
 export function satoshisOf(text: string): number | undefined {
   const [, whole, fraction = ""] = /^\s*(\d{0,8})(?:[.,](\d{0,8}))?\s*$/.exec(text) ?? [];
   if (whole === undefined) return undefined;
-  const value = Number(BigInt(whole) * perCoin + BigInt(fraction.padEnd(8, "0")));
+  const value = Number(BigInt(whole) * PER_COIN + BigInt(fraction.padEnd(8, "0")));
   return value > 0 ? value : undefined;
 }
 

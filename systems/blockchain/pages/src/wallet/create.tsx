@@ -91,7 +91,7 @@ export function Create({ apiKey, wallets, reload }: CreateProps) {
   );
 }
 
-const pauseMs = 1000;
+const PAUSE_MS = 1000;
 const MAX_TRIES = 10;
 
 interface Expected extends InTheMaking {
@@ -127,7 +127,7 @@ function useArrival(wallets: readonly WalletView[], key: string, reload: () => v
     const timer = setTimeout(() => {
       setTries(tries + 1);
       reload();
-    }, pauseMs);
+    }, PAUSE_MS);
     return () => clearTimeout(timer);
   }, [expected, made, tries, reload]);
   return { name: expected?.name, expect: setExpected };

@@ -11,16 +11,16 @@ import { viewAddress, type WalletContext, walletPath } from "./context.ts";
 import { useAction } from "./use-action.ts";
 
 /** New coins can be spent after this many blocks. */
-const maturity = 100;
-const label = "mined";
+const MATURITY = 100;
+const LABEL = "mined";
 
 /** An address for mined coins. Uses the same one again, as long as it is among the newest. */
 async function miningAddress(wallet: WalletContext["wallet"], key: string): Promise<string> {
   const path = walletPath(wallet, "/addresses");
   const { items } = await request<Page<WalletAddressView>>(`${path}?limit=50`, { key });
-  const known = items.find((each) => each.label === label);
+  const known = items.find((each) => each.label === LABEL);
   if (known) return known.address;
-  return (await request<{ address: string }>(path, { method: "POST", key, body: { label } })).address;
+  return (await request<{ address: string }>(path, { method: "POST", key, body: { label: LABEL } })).address;
 }
 
 export function FirstCoins({ wallet, apiKey, changed }: WalletContext) {
@@ -37,7 +37,7 @@ export function FirstCoins({ wallet, apiKey, changed }: WalletContext) {
   const mine = useAction(async () => {
     const address = await miningAddress(wallet, apiKey);
     // Without other miners, the blocks that make the coins old enough must be mined too.
-    const body = { nblocks: goal === undefined ? maturity + 1 : 1, address };
+    const body = { nblocks: goal === undefined ? MATURITY + 1 : 1, address };
     let found = 0;
     // Each request tries for a limited time. Others may find the block first. There is at least one request, even if the
     // reader has turned to another view.
@@ -56,8 +56,8 @@ export function FirstCoins({ wallet, apiKey, changed }: WalletContext) {
   if (wallet.immature > 0 || isFound)
     return (
       <p className="notice" role="status">
-        This wallet has mined coins. They can be spent {maturity} blocks later
-        {goal !== undefined && `, after about ${duration(maturity * goal)}`}.
+        This wallet has mined coins. They can be spent {MATURITY} blocks later
+        {goal !== undefined && `, after about ${duration(MATURITY * goal)}`}.
       </p>
     );
   return (
@@ -70,7 +70,7 @@ export function FirstCoins({ wallet, apiKey, changed }: WalletContext) {
         <>
           <p>
             This is a test network, so you can also mine some yourself
-            {goal !== undefined && `. It may take a minute, and mined coins can be spent ${maturity} blocks later`}.
+            {goal !== undefined && `. It may take a minute, and mined coins can be spent ${MATURITY} blocks later`}.
           </p>
           <Failure error={mine.error} />
           <button type="button" disabled={mine.isBusy || !isConnected} onClick={() => mine.run()}>

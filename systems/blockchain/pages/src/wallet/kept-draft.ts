@@ -9,13 +9,13 @@ export interface KeptDraft {
   readonly once: string;
 }
 
-const slot = "blockchain-draft";
+const SLOT = "blockchain-draft";
 
 export const freshDraft = (wallet: string): KeptDraft => ({ wallet, draft: emptyDraft, once: newOnce() });
 
 export function keptDraft(wallet: string): KeptDraft {
-  const kept = JSON.parse(sessionStorage.getItem(slot) ?? "{}") as Partial<KeptDraft>;
+  const kept = JSON.parse(sessionStorage.getItem(SLOT) ?? "{}") as Partial<KeptDraft>;
   return kept.wallet === wallet ? { ...freshDraft(wallet), ...kept } : freshDraft(wallet);
 }
 
-export const keepDraft = (kept: KeptDraft): void => sessionStorage.setItem(slot, JSON.stringify(kept));
+export const keepDraft = (kept: KeptDraft): void => sessionStorage.setItem(SLOT, JSON.stringify(kept));

@@ -5,7 +5,7 @@ import { type WalletContext, walletPath } from "./context.ts";
 import { withPassphrase } from "./typed-passphrase.ts";
 import { useAction } from "./use-action.ts";
 
-const minutes = 10;
+const MINUTES = 10;
 
 /** Locks and unlocks an encrypted wallet. It can sign only while it is unlocked. */
 export function Lock({ wallet, apiKey, changed }: WalletContext) {
@@ -13,7 +13,7 @@ export function Lock({ wallet, apiKey, changed }: WalletContext) {
     const post = (path: string, body?: object) =>
       request(walletPath(wallet, path), { method: "POST", key: apiKey, body });
     if (typed === undefined) await post("/lock");
-    else await withPassphrase(typed, (passphrase) => post("/unlock", { passphrase, seconds: minutes * 60 }));
+    else await withPassphrase(typed, (passphrase) => post("/unlock", { passphrase, seconds: MINUTES * 60 }));
     changed();
   });
   const submit = (event: FormEvent<HTMLFormElement>): void => {
@@ -29,7 +29,7 @@ export function Lock({ wallet, apiKey, changed }: WalletContext) {
         </label>
       )}
       <button type="submit" className="quiet" disabled={isBusy}>
-        {wallet.locked ? `Unlock for ${minutes} minutes` : "Lock"}
+        {wallet.locked ? `Unlock for ${MINUTES} minutes` : "Lock"}
       </button>
       <Failure error={error} />
     </form>

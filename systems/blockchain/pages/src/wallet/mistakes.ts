@@ -9,7 +9,7 @@ const segwit: Readonly<Record<string, string>> = {
   cdev1: "a devnet",
 };
 const own: Readonly<Record<string, string>> = { regtest: "bcrt1", devnet: "cdev1" };
-const shortest = 14;
+const MIN_ADDRESS_LENGTH = 14;
 
 /** Undefined while nothing is known to be wrong. A checksum can only be checked by the node. */
 export function addressMistake(text: string, network: string | undefined): string | undefined {
@@ -26,7 +26,7 @@ export function addressMistake(text: string, network: string | undefined): strin
   return undefined;
 }
 
-export const isWholeAddress = (text: string): boolean => text.trim().length >= shortest;
+export const isWholeAddress = (text: string): boolean => text.trim().length >= MIN_ADDRESS_LENGTH;
 
 export function amountMistake(text: string, spendable: number): string | undefined {
   if (text.trim() === "") return undefined;

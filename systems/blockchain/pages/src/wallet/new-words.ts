@@ -11,10 +11,10 @@ export interface InTheMaking {
   readonly once: string;
 }
 
-const slot = "blockchain-wallet-in-the-making";
+const SLOT = "blockchain-wallet-in-the-making";
 export function inTheMaking(): InTheMaking | undefined {
-  const [once, name] = sessionStorage.getItem(slot)?.split("/") ?? [];
+  const [once, name] = sessionStorage.getItem(SLOT)?.split("/") ?? [];
   return name === undefined || once === undefined ? undefined : { name, once };
 }
 export const setInTheMaking = (made: InTheMaking | undefined): void =>
-  made === undefined ? sessionStorage.removeItem(slot) : sessionStorage.setItem(slot, `${made.once}/${made.name}`);
+  made === undefined ? sessionStorage.removeItem(SLOT) : sessionStorage.setItem(SLOT, `${made.once}/${made.name}`);

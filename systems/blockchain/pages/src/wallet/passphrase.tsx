@@ -5,7 +5,7 @@ import { type WalletContext, walletPath } from "./context.ts";
 import { withPassphrase } from "./typed-passphrase.ts";
 
 /** Long enough for one payment. */
-const seconds = 30;
+const SECONDS = 30;
 
 interface PassphraseProps extends Pick<WalletContext, "wallet" | "changed"> {
   /** Why the wallet did not sign. */
@@ -34,6 +34,6 @@ export function Passphrase({ wallet, changed, error }: PassphraseProps) {
 export async function unlockFor(wallet: WalletView, key: string, form: FormData): Promise<void> {
   if (!wallet.locked) return;
   await withPassphrase(String(form.get("passphrase") ?? ""), (passphrase) =>
-    request(walletPath(wallet, "/unlock"), { method: "POST", key, body: { passphrase, seconds } }),
+    request(walletPath(wallet, "/unlock"), { method: "POST", key, body: { passphrase, seconds: SECONDS } }),
   );
 }

@@ -4,7 +4,7 @@ import { request } from "../api/client.ts";
 import { walletPath } from "./context.ts";
 import type { Order } from "./draft.ts";
 
-const typingMs = 350;
+const TYPING_MS = 350;
 
 interface State {
   readonly question?: string;
@@ -27,7 +27,7 @@ export function usePreview(order: Order | undefined, wallet: WalletView, key: st
         (preview) => setState({ question, preview }),
         (error) => !abort.signal.aborted && setState({ question, error }),
       );
-    }, typingMs);
+    }, TYPING_MS);
     return () => {
       clearTimeout(timer);
       abort.abort();

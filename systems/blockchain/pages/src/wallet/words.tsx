@@ -85,12 +85,12 @@ export function Words({ wallet, apiKey, changed }: WalletContext) {
   );
 }
 
-const asked = 3;
+const ASKED = 3;
 
 /** Places in a list of `count` words, in ascending order. */
 function randomPlaces(count: number): readonly number[] {
   const indexes = Array.from({ length: count }, (_, index) => index);
-  const chosen = Array.from({ length: asked }, () => {
+  const chosen = Array.from({ length: ASKED }, () => {
     const [random = 0] = crypto.getRandomValues(new Uint32Array(1));
     return indexes.splice(random % indexes.length, 1)[0] as number;
   });

@@ -1,5 +1,5 @@
 /** The rows that a block adds to the indexes of transactions and scripts, or removes from them. Pure. */
-import { type Block, headerSize } from "../../primitives/block.ts";
+import { type Block, HEADER_SIZE } from "../../primitives/block.ts";
 import { compactSizeLength } from "../../primitives/bytes.ts";
 import { hashKey } from "../../primitives/hash.ts";
 import { totalSize, txid } from "../../primitives/transaction.ts";
@@ -80,7 +80,7 @@ export function* scriptDeltas(
 export type Direction = "connect" | "disconnect";
 
 export function* transactionRows(block: Block, height: number, direction: Direction): Generator<Operation> {
-  let offset = headerSize + compactSizeLength(block.transactions.length);
+  let offset = HEADER_SIZE + compactSizeLength(block.transactions.length);
   for (const [position, tx] of block.transactions.entries()) {
     const key = transactionKey(txid(tx));
     yield direction === "connect"

@@ -1,5 +1,5 @@
 /** The values of all tables except that of the coins. */
-import { type BlockHeader, decodeHeader, encodeHeader, headerSize } from "../../primitives/block.ts";
+import { type BlockHeader, decodeHeader, encodeHeader, HEADER_SIZE } from "../../primitives/block.ts";
 import { sha256 } from "../../primitives/hash.ts";
 import { decodeTransaction, encodeTransaction, type Transaction, txid } from "../../primitives/transaction.ts";
 import { damaged } from "../errors.ts";
@@ -19,14 +19,14 @@ export interface HeaderRecord {
 
 const HAS_BLOCK = 1;
 const IS_FAILED = 2;
-const RECORD_BYTES = headerSize + 5;
+const RECORD_BYTES = HEADER_SIZE + 5;
 const PRUNED_RECORD_BYTES = RECORD_BYTES + 4;
 
 export function encodeHeaderRecord(record: HeaderRecord): Buffer {
   const bytes = Buffer.alloc(record.prunedBytes === undefined ? RECORD_BYTES : PRUNED_RECORD_BYTES);
   encodeHeader(record.header).copy(bytes);
-  bytes[headerSize] = (record.hasBlock ? HAS_BLOCK : 0) | (record.isFailed ? IS_FAILED : 0);
-  bytes.writeUInt32LE(record.transactionCount, headerSize + 1);
+  bytes[HEADER_SIZE] = (record.hasBlock ? HAS_BLOCK : 0) | (record.isFailed ? IS_FAILED : 0);
+  bytes.writeUInt32LE(record.transactionCount, HEADER_SIZE + 1);
   if (record.prunedBytes !== undefined) bytes.writeUInt32LE(record.prunedBytes, RECORD_BYTES);
   return bytes;
 }
@@ -34,12 +34,12 @@ export function encodeHeaderRecord(record: HeaderRecord): Buffer {
 export function decodeHeaderRecord(bytes: Buffer): HeaderRecord {
   const isPruned = bytes.length === PRUNED_RECORD_BYTES;
   if (!isPruned && bytes.length !== RECORD_BYTES) throw damaged("a header has the wrong length");
-  const flags = bytes[headerSize]!;
+  const flags = bytes[HEADER_SIZE]!;
   return {
-    header: decodeHeader(bytes.subarray(0, headerSize)),
+    header: decodeHeader(bytes.subarray(0, HEADER_SIZE)),
     hasBlock: (flags & HAS_BLOCK) !== 0,
     isFailed: (flags & IS_FAILED) !== 0,
-    transactionCount: bytes.readUInt32LE(headerSize + 1),
+    transactionCount: bytes.readUInt32LE(HEADER_SIZE + 1),
     prunedBytes: isPruned ? bytes.readUInt32LE(RECORD_BYTES) : undefined,
   };
 }

@@ -13,8 +13,8 @@ import type { RateRange, RawEstimate } from "../types.ts";
  * transactions count that waited in this node's pool, and that had no parent there, since a child's own rate says
  * little.
  */
-const LOWEST_RATE = 100;
-const HIGHEST_RATE = 1e7;
+const MIN_RATE = 100;
+const MAX_RATE = 1e7;
 const SPACING = 1.05;
 export const MAX_TARGET = 48;
 /** Counts halve every 144 blocks. */
@@ -27,12 +27,12 @@ const MAX_WATCHED = 200_000;
 
 const BUCKETS: readonly number[] = (() => {
   const rates: number[] = [];
-  for (let rate = LOWEST_RATE; rate <= HIGHEST_RATE; rate *= SPACING) rates.push(rate);
+  for (let rate = MIN_RATE; rate <= MAX_RATE; rate *= SPACING) rates.push(rate);
   return rates;
 })();
 
 const bucketOf = (rate: number): number =>
-  Math.max(0, Math.min(BUCKETS.length - 1, Math.floor(Math.log(rate / LOWEST_RATE) / Math.log(SPACING))));
+  Math.max(0, Math.min(BUCKETS.length - 1, Math.floor(Math.log(rate / MIN_RATE) / Math.log(SPACING))));
 
 interface Watched {
   readonly height: number;
@@ -114,7 +114,7 @@ export class FeeEstimator {
       range.push(bucket);
       sum = {
         from: BUCKETS[i] as number,
-        to: sum === NOTHING ? (BUCKETS[i + 1] ?? HIGHEST_RATE) : sum.to,
+        to: sum === NOTHING ? (BUCKETS[i + 1] ?? MAX_RATE) : sum.to,
         within: sum.within + (bucket.within[target] as number),
         confirmed: sum.confirmed + bucket.confirmed,
         waiting: sum.waiting + (waiting[i] as number),

@@ -1,7 +1,7 @@
 /** Creates block templates. They determine everything about a block except its nonce and the script that it pays. */
 import type { ChainView } from "../../chain/types.ts";
 import { nextBits } from "../../consensus/difficulty.ts";
-import { maxBlockSigOpCost, maxBlockWeight } from "../../consensus/limits.ts";
+import { MAX_BLOCK_SIG_OP_COST, MAX_BLOCK_WEIGHT } from "../../consensus/limits.ts";
 import { isActiveAt } from "../../consensus/soft-forks.ts";
 import { blockSubsidy } from "../../consensus/subsidy.ts";
 import type { Mempool } from "../../mempool/types.ts";
@@ -52,8 +52,8 @@ export async function createTemplate(parts: TemplateParts): Promise<BlockTemplat
 function* templateSteps({ chain, pool, nowSeconds, minFeeRate }: TemplateParts): Steps<BlockTemplate> {
   const allowsWitness = isActiveAt(chain.network.softForks, "segwit", chain.tip.height + 1);
   const room = {
-    weight: maxBlockWeight - RESERVED_WEIGHT,
-    sigopCost: maxBlockSigOpCost - RESERVED_SIGOPS,
+    weight: MAX_BLOCK_WEIGHT - RESERVED_WEIGHT,
+    sigopCost: MAX_BLOCK_SIG_OP_COST - RESERVED_SIGOPS,
     allowsWitness,
     minFeeRate: minFeeRate ?? Math.min(USUAL_MIN_FEE_RATE, pool?.info().minRelayFeeRate ?? 0),
   };

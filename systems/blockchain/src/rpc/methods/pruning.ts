@@ -7,7 +7,7 @@ import { RpcError } from "../errors.ts";
 import { param } from "../method.ts";
 
 /** Larger numbers are times: they are too large for a height, and too small for the time of any block. */
-const HIGHEST_HEIGHT = 1_000_000_000;
+const MAX_HEIGHT = 1_000_000_000;
 /** The times of blocks may be wrong by this much. */
 const TIME_WINDOW_SECONDS = 7200;
 
@@ -29,7 +29,7 @@ async function prune(chain: Chain, wanted: number): Promise<number> {
   if (chain.pruning.mode.kind === "off")
     throw new RpcError("misc", "Cannot prune blocks because node is not in prune mode.");
   if (wanted < 0) throw new RpcError("invalidParameter", "Negative block height.");
-  const height = wanted > HIGHEST_HEIGHT ? heightSince(chain, wanted - TIME_WINDOW_SECONDS) : wanted;
+  const height = wanted > MAX_HEIGHT ? heightSince(chain, wanted - TIME_WINDOW_SECONDS) : wanted;
   if (chain.tip.height <= BLOCKS_TO_KEEP) throw new RpcError("misc", "Blockchain is too short for pruning.");
   if (height > chain.tip.height)
     throw new RpcError("invalidParameter", "Blockchain is shorter than the attempted prune height.");

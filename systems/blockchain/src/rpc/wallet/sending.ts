@@ -161,7 +161,7 @@ export const sendingMethods: readonly RpcMethod[] = [
           "invalidParameter",
           `txfee cannot be less than min relay tx fee (${(minimum / 1e5).toFixed(8)} BTC/kvB)`,
         );
-      if (rate > HIGHEST_USUAL_RATE)
+      if (rate > DEFAULT_MAX_RATE)
         throw new RpcError("invalidParameter", "txfee cannot be more than wallet max tx fee (0.10000000 BTC/kvB)");
       wallet.setFeeRate(rate === 0 ? undefined : rate);
       return true;
@@ -196,4 +196,4 @@ export const sendingMethods: readonly RpcMethod[] = [
 ];
 
 /** 0.1 coin per 1000 virtual bytes, in satoshis per byte. */
-const HIGHEST_USUAL_RATE = 10_000;
+const DEFAULT_MAX_RATE = 10_000;

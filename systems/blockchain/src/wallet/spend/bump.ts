@@ -10,7 +10,7 @@ import type { Sent } from "../types.ts";
 import { type Built, buildTransaction } from "./build.ts";
 import { feeRateFor } from "./fee-rate.ts";
 import { usualLockTime } from "./lock-time.ts";
-import { ancestorFee, checkedFee, HIGHEST_FEE, type SpendView, spendableCoins, spendableOf } from "./spender.ts";
+import { ancestorFee, checkedFee, MAX_FEE, type SpendView, spendableCoins, spendableOf } from "./spender.ts";
 
 /**
  * How much higher the fee rate of a replacement is by default. This is enough for nodes with a higher relay minimum
@@ -126,7 +126,7 @@ interface Cost {
 function checkCost(
   { fee, oldFee, vsize }: Cost,
   { leastStep }: BumpOptions,
-  { highestFee = HIGHEST_FEE }: WalletDefaults,
+  { highestFee = MAX_FEE }: WalletDefaults,
 ): void {
   const min = oldFee + Math.ceil((leastStep ?? 0) * vsize);
   if (leastStep !== undefined && fee < min)

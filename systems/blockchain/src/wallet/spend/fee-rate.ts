@@ -4,7 +4,7 @@ import { WalletError } from "../../wallet-error.ts";
 import type { WalletConfig } from "../config.ts";
 
 /** 1 coin per 1000 virtual bytes, as in Bitcoin Core. */
-const HIGHEST_FEE_RATE = 100_000;
+const MAX_FEE_RATE = 100_000;
 const DEFAULT_TARGET_BLOCKS = 6;
 const FALLBACK_FEE_RATE = 2;
 
@@ -43,8 +43,8 @@ export function feeRateFor(config: WalletConfig, asked: AskedFee, usual?: number
 }
 
 function checked(rate: number, minimum: number, { allowLowFee }: AskedFee): number {
-  if (!Number.isFinite(rate) || rate < 0 || rate > HIGHEST_FEE_RATE)
-    throw new WalletError("bad-fee", `A fee rate is at least 0 and at most ${HIGHEST_FEE_RATE} sat/vB`);
+  if (!Number.isFinite(rate) || rate < 0 || rate > MAX_FEE_RATE)
+    throw new WalletError("bad-fee", `A fee rate is at least 0 and at most ${MAX_FEE_RATE} sat/vB`);
   if (rate < minimum && !allowLowFee)
     throw new WalletError(
       "bad-fee",

@@ -13,7 +13,7 @@ import { inputWeightOf, isLegacy } from "./input-weight.ts";
 import { usualLockTime } from "./lock-time.ts";
 
 /** A tenth of a coin. The same protection against mistyped fees as in Bitcoin Core. */
-export const HIGHEST_FEE = 10_000_000;
+export const MAX_FEE = 10_000_000;
 
 export interface SpendView {
   readonly config: WalletConfig;
@@ -204,7 +204,7 @@ export function ancestorFee(
 
 export function checkedFee<T extends Pick<Built, "fee">>(
   built: T,
-  { highestFee = HIGHEST_FEE }: Pick<WalletDefaults, "highestFee">,
+  { highestFee = MAX_FEE }: Pick<WalletDefaults, "highestFee">,
 ): T {
   if (built.fee <= highestFee) return built;
   throw new WalletError("unfundable", "Fee exceeds maximum configured by user (e.g. -maxtxfee, maxfeerate)");

@@ -11,7 +11,7 @@ import type { LocalStore } from "./local-store.ts";
 import type { RedisStore } from "./redis-store.ts";
 import type { Claim, LimitMode } from "./types.ts";
 
-const retryMs = 1000;
+const RETRY_MS = 1000;
 
 export interface Drawn {
   readonly draws: readonly Draw[];
@@ -44,7 +44,7 @@ export function createBuckets({ local, redis, logger }: BucketsOptions): Buckets
     if (degraded === undefined) logger.warn("Redis is away: each webserver counts requests for itself", { reason });
     degraded = reason;
     // Check regularly. If a connection stays open but stops answering, no event tells when it works again.
-    probe ??= setInterval(() => void regain(), retryMs).unref();
+    probe ??= setInterval(() => void regain(), RETRY_MS).unref();
   };
   const regain = async (): Promise<void> => {
     try {

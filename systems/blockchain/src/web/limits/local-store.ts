@@ -1,7 +1,7 @@
 import { type Draw, drawAll } from "./bucket.ts";
 import type { BucketStore, Claim } from "./types.ts";
 
-const maxKeys = 50_000;
+const MAX_KEYS = 50_000;
 
 /** The buckets of this process. */
 export interface LocalStore extends BucketStore {
@@ -16,7 +16,7 @@ export interface LocalStore extends BucketStore {
  * longest is dropped, even if it is not full. An attacker with 50,000 addresses can get new buckets this way. That does
  * less harm than unlimited memory, or than refusing all new clients.
  */
-export function createLocalStore(now: () => number, limit: number = maxKeys): LocalStore {
+export function createLocalStore(now: () => number, limit: number = MAX_KEYS): LocalStore {
   /** When each bucket will be full, in the order of their last use. */
   const fullAt = new Map<string, number>();
 

@@ -14,7 +14,7 @@ import type { BucketStore, Claim } from "./types.ts";
  * KEYS: the buckets. ARGV: for each, its capacity and its refill time in microseconds. Answer: 1 or 0 for whether
  * tokens were taken, then for each bucket the microseconds until it was full.
  */
-const script = `
+const SCRIPT = `
 local time = redis.call('TIME')
 local now = time[1] * 1000000 + time[2]
 local full, taken = {}, 1
@@ -34,7 +34,7 @@ return answer
 `;
 
 /** All keys have the same hash tag. So they are on the same node of a Redis Cluster, which the script requires. */
-const prefix = "{blockchain:limits}:";
+const PREFIX = "{blockchain:limits}:";
 
 export interface RedisStore extends BucketStore {
   /** Whether there is a connection. If not, `draw` fails at once. */
@@ -73,7 +73,7 @@ export function createRedisStore({ host, port, password, timeoutMs }: RedisOptio
     retryStrategy: (attempt) => Math.min(100 * attempt, 1000),
     reconnectOnError: () => false,
   });
-  redis.defineCommand("drawTokens", { lua: script });
+  redis.defineCommand("drawTokens", { lua: SCRIPT });
   let lastError: string | undefined;
   // Without a listener, an error would end the process. A `close` event follows each error.
   redis.on("error", (error) => {
@@ -96,7 +96,7 @@ export function createRedisStore({ host, port, password, timeoutMs }: RedisOptio
 }
 
 async function draw(redis: Redis, claims: readonly Claim[]): Promise<Draw[]> {
-  const keys = claims.map(({ key }) => prefix + key);
+  const keys = claims.map(({ key }) => PREFIX + key);
   const args = claims.flatMap(({ bucket }) => [bucket.capacity, Math.round(bucket.refillMs * 1000)]);
   const [taken, ...fullIn] = await (redis as Redis & DrawCommand).drawTokens(keys.length, ...keys, ...args);
   return claims.map(({ bucket }, index) => {

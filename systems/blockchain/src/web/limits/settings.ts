@@ -23,12 +23,12 @@ import { BlockchainError } from "../../errors.ts";
 import type { Bucket } from "./bucket.ts";
 import { type Limiter, type LimitSettings, type Strategy, strategies } from "./types.ts";
 
-const maxLimiters = 16;
-const maxPerValue = 256;
-const maxTokens = 1_000_000;
-const maxRefillSeconds = 31 * 86_400;
-const maxWindowSeconds = 366 * 86_400;
-const maxFileBytes = 256 * 1024;
+const MAX_LIMITERS = 16;
+const MAX_PER_VALUE = 256;
+const MAX_TOKENS = 1_000_000;
+const MAX_REFILL_SECONDS = 31 * 86_400;
+const MAX_WINDOW_SECONDS = 366 * 86_400;
+const MAX_FILE_BYTES = 256 * 1024;
 
 type Table = Readonly<Record<string, unknown>>;
 
@@ -50,7 +50,7 @@ export function parseLimitSettings(text: string, path = "Settings.toml"): LimitS
   const refuse = (what: string, cause?: unknown): never => {
     throw new BlockchainError("config", `${path}: ${what}`, { cause });
   };
-  if (text.length > maxFileBytes) refuse(`longer than ${maxFileBytes} bytes`);
+  if (text.length > MAX_FILE_BYTES) refuse(`longer than ${MAX_FILE_BYTES} bytes`);
   let file: Table;
   try {
     file = parse(text);
@@ -63,7 +63,7 @@ export function parseLimitSettings(text: string, path = "Settings.toml"): LimitS
     "ip_whitelist",
     "limiter",
   ]);
-  const limiters = at.list(section.limiter, "rate_limiter.limiter", maxLimiters).map((each, index) => {
+  const limiters = at.list(section.limiter, "rate_limiter.limiter", MAX_LIMITERS).map((each, index) => {
     return at.limiter(each, `limiter ${index + 1}`);
   });
   return { ...at.redis(section.redis_addr), whitelist: at.whitelist(section.ip_whitelist), limiters };
@@ -97,9 +97,9 @@ class Reader {
   }
 
   bucket(value: Table, name: string): Bucket {
-    const capacity = this.number(value.tokens_count, `${name}: tokens_count`, [1, maxTokens], true);
-    const refill = this.number(value.add_tokens_every, `${name}: add_tokens_every`, [0.001, maxRefillSeconds], false);
-    if (capacity * refill > maxWindowSeconds) this.#refuse(`${name} would take more than a year to fill`);
+    const capacity = this.number(value.tokens_count, `${name}: tokens_count`, [1, MAX_TOKENS], true);
+    const refill = this.number(value.add_tokens_every, `${name}: add_tokens_every`, [0.001, MAX_REFILL_SECONDS], false);
+    if (capacity * refill > MAX_WINDOW_SECONDS) this.#refuse(`${name} would take more than a year to fill`);
     return { capacity, refillMs: 1000 * refill };
   }
 
@@ -107,7 +107,7 @@ class Reader {
     const table = this.table(value, name, ["strategy", "global_bucket", "buckets_per_value"]);
     const strategy = table.strategy as Strategy;
     if (!strategies.includes(strategy)) this.#refuse(`${name}: strategy is none of ${strategies.join(", ")}`);
-    const perValue = this.list(table.buckets_per_value, `${name}: buckets_per_value`, maxPerValue).map((each) => {
+    const perValue = this.list(table.buckets_per_value, `${name}: buckets_per_value`, MAX_PER_VALUE).map((each) => {
       const entry = this.table(each, name, ["value", "tokens_count", "add_tokens_every"]);
       if (typeof entry.value !== "string" || entry.value === "") this.#refuse(`${name}: a bucket without a value`);
       return [keyOf(strategy, entry.value as string), this.bucket(entry, name)] as const;
@@ -132,7 +132,7 @@ class Reader {
 
   whitelist(value: unknown): BlockList {
     const list = new BlockList();
-    for (const each of this.list(value, "ip_whitelist", maxPerValue)) {
+    for (const each of this.list(value, "ip_whitelist", MAX_PER_VALUE)) {
       const [address = "", bits, rest] = String(each).split("/");
       const version = isIP(address);
       if (version === 0 || rest !== undefined) return this.#refuse(`ip_whitelist: "${each}" is not an address`);

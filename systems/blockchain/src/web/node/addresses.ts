@@ -12,8 +12,8 @@ import { TransactionViews } from "./transactions.ts";
  * The last item that can be requested. Lists are read from their beginning each time, so later pages would cost too
  * much.
  */
-const deepestItem = 10_000;
-const batch = 1000;
+const MAX_ITEM = 10_000;
+const BATCH = 1000;
 
 export interface AddressSources {
   readonly chain: Chain;
@@ -48,8 +48,8 @@ export function addressView({ chain, pool, wallets }: AddressSources, address: s
 
 /** Throws BlockchainError("bad-request") for pages that would cost too much. */
 export function checkDepth({ page, limit }: PageRequest): void {
-  if (page * limit > deepestItem)
-    throw new BlockchainError("bad-request", `pages of this list end at its ${deepestItem}th item`);
+  if (page * limit > MAX_ITEM)
+    throw new BlockchainError("bad-request", `pages of this list end at its ${MAX_ITEM}th item`);
 }
 
 export async function addressPage(
@@ -90,7 +90,7 @@ async function historyPart(chain: Chain, script: Buffer, skip: number, count: nu
   let cursor: string | undefined;
   do {
     const page = await chain.scriptHistory(script, {
-      limit: Math.min(batch, skip + count - found.length),
+      limit: Math.min(BATCH, skip + count - found.length),
       reverse: true,
       ...(cursor !== undefined && { cursor }),
     });

@@ -38,9 +38,9 @@ export interface NodeBackend extends WebBackend {
   stop(): void;
 }
 
-const hashRateBlocks = 120;
+const HASH_RATE_BLOCKS = 120;
 /** 0.1 coin per 1000 virtual bytes. Nobody pays more on purpose. */
-const highestFeeRate = 10_000_000;
+const MAX_FEE_RATE = 10_000_000;
 
 export function nodeBackend({
   chain,
@@ -132,7 +132,7 @@ export function nodeBackend({
 /** Resolves with the id of the transaction. */
 async function broadcast(mempool: Mempool, hex: string): Promise<string> {
   const tx = decoded(hex);
-  const result = await mempool.submit(tx, { maxFeeRate: highestFeeRate, keepOrphan: false });
+  const result = await mempool.submit(tx, { maxFeeRate: MAX_FEE_RATE, keepOrphan: false });
   if (result.ok) return hashText(result.entry.txid);
   const detail = result.kind === "rejected" && result.detail !== "" ? `: ${result.detail}` : "";
   // If the transaction is already in the pool, report success: the client may have sent it twice.
@@ -196,7 +196,7 @@ function miningView(chain: Chain, mempool: Mempool, miner: Miner): MiningView {
  */
 function networkHashRate(chain: Chain): number {
   const { tip } = chain;
-  const first = chain.ancestor(tip, Math.max(1, tip.height - hashRateBlocks));
+  const first = chain.ancestor(tip, Math.max(1, tip.height - HASH_RATE_BLOCKS));
   if (first === undefined || first.time >= tip.time) return 0;
   return Number(tip.work - first.work) / (tip.time - first.time);
 }

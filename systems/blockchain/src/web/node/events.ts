@@ -7,7 +7,7 @@ import type { NodeEvent } from "../backend.ts";
 import type { BlockViews } from "./blocks.ts";
 
 /** The mempool may change a thousand times per second. Report its changes at most this often. */
-const poolPauseMs = 250;
+const POOL_PAUSE_MS = 250;
 
 export interface EventSources {
   readonly chain: Chain;
@@ -26,7 +26,7 @@ export function followNode(
     pause ??= setTimeout(() => {
       pause = undefined;
       notify({ kind: "mempool", mempool_size: mempool.size, mempool_vsize: mempool.info().vbytes });
-    }, poolPauseMs).unref();
+    }, POOL_PAUSE_MS).unref();
   };
   const stops = [
     chain.subscribe(({ kind, block, entry, hash, height }) =>

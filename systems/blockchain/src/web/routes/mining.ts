@@ -2,8 +2,8 @@ import * as schemas from "../schemas.ts";
 import { type Route, route } from "./route.ts";
 
 const both = ["v1", "admin"] as const;
-const maxBlocks = 1000;
-const maxTries = 1_000_000;
+const MAX_BLOCKS = 1000;
+const MAX_TRIES = 1_000_000;
 
 export const miningRoutes: readonly Route[] = [
   route({
@@ -27,9 +27,9 @@ export const miningRoutes: readonly Route[] = [
     summary: "Mines blocks now, on this node",
     body: schemas.object(
       {
-        nblocks: { type: "integer", minimum: 1, maximum: maxBlocks },
+        nblocks: { type: "integer", minimum: 1, maximum: MAX_BLOCKS },
         address: { ...schemas.address, minLength: 26 },
-        maxtries: { type: "integer", minimum: 1, maximum: maxTries, default: maxTries },
+        maxtries: { type: "integer", minimum: 1, maximum: MAX_TRIES, default: MAX_TRIES },
       },
       ["maxtries"],
     ),

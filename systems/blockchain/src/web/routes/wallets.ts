@@ -7,7 +7,7 @@ import { pageOf, type Route, route } from "./route.ts";
 import { addressesOf, byName, infoOf, keyed, type Named, walletOf } from "./wallet-of.ts";
 import { wordsOf } from "./words.ts";
 
-const maxUnlockSeconds = 86_400;
+const MAX_UNLOCK_SECONDS = 86_400;
 
 interface CreateBody extends Named {
   readonly mnemonic?: string;
@@ -150,7 +150,7 @@ export const walletRoutes: readonly Route[] = [
     params: byName,
     body: schemas.object({
       passphrase: schemas.passphrase,
-      seconds: { type: "integer", minimum: 1, maximum: maxUnlockSeconds },
+      seconds: { type: "integer", minimum: 1, maximum: MAX_UNLOCK_SECONDS },
     }),
     answer: schemas.walletInfo,
     handle: async (call) => {

@@ -9,8 +9,8 @@ import type { FastifyRequest } from "fastify";
 import { BlockchainError } from "../../errors.ts";
 import type { Webservers } from "./webservers.ts";
 
-const proofHeader = "x-webserver-proof";
-const clientHeader = "x-webserver-client";
+const PROOF_HEADER = "x-webserver-proof";
+const CLIENT_HEADER = "x-webserver-client";
 
 export interface ForwardOptions {
   readonly method: string;
@@ -37,7 +37,7 @@ export interface WebserverClient {
 export function webserverClient(webservers: Pick<Webservers, "others"> | undefined, adminKey: string): WebserverClient {
   const proof = createHmac("sha256", adminKey).update("blockchain: sent by a webserver").digest("hex");
   const sentByWebserver = ({ headers }: FastifyRequest): boolean => {
-    const given = headers[proofHeader];
+    const given = headers[PROOF_HEADER];
     if (webservers === undefined || typeof given !== "string") return false;
     const [a, b] = [Buffer.from(given), Buffer.from(proof)];
     return a.length === b.length && timingSafeEqual(a, b);
@@ -45,7 +45,7 @@ export function webserverClient(webservers: Pick<Webservers, "others"> | undefin
   return {
     sentByWebserver,
     clientOf: (request) => {
-      const address = request.headers[clientHeader];
+      const address = request.headers[CLIENT_HEADER];
       return sentByWebserver(request) && typeof address === "string" ? address : undefined;
     },
     ask: async (pod, { headers }, { method, path, body, client = "", isStream, isRepeatable, signal }) => {
@@ -60,8 +60,8 @@ export function webserverClient(webservers: Pick<Webservers, "others"> | undefin
           method,
           headers: {
             ...Object.fromEntries(passed),
-            [proofHeader]: proof,
-            [clientHeader]: client,
+            [PROOF_HEADER]: proof,
+            [CLIENT_HEADER]: client,
             ...(body !== undefined && { "content-type": "application/json" }),
           },
           ...(body !== undefined && { body: JSON.stringify(body) }),

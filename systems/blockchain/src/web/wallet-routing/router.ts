@@ -10,9 +10,9 @@ import { type ForwardOptions, unavailable, type WebserverClient, webserverClient
 import { type OwnerRule, ownerPodOf, partsOf, qualified, urlAtOwner, type WalletRequest } from "./rules.ts";
 import type { Webservers } from "./webservers.ts";
 
-const answerMs = 60_000;
+const ANSWER_MS = 60_000;
 /** For questions to all webservers, which must not wait long for one that is only starting. */
-const surveyMs = 3_000;
+const SURVEY_MS = 3_000;
 
 /** A wallet as another webserver describes it, which may still have an older version during an update. */
 type OthersWallet = Omit<WalletView, "id" | "words_confirmed"> & Partial<WalletView>;
@@ -62,7 +62,7 @@ export function createWalletRouter(
     if (defaultOwner !== self && !pods.includes(defaultOwner)) throw unavailable(defaultOwner);
     const answers = pods.map(async (pod) => {
       try {
-        const response = await call(pod, request, { method: "GET", path, signal: AbortSignal.timeout(surveyMs) });
+        const response = await call(pod, request, { method: "GET", path, signal: AbortSignal.timeout(SURVEY_MS) });
         // An unknown address is an answer. Anything else must not look as if the keeper had no wallets.
         if (!response.ok && response.status !== 400) throw unavailable(pod);
         const { data } = (await response.json()) as { readonly data: T | null };
@@ -94,7 +94,7 @@ export function createWalletRouter(
       const isStream = ownerRule === "events";
       const signal = isStream
         ? AbortSignal.any([ending.signal, goneSignal(reply)])
-        : withTimeout(closing.signal, answerMs);
+        : withTimeout(closing.signal, ANSWER_MS);
       const { method, url, body } = request;
       const path = asked.params?.name === undefined ? url : urlAtOwner(url, asked.params.name);
       try {

@@ -7,7 +7,7 @@ import type { LimitedConnection } from "../http2/connection-limiter.ts";
 import type { Exchange, ExchangeHandler, HttpHeaders } from "../http2/exchange.ts";
 import type { Http2Limits } from "../http2/limits.ts";
 
-const pollMs = 1000;
+const POLL_MS = 1000;
 
 export class Http1 {
   readonly #server: Server;
@@ -24,7 +24,7 @@ export class Http1 {
         // open for the next request.
         requestTimeout: 0,
         keepAliveTimeout: 0,
-        connectionsCheckingInterval: Math.min(pollMs, greetingMs),
+        connectionsCheckingInterval: Math.min(POLL_MS, greetingMs),
         maxHeaderSize: maxHeaderBytes,
       },
       (request, response) => this.#visitors.get(request.socket)?.ask(request, response),

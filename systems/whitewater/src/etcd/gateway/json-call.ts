@@ -17,7 +17,7 @@ const type = { "content-type": "application/json" };
  * Memory that an answer needs as JSON, relative to its size as a message. Both exist at the same time, and base64 is
  * longer.
  */
-const growth = 3;
+const GROWTH = 3;
 
 export class JsonCall implements ServerCall, ExchangeHandler {
   readonly path: string;
@@ -134,7 +134,7 @@ export class JsonCall implements ServerCall, ExchangeHandler {
     if (this.isClosed) return;
     try {
       this.#exchange.work();
-      this.#exchange.reserve(growth * message.length);
+      this.#exchange.reserve(GROWTH * message.length);
     } catch {
       this.#exchange.worked();
       this.end(...refusals["answers-unread"]);

@@ -2,7 +2,7 @@
 import { messageOf } from "../../errors.ts";
 import { alarmTypes } from "../../proto/maintenance.ts";
 import type { OwnContext } from "../context.ts";
-import { apiVersion, clusterVersion } from "../version.ts";
+import { API_VERSION, CLUSTER_VERSION } from "../version.ts";
 
 export interface Page {
   readonly status: number;
@@ -23,11 +23,11 @@ const plain = (text: string, status = 200): Page => ({ status, type: "text/plain
 const reads =
   (serializable: boolean): Check =>
   ({ kv }) =>
-    kv.range({ key: "\0", keysOnly: true, limit: 1, serializable }, AbortSignal.timeout(readMs)).then(
+    kv.range({ key: "\0", keysOnly: true, limit: 1, serializable }, AbortSignal.timeout(READ_MS)).then(
       () => undefined,
       (error: unknown) => messageOf(error),
     );
-const readMs = 5000;
+const READ_MS = 5000;
 
 const isIntact: Check = async ({ kv }) => {
   const isCorrupt = kv.alarms().some(({ alarm }) => alarmTypes[alarm] === "corrupt");
@@ -66,7 +66,7 @@ async function health(context: OwnContext, query: URLSearchParams): Promise<Page
 
 /** Returns undefined if there is no such page. */
 export async function pageAt(path: string, query: URLSearchParams, context: OwnContext): Promise<Page | undefined> {
-  if (path === "/version") return json({ etcdserver: apiVersion, etcdcluster: clusterVersion });
+  if (path === "/version") return json({ etcdserver: API_VERSION, etcdcluster: CLUSTER_VERSION });
   if (path === "/health") return health(context, query);
   if (path === "/metrics") return { status: 200, type: "text/plain; version=0.0.4", text: await context.metrics() };
   const isVerbose = query.has("verbose");

@@ -76,13 +76,13 @@ export const gatewayPaths: ReadonlyMap<string, string> = new Map(
  * Clients of etcd 3.3 use `/v3beta/`, which all later versions serve, too. Older ones, such as python3-etcd3gw, use
  * `/v3alpha/`.
  */
-const prefix = /^\/v3(?:alpha|beta)?\//;
+const PREFIX = /^\/v3(?:alpha|beta)?\//;
 
 /**
  * Returns the method's path in gRPC; undefined if the path is not the gateway's, and `""` if the gateway has no such
  * method.
  */
 export function methodAt(path: string): string | undefined {
-  const [start] = prefix.exec(path) ?? [];
+  const [start] = PREFIX.exec(path) ?? [];
   return start === undefined ? undefined : (gatewayPaths.get(path.slice(start.length)) ?? "");
 }

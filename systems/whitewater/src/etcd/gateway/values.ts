@@ -8,9 +8,9 @@ import { MAX_MESSAGES } from "../grpc.ts";
 import { Gathered } from "../http2/gathered.ts";
 
 /** How deep values may be nested. Every request that is accepted is less deep. */
-const maxDepth = 200;
+const MAX_DEPTH = 200;
 /** Numbers with fewer digits are exact. */
-const longDigits = 16;
+const LONG_DIGITS = 16;
 
 const [quote, backslash, minus, zero, nine] = [0x22, 0x5c, 0x2d, 0x30, 0x39];
 const opens = new Set([0x7b, 0x5b]);
@@ -89,7 +89,7 @@ export class JsonValues {
     if (byte === quote) this.#isText = true;
     else if (opens.has(byte)) this.#open();
     else if (closes.has(byte)) return --this.#depth === 0;
-    if (this.#depth > maxDepth) throw badJson("it is nested too deep");
+    if (this.#depth > MAX_DEPTH) throw badJson("it is nested too deep");
     return false;
   }
 
@@ -106,7 +106,7 @@ export class JsonValues {
       this.#isInteger = true;
     } else if (fractional.has(byte)) this.#isInteger = false;
     else if (!isDigit && byte !== minus) {
-      if (this.#isInteger && index - this.#number >= longDigits) this.#longs.push([this.#number, index]);
+      if (this.#isInteger && index - this.#number >= LONG_DIGITS) this.#longs.push([this.#number, index]);
       this.#number = undefined;
     }
   }

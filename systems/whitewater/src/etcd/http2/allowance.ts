@@ -7,12 +7,12 @@
 import { Fault } from "./fault.ts";
 import { http2Error } from "./frames.ts";
 
-const max = 10_000;
-const perMs = 1;
-const perAnswer = 4;
+const MAX_FRAMES = 10_000;
+const PER_MS = 1;
+const PER_ANSWER = 4;
 
 export class Allowance {
-  #left = max;
+  #left = MAX_FRAMES;
   #refilledMs: number;
   readonly #nowMs: () => number;
 
@@ -27,13 +27,13 @@ export class Allowance {
     if (this.#left >= 0) return;
     // Read the clock only here, because that takes longer than handling a frame.
     const now = this.#nowMs();
-    this.#left = Math.min(max, this.#left + (now - this.#refilledMs) * perMs);
+    this.#left = Math.min(MAX_FRAMES, this.#left + (now - this.#refilledMs) * PER_MS);
     this.#refilledMs = now;
     if (this.#left < 0) throw new Fault(http2Error.calm);
   }
 
   /** Call this when something was sent for a call. */
   earn(): void {
-    this.#left = Math.min(max, this.#left + perAnswer);
+    this.#left = Math.min(MAX_FRAMES, this.#left + PER_ANSWER);
   }
 }

@@ -5,7 +5,7 @@ import { refusals, refuse } from "../../refusals.ts";
 import type { Long } from "../long.ts";
 import { Spool } from "../spool.ts";
 import { statusOf } from "../status.ts";
-import { flag, frameType, headBytes, writeHead } from "./frames.ts";
+import { flag, frameType, HEAD_BYTES, writeHead } from "./frames.ts";
 import { Gathered } from "./gathered.ts";
 import { opening, trailers } from "./replies.ts";
 import { Stream, type StreamHandler, totalOf } from "./stream.ts";
@@ -14,7 +14,7 @@ export interface CallHandler extends StreamHandler {
   message(body: Buffer): void;
 }
 
-const prefixBytes = 5;
+const PREFIX_BYTES = 5;
 /** The longest message that gRPC's clients accept. */
 const MAX_ANSWER_BYTES = 2 ** 31 - 1;
 
@@ -22,7 +22,7 @@ export class Call extends Stream<CallHandler> {
   /** Bytes of a message that is not complete yet. */
   readonly #gathered = new Gathered();
   /** Bytes needed before anything can be decoded: a prefix, or the message that it announced. */
-  #needed = prefixBytes;
+  #needed = PREFIX_BYTES;
   /** Made with the first long message. */
   #spool: Spool | undefined;
 
@@ -58,16 +58,16 @@ export class Call extends Stream<CallHandler> {
    * follow.
    */
   #take(bytes: Buffer): Buffer {
-    if (this.#needed === prefixBytes) {
+    if (this.#needed === PREFIX_BYTES) {
       const length = bytes.readUInt32BE(1);
       if (bytes[0] !== 0) this.end(12, "grpc: Decompressor is not installed for the message's encoding");
       else if (length > this.carrier.limits.maxMessageBytes) this.#tooLarge(length);
-      else this.#needed = prefixBytes + length;
-      if (this.#needed > prefixBytes) return bytes;
+      else this.#needed = PREFIX_BYTES + length;
+      if (this.#needed > PREFIX_BYTES) return bytes;
     }
     const needed = this.#needed;
-    this.#needed = prefixBytes;
-    if (!this.isClosed) this.handler?.message(bytes.subarray(prefixBytes, needed));
+    this.#needed = PREFIX_BYTES;
+    if (!this.isClosed) this.handler?.message(bytes.subarray(PREFIX_BYTES, needed));
     return bytes.subarray(needed);
   }
 
@@ -83,7 +83,7 @@ export class Call extends Stream<CallHandler> {
     if (this.isClosed || this.last !== undefined) return true;
     if (this.#spool?.isBusy === true) return this.#spool.addBytes([prefixOf(totalOf(parts)), ...parts]);
     this.#open();
-    const size = prefixBytes + totalOf(parts);
+    const size = PREFIX_BYTES + totalOf(parts);
     if (this.canSendNow(size)) this.sendNow(framed(this.id, parts, size), size);
     else for (const part of [prefixOf(totalOf(parts)), ...parts]) this.enqueue(part);
     return this.hasRoom();
@@ -118,7 +118,7 @@ export class Call extends Stream<CallHandler> {
   /** Sends the only answer of a unary call, in one piece if the windows allow it. */
   respond(message: Buffer): void {
     if (this.isClosed) return;
-    const size = message.length + prefixBytes;
+    const size = message.length + PREFIX_BYTES;
     if (this.hasOpened || !this.canSendNow(size)) {
       this.#respondInParts(message);
       return;
@@ -165,11 +165,11 @@ export class Call extends Stream<CallHandler> {
 
 /** A message in one frame. `size` includes its prefix. */
 function framed(stream: number, parts: readonly Buffer[], size: number): Buffer {
-  const made = Buffer.allocUnsafe(headBytes + size);
+  const made = Buffer.allocUnsafe(HEAD_BYTES + size);
   writeHead(made, size, frameType.data, 0, stream);
-  made[headBytes] = 0;
-  made.writeUInt32BE(size - prefixBytes, headBytes + 1);
-  let at = headBytes + prefixBytes;
+  made[HEAD_BYTES] = 0;
+  made.writeUInt32BE(size - PREFIX_BYTES, HEAD_BYTES + 1);
+  let at = HEAD_BYTES + PREFIX_BYTES;
   for (const part of parts) {
     made.set(part, at);
     at += part.length;
@@ -191,7 +191,7 @@ function* piecesOf({ type, messages }: Long): Pieces {
 }
 
 function prefixOf(length: number): Buffer {
-  const prefix = Buffer.alloc(prefixBytes);
+  const prefix = Buffer.alloc(PREFIX_BYTES);
   prefix.writeUInt32BE(length, 1);
   return prefix;
 }
@@ -200,15 +200,15 @@ function prefixOf(length: number): Buffer {
 function whole(stream: number, message: Buffer): Buffer {
   const head = opening(stream);
   const tail = trailers(stream, 0, "", false);
-  const size = prefixBytes + message.length;
-  const made = Buffer.allocUnsafe(head.length + headBytes + size + tail.length);
+  const size = PREFIX_BYTES + message.length;
+  const made = Buffer.allocUnsafe(head.length + HEAD_BYTES + size + tail.length);
   head.copy(made);
   const data = made.subarray(head.length);
   writeHead(data, size, frameType.data, 0, stream);
-  data[headBytes] = 0;
-  data.writeUInt32BE(message.length, headBytes + 1);
-  data.set(message, headBytes + prefixBytes);
-  data.set(tail, headBytes + size);
+  data[HEAD_BYTES] = 0;
+  data.writeUInt32BE(message.length, HEAD_BYTES + 1);
+  data.set(message, HEAD_BYTES + PREFIX_BYTES);
+  data.set(tail, HEAD_BYTES + size);
   return made;
 }
 

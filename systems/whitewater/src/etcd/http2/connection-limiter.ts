@@ -27,12 +27,12 @@ export function makeRoom(connections: Set<LimitedConnection>): boolean {
   return false;
 }
 
-const pollMs = 10_000;
+const POLL_MS = 10_000;
 /**
  * Connections that hold less than this are left alone, and so are those that have moved at least this much since the
  * last check.
  */
-const largeBytes = 64 * 1024;
+const LARGE_BYTES = 64 * 1024;
 
 /**
  * While more than half of the budget is used, regularly looks for clients that neither read what is kept for them nor
@@ -47,7 +47,7 @@ export class ConnectionLimiter {
   constructor(connections: ReadonlySet<LimitedConnection>, budget: Budget) {
     this.#connections = connections;
     this.#budget = budget;
-    this.#timer = setInterval(() => this.check(), pollMs).unref();
+    this.#timer = setInterval(() => this.check(), POLL_MS).unref();
   }
 
   check(): void {
@@ -56,8 +56,8 @@ export class ConnectionLimiter {
     if (this.#budget.usedBytes * 2 <= this.#budget.maxBytes) return;
     for (const connection of this.#connections) {
       const { keptBytes, movedBytes } = connection;
-      if (keptBytes < largeBytes) continue;
-      if (movedBytes - (before.get(connection) ?? Number.NEGATIVE_INFINITY) < largeBytes) connection.destroy();
+      if (keptBytes < LARGE_BYTES) continue;
+      if (movedBytes - (before.get(connection) ?? Number.NEGATIVE_INFINITY) < LARGE_BYTES) connection.destroy();
       else this.#seen.set(connection, movedBytes);
     }
   }

@@ -13,14 +13,14 @@ import { Call, endsStream } from "./call.ts";
 import type { LimitedConnection } from "./connection-limiter.ts";
 import { Fault } from "./fault.ts";
 import {
-  defaultWindow,
+  DEFAULT_WINDOW,
+  FRAME_BYTES,
   flag,
   frame,
-  frameBytes,
   frameType,
-  headBytes,
+  HEAD_BYTES,
   http2Error,
-  largestWindow,
+  MAX_WINDOW,
   numberFrame,
   preface,
 } from "./frames.ts";
@@ -29,7 +29,7 @@ import { HpackError } from "./hpack-error.ts";
 import type { Http2Limits } from "./limits.ts";
 import { Outbox } from "./outbox.ts";
 import { plainReply } from "./replies.ts";
-import { callWindow, connectionWindow, greeting, initialWindowOf } from "./settings.ts";
+import { CALL_WINDOW, CONNECTION_WINDOW, greeting, initialWindowOf } from "./settings.ts";
 import type { Carrier, Stream } from "./stream.ts";
 import { WebStream } from "./web-stream.ts";
 
@@ -42,13 +42,13 @@ export interface Openers {
 }
 
 /** In idle frames: this walks every open call, so it costs more of the allowance than one frame. */
-const windowChangePrice = 10;
+const WINDOW_CHANGE_PRICE = 10;
 /** How long a client has to notice the end before it is disconnected. */
-const partingMs = 1000;
+const PARTING_MS = 1000;
 
 export class Connection implements Carrier, LimitedConnection {
   readonly limits: Http2Limits;
-  sendWindow = defaultWindow;
+  sendWindow = DEFAULT_WINDOW;
   /** Bytes of messages, in both directions. */
   movedBytes = 0;
   readonly #socket: Duplex;
@@ -59,7 +59,7 @@ export class Connection implements Carrier, LimitedConnection {
   readonly #hpack = new HpackDecoder();
   readonly #blocks: HeaderBlocks;
   readonly #outbox: Outbox;
-  #initialWindow = defaultWindow;
+  #initialWindow = DEFAULT_WINDOW;
   #unacknowledged = 0;
   #lastStream = 0;
   readonly #account: Account;
@@ -196,13 +196,13 @@ export class Connection implements Carrier, LimitedConnection {
         this.write(greeting(this.limits));
       }
     }
-    while (this.#isGreeted && !this.#isOver && input.length - at >= headBytes) {
+    while (this.#isGreeted && !this.#isOver && input.length - at >= HEAD_BYTES) {
       const length = input.readUIntBE(at, 3);
-      if (length > frameBytes) throw new Fault(http2Error.frameSize);
-      const stop = at + headBytes + length;
+      if (length > FRAME_BYTES) throw new Fault(http2Error.frameSize);
+      const stop = at + HEAD_BYTES + length;
       if (stop > input.length) break;
       const stream = input.readUInt32BE(at + 5) & 0x7fffffff;
-      this.#frame(input[at + 3]!, input[at + 4]!, stream, input.subarray(at + headBytes, stop));
+      this.#frame(input[at + 3]!, input[at + 4]!, stream, input.subarray(at + HEAD_BYTES, stop));
       at = stop;
     }
     if (at < input.length) this.#rest = input.subarray(at);
@@ -244,14 +244,14 @@ export class Connection implements Carrier, LimitedConnection {
    */
   #acknowledge(call: Stream | undefined, bytes: number): void {
     this.#unacknowledged += bytes;
-    if (this.#unacknowledged >= connectionWindow / 2) {
+    if (this.#unacknowledged >= CONNECTION_WINDOW / 2) {
       this.write(numberFrame(frameType.windowUpdate, 0, this.#unacknowledged));
       this.#unacknowledged = 0;
     }
     if (call === undefined || call.isClosed) return;
     call.unacknowledged += bytes;
-    if (call.unacknowledged > callWindow) throw new Fault(http2Error.flowControl);
-    if (call.unacknowledged < callWindow / 2) return;
+    if (call.unacknowledged > CALL_WINDOW) throw new Fault(http2Error.flowControl);
+    if (call.unacknowledged < CALL_WINDOW / 2) return;
     this.write(numberFrame(frameType.windowUpdate, call.id, call.unacknowledged));
     call.unacknowledged = 0;
   }
@@ -309,7 +309,7 @@ export class Connection implements Carrier, LimitedConnection {
 
   #widen(increment: number): void {
     this.sendWindow += increment;
-    if (this.sendWindow > largestWindow) throw new Fault(http2Error.flowControl);
+    if (this.sendWindow > MAX_WINDOW) throw new Fault(http2Error.flowControl);
     // Stop when the window is used up. Each call costs more than the client's frame, which may widen the window by only
     // one byte. Stop too when nothing can be sent: each call would begin to wait again, and this loop would never end.
     for (const call of this.#waiting) {
@@ -322,7 +322,7 @@ export class Connection implements Carrier, LimitedConnection {
   #widenCall(call: Stream | undefined, increment: number): void {
     if (call === undefined) return;
     call.sendWindow += increment;
-    if (call.sendWindow > largestWindow) throw new Fault(http2Error.flowControl);
+    if (call.sendWindow > MAX_WINDOW) throw new Fault(http2Error.flowControl);
     call.pump();
   }
 
@@ -350,11 +350,11 @@ export class Connection implements Carrier, LimitedConnection {
   }
 
   #setInitialWindow(size: number): void {
-    if (size > largestWindow) throw new Fault(http2Error.flowControl);
+    if (size > MAX_WINDOW) throw new Fault(http2Error.flowControl);
     const change = size - this.#initialWindow;
     this.#initialWindow = size;
     if (change === 0) return;
-    if (this.#calls.size > 0) this.#allowance.spend(windowChangePrice);
+    if (this.#calls.size > 0) this.#allowance.spend(WINDOW_CHANGE_PRICE);
     for (const call of [...this.#calls.values()]) {
       call.sendWindow += change;
       call.pump();
@@ -383,7 +383,7 @@ export class Connection implements Carrier, LimitedConnection {
     this.#outbox.flush();
     this.#closed();
     this.#socket.end();
-    setTimeout(() => this.#socket.destroy(), partingMs).unref();
+    setTimeout(() => this.#socket.destroy(), PARTING_MS).unref();
   }
 }
 

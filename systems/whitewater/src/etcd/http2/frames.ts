@@ -38,11 +38,11 @@ export const http2Error = {
 } as const;
 
 export const preface: Buffer = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
-export const headBytes = 9;
+export const HEAD_BYTES = 9;
 /** Largest frame. This is the default, which we use in both directions. */
-export const frameBytes = 16_384;
-export const defaultWindow = 65_535;
-export const largestWindow = 2 ** 31 - 1;
+export const FRAME_BYTES = 16_384;
+export const DEFAULT_WINDOW = 65_535;
+export const MAX_WINDOW = 2 ** 31 - 1;
 
 /** Writes a frame's header at the start of `target`. */
 export function writeHead(target: Buffer, length: number, type: number, flags: number, stream: number): void {
@@ -53,9 +53,9 @@ export function writeHead(target: Buffer, length: number, type: number, flags: n
 }
 
 export function frame(type: number, flags: number, stream: number, payload: Uint8Array): Buffer {
-  const made = Buffer.allocUnsafe(headBytes + payload.length);
+  const made = Buffer.allocUnsafe(HEAD_BYTES + payload.length);
   writeHead(made, payload.length, type, flags, stream);
-  made.set(payload, headBytes);
+  made.set(payload, HEAD_BYTES);
   return made;
 }
 

@@ -36,15 +36,15 @@ const fixed: readonly Header[] = [
     .map((name): Header => [name, ""]),
 ];
 
-const tableBytes = 4096;
-const overhead = 32;
-const sizeOf = ([name, value]: Header): number => name.length + value.length + overhead;
+const TABLE_BYTES = 4096;
+const OVERHEAD = 32;
+const sizeOf = ([name, value]: Header): number => name.length + value.length + OVERHEAD;
 
 export class HpackDecoder {
   /** The dynamic table, newest entry first. */
   readonly #table: Header[] = [];
   #used = 0;
-  #limit = tableBytes;
+  #limit = TABLE_BYTES;
   #input: Uint8Array = new Uint8Array();
   #at = 0;
 
@@ -97,7 +97,7 @@ export class HpackDecoder {
   }
 
   #resize(limit: number): void {
-    if (limit > tableBytes) throw new HpackError("a header table larger than allowed");
+    if (limit > TABLE_BYTES) throw new HpackError("a header table larger than allowed");
     this.#limit = limit;
     this.#evict();
   }

@@ -2,20 +2,20 @@
 import { HpackError } from "./hpack-error.ts";
 
 /** Lengths of the codes for the 256 bytes and the end symbol, each as a digit in base 36. */
-const lengths =
+const LENGTHS =
   "dnsssssssoussussssssssusssssssss6aacd68baa8b8666555666666678f6ca" +
   "d67777777777777777777777878djde6f56565666577666567655677777fbeds" +
   "kmkkmmmnmnnnnnonoomnonnnnlmnmnnomlkmmnnlnmmolmnnllmlnmnnkmmmnmmn" +
   "qqkjmnmpqqqrrqopjlqrrqrollqqsrrrkoklmllnmmppooqnqrqqrrrrrsrrrrrq" +
   "u";
 
-const end = 256;
+const END = 256;
 /** A tree in two arrays: the next node after a 0, and after a 1. A negative number is the complement of a symbol. */
 const zero: number[] = [0];
 const one: number[] = [0];
 
 function plant(): void {
-  const symbols = Array.from(lengths, (digit, symbol) => ({ symbol, length: Number.parseInt(digit, 36) }));
+  const symbols = Array.from(LENGTHS, (digit, symbol) => ({ symbol, length: Number.parseInt(digit, 36) }));
   symbols.sort((a, b) => a.length - b.length || a.symbol - b.symbol);
   let code = 0;
   let before = 0;
@@ -62,7 +62,7 @@ export function decodeHuffman(input: Uint8Array): string {
         node = next;
         continue;
       }
-      if (~next === end) throw new HpackError("a header's text holds the end");
+      if (~next === END) throw new HpackError("a header's text holds the end");
       bytes.push(~next);
       node = 0;
       depth = 0;

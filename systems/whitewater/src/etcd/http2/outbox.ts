@@ -3,7 +3,7 @@ import type { Duplex } from "node:stream";
 import { sendAtEndOfTurn } from "@coracle/wire";
 
 /** Up to this average length in bytes, it costs less to join parts than to write them one by one. */
-const worthWriting = 2048;
+const WORTH_WRITING = 2048;
 
 export class Outbox {
   readonly #socket: Duplex;
@@ -45,7 +45,7 @@ export class Outbox {
     this.#parts = [];
     this.#bytes = 0;
     const done = (error: Error | null | undefined): void => this.#written(bytes, error);
-    if (bytes < parts.length * worthWriting) this.#socket.write(Buffer.concat(parts), done);
+    if (bytes < parts.length * WORTH_WRITING) this.#socket.write(Buffer.concat(parts), done);
     else this.#writeEach(parts, done);
   }
 

@@ -1,15 +1,15 @@
 /** The settings that we send to a client at the start, and those that it sends. */
-import { defaultWindow, frame, frameType, numberFrame, setting } from "./frames.ts";
+import { DEFAULT_WINDOW, frame, frameType, numberFrame, setting } from "./frames.ts";
 import type { Http2Limits } from "./limits.ts";
 
 /** How many bytes a client may send before we have processed them: for one call, and for all calls. */
-export const callWindow: number = 1024 * 1024;
-export const connectionWindow: number = 8 * 1024 * 1024;
+export const CALL_WINDOW: number = 1024 * 1024;
+export const CONNECTION_WINDOW: number = 8 * 1024 * 1024;
 
 export function greeting(limits: Http2Limits): Buffer {
   const rows = [
     [setting.maxStreams, limits.maxStreams],
-    [setting.initialWindow, callWindow],
+    [setting.initialWindow, CALL_WINDOW],
     [setting.maxHeaderList, limits.maxHeaderBytes],
   ] as const;
   const payload = Buffer.alloc(rows.length * 6);
@@ -17,7 +17,7 @@ export function greeting(limits: Http2Limits): Buffer {
     payload.writeUInt16BE(name, at * 6);
     payload.writeUInt32BE(value, at * 6 + 2);
   }
-  const widened = numberFrame(frameType.windowUpdate, 0, connectionWindow - defaultWindow);
+  const widened = numberFrame(frameType.windowUpdate, 0, CONNECTION_WINDOW - DEFAULT_WINDOW);
   return Buffer.concat([frame(frameType.settings, 0, 0, payload), widened]);
 }
 

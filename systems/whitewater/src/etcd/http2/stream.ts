@@ -3,7 +3,7 @@
  * of the stream.
  */
 import { grpc, refuse } from "../../refusals.ts";
-import { frameBytes, frameType, headBytes, writeHead } from "./frames.ts";
+import { FRAME_BYTES, frameType, HEAD_BYTES, writeHead } from "./frames.ts";
 import type { Http2Limits } from "./limits.ts";
 
 /** What a stream needs of its connection. */
@@ -36,7 +36,7 @@ export interface StreamHandler {
 }
 
 /** Memory that a stream takes besides its headers. */
-const priceBytes = 2048;
+const PRICE_BYTES = 2048;
 
 export abstract class Stream<H extends StreamHandler = StreamHandler> {
   readonly id: number;
@@ -69,7 +69,7 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
     this.headers = headers;
     this.carrier = carrier;
     this.sendWindow = sendWindow;
-    this.#priceBytes = priceBytes;
+    this.#priceBytes = PRICE_BYTES;
     for (const [name, value] of headers) this.#priceBytes += name.length + value.length;
     carrier.keep(this.#priceBytes);
   }
@@ -156,7 +156,7 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
   protected canSendNow(bytes: number): boolean {
     const { carrier } = this;
     const isWithinWindows = bytes <= this.sendWindow && bytes <= carrier.sendWindow;
-    return isWithinWindows && bytes <= frameBytes && this.#queue.length === 0 && !carrier.isCongested;
+    return isWithinWindows && bytes <= FRAME_BYTES && this.#queue.length === 0 && !carrier.isCongested;
   }
 
   /** `frame` has so many bytes of data. */
@@ -183,8 +183,8 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
 
   #sendPart(): void {
     const first = this.#queue[0]!;
-    const size = Math.min(first.length, frameBytes, this.sendWindow, this.carrier.sendWindow);
-    const head = Buffer.allocUnsafe(headBytes);
+    const size = Math.min(first.length, FRAME_BYTES, this.sendWindow, this.carrier.sendWindow);
+    const head = Buffer.allocUnsafe(HEAD_BYTES);
     writeHead(head, size, frameType.data, 0, this.id);
     this.sendWindow -= size;
     this.carrier.sendWindow -= size;

@@ -1,6 +1,6 @@
 /** Splits the events of one answer into parts that are small enough for the client. A single event is never split. */
 import type { List } from "../../proto/pieces.ts";
-import { stepKeys } from "../../store/steps.ts";
+import { STEP_KEYS } from "../../store/steps.ts";
 
 interface Sized {
   readonly kv?: { readonly key?: string; readonly value?: Uint8Array } | undefined;
@@ -8,17 +8,17 @@ interface Sized {
 }
 
 /** Most bytes that the numbers, tags and lengths of an event take, besides its keys and values. */
-const overheadBytes = 128;
+const OVERHEAD_BYTES = 128;
 
 export const sizeOfEvent = ({ kv, prevKv }: Sized): number =>
-  [kv, prevKv].reduce((sum, one) => sum + (one?.key?.length ?? 0) + (one?.value?.length ?? 0), overheadBytes);
+  [kv, prevKv].reduce((sum, one) => sum + (one?.key?.length ?? 0) + (one?.value?.length ?? 0), OVERHEAD_BYTES);
 
 /** `fragment` says that another part follows. */
 export function* fragmentsOf<T extends Sized>(events: List<T>, maxBytes: number) {
   let part: T[] = [];
   let [size, seen] = [0, 0];
   for (const event of events) {
-    if (++seen % stepKeys === 0) yield undefined;
+    if (++seen % STEP_KEYS === 0) yield undefined;
     if (event === undefined) continue;
     const more = sizeOfEvent(event);
     if (size + more > maxBytes && part.length > 0) {

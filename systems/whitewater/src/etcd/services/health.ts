@@ -3,11 +3,11 @@ import { healthCheckRequest, healthCheckResponse } from "../../proto/maintenance
 import type { EtcdContext } from "../context.ts";
 import { type Method, streaming, unary } from "../grpc.ts";
 
-const serving = 1;
-const notServing = 2;
+const SERVING = 1;
+const NOT_SERVING = 2;
 
 export function healthMethods({ raft }: EtcdContext): readonly (readonly [string, Method])[] {
-  const now = () => ({ status: raft.status().leader === undefined ? notServing : serving });
+  const now = () => ({ status: raft.status().leader === undefined ? NOT_SERVING : SERVING });
   const watch = streaming(healthCheckRequest, healthCheckResponse, (call) => {
     let unsubscribe = (): void => {};
     let reported = 0;

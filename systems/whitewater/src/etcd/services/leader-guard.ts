@@ -8,13 +8,13 @@ import { refuseCall, type Streaming } from "../grpc.ts";
 import type { CallHandler, ServerCall } from "../http2/call.ts";
 
 /** The metadata with which etcd's clients ask for this. */
-const metadata = "hasleader";
+const METADATA = "hasleader";
 
 export const guarded = (context: EtcdContext, streaming: Streaming): Streaming => ({
   ...streaming,
   open(call) {
     const handler = streaming.open(call);
-    return call.headers.get(metadata) === "true" ? guard(context, call, handler) : handler;
+    return call.headers.get(METADATA) === "true" ? guard(context, call, handler) : handler;
   },
 });
 

@@ -4,7 +4,7 @@ import * as messages from "../../proto/maintenance.ts";
 import { refuse } from "../../refusals.ts";
 import { type EtcdContext, hexOf, idOf } from "../context.ts";
 import { type Method, type Streaming, unary } from "../grpc.ts";
-import { apiVersion, clusterVersion } from "../version.ts";
+import { API_VERSION, CLUSTER_VERSION } from "../version.ts";
 import { served } from "./served.ts";
 
 const alarmNames = ["NONE", "NOSPACE", "CORRUPT"] as const;
@@ -81,7 +81,7 @@ function status({ kv, raft, header }: EtcdContext) {
   const alarms = kv.alarms().map(({ memberId, alarm }) => `memberID:${memberId} alarm:${alarmNames[alarm]} `);
   return {
     header: header(),
-    version: `${apiVersion}+whitewater`,
+    version: `${API_VERSION}+whitewater`,
     dbSize: sizeBytes,
     dbSizeInUse: sizeBytes,
     leader: leader === undefined ? 0n : idOf(leader),
@@ -90,7 +90,7 @@ function status({ kv, raft, header }: EtcdContext) {
     raftTerm: term,
     errors: leader === undefined ? ["etcdserver: no leader", ...alarms] : alarms,
     isLearner: role === "learner",
-    storageVersion: clusterVersion,
+    storageVersion: CLUSTER_VERSION,
     dbSizeQuota: quotaBytes,
     downgradeInfo: { enabled: false },
   };

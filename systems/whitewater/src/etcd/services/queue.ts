@@ -18,7 +18,7 @@ export interface QueueEntry {
 }
 
 /** Lifetime of the lease that is created for a participant without one, as in etcd. */
-const leaseSeconds = 60;
+const LEASE_SECONDS = 60;
 
 const created = compareTargets.indexOf("create");
 const oldestFirst = { sortTarget: sortTargets.indexOf("create"), sortOrder: sortOrders.indexOf("ascend"), limit: 1 };
@@ -34,7 +34,7 @@ export async function join(
   wanted: bigint,
   value: Uint8Array,
 ): Promise<QueueEntry & { before?: KeyValue }> {
-  const lease = wanted === 0n ? (await kv.leaseGrant({ ttl: leaseSeconds })).id : wanted;
+  const lease = wanted === 0n ? (await kv.leaseGrant({ ttl: LEASE_SECONDS })).id : wanted;
   const key = `${prefixOf(name)}${lease.toString(16)}`;
   const { header, succeeded, responses } = await kv.txn({
     compare: [{ key, target: created, createRevision: 0 }],

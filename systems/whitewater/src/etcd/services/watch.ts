@@ -16,10 +16,10 @@ type Response = Parameters<typeof watchResponse.encode>[0];
 type Create = NonNullable<ReturnType<typeof watchRequest.decode>["createRequest"]>;
 
 /** The id in answers that are about no watch, or about all. */
-const noWatch = -1n;
+const NO_WATCH = -1n;
 /** About the memory that a watch takes. So many bytes of keys count as another watch. */
 const WATCH_BYTES = 2560;
-const progressRetryMs = 50;
+const PROGRESS_RETRY_MS = 50;
 const filter = { noPut: 0, noDelete: 1 } as const;
 
 interface Open {
@@ -80,7 +80,7 @@ class WatchStream implements CallHandler {
   #create(request: Create): void {
     const cancelReason = this.#refusalOf(request);
     if (cancelReason !== undefined) {
-      this.#send({ watchId: noWatch, created: true, canceled: true, cancelReason });
+      this.#send({ watchId: NO_WATCH, created: true, canceled: true, cancelReason });
       return;
     }
     const watchId = request.watchId === 0n ? this.#freshId() : request.watchId;
@@ -180,12 +180,12 @@ class WatchStream implements CallHandler {
   #notifyAll(): void {
     if (this.#asked !== undefined) return;
     const isCurrent = [...this.#watches.values()].every(({ watcher }) => watcher.isCurrent());
-    if (isCurrent) this.#send({ watchId: noWatch });
+    if (isCurrent) this.#send({ watchId: NO_WATCH });
     else
       this.#asked = setTimeout(() => {
         this.#asked = undefined;
         this.#notifyAll();
-      }, progressRetryMs);
+      }, PROGRESS_RETRY_MS);
   }
 
   #startProgress(): NodeJS.Timeout {

@@ -5,7 +5,7 @@
  */
 import type { List } from "../../proto/pieces.ts";
 import type { Changes } from "../../store/history.ts";
-import { bytesPerKey, inTurns, type Steps, stepKeys } from "../../store/steps.ts";
+import { BYTES_PER_KEY, inTurns, STEP_KEYS, type Steps } from "../../store/steps.ts";
 import type { Store } from "../../store/types.ts";
 import type { KeyVersion } from "../../store/version.ts";
 import type { WatchEvent, Watcher, WatchOptions, WatchSink } from "../types.ts";
@@ -14,7 +14,7 @@ import { LARGE_CHANGES, LargeRevision } from "./large-revision.ts";
 import { Change, Watching } from "./watching.ts";
 
 /** How many changes are read for one watch before the next one gets its turn. */
-const historyPerStep = 1000;
+const HISTORY_PER_STEP = 1000;
 /** Events that are collected for all watches from one batch of changes. Further watches read it from the history. */
 const MAX_COLLECTED = 1_000_000;
 /** So many ranges are tried in the time that one key takes. */
@@ -125,7 +125,7 @@ export class WatchHub {
       watching.sink.compacted(compactRevision);
       return yield 1;
     }
-    const { found, isWhole, large } = this.#store.history(watching.next, historyPerStep, LARGE_CHANGES);
+    const { found, isWhole, large } = this.#store.history(watching.next, HISTORY_PER_STEP, LARGE_CHANGES);
     if (large !== undefined && found.length === 0) return yield* this.#sendLarge(watching, large);
     const events = eventsFor(watching, found, compactRevision);
     const last = isWhole ? revision : found.at(-1)!.modRevision;
@@ -135,7 +135,7 @@ export class WatchHub {
       this.#keepUp(watching);
     }
     this.#send(watching, events);
-    yield 1 + found.length + bytesOf(events) / bytesPerKey;
+    yield 1 + found.length + bytesOf(events) / BYTES_PER_KEY;
   }
 
   /** The watch stays behind, and goes on after that revision. */
@@ -184,7 +184,7 @@ export class WatchHub {
         }
       });
       done += 1 + tries / TRIES_PER_KEY;
-      if (done < stepKeys) continue;
+      if (done < STEP_KEYS) continue;
       yield done;
       done = 0;
     }
@@ -196,8 +196,8 @@ export class WatchHub {
         watching.next = next;
         this.#send(watching, events);
       }
-      done += Math.max(1, events.length) + bytesOf(events) / bytesPerKey;
-      if (done < stepKeys) continue;
+      done += Math.max(1, events.length) + bytesOf(events) / BYTES_PER_KEY;
+      if (done < STEP_KEYS) continue;
       yield done;
       done = 0;
     }
@@ -219,7 +219,7 @@ function* firstOf(events: List<WatchEvent>, count: number): Steps<WatchEvent[]> 
   let seen = 0;
   for (const event of events) {
     if (event !== undefined && first.push(event) >= count) break;
-    if (++seen % stepKeys === 0) yield stepKeys;
+    if (++seen % STEP_KEYS === 0) yield STEP_KEYS;
   }
   return first;
 }

@@ -1,5 +1,5 @@
 import type { CertificateSigningRequest } from "kubernetes-types/certificates/v1.js";
-import { ageColumn, column, nameColumn, none, printer } from "../../print/columns.ts";
+import { ageColumn, column, NONE, nameColumn, printer } from "../../print/columns.ts";
 import { humanDuration } from "../../print/duration.ts";
 import type { Kind, WriteContext } from "../../resources/kind.ts";
 import { forbiddenObject } from "../../resources/refusals.ts";
@@ -24,26 +24,26 @@ export const certificateSigningRequest: Kind = {
   printer: printer<CertificateSigningRequest>(
     nameColumn,
     ageColumn,
-    column("SignerName", ({ spec }) => spec.signerName || none),
+    column("SignerName", ({ spec }) => spec.signerName || NONE),
     column("Requestor", ({ spec }) => spec.username ?? ""),
     column("RequestedDuration", ({ spec }) => durationOf(spec)),
     column("Condition", statusOf),
   ),
 };
 
-const clientSigner = "kubernetes.io/kube-apiserver-client";
+const CLIENT_SIGNER = "kubernetes.io/kube-apiserver-client";
 
 const row = { group: "certificates.k8s.io", plural: "certificatesigningrequests" };
-const shortestSeconds = 600;
+const MIN_SECONDS = 600;
 
 const requestOf = ({ spec }: ApiObject) =>
   readCertificateRequest(Buffer.from(String(spec?.request ?? ""), "base64").toString("latin1"));
 
 /** Refuses certificates of the group `system:masters`: it has all rights, and a certificate can't be revoked. */
 function admit(object: ApiObject, _context: WriteContext, old?: ApiObject): void {
-  if (old || object.spec?.signerName !== clientSigner) return;
+  if (old || object.spec?.signerName !== CLIENT_SIGNER) return;
   if (!requestOf(object)?.organizations.includes("system:masters")) return;
-  const why = `use of ${clientSigner} signer with system:masters group is not allowed`;
+  const why = `use of ${CLIENT_SIGNER} signer with system:masters group is not allowed`;
   throw forbiddenObject(row, object.metadata?.name ?? "", why);
 }
 
@@ -61,7 +61,7 @@ function validate(object: ApiObject): FieldError[] {
       : []),
     ...present("spec.usages", usages, "usages must be specified"),
     ...present("spec.signerName", signerName),
-    ...(expirationSeconds < shortestSeconds
+    ...(expirationSeconds < MIN_SECONDS
       ? [
           invalid(
             "spec.expirationSeconds",
@@ -82,5 +82,5 @@ function statusOf({ status }: CertificateSigningRequest): string {
 
 function durationOf(spec: object): string {
   const { expirationSeconds } = spec as { expirationSeconds?: number };
-  return expirationSeconds === undefined ? none : humanDuration(expirationSeconds * 1000);
+  return expirationSeconds === undefined ? NONE : humanDuration(expirationSeconds * 1000);
 }

@@ -20,11 +20,11 @@ interface Element {
   readonly whole: Buffer;
 }
 
-const sequence = 0x30;
-const set = 0x31;
-const objectId = 0x06;
-const bitString = 0x03;
-const integer = 0x02;
+const SEQUENCE = 0x30;
+const SET = 0x31;
+const OBJECT_ID = 0x06;
+const BIT_STRING = 0x03;
+const INTEGER = 0x02;
 
 /** The object identifiers that matter here: their DER encoding in hexadecimal. */
 const ids = { commonName: "550403", organization: "55040a" };
@@ -40,13 +40,13 @@ const hashes: Readonly<Record<string, string | null>> = {
   "2b6570": null, // Ed25519
 };
 
-const maxBytes = 64 << 10;
+const MAX_BYTES = 64 << 10;
 
 /** Undefined if this is not a request, or is not signed with its own key. */
 export function readCertificateRequest(pem: string): CertificateRequest | undefined {
   const [, body] =
     /-----BEGIN (?:NEW )?CERTIFICATE REQUEST-----([A-Za-z0-9+/=\s]+)-----END (?:NEW )?CERTIFICATE REQUEST-----/.exec(
-      pem.slice(0, maxBytes),
+      pem.slice(0, MAX_BYTES),
     ) ?? [];
   if (body === undefined) return undefined;
   try {
@@ -58,11 +58,11 @@ export function readCertificateRequest(pem: string): CertificateRequest | undefi
 
 function read(der: Buffer): CertificateRequest | undefined {
   const [outer] = elements(der);
-  const [info, algorithm, signature] = childrenOf(outer, sequence);
-  const [version, name, keyInfo] = childrenOf(info, sequence);
-  const [algorithmId] = childrenOf(algorithm, sequence);
-  if (!info || !name || !keyInfo || version?.tag !== integer || algorithmId?.tag !== objectId) return undefined;
-  if (signature?.tag !== bitString) return undefined;
+  const [info, algorithm, signature] = childrenOf(outer, SEQUENCE);
+  const [version, name, keyInfo] = childrenOf(info, SEQUENCE);
+  const [algorithmId] = childrenOf(algorithm, SEQUENCE);
+  if (!info || !name || !keyInfo || version?.tag !== INTEGER || algorithmId?.tag !== OBJECT_ID) return undefined;
+  if (signature?.tag !== BIT_STRING) return undefined;
   const publicKey = createPublicKey({ key: keyInfo.whole, format: "der", type: "spki" });
   const hash = hashes[algorithmId.content.toString("hex")];
   if (hash === undefined || !verify(hash, info.whole, publicKey, signature.content.subarray(1))) return undefined;
@@ -75,9 +75,9 @@ function read(der: Buffer): CertificateRequest | undefined {
 }
 
 function valuesOf(name: Element, id: string): string[] {
-  return childrenOf(name, sequence)
-    .flatMap((relative) => childrenOf(relative, set))
-    .map((attribute) => childrenOf(attribute, sequence))
+  return childrenOf(name, SEQUENCE)
+    .flatMap((relative) => childrenOf(relative, SET))
+    .map((attribute) => childrenOf(attribute, SEQUENCE))
     .filter(([type, value]) => value && type?.content.toString("hex") === id)
     .map(([, value]) => (value as Element).content.toString("utf8"));
 }

@@ -9,11 +9,11 @@ import {
   containersColumn,
   count,
   imagesColumn,
+  NONE,
   nameColumn,
-  none,
   printer,
   selectorColumn,
-  unset,
+  UNSET,
   wide,
 } from "../../print/columns.ts";
 import { since } from "../../print/duration.ts";
@@ -44,11 +44,11 @@ export const cronJob: Kind = {
   printer: printer<CronJob>(
     nameColumn,
     column("Schedule", ({ spec }) => spec?.schedule ?? ""),
-    column("Timezone", ({ spec }) => spec?.timeZone ?? none),
+    column("Timezone", ({ spec }) => spec?.timeZone ?? NONE),
     column("Suspend", ({ spec }) => pythonBoolean(spec?.suspend)),
     count("Active", ({ status }) => status?.active?.length ?? 0),
     column("Last Schedule", ({ status }, now) =>
-      status?.lastScheduleTime ? since(status.lastScheduleTime, now) : none,
+      status?.lastScheduleTime ? since(status.lastScheduleTime, now) : NONE,
     ),
     ageColumn,
     wide("Containers", ({ spec }, now) => containersColumn.cell(spec?.jobTemplate ?? {}, now)),
@@ -88,4 +88,4 @@ function validate({ metadata, spec }: ApiObject): FieldError[] {
   ];
 }
 
-const pythonBoolean = (value: boolean | undefined): string => (value === undefined ? unset : value ? "True" : "False");
+const pythonBoolean = (value: boolean | undefined): string => (value === undefined ? UNSET : value ? "True" : "False");

@@ -23,7 +23,7 @@ const fields: readonly Bounds[] = [
 ];
 
 const descriptors = ["@yearly", "@annually", "@monthly", "@weekly", "@daily", "@midnight", "@hourly"];
-const everyPattern = /^@every ((\d+(\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h))+$/;
+const EVERY_PATTERN = /^@every ((\d+(\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h))+$/;
 
 /** Why the schedule is invalid; undefined if it is valid. */
 function scheduleProblem(schedule: string): string | undefined {
@@ -38,7 +38,7 @@ function scheduleProblem(schedule: string): string | undefined {
 const firstOf = (problems: readonly (string | undefined)[]) => problems.find((problem) => problem !== undefined);
 
 function descriptorProblem(schedule: string): string | undefined {
-  if (descriptors.includes(schedule) || everyPattern.test(schedule)) return undefined;
+  if (descriptors.includes(schedule) || EVERY_PATTERN.test(schedule)) return undefined;
   if (!schedule.startsWith("@every ")) return `unrecognized descriptor: ${schedule}`;
   const duration = schedule.slice("@every ".length);
   return `failed to parse duration ${schedule}: time: invalid duration ${JSON.stringify(duration)}`;

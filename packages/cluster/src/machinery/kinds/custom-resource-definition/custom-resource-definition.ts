@@ -23,12 +23,12 @@ export const customResourceDefinition: Kind = {
   prepare,
   validate: validateCustomResourceDefinition,
   deletion: {
-    finalizers: (definition, list) => (list(instancesOf(definition)).length > 0 ? [instancesFinalizer] : []),
+    finalizers: (definition, list) => (list(instancesOf(definition)).length > 0 ? [INSTANCES_FINALIZER] : []),
   },
 };
 
 /** Keeps a definition until its controller has deleted all objects of its kind. */
-export const instancesFinalizer = "customresourcecleanup.apiextensions.k8s.io";
+export const INSTANCES_FINALIZER = "customresourcecleanup.apiextensions.k8s.io";
 
 const instancesOf = ({ spec }: ApiObject) => keyOfResource({ group: spec?.group, plural: spec?.names.plural });
 

@@ -63,7 +63,7 @@ function validateConversion(path: string, { strategy, webhook }: ApiObject): Fie
 }
 
 /** The most instructions that all patterns of a schema may have together. Compiling each takes some microseconds. */
-const maxPatternSize = 250_000;
+const MAX_PATTERN_SIZE = 250_000;
 
 function validateSchema(root: string, schema: unknown): FieldError[] {
   const errors: FieldError[] = [];
@@ -77,7 +77,7 @@ function validateSchema(root: string, schema: unknown): FieldError[] {
       const why = `must be a valid regular expression, but isn't: ${(error as Error).message}`;
       errors.push(invalid(`${path}.pattern`, part.pattern, why));
     }
-    if (size <= maxPatternSize) continue;
+    if (size <= MAX_PATTERN_SIZE) continue;
     errors.push(
       forbidden(`${path}.pattern`, "the patterns of this schema are too large together; repeat less in them"),
     );

@@ -1,4 +1,4 @@
-import { ageColumn, column, firstThree, nameColumn, none, printer } from "../../print/columns.ts";
+import { ageColumn, column, firstThree, NONE, nameColumn, printer } from "../../print/columns.ts";
 import type { Kind } from "../../resources/kind.ts";
 import type { Fault } from "../../types.ts";
 import { validateFault, validateFaultUpdate } from "./validation.ts";
@@ -17,7 +17,7 @@ export const fault: Kind = {
     nameColumn,
     column("Kind", ({ spec }) => spec?.kind ?? ""),
     column("Phase", ({ status }) => status?.phase ?? "Pending"),
-    column("Affected", ({ status }) => firstThree(status?.affected ?? []) || none),
+    column("Affected", ({ status }) => firstThree(status?.affected ?? []) || NONE),
     ageColumn,
   ),
 };

@@ -1,6 +1,6 @@
 import type { HorizontalPodAutoscaler } from "kubernetes-types/autoscaling/v2.js";
 import { fill, items, specOf } from "../../fill.ts";
-import { ageColumn, column, count, nameColumn, printer, unset } from "../../print/columns.ts";
+import { ageColumn, column, count, nameColumn, printer, UNSET } from "../../print/columns.ts";
 import type { Kind } from "../../resources/kind.ts";
 import { ownedBy } from "../../shape/shape.ts";
 import type { ApiObject } from "../../types.ts";
@@ -24,7 +24,7 @@ export const horizontalPodAutoscaler: Kind = {
     nameColumn,
     column("Reference", ({ spec }) => `${spec?.scaleTargetRef.kind}/${spec?.scaleTargetRef.name}`),
     column("Targets", formatTargets),
-    column("MinPods", ({ spec }) => (spec?.minReplicas === undefined ? unset : String(spec.minReplicas))),
+    column("MinPods", ({ spec }) => (spec?.minReplicas === undefined ? UNSET : String(spec.minReplicas))),
     count("MaxPods", ({ spec }) => spec?.maxReplicas ?? 0),
     count("Replicas", ({ status }) => status?.currentReplicas ?? 0),
     ageColumn,

@@ -6,18 +6,18 @@ import type {
   MetricTarget,
   MetricValueStatus,
 } from "kubernetes-types/autoscaling/v2.js";
-import { none } from "../../print/columns.ts";
+import { NONE } from "../../print/columns.ts";
 
-const maxMetrics = 2;
+const MAX_METRICS = 2;
 
 export function formatTargets({ spec, status }: HorizontalPodAutoscaler): string {
   const metrics = spec?.metrics ?? [];
-  if (metrics.length === 0) return none;
+  if (metrics.length === 0) return NONE;
   const shown = metrics
-    .slice(0, maxMetrics)
+    .slice(0, MAX_METRICS)
     .map((metric, i) => formatTarget(metric, status?.currentMetrics?.[i]))
     .join(", ");
-  return metrics.length > maxMetrics ? `${shown} + ${metrics.length - maxMetrics} more...` : shown;
+  return metrics.length > MAX_METRICS ? `${shown} + ${metrics.length - MAX_METRICS} more...` : shown;
 }
 
 function formatTarget(metric: MetricSpec, current: MetricStatus | undefined): string {

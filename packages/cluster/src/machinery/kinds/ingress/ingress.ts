@@ -1,6 +1,6 @@
 import type { LoadBalancerStatus } from "kubernetes-types/core/v1.js";
 import type { Ingress } from "kubernetes-types/networking/v1.js";
-import { ageColumn, column, firstThree, formatIngress, nameColumn, none, printer } from "../../print/columns.ts";
+import { ageColumn, column, firstThree, formatIngress, NONE, nameColumn, printer } from "../../print/columns.ts";
 import type { Kind, WriteContext } from "../../resources/kind.ts";
 import { atomic } from "../../shape/shape.ts";
 import type { ApiObject, Stored } from "../../types.ts";
@@ -22,7 +22,7 @@ export const ingress: Kind = {
   warnings,
   printer: printer<Ingress>(
     nameColumn,
-    column("Class", ({ spec }) => spec?.ingressClassName ?? none),
+    column("Class", ({ spec }) => spec?.ingressClassName ?? NONE),
     column("Hosts", formatHosts),
     column("Address", ({ status }) => formatIngress(status?.loadBalancer as LoadBalancerStatus | undefined)),
     column("Ports", ({ spec }) => (spec?.tls?.length ? "80, 443" : "80")),
@@ -30,19 +30,19 @@ export const ingress: Kind = {
   ),
 };
 
-const isDefaultAnnotation = "ingressclass.kubernetes.io/is-default-class";
+const IS_DEFAULT_ANNOTATION = "ingressclass.kubernetes.io/is-default-class";
 /** The older way to name a class. */
-const classAnnotation = "kubernetes.io/ingress.class";
+const CLASS_ANNOTATION = "kubernetes.io/ingress.class";
 
 /**
  * As kube-apiserver's DefaultIngressClass plug-in does, gives a new Ingress without a class the default class. If there
  * are several, it gets the newest.
  */
 function admit(object: ApiObject, context: WriteContext, old?: ApiObject): void {
-  if (old || object.spec?.ingressClassName || object.metadata?.annotations?.[classAnnotation] !== undefined) return;
+  if (old || object.spec?.ingressClassName || object.metadata?.annotations?.[CLASS_ANNOTATION] !== undefined) return;
   const [chosen] = context
     .list("ingressclasses.networking.k8s.io")
-    .filter(({ metadata }) => metadata.annotations?.[isDefaultAnnotation] === "true")
+    .filter(({ metadata }) => metadata.annotations?.[IS_DEFAULT_ANNOTATION] === "true")
     .sort(youngestFirst);
   if (chosen) object.spec = { ...object.spec, ingressClassName: chosen.metadata.name };
 }
@@ -51,9 +51,9 @@ const youngestFirst = ({ metadata: a }: Stored<ApiObject>, { metadata: b }: Stor
   b.creationTimestamp.localeCompare(a.creationTimestamp) || a.name.localeCompare(b.name);
 
 function warnings({ metadata }: ApiObject): string[] {
-  return metadata?.annotations?.[classAnnotation] === undefined
+  return metadata?.annotations?.[CLASS_ANNOTATION] === undefined
     ? []
-    : [`annotation ${JSON.stringify(classAnnotation)} is deprecated, please use 'spec.ingressClassName' instead`];
+    : [`annotation ${JSON.stringify(CLASS_ANNOTATION)} is deprecated, please use 'spec.ingressClassName' instead`];
 }
 
 function formatHosts({ spec }: Ingress): string {

@@ -4,7 +4,7 @@ import type { ApiObject } from "../../types.ts";
 import { duplicate, type FieldError, invalid, required, tooMany } from "../../validation/field-error.ts";
 import { each, isSet, notNegative, oneOf, repeatsIn } from "../../validation/rules.ts";
 
-const mostRules = 20;
+const MAX_RULES = 20;
 const MAX_CODES = 255;
 
 export function validateJobPolicies(spec: ApiObject): FieldError[] {
@@ -12,13 +12,13 @@ export function validateJobPolicies(spec: ApiObject): FieldError[] {
   const rules = "spec.successPolicy.rules";
   return [
     ...validateIndexLimits(spec),
-    ...few("spec.podFailurePolicy.rules", items(failures?.rules), mostRules, (path, rule) =>
+    ...few("spec.podFailurePolicy.rules", items(failures?.rules), MAX_RULES, (path, rule) =>
       validateFailureRule(path, rule, spec),
     ),
     ...(success && !isSet(success.rules)
       ? [required(rules, "at least one rules must be specified when the successPolicy is specified")]
       : []),
-    ...few(rules, items(success?.rules), mostRules, validateSuccessRule),
+    ...few(rules, items(success?.rules), MAX_RULES, validateSuccessRule),
   ];
 }
 
@@ -26,7 +26,7 @@ export function validateJobPolicies(spec: ApiObject): FieldError[] {
 const few = (field: string, list: readonly ApiObject[], max: number, rules: Parameters<typeof each>[2]) =>
   list.length > max ? [tooMany(field, list.length, max)] : each(field, list, rules);
 
-const onlyIndexed = "requires indexed completion mode";
+const ONLY_INDEXED = "requires indexed completion mode";
 
 function validateIndexLimits(spec: ApiObject): FieldError[] {
   const { backoffLimitPerIndex, maxFailedIndexes, completions, completionMode, successPolicy } = spec;
@@ -41,7 +41,7 @@ function validateIndexLimits(spec: ApiObject): FieldError[] {
     errors.push(invalid(field, maxFailedIndexes, "must be less than or equal to completions"));
   if (completionMode === "Indexed") return errors;
   for (const [name, value] of Object.entries({ backoffLimitPerIndex, maxFailedIndexes, successPolicy }))
-    if (value !== undefined) errors.push(invalid(`spec.${name}`, value, onlyIndexed));
+    if (value !== undefined) errors.push(invalid(`spec.${name}`, value, ONLY_INDEXED));
   return errors;
 }
 

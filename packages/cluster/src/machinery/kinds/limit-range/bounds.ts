@@ -7,7 +7,7 @@ import { type Amounts, add, isMore } from "../../amounts.ts";
 import { items } from "../../fill.ts";
 import type { ApiObject } from "../../types.ts";
 
-const annotation = "kubernetes.io/limit-ranger";
+const ANNOTATION = "kubernetes.io/limit-ranger";
 
 /** Fills in the requests and limits of a new pod's containers, and records this in an annotation of the pod. */
 export function applyLimitDefaults(pod: ApiObject, range: ApiObject): void {
@@ -20,7 +20,7 @@ export function applyLimitDefaults(pod: ApiObject, range: ApiObject): void {
   ];
   if (notes.length === 0) return;
   const metadata = pod.metadata!;
-  metadata.annotations = { ...metadata.annotations, [annotation]: `LimitRanger plugin set: ${notes.join("; ")}` };
+  metadata.annotations = { ...metadata.annotations, [ANNOTATION]: `LimitRanger plugin set: ${notes.join("; ")}` };
 }
 
 function fillIn(container: ApiObject, role: string, requests: Amounts, limits: Amounts): string[] {

@@ -1,7 +1,7 @@
 /** Rules of NetworkPolicies. */
 import { items } from "../../fill.ts";
 import type { ApiObject } from "../../types.ts";
-import { isWithin, notRange, rangeOf } from "../../validation/cidr.ts";
+import { isWithin, NOT_RANGE, rangeOf } from "../../validation/cidr.ts";
 import { type FieldError, forbidden, invalid, required } from "../../validation/field-error.ts";
 import { each, isSet, oneOf, portReference, protocols } from "../../validation/rules.ts";
 import { validateSelector } from "../../validation/selector.ts";
@@ -52,11 +52,11 @@ function validatePeer(path: string, { podSelector, namespaceSelector, ipBlock }:
 function validateBlock(path: string, { cidr, except }: ApiObject): FieldError[] {
   if (!isSet(cidr)) return [required(`${path}.cidr`)];
   const whole = rangeOf(cidr);
-  if (!whole) return [invalid(`${path}.cidr`, cidr, notRange)];
+  if (!whole) return [invalid(`${path}.cidr`, cidr, NOT_RANGE)];
   return ((except as unknown[] | undefined) ?? []).flatMap((text, index) => {
     const field = `${path}.except[${index}]`;
     const part = rangeOf(text);
-    if (!part) return [invalid(field, text, notRange)];
+    if (!part) return [invalid(field, text, NOT_RANGE)];
     return isWithin(part, whole) ? [] : [invalid(field, text, "must be a strict subset of `cidr`")];
   });
 }

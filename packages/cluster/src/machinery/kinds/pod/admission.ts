@@ -23,7 +23,7 @@ export function admitPod(pod: ApiObject, context: WriteContext, old?: ApiObject)
 }
 
 const lostNodeTaints = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
-const tolerationSeconds = 300;
+const TOLERATION_SECONDS = 300;
 
 /** Unless the pod says otherwise, it stays on a lost node for five minutes. */
 function tolerateLostNodes(spec: ApiObject): void {
@@ -35,6 +35,6 @@ function tolerateLostNodes(spec: ApiObject): void {
     );
   const added = lostNodeTaints
     .filter((key) => !tolerates(key))
-    .map((key) => ({ key, operator: "Exists", effect: "NoExecute", tolerationSeconds }));
+    .map((key) => ({ key, operator: "Exists", effect: "NoExecute", tolerationSeconds: TOLERATION_SECONDS }));
   if (added.length > 0) spec.tolerations = [...present, ...added];
 }

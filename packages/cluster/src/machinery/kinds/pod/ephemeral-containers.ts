@@ -7,7 +7,7 @@ import type { ApiObject } from "../../types.ts";
 import { duplicate, type FieldError, forbidden, notFound } from "../../validation/field-error.ts";
 import { each } from "../../validation/rules.ts";
 
-const list = "spec.ephemeralContainers";
+const LIST = "spec.ephemeralContainers";
 const unfit = ["ports", "livenessProbe", "readinessProbe", "startupProbe", "lifecycle", "resizePolicy"];
 
 export function validateEphemeralContainers({ spec }: ApiObject, old: ApiObject): FieldError[] {
@@ -16,7 +16,7 @@ export function validateEphemeralContainers({ spec }: ApiObject, old: ApiObject)
   const added = items(spec.ephemeralContainers);
   const byName = new Map(added.map((container) => [container.name, container]));
   return [
-    ...each(list, added, (path, container) => [
+    ...each(LIST, added, (path, container) => [
       ...validateContainer(path, container, volumes),
       ...unfit
         .filter((field) => container[field] !== undefined)
@@ -32,7 +32,7 @@ export function validateEphemeralContainers({ spec }: ApiObject, old: ApiObject)
 
 function repeatedNames(lasting: readonly unknown[], added: readonly ApiObject[]): FieldError[] {
   const seen = new Set(lasting);
-  return each(list, added, (path, { name }) => {
+  return each(LIST, added, (path, { name }) => {
     if (seen.has(name)) return [duplicate(`${path}.name`, name)];
     seen.add(name);
     return [];
@@ -42,5 +42,5 @@ function repeatedNames(lasting: readonly unknown[], added: readonly ApiObject[])
 function keeps(before: ApiObject, after: ApiObject | undefined): FieldError[] {
   if (after && jsonEqual(after, before)) return [];
   const what = after ? "changed" : "removed";
-  return [forbidden(list, `existing ephemeral containers ${JSON.stringify(before.name)} may not be ${what}\n`)];
+  return [forbidden(LIST, `existing ephemeral containers ${JSON.stringify(before.name)} may not be ${what}\n`)];
 }

@@ -4,7 +4,7 @@ import { defaultPod } from "../../pod-spec/defaults.ts";
 import { podSpec } from "../../pod-spec/shape.ts";
 import { validatePodSpec } from "../../pod-spec/validation.ts";
 import { podWarnings } from "../../pod-spec/warnings.ts";
-import { ageColumn, column, nameColumn, none, printer, wide } from "../../print/columns.ts";
+import { ageColumn, column, NONE, nameColumn, printer, wide } from "../../print/columns.ts";
 import type { Kind, WriteContext } from "../../resources/kind.ts";
 import { conditions, granular, listBy, mergedBy } from "../../shape/shape.ts";
 import type { ApiObject } from "../../types.ts";
@@ -73,9 +73,9 @@ export const pod: Kind = {
     column("Status", (object, now) => summaryOf(object, now).status),
     column("Restarts", (object, now) => summaryOf(object, now).restarts),
     ageColumn,
-    wide("IP", ({ status }) => status?.podIPs?.[0]?.ip || status?.podIP || none),
-    wide("Node", ({ spec }) => spec?.nodeName || none),
-    wide("Nominated Node", ({ status }) => status?.nominatedNodeName || none),
+    wide("IP", ({ status }) => status?.podIPs?.[0]?.ip || status?.podIP || NONE),
+    wide("Node", ({ spec }) => spec?.nodeName || NONE),
+    wide("Nominated Node", ({ status }) => status?.nominatedNodeName || NONE),
     wide("Readiness Gates", readinessGates),
   ),
 };
@@ -124,5 +124,5 @@ function summaryOf(object: Pod, now: number): PodSummary {
 function readinessGates(object: Pod): string {
   const gates = object.spec?.readinessGates ?? [];
   const open = gates.filter(({ conditionType }) => hasCondition(object, conditionType));
-  return gates.length === 0 ? none : `${open.length}/${gates.length}`;
+  return gates.length === 0 ? NONE : `${open.length}/${gates.length}`;
 }

@@ -7,7 +7,7 @@ import { forbiddenObject } from "../../resources/refusals.ts";
 import type { ApiObject } from "../../types.ts";
 import { systemPriorityClasses } from "../priority-class.ts";
 
-const classes = "priorityclasses.scheduling.k8s.io";
+const CLASSES = "priorityclasses.scheduling.k8s.io";
 const pods = { group: "", plural: "pods" };
 
 /** Pods without a class have this one's values. */
@@ -26,13 +26,13 @@ export function resolvePriority(pod: ApiObject, context: WriteContext): void {
 
 function classNamed({ metadata, spec }: ApiObject, context: WriteContext): ApiObject {
   const name: string = spec.priorityClassName;
-  const known = context.latest(classes, "", name) ?? systemPriorityClasses.find((each) => each.metadata?.name === name);
+  const known = context.latest(CLASSES, "", name) ?? systemPriorityClasses.find((each) => each.metadata?.name === name);
   if (!known) throw forbiddenObject(pods, metadata?.name ?? "", `no PriorityClass with name ${name} was found`);
   return known;
 }
 
 /** If several classes are the default, the one with the lowest priority counts. */
 function defaultClass(context: WriteContext): ApiObject | undefined {
-  const defaults = context.list(classes).filter(({ globalDefault }) => globalDefault === true);
+  const defaults = context.list(CLASSES).filter(({ globalDefault }) => globalDefault === true);
   return defaults.toSorted((a, b) => a.value - b.value)[0];
 }

@@ -7,8 +7,8 @@ import type { WriteContext } from "../../resources/kind.ts";
 import { forbiddenObject } from "../../resources/refusals.ts";
 import type { ApiObject } from "../../types.ts";
 
-const tokenMountPath = "/var/run/secrets/kubernetes.io/serviceaccount";
-const tokenSeconds = 3607;
+const TOKEN_MOUNT_PATH = "/var/run/secrets/kubernetes.io/serviceaccount";
+const TOKEN_SECONDS = 3607;
 const pods = { group: "", plural: "pods" };
 
 export function admitServiceAccount(pod: ApiObject, context: WriteContext): void {
@@ -33,31 +33,33 @@ function requireAccount(pod: ApiObject, context: WriteContext): ApiObject {
 function mountToken(spec: ApiObject): void {
   const containers = [...items(spec.initContainers), ...items(spec.containers)];
   const needing = containers.filter(
-    ({ volumeMounts }) => !items(volumeMounts).some(({ mountPath }) => mountPath === tokenMountPath),
+    ({ volumeMounts }) => !items(volumeMounts).some(({ mountPath }) => mountPath === TOKEN_MOUNT_PATH),
   );
   if (needing.length === 0) return;
   const name = tokenVolumeName(spec);
   for (const container of needing)
-    container.volumeMounts = [...items(container.volumeMounts), { name, readOnly: true, mountPath: tokenMountPath }];
+    container.volumeMounts = [...items(container.volumeMounts), { name, readOnly: true, mountPath: TOKEN_MOUNT_PATH }];
 }
 
 /** The name of the token volume that the pod already has, or a new name. */
 function tokenVolumeName(spec: ApiObject): string {
-  const present = items(spec.volumes).find(({ name, projected }) => projected && String(name).startsWith(volumePrefix));
+  const present = items(spec.volumes).find(
+    ({ name, projected }) => projected && String(name).startsWith(VOLUME_PREFIX),
+  );
   if (present) return present.name;
-  const name = volumePrefix + randomSuffix();
+  const name = VOLUME_PREFIX + randomSuffix();
   spec.volumes = [...items(spec.volumes), tokenVolume(name)];
   return name;
 }
 
-const volumePrefix = "kube-api-access-";
+const VOLUME_PREFIX = "kube-api-access-";
 
 const tokenVolume = (name: string) => ({
   name,
   projected: {
     defaultMode: 0o644,
     sources: [
-      { serviceAccountToken: { expirationSeconds: tokenSeconds, path: "token" } },
+      { serviceAccountToken: { expirationSeconds: TOKEN_SECONDS, path: "token" } },
       { configMap: { name: "kube-root-ca.crt", items: [{ key: "ca.crt", path: "ca.crt" }] } },
       {
         downwardAPI: {

@@ -6,20 +6,20 @@ import { items } from "../../fill.ts";
 import { podTotal } from "../../pod-spec/total.ts";
 import type { ApiObject } from "../../types.ts";
 
-const one = "1";
+const ONE = "1";
 const measured: Readonly<Record<ResourceKey, (object: ApiObject) => Amounts>> = {
   pods: podUsage,
   services: serviceUsage,
   persistentvolumeclaims: claimUsage,
-  configmaps: () => ({ configmaps: one }),
-  secrets: () => ({ secrets: one }),
-  replicationcontrollers: () => ({ replicationcontrollers: one }),
-  resourcequotas: () => ({ resourcequotas: one }),
+  configmaps: () => ({ configmaps: ONE }),
+  secrets: () => ({ secrets: ONE }),
+  replicationcontrollers: () => ({ replicationcontrollers: ONE }),
+  resourcequotas: () => ({ resourcequotas: ONE }),
 };
 
 /** The usage of all resources, whichever of them a quota limits. */
 export const usageOf = (key: ResourceKey, object: ApiObject): Amounts => ({
-  [`count/${key}`]: one,
+  [`count/${key}`]: ONE,
   ...measured[key]?.(object),
 });
 
@@ -39,7 +39,7 @@ const isTerminal = ({ status }: ApiObject): boolean => status?.phase === "Succee
 
 function podUsage(pod: ApiObject): Amounts {
   if (isTerminal(pod)) return {};
-  return { pods: one, ...computeUsage(podTotal(pod.spec, "requests"), podTotal(pod.spec, "limits")) };
+  return { pods: ONE, ...computeUsage(podTotal(pod.spec, "requests"), podTotal(pod.spec, "limits")) };
 }
 
 /** `cpu` is another name for `requests.cpu`; so are `memory` and `ephemeral-storage` for their requests. */
@@ -55,9 +55,9 @@ export function computeUsage(requests: Amounts, limits: Amounts): Amounts {
 
 function serviceUsage({ spec }: ApiObject): Amounts {
   return {
-    services: one,
+    services: ONE,
     "services.nodeports": String(nodePortsOf(spec ?? {})),
-    "services.loadbalancers": spec?.type === "LoadBalancer" ? one : "0",
+    "services.loadbalancers": spec?.type === "LoadBalancer" ? ONE : "0",
   };
 }
 
@@ -73,8 +73,8 @@ function claimUsage({ spec }: ApiObject): Amounts {
   const { storageClassName } = spec ?? {};
   const prefix = `${storageClassName}.storageclass.storage.k8s.io`;
   return {
-    persistentvolumeclaims: one,
+    persistentvolumeclaims: ONE,
     "requests.storage": storage,
-    ...(storageClassName && { [`${prefix}/requests.storage`]: storage, [`${prefix}/persistentvolumeclaims`]: one }),
+    ...(storageClassName && { [`${prefix}/requests.storage`]: storage, [`${prefix}/persistentvolumeclaims`]: ONE }),
   };
 }

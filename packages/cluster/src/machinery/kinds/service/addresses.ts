@@ -90,13 +90,13 @@ export function allocateService(service: ApiObject, context: WriteContext): Fiel
   return errors;
 }
 
-const managedBy = "ipaddress.kubernetes.io/managed-by";
+const MANAGED_BY = "ipaddress.kubernetes.io/managed-by";
 
 /** The labels of IPAddresses that the server itself writes for Services. */
-export const ownAddressLabels = { "ipaddress.kubernetes.io/ip-family": "IPv4", [managedBy]: "ipallocator.k8s.io" };
+export const ownAddressLabels = { "ipaddress.kubernetes.io/ip-family": "IPv4", [MANAGED_BY]: "ipallocator.k8s.io" };
 
 export const isOwnAddress = ({ metadata }: ApiObject): boolean =>
-  metadata?.labels?.[managedBy] === ownAddressLabels[managedBy];
+  metadata?.labels?.[MANAGED_BY] === ownAddressLabels[MANAGED_BY];
 
 /** The cluster's own range, and those of the ServiceCIDRs that users have added. */
 const rangesOf = ({ list, plan }: WriteContext): readonly AddressRange[] => [

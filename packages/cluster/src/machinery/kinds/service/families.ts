@@ -31,9 +31,9 @@ export function validateFamilies(spec: ApiObject): FieldError[] {
   });
   if (errors.length > 0) return errors;
   return families.length > 1 || spec.ipFamilyPolicy === "RequireDualStack"
-    ? [invalid("spec.ipFamilyPolicy", spec.ipFamilyPolicy, families.length > 1 ? needsDual : notDual)]
+    ? [invalid("spec.ipFamilyPolicy", spec.ipFamilyPolicy, families.length > 1 ? NEEDS_DUAL : NOT_DUAL)]
     : [];
 }
 
-const needsDual = "must be 'RequireDualStack' or 'PreferDualStack' when multiple IP families are specified";
-const notDual = "this cluster is not configured for dual-stack services";
+const NEEDS_DUAL = "must be 'RequireDualStack' or 'PreferDualStack' when multiple IP families are specified";
+const NOT_DUAL = "this cluster is not configured for dual-stack services";

@@ -8,7 +8,7 @@ import type { ApiObject } from "../../types.ts";
 import { type FieldError, forbidden, invalid } from "../../validation/field-error.ts";
 import { nodePortProblem } from "./node-ports.ts";
 
-const field = "spec.healthCheckNodePort";
+const FIELD = "spec.healthCheckNodePort";
 
 const isNeeded = ({ type, externalTrafficPolicy }: ApiObject): boolean =>
   type === "LoadBalancer" && externalTrafficPolicy === "Local";
@@ -24,7 +24,7 @@ export const validateHealthPort = (spec: ApiObject): FieldError[] =>
     ? []
     : [
         invalid(
-          field,
+          FIELD,
           spec.healthCheckNodePort,
           "may only be set when `type` is 'LoadBalancer' and `externalTrafficPolicy` is 'Local'",
         ),
@@ -33,7 +33,7 @@ export const validateHealthPort = (spec: ApiObject): FieldError[] =>
 /** A Service that an earlier version stored without a port may still get one. */
 export const keepHealthPort = (spec: ApiObject, old: ApiObject): FieldError[] =>
   isNeeded(spec) && old.healthCheckNodePort && spec.healthCheckNodePort !== old.healthCheckNodePort
-    ? [forbidden(field, "field is immutable")]
+    ? [forbidden(FIELD, "field is immutable")]
     : [];
 
 /** Kubernetes reports these refusals as internal errors. */

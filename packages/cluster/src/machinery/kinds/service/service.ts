@@ -5,8 +5,8 @@ import {
   column,
   formatIngress,
   formatLabels,
+  NONE,
   nameColumn,
-  none,
   printer,
   wide,
 } from "../../print/columns.ts";
@@ -41,9 +41,9 @@ export const service: Kind = {
   printer: printer<Service>(
     nameColumn,
     column("Type", ({ spec }) => spec?.type ?? "ClusterIP"),
-    column("Cluster-IP", ({ spec }) => spec?.clusterIP || none),
+    column("Cluster-IP", ({ spec }) => spec?.clusterIP || NONE),
     column("External-IP", externalIpOf),
-    column("Port(s)", ({ spec }) => spec?.ports?.map(formatPort).join(",") || none),
+    column("Port(s)", ({ spec }) => spec?.ports?.map(formatPort).join(",") || NONE),
     ageColumn,
     wide("Selector", ({ spec }) => formatLabels(spec?.selector)),
   ),
@@ -95,7 +95,7 @@ function leadingZeroWarning(path: string, address: string): string[] {
 function externalIpOf({ spec, status }: Service): string {
   const listed = spec?.externalIPs?.join(",") ?? "";
   if (spec?.type === "ExternalName") return spec.externalName ?? "";
-  if (spec?.type !== "LoadBalancer") return listed || none;
+  if (spec?.type !== "LoadBalancer") return listed || NONE;
   const all = [formatIngress(status?.loadBalancer), listed].filter(Boolean).join(",");
   return all || "<pending>";
 }

@@ -46,7 +46,7 @@ export function validateService({ spec }: ApiObject): FieldError[] {
   ];
 }
 
-const dayInSeconds = 86400;
+const DAY_IN_SECONDS = 86400;
 
 /** Checks which traffic a service accepts, and how it routes it. */
 function validateTraffic({ type, externalIPs, externalTrafficPolicy, loadBalancerSourceRanges, ...spec }: ApiObject) {
@@ -54,12 +54,12 @@ function validateTraffic({ type, externalIPs, externalTrafficPolicy, loadBalance
   const isExternal = type === "NodePort" || type === "LoadBalancer" || items(spec.ports).length === 0 || externalIPs;
   const onlyExternal = "may only be set for externally-accessible services";
   return [
-    ...(timeout !== undefined && !(timeout > 0 && timeout <= dayInSeconds)
+    ...(timeout !== undefined && !(timeout > 0 && timeout <= DAY_IN_SECONDS)
       ? [
           invalid(
             "spec.sessionAffinityConfig.clientIP.timeoutSeconds",
             timeout,
-            `must be greater than 0 and less than ${dayInSeconds}`,
+            `must be greater than 0 and less than ${DAY_IN_SECONDS}`,
           ),
         ]
       : []),

@@ -9,7 +9,7 @@ import { wrap } from "../wrap.ts";
 import { type DelayFault, delayFrom, type PodFaults } from "./pod-faults.ts";
 
 /** When this much data of a socket is delayed, the sender must wait. */
-const maxInFlightBytes = 4 * 1024 * 1024;
+const MAX_IN_FLIGHT_BYTES = 4 * 1024 * 1024;
 
 type Push = (this: net.Socket, chunk: Buffer | null, encoding?: BufferEncoding) => boolean;
 
@@ -106,7 +106,7 @@ function wrapPush(faults: () => readonly DelayFault[] | undefined): void {
       flight ?? new Flight((parcel) => void (this.destroyed || push.call(this, parcel.chunk, parcel.encoding)));
     flights.set(this, own);
     own.add(chunk, encoding, delayMs);
-    return own.bytes < maxInFlightBytes;
+    return own.bytes < MAX_IN_FLIGHT_BYTES;
   };
   Object.assign(net.Socket.prototype, { push: late });
 }

@@ -5,10 +5,10 @@ import type { Address } from "../../socket-address.ts";
 import { addressKey } from "../messages.ts";
 import type { Gate, Refusal } from "./gate.ts";
 
-const maxAttempts = 3;
-const connectMs = 5_000;
+const MAX_ATTEMPTS = 3;
+const CONNECT_MS = 5_000;
 /** The maximum time without any data from the backend. */
-const answerMs = 60_000;
+const ANSWER_MS = 60_000;
 
 /** Requests that can safely be sent again if a reused connection turns out to be closed. */
 const repeatable = new Set(["GET", "HEAD", "OPTIONS"]);
@@ -45,7 +45,7 @@ interface Attempt {
 function attempt(state: Attempt): void {
   const { gate, request, options, backend, tried } = state;
   const endpoint = gate.upstreams.choose(backend, request.socket.remoteAddress ?? "", tried);
-  if (!endpoint || tried.size >= maxAttempts) {
+  if (!endpoint || tried.size >= MAX_ATTEMPTS) {
     options.refused(tried.size > 0 ? 502 : 503);
     return;
   }
@@ -67,7 +67,7 @@ function attempt(state: Attempt): void {
   });
   upstream.once("socket", (socket) => {
     const start = (): void => {
-      upstream.setTimeout(answerMs);
+      upstream.setTimeout(ANSWER_MS);
       options.connected(upstream, endpoint, backend);
     };
     if (socket.connecting) socket.once("connect", start);
@@ -88,7 +88,7 @@ function begin({ gate, request, options }: Attempt, { address, port }: Address):
       path: request.url ?? "/",
       headers: options.headers,
       agent: options.isUpgrade ? false : gate.upstreams.agent,
-      timeout: connectMs,
+      timeout: CONNECT_MS,
     });
   } catch {
     return undefined;

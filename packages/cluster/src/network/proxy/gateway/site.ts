@@ -10,13 +10,13 @@ import { upgrade } from "./upgrade.ts";
 import type { Upstreams } from "./upstreams.ts";
 
 /** For each listener. Further connections are closed at once. */
-const maxConnections = 2048;
+const MAX_CONNECTIONS = 2048;
 /**
  * Limits for slow clients. The headers of a request must arrive within a minute. The body may take any time, as long as
  * data keeps arriving.
  */
 const timeouts: ServerOptions = { headersTimeout: 60_000, requestTimeout: 0, keepAliveTimeout: 75_000 };
-const idleMs = 75_000;
+const IDLE_MS = 75_000;
 
 /** The second port is used if another program has the first one, or if this process may not open it. */
 const ports = { http: [80, 8080], https: [443, 8443] } as const;
@@ -82,8 +82,8 @@ export class Site {
       upstreams: this.#upstreams,
       route: (request) => route(this.#row.routes, request),
     };
-    server.maxConnections = maxConnections;
-    server.setTimeout(idleMs);
+    server.maxConnections = MAX_CONNECTIONS;
+    server.setTimeout(IDLE_MS);
     server.on("request", (request, response) => forward(gate, request, response));
     server.on("upgrade", (request, socket, head) => {
       this.#upgraded.add(socket.once("close", () => this.#upgraded.delete(socket)));

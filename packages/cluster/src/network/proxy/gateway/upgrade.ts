@@ -12,7 +12,7 @@ import { type Gate, type Refusal, refusals } from "./gate.ts";
 import { endToEnd, requestHeaders, upgradeHeaders } from "./headers.ts";
 
 /** The connection is closed if there was no data in either direction for this long. */
-const idleMs = 3_600_000;
+const IDLE_MS = 3_600_000;
 
 export function upgrade(gate: Gate, request: IncomingMessage, duplex: Duplex, head: Buffer): void {
   const client = duplex as Socket;
@@ -61,7 +61,7 @@ function join(
   client.write(responseHead(answer, answer.rawHeaders));
   if (serverHead.length > 0) client.write(serverHead);
   if (head.length > 0) server.write(head);
-  for (const socket of [client, server]) socket.setTimeout(idleMs, () => socket.destroy());
+  for (const socket of [client, server]) socket.setTimeout(IDLE_MS, () => socket.destroy());
   const forget = gate.upstreams.hold(backend, endpoint, () => {
     reset(client);
     reset(server);

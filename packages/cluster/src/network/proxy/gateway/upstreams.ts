@@ -6,12 +6,17 @@ import type { IngressBackend } from "../ingress-table.ts";
 import { addressKey } from "../messages.ts";
 
 /** The maximum number of parallel connections to one endpoint. Further requests wait until one is free. */
-const maxConnectionsEach = 256;
+const MAX_CONNECTIONS_EACH = 256;
 /** Shorter than the five seconds after which servers in Node.js close idle connections. */
-const idleMs = 4_000;
+const IDLE_MS = 4_000;
 
 export class Upstreams {
-  readonly agent = new Agent({ keepAlive: true, maxSockets: maxConnectionsEach, maxFreeSockets: 32, timeout: idleMs });
+  readonly agent = new Agent({
+    keepAlive: true,
+    maxSockets: MAX_CONNECTIONS_EACH,
+    maxFreeSockets: 32,
+    timeout: IDLE_MS,
+  });
   readonly #backends = new Map<string, { backend: IngressBackend; readonly balancer: Balancer }>();
   /** Functions that close upgraded connections, by backend and endpoint. */
   readonly #open = new Map<string, Set<() => void>>();
