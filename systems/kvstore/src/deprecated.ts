@@ -1,5 +1,5 @@
 /** Former names of exports. They keep working. */
-import { callOnce } from "./cli/client.ts";
+import { callOnce } from "./client/client.ts";
 
 /** @deprecated Use `callOnce`. */
 export const askOnce = callOnce;

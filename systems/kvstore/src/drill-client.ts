@@ -1,6 +1,6 @@
 /** A drill's client. It has a connection to each shard's primary, and follows MOVED. */
 import type { Access, Outcome } from "@coracle/drill";
-import type { Client } from "./cli/client.ts";
+import type { Client } from "./client/client.ts";
 import { movedTo, openPrimary } from "./drill-connect.ts";
 import { KvStoreError, messageOf } from "./errors.ts";
 import type { Reply } from "./reply.ts";

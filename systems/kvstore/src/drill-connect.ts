@@ -1,7 +1,7 @@
 /** How a drill connects to members. */
 import type { Access, Member } from "@coracle/drill";
 import type { LogStatus } from "@coracle/lease-log";
-import { Client, show, type Target } from "./cli/client.ts";
+import { Client, show, type Target } from "./client/client.ts";
 import { KvStoreError } from "./errors.ts";
 import { SECRET_FILES } from "./tls/policy.ts";
 

@@ -1,6 +1,6 @@
 /** The requests of `coracle drill kvstore --fault heavy`. They are within the limits of the default settings. */
 import type { HeavyWork } from "@coracle/drill";
-import type { Client } from "./cli/client.ts";
+import type { Client } from "./client/client.ts";
 
 type Command = readonly (string | Uint8Array)[];
 /** Runs `work` on a new connection to the primary. */

@@ -1,7 +1,7 @@
 /** The keys and counters of `coracle drill kvstore --fault reshard`. */
 import { setTimeout as delay } from "node:timers/promises";
 import { type Access, DrillError, type Increment, type Member, type ShardsPlugin } from "@coracle/drill";
-import { show } from "./cli/client.ts";
+import { show } from "./client/client.ts";
 import { RoutingClient } from "./drill-client.ts";
 import { openPrimary } from "./drill-connect.ts";
 import { MAX_MEMBERS_PER_SHARD, MAX_SHARDS } from "./node/sharding/layout.ts";

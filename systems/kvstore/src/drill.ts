@@ -9,7 +9,7 @@ import {
   registers,
   unreachable,
 } from "@coracle/drill";
-import { callOnce, following, show } from "./cli/client.ts";
+import { callOnce, following, show } from "./client/client.ts";
 import { RoutingClient } from "./drill-client.ts";
 import { statusOf, targetOf } from "./drill-connect.ts";
 import { heavyWork } from "./drill-heavy.ts";

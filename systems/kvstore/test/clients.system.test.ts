@@ -1,8 +1,8 @@
 /** Clients that reach the members through a Service, while the primary changes. */
 import { Redis } from "ioredis";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { callOnce } from "../src/cli/client.ts";
 import { switchover } from "../src/cli/switchover.ts";
+import { callOnce } from "../src/client/client.ts";
 import { messageOf } from "../src/errors.ts";
 import { Group } from "./support/group.ts";
 import { startService } from "./support/service.ts";

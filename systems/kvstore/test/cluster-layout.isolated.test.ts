@@ -3,7 +3,7 @@ import { afterEach, expect, it, vi } from "vitest";
 import { Handovers, MAX_WAIT_MS } from "../src/server/cluster/handovers.ts";
 import { layoutOf } from "../src/server/cluster/layout.ts";
 import { infoText, nodeLine, nodesOf } from "../src/server/cluster/reports.ts";
-import type { Session } from "../src/server/session.ts";
+import type { Session } from "../src/server/session/session.ts";
 import type { Shards } from "../src/shards/types.ts";
 
 afterEach(() => vi.useRealTimers());

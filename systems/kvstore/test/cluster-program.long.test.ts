@@ -5,10 +5,10 @@ import { basename, join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { checkBackup, findBackup } from "../src/cli/backup-file.ts";
-import { Client, callOnce, show, type Target } from "../src/cli/client.ts";
 import { runProgram } from "../src/cli/program.ts";
 import { restore } from "../src/cli/restore.ts";
-import { type Owns, replaceInShards, withHeldShards } from "../src/cli/shards/restore.ts";
+import { type Owns, replaceInShards, withHeldShards } from "../src/cli/restore-shards.ts";
+import { Client, callOnce, show, type Target } from "../src/client/client.ts";
 import { Sharded, shardsOf } from "./support/shards.ts";
 import { startSolo } from "./support/solo-server.ts";
 

@@ -5,8 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { Client, show } from "../src/cli/client.ts";
 import { readStatus } from "../src/cli/status.ts";
+import { Client, show } from "../src/client/client.ts";
 import { ProcessGroup } from "../src/testing/process-group.ts";
 import { type ServerProcess, startProcess } from "./support/server-process.ts";
 

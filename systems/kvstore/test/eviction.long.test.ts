@@ -2,7 +2,7 @@
 import { until } from "@coracle/testing";
 import fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
-import { Client } from "../src/cli/client.ts";
+import { Client } from "../src/client/client.ts";
 import { Accesses } from "../src/server/eviction/accesses.ts";
 import { Sampler } from "../src/server/eviction/sampler.ts";
 import { NO_EVICTION } from "../src/server/eviction/settings.ts";

@@ -5,8 +5,8 @@
 import { Random } from "@coracle/sim";
 import { program } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
-import { Client } from "../src/cli/client.ts";
-import { compileGlob } from "../src/server/commands/glob.ts";
+import { Client } from "../src/client/client.ts";
+import { compileGlob } from "../src/server/glob.ts";
 import { startRedis } from "./support/redis-server.ts";
 
 const matches = (pattern: string, text: string): boolean => compileGlob(pattern).matches(text);

@@ -1,6 +1,6 @@
 import { rm } from "node:fs/promises";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { callOnce, show } from "../src/cli/client.ts";
+import { callOnce, show } from "../src/client/client.ts";
 import { messageOf } from "../src/errors.ts";
 import { Group, type Member } from "./support/group.ts";
 

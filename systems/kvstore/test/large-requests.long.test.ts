@@ -1,6 +1,6 @@
 /** What costs too much together is refused as a whole or spread over entries, and long reads let others go on. */
 import { describe, expect, it } from "vitest";
-import { Client } from "../src/cli/client.ts";
+import { Client } from "../src/client/client.ts";
 import { sealedPayload } from "../src/rdb/payload.ts";
 import { commandBytesFor } from "../src/server/work-limits.ts";
 import { send } from "./support/beside.ts";

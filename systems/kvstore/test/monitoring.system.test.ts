@@ -4,7 +4,7 @@ import { serveHealth } from "@coracle/pod";
 import { expect, it } from "vitest";
 import { parse } from "yaml";
 import { registerMetrics } from "../src/node/metrics.ts";
-import type { Replica } from "../src/node/replica.ts";
+import type { Replica } from "../src/node/running-replica.ts";
 import { registerShardMetrics } from "../src/node/sharding/metrics.ts";
 import type { ShardsReport } from "../src/node/sharding/report.ts";
 import { startSolo } from "./support/solo-server.ts";

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { openToOthers } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { Client, callOnce } from "../src/cli/client.ts";
+import { Client, callOnce } from "../src/client/client.ts";
 import { cleanEnv, PROGRAM, type ServerProcess, startProcess } from "./support/server-process.ts";
 
 let dir: string;

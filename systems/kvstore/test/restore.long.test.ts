@@ -8,9 +8,9 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { checkBackup } from "../src/cli/backup-file.ts";
-import { callOnce } from "../src/cli/client.ts";
 import { restore } from "../src/cli/restore.ts";
 import { restoreOffline } from "../src/cli/restore-offline.ts";
+import { callOnce } from "../src/client/client.ts";
 import { startProcess } from "./support/server-process.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 

@@ -4,7 +4,7 @@ import { connect } from "node:net";
 import { silentLogger } from "@coracle/pod";
 import { until } from "@coracle/testing";
 import { expect, it, vi } from "vitest";
-import { Client, show } from "../src/cli/client.ts";
+import { Client, show } from "../src/client/client.ts";
 import { locateInCluster } from "../src/node/addresses.ts";
 import { itemsOf, type Reply } from "../src/reply.ts";
 import type { Group } from "../src/sentinel/group.ts";

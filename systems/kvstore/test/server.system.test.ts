@@ -2,7 +2,7 @@ import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { LeaseLogError } from "@coracle/lease-log";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { Client } from "../src/cli/client.ts";
+import { Client } from "../src/client/client.ts";
 import { resp, talk } from "./support/raw.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 

@@ -2,7 +2,7 @@
 import { Random } from "@coracle/sim";
 import { testSeed, until } from "@coracle/testing";
 import { expect, it } from "vitest";
-import { Client } from "../src/cli/client.ts";
+import { Client } from "../src/client/client.ts";
 import { workLimitsOf } from "../src/server/work-limits.ts";
 import type { Change, Move } from "../src/shards/record.ts";
 import { SLOTS, slotOf } from "../src/shards/slot.ts";

@@ -1,6 +1,6 @@
 /** WATCH notices every write to its keys, even one that is undone before EXEC. */
 import { describe, expect, it } from "vitest";
-import { Client } from "../src/cli/client.ts";
+import { Client } from "../src/client/client.ts";
 import { send } from "./support/beside.ts";
 import { startSolo } from "./support/solo-server.ts";
 

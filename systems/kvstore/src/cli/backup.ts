@@ -6,36 +6,19 @@ import { createHash } from "node:crypto";
 import { mkdir, open, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { renameDurably } from "@coracle/base/files";
+import { Client, chunksFrom, type Target } from "../client/client.ts";
 import { KvStoreError } from "../errors.ts";
 import { itemsIn } from "../rdb/content.ts";
 import { dumpOf, type RdbTarget } from "../rdb/writer.ts";
 import { type Reply, Status } from "../reply.ts";
 import type { SlotRanges } from "../shards/slot.ts";
 import { type BackupFormat, type BackupKind, backupName, listBackups, PARTIAL } from "./backup-file.ts";
-import { Client, chunksFrom, type Target } from "./client.ts";
+import type { BackupOptions, Snapshot } from "./backup-options.ts";
 import { checkDumps } from "./from-redis.ts";
 import { findReplica } from "./members.ts";
 import { snapshotOfShards } from "./shards/backup.ts";
 import { readLayout } from "./shards/layout.ts";
 import { keysIn } from "./snapshot-keys.ts";
-
-export interface BackupOptions {
-  readonly target: Target;
-  readonly dir: string;
-  /** How many backups to keep, including this one. */
-  readonly keep: number;
-  /** Copy an in-sync replica, so that the primary has no extra load. `target.host` must then stand for all members. */
-  readonly fromReplica?: boolean;
-  /** With shards: go on without the slots that no reachable shard has. Such a backup is of the kind `incomplete`. */
-  readonly allowMissingSlots?: boolean;
-  /** `rdb` makes a dump for Redis. Default: `kvstore`. */
-  readonly format?: BackupFormat;
-  /** Which servers a dump is for. */
-  readonly rdbFor?: RdbTarget | undefined;
-  /** Default `kvstore`. */
-  readonly kind?: BackupKind;
-  readonly now?: Date;
-}
 
 export interface BackupResult {
   readonly file: string;
@@ -47,15 +30,6 @@ export interface BackupResult {
   readonly removed: readonly string[];
   /** The slots whose keys it lacks. */
   readonly missing: SlotRanges;
-}
-
-/** All data, in the format of store/snapshot.ts. */
-export interface Snapshot extends AsyncDisposable {
-  readonly epoch: number;
-  readonly index: number;
-  readonly from: string;
-  readonly missing: SlotRanges;
-  readonly chunks: AsyncIterable<Buffer>;
 }
 
 /** A partial file that is older than this is left over from an interrupted backup. */

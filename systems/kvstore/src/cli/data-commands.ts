@@ -1,8 +1,8 @@
 /** The commands put, read, readrange, batchput and delete, as a table. An older kvstore's client had them too. */
 
+import { show, type Target } from "../client/client.ts";
 import { KvStoreError } from "../errors.ts";
 import type { Reply } from "../reply.ts";
-import { show, type Target } from "./client.ts";
 import { putBatch, readRange } from "./shards/data.ts";
 
 export interface Outcome {

@@ -4,12 +4,12 @@ import { connect, isIP, type Socket } from "node:net";
 import { join } from "node:path";
 import { TLSSocket } from "node:tls";
 import { replaceFile } from "@coracle/base/files";
+import { encodeRequest } from "../client/client.ts";
+import { connectTls } from "../client/tls-connect.ts";
+import type { TlsTarget } from "../client/tls-target.ts";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { itemsOf, type Reply, ReplyError } from "../reply.ts";
 import { ReplyParser } from "../resp/replies.ts";
-import { encodeRequest } from "./client.ts";
-import { connectTls } from "./tls-connect.ts";
-import type { TlsTarget } from "./tls-target.ts";
 
 const SILENCE_MS = 60_000;
 

@@ -4,6 +4,8 @@
  */
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
+import type { Client } from "../client/client.ts";
+import type { TlsTarget } from "../client/tls-target.ts";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { bytesOf, KeyCommands, type Words } from "../rdb/commands.ts";
 import { isDump, piecesInFile } from "../rdb/files.ts";
@@ -14,10 +16,8 @@ import type { KeyName, Piece, Unsupported } from "../rdb/types.ts";
 import { DEFAULT_REQUEST_LIMITS } from "../resp/limits.ts";
 import { DATABASES } from "../store/databases/directory.ts";
 import { findBackup } from "./backup-file.ts";
-import type { Client } from "./client.ts";
 import { fetchDumps } from "./fetch-dumps.ts";
 import type { ReplaceOptions } from "./replace.ts";
-import type { TlsTarget } from "./tls-target.ts";
 
 export interface Source {
   /** A file or a folder. */

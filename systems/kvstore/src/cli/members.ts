@@ -1,7 +1,7 @@
 /** Finds the member to ask when a host name may stand for several. */
 import { lookup } from "node:dns/promises";
+import type { Target } from "../client/client.ts";
 import { KvStoreError } from "../errors.ts";
-import type { Target } from "./client.ts";
 import { type MemberStatus, readStatus } from "./status.ts";
 
 /** At most this many members behind one name are asked. */

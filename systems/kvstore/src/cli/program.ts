@@ -1,10 +1,10 @@
 /** The client commands of the command line, defined with commander. */
 import { Command, CommanderError, InvalidArgumentError, Option } from "commander";
+import { callOnce, type Target } from "../client/client.ts";
+import { type SourceTlsFlags, sourceTlsOf, type TlsFlags, tlsTargetOf } from "../client/tls-target.ts";
 import { VERSION } from "../server/version.ts";
-import { callOnce, type Target } from "./client.ts";
 import { DATA_COMMANDS } from "./data-commands.ts";
 import { readLayout } from "./shards/layout.ts";
-import { type SourceTlsFlags, sourceTlsOf, type TlsFlags, tlsTargetOf } from "./tls-target.ts";
 
 interface GlobalOptions extends TlsFlags {
   readonly host: string;

@@ -5,12 +5,12 @@
  */
 import { rm } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
+import { type Client, callOnce, countKeys, following, type Target } from "../client/client.ts";
 import { KvStoreError, messageOf } from "../errors.ts";
 import type { Row } from "../store/keyspace.ts";
 import { expiryIn, isCollection, isExpired, valueIn } from "../store/value.ts";
 import { backup } from "./backup.ts";
 import { backupContent, type Content } from "./backup-file.ts";
-import { type Client, callOnce, countKeys, following, type Target } from "./client.ts";
 
 /** Sends one part of the data to restore. */
 export type SendPart = (word: string, ...words: readonly (string | Uint8Array)[]) => Promise<unknown>;

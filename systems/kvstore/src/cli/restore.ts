@@ -6,17 +6,17 @@
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { dirname } from "node:path";
+import { type Client, chunksFrom, countKeys, following, type Target } from "../client/client.ts";
 import { KvStoreError, messageOf } from "../errors.ts";
+import type { Found } from "../rdb/content.ts";
 import { spreadIdIn } from "../store/collections/head.ts";
 import { ownerOf } from "../store/collections/spread.ts";
 import type { Row } from "../store/keyspace.ts";
 import { isMetadataKey } from "../store/metadata.ts";
 import { dueIn, expiryIn, hasFieldTimes, isExpired, valueIn } from "../store/value.ts";
 import { backupContent, type CheckedBackup, checkBackup, findBackup } from "./backup-file.ts";
-import { type Client, chunksFrom, countKeys, following, type Target } from "./client.ts";
 import { checkDumps, fetchMaxWordBytes, findDumps, type Source, sendDumps } from "./from-redis.ts";
 import { type ReplaceOptions, replaceAll, sendBackup, sendContent } from "./replace.ts";
-import { allEnded, readLayout } from "./shards/layout.ts";
 import {
   contentOfShard,
   countKeysOf,
@@ -25,8 +25,9 @@ import {
   type Owns,
   replaceInShards,
   withHeldShards,
-} from "./shards/restore.ts";
-import { type Found, keysIn } from "./snapshot-keys.ts";
+} from "./restore-shards.ts";
+import { allEnded, readLayout } from "./shards/layout.ts";
+import { keysIn } from "./snapshot-keys.ts";
 
 export interface RestoreOptions extends Source {
   readonly target: Target;

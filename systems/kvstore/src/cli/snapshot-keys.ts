@@ -1,17 +1,13 @@
 /** A snapshot as clients see it: the keys of each database, without what only waits for its removal. */
+
+import type { Found } from "../rdb/content.ts";
 import { spreadIdIn } from "../store/collections/head.ts";
 import { ownerOf } from "../store/collections/spread.ts";
 import { areaOf, keyIn } from "../store/databases/area-rows.ts";
 import { FIRST_DIRECTORY, MAIN_AREA } from "../store/databases/directory.ts";
 import type { Row } from "../store/keyspace.ts";
 import { isMetadataKey } from "../store/metadata.ts";
-import { decodeSnapshot, type SnapshotHeader } from "../store/snapshot.ts";
-
-/** Some keys of one database, or some parts of collections and metadata. A key comes before its parts. */
-export type Found =
-  | { readonly header: SnapshotHeader }
-  | { readonly database: number; readonly rows: readonly Row[] }
-  | { readonly parts: readonly Row[] };
+import { decodeSnapshot } from "../store/snapshot.ts";
 
 export async function* keysIn(snapshot: AsyncIterable<Uint8Array>): AsyncGenerator<Found> {
   let { areas } = FIRST_DIRECTORY;

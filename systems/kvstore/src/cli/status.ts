@@ -1,7 +1,7 @@
 /** `kvstore status`: shows role, primary, epoch and lag of the server that is asked. */
 import { columns } from "@coracle/base/cli";
 import type { LogStatus } from "@coracle/lease-log";
-import { callOnce, show, type Target } from "./client.ts";
+import { callOnce, show, type Target } from "../client/client.ts";
 
 /**
  * The reply to STATUS. `pid` is the process id as the server sees it. `staleMs` is null if it is unknown, because JSON

@@ -4,9 +4,9 @@
  */
 import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
+import { callOnce, type Target } from "../client/client.ts";
 import { KvStoreError } from "../errors.ts";
 import { hasSlot, slotOf } from "../shards/slot.ts";
-import { callOnce, type Target } from "./client.ts";
 import { primaryTarget, readLayout } from "./shards/layout.ts";
 import { readStatus } from "./status.ts";
 

@@ -1,6 +1,6 @@
 /** The state that all functions of a run share: the present line, and the time and memory that are left. */
 import { getHeapStatistics } from "node:v8";
-import { JSON_DEFAULTS, type JsonSettings } from "./libraries/json-settings.ts";
+import { JSON_DEFAULTS, type JsonSettings } from "./json-defaults.ts";
 import { LuaError, type Value } from "./values.ts";
 
 /** How deep calls may be nested. Lua allows more, but no script needs it, and JavaScript's stack would overflow. */

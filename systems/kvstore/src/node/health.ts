@@ -1,7 +1,7 @@
 /** Whether this member is ready to serve, and whether a restart would help it. */
 import { statfs } from "node:fs/promises";
 import type { HealthCheck } from "@coracle/pod";
-import type { Replica } from "./replica.ts";
+import type { Replica } from "./running-replica.ts";
 
 /** Ready: this is the primary, or a replica that knows its primary and is at most `readyLagMs` behind. */
 export const readiness =

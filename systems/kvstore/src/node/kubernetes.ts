@@ -23,8 +23,9 @@ import { Admission } from "./admission.ts";
 import { liveness, readiness } from "./health.ts";
 import { registerMetrics } from "./metrics.ts";
 import { PreferredPrimary } from "./preferred-primary.ts";
-import { type Replica, startReplica } from "./replica.ts";
+import { startReplica } from "./replica.ts";
 import { announceRoles } from "./roles.ts";
+import type { Replica } from "./running-replica.ts";
 import type { ServerSettings } from "./settings.ts";
 import { Sharding } from "./sharding/sharding.ts";
 

@@ -5,7 +5,7 @@ import type { LogMetrics, LogStatus } from "@coracle/lease-log";
 import type { HealthServer } from "@coracle/pod";
 import { Counter, Gauge, Histogram } from "prom-client";
 import { writesBlocked } from "../server/backend.ts";
-import type { Replica } from "./replica.ts";
+import type { Replica } from "./running-replica.ts";
 
 type Registry = HealthServer["metrics"];
 

@@ -8,7 +8,6 @@ import {
   type OpenReplicatedLog,
   openReplicatedLog,
   type PeerDirectory,
-  type ReplicatedLog,
   type ReplicatedLogOptions,
 } from "@coracle/lease-log";
 import { type Logger, privateFolder } from "@coracle/pod";
@@ -18,22 +17,22 @@ import type { Sentinel } from "../sentinel/sentinel.ts";
 import { queriesWith } from "../server/commands/commands.ts";
 import { ScanCursors } from "../server/cursors.ts";
 import { passwordsOf } from "../server/passwords.ts";
-import { type KvServer, startServer } from "../server/server.ts";
+import { startServer } from "../server/server.ts";
+import { openGate } from "../server/tls-gate.ts";
 import { workLimitsOf } from "../server/work-limits.ts";
 import { LongWrites } from "../server/writes/long-writes.ts";
 import { WireBus } from "../shards/bus.ts";
-import { MemberShards } from "../shards/member.ts";
-import type { ShardBackend } from "../shards/obstacles.ts";
 import type { Topology } from "../shards/topology.ts";
-import type { Shards } from "../shards/types.ts";
-import { createDiskGuard, type DiskGuard } from "../store/disk-guard.ts";
-import { openStore, type Store } from "../store/store.ts";
+import { createDiskGuard } from "../store/disk-guard.ts";
+import { openStore } from "../store/store.ts";
 import { COMMANDS_VERSION } from "../store/versions.ts";
-import { openGate, type TlsGate } from "../tls/gate.ts";
 import { logSink } from "./log-sink.ts";
 import { handOverAfterHang, keepDiskChecked, reapExpired } from "./maintenance.ts";
+import type { Replica } from "./running-replica.ts";
 import { startSentinel } from "./sentinel.ts";
 import { mibToBytes, type ServerSettings } from "./settings.ts";
+import type { ShardBackend } from "./sharding/obstacles.ts";
+import { MemberShards } from "./sharding/shard-member.ts";
 
 export interface ReplicaOptions {
   readonly id: string;
@@ -52,20 +51,6 @@ export interface ReplicaOptions {
   readonly locate?: Locate;
   readonly metrics?: Parameters<typeof openReplicatedLog>[0]["metrics"];
   readonly timing?: Parameters<typeof openReplicatedLog>[0]["timing"];
-}
-
-export interface Replica {
-  readonly store: Store;
-  readonly log: ReplicatedLog;
-  readonly disk: DiskGuard;
-  readonly server: KvServer;
-  readonly gate: TlsGate | undefined;
-  readonly sentinel: Sentinel | undefined;
-  readonly shards: Shards | undefined;
-  /** The port on which other members reach this one; 0 if it runs alone. */
-  readonly replicationPort: number;
-  /** Stops the server, then the log (which hands over if this is the primary), then the store. Idempotent. */
-  stop(): Promise<void>;
 }
 
 const NOBODY: PeerDirectory = { peers: () => [], subscribe: () => () => undefined };

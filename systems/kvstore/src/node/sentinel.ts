@@ -1,15 +1,15 @@
 /** Opens Sentinel's port of a member, as its settings say. */
 import type { PeerDirectory, ReplicatedLog } from "@coracle/lease-log";
-import { callOnce } from "../cli/client.ts";
-import { tlsTargetOf } from "../cli/tls-target.ts";
+import { callOnce } from "../client/client.ts";
+import { tlsTargetOf } from "../client/tls-target.ts";
 import { KvStoreError } from "../errors.ts";
 import type { Group, Locate } from "../sentinel/group.ts";
 import { Sentinel } from "../sentinel/sentinel.ts";
 import { split } from "../server/info/replication.ts";
 import { type Passwords, passwordsOf } from "../server/passwords.ts";
 import type { KvServer } from "../server/server.ts";
+import type { TlsGate } from "../server/tls-gate.ts";
 import type { Shards } from "../shards/types.ts";
-import type { TlsGate } from "../tls/gate.ts";
 import type { ReplicaOptions } from "./replica.ts";
 
 interface Parts {

@@ -2,7 +2,6 @@
  * Reads the keys of a snapshot as values: first strings and small collections, as they arrive, then the large
  * collections, whose parts come last.
  */
-import type { Found } from "../cli/snapshot-keys.ts";
 import { readHash } from "../store/collections/hash-reader.ts";
 import { spreadIdIn, typeOf } from "../store/collections/head.ts";
 import { readList } from "../store/collections/list.ts";
@@ -14,9 +13,16 @@ import { readStream, type StreamReader } from "../store/collections/streams/stre
 import type { ReadableKeyspace, ReadableParts, Row } from "../store/keyspace.ts";
 import { libraryIn } from "../store/metadata.ts";
 import { passing } from "../store/meter.ts";
+import type { SnapshotHeader } from "../store/snapshot.ts";
 import { expiryIn, valueIn } from "../store/value.ts";
 import { Spool } from "./spool.ts";
 import type { RdbKey, RdbLibrary, RdbValue } from "./types.ts";
+
+/** Some keys of one database, or some parts of collections and metadata. A key comes before its parts. */
+export type Found =
+  | { readonly header: SnapshotHeader }
+  | { readonly database: number; readonly rows: readonly Row[] }
+  | { readonly parts: readonly Row[] };
 
 type Head = readonly [database: number, row: Row];
 

@@ -1,8 +1,8 @@
 /** The commands of Sentinel's port: SENTINEL, and what clients send to a Sentinel before and beside it. */
 import { OK, Push, type Reply, ReplyError, ReplyMap, Report, Several, Status, wrongArity } from "../reply.ts";
-import { DEFAULT_USER } from "../server/client-state.ts";
 import { type Args, at, hasArity, keyword } from "../server/command.ts";
-import { compileGlob } from "../server/commands/glob.ts";
+import { compileGlob } from "../server/glob.ts";
+import { DEFAULT_USER } from "../server/session/client-state.ts";
 import { VERSION } from "../server/version.ts";
 import { sentinelCommand } from "./questions.ts";
 import { replicasOf, sentinelsOf } from "./reports.ts";

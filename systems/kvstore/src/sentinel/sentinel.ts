@@ -10,7 +10,7 @@ import { createServer, type Socket } from "node:net";
 import type { Logger } from "@coracle/pod";
 import type { Passwords } from "../server/passwords.ts";
 import { listen, rejectConnection } from "../server/sockets.ts";
-import type { TlsGate } from "../tls/gate.ts";
+import type { TlsGate } from "../server/tls-gate.ts";
 import type { Group } from "./group.ts";
 import { SentinelSession } from "./session.ts";
 import { eventsBetween, isDown, nextView, type Primary, type View } from "./view.ts";

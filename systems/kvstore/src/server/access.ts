@@ -17,12 +17,10 @@ import { LeaseLogError } from "@coracle/lease-log";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { ReplyError } from "../reply.ts";
 import { KNOWS_DATABASES, KNOWS_SHARDS } from "../store/versions.ts";
-import { activeShards, type Backend, type ReplicaReads } from "./backend.ts";
+import type { Backend } from "./backend.ts";
 import type { Frees } from "./command.ts";
-import type { Session } from "./session.ts";
 
 const MAX_WAITING_FILL = 0.5;
-const LOADING = new ReplyError("LOADING kvstore is copying the data from the primary; try again in a moment");
 
 /** Why a write is refused here now; undefined when it is accepted. */
 export function refuseWrite(backend: Backend, frees: Frees | undefined): ReplyError | undefined {
@@ -84,72 +82,13 @@ const canWait = ({ problem, fill }: Backend["store"], frees: Frees | undefined):
 /** Whether a read can be answered at once, as is nearly always the case on the primary. */
 export const canReadNow = ({ log, store }: Backend): boolean => log.canRead() && !store.isRestoring;
 
-/**
- * Refuses a read that this member may not answer. The primary answers reads, and replicas do if configured so. Resolves
- * with undefined once the read may run.
- */
-export async function admitRead(session: Session): Promise<ReplyError | undefined> {
-  const { backend } = session.server;
-  if (backend.store.isRestoring) return LOADING;
-  const { role, primary, staleMs } = backend.log.status();
-  if (role === "primary") return barrier(backend);
-  const reads = replicaReadsOf(session);
-  if (reads === "stale" || (reads === "bounded" && staleMs <= backend.maxStalenessMs)) return undefined;
-  if (primary === undefined && reads === "bounded")
-    return new ReplyError(
-      `MASTERDOWN this replica's data is ${staleText(staleMs)} and there is no primary now; try again`,
-    );
-  return elsewhere(backend, primary);
-}
-
-/** In cluster mode the client decides, by READONLY. The setting only says whether the data may be of any age. */
-function replicaReadsOf({ server: { backend }, client, isDeposed }: Session): ReplicaReads {
-  if (isDeposed) return "never";
-  if (!activeShards(backend)) return backend.reads;
-  if (!client.isReadonly) return "never";
-  return backend.reads === "stale" ? "stale" : "bounded";
-}
-
 /** Refuses commands that only the primary may run. For commands that do not use the log. */
 export function refuseElsewhere(backend: Backend): ReplyError | undefined {
   const { role, primary } = backend.log.status();
   return role === "primary" ? undefined : elsewhere(backend, primary);
 }
 
-/** Errors that say that this member is not the primary, or has just ceased to be. */
-const NOT_PRIMARY = /^(MOVED|CLUSTERDOWN|UNCERTAIN|UNBLOCKED force) /;
-/** Those of them on which cluster clients act by themselves. */
-const REDIRECTS = /^(MOVED|CLUSTERDOWN) /;
-
-/**
- * Whether to end the connection instead of giving this answer.
- *
- * Client libraries pass such an error on to the program, which takes the command for failed: BullMQ records a finished
- * job as failed, and ioredis forgets its subscriptions. When the connection ends, they connect again, and many repeat
- * the command. Redis ends connections too when Sentinel replaces the primary.
- *
- * Libraries name themselves (CLIENT SETINFO). Everyone else gets the error, and so do libraries after a while:
- * otherwise a program that is set up to write to a replica would try for ever.
- */
-export const isLeftUnanswered = ({ library, server }: Session, { message }: ReplyError): boolean =>
-  library !== "" &&
-  server.backend.isSettling &&
-  NOT_PRIMARY.test(message) &&
-  !(activeShards(server.backend) && REDIRECTS.test(message));
-
-const staleText = (staleMs: number): string =>
-  Number.isFinite(staleMs) ? `${Math.round(staleMs)} ms old` : "of unknown age";
-
-async function barrier(backend: Backend): Promise<ReplyError | undefined> {
-  try {
-    await backend.log.readBarrier();
-    return undefined;
-  } catch (error) {
-    return failureReply(backend, error);
-  }
-}
-
-function elsewhere(backend: Backend, primary: string | undefined): ReplyError {
+export function elsewhere(backend: Backend, primary: string | undefined): ReplyError {
   const address = primary === undefined ? undefined : backend.clientAddress(primary);
   return address === undefined
     ? new ReplyError("CLUSTERDOWN there is no primary now; one is being elected, try again")

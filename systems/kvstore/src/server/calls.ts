@@ -1,44 +1,17 @@
 /** Turns a request into a call: a command with its arguments, or a reply if the request is refused. */
-import { type Reply, ReplyError, wrongArity } from "../reply.ts";
+import { ReplyError, wrongArity } from "../reply.ts";
 import { parseInline } from "../resp/inline.ts";
 import type { Request } from "../resp/parser.ts";
 import { MAX_KEY_BYTES } from "../store/keyspace.ts";
-import { isSubscribed } from "./channels.ts";
-import { DEFAULT_USER } from "./client-state.ts";
-import {
-  type Args,
-  type Command,
-  fullNameOf,
-  hasArity,
-  hasFlag,
-  keyword,
-  type ReadCommand,
-  type SessionCommand,
-  type WriteCommand,
-} from "./command.ts";
+import { type Args, fullNameOf, hasArity, hasFlag, keyword } from "./command.ts";
 import { findCommand } from "./commands/commands.ts";
 import { HTTP_REQUEST } from "./commands/connection.ts";
 import { refusedExec } from "./commands/transactions.ts";
-import { isRefusedWhileBusy } from "./scripts/long-script.ts";
-import type { Session } from "./session.ts";
-
-interface CallOf<Kind extends string, C extends Command> {
-  readonly kind: Kind;
-  readonly command: C;
-  /** The command's name as the client has written it. */
-  readonly name: string;
-  readonly args: Args;
-  /** Whether the reply is a plain line of text instead of RESP (see resp/inline.ts). */
-  readonly isPlain: boolean;
-}
-
-export type Call =
-  | CallOf<"read", ReadCommand>
-  | CallOf<"write", WriteCommand>
-  | CallOf<"session", SessionCommand>
-  /** Queued until EXEC. */
-  | CallOf<"queue", Command>
-  | { readonly kind: "reply"; readonly reply: Reply; readonly isPlain: boolean };
+import type { Call } from "./session/call.ts";
+import { isSubscribed } from "./session/channels.ts";
+import { DEFAULT_USER } from "./session/client-state.ts";
+import type { Command } from "./session/command.ts";
+import type { Session } from "./session/session.ts";
 
 /** Undefined for a blank line. Throws `protocol` for a line that cannot be parsed. */
 export function callOf(request: Request, session: Session): Call | undefined {
@@ -145,4 +118,11 @@ const unknownSubcommand = (name: string, word: Buffer): ReplyError =>
 function quoted(bytes: Buffer, limit: number): string {
   const end = bytes.indexOf(0);
   return bytes.toString("utf8", 0, Math.min(limit, end < 0 ? bytes.length : end));
+}
+
+/** Whether a client must not run the command while a script takes long. */
+function isRefusedWhileBusy(command: Command, args: Args): boolean {
+  if (command.kind === "read") return false;
+  const isPlanned = command.kind === "write" || command.plan !== undefined;
+  return hasFlag(command, "deny-busy") || (isPlanned && !hasFlag(command, "allow-busy", args));
 }

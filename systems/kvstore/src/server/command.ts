@@ -7,7 +7,6 @@ import { refusalOf } from "../store/operations.ts";
 import type { ScanCursors } from "./cursors.ts";
 import type { Metadata } from "./metadata.ts";
 import type { Offload } from "./proposal.ts";
-import type { Session } from "./session.ts";
 import type { Flag, Group, Traits } from "./traits.ts";
 
 /** The arguments after the command's name. */
@@ -69,25 +68,6 @@ export interface WriteCommand extends CommandBase {
  */
 export type Frees = "later" | "now" | "all";
 
-/** A command about the connection or the server, not about the data. */
-export interface SessionCommand extends CommandBase {
-  readonly kind: "session";
-  /** Whether the command runs at once inside MULTI instead of being queued. */
-  readonly insideMulti?: boolean;
-  run(session: Session, args: Args): Reply | Promise<Reply>;
-  /**
-   * For commands that read and write at one moment, such as scripts. `run` does the same outside of transactions and
-   * scripts.
-   */
-  readonly plan?: PlanCommand;
-  /** Does the same as `plan`, for when that takes too long. Other work runs meanwhile, but no data changes. */
-  readonly planLong?: LongPlanCommand;
-  /** The read that `run` hands to the thread for long reads, which finds it by this name. */
-  asRead?(args: Args): ReadCommand | undefined;
-  /** Whether the command certainly changes nothing, such as a script that says so. */
-  readonly onlyReads?: (session: Session, args: Args) => boolean;
-}
-
 /** The data and the time that a command sees while it runs. */
 export interface ExecutionContext {
   /** A scratch copy of the selected database. Changes to it are not kept. */
@@ -98,13 +78,6 @@ export interface ExecutionContext {
   /** Given if the plan may take long. */
   readonly aside?: Offload;
 }
-
-/**
- * Runs the command on the context's scratch data, and returns operations that make the same changes to the real data.
- */
-export type PlanCommand = (session: Session, args: Args, context: ExecutionContext) => Outcome;
-
-export type LongPlanCommand = (session: Session, args: Args, context: ExecutionContext) => Promise<Outcome>;
 
 export interface Outcome {
   readonly reply: Reply;
@@ -125,7 +98,15 @@ export const contextIn = (context: ExecutionContext, database: number | undefine
 export const asOutcome = (result: Reply | Outcome): Outcome =>
   typeof result === "object" && result !== null && "operations" in result ? result : { reply: result, operations: [] };
 
-export type Command = ReadCommand | WriteCommand | SessionCommand;
+/** What is known of a command about the connection or the server without a session to run it on. */
+export interface SessionCommandSpec extends CommandBase {
+  readonly kind: "session";
+  /** The read that `run` hands to the thread for long reads, which finds it by this name. */
+  asRead?(args: Args): ReadCommand | undefined;
+}
+
+/** A row of any kind, for code that looks at a command but runs it on no session. */
+export type CommandSpec = ReadCommand | WriteCommand | SessionCommandSpec;
 
 /** Returns the reply to a read, or an error if it is impossible on this data. */
 export function answerRead(command: ReadCommand, space: ReadableKeyspace, args: Args, cursors: ScanCursors): Reply {
@@ -162,17 +143,17 @@ export const hasArity = ({ arity }: { readonly arity: number }, words: number): 
   arity < 0 ? words >= -arity : words === arity;
 
 /** The name with the subcommand, if there is one, in Redis' notation: `config|get`. */
-export function fullNameOf({ name, subcommands }: Pick<Command, "name" | "subcommands">, args: Args): string {
+export function fullNameOf({ name, subcommands }: Pick<CommandSpec, "name" | "subcommands">, args: Args): string {
   const word = subcommands && keyword(args[0]);
   return word && subcommands[word] ? `${name}|${word.toLowerCase()}` : name;
 }
 
 /** The row of the subcommand that the arguments name, if they name one. */
-export const subcommandOf = ({ subcommands }: Command, args: Args): Subcommand | undefined =>
+export const subcommandOf = ({ subcommands }: CommandSpec, args: Args): Subcommand | undefined =>
   subcommands?.[keyword(args[0])];
 
 /** Whether the command has the flag, or the subcommand that `args` name. */
-export const hasFlag = (command: Command, flag: Flag, args?: Args): boolean =>
+export const hasFlag = (command: CommandSpec, flag: Flag, args?: Args): boolean =>
   command.flags?.includes(flag) === true ||
   (args !== undefined && subcommandOf(command, args)?.flags?.includes(flag) === true);
 

@@ -17,12 +17,13 @@ import { writePlain, writeReply } from "../resp/encode.ts";
 import { ARGUMENT_BYTES, type RequestLimits, STRANGER_LIMITS } from "../resp/limits.ts";
 import { LARGE_BYTES, Output } from "../resp/output.ts";
 import { type Request, RequestParser } from "../resp/parser.ts";
-import { isLeftUnanswered } from "./access.ts";
-import { type Call, callOf } from "./calls.ts";
+import { callOf } from "./calls.ts";
 import { hasFlag } from "./command.ts";
 import { drained } from "./drained.ts";
 import { BEHIND_BYTES } from "./outflow.ts";
-import type { Session } from "./session.ts";
+import type { Call } from "./session/call.ts";
+import { isLeftUnanswered } from "./session/read-access.ts";
+import type { Session } from "./session/session.ts";
 import { streamSnapshot } from "./stream.ts";
 
 /** The most calls in one row. */

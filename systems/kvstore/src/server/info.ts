@@ -4,12 +4,12 @@
  */
 import { totalmem } from "node:os";
 import { usedBytes } from "./activity/growth.ts";
-import { isSubscribed } from "./channels.ts";
-import type { ServerContext } from "./context.ts";
 import { commandStats, errorStats, latencyStats } from "./info/activity.ts";
 import { type Fields, humanBytes } from "./info/fields.ts";
 import { keyspace } from "./info/keyspace.ts";
 import { replication } from "./info/replication.ts";
+import { isSubscribed } from "./session/channels.ts";
+import type { ServerContext } from "./session/context.ts";
 import { VERSION } from "./version.ts";
 
 const SECTIONS: Readonly<Record<string, (server: ServerContext) => Fields>> = {

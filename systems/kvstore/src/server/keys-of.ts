@@ -1,7 +1,7 @@
 /** The keys among a command's arguments. */
-import { type Args, at, type Command, keyword } from "./command.ts";
+import { type Args, at, type CommandSpec, keyword } from "./command.ts";
 
-export function keysOf({ keys, keysIn }: Pick<Command, "keys" | "keysIn">, args: Args): Args {
+export function keysOf({ keys, keysIn }: Pick<CommandSpec, "keys" | "keysIn">, args: Args): Args {
   if (keysIn) return keysIn(args);
   const [first, last, step] = keys ?? [0, 0, 1];
   if (first === 0) return [];

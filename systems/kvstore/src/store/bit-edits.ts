@@ -1,7 +1,7 @@
 /** BITOP and BITFIELD: strings as bits. */
 import { type Reply, SYNTAX_ERROR } from "../reply.ts";
 import { type Args, at, keyword, refusal } from "./collections/arguments.ts";
-import type { Edit } from "./collections/edits.ts";
+import type { Edit } from "./edit.ts";
 import type { Keyspace, ReadableKeyspace } from "./keyspace.ts";
 import { spend } from "./meter.ts";
 import { parseInteger } from "./numbers.ts";

@@ -5,7 +5,7 @@
 import type { Position } from "@coracle/lease-log";
 import type { Progress } from "./applier.ts";
 import { corrupt } from "./datafile.ts";
-import type { StagedRestoreState } from "./staged-restore.ts";
+import type { StagedRestoreState } from "./restore-state.ts";
 import type { Bank, ReadableTable, Tree } from "./tree.ts";
 
 type Facts = Tree["facts"];

@@ -10,7 +10,7 @@
 import { KvStoreError } from "../errors.ts";
 import type { Reply } from "../reply.ts";
 import { OK } from "../reply.ts";
-import type { Edit } from "./collections/edits.ts";
+import type { Edit } from "./edit.ts";
 import type { ReadableKeyspace } from "./keyspace.ts";
 import { spend } from "./meter.ts";
 import { expiryIn, storedValue, valueIn } from "./value.ts";

@@ -3,7 +3,6 @@
 import type { Reply } from "../reply.ts";
 import type { Span } from "./bytes.ts";
 import type { DecodedOperation } from "./entry.ts";
-import type { Fence } from "./slots/fence.ts";
 
 /** The longest key in bytes. LMDB's pages of 4 KiB allow 1978; the rest is reserved for index prefixes. */
 export const MAX_KEY_BYTES = 1900;
@@ -101,7 +100,7 @@ export interface Keyspace extends ReadableDatabase {
   readonly runner: Runner | undefined;
   doing: CurrentOperation | undefined;
   readonly parts: Parts;
-  readonly fence: Fence;
+  readonly fence: KeyspaceFence;
   /** `before` is the key's present value, if known, which saves reading it again. */
   put(key: Uint8Array, stored: Uint8Array, before?: Buffer): void;
   /** Returns whether the key existed. */
@@ -126,3 +125,9 @@ export interface Keyspace extends ReadableDatabase {
  */
 export const clearsOneDatabase = (space: ReadableDatabase, args: readonly Buffer[]): boolean =>
   args.length > 0 && (space.index !== 0 || space.hasDatabases);
+
+/** What operations on many keys must tell the fence (fence.ts), which keeps them to this shard's slots. */
+export interface KeyspaceFence {
+  endFreeze(): void;
+  keepThrough(wipe: () => void, mayBringForeignKeys?: boolean): void;
+}

@@ -1,13 +1,13 @@
 /**
  * The keyspace that operations and reads use: the newest layer of changes and everything beneath it, without expired
- * keys. It is database 0, and does the work of the others too, which pass their index (databases/database.ts).
+ * keys. It is database 0, and does the work of the others too, which pass their index (database.ts).
  */
 import { KvStoreError, newerVersion } from "../errors.ts";
 import { clearHashCounts, countHashes, hashCountsOf, MAIN_COUNTS_KEY } from "./collections/fields/counts.ts";
 import { spreadIdIn } from "./collections/head.ts";
 import { dispose, hasDisposed, reapDisposed } from "./collections/spread.ts";
+import { Database } from "./database.ts";
 import { AreaRows, areaOf, keyIn } from "./databases/area-rows.ts";
-import { Database } from "./databases/database.ts";
 import {
   DATABASES,
   type Directory,
@@ -18,6 +18,7 @@ import {
 } from "./databases/directory.ts";
 import { disposeMarked, dropRow, flushed, hasLeftovers, reclaim, spareUntilFlush } from "./databases/reclaim.ts";
 import { expireAll } from "./expiry.ts";
+import { Fence } from "./fence.ts";
 import {
   type CurrentOperation,
   type Keyspace,
@@ -29,7 +30,6 @@ import {
 import { type Counts, heldBy, type KeyRows, type LayeredRows, ROW_STEPS } from "./layered-rows.ts";
 import { held, spend } from "./meter.ts";
 import type { OverlayImage } from "./overlay.ts";
-import { Fence } from "./slots/fence.ts";
 import { hasFieldTimes, isCollection, isExpired } from "./value.ts";
 
 /**

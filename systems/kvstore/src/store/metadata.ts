@@ -7,8 +7,8 @@
  *     0 (48 bit) | kind (8 bit)               a mark that differs after each change
  */
 import { OK, type Reply } from "../reply.ts";
-import type { Edit } from "./collections/edits.ts";
 import { hasNoOwner, Spread, SpreadReader } from "./collections/spread.ts";
+import type { Edit } from "./edit.ts";
 import { clearsOneDatabase, type Keyspace, type ReadableParts, type Row } from "./keyspace.ts";
 import { valueIn } from "./value.ts";
 

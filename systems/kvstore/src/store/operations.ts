@@ -15,8 +15,9 @@ import {
   WOULD_OVERFLOW,
 } from "../reply.ts";
 import { copied } from "./collections/copied.ts";
-import { EDITS } from "./collections/edits.ts";
+import { EDITS } from "./edits.ts";
 import { type DecodedOperation, decodeOperation, encodeOperation, type Operation } from "./entry.ts";
+import type { Fence } from "./fence.ts";
 import { encodeGuards, GUARDS_CODE, type Guard, hold } from "./guards.ts";
 import { clearsOneDatabase, type Keyspace, type ReadableKeyspace } from "./keyspace.ts";
 import { briefly } from "./meter.ts";
@@ -278,7 +279,7 @@ export const OPERATIONS = {
   swap: { code: 22, run: swap },
   /** Like `copy`, with the database of `to` as a further argument. */
   copyInto: { code: 23, run: (space, args) => copy(space, args, space.database(Number(text(args, 3)))) },
-  slots: { code: 48, run: (space, args) => changeSlots(space.fence, args) },
+  slots: { code: 48, run: (space, args) => changeSlots(space.fence as Fence, args) },
 } as const satisfies Record<string, OperationRow>;
 
 export type OperationName = keyof typeof OPERATIONS;

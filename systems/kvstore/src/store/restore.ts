@@ -14,8 +14,9 @@ import {
   writeTime,
 } from "./facts.ts";
 import type { Row } from "./keyspace.ts";
+import type { StagedRestoreState } from "./restore-state.ts";
 import { decodeSnapshot, type SnapshotPart } from "./snapshot.ts";
-import { otherBank, type StagedRestoreState } from "./staged-restore.ts";
+import { otherBank } from "./staged-restore.ts";
 import { type Bank, partsOf, type Slot, type Tree } from "./tree.ts";
 import { renew, type Spaces } from "./tree-keyspace.ts";
 

@@ -19,7 +19,7 @@ import { KvStoreError } from "../errors.ts";
 import type { SnapshotSlots } from "../shards/types.ts";
 import { ByteReader, sizedLength, writeSized } from "./bytes.ts";
 import type { Row } from "./keyspace.ts";
-import type { StagedRestoreState } from "./staged-restore.ts";
+import type { StagedRestoreState } from "./restore-state.ts";
 import { isCollection } from "./value.ts";
 
 const MAGIC = Buffer.from("KVSTORE\x01");

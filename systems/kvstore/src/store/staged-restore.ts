@@ -8,35 +8,12 @@
  */
 import { OK, type Reply, ReplyError } from "../reply.ts";
 import { type DecodedOperation, decodeOperation, type Operation } from "./entry.ts";
+import { HANDING_OVER, isSlotsRow, whyNotOneDatabase } from "./fence.ts";
 import type { LayeredKeyspace } from "./layered-keyspace.ts";
 import { MAX_VALUE_BYTES, type Query, runOperation } from "./operations.ts";
-import { HANDING_OVER, isSlotsRow, whyNotOneDatabase } from "./slots/fence.ts";
+import type { Staged, StagedRestoreState } from "./restore-state.ts";
 import type { Bank } from "./tree.ts";
 import { valueIn } from "./value.ts";
-
-/** A staged restore whose content is still being staged. */
-export interface Staged {
-  readonly id: string;
-  /** The epoch of the primary to which the client is connected. */
-  readonly epoch: number;
-  readonly parts: number;
-  readonly keys: number;
-}
-
-/** A finished staged restore. A client that did not receive the answer can ask again. */
-export interface FinishedRestore {
-  readonly id: string;
-  readonly keys: number;
-}
-
-/** Everything beside the rows on which all members agree. */
-export interface StagedRestoreState {
-  /** The bank that clients read. */
-  readonly live: Bank;
-  readonly staged?: Staged | undefined;
-  /** The most recent ones, the newest last. */
-  readonly replaced: readonly FinishedRestore[];
-}
 
 const REMEMBERED = 4;
 

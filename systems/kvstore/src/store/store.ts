@@ -7,14 +7,14 @@ import type { Reply } from "../reply.ts";
 import { checkDataFile, markBoot } from "./datafile.ts";
 import type { DiskGuard, DiskUse } from "./disk-guard.ts";
 import { watchStart } from "./early-ends.ts";
+import type { Fence } from "./fence.ts";
 import type { Keyspace, ReadableDatabase } from "./keyspace.ts";
 import type { ChangeListener, LayeredKeyspace } from "./layered-keyspace.ts";
 import type { Counts } from "./layered-rows.ts";
 import type { Query } from "./operations.ts";
 import type { FileUse } from "./pages.ts";
 import type { Base, Prepared } from "./prepared.ts";
-import type { Fence } from "./slots/fence.ts";
-import type { Staged } from "./staged-restore.ts";
+import type { Staged } from "./restore-state.ts";
 import { openTree } from "./tree.ts";
 import { TreeStore } from "./tree-store.ts";
 

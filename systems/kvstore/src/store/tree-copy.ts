@@ -2,9 +2,9 @@
 import type { Position } from "@coracle/lease-log";
 import { DIRECTORY_KEY, directoryIn, FIRST_DIRECTORY } from "./databases/directory.ts";
 import { readPosition, readRestoreState, readTime } from "./facts.ts";
+import { RECORD_KEY, recordIn } from "./fence.ts";
 import { FORMAT_MARK_KEY } from "./format-mark.ts";
 import { ownContent, slotsIn } from "./slots/backup.ts";
-import { RECORD_KEY, recordIn } from "./slots/fence.ts";
 import { encodeSnapshot, type SnapshotContent } from "./snapshot.ts";
 import { otherBank } from "./staged-restore.ts";
 import { type Bank, partsOf, type Tree } from "./tree.ts";

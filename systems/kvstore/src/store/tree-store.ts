@@ -13,6 +13,7 @@ import {
   readRestoreState,
   readTime,
 } from "./facts.ts";
+import type { Fence } from "./fence.ts";
 import { hasShardsFormat } from "./format-mark.ts";
 import { keepingLast } from "./kept-replies.ts";
 import type { ReadableDatabase } from "./keyspace.ts";
@@ -23,8 +24,8 @@ import { copyOfOverlay } from "./overlay.ts";
 import type { FileUse } from "./pages.ts";
 import { type Base, notify, type Prepared } from "./prepared.ts";
 import { finishCutOffRestore, restoreTree } from "./restore.ts";
-import type { Fence } from "./slots/fence.ts";
-import { otherBank, type Staged, StagedRestore } from "./staged-restore.ts";
+import type { Staged } from "./restore-state.ts";
+import { otherBank, StagedRestore } from "./staged-restore.ts";
 import type { Scratch, Store, StoreOptions } from "./store.ts";
 import { type Bank, partsOf, type Slots, type Tree } from "./tree.ts";
 import { copyOf } from "./tree-copy.ts";

@@ -14,8 +14,8 @@ import type { Position } from "@coracle/lease-log";
 import { KvStoreError, type KvStoreErrorCode } from "../errors.ts";
 import type { Progress } from "./applier.ts";
 import type { Features } from "./facts.ts";
+import type { StagedRestoreState } from "./restore-state.ts";
 import type { RowCopy } from "./row-format.ts";
-import type { StagedRestoreState } from "./staged-restore.ts";
 import type { Bank } from "./tree.ts";
 import { waitForMessage } from "./wait-for-message.ts";
 

@@ -5,7 +5,8 @@
  */
 import { createElection, createLogger, type LeaseAccess, type LeaseObject, loadConfig, runPod } from "@coracle/pod";
 import { KvStoreError } from "../errors.ts";
-import { type Replica, startReplica } from "../node/replica.ts";
+import { startReplica } from "../node/replica.ts";
+import type { Replica } from "../node/running-replica.ts";
 import { SETTINGS } from "../node/settings.ts";
 import type { FromMember, PeerAddress, ToMember } from "./messages.ts";
 

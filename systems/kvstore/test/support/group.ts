@@ -15,7 +15,8 @@ import {
   silentLogger,
   systemClock,
 } from "@coracle/pod";
-import { type Replica, startReplica } from "../../src/node/replica.ts";
+import { startReplica } from "../../src/node/replica.ts";
+import type { Replica } from "../../src/node/running-replica.ts";
 import { SETTINGS } from "../../src/node/settings.ts";
 import type { Topology } from "../../src/shards/topology.ts";
 

@@ -1,6 +1,6 @@
 /** Several shards in this process. Each is a `Group`, and they find each other through a topology in memory. */
 import { poll, until } from "@coracle/testing";
-import { Client } from "../../src/cli/client.ts";
+import { Client } from "../../src/client/client.ts";
 import type { Reply } from "../../src/reply.ts";
 import { slotOf } from "../../src/shards/slot.ts";
 import type { ShardGroup, Topology } from "../../src/shards/topology.ts";

@@ -5,15 +5,16 @@
 import { randomUUID } from "node:crypto";
 import { open, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { Client, chunksFrom, type Target } from "../../client/client.ts";
 import { KvStoreError, messageOf } from "../../errors.ts";
+import type { Found } from "../../rdb/content.ts";
 import type { ShardLayout } from "../../server/cluster/layout.ts";
 import { SLOTS, type SlotRanges, without } from "../../shards/slot.ts";
 import type { SnapshotHeader } from "../../store/snapshot.ts";
-import type { BackupOptions, Snapshot } from "../backup.ts";
 import { PARTIAL } from "../backup-file.ts";
-import { Client, chunksFrom, type Target } from "../client.ts";
+import type { BackupOptions, Snapshot } from "../backup-options.ts";
 import { replicaAmong } from "../members.ts";
-import { type Found, keysIn } from "../snapshot-keys.ts";
+import { keysIn } from "../snapshot-keys.ts";
 import { allEnded, coverAllSlots, primaryTarget, targetAt, withAllSlots } from "./layout.ts";
 import { mergeCopies, type ShardCopy, surveyOf } from "./merge.ts";
 

@@ -1,9 +1,10 @@
 /** The data commands whose keys may be in several shards. */
+
+import { callOnce, following, type Target } from "../../client/client.ts";
 import { KvStoreError, messageOf } from "../../errors.ts";
 import { itemsOf, OK, type Reply } from "../../reply.ts";
 import type { Layout } from "../../server/cluster/layout.ts";
 import { slotOf } from "../../shards/slot.ts";
-import { callOnce, following, type Target } from "../client.ts";
 import { allEnded, coverAllSlots, jsonIn, primaryTarget, withAllSlots } from "./layout.ts";
 
 const LAYOUT = ["CLUSTER", "LAYOUT"];

@@ -1,11 +1,11 @@
 /** Finds the shards of a kvstore through any of its members. */
 import { setTimeout as delay } from "node:timers/promises";
+import { callOnce, show, type Target } from "../../client/client.ts";
 import { KvStoreError, messageOf } from "../../errors.ts";
 import type { Reply } from "../../reply.ts";
 import type { Layout, ShardLayout } from "../../server/cluster/layout.ts";
 import { SLOTS, type SlotRanges } from "../../shards/slot.ts";
 import type { ShardMember } from "../../shards/topology.ts";
-import { callOnce, show, type Target } from "../client.ts";
 
 /** The errors of a kvstore without the setting SHARDS, and of older versions. */
 const NO_SHARDS = /^ERR (This instance has cluster support disabled|unknown (sub)?command)/;

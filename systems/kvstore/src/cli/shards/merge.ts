@@ -7,6 +7,7 @@
  */
 import { randomBytes } from "node:crypto";
 import { createReadStream } from "node:fs";
+import type { Found } from "../../rdb/content.ts";
 import { decode, encode, type Kind, spreadIdIn, typeOf } from "../../store/collections/head.ts";
 import { hasNoOwner, ownerOf } from "../../store/collections/spread.ts";
 import { FORMAT_MARK_KEY } from "../../store/format-mark.ts";
@@ -15,7 +16,7 @@ import { isMark } from "../../store/metadata.ts";
 import { encodeInPieces, type SnapshotHeader } from "../../store/snapshot.ts";
 import { expiryIn, storedValue } from "../../store/value.ts";
 import type { Content } from "../backup-file.ts";
-import { type Found, keysIn } from "../snapshot-keys.ts";
+import { keysIn } from "../snapshot-keys.ts";
 
 const ID_BYTES = 6;
 const MARK_BYTES = 8;

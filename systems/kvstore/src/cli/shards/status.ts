@@ -1,7 +1,8 @@
 /** The part of `kvstore status` about shards. */
+
+import { callOnce, type Target } from "../../client/client.ts";
 import type { Layout } from "../../server/cluster/layout.ts";
 import type { Progress } from "../../shards/types.ts";
-import { callOnce, type Target } from "../client.ts";
 import { tableOf } from "../status.ts";
 import { jsonIn, readLayout } from "./layout.ts";
 

@@ -13,7 +13,7 @@ import {
   type RoleLabelOptions,
 } from "@coracle/pod";
 import { messageOf } from "../../errors.ts";
-import type { Replica } from "../replica.ts";
+import type { Replica } from "../running-replica.ts";
 import type { ServerSettings } from "../settings.ts";
 import { type Joined, joinShard } from "./join.ts";
 import { annotationsOf, layoutIn, leaseOf } from "./layout.ts";

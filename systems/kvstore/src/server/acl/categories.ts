@@ -1,5 +1,6 @@
 /** Redis' command categories, by which users are given rights. They follow from a row's kind, group and flags. */
-import type { Command } from "../command.ts";
+
+import type { CommandSpec } from "../command.ts";
 import type { Flag, Group } from "../traits.ts";
 
 /** In Redis' order. */
@@ -20,7 +21,7 @@ const BY_GROUP: Partial<Record<Group, readonly string[]>> = {
 const BY_FLAG: Partial<Record<Flag, readonly string[]>> = { readonly: ["read"], admin: ["admin", "dangerous"] };
 
 /** `name` is the command's, or that of one of its subcommands: `config|get`. */
-export function categoriesOf({ kind, group, arity, flags = [], subcommands }: Command, name: string): string[] {
+export function categoriesOf({ kind, group, arity, flags = [], subcommands }: CommandSpec, name: string): string[] {
   const word = name.split("|")[1]?.toUpperCase();
   const subcommand = word === undefined ? undefined : subcommands?.[word];
   const allFlags = [...flags, ...(subcommand?.flags ?? [])];

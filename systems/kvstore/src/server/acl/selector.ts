@@ -3,16 +3,16 @@
  * more. A command is allowed if any one of them allows it.
  */
 import { KvStoreError } from "../../errors.ts";
-import { type Args, type Command, fullNameOf, hasFlag } from "../command.ts";
-import { compileGlob, type Glob } from "../commands/glob.ts";
+import { type Args, type CommandSpec, fullNameOf, hasFlag } from "../command.ts";
+import { compileGlob, type Glob } from "../glob.ts";
 import { type Access, accessedKeys, BOTH, READ, WRITE } from "./access.ts";
 import { CATEGORIES, categoriesOf } from "./categories.ts";
 import { isMissing } from "./missing.ts";
 
 /** Every command by its full name, including subcommands. */
-export type Universe = ReadonlyMap<string, Command>;
+export type Universe = ReadonlyMap<string, CommandSpec>;
 
-export const universeOf = (commands: readonly Command[]): Universe =>
+export const universeOf = (commands: readonly CommandSpec[]): Universe =>
   new Map(
     commands.flatMap((command) => {
       const inner = Object.keys(command.subcommands ?? {}).map((word) => `${command.name}|${word.toLowerCase()}`);
@@ -113,7 +113,7 @@ export class Selector {
     else throw wrongRule(SYNTAX);
   }
 
-  denial(command: Command, args: Args): Denial | undefined {
+  denial(command: CommandSpec, args: Args): Denial | undefined {
     const name = fullNameOf(command, args);
     if (!this.#allowed.has(name) && !this.#firstWords.get(name)?.has(latin1(args[0] ?? Buffer.alloc(0)).toLowerCase()))
       return { reason: "command", object: name, index: 0 };
@@ -126,7 +126,7 @@ export class Selector {
     return [...this.#channels.values()].some((glob) => glob.matches(channel));
   }
 
-  #keyDenial(command: Command, args: Args): Denial | undefined {
+  #keyDenial(command: CommandSpec, args: Args): Denial | undefined {
     if (this.#allKeys) return undefined;
     const mayReadAll = ((this.#keys.get("*")?.access ?? 0) & READ) !== 0;
     if (hasFlag(command, "all-keys") || (!mayReadAll && command.readsPatterns?.(args)))
@@ -141,7 +141,7 @@ export class Selector {
     return false;
   }
 
-  #channelDenial({ channelArgs }: Command, args: Args): Denial | undefined {
+  #channelDenial({ channelArgs }: CommandSpec, args: Args): Denial | undefined {
     if (!channelArgs) return undefined;
     const [count, isPattern] = [channelArgs === "first" ? 1 : args.length, channelArgs === "patterns"];
     const index = args.slice(0, count).findIndex((channel) => !this.mayListen(latin1(channel), isPattern));

@@ -3,7 +3,7 @@
  * it.
  */
 import { createHash, timingSafeEqual } from "node:crypto";
-import type { Args, Command } from "../command.ts";
+import type { Args, CommandSpec } from "../command.ts";
 import { type Denial, Selector, type Universe, wrongRule } from "./selector.ts";
 
 const HASH = /^[0-9a-f]{64}$/;
@@ -83,7 +83,7 @@ export class User {
    * Why the user may not run the command; undefined if it may. Of several reasons, the one that came furthest is
    * returned, as in Redis.
    */
-  denial(command: Command, args: Args): Denial | undefined {
+  denial(command: CommandSpec, args: Args): Denial | undefined {
     let found: Denial | undefined;
     for (const selector of this.#selectors) {
       const denial = selector.denial(command, args);

@@ -1,6 +1,6 @@
 /** How much the server's counters have grown in the last second, and since they were reset. */
 import { getHeapStatistics } from "node:v8";
-import type { ServerStats } from "../context.ts";
+import type { ServerStats } from "../stats.ts";
 
 const POLL_MS = 1000;
 

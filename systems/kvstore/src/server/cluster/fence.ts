@@ -1,5 +1,5 @@
 /**
- * The store refuses a key whose slot has left while its command waited for its turn (store/slots/fence.ts). Such a command
+ * The store refuses a key whose slot has left while its command waited for its turn (store/fence.ts). Such a command
  * has changed nothing, so the router can still redirect it.
  */
 import { KvStoreError } from "../../errors.ts";

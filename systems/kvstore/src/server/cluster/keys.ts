@@ -1,8 +1,8 @@
 /** What a command's arguments alone decide in cluster mode: its slot, and whether it is allowed at all. */
 import { ReplyError } from "../../reply.ts";
 import { slotOf } from "../../shards/slot.ts";
-import { type Args, at, type Command, keyword } from "../command.ts";
-import { databaseIn } from "../commands/databases.ts";
+import { type Args, at, type CommandSpec, keyword } from "../command.ts";
+import { databaseIn } from "../databases.ts";
 import { keysOf, sortOptionsIn } from "../keys-of.ts";
 
 export const CROSS_SLOT = new ReplyError("CROSSSLOT Keys in request don't hash to the same slot");
@@ -11,7 +11,7 @@ export const CROSS_SLOT = new ReplyError("CROSSSLOT Keys in request don't hash t
 export type FoundSlot = number | undefined | ReplyError;
 
 /** The slot of a command's keys or shard channels. */
-export function slotOfCommand(command: Command, args: Args): FoundSlot {
+export function slotOfCommand(command: CommandSpec, args: Args): FoundSlot {
   return slotOfKeys(keysOf(command.channels ? { keys: command.channels } : command, args));
 }
 
@@ -65,5 +65,5 @@ const RESTRICTIONS = new Map<string, (args: Args) => ReplyError | undefined>([
 ]);
 
 /** Refuses what reaches into another database, or to keys whose slots are not known before. */
-export const refuseInCluster = ({ name }: Command, args: Args): ReplyError | undefined =>
+export const refuseInCluster = ({ name }: CommandSpec, args: Args): ReplyError | undefined =>
   RESTRICTIONS.get(name)?.(args);

@@ -2,7 +2,7 @@
 import type { SlotRange, SlotRanges } from "../../shards/slot.ts";
 import type { ShardGroup, ShardMember } from "../../shards/topology.ts";
 import type { Claim, Shards } from "../../shards/types.ts";
-import type { Session } from "../session.ts";
+import type { Backend } from "../backend.ts";
 
 export interface ShardLayout extends ShardGroup {
   readonly slots: SlotRanges;
@@ -21,7 +21,14 @@ export interface Layout {
   readonly shards: readonly ShardLayout[];
 }
 
-export function layoutOf(shards: Shards, session: Session): Layout {
+/** The session whose client is told the layout. */
+interface AskingSession {
+  readonly address: string;
+  readonly isEncrypted: boolean;
+  readonly server: { readonly backend: Backend };
+}
+
+export function layoutOf(shards: Shards, session: AskingSession): Layout {
   const { topology } = shards;
   const claims = new Map<number, Claim[]>(topology.groups().map(({ shard }) => [shard, []]));
   for (const claim of shards.map()) {
@@ -45,7 +52,7 @@ export const groupOf = ({ topology }: Shards, shard: number): ShardGroup | undef
   topology.groups().find((group) => group.shard === shard);
 
 /** Of its own shard, a member's log knows this earlier than Kubernetes tells it. */
-export function primaryOf(shards: Shards, session: Session, shard: number): ShardMember | undefined {
+export function primaryOf(shards: Shards, session: AskingSession, shard: number): ShardMember | undefined {
   const group = groupOf(shards, shard);
   const id = shard === shards.topology.shard ? session.server.backend.log.status().primary : group?.primary;
   const member = group?.members.find((one) => one.id === id);
@@ -56,7 +63,7 @@ export function primaryOf(shards: Shards, session: Session, shard: number): Shar
  * A client with TLS is told the stable name, which a certificate can have. The exception is a program that runs beside
  * the embedded cluster, in no pod: it comes from 127.0.0.1, and can't resolve those names.
  */
-function announced(member: ShardMember, { isEncrypted, address }: Session): ShardMember {
+function announced(member: ShardMember, { isEncrypted, address }: AskingSession): ShardMember {
   const { client, hostname } = member;
   if (!isEncrypted || hostname === undefined || address.startsWith("127.0.0.1:")) return member;
   return { ...member, client: { host: hostname, port: client.port } };

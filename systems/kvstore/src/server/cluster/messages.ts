@@ -5,7 +5,6 @@
 import type { Shards } from "../../shards/types.ts";
 import { ByteReader, sizedLength, writeSized } from "../../store/bytes.ts";
 import type { Backend } from "../backend.ts";
-import type { Channels } from "../channels.ts";
 import { groupOf } from "./layout.ts";
 
 const TOPICS = { channel: "publish", shard: "spublish" } as const;
@@ -29,8 +28,12 @@ export function forward(
     if (id !== myself) shards.bus.send(id, TOPICS.shard, body);
 }
 
+interface Subscribers {
+  publish(kind: Kind, name: Buffer, message: Buffer): void;
+}
+
 /** Hands the messages of other members to the subscribers here. */
-export function receiveMessages({ bus }: Shards, channels: Channels): void {
+export function receiveMessages({ bus }: Shards, channels: Subscribers): void {
   for (const kind of ["channel", "shard"] as const)
     bus.onMessage(TOPICS[kind], (_, body) => {
       // A copy, since a subscriber's socket may keep the message for longer than the bus does.

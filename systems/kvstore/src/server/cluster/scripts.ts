@@ -1,12 +1,12 @@
 /** Which keys a script or function may use in cluster mode, beside those that its caller has named. */
 import { ReplyError } from "../../reply.ts";
 import { activeShards, type Backend } from "../backend.ts";
-import type { Args, Command } from "../command.ts";
+import type { Args, CommandSpec } from "../command.ts";
 import { fenceReply, isFrozen } from "./fence.ts";
 import { refuseInCluster, slotOfCommand, slotOfKeys } from "./keys.ts";
 
 /** Returns why the script may not call this command. */
-export type CallCheck = (command: Command, args: Args) => ReplyError | undefined;
+export type CallCheck = (command: CommandSpec, args: Args) => ReplyError | undefined;
 
 const NO_CLUSTER = new ReplyError("ERR Can not run script on cluster, 'no-cluster' flag is set.");
 const NOT_LOCAL = new ReplyError("ERR Script attempted to access a non local key in a cluster node");

@@ -1,6 +1,6 @@
 /** The answers of a Redis without modules. Clients ask to find out what a server has. */
 import type { Reply } from "../../reply.ts";
-import type { SessionCommand } from "../command.ts";
+import type { SessionCommand } from "../session/command.ts";
 import { container } from "./container.ts";
 
 export const ABSENT_COMMANDS: readonly SessionCommand[] = [

@@ -8,11 +8,12 @@ import { CATEGORIES } from "../acl/categories.ts";
 import type { Selector } from "../acl/selector.ts";
 import { namesIn } from "../acl/selector.ts";
 import type { User } from "../acl/user.ts";
-import { textOfUser } from "../acl/users.ts";
-import { DEFAULT_USER } from "../client-state.ts";
-import { type Args, fullNameOf, hasArity, keyword, type PlanCommand, type SessionCommand } from "../command.ts";
-import { runPlanned } from "../planned.ts";
-import type { Session } from "../session.ts";
+import { type Args, fullNameOf, hasArity, keyword } from "../command.ts";
+import { DEFAULT_USER } from "../session/client-state.ts";
+import type { PlanCommand, SessionCommand } from "../session/command.ts";
+import { runPlanned } from "../session/planned.ts";
+import type { Session } from "../session/session.ts";
+import { textOfUser } from "../session/users.ts";
 import { container, type Subcommands } from "./container.ts";
 
 const bytesOf = (text: string): Buffer => Buffer.from(text, "latin1");

@@ -6,16 +6,8 @@ import { countSeen } from "../../store/hyperloglog.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { MAX_VALUE_BYTES, operation } from "../../store/operations.ts";
-import {
-  type Args,
-  at,
-  type Command,
-  EMPTY_ARG,
-  hasWord,
-  keyword,
-  type ReadCommand,
-  type WriteCommand,
-} from "../command.ts";
+import { type Args, at, EMPTY_ARG, hasWord, keyword, type ReadCommand, type WriteCommand } from "../command.ts";
+import type { Command } from "../session/command.ts";
 import { edit, unless } from "./edits.ts";
 import { valueAt } from "./strings.ts";
 

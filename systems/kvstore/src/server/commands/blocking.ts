@@ -7,18 +7,11 @@ import { type Kind, typeOf } from "../../store/collections/head.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { Meter, metered } from "../../store/meter.ts";
 import { refusalOf } from "../../store/operations.ts";
-import { DEFAULT_USER } from "../client-state.ts";
-import {
-  type Args,
-  at,
-  type Command,
-  type ExecutionContext,
-  keysCounted,
-  type Outcome,
-  type SessionCommand,
-} from "../command.ts";
-import { runPlanned, writeNow } from "../planned.ts";
-import type { Session } from "../session.ts";
+import { type Args, at, type ExecutionContext, keysCounted, type Outcome } from "../command.ts";
+import { DEFAULT_USER } from "../session/client-state.ts";
+import type { Command, SessionCommand } from "../session/command.ts";
+import { runPlanned, writeNow } from "../session/planned.ts";
+import type { Session } from "../session/session.ts";
 
 /** What a call waits for. */
 export interface Wanted {

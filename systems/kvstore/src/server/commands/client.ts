@@ -1,10 +1,11 @@
 /** CLIENT: shows, names and ends connections, and changes their settings. */
 import { NOT_AN_INTEGER, OK, type Reply, ReplyError, Report, SYNTAX_ERROR } from "../../reply.ts";
 import { parseInteger } from "../../store/numbers.ts";
-import { isSubscribed } from "../channels.ts";
-import { clientLine } from "../client-line.ts";
-import { type Args, at, keyword, type SessionCommand } from "../command.ts";
-import type { Session } from "../session.ts";
+import { type Args, at, keyword } from "../command.ts";
+import { isSubscribed } from "../session/channels.ts";
+import { clientLine } from "../session/client-line.ts";
+import type { SessionCommand } from "../session/command.ts";
+import type { Session } from "../session/session.ts";
 import { container, type Subcommands } from "./container.ts";
 import { TRACKING } from "./tracking.ts";
 

@@ -8,9 +8,10 @@ import { parseInteger } from "../../store/numbers.ts";
 import { activeShards } from "../backend.ts";
 import { type Layout, layoutOf } from "../cluster/layout.ts";
 import { infoText, nodeIdOf, nodeLine, nodesOf, shardIdOf, shardsReply, slotsReply } from "../cluster/reports.ts";
-import { type Args, at, keyword, type ReadCommand, type SessionCommand } from "../command.ts";
-import { answerReads } from "../reads/reads.ts";
-import type { Session } from "../session.ts";
+import { type Args, at, keyword, type ReadCommand } from "../command.ts";
+import type { SessionCommand } from "../session/command.ts";
+import { answerReads } from "../session/reads.ts";
+import type { Session } from "../session/session.ts";
 import { container, type Subcommands } from "./container.ts";
 
 const NO_CLUSTER = new ReplyError("ERR This instance has cluster support disabled");

@@ -1,11 +1,12 @@
 /** COMMAND: describes the commands to clients, proxies and redis-cli's hints. */
 import { type Reply, ReplyError, ReplyMap, ReplySet, Status, SYNTAX_ERROR } from "../../reply.ts";
 import { categoriesOf } from "../acl/categories.ts";
-import { type Args, type Command, hasArity, keyword, type SessionCommand } from "../command.ts";
+import { type Args, hasArity, keyword } from "../command.ts";
+import { compileGlob } from "../glob.ts";
 import { keysOf } from "../keys-of.ts";
-import type { Session } from "../session.ts";
+import type { Command, SessionCommand } from "../session/command.ts";
+import type { Session } from "../session/session.ts";
 import { container } from "./container.ts";
-import { compileGlob } from "./glob.ts";
 
 type All = () => readonly Command[];
 

@@ -2,8 +2,9 @@
 import { ReplyError } from "../../reply.ts";
 import type { WorkLimits } from "../../store/meter.ts";
 import type { Query } from "../../store/operations.ts";
-import { answerInPlace, type Command } from "../command.ts";
+import { answerInPlace } from "../command.ts";
 import type { ScanCursors } from "../cursors.ts";
+import type { Command } from "../session/command.ts";
 import type { Group } from "../traits.ts";
 import { ABSENT_COMMANDS } from "./absent.ts";
 import { ACL_COMMAND } from "./acl.ts";

@@ -4,11 +4,12 @@
  */
 import { OK, type Reply, ReplyError, ReplyMap, SYNTAX_ERROR } from "../../reply.ts";
 import { DATABASES } from "../../store/databases/directory.ts";
-import type { Args, SessionCommand } from "../command.ts";
+import type { Args } from "../command.ts";
 import { EVICTION_CONFIG } from "../eviction/settings.ts";
-import type { Session } from "../session.ts";
+import { compileGlob } from "../glob.ts";
+import type { SessionCommand } from "../session/command.ts";
+import type { Session } from "../session/session.ts";
 import { container, type Subcommands } from "./container.ts";
-import { compileGlob } from "./glob.ts";
 
 /** Settings that cannot change while the server runs, in Redis' notation. */
 const fixed = ({ server }: Session): Readonly<Record<string, string>> => ({

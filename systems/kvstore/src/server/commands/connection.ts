@@ -1,11 +1,12 @@
 /** Commands about the connection itself. */
 import { OK, type Reply, ReplyError, ReplyMap, Status, wrongArity } from "../../reply.ts";
 import { parseInteger } from "../../store/numbers.ts";
-import { isSubscribed } from "../channels.ts";
-import { DEFAULT_USER } from "../client-state.ts";
-import { type Args, at, keyword, type SessionCommand } from "../command.ts";
+import { type Args, at, keyword } from "../command.ts";
 import { isOneOf } from "../passwords.ts";
-import type { Session } from "../session.ts";
+import { isSubscribed } from "../session/channels.ts";
+import { DEFAULT_USER } from "../session/client-state.ts";
+import type { SessionCommand } from "../session/command.ts";
+import type { Session } from "../session/session.ts";
 import { VERSION } from "../version.ts";
 import { CLIENT_COMMAND, refuseName } from "./client.ts";
 

@@ -1,34 +1,14 @@
 /** Commands that choose one of the sixteen databases, or reach from one into another. */
-import { NO_SUCH_DB, NOT_AN_INTEGER, OK, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
-import { DATABASES } from "../../store/databases/directory.ts";
+import { NO_SUCH_DB, OK, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
 import type { Operation } from "../../store/entry.ts";
-import { parseInteger } from "../../store/numbers.ts";
 import { operation } from "../../store/operations.ts";
 import { KNOWS_DATABASES } from "../../store/versions.ts";
-import { type Args, at, type Command, keyword, type WriteCommand } from "../command.ts";
-import type { Session } from "../session.ts";
+import { type Args, at, keyword, type WriteCommand } from "../command.ts";
+import { databaseIn, exists, integerIn } from "../databases.ts";
+import type { Command } from "../session/command.ts";
+import type { Session } from "../session/session.ts";
 
 const SAME_OBJECT = new ReplyError("ERR source and destination objects are the same");
-const NOT_32_BITS = new ReplyError("ERR value is out of range, value must between -2147483648 and 2147483647");
-
-function integerIn(word: Buffer): number | ReplyError {
-  const value = parseInteger(word);
-  if (value === undefined) return NOT_AN_INTEGER;
-  return value === BigInt.asIntN(32, value) ? Number(value) : NOT_32_BITS;
-}
-
-const exists = (index: number): boolean => index >= 0 && index < DATABASES;
-
-export function databaseIn(word: Buffer): number | ReplyError {
-  const index = integerIn(word);
-  return index instanceof ReplyError || exists(index) ? index : NO_SUCH_DB;
-}
-
-/** The database that is selected after this call, if it is a valid SELECT. */
-export function selectedBy({ name }: Pick<Command, "name">, args: Args): number | undefined {
-  const index = name === "select" ? databaseIn(at(args, 0)) : undefined;
-  return index instanceof ReplyError ? undefined : index;
-}
 
 function select(session: Session, args: Args): Reply {
   const index = databaseIn(at(args, 0));

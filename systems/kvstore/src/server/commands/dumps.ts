@@ -10,9 +10,10 @@ import { Meter, metered } from "../../store/meter.ts";
 import { refusalOf } from "../../store/operations.ts";
 import { MAX_TIME_MS } from "../../store/value.ts";
 import { KNOWS_SHARDS } from "../../store/versions.ts";
-import type { Args, Command, ExecutionContext, Outcome, PlanCommand, ReadCommand, WriteCommand } from "../command.ts";
-import { runPlanned, writeNow } from "../planned.ts";
-import type { Session } from "../session.ts";
+import type { Args, ExecutionContext, Outcome, ReadCommand, WriteCommand } from "../command.ts";
+import type { Command, PlanCommand } from "../session/command.ts";
+import { runPlanned, writeNow } from "../session/planned.ts";
+import type { Session } from "../session/session.ts";
 import { edit } from "./edits.ts";
 
 const BUSY = new ReplyError("BUSYKEY Target key name already exists.");

@@ -1,4 +1,4 @@
-/** Creates the rows of commands that change collections (store/collections/edits.ts). */
+/** Creates the rows of commands that change collections (store/edits.ts). */
 import type { ReplyError } from "../../reply.ts";
 import { operationOn } from "../../store/operations.ts";
 import { KNOWS_COLLECTIONS } from "../../store/versions.ts";

@@ -3,7 +3,8 @@ import { NOT_AN_INTEGER, type Reply, ReplyError } from "../../reply.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { operation } from "../../store/operations.ts";
 import { expiryIn, MAX_TIME_MS } from "../../store/value.ts";
-import { type Args, at, type Command, type Frees, keyword, type ReadCommand, type WriteCommand } from "../command.ts";
+import { type Args, at, type Frees, keyword, type ReadCommand, type WriteCommand } from "../command.ts";
+import type { Command } from "../session/command.ts";
 
 interface TimeUnit {
   readonly scale: number;

@@ -10,26 +10,17 @@ import type { Operation } from "../../store/entry.ts";
 import type { MetadataChange } from "../../store/metadata.ts";
 import { refusalOf } from "../../store/operations.ts";
 import { callCheckOf } from "../cluster/scripts.ts";
-import {
-  type Args,
-  asOutcome,
-  at,
-  type Command,
-  type ExecutionContext,
-  keyword,
-  type Outcome,
-  type PlanCommand,
-  type SessionCommand,
-} from "../command.ts";
-import { runPlanned } from "../planned.ts";
-import { Calls } from "../scripts/calls.ts";
+import { type Args, asOutcome, at, type ExecutionContext, keyword, type Outcome } from "../command.ts";
+import { compileGlob } from "../glob.ts";
 import { ENGINE, type FunctionLibrary } from "../scripts/function-library.ts";
 import { LibrarySet } from "../scripts/libraries.ts";
 import type { LongScript } from "../scripts/long-script.ts";
-import { luaCommand, type Prepare } from "../scripts/lua-command.ts";
-import type { Session } from "../session.ts";
+import type { Command, PlanCommand, SessionCommand } from "../session/command.ts";
+import { runPlanned } from "../session/planned.ts";
+import type { Session } from "../session/session.ts";
 import { container, type Subcommands } from "./container.ts";
-import { compileGlob } from "./glob.ts";
+import { luaCommand, type Prepare } from "./lua-command.ts";
+import { Calls } from "./script-calls.ts";
 import { countedKeysIn, keysAndArguments, resolver } from "./scripts.ts";
 
 /** The limit for all libraries together, because every member keeps them compiled. */

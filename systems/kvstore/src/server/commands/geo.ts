@@ -12,7 +12,8 @@ import {
 } from "../../store/collections/geo-search.ts";
 import { type ReadableMembers, readMembers } from "../../store/collections/members.ts";
 import { scoreIn } from "../../store/collections/scores.ts";
-import { at, type Command, type ReadCommand } from "../command.ts";
+import { at, type ReadCommand } from "../command.ts";
+import type { Command } from "../session/command.ts";
 import { edit, keysWith, unless } from "./edits.ts";
 import { readerOf } from "./members.ts";
 

@@ -5,7 +5,8 @@ import { fieldsIn, NO_EXPIRY, NO_FIELD } from "../../store/collections/fields/ed
 import { readHash } from "../../store/collections/hash-reader.ts";
 import { briefly } from "../../store/meter.ts";
 import { KNOWS_SHARDS } from "../../store/versions.ts";
-import { type Args, at, type Command, type ReadCommand } from "../command.ts";
+import { type Args, at, type ReadCommand } from "../command.ts";
+import type { Command } from "../session/command.ts";
 import { edit } from "./edits.ts";
 import { randomOf, readerOf, scanOf } from "./members.ts";
 

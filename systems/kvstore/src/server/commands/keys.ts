@@ -6,10 +6,11 @@ import { MAX_PAGE_BYTES } from "../../store/collections/members.ts";
 import type { RangeQuery, ReadableKeyspace, Row } from "../../store/keyspace.ts";
 import { briefly, hold, OBJECT_BYTES, passing } from "../../store/meter.ts";
 import { operation, operationOn } from "../../store/operations.ts";
-import { type Args, at, type Command, type WriteCommand } from "../command.ts";
+import { type Args, at, type WriteCommand } from "../command.ts";
 import { positionBetween, type ScanCursors } from "../cursors.ts";
+import { compileGlob, type Glob } from "../glob.ts";
+import type { Command } from "../session/command.ts";
 import type { Flag } from "../traits.ts";
-import { compileGlob, type Glob } from "./glob.ts";
 import { BAD_CURSOR, isCursor, scanOptions } from "./scan-options.ts";
 
 const existing = (space: ReadableKeyspace, keys: Args): number =>

@@ -9,7 +9,8 @@ import { hold, OBJECT_BYTES, passing } from "../../store/meter.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { operation, operationOn } from "../../store/operations.ts";
 import { isCollection, storedValue, valueIn } from "../../store/value.ts";
-import { type Args, at, type Command, keyword } from "../command.ts";
+import { type Args, at, keyword } from "../command.ts";
+import type { Command } from "../session/command.ts";
 import { storedPairs, valueAt } from "./strings.ts";
 
 const SEPARATOR = "||";

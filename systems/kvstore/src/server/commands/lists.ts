@@ -14,8 +14,9 @@ import { upTo } from "../../store/collections/lists.ts";
 import { readSortedBy } from "../../store/collections/sort.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { passing } from "../../store/meter.ts";
-import { type Args, at, type Command, hasWord, keysCounted, type ReadCommand } from "../command.ts";
+import { type Args, at, hasWord, keysCounted, type ReadCommand } from "../command.ts";
 import { keysOfSort } from "../keys-of.ts";
+import type { Command } from "../session/command.ts";
 import { edit, unless } from "./edits.ts";
 
 const read = (row: Omit<ReadCommand, "kind" | "keys">): ReadCommand => ({ ...row, kind: "read", keys: [1, 1, 1] });

@@ -3,9 +3,10 @@ import { NOT_AN_INTEGER, type Reply, ReplyError, SYNTAX_ERROR } from "../../repl
 import { encodingOf, usageOf } from "../../store/collections/encodings.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { parseInteger } from "../../store/numbers.ts";
-import { type Args, at, type Command, keyword, type ReadCommand } from "../command.ts";
+import { type Args, at, keyword, type ReadCommand } from "../command.ts";
 import type { Access } from "../eviction/accesses.ts";
-import { Lookups } from "../lookups.ts";
+import type { Command } from "../session/command.ts";
+import { Lookups } from "../session/lookups.ts";
 import { container, type Subcommands } from "./container.ts";
 
 type Run = ReadCommand["run"];

@@ -2,12 +2,13 @@
 import { Push, type Reply, ReplyError, Several } from "../../reply.ts";
 import { refuseElsewhere } from "../access.ts";
 import { activeShards } from "../backend.ts";
-import { type ChannelKind, countOf, isSubscribed } from "../channels.ts";
 import { forward } from "../cluster/messages.ts";
-import { type Args, at, type SessionCommand } from "../command.ts";
-import type { Session } from "../session.ts";
+import { type Args, at } from "../command.ts";
+import { compileGlob } from "../glob.ts";
+import { type ChannelKind, countOf, isSubscribed } from "../session/channels.ts";
+import type { SessionCommand } from "../session/command.ts";
+import type { Session } from "../session/session.ts";
 import { container, type Subcommands } from "./container.ts";
-import { compileGlob } from "./glob.ts";
 
 const TOO_MANY = new ReplyError("ERR too many subscriptions on one connection");
 

@@ -3,7 +3,7 @@ import { NOT_AN_INTEGER, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
 import type { Kind } from "../../store/collections/head.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { type Args, keyword } from "../command.ts";
-import { compileGlob, type Glob } from "./glob.ts";
+import { compileGlob, type Glob } from "../glob.ts";
 
 const DEFAULT_COUNT = 10;
 /** The most keys or members that one call examines, so that no call blocks the others. */

@@ -6,7 +6,6 @@ import {
   type Args,
   asOutcome,
   at,
-  type Command,
   EMPTY_ARG,
   type ExecutionContext,
   hasArity,
@@ -14,16 +13,15 @@ import {
   keysCounted,
   keyword,
   type Outcome,
-  type PlanCommand,
-  type SessionCommand,
 } from "../command.ts";
-import { runPlanned } from "../planned.ts";
-import { Calls, type Resolve } from "../scripts/calls.ts";
 import { changesToFlush, changesToLoad } from "../scripts/loaded.ts";
-import { luaCommand, type Prepare } from "../scripts/lua-command.ts";
 import { shebangOf } from "../scripts/shebang.ts";
-import type { Session } from "../session.ts";
+import type { Command, PlanCommand, SessionCommand } from "../session/command.ts";
+import { runPlanned } from "../session/planned.ts";
+import type { Session } from "../session/session.ts";
 import { container, type Subcommands } from "./container.ts";
+import { luaCommand, type Prepare } from "./lua-command.ts";
+import { Calls, type Resolve } from "./script-calls.ts";
 
 const NO_SCRIPT = new ReplyError("NOSCRIPT No matching script. Please use EVAL.");
 

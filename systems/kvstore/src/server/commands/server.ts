@@ -2,10 +2,11 @@
 import type { LogStatus } from "@coracle/lease-log";
 import { OK, type Reply, ReplyError, Report, Status } from "../../reply.ts";
 import { writesBlocked } from "../backend.ts";
-import { type Args, keyword, type SessionCommand } from "../command.ts";
+import { type Args, keyword } from "../command.ts";
 import { split } from "../info/replication.ts";
 import { infoText, lastSaveSeconds } from "../info.ts";
-import type { Session } from "../session.ts";
+import type { SessionCommand } from "../session/command.ts";
+import type { Session } from "../session/session.ts";
 import { WAIT_COMMANDS } from "./wait.ts";
 
 const command = (row: Omit<SessionCommand, "kind">): SessionCommand => ({ ...row, kind: "session" });

@@ -7,7 +7,8 @@ import { difference, intersection, union } from "../../store/collections/set-alg
 import { setsAt } from "../../store/collections/sets.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { passing } from "../../store/meter.ts";
-import { type Args, at, type Command, keysCounted, type ReadCommand } from "../command.ts";
+import { type Args, at, keysCounted, type ReadCommand } from "../command.ts";
+import type { Command } from "../session/command.ts";
 import { edit } from "./edits.ts";
 import { randomOf, readerOf, scanOf } from "./members.ts";
 

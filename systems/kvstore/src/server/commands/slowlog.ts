@@ -1,10 +1,11 @@
 /** SLOWLOG and LATENCY: which commands were slow on this member, and how long commands usually take. */
 import { OK, type Reply, ReplyError, ReplyMap, Report } from "../../reply.ts";
 import { parseInteger } from "../../store/numbers.ts";
-import type { CommandActivity } from "../activity/activity.ts";
 import type { Series } from "../activity/spikes.ts";
-import type { Args, SessionCommand } from "../command.ts";
-import type { Session } from "../session.ts";
+import type { Args } from "../command.ts";
+import type { CommandActivity } from "../session/activity.ts";
+import type { SessionCommand } from "../session/command.ts";
+import type { Session } from "../session/session.ts";
 import { container, type Subcommands } from "./container.ts";
 
 type Row = (session: Session, args: Args) => Reply;

@@ -8,7 +8,8 @@ import { nameIn, readSorted, type Scored, scoredIn } from "../../store/collectio
 import { type Combination, combined, inOrder } from "../../store/collections/sorted-algebra.ts";
 import { scoreReply } from "../../store/collections/sorted-edits.ts";
 import { passing } from "../../store/meter.ts";
-import { type Args, at, type Command, keysCounted, keyword, type ReadCommand } from "../command.ts";
+import { type Args, at, keysCounted, keyword, type ReadCommand } from "../command.ts";
+import type { Command } from "../session/command.ts";
 import { edit } from "./edits.ts";
 import { randomOf, readerOf, scanOf } from "./members.ts";
 

@@ -18,11 +18,12 @@ import { KNOWS_STAGED_RESTORE } from "../../store/versions.ts";
 import { refuseDatabases, refuseForOlder, refuseWrite } from "../access.ts";
 import { activeShards, isPrimary } from "../backend.ts";
 import { servedRanges } from "../cluster/layout.ts";
-import { type Args, at, hasArity, keyword, type SessionCommand } from "../command.ts";
-import type { ServerContext } from "../context.ts";
-import type { Session } from "../session.ts";
+import { type Args, at, hasArity, keyword } from "../command.ts";
+import { selectedBy } from "../databases.ts";
+import type { SessionCommand } from "../session/command.ts";
+import type { ServerContext } from "../session/context.ts";
+import type { Session } from "../session/session.ts";
 import { container, type Subcommands } from "./container.ts";
-import { selectedBy } from "./databases.ts";
 import { findRestoreCommand } from "./dumps.ts";
 import { libraryToRestore } from "./functions.ts";
 

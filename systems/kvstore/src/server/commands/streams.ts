@@ -9,9 +9,10 @@ import { readStream, type StreamReader } from "../../store/collections/streams/s
 import type { Operation } from "../../store/entry.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { refusalOf } from "../../store/operations.ts";
-import type { Command, ExecutionContext, Outcome, ReadCommand, WriteCommand } from "../command.ts";
-import { writeNow } from "../planned.ts";
-import type { Session } from "../session.ts";
+import type { ExecutionContext, Outcome, ReadCommand, WriteCommand } from "../command.ts";
+import type { Command } from "../session/command.ts";
+import { writeNow } from "../session/planned.ts";
+import type { Session } from "../session/session.ts";
 import { blocking, isOfKind, type Wanted } from "./blocking.ts";
 import { container, type Subcommands } from "./container.ts";
 import { edit } from "./edits.ts";

@@ -15,7 +15,8 @@ import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { operation, operationOn, transactionOf } from "../../store/operations.ts";
 import { isCollection, storedValue, valueIn } from "../../store/value.ts";
-import { type Args, at, type Command, EMPTY_ARG, hasWord, type ReadCommand, type WriteCommand } from "../command.ts";
+import { type Args, at, EMPTY_ARG, hasWord, type ReadCommand, type WriteCommand } from "../command.ts";
+import type { Command } from "../session/command.ts";
 import { futureTime, TIME_OPTIONS } from "./expiry.ts";
 import { setOptions } from "./set-options.ts";
 

@@ -1,12 +1,12 @@
 /**
  * CLIENT TRACKING and related commands: clients that cache what they have read are told when it changes
- * (server/tracking.ts).
+ * (session/tracking.ts).
  */
 import { NOT_AN_INTEGER, OK, type Reply, ReplyError, ReplyMap, ReplySet, SYNTAX_ERROR } from "../../reply.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { type Args, keyword } from "../command.ts";
-import type { Session } from "../session.ts";
-import type { TrackingMode } from "../tracking.ts";
+import type { Session } from "../session/session.ts";
+import type { TrackingMode } from "../session/tracking.ts";
 import type { Subcommands } from "./container.ts";
 
 interface Options {

@@ -10,26 +10,25 @@ import type { Operation } from "../../store/entry.ts";
 import { MAX_KEY_BYTES } from "../../store/keyspace.ts";
 import { LONG, Meter, metered, unlessLong } from "../../store/meter.ts";
 import { transactionOf } from "../../store/operations.ts";
-import { admitRead, refuseDatabases } from "../access.ts";
-import { DEFAULT_USER } from "../client-state.ts";
+import { refuseDatabases } from "../access.ts";
 import { endIfFenced } from "../cluster/fence.ts";
+import { type Args, asOutcome, contextIn, type ExecutionContext, hasFlag, type Outcome } from "../command.ts";
+import { selectedBy } from "../databases.ts";
+import { DEFAULT_USER } from "../session/client-state.ts";
+import type { Command, LongPlanCommand, PlanCommand, SessionCommand } from "../session/command.ts";
 import {
-  type Args,
-  asOutcome,
-  type Command,
-  contextIn,
-  type ExecutionContext,
-  hasFlag,
-  type LongPlanCommand,
-  type Outcome,
-  type PlanCommand,
-  type SessionCommand,
-} from "../command.ts";
-import { andThen, type MaybePromise, queryOf, readAnywhere, runBeside, runPlanned, writeAnywhere } from "../planned.ts";
-import { answerLongReads } from "../reads/reads.ts";
-import type { Session } from "../session.ts";
-import type { Queued } from "../transaction.ts";
-import { selectedBy } from "./databases.ts";
+  andThen,
+  type MaybePromise,
+  queryOf,
+  readAnywhere,
+  runBeside,
+  runPlanned,
+  writeAnywhere,
+} from "../session/planned.ts";
+import { admitRead } from "../session/read-access.ts";
+import { answerLongReads } from "../session/reads.ts";
+import type { Session } from "../session/session.ts";
+import type { Queued } from "../session/transaction.ts";
 
 const command = (row: Omit<SessionCommand, "kind" | "insideMulti">): SessionCommand => ({
   ...row,

@@ -6,8 +6,9 @@ import { setTimeout as delay } from "node:timers/promises";
 import { type Reply, ReplyError } from "../../reply.ts";
 import { count, integer, refusal } from "../../store/collections/arguments.ts";
 import { refusalOf } from "../../store/operations.ts";
-import type { Args, SessionCommand } from "../command.ts";
-import type { Session } from "../session.ts";
+import type { Args } from "../command.ts";
+import type { SessionCommand } from "../session/command.ts";
+import type { Session } from "../session/session.ts";
 
 const MAX_WAIT_MS = 60_000;
 const STEP_MS = 5;

@@ -1,18 +1,18 @@
 /** What commands mean for eviction: which need room, and which count as a use of their keys. */
 import { ReplyError } from "../../reply.ts";
-import { type Args, type Command, hasFlag } from "../command.ts";
+import { type Args, type CommandSpec, hasFlag } from "../command.ts";
 
 export const OUT_OF_MEMORY = new ReplyError("OOM command not allowed when used memory > 'maxmemory'.");
 
 /** Whether the command is refused while the data is above its bound and nothing can be evicted. */
-export function needsRoom(command: Command, args: Args): boolean {
+export function needsRoom(command: CommandSpec, args: Args): boolean {
   if (hasFlag(command, "deny-oom", args)) return true;
   if (command.kind !== "write") return false;
   return command.frees === undefined && !hasFlag(command, "allow-oom", args) && !command.asRead?.(args);
 }
 
 /** Other writes count when they change a key. */
-export function usesKeys(command: Command, args: Args): boolean {
+export function usesKeys(command: CommandSpec, args: Args): boolean {
   if (command.kind === "read") return !hasFlag(command, "no-touch");
   return hasFlag(command, "touch") || command.asRead?.(args) !== undefined;
 }

@@ -1,5 +1,5 @@
 /** INFO's sections about commands, their latency, and errors. */
-import type { ServerContext } from "../context.ts";
+import type { ServerContext } from "../session/context.ts";
 import type { Fields } from "./fields.ts";
 
 export function commandStats({ activity }: ServerContext): Fields {

@@ -3,7 +3,7 @@ import { DATABASES } from "../../store/databases/directory.ts";
 import type { ReadableDatabase, ReadableKeyspace, Row } from "../../store/keyspace.ts";
 import type { Store } from "../../store/store.ts";
 import { expiryIn } from "../../store/value.ts";
-import type { ServerContext } from "../context.ts";
+import type { ServerContext } from "../session/context.ts";
 import type { Fields } from "./fields.ts";
 
 /** Up to this many expiries are all read. With more, the average is estimated from a sample, as in Redis. */

@@ -4,7 +4,7 @@
  */
 import type { LogStatus } from "@coracle/lease-log";
 import { writesBlocked } from "../backend.ts";
-import type { ServerContext } from "../context.ts";
+import type { ServerContext } from "../session/context.ts";
 import type { Fields } from "./fields.ts";
 
 type AddressOf = (id: string) => string | undefined;

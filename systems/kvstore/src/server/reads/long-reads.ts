@@ -72,7 +72,7 @@ export class LongReads {
     this.#store = store;
     this.#cursors = cursors;
     const start = () =>
-      new Worker(compiledUrl("./long-read-thread.js", import.meta.url), {
+      new Worker(compiledUrl("../long-read-thread.js", import.meta.url), {
         workerData: { dir: store.dir, limits: { ...limits, maxSteps: MAX_STEPS } } satisfies ThreadData,
         resourceLimits: { maxOldGenerationSizeMb: Math.max(MIN_HEAP_MIB, (2 * limits.maxBytes) / 2 ** 20) },
         execArgv: [],

@@ -37,6 +37,11 @@ export interface ScriptHost {
   log(level: number, text: string): void;
 }
 
+/** The host of a program that runs on a thread of its own. Its commands may take long. */
+export interface ThreadHost extends Omit<ScriptHost, "call"> {
+  callFromThread(words: readonly string[]): Value | Promise<Value>;
+}
+
 /** `host` returns what the present run can reach. */
 export function redisLibrary(machine: Machine, host: () => ScriptHost): LuaTable {
   const call = (args: Arguments): Value => {

@@ -7,9 +7,9 @@
  */
 import { KvStoreError } from "../../errors.ts";
 import { OK, type Reply, ReplyError } from "../../reply.ts";
-import { type Args, type Command, hasFlag } from "../command.ts";
+import type { Args } from "../command.ts";
 import type { Tuning } from "../tuning.ts";
-import type { Calls } from "./calls.ts";
+import type { ThreadHost } from "./library.ts";
 import type { Result } from "./program.ts";
 import { ended, type Job, type ProgramThread, startThread } from "./thread.ts";
 
@@ -86,7 +86,7 @@ export class LongScript {
   }
 
   /** Runs the program to its end. Rejects if it was ended before. `commandBytes` is what a command may use. */
-  async run(job: Job, calls: Calls, commandBytes: number): Promise<Result> {
+  async run(job: Job, calls: ThreadHost, commandBytes: number): Promise<Result> {
     this.check();
     const present = this.#present as Present;
     present.thread = startThread(job, calls, commandBytes);
@@ -138,10 +138,3 @@ export class LongScript {
 }
 
 const busyWith = ({ isFunction }: ScriptCall): ReplyError => (isFunction ? BUSY_FUNCTION : BUSY_SCRIPT);
-
-/** Whether a client must not run the command while a script takes long. */
-export function isRefusedWhileBusy(command: Command, args: Args): boolean {
-  if (command.kind === "read") return false;
-  const isPlanned = command.kind === "write" || command.plan !== undefined;
-  return hasFlag(command, "deny-busy") || (isPlanned && !hasFlag(command, "allow-busy", args));
-}

@@ -10,7 +10,7 @@ import { KvStoreError, messageOf } from "../../errors.ts";
 import { madeOf, type Plain, plainOf } from "../../lua/plain.ts";
 import { ReplyError } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
-import type { Calls } from "./calls.ts";
+import type { ThreadHost } from "./library.ts";
 import type { Result } from "./program.ts";
 
 const THREAD = compiledPath("./thread-program.js", import.meta.url);
@@ -69,7 +69,7 @@ export interface ProgramThread {
 export const ended = (why: string): KvStoreError =>
   new KvStoreError("ended", `ERR the script was ended, and nothing that it did is kept: ${why}`);
 
-export function startThread(job: Job, host: Calls, commandBytes: number): ProgramThread {
+export function startThread(job: Job, host: ThreadHost, commandBytes: number): ProgramThread {
   const maxBytes = Math.max(MIN_PROGRAM_BYTES, commandBytes);
   const { port1: port, port2 } = new MessageChannel();
   const counts = new Int32Array(new SharedArrayBuffer(8));

@@ -86,7 +86,7 @@ export class LongWrites implements LongEntries {
   constructor(store: PreparingStore, limits: WorkLimits) {
     this.#store = store;
     const start = () =>
-      new Worker(compiledUrl("./long-write-thread.js", import.meta.url), {
+      new Worker(compiledUrl("../long-write-thread.js", import.meta.url), {
         workerData: { dir: store.dir, limits, progress: this.#watchdog.progress } satisfies ThreadData,
         resourceLimits: { stackSizeMb: STACK_MIB },
         execArgv: [],

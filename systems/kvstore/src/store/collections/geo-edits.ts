@@ -1,8 +1,8 @@
 /** Commands that add geographic points to sorted sets. */
 import { type Reply, SYNTAX_ERROR } from "../../reply.ts";
+import type { Edit } from "../edit.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { type Args, keyword, refusal } from "./arguments.ts";
-import type { Edit } from "./edits.ts";
 import { pointsFrom, resultReply, type SearchForm, searched, storedScores } from "./geo-search.ts";
 import { SORTED_SET_EDITS, storeSorted } from "./sorted-edits.ts";
 

@@ -1,9 +1,9 @@
 /** Commands that change hashes. */
 import { NOT_A_FLOAT, NOT_AN_INTEGER, OK, type Reply, ReplyError, WOULD_OVERFLOW } from "../../reply.ts";
+import type { Edit } from "../edit.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { addFloats, parseInteger } from "../numbers.ts";
 import { type Args, at } from "./arguments.ts";
-import type { Edit } from "./edits.ts";
 import { openHash } from "./fields/hash.ts";
 
 const NOTHING = Buffer.alloc(0);

@@ -1,5 +1,6 @@
 /** Commands that change lists. */
 import { NO_LIST, OK, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
+import type { Edit } from "../edit.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { passing } from "../meter.ts";
 import {
@@ -14,7 +15,6 @@ import {
   refusal,
 } from "./arguments.ts";
 import { collectBounded } from "./bounds.ts";
-import type { Edit } from "./edits.ts";
 import { List } from "./list.ts";
 
 type Side = "LEFT" | "RIGHT";

@@ -1,9 +1,9 @@
 /** What restoring a dump of Redis needs beyond the commands of clients. */
 import { OK, ReplyError } from "../../reply.ts";
+import type { Edit } from "../edit.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { MAX_TIME_MS } from "../value.ts";
 import { type Args, at, count, quoted, refusal } from "./arguments.ts";
-import type { Edit } from "./edits.ts";
 import { Groups, MAX_NAME_BYTES } from "./streams/groups.ts";
 import { idIn, noGroup } from "./streams/options.ts";
 import { Stream } from "./streams/stream.ts";

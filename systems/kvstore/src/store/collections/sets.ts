@@ -1,10 +1,10 @@
 /** Commands that change sets. */
 import type { Reply } from "../../reply.ts";
 import { ReplySet } from "../../reply.ts";
+import type { Edit } from "../edit.ts";
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
 import { type Args, at, count } from "./arguments.ts";
 import { collectBounded } from "./bounds.ts";
-import type { Edit } from "./edits.ts";
 import { compareIntegers, isInteger } from "./integers.ts";
 import { Members, type PackingLimits, readMembers } from "./members.ts";
 import { chosen, randomSourceFrom } from "./random.ts";

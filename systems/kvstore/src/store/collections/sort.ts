@@ -1,12 +1,12 @@
 /** SORT: orders the members of a list, a set or a sorted set by their own values, or by those of other keys. */
 import { WRONG_TYPE } from "../../errors.ts";
 import type { Reply } from "../../reply.ts";
+import type { Edit } from "../edit.ts";
 import type { ReadableKeyspace } from "../keyspace.ts";
 import { comparing, spend } from "../meter.ts";
 import { isCollection, valueIn } from "../value.ts";
 import { type Args, at, integer, readOptions, refusal } from "./arguments.ts";
 import { checkWork, collectBounded } from "./bounds.ts";
-import type { Edit } from "./edits.ts";
 import { readHash } from "./hash-reader.ts";
 import { typeOf } from "./head.ts";
 import { readList } from "./list.ts";

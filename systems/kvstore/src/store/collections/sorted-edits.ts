@@ -1,9 +1,9 @@
 /** Commands that change sorted sets. */
 import { Decimal, NO_LIST, type Reply, ReplyPairs, SYNTAX_ERROR } from "../../reply.ts";
+import type { Edit } from "../edit.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { type Args, at, count, countedKeys, countOption, decimal, keyword, refusal } from "./arguments.ts";
 import { checkWork, collectBounded } from "./bounds.ts";
-import type { Edit } from "./edits.ts";
 import { upTo } from "./lists.ts";
 import { type RangeKind, rangeOf, selectionOf } from "./ranges.ts";
 import { formatScore } from "./scores.ts";

@@ -4,10 +4,10 @@ import { slotOf, slotTable } from "../../shards/slot.ts";
 import type { SnapshotSlots } from "../../shards/types.ts";
 import { spreadIdIn } from "../collections/head.ts";
 import { ownerOf } from "../collections/spread.ts";
+import { isSlotsRow } from "../fence.ts";
 import type { Row } from "../keyspace.ts";
 import { PAUSE, type SnapshotContent } from "../snapshot.ts";
 import { SLICE_BYTES, SLICE_ROWS } from "./copy.ts";
-import { isSlotsRow } from "./fence.ts";
 
 export const slotsIn = (record: ShardRecord): SnapshotSlots => ({
   storeId: record.storeId,

@@ -1,6 +1,6 @@
 /** The operation by which a shard's record changes. No client can send it. */
 import { applyChange, type Change } from "../../shards/record.ts";
-import type { Fence } from "./fence.ts";
+import type { Fence } from "../fence.ts";
 import { Import } from "./import.ts";
 
 const NOTHING = Buffer.alloc(0);

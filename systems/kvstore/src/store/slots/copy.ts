@@ -7,9 +7,9 @@ import type { Copy } from "../../shards/sender.ts";
 import { type SlotRanges, slotOf, slotTable } from "../../shards/slot.ts";
 import { spreadIdIn } from "../collections/head.ts";
 import { ID_BYTES, idBytes, ownerOf } from "../collections/spread.ts";
+import type { Fence } from "../fence.ts";
 import { type MetadataKind, markOf, walkMetadata } from "../metadata.ts";
 import { BatchWriter, ITEMS } from "./batch.ts";
-import type { Fence } from "./fence.ts";
 
 /** A slice of the walk ends after so many rows or bytes, whoever's they are. */
 export const SLICE_ROWS = 4096;

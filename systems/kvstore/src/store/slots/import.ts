@@ -2,6 +2,7 @@
 import { KvStoreError, newerVersion } from "../../errors.ts";
 import { decode, encode, spreadIdIn, typeOf } from "../collections/head.ts";
 import { idBytes, newSpread, Spread } from "../collections/spread.ts";
+import { type Fence, PIECES } from "../fence.ts";
 import {
   METADATA_EDITS,
   type MetadataChange,
@@ -13,7 +14,6 @@ import {
 import { rowBytes } from "../tally.ts";
 import { expiryIn } from "../value.ts";
 import { IS_JOINED, ITEMS, itemsIn } from "./batch.ts";
-import { type Fence, PIECES } from "./fence.ts";
 
 export class Import {
   /** How many more keys there are than before. */

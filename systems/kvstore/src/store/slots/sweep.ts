@@ -1,8 +1,8 @@
 /** Finds the keys of other shards' slots that a shard still has. Only the primary walks; the log has just their names. */
 import type { Sweep } from "../../shards/mover.ts";
+import type { Fence } from "../fence.ts";
 import { BatchWriter, ITEMS } from "./batch.ts";
 import { SLICE_ROWS } from "./copy.ts";
-import type { Fence } from "./fence.ts";
 
 export function startSweep(fence: Fence): Sweep {
   const writer = new BatchWriter();

@@ -1,7 +1,7 @@
 /** Commands that change streams, except for their groups. */
 import { OK, type Reply, ReplyError, wrongArity } from "../../../reply.ts";
+import type { Edit } from "../../edit.ts";
 import { integer, readOptions, refusal } from "../arguments.ts";
-import type { Edit } from "../edits.ts";
 import { type Id, idOf, LAST_ID, msOf, numberOf, textOfId } from "./ids.ts";
 import { idIn, trimmingIn, type WantedId } from "./options.ts";
 import { EMPTY_FACTS, Stream, type StreamFacts } from "./stream.ts";

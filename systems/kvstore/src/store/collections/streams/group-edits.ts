@@ -1,8 +1,8 @@
 /** Commands that change consumer groups: who has read what, and which entries are not yet acknowledged. */
 import { NO_LIST, OK, type Reply, ReplyError } from "../../../reply.ts";
+import type { Edit } from "../../edit.ts";
 import type { Keyspace } from "../../keyspace.ts";
 import { type Args, integer, integerFrom, keyword, quoted, readOptions, refusal } from "../arguments.ts";
-import type { Edit } from "../edits.ts";
 import { type Group, Groups, MAX_NAME_BYTES, type PendingEntry } from "./groups.ts";
 import { type Id, LAST_ID, parseId, textOfId } from "./ids.ts";
 import { boundIn, IN_XREADGROUP, idIn, noGroup, noGroupOf, wrongSubcommand } from "./options.ts";

@@ -1,0 +1,21 @@
+import type { ReplicatedLog } from "@coracle/lease-log";
+import type { Sentinel } from "../sentinel/sentinel.ts";
+import type { KvServer } from "../server/server.ts";
+import type { TlsGate } from "../server/tls-gate.ts";
+import type { Shards } from "../shards/types.ts";
+import type { DiskGuard } from "../store/disk-guard.ts";
+import type { Store } from "../store/store.ts";
+
+export interface Replica {
+  readonly store: Store;
+  readonly log: ReplicatedLog;
+  readonly disk: DiskGuard;
+  readonly server: KvServer;
+  readonly gate: TlsGate | undefined;
+  readonly sentinel: Sentinel | undefined;
+  readonly shards: Shards | undefined;
+  /** The port on which other members reach this one; 0 if it runs alone. */
+  readonly replicationPort: number;
+  /** Stops the server, then the log (which hands over if this is the primary), then the store. Idempotent. */
+  stop(): Promise<void>;
+}

@@ -1,0 +1,303 @@
+/** A member's part in a sharded store: it hears the primaries of all shards, and runs the mover while it is one itself. */
+import { randomBytes } from "node:crypto";
+import type { Logger } from "@coracle/pod";
+import { messageOf } from "../../errors.ts";
+import type { KvServer } from "../../server/server.ts";
+import type { WireBus } from "../../shards/bus.ts";
+import { Mover, type MoverPorts, TICK_MS } from "../../shards/mover.ts";
+import { joinedTo } from "../../shards/plan.ts";
+import { progressOf } from "../../shards/progress.ts";
+import { ownSlots, type ShardRecord } from "../../shards/record.ts";
+import { Router } from "../../shards/routes.ts";
+import { countSlots, SLOTS, type SlotRanges, without } from "../../shards/slot.ts";
+import { type Message, Statuses } from "../../shards/status.ts";
+import type { Topology } from "../../shards/topology.ts";
+import type { Claim, Progress, Route, Shards } from "../../shards/types.ts";
+import { ByteReader, sizedLength, writeSized } from "../../store/bytes.ts";
+import { operation } from "../../store/operations.ts";
+import { SlotCopy } from "../../store/slots/copy.ts";
+import { startSweep } from "../../store/slots/sweep.ts";
+import { obstaclesOf, type ShardBackend, whyNotSharded } from "./obstacles.ts";
+
+export interface ShardMemberOptions extends ShardBackend {
+  readonly id: string;
+  readonly topology: Topology;
+  readonly bus: WireBus;
+  readonly logger: Pick<Logger, "info" | "warn" | "error">;
+}
+
+type Server = Pick<KvServer, "proposer" | "eviction">;
+
+const TOPIC = "slots";
+const AFTER_FAULT_MS = 1000;
+const NOTHING = Buffer.alloc(0);
+const EVENTS = { begun: "began to move slots", moved: "moved slots", aborted: "gave up moving slots" };
+
+export class MemberShards implements Shards {
+  readonly topology: Topology;
+  readonly bus: WireBus;
+  isOn = false;
+  readonly #options: ShardMemberOptions;
+  readonly #statuses = new Statuses(() => performance.now());
+  readonly #listeners = new Set<() => void>();
+  readonly #leftListeners = new Set<(slots: SlotRanges) => void>();
+  /** One for each hold: tells the holder if the slots are at rest. */
+  readonly #holds = new Set<() => void>();
+  #server: Server | undefined;
+  #subscriptions: readonly (() => void)[] = [];
+  #mover: Mover | undefined;
+  #epoch = 0;
+  #timer: NodeJS.Timeout | undefined;
+  #opening: Promise<void> | undefined;
+  #isStopped = false;
+  #wasAlone = false;
+  #refusal: string | undefined;
+  /** Undefined while `isOn` is false. */
+  #router: Router | undefined;
+  #owned: SlotRanges = [];
+
+  constructor(options: ShardMemberOptions) {
+    this.#options = options;
+    this.topology = options.topology;
+    this.bus = options.bus;
+    this.bus.onMessage(TOPIC, (_, body) => this.#receive(body));
+    options.store.onRecord = () => {
+      this.#refresh();
+      if (!this.#opening) queueMicrotask(() => this.#update());
+    };
+    this.bus.onConnected = (member) => {
+      const status = this.#mover && options.log.canRead() ? this.#statuses.of(this.topology.shard) : undefined;
+      if (status?.member === options.id) this.bus.send(member, TOPIC, encode({ type: "status", status }));
+    };
+    this.#refresh();
+  }
+
+  /** Rejects if the bus is needed at once and its port is taken. */
+  async start(server: Server): Promise<void> {
+    const update = (): void => this.#update();
+    this.#server = server;
+    this.#subscriptions = [this.topology.subscribe(update), this.#options.log.subscribe(update)];
+    update();
+    await this.#opening;
+  }
+
+  #update(): void {
+    if (this.#isStopped) return;
+    this.#refresh();
+    const isNeeded = this.isOn || this.topology.wanted() !== undefined;
+    if (!isNeeded || !this.#server) return;
+    this.#opening ??= this.#open();
+    this.bus.connectTo(this.topology.groups());
+    const { role, epoch } = this.#options.log.status();
+    if (role !== "primary" || epoch !== this.#epoch) this.#endTerm();
+    this.#epoch = epoch;
+    if (role === "primary") this.#mover ??= new Mover(this.#portsFor(this.#server));
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    for (const unsubscribe of this.#subscriptions) unsubscribe();
+    clearInterval(this.#timer);
+    this.#endTerm();
+    await this.#opening?.catch(() => {});
+    await this.bus.close();
+  }
+
+  get busPort(): number {
+    return this.bus.port;
+  }
+
+  get isHandingOver(): boolean {
+    const { outgoing, incoming } = this.#record ?? {};
+    return outgoing?.stage === "frozen" || incoming?.isSealed === true;
+  }
+
+  get ownedSlots(): number {
+    return this.isOn ? countSlots(this.#owned) : SLOTS;
+  }
+
+  route(slot: number, isWrite: boolean): Route {
+    return this.#router?.route(slot, isWrite) ?? SERVE;
+  }
+
+  map(): readonly Claim[] {
+    return this.#router?.claims ?? NO_CLAIMS;
+  }
+
+  progress(): Progress {
+    const present = this.topology.groups().map(({ shard }) => shard);
+    return progressOf(this.#storeId, this.#statuses, this.topology.wanted(), present);
+  }
+
+  subscribe(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  onSlotsLeft(listener: (slots: SlotRanges) => void): () => void {
+    this.#leftListeners.add(listener);
+    return () => void this.#leftListeners.delete(listener);
+  }
+
+  holdMoves(signal: AbortSignal): Promise<void> {
+    return new Promise((resolve, reject) => {
+      signal.throwIfAborted();
+      const check = (): void => {
+        const { outgoing, incoming } = this.#record ?? {};
+        if (!incoming && (outgoing?.stage ?? "released") === "released") resolve();
+      };
+      const end = (): void => {
+        this.#holds.delete(check);
+        reject(signal.reason);
+      };
+      signal.addEventListener("abort", end, { once: true });
+      this.#holds.add(check);
+      this.#safely(() => this.#mover?.step());
+    });
+  }
+
+  get #record(): ShardRecord | undefined {
+    return this.#options.store.fence.record;
+  }
+
+  get #storeId(): string | undefined {
+    const heard = this.#statuses.of(0)?.record ?? this.#statuses.all().find(({ record }) => record)?.record;
+    return (this.#record ?? heard)?.storeId;
+  }
+
+  /** Whether this is a store that has served without shards. A shard 0 that has lost its disks has not. */
+  get #isEstablished(): boolean {
+    return this.#wasAlone || this.#options.store.count().size > 0;
+  }
+
+  #open(): Promise<void> {
+    this.#timer = setInterval(() => this.#tick(), TICK_MS).unref();
+    const opening = this.bus.open();
+    opening.then(
+      () => this.#notify(),
+      (error: unknown) =>
+        this.#options.logger.error("the port for other shards can't be opened; set BUS_PORT and restart", {
+          reason: messageOf(error),
+        }),
+    );
+    return opening;
+  }
+
+  #tick(): void {
+    if (this.#options.store.isRestoring) return;
+    this.#safely(() => this.#mover?.tick());
+  }
+
+  /** A damaged row must stop the move, and not the member. A new mover gives the move up. */
+  #safely(step: () => void): void {
+    if (this.#isStopped) return;
+    try {
+      step();
+    } catch (error) {
+      this.#options.logger.error("a move of slots has failed", { reason: messageOf(error) });
+      this.#endTerm();
+      setTimeout(() => this.#update(), AFTER_FAULT_MS).unref();
+    }
+    this.#refresh();
+  }
+
+  #endTerm(): void {
+    this.#mover?.stop();
+    this.#mover = undefined;
+  }
+
+  #receive(body: Buffer): void {
+    const reader = new ByteReader(body);
+    const message = JSON.parse(reader.sized().toString()) as Message;
+    if (message.type === "status") this.#statuses.hear(message.status);
+    const rows = reader.sized();
+    this.#safely(() => this.#mover?.receive(message, rows));
+  }
+
+  /** Brings the routes up to date. Listeners are called later, since an entry may be half applied now. */
+  #refresh(): void {
+    if (this.#options.store.isRestoring) return;
+    const record = this.#record;
+    for (const check of this.#holds) check();
+    this.isOn = record !== undefined || this.#isOnWithoutRecord();
+    this.#router = this.isOn ? (this.#router ?? new Router(this.topology.shard)) : undefined;
+    const heard = joinedTo(this.#storeId, this.#statuses).map((status) => status.record);
+    if (!this.#router?.update(record, heard, this.#mover?.throttled)) return;
+    const owned = record ? ownSlots(record) : [];
+    const left = without(this.#owned, owned);
+    this.#owned = owned;
+    queueMicrotask(() => this.#notify(left));
+  }
+
+  #isOnWithoutRecord(): boolean {
+    const { topology } = this;
+    if (topology.shard !== 0 || this.#storeId !== undefined) return true;
+    if (topology.wanted() !== undefined) return !this.#isEstablished;
+    this.#wasAlone ||= topology.groups().every(({ shard }) => shard === 0);
+    return false;
+  }
+
+  #notify(left: SlotRanges = []): void {
+    if (left.length > 0) for (const listener of [...this.#leftListeners]) listener(left);
+    for (const listener of [...this.#listeners]) listener();
+  }
+
+  #witnesses(): readonly number[] | undefined {
+    const refusal = whyNotSharded(this.#options, 0);
+    if (refusal !== undefined && refusal !== this.#refusal)
+      this.#options.logger.warn("SHARDS is set, but the store can't have shards yet", { reason: refusal });
+    this.#refusal = refusal;
+    const wanted = this.topology.wanted();
+    if (refusal !== undefined || wanted === undefined) return undefined;
+    const present = this.topology.groups().map(({ shard }) => shard);
+    return [...present, ...(this.#isEstablished ? [] : Array(wanted).keys())].filter((shard) => shard !== 0);
+  }
+
+  #portsFor({ proposer, eviction }: Server): MoverPorts {
+    const { id, store, log, logger, topology } = this.#options;
+    return {
+      ...{ shard: topology.shard, member: id, term: randomBytes(8).toString("hex"), statuses: this.#statuses },
+      now: () => performance.now(),
+      isCurrent: () => log.canRead() && !store.isRestoring,
+      record: () => this.#record,
+      commit: (change, rows, done) => {
+        // Not within the proposer's own turn: the next step may walk many keys, and clients' replies come first.
+        const end = (hasFitted: boolean): void => void setImmediate(() => this.#safely(() => done(hasFitted)));
+        const step = operation("slots", JSON.stringify(change), rows ?? NOTHING);
+        proposer.propose([step], {
+          endsRound: change.type === "freeze",
+          acknowledged: (replies, first) => end(replies[first] === 1),
+          failed: () => end(false),
+        });
+      },
+      send: (shard, message, rows) => {
+        const primary = this.#statuses.of(shard)?.member;
+        if (primary !== undefined) this.bus.send(primary, TOPIC, encode(message, rows));
+      },
+      broadcast: (message) => this.bus.broadcast(TOPIC, encode(message)),
+      wanted: () => topology.wanted(),
+      witnesses: () => this.#witnesses(),
+      obstacles: () =>
+        obstaclesOf(this.#options, topology.shard, {
+          isHeld: this.#holds.size > 0,
+          wouldOverflow: eviction.evictor?.wouldOverflow === true,
+        }),
+      countKeys: () => store.written.size,
+      startCopy: (slots, withMetadata) => new SlotCopy(store.fence, slots, withMetadata),
+      startSweep: () => startSweep(store.fence),
+      report: (event, { to, slots }, reason) =>
+        logger[event === "aborted" ? "warn" : "info"](EVENTS[event], { to, slots: countSlots(slots), reason }),
+    };
+  }
+}
+
+const SERVE: Route = { kind: "serve" };
+const NO_CLAIMS: readonly Claim[] = [];
+
+/** The message as JSON, then the rows, each with its length. */
+function encode(message: Message, rows: Uint8Array = NOTHING): Buffer {
+  const text = Buffer.from(JSON.stringify(message));
+  const body = Buffer.allocUnsafe(sizedLength(text) + sizedLength(rows));
+  writeSized(body, rows, writeSized(body, text, 0));
+  return body;
+}

@@ -1,0 +1,85 @@
+/**
+ * Builds the commands that run Lua (EVAL, FCALL and their variants). A script runs on a scratch copy of the data and
+ * yields a reply and the operations to replicate. `plan` tries this on the serving thread. If the script exceeds its time
+ * slice, `planLong` runs it again in a worker thread.
+ */
+import { OutOfTime } from "../../lua/machine.ts";
+import { ReplyError } from "../../reply.ts";
+import type { Args, ExecutionContext, Outcome } from "../command.ts";
+import { toReply } from "../scripts/convert.ts";
+import type { Result } from "../scripts/program.ts";
+import type { Job } from "../scripts/thread.ts";
+import type { LongPlanCommand, PlanCommand, SessionCommand } from "../session/command.ts";
+import { runPlanned } from "../session/planned.ts";
+import type { Session } from "../session/session.ts";
+import type { Traits } from "../traits.ts";
+import type { Calls } from "./script-calls.ts";
+
+/** A script or function with its arguments checked, ready to run. */
+export interface PreparedScript {
+  /** The function, or the checksum of the script. */
+  readonly name: string;
+  readonly calls: Calls;
+  readonly keys: Args;
+  readonly args: Args;
+  readonly source: Buffer;
+  /** Whether `name` is a function of the library `source`. */
+  readonly isFunction: boolean;
+  /** Runs the program here. Throws OutOfTime when the time is over. */
+  run(timeMs: number): Result;
+}
+
+/** Returns an error if the arguments are invalid. */
+export type Prepare = (session: Session, args: Args, context: ExecutionContext) => PreparedScript | ReplyError;
+
+export function luaCommand(
+  { isReadonly, ...row }: Omit<SessionCommand, "kind" | "run" | "plan" | "planLong"> & { readonly isReadonly: boolean },
+  prepare: Prepare,
+): SessionCommand {
+  const plan: PlanCommand = (session, args, context) => {
+    const prepared = prepare(session, args, context);
+    if (prepared instanceof ReplyError) return refused(prepared);
+    const startedAt = performance.now();
+    try {
+      return outcomeOf(prepared, prepared.run(context.deadline - startedAt));
+    } catch (error) {
+      const { name, isFunction } = prepared;
+      const words = [Buffer.from(row.name), ...args];
+      if (error instanceof OutOfTime) session.server.longScript.expect({ name, isFunction, words }, startedAt);
+      throw error;
+    }
+  };
+  const planLong: LongPlanCommand = async (session, args, context) => {
+    const prepared = prepare(session, args, context);
+    if (prepared instanceof ReplyError) return refused(prepared);
+    const { longScript, workLimits } = session.server;
+    return outcomeOf(prepared, await longScript.run(jobOf(prepared), prepared.calls, workLimits.maxBytes));
+  };
+  const traits: Traits = isReadonly
+    ? { flags: ["no-script"], access: ["r"] }
+    : { flags: ["no-script", "may-replicate"] };
+  return {
+    ...row,
+    ...traits,
+    kind: "session",
+    plan,
+    planLong,
+    run: (session, args) => runPlanned(plan, session, args, planLong),
+  };
+}
+
+function outcomeOf({ calls }: PreparedScript, result: Result): Outcome {
+  const reply = result instanceof ReplyError ? result : toReply(result);
+  return { reply, operations: calls.operations, afterwards: calls.afterwards };
+}
+
+const refused = (reply: ReplyError): Outcome => ({ reply, operations: [] });
+
+const textOf = (word: Buffer): string => word.toString("latin1");
+
+const jobOf = ({ name, isFunction, source, keys, args }: PreparedScript): Job => ({
+  source: textOf(source),
+  callee: isFunction ? name : undefined,
+  keys: keys.map(textOf),
+  args: args.map(textOf),
+});

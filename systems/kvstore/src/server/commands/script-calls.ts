@@ -1,0 +1,145 @@
+/**
+ * Runs the commands that a script calls. Each runs on the context's scratch data; the writes are collected and later
+ * applied by every member.
+ */
+import { KvStoreError } from "../../errors.ts";
+import { OutOfTime } from "../../lua/machine.ts";
+import type { Value } from "../../lua/values.ts";
+import { type Reply, ReplyError } from "../../reply.ts";
+import type { RespVersion } from "../../resp/encode.ts";
+import { ARGUMENT_BYTES } from "../../resp/limits.ts";
+import { type Operation, operationSize } from "../../store/entry.ts";
+import { LONG, unlessLong } from "../../store/meter.ts";
+import { endIfFenced } from "../cluster/fence.ts";
+import type { CallCheck } from "../cluster/scripts.ts";
+import { type Args, contextIn, type ExecutionContext, type Outcome, type WriteCommand } from "../command.ts";
+import { bytesOf, toLua } from "../scripts/convert.ts";
+import { LOG_LEVELS, type ScriptHost } from "../scripts/library.ts";
+import type { Command } from "../session/command.ts";
+import { mayWrite } from "../session/effects.ts";
+import { andThen, type MaybePromise, readAnywhere, runBeside, writeAnywhere } from "../session/planned.ts";
+import type { Session } from "../session/session.ts";
+
+/** Returns the command with that name, or the reason why scripts may not call it. */
+export type Resolve = (name: string, args: Args) => Command | ReplyError;
+
+/** The most that one script may write, since all of it goes into one log entry. */
+const MAX_WRITTEN_BYTES = 16 * 1024 * 1024;
+const TOO_MUCH = new ReplyError(
+  `ERR the script has written ${MAX_WRITTEN_BYTES / 1024 / 1024} MiB, and may write no more`,
+);
+const READONLY = new ReplyError("ERR Write commands are not allowed from read-only scripts.");
+/** How many lines one run may write to the server's log, and how long they may be. */
+const MAX_LINES = 100;
+const MAX_LINE_LENGTH = 1024;
+
+export class Calls implements ScriptHost {
+  readonly operations: Operation[] = [];
+  readonly afterwards: (() => void)[] = [];
+  respVersion: RespVersion = 2;
+  readonly #session: Session;
+  /** SELECT changes it for the rest of the script. */
+  #context: ExecutionContext;
+  readonly #resolve: Resolve;
+  readonly #isReadonly: boolean;
+  readonly #allowsOom: boolean;
+  /** Only in cluster mode. */
+  readonly #check: CallCheck | undefined;
+  #writtenBytes = 0;
+  #lines = 0;
+
+  constructor(
+    session: Session,
+    context: ExecutionContext,
+    resolve: Resolve,
+    isReadonly: boolean,
+    flags: readonly string[],
+    check?: CallCheck,
+  ) {
+    this.#session = session;
+    this.#context = context;
+    this.#resolve = resolve;
+    this.#isReadonly = isReadonly;
+    this.#allowsOom = flags.includes("allow-oom");
+    this.#check = check;
+  }
+
+  /** For a program on this thread. A long command moves it to a thread of its own, as a long loop does. */
+  call(words: readonly string[]): Value {
+    const value = unlessLong(this.#session.server.workLimits, () => this.callFromThread(words));
+    if (value === LONG) throw new OutOfTime();
+    return value as Value;
+  }
+
+  callFromThread(words: readonly string[]): MaybePromise<Value> {
+    const [word, ...args] = words.map(bytesOf);
+    const name = String(word).toLowerCase();
+    const command = this.#resolve(name, args);
+    if (command instanceof ReplyError) return toLua(command, this.respVersion);
+    const { activity, monitors } = this.#session.server;
+    if (monitors.isOn) monitors.notify("lua", this.#context.space.index, command, name, args);
+    const startedAt = performance.now();
+    return andThen(this.#run(name, command, args), (reply) => {
+      if (this.#check) endIfFenced(reply);
+      activity.inScript(command, args, reply, performance.now() - startedAt);
+      return toLua(reply, this.respVersion);
+    });
+  }
+
+  mayCall([name = "", ...texts]: readonly string[]): boolean | undefined {
+    const { users, findCommand } = this.#session.server;
+    const [command, user] = [findCommand(name), users.find(this.#session.client.user)];
+    return command && user !== undefined && user.denial(command, texts.map(bytesOf)) === undefined;
+  }
+
+  log(level: number, text: string): void {
+    if (level < LOG_LEVELS.LOG_NOTICE || ++this.#lines > MAX_LINES) return;
+    const { logger } = this.#session.server;
+    const message = { text: bytesOf(text.slice(0, MAX_LINE_LENGTH)).toString() };
+    if (level === LOG_LEVELS.LOG_WARNING) logger.warn("a script warns", message);
+    else logger.info("a script says", message);
+  }
+
+  #run(name: string, command: Command, args: Args): MaybePromise<Reply> {
+    const denial = this.#session.server.users.denialInScript(this.#session, name, args) ?? this.#check?.(command, args);
+    if (denial) return denial;
+    if (this.#isReadonly && mayWrite(this.#session, command, args)) return READONLY;
+    const { eviction } = this.#session.server;
+    if (command.kind === "read") {
+      eviction.used(this.#session, command, args, this.#context.space.index);
+      this.#session.server.tracking.readInScript(this.#session, command, args);
+      return readAnywhere(this.#session, command, args, this.#context);
+    }
+    // As in Redis, a script that has begun to write is not stopped halfway.
+    const full =
+      this.#allowsOom || this.operations.length > 0 ? undefined : eviction.refusal(this.#session, command, args);
+    if (full) return full;
+    if (this.#writtenBytes > MAX_WRITTEN_BYTES && mayWrite(this.#session, command, args)) return TOO_MUCH;
+    if (command.kind === "session") {
+      const outcome = runBeside(this.#session, command, args, this.#context);
+      // A message stays in memory until the script's writes are safe.
+      if (outcome.afterwards) for (const arg of args) this.#writtenBytes += arg.length + ARGUMENT_BYTES;
+      return this.#record(outcome);
+    }
+    return andThen(writeAnywhere(this.#session, command, args, this.#context), (outcome) => {
+      if (outcome.reply instanceof ReplyError && this.operations.length > 0) this.#endIfRefused(command, args);
+      return this.#record(outcome);
+    });
+  }
+
+  /** Ends a script if this member refuses a part of its writes, as on a full disk. Nothing that it did is kept. */
+  #endIfRefused(command: WriteCommand, args: Args): void {
+    const refusal = this.#session.refusal(command, args, this.#context.now, this.#context.space.index);
+    if (refusal) throw new KvStoreError("ended", refusal.message);
+  }
+
+  #record({ reply, operations, afterwards = [], database }: Outcome): Reply {
+    this.#context = contextIn(this.#context, database);
+    for (const operation of operations) {
+      this.#writtenBytes += operationSize(operation);
+      this.operations.push(operation);
+    }
+    this.afterwards.push(...afterwards);
+    return reply;
+  }
+}

@@ -1,0 +1,86 @@
+/** The thread in which a read may take long (see long-reads.ts). */
+import { getPriority, setPriority } from "node:os";
+import { parentPort, workerData } from "node:worker_threads";
+import { KvStoreError, messageOf } from "../errors.ts";
+import { MAX_REPLY_BYTES, type Reply, ReplyError, TOO_LARGE_A_REPLY } from "../reply.ts";
+import { writePlain, writeReply } from "../resp/encode.ts";
+import { Output } from "../resp/output.ts";
+import { type DecodedOperation, decodeEntry } from "../store/entry.ts";
+import type { ReadableDatabase, ReadableKeyspace } from "../store/keyspace.ts";
+import { isTooLarge, Meter, metered } from "../store/meter.ts";
+import { openTree } from "../store/tree.ts";
+import { readTree } from "../store/tree-reader.ts";
+import { answerRead, type ReadCommand } from "./command.ts";
+import { findCommand } from "./commands/commands.ts";
+import { ScanCursors } from "./cursors.ts";
+import type { Answer, Job, ThreadData } from "./reads/long-reads.ts";
+
+const NICE = 10;
+const { dir, limits } = workerData as ThreadData;
+// On Linux this only affects this thread. The thread that serves clients has priority.
+if (process.platform === "linux") setPriority(Math.max(NICE, getPriority()));
+const tree = openTree(dir);
+
+parentPort?.on("message", (job: Job) => {
+  const answer = attempt(job);
+  parentPort?.postMessage(answer, answer.bytes ? [answer.bytes.buffer] : []);
+});
+
+function attempt(job: Job): Answer {
+  try {
+    return readTree(tree, { ...job, dir }, (space) => answerAll(space, job)) ?? { heldBytes: 0 };
+  } catch (error) {
+    const code = error instanceof KvStoreError ? error.code : "failed";
+    return { failure: { code, message: messageOf(error) }, heldBytes: Number.POSITIVE_INFINITY };
+  }
+}
+
+/** The reads share their steps and the room for replies. What one has read is free again when the next begins. */
+function answerAll(space: ReadableDatabase, { reads, encoding, position }: Job): Answer {
+  const cursors = new ScanCursors();
+  if (position !== undefined) cursors.keep(position);
+  const meter = new Meter(limits);
+  const output = new Output();
+  let heldBytes = 0;
+  const replies = decodeEntry(reads).operations.map((read) => {
+    const { sizeBytes } = output;
+    meter.bytes = 0;
+    const reply =
+      sizeBytes > MAX_REPLY_BYTES
+        ? TOO_LARGE_A_REPLY
+        : answer(space.database(read.database ?? 0), read, meter, cursors);
+    heldBytes += meter.bytes;
+    if (reply instanceof ReplyError) return reply.message;
+    if (encoding === "plain") writePlain(output, reply);
+    else writeReply(output, reply, encoding);
+    return output.sizeBytes - sizeBytes;
+  });
+  return { replies, bytes: joined(output), position: cursors.newest, heldBytes };
+}
+
+function answer(
+  space: ReadableKeyspace,
+  { args: [name, ...args] }: DecodedOperation,
+  meter: Meter,
+  cursors: ScanCursors,
+): Reply {
+  const found = findCommand(String(name));
+  const command = (found?.kind === "read" ? found : found?.asRead?.(args)) as ReadCommand;
+  try {
+    return metered(meter, () => answerRead(command, space, args, cursors));
+  } catch (error) {
+    if (isTooLarge(error)) return new ReplyError(error.message);
+    throw error;
+  }
+}
+
+/** In a buffer of its own, which can be handed to the other thread. */
+function joined(output: Output): Uint8Array<ArrayBuffer> {
+  const bytes = Buffer.allocUnsafeSlow(output.sizeBytes);
+  let at = 0;
+  for (const piece of output.take()) {
+    bytes.set(piece, at);
+    at += piece.length;
+  }
+  return bytes;
+}

@@ -1,0 +1,149 @@
+/**
+ * Which commands clients ran, how long they took and how they ended, for INFO, SLOWLOG and LATENCY.
+ *
+ * Times run until the reply. A write's time includes the disk and the replicas, since it is not answered before they
+ * have it. Time that a client chose to wait (BLPOP) does not count. Reads that arrive together are answered together,
+ * and each counts with an equal share of the time. Reads that may take long are run alone (connection.ts), so their
+ * time is exact.
+ */
+import { type Reply, ReplyError } from "../../reply.ts";
+import { Histogram } from "../activity/histogram.ts";
+import { SlowLog } from "../activity/slow-log.ts";
+import { Spikes } from "../activity/spikes.ts";
+import { type Args, fullNameOf, hasFlag } from "../command.ts";
+import type { Tuning } from "../tuning.ts";
+import type { Call } from "./call.ts";
+import type { Command } from "./command.ts";
+import type { Session } from "./session.ts";
+
+export interface CommandActivity {
+  calls: number;
+  micros: number;
+  /** Calls that were refused before they ran. */
+  rejected: number;
+  /** Calls that ended with an error. */
+  failed: number;
+  latency: Histogram | undefined;
+}
+
+type Done = (replies: readonly Reply[]) => void;
+
+/** Scripts can return any error code. Once there are this many codes, new ones are counted together. */
+const MAX_ERROR_CODES = 128;
+const OTHERS = "OTHERS";
+
+export class Activity {
+  readonly slowLog = new SlowLog();
+  readonly spikes = new Spikes();
+  readonly #tuning: Tuning;
+  readonly #ofCommand = new Map<Command, CommandActivity>();
+  /** By full name, such as `config|get`. */
+  #byName = new Map<string, CommandActivity>();
+  #errors = new Map<string, number>();
+  #errorCount = 0;
+
+  constructor(tuning: Tuning) {
+    this.#tuning = tuning;
+  }
+
+  get commands(): ReadonlyMap<string, CommandActivity> {
+    return this.#byName;
+  }
+
+  /** How often each error code was returned. */
+  get errors(): ReadonlyMap<string, number> {
+    return this.#errors;
+  }
+
+  get errorCount(): number {
+    return this.#errorCount;
+  }
+
+  /**
+   * Wraps `done`, so that the time and outcome of these calls are recorded before it is called. The time starts now.
+   */
+  timed(session: Session, kind: Call["kind"], calls: readonly Call[], done: Done): Done {
+    const startedAt = performance.now();
+    return (replies) => {
+      const waitedMs = kind === "session" ? session.client.takeWaitedMs() : 0;
+      this.#record(session, kind, calls, replies, performance.now() - startedAt - waitedMs);
+      done(replies);
+    };
+  }
+
+  rejected(command: Command, args: Args): void {
+    this.#activityOf(command, args).rejected++;
+  }
+
+  /** A command that a script has called. The script's own call counts too. */
+  inScript(command: Command, args: Args, reply: Reply, ms: number): void {
+    this.#add(this.#activityOf(command, args), 1, reply instanceof ReplyError ? 1 : 0, ms);
+  }
+
+  /** Forgets all counters, as CONFIG RESETSTAT does. */
+  reset(): void {
+    this.#ofCommand.clear();
+    this.#byName = new Map();
+    this.#errors = new Map();
+    this.#errorCount = 0;
+  }
+
+  #record(session: Session, kind: Call["kind"], calls: readonly Call[], replies: readonly Reply[], ms: number): void {
+    const eachMs = kind === "read" ? ms / replies.length : ms;
+    const isSlow = this.#tuning.slowerThanMicros >= 0 && eachMs * 1000 >= this.#tuning.slowerThanMicros;
+    const isSpike = this.#tuning.spikeMs > 0 && eachMs >= this.#tuning.spikeMs;
+    for (let i = 0; i < replies.length; ) {
+      const call = calls[i] as Call;
+      const first = i;
+      let failed = 0;
+      // Count repeated calls of the same command together.
+      do {
+        if (replies[i] instanceof ReplyError) {
+          failed++;
+          this.#noteError(replies[i] as ReplyError);
+        }
+        i++;
+      } while (i < replies.length && call.kind !== "reply" && isLike(calls[i] as Call, call.command));
+      if (call.kind === "reply") continue;
+      this.#add(this.#activityOf(call.command, call.args), i - first, failed, eachMs);
+      if (isSlow) for (let at = first; at < i; at++) this.#addSlow(session, calls[at] as Call, eachMs);
+      if (isSpike) this.spikes.add(hasFlag(call.command, "fast") ? "fast-command" : "command", Math.round(eachMs));
+    }
+  }
+
+  #add(activity: CommandActivity, times: number, failed: number, eachMs: number): void {
+    activity.calls += times;
+    activity.failed += failed;
+    activity.micros += times * eachMs * 1000;
+    if (!this.#tuning.measuresLatency) return;
+    activity.latency ??= new Histogram();
+    activity.latency.add(eachMs * 1_000_000, times);
+  }
+
+  #addSlow({ address, name }: Session, call: Call, ms: number): void {
+    if (call.kind === "reply") return;
+    const words = [Buffer.from(call.name, "latin1"), ...call.args];
+    const micros = Math.round(ms * 1000);
+    this.slowLog.add({ micros, words, address, clientName: name }, this.#tuning.slowLogLength);
+  }
+
+  #noteError({ message }: ReplyError): void {
+    this.#errorCount++;
+    const code = /^\S{1,32}(?= )/.exec(message)?.[0] ?? "ERR";
+    const known = this.#errors.has(code) || this.#errors.size < MAX_ERROR_CODES ? code : OTHERS;
+    this.#errors.set(known, (this.#errors.get(known) ?? 0) + 1);
+  }
+
+  #activityOf(command: Command, args: Args): CommandActivity {
+    const known = this.#ofCommand.get(command);
+    if (known) return known;
+    const name = fullNameOf(command, args);
+    const activity = this.#byName.get(name) ?? { calls: 0, micros: 0, rejected: 0, failed: 0, latency: undefined };
+    this.#byName.set(name, activity);
+    if (!command.subcommands) this.#ofCommand.set(command, activity);
+    return activity;
+  }
+}
+
+const isLike = (call: Call, command: Command): boolean =>
+  call.kind !== "reply" && call.command === command && command.subcommands === undefined;

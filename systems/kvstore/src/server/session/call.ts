@@ -1,0 +1,21 @@
+import type { Reply } from "../../reply.ts";
+import type { Args, ReadCommand, WriteCommand } from "../command.ts";
+import type { Command, SessionCommand } from "./command.ts";
+
+interface CallOf<Kind extends string, C extends Command> {
+  readonly kind: Kind;
+  readonly command: C;
+  /** The command's name as the client has written it. */
+  readonly name: string;
+  readonly args: Args;
+  /** Whether the reply is a plain line of text instead of RESP (see resp/inline.ts). */
+  readonly isPlain: boolean;
+}
+
+export type Call =
+  | CallOf<"read", ReadCommand>
+  | CallOf<"write", WriteCommand>
+  | CallOf<"session", SessionCommand>
+  /** Queued until EXEC. */
+  | CallOf<"queue", Command>
+  | { readonly kind: "reply"; readonly reply: Reply; readonly isPlain: boolean };

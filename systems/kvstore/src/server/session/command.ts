@@ -1,0 +1,29 @@
+/** The rows of the command table that work on a session. */
+import type { Reply } from "../../reply.ts";
+import type { Args, ExecutionContext, Outcome, ReadCommand, SessionCommandSpec, WriteCommand } from "../command.ts";
+import type { Session } from "./session.ts";
+
+/** A command about the connection or the server, not about the data. */
+export interface SessionCommand extends SessionCommandSpec {
+  /** Whether the command runs at once inside MULTI instead of being queued. */
+  readonly insideMulti?: boolean;
+  run(session: Session, args: Args): Reply | Promise<Reply>;
+  /**
+   * For commands that read and write at one moment, such as scripts. `run` does the same outside of transactions and
+   * scripts.
+   */
+  readonly plan?: PlanCommand;
+  /** Does the same as `plan`, for when that takes too long. Other work runs meanwhile, but no data changes. */
+  readonly planLong?: LongPlanCommand;
+  /** Whether the command certainly changes nothing, such as a script that says so. */
+  readonly onlyReads?: (session: Session, args: Args) => boolean;
+}
+
+/**
+ * Runs the command on the context's scratch data, and returns operations that make the same changes to the real data.
+ */
+export type PlanCommand = (session: Session, args: Args, context: ExecutionContext) => Outcome;
+
+export type LongPlanCommand = (session: Session, args: Args, context: ExecutionContext) => Promise<Outcome>;
+
+export type Command = ReadCommand | WriteCommand | SessionCommand;

@@ -1,0 +1,97 @@
+/** What all sessions of a server share. */
+import type { Logger } from "@coracle/pod";
+import type { Reply } from "../../reply.ts";
+import type { WorkLimits } from "../../store/meter.ts";
+import type { Query } from "../../store/operations.ts";
+import type { Growth } from "../activity/growth.ts";
+import type { Backend } from "../backend.ts";
+import type { ScanCursors } from "../cursors.ts";
+import type { Flusher } from "../flusher.ts";
+import type { InputBudget } from "../input-budget.ts";
+import type { Metadata } from "../metadata.ts";
+import type { Outflow } from "../outflow.ts";
+import type { Passwords } from "../passwords.ts";
+import type { Proposer } from "../proposer.ts";
+import type { LongReads } from "../reads/long-reads.ts";
+import type { ScriptCache } from "../scripts/cache.ts";
+import type { Libraries } from "../scripts/libraries.ts";
+import type { LongScript } from "../scripts/long-script.ts";
+import type { ServerStats } from "../stats.ts";
+import type { Tuning } from "../tuning.ts";
+import type { Watchers } from "../watchers.ts";
+import type { Activity } from "./activity.ts";
+import type { Channels } from "./channels.ts";
+import type { Command } from "./command.ts";
+import type { KeyEvents } from "./events.ts";
+import type { Eviction } from "./eviction.ts";
+import type { Lookups } from "./lookups.ts";
+import type { Monitors } from "./monitors.ts";
+import type { Pause } from "./pause.ts";
+import type { Router } from "./router.ts";
+import type { Session } from "./session.ts";
+import type { Tracking } from "./tracking.ts";
+import type { Users } from "./users.ts";
+import type { Waiters } from "./waiters.ts";
+
+export interface ClientConnection {
+  /** Sends a message that the client has not asked for. Disconnects a client that does not read its messages. */
+  push(reply: Reply, sharers?: number): void;
+  /** Bytes received of a request that is not complete yet. */
+  readonly pendingBytes: number;
+  /** Bytes of replies that the client has not accepted yet. */
+  readonly unsentBytes: number;
+  /** Whether the client has ended its side of the connection, or was disconnected. */
+  readonly hasLeft: boolean;
+  /** Call this when the client begins to wait for others, so that it is noticed if it leaves meanwhile. */
+  keepReading(): void;
+  /** Disconnects the client at once. */
+  destroy(): void;
+}
+
+export interface ServerContext {
+  readonly backend: Backend;
+  /** Undefined for a member that can't have shards. */
+  readonly router: Router | undefined;
+  readonly proposer: Proposer;
+  readonly flusher: Flusher;
+  readonly inputBudget: InputBudget;
+  readonly outflow: Outflow;
+  readonly workLimits: WorkLimits;
+  readonly longReads: LongReads;
+  readonly cursors: ScanCursors;
+  readonly scripts: ScriptCache;
+  readonly channels: Channels;
+  readonly waiters: Waiters;
+  readonly watchers: Watchers;
+  readonly events: KeyEvents;
+  readonly eviction: Eviction;
+  readonly tuning: Tuning;
+  readonly activity: Activity;
+  readonly growth: Growth;
+  readonly lookups: Lookups;
+  readonly pause: Pause;
+  readonly monitors: Monitors;
+  readonly longScript: LongScript;
+  readonly tracking: Tracking;
+  readonly metadata: Metadata;
+  readonly libraries: Libraries;
+  readonly users: Users;
+  readonly findCommand: (name: string) => Command | undefined;
+  /** Answers read commands inside transactions. */
+  readonly query: Query;
+  readonly stats: ServerStats;
+  readonly sessions: ReadonlySet<Session>;
+  /** The session's connection; undefined once it is closed. */
+  connectionOf(session: Session): ClientConnection | undefined;
+  readonly logger: Pick<Logger, "info" | "warn" | "error">;
+  readonly startedAt: number;
+  readonly runId: string;
+  readonly port: number;
+  /** Whether the server has a certificate for its clients. */
+  readonly hasTls: boolean;
+  readonly maxClients: number;
+  /** The longest argument that a request may have. */
+  readonly maxBulkBytes: number;
+  /** If there are any, clients must log in with one of them (AUTH). */
+  readonly passwords: Passwords;
+}

@@ -1,0 +1,184 @@
+/** Keyspace events: every change of a key is published on special channels, if enabled by `notify-keyspace-events`. */
+
+import { keyword } from "../../store/collections/arguments.ts";
+import { typeOf } from "../../store/collections/head.ts";
+import type { CurrentOperation } from "../../store/keyspace.ts";
+import { OPERATIONS, type OperationName } from "../../store/operations.ts";
+import { expiryIn } from "../../store/value.ts";
+import type { Channels } from "./channels.ts";
+
+/** Redis' letters for the kinds of events, in Redis' order. `A` stands for all except the last one. */
+const ALL = "g$lshzxetd";
+const KINDS = `${ALL}n`;
+const LETTERS = /^[KEAg$lshzxetdmn]*$/;
+const CLASS_OF = { string: "$", list: "l", set: "s", hash: "h", zset: "z", stream: "t" } as const;
+
+/** The event names of operations that are not named like their event. */
+const NAMES: Partial<Readonly<Record<OperationName, string>>> = {
+  put: "set",
+  putIf: "set",
+  putAllIfAbsent: "set",
+  increment: "incrby",
+  incrementFloat: "incrbyfloat",
+  append: "append",
+  overwrite: "setrange",
+  setBit: "setbit",
+  expireAt: "expire",
+  persist: "persist",
+  rename: "rename_to",
+  copy: "copy_to",
+  copyInto: "copy_to",
+  move: "move_to",
+};
+const GENERIC = new Set(["expire", "persist", "rename_to", "copy_to", "move_to", "restore"]);
+
+type Args = readonly Buffer[];
+/**
+ * One or more event names, separated by spaces. `isFirst` tells whether the changed key is the first one that the
+ * command names.
+ */
+type Name = string | ((args: Args, isFirst: boolean) => string);
+
+/** An item that is moved within one list causes both events. */
+const move = (args: Args, isFirst: boolean, [taken, given]: readonly [string, string]): string =>
+  args[0] && args[1]?.equals(args[0]) ? `${given} ${taken}` : isFirst ? taken : given;
+
+const side = (word: Buffer | undefined): string => (keyword(word) === "LEFT" ? "l" : "r");
+/** The argument after the keys, whose number is the first argument. */
+const behindKeys = (args: Args): Buffer | undefined => args[1 + Number(args[0])];
+
+/**
+ * The event names of commands on collections, where they differ from the command's name. An empty name means that the
+ * edit itself reports its event, if there is one.
+ */
+const EDIT_NAMES: Readonly<Record<string, Name>> = {
+  hmset: "hset",
+  hsetnx: "hset",
+  hpexpire: "hexpire",
+  hexpireat: "hexpire",
+  hpexpireat: "hexpire",
+  zincrby: "zincr",
+  rpushx: "rpush",
+  lpushx: "lpush",
+  geoadd: "zadd",
+  georadius: "georadiusstore",
+  georadiusbymember: "georadiusstore",
+  sort: "sortstore",
+  bitop: "set",
+  bitfield: "setbit",
+  pfmerge: "pfadd",
+  smove: (_, isFirst) => (isFirst ? "srem" : "sadd"),
+  rpoplpush: (args, isFirst) => move(args, isFirst, ["rpop", "lpush"]),
+  lmove: (args, isFirst) => move(args, isFirst, [`${side(args[2])}pop`, `${side(args[3])}push`]),
+  lmpop: (args) => `${side(behindKeys(args))}pop`,
+  zmpop: (args) => `zpop${keyword(behindKeys(args)).toLowerCase()}`,
+  xgroup: ([word]) => `xgroup-${keyword(word).toLowerCase()}`,
+  xreadgroup: "",
+  xclaim: "",
+  xautoclaim: "",
+  xack: "",
+};
+
+/**
+ * Events that remove members, with the letter of the collection's type. If the last member was removed, the key is gone
+ * too, and both events are published.
+ */
+const TAKING: Readonly<Record<string, string>> = {
+  ...{ hdel: "h", hexpired: "h", srem: "s", spop: "s", lpop: "l", rpop: "l", lrem: "l", ltrim: "l" },
+  ...{ zrem: "z", zpopmin: "z", zpopmax: "z", zremrangebyrank: "z", zremrangebyscore: "z", zremrangebylex: "z" },
+};
+
+const BY_CODE = new Map<number, OperationName>(
+  Object.entries(OPERATIONS).map(([name, { code }]) => [code, name as OperationName]),
+);
+
+/** Stands for a removal that was an eviction, which the log does not tell. */
+export const EVICTED: CurrentOperation = { code: OPERATIONS.remove.code, args: [], event: "evicted" };
+
+export interface KeyEvent {
+  readonly letter: string;
+  readonly name: string;
+}
+
+function editName({ event, args: [word, ...args] }: CurrentOperation, key: Uint8Array): string {
+  const name = EDIT_NAMES[String(word)] ?? String(word);
+  const isFirst = args[0] !== undefined && Buffer.compare(args[0], key) === 0;
+  return event ?? (typeof name === "string" ? name : name(args, isFirst));
+}
+
+/** The events for one change of a key. */
+function eventsOf(
+  key: Uint8Array,
+  stored: Buffer | undefined,
+  doing: CurrentOperation | undefined,
+  isNew = false,
+): readonly KeyEvent[] {
+  const operation = doing && BY_CODE.get(doing.code);
+  if (!operation) return [];
+  const name = operation === "edit" ? editName(doing, key) : (doing.event ?? NAMES[operation] ?? operation);
+  if (!stored) {
+    if (doing === EVICTED) return [{ letter: "e", name }];
+    if (name === "reap") return [{ letter: "x", name: "expired" }];
+    const taken = TAKING[name];
+    const gone = { letter: "g", name: operation === "rename" || operation === "move" ? `${operation}_from` : "del" };
+    return taken ? [{ letter: taken, name }, gone] : [gone];
+  }
+  const events: KeyEvent[] = isNew ? [{ letter: "n", name: "new" }] : [];
+  const letter = GENERIC.has(name) ? "g" : CLASS_OF[typeOf(stored)];
+  for (const one of name.split(" ")) if (one) events.push({ letter, name: one });
+  if (name === "set" && expiryIn(stored) !== undefined) events.push({ letter: "g", name: "expire" });
+  return events;
+}
+
+export class KeyEvents {
+  readonly #channels: Channels;
+  #flags = "";
+
+  constructor(channels: Channels) {
+    this.#channels = channels;
+  }
+
+  /** In the format of CONFIG GET. */
+  get flags(): string {
+    return this.#flags;
+  }
+
+  /** Returns false for unknown letters. */
+  set(flags: string): boolean {
+    if (!LETTERS.test(flags)) return false;
+    const letters = new Set(flags.replace("A", ALL));
+    const given = (order: string): string => [...order].filter((letter) => letters.has(letter)).join("");
+    this.#flags = `${given(KINDS).replace(ALL, "A")}${given("KEm")}`;
+    return true;
+  }
+
+  get isOn(): boolean {
+    return /[KE]/.test(this.#flags);
+  }
+
+  /** Whether events for new keys are enabled. */
+  get tellsNew(): boolean {
+    return this.isOn && this.#flags.includes("n");
+  }
+
+  notify(
+    key: Uint8Array,
+    stored: Buffer | undefined,
+    doing: CurrentOperation | undefined,
+    isNew: boolean,
+    database: number,
+  ): void {
+    for (const { letter, name } of eventsOf(key, stored, doing, isNew)) {
+      if (!this.#flags.includes(letter) && !(this.#flags.includes("A") && ALL.includes(letter))) continue;
+      const bytes = Buffer.from(key);
+      if (this.#flags.includes("K"))
+        this.#channels.publish(
+          "channel",
+          Buffer.concat([Buffer.from(`__keyspace@${database}__:`), bytes]),
+          Buffer.from(name),
+        );
+      if (this.#flags.includes("E"))
+        this.#channels.publish("channel", Buffer.from(`__keyevent@${database}__:${name}`), bytes);
+    }
+  }
+}

@@ -1,0 +1,114 @@
+/** Eviction as the rest of the server sees it. Without a bound there is no evictor, and all this does nothing. */
+import { KvStoreError } from "../../errors.ts";
+import type { ReplyError } from "../../reply.ts";
+import type { CurrentOperation } from "../../store/keyspace.ts";
+import { OPERATIONS } from "../../store/operations.ts";
+import type { Args } from "../command.ts";
+import { type Access, idOf } from "../eviction/accesses.ts";
+import { needsRoom, OUT_OF_MEMORY, usesKeys } from "../eviction/commands.ts";
+import { Evictor, type EvictorOptions } from "../eviction/evictor.ts";
+import { EVICTION_CONFIG, type EvictionSettings } from "../eviction/settings.ts";
+import { keysOf } from "../keys-of.ts";
+import type { Proposer } from "../proposer.ts";
+import type { Command } from "./command.ts";
+import type { Session } from "./session.ts";
+
+type Options = EvictorOptions & { readonly proposer: Pick<Proposer, "propose" | "open"> };
+
+export class Eviction {
+  readonly #options: Options;
+  #settings: EvictionSettings;
+  #evictor: Evictor | undefined;
+
+  constructor(options: Options, settings: EvictionSettings) {
+    this.#options = options;
+    this.#settings = settings;
+    this.#configure(settings);
+  }
+
+  get settings(): EvictionSettings {
+    return this.#settings;
+  }
+
+  /** Undefined while there is no bound. */
+  get evictor(): Pick<Evictor, "usedBytes" | "isCounting" | "isFull" | "wouldOverflow" | "accesses"> | undefined {
+    return this.#evictor;
+  }
+
+  /** Changes a setting by its name in CONFIG. Returns the reason if the value is invalid. */
+  set(name: string, text: string): string | undefined {
+    try {
+      const [key, parse] = EVICTION_CONFIG.get(name) ?? [];
+      if (key && parse) this.#configure({ [key]: parse(text) });
+      return undefined;
+    } catch (error) {
+      if (error instanceof KvStoreError && error.code === "bad-config") return error.message;
+      throw error;
+    }
+  }
+
+  #configure(change: Partial<EvictionSettings>): void {
+    this.#settings = { ...this.#settings, ...change };
+    if (this.#settings.maxmemory === 0) this.stop();
+    else if (this.#evictor) this.#evictor.configure(this.#settings);
+    else {
+      const evictor = new Evictor(this.#options, this.#settings);
+      this.#evictor = evictor;
+      this.#options.proposer.open = () => evictor.open();
+    }
+  }
+
+  stop(): void {
+    this.#evictor?.stop();
+    this.#evictor = undefined;
+    this.#options.proposer.open = undefined;
+  }
+
+  /** Why the command is refused now, if it is. A transaction is refused as a whole, before any of it runs. */
+  refusal(session: Session, command: Command, args: Args): ReplyError | undefined {
+    if (!this.#evictor?.isAboveBound) return undefined;
+    const calls = command.name === "exec" ? session.transaction.queued : [{ command, args }];
+    if (!calls.some((call) => needsRoom(call.command, call.args)) || !this.#evictor.isFull) return undefined;
+    // A client that has asked the wrong shard must learn the right one, which may have room.
+    const { fence } = this.#options.backend.store;
+    return keysOf(command, args).some((key) => fence.isForeign(key)) ? undefined : OUT_OF_MEMORY;
+  }
+
+  /** The same for a function, or a script that declares flags. */
+  refusalByFlags(flags: readonly string[]): ReplyError | undefined {
+    return this.#evictor?.isFull && !flags.includes("allow-oom") && !flags.includes("no-writes")
+      ? OUT_OF_MEMORY
+      : undefined;
+  }
+
+  /** Records the keys that a command reads. */
+  used(session: Session, command: Command, args: Args, database = session.database): void {
+    if (!this.#evictor || !usesKeys(command, args)) return;
+    if (session.client.isNoTouch && command.name !== "touch") return;
+    for (const key of keysOf(command, args)) this.#evictor.read(database, key);
+  }
+
+  /** Records a change of the data, as a `ChangeListener` gets it. Returns whether it is an eviction. */
+  changed(
+    key: Uint8Array | undefined,
+    stored: Buffer | undefined,
+    doing: CurrentOperation | undefined,
+    database?: number,
+  ): boolean {
+    if (!this.#evictor) return false;
+    if (!key || database === undefined) this.#evictor.replaced(database);
+    else if (!stored) return this.#evictor.removed(database, key, doing);
+    else if (doing?.code !== OPERATIONS.reap.code) this.#evictor.written(database, key, stored);
+    return false;
+  }
+
+  /** Undefined while there is no bound. */
+  accessOf(database: number, key: Uint8Array): Access | undefined {
+    return this.#evictor?.accesses.of(idOf(this.#options.backend.store.fence.space, database, key));
+  }
+
+  /** For a key that comes from another server. */
+  setAccess(database: number, key: Uint8Array, access: Partial<Access>): void {
+    this.#evictor?.accesses.set(idOf(this.#options.backend.store.fence.space, database, key), access);
+  }
+}

@@ -1,0 +1,64 @@
+/** CLIENT PAUSE: holds back all commands, or only those that write, until the pause is over. */
+import type { Call } from "./call.ts";
+import { mayWrite } from "./effects.ts";
+import type { Session } from "./session.ts";
+
+export type Paused = "writes" | "all";
+
+export class Pause {
+  #paused: Paused | undefined;
+  #endsAt = 0;
+  #timer: NodeJS.Timeout | undefined;
+  #waiting = new Map<Session, () => void>();
+
+  get isOn(): boolean {
+    return this.#paused !== undefined;
+  }
+
+  /** How many clients wait for the end of the pause. */
+  get count(): number {
+    return this.#waiting.size;
+  }
+
+  /** A shorter pause does not end a longer one, and a pause of writes does not end a pause of everything. */
+  begin(paused: Paused, ms: number): void {
+    const endsAt = performance.now() + ms;
+    if (this.#paused !== "all") this.#paused = paused;
+    this.#endsAt = Math.max(this.#endsAt, endsAt);
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => this.end(), Math.min(this.#endsAt - performance.now(), 2 ** 31 - 1)).unref();
+  }
+
+  end(): void {
+    clearTimeout(this.#timer);
+    this.#paused = undefined;
+    this.#endsAt = 0;
+    const waiting = this.#waiting;
+    this.#waiting = new Map();
+    for (const goOn of waiting.values()) goOn();
+  }
+
+  holds(session: Session, calls: readonly Call[]): boolean {
+    return calls.some((call) => {
+      if (call.kind === "reply") return false;
+      if (this.#paused === "all") return true;
+      return call.command.name === "exec"
+        ? session.transaction.queued.some(({ command, args }) => mayWrite(session, command, args))
+        : mayWrite(session, call.command, call.args);
+    });
+  }
+
+  /** Calls `goOn` once the pause is over. */
+  wait(session: Session, goOn: () => void): void {
+    this.#waiting.set(session, goOn);
+  }
+
+  isWaiting(session: Session): boolean {
+    return this.#waiting.has(session);
+  }
+
+  /** Call this when the client has disconnected. */
+  forget(session: Session): void {
+    this.#waiting.delete(session);
+  }
+}

@@ -1,0 +1,155 @@
+/** Commands that read and write at one moment: scripts, and transactions that contain scripts. */
+import type { LeaseLogError } from "@coracle/lease-log";
+import { OutOfTime } from "../../lua/machine.ts";
+import { OK, type Reply, ReplyError } from "../../reply.ts";
+import { type DecodedOperation, inDatabase, type Operation } from "../../store/entry.ts";
+import { LONG, unlessLong } from "../../store/meter.ts";
+import { operationOn, runOperation } from "../../store/operations.ts";
+import { failureReply } from "../access.ts";
+import type { Backend } from "../backend.ts";
+import {
+  type Args,
+  answerInPlace,
+  EMPTY_ARG,
+  type ExecutionContext,
+  type Outcome,
+  type ReadCommand,
+  type WriteCommand,
+} from "../command.ts";
+import { selectedBy } from "../databases.ts";
+import type { LongPlan, Offload, Plan, Proposal } from "../proposal.ts";
+import type { LongPlanCommand, PlanCommand, SessionCommand } from "./command.ts";
+import type { Session } from "./session.ts";
+
+/** Why no plan can run here. Too few replicas only stop plans that write, and whether one does is not known before. */
+function refusalOfPlans({ log }: Backend): LeaseLogError | undefined {
+  const refusal = log.refusal();
+  return refusal?.code === "blocked" ? undefined : refusal;
+}
+
+/**
+ * Runs the plan, and resolves with its reply once everything that it wrote is safe. If it takes too long, `planLong`
+ * runs instead. Never rejects.
+ */
+export function runPlanned(
+  plan: PlanCommand,
+  session: Session,
+  args: Args,
+  planLong?: LongPlanCommand,
+): Promise<Reply> {
+  const { backend, proposer, longScript } = session.server;
+  const refusal = refusalOfPlans(backend);
+  if (refusal) return Promise.resolve(failureReply(backend, refusal));
+  return new Promise((resolve) => {
+    let outcome: Outcome = { reply: null, operations: [] };
+    const proposal = proposalOf(session, () => outcome, resolve);
+    const run: Plan = (all, now) => {
+      const space = all.database(session.database);
+      outcome = plan(session, args, { space, now, deadline: performance.now() + longScript.hereMs });
+      return outcome.operations;
+    };
+    const runLong: LongPlan = async (space, now, aside) => {
+      try {
+        // If this member has lost its role since the call, nothing else would end the script.
+        const lost = refusalOfPlans(backend);
+        if (lost) throw lost;
+        const context = { space: space.database(session.database), now, deadline: Number.POSITIVE_INFINITY, aside };
+        outcome = (await planLong?.(session, args, context)) ?? outcome;
+        return outcome.operations;
+      } finally {
+        longScript.end();
+      }
+    };
+    const failed = (error: unknown): void => {
+      if (planLong && error instanceof OutOfTime) proposer.proposeLong(runLong, proposal);
+      else proposal.failed(error);
+    };
+    proposer.propose(run, { ...proposal, failed });
+  });
+}
+
+/** A proposal that answers with the outcome once its operations are safe. */
+export const proposalOf = (session: Session, outcome: () => Outcome, answer: (reply: Reply) => void): Proposal => ({
+  author: session,
+  obstacle: session.obstacle,
+  acknowledged: () => {
+    const { reply, afterwards } = outcome();
+    for (const action of afterwards ?? []) action();
+    answer(reply);
+  },
+  failed: (error) => answer(failureReply(session.server.backend, error)),
+});
+
+/** Runs a write on the context's scratch data, as a part of a script or transaction. */
+export function writeNow(session: Session, command: WriteCommand, args: Args, context: ExecutionContext): Outcome {
+  return write(session, command, args, context, undefined) as Outcome;
+}
+
+/** The same, but in a long plan, a long write runs on another thread. */
+export function writeAnywhere(
+  session: Session,
+  command: WriteCommand,
+  args: Args,
+  context: ExecutionContext,
+): MaybePromise<Outcome> {
+  return write(session, command, args, context, context.aside);
+}
+
+function write(
+  session: Session,
+  command: WriteCommand,
+  args: Args,
+  { space, now }: ExecutionContext,
+  aside: Offload | undefined,
+): MaybePromise<Outcome> {
+  const operation = session.planWrite(command, args, now, space.index);
+  if (operation instanceof ReplyError) return { reply: operation, operations: [] };
+  if (aside?.isLong(operation)) return aside.run(operation).then((reply) => outcomeOf(command, operation, reply));
+  return outcomeOf(command, operation, runOperation(space, operation as DecodedOperation, session.server.query));
+}
+
+const outcomeOf = ({ answer }: WriteCommand, operation: Operation, reply: Reply): Outcome => ({
+  reply: reply instanceof ReplyError || !answer ? reply : answer(reply),
+  operations: [operation],
+});
+
+/** Like `writeAnywhere`, for a read. */
+export function readAnywhere(
+  { server }: Session,
+  command: ReadCommand,
+  args: Args,
+  { space, aside }: ExecutionContext,
+): MaybePromise<Reply> {
+  if (!aside) return answerInPlace(command, space, args, server);
+  const reply = unlessLong(server.workLimits, () => answerInPlace(command, space, args, server));
+  return reply === LONG ? aside.run(queryOf(command, args, space.index)) : reply;
+}
+
+/** The operation that answers a read. */
+export const queryOf = ({ name }: ReadCommand, args: Args, database: number): Operation =>
+  inDatabase(operationOn("query", [Buffer.from(name), ...args]), database);
+
+/** Nearly always a value. Awaiting each would take a script longer than its commands do. */
+export type MaybePromise<T> = T | Promise<T>;
+
+export const andThen = <T, U>(value: MaybePromise<T>, next: (value: T) => U): MaybePromise<U> =>
+  value instanceof Promise ? value.then(next) : next(value);
+
+const NOT_HERE = new ReplyError("ERR this command can't be in a script, or in one transaction with a script");
+
+/**
+ * Runs a command that is not about the data, as a part of a script or transaction. Messages are only sent once the
+ * writes before them are safe.
+ */
+export function runBeside(session: Session, command: SessionCommand, args: Args, context: ExecutionContext): Outcome {
+  if (command.plan) return command.plan(session, args, context);
+  const database = selectedBy(command, args);
+  if (database !== undefined) return { reply: OK, operations: [], database };
+  const kind = { publish: "channel", spublish: "shard" }[command.name] as "channel" | "shard" | undefined;
+  if (kind) {
+    const reply = session.server.channels.audience(kind, args[0] ?? EMPTY_ARG);
+    return { reply, operations: [], afterwards: [() => void command.run(session, args)] };
+  }
+  const reply = command.run(session, args);
+  return { reply: reply instanceof Promise ? NOT_HERE : reply, operations: [] };
+}

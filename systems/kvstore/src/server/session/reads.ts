@@ -1,0 +1,101 @@
+/**
+ * Answers a row of reads without holding up other clients. The row gets a slice of work on this thread. The reads behind
+ * the slice are executed again later, and one that does not fit into a slice goes to another thread (long-reads.ts).
+ */
+import { type Reply, ReplyError, replyBytes } from "../../reply.ts";
+import { isTooLarge, Meter, metered } from "../../store/meter.ts";
+import { canReadNow } from "../access.ts";
+import { answerRead } from "../command.ts";
+import type { LongRead } from "../reads/long-reads.ts";
+import type { Call } from "./call.ts";
+import { admitRead } from "./read-access.ts";
+import type { Session } from "./session.ts";
+
+/** Some hundredths of a second. */
+const SLICE_STEPS = 50_000;
+/** Once the replies to a row of reads reach this size, the remaining reads wait. */
+const PART_BYTES = 1024 * 1024;
+/** Replies up to this size are sent even while those of other clients take too much memory. */
+const SMALL_BYTES = 16 * 1024;
+
+type Read = Call & { kind: "read" };
+type Done = (replies: readonly Reply[]) => void;
+
+/** Calls `done` with the replies to the first calls, at least one. It does so before it returns, if it can. */
+export function answerReads(
+  session: Session,
+  calls: readonly Call[],
+  done: Done,
+  failed: (error: unknown) => void,
+): void {
+  const replies = canReadNow(session.server.backend) ? inSlice(session, calls) : undefined;
+  if (Array.isArray(replies)) done(replies);
+  else answerLater(session, calls, done, replies === "long").catch(failed);
+}
+
+async function answerLater(session: Session, calls: readonly Call[], done: Done, isLong: boolean): Promise<void> {
+  const { outflow, longReads } = session.server;
+  let outcome: Outcome = isLong ? "long" : "no room";
+  for (let isFirst = true; outcome === "no room"; isFirst = false) {
+    if (!isFirst) await outflow.room();
+    const refusal = await admitRead(session);
+    outcome = refusal ? calls.map((call) => (call.kind === "reply" ? call.reply : refusal)) : inSlice(session, calls);
+  }
+  if (outcome !== "long") return done(outcome);
+  await longReads.inTurn(async () => {
+    while (outflow.isFull) await outflow.room();
+    done([await answerLong(session, calls[0] as Read)]);
+  });
+}
+
+type Outcome = Reply[] | "long" | "no room";
+
+function inSlice(session: Session, calls: readonly Call[]): Outcome {
+  const { cursors, lookups, tracking, outflow, workLimits, eviction } = session.server;
+  const space = lookups.reader(session.database);
+  const replies: Reply[] = [];
+  const meter = new Meter({ maxBytes: workLimits.maxBytes, maxSteps: Math.min(SLICE_STEPS, workLimits.maxSteps) });
+  let sizeBytes = 0;
+  try {
+    metered(meter, () => {
+      for (const call of calls) {
+        const reply = call.kind === "read" ? answerRead(call.command, space, call.args, cursors) : replyOf(call);
+        replies.push(reply);
+        if (call.kind === "read") eviction.used(session, call.command, call.args);
+        sizeBytes += replyBytes(reply);
+        if (sizeBytes > PART_BYTES) break;
+      }
+    });
+  } catch (error) {
+    if (!isTooLarge(error)) throw error;
+    if (replies.length === 0) return "long";
+  }
+  if (sizeBytes > SMALL_BYTES && outflow.isFull && !session.isClosed) return "no room";
+  if (session.client.tracking) tracking.readAll(session, calls.slice(0, replies.length));
+  return replies;
+}
+
+async function answerLong(session: Session, { command, name, args, isPlain }: Read): Promise<Reply> {
+  if (session.isClosed) return null;
+  const { longReads, cursors, eviction } = session.server;
+  eviction.used(session, command, args);
+  const position = command.name === "scan" ? cursors.known(String(args[0])) : undefined;
+  const options = { encoding: isPlain ? ("plain" as const) : session.respVersion, position };
+  // A client that tracks keys would get an invalidation before the reply that it is about, and then cache old data.
+  const isTracked = session.client.tracking !== undefined && (command.keys ?? command.keysIn) !== undefined;
+  const reply = isTracked
+    ? undefined
+    : (await longReads.run([{ name, args, database: session.database }], options))?.[0];
+  return reply === undefined ? ((await admitRead(session)) ?? session.runRead(command, args)) : reply;
+}
+
+/** For the reads of a transaction. Resolves with undefined if they must run on this thread after all. */
+export function answerLongReads(session: Session, reads: readonly LongRead[]): Promise<readonly Reply[] | undefined> {
+  const { outflow, longReads } = session.server;
+  return longReads.inTurn(async () => {
+    while (outflow.isFull) await outflow.room();
+    return session.isClosed ? [] : longReads.run(reads, { encoding: session.respVersion });
+  });
+}
+
+export const replyOf = (call: Call): Reply => (call.kind === "reply" ? call.reply : new ReplyError("ERR mixed calls"));

@@ -1,0 +1,134 @@
+/**
+ * Decides for each call whether it runs here, waits for a handover, or is sent to another member.
+ *
+ * Safety does not depend on this: the store refuses a key of a slot that it does not have (fence.ts), and only a primary
+ * can write. Both refusals are turned into the redirection that cluster clients expect.
+ */
+import { type Reply, ReplyError } from "../../reply.ts";
+import type { Shards } from "../../shards/types.ts";
+import { ended, fenceReply, isFenced, isFrozen } from "../cluster/fence.ts";
+import { Handovers } from "../cluster/handovers.ts";
+import { common, type FoundSlot, refuseInCluster, slotOfCommand } from "../cluster/keys.ts";
+import { primaryOf, servedRanges } from "../cluster/layout.ts";
+import type { Call } from "./call.ts";
+import { mayWrite } from "./effects.ts";
+import type { Session } from "./session.ts";
+import type { Queued } from "./transaction.ts";
+
+type Done = (replies: readonly Reply[]) => void;
+type CommandCall = Exclude<Call, { kind: "reply" }>;
+
+const NOT_SERVED = new ReplyError("CLUSTERDOWN Hash slot not served");
+const OVERDUE = new ReplyError("TRYAGAIN a handover between two shards has not ended; nothing was done");
+/** How access.ts points to the primary. It knows nothing of slots. */
+const TO_PRIMARY = "MOVED 0 ";
+
+export class Router {
+  readonly #shards: Shards;
+  readonly #handovers: Handovers;
+
+  constructor(shards: Shards) {
+    this.#shards = shards;
+    this.#handovers = new Handovers(shards);
+  }
+
+  get isOn(): boolean {
+    return this.#shards.isOn;
+  }
+
+  /** Like `Session.execute`. The calls before the first one that must wait are answered without it. */
+  execute(session: Session, kind: Call["kind"], calls: readonly Call[], answer: Done): void {
+    const routed: Call[] = [];
+    const slots: (number | undefined)[] = [];
+    for (const call of calls) {
+      const slot = call.kind === "reply" ? undefined : slotOfCall(session, call);
+      const isRefused = slot instanceof ReplyError;
+      if (call.kind !== "reply" && !isRefused && this.#mustWait(session, call, slot)) {
+        if (routed.length > 0) break;
+        void this.#handovers
+          .until(() => !this.#mustWait(session, call, slot))
+          .then((isOver) => {
+            if (session.isClosed) return;
+            if (isOver) session.execute(kind, calls, answer);
+            else session.run(kind, [refused(session, call, OVERDUE)], answer);
+          });
+        return;
+      }
+      const refusal = isRefused ? slot : this.#elsewhere(session, slot);
+      routed.push(refusal && call.kind !== "reply" ? refused(session, call, refusal) : call);
+      slots.push(isRefused ? undefined : slot);
+    }
+    session.obstacle = () => this.#obstacle(session, slots);
+    session.run(kind, routed, (replies) => {
+      const corrected = (reply: Reply, i: number): Reply =>
+        routed[i]?.kind === "reply" ? reply : this.#corrected(session, reply, slots[i]);
+      answer(replies.some(isError) ? replies.map(corrected) : replies);
+    });
+  }
+
+  /** The redirection for a slot that this shard does not own. */
+  #elsewhere(session: Session, slot: number | undefined): ReplyError | undefined {
+    if (slot === undefined) return undefined;
+    const route = this.#shards.route(slot, false);
+    if (route.kind === "moved") return this.#toPrimaryOf(session, route.shard, slot);
+    return route.kind === "unknown" ? NOT_SERVED : undefined;
+  }
+
+  #mustWait(session: Session, call: CommandCall, slot: number | undefined): boolean {
+    const shards = this.#shards;
+    if (call.kind === "queue") return false;
+    if (slot === undefined) return shards.isHandingOver && call.kind === "write" && call.command.frees === "all";
+    if (shards.route(slot, true).kind !== "wait") return false;
+    const writes = ({ command, args }: Queued): boolean => mayWrite(session, command, args);
+    return shards.route(slot, false).kind === "wait" || commandsOf(session, call).some(writes);
+  }
+
+  /** The last check before the log. A write that reached a frozen slot would end its move. */
+  #obstacle(session: Session, slots: readonly (number | undefined)[]): Promise<void> | undefined {
+    const [only] = slots.length === 1 ? slots : [];
+    // The store would refuse the commands of a transaction one by one.
+    if (only !== undefined && this.#elsewhere(session, only)) return Promise.reject(ended(fenceReply(only)));
+    const isOver = (): boolean => !slots.some((slot) => slot !== undefined && isFrozen(this.#shards, slot));
+    if (!this.#shards.isHandingOver || isOver()) return undefined;
+    return this.#handovers.until(isOver).then((isInTime) => (isInTime ? undefined : Promise.reject(ended(OVERDUE))));
+  }
+
+  /** For a call that was refused after it had been routed here. */
+  #corrected(session: Session, reply: Reply, slot: number | undefined): Reply {
+    if (isFenced(reply)) return this.#elsewhere(session, slot) ?? reply;
+    if (!isError(reply) || !reply.message.startsWith(TO_PRIMARY)) return reply;
+    // Clients note the slot of a redirection, so it must be one of this shard even if the command has no keys.
+    const named = slot ?? servedRanges(this.#shards)[0]?.[0];
+    return named === undefined
+      ? new ReplyError(`READONLY this member is a replica; its primary is ${reply.message.slice(TO_PRIMARY.length)}`)
+      : (this.#elsewhere(session, named) ?? this.#toPrimaryOf(session, this.#shards.topology.shard, named));
+  }
+
+  #toPrimaryOf(session: Session, shard: number, slot: number): ReplyError {
+    const primary = primaryOf(this.#shards, session, shard);
+    return primary
+      ? new ReplyError(`MOVED ${slot} ${primary.client.host}:${primary.client.port}`)
+      : new ReplyError(`CLUSTERDOWN shard ${shard}, which has slot ${slot}, has no primary now; try again`);
+  }
+}
+
+const isError = (reply: Reply): reply is ReplyError => reply instanceof ReplyError;
+
+const commandsOf = ({ transaction }: Session, call: CommandCall): readonly Queued[] =>
+  call.command.name === "exec" ? transaction.queued : [call];
+
+/** The slot, or why the call is refused everywhere. All commands of a transaction must agree. */
+function slotOfCall({ transaction }: Session, { command, args }: CommandCall): FoundSlot {
+  if (command.name !== "exec") return refuseInCluster(command, args) ?? slotOfCommand(command, args);
+  let slot: FoundSlot;
+  for (const queued of transaction.queued) slot = common(slot, slotOfCommand(queued.command, queued.args));
+  return slot;
+}
+
+/** As in Redis, a refused command makes the open transaction fail, and a refused EXEC ends it. */
+function refused({ server, transaction }: Session, { command, args, isPlain }: CommandCall, reply: ReplyError): Call {
+  server.activity.rejected(command, args);
+  if (command.name === "exec") transaction.end();
+  else transaction.spoil();
+  return { kind: "reply", reply, isPlain };
+}

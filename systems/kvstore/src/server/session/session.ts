@@ -1,0 +1,251 @@
+/** A client's session: its settings and transaction. Executes the client's commands in order. */
+import { KvStoreError } from "../../errors.ts";
+import { QUEUED, type Reply, ReplyError } from "../../reply.ts";
+import type { RespVersion } from "../../resp/encode.ts";
+import { inDatabase, type Operation } from "../../store/entry.ts";
+import { KNOWS_DATABASES, KNOWS_SHARDS } from "../../store/versions.ts";
+import { failureReply, refuseDatabases, refuseForOlder, refuseShardsFormat, refuseWrite } from "../access.ts";
+import { answerInPlace, type ReadCommand, type WriteCommand } from "../command.ts";
+import type { Obstacle, Proposal } from "../proposal.ts";
+import type { Call } from "./call.ts";
+import { ClientState } from "./client-state.ts";
+import type { ServerContext } from "./context.ts";
+import { answerReads, replyOf } from "./reads.ts";
+import { Transaction } from "./transaction.ts";
+
+export class Session {
+  readonly id: number;
+  /** The client's address, `host:port`. */
+  readonly address: string;
+  /** The server's address, `host:port`. */
+  readonly localAddress: string;
+  readonly server: ServerContext;
+  /** Whether the client speaks TLS. */
+  readonly isEncrypted: boolean;
+  readonly connectedAt = Date.now();
+  readonly transaction: Transaction;
+  readonly client = new ClientState();
+  /** The database that the client has selected. */
+  database = 0;
+  name = "";
+  library = "";
+  libraryVersion = "";
+  respVersion: RespVersion = 2;
+  lastCommand = "";
+  lastActiveAt = Date.now();
+  isAuthenticated: boolean;
+  /** Set this to end the connection once everything before is answered. */
+  isEnding = false;
+  /**
+   * This member is no longer the primary. A client that connected to a primary must not get old data, even if replicas
+   * are allowed to answer reads.
+   */
+  isDeposed = false;
+  /** The names of the channels as text. */
+  readonly subscriptions = { channel: new Set<string>(), pattern: new Set<string>(), shard: new Set<string>() };
+  /** The id of the staged restore that this client is sending (commands/staged-restore.ts). */
+  replacement: string | undefined;
+  /** In cluster mode: keeps the writes of the present calls out of the log while one of their slots is frozen. */
+  obstacle: Obstacle | undefined;
+  /** Set while this client keeps the shard's slots from moving, for a restore. */
+  heldMoves: AbortController | undefined;
+  /** If set, the connection sends this stream (SNAPSHOT) after the reply. */
+  takeOver: (() => AsyncIterable<Uint8Array>) | undefined;
+
+  #held: Reply[] | undefined;
+
+  constructor(
+    id: number,
+    [address, localAddress]: readonly [string, string],
+    server: ServerContext,
+    isEncrypted = false,
+  ) {
+    this.id = id;
+    this.address = address;
+    this.localAddress = localAddress;
+    this.server = server;
+    this.isEncrypted = isEncrypted;
+    this.transaction = new Transaction(server.watchers);
+    this.isAuthenticated = server.passwords().length === 0;
+  }
+
+  /** Sends a message that the client has not asked for. `sharers` is how many clients get the same one. */
+  push(reply: Reply, sharers?: number): void {
+    if (this.#held) this.#held.push(reply);
+    else this.server.connectionOf(this)?.push(reply, sharers);
+  }
+
+  /** Holds messages back until the command under way is answered, as Redis does for a client that publishes to itself. */
+  holdPushes(): void {
+    this.#held ??= [];
+  }
+
+  pushHeld(): void {
+    const held = this.#held;
+    if (!held) return;
+    this.#held = undefined;
+    for (const reply of held) this.push(reply);
+  }
+
+  get isClosed(): boolean {
+    return this.isEnding || this.server.connectionOf(this) === undefined;
+  }
+
+  /** Whether the client may be gone. It may also have closed only its own side, and still read its replies. */
+  get hasLeft(): boolean {
+    return this.server.connectionOf(this)?.hasLeft ?? true;
+  }
+
+  /**
+   * Executes consecutive calls of one kind, which may include replies that are already known. `answer` is called
+   * exactly once, with the replies in order. It is called before this returns, unless something has to be waited for.
+   * If the calls cost much, only the first ones are returned, and the rest must be executed again.
+   */
+  execute(kind: Call["kind"], calls: readonly Call[], answer: Done): void {
+    const { pause, router } = this.server;
+    if (pause.isOn && pause.holds(this, calls)) {
+      // Do nothing for a client that has disconnected meanwhile.
+      this.server.connectionOf(this)?.keepReading();
+      pause.wait(this, () => {
+        if (!this.isClosed) this.execute(kind, calls, answer);
+      });
+    } else if (router?.isOn) router.execute(this, kind, calls, answer);
+    else this.run(kind, calls, answer);
+  }
+
+  /** Like `execute`, for calls that nothing holds back or sends elsewhere. */
+  run(kind: Call["kind"], calls: readonly Call[], answer: Done): void {
+    const { activity, tracking, monitors } = this.server;
+    this.lastActiveAt = Date.now();
+    this.server.stats.commands += calls.length;
+    const monitored = monitors.isOn ? monitors.watch(this, kind, calls, answer) : answer;
+    const done = tracking.before(this, calls, activity.timed(this, kind, calls, monitored));
+    const failed = (error: unknown): void => done(this.#unexpected(calls, error));
+    try {
+      if (kind === "write") this.#write(calls, done);
+      else if (kind === "read") answerReads(this, calls, done, failed);
+      else Promise.all(calls.map((call) => this.#answer(call))).then(done, failed);
+    } catch (error) {
+      failed(error);
+    }
+  }
+
+  #unexpected(calls: readonly Call[], error: unknown): readonly Reply[] {
+    // WATCH reads its keys after a wait, in which their slot may leave.
+    if (error instanceof KvStoreError && error.code === "wrong-slot")
+      return calls.map(() => new ReplyError(error.message));
+    this.server.logger.error("a command failed unexpectedly", { error });
+    const isDamage = error instanceof KvStoreError && error.code === "damaged";
+    const reply = new ReplyError(
+      isDamage ? `MISCONF ${error.message}` : "ERR internal error; the server's log says more",
+    );
+    return calls.map(() => reply);
+  }
+
+  #answer(call: Call): Reply | Promise<Reply> {
+    if (call.kind === "reply") return call.reply;
+    if (call.kind === "queue") return this.#queue(call);
+    return call.kind === "session" ? call.command.run(this, call.args) : new ReplyError("ERR mixed calls");
+  }
+
+  #queue(call: Call & { kind: "queue" }): Reply {
+    this.transaction.queue(call.command, call.args);
+    return QUEUED;
+  }
+
+  runRead(command: ReadCommand, args: readonly Buffer[], database = this.database): Reply {
+    if (this.client.tracking) this.server.tracking.read(this, command, args);
+    return answerInPlace(command, this.server.lookups.reader(database), args, this.server);
+  }
+
+  #write(calls: readonly Call[], done: Done): void {
+    const now = Date.now();
+    const operations: Operation[] = [];
+    // The replies that are already known. The log's answers fill the gaps in order.
+    const known: (Reply | undefined)[] = [];
+    for (const call of calls) {
+      const planned =
+        call.kind === "write" ? this.planWrite(call.command, call.args, now, this.database) : replyOf(call);
+      if (isOperation(planned)) operations.push(planned);
+      known.push(isOperation(planned) ? undefined : planned);
+    }
+    if (operations.length === 0) {
+      done(known as readonly Reply[]);
+      return;
+    }
+    this.server.proposer.propose(operations, {
+      author: this,
+      obstacle: this.obstacle,
+      isDivisible: true,
+      acknowledged: (replies, first, count) => {
+        const answers: Reply[] = [];
+        let next = first;
+        for (let i = 0; i < calls.length; i++) {
+          const answer = known[i];
+          if (answer === undefined && next === first + count) break;
+          answers.push(answer === undefined ? answerOf(calls[i] as Call, replies[next++] ?? null) : answer);
+        }
+        done(answers);
+      },
+      failed: (error) => {
+        const reply = failureReply(this.server.backend, error);
+        done(known.map((answer) => (answer === undefined ? reply : answer)));
+      },
+    });
+  }
+
+  /** The operation to log for a write, or the reason why it is refused. */
+  planWrite(command: WriteCommand, args: readonly Buffer[], now: number, database: number): Operation | ReplyError {
+    this.server.eviction.used(this, command, args, database);
+    const planned =
+      this.refusal(command, args, now, database) ?? command.plan(args, now, this.server.metadata, database);
+    return planned instanceof ReplyError ? planned : inDatabase(planned, database);
+  }
+
+  /** Why this member does not take such a write now. */
+  refusal(command: WriteCommand, args: readonly Buffer[], now: number, database: number): ReplyError | undefined {
+    const { backend } = this.server;
+    const refusal = refuseWrite(
+      backend,
+      typeof command.frees === "function" ? command.frees(args, now) : command.frees,
+    );
+    if (refusal) return refusal;
+    const since = typeof command.since === "function" ? command.since(args) : command.since;
+    if (since === KNOWS_SHARDS) return refuseShardsFormat(backend);
+    if (database !== 0 || since === KNOWS_DATABASES) return refuseDatabases(backend);
+    return since === undefined ? undefined : refuseForOlder(backend, since);
+  }
+
+  /**
+   * Logs one operation and returns the reply. It is an error if the log did not acknowledge the operation. Never
+   * rejects. The reply is null if `isCalledOff` returns true when the operation's turn has come.
+   */
+  async commit(operation: Operation, options?: CommitOptions): Promise<Reply> {
+    return (await this.commitAll([operation], options))[0] ?? null;
+  }
+
+  /** Like `commit`, for several operations in one log entry. */
+  commitAll(operations: readonly Operation[], options?: CommitOptions): Promise<readonly Reply[]> {
+    return new Promise((resolve) => {
+      this.server.proposer.propose(operations, {
+        author: this,
+        obstacle: this.obstacle,
+        isCalledOff: options?.isCalledOff,
+        respVersion: options?.respVersion,
+        acknowledged: (replies, first, count) => resolve(replies.slice(first, first + count)),
+        failed: (error) => resolve(operations.map(() => failureReply(this.server.backend, error))),
+      });
+    });
+  }
+}
+
+type CommitOptions = Pick<Proposal, "isCalledOff" | "respVersion">;
+type Done = (replies: readonly Reply[]) => void;
+
+const isOperation = (planned: Operation | Reply): planned is Operation =>
+  typeof planned === "object" && planned !== null && "code" in planned;
+
+function answerOf(call: Call, reply: Reply): Reply {
+  if (call.kind !== "write" || reply instanceof ReplyError) return reply;
+  return call.command.answer ? call.command.answer(reply) : reply;
+}

@@ -1,0 +1,239 @@
+/**
+ * CLIENT TRACKING: tells clients that cache what they have read when it changes. The server remembers who has read
+ * which key or, with BCAST, which key prefixes a client wants to hear about. Once it has told the readers of a key, it
+ * forgets them.
+ *
+ * Messages are sent at the end of the turn, so that a client first gets the reply to its own change. When a member
+ * stops being the primary, its clients are disconnected, which tells them that everything they cached may be outdated.
+ */
+import { Push, type Reply } from "../../reply.ts";
+import type { Args } from "../command.ts";
+import { keysOf } from "../keys-of.ts";
+import type { Tuning } from "../tuning.ts";
+import type { Call } from "./call.ts";
+import { isSubscribed } from "./channels.ts";
+import type { Command } from "./command.ts";
+import type { Session } from "./session.ts";
+
+export interface TrackingMode {
+  /** The client that receives the messages instead (REDIRECT). */
+  readonly target: Session | undefined;
+  /**
+   * With BCAST: the key prefixes whose changes are reported, whether the keys were read or not. Undefined: only keys
+   * that were read are reported.
+   */
+  readonly prefixes: ReadonlySet<string> | undefined;
+  /** `in`: only reads after CLIENT CACHING YES are tracked. `out`: reads after CLIENT CACHING NO are not tracked. */
+  readonly opt: "in" | "out" | undefined;
+  /** Whether the client is not told of its own changes (NOLOOP). */
+  readonly isOwnLeftOut: boolean;
+  /** Whether CLIENT CACHING was called for the next command. */
+  isMarked: boolean;
+  /** Whether the client that should receive the messages is gone. */
+  isBroken: boolean;
+}
+
+type Done = (replies: readonly Reply[]) => void;
+
+const CHANNEL = "__redis__:invalidate";
+const bytesOf = (key: string): Buffer => Buffer.from(key, "latin1");
+
+export class Tracking {
+  readonly #tuning: Tuning;
+  /** Clients that use tracking, by id. */
+  readonly #clients = new Map<number, Session>();
+  /** For each key, the ids of the clients that have read it. Usually that is only one. */
+  readonly #readers = new Map<string, number | Set<number>>();
+  #items = 0;
+  /** Messages for the end of the turn: a client and a key that it has read, or null for all keys. */
+  #pending: (readonly [Session, string | null])[] = [];
+  /** With BCAST: the changed keys to report to each client at the end of the turn. */
+  readonly #changed = new Map<Session, Set<string>>();
+  #isScheduled = false;
+
+  constructor(tuning: Tuning) {
+    this.#tuning = tuning;
+  }
+
+  get isOn(): boolean {
+    return this.#clients.size > 0;
+  }
+
+  get clients(): number {
+    return this.#clients.size;
+  }
+
+  get keys(): number {
+    return this.#readers.size;
+  }
+
+  /** The number of tracked keys, each counted once for every client that has read it. */
+  get items(): number {
+    return this.#items;
+  }
+
+  get prefixes(): number {
+    return new Set([...this.#clients.values()].flatMap(({ client }) => [...(client.tracking?.prefixes ?? [])])).size;
+  }
+
+  start(session: Session, mode: TrackingMode): void {
+    session.client.tracking = mode;
+    this.#clients.set(session.id, session);
+  }
+
+  /** The keys that the client has read are forgotten when they change. */
+  stop(session: Session): void {
+    session.client.tracking = undefined;
+    this.#clients.delete(session.id);
+    this.#changed.delete(session);
+    if (this.isOn) return;
+    this.#readers.clear();
+    this.#items = 0;
+  }
+
+  /** Records the keys that these commands have read. Call this at once, before anything else can happen. */
+  readAll(session: Session, calls: readonly Call[]): void {
+    for (const call of calls) if (call.kind === "read") this.read(session, call.command, call.args);
+  }
+
+  read(session: Session, command: Pick<Command, "name" | "keys" | "keysIn">, args: Args): void {
+    this.readInScript(session, command, args);
+    this.#passed(session, command);
+  }
+
+  /** Like `read`, but CLIENT CACHING goes on to apply to the rest of the script. */
+  readInScript(session: Session, command: Pick<Command, "keys" | "keysIn">, args: Args): void {
+    const mode = session.client.tracking;
+    if (!mode || mode.prefixes) return;
+    const counts = mode.opt === undefined || (mode.opt === "in") === mode.isMarked;
+    if (counts) for (const key of keysOf(command, args)) this.#remember(session.id, key.toString("latin1"));
+    this.trim();
+  }
+
+  /** Call this before each row of calls. Returns the function that must receive the replies, in place of `done`. */
+  before(session: Session, calls: readonly Call[], done: Done): Done {
+    if (!session.client.tracking) return done;
+    // Invalidations caused by the client's previous commands are sent between the replies.
+    this.#notifyPending(session);
+    if (!session.client.tracking.isMarked) return done;
+    return (replies) => {
+      for (const call of calls) if (call.kind !== "reply") this.#passed(session, call.command);
+      done(replies);
+    };
+  }
+
+  /** CLIENT CACHING only applies to one command, or to one transaction. */
+  #passed({ client: { tracking }, transaction }: Session, { name }: Pick<Command, "name">): void {
+    if (tracking?.isMarked && name !== "client" && !transaction.isOpen) tracking.isMarked = false;
+  }
+
+  /** `author` is the session that made the change, if it is connected here. */
+  changed(key: Uint8Array, author: object | undefined): void {
+    const id = (key as Buffer).toString("latin1");
+    this.#notifyReaders(id, author);
+    for (const session of this.#clients.values()) {
+      const { prefixes, isOwnLeftOut } = session.client.tracking ?? {};
+      if (!prefixes || (isOwnLeftOut && session === author)) continue;
+      if (![...prefixes].some((prefix) => id.startsWith(prefix))) continue;
+      const keys = this.#changed.get(session);
+      if (keys) keys.add(id);
+      else this.#changed.set(session, new Set([id]));
+      this.#schedule();
+    }
+  }
+
+  /** Call this when all keys were removed or replaced. */
+  changedAll(): void {
+    this.#readers.clear();
+    this.#items = 0;
+    this.#changed.clear();
+    this.#pending = [...this.#clients.values()].map((session) => [session, null]);
+    if (this.isOn) this.#schedule();
+  }
+
+  #remember(client: number, key: string): void {
+    const known = this.#readers.get(key);
+    if (known === client || (known instanceof Set && known.has(client))) return;
+    this.#items++;
+    if (known === undefined) this.#readers.set(key, client);
+    else if (typeof known === "number") this.#readers.set(key, new Set([known, client]));
+    else {
+      known.add(client);
+      // The set still has the ids of clients that are gone.
+      if (known.size > 2 * this.#clients.size) this.#tidy(known);
+    }
+  }
+
+  #tidy(readers: Set<number>): void {
+    for (const id of readers) if (!this.#clients.has(id) && readers.delete(id)) this.#items--;
+  }
+
+  /**
+   * Limits the number of tracked keys, also after the limit has changed. Clients that have read a forgotten key are told
+   * to drop it.
+   */
+  trim(): void {
+    const limit = this.#tuning.maxTrackedKeys;
+    if (limit === 0 || this.#readers.size <= limit) return;
+    for (const key of this.#readers.keys()) {
+      if (this.#readers.size <= limit) return;
+      this.#notifyReaders(key, undefined);
+    }
+  }
+
+  #notifyReaders(key: string, author: object | undefined): void {
+    const known = this.#readers.get(key);
+    if (known === undefined) return;
+    const ids = known instanceof Set ? known : [known];
+    this.#readers.delete(key);
+    for (const id of ids) {
+      this.#items--;
+      const session = this.#clients.get(id);
+      const mode = session?.client.tracking;
+      if (!session || !mode || mode.prefixes) continue;
+      if (mode.isOwnLeftOut && session === author) {
+        // The client may keep the value that it wrote, but must hear of the next change.
+        this.#remember(id, key);
+        continue;
+      }
+      this.#pending.push([session, key]);
+      this.#schedule();
+    }
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    setImmediate(() => this.#notifyAll());
+  }
+
+  #notifyAll(): void {
+    this.#isScheduled = false;
+    this.#notifyPending();
+    for (const [session, keys] of this.#changed)
+      for (const prefix of [...(session.client.tracking?.prefixes ?? [])].sort()) {
+        const found = [...keys].filter((key) => key.startsWith(prefix));
+        if (found.length > 0) this.#notify(session, found.sort().map(bytesOf));
+      }
+    this.#changed.clear();
+  }
+
+  /** Sends the pending messages of one client, or of all. */
+  #notifyPending(only?: Session): void {
+    if (this.#pending.length === 0) return;
+    const due = this.#pending.filter(([session]) => !only || session === only);
+    this.#pending = only ? this.#pending.filter(([session]) => session !== only) : [];
+    for (const [session, key] of due) this.#notify(session, key === null ? null : [bytesOf(key)]);
+  }
+
+  #notify(session: Session, keys: Reply): void {
+    const mode = session.client.tracking;
+    if (!mode) return;
+    const { target = session } = mode;
+    if (target.isClosed) {
+      mode.isBroken = true;
+      if (session.respVersion === 3) session.push(new Push(["tracking-redir-broken", target.id]));
+    } else if (target.respVersion === 3) target.push(new Push(["invalidate", keys]));
+    else if (target !== session && isSubscribed(target)) target.push(new Push(["message", CHANNEL, keys]));
+  }
+}

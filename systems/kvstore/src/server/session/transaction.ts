@@ -1,0 +1,123 @@
+/** The MULTI and WATCH state of a session. */
+import { ARGUMENT_BYTES } from "../../resp/limits.ts";
+import { idOf } from "../key-id.ts";
+import type { Watch, Watchers } from "../watchers.ts";
+import type { Command } from "./command.ts";
+
+export interface Queued {
+  readonly command: Command;
+  readonly args: readonly Buffer[];
+}
+
+export type Watched = readonly [key: Buffer, digest: Buffer, database: number];
+
+/** The most commands in one transaction, and the most memory for them. Both are more than one log entry can take. */
+const MAX_QUEUED = 65_536;
+const MAX_QUEUED_BYTES = 128 * 1024 * 1024;
+const MAX_WATCHED = 65_536;
+
+/** Copies a small argument, so that it does not keep the whole received chunk in memory. */
+const kept = (arg: Buffer): Buffer => (arg.length * 2 < arg.buffer.byteLength ? Buffer.from(arg) : arg);
+
+export class Transaction {
+  /** Whether EXEC is under way. */
+  isExecuting = false;
+  #isOpen = false;
+  #isSpoilt = false;
+  #queued: Queued[] = [];
+  #sizeBytes = 0;
+  #watched = new Map<string, Watched>();
+  #watchedBytes = 0;
+  readonly #watch: Watch = { hasChanged: false };
+  readonly #watchers: Watchers;
+
+  constructor(watchers: Watchers) {
+    this.#watchers = watchers;
+  }
+
+  /** Whether a write has changed a watched key, even if the key has its old value again. */
+  get hasChanged(): boolean {
+    return this.#watch.hasChanged;
+  }
+
+  /** Whether MULTI was called, but not yet EXEC or DISCARD. */
+  get isOpen(): boolean {
+    return this.#isOpen;
+  }
+
+  /** Whether a command of the transaction was refused, so that EXEC must fail. */
+  get isSpoilt(): boolean {
+    return this.#isSpoilt;
+  }
+
+  get queued(): readonly Queued[] {
+    return this.#queued;
+  }
+
+  /**
+   * The watched keys, each with the digest of its value at WATCH. The digests show the changes that name no key: expiry,
+   * FLUSHDB, FLUSHALL and restores.
+   */
+  get watched(): readonly Watched[] {
+    return [...this.#watched.values()];
+  }
+
+  get watchedCount(): number {
+    return this.#watched.size;
+  }
+
+  open(): void {
+    this.#isOpen = true;
+  }
+
+  queue(command: Command, args: readonly Buffer[]): void {
+    if (this.#isSpoilt) return;
+    this.#sizeBytes += args.reduce((size, arg) => size + arg.length + ARGUMENT_BYTES, ARGUMENT_BYTES);
+    if (this.#queued.length >= MAX_QUEUED || this.#sizeBytes > MAX_QUEUED_BYTES) this.spoil();
+    else this.#queued.push({ command, args: args.map(kept) });
+  }
+
+  /** The approximate memory that queued commands and watched keys take. */
+  get sizeBytes(): number {
+    return this.#sizeBytes + this.#watchedBytes;
+  }
+
+  spoil(): void {
+    if (!this.#isOpen) return;
+    this.#isSpoilt = true;
+    // The queued commands will never run, so drop them now.
+    this.#queued = [];
+    this.#sizeBytes = 0;
+  }
+
+  /** If a key is watched twice, the first digest counts. Returns false when too many keys are watched. */
+  watch(key: Buffer, digest: Buffer, database: number): boolean {
+    const id = idOf(database, key);
+    if (this.#watched.has(id)) return true;
+    if (this.#watched.size >= MAX_WATCHED) return false;
+    this.#watched.set(id, [kept(key), digest, database]);
+    this.#watchedBytes += 2 * key.length + 4 * ARGUMENT_BYTES;
+    this.#watchers.add(id, this.#watch);
+    return true;
+  }
+
+  unwatch(): void {
+    this.#watchers.remove(this.#watched.keys(), this.#watch);
+    this.#watched.clear();
+    this.#watchedBytes = 0;
+    this.#watch.hasChanged = false;
+  }
+
+  end(): void {
+    this.close();
+    this.unwatch();
+  }
+
+  /** Ends MULTI. The keys stay watched. */
+  close(): void {
+    this.#isOpen = false;
+    this.#isSpoilt = false;
+    this.#queued = [];
+    this.#sizeBytes = 0;
+  }
+}

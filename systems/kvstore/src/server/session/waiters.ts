@@ -1,0 +1,270 @@
+/**
+ * Clients that wait for a key to have something (BLPOP and related commands). They are served in the same round in
+ * which it is written, in the order in which they came. So they have it as soon as the writer has its reply. After a
+ * long write, they come first in the next round. A client whose time is over, or that has left, never takes anything.
+ */
+import { type Reply, ReplyError } from "../../reply.ts";
+import type { Operation } from "../../store/entry.ts";
+import type { Keyspace } from "../../store/keyspace.ts";
+import { OPERATIONS } from "../../store/operations.ts";
+import { contextIn, type ExecutionContext, type Outcome } from "../command.ts";
+import { idOf } from "../key-id.ts";
+import type { Followers, Planned } from "../proposal.ts";
+import { proposalOf, runPlanned } from "./planned.ts";
+import type { Session } from "./session.ts";
+
+export interface WaitingCall {
+  readonly session: Session;
+  readonly keys: readonly Buffer[];
+  /** 0: wait for ever. */
+  readonly timeoutMs: number;
+  /** The reply when the time is over. */
+  readonly nothing: Reply;
+  /**
+   * If one waiting client finds nothing, the others with the same `waitGroup` would not find anything either, and are
+   * skipped.
+   */
+  readonly waitGroup: string | undefined;
+  /** Whether the client must also be told when a key is removed. */
+  readonly noticesRemoval: boolean;
+  /** Takes something. Returns undefined, without changing anything, if there is still nothing. */
+  readonly tryServe: (context: ExecutionContext) => Outcome | undefined;
+}
+
+interface Waiter {
+  readonly call: WaitingCall;
+  readonly ids: readonly string[];
+  readonly done: (reply: Reply) => void;
+  /** An attempt in a round of its own that is under way. */
+  attempt: Promise<Reply> | undefined;
+  /** Whether the client has taken something and only waits until that is safe. */
+  hasTaken: boolean;
+  /** The reply that ended the waiting while an attempt was under way. The attempt may still succeed. */
+  ending: Reply | undefined;
+  isDone: boolean;
+}
+
+/** How long one round may spend on waiting clients. The remaining ones are served in later rounds. */
+const FOLLOWING_MS = 10;
+/** The most waiting clients that one round serves. */
+const MAX_FOLLOWING = 1000;
+
+/** Operations whose keys are not examined, so that they may concern anybody. */
+const FAR_REACHING = new Set<number>(
+  (["transaction", "move", "swap", "copyInto"] as const).map((name) => OPERATIONS[name].code),
+);
+
+export class Waiters implements Omit<Followers, "touched"> {
+  readonly #byKey = new Map<string, Set<Waiter>>();
+  readonly #bySession = new Map<Session, Waiter>();
+  /** Keys that have changed in the round that is being planned. */
+  readonly #touched = new Set<string>();
+  /** Keys whose waiting clients will be tried in rounds of their own. */
+  #changed = new Set<string>();
+
+  get count(): number {
+    return this.#bySession.size;
+  }
+
+  get keyCount(): number {
+    return this.#byKey.size;
+  }
+
+  /** How many keys have a client that waits for their removal too. */
+  get removalKeyCount(): number {
+    const calls = [...this.#bySession.values()].filter(({ call }) => call.noticesRemoval);
+    return new Set(calls.flatMap(({ ids }) => ids)).size;
+  }
+
+  isWaiting(session: Session): boolean {
+    return this.#bySession.has(session);
+  }
+
+  /** The keys for which the client waits. */
+  keysOf(session: Session): readonly Buffer[] {
+    return this.#bySession.get(session)?.call.keys ?? [];
+  }
+
+  wait(call: WaitingCall): Promise<Reply> {
+    return new Promise((resolve) => {
+      const ids = [...new Set(call.keys.map((key) => idOf(call.session.database, key)))];
+      const timer =
+        call.timeoutMs > 0 ? setTimeout(() => this.#end(waiter, call.nothing), call.timeoutMs).unref() : undefined;
+      const startedAt = performance.now();
+      const done = (reply: Reply): void => {
+        call.session.client.waited(performance.now() - startedAt);
+        clearTimeout(timer);
+        resolve(reply);
+      };
+      const state = { attempt: undefined, hasTaken: false, ending: undefined, isDone: false };
+      const waiter: Waiter = { call, ids, done, ...state };
+      this.#bySession.set(call.session, waiter);
+      call.session.server.connectionOf(call.session)?.keepReading();
+      for (const id of ids) {
+        const waiting = this.#byKey.get(id);
+        if (waiting) waiting.add(waiter);
+        else this.#byKey.set(id, new Set([waiter]));
+        // The key may have changed between the first attempt and now.
+        this.#serveKey(id);
+      }
+    });
+  }
+
+  concerns(operations: readonly Operation[]): boolean {
+    if (this.#byKey.size === 0) return false;
+    return operations.some(
+      ({ code, args, database = 0 }) =>
+        FAR_REACHING.has(code) || args.some((arg) => this.#byKey.has(idOf(database, arg))),
+    );
+  }
+
+  touched(database: number | undefined, key: Uint8Array | undefined, isGone: boolean): void {
+    for (const id of this.#noticed(database, key, isGone)) this.#touched.add(id);
+  }
+
+  isDue(): boolean {
+    return this.#touched.size > 0;
+  }
+
+  follow(space: Keyspace, now: number, round: Planned[]): boolean {
+    const context: ExecutionContext = { space, now, deadline: performance.now() + FOLLOWING_MS };
+    const max = round.length + MAX_FOLLOWING;
+    // Serving a client may change further keys. They are added to the end of this set while it is walked.
+    for (const id of this.#touched) {
+      this.#touched.delete(id);
+      const unlucky = new Set<string | undefined>();
+      for (const waiter of this.#byKey.get(id) ?? []) {
+        if (round.length >= max || performance.now() > context.deadline) {
+          this.#serveKey(id);
+          break;
+        }
+        const { waitGroup, session } = waiter.call;
+        if (waitGroup !== undefined && unlucky.has(waitGroup)) continue;
+        let outcome: Outcome | undefined;
+        try {
+          outcome = this.#tryServe(waiter, context);
+        } catch (error) {
+          proposalOf(
+            session,
+            () => NOTHING,
+            (reply) => this.#finish(waiter, reply),
+          ).failed(error);
+          return false;
+        }
+        const found = outcome;
+        if (found)
+          round.push({
+            operations: found.operations,
+            proposal: proposalOf(
+              session,
+              () => found,
+              (reply) => this.#finish(waiter, reply),
+            ),
+          });
+        else if (mayTake(waiter)) unlucky.add(waitGroup);
+      }
+    }
+    return true;
+  }
+
+  followLater(): void {
+    for (const id of this.#touched) this.#serveKey(id);
+    this.#touched.clear();
+  }
+
+  /**
+   * Call this for keys that change other than by a client's write. `isGone` tells that the key was removed; without a
+   * key, all of the database have changed, and without a database, those of all.
+   */
+  changed(database: number | undefined, key: Uint8Array | undefined, isGone: boolean): void {
+    for (const id of this.#noticed(database, key, isGone)) this.#serveKey(id);
+  }
+
+  /**
+   * Ends a client's waiting with `reply`, or with the reply for an expired time-out. Returns whether the client was
+   * waiting.
+   */
+  end(session: Session, reply?: Reply): boolean {
+    const waiter = this.#bySession.get(session);
+    if (waiter) this.#end(waiter, reply ?? waiter.call.nothing);
+    return waiter !== undefined;
+  }
+
+  endAll(reply: Reply): void {
+    for (const waiter of [...this.#bySession.values()]) this.#end(waiter, reply);
+  }
+
+  *#noticed(database: number | undefined, key: Uint8Array | undefined, isGone: boolean): Generator<string> {
+    if (this.#byKey.size === 0) return;
+    const start = database === undefined ? "" : idOf(database, key);
+    for (const id of key ? [start] : [...this.#byKey.keys()].filter((other) => other.startsWith(start))) {
+      const waiting = this.#byKey.get(id);
+      if (waiting && (!isGone || [...waiting].some(({ call }) => call.noticesRemoval))) yield id;
+    }
+  }
+
+  #tryServe(waiter: Waiter, context: ExecutionContext): Outcome | undefined {
+    if (!mayTake(waiter)) return undefined;
+    const outcome = waiter.call.tryServe(contextIn(context, waiter.call.session.database));
+    waiter.hasTaken = outcome !== undefined;
+    return outcome;
+  }
+
+  /** Tries the clients that wait for this key, once the replies of this turn were sent. */
+  #serveKey(id: string): void {
+    if (this.#changed.size === 0)
+      setImmediate(() => {
+        const changed = this.#changed;
+        this.#changed = new Set();
+        for (const key of changed) void this.#serve(key);
+      });
+    this.#changed.add(id);
+  }
+
+  async #serve(id: string): Promise<void> {
+    const unlucky = new Set<string | undefined>();
+    for (const waiter of [...(this.#byKey.get(id) ?? [])]) {
+      // Another changed key may have caused an attempt already.
+      while (waiter.attempt) await waiter.attempt;
+      const { waitGroup, nothing, session } = waiter.call;
+      if (waiter.isDone || waiter.hasTaken || (waitGroup !== undefined && unlucky.has(waitGroup))) continue;
+      const plan = (_: unknown, __: unknown, context: ExecutionContext): Outcome =>
+        this.#tryServe(waiter, context) ?? { reply: nothing, operations: [] };
+      waiter.attempt = runPlanned(plan, session, []);
+      const reply = await waiter.attempt;
+      waiter.attempt = undefined;
+      // While a script takes long, the client goes on waiting.
+      const isBusy = reply instanceof ReplyError && reply.message.startsWith("BUSY ");
+      if (reply !== nothing && !isBusy) this.#finish(waiter, reply);
+      // The client was served in another client's round, which will send the reply.
+      else if (waiter.hasTaken) continue;
+      else if (waiter.ending !== undefined) this.#finish(waiter, waiter.ending);
+      else if (isBusy) {
+        this.#serveKey(id);
+        return;
+      } else if (mayTake(waiter)) unlucky.add(waitGroup);
+    }
+  }
+
+  #end(waiter: Waiter, reply: Reply): void {
+    if (waiter.attempt || waiter.hasTaken) waiter.ending ??= reply;
+    else this.#finish(waiter, reply);
+  }
+
+  #finish(waiter: Waiter, reply: Reply): void {
+    if (waiter.isDone) return;
+    waiter.isDone = true;
+    this.#bySession.delete(waiter.call.session);
+    for (const id of waiter.ids) {
+      const waiting = this.#byKey.get(id);
+      waiting?.delete(waiter);
+      if (waiting?.size === 0) this.#byKey.delete(id);
+    }
+    waiter.done(reply);
+  }
+}
+
+const mayTake = ({ isDone, hasTaken, ending, call }: Waiter): boolean =>
+  !isDone && !hasTaken && ending === undefined && !call.session.hasLeft;
+
+const NOTHING: Outcome = { reply: null, operations: [] };

@@ -1,0 +1,39 @@
+/**
+ * The commands that change collections. The log holds their names and arguments, so the behaviour of a row must never
+ * change: answer and effect depend on the arguments and the keyspace alone. Whatever depends on chance or the clock is
+ * decided earlier and passed as an argument.
+ */
+import { BIT_EDITS } from "./bit-edits.ts";
+import { FIELD_EXPIRY_EDITS } from "./collections/fields/edits.ts";
+import { GEO_EDITS } from "./collections/geo-edits.ts";
+import { HASH_EDITS } from "./collections/hashes.ts";
+import { LIST_EDITS } from "./collections/lists.ts";
+import { RESTORE_EDITS } from "./collections/restore-edits.ts";
+import { SET_EDITS } from "./collections/sets.ts";
+import { SORT_EDITS } from "./collections/sort.ts";
+import { SORTED_SET_EDITS } from "./collections/sorted-edits.ts";
+import { STREAM_EDITS } from "./collections/streams/edits.ts";
+import { GROUP_EDITS } from "./collections/streams/group-edits.ts";
+import type { Edit } from "./edit.ts";
+import { HYPERLOGLOG_EDITS } from "./hyperloglog.ts";
+import { METADATA_EDITS } from "./metadata.ts";
+
+/** By the command's name in lower case. */
+export const EDITS: ReadonlyMap<string, Edit> = new Map(
+  [
+    // One per line.
+    HASH_EDITS,
+    FIELD_EXPIRY_EDITS,
+    SET_EDITS,
+    LIST_EDITS,
+    SORTED_SET_EDITS,
+    GEO_EDITS,
+    SORT_EDITS,
+    BIT_EDITS,
+    HYPERLOGLOG_EDITS,
+    STREAM_EDITS,
+    GROUP_EDITS,
+    METADATA_EDITS,
+    RESTORE_EDITS,
+  ].flatMap((edits) => Object.entries(edits)),
+);

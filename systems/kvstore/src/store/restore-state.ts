@@ -1,0 +1,26 @@
+/** What a member remembers of staged restores. */
+import type { Bank } from "./tree.ts";
+
+/** A staged restore whose content is still being staged. */
+export interface Staged {
+  readonly id: string;
+  /** The epoch of the primary to which the client is connected. */
+  readonly epoch: number;
+  readonly parts: number;
+  readonly keys: number;
+}
+
+/** A finished staged restore. A client that did not receive the answer can ask again. */
+export interface FinishedRestore {
+  readonly id: string;
+  readonly keys: number;
+}
+
+/** Everything beside the rows on which all members agree. */
+export interface StagedRestoreState {
+  /** The bank that clients read. */
+  readonly live: Bank;
+  readonly staged?: Staged | undefined;
+  /** The most recent ones, the newest last. */
+  readonly replaced: readonly FinishedRestore[];
+}
